@@ -11,6 +11,7 @@
 #include "edge/attach.h"
 #include "edge/call.h"
 #include "edge/day.h"
+#include "edge/dispatch.h"
 #include "edge/event.h"
 #include "edge/export.h"
 #include "edge/import.h"
@@ -396,6 +397,7 @@ void edge_answer_take(const mesh_turn *turn, edge_core *core, mesh_peer from, co
         edge_attach_failed(turn, core, s, msg->fault->code);
     } else {
         edge_attach_done(turn, core, s, msg->attached);
+        edge_dispatch_held(turn, core, s);
     }
     mesh_buf_fini(&request);
     free(reason);

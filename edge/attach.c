@@ -46,6 +46,10 @@ void edge_attach_revoked(const mesh_turn *turn, edge_core *core, edge_session *s
     mesh_stats_add(core->stats, EDGE_STAT_REFUSED_TOKENS, 1);
     mesh_log(MESH_INFO, "token_refused", "session=%016" PRIx64 " device=%s reason=%s", s->id,
              s->device != NULL ? s->device : "none", refusal->name);
+    if (s->web != NULL && s->web->unverified) { /* this poll gets the error and none of the queued events */
+        edge_sendq_drop(&s->queue);
+        s->web->unverified = false;
+    }
     edge_session_error(turn, core, s, s->attached_once ? 0 : s->hello_id, refusal->fault, refusal->message);
     edge_session_close(turn, core, s, EDGE_CLOSE_UNAUTHORIZED);
 }
@@ -102,7 +106,9 @@ void edge_attach_send(const mesh_turn *turn, edge_core *core, edge_session *s)
         return;
     }
     edge_attach_move(core, s, EDGE_ATTACH_SENT);
-    s->token_new = false;
+    /* A router treats a repeated attach as the pending one, which may carry the previous token. */
+    s->token_new = s->token_new && s->attach_pending;
+    s->attach_pending = true;
     s->attach_corr = r->corr;
     s->router = r->peer;
     s->acked_sent = attach.fresh ? s->acked : 0; /* the last ack may have gone to a lost router: send it again */
@@ -217,6 +223,7 @@ void edge_attach_done(const mesh_turn *turn, edge_core *core, edge_session *s, c
     const bool first = !s->attached_once;
     const size_t queued = edge_sendq_size(&s->queue);
     edge_attach_move(core, s, EDGE_ATTACH_DONE);
+    s->attach_pending = false;
     s->attach_retry = 0;
     s->stuck_at = 0;
     s->router_seen_at = turn->now.mono;
@@ -248,7 +255,12 @@ void edge_attach_done(const mesh_turn *turn, edge_core *core, edge_session *s, c
         s->web->greeting = edge_sendq_size(&s->queue); /* edge/poll.h */
     }
     edge_state_feed_attached(turn, core, s, attached, first);
-    if (s->token_new && s->attach_state == EDGE_ATTACH_DONE) {
+    edge_attach_check_token(core, s);
+}
+
+void edge_attach_check_token(edge_core *core, edge_session *s)
+{
+    if (s->token_new && (s->attach_state == EDGE_ATTACH_DONE || s->attach_state == EDGE_ATTACH_STARVED)) {
         edge_attach_again(core, s);
     }
 }

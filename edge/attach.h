@@ -29,6 +29,8 @@ void edge_attach_turn(const mesh_turn *turn, edge_core *core); /* send what is q
 
 /* The one place where attach_state changes. Ends what belongs to the state before: a place in the queue, a request. */
 void edge_attach_move(edge_core *core, edge_session *s, edge_attach_state to);
+/* If s has a new token, attaches again so that the store checks it. An attach in progress does that when it ends. */
+void edge_attach_check_token(edge_core *core, edge_session *s);
 /* The user's store says that the token was revoked: tell the client, and close s. */
 void edge_attach_revoked(const mesh_turn *turn, edge_core *core, edge_session *s);
 

@@ -284,7 +284,7 @@ bool edge_call_next(edge_core *core, mesh_time now, mesh_out *out, edge_reply *r
     edge_session *s;
     while ((s = TAILQ_FIRST(&core->web_ready)) != NULL) {
         bool closed = s->state == EDGE_CLOSED;
-        bool waits = s->web->caller != 0;
+        bool waits = s->web->caller != 0 && (closed || !s->web->unverified);
         bool again = waits && !closed && s->web->again;
         bool tells = waits && (closed || again || s->web->over || edge_sendq_size(&s->queue) > s->web->greeting);
         edge_session_unready(core, s);

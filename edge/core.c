@@ -12,6 +12,7 @@
 #include "edge/account.h"
 #include "edge/api_audit.h"
 #include "edge/attach.h"
+#include "edge/auth_gate.h"
 #include "edge/dispatch.h"
 #include "edge/guard.h"
 #include "edge/leave.h"
@@ -238,6 +239,7 @@ void edge_core_input(edge_core *core, edge_session_id session, mesh_slice bytes,
         uint64_t id;
         uint32_t fault;
         char detail[96];
+        mesh_slice frame = reader.rest;
         mesh_err err = edge_codec_request(&reader, core->arena, &request, &id, &fault, detail, sizeof detail);
         if (err == MESH_AGAIN) {
             break;
@@ -251,10 +253,13 @@ void edge_core_input(edge_core *core, edge_session_id session, mesh_slice bytes,
             refuse(&turn, core, s, id, FAULT_MALFORMED, "too many frames in one message: the rest was not read");
             break;
         }
-        if (err == MESH_OK) {
-            edge_dispatch(&turn, core, s, request);
-        } else {
+        frame.size -= reader.rest.size;
+        if (err != MESH_OK) {
             refuse(&turn, core, s, id, fault, detail);
+        } else if (s->gate != NULL) {
+            edge_auth_gate_hold(&turn, core, s, id, frame);
+        } else {
+            edge_dispatch(&turn, core, s, request);
         }
     }
 }

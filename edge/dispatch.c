@@ -20,10 +20,12 @@
  *  10. docs/protocol.md: its row in the table of requests, and one for each bad input, with the test. */
 #include "edge/dispatch.h"
 
+#include <assert.h>
 #include <stdio.h>
 
 #include "edge/activity.h"
 #include "edge/api_rights.h"
+#include "edge/auth_gate.h"
 #include "edge/export.h"
 #include "edge/hello.h"
 #include "edge/import.h"
@@ -344,4 +346,36 @@ void edge_dispatch(const mesh_turn *turn, edge_core *core, edge_session *s, cons
         send_on(turn, core, s, request);
         break;
     }
+}
+
+static void dispatch_frame(const mesh_turn *turn, edge_core *core, edge_session *s, mesh_slice frame)
+{
+    edge_codec_reader reader;
+    Client__Request *request;
+    uint64_t id;
+    uint32_t fault;
+    char detail[96];
+    mesh_arena_reset(turn->arena);
+    edge_codec_open(&reader, s->codec, frame);
+    mesh_err err = edge_codec_request(&reader, turn->arena, &request, &id, &fault, detail, sizeof detail);
+    assert(err == MESH_OK); /* only frames that were parsed before are held */
+    edge_dispatch(turn, core, s, request);
+}
+
+void edge_dispatch_held(const mesh_turn *turn, edge_core *core, edge_session *s)
+{
+    if (s->gate == NULL || s->token_new || !s->attached_once) {
+        return;
+    }
+    mesh_buf held = edge_auth_gate_open(turn, core, s);
+    mesh_slice rest = mesh_buf_slice(&held), frame;
+    uint64_t id;
+    while (s->state != EDGE_CLOSED && edge_auth_gate_next(&rest, &id, &frame)) {
+        if (s->gate != NULL) { /* a held `refresh` has closed the gate again */
+            edge_auth_gate_hold(turn, core, s, id, frame);
+        } else {
+            dispatch_frame(turn, core, s, frame);
+        }
+    }
+    mesh_buf_fini(&held);
 }

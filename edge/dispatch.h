@@ -6,5 +6,8 @@
 
 /* Answer the request, or send it on to the mesh; an error is answered and changes nothing. */
 void edge_dispatch(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__Request *request);
+/* Called after a successful attach. If that attach carried the session's current token, runs the requests that waited
+ * for it (edge/auth_gate.h). Resets turn->arena. */
+void edge_dispatch_held(const mesh_turn *turn, edge_core *core, edge_session *s);
 
 #endif

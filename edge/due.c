@@ -3,6 +3,7 @@
 #include "edge/due.h"
 
 #include "edge/attach.h"
+#include "edge/auth_gate.h"
 #include "edge/poll.h"
 #include "edge/stat.h"
 #include "edge/state.h"
@@ -41,6 +42,8 @@ static void check_open(const mesh_turn *turn, edge_core *core, edge_session *s)
                turn->now.mono >= s->progress_at + 2 * core->heartbeat_ms) {
         edge_sendq_drop(&s->queue);
         edge_session_close(turn, core, s, EDGE_CLOSE_SLOW);
+    } else if (s->gate != NULL && turn->now.mono >= s->gate->deadline) {
+        edge_auth_gate_expire(turn, core, s);
     } else if (turn->now.mono >= s->drain_at) {
         ask_to_reconnect(turn, core, s);
     } else if (s->attach_state == EDGE_ATTACH_WAIT && turn->now.mono >= s->attach_at) {

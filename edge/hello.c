@@ -9,6 +9,7 @@
 #include "edge/account.h"
 #include "edge/activity.h"
 #include "edge/attach.h"
+#include "edge/auth_gate.h"
 #include "edge/features.h"
 #include "edge/guard.h"
 #include "edge/stat.h"
@@ -68,24 +69,33 @@ static uint32_t check_token(const mesh_turn *turn, edge_core *core, edge_session
     return refusal->fault;
 }
 
-/* s goes on with this token. If it is another one than before, the user's store must judge it, too. */
-static void take_token(edge_core *core, edge_session *s, const login *in)
+/* Copies the token's permissions, and the claims by which the store finds a revocation. */
+static void set_claims(edge_session *s, const login *in)
 {
-    const char *jti = s->jti != NULL ? s->jti : "";
-    s->token_until = in->until;
     s->rights = in->claims.rights;
-    if (s->issued_ms == in->claims.issued_ms && strcmp(jti, in->claims.jti) == 0) {
-        return;
-    }
+    s->issued_ms = in->claims.issued_ms;
     free(s->jti);
     s->jti = in->claims.jti[0] == '\0' ? NULL : mesh_strdup(in->claims.jti);
     free(s->token_device);
     s->token_device = in->claims.device[0] == '\0' ? NULL : mesh_strdup(in->claims.device);
-    s->issued_ms = in->claims.issued_ms;
-    s->token_new = true;
-    if (s->attach_state == EDGE_ATTACH_DONE) {
-        edge_attach_again(core, s);
+}
+
+/* Switches s to this token. Unless the store has already accepted it, requests wait until it has. refresh_id is the
+ * request to answer then; 0 means none. */
+static void use_token(const mesh_turn *turn, edge_core *core, edge_session *s, const login *in, uint64_t refresh_id)
+{
+    bool same = s->state != EDGE_HELLO && s->issued_ms == in->claims.issued_ms &&
+                strcmp(s->jti != NULL ? s->jti : "", in->claims.jti) == 0;
+    set_claims(s, in);
+    if (same && s->gate == NULL) {
+        s->token_until = in->until;
+        edge_session_schedule(core, s);
+        edge_session_done(turn, core, s, refresh_id);
+        return;
     }
+    s->token_new = s->token_new || !same;
+    edge_auth_gate_close(turn, core, s, in->until, refresh_id);
+    edge_attach_check_token(core, s);
 }
 
 static const char *wrong_field(const Client__Hello *hello)
@@ -146,7 +156,8 @@ void edge_hello_take(const mesh_turn *turn, edge_core *core, edge_session *s, ui
     s->attempt = hello->attempt;
     s->activity.now = edge_activity_of(hello->state);
     s->features = edge_features_read(hello);
-    take_token(core, s, &in);
+    s->token_until = in.until;
+    use_token(turn, core, s, &in, 0);
     if (hello->cursor != NULL) {
         s->has_cursor = true;
         s->era = hello->cursor->era;
@@ -168,9 +179,7 @@ void edge_hello_refresh(const mesh_turn *turn, edge_core *core, edge_session *s,
     if (check_token(turn, core, s, id, s->device, refresh->token, &in) != FAULT_NONE) {
         return;
     }
-    take_token(core, s, &in);
-    edge_session_schedule(core, s);
-    edge_session_done(turn, core, s, id);
+    use_token(turn, core, s, &in, id);
 }
 
 bool edge_hello_ask(const mesh_turn *turn, edge_core *core, edge_session *s)
@@ -185,7 +194,7 @@ bool edge_hello_ask(const mesh_turn *turn, edge_core *core, edge_session *s)
     }
     s->name = in.claims.name[0] == '\0' ? NULL : mesh_strdup(in.claims.name);
     s->features = EDGE_FEATURES_ALL;
-    take_token(core, s, &in);
+    set_claims(s, &in);
     s->web->token_ends_ms = in.claims.exp_ms;
     s->token_until = MESH_NEVER; /* it ends with its answer */
     edge_session_move(s, EDGE_ASKING);
@@ -199,6 +208,7 @@ bool edge_hello_renew(const mesh_turn *turn, edge_core *core, edge_session *s, c
     if (judge_token(core, s, s->device, token, turn->now, &in) != EDGE_TOKEN_GOOD) {
         return false;
     }
-    take_token(core, s, &in);
+    use_token(turn, core, s, &in, 0);
+    s->web->unverified = s->web->unverified || (s->gate != NULL && (s->attached_once || s->token_new));
     return true;
 }

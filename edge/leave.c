@@ -9,6 +9,7 @@
 #include "edge/admit.h"
 #include "edge/api_audit.h"
 #include "edge/attach.h"
+#include "edge/auth_gate.h"
 #include "edge/caller.h"
 #include "edge/export.h"
 #include "edge/requests.h"
@@ -19,6 +20,7 @@
 /* Take s out of all that waits for the mesh. */
 static void leave_mesh(edge_core *core, edge_session *s)
 {
+    edge_auth_gate_drop(core, s);
     edge_before_forget(core, s);
     edge_requests_forget(core, s);
     edge_focus_forget(core, s);

@@ -17,7 +17,7 @@
 
 void edge_poll_due(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
-    if (s->web->caller == 0) {
+    if (s->web->caller == 0 || s->web->unverified) {
         edge_session_close(turn, core, s, EDGE_CLOSE_SILENT);
         return;
     }

@@ -100,6 +100,9 @@ static mesh_ms due(const edge_core *core, const edge_session *s)
                                                mesh_later(s->ask_at, s->client_seen_at + core->heartbeat_ms));
     at = mesh_earlier(at, s->token_until);
     at = mesh_earlier(at, s->drain_at);
+    if (s->gate != NULL) {
+        at = mesh_earlier(at, s->gate->deadline);
+    }
     if (s->attach_state == EDGE_ATTACH_WAIT) {
         at = mesh_earlier(at, s->attach_at);
     } else if (s->attach_state == EDGE_ATTACH_DONE) {
@@ -282,6 +285,9 @@ void edge_session_close(const mesh_turn *turn, edge_core *core, edge_session *s,
 {
     if (s->state == EDGE_CLOSED) {
         return;
+    }
+    if (s->web != NULL && s->web->unverified) {
+        edge_sendq_drop(&s->queue); /* the waiting poll has not proven that it may read this */
     }
     edge_session_move(s, EDGE_CLOSED);
     s->close_code = (uint16_t)code;

@@ -74,6 +74,14 @@ typedef struct edge_activity { /* edge/activity.h */
     bool said;  /* the client has sent a `state` */
 } edge_activity;
 
+typedef struct edge_auth_gate { /* edge/auth_gate.h */
+    mesh_buf requests;
+    unsigned n_requests;
+    uint64_t refresh_id; /* the `refresh` request that presented the token; 0: none */
+    mesh_ms token_until; /* the expiry of that token, monotonic */
+    mesh_ms deadline;    /* when the held requests time out; MESH_NEVER: none has an ID */
+} edge_auth_gate;
+
 typedef struct edge_request edge_request;
 typedef struct edge_account edge_account;
 TAILQ_HEAD(edge_request_list, edge_request);
@@ -119,7 +127,9 @@ struct edge_session {
     char *jti;          /* of the token; NULL: none */
     char *token_device; /* the only device for which the token is; NULL: any */
     mesh_ms issued_ms;
-    bool token_new; /* the user's store has not judged this token: attach again */
+    edge_auth_gate *gate; /* set until the user's store has accepted the token */
+    bool token_new;       /* no attach is certain to carry this token to the store yet: attach again */
+    bool attach_pending;  /* an attach was sent since the last one that succeeded */
     uint64_t hello_id;
     uint64_t attempt;  /* the hello's number by the device's own count, 0: none */
     unsigned features; /* edge_feature bits */

@@ -69,7 +69,7 @@ struct edge_core {
     bool draining;
     void (*leave)(const mesh_turn *turn, edge_core *core, edge_session *s); /* edge_leave_closed */
     edge_admitted admitted[EDGE_ADMIT_TOKENS];
-    size_t held_bytes; /* of calls that wait: edge/admit.h */
+    size_t held_bytes; /* of requests that wait for a token check: edge/admit.h, edge/auth_gate.h */
     edge_signins signins;
     edge_before before;
     struct edge_address_rates *address_rates; /* edge/guard.h */

@@ -47,6 +47,7 @@ typedef struct edge_web {  /* of a session whose socket is HTTP requests */
     bool again;            /* polls: give it again */
     bool events;           /* polls: its answers are server-sent events */
     bool patient;          /* polls: `welcome` waits until there is more to tell */
+    bool unverified;       /* polls: the store has not accepted the token of the waiting poll, so it gets no events */
     size_t greeting;       /* polls: bytes of the queue that wait so; 0: whatever is there is told */
     mesh_ms token_ends_ms; /* calls: of the token, wall time */
     struct edge_held *held;     /* a call that waits: edge/admit.h */

@@ -281,6 +281,48 @@ static void who_knows_that_sessions_begin_is_told_more_than_that(void **state)
     }
 }
 
+/* Continues a session that has an undelivered message, with a token that the store has not seen. */
+static void poll_with_new_token(world *w, last *has)
+{
+    edge_session_id id = begin(w, has);
+    live(w, ROUTER1, &id, 1, 11, "secret");
+    free(w->token);
+    w->token = edge_token_make(world_key, "alice", NULL, NULL, w->now.wall / 1000 - 5, 3600);
+    poll_on(w, 2, has, "{\"type\":\"ping\",\"id\":5}");
+    assert_int_equal(reply(w, 2, has), 0);
+    edge_turn(w);
+}
+
+static void a_poll_with_a_new_token_is_answered_after_the_store_accepts_it(void **state)
+{
+    world *w = *state;
+    last has;
+    poll_with_new_token(w, &has);
+    attached(w, ROUTER1, (attached_as){ .head = 11, .after = 11 });
+    assert_int_equal(reply(w, 2, &has), 200);
+    assert_true(heard(w, "secret") && heard(w, "\"pong\"") && !heard(w, "welcome"));
+}
+
+static void a_poll_with_a_revoked_token_gets_no_queued_events(void **state)
+{
+    world *w = *state;
+    last has;
+    poll_with_new_token(w, &has);
+    fault(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH)->corr, FAULT_UNAUTHORIZED);
+    assert_int_equal(reply(w, 2, &has), 401);
+    assert_true(heard(w, "revoked") && !heard(w, "secret") && !heard(w, "pong"));
+}
+
+static void a_poll_whose_token_cannot_be_checked_gets_no_queued_events(void **state)
+{
+    world *w = *state;
+    last has;
+    poll_with_new_token(w, &has);
+    later(w, EDGE_POLL_WAIT_MS + 1000);
+    assert_int_equal(reply(w, 2, &has), 503);
+    assert_false(heard(w, "secret"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -295,6 +337,9 @@ int main(void)
         WORLD(a_token_is_good_as_long_as_it_lasts),
         WORLD(polls_have_the_rate_of_frames),
         WORLD(who_knows_that_sessions_begin_is_told_more_than_that),
+        WORLD(a_poll_with_a_new_token_is_answered_after_the_store_accepts_it),
+        WORLD(a_poll_with_a_revoked_token_gets_no_queued_events),
+        WORLD(a_poll_whose_token_cannot_be_checked_gets_no_queued_events),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

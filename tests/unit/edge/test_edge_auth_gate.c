@@ -1,0 +1,165 @@
+/* Requests wait until the user's store has accepted the session's token. */
+#include "edge/auth_gate.h"
+#include "edge/requests.h"
+#include "edge/state.h"
+#include "tests/rig/edge_rig.h"
+
+#define HELLO "{\"type\":\"hello\",\"id\":1,\"device\":\"phone\"}\n"
+#define CHATS "{\"type\":\"chats\",\"id\":2}\n"
+
+static const attached_as unchanged = { .head = 10, .after = 10 };
+
+static void refresh_then(world *w, edge_session_id id, const char *frames)
+{
+    char *token = edge_token_make(world_key, "alice", NULL, NULL, w->now.wall / 1000 - 5, 7200);
+    says(w, id, "{\"type\":\"refresh\",\"id\":9,\"token\":\"%s\"}\n%s", token, frames);
+    free(token);
+}
+
+static void requests_behind_hello_run_in_order_after_welcome(void **state)
+{
+    world *w = *state;
+    edge_session_id id = open_socket(w, EDGE_JSON, w->token);
+    says(w, id, HELLO "{\"type\":\"ping\",\"id\":3}\n{\"type\":\"ping\",\"id\":4}");
+    says(w, id, CHATS);
+    assert_string_equal(hears(w, id), "");
+    attached(w, ROUTER1, (attached_as){ .resync = true });
+    edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS);
+    const char *welcome = strstr(hears(w, id), "\"welcome\"");
+    assert_non_null(welcome);
+    assert_non_null(strstr(welcome, "\"pong\",\"id\":3"));
+    assert_non_null(strstr(strstr(welcome, "\"pong\",\"id\":3"), "\"pong\",\"id\":4"));
+    assert_int_equal(w->core->held_bytes, 0);
+}
+
+static void requests_behind_a_revoked_hello_never_run(void **state)
+{
+    world *w = *state;
+    edge_session_id id = open_socket(w, EDGE_JSON, w->token);
+    says(w, id, HELLO CHATS "{\"type\":\"ping\",\"id\":3}");
+    fault(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH)->corr, FAULT_UNAUTHORIZED);
+    assert_error(w, id, 1, FAULT_UNAUTHORIZED);
+    assert_int_equal(w->close_code, 4300);
+    quiet(w);
+    assert_int_equal(w->core->held_bytes, 0);
+}
+
+static void refresh_is_answered_after_the_store_accepts_the_token(void **state)
+{
+    world *w = *state;
+    edge_session_id id = login(w);
+    refresh_then(w, id, CHATS);
+    edge_turn(w);
+    assert_string_equal(hears(w, id), "");
+    attached(w, ROUTER1, unchanged);
+    edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS);
+    assert_string_equal(hears(w, id), "{\"type\":\"done\",\"id\":9}\n");
+}
+
+static void requests_behind_a_revoked_refresh_never_run(void **state)
+{
+    world *w = *state;
+    edge_session_id id = login(w);
+    refresh_then(w, id, CHATS);
+    edge_turn(w);
+    fault(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH)->corr, FAULT_UNAUTHORIZED);
+    assert_error(w, id, 0, FAULT_UNAUTHORIZED);
+    assert_int_equal(w->close_code, 4300);
+    quiet(w);
+}
+
+static void a_held_refresh_holds_the_requests_behind_it(void **state)
+{
+    world *w = *state;
+    edge_session_id id = open_socket(w, EDGE_JSON, w->token);
+    says(w, id, HELLO);
+    refresh_then(w, id, CHATS);
+    attached(w, ROUTER1, (attached_as){ .resync = true });
+    edge_turn(w);
+    fault(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH)->corr, FAULT_UNAUTHORIZED);
+    quiet(w);
+    hears(w, id);
+    assert_int_equal(w->close_code, 4300);
+}
+
+/* The router answers a repeated attach with the result of the first one, which carried the previous token. */
+static void a_repeated_attach_does_not_verify_a_new_token(void **state)
+{
+    world *w = *state;
+    edge_session_id id = login(w);
+    live(w, ROUTER1, &id, 1, 12, "gap");
+    edge_turn(w);
+    edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH);
+    refresh_then(w, id, CHATS);
+    later(w, EDGE_ATTACH_MS);
+    attached(w, ROUTER1, unchanged);
+    quiet(w);
+    assert_string_equal(hears(w, id), "");
+    edge_turn(w);
+    attached(w, ROUTER1, unchanged);
+    edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS);
+}
+
+static void held_requests_time_out_but_acks_are_kept(void **state)
+{
+    world *w = *state;
+    edge_session_id id = login(w);
+    live(w, ROUTER1, &id, 1, 11, "hi");
+    hears(w, id);
+    refresh_then(w, id, CHATS "{\"type\":\"ack\",\"inbox_seq\":11}");
+    later(w, w->core->ttl_ms + 1000);
+    const char *errors = hears(w, id);
+    assert_non_null(strstr(errors, "\"error\",\"id\":9"));
+    assert_non_null(strstr(errors, "\"error\",\"id\":2"));
+    assert_non_null(strstr(errors, "\"unavailable\""));
+    attached(w, ROUTER1, (attached_as){ .head = 11, .after = 11 });
+    edge_turn(w);
+    assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_INBOX_ACK)->inbox_ack->inbox_seq, 11);
+}
+
+static void the_number_of_held_requests_is_limited(void **state)
+{
+    world *w = *state;
+    w->core->burst = 2 * EDGE_AUTH_GATE_REQUESTS_MAX;
+    edge_session_id id = open_socket(w, EDGE_JSON, w->token);
+    says(w, id, HELLO);
+    for (int i = 0; i < EDGE_AUTH_GATE_REQUESTS_MAX; i++) {
+        says(w, id, "{\"type\":\"ping\"}");
+    }
+    assert_string_equal(hears(w, id), "");
+    says(w, id, CHATS);
+    assert_error(w, id, 2, FAULT_BUSY);
+}
+
+static void the_size_of_held_requests_is_limited(void **state)
+{
+    world *w = *state;
+    edge_session_id id = open_socket(w, EDGE_JSON, w->token);
+    says(w, id, HELLO);
+    const size_t size = EDGE_AUTH_GATE_BYTES_MAX / 4;
+    uint8_t *frame = mesh_alloc(size);
+    memset(frame, ' ', size);
+    memcpy(frame, CHATS, sizeof CHATS - 2);
+    for (int i = 0; i < 4; i++) {
+        assert_string_equal(hears(w, id), "");
+        edge_core_input(w->core, id, (mesh_slice){ frame, size }, w->now, w->out);
+    }
+    assert_error(w, id, 2, FAULT_BUSY);
+    free(frame);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        WORLD(requests_behind_hello_run_in_order_after_welcome),
+        WORLD(requests_behind_a_revoked_hello_never_run),
+        WORLD(refresh_is_answered_after_the_store_accepts_the_token),
+        WORLD(requests_behind_a_revoked_refresh_never_run),
+        WORLD(a_held_refresh_holds_the_requests_behind_it),
+        WORLD(a_repeated_attach_does_not_verify_a_new_token),
+        WORLD(held_requests_time_out_but_acks_are_kept),
+        WORLD(the_number_of_held_requests_is_limited),
+        WORLD(the_size_of_held_requests_is_limited),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
