@@ -16,19 +16,32 @@ static void replace(const mesh_turn *turn, router_core *core, router_session *s)
     router_session_close(turn, core, s, FAULT_REPLACED);
 }
 
-/* A user has at most ROUTER_USER_SESSIONS_MAX sessions: one more replaces the one whose socket is the oldest. */
-static void make_room(const mesh_turn *turn, router_core *core, const char *user_qid)
+/* Counts the user's verified or unverified sessions, and finds the one with the oldest socket. */
+static unsigned count_sessions(const router_user *user, bool verified, router_session **oldest_p)
 {
-    const router_user *user = router_registry_user(core->registry, user_qid);
-    router_session *oldest = NULL;
     unsigned n = 0;
+    *oldest_p = NULL;
     for (router_session *s = user ? user->sessions : NULL; s; s = s->sibling) {
-        oldest = !oldest || s->opened_at < oldest->opened_at ? s : oldest;
-        n++;
+        if (s->verified == verified) {
+            *oldest_p = !*oldest_p || s->opened_at < (*oldest_p)->opened_at ? s : *oldest_p;
+            n++;
+        }
     }
-    if (n >= ROUTER_USER_SESSIONS_MAX) {
+    return n;
+}
+
+/* A store has accepted the token of s. If the user is at the session limit, s replaces the oldest session. */
+static void set_verified(const mesh_turn *turn, router_core *core, router_session *s)
+{
+    router_session *oldest;
+    if (s->verified) {
+        return;
+    }
+    if (count_sessions(s->user, true, &oldest) >= ROUTER_USER_SESSIONS_MAX) {
         replace(turn, core, oldest);
     }
+    s->verified = true;
+    router_presence_changed(core, s->user->qid);
 }
 
 static bool is_user(const router_session *s, const char *user_qid)
@@ -36,12 +49,17 @@ static bool is_user(const router_session *s, const char *user_qid)
     return strcmp(s->user->qid, user_qid) == 0;
 }
 
-/* The session with this id, registered if it is new. NULL: the registry is full, or the id is another device's. */
-static router_session *session_for(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Attach *attach)
+/* Returns the session with this ID, and registers it if it is new. Returns NULL if the registry is full, the user has
+ * too many unverified sessions, or the ID belongs to another device. */
+static router_session *session_for(router_core *core, mesh_peer from, const Mesh__Attach *attach)
 {
     router_session *s = router_registry_find(core->registry, attach->session);
     if (!s) {
-        make_room(turn, core, attach->user);
+        router_session *oldest;
+        const router_user *user = router_registry_user(core->registry, attach->user);
+        if (attach->fresh && count_sessions(user, false, &oldest) >= ROUTER_USER_SESSIONS_MAX) {
+            return NULL;
+        }
         return router_registry_claim(core->registry, attach->session, attach->user, attach->device, from);
     }
     if (!is_user(s, attach->user) || strcmp(s->device, attach->device) != 0) {
@@ -120,8 +138,8 @@ static bool release_uncertain(const mesh_turn *turn, router_core *core, const Me
 
 /* Compare with the other sessions of the device. The later hello wins, whichever attach comes first: an attach that was
  * delayed must not push out the session that the same client has opened since. *generation is raised above that of
- * every earlier session. Errors: MESH_STALE a later session is here; MESH_AGAIN an earlier session is being attached.
- */
+ * every earlier session. Errors: MESH_STALE a later session is here; MESH_AGAIN an earlier session is being attached,
+ * or the token of a later one is not verified yet. */
 static mesh_err check_others(const router_core *core, const Mesh__Attach *attach, mesh_ms at, uint64_t *generation)
 {
     const router_user *user = router_registry_user(core->registry, attach->user);
@@ -130,7 +148,7 @@ static mesh_err check_others(const router_core *core, const Mesh__Attach *attach
             continue;
         }
         if (is_later(s, attach, at)) {
-            return MESH_STALE;
+            return s->verified ? MESH_STALE : MESH_AGAIN;
         }
         if (s->state == ROUTER_ATTACHING && !attach->fresh) {
             return MESH_AGAIN;
@@ -140,8 +158,9 @@ static mesh_err check_others(const router_core *core, const Mesh__Attach *attach
     return MESH_OK;
 }
 
-/* A device has one live session. check_others let this one in, so all others are earlier. Those that are attaching go
- * at once, the live ones when this one is attached too. */
+/* A device has one live session. check_others let this one in, so all others are earlier. Live ones are replaced
+ * once this one is attached. Attaching ones must make way at once, but this session's token may be revoked, so they are
+ * only asked to retry: the retry is rejected if this session is accepted. */
 static void replace_others(const mesh_turn *turn, router_core *core, const char *user_qid, const char *device,
                            uint64_t id, bool attaching)
 {
@@ -150,7 +169,7 @@ static void replace_others(const mesh_turn *turn, router_core *core, const char 
     for (router_session *s = user ? user->sessions : NULL; s; s = next) {
         next = s->sibling;
         if (s->id != id && (s->state == ROUTER_ATTACHING) == attaching && strcmp(s->device, device) == 0) {
-            replace(turn, core, s);
+            attaching ? router_session_close(turn, core, s, FAULT_BUSY) : replace(turn, core, s);
         }
     }
 }
@@ -216,7 +235,7 @@ static void attach_session(const mesh_turn *turn, router_core *core, mesh_peer f
         return;
     }
     replace_others(turn, core, attach->user, attach->device, attach->session, true);
-    router_session *s = session_for(turn, core, from, attach);
+    router_session *s = session_for(core, from, attach);
     if (!s) {
         mesh_stats_add(core->stats, ROUTER_STAT_BUSY, 1);
         router_ask_fault(turn, core, from, msg->corr, msg->trace, FAULT_BUSY);
@@ -230,6 +249,9 @@ static void attach_session(const mesh_turn *turn, router_core *core, mesh_peer f
     s->active = attach->active;
     s->wants_state = attach->state;
     router_presence_attached(core, s, attach);
+    if (!attach->fresh) {
+        set_verified(turn, core, s); /* by an earlier attach, possibly through another router */
+    }
     s->state_sure_at = turn->now.mono; /* what was lost before is below the head that the store will answer */
     ask_store(turn, core, s, &forward, from);
 }
@@ -277,6 +299,7 @@ void router_attach_done(const mesh_turn *turn, router_core *core, router_request
     mesh_stats_add(core->stats, ROUTER_STAT_ATTACHES, 1);
     take_position(s, answer->attached);
     replace_others(turn, core, s->user->qid, s->device, s->id, false);
+    set_verified(turn, core, s);
     if (answer->attached->resync) {
         s->state = ROUTER_SYNCING;
         free(s->name);

@@ -7,7 +7,7 @@ static bool has_active(const router_core *core, const char *qid)
 {
     const router_user *user = router_registry_user(core->registry, qid);
     const router_session *s = user ? user->sessions : NULL;
-    while (s && !s->active) {
+    while (s && !(s->active && s->verified)) {
         s = s->sibling;
     }
     return s != NULL;

@@ -32,7 +32,7 @@
 #define ROUTER_HELD_BYTES_MAX (64u * 1024 * 1024)
 #define ROUTER_TRY_MS 1000          /* after a store has answered nothing for so long, another one is tried */
 #define ROUTER_LIST_WAIT_MS 1500    /* a chat list waits so long for its shards, but at most half its asker's time */
-#define ROUTER_USER_SESSIONS_MAX 20 /* of one user; one more replaces the one with the oldest socket */
+#define ROUTER_USER_SESSIONS_MAX 20 /* of one user; one more replaces the oldest, once its token is verified */
 #define ROUTER_AGE_ERROR_MS 3000    /* sockets of a device whose ages differ by less are asked for them again */
 #define ROUTER_AGES 4096            /* sessions that were asked; when one is forgotten, it is asked once more */
 #define ROUTER_LIVE_TARGETS 1000    /* in one Live; an edge with more gets several */

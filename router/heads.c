@@ -24,7 +24,7 @@ static uint32_t sessions_of(const router_user *user)
 {
     uint32_t n = 0;
     for (const router_session *s = user->sessions; s; s = s->sibling) {
-        n++;
+        n += s->verified;
     }
     return n;
 }

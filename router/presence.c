@@ -243,6 +243,9 @@ static void review(router_core *core, const char *id, mesh_ms gone_at)
     presence_fact fact = PRESENCE_GONE;
     mesh_ms at = PRESENCE_LONG_AGO;
     for (const router_session *s = user != NULL ? user->sessions : NULL; s != NULL; s = s->sibling) {
+        if (!s->verified) {
+            continue;
+        }
         if (s->activity == MESH__ACTIVITY_STATE__ACTIVITY_ACTIVE) {
             fact = PRESENCE_ACTIVE;
         } else if (s->activity == MESH__ACTIVITY_STATE__ACTIVITY_AWAY && fact != PRESENCE_ACTIVE) {
@@ -264,12 +267,12 @@ void router_presence_attached(router_core *core, router_session *s, const Mesh__
     /* an edge of an earlier release does not say it */
     bool said = attach->activity != MESH__ACTIVITY_STATE__ACTIVITY_NONE;
     set_activity(core, s, said ? attach->activity : MESH__ACTIVITY_STATE__ACTIVITY_ACTIVE, attach->idle_ms);
-    if (core->presence != NULL) {
+    if (core->presence != NULL && s->verified) {
         review(core, s->user->qid, core->now.mono);
     }
 }
 
-void router_presence_ended(router_core *core, const char *user)
+void router_presence_changed(router_core *core, const char *user)
 {
     if (core->presence != NULL) {
         review(core, user, core->now.mono);

@@ -79,8 +79,8 @@ void router_presence_free(router_core *core);
 
 /* ---- facts ---- */
 void router_presence_attached(router_core *core, router_session *s, const Mesh__Attach *attach);
-/* The session is forgotten; user: its user, who may have no other and be forgotten too. */
-void router_presence_ended(router_core *core, const char *user);
+/* The user has gained or lost a verified session. The user may no longer be in the registry. */
+void router_presence_changed(router_core *core, const char *user);
 void router_presence_activity(router_core *core, mesh_peer from, const Mesh__Activity *activity);
 void router_presence_ring(router_core *core);
 void router_presence_edge_down(router_core *core, mesh_peer edge);

@@ -39,6 +39,7 @@ typedef struct router_session {
     bool receipts;     /* of the last ack and attach: others may see what the user has got */
     bool active;       /* somebody looks at it, as far as its client says */
     bool looked;       /* the store is to be told so: the next ack does */
+    bool verified;     /* a store has accepted its token; until then it affects neither presence nor other sessions */
     bool wants_state;
     Mesh__ActivityState activity;
     mesh_ms active_at;     /* AWAY: when it was last active; PRESENCE_LONG_AGO: it never was */

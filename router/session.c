@@ -19,8 +19,11 @@ void router_session_release(router_core *core, router_session *s)
 {
     mesh_qid user;
     (void)snprintf(user.s, sizeof user.s, "%s", s->user->qid);
+    bool counted = s->verified;
     router_registry_release(core->registry, s);
-    router_presence_ended(core, user.s);
+    if (counted) {
+        router_presence_changed(core, user.s);
+    }
 }
 
 void router_session_forget(router_core *core, router_session *s)

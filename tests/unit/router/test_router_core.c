@@ -256,7 +256,9 @@ static void twenty_sessions_of_a_user_are_the_limit(void **state)
         steps_attach(f, EDGE1, i, device, 10);
     }
     f->now.mono++;
-    steps_attach_ask(f, EDGE2, 99, "one-more", 10);
+    Mesh__Msg *ask = steps_attach_ask(f, EDGE2, 99, "one-more", 10);
+    assert_int_equal(count(f, MESH__MSG__BODY_REPLACED), 0); /* its token may be revoked */
+    steps_attached(f, ask->corr, 99, 1, 10, 10, false);
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_REPLACED)->replaced->session, 1);
 }
 
@@ -308,6 +310,25 @@ static void higher_attempt_wins_whatever_the_ages(void **state)
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_REPLACED)->replaced->session, 1);
     hello(f, EDGE1, 1, 7, 0, 1); /* the same session again keeps its number */
     expect_fault(f, EDGE1, 501, FAULT_REPLACED);
+}
+
+static void a_revoked_hello_does_not_replace_a_session_that_is_attaching(void **state)
+{
+    fixture *f = *state;
+    hello(f, EDGE1, 1, 7, 0, 0);
+    hello(f, EDGE2, 2, 99, 0, 0);
+    assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_REPLACED)->replaced->code, FAULT_BUSY);
+    Mesh__Fault revoked = MESH__FAULT__INIT;
+    revoked.code = FAULT_UNAUTHORIZED;
+    MESH_MSG(msg, FAULT, fault, &revoked);
+    msg.corr = router_only(f, STORE1, MESH__MSG__BODY_ATTACH)->corr;
+    hello(f, EDGE1, 1, 7, 0, 0);
+    expect_fault(f, EDGE1, 501, FAULT_BUSY);
+    say(f, STORE1, &msg);
+    expect_fault(f, EDGE2, 502, FAULT_UNAUTHORIZED);
+    hello(f, EDGE1, 1, 7, 0, 0);
+    steps_attached(f, router_only(f, STORE1, MESH__MSG__BODY_ATTACH)->corr, 1, 1, 10, 10, false);
+    assert_int_equal(count(f, MESH__MSG__BODY_ATTACHED), 1);
 }
 
 static void equal_or_absent_attempts_go_by_age(void **state)
@@ -466,6 +487,7 @@ int main(void)
         STORY(twenty_sessions_of_a_user_are_the_limit),
         STORY(later_hello_of_a_device_wins),
         STORY(higher_attempt_wins_whatever_the_ages),
+        STORY(a_revoked_hello_does_not_replace_a_session_that_is_attaching),
         STORY(equal_or_absent_attempts_go_by_age),
         STORY(resync_brings_the_chats_before_anything_else),
         STORY(ring_change_drops_what_moved),
