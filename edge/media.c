@@ -22,6 +22,7 @@ struct edge_media {
     uint64_t size_max;
     const char *types; /* of the config */
     bool in_bucket;
+    bool write_once; /* media.s3_write_once, with a bucket */
     edge_media_dir dir;
     edge_media_s3 s3;
     edge_media_bucket *bucket;
@@ -60,6 +61,11 @@ static mesh_err open_bucket(const mesh_conf *conf, edge_media *media)
     }
     edge_media_mac((mesh_slice){ (uint8_t *)media->s3.secret, strlen(media->s3.secret) }, purpose, sizeof purpose - 1,
                    media->key);
+    media->write_once = mesh_conf_int(conf, "media.s3_write_once") != 0;
+    if (!media->write_once) {
+        mesh_log(MESH_WARN, "media_overwritable", "advice=%s",
+                 "a sender can replace a file for up to 30 minutes; set media.s3_write_once = 1 (docs/files.md)");
+    }
     media->bucket = edge_media_bucket_new(&media->s3, mesh_conf_int(conf, "media.s3_clean") != 0,
                                           mesh_conf_int(conf, "media.keep_days") * DAY_MS);
     return MESH_OK;
@@ -228,6 +234,11 @@ void edge_media_put_disposition(const char *type, const char *name, mesh_buf *ou
 
 /* ---- links ---- */
 
+bool edge_media_is_write_once(const edge_media *media)
+{
+    return media->write_once;
+}
+
 mesh_ms edge_media_put_upload(const edge_media *media, const char *id, const char *type, uint64_t size, mesh_ms wall,
                               mesh_buf *url)
 {
@@ -239,7 +250,8 @@ mesh_ms edge_media_put_upload(const edge_media *media, const char *id, const cha
                                           .wall = begin,
                                           .seconds = 2 * EDGE_MEDIA_LINK_MS / 1000,
                                           .type = type,
-                                          .size = size };
+                                          .size = size,
+                                          .write_once = media->write_once };
         edge_media_s3_put_url(&media->s3, &request, url);
     } else {
         edge_media_link link = { .upload = true, .until = until, .size = size };

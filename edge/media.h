@@ -34,6 +34,8 @@ void edge_media_put_limits(const edge_media *media, Client__Limits *limits);
 /* Signs references, and links to the directory. */
 mesh_slice edge_media_key(const edge_media *media);
 
+/* Whether clients must send `If-None-Match: *` to an upload URL. */
+bool edge_media_is_write_once(const edge_media *media);
 /* Append the URL; it may be relative to that of the edge. Returns the wall time at which the link ends. */
 mesh_ms edge_media_put_upload(const edge_media *media, const char *id, const char *type, uint64_t size, mesh_ms wall,
                               mesh_buf *url);

@@ -31,9 +31,10 @@ static mesh_ms date(const mesh_turn *turn, const edge_core *core)
 }
 
 static void put_link(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, mesh_buf *url, mesh_ms until,
-                     const char *ref)
+                     const char *ref, bool write_once)
 {
     Client__Link link = CLIENT__LINK__INIT;
+    link.write_once = write_once;
     Client__Event event = CLIENT__EVENT__INIT;
     mesh_buf_put(url, "", 1);
     link.url = (char *)url->data;
@@ -83,7 +84,7 @@ static void put_upload(const mesh_turn *turn, edge_core *core, edge_session *s, 
     bool ours = edge_media_ref_id(ref, name);
     assert(ours);
     mesh_ms until = edge_media_put_upload(core->media, name, file.type, file.size, turn->now.wall, &url);
-    put_link(turn, core, s, id, &url, until, ref);
+    put_link(turn, core, s, id, &url, until, ref, edge_media_is_write_once(core->media));
 }
 
 /* Of what the user may upload in a day this goes off. An API key is not the user's, and has no limit. */
@@ -195,7 +196,7 @@ static void put_download(const mesh_turn *turn, edge_core *core, edge_session *s
         return;
     }
     mesh_ms until = edge_media_put_download(core->media, name, file->content_type, file->name, turn->now.wall, &url);
-    put_link(turn, core, s, id, &url, until, file->ref);
+    put_link(turn, core, s, id, &url, until, file->ref, false);
 }
 
 void edge_media_ask_allowed(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,

@@ -76,6 +76,14 @@ static void put_argument(mesh_buf *query, const char *name, const char *value)
     edge_media_put_escaped(value, query);
 }
 
+static const char *signed_headers(const edge_media_s3_request *r)
+{
+    if (r->type == NULL) {
+        return "host";
+    }
+    return r->write_once ? "content-length;content-type;host;if-none-match" : "content-length;content-type;host";
+}
+
 /* In the order of their bytes, as they are signed. */
 static void put_query(const edge_media_s3 *s3, const edge_media_s3_request *r, signing *s)
 {
@@ -87,7 +95,7 @@ static void put_query(const edge_media_s3 *s3, const edge_media_s3_request *r, s
     put_argument(&s->query, "X-Amz-Credential", credential);
     put_argument(&s->query, "X-Amz-Date", s->time);
     put_argument(&s->query, "X-Amz-Expires", seconds);
-    put_argument(&s->query, "X-Amz-SignedHeaders", r->type != NULL ? "content-length;content-type;host" : "host");
+    put_argument(&s->query, "X-Amz-SignedHeaders", signed_headers(r));
     if (r->list != NULL) {
         put_argument(&s->query, "list-type", "2");
         put_argument(&s->query, "prefix", r->list);
@@ -114,8 +122,8 @@ static void put_canonical_request(const edge_media_s3 *s3, const edge_media_s3_r
     if (r->type != NULL) {
         mesh_buf_printf(out, "content-length:%" PRIu64 "\ncontent-type:%s\n", r->size, r->type);
     }
-    mesh_buf_printf(out, "host:%.*s\n\n%s\nUNSIGNED-PAYLOAD", (int)host_size, host,
-                    r->type != NULL ? "content-length;content-type;host" : "host");
+    mesh_buf_printf(out, "host:%.*s\n%s\n%s\nUNSIGNED-PAYLOAD", (int)host_size, host,
+                    r->write_once ? "if-none-match:*\n" : "", signed_headers(r));
 }
 
 static void put_string_to_sign(const signing *s, const mesh_buf *canonical, mesh_buf *out)

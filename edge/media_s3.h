@@ -30,6 +30,7 @@ typedef struct edge_media_s3_request {
     unsigned seconds; /* ... for so long, at most 7 days */
     const char *type; /* PUT: the client must send these as Content-Type and Content-Length; GET: NULL */
     uint64_t size;
+    bool write_once;     /* PUT with a type: the client must also send `If-None-Match: *` */
     const char *as_type; /* GET: the storage answers with these headers; NULL: as it likes */
     const char *as_disposition;
     const char *list;       /* GET of the bucket: the names that begin so; NULL: this is no list */

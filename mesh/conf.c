@@ -151,6 +151,7 @@ static const mesh_setting settings[] = {
     TEXT("media.s3_url", "", "Bucket of S3-compatible storage to keep them in instead: https://bucket.s3.example."),
     TEXT("media.s3_region", "us-east-1", "Its region."),
     INT("media.s3_clean", "0", 0, 1, "1: what no message names any more is deleted there, and what is past its time."),
+    INT("media.s3_write_once", "0", 0, 1, "1: an upload URL cannot overwrite a file. Clients must send If-None-Match."),
     PATH("media.s3_key_file", "", "File with two lines: the id of the access key for it, and its secret."),
     { "log.level", MESH_SETTING_LEVEL, "info", 0, 0, "debug, info, warn or error." },
 };

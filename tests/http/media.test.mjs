@@ -9,6 +9,8 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Cluster, freePort, parley, run, sleep, until } from '../live/lib/cluster.mjs';
 import { request } from '../live/lib/poller.mjs';
+import { Files } from '../../web/client/files.js';
+import { put as nodePut } from '../../web/client/transport/node_put.js';
 import { noSeaweed, seaweed, standIn } from '../live/lib/storage.mjs';
 
 const servers = [];
@@ -237,6 +239,7 @@ test('files in a bucket', async (t) => {
   const up = await ask(server, 'ann', 'upload', { to: 'bob', content_type: 'image/png', size: 10 });
   assert.equal((await fetch(up.url, { method: 'PUT', body: 'x'.repeat(11), headers: { 'Content-Type': 'image/png' } })).status, 403);
   assert.equal((await fetch(up.url, { method: 'PUT', body: 'x'.repeat(10), headers: { 'Content-Type': 'text/html' } })).status, 403);
+  assert.match(server.log, /media_overwritable/);
   assert.ok(server.log.length > 0 && !server.log.includes(bucket.key.secretAccessKey));
   assert.deepEqual(await bucket.names(), [/\w{32}/.exec(file.ref)[0]]); // without media.s3_clean parley writes nothing there
 });
@@ -329,6 +332,46 @@ test('without the storage no message with a file of it is acked, and nothing is 
   const sent = await ask(server, 'ann', 'send', message);
   assert.equal(sent.type, 'ack');
   assert.ok((await bucket.names()).some((name) => name.endsWith(`.named.0.default~${sent.chat}~default~ann~again`)));
+});
+
+async function rejectsOverwrite(bucket) {
+  const server = await serveBucket(bucket, { PARLEY_MEDIA_S3_WRITE_ONCE: '1' });
+  const up = await ask(server, 'ann', 'upload', { to: 'bob', content_type: 'image/png', size: 5 });
+  assert.equal(up.write_once, true);
+  const put = async (body, headers) => (await fetch(up.url, { method: 'PUT', body, headers: { 'Content-Type': 'image/png', ...headers } })).status;
+  assert.equal(await put('first', { 'If-None-Match': '*' }), 200);
+  assert.equal(await put('other', { 'If-None-Match': '*' }), 412);
+  assert.equal(await put('other', {}), 403);
+  const name = /\w{32}/.exec(up.ref)[0];
+  assert.equal(await (await bucket.ask('GET', `/${name}`)).text(), 'first');
+  await bucket.ask('DELETE', `/${name}`);
+  assert.doesNotMatch(server.log, /media_overwritable/);
+  return server;
+}
+
+test('with s3_write_once an upload URL cannot overwrite its file, and the JavaScript client retries safely', async (t) => {
+  const bucket = await standIn();
+  t.after(() => bucket.stop());
+  const server = await rejectsOverwrite(bucket);
+  let attempts = 0;
+  const losesFirstResponse = async (...request) => {
+    const response = await nodePut(...request);
+    if (++attempts === 1) throw new Error('connection lost');
+    return response;
+  };
+  const request = async (type, { to, contentType, size }) => {
+    const { url, ref, write_once: writeOnce } = await ask(server, 'ann', type, { to, content_type: contentType, size });
+    return { url, ref, writeOnce };
+  };
+  const file = await new Files(bucket.url, request, losesFirstResponse).upload({ to: 'bob' }, Buffer.from('hello'), {});
+  assert.equal(attempts, 2);
+  assert.equal(await (await bucket.ask('GET', `/${/\w{32}/.exec(file.ref)[0]}`)).text(), 'hello');
+});
+
+test('SeaweedFS honours s3_write_once', { skip: noSeaweed }, async () => {
+  const bucket = await weed;
+  assert.ifError(bucket.error);
+  await rejectsOverwrite(bucket);
 });
 
 test('SeaweedFS is cleaned', { skip: noSeaweed }, async () => {

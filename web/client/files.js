@@ -4,7 +4,7 @@ import { ParleyError } from './errors.js';
 
 /**
  * What a platform does: PUT the file, and resolve with the answer whatever its status is. Rejects if there was none.
- * @typedef {(url: string, file: Blob | Uint8Array, options: {type: string, signal: AbortSignal, onSent: (bytes: number) => void}) => Promise<{status: number, text: string}>} Put
+ * @typedef {(url: string, file: Blob | Uint8Array, options: {headers: Record<string, string>, signal: AbortSignal, onSent: (bytes: number) => void}) => Promise<{status: number, text: string}>} Put
  * @typedef {import('./protocol.js').Link} Link
  */
 
@@ -17,6 +17,7 @@ const PAUSE_MAX_MS = 10000;
 const REFUSED = 400; // and up: the file or the link is wrong; from 500 on, and with these, it is worth another try
 const AGAIN = new Set([408, 409, 425, 429]);
 const DENIED = 403; // the link has ended
+const EXISTS = 412; // a write-once URL was used already: an earlier attempt succeeded, but its response was lost
 
 /** @param {number} ms @param {AbortSignal} [signal] */
 const pause = (ms, signal) =>
@@ -60,8 +61,9 @@ export class Files {
     for (let isFirst = true; ; isFirst = false) {
       signal?.throwIfAborted();
       const link = await this.#link({ chat, to, contentType: type, size }, end, signal);
-      const answer = await this.#send(new URL(link.url, this.#server).href, file, { type, end, signal, onProgress: (sent) => onProgress({ sent, size }) });
-      if (answer.status < 300) return { ref: link.ref, name: name ?? /** @type {File} */ (file).name ?? '', contentType: type, size };
+      const headers = { 'Content-Type': type, ...(link.writeOnce && { 'If-None-Match': '*' }) };
+      const answer = await this.#send(new URL(link.url, this.#server).href, file, { headers, end, signal, onProgress: (sent) => onProgress({ sent, size }) });
+      if (answer.status < 300 || (link.writeOnce && answer.status === EXISTS)) return { ref: link.ref, name: name ?? /** @type {File} */ (file).name ?? '', contentType: type, size };
       if (answer.status !== DENIED || !isFirst) throw errorOf(answer);
     }
   }
@@ -80,10 +82,10 @@ export class Files {
   }
 
   // By one link, until there is an answer that counts, or the time is over.
-  /** @param {string} url @param {Blob | Uint8Array} file @param {{type: string, end: number, signal?: AbortSignal, onProgress: (sent: number) => void}} options */
-  async #send(url, file, { type, end, signal, onProgress }) {
+  /** @param {string} url @param {Blob | Uint8Array} file @param {{headers: Record<string, string>, end: number, signal?: AbortSignal, onProgress: (sent: number) => void}} options */
+  async #send(url, file, { headers, end, signal, onProgress }) {
     for (let n = 0; ; n++) {
-      const answer = await this.#try(url, file, type, signal, onProgress);
+      const answer = await this.#try(url, file, headers, signal, onProgress);
       signal?.throwIfAborted();
       const isFull = answer?.text.includes('disk_full');
       if (answer && (answer.status < REFUSED || isFull || (answer.status < 500 && !AGAIN.has(answer.status)))) return answer;
@@ -94,8 +96,8 @@ export class Files {
     }
   }
 
-  /** @param {string} url @param {Blob | Uint8Array} file @param {string} type @param {AbortSignal | undefined} signal @param {(sent: number) => void} onProgress */
-  async #try(url, file, type, signal, onProgress) {
+  /** @param {string} url @param {Blob | Uint8Array} file @param {Record<string, string>} headers @param {AbortSignal | undefined} signal @param {(sent: number) => void} onProgress */
+  async #try(url, file, headers, signal, onProgress) {
     const own = new AbortController();
     const stop = () => own.abort();
     let timer = setTimeout(stop, STALLED_MS);
@@ -106,7 +108,7 @@ export class Files {
     };
     signal?.addEventListener('abort', stop);
     try {
-      return await this.#put(url, file, { type, signal: own.signal, onSent });
+      return await this.#put(url, file, { headers, signal: own.signal, onSent });
     } catch {
       return undefined; // no connection, or it broke
     } finally {

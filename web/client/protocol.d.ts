@@ -194,7 +194,7 @@ export interface Limits {
   /** Without an answer, in one session. */
   requests?: number;
 }
-export interface Link { url: string; untilMs?: number; ref: string }
+export interface Link { url: string; untilMs?: number; ref: string; writeOnce?: boolean }
 export interface Welcome {
   session: string;
   user: string;

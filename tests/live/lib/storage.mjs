@@ -76,6 +76,7 @@ export async function standIn() {
     const name = decodeURIComponent(url.pathname.slice('/files/'.length));
     if (bucket.down) return answer.writeHead(503).end();
     if (!isSigned(asked, url)) return answer.writeHead(403).end();
+    if (asked.method === 'PUT' && asked.headers['if-none-match'] === '*' && objects.has(name)) return answer.writeHead(412).end();
     if (asked.method === 'PUT') objects.set(name, Buffer.concat(pieces));
     if (asked.method === 'DELETE') return answer.writeHead(objects.delete(name) ? 204 : 404).end();
     if (asked.method === 'PUT') return answer.end();

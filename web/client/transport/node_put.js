@@ -13,10 +13,10 @@ async function* pieces(file, size) {
 }
 
 /** @type {import('../files.js').Put} */
-export const put = (url, file, { type, signal, onSent }) =>
+export const put = (url, file, { headers: given, signal, onSent }) =>
   new Promise((done, fail) => {
     const size = file instanceof Uint8Array ? file.byteLength : file.size;
-    const headers = { 'Content-Type': type, 'Content-Length': size };
+    const headers = { ...given, 'Content-Length': size };
     let isAnswered = false; // an answer may come before all is sent, and the server hangs up then
     const lose = (/** @type {unknown} */ error) => isAnswered || fail(error);
     const request = (url.startsWith('https:') ? secure : plain)(url, { method: 'PUT', headers, signal }, async (response) => {

@@ -2,13 +2,13 @@
 // it goes.
 
 /** @type {import('../files.js').Put} */
-export const put = (url, file, { type, signal, onSent }) =>
+export const put = (url, file, { headers, signal, onSent }) =>
   new Promise((done, fail) => {
     const request = new XMLHttpRequest();
     const stop = () => request.abort();
     const over = () => signal.removeEventListener('abort', stop);
     request.open('PUT', url);
-    request.setRequestHeader('Content-Type', type);
+    for (const [name, value] of Object.entries(headers)) request.setRequestHeader(name, value);
     request.upload.onprogress = ({ loaded }) => onSent(loaded);
     request.onload = () => (over(), done({ status: request.status, text: request.responseText }));
     request.onerror = request.onabort = () => (over(), fail(new TypeError('no connection')));
