@@ -18,8 +18,12 @@
 #define LIST_CHATS 200u /* of a page; no store sends more */
 #define LIST_BYTES (256u * 1024)
 #define LIST_ELEMENTS 4096u
-#define PREVIEW_BYTES 256u  /* of a body, where the list would pass the two limits above */
-#define SUMMARY_BYTES 3072u /* of a summary with such a body; what a store sends is shorter */
+#define PREVIEW_BYTES 256u   /* of a body, where the list would pass the two limits above */
+#define SUMMARY_BYTES 3072u  /* of a summary with such a body; what a store sends is shorter */
+#define SUMMARY_ELEMENTS 14u /* of a summary with such a body, not counting its pins */
+#define LIST_PINS 5000u      /* A store lists at most 100 chats, with at most 50 pinned messages each. */
+static_assert(LIST_ELEMENTS <= LIST_PINS && LIST_PINS + LIST_CHATS * (SUMMARY_ELEMENTS + 1) + 1 <= MESH_WIRE_ELEMENTS,
+              "a full list must pass mesh_wire_unpack");
 
 /* The first step. msg: a UserChats, with its asker's corr, trace and ttl_ms. */
 static router_request *ask_rows(const mesh_turn *turn, router_core *core, Mesh__Msg *msg, mesh_peer from)
@@ -180,14 +184,23 @@ static int compare_newest(const void *a, const void *b)
     return (x < y) - (x > y);
 }
 
-/* Counted as mesh/wire.c does, without the summary and its entry themselves. */
-static size_t elements_of(const Mesh__Summary *s)
+/* Counts the elements inside a message as mesh/wire.c does. The message type must not have a oneof. */
+static size_t elements_of(const ProtobufCMessage *message)
 {
-    size_t n = s->base.n_unknown_fields;
-    if (s->last) {
-        n += s->last->base.n_unknown_fields + s->last->n_users + s->last->n_user_names + s->last->n_attachments;
-        for (size_t i = 0; i < s->last->n_attachments; i++) {
-            n += s->last->attachments[i]->base.n_unknown_fields;
+    const char *base = (const char *)message;
+    size_t n = message->n_unknown_fields;
+    for (unsigned i = 0; i < message->descriptor->n_fields; i++) {
+        const ProtobufCFieldDescriptor *field = &message->descriptor->fields[i];
+        const void *value = base + field->offset;
+        bool nested = field->type == PROTOBUF_C_TYPE_MESSAGE;
+        if (field->label == PROTOBUF_C_LABEL_REPEATED) {
+            size_t count = *(const size_t *)(const void *)(base + field->quantifier_offset);
+            n += count;
+            for (size_t j = 0; nested && j < count; j++) {
+                n += elements_of((*(ProtobufCMessage * *const *)value)[j]);
+            }
+        } else if (nested && *(ProtobufCMessage *const *)value != NULL) {
+            n += 1 + elements_of(*(ProtobufCMessage *const *)value);
         }
     }
     return n;
@@ -196,7 +209,7 @@ static size_t elements_of(const Mesh__Summary *s)
 static void cut_entry(Mesh__Entry *last)
 {
     last->base.n_unknown_fields = 0;
-    last->n_users = last->n_user_names = last->n_attachments = 0;
+    last->n_users = last->n_user_names = last->n_attachments = last->n_mentions = last->n_reactions = 0;
     size_t size = mesh_min(last->body.len, PREVIEW_BYTES);
     while (size > 0 && size < last->body.len && (last->body.data[size] & 0xc0) == 0x80) {
         size--; /* do not cut within a UTF-8 character */
@@ -204,16 +217,31 @@ static void cut_entry(Mesh__Entry *last)
     last->body.len = size;
 }
 
+/* Pins are never truncated, so they are counted first. A summary whose pins exceed LIST_PINS is malformed. */
+static size_t count_pins(router_core *core, Mesh__ChatList *list)
+{
+    size_t pins = 0;
+    for (size_t i = 0; i < list->n_chats; i++) {
+        Mesh__Summary *s = list->chats[i];
+        if (pins + s->n_pinned > LIST_PINS) {
+            set_unavailable(s, s->chat, s->inbox_seq);
+            mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
+        }
+        pins += s->n_pinned;
+    }
+    return pins;
+}
+
 /* Each shard's answer is within a page's limits, but the joined list may not be. From the summary that passes them on,
  * bodies are cut to previews, so that the list fits into one message whatever the shards sent. */
 static void shorten(router_core *core, Mesh__ChatList *list)
 {
     size_t bytes = 0;
-    size_t elements = 0;
+    size_t elements = count_pins(core, list);
     for (size_t i = 0; i < list->n_chats; i++) {
         Mesh__Summary *s = list->chats[i];
         bytes += mesh_wire_size(s);
-        elements += elements_of(s);
+        elements += elements_of(&s->base) - s->n_pinned;
         if (bytes <= LIST_BYTES && elements <= LIST_ELEMENTS) {
             continue;
         }
@@ -221,7 +249,7 @@ static void shorten(router_core *core, Mesh__ChatList *list)
         if (s->last) {
             cut_entry(s->last);
         }
-        if (mesh_wire_size(s) > SUMMARY_BYTES) {
+        if (mesh_wire_size(s) > SUMMARY_BYTES || elements_of(&s->base) - s->n_pinned > SUMMARY_ELEMENTS) {
             set_unavailable(s, s->chat, s->inbox_seq);
             mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
         }

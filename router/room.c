@@ -118,11 +118,17 @@ static bool agrees(const Mesh__Msg *answer)
            (answer->body_case == MESH__MSG__BODY_FAULT && answer->fault->code == FAULT_MALFORMED);
 }
 
-/* The request that the chat's store refused, and whom it names. */
+/* The request that the chat's store refused, and whom it names. Returns NULL if the request exceeds the
+ * limits of mesh/wire.h, which is possible after router/forward.c has added content from a store. */
 static Mesh__Msg *refused_request(const mesh_turn *turn, const router_request *req, const Mesh__Fault *fault,
                                   const Mesh__Room **open)
 {
-    Mesh__Msg *request = unpack_own(turn->arena, &mesh__msg__descriptor, req->kept, req->kept_size);
+    ProtobufCMessage *message;
+    mesh_slice kept = { req->kept, req->kept_size };
+    if (mesh_wire_unpack(&mesh__msg__descriptor, kept, turn->arena, &message) != MESH_OK) {
+        return NULL;
+    }
+    Mesh__Msg *request = (Mesh__Msg *)message;
     Mesh__Room *room = mesh_arena_alloc(turn->arena, sizeof *room);
     mesh__room__init(room);
     room->by = (char *)(uintptr_t)router_day_user(request);
@@ -138,7 +144,7 @@ static Mesh__Msg *refused_request(const mesh_turn *turn, const router_request *r
 const Mesh__Msg *router_room_next(const mesh_turn *turn, router_core *core, const router_request *req,
                                   const Mesh__Msg *answer)
 {
-    const Mesh__Room *open;
+    const Mesh__Room *open = NULL;
     bool begins = req->kind != ROUTER_ROOM;
     if (!begins && !agrees(answer)) {
         router_ask_answer(turn, core, req, answer);
@@ -147,7 +153,7 @@ const Mesh__Msg *router_room_next(const mesh_turn *turn, router_core *core, cons
     Mesh__Msg *request =
         begins ? refused_request(turn, req, answer->fault, &open) : held_request(turn->arena, req, &open);
     Mesh__Spend spend = MESH__SPEND__INIT;
-    if (begins && (!all_valid(open) || (open->n_users == 0 && request->begin == NULL))) {
+    if (request == NULL || (begins && (!all_valid(open) || (open->n_users == 0 && request->begin == NULL)))) {
         mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
         router_ask_fault(turn, core, req->from, req->from_corr, req->trace, FAULT_UNAVAILABLE);
         return NULL;

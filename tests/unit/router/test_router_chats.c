@@ -408,6 +408,88 @@ static void a_dead_shard_leaves_room_for_the_others(void **state)
     assert_int_equal(metric_of(f, "parley_router_busy_total"), 3);
 }
 
+/* Each chat has 50 pinned messages, and its last message has 50 mentions. */
+static void tell_busy_heads(fixture *f, mesh_peer store, const Mesh__Msg *ask)
+{
+    uint64_t pinned[50] = { 0 };
+    char *mentions[50];
+    Mesh__Entry last = MESH__ENTRY__INIT;
+    Mesh__Summary summaries[50];
+    Mesh__Summary *list[50];
+    Mesh__ChatList chats = MESH__CHAT_LIST__INIT;
+    last.mentions = mentions;
+    for (; last.n_mentions < 50; last.n_mentions++) {
+        mentions[last.n_mentions] = "default/u";
+    }
+    chats.chats = list;
+    for (size_t i = 0; i < ask->heads->n_chats; i++, chats.n_chats++) {
+        mesh__summary__init(list[i] = &summaries[i]);
+        summaries[i].chat = ask->heads->chats[i]->chat;
+        summaries[i].inbox_seq = ask->heads->chats[i]->inbox_seq;
+        summaries[i].last = &last;
+        summaries[i].pinned = pinned;
+        summaries[i].n_pinned = 50;
+    }
+    MESH_MSG(msg, CHAT_LIST, chat_list, &chats);
+    msg.corr = ask->corr;
+    say(f, store, &msg);
+}
+
+/* The responses of the first two shards have more than MESH_WIRE_ELEMENTS together. */
+static void pins_and_mentions_count_towards_the_element_limit(void **state)
+{
+    enum { CHATS = 99 };
+    fixture *f = *state;
+    Mesh__HeadAsk rows[CHATS];
+    Mesh__HeadAsk *list[CHATS];
+    Mesh__UserChatPage page = MESH__USER_CHAT_PAGE__INIT;
+    for (unsigned i = 0; i < CHATS; i++) {
+        mesh__head_ask__init(list[i] = &rows[i]);
+        rows[i].chat = shards_rig_id(f, "g:", i == CHATS - 1 ? 0 : 1 + i % 2, i / 2);
+        rows[i].inbox_seq = CHATS - i;
+    }
+    page.chats = list;
+    page.n_chats = CHATS;
+    ask_list(f, TTL_MS, 0);
+    MESH_MSG(answer, USER_CHAT_PAGE, user_chat_page, &page);
+    answer.corr = router_only(f, S1, MESH__MSG__BODY_USER_CHATS)->corr;
+    say(f, S1, &answer);
+    const Mesh__Msg *zero = router_only(f, S0A, MESH__MSG__BODY_HEADS);
+    const Mesh__Msg *one = router_only(f, S1, MESH__MSG__BODY_HEADS);
+    const Mesh__Msg *two = router_only(f, S2, MESH__MSG__BODY_HEADS);
+    tell_busy_heads(f, S1, one);
+    tell_busy_heads(f, S2, two);
+    tell_busy_heads(f, S0A, zero);
+    const Mesh__ChatList *got = router_only(f, EDGE, MESH__MSG__BODY_CHAT_LIST)->chat_list;
+    assert_int_equal(got->n_chats, CHATS);
+    for (size_t i = 0; i < CHATS; i++) {
+        assert_int_equal(got->chats[i]->n_pinned, 50);
+        assert_int_equal(got->chats[i]->last->n_mentions, 0);
+    }
+    assert_int_equal(metric_of(f, "parley_router_malformed_total"), 0);
+}
+
+static void a_summary_with_too_many_pins_is_rejected(void **state)
+{
+    static uint64_t pinned[MESH_WIRE_ELEMENTS - 2];
+    fixture *f = *state;
+    char *chats[] = { chat_at(f, 1) };
+    list_of(f, TTL_MS, 0, chats, 1);
+    Mesh__Summary summary = MESH__SUMMARY__INIT;
+    summary.chat = chats[0];
+    summary.inbox_seq = 90;
+    summary.pinned = pinned;
+    summary.n_pinned = sizeof pinned / sizeof *pinned;
+    Mesh__ChatList list = MESH__CHAT_LIST__INIT;
+    list.chats = (Mesh__Summary *[]){ &summary };
+    list.n_chats = 1;
+    MESH_MSG(msg, CHAT_LIST, chat_list, &list);
+    msg.corr = router_only(f, S1, MESH__MSG__BODY_HEADS)->corr;
+    say(f, S1, &msg);
+    expect_answer(f, chats, "?");
+    assert_int_equal(metric_of(f, "parley_router_malformed_total"), 1);
+}
+
 #define STORY(name) cmocka_unit_test_setup_teardown(name, shards_rig_setup, router_teardown)
 int main(void)
 {
@@ -424,6 +506,8 @@ int main(void)
         STORY(a_list_is_bounded_in_elements),
         STORY(a_new_device_is_welcomed_without_them),
         STORY(a_dead_shard_leaves_room_for_the_others),
+        STORY(a_summary_with_too_many_pins_is_rejected),
+        STORY(pins_and_mentions_count_towards_the_element_limit),
     };
     return cmocka_run_group_tests_name("router chats", tests, NULL, NULL);
 }

@@ -229,6 +229,59 @@ static void a_day_that_is_over_ends_it(void **state)
     assert_int_equal(answer->fault->day, MESH__SPEND_KIND__SPEND_PEOPLE);
 }
 
+/* The router adds the original's attachments to a forward, which can take it beyond MESH_WIRE_ELEMENTS. */
+static void an_oversized_forward_is_rejected(void **state)
+{
+    fixture *f = *state;
+    Mesh__Forwarded original = MESH__FORWARDED__INIT;
+    original.chat = shards_rig_id(f, "g:", 1, 0);
+    original.seq = 1;
+    Mesh__Send send = MESH__SEND__INIT;
+    send.user = shards_rig_id(f, "u", 0, 0);
+    send.chat = shards_rig_id(f, "g:", 2, 0);
+    send.forwarded = &original;
+    send.mentions = &send.user;
+    send.n_mentions = 1;
+    MESH_MSG(request, SEND_MORE, send_more, &send);
+    request.key = send.chat;
+    request.corr = 9;
+    say(f, EDGE, &request);
+
+    Mesh__Attachment file = MESH__ATTACHMENT__INIT;
+    Mesh__Entry entry = MESH__ENTRY__INIT;
+    entry.seq = 1;
+    entry.kind = MESH__ENTRY_KIND__ENTRY_TEXT;
+    entry.attachments = mesh_arena_alloc(f->arena, MESH_WIRE_ELEMENTS * sizeof *entry.attachments);
+    while (entry.n_attachments < MESH_WIRE_ELEMENTS - 2) { /* the page and the entry count, too */
+        entry.attachments[entry.n_attachments++] = &file;
+    }
+    Mesh__Page page = MESH__PAGE__INIT;
+    page.entries = (Mesh__Entry *[]){ &entry };
+    page.n_entries = 1;
+    MESH_MSG(read, PAGE, page, &page);
+    read.corr = router_only(f, S1, MESH__MSG__BODY_HISTORY)->corr;
+    /* The rig cannot unpack the request that results, so take its corr from the frame: it is the first field. */
+    router_core_message(f->core, S1, &read, (mesh_slice){ NULL, 0 }, f->now, f->out);
+    mesh_peer to;
+    mesh_buf frame = { 0 };
+    do {
+        mesh_buf_fini(&frame);
+        assert_true(mesh_out_take(f->out, &to, &frame));
+    } while (to != S2);
+    const uint8_t *corr = frame.data + 1 + 4 + 1; /* behind the version, the length and the tag */
+
+    Mesh__Fault fault = MESH__FAULT__INIT;
+    fault.code = FAULT_ASK_ROOM;
+    fault.users = &send.user;
+    fault.n_users = 1;
+    MESH_MSG(answer, FAULT, fault, &fault);
+    answer.corr = mesh_get_u32le(corr) | (uint64_t)mesh_get_u32le(corr + 4) << 32;
+    mesh_buf_fini(&frame);
+    say(f, S2, &answer);
+    assert_int_equal(router_only(f, EDGE, MESH__MSG__BODY_FAULT)->fault->code, FAULT_UNAVAILABLE);
+    assert_int_equal(metric_of(f, "parley_router_malformed_total"), 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -240,6 +293,7 @@ int main(void)
         STORY(a_repeated_request_is_the_same_to_the_users_store),
         STORY(an_upgrade_refuses_nobody),
         STORY(a_day_that_is_over_ends_it),
+        STORY(an_oversized_forward_is_rejected),
     };
     return cmocka_run_group_tests_name("router room", tests, NULL, NULL);
 }
