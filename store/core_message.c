@@ -317,6 +317,9 @@ static void on_push_ask(store_core *core, mesh_peer from, const Mesh__Msg *msg)
         store_core_refuse(core, from, msg, FAULT_NOT_LEADER);
     } else if (!mesh_qid_valid(msg->push_ask->user) || !store_fsm_owns_id(core->fsm, msg->push_ask->user)) {
         store_core_refuse(core, from, msg, FAULT_NOT_FOUND);
+    } else if (msg->push_ask->seq > 0 && !mesh_qid_valid(msg->push_ask->chat)) {
+        mesh_stats_add(core->stats, STORE_M_BAD_MESSAGES, 1);
+        store_core_refuse(core, from, msg, FAULT_MALFORMED);
     } else {
         store_core_push_ask(core, from, msg);
     }

@@ -219,6 +219,10 @@ static bool check_erasing(const Mesh__Marks *m, const char *to)
 /* A chat gets marks of a user, a user marks of a chat or a person, or the rest of a sweep. */
 static bool check_mark(const Mesh__Marks *m, const char *to)
 {
+    /* These two can become part of a key even in kinds of marks that do not normally use them. */
+    if (!short_string(m->chat, MESH_QID_MAX) || !short_string(m->person, MESH_QID_MAX)) {
+        return false;
+    }
     if (m->claim != NULL) {
         return check_claim(m, to);
     }

@@ -88,6 +88,9 @@ static bool is_stranger(store_fsm *fsm, const store_user *user, const char *pers
     Store__UserChatRow row;
     store_key key;
     mesh_qid chat;
+    if (strncmp(user->id, person, strcspn(user->id, "/") + 1) != 0) {
+        return true; /* The entry came from another node. Users of different tenants have no direct chat. */
+    }
     mesh_id_direct(user->id, person, &chat);
     store_key_user_chat(&key, user->slot, user->id, chat.s);
     if (store_fsm_user_chat(fsm, fsm->arena, &key, false, &row) != MESH_OK) {
