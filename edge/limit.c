@@ -10,7 +10,9 @@ void edge_limit_init(edge_limit *limit, int64_t burst, mesh_ms now)
 
 bool edge_limit_has(edge_limit *limit, int64_t rate, int64_t burst, int64_t cost, mesh_ms now, uint32_t *after_ms)
 {
-    assert(rate > 0 && burst > 0 && now >= limit->at);
+    assert(rate > 0 && burst > 0);
+    /* The time of a turn can be earlier than the time of input that was handled during it. */
+    now = now > limit->at ? now : limit->at;
     /* rate per second is exactly rate thousandths per millisecond */
     int64_t full = burst * 1000;
     mesh_ms passed = now - limit->at;

@@ -1,5 +1,6 @@
 /* What a user's requests cost, and that all of the user's sessions pay from one account. */
 #include "edge/account.h"
+#include "edge/limit.h"
 #include "tests/rig/edge_rig.h"
 
 enum { RATE = 100, BURST = 500 }; /* of the config's defaults */
@@ -259,14 +260,34 @@ static void what_waits_for_a_device_costs(void **state)
     assert_in_range(connect_all(*state, 5000), BURST / 120, BURST / 120 + 1);
 }
 
+/* The shell reads the clock once per turn, and again for input that arrives during the turn. */
+static void a_limit_accepts_an_earlier_time(void **state)
+{
+    (void)state;
+    edge_limit limit;
+    uint32_t after_ms;
+    edge_limit_init(&limit, 2, 1000);
+    assert_true(edge_limit_take(&limit, 1000, 2, EDGE_LIMIT_REQUEST, 1000, &after_ms));
+    assert_true(edge_limit_take(&limit, 1000, 2, EDGE_LIMIT_REQUEST, 999, &after_ms));
+    assert_false(
+        edge_limit_take(&limit, 1000, 2, EDGE_LIMIT_REQUEST, 1000, &after_ms)); /* no millisecond counts twice */
+    assert_true(edge_limit_take(&limit, 1000, 2, EDGE_LIMIT_REQUEST, 1001, &after_ms));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        WORLD(a_message_costs_one), WORLD(sessions_share_an_account),
-        WORLD(edges_share_a_rate),  WORLD(who_reconnects_finds_the_account),
-        WORLD(members_cost),        WORLD(bytes_cost),
-        WORLD(what_is_read_costs),  WORLD(ten_tabs_come_in_at_once),
-        WORLD(logins_cost),         WORLD(what_waits_for_a_device_costs),
+        WORLD(a_message_costs_one),
+        WORLD(sessions_share_an_account),
+        WORLD(edges_share_a_rate),
+        WORLD(who_reconnects_finds_the_account),
+        WORLD(members_cost),
+        WORLD(bytes_cost),
+        WORLD(what_is_read_costs),
+        WORLD(ten_tabs_come_in_at_once),
+        WORLD(logins_cost),
+        WORLD(what_waits_for_a_device_costs),
+        cmocka_unit_test(a_limit_accepts_an_earlier_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
