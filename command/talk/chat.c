@@ -170,10 +170,12 @@ static void disown(talk_chat *chat, const char *msg_id)
 
 talk_room *talk_chat_room(talk_chat *chat, const char *id)
 {
-    talk_room *room = mesh_table_get(chat->rooms, mesh_table_str(id));
+    char key[MESH_ID_MAX + 1]; /* The server may send a longer ID, so look up the truncated form that is stored. */
+    snprintf(key, sizeof key, "%s", id);
+    talk_room *room = mesh_table_get(chat->rooms, mesh_table_str(key));
     if (!room) {
         room = mesh_alloc(sizeof *room);
-        snprintf(room->id, sizeof room->id, "%s", id);
+        snprintf(room->id, sizeof room->id, "%s", key);
         room->name = mesh_strdup(id);
         mesh_table_put(chat->rooms, mesh_table_str(room->id), room);
     }

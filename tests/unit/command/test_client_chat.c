@@ -423,6 +423,25 @@ static int sit_at_a_terminal(void **state)
     return 0;
 }
 
+static void an_overlong_chat_id_from_the_server_is_truncated(void **state)
+{
+    desk *d = *state;
+    char id[MESH_ID_MAX + 2] = "";
+    memset(id, 'g', MESH_ID_MAX + 1);
+    Client__Summary summary = CLIENT__SUMMARY__INIT;
+    summary.chat = id;
+    Client__Resync resync = CLIENT__RESYNC__INIT;
+    resync.era = ERA;
+    resync.chats = (Client__Summary *[]){ &summary };
+    resync.n_chats = 1;
+    Client__Event event = CLIENT__EVENT__INIT;
+    event.body_case = CLIENT__EVENT__BODY_RESYNC;
+    event.resync = &resync;
+    input(&d->f, &event);
+    input(&d->f, &event);
+    assert_int_equal(mesh_table_size(d->chat->rooms), 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -438,6 +457,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_person_leaves_a_chat_that_does_not_answer, sit_at_a_terminal, stand_up),
         cmocka_unit_test_setup_teardown(tab_completes_what_is_clear, sit_at_a_terminal, stand_up),
         cmocka_unit_test_setup_teardown(the_list_tells_time_or_day, sit_at_a_terminal, stand_up),
+        cmocka_unit_test_setup_teardown(an_overlong_chat_id_from_the_server_is_truncated, sit_down, stand_up),
     };
     return cmocka_run_group_tests_name("client chat", tests, NULL, NULL);
 }
