@@ -89,8 +89,14 @@ edge_right edge_api_right_of(Client__Request__BodyCase body)
 
 edge_right edge_api_right_for(const Client__Request *request)
 {
-    bool past = request->body_case == CLIENT__REQUEST__BODY_SEND && request->send->ts_ms != 0;
-    return past ? EDGE_RIGHT_IMPORT : edge_api_right_of(request->body_case);
+    if (request->body_case != CLIENT__REQUEST__BODY_SEND) {
+        return edge_api_right_of(request->body_case);
+    }
+    unsigned rights = request->send->ts_ms != 0 ? EDGE_RIGHT_IMPORT : EDGE_RIGHT_SEND;
+    if (request->send->forward != NULL) {
+        rights |= EDGE_RIGHT_READ; /* the caller chooses who receives the copy */
+    }
+    return (edge_right)rights;
 }
 
 const char *edge_api_right_name(edge_right right)

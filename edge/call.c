@@ -139,7 +139,7 @@ static void take_by_token(const mesh_turn *turn, edge_core *core, edge_session *
 static bool bears_name(const edge_session *s, const Client__Request *request)
 {
     edge_right right = edge_api_right_for(request);
-    return s->name == NULL && (right == EDGE_RIGHT_SEND || right == EDGE_RIGHT_MANAGE);
+    return s->name == NULL && ((unsigned)right & (EDGE_RIGHT_SEND | EDGE_RIGHT_MANAGE)) != 0;
 }
 
 static void take_by_key(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_call *call)

@@ -295,8 +295,8 @@ static void send_on(const mesh_turn *turn, edge_core *core, edge_session *s, con
 /* False: answered with an error. */
 static bool may(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__Request *r)
 {
-    edge_right right = edge_api_right_for(r);
-    if (((unsigned)right & ~s->rights) == 0) {
+    edge_right right = (edge_right)((unsigned)edge_api_right_for(r) & ~s->rights); /* the missing rights */
+    if (right == EDGE_RIGHT_NONE) {
         return true;
     }
     char why[96] = "this token is read_only: it changes nothing that others see";

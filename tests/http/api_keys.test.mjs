@@ -127,6 +127,24 @@ test('a key does what its rights say, and nothing else', async () => {
   }
 });
 
+test('forwarding needs the right to read as well as the right to send', async () => {
+  const { chat, seq } = await good(keys.all, 'send', { as: 'ann', to: 'shop', client_msg_id: 'f-1', body: 'my address' });
+  const forward = { to: 'eve', client_msg_id: 'f-2', forward: { chat, seq } };
+  for (const [key, fields, right] of [
+    [keys.bot, forward, 'read'],
+    [keys.reader, { ...forward, as: 'shop' }, 'send'],
+    [keys.all, { ...forward, as: 'shop', ts_ms: Date.UTC(2019, 0, 1) }, 'import'],
+  ]) {
+    const { status, message } = await ask(key, 'send', fields);
+    assert.deepEqual([status, message], [403, `this API key lacks the right \`${right}\``]);
+  }
+  await good(keys.all, 'profile', { as: 'shop', name: 'The shop' });
+  const ack = await good(keys.all, 'send', { ...forward, as: 'shop' });
+  const { messages } = await good(keys.reader, 'history', undefined, `?as=eve&chat=${encodeURIComponent(ack.chat)}`);
+  assert.ok(!ack.dup);
+  assert.deepEqual(messages.map(({ sender_name, body }) => [sender_name, body]), [['The shop', 'my address']]);
+});
+
 test('the key itself stands in no file and no log', () => {
   const text = readFileSync(file, 'utf8');
   for (const key of Object.values(keys)) {
