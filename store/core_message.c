@@ -6,6 +6,7 @@
 #include "mesh/log.h"
 #include "mesh/version.h"
 #include "store/apply/check.h"
+#include "store/apply/former.h"
 #include "store/apply/metrics.h"
 #include "store/apply/push.h"
 #include "store/apply/reports.h"
@@ -179,6 +180,7 @@ static void on_write(store_core *core, mesh_peer from, const Mesh__Msg *msg, mes
     }
     mesh_fault fault = store_check_content(msg);
     fault = fault == FAULT_NONE ? may_write(core, msg) : fault;
+    fault = fault == FAULT_NONE && store_former_rejects(core->fsm, msg) ? FAULT_NOT_FOUND : fault;
     if (fault == FAULT_NONE) {
         mesh_ms until = msg->ttl_ms > 0 ? core->now.mono + (mesh_ms)msg->ttl_ms : MESH_NEVER;
         store_waiter waiter = { from, msg->corr, until, store_fsm_more(msg) };

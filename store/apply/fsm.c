@@ -18,6 +18,7 @@
 #include "store/apply/check.h"
 #include "store/apply/erase.h"
 #include "store/apply/expire.h"
+#include "store/apply/former.h"
 #include "store/apply/fsm_kinds.h"
 #include "store/apply/hook.h"
 #include "store/apply/marks.h"
@@ -102,6 +103,7 @@ static void apply_message(store_fsm *fsm, const Mesh__Msg *msg, store_fsm_kind k
         fsm->over = NULL;
         fsm->known = msg->known && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
         kind.handler(fsm, msg, answer);
+        store_former_limit_ack(fsm, msg, answer);
         if (answer->body_case == MESH__MSG__BODY_FAULT &&
             (answer->fault->code == FAULT_ASK_ROOM || answer->fault->code == FAULT_NO_SUCH_USER)) {
             answer->fault->users = fsm->strangers;

@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "store/apply/former.h"
 #include "store/apply/people.h"
 
 /* The first bytes of a text. It is not cut within a character. */
@@ -128,6 +129,7 @@ void store_present_withhold(mesh_arena *arena, Mesh__Entry *entry, uint64_t upto
 void store_present_former(mesh_arena *arena, Mesh__Entry *entry, uint64_t end)
 {
     store_present_withhold(arena, entry, end);
+    store_former_hide_edit_time(entry, end);
     entry->n_reactions = 0;
     entry->replies = 0;
     entry->n_user_names = 0;

@@ -9,6 +9,7 @@
 #include "mesh/content.h"
 #include "mesh/num.h"
 #include "store/apply/expire.h"
+#include "store/apply/former.h"
 #include "store/apply/known.h"
 #include "store/apply/metrics.h"
 #include "store/apply/notes.h"
@@ -251,6 +252,20 @@ static mesh_err fill_entry(store_fsm *fsm, mesh_arena *arena, const char *user, 
     return err;
 }
 
+/* If the text of an edited message is withheld from the user, so is the time of the edit. */
+static mesh_err hide_edit_time(store_fsm *fsm, mesh_arena *arena, const char *user, Mesh__Entry *entry)
+{
+    uint64_t last, ignored;
+    if (entry->edited_seq == 0 || entry->body.len > 0) {
+        return MESH_OK;
+    }
+    mesh_err err = store_fsm_position(fsm, arena, fsm->slot, user, entry->chat, &last, &ignored);
+    if (err == MESH_OK) {
+        store_former_hide_edit_time(entry, last);
+    }
+    return err;
+}
+
 static mesh_err read_rows(store_fsm *fsm, mesh_arena *arena, const Mesh__InboxRead *ask, size_t limit,
                           Mesh__InboxPage *page)
 {
@@ -272,6 +287,7 @@ static mesh_err read_rows(store_fsm *fsm, mesh_arena *arena, const Mesh__InboxRe
         Mesh__Entry *entry = (Mesh__Entry *)message;
         bool elsewhere = entry->body_elsewhere;
         err = fill_entry(fsm, arena, ask->user, &entry);
+        err = err == MESH_OK ? hide_edit_time(fsm, arena, ask->user, entry) : err;
         entry->before = 0;
         if (err != MESH_OK) {
             break;

@@ -1,0 +1,64 @@
+/* store/apply/former.c: limits what former members learn from responses. Called by store/core_message.c before a write
+ * is logged, by store/apply/fsm.c after it is applied, and by the reads. */
+#include "store/apply/former.h"
+
+#include "mesh/num.h"
+
+static bool is_change(const Mesh__Msg *msg)
+{
+    return msg->body_case == MESH__MSG__BODY_CHANGE || msg->body_case == MESH__MSG__BODY_CHANGE_JUDGED;
+}
+
+bool store_former_rejects(store_fsm *fsm, const Mesh__Msg *msg)
+{
+    store_chat *chat;
+    if (!is_change(msg) || msg->change->op != MESH__CHANGE_OP__CHANGE_HIDE ||
+        store_chats_get(fsm->chats, msg->change->chat, &chat) != MESH_OK) {
+        return false;
+    }
+    const store_member *member = store_chat_member(chat, msg->change->user);
+    bool rejects =
+        member != NULL && !store_member_present(member) && msg->change->seq > store_member_end(member, chat->head_seq);
+    store_fsm_evict(fsm);
+    return rejects;
+}
+
+/* The user of a request that can succeed without creating an entry. NULL: the ack names the user's own entry. */
+static const char *user_of(const Mesh__Msg *msg)
+{
+    if (msg->body_case == MESH__MSG__BODY_CHAT_EDIT || msg->body_case == MESH__MSG__BODY_CHAT_EDIT_MORE) {
+        return msg->chat_edit->user;
+    }
+    if (msg->body_case == MESH__MSG__BODY_CHAT_CREATE) {
+        return msg->chat_create->user;
+    }
+    return is_change(msg) ? msg->change->user : NULL;
+}
+
+void store_former_limit_ack(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
+{
+    store_chat *chat;
+    Mesh__Entry *entry;
+    const char *user = answer->body_case == MESH__MSG__BODY_SENT && answer->sent->dup ? user_of(msg) : NULL;
+    if (user == NULL || store_chats_get(fsm->chats, answer->sent->chat, &chat) != MESH_OK) {
+        return;
+    }
+    Mesh__Sent *sent = answer->sent;
+    const store_member *member = store_chat_member(chat, user);
+    uint64_t end = member != NULL ? store_member_end(member, sent->seq) : 0;
+    if (end >= sent->seq) {
+        return;
+    }
+    bool found = end > chat->gone && store_fsm_entry_row(fsm, fsm->arena, chat->id, end, &entry) == MESH_OK;
+    sent->seq = mesh_max(end, 1); /* every chat has an entry 1, and clients expect a seq */
+    sent->id = found ? entry->id : 0;
+    sent->ts_ms = found ? entry->ts_ms : 0;
+    sent->n_files = 0;
+}
+
+void store_former_hide_edit_time(Mesh__Entry *entry, uint64_t end)
+{
+    if (entry->edited_seq > end) {
+        entry->edited_ms = entry->ts_ms; /* not 0: clients still mark the message, whose text is withheld, as edited */
+    }
+}
