@@ -93,12 +93,20 @@ static bool may_ask(const edge_before *b, mesh_ms now)
     return b->failures < EDGE_BEFORE_FAILURES || (now >= b->paused_until && TAILQ_EMPTY(&b->asked));
 }
 
-static void fail(edge_core *core, const char *why, mesh_time now)
+static void report_error(edge_core *core, const char *why, mesh_time now)
 {
     edge_before *b = &core->before;
     mesh_stats_add(core->stats, EDGE_STAT_BEFORE_FAILED, 1);
     b->error_at = now.wall;
     (void)snprintf(b->error, sizeof b->error, "%s", why);
+    mesh_log(MESH_WARN, "before_hook_error", "hook=%s reason=%s before_default=%s", b->hook->name, why,
+             b->hook->before_default == MESH_BEFORE_ALLOW ? "allow" : "refuse");
+}
+
+static void fail(edge_core *core, const char *why, mesh_time now)
+{
+    edge_before *b = &core->before;
+    report_error(core, why, now);
     if (mesh_stats_get(core->stats, EDGE_STAT_BEFORE_FAILS_FROM) == 0) {
         mesh_stats_set(core->stats, EDGE_STAT_BEFORE_FAILS_FROM, (uint64_t)now.wall / 1000);
     }
@@ -399,7 +407,8 @@ void edge_before_answered(edge_core *core, uint64_t ticket, const edge_verdict *
     }
     mesh_arena_reset(core->arena);
     edge_session *s = held->session;
-    if (taken.kind == EDGE_VERDICT_CHANGE && !is_text_good(unpack(held, core->arena), taken.text)) {
+    bool unusable = taken.kind == EDGE_VERDICT_CHANGE && !is_text_good(unpack(held, core->arena), taken.text);
+    if (unusable) {
         taken = (edge_verdict){ EDGE_VERDICT_NONE, "its `body` cannot be the text of this message" };
     }
     if (taken.kind == EDGE_VERDICT_REFUSE && !mesh_content_name(taken.text, EDGE_BEFORE_REASON)) {
@@ -407,7 +416,10 @@ void edge_before_answered(edge_core *core, uint64_t ticket, const edge_verdict *
     }
     mesh_ms asked_at = held->deadline - core->before.hook->before_ms;
     settle(core, held, taken.kind, taken.text);
-    if (taken.kind == EDGE_VERDICT_NONE) {
+    if (unusable) {
+        /* A user can provoke this by forwarding a text that the hook censors, so it must not pause the hook. */
+        report_error(core, taken.text, now);
+    } else if (taken.kind == EDGE_VERDICT_NONE) {
         fail(core, taken.text, now);
     } else {
         recover(core, asked_at, now);

@@ -29,14 +29,14 @@ static void on_done(void *arg, void *number, const push_reply *reply)
 {
     edge_before_call *call = arg;
     uint64_t ticket = (uintptr_t)number;
-    push_hook_verdict said = { NULL, NULL };
+    push_hook_verdict said = { 0 };
     char why[PUSH_HOOK_WHY + 1];
     if (reply->trouble != PUSH_ANSWERED || reply->status < 200 || reply->status > 299) {
         answered(call, ticket, EDGE_VERDICT_NONE, push_hook_why(reply, why));
     } else if (!reply->is_whole) {
         answered(call, ticket, EDGE_VERDICT_NONE, "its answer was cut off");
     } else if (push_hook_json_read(reply->body, &said) != MESH_OK) {
-        answered(call, ticket, EDGE_VERDICT_NONE, "its answer is not as docs/hooks.md has it");
+        answered(call, ticket, EDGE_VERDICT_NONE, said.invalid);
     } else if (said.refuse != NULL) {
         answered(call, ticket, EDGE_VERDICT_REFUSE, said.refuse);
     } else if (said.body != NULL) {

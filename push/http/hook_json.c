@@ -366,33 +366,76 @@ void push_hook_json_before(const char *hook, const Mesh__Msg *msg, mesh_buf *out
     finish(root, out);
 }
 
-/* A field that is absent is good, and another type than text is not. */
+/* The offset after the JSON string that starts at `at`; more than text.size if the string does not end. */
+static size_t skip_string(mesh_slice text, size_t at)
+{
+    for (at++; at < text.size && text.data[at] != '"'; at++) {
+        at += text.data[at] == '\\' ? 1 : 0;
+    }
+    return at + 1;
+}
+
+/* The reason of a non-empty top-level `refuse` string, or NULL. This does not parse the other fields, because jansson
+ * rejects a whole document for one duplicate key, huge number, NaN, NUL or unpaired surrogate. A backend that echoes
+ * part of the message would otherwise let the sender cancel the rejection. */
+static char *find_rejection(mesh_slice text)
+{
+    static const char key[] = "\"refuse\"";
+    bool after_key = false;
+    long depth = 0;
+    for (size_t at = 0, end; at < text.size; at = end) {
+        uint8_t c = text.data[at];
+        end = c == '"' ? skip_string(text, at) : at + 1;
+        if (c == '"' && end <= text.size) {
+            if (after_key && end - at > 2) {
+                json_t *value = json_loadb((const char *)text.data + at, end - at, JSON_DECODE_ANY, NULL);
+                char *reason = mesh_strdup(value != NULL ? json_string_value(value) : "");
+                json_decref(value);
+                return reason;
+            }
+            after_key = depth == 1 && end - at == strlen(key) && memcmp(text.data + at, key, end - at) == 0;
+        } else if (c != ':' && c > ' ') {
+            after_key = false;
+            depth += (c == '{' || c == '[') - (c == '}' || c == ']');
+        }
+    }
+    return NULL;
+}
+
+/* A missing field, null and "" all mean absent. False: the field is neither a string nor null. */
 static bool read_field(const json_t *root, const char *name, char **text_p)
 {
     const json_t *value = json_object_get(root, name);
-    if (value == NULL) {
-        return true;
+    if (json_string_length(value) > 0) {
+        *text_p = mesh_strdup(json_string_value(value));
     }
-    *text_p = json_is_string(value) ? mesh_strdup(json_string_value(value)) : NULL;
-    return *text_p != NULL;
+    return value == NULL || json_is_null(value) || json_is_string(value);
+}
+
+/* Returns why the response is invalid, or NULL. */
+static const char *read_verdict(const json_t *root, push_hook_verdict *verdict)
+{
+    if (!json_is_object(root)) {
+        return "the response is not a valid JSON object with unique keys";
+    }
+    if (!read_field(root, "refuse", &verdict->refuse)) {
+        return "`refuse` in the response must be a string or null";
+    }
+    if (verdict->refuse == NULL && !read_field(root, "body", &verdict->body)) {
+        return "`body` in the response must be a string or null";
+    }
+    return NULL;
 }
 
 mesh_err push_hook_json_read(mesh_slice answer, push_hook_verdict *verdict)
 {
-    push_hook_verdict said = { NULL, NULL };
+    *verdict = (push_hook_verdict){ 0 };
     if (answer.size == 0) {
-        *verdict = said;
         return MESH_OK;
     }
     json_t *root = json_loadb((const char *)answer.data, answer.size, JSON_REJECT_DUPLICATES, NULL);
-    bool good = json_is_object(root) && read_field(root, "body", &said.body) &&
-                read_field(root, "refuse", &said.refuse) && (said.body == NULL || said.refuse == NULL);
+    verdict->refuse = root == NULL ? find_rejection(answer) : NULL;
+    verdict->invalid = verdict->refuse == NULL ? read_verdict(root, verdict) : NULL;
     json_decref(root);
-    if (!good) {
-        free(said.body);
-        free(said.refuse);
-        return MESH_MALFORMED;
-    }
-    *verdict = said;
-    return MESH_OK;
+    return verdict->invalid == NULL ? MESH_OK : MESH_MALFORMED;
 }

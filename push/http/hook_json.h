@@ -13,8 +13,10 @@ void push_hook_json_before(const char *hook, const Mesh__Msg *msg, mesh_buf *out
 typedef struct push_hook_verdict { /* yours; both NULL: the message may go on */
     char *body;                    /* the text instead */
     char *refuse;                  /* the reason, which may be empty */
+    const char *invalid;           /* static: why the response was not understood */
 } push_hook_verdict;
-/* What the backend says to that question. Errors: MESH_MALFORMED; *verdict is unchanged. */
+/* Parses the backend's response. null and "" mean absent, and a rejection wins over every other field.
+ * Errors: MESH_MALFORMED; then only verdict->invalid is set. */
 MESH_MUST mesh_err push_hook_json_read(mesh_slice answer, push_hook_verdict *verdict);
 
 #endif

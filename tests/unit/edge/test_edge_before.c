@@ -169,6 +169,18 @@ static void without_an_answer_the_default_decides(void **state)
     assert_error(w, id, 3, FAULT_UNAVAILABLE);
 }
 
+static void unusable_replacement_texts_do_not_pause_the_hook(void **state)
+{
+    world *w = *state;
+    edge_session_id id = login(w);
+    for (unsigned i = 0; i <= EDGE_BEFORE_FAILURES; i++) {
+        send(w, id, i + 1, "hi");
+        say(w, next_call(w, "hi"), EDGE_VERDICT_CHANGE, "");
+        (void)edge_only(w, ROUTER1, MESH__MSG__BODY_SEND);
+    }
+    assert_int_equal(edge_metric(w, "parley_edge_before_failing"), 0);
+}
+
 /* Nobody waits for a dead hook, but one message after each pause. */
 static void a_dead_hook_is_not_waited_for(void **state)
 {
@@ -355,6 +367,7 @@ int main(void)
         ASKED(it_may_refuse_and_say_why),
         ASKED(edits_are_asked_about_and_reactions_are_not),
         ASKED(without_an_answer_the_default_decides),
+        ASKED(unusable_replacement_texts_do_not_pause_the_hook),
         ASKED(a_dead_hook_is_not_waited_for),
         ASKED(who_leaves_leaves_nothing),
         ASKED(the_backend_is_not_asked_about_its_own),

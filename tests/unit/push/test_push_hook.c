@@ -231,6 +231,73 @@ static void it_tells_of_the_chat_and_of_what_the_events_are_about(void **state)
     mesh_buf_fini(&out);
 }
 
+static void assert_verdict(const char *response, const char *expected)
+{
+    char got[200];
+    push_hook_verdict verdict;
+    mesh_err err = push_hook_json_read((mesh_slice){ (const uint8_t *)response, strlen(response) }, &verdict);
+    if (err != MESH_OK) {
+        snprintf(got, sizeof got, "invalid: %s", verdict.invalid);
+    } else if (verdict.refuse != NULL) {
+        snprintf(got, sizeof got, "refuse: %s", verdict.refuse);
+    } else {
+        snprintf(got, sizeof got, "allow: %s", verdict.body != NULL ? verdict.body : "unchanged");
+    }
+    free(verdict.body);
+    free(verdict.refuse);
+    assert_string_equal(got, expected);
+}
+
+static void null_and_empty_fields_are_absent(void **state)
+{
+    (void)state;
+    assert_verdict("{\"body\":null,\"refuse\":null}", "allow: unchanged");
+    assert_verdict("{\"body\":\"\",\"refuse\":\"\"}", "allow: unchanged");
+    assert_verdict("{\"body\":\"r***\",\"refuse\":null}", "allow: r***");
+    assert_verdict("{\"body\":\"r***\",\"refuse\":\"\"}", "allow: r***");
+}
+
+static void a_rejection_wins_over_every_other_field(void **state)
+{
+    (void)state;
+    static const char *const others[] = {
+        "\"body\":null",
+        "\"body\":\"\"",
+        "\"body\":\"text\"",
+        "\"body\":7",
+        "\"body\":\"\\ud83d\"",
+        "\"body\":\"\\u0000\"",
+        "\"body\":\"\xff\"",
+        "\"score\":NaN",
+        "\"score\":1e999",
+        "\"a\":1,\"a\":[{},2]",
+        "\"refuse\":null",
+        "\"refuse\":\"\"",
+        "\"a\":\"\\\"{\\\\\",\"b\":NaN",
+    };
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
+        char response[100];
+        snprintf(response, sizeof response, "{%s, \"refuse\" : \"No.\"}", others[i]);
+        assert_verdict(response, "refuse: No.");
+        snprintf(response, sizeof response, "{\"refuse\":\"No.\",%s}", others[i]);
+        assert_verdict(response, "refuse: No.");
+    }
+    assert_verdict("{\"refuse\":\"cut \\ud83d\"}", "refuse: ");
+}
+
+static void an_invalid_response_has_a_reason(void **state)
+{
+    (void)state;
+    static const char *const malformed[] = {
+        "ok", "[]", "{\"refuse\":\"No\\", "{\"a\":{\"refuse\":\"No.\"},\"b\":NaN}", "{\"a\":\"refuse\",\"b\":NaN}",
+    };
+    for (size_t i = 0; i < sizeof malformed / sizeof *malformed; i++) {
+        assert_verdict(malformed[i], "invalid: the response is not a valid JSON object with unique keys");
+    }
+    assert_verdict("{\"refuse\":true}", "invalid: `refuse` in the response must be a string or null");
+    assert_verdict("{\"body\":7}", "invalid: `body` in the response must be a string or null");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -241,6 +308,9 @@ int main(void)
         cmocka_unit_test(a_body_tells_all_of_a_chat),
         cmocka_unit_test(it_tells_of_the_chat_and_of_what_the_events_are_about),
         cmocka_unit_test(hidden_is_not_deleted),
+        cmocka_unit_test(null_and_empty_fields_are_absent),
+        cmocka_unit_test(a_rejection_wins_over_every_other_field),
+        cmocka_unit_test(an_invalid_response_has_a_reason),
         cmocka_unit_test(it_tells_who_may_do_what_now),
         cmocka_unit_test(it_tells_where_a_message_is_from_and_how_large_pictures_are),
     };
