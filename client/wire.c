@@ -18,6 +18,7 @@
 #include "client/partial.h"
 #include "client/tls.h"
 #include "mesh/alloc.h"
+#include "mesh/lws.h"
 #include "mesh/num.h"
 
 #define GUEST_FILES 16 /* of one session and its connections, whatever their numbers */
@@ -41,8 +42,7 @@ struct client_wire {
 };
 
 struct client_wires {
-    uv_loop_t *loop;
-    struct lws_context *context;
+    mesh_lws lws;
     struct ssl_ctx_st *tls;
     const client_wire_handler *handler;
     mesh_buf tx;
@@ -96,7 +96,7 @@ void client_wire_drop(client_wire **wire_p)
 static mesh_err dial(client_wire *wire, const client_url *url, const char *local, client_wire **wire_p)
 {
     struct lws_client_connect_info info = { 0 };
-    info.context = wire->wires->context;
+    info.context = wire->wires->lws.context;
     info.address = url->host;
     info.host = url->host;
     info.port = url->port;
@@ -442,22 +442,18 @@ mesh_err client_wires_new(uv_loop_t *loop, unsigned files, const client_wire_han
     }
     lws_set_log_level(files > 0 ? LLL_ERR : 0, on_log);
     client_wires *wires = mesh_alloc(sizeof *wires);
-    wires->loop = loop;
     wires->handler = handler;
-    void *loops[] = { loop };
     struct lws_context_creation_info info = { 0 };
     info.port = CONTEXT_PORT_NO_LISTEN;
     info.protocols = protocols;
-    info.options = LWS_SERVER_OPTION_LIBUV | LWS_SERVER_OPTION_DO_SSL_GLOBAL_INIT;
-    info.foreign_loops = loops;
+    info.options = LWS_SERVER_OPTION_DO_SSL_GLOBAL_INIT;
     info.signal_cb = on_signal;
     info.timeout_secs = CLIENT_WIRE_LIMIT_S;
     info.retry_and_idle_policy = &no_idle_checks;
     info.fd_limit_per_thread = files > 0 ? 0 : GUEST_FILES;
     info.pt_serv_buf_size = PIECE; /* has the head of a request, with its token */
     info.provided_client_ssl_ctx = wires->tls = client_tls_new();
-    wires->context = lws_create_context(&info);
-    if (!wires->context) {
+    if (mesh_lws_open(&wires->lws, loop, &info) != MESH_OK) {
         client_tls_destroy(&wires->tls);
         free(wires);
         return MESH_IO;
@@ -472,14 +468,7 @@ void client_wires_destroy(client_wires **wires_p)
     if (!wires) {
         return;
     }
-    /* On a foreign loop this takes two calls: the first closes the handles, the second frees their memory.
-     * Danger: libwebsockets 4.1.6 closes the descriptor of its event pipe in the first one, and again when the loop
-     * runs. Until then another thread may have opened a file that got its number. */
-    lws_context_destroy(wires->context);
-    for (int i = 0; i < 20; i++) {
-        uv_run(wires->loop, UV_RUN_NOWAIT);
-    }
-    lws_context_destroy(wires->context);
+    mesh_lws_close(&wires->lws);
     client_tls_destroy(&wires->tls);
     lws_set_log_level(0, NULL); /* it is the process's, and an edge may run in it */
     mesh_buf_fini(&wires->tx);

@@ -11,7 +11,6 @@
 
 #define RX_BUFFER 1024 /* per connection, as long as it lives: the largest part of an idle one */
 #define TX_PACKET 65536
-#define DESTROY_TURNS 1000
 
 static const mesh_stat_info STAT_INFOS[EDGE_WS_STATS] = {
     [EDGE_WS_STAT_OPEN] = { "parley_edge_websockets", "WebSockets open.", MESH_GAUGE, NULL },
@@ -177,7 +176,7 @@ void edge_ws_adopt(edge_ws *ws, edge_session_id session, edge_codec_kind kind, i
     ws->adopting.session = session;
     ws->adopting.kind = kind;
     ws->adopting.address = address;
-    struct lws *wsi = lws_adopt_socket_vhost_readbuf(ws->vhost, fd, (const char *)request.data, request.size);
+    struct lws *wsi = lws_adopt_socket_vhost_readbuf(ws->lws.vhost, fd, (const char *)request.data, request.size);
     if (!ws->adopting.pending) {
         return; /* established; if it is closed again already, CLOSED was called */
     }
@@ -220,14 +219,12 @@ static struct lws_protocols protocol(const char *name)
 
 static bool start_lws(edge_ws *ws)
 {
-    void *loops[1] = { ws->conf.uv };
     ws->protocols[0] = protocol("parley.v1.json");
     ws->protocols[1] = protocol("parley.v1.protobuf");
     struct lws_context_creation_info info = {
         .port = CONTEXT_PORT_NO_LISTEN_SERVER,
         .protocols = ws->protocols,
-        .options = LWS_SERVER_OPTION_LIBUV | LWS_SERVER_OPTION_EXPLICIT_VHOSTS | LWS_SERVER_OPTION_VALIDATE_UTF8,
-        .foreign_loops = loops,
+        .options = LWS_SERVER_OPTION_VALIDATE_UTF8,
         .signal_cb = on_lws_signal,
         .user = ws,
         .timeout_secs = 5,
@@ -236,12 +233,11 @@ static bool start_lws(edge_ws *ws)
         .vhost_name = "edge",
     };
     lws_set_log_level(LLL_ERR | LLL_WARN, on_lws_log);
-    ws->context = lws_create_context(&info);
-    ws->vhost = ws->context ? lws_create_vhost(ws->context, &info) : NULL;
+    mesh_err err = mesh_lws_open(&ws->lws, ws->conf.uv, &info);
     /* From here on lws logs only what clients do wrong, which the edge counts. The level is the process's: a client
      * library in it may raise it again, so the lines are dropped too. */
     lws_set_log_level(0, drop_lws_log);
-    return ws->vhost != NULL;
+    return err == MESH_OK;
 }
 
 mesh_err edge_ws_new(const edge_ws_conf *conf, edge_ws **ws_p)
@@ -264,28 +260,13 @@ mesh_err edge_ws_new(const edge_ws_conf *conf, edge_ws **ws_p)
     return MESH_OK;
 }
 
-static void see_closing(uv_handle_t *handle, void *arg)
-{
-    bool *closing = arg;
-    *closing = *closing || uv_is_closing(handle);
-}
-
 void edge_ws_destroy(edge_ws **ws_p)
 {
     edge_ws *ws = *ws_p;
     if (!ws) {
         return;
     }
-    if (ws->context) { /* the first call starts closing, the loop finishes it, the second call frees */
-        lws_context_destroy(ws->context);
-        bool closing = true;
-        for (int i = 0; i < DESTROY_TURNS && closing; i++) {
-            uv_run(ws->conf.uv, UV_RUN_NOWAIT);
-            closing = false;
-            uv_walk(ws->conf.uv, see_closing, &closing);
-        }
-        lws_context_destroy(ws->context);
-    }
+    mesh_lws_close(&ws->lws);
     mesh_table_destroy(&ws->sockets);
     mesh_table_destroy(&ws->blocked);
     mesh_stats_destroy(&ws->stats);

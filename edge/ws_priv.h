@@ -7,6 +7,7 @@
 
 #include "edge/partial.h"
 #include "edge/ws.h"
+#include "mesh/lws.h"
 #include "mesh/table.h"
 
 typedef enum edge_ws_stat {
@@ -46,8 +47,7 @@ TAILQ_HEAD(edge_ws_list, edge_ws_socket);
 
 struct edge_ws {
     edge_ws_conf conf;
-    struct lws_context *context;
-    struct lws_vhost *vhost;
+    mesh_lws lws;
     struct lws_protocols protocols[3];
     lws_retry_bo_t no_validity_timers;
     mesh_table *sockets; /* session id -> edge_ws_socket */

@@ -6,7 +6,7 @@ LIBPARLEY_ABI := 0
 LIBPARLEY_SO := libparley.so.$(LIBPARLEY_ABI)
 LIBPARLEY_PKGS := libwebsockets libuv libprotobuf-c libsodium openssl
 LIBPARLEY_C := $(wildcard libparley/*.c) $(filter-out client/probe.c,$(wildcard client/*.c)) \
-    $(patsubst %,mesh/%.c,alloc arena buf clock err id rand table utf8 wire)
+    $(patsubst %,mesh/%.c,alloc arena buf clock err id lws rand table utf8 wire)
 LIBPARLEY_O := $(LIBPARLEY_C:%.c=$(B)/pic/%.o) $(B)/pic/proto/client.pb-c.o $(B)/pic/proto/mesh.pb-c.o
 # What reads HTTP: a library, or sources that become part of this one (see LLHTTP in Makefile)
 LIBPARLEY_O += $(LLHTTP:/usr/share/llhttp/%.c=$(B)/pic/llhttp/%.o)

@@ -5,6 +5,8 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { promisify } from 'node:util';
+import { assertNoDoubleClose, traceCloses } from './lib/closes.mjs';
 import { Cluster, parley, run, sleep, until } from './lib/cluster.mjs';
 import { install } from './lib/installed.mjs';
 import { tlsServer } from './lib/tls.mjs';
@@ -133,6 +135,22 @@ test('a wait ends by time, by a signal, and in a loop of the program', async () 
 
 test('handles in several threads, in a process with 600 files open', async () => {
   assert.equal(await use('threads', url, token('tess')), 'done');
+});
+
+test('open and close cycles in several threads leak nothing and close no descriptor twice', async () => {
+  const proxy = await tlsServer(dir, cluster.port);
+  const trace = join(dir, 'closes');
+  const options = { env: { ...env, SSL_CERT_FILE: join(dir, 'ca.pem'), SSL_CERT_DIR: dir }, timeout: 120000 };
+  try {
+    for (const target of [url, `wss://localhost:${proxy.address().port}`]) {
+      const command = [join(dir, 'library'), 'cycles', target, token('cyd')];
+      assert.equal((await promisify(execFile)('strace', [...traceCloses(trace), ...command], options)).stdout, 'done\n');
+      assertNoDoubleClose(trace);
+      assert.equal(await use(...command.slice(1), options.env), 'done'); // without strace, so that LeakSanitizer runs
+    }
+  } finally {
+    proxy.close();
+  }
 });
 
 test('an end says why, and another token mends it', async () => {

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Client } from './lib/client.mjs';
+import { assertNoDoubleClose, traceCloses } from './lib/closes.mjs';
 import { freePort, parley, run, until } from './lib/cluster.mjs';
 
 const top = mkdtempSync(join(tmpdir(), 'parley-serve-'));
@@ -133,4 +134,16 @@ test('an edge that listens on one address of the host: it starts, and what it pr
   const chat = text.split('\n').find((line) => line.includes(' chat --user ann'));
   assert.equal(spawnSync('sh', ['-c', chat], { cwd: top, input: '/list\n' }).status, 0);
   await stop();
+});
+
+test('no descriptor is closed twice by the startup probe or at shutdown', async () => {
+  const trace = join(top, 'closes');
+  const ownPort = await freePort(0);
+  const traced = run('strace', [...traceCloses(trace), parley, 'serve', '--data', 'traced', '--port', ownPort], { cwd: top, stdio: ['ignore', 'pipe', 'ignore'] });
+  let output = '';
+  traced.stdout.setEncoding('utf8').on('data', (part) => (output += part));
+  await until('it is up', () => output.includes('cluster status'));
+  process.kill(Number(readFileSync(`/proc/${traced.pid}/task/${traced.pid}/children`, 'utf8').trim()), 'SIGTERM');
+  assert.deepEqual(await traced.ended, { code: 0, signal: null });
+  assertNoDoubleClose(trace);
 });

@@ -2,6 +2,7 @@
  * function below; a line on standard output says what came of it.
  * usage: library WHAT URL TOKEN [more words] */
 #include <assert.h>
+#include <dirent.h>
 #include <parley.h>
 #include <poll.h>
 #include <pthread.h>
@@ -293,6 +294,51 @@ static int threads(char **words)
     return 0;
 }
 
+/* Closes handles before, during and after connecting. */
+static void *cycle(void *arg)
+{
+    char device[32];
+    snprintf(device, sizeof device, "c%lx", (unsigned long)pthread_self());
+    for (int i = 0; i < 12; i++) {
+        parley *p = open_as(arg, device);
+        if (i % 4 == 3) {
+            const parley_event *e = parley_next(p, 60000);
+            assert(e && e->type == PARLEY_ONLINE);
+        } else if (i % 4 > 0) {
+            parley_next(p, i % 4 - 1);
+        }
+        parley_close(p);
+    }
+    return NULL;
+}
+
+static int count_descriptors(void)
+{
+    int n = 0;
+    DIR *dir = opendir("/proc/self/fd");
+    while (readdir(dir)) {
+        n++;
+    }
+    closedir(dir);
+    return n;
+}
+
+static int cycles(char **words)
+{
+    pthread_t all[4];
+    cycle(words); /* libuv opens some descriptors once per process */
+    int before = count_descriptors();
+    for (int i = 0; i < 4; i++) {
+        pthread_create(&all[i], NULL, cycle, words);
+    }
+    for (int i = 0; i < 4; i++) {
+        pthread_join(all[i], NULL);
+    }
+    assert(count_descriptors() == before);
+    puts("done");
+    return 0;
+}
+
 int main(int argc, char **argv)
 {
     static const struct {
@@ -300,7 +346,8 @@ int main(int argc, char **argv)
         int (*run)(char **words);
     } all[] = { { "talk", talk },       { "refuse", refuse }, { "wait", wait_for }, { "end", end },
                 { "say", say },         { "ask", ask },       { "count", count },   { "follow", follow },
-                { "threads", threads }, { "relay", relay },   { "flood", flood },   { "tell", tell } };
+                { "threads", threads }, { "relay", relay },   { "flood", flood },   { "tell", tell },
+                { "cycles", cycles } };
     for (size_t i = 0; i < sizeof all / sizeof *all && argc > 3; i++) {
         if (strcmp(all[i].name, argv[1]) == 0) {
             return all[i].run(argv + 2);
