@@ -297,9 +297,12 @@ test('the only store refuses a table that is cut short, and names it', async () 
 });
 
 test('systemd never gives a node up, and starts no store before its disk is there', () => {
-  for (const role of ['edge', 'router', 'store']) {
-    const unit = readFileSync(new URL(`../../scripts/systemd/parley-${role}@.service`, import.meta.url), 'utf8').split('[Service]')[0];
-    assert.match(unit, /^StartLimitIntervalSec=0$/m);
-    assert.equal(/^RequiresMountsFor=\/var\/lib\/parley\/%i$/m.test(unit), role === 'store');
+  const units = new URL('../../scripts/systemd/', import.meta.url);
+  const names = readdirSync(units).filter((name) => name.endsWith('.service'));
+  assert.ok(names.includes('parley.service'));
+  for (const name of names) {
+    const unit = readFileSync(new URL(name, units), 'utf8').split('[Service]')[0];
+    assert.match(unit, /^StartLimitIntervalSec=0$/m, name);
+    assert.equal(/^RequiresMountsFor=\/var\/lib\/parley\/%i$/m.test(unit), name === 'parley-store@.service');
   }
 });
