@@ -17,6 +17,8 @@
 #include "mesh/log.h"
 #include "mesh/stats.h"
 
+#define HANDSHAKE_ROUNDS_MAX 16 /* each moves up to 17 KiB, and clients accept chains of up to 100 KiB */
+
 enum { STAT_SOCKETS, STAT_HANDSHAKES, STAT_FAILED, STAT_PLAIN, STAT_ENDS, STAT_REFUSED, STATS };
 
 static const mesh_stat_info STAT_INFOS[STATS] = {
@@ -106,9 +108,9 @@ static const char *wrong_time(const SSL_CTX *context, time_t now)
                                                                                       : NULL;
 }
 
-static mesh_err refuse(const char *path, const char *why)
+static mesh_err refuse(edge_tls_problem *problem, const char *file, const char *reason, const char *hint)
 {
-    mesh_log(MESH_ERROR, "tls_certificate_refused", "file=%s reason=%s", path, why);
+    *problem = (edge_tls_problem){ .file = file, .reason = reason, .hint = hint };
     return MESH_MALFORMED;
 }
 
@@ -119,38 +121,103 @@ static const char *first_error(void)
     return why != NULL ? why : "not usable";
 }
 
-static mesh_err read_files(const edge_tls *tls, SSL_CTX *context)
+static mesh_err check_readable(const char *path, edge_tls_problem *problem)
 {
-    const char *key = tls->key[0] != '\0' ? tls->key : tls->cert;
-    const char *paths[2] = { tls->cert, key };
-    for (int i = 0; i < 2; i++) {
-        if (access(paths[i], R_OK) != 0) {
-            (void)refuse(paths[i], strerror(errno));
-            return MESH_IO;
-        }
-    }
-    ERR_clear_error();
-    if (SSL_CTX_use_certificate_chain_file(context, tls->cert) != 1) {
-        return refuse(tls->cert, first_error());
-    }
-    if (SSL_CTX_use_PrivateKey_file(context, key, SSL_FILETYPE_PEM) != 1) {
-        return refuse(key, first_error());
+    if (access(path, R_OK) != 0) {
+        (void)refuse(problem, path, strerror(errno), "the edge cannot read this file");
+        return MESH_IO;
     }
     return MESH_OK;
+}
+
+static mesh_err read_certificate(SSL_CTX *context, const char *path, edge_tls_problem *problem)
+{
+    mesh_err err = check_readable(path, problem);
+    if (err == MESH_OK && SSL_CTX_use_certificate_chain_file(context, path) != 1) {
+        return refuse(problem, path, first_error(), "the file must contain a complete, usable PEM certificate chain");
+    }
+    return err;
+}
+
+static mesh_err read_key(SSL_CTX *context, const char *path, edge_tls_problem *problem)
+{
+    mesh_err err = check_readable(path, problem);
+    if (err != MESH_OK) {
+        return err;
+    }
+    /* OpenSSL keeps one certificate and key for each key type, and compares them only within a type. A key of another
+     * type loads without an error and selects a slot that has no certificate. */
+    const X509 *cert = SSL_CTX_get0_certificate(context);
+    if (SSL_CTX_use_PrivateKey_file(context, path, SSL_FILETYPE_PEM) == 1 &&
+        X509_check_private_key(cert, SSL_CTX_get0_privatekey(context)) == 1) {
+        return MESH_OK;
+    }
+    bool mismatch = ERR_GET_LIB(ERR_peek_last_error()) == ERR_LIB_X509;
+    return refuse(problem, path, first_error(),
+                  mismatch ? "the private key does not match the certificate"
+                           : "the file must contain a complete PEM private key without a passphrase");
+}
+
+/* Runs a handshake in memory. Loading compares only the public keys, so it accepts a damaged private key, and also key
+ * types that no enabled cipher suite can use. */
+static bool completes_handshake(SSL_CTX *context)
+{
+    SSL_CTX *client_context = SSL_CTX_new(TLS_client_method());
+    SSL *client = SSL_new(client_context), *server = SSL_new(context);
+    BIO *client_end, *server_end;
+    bool done = false;
+    if (client != NULL && server != NULL && BIO_new_bio_pair(&client_end, 0, &server_end, 0) == 1) {
+        SSL_set_bio(client, client_end, client_end);
+        SSL_set_bio(server, server_end, server_end);
+        for (int i = 0; i < HANDSHAKE_ROUNDS_MAX && !done; i++) {
+            done = SSL_connect(client) == 1;
+            done = SSL_accept(server) == 1 && done;
+        }
+    }
+    SSL_free(client);
+    SSL_free(server);
+    SSL_CTX_free(client_context);
+    return done;
+}
+
+static mesh_err read_files(SSL_CTX *context, const char *cert, const char *key, edge_tls_problem *problem)
+{
+    key = key[0] != '\0' ? key : cert;
+    ERR_clear_error();
+    mesh_err err = read_certificate(context, cert, problem);
+    if (err == MESH_OK) {
+        err = read_key(context, key, problem);
+    }
+    if (err == MESH_OK && !completes_handshake(context)) {
+        err = refuse(problem, key, "a test handshake failed", "the private key is damaged or of an unsupported type");
+    }
+    ERR_clear_error(); /* other users of OpenSSL in this thread must not see these errors */
+    return err;
+}
+
+mesh_err edge_tls_check(const char *cert, const char *key, edge_tls_problem *problem)
+{
+    SSL_CTX *context = new_context();
+    mesh_err err = read_files(context, cert, key, problem);
+    SSL_CTX_free(context);
+    return err;
 }
 
 static mesh_err load(edge_tls *tls)
 {
     (void)have_changed(tls); /* before: what changes while it is read is read again */
     SSL_CTX *context = new_context();
-    mesh_err err = read_files(tls, context);
+    edge_tls_problem problem;
+    mesh_err err = read_files(context, tls->cert, tls->key, &problem);
     time_t now = mesh_clock_now().wall / 1000;
     if (err == MESH_OK && tls->context != NULL && wrong_time(tls->context, now) == NULL) {
         const char *wrong = wrong_time(context, now);
-        err = wrong != NULL ? refuse(tls->cert, wrong) : MESH_OK;
+        err = wrong != NULL ? refuse(&problem, tls->cert, wrong, "the certificate is not valid at this time") : MESH_OK;
     }
     mesh_stats_set(tls->stats, STAT_REFUSED, err != MESH_OK);
     if (err != MESH_OK) {
+        mesh_log(MESH_ERROR, "tls_certificate_refused", "file=%s reason=%s hint=%s", problem.file, problem.reason,
+                 problem.hint);
         SSL_CTX_free(context);
         return err;
     }

@@ -24,6 +24,16 @@
 
 typedef struct edge_tls edge_tls;
 
+/* Why a certificate and its key cannot be used. file is one of the caller's paths; the other strings are static. */
+typedef struct edge_tls_problem {
+    const char *file;
+    const char *reason; /* usually from OpenSSL or the system */
+    const char *hint;   /* what that means for the operator */
+} edge_tls_problem;
+
+/* Validates the files as edge_tls_new does, with the same errors, but fills in *problem instead of logging. */
+MESH_MUST mesh_err edge_tls_check(const char *cert, const char *key, edge_tls_problem *problem);
+
 /* cert: PEM file with the certificate, followed by those that lead to its authority. key: PEM file with its key; empty:
  * it is in the first one. Both paths are borrowed. Errors: MESH_IO not readable; MESH_MALFORMED no certificate with its
  * key. Each with a log line. */

@@ -6,6 +6,7 @@
 
 #include "mesh/alloc.h"
 #include "mesh/file.h"
+#include "push/crypt.h"
 #include "push/json.h"
 #include "push/sign.h"
 
@@ -37,6 +38,15 @@ static mesh_err refresh(push_apns *apns, mesh_time now)
     return err;
 }
 
+/* libjwt would also sign with a damaged key or one on another curve, and would prompt for a passphrase. */
+static bool is_p256_key(mesh_slice pem)
+{
+    push_pair *pair = NULL;
+    mesh_err err = push_crypt_pair_read(pem, &pair);
+    push_crypt_pair_destroy(&pair);
+    return err == MESH_OK;
+}
+
 push_apns *push_apns_new(const mesh_conf *conf, const char **why)
 {
     const char *file = mesh_conf_str(conf, "push.apns_key_file");
@@ -53,7 +63,7 @@ push_apns *push_apns_new(const mesh_conf *conf, const char **why)
         *why = "push.apns_key_id, push.apns_team and push.apns_apps must be set, too";
     }
     mesh_buf_put(&apns->key, "", 1);
-    if (!*why && refresh(apns, mesh_clock_now()) != MESH_OK) {
+    if (!*why && (!is_p256_key(mesh_buf_slice(&apns->key)) || refresh(apns, mesh_clock_now()) != MESH_OK)) {
         *why = "push.apns_key_file has no key as Apple gives them out";
     }
     if (*why) {

@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <openssl/core_names.h>
 #include <openssl/ec.h>
+#include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 #include <openssl/param_build.h>
@@ -64,13 +65,47 @@ mesh_err push_crypt_pair_load(const uint8_t secret[PUSH_SECRET], const uint8_t p
     return MESH_OK;
 }
 
+/* NULL if pem has no private key, or if its private and public parts do not match. */
+static EVP_PKEY *read_private_key(mesh_slice pem)
+{
+    static char no_passphrase[] = ""; /* without one, OpenSSL prompts on the terminal */
+    BIO *file = BIO_new_mem_buf(pem.data, (int)pem.size);
+    EVP_PKEY *key = file ? PEM_read_bio_PrivateKey(file, NULL, NULL, no_passphrase) : NULL;
+    EVP_PKEY_CTX *context = key ? EVP_PKEY_CTX_new_from_pkey(NULL, key, NULL) : NULL;
+    if (!context || EVP_PKEY_pairwise_check(context) != 1) {
+        EVP_PKEY_free(key);
+        key = NULL;
+    }
+    EVP_PKEY_CTX_free(context);
+    BIO_free(file);
+    ERR_clear_error();
+    return key;
+}
+
+bool push_crypt_is_rsa_key(mesh_slice pem)
+{
+    EVP_PKEY *key = read_private_key(pem);
+    bool rsa = key && EVP_PKEY_is_a(key, "RSA");
+    EVP_PKEY_free(key);
+    return rsa;
+}
+
+bool push_crypt_is_ca_file(const char *path)
+{
+    X509_STORE *store = X509_STORE_new();
+    bool loaded = store && X509_STORE_load_file(store, path) == 1;
+    X509_STORE_free(store);
+    ERR_clear_error();
+    return loaded;
+}
+
 mesh_err push_crypt_pair_read(mesh_slice pem, push_pair **pair_p)
 {
-    BIO *file = BIO_new_mem_buf(pem.data, (int)pem.size);
     char group[32] = "";
-    push_pair *pair = PEM_read_bio_PrivateKey(file, NULL, NULL, NULL);
-    BIO_free(file);
-    if (!pair || EVP_PKEY_get_group_name(pair, group, sizeof group, NULL) != 1 || strcmp(group, "prime256v1") != 0) {
+    push_pair *pair = read_private_key(pem);
+    /* A file may store the public key in compressed form, but push_crypt_pair_point needs both coordinates. */
+    if (!pair || EVP_PKEY_get_group_name(pair, group, sizeof group, NULL) != 1 || strcmp(group, "prime256v1") != 0 ||
+        EVP_PKEY_set_utf8_string_param(pair, OSSL_PKEY_PARAM_EC_POINT_CONVERSION_FORMAT, "uncompressed") != 1) {
         EVP_PKEY_free(pair);
         return MESH_MALFORMED;
     }

@@ -4,6 +4,8 @@
 #ifndef PUSH_CRYPT_H
 #define PUSH_CRYPT_H
 
+#include <stdbool.h>
+
 #include "mesh/buf.h"
 #include "mesh/err.h"
 
@@ -24,6 +26,9 @@ MESH_MUST mesh_err push_crypt_pair_read(mesh_slice pem, push_pair **pair_p);
 void push_crypt_pair_write(const push_pair *pair, mesh_buf *pem); /* append, as PKCS 8 */
 void push_crypt_pair_point(const push_pair *pair, uint8_t point[PUSH_POINT]);
 void push_crypt_pair_destroy(push_pair **pair_p);
+
+bool push_crypt_is_rsa_key(mesh_slice pem);   /* true for an intact, unencrypted RSA private key */
+bool push_crypt_is_ca_file(const char *path); /* true for a readable, intact PEM file of certificates */
 
 typedef struct push_seal {
     const uint8_t *point; /* of the receiver: p256dh, PUSH_POINT bytes */

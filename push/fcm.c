@@ -7,6 +7,7 @@
 #include "mesh/alloc.h"
 #include "mesh/file.h"
 #include "mesh/num.h"
+#include "push/crypt.h"
 #include "push/json.h"
 #include "push/sign.h"
 
@@ -47,7 +48,9 @@ push_fcm *push_fcm_new(const mesh_conf *conf, const char **why)
         *why = "push.fcm_account_file cannot be read";
     } else if (push_json_read_account(mesh_buf_slice(&text), &fcm->account) != MESH_OK) {
         *why = "push.fcm_account_file is no service account";
-    } else if (make_assertion(fcm, mesh_clock_now(), &assertion) != MESH_OK) {
+    } else if (!push_crypt_is_rsa_key(
+                   (mesh_slice){ (const uint8_t *)fcm->account.private_key, strlen(fcm->account.private_key) }) ||
+               make_assertion(fcm, mesh_clock_now(), &assertion) != MESH_OK) {
         *why = "push.fcm_account_file has no private key that can sign";
     }
     free(assertion);

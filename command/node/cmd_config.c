@@ -9,6 +9,11 @@
 
 #include "command/node/args.h"
 #include "command/node/data.h"
+#include "edge/tls.h"
+#include "push/apns.h"
+#include "push/crypt.h"
+#include "push/fcm.h"
+#include "push/web.h"
 
 static void print_nodes(const mesh_conf *conf)
 {
@@ -57,6 +62,55 @@ static size_t check_file(const char *conf_path, const char *setting, const char 
     return gone;
 }
 
+/* The following checks return the number of problems. They skip files that cannot be read here, because the node that
+ * needs a file may run as another user or on another host. */
+
+static size_t check_certificate(const mesh_conf *conf, const char *conf_path)
+{
+    const char *cert = mesh_conf_str(conf, "edge.tls_cert");
+    edge_tls_problem problem;
+    if (cert[0] == '\0' || edge_tls_check(cert, mesh_conf_str(conf, "edge.tls_key"), &problem) != MESH_MALFORMED) {
+        return 0;
+    }
+    cmd_args_fail("%s: %s: %s: %s (%s)", conf_path, problem.file == cert ? "edge.tls_cert" : "edge.tls_key",
+                  problem.file, problem.hint, problem.reason);
+    return 1;
+}
+
+static size_t check_ca_file(const mesh_conf *conf, const char *conf_path, const char *setting)
+{
+    const char *path = mesh_conf_str(conf, setting);
+    if (access(path, R_OK) != 0 || push_crypt_is_ca_file(path)) {
+        return 0;
+    }
+    cmd_args_fail("%s: %s: %s: the file must contain complete PEM certificates", conf_path, setting, path);
+    return 1;
+}
+
+static size_t report_push_key(const mesh_conf *conf, const char *conf_path, const char *setting, const char *why)
+{
+    if (why == NULL || access(mesh_conf_str(conf, setting), R_OK) != 0) {
+        return 0;
+    }
+    cmd_args_fail("%s: %s", conf_path, why);
+    return 1;
+}
+
+static size_t check_push_keys(const mesh_conf *conf, const char *conf_path)
+{
+    const char *why;
+    push_apns *apns = push_apns_new(conf, &why);
+    size_t n = report_push_key(conf, conf_path, "push.apns_key_file", why);
+    push_fcm *fcm = push_fcm_new(conf, &why);
+    n += report_push_key(conf, conf_path, "push.fcm_account_file", why);
+    push_web *web = push_web_new(conf, &why);
+    n += report_push_key(conf, conf_path, "push.web_key_file", why);
+    push_apns_destroy(&apns);
+    push_fcm_destroy(&fcm);
+    push_web_destroy(&web);
+    return n;
+}
+
 static int check(const mesh_conf *conf, const char *path)
 {
     size_t n = mesh_conf_check(conf, print_problem, (void *)(uintptr_t)path);
@@ -66,6 +120,10 @@ static int check(const mesh_conf *conf, const char *path)
     n += check_file(path, "edge.token_jwks_file", mesh_conf_str(conf, "edge.token_jwks_file"));
     n += check_file(path, "edge.tls_cert", mesh_conf_str(conf, "edge.tls_cert"));
     n += check_file(path, "edge.tls_key", mesh_conf_str(conf, "edge.tls_key"));
+    n += check_certificate(conf, path);
+    n += check_ca_file(conf, path, "edge.token_jwks_ca_file");
+    n += check_ca_file(conf, path, "push.ca_file");
+    n += check_push_keys(conf, path);
     n += web_dir[0] ? check_file(path, "edge.web_dir", page) : 0; /* empty: no page is served */
     free(page);
     for (size_t i = 0; i < mesh_conf_hooks(conf); i++) {
