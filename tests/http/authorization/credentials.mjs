@@ -1,0 +1,72 @@
+// The credentials of the authorization matrix, and the rule that gives the expected result of each cell.
+//
+//   token(fixture)  returns the token or API key
+//   rejected        the authentication error; absent: the credential is valid
+//   revoked         only the store knows that the token is invalid
+//   permissions     it is an API key with these permissions
+//   readOnly        it is a read-only user token
+//   relation        to the fixture's chats: 'owner' (the default), 'outsider' or 'removed'
+//   foreign         it belongs to a user with the same ID in another tenant
+//   slow            it also sends the slow rows
+//   audited         the snapshot must change after each of its successful writes
+import { OTHER_TENANT } from './server.mjs';
+
+export const PERMISSIONS = ['read', 'send', 'manage', 'import', 'users', 'export', 'erase', 'as'];
+
+const seconds = (offset) => Math.floor(Date.now() / 1000) + offset;
+const user = (name, claims, more) => ({ name, token: (f) => f.token(claims), ...more });
+const key = (name, permissions, more) => ({ name, permissions, token: (f) => f.server.keys.get(name), ...more });
+const revoked = (fields) => ({
+  rejected: 'unauthorized',
+  revoked: true,
+  prepare: (f) => f.server.backend('user.revoke', { user: f.user, ...fields }),
+});
+
+export const credentials = [
+  user('a valid token', {}, { audited: true }),
+  key('an API key with all permissions', PERMISSIONS, { audited: true }),
+  user('a read-only token', { rights: 'read_only' }, { readOnly: true }),
+  user('a token of a non-member', {}, { relation: 'outsider' }),
+  user('a token of a removed member', {}, { relation: 'removed' }),
+  user('a token of another tenant', { tenant: OTHER_TENANT }, { foreign: true }),
+  user('an expired token', { iat: seconds(-7200), exp: seconds(-3600) }, { rejected: 'token_expired' }),
+  user('a token revoked by its jti', { iat: seconds(-60), jti: 'stolen' }, revoked({ jti: 'stolen' })),
+  user('a token of a revoked user', { iat: seconds(-60) }, revoked({})),
+  { name: 'a forged token', token: (f) => f.token({}, 'not the key of this server'), rejected: 'unauthorized' },
+  { name: 'no credential', token: () => undefined, rejected: 'unauthorized', slow: true },
+  ...PERMISSIONS.filter((name) => name !== 'as').map((name) => key(`an API key with ${name} and as`, [name, 'as'])),
+  key('an API key with only as', ['as']),
+  key('an API key with read, send and as', ['read', 'send', 'as']),
+  key('an API key without as', PERMISSIONS.filter((name) => name !== 'as')),
+  key('an API key for a removed member', PERMISSIONS, { relation: 'removed' }),
+  key('an API key of another tenant', PERMISSIONS, { foreign: true }),
+  key('a revoked API key', PERMISSIONS, { rejected: 'unauthorized' }),
+];
+
+// The authentication error of a credential on a transport, if there is one. API keys cannot open sessions.
+export function authenticationError(credential, transport) {
+  return credential.rejected ?? (transport.session && credential.permissions ? 'unauthorized' : undefined);
+}
+
+function isPermitted(row, credential) {
+  if (!credential.permissions) return !row.keyOnly && (row.readOnly || !credential.readOnly);
+  return [...row.key, ...(row.noAs ? [] : ['as'])].every((name) => credential.permissions.includes(name));
+}
+
+// The errors that apply to a cell; none means that the request must succeed. If several apply, the server may return
+// any of them, because the order of its checks is not documented.
+export function expectedErrors(row, credential, transport) {
+  const wrongMethod = transport.get && !row.get;
+  if (row.public && !transport.session && !wrongMethod) return [];
+  const rejected = authenticationError(credential, transport);
+  if (rejected) return [rejected];
+
+  const errors = [];
+  if (row.via === (transport.session ? 'http' : 'session')) errors.push('unknown_type');
+  else if (wrongMethod) errors.push('invalid');
+  if (!isPermitted(row, credential)) errors.push('denied');
+  if (errors.length > 0) return errors;
+
+  const error = row[credential.foreign ? 'outsider' : credential.relation] ?? row.error;
+  return error ? [error] : [];
+}

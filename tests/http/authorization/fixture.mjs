@@ -1,0 +1,114 @@
+// The users, chats and messages that one credential of the authorization matrix acts on.
+import { randomBytes, randomUUID } from 'node:crypto';
+import { OTHER_TENANT } from './server.mjs';
+
+export const PASSWORD = 'correct horse';
+export const SECRET = 'secret-text'; // in every text that the credential may see only as a current member
+export const TENANT_SECRET = 'tenant-text'; // in profiles and contacts of the default tenant
+
+let fixtures = 0;
+
+export class Fixture {
+  // `user` is the user of the credential. `peer` and `member` are members of `chat`, and `guest` is not.
+  constructor(server, credential) {
+    const name = `f${++fixtures}x`;
+    Object.assign(this, { server, credential, name, relation: credential.relation ?? 'owner' });
+    for (const role of ['user', 'peer', 'member', 'guest']) this[role] = `${name}-${role}`;
+    this.pushToken = randomBytes(32).toString('hex');
+  }
+
+  static async create(server, credential) {
+    const fixture = new Fixture(server, credential);
+    await fixture.#createUsers('default', TENANT_SECRET);
+    if (credential.foreign) await fixture.#createUsers(OTHER_TENANT, 'Namesake');
+    await fixture.#createChats();
+    await credential.prepare?.(fixture);
+    return fixture;
+  }
+
+  #as(as, type, fields) {
+    return this.server.backend(type, { as, client_msg_id: randomUUID(), ...fields });
+  }
+
+  async #createUsers(tenant, name) {
+    const { server, user, peer, member, guest } = this;
+    await Promise.all([user, peer, member, guest].map((id) => server.backend('user.set', { user: id, name }, tenant)));
+    await Promise.all([
+      server.backend('settings', { as: user, requests: true }, tenant),
+      server.backend('contact.add', { as: user, user: member, name }, tenant),
+    ]);
+  }
+
+  async #sendFile(body, more) {
+    const file = { content_type: 'image/png', size: 3 };
+    const { ref } = await this.#as(this.peer, 'upload', { chat: this.chat, ...file });
+    const attachments = [{ ref, name: body, ...file }];
+    return { ...(await this.#as(this.peer, 'send', { chat: this.chat, body, attachments, ...more })), ref };
+  }
+
+  async #createChats() {
+    const { user, peer, member, relation } = this;
+    const creator = relation === 'outsider' ? peer : user;
+    const members = relation === 'outsider' ? [member] : [peer, member];
+    const earlyText = relation === 'removed' ? 'before the removal' : SECRET;
+    const create = async (as, others) => (await this.#as(as, 'chat.create', { name: earlyText, members: others })).chat;
+    [this.chat, this.emptyChat, this.invitation] = await Promise.all([
+      create(creator, members),
+      create(creator, members),
+      create(peer, relation === 'outsider' ? [member] : [user]),
+    ]);
+    this.own = await this.#as(creator, 'send', { chat: this.chat, body: earlyText });
+    this.early = await this.#sendFile(earlyText);
+    if (relation === 'removed') await this.#removeUser();
+    this.late = await this.#sendFile(SECRET, { reply_to: this.early.seq });
+    if (relation === 'removed') await this.#as(peer, 'read', { chat: this.chat, seq: this.late.seq });
+  }
+
+  // The user is an admin at the time of the removal, so a leftover role would permit most requests.
+  async #removeUser() {
+    const { user, peer } = this;
+    await Promise.all([this.chat, this.emptyChat].map((chat) => this.#as(user, 'chat.role', { chat, user: peer, role: 'owner' })));
+    [this.removal] = await Promise.all([this.chat, this.emptyChat, this.invitation].map((chat) => this.#as(peer, 'chat.remove', { chat, members: [user] })));
+    await this.#as(peer, 'chat.update', { chat: this.chat, name: SECRET });
+  }
+
+  async setPassword() {
+    this.password = PASSWORD;
+    await this.server.backend('account.password', { as: this.user, new_password: PASSWORD }, this.credential.foreign ? OTHER_TENANT : 'default');
+  }
+
+  // A token of the user. By default `iat` is slightly in the future, so the token outlives the rows that revoke tokens.
+  token(claims, key) {
+    const now = Math.floor(Date.now() / 1000);
+    return this.server.sign({ sub: this.user, iat: now + 30, exp: now + 3600, ...claims }, key);
+  }
+
+  // Whether an old token still works. The edge caches this for each token, so every probe has a new jti.
+  async #acceptsOldToken(sub, claims) {
+    const token = this.token({ sub, iat: Math.floor(Date.now() / 1000) - 3600, jti: randomUUID(), ...claims });
+    return (await this.server.post(token, 'ping', {})).status === 200;
+  }
+
+  // Everything that a row can change in the default tenant. A failed read is part of the snapshot, too.
+  async snapshot() {
+    const { server, user, peer } = this;
+    const read = (type, fields) => server.backend(type, fields).catch((error) => error.message);
+    // The store applies writes in order, so requests that a closed session left behind are applied before this one.
+    await server.backend('user.set', { user: 'barrier', name: randomUUID() });
+    const parts = {
+      state: read('user.export', { user }).then((page) => page.state ?? page),
+      chats: read('chats', { as: user }),
+      devices: read('pushes', { as: user }).then(({ devices }) => devices?.map(({ device, registered_ms }) => [device, registered_ms])),
+      cards: read('cards', { as: this.member, users: [user, peer] }),
+      peerChats: read('chats', { as: peer }),
+      history: read('history', { as: peer, chat: this.chat }),
+      ownHistory: this.relation !== 'outsider' && read('history', { as: user, chat: this.chat }),
+      erased: read('user.erased', { user: this.guest }),
+      userToken: this.#acceptsOldToken(user),
+      phoneToken: this.#acceptsOldToken(user, { device: 'phone' }),
+      peerToken: this.#acceptsOldToken(peer),
+    };
+    const values = await Promise.all(Object.values(parts));
+    return Object.fromEntries(Object.keys(parts).map((name, i) => [name, values[i]]));
+  }
+}

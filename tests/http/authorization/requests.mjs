@@ -1,0 +1,150 @@
+// The rows of the authorization matrix: one for each request type in proto/client.proto, plus variants that need other
+// permissions. The expectations come from docs/protocol.md, docs/http-api.md, docs/accounts.md and docs/run.md. Do not
+// derive them from the server's own table.
+//
+// A row is row(name, response, fields, ...properties). The first word of the name is the request type, `response` is
+// the type of a successful response, and fields(fixture) returns a request that succeeds for the owner of the chats.
+// Rows run in the order of this table, so destructive ones come last.
+//
+//   key        permissions that an API key needs, all of them
+//   readOnly   a read-only token may send it
+//   keyOnly    only an API key may send it, never a user token
+//   noAs       an API key sends it without `as`
+//   public     it needs no credential over HTTP
+//   via        'session': only on a WebSocket or in a poll; 'http': only as an HTTP request
+//   get        it may be sent by GET
+//   stores     a success changes the snapshot of the fixture
+//   outsider   the error for a user who never was a member of the chat; absent: it succeeds
+//   removed    the error for a removed member; absent: it succeeds
+//   reveals    a member's response contains the secret text
+//   error      the error that an authorized caller receives
+//   slow       it is public and hashes a password, so only some credentials send it
+import { PASSWORD } from './fixture.mjs';
+
+const row = (name, response, fields, ...properties) =>
+  Object.assign({ name, type: name.split(' ')[0], response, fields, key: [] }, ...properties);
+
+const READ = { key: ['read'], readOnly: true, get: true };
+const SEND = { key: ['send'], stores: true };
+const MANAGE = { key: ['manage'], stores: true };
+const OWN_STATE = { key: ['manage'], readOnly: true, stores: true };
+const SESSION = { via: 'session', readOnly: true };
+const PUBLIC = { public: true, readOnly: true, noAs: true };
+const SIGN_IN = { ...PUBLIC, via: 'http', readOnly: false };
+const ACCOUNT = { key: ['users'], via: 'http', stores: true };
+const IMPORT = { key: ['import'], keyOnly: true, stores: true };
+const backend = (permission) => ({ key: [permission], keyOnly: true, noAs: true });
+
+const MEMBERS = { outsider: 'not_found', removed: 'denied' };
+const PAST_MEMBERS = { outsider: 'not_found' };
+const AFTER_REMOVAL = { outsider: 'not_found', removed: 'not_found' };
+
+const FORWARD = { key: ['read', 'send'], stores: true };
+const OLD_MS = Date.UTC(2019, 0, 1);
+const none = () => ({});
+const at = (message, more) => (f) => ({ chat: f.chat, seq: f[message].seq, ...more });
+const inChat = (more) => (f) => ({ chat: f.chat, ...more });
+const file = (message) => (f) => ({ ...at(message)(f), ref: f[message].ref });
+const forward = (message) => (f) => ({ to: f.peer, forward: at(message)(f) });
+
+export const rows = [
+  // The session
+  row('hello', 'welcome', (f) => ({ device: 'second', token: f.token() }), SESSION, { error: 'hello_twice' }),
+  row('ping', 'pong', none, { readOnly: true, get: true }),
+  row('ack', 'done', () => ({ inbox_seq: 0 }), SESSION),
+  row('state', 'done', () => ({ state: 'active' }), SESSION),
+  row('focus', 'done', inChat(), SESSION),
+  row('typing', 'done', inChat(), SESSION, { readOnly: false }),
+  row('watch', 'presence', (f) => ({ users: [f.peer] }), SESSION),
+  row('device.push', 'done', (f) => ({ platform: 'apns', token: f.pushToken }), SESSION, { stores: true }),
+
+  // Reads. `early` was sent before the removal of a removed member, and `late` after it.
+  row('history', 'page', inChat(), READ, PAST_MEMBERS, { reveals: true }),
+  row('history after', 'page', (f) => ({ chat: f.chat, after: f.early.seq }), READ, PAST_MEMBERS, { reveals: true }),
+  row('history around', 'page', (f) => ({ chat: f.chat, around: f.late.seq }), READ, PAST_MEMBERS, { reveals: true }),
+  row('history of a thread', 'page', (f) => ({ chat: f.chat, thread: f.early.seq }), READ, PAST_MEMBERS, { reveals: true }),
+  row('chats', 'chats', none, READ),
+  row('members', 'members', inChat(), READ, MEMBERS),
+  row('who', 'who', at('own'), READ, MEMBERS),
+  row('blocks', 'blocks', none, READ),
+  row('contacts', 'contacts', none, READ),
+  row('pushes', 'pushes', none, READ),
+  row('pushes for a late message', 'pushes', at('late'), READ),
+  row('card', 'card', (f) => ({ user: f.peer }), READ),
+  row('cards', 'cards', (f) => ({ users: [f.peer] }), READ, { get: false }), // a query cannot hold its list
+  row('download', 'link', file('early'), READ, PAST_MEMBERS),
+  row('download of a late file', 'link', file('late'), READ, AFTER_REMOVAL),
+
+  // Messages
+  row('send', 'ack', inChat({ body: 'new' }), SEND, MEMBERS),
+  row('send to a user', 'ack', (f) => ({ to: f.peer, body: 'new' }), SEND),
+  row('send with reply_to', 'ack', (f) => ({ chat: f.chat, body: 'new', reply_to: f.late.seq }), SEND, MEMBERS),
+  row('send with forward', 'ack', forward('early'), FORWARD, PAST_MEMBERS),
+  row('send with forward of a late message', 'ack', forward('late'), FORWARD, AFTER_REMOVAL),
+  row('send with ts_ms', 'ack', (f) => ({ chat: f.emptyChat, body: 'old', ts_ms: OLD_MS }), IMPORT, MEMBERS),
+  row('upload', 'link', inChat({ content_type: 'image/png', size: 3 }), { key: ['send'] }, MEMBERS),
+  row('message.edit', 'ack', at('own', { body: 'edited' }), SEND, MEMBERS),
+  row('message.react', 'ack', at('early', { reaction: 'x' }), SEND, MEMBERS),
+  row('message.pin', 'ack', at('early'), SEND, MEMBERS),
+  // Reports are not part of the snapshot. The test compares them with the operator's list at its end.
+  row('report', 'done', (f) => at('early', { reason: `${f.name}-early` })(f), OWN_STATE, PAST_MEMBERS, { stores: false }),
+  row('report of a late message', 'done', (f) => at('late', { reason: `${f.name}-late` })(f), OWN_STATE, AFTER_REMOVAL, { stores: false }),
+
+  // The user's own state
+  row('read', 'done', at('early'), OWN_STATE, PAST_MEMBERS),
+  // A removed member gets the same error for a late message as for none, so the error does not reveal the last seq.
+  row('read of a late message', 'done', at('late'), OWN_STATE, PAST_MEMBERS, { removed: 'invalid' }),
+  row('read beyond the end', 'done', inChat({ seq: 1000 }), OWN_STATE, PAST_MEMBERS, { error: 'invalid' }),
+  row('chat.mute', 'done', inChat({ until_ms: Date.UTC(2100, 0, 1) }), OWN_STATE, PAST_MEMBERS),
+  row('chat.pin', 'done', inChat(), OWN_STATE, PAST_MEMBERS),
+  row('chat.archive', 'done', inChat(), OWN_STATE, PAST_MEMBERS),
+  row('chat.unread', 'done', inChat(), OWN_STATE, PAST_MEMBERS),
+  row('draft', 'done', inChat({ body: 'draft' }), OWN_STATE, PAST_MEMBERS),
+  row('read.all', 'done', none, OWN_STATE),
+  row('settings', 'done', () => ({ hide_read: true }), OWN_STATE),
+  row('block', 'done', (f) => ({ user: f.guest }), OWN_STATE),
+  row('contact.add', 'done', (f) => ({ user: f.guest }), OWN_STATE),
+  row('contact.remove', 'done', (f) => ({ user: f.member }), OWN_STATE),
+  row('audience', 'done', () => ({ online: { to: 'nobody' } }), OWN_STATE),
+
+  // What other users see of the user
+  row('profile', 'done', () => ({ name: 'Renamed' }), MANAGE),
+  row('card.set', 'done', () => ({ locale: 'de' }), MANAGE),
+  row('status', 'done', () => ({ show: 'busy' }), MANAGE),
+
+  // Chats and their members
+  row('chat.create', 'ack', (f) => ({ members: [f.peer] }), MANAGE),
+  row('chat.answer', 'done', (f) => ({ chat: f.invitation, verdict: 'accept' }), MANAGE, PAST_MEMBERS),
+  row('chat.update', 'ack', inChat({ name: 'Renamed' }), MANAGE, MEMBERS),
+  row('chat.add', 'ack', (f) => ({ chat: f.chat, members: [f.guest] }), MANAGE, MEMBERS),
+  row('chat.role', 'ack', (f) => ({ chat: f.chat, user: f.member, role: 'admin' }), MANAGE, MEMBERS),
+  row('chat.rules', 'ack', inChat({ pin: 'member' }), MANAGE, MEMBERS),
+  row('chat.remove', 'ack', (f) => ({ chat: f.chat, members: [f.member] }), MANAGE, MEMBERS),
+  row('chat.import', 'chat.import', (f) => ({ chat: f.emptyChat, messages: [{ as: f.user, client_msg_id: 'old', body: 'old', ts_ms: OLD_MS }] }), IMPORT, MEMBERS),
+
+  // Deletions
+  row('message.delete with for_me', 'ack', at('early', { for_me: true }), SEND, PAST_MEMBERS),
+  row('message.delete with for_me of a late message', 'ack', at('late', { for_me: true }), SEND, AFTER_REMOVAL),
+  row('message.delete', 'ack', at('own'), SEND, MEMBERS),
+  row('chat.leave', 'ack', (f) => ({ chat: f.invitation }), MANAGE, MEMBERS),
+  row('refresh', 'done', (f, sessionToken) => ({ token: sessionToken }), SESSION),
+
+  // Requests without a credential
+  row('about', 'about', none, PUBLIC, { get: true }),
+  row('connect', 'connect', none, PUBLIC, { get: true }),
+  row('account.code', 'account', (f) => ({ code: f.server.code, client_msg_id: 'repeated' }), SIGN_IN),
+  row('account.create', 'account', (f) => ({ user: `${f.name}-new`, password: PASSWORD }), SIGN_IN, { slow: true }),
+  row('account.login', 'account', (f) => ({ user: `${f.name}-new`, password: PASSWORD }), SIGN_IN, { slow: true }),
+
+  // User administration by the backend
+  row('user.set', 'done', (f) => ({ user: f.peer, name: 'Renamed' }), backend('users'), { stores: true }),
+  row('user.export', 'user.export', (f) => ({ user: f.peer }), backend('export'), { get: true }),
+  row('user.erased', 'user.erased', (f) => ({ user: f.guest }), backend('erase'), { get: true }),
+  row('user.revoke', 'done', (f) => ({ user: f.peer }), backend('users'), { stores: true }),
+  row('user.erase', 'user.erased', (f) => ({ user: f.guest }), backend('erase'), { stores: true }),
+
+  // The account. An API key needs no password.
+  row('account.logout', 'done', () => ({ device: 'phone' }), ACCOUNT),
+  row('account.password', 'done', (f) => ({ password: f.password, new_password: PASSWORD }), ACCOUNT),
+  row('account.delete', 'done', (f) => ({ password: f.password }), ACCOUNT),
+];

@@ -1,0 +1,143 @@
+// The transports of the authorization matrix.
+//
+// A session transport has exchange(server, tokens, requests). It presents tokens.token, sends the requests with their
+// IDs, and resolves with { frames, closed } once all are answered or the session has ended. `frames` is everything that
+// was received, and `closed` is the close code or HTTP status of an ended session. The response to the credential has
+// the ID AUTH_ID. A transport with `refresh` opens the session with tokens.initialToken.
+//
+// An HTTP transport has call(server, token, request), which resolves with { status, frame }.
+import { once } from 'node:events';
+import WebSocket from 'ws';
+
+export const AUTH_ID = 1;
+const TIMEOUT_MS = 60000;
+
+let devices = 0;
+const hello = (more) => ({ type: 'hello', id: AUTH_ID, device: `device${++devices}`, features: ['state', 'edits', 'requests'], ...more });
+const encode = (frames) => frames.map((frame) => JSON.stringify(frame)).join('\n');
+const decode = (text) => text.split('\n').filter(Boolean).map((line) => JSON.parse(line));
+const isLive = (frames) => frames.some(({ type }) => type === 'live');
+const areAnswered = (requests, frames) => requests.every(({ id }) => frames.some((frame) => frame.id === id));
+
+class Socket {
+  frames = [];
+  #wake = () => {};
+
+  constructor(port) {
+    this.ws = new WebSocket(`ws://127.0.0.1:${port}/v1/ws`, 'parley.v1.json');
+    this.ws.on('message', (data) => (this.frames.push(...decode(String(data))), this.#wake()));
+    this.ws.on('close', (code) => ((this.closed = code), this.#wake()));
+    this.ws.on('error', () => {}); // a close event follows
+  }
+
+  // Sends the frames in one message, and waits until isDone(frames) or the socket closes.
+  send(frames, isDone) {
+    this.ws.send(encode(frames));
+    return new Promise((resolve, reject) => {
+      const timer = setTimeout(() => reject(new Error(`timeout; received ${encode(this.frames)}`)), TIMEOUT_MS);
+      this.#wake = () => (this.closed || isDone(this.frames)) && (clearTimeout(timer), resolve());
+      this.#wake();
+    });
+  }
+}
+
+const onSocket = (talk) => async (server, tokens, requests) => {
+  const socket = new Socket(server.port);
+  try {
+    await once(socket.ws, 'open');
+    await talk(socket, tokens, requests);
+    return { frames: socket.frames, closed: socket.closed };
+  } finally {
+    socket.ws.terminate();
+  }
+};
+
+// The requests go into the first poll, behind `hello`. Further polls collect the remaining responses.
+async function poll(server, { token }, requests) {
+  const first = hello();
+  const frames = [];
+  const end = Date.now() + TIMEOUT_MS;
+  for (let attempt = 1, pending = requests, cursor, last; Date.now() < end; attempt++, pending = []) {
+    const body = encode([{ ...first, attempt, cursor, last }, ...pending]);
+    const { status, text } = await server.request('/v1/poll', { token, method: 'POST', body });
+    for (const frame of decode(text)) {
+      frames.push(frame);
+      if (frame.type === 'polled') last = { session: frame.session, answer: frame.answer };
+      else if (frame.type === 'state') cursor = { ...cursor, state_seq: frame.state_seq };
+      else if (frame.era) cursor = { ...cursor, era: frame.era, inbox_seq: frame.inbox_seq };
+    }
+    if (status !== 200) return { frames, closed: status };
+    if (isLive(frames) && areAnswered(requests, frames)) return { frames };
+  }
+  throw new Error(`timeout; received ${encode(frames)}`);
+}
+
+// Server-sent events carry no requests. This reads the resync, and then the whole inbox from its first entry.
+async function events(server, { token }) {
+  const path = `/v1/events?device=${hello().device}`;
+  const frames = [];
+  const readUntilLive = async (id) => {
+    for (const from = frames.length; !isLive(frames.slice(from)); ) {
+      const { status, text } = await server.request(path, { token, headers: id && { 'Last-Event-ID': id } });
+      frames.push(...[...text.matchAll(/^(?:data: )?(\{.*)$/gm)].map(([, json]) => JSON.parse(json)));
+      if (status !== 200) return { closed: status };
+      id = text.match(/^id: (.*)$/m)[1];
+    }
+    return { id };
+  };
+  const { id, closed } = await readUntilLive();
+  if (closed) return { frames, closed };
+  const [era] = id.split('.'); // the ID is era.inbox_seq.state_seq.session.answer
+  return { frames, closed: (await readUntilLive(`${era}.0.0.0.0`)).closed };
+}
+
+// A query cannot hold lists, objects or a field named `token`. No request that GET accepts needs them.
+async function get(server, token, { type, ...fields }) {
+  const fits = ([name, value]) => name !== 'token' && value !== undefined && typeof value !== 'object';
+  const query = new URLSearchParams(Object.entries(fields).filter(fits));
+  const { status, text } = await server.request(`/v1/${type}?${query}`, { token });
+  return { status, frame: JSON.parse(text) };
+}
+
+const WEBSOCKET = { session: true, closeCodes: { unauthorized: 4300, token_expired: 4301 } };
+const HTTP_SESSION = { session: true, closeCodes: { unauthorized: 401, token_expired: 401 } };
+
+export const transports = [
+  { name: 'SSE', ...HTTP_SESSION, receiveOnly: true, exchange: events },
+  { name: 'HTTP GET', get: true, call: get },
+  {
+    name: 'WebSocket',
+    ...WEBSOCKET,
+    exchange: onSocket(async (socket, { token }, requests) => {
+      await socket.send([hello({ token })], isLive);
+      await socket.send(requests, (frames) => areAnswered(requests, frames));
+    }),
+  },
+  {
+    name: 'pipelined behind hello',
+    ...WEBSOCKET,
+    exchange: onSocket((socket, { token }, requests) =>
+      socket.send([hello({ token }), ...requests], (frames) => isLive(frames) && areAnswered(requests, frames))),
+  },
+  { name: 'poll', ...HTTP_SESSION, exchange: poll },
+  {
+    name: 'pipelined behind refresh',
+    ...WEBSOCKET,
+    refresh: true,
+    exchange: onSocket(async (socket, { initialToken, token }, requests) => {
+      await socket.send([hello({ id: undefined, token: initialToken })], isLive);
+      const all = [{ type: 'refresh', id: AUTH_ID, token }, ...requests];
+      await socket.send(all, (frames) => areAnswered(all, frames));
+    }),
+  },
+  {
+    name: 'pipelined behind both',
+    ...WEBSOCKET,
+    refresh: true,
+    exchange: onSocket((socket, { initialToken, token }, requests) => {
+      const all = [{ type: 'refresh', id: AUTH_ID, token }, ...requests];
+      return socket.send([hello({ id: undefined, token: initialToken }), ...all], (frames) => areAnswered(all, frames));
+    }),
+  },
+  { name: 'HTTP POST', call: (server, token, { type, ...fields }) => server.post(token, type, fields) },
+];
