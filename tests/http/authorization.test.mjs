@@ -132,6 +132,12 @@ class Column {
     this.fixture.stored = now;
   }
 
+  // The allowed requests of a non-member or removed member must not copy anything into what that user can read later.
+  async #checkOwnView() {
+    const { state, chats, ownHistory } = await this.fixture.snapshot();
+    this.#checkLeaks('after the allowed requests', { state, chats, ownHistory });
+  }
+
   // Shows that each write takes effect, and that the snapshot would notice it if it were wrongly allowed.
   async #sendAudited(list) {
     for (const row of list) {
@@ -153,7 +159,8 @@ class Column {
   async run() {
     const { fixture, transport, credential } = this;
     const isPost = !transport.session && !transport.get;
-    if (isPost && !credential.permissions && !credential.rejected) await fixture.setPassword();
+    // Hashing is slow, so only these columns get a password. An API key needs none, but a first one revokes no token.
+    if (isPost && !credential.rejected && (!credential.permissions || credential.audited)) await fixture.setPassword();
     fixture.stored ??= await fixture.snapshot();
     if (transport.receiveOnly) return this.#receive().then(() => true);
 
@@ -165,6 +172,7 @@ class Column {
     if (credential.audited && isPost) await this.#sendAudited(allowed);
     else await this.#send(allowed, { parallel: transport.get });
     if (this.effective.foreign && allowed.length > 0) await this.#checkUnchanged('requests in another tenant');
+    if (fixture.relation !== 'owner' && allowed.length > 0) await this.#checkOwnView();
     return !allowed.some((row) => row.stores);
   }
 }
@@ -201,6 +209,8 @@ describe('authorization', () => {
 
   test('only the allowed reports are stored', async () => {
     const stored = (await server.command('reports')).match(/f\d+x-(early|late)/g);
-    assert.deepEqual(new Set(stored), acceptedReports);
+    const denied = stored.filter((reason) => !acceptedReports.has(reason));
+    const lost = [...acceptedReports].filter((reason) => !stored.includes(reason));
+    assert.deepEqual({ denied, lost }, { denied: [], lost: [] });
   });
 });

@@ -32,10 +32,10 @@ export class Fixture {
 
   async #createUsers(tenant, name) {
     const { server, user, peer, member, guest } = this;
-    await Promise.all([user, peer, member, guest].map((id) => server.backend('user.set', { user: id, name }, tenant)));
+    await Promise.all([user, peer, member, guest].map((id) => server.backend('user.set', { user: id, name }, { tenant })));
     await Promise.all([
-      server.backend('settings', { as: user, requests: true }, tenant),
-      server.backend('contact.add', { as: user, user: member, name }, tenant),
+      server.backend('settings', { as: user, requests: true }, { tenant }),
+      server.backend('contact.add', { as: user, user: member, name }, { tenant }),
     ]);
   }
 
@@ -74,7 +74,8 @@ export class Fixture {
 
   async setPassword() {
     this.password = PASSWORD;
-    await this.server.backend('account.password', { as: this.user, new_password: PASSWORD }, this.credential.foreign ? OTHER_TENANT : 'default');
+    const tenant = this.credential.foreign ? OTHER_TENANT : 'default';
+    await this.server.backend('account.password', { as: this.user, new_password: PASSWORD }, { tenant });
   }
 
   // A token of the user. By default `iat` is slightly in the future, so the token outlives the rows that revoke tokens.
@@ -89,10 +90,10 @@ export class Fixture {
     return (await this.server.post(token, 'ping', {})).status === 200;
   }
 
-  // Everything that a row can change in the default tenant. A failed read is part of the snapshot, too.
+  // Everything that a row can change in the default tenant.
   async snapshot() {
     const { server, user, peer } = this;
-    const read = (type, fields) => server.backend(type, fields).catch((error) => error.message);
+    const read = (type, fields) => server.backend(type, fields, { tolerated: 'no_such_user' }); // after account.delete
     // The store applies writes in order, so requests that a closed session left behind are applied before this one.
     await server.backend('user.set', { user: 'barrier', name: randomUUID() });
     const parts = {

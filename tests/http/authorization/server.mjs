@@ -32,7 +32,8 @@ export class Server {
       PARLEY_EDGE_RATE: '1000000',
       PARLEY_EDGE_BURST: '1000000',
       PARLEY_MEDIA_FREE_MIN_MIB: '1',
-      PARLEY_ROUTER_TTL_MS: '60000',
+      PARLEY_ROUTER_TTL_MS: '60000', // these two prevent `unavailable` on a busy machine
+      PARLEY_STORE_LEASE_MS: '60000',
     };
     this.child = run(parley, ['serve', '--data', join(this.data, 'server'), '--port', this.port], { env: this.env, stdio: ['ignore', 'ignore', 'pipe'] });
     this.child.stderr.setEncoding('utf8').on('data', (text) => (this.#log += text));
@@ -115,10 +116,10 @@ export class Server {
     return { status, frame: JSON.parse(text) };
   }
 
-  // Sends a request with an API key that has all permissions. The request must succeed.
-  async backend(type, fields, tenant = 'default') {
+  // Sends a request with an API key that has all permissions. It must succeed, or fail with the tolerated error.
+  async backend(type, fields, { tenant = 'default', tolerated } = {}) {
     const { status, frame } = await this.post(this.#backendKeys[tenant], type, fields);
-    assert.equal(status, 200, `${type} ${JSON.stringify(fields)}: ${JSON.stringify(frame)}`);
+    if (status !== 200 && frame.name !== tolerated) assert.fail(`${type} ${JSON.stringify(fields)}: ${JSON.stringify(frame)}\n${this.#log.slice(-2000)}`);
     return frame;
   }
 }
