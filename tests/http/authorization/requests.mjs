@@ -125,6 +125,7 @@ export const rows = [
   // Deletions
   row('message.delete with for_me', 'ack', at('early', { for_me: true }), SEND, PAST_MEMBERS),
   row('message.delete with for_me of a late message', 'ack', at('late', { for_me: true }), SEND, AFTER_REMOVAL),
+  row('message.delete with for_me beyond the end', 'ack', inChat({ seq: 1000, for_me: true }), SEND, { error: 'not_found' }),
   row('message.delete', 'ack', at('own'), SEND, MEMBERS),
   row('chat.leave', 'ack', (f) => ({ chat: f.invitation }), MANAGE, MEMBERS),
   row('refresh', 'done', (f, sessionToken) => ({ token: sessionToken }), SESSION),
