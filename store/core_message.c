@@ -6,6 +6,7 @@
 #include "mesh/log.h"
 #include "mesh/version.h"
 #include "store/apply/check.h"
+#include "store/apply/former.h"
 #include "store/apply/metrics.h"
 #include "store/apply/push.h"
 #include "store/apply/reports.h"
@@ -179,6 +180,7 @@ static void on_write(store_core *core, mesh_peer from, const Mesh__Msg *msg, mes
     }
     mesh_fault fault = store_check_content(msg);
     fault = fault == FAULT_NONE ? may_write(core, msg) : fault;
+    fault = fault == FAULT_NONE && store_former_rejects(core->fsm, msg) ? FAULT_NOT_FOUND : fault;
     if (fault == FAULT_NONE) {
         mesh_ms until = msg->ttl_ms > 0 ? core->now.mono + (mesh_ms)msg->ttl_ms : MESH_NEVER;
         store_waiter waiter = { from, msg->corr, until, store_fsm_more(msg) };
@@ -317,6 +319,9 @@ static void on_push_ask(store_core *core, mesh_peer from, const Mesh__Msg *msg)
         store_core_refuse(core, from, msg, FAULT_NOT_LEADER);
     } else if (!mesh_qid_valid(msg->push_ask->user) || !store_fsm_owns_id(core->fsm, msg->push_ask->user)) {
         store_core_refuse(core, from, msg, FAULT_NOT_FOUND);
+    } else if (msg->push_ask->seq > 0 && !mesh_qid_valid(msg->push_ask->chat)) {
+        mesh_stats_add(core->stats, STORE_M_BAD_MESSAGES, 1);
+        store_core_refuse(core, from, msg, FAULT_MALFORMED);
     } else {
         store_core_push_ask(core, from, msg);
     }
