@@ -113,7 +113,9 @@ static size_t choose(edge_core *core, mesh_time now, const char *region, choice 
             to[n++] = (choice){ node, rank };
         }
     }
-    qsort(to, n, sizeof *to, compare);
+    if (n > 1) {
+        qsort(to, n, sizeof *to, compare);
+    }
     return mesh_min(n, EDGE_CONNECT_MAX);
 }
 

@@ -170,9 +170,7 @@ mesh_err store_salvage_replay_replica(void *arg, const char *path, char *why, si
     err = err == MESH_OK ? store_salvage_alone(r, self, &remains, kv, why, why_size) : err;
     err = err == MESH_OK ? lead(conf, self, kv, why, why_size) : err;
     err = err == MESH_OK ? raise_epoch(r, mesh_conf_node(conf, self)->shard, remains.alone, kv, why, why_size) : err;
-    if (kv != NULL) {
-        store_kv_close(&kv);
-    }
+    store_kv_close(&kv);
     return err;
 }
 

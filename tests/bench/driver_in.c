@@ -97,8 +97,9 @@ static void on_events(driver *d, driver_conn *c, mesh_slice rest, uint64_t now)
         const Client__Event *event = driver_take_event(&rest, d->arena);
         if (event == NULL) {
             driver_give_up(c, "an event that cannot be read");
+        } else {
+            on_event(d, c, event, now);
         }
-        on_event(d, c, event, now);
     }
 }
 

@@ -93,6 +93,7 @@ static void set(const char *name, const char *format, const char *dir, unsigned 
 {
     char variable[64], value[96];
     (void)snprintf(variable, sizeof variable, "PARLEY_PUSH_%s", name);
+    /* cppcheck-suppress invalidPrintfArgType_s ; a format with %s always comes with dir */
     (void)(dir != NULL ? snprintf(value, sizeof value, format, dir) : snprintf(value, sizeof value, format, port));
     setenv(variable, value, 1);
 }

@@ -129,12 +129,13 @@ static void check_summary(check *k, size_t u, const Client__Summary *sum)
 {
     const check_chat *chat = sim_check_chat(k, sum->chat);
     const char *name = "";
-    size_t last = 0, shown = 0, members = sim_check_present(k, chat);
+    size_t last = 0, shown = 0;
     uint64_t least, most;
     if (!chat) {
         sim_complain(k->s, "%s lists %s, has nothing of it", k->users[u], sum->chat);
         return;
     }
+    size_t members = sim_check_present(k, chat);
     most = unread(k, chat, u, sum->read_seq, &least);
     for (size_t i = 0; i < chat->n; i++) {
         last = chat->entitled[u][i] ? i + 1 : last;

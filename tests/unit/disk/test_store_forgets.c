@@ -55,7 +55,7 @@ typedef struct talk { /* of ann and bob */
 /* Three replicas, and bob has an inbox with rows. */
 static void begin(talk *k, const char *setting, const char *value)
 {
-    snprintf(k->root, sizeof k->root, "/tmp/parley-forgets.XXXXXX");
+    *k = (talk){ .root = "/tmp/parley-forgets.XXXXXX" };
     assert_non_null(mkdtemp(k->root));
     k->t = trio_new(k->root);
     assert_int_equal(mesh_conf_set(k->t->conf, setting, value), MESH_OK);

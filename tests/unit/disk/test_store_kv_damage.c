@@ -43,6 +43,7 @@ static void refused(const char *path, mesh_err want, const char *names)
 static void shell(const char *format, const char *path)
 {
     char command[512];
+    /* cppcheck-suppress wrongPrintfScanfArgNum ; the format uses the path once or twice */
     snprintf(command, sizeof command, format, path, path);
     assert_int_equal(system(command), 0);
 }

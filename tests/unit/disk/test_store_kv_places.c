@@ -67,6 +67,7 @@ static const char *dir_named(const char *name)
 static int shell(const char *format, const char *path)
 {
     char command[512];
+    /* cppcheck-suppress wrongPrintfScanfArgNum ; the format uses the path once or twice */
     snprintf(command, sizeof command, format, path, path);
     return system(command);
 }

@@ -167,7 +167,7 @@ static void who_looks_for_the_same_people_again_pays_once(void **state)
     static const char *const requests[] = { "\"type\":\"card\",\"user\":\"bob\"", "\"type\":\"card\",\"user\":\"cat\"",
                                             "\"type\":\"cards\",\"users\":[\"bob\"]",
                                             "\"type\":\"cards\",\"users\":[\"bob\",\"cat\"]" };
-    uint64_t first[4];
+    uint64_t first[4] = { 0 };
     for (int i = 0; i < 8; i++) {
         uint64_t request = look_up(w, id, requests[i % 4]);
         assert_true(request != 0);

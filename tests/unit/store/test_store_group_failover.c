@@ -262,9 +262,9 @@ static void the_one_with_less_is_of_a_later_term(void **state)
     (void)state;
     group *g = group_new(3, 21);
     (void)elect(g, 5000);
-    replica *old = leader(g), *less = not_leading(g), *more = NULL;
-    for (size_t i = 0; i < g->n; i++) {
-        more = &g->r[i] != old && &g->r[i] != less ? &g->r[i] : more;
+    replica *old = leader(g), *less = not_leading(g), *more = g->r;
+    while (more == old || more == less) {
+        more++;
     }
     run(g, 200);
     replica_close(less);
