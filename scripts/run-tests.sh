@@ -1,52 +1,84 @@
 #!/usr/bin/env bash
-# Runs what `make check` built and closes with one line: N passed, N failed. What this machine does not allow is skipped, and
-# said above that line.
-# usage: run-tests.sh BUILD_DIR STAGE…      stages: lint unit story random corpus nodes live-long fuzz valgrind
-# nodes: all that runs real processes, which are also stages of their own: live push http web client.
-# UNIT_SKIP names unit tests to leave out; RANDOM_SECONDS (60) or RANDOM_SEEDS (so many, however long it takes), RANDOM_FIRST
-# (from the clock), RANDOM_SHARDS and RANDOM_REPLICAS (the seed chooses) steer the random stage.
-# Of tests with real processes NODE_JOBS (3) files run at a time: they mostly wait. The output of each test is in BUILD_DIR/log.
+# Runs the tests that `make check` built. The last line of output is "N passed, N failed". Skipped, rerun and failed tests
+# are listed above it. The output of each test is in BUILD_DIR/log.
+#
+# usage: run-tests.sh BUILD_DIR STAGE…
+# stages: lint scripts unit story random corpus nodes live-long fuzz valgrind
+#         `nodes` combines the stages live, push, http, web and client.
+#
+# A failure is final, with one exception: a Node test file that started real processes is rerun once, alone.
+#
+# TEST_JOBS (2)         number of C test programs that run in parallel
+# NODE_JOBS (3)         number of Node test files that run in parallel
+# FILE_SECONDS (480)    time limit for one Node test file
+# UNIT_SKIP             names of unit test programs to skip
+# RANDOM_SECONDS (60)   duration of the random stage, unless RANDOM_SEEDS sets the number of seeds
+# RANDOM_FIRST          first seed; by default derived from the clock
+# RANDOM_SHARDS, RANDOM_REPLICAS    cluster shape; by default derived from the seed
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
 build=$1
 shift
 mkdir -p "$build/log"
-passed=0 failed=0 skipped=() unsteady=() failures=()
-node_dirs=(live push http web client)
+logs=$(realpath "$build/log")
+
+TEST_JOBS=${TEST_JOBS:-2}
 NODE_JOBS=${NODE_JOBS:-3}
-AGAIN_MAX=5
+RERUN_MAX=5 # if more files of a stage fail, machine load is not the cause, and none is rerun
+node_dirs=(live push http web client)
 cores=(edge_codec edge_core edge_http edge_push edge_request edge_request_answer edge_request_bad edge_token mesh_base
     mesh_conf mesh_ring mesh_wire router_core store_core store_omap client_irc client_partial client_session)
+export FILE_SECONDS=${FILE_SECONDS:-480}
 export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_stack_use_after_return=0:strict_string_checks=1}
 export UBSAN_OPTIONS=${UBSAN_OPTIONS:-print_stacktrace=1}
 PARLEY=$(realpath "$build/parley")
 export PARLEY
-count() { # count PASSED FAILED
-    passed=$((passed + $1))
-    failed=$((failed + $2))
+
+passed=0 failed=0 skipped=() reruns=() failures=()
+rerun_candidates=()   # failed Node test files that started real processes
+declare -A running=() # "HANDLER NAME START_TIME" by process ID
+
+trap 'kill $(jobs -p) 2>/dev/null; wait' EXIT
+trap 'exit 130' INT
+trap 'exit 143' TERM HUP
+
+# ---- jobs ----
+
+log_of() { # NAME
+    echo "$logs/${1//\//-}.log"
 }
 
-# Runs a command for at most so many seconds. It ends with this script, also when that is killed: timeout hears of it, and
-# tells the command and what that has started.
-bounded() { # SECONDS COMMAND…
-    exec setpriv --pdeathsig TERM timeout "$@"
+# Starts COMMAND in the background as soon as fewer than JOBS jobs are running. When it exits, wait_for_jobs calls
+# HANDLER NAME STATUS SECONDS. If this script is killed, `timeout` receives SIGTERM and passes it on to its process group.
+start_job() { # JOBS HANDLER NAME TIME_LIMIT COMMAND…
+    local jobs=$1 handler=$2 name=$3 log
+    log=$(log_of "$name")
+    shift 3
+    wait_for_jobs $((jobs - 1))
+    setpriv --pdeathsig TERM timeout "$@" >"$log" 2>&1 &
+    running[$!]="$handler $name $SECONDS"
 }
 
-install_packages() { # of npm, for tests/DIRECTORY, if it has any
-    [ -f "tests/$1/package-lock.json" ] || return 0
-    (cd "tests/$1" && { [ node_modules/.package-lock.json -nt package-lock.json ] || npm ci --no-audit --no-fund --ignore-scripts >/dev/null; })
+wait_for_jobs() { # REMAINING: waits until at most this many jobs are running
+    local pid status handler name start
+    while [ ${#running[@]} -gt "$1" ]; do
+        wait -n -p pid
+        status=$?
+        if [ -z "${pid:-}" ]; then # `wait -n` misses a job that a signal killed before the call
+            for pid in "${!running[@]}"; do break; done
+            wait "$pid"
+            status=$?
+        fi
+        read -r handler name start <<<"${running[$pid]}"
+        unset "running[$pid]"
+        "$handler" "$name" "$status" $((SECONDS - start))
+    done
 }
 
-show_failure() { # of NAME LOG
-    local line
-    echo "--- $1 failed; the end of $2:"
-    tail -n 60 "$2"
-    while IFS= read -r line; do
-        failures+=("$1: $line")
-    done < <(what_failed "$2")
-}
+# ---- results ----
 
-what_failed() { # LOG: the tests that cmocka or node's runner name there, with the first line of node's reason
+# Prints the failed tests in a cmocka or TAP log, with the first line of each TAP error.
+failed_tests() { # LOG
     local found
     found=$(awk '/^\[  FAILED  \] [a-z_0-9]+$/ { print $4 }
         /^ *not ok [0-9]+ - / && !/# (SKIP|TODO)/ { sub(/^ *not ok [0-9]+ - /, ""); name = $0 }
@@ -56,228 +88,167 @@ what_failed() { # LOG: the tests that cmocka or node's runner name there, with t
     echo "${found:-see $1}"
 }
 
-run_one() { # NAME SECONDS COMMAND…: the command is one test
-    local name=$1 limit=$2 log=$build/log/$1.log
-    shift 2
-    bounded "$limit" "$@" >"$log" 2>&1 &
-    if wait $!; then # and not in the foreground, where a signal would have to wait
-        count 1 0
-        tail -n 1 "$log"
+record_pass() { # NAME PASSED SECONDS
+    passed=$((passed + $2))
+    echo "  $1: $2 passed$([ "$3" -lt 10 ] || echo ", $3 s")"
+}
+
+record_failure() { # NAME PASSED FAILED: a crash or timeout that names no test counts as one failure
+    local log line
+    log=$(log_of "$1")
+    passed=$((passed + $2))
+    failed=$((failed + ($3 > 0 ? $3 : 1)))
+    echo "--- $1 failed; last lines of $log:"
+    tail -n 60 "$log"
+    while IFS= read -r line; do
+        failures+=("$1: $line")
+    done < <(failed_tests "$log")
+}
+
+command_done() { # NAME STATUS SECONDS: the whole command counts as one test
+    if [ "$2" -eq 0 ]; then
+        passed=$((passed + 1))
+        tail -n "$([[ $1 == random* ]] && echo 5 || echo 1)" "$(log_of "$1")"
     else
-        count 0 1
-        show_failure "$name" "$log"
+        record_failure "$1" 0 1
     fi
 }
 
-# Programs of unit, story and valgrind run TEST_JOBS at a time and are told of in their order.
-jobs_max=${TEST_JOBS:-2} jobs_now=0
-declare -A ended=() # exit status by process
-declare -A began=() # by name
-declare -A command_of=() # SECONDS COMMAND, by name
-again=() # names of programs that failed
-waiting=()          # "process name" of what was started and not told of, in order
-trap 'kill $(jobs -p) 2>/dev/null; wait' EXIT
-trap 'exit 130' INT
-trap 'exit 143' TERM HUP
-
-run_cmocka() { # NAME SECONDS COMMAND…: as many tests as it says; told of when all before it have been
-    local name=$1 limit=$2
-    shift 2
-    command_of[$name]="$limit $*"
-    while [ "$jobs_now" -ge "$jobs_max" ]; do
-        wait_cmocka
-    done
-    began[$name]=$SECONDS
-    bounded "$limit" "$@" >"$build/log/$name.log" 2>&1 &
-    waiting+=("$! $name")
-    jobs_now=$((jobs_now + 1))
-}
-
-wait_cmocka() { # for one of those that run
-    local pid status
-    wait -n -p pid
-    status=$?
-    ended[$pid]="$status $SECONDS"
-    jobs_now=$((jobs_now - 1))
-    while [ ${#waiting[@]} -gt 0 ] && [ -n "${ended[${waiting[0]% *}]:-}" ]; do
-        tell_cmocka "${waiting[0]#* }" "${ended[${waiting[0]% *}]}"
-        waiting=("${waiting[@]:1}")
-    done
-}
-
-# Up to AGAIN_MAX programs that failed run again, alone, and that counts: as in run_node.
-finish_cmocka() {
-    local name status found
-    while [ "$jobs_now" -gt 0 ]; do
-        wait_cmocka
-    done
-    ended=()
-    for name in "${again[@]}"; do
-        if [ ${#again[@]} -le "$AGAIN_MAX" ]; then
-            mapfile -t found < <(what_failed "$build/log/$name.log")
-            echo "  $name: again"
-            # shellcheck disable=SC2086 # the words of a command
-            bounded ${command_of[$name]} >"$build/log/$name.log" 2>&1 &
-            wait $!
-            status=$?
-            [ "$status" -ne 0 ] || unsteady+=("${found[@]/#/$name: }")
-        else
-            status=1
-        fi
-        count_cmocka "$name" "$status"
-    done
-    again=()
-}
-
-tell_cmocka() { # NAME "STATUS END"
-    local took=$((${2#* } - began[$1]))
-    if [ "${2% *}" -ne 0 ]; then
-        again+=("$1")
-    else
-        count_cmocka "$1" 0 "$([ "$took" -lt 10 ] || echo ", $took s")"
-    fi
-}
-
-count_cmocka() { # NAME STATUS [MORE]
-    local name=$1 status=$2 log=$build/log/$1.log ok bad
+cmocka_done() { # NAME STATUS SECONDS
+    local log ok
+    log=$(log_of "$1")
     ok=$(grep -c '^\[       OK \]' "$log")
-    if [ "$status" -eq 0 ] && [ "$ok" -gt 0 ]; then
-        count "$ok" 0
-        echo "  $name: $ok passed${3:-}"
-    else
-        bad=$(grep '^\[  FAILED  \] [a-z_0-9]*$' "$log" | sort -u | wc -l) # each is in the log twice
-        count "$ok" "$((bad > 0 ? bad : 1))"
-        show_failure "$name" "$log"
+    if [ "$2" -eq 0 ] && [ "$ok" -gt 0 ]; then
+        record_pass "$1" "$ok" "$3"
+    else # cmocka logs each failed test twice
+        record_failure "$1" "$ok" "$(grep '^\[  FAILED  \] [a-z_0-9]*$' "$log" | sort -u | wc -l)"
     fi
 }
 
-# Node's own test runner, so many files at a time, each for FILE_SECONDS at most. Sets ok and bad: how many tests passed and failed.
-node_tests() { # LOG SECONDS JOBS FILE…
-    local log=$1 limit=$2 jobs=$3 status
-    shift 3
-    NODE_OPTIONS="--require=$PWD/tests/live/lib/limit.cjs" bounded "$limit" node --test --test-concurrency="$jobs" "$@" >"$log" 2>&1 &
-    wait $!
-    status=$?
+node_done() { # FILE STATUS SECONDS
+    local log ok bad
+    log=$(log_of "$1")
     ok=$(sed -nE 's/^(# |ℹ )pass ([0-9]+)$/\2/p' "$log" | tail -n 1)
     bad=$(sed -nE 's/^(# |ℹ )fail ([0-9]+)$/\2/p' "$log" | tail -n 1)
-    ok=${ok:-0} bad=${bad:-0}
-    [ "$status" -eq 0 ] && [ "$ok" -gt 0 ] || [ "$bad" -gt 0 ] || bad=1
-}
-
-# The tests of some directories. Files in which up to AGAIN_MAX tests fail are run again, one by one, and what fails then once
-# more: that tells a fault from a machine that had too much to do. What passes only then is named above the last line.
-run_node() { # SECONDS JOBS DIRECTORY…
-    local limit=$1 jobs=$2 name log ok bad all why files=() found
-    shift 2
-    name=$*
-    log=$build/log/${name//[ \/]/-}.log
-    for why in "$@"; do
-        files+=("tests/$why"/*.test.mjs)
-    done
-    node_tests "$log" "$limit" "$jobs" "${files[@]}"
-    all=$((ok + bad))
-    mapfile -t found < <(sed -nE 's/^ *ok [0-9]+ - (.*) # SKIP (.*)$/\1: \2/p; s/^﹣ (.*) \([0-9.]+ms\) # (.*)$/\1: \2/p' "$log")
-    skipped+=("${found[@]}")
-    for why in 2 3; do
-        mapfile -t files < <(sed -nE "s/^ *location: '(.+):[0-9]+:[0-9]+'$/\\1/p" "$log" | sort -u)
-        if [ "$bad" -eq 0 ] || [ "$bad" -gt "$AGAIN_MAX" ] || [ ${#files[@]} -eq 0 ]; then
-            break
-        fi
-        mapfile -t found < <(what_failed "$log")
-        log=${log%-run?.log} log=${log%.log}-run$why.log
-        echo "  $name: again: ${files[*]##*/}"
-        node_tests "$log" "$limit" 1 "${files[@]}"
-        unsteady+=("${found[@]}")
-    done
-    count $((all - bad)) "$bad"
-    if [ "$bad" -eq 0 ]; then
-        echo "  $name: $((all - bad)) passed"
+    mapfile -t -O ${#skipped[@]} skipped < <(sed -nE 's/^ *ok [0-9]+ - (.*) # SKIP (.*)$/\1: \2/p
+        s/^﹣ (.*) \([0-9.]+ms\) # (.*)$/\1: \2/p' "$log")
+    if [ "$2" -eq 0 ] && [ -n "$ok" ]; then
+        record_pass "$1" "$ok" "$3"
     else
-        show_failure "$name" "$log"
+        record_failure "$1" "${ok:-0}" "${bad:-0}"
     fi
 }
 
-run_random() { # both cores, different seeds; one of them also deletes old messages and people
-    local first=${RANDOM_FIRST:-$(($(date +%s) % 1000000 * 1000))} seeds=${RANDOM_SEEDS:-} i pids=() what=()
-    if [ -n "$seeds" ]; then
-        what=(--seeds $(((seeds + 1) / 2)))
+node_first_run_done() { # FILE STATUS SECONDS
+    if [ "$2" -ne 0 ] && [ -e "$(log_of "$1").spawned" ]; then
+        rerun_candidates+=("$1")
     else
-        what=(--seeds 100000000 --seconds "${RANDOM_SECONDS:-60}")
+        node_done "$@"
     fi
-    what+=(${RANDOM_SHARDS:+--shards "$RANDOM_SHARDS"} ${RANDOM_REPLICAS:+--replicas "$RANDOM_REPLICAS"})
-    echo "  random: seeds from $first and, with --keep, $((first + 500000000)), ${what[*]}"
-    for i in 0 1; do
-        bounded 0 "$build/tests/random/random" --first "$((first + i * 500000000))" "${what[@]}" >"$build/log/random$i.log" 2>&1 &
-        pids+=($!)
-        what+=(--keep)
+}
+
+# ---- stages ----
+
+install_packages() { # DIRECTORY…: installs the npm packages of each tests/DIRECTORY that has any
+    local dir
+    for dir in "$@"; do
+        [ -f "tests/$dir/package-lock.json" ] || continue
+        [ "tests/$dir/node_modules/.package-lock.json" -nt "tests/$dir/package-lock.json" ] ||
+            (cd "tests/$dir" && npm ci --no-audit --no-fund --ignore-scripts >/dev/null)
     done
-    for i in 0 1; do
-        if wait "${pids[$i]}"; then
-            count 1 0
-            tail -n 5 "$build/log/random$i.log"
-        else
-            count 0 1
-            show_failure "random$i" "$build/log/random$i.log"
+}
+
+# limit.cjs enforces FILE_SECONDS and lets the test clean up. The job's own time limit covers a blocked event loop.
+start_node_file() { # JOBS HANDLER FILE
+    local marker
+    marker=$(log_of "$3").spawned
+    rm -f "$marker"
+    start_job "$1" "$2" "$3" $((FILE_SECONDS + 30)) env SPAWN_MARKER="$marker" \
+        NODE_OPTIONS="--require=$PWD/tests/live/lib/limit.cjs --require=$PWD/tests/live/lib/spawned.cjs" node --test "$3"
+}
+
+run_node() { # JOBS DIRECTORY…: runs the test files in each tests/DIRECTORY and its subfolders, except those named `long`
+    local jobs=$1 file log line
+    shift
+    install_packages "$@"
+    rerun_candidates=()
+    for file in $(find "${@/#/tests/}" -mindepth 1 \( -name node_modules -o -name long \) -prune -o -name '*.test.mjs' -print | sort); do
+        start_node_file "$jobs" node_first_run_done "$file"
+    done
+    wait_for_jobs 0
+    for file in "${rerun_candidates[@]}"; do
+        if [ ${#rerun_candidates[@]} -gt "$RERUN_MAX" ]; then
+            node_done "$file" 1 0
+            continue
         fi
+        log=$(log_of "$file.first")
+        mv "$(log_of "$file")" "$log"
+        while IFS= read -r line; do
+            reruns+=("$file: $line")
+        done < <(failed_tests "$log")
+        echo "  $file: failed, rerunning once; the first run is in $log"
+        start_node_file 1 node_done "$file"
     done
+}
+
+run_random() { # two processes with different seeds; the second one also deletes old messages and users (--keep)
+    local first=${RANDOM_FIRST:-$(($(date +%s) % 1000000 * 1000))} options=(--seeds 100000000 --seconds "${RANDOM_SECONDS:-60}")
+    local second=$((first + 500000000))
+    [ -z "${RANDOM_SEEDS:-}" ] || options=(--seeds $(((RANDOM_SEEDS + 1) / 2)))
+    options+=(${RANDOM_SHARDS:+--shards "$RANDOM_SHARDS"} ${RANDOM_REPLICAS:+--replicas "$RANDOM_REPLICAS"})
+    echo "  random: seeds from $first and, with --keep, from $second; ${options[*]}"
+    start_job 2 command_done random0 0 "$build/tests/random/random" --first "$first" "${options[@]}"
+    start_job 2 command_done random1 0 "$build/tests/random/random" --first "$second" "${options[@]}" --keep
 }
 
 for stage in "$@"; do
-    start=$(date +%s)
+    stage_start=$SECONDS
     echo "== $stage"
     case "$stage" in
-    lint) run_one lint 300 scripts/lint.sh ;;
+    lint) start_job 1 command_done lint 600 scripts/lint.sh ;;
+    scripts)
+        install_packages client # for tsc
+        run_node "$NODE_JOBS" scripts
+        ;;
     unit | story)
         for t in $(find tests/"$stage" -name 'test_*.c' | sort); do
             t=${t%.c}
             [[ " ${UNIT_SKIP:-} " != *" ${t##*/} "* ]] || continue
-            run_cmocka "${t##*/}" 300 "$build/$t"
+            start_job "$TEST_JOBS" cmocka_done "${t##*/}" 300 "$build/$t"
         done
-        finish_cmocka
         ;;
-    valgrind) # of the cores: what runs threads, children or the clock is not for it
+    valgrind) # only the pure cores: tests that use threads, child processes or the clock do not suit valgrind
         for t in "${cores[@]}"; do
-            run_cmocka "valgrind-$t" 600 valgrind -q --error-exitcode=9 --leak-check=full --errors-for-leak-kinds=definite \
-                "$build"/tests/unit/*/test_"$t"
+            start_job "$TEST_JOBS" cmocka_done "valgrind-$t" 600 valgrind -q --error-exitcode=9 --leak-check=full \
+                --errors-for-leak-kinds=definite "$build"/tests/unit/*/test_"$t"
         done
-        finish_cmocka
         ;;
     random) run_random ;;
-    live-long) run_node 1800 1 live/long ;;
-    nodes) # all that runs real processes
-        for t in "${node_dirs[@]}"; do
-            install_packages "$t"
-        done
-        run_node 1800 "$NODE_JOBS" "${node_dirs[@]}"
-        ;;
-    live | push | http | web | client)
-        install_packages "$stage"
-        run_node 900 "$NODE_JOBS" "$stage"
-        ;;
-    corpus) # of the fuzz targets, without fuzzing
+    live-long) run_node 1 live/long ;;
+    nodes) run_node "$NODE_JOBS" "${node_dirs[@]}" ;;
+    live | push | http | web | client) run_node "$NODE_JOBS" "$stage" ;;
+    corpus) # replays the corpus of each fuzz target without fuzzing
         for t in tests/fuzz/fuzz_*.c; do
             t=${t##*/fuzz_}
             t=${t%.c}
-            run_one "corpus-$t" 120 "$build/tests/fuzz/replay_$t" "tests/fuzz/corpus/$t"
+            start_job 1 command_done "corpus-$t" 120 "$build/tests/fuzz/replay_$t" "tests/fuzz/corpus/$t"
         done
         ;;
-    fuzz) run_one fuzz $((120 + ${FUZZ_SECONDS:-7} * 20)) make -s fuzz-run ;;
+    fuzz)
+        targets=(tests/fuzz/fuzz_*.c)
+        start_job 1 command_done fuzz $((120 + ${FUZZ_SECONDS:-7} * ${#targets[@]})) make -s fuzz-run
+        ;;
     *)
-        echo "run-tests.sh: no stage $stage" >&2
+        echo "run-tests.sh: unknown stage: $stage" >&2
         exit 2
         ;;
     esac
-    echo "   ($(($(date +%s) - start)) s)"
+    wait_for_jobs 0
+    echo "   ($((SECONDS - stage_start)) s)"
 done
 
-for why in "${skipped[@]}"; do
-    echo "skipped: $why"
-done
-for what in "${unsteady[@]}"; do
-    echo "failed before it was run again alone: $what"
-done
-for what in "${failures[@]}"; do
-    echo "failed: $what"
-done
+[ ${#skipped[@]} -eq 0 ] || printf 'skipped: %s\n' "${skipped[@]}"
+[ ${#reruns[@]} -eq 0 ] || printf 'rerun after failure: %s\n' "${reruns[@]}"
+[ ${#failures[@]} -eq 0 ] || printf 'failed: %s\n' "${failures[@]}"
 echo "$passed passed, $failed failed"
 [ "$failed" -eq 0 ] && [ "$passed" -gt 0 ]

@@ -1,0 +1,114 @@
+// Tests scripts/run-tests.sh in a temporary tree, with fake tests that fail on their first runs and then pass.
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { test } from 'node:test';
+import { fileURLToPath } from 'node:url';
+
+const root = join(dirname(fileURLToPath(import.meta.url)), '../..');
+
+class Tree {
+  constructor(t) {
+    this.dir = mkdtempSync(join(tmpdir(), 'parley-runner-'));
+    t.after(() => rmSync(this.dir, { recursive: true, force: true }));
+    for (const file of ['scripts/run-tests.sh', 'tests/live/lib/limit.cjs', 'tests/live/lib/spawned.cjs']) {
+      copyFileSync(join(root, file), this.path(file));
+    }
+  }
+
+  path(file) {
+    mkdirSync(dirname(join(this.dir, file)), { recursive: true });
+    return join(this.dir, file);
+  }
+
+  // A cmocka program that executes `failure` on its first run and passes afterwards.
+  program(stage, name, failure = 'echo "[  FAILED  ] flaky"; exit 1') {
+    writeFileSync(this.path(`tests/${stage}/${name}.c`), '');
+    const script = `#!/bin/sh\nprintf x >>${name}.runs\nif [ "$(cat ${name}.runs)" = x ]; then ${failure}; fi\necho "[       OK ] flaky"\n`;
+    writeFileSync(this.path(`build/tests/${stage}/${name}`), script, { mode: 0o755 });
+  }
+
+  // A Node test file with one test that always passes and one that fails on the first `failures` runs.
+  nodeFile(folder, name, { failures, spawns }) {
+    writeFileSync(this.path(`tests/${folder}/${name}.test.mjs`), `
+      import { spawn } from 'node:child_process';
+      import { appendFileSync, readFileSync } from 'node:fs';
+      import { test } from 'node:test';
+      appendFileSync('${name}.runs', 'x');
+      if (${spawns}) spawn('true');
+      test('stable', () => {});
+      test('flaky', () => { if (readFileSync('${name}.runs').length <= ${failures}) throw new Error('planted'); });`);
+  }
+
+  runs(name) {
+    return readFileSync(this.path(`${name}.runs`)).length;
+  }
+
+  run(...stages) {
+    const { status, stdout } = spawnSync(this.path('scripts/run-tests.sh'), ['build', ...stages], { encoding: 'utf8', env: { PATH: process.env.PATH } });
+    return { status, stdout, summary: stdout.trimEnd().split('\n').at(-1) };
+  }
+}
+
+for (const stage of ['unit', 'story']) {
+  test(`a failed ${stage} test is not rerun`, (t) => {
+    const tree = new Tree(t);
+    tree.program(stage, 'test_flaky');
+    tree.program(stage, 'test_stable', 'true');
+    const { status, stdout, summary } = tree.run(stage);
+    assert.deepEqual([status, summary, tree.runs('test_flaky')], [1, '1 passed, 1 failed', 1]);
+    assert.match(stdout, /^failed: test_flaky: flaky$/m);
+  });
+}
+
+test('a failed random run is not rerun', (t) => {
+  const tree = new Tree(t);
+  tree.program('random', 'random');
+  writeFileSync(tree.path('build/tests/random/random'), '#!/bin/sh\nprintf x >>random.runs\ncase "$*" in *--keep*) exit 1 ;; esac\n');
+  const { status, summary } = tree.run('random');
+  assert.deepEqual([status, summary, tree.runs('random')], [1, '1 passed, 1 failed', 2]); // the stage starts two processes
+});
+
+test('a program that is killed or runs no test counts as a failure', (t) => {
+  const tree = new Tree(t);
+  for (let i = 0; i < 8; i++) tree.program('unit', `test_killed${i}`, 'kill -KILL $$');
+  tree.program('unit', 'test_empty', 'exit 0');
+  tree.program('unit', 'test_stable', 'true');
+  const { status, summary } = tree.run('unit');
+  assert.deepEqual([status, summary], [1, '1 passed, 9 failed']);
+});
+
+test('a Node test without real processes is not rerun, even if another file of its stage is', (t) => {
+  const tree = new Tree(t);
+  tree.nodeFile('client', 'pure', { failures: 1, spawns: false });
+  tree.nodeFile('client', 'real', { failures: 1, spawns: true });
+  const { status, stdout, summary } = tree.run('client');
+  assert.deepEqual([status, summary, tree.runs('pure'), tree.runs('real')], [1, '3 passed, 1 failed', 1, 2]);
+  assert.match(stdout, /^failed: .*pure\.test\.mjs: flaky/m);
+});
+
+test('a test with real processes may pass on its second run and is named in the summary', (t) => {
+  const tree = new Tree(t);
+  tree.nodeFile('live/subfolder', 'real', { failures: 1, spawns: true });
+  tree.nodeFile('live/long', 'other_stage', { failures: 9, spawns: false });
+  const { status, stdout, summary } = tree.run('live');
+  assert.deepEqual([status, summary, tree.runs('real')], [0, '2 passed, 0 failed', 2]);
+  assert.match(stdout, /^rerun after failure: .*real\.test\.mjs: flaky/m);
+  assert.match(readFileSync(stdout.match(/the first run is in (.*)/)[1], 'utf8'), /planted/);
+});
+
+test('a test with real processes gets no third run', (t) => {
+  const tree = new Tree(t);
+  tree.nodeFile('live', 'real', { failures: 2, spawns: true });
+  const { status, summary } = tree.run('live');
+  assert.deepEqual([status, summary, tree.runs('real')], [1, '1 passed, 1 failed', 2]);
+});
+
+test('no file is rerun if more than five fail', (t) => {
+  const tree = new Tree(t);
+  for (let i = 0; i < 6; i++) tree.nodeFile('live', `real${i}`, { failures: 1, spawns: true });
+  const { status, summary } = tree.run('live');
+  assert.deepEqual([status, summary, tree.runs('real0')], [1, '6 passed, 6 failed', 1]);
+});
