@@ -125,7 +125,7 @@ upgrade: $(B)/parley
 	PARLEY=$(B)/parley node --test tests/live/long/upgrade.test.mjs
 
 check: check-build
-	$(RUN) build/asan lint unit story random corpus nodes
+	$(RUN) build/asan lint scripts unit story random corpus nodes
 
 check-build:
 	$(MAKE) -s -j2 MODE=asan all libparley build-unit build-story build-random build-corpus build-push build-bench
@@ -138,10 +138,14 @@ check-long: check-build
 	$(MAKE) -s -j2 MODE=release build-unit
 	UNIT_SKIP="test_mesh_link test_mesh_link_control test_mesh_link_loops test_mesh_link_refused test_store_kv test_store_kv_view test_store_kv_unreadable" $(RUN) build/tsan unit
 	$(RUN) build/release valgrind
-	RANDOM_SECONDS=1800 FUZZ_SECONDS=120 CHAOS_SECONDS=120 SURVIVES_SECONDS=60 $(RUN) build/asan lint unit story random corpus nodes live-long fuzz
+	LINT_TEST_FULL=1 RANDOM_SECONDS=1800 FUZZ_SECONDS=120 CHAOS_SECONDS=120 SURVIVES_SECONDS=60 $(RUN) build/asan lint scripts unit story random corpus nodes live-long fuzz
 
 lint:
 	scripts/lint.sh
+
+# tests of lint.sh and run-tests.sh
+test-scripts:
+	$(RUN) $(TEST_B) scripts
 
 format:
 	clang-format -i $(shell git ls-files '*.c' '*.h')
@@ -179,5 +183,5 @@ clean:
 
 -include $(shell find $(B) -name '*.d' 2>/dev/null)
 .SECONDARY:
-.PHONY: all page unit story random corpus live push http web client fuzz chaos upgrade check check-build check-long lint format install install-command deb clean \
+.PHONY: all page unit story random corpus live push http web client fuzz chaos upgrade check check-build check-long lint test-scripts format install install-command deb clean \
     build-unit build-story build-random build-live build-push build-http build-web build-client

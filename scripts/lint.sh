@@ -1,5 +1,7 @@
 #!/usr/bin/env bash
 # Format, static checks, layering, and the few facts that two files must agree on. Ends with one line per check that failed.
+# usage: lint.sh [fast]      `fast` skips cppcheck, which otherwise runs LINT_JOBS processes (default: one per core).
+# tests/scripts/lint.test.mjs plants bugs to verify that each check reaches each folder.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
 failed=0
@@ -10,7 +12,11 @@ fail() {
 }
 
 mapfile -t sources < <(git ls-files '*.c' '*.h')
-mapfile -t scripts < <(git ls-files '*.sh' .ci/run)
+# Shell scripts are recognized by their extension or by their first line.
+mapfile -t scripts < <({
+    git ls-files '*.sh' '*.bash'
+    git grep -InE '^#!.*[/ ](ba|da)?sh\b' | sed -n 's/^\([^:]*\):1:.*/\1/p'
+} | sort -u)
 
 clang-format --dry-run --Werror "${sources[@]}" || fail "clang-format: run make format"
 shellcheck "${scripts[@]}" || fail "shellcheck"
@@ -41,10 +47,8 @@ done < <(git ls-files '*.c' '*.h' | grep -vE '^(tests|examples)/' | sed 's#/[^/]
 
 # Nor inside edge/ and router/. Their cores (core, state) know all others, and a *_priv.h belongs to its file.
 for room in edge router; do
-    circle=$(for file in "$room"/*.[ch]; do
-            module=$(basename "${file%.*}")
-            sed -n "s#^\#include \"$room/\\([a-z0-9_]*\\)\\.h\"#$module \\1#p" "$file"
-        done | grep -vE '(^| )(core|state|[a-z_]*_priv)( |$)' | tsort 2>&1 >/dev/null | sed 's/^tsort: //')
+    circle=$(git grep -E "^#include \"$room/" -- "$room/*.[ch]" | sed -E 's/\.[ch]:#include "([^"]+)\.h".*/ \1/' |
+        grep -vE '/(core|state|[a-z_]*_priv)( |$)' | tsort 2>&1 >/dev/null | sed 's/^tsort: //')
     [ -z "$circle" ] || fail "rooms: files of $room/ include each other in a circle:"$'\n'"$circle"
 done
 
@@ -69,7 +73,7 @@ done < <(table 'library | known by')
 [ "$doors" -ge 8 ] || fail "door: the table in docs/architecture.md is not found"
 
 # Clocks are read in one place.
-hits=$(git grep -nE '\b(clock_gettime|gettimeofday|time\(NULL\)|zclock_)' -- '*.c' | grep -vE '^(mesh/clock\.c|tests/)' || true)
+hits=$(git grep -nE '\b(clock_gettime|gettimeofday|time\(NULL\)|zclock_)' -- '*.c' '*.h' | grep -vE '^(mesh/clock\.c|tests/)' || true)
 [ -z "$hits" ] || fail "clock: read outside mesh/clock.c:"$'\n'"$hits"
 
 # Every error a client can get is documented, with its code.
@@ -102,9 +106,23 @@ while IFS= read -r row; do
 done <<<"$rows"
 [ "$(wc -l <<<"$rows")" -ge 20 ] || fail "docs/protocol.md: the table of bad input is not found"
 
+# cppcheck skips code that it cannot preprocess or parse, so every message about skipped code must fail this check:
+# - Never suppress syntaxError or unknownMacro. Define the macro instead: --library=bsd covers <sys/queue.h>,
+#   except for its loops.
+# - A file that reaches an #error is reported only at the level "information". RAFT_VERSION_NUMBER avoids one such #error.
+# - --force checks every #ifdef configuration. Without it, -D selects a single one.
+# - With more than one job, the cross-file analysis runs only if there is a build directory. It starts empty: no caching.
+# System headers and generated protobuf headers are left out on purpose: the latter slow the analysis down severalfold.
 if [ "${1:-}" != fast ]; then
-    cppcheck --quiet --std=c11 --error-exitcode=1 --inline-suppr --enable=warning,portability --suppress=missingIncludeSystem \
-        --suppress=syntaxError:edge/session.h -I. -j "$(nproc)" edge router push store mesh presence client libparley command || fail "cppcheck"
+    analysis=$(mktemp -d) || exit 1
+    trap 'rm -rf "$analysis"' EXIT
+    if ! findings=$(git ls-files '*.c' | cppcheck --file-list=- --quiet --std=c11 --library=bsd --force -I. \
+        -j "${LINT_JOBS:-$(nproc)}" --cppcheck-build-dir="$analysis" --enable=warning,portability,information --inline-suppr \
+        -DRAFT_VERSION_NUMBER=2201 '-DTAILQ_FOREACH(item,head,field)=while((item=next_item(head)))' \
+        --suppress=missingInclude --suppress=missingIncludeSystem --suppress=unmatchedSuppression \
+        --template='{file}:{line}: {message} [{id}]' --template-location='    {file}:{line}: {info}' 2>&1) || [ -n "$findings" ]; then
+        fail "cppcheck:"$'\n'"$findings"
+    fi
 fi
 
 if [ "$failed" -gt 0 ]; then
