@@ -8,6 +8,7 @@
 
 #include "mesh/file.h"
 
+#define RESERVED "#reserved "
 #define PREFIX "parley_"
 #define PREFIX_SIZE (sizeof PREFIX - 1)
 #define SECRET 32 /* random bytes */
@@ -46,6 +47,44 @@ bool edge_api_keys_have_user(const edge_api_keys *keys, const char *qid, bool an
                 (any_case ? strcasecmp(key->user, id) : strcmp(key->user, id)) == 0;
     }
     return found;
+}
+
+static bool is_reserved(const edge_api_keys *keys, const char *qid)
+{
+    bool found = false;
+    for (size_t i = 0; i < keys->n_reserved && !found; i++) {
+        found = strcmp(keys->reserved[i].s, qid) == 0;
+    }
+    return found;
+}
+
+/* qid: valid. */
+static void reserve(edge_api_keys *keys, const char *qid)
+{
+    if (is_reserved(keys, qid)) {
+        return;
+    }
+    if (keys->n_reserved == EDGE_API_KEYS_MAX) {
+        keys->n_reserved--;
+        memmove(keys->reserved, keys->reserved + 1, keys->n_reserved * sizeof *keys->reserved);
+    }
+    memcpy(keys->reserved[keys->n_reserved++].s, qid, strlen(qid) + 1);
+}
+
+bool edge_api_keys_reserve_user(const edge_api_keys *keys, const char *qid)
+{
+    return edge_api_keys_have_user(keys, qid, false) || is_reserved(keys, qid);
+}
+
+void edge_api_keys_revoke(edge_api_keys *keys, const edge_api_key *key)
+{
+    mesh_qid user;
+    if (mesh_qid_make(key->tenant, key->user, &user) == MESH_OK) {
+        reserve(keys, user.s);
+    }
+    size_t at = (size_t)(key - keys->all);
+    keys->n--;
+    memmove(&keys->all[at], &keys->all[at + 1], (keys->n - at) * sizeof *keys->all);
 }
 
 const edge_api_key *edge_api_keys_find(const edge_api_keys *keys, mesh_slice text)
@@ -107,6 +146,10 @@ static mesh_err read_lines(const char *text, edge_api_keys *keys, unsigned *line
         memcpy(line, text, kept);
         line[kept] = '\0';
         text += n + (text[n] == '\n');
+        char user[sizeof line];
+        if (sscanf(line, RESERVED "%511s", user) == 1 && mesh_qid_valid(user)) {
+            reserve(keys, user);
+        }
         if (line[0] == '#' || line[strspn(line, " \t\r")] == '\0') {
             continue;
         }
@@ -151,6 +194,9 @@ void edge_api_keys_print(const edge_api_keys *keys, mesh_buf *out)
         mesh_buf_printf(out, "%s %s %s ", key->name, key->tenant, key->user);
         edge_api_rights_print(key->rights, out);
         mesh_buf_printf(out, " %s %s\n", key->made, hash);
+    }
+    for (size_t i = 0; i < keys->n_reserved; i++) {
+        mesh_buf_printf(out, RESERVED "%s\n", keys->reserved[i].s);
     }
 }
 

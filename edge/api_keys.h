@@ -35,6 +35,10 @@ typedef struct edge_api_key {
 typedef struct edge_api_keys { /* zeroed: none */
     edge_api_key all[EDGE_API_KEYS_MAX];
     size_t n;
+    /* Users of revoked keys, oldest first. They still own the chats that those keys created. In the file each is a line
+     * "#reserved TENANT/USER", which older versions read as a comment. */
+    mesh_qid reserved[EDGE_API_KEYS_MAX];
+    size_t n_reserved;
 } edge_api_keys;
 
 /* Does this text look like an API key? Then it is no user's token. */
@@ -44,6 +48,11 @@ const edge_api_key *edge_api_keys_find(const edge_api_keys *keys, mesh_slice tex
 const edge_api_key *edge_api_keys_named(const edge_api_keys *keys, const char *name); /* NULL: none */
 /* Does one of them act as this user, if a request names nobody else? any_case: or as one whose id looks the same. */
 bool edge_api_keys_have_user(const edge_api_keys *keys, const char *qid, bool any_case);
+/* Whether this is the user of a current or a revoked key. */
+bool edge_api_keys_reserve_user(const edge_api_keys *keys, const char *qid);
+/* Removes `key`, which is one of `keys`, and keeps its user reserved. If EDGE_API_KEYS_MAX users are reserved already,
+ * the oldest is released. */
+void edge_api_keys_revoke(edge_api_keys *keys, const edge_api_key *key);
 
 /* Read the file into *keys. One that does not exist has no keys. Errors: MESH_IO it cannot be read; MESH_MALFORMED line
  * *line is not as above, or a name comes twice; MESH_FULL too many keys. *keys is unchanged. */

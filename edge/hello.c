@@ -8,6 +8,7 @@
 
 #include "edge/account.h"
 #include "edge/activity.h"
+#include "edge/app_user.h"
 #include "edge/attach.h"
 #include "edge/features.h"
 #include "edge/guard.h"
@@ -39,8 +40,8 @@ static edge_token_reason judge_token(const edge_core *core, const edge_session *
         mesh_qid_make(out->claims.tenant, out->claims.user, &out->user) != MESH_OK) {
         return EDGE_TOKEN_TENANT_UNKNOWN;
     }
-    if (!out->claims.ours && edge_api_keys_have_user(&core->api_keys, out->user.s, false)) {
-        return EDGE_TOKEN_APP; /* people choose their names at an identity provider */
+    if (!edge_app_user_allows(core, out->user.s, &out->claims)) {
+        return EDGE_TOKEN_APP;
     }
     out->until = now.mono + out->claims.exp_ms + core->token_rules.skew_s * 1000 - now.wall;
     if (device != NULL && out->claims.device[0] != '\0' && strcmp(out->claims.device, device) != 0) {

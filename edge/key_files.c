@@ -1,16 +1,20 @@
 /* Brings the keys of tokens for edge/serve.c, at its start and whenever it is told to read them again. */
 #include "edge/key_files.h"
 
+#include <errno.h>
 #include <sodium.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/stat.h>
 
 #include "edge/jwks.h"
 #include "edge/token.h"
+#include "mesh/conf_explicit.h"
 #include "mesh/file.h"
 #include "mesh/log.h"
 
 #define KEY_FILE "edge.token_key_file"
+#define PREVIOUS_FILE "edge.token_previous_key_file"
 #define API_FILE "edge.api_key_file"
 #define JWKS_FILE "edge.token_jwks_file"
 #define JWKS_URL "edge.token_jwks_url"
@@ -49,6 +53,39 @@ static mesh_err read_text(const char *path, edge_keys *keys)
     }
     wipe(&key);
     return err;
+}
+
+/* The file exists only during a rotation. */
+static mesh_err read_previous(const char *path, edge_keys *keys)
+{
+    mesh_buf key = { 0 };
+    mesh_err err = edge_token_read_key(path, &key);
+    if (err == MESH_OK) {
+        warn_open(path);
+        err = edge_keys_add_previous(keys, mesh_buf_slice(&key));
+    } else if (err == MESH_IO && errno == ENOENT) {
+        err = MESH_OK;
+    } else {
+        err = refuse(PREVIOUS_FILE, path, edge_token_key_error(err), err);
+    }
+    wipe(&key);
+    return err;
+}
+
+/* Installations that never configured an audience may depend on tokens without one. */
+static bool has_audience(const mesh_conf *conf)
+{
+    return mesh_conf_is_explicit(conf, "edge.token_audience") && mesh_conf_str(conf, "edge.token_audience")[0] != '\0';
+}
+
+static edge_keys_set set_of(const mesh_conf *conf, bool local)
+{
+    return (edge_keys_set){
+        .local = local,
+        .tenants = mesh_conf_str(conf, local ? "edge.token_jwks_file_tenants" : "edge.token_jwks_url_tenants"),
+        .audience_required = has_audience(conf),
+        .audience_claims = mesh_conf_str(conf, "edge.token_audience_claims"),
+    };
 }
 
 /* from: the file or the address, for the log. */
@@ -91,12 +128,20 @@ mesh_err edge_key_files_read(const mesh_conf *conf, mesh_slice fetched, edge_key
     }
     edge_keys *keys = edge_keys_new();
     mesh_err err = text[0] != '\0' ? read_text(text, keys) : MESH_OK;
+    const char *previous = mesh_conf_str(conf, PREVIOUS_FILE);
+    if (err == MESH_OK && previous[0] != '\0') {
+        err = read_previous(previous, keys);
+    }
     if (err == MESH_OK && set[0] != '\0') {
+        size_t first = edge_keys_count(keys);
         err = read_set(set, keys);
+        edge_keys_assign(keys, first, set_of(conf, true));
     }
     if (err == MESH_OK && fetched.size > 0) {
         bool ignored;
+        size_t first = edge_keys_count(keys);
         err = take_set(JWKS_URL, "none", fetched, keys, &ignored);
+        edge_keys_assign(keys, first, set_of(conf, false));
     }
     if (err != MESH_OK) {
         edge_keys_destroy(&keys);
@@ -124,4 +169,60 @@ mesh_err edge_key_files_read_api(const mesh_conf *conf, edge_api_keys *keys)
         mesh_log(MESH_INFO, "api_keys_read", "keys=%zu", keys->n);
     }
     return MESH_OK;
+}
+
+/* ---- warnings ---- */
+
+/* Errors in the file are reported by edge_key_files_read. */
+static bool set_file_has_token_key(const mesh_conf *conf)
+{
+    const char *path = mesh_conf_str(conf, JWKS_FILE);
+    mesh_buf text = { 0 };
+    edge_keys *keys = edge_keys_new();
+    edge_jwks_found found;
+    bool read = path[0] != '\0' && mesh_file_read(path, EDGE_JWKS_BYTES_MAX, &text) == MESH_OK &&
+                edge_jwks_read(mesh_buf_slice(&text), keys, &found) == MESH_OK;
+    edge_keys_assign(keys, 0, set_of(conf, true));
+    bool has = read && edge_keys_have_token_key_in_set(keys);
+    edge_keys_destroy(&keys);
+    wipe(&text);
+    return has;
+}
+
+static bool is_set(const mesh_conf *conf, const char *setting)
+{
+    return mesh_conf_str(conf, setting)[0] != '\0';
+}
+
+static bool has_several_tenants(const mesh_conf *conf)
+{
+    const char *at = mesh_conf_str(conf, "cluster.tenants");
+    at += strspn(at, " ");
+    at += strcspn(at, " ");
+    return at[strspn(at, " ")] != '\0';
+}
+
+void edge_key_files_warn(const mesh_conf *conf, mesh_conf_problem *warn, void *arg)
+{
+    bool file = is_set(conf, JWKS_FILE), url = is_set(conf, JWKS_URL);
+    if ((file || url) && !has_audience(conf)) {
+        warn(arg, "edge.token_audience is not set, so a token without aud from any application of the identity "
+                  "provider is accepted. Set it to the audience or client ID of your application.");
+    }
+    if (file && has_several_tenants(conf) && !is_set(conf, "edge.token_jwks_file_tenants")) {
+        warn(arg, "edge.token_jwks_file_tenants is not set, so the keys of edge.token_jwks_file can sign tokens for "
+                  "every tenant. Set it to the tenants of that provider, or to * for all.");
+    }
+    if (url && has_several_tenants(conf) && !is_set(conf, "edge.token_jwks_url_tenants")) {
+        warn(arg, "edge.token_jwks_url_tenants is not set, so the keys of edge.token_jwks_url can sign tokens for "
+                  "every tenant. Set it to the tenants of that provider, or to * for all.");
+    }
+    if (set_file_has_token_key(conf)) {
+        warn(arg, "edge.token_jwks_file has a key that looks like a previous token.key, so its tokens without iss "
+                  "count as your backend's. Move it to edge.token_previous_key_file, or give a provider's key a kid.");
+    }
+    if (is_set(conf, API_FILE) && mesh_conf_int(conf, "edge.token_require_app_claim") == 0) {
+        warn(arg, "edge.token_require_app_claim is off, so a user with the same ID as an API key's user (app by "
+                  "default) owns that key's chats. Set it to on, and add the claim app = true to the app's tokens.");
+    }
 }

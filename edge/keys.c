@@ -2,6 +2,7 @@
 #include "edge/keys.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <openssl/core_names.h>
 #include <openssl/ec.h>
 #include <openssl/err.h>
@@ -13,13 +14,16 @@
 
 #include "mesh/alloc.h"
 
-#define HALF 32 /* bytes of a coordinate of P-256, and of each number of its signature */
+#define HALF 32             /* bytes of a coordinate of P-256, and of each number of its signature */
+#define TOKEN_KEY_DIGITS 64 /* length of a generated token.key */
 
 typedef enum key_alg { HS256, RS256, ES256, EDDSA, UNKNOWN } key_alg;
 
 typedef struct key {
     key_alg alg;
-    bool text;      /* edge_keys_add_text */
+    bool text;     /* edge_keys_add_text */
+    bool previous; /* edge_keys_add_previous */
+    edge_keys_set set;
     char *kid;      /* NULL: none */
     uint8_t *bytes; /* HS256 only */
     size_t size;
@@ -97,7 +101,7 @@ static key *add(edge_keys *keys, key_alg alg, const char *kid, mesh_err *err)
         return NULL;
     }
     key *k = &keys->all[keys->n++];
-    *k = (key){ .alg = alg, .kid = named ? mesh_strdup(kid) : NULL };
+    *k = (key){ .alg = alg, .set = { .tenants = "" }, .kid = named ? mesh_strdup(kid) : NULL };
     *err = MESH_OK;
     return k;
 }
@@ -152,10 +156,45 @@ mesh_err edge_keys_add_text(edge_keys *keys, mesh_slice secret)
     return err;
 }
 
+mesh_err edge_keys_add_previous(edge_keys *keys, mesh_slice secret)
+{
+    size_t first = keys->n;
+    mesh_err err = edge_keys_add_text(keys, secret);
+    for (size_t i = first; i < keys->n; i++) {
+        keys->all[i].previous = true;
+    }
+    return err;
+}
+
+void edge_keys_assign(edge_keys *keys, size_t first, edge_keys_set set)
+{
+    for (size_t i = first; i < keys->n; i++) {
+        keys->all[i].set = set;
+    }
+}
+
+static bool is_like_token_key(const key *k)
+{
+    bool like = k->set.local && k->kid == NULL && k->size == TOKEN_KEY_DIGITS;
+    for (size_t i = 0; like && i < k->size; i++) {
+        like = isxdigit(k->bytes[i]) != 0;
+    }
+    return like;
+}
+
+bool edge_keys_have_token_key_in_set(const edge_keys *keys)
+{
+    bool found = false;
+    for (size_t i = 0; i < keys->n && !found; i++) {
+        found = is_like_token_key(&keys->all[i]);
+    }
+    return found;
+}
+
 mesh_slice edge_keys_own(const edge_keys *keys)
 {
     size_t i = 0;
-    while (i < keys->n && !keys->all[i].text) {
+    while (i < keys->n && (!keys->all[i].text || keys->all[i].previous)) {
         i++;
     }
     return i < keys->n ? (mesh_slice){ keys->all[i].bytes, keys->all[i].size } : (mesh_slice){ 0 };
@@ -272,6 +311,13 @@ static bool fits_public(const key *k, mesh_slice text, mesh_slice signature)
 edge_keys_verdict edge_keys_verify(const edge_keys *keys, const char *alg, const char *kid, mesh_slice text,
                                    mesh_slice signature)
 {
+    edge_keys_signer signer;
+    return edge_keys_find_signer(keys, alg, kid, text, signature, &signer);
+}
+
+edge_keys_verdict edge_keys_find_signer(const edge_keys *keys, const char *alg, const char *kid, mesh_slice text,
+                                        mesh_slice signature, edge_keys_signer *signer)
+{
     key_alg wanted = alg_of(alg);
     edge_keys_verdict verdict = EDGE_KEYS_NO_ALGORITHM;
     for (size_t i = 0; i < keys->n; i++) {
@@ -284,6 +330,7 @@ edge_keys_verdict edge_keys_verify(const edge_keys *keys, const char *alg, const
             continue;
         }
         if (k->public != NULL ? fits_public(k, text, signature) : fits_secret(k, text, signature)) {
+            *signer = (edge_keys_signer){ k->set, k->alg == HS256, is_like_token_key(k) };
             return k->text ? EDGE_KEYS_SIGNED_TEXT : EDGE_KEYS_SIGNED;
         }
         verdict = EDGE_KEYS_NOT_SIGNED;

@@ -37,6 +37,22 @@ MESH_MUST mesh_err edge_keys_add_ed25519(edge_keys *keys, const char *kid, mesh_
  * MESH_FULL. */
 MESH_MUST mesh_err edge_keys_add_text(edge_keys *keys, mesh_slice secret);
 
+/* Like edge_keys_add_text, for the previous token.key. It verifies the same tokens, but never signs one. */
+MESH_MUST mesh_err edge_keys_add_previous(edge_keys *keys, mesh_slice secret);
+
+/* Where the keys of a JWK Set came from, and the restrictions on the tokens that they sign. */
+typedef struct edge_keys_set {
+    bool local;                  /* read from the operator's file, not fetched from a provider */
+    const char *tenants;         /* space separated; empty or "*": all */
+    bool audience_required;      /* false: only aud is checked, and only if the token has it */
+    const char *audience_claims; /* space separated, in order of precedence */
+} edge_keys_set;
+
+/* Assigns all keys from index `first` on to `set`. The strings are borrowed and must outlive `keys`. */
+void edge_keys_assign(edge_keys *keys, size_t first, edge_keys_set set);
+/* Whether a local set has a key that looks like a previous token.key: see edge_keys_signer.like_token_key. */
+bool edge_keys_have_token_key_in_set(const edge_keys *keys);
+
 /* The text that edge_keys_add_text was given first, with which this server signs tokens. Borrowed; size 0: none. */
 mesh_slice edge_keys_own(const edge_keys *keys);
 
@@ -47,6 +63,18 @@ typedef enum edge_keys_verdict {
     EDGE_KEYS_NO_KID,       /* there is none of this name */
     EDGE_KEYS_NOT_SIGNED    /* with any of those that it could be */
 } edge_keys_verdict;
+
+typedef struct edge_keys_signer { /* describes the key of a set that verified a signature */
+    edge_keys_set set;
+    bool secret; /* HS256 */
+    /* The key is in a local set, has no kid, and consists of 64 hex digits like a generated token.key. Before
+     * edge.token_previous_key_file existed, operators kept the previous token.key this way. */
+    bool like_token_key;
+} edge_keys_signer;
+
+/* Like edge_keys_verify. Also sets *signer if the verdict is EDGE_KEYS_SIGNED. */
+edge_keys_verdict edge_keys_find_signer(const edge_keys *keys, const char *alg, const char *kid, mesh_slice text,
+                                        mesh_slice signature, edge_keys_signer *signer);
 
 /* Has one of the keys signed `text`? alg and kid are the token's own words; kid: NULL, if it has none. */
 edge_keys_verdict edge_keys_verify(const edge_keys *keys, const char *alg, const char *kid, mesh_slice text,

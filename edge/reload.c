@@ -8,6 +8,7 @@
 #include <unistd.h>
 #include <uv.h>
 
+#include "edge/app_user.h"
 #include "edge/jwks_fetch.h"
 #include "edge/key_files.h"
 #include "mesh/alloc.h"
@@ -34,6 +35,7 @@ mesh_err edge_reload_api_keys(edge_reload *r)
     r->api_changed = false;
     mesh_err err = edge_key_files_read_api(r->conf, &keys);
     if (err == MESH_OK) {
+        edge_app_user_expire_sessions(r->core, &keys);
         edge_core_set_api_keys(r->core, &keys);
     }
     return err;

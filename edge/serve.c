@@ -366,11 +366,18 @@ static mesh_err start_sockets(serve *s)
     return err;
 }
 
+static void log_unsafe_setting(void *arg, const char *what)
+{
+    (void)arg;
+    mesh_log(MESH_WARN, "token_setting_unsafe", "advice=%s", what);
+}
+
 static mesh_err start(serve *s, mesh_peer self)
 {
     static const mesh_link_handler handler = {
         .message = on_message, .up = on_up, .down = on_down, .stats = print_stats
     };
+    edge_key_files_warn(s->conf, log_unsafe_setting, NULL);
     edge_keys *keys = NULL;
     mesh_err err = edge_key_files_read(s->conf, (mesh_slice){ 0 }, &keys);
     if (err == MESH_OK) {

@@ -2,9 +2,11 @@
  * edge/signin_done.c goes on with its answer. */
 #include "edge/signin_priv.h"
 
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "edge/app_user.h"
 #include "edge/guard.h"
 #include "edge/json.h"
 #include "edge/requests.h"
@@ -111,7 +113,7 @@ static bool refuse_guess(const mesh_turn *turn, edge_core *core, edge_session *s
 /* Whoever forgets `as` would give the app's own user a password, and with it all that the app can read. */
 static bool refuse_app(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
-    bool app = edge_api_keys_have_user(&core->api_keys, s->user, false);
+    bool app = edge_api_keys_have_user(&core->api_keys, s->user, false) || edge_app_user_needs_claim(core, s->user);
     if (app) {
         edge_session_error(turn, core, s, EDGE_JSON_CALL_ID, FAULT_INVALID,
                            "as: whose account it is; the users of API keys have none");
@@ -209,6 +211,28 @@ static void enter(const mesh_turn *turn, edge_core *core, edge_session *s, const
 
 /* ---- links with a code ---- */
 
+void edge_signin_digest(const char *first, const char *second, char out[EDGE_SIGNIN_DIGEST])
+{
+    uint8_t hash[EDGE_SIGNIN_DIGEST / 2];
+    crypto_generichash_state state;
+    (void)crypto_generichash_init(&state, NULL, 0, sizeof hash);
+    (void)crypto_generichash_update(&state, (const uint8_t *)first, strlen(first) + 1);
+    (void)crypto_generichash_update(&state, (const uint8_t *)second, strlen(second));
+    (void)crypto_generichash_final(&state, hash, sizeof hash);
+    sodium_bin2hex(out, EDGE_SIGNIN_DIGEST, hash, sizeof hash);
+}
+
+/* Returns why a verified code cannot be exchanged for a token of this user and device, or NULL if it can. */
+static const char *code_error(const edge_core *core, const edge_token_claims *code, const char *user,
+                              const char *device)
+{
+    if (!edge_app_user_allows(core, user, code)) {
+        return "code: this ID belongs to an API key and requires a code with the claim app = true";
+    }
+    bool other_device = code->device[0] != '\0' && device[0] != '\0' && strcmp(code->device, device) != 0;
+    return other_device ? "code: it is bound to another device" : NULL;
+}
+
 static void take_code(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__AccountCode *code)
 {
     edge_token_rules rules = core->token_rules;
@@ -228,22 +252,30 @@ static void take_code(const mesh_turn *turn, edge_core *core, edge_session *s, c
                            ended ? "code: this link has ended" : "code: none that this server has made");
         return;
     }
+    const char *error = code_error(core, &claims, qid.s, code->device);
+    if (error != NULL) {
+        edge_session_error(turn, core, s, EDGE_JSON_CALL_ID, FAULT_UNAUTHORIZED, error);
+        return;
+    }
     s->user = mesh_strdup(qid.s);
     edge_session_move(s, EDGE_ASKING);
     edge_session_schedule(core, s);
     struct edge_signin *own = s->web->signin = mesh_alloc(sizeof *own);
     own->kind = CLIENT__REQUEST__BODY_ACCOUNT_CODE;
     own->worked = true; /* no password is compared */
-    own->device = mesh_strdup(code->device);
+    own->device = mesh_strdup(claims.device[0] != '\0' ? claims.device : code->device);
     own->name = mesh_strdup(claims.name);
-    own->voided_ms = claims.issued_ms; /* what was revoked before then does not hold for the code */
+    own->code = claims;
     Mesh__Token token = MESH__TOKEN__INIT;
     token.issued_ms = (uint64_t)claims.issued_ms;
     token.jti = claims.jti;
     Mesh__CodeUse use = MESH__CODE_USE__INIT;
     use.user = s->user;
     use.token = &token;
-    use.by = code->client_msg_id;
+    /* A request for another device is not a retry: its token would escape a logout of the first device. */
+    char request[EDGE_SIGNIN_DIGEST];
+    edge_signin_digest(code->client_msg_id, own->device, request);
+    use.by = own->device[0] != '\0' ? request : code->client_msg_id;
     use.until_ms = (uint64_t)claims.exp_ms + (uint64_t)rules.skew_s * 1000 + EDGE_SIGNIN_CODE_MS;
     MESH_MSG(msg, CODE_USE, code_use, &use);
     edge_signin_tell(turn, core, s, s->user, &msg, MESH__MSG__BODY_DONE);
@@ -263,6 +295,15 @@ static void tell_about(const mesh_turn *turn, edge_core *core, edge_session *s, 
 
 /* ---- tokens that are void ---- */
 
+/* When the store may forget that the session's token was revoked; 0: never. */
+static uint64_t revocation_end_ms(const edge_core *core, const edge_session *s)
+{
+    if (strncmp(s->jti, EDGE_SIGNIN_CODE_JTI, strlen(EDGE_SIGNIN_CODE_JTI)) == 0) {
+        return 0; /* a retried exchange of the code issues the same jti with a later exp */
+    }
+    return (uint64_t)(s->web->token_ends_ms + core->token_rules.skew_s * 1000);
+}
+
 static void log_out(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__AccountLogout *request)
 {
     Mesh__Revoke revoke = MESH__REVOKE__INIT;
@@ -273,7 +314,7 @@ static void log_out(const mesh_turn *turn, edge_core *core, edge_session *s, con
     if (!request->all && revoke.device == NULL && s->jti != NULL) { /* only this token */
         revoke.device = (char *)"";
         revoke.jti = s->jti;
-        revoke.until_ms = (uint64_t)s->web->token_ends_ms;
+        revoke.until_ms = revocation_end_ms(core, s);
     } else if (!request->all && (revoke.device == NULL || !mesh_id_valid(revoke.device))) {
         invalid(turn, core, s, "device: must be an id, if the token is not for one device and has no jti");
         return;

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "edge/app_user.h"
 #include "edge/json.h"
 #include "edge/state.h"
 #include "mesh/alloc.h"
@@ -73,6 +74,18 @@ edge_password_job *edge_signin_next(edge_core *core)
 
 /* ---- what follows ---- */
 
+/* A token is never worth more than its code. It has the code's iat, so later revocations of the user or device apply to
+ * it. Its jti follows from the code's, so a retried exchange does not undo a logout. */
+static void inherit_from_code(edge_token_claims *claims, const edge_token_claims *code)
+{
+    char digest[EDGE_SIGNIN_DIGEST];
+    edge_signin_digest(code->user, code->jti, digest);
+    (void)snprintf(claims->jti, sizeof claims->jti, EDGE_SIGNIN_CODE_JTI "%s", digest);
+    claims->issued_ms = code->issued_ms;
+    claims->rights = code->rights;
+    claims->app = code->app;
+}
+
 static void give_token(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
     const struct edge_signin *in = s->web->signin;
@@ -87,6 +100,9 @@ static void give_token(const mesh_turn *turn, edge_core *core, edge_session *s)
     (void)snprintf(claims.device, sizeof claims.device, "%s", in->device);
     (void)snprintf(claims.jti, sizeof claims.jti, "%016llx%016llx", (unsigned long long)mesh_rand_next(&core->rand),
                    (unsigned long long)mesh_rand_next(&core->rand));
+    if (in->kind == CLIENT__REQUEST__BODY_ACCOUNT_CODE) {
+        inherit_from_code(&claims, &in->code);
+    }
     Client__Account account = CLIENT__ACCOUNT__INIT;
     account.user = claims.user;
     account.token = edge_token_sign(edge_keys_own(core->keys), &claims);
@@ -168,6 +184,8 @@ void edge_signin_worked(edge_core *core, edge_password_job **job_p, mesh_time no
             give_password(&turn, core, s, job->made);
         } else if (!job->good || (!in->exists && in->kind != CLIENT__REQUEST__BODY_ACCOUNT_CREATE)) {
             refuse(&turn, core, s);
+        } else if (in->kind <= CLIENT__REQUEST__BODY_ACCOUNT_LOGIN && edge_app_user_needs_claim(core, s->user)) {
+            refuse(&turn, core, s); /* the account may be older than the API key */
         } else if (in->kind == CLIENT__REQUEST__BODY_ACCOUNT_CREATE && !in->exists &&
                    edge_api_keys_have_user(&core->api_keys, s->user, true)) { /* also before the key's first request */
             refuse(&turn, core, s);

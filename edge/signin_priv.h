@@ -6,6 +6,9 @@
 #define EDGE_SIGNIN_PRIV_H
 
 #include "edge/signin.h"
+#include "edge/token.h"
+
+#define EDGE_SIGNIN_CODE_JTI "code-" /* prefix of the jti of a token that was issued for a one-time code */
 
 struct edge_signin { /* of a request with a password */
     Client__Request__BodyCase kind;
@@ -18,7 +21,12 @@ struct edge_signin { /* of a request with a password */
     bool resets; /* the app's backend asks, and names no password of before */
     bool worked; /* its job counts for it in core->signins.n, or has */
     mesh_ms voided_ms;
+    edge_token_claims code; /* of the one-time code that is being exchanged */
 };
+
+#define EDGE_SIGNIN_DIGEST 33
+/* Writes a hash of two strings as 32 hex digits. All edges compute the same value. */
+void edge_signin_digest(const char *first, const char *second, char out[EDGE_SIGNIN_DIGEST]);
 
 /* Send msg to the user's store. */
 void edge_signin_tell(const mesh_turn *turn, edge_core *core, edge_session *s, const char *user, Mesh__Msg *msg,

@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <jansson.h>
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -37,6 +38,11 @@ static const edge_token_refusal refusals[EDGE_TOKEN_REASONS] = {
     [EDGE_TOKEN_TENANT] = { FAULT_UNAUTHORIZED, "tenant",
                             "token: tenant must be a string of 1 to 32 of a-z 0-9 -, or be left out" },
     [EDGE_TOKEN_TENANT_UNKNOWN] = { FAULT_UNAUTHORIZED, "tenant_unknown", "token: this server has no such tenant" },
+    [EDGE_TOKEN_TENANT_DENIED] = { FAULT_UNAUTHORIZED, "tenant_denied",
+                                   "token: its signing key is not allowed to issue tokens for this tenant" },
+    [EDGE_TOKEN_NO_AUDIENCE] = { FAULT_UNAUTHORIZED, "aud_missing",
+                                 "token: aud is missing; a token of an identity provider must name this server's "
+                                 "audience" },
     [EDGE_TOKEN_ISSUER] = { FAULT_UNAUTHORIZED, "iss", "token: iss names nobody whose tokens this server takes" },
     [EDGE_TOKEN_AUDIENCE] = { FAULT_UNAUTHORIZED, "aud", "token: aud names somebody else than this server" },
     [EDGE_TOKEN_NO_EXP] = { FAULT_UNAUTHORIZED, "exp_missing", "token: exp is missing: when it ends, in seconds" },
@@ -49,8 +55,8 @@ static const edge_token_refusal refusals[EDGE_TOKEN_REASONS] = {
     [EDGE_TOKEN_REVOKED] = { FAULT_UNAUTHORIZED, "revoked", "token: revoked; get a new one, with an iat" },
     [EDGE_TOKEN_OTHER_DEVICE] = { FAULT_UNAUTHORIZED, "other_device", "token: for another device than this one" },
     [EDGE_TOKEN_APP] = { FAULT_UNAUTHORIZED, "app",
-                         "token: this id is the app's own; only a token signed with the server's token key may have "
-                         "it" },
+                         "token: this id is the app's own; it requires a token that is signed with the server's token "
+                         "key and has the claim app = true" },
     [EDGE_TOKEN_OTHER_USER] = { FAULT_UNAUTHORIZED, "other_user", "token: of another user than the session's" },
 };
 
@@ -140,9 +146,9 @@ static bool is_login_type(const json_t *typ)
     return typ == NULL || (name != NULL && (strcasecmp(name, "JWT") == 0 || strcasecmp(name, "at+jwt") == 0));
 }
 
-/* *ours: the application has signed it with the server's own key. */
-static edge_token_reason judge_head(const json_t *head, const edge_token_rules *rules, mesh_slice text,
-                                    mesh_slice signature, bool *ours)
+/* *ours: the application has signed it with the server's own key. Otherwise *signer describes the key. */
+static edge_token_reason judge_head(const json_t *head, const json_t *claims, const edge_token_rules *rules,
+                                    mesh_slice text, mesh_slice signature, bool *ours, edge_keys_signer *signer)
 {
     static const edge_token_reason reasons[] = { [EDGE_KEYS_SIGNED] = EDGE_TOKEN_GOOD,
                                                  [EDGE_KEYS_SIGNED_TEXT] = EDGE_TOKEN_GOOD,
@@ -157,9 +163,12 @@ static edge_token_reason judge_head(const json_t *head, const edge_token_rules *
     if (kid != NULL && !json_is_string(kid)) {
         return EDGE_TOKEN_KID;
     }
-    edge_keys_verdict verdict = edge_keys_verify(rules->keys, alg, json_string_value(kid), text, signature);
+    edge_keys_verdict verdict =
+        edge_keys_find_signer(rules->keys, alg, json_string_value(kid), text, signature, signer);
     edge_token_reason reason = reasons[verdict];
-    *ours = verdict == EDGE_KEYS_SIGNED_TEXT;
+    /* A provider's secret can look like a token.key too, but providers name themselves in iss. */
+    *ours = verdict == EDGE_KEYS_SIGNED_TEXT ||
+            (verdict == EDGE_KEYS_SIGNED && signer->like_token_key && json_object_get(claims, "iss") == NULL);
     if (reason != EDGE_TOKEN_GOOD) {
         return reason;
     }
@@ -190,18 +199,61 @@ static mesh_err get_time(const json_t *claims, const char *name, mesh_ms *out)
     if (!(seconds > 0 && seconds < SECONDS_MAX)) { /* json_number_value is 0 for what is no number */
         return MESH_MALFORMED;
     }
-    *out = (mesh_ms)(seconds * 1000);
+    *out = (mesh_ms)(seconds * 1000 + 0.01); /* a double can be slightly below the millisecond that it stands for */
     return MESH_OK;
 }
 
-/* aud is a string or a list of them (RFC 7519, 4.1.3); a token without it is for anybody. */
+/* aud is a string or a list of them (RFC 7519, 4.1.3). */
 static bool is_for_us(const json_t *aud, const char *audience)
 {
-    bool found = aud == NULL || strcmp(audience, "*") == 0 || has_word(audience, json_string_value(aud));
+    bool found = has_word(audience, json_string_value(aud));
     for (size_t i = 0; !found && i < json_array_size(aud); i++) {
         found = has_word(audience, json_string_value(json_array_get(aud, i)));
     }
     return found;
+}
+
+/* Returns the first of the space-separated `names` that the token has, or NULL. */
+static const json_t *first_claim(const json_t *claims, const char *names)
+{
+    const json_t *claim = NULL;
+    for (const char *at = names + strspn(names, " "); claim == NULL && *at != '\0'; at += strspn(at, " ")) {
+        size_t n = strcspn(at, " ");
+        claim = json_object_getn(claims, at, n);
+        at += n;
+    }
+    return claim;
+}
+
+/* A provider signs tokens for many applications, so its tokens must name this one (RFC 8725, 3.9). */
+static edge_token_reason check_audience(const json_t *claims, const char *audience, const edge_keys_signer *provider)
+{
+    if (strcmp(audience, "*") == 0) {
+        return EDGE_TOKEN_GOOD;
+    }
+    bool required = provider != NULL && provider->set.audience_required;
+    const json_t *aud = first_claim(claims, required ? provider->set.audience_claims : "aud");
+    if (aud == NULL) {
+        return required ? EDGE_TOKEN_NO_AUDIENCE : EDGE_TOKEN_GOOD;
+    }
+    return is_for_us(aud, audience) ? EDGE_TOKEN_GOOD : EDGE_TOKEN_AUDIENCE;
+}
+
+/* `allowed` lists the tenants of the signing key. If it has exactly one, tokens need no tenant claim. */
+static edge_token_reason read_tenant(const json_t *claim, const char *allowed, char out[MESH_TENANT_MAX + 1])
+{
+    allowed += strspn(allowed, " ");
+    bool any = allowed[0] == '\0' || strcmp(allowed, "*") == 0;
+    size_t n = strcspn(allowed, " ");
+    char only[MESH_TENANT_MAX + 2]; /* one spare byte, so that a name that is too long stays invalid */
+    (void)snprintf(only, sizeof only, "%.*s", (int)n, allowed);
+    bool single = !any && allowed[n + strspn(allowed + n, " ")] == '\0';
+    const char *tenant = claim != NULL ? json_string_value(claim) : single ? only : "default";
+    if (tenant == NULL || !mesh_tenant_valid(tenant)) {
+        return EDGE_TOKEN_TENANT;
+    }
+    memcpy(out, tenant, strlen(tenant) + 1);
+    return any || has_word(allowed, tenant) ? EDGE_TOKEN_GOOD : EDGE_TOKEN_TENANT_DENIED;
 }
 
 /* The words of the claim, in a string as `scope` has them (RFC 8693, 4.2) or in a list. Only read_only is for parley:
@@ -242,31 +294,40 @@ static bool is_issuer(const json_t *claims, const char *issuer)
     return issuer[0] == '\0' || has_word(issuer, json_string_value(json_object_get(claims, "iss")));
 }
 
-static edge_token_reason judge_claims(const json_t *claims, const edge_token_rules *rules, bool ours, mesh_ms now_ms,
-                                      edge_token_claims *out)
+/* provider: NULL if the application signed the token. */
+static edge_token_reason judge_claims(const json_t *claims, const edge_token_rules *rules,
+                                      const edge_keys_signer *provider, mesh_ms now_ms, edge_token_claims *out)
 {
+    bool ours = provider == NULL;
+    /* Any secret in a local set may be a previous token.key, so the claims that restrict our tokens apply to it. */
+    bool restricts = ours || (provider->secret && provider->set.local);
     const char *user = json_string_value(json_object_get(claims, ours ? "sub" : rules->user_claim));
     const char *name = json_string_value(json_object_get(claims, ours ? "name" : rules->name_claim));
-    const json_t *named = json_object_get(claims, "tenant");
-    const char *tenant = named == NULL ? "default" : json_string_value(named);
     if (user == NULL || !mesh_id_valid(user)) {
         return EDGE_TOKEN_SUB;
     }
-    if (tenant == NULL || !mesh_tenant_valid(tenant)) {
-        return EDGE_TOKEN_TENANT;
+    edge_token_reason reason =
+        read_tenant(json_object_get(claims, "tenant"), ours ? "" : provider->set.tenants, out->tenant);
+    if (reason != EDGE_TOKEN_GOOD) {
+        return reason;
     }
     if (read_rights(json_object_get(claims, ours ? "rights" : rules->rights_claim), &out->rights) != EDGE_TOKEN_GOOD) {
         return EDGE_TOKEN_RIGHTS;
     }
+    unsigned rights;
+    if (!ours && restricts && read_rights(json_object_get(claims, "rights"), &rights) == EDGE_TOKEN_GOOD) {
+        out->rights &= rights;
+    }
     if (!ours && !is_issuer(claims, rules->issuer)) {
         return EDGE_TOKEN_ISSUER;
     }
-    if (!is_for_us(json_object_get(claims, "aud"), rules->audience)) {
-        return EDGE_TOKEN_AUDIENCE;
+    reason = check_audience(claims, rules->audience, provider);
+    if (reason != EDGE_TOKEN_GOOD) {
+        return reason;
     }
     out->ours = ours;
+    out->app = ours && json_is_true(json_object_get(claims, "app"));
     memcpy(out->user, user, strlen(user) + 1);
-    memcpy(out->tenant, tenant, strlen(tenant) + 1);
     if (name != NULL && mesh_content_name(name, MESH_USER_NAME_MAX)) {
         memcpy(out->name, name, strlen(name) + 1);
     }
@@ -274,7 +335,7 @@ static edge_token_reason judge_claims(const json_t *claims, const edge_token_rul
     if (jti != NULL && strlen(jti) <= MESH_JTI_MAX) {
         memcpy(out->jti, jti, strlen(jti) + 1);
     }
-    const char *device = ours ? json_string_value(json_object_get(claims, "device")) : NULL;
+    const char *device = restricts ? json_string_value(json_object_get(claims, "device")) : NULL;
     if (device != NULL && mesh_id_valid(device)) {
         memcpy(out->device, device, strlen(device) + 1);
     }
@@ -298,8 +359,9 @@ static edge_token_reason judge(const char *token, const edge_token_rules *rules,
                           sodium_base64_VARIANT_URLSAFE_NO_PADDING) == 0) {
         mesh_slice text = { (const uint8_t *)token, (size_t)(end - token) };
         bool ours = false;
-        reason = judge_head(head, rules, text, (mesh_slice){ signature, n }, &ours);
-        reason = reason == EDGE_TOKEN_GOOD ? judge_claims(claims, rules, ours, now_ms, out) : reason;
+        edge_keys_signer signer = { 0 };
+        reason = judge_head(head, claims, rules, text, (mesh_slice){ signature, n }, &ours, &signer);
+        reason = reason == EDGE_TOKEN_GOOD ? judge_claims(claims, rules, ours ? NULL : &signer, now_ms, out) : reason;
     }
     json_decref(head);
     json_decref(claims);

@@ -27,6 +27,7 @@ typedef struct edge_token_claims {
     mesh_ms issued_ms;                /* iat; 0: absent, or no past time */
     char jti[MESH_JTI_MAX + 1];       /* the token's own name; empty: none, or a longer one */
     bool ours;                        /* signed by the application itself, not with a key of a set */
+    bool app;                         /* the claim app is true; only in tokens that the application signed */
     unsigned rights;                  /* edge_right bits (edge/api_rights.h) */
     char device[MESH_ID_MAX + 1];     /* the only one that may use it; empty: any */
 } edge_token_claims;
@@ -59,8 +60,10 @@ typedef enum edge_token_reason { /* why a token is refused; the table of texts i
                                  EDGE_TOKEN_RIGHTS,
                                  EDGE_TOKEN_TENANT,
                                  EDGE_TOKEN_TENANT_UNKNOWN,
+                                 EDGE_TOKEN_TENANT_DENIED,
                                  EDGE_TOKEN_ISSUER,
                                  EDGE_TOKEN_AUDIENCE,
+                                 EDGE_TOKEN_NO_AUDIENCE,
                                  EDGE_TOKEN_NO_EXP,
                                  EDGE_TOKEN_EXP,
                                  EDGE_TOKEN_NBF,
@@ -101,5 +104,10 @@ char *edge_token_make_code(mesh_slice key, const char *user, const char *tenant,
                            int64_t ttl_s);
 char *edge_token_make(mesh_slice key, const char *user, const char *tenant, const char *name, int64_t now_s,
                       int64_t ttl_s);
+
+enum { EDGE_TOKEN_AS_CODE = 1 << 0, EDGE_TOKEN_AS_APP = 1 << 1 };
+/* A new token or one-time code, yours (free). `flags` is a set of EDGE_TOKEN_AS_* bits; APP adds the claim app. */
+char *edge_token_issue(mesh_slice key, const char *user, const char *tenant, const char *name, mesh_ms now_ms,
+                       int64_t ttl_s, unsigned flags);
 
 #endif

@@ -11,6 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "edge/api_rights.h"
 #include "edge/token.h"
 #include "mesh/alloc.h"
 
@@ -98,6 +99,8 @@ static char *sign(mesh_slice key, const edge_token_claims *claims, bool once)
     rc |= jwt_add_grant(jwt, "tenant", claims->tenant);
     rc |= jwt_add_grant(jwt, "jti", claims->jti);
     rc |= claims->device[0] != '\0' ? jwt_add_grant(jwt, "device", claims->device) : 0;
+    rc |= claims->rights == EDGE_RIGHTS_READ_ONLY ? jwt_add_grant(jwt, "rights", "read_only") : 0;
+    rc |= claims->app ? jwt_add_grant_bool(jwt, "app", 1) : 0;
     rc |= claims->name[0] != '\0' ? jwt_add_grant(jwt, "name", claims->name) : 0;
     char *encoded = jwt_encode_str(jwt);
     assert(rc == 0 && encoded != NULL);
@@ -115,12 +118,23 @@ char *edge_token_sign(mesh_slice key, const edge_token_claims *claims)
 char *edge_token_make_code(mesh_slice key, const char *user, const char *tenant, const char *name, mesh_ms now_ms,
                            int64_t ttl_s)
 {
-    edge_token_claims claims = { .issued_ms = now_ms, .exp_ms = now_ms + ttl_s * 1000 };
+    return edge_token_issue(key, user, tenant, name, now_ms, ttl_s, EDGE_TOKEN_AS_CODE);
+}
+
+char *edge_token_issue(mesh_slice key, const char *user, const char *tenant, const char *name, mesh_ms now_ms,
+                       int64_t ttl_s, unsigned flags)
+{
+    if (flags == 0) {
+        return edge_token_make(key, user, tenant, name, now_ms / 1000, ttl_s);
+    }
+    edge_token_claims claims = { .issued_ms = now_ms,
+                                 .exp_ms = now_ms + ttl_s * 1000,
+                                 .app = (flags & EDGE_TOKEN_AS_APP) != 0 };
     uint8_t random[16];
     randombytes_buf(random, sizeof random);
     sodium_bin2hex(claims.jti, sizeof claims.jti, random, sizeof random);
     (void)snprintf(claims.user, sizeof claims.user, "%s", user);
     (void)snprintf(claims.tenant, sizeof claims.tenant, "%s", tenant != NULL ? tenant : "default");
     (void)snprintf(claims.name, sizeof claims.name, "%s", name != NULL ? name : "");
-    return sign(key, &claims, true);
+    return sign(key, &claims, (flags & EDGE_TOKEN_AS_CODE) != 0);
 }

@@ -13,6 +13,7 @@
 
 #include "mesh/address.h"
 #include "mesh/alloc.h"
+#include "mesh/conf_explicit.h"
 #include "mesh/host.h"
 #include "mesh/origin.h"
 #include "mesh/utf8.h"
@@ -65,6 +66,10 @@ static const mesh_setting settings[] = {
       "Origins of web pages let in besides those of the edge's own host: https://app.example; * = all." },
     PATH("edge.web_dir", "", "Directory of the web page; empty = none is served."),
     PATH("edge.token_key_file", "", "File with the HS256 key of the tokens, at least 32 bytes."),
+    PATH("edge.token_previous_key_file", "",
+         "File with the previous token key during a rotation. It only verifies tokens, and it may be missing."),
+    { "edge.token_require_app_claim", MESH_SETTING_SWITCH, "off", 0, 0,
+      "on: only a token with the claim app = true may act as the user of an API key." },
     PATH("edge.api_key_file", "api.keys",
          "File with the hashes of your backend's API keys, which `parley key` writes; it may be missing."),
     PATH("edge.token_jwks_file", "", "File with more keys of the tokens: a JWK Set (HS256, RS256, ES256, EdDSA)."),
@@ -72,6 +77,10 @@ static const mesh_setting settings[] = {
     { "edge.token_jwks_allow", MESH_SETTING_RANGES, "", 0, 0,
       "Addresses or ranges (10.1.0.0/16) where it may be although they are not public, space separated." },
     PATH("edge.token_jwks_ca_file", "", "Certificates to trust there instead of the system's, a PEM file."),
+    WORDS("edge.token_jwks_file_tenants", "",
+          "Tenants for which the keys of token_jwks_file may sign tokens, space separated; empty or * = all."),
+    WORDS("edge.token_jwks_url_tenants", "",
+          "Tenants for which the keys of token_jwks_url may sign tokens, space separated; empty or * = all."),
     WORDS("edge.token_issuer", "",
           "Tokens of the set's keys must have one of these as iss, space separated; empty = iss is not looked at."),
     TEXT("edge.token_user_claim", "sub", "Which claim of such a token is the user's id."),
@@ -79,7 +88,9 @@ static const mesh_setting settings[] = {
     TEXT("edge.token_rights_claim", "rights",
          "Which claim of such a token has words for the user's rights; read_only is the only one."),
     WORDS("edge.token_audience", "parley",
-          "A token with an aud must name one of these, space separated; * = aud is not looked at."),
+          "Accepted audiences, space separated; * = no check. If this is set, a provider's token must name one."),
+    WORDS("edge.token_audience_claims", "aud client_id azp",
+          "Claims that hold the audience of a provider's token. The first one that the token has is checked."),
     INT("edge.token_skew_s", "60", 0, 60, "Clock difference allowed to who makes the tokens."),
     INT("edge.max_sockets", "100000", 1, 10000000, "Sockets one edge holds."),
     INT("edge.max_sockets_per_address", "20000", 1, 10000000, "Sockets one address may hold on an edge."),
@@ -331,7 +342,7 @@ mesh_err mesh_conf_set(mesh_conf *conf, const char *name, const char *text)
         return MESH_MALFORMED;
     }
     free(conf->values[i].text);
-    conf->values[i] = (mesh_conf_value){ copy, number };
+    conf->values[i] = (mesh_conf_value){ copy, number, true };
     if (settings[i].type == MESH_SETTING_HEX) {
         bool ok = parse_hash_key(copy, &conf->hash_key);
         assert(ok);
@@ -345,6 +356,7 @@ mesh_conf *mesh_conf_new(void)
     for (size_t i = 0; i < SETTINGS; i++) {
         mesh_err err = mesh_conf_set(conf, settings[i].name, settings[i].fallback);
         assert(err == MESH_OK);
+        conf->values[i].is_explicit = false;
     }
     return conf;
 }
@@ -379,6 +391,13 @@ const char *mesh_conf_str(const mesh_conf *conf, const char *name)
     size_t i = index_of(name);
     assert(i < SETTINGS);
     return conf->values[i].text;
+}
+
+bool mesh_conf_is_explicit(const mesh_conf *conf, const char *name)
+{
+    size_t i = index_of(name);
+    assert(i < SETTINGS);
+    return conf->values[i].is_explicit;
 }
 
 const char *mesh_conf_path(const mesh_conf *conf)

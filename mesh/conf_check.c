@@ -198,6 +198,23 @@ static bool is_set(const check *c, const char *setting)
     return mesh_conf_str(c->conf, setting)[0] != '\0';
 }
 
+static void check_key_set_tenants(check *c, const char *setting)
+{
+    const char *list = mesh_conf_str(c->conf, setting);
+    if (strcmp(list, "*") == 0) {
+        return;
+    }
+    for (const char *at = list + strspn(list, " "); *at != '\0'; at += strspn(at, " ")) {
+        char tenant[MESH_SETTING_MAX + 1];
+        size_t n = strcspn(at, " ");
+        (void)snprintf(tenant, sizeof tenant, "%.*s", (int)n, at);
+        if (!mesh_conf_has_tenant(c->conf, tenant)) {
+            report(c, "%s: tenant '%s' is not in cluster.tenants", setting, tenant);
+        }
+        at += n;
+    }
+}
+
 /* What each value alone does not show. */
 static void check_edges(check *c)
 {
@@ -207,6 +224,8 @@ static void check_edges(check *c)
     } else if (!is_set(c, "edge.token_key_file") && mesh_conf_int(c->conf, "cluster.accounts") != 0) {
         report(c, "edge.token_key_file: not set, and cluster.accounts needs it: who logs in gets a token");
     }
+    check_key_set_tenants(c, "edge.token_jwks_file_tenants");
+    check_key_set_tenants(c, "edge.token_jwks_url_tenants");
     if (is_set(c, "edge.token_jwks_url") &&
         strncmp(mesh_conf_str(c->conf, "edge.token_jwks_url"), "https://", 8) != 0) {
         report(c, "edge.token_jwks_url: must begin with https://");

@@ -10,7 +10,8 @@
 
 typedef struct mesh_conf_value {
     char *text;
-    int64_t number; /* of a number or a switch */
+    int64_t number;   /* of a number or a switch */
+    bool is_explicit; /* false: the built-in default */
 } mesh_conf_value;
 
 typedef struct mesh_tenant_conf {

@@ -9,6 +9,7 @@
 
 #include "command/node/args.h"
 #include "command/node/data.h"
+#include "edge/key_files.h"
 
 static void print_nodes(const mesh_conf *conf)
 {
@@ -46,6 +47,11 @@ static void print_problem(void *arg, const char *what)
     cmd_args_fail("%s: %s", (const char *)arg, what);
 }
 
+static void print_warning(void *arg, const char *what)
+{
+    fprintf(stderr, "parley: warning: %s: %s\n", (const char *)arg, what);
+}
+
 /* 1 if a file that the edges need does not exist. A file that this user may not read is no problem: the edges may run
  * as another user. */
 static size_t check_file(const char *conf_path, const char *setting, const char *path)
@@ -74,6 +80,7 @@ static int check(const mesh_conf *conf, const char *path)
         snprintf(setting, sizeof setting, "hook %s: secret_file", hook->name);
         n += check_file(path, setting, hook->secret_file);
     }
+    edge_key_files_warn(conf, print_warning, (void *)(uintptr_t)path);
     if (n > 0) {
         return 1;
     }

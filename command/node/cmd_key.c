@@ -114,9 +114,7 @@ static int revoke_key(const key_order *order, const mesh_conf *conf, edge_api_ke
         cmd_args_fail("there is no key '%s'", order->name);
         return 1;
     }
-    size_t at = (size_t)(key - keys->all);
-    memmove(&keys->all[at], &keys->all[at + 1], (keys->n - at - 1) * sizeof *key);
-    keys->n--;
+    edge_api_keys_revoke(keys, key);
     return write_file(order, "key-revoke", conf, keys) ? 0 : 1;
 }
 

@@ -9,7 +9,8 @@
 #include "edge/token.h"
 #include "mesh/alloc.h"
 
-static int print_token(const char *path, const char *user, const char *tenant, const char *name, int64_t ttl, bool once)
+static int print_token(const char *path, const char *user, const char *tenant, const char *name, int64_t ttl,
+                       unsigned flags)
 {
     mesh_buf key = { 0 };
     int code = 0;
@@ -18,9 +19,7 @@ static int print_token(const char *path, const char *user, const char *tenant, c
         cmd_args_fail("%s: %s", path, err == MESH_IO ? strerror(errno) : edge_token_key_error(err));
         code = 1;
     } else {
-        mesh_ms now_ms = mesh_clock_now().wall;
-        char *token = once ? edge_token_make_code(mesh_buf_slice(&key), user, tenant, name, now_ms, ttl)
-                           : edge_token_make(mesh_buf_slice(&key), user, tenant, name, now_ms / 1000, ttl);
+        char *token = edge_token_issue(mesh_buf_slice(&key), user, tenant, name, mesh_clock_now().wall, ttl, flags);
         puts(token);
         free(token);
     }
@@ -30,12 +29,14 @@ static int print_token(const char *path, const char *user, const char *tenant, c
 
 int cmd_token_run(int argc, char **argv)
 {
-    const char *name = NULL, *tenant = NULL, *ttl = NULL, *dir = "data", *key = NULL, *user = NULL, *once = NULL;
+    const char *name = NULL, *tenant = NULL, *ttl = NULL, *dir = "data", *key = NULL, *user = NULL, *once = NULL,
+               *app = NULL;
     const cmd_option options[] = {
         { "name", "NAME", "display name", &name },
         { "tenant", "TENANT", "the user's tenant (default)", &tenant },
         { "ttl", "SECONDS", "how long it is good (30 days; a code: 1 day)", &ttl },
         { "once", NULL, "a code for a link to the web page, /#code=CODE, which lets in once", &once },
+        { "app", NULL, "add the claim app, which is required to act as the user of an API key", &app },
         { "data", "DIR", "the cluster's directory, with its token.key (data)", &dir },
         { "key", "FILE", "a key file instead", &key },
         { NULL, NULL, NULL, NULL },
@@ -59,7 +60,8 @@ int cmd_token_run(int argc, char **argv)
         return cmd_args_fail("the name must be 1 to %d characters", MESH_USER_NAME_MAX);
     }
     char *path = key ? mesh_strdup(key) : cmd_data_path(dir, "token.key");
-    code = print_token(path, user, tenant, name, seconds, once != NULL);
+    unsigned flags = (once ? EDGE_TOKEN_AS_CODE : 0u) | (app ? EDGE_TOKEN_AS_APP : 0u);
+    code = print_token(path, user, tenant, name, seconds, flags);
     free(path);
     return code;
 }

@@ -131,6 +131,10 @@ static mesh_err make_conf(const cmd_data_plan *plan, const char *conf_path, cons
     mesh_err err = put_nodes(&text, plan, keys);
     if (err == MESH_OK) {
         mesh_buf_printf(&text, "edge\n    port = %d\n    token_key_file = \"token.key\"\n", plan->port);
+        /* The built-in defaults of these settings are less strict, for the sake of existing installations. */
+        mesh_buf_puts(&text, "    token_previous_key_file = \"token.previous.key\"\n"
+                             "    token_audience = \"parley\"\n"
+                             "    token_require_app_claim = on\n");
         if (cmd_paths_web_dir(web, sizeof web)) {
             char quote = strchr(web, '"') ? '\'' : '"';
             mesh_buf_printf(&text, "    web_dir = %c%s%c\n", quote, web, quote);
@@ -216,7 +220,8 @@ mesh_conf *cmd_data_conf_of(const char *dir)
     return conf;
 }
 
-static char *make(const char *dir, const char *user, const char *tenant, const char *name, int64_t ttl_s, bool once)
+static char *make(const char *dir, const char *user, const char *tenant, const char *name, int64_t ttl_s,
+                  unsigned flags)
 {
     char *path = cmd_data_path(dir, "token.key");
     char *token = NULL;
@@ -227,9 +232,7 @@ static char *make(const char *dir, const char *user, const char *tenant, const c
     } else if (!mesh_id_valid(user)) {
         cmd_args_fail("'%s' is no user id: 1 to 64 of A-Z a-z 0-9 _ . : -", user);
     } else {
-        mesh_ms now_ms = mesh_clock_now().wall;
-        token = once ? edge_token_make_code(mesh_buf_slice(&key), user, tenant, name, now_ms, ttl_s)
-                     : edge_token_make(mesh_buf_slice(&key), user, tenant, name, now_ms / 1000, ttl_s);
+        token = edge_token_issue(mesh_buf_slice(&key), user, tenant, name, mesh_clock_now().wall, ttl_s, flags);
     }
     mesh_buf_fini(&key);
     free(path);
@@ -238,12 +241,17 @@ static char *make(const char *dir, const char *user, const char *tenant, const c
 
 char *cmd_data_token(const char *dir, const char *user, const char *tenant, const char *name, int64_t ttl_s)
 {
-    return make(dir, user, tenant, name, ttl_s, false);
+    return make(dir, user, tenant, name, ttl_s, 0);
+}
+
+char *cmd_data_app_token(const char *dir, const char *user, const char *name)
+{
+    return make(dir, user, NULL, name, CMD_TOKEN_TTL_S, EDGE_TOKEN_AS_APP);
 }
 
 char *cmd_data_code(const char *dir, const char *user, const char *name)
 {
-    return make(dir, user, NULL, name, CMD_CODE_TTL_S, true);
+    return make(dir, user, NULL, name, CMD_CODE_TTL_S, EDGE_TOKEN_AS_CODE);
 }
 
 /* An address that stands for all addresses of the host. */

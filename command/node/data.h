@@ -44,6 +44,9 @@ void cmd_data_warn_open(const char *path);
 /* A token signed with dir/token.key; name and tenant may be NULL. NULL: one line was printed. Yours (free). */
 char *cmd_data_token(const char *dir, const char *user, const char *tenant, const char *name, int64_t ttl_s);
 
+/* The same with the claim app, valid for CMD_TOKEN_TTL_S. It may act as the user of an API key. */
+char *cmd_data_app_token(const char *dir, const char *user, const char *name);
+
 /* The same for a one-time code, of a link to the web page; good for CMD_CODE_TTL_S. */
 char *cmd_data_code(const char *dir, const char *user, const char *name);
 

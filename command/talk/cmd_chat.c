@@ -433,10 +433,11 @@ static client_session_conf session_conf(const shell *sh, const char *token, cons
 int cmd_chat_run(int argc, char **argv)
 {
     const char *url = NULL, *port = NULL, *dir = NULL, *token = NULL, *user = NULL, *name = NULL, *device = NULL,
-               *state = NULL, *linger = NULL, *json = NULL;
+               *state = NULL, *linger = NULL, *json = NULL, *app = NULL;
     const cmd_option options[] = {
         { "user", "USER", "who you are, with the token key in --data", &user },
         { "name", "NAME", "display name, with --user", &name },
+        { "app", NULL, "with --user: add the claim app, to act as the user of an API key", &app },
         { "token", "TOKEN", "who you are (parley token USER makes one); @FILE: it stands there", &token },
         { "data", "DIR", "the cluster's directory, for its token key and port (data)", &dir },
         { "url", "URL", "where to connect: ws://HOST[:PORT] or wss://HOST[:PORT] (ws://127.0.0.1:8080)", &url },
@@ -463,6 +464,9 @@ int cmd_chat_run(int argc, char **argv)
     if ((user == NULL) == (token == NULL)) {
         return cmd_args_fail("one of --user and --token is needed (usage: %s)", args.usage);
     }
+    if (app != NULL && user == NULL) {
+        return cmd_args_fail("--app requires --user; for --token, create the token with `parley token USER --app`");
+    }
     if (user != NULL && !mesh_id_valid(user)) {
         return cmd_args_fail("'%s' is no user id: 1 to 64 of A-Z a-z 0-9 _ . : -", user);
     }
@@ -478,7 +482,9 @@ int cmd_chat_run(int argc, char **argv)
     }
     sh.linger = seconds * 1000;
     sh.json = json != NULL;
-    char *made = user ? cmd_data_token(dir ? dir : "data", user, NULL, name, CMD_TOKEN_TTL_S) : talk_who_token(token);
+    char *made = app    ? cmd_data_app_token(dir ? dir : "data", user, name)
+                 : user ? cmd_data_token(dir ? dir : "data", user, NULL, name, CMD_TOKEN_TTL_S)
+                        : talk_who_token(token);
     if (!made) {
         return 1;
     }

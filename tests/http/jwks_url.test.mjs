@@ -14,7 +14,7 @@ const keys = {};
 let answer, asked = 0, provider, port, server, log = '';
 
 const set = (...kids) => (_, response) => response.end(JSON.stringify({ keys: kids.map((kid) => keys[kid].jwk) }));
-const mint = (kid) => new SignJWT({ sub: 'ann' }).setProtectedHeader({ alg: 'ES256', kid }).setExpirationTime('1h').sign(keys[kid].privateKey);
+const mint = (kid) => new SignJWT({ sub: 'ann', aud: 'parley' }).setProtectedHeader({ alg: 'ES256', kid }).setExpirationTime('1h').sign(keys[kid].privateKey);
 const ask = async (kid) => (await fetch(`http://127.0.0.1:${port}/v1/chats`, { headers: { Authorization: `Bearer ${await mint(kid)}` } })).status;
 
 function start(settings) {

@@ -1,0 +1,36 @@
+/* Decides which credentials may act as the user of an API key, for edge/hello.c, edge/signin.c and edge/reload.c. */
+#include "edge/app_user.h"
+
+#include "edge/state.h"
+
+static bool is_claim_required(const edge_core *core)
+{
+    return mesh_conf_int(core->conf, "edge.token_require_app_claim") != 0;
+}
+
+bool edge_app_user_needs_claim(const edge_core *core, const char *user)
+{
+    return edge_api_keys_reserve_user(&core->api_keys, user) && is_claim_required(core);
+}
+
+bool edge_app_user_allows(const edge_core *core, const char *user, const edge_token_claims *claims)
+{
+    if (edge_app_user_needs_claim(core, user)) {
+        return claims->app;
+    }
+    return claims->ours || !edge_api_keys_have_user(&core->api_keys, user, false);
+}
+
+void edge_app_user_expire_sessions(edge_core *core, const edge_api_keys *next)
+{
+    if (!is_claim_required(core)) {
+        return;
+    }
+    for (edge_session *s = TAILQ_FIRST(&core->all); s != NULL; s = TAILQ_NEXT(s, all)) {
+        if (s->user != NULL && s->state != EDGE_ASKING && edge_api_keys_reserve_user(next, s->user) &&
+            !edge_api_keys_reserve_user(&core->api_keys, s->user)) {
+            s->token_until = 0;
+            edge_session_schedule(core, s);
+        }
+    }
+}

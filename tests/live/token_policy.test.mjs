@@ -1,0 +1,269 @@
+// Which tokens a server accepts: audience and tenants of a provider, the app's user, key rotation and one-time codes.
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { createHmac, generateKeyPairSync, randomBytes, randomUUID, sign } from 'node:crypto';
+import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { Connection } from './lib/connection.mjs';
+import { freePort, parley, run, until } from './lib/cluster.mjs';
+
+const PASSWORD = 'correct horse';
+const encode = (value) => Buffer.from(JSON.stringify(value)).toString('base64url');
+
+function jwt(header, claims, signer) {
+  const now = Date.now() / 1000;
+  const text = `${encode(header)}.${encode({ sub: 'ann', iat: now, exp: now + 600, jti: randomUUID(), ...claims })}`;
+  return `${text}.${signer(text).toString('base64url')}`;
+}
+const hs256 = (key, claims, header) => jwt({ alg: 'HS256', ...header }, claims, (text) => createHmac('sha256', key).update(text).digest());
+
+const provider = generateKeyPairSync('ed25519');
+const providerKey = provider.publicKey.export({ format: 'jwk' });
+const providerToken = (claims) => jwt({ alg: 'EdDSA' }, claims, (text) => sign(null, Buffer.from(text), provider.privateKey));
+const secretKey = (text) => ({ kty: 'oct', k: Buffer.from(text).toString('base64url') });
+
+// A new installation of `parley serve` with accounts, two tenants and the provider's key.
+class Server {
+  static async create(t, settings = {}) {
+    const server = new Server();
+    server.data = mkdtempSync(join(tmpdir(), 'parley-policy-'));
+    server.port = await freePort(0);
+    t.after(async () => {
+      await server.stop();
+      rmSync(server.data, { recursive: true, force: true });
+    });
+    server.writeSet(providerKey);
+    await server.start(settings);
+    return server;
+  }
+
+  path = (name) => join(this.data, name);
+  key = () => readFileSync(this.path('token.key'), 'utf8').trim();
+  token = (claims) => hs256(this.key(), claims);
+  code = (claims) => hs256(this.key(), claims, { crit: ['once'], once: true });
+  writeSet = (...keys) => writeFileSync(this.path('jwks.json'), JSON.stringify({ keys }), { mode: 0o600 });
+  checkConfig = () => spawnSync(parley, ['config', 'check', this.path('cluster.conf')], { env: this.env, encoding: 'utf8' });
+
+  async start(settings = {}) {
+    const all = { CLUSTER_ACCOUNTS: 'on', CLUSTER_TENANTS: 'default acme', EDGE_TOKEN_JWKS_FILE: this.path('jwks.json'), ...settings };
+    this.env = { ...process.env, ...Object.fromEntries(Object.entries(all).map(([name, value]) => [`PARLEY_${name}`, value])) };
+    this.log = '';
+    this.child = run(parley, ['serve', '--data', this.data, '--port', this.port], { env: this.env, stdio: ['ignore', 'ignore', 'pipe'] });
+    this.child.stderr.setEncoding('utf8').on('data', (text) => (this.log += text));
+    const healthy = () => fetch(`http://127.0.0.1:${this.port}/healthz`).then((response) => response.ok, () => false);
+    await until('the server is healthy', healthy, 60000, () => this.log);
+  }
+
+  async stop() {
+    this.child?.kill('SIGTERM');
+    await this.child?.ended;
+  }
+
+  async reload() {
+    const from = this.log.length;
+    this.child.kill('SIGHUP');
+    await until('the keys are reloaded', () => this.log.includes('on=keys result=done', from), 60000, () => this.log);
+  }
+
+  command(...args) {
+    const { status, stdout, stderr } = spawnSync(parley, [...args, '--data', this.data], { env: this.env, encoding: 'utf8' });
+    assert.equal(status, 0, stderr);
+    return stdout.trim();
+  }
+
+  async post(type, fields, token) {
+    const headers = token ? { Authorization: `Bearer ${token}` } : {};
+    const response = await fetch(`http://127.0.0.1:${this.port}/v1/${type}`, { method: 'POST', headers, body: JSON.stringify(fields) });
+    return { ...(await response.json()), status: response.status };
+  }
+
+  exchange = (code, fields) => this.post('account.code', { code, client_msg_id: 'first', ...fields });
+  send = (token) => this.post('send', { to: 'ann', body: 'hello', client_msg_id: randomUUID() }, token);
+
+  // Resolves with the response to hello. Unlike HTTP requests, hello never uses a cached revocation check.
+  async connect(token, device = 'phone') {
+    const session = { closed: false };
+    await new Promise((resolve) => {
+      session.socket = new Connection({ host: '127.0.0.1', port: this.port }, {
+        open: () => session.socket.send(JSON.stringify({ type: 'hello', id: 1, token, device })),
+        text: (text) => resolve((session.response ??= JSON.parse(text.split('\n')[0]))),
+        close: () => resolve((session.closed = true)),
+      });
+    });
+    return session;
+  }
+
+  // 'accepted', or the error message.
+  async verdict(token, device) {
+    const { response, socket } = await this.connect(token, device);
+    socket.close();
+    return response.type === 'welcome' ? 'accepted' : response.message;
+  }
+}
+
+test('a new installation', async (t) => {
+  const server = await Server.create(t, { EDGE_TOKEN_JWKS_FILE_TENANTS: 'acme' });
+
+  await t.test('has no warnings', () => {
+    assert.doesNotMatch(server.log, /token_setting_unsafe/);
+    const { status, stderr } = server.checkConfig();
+    assert.deepEqual([status, stderr], [0, '']);
+  });
+
+  await t.test("requires the audience in a provider's token, but not in the backend's", async () => {
+    for (const [claims, expected] of [
+      [{}, /aud is missing/],
+      [{ aud: null }, /aud names/],
+      [{ aud: ['shop', 'parley'] }, /accepted/],
+      [{ client_id: 'parley' }, /accepted/],
+      [{ azp: 'parley' }, /accepted/],
+      [{ client_id: 'shop' }, /aud names/],
+      [{ aud: 'shop', azp: 'parley' }, /aud names/],
+    ]) assert.match(await server.verdict(providerToken(claims)), expected, JSON.stringify(claims));
+    assert.equal(await server.verdict(server.token({ azp: 'shop' })), 'accepted');
+  });
+
+  await t.test('binds a key set to its tenant', async () => {
+    assert.match(await server.verdict(providerToken({ aud: 'parley', tenant: 'default' })), /not allowed .* this tenant/);
+    const { chat } = await server.send(providerToken({ aud: 'parley', sub: 'bob' }));
+    assert.equal((await server.post('history', { chat }, server.token({ tenant: 'acme' }))).messages.length, 1);
+    assert.notEqual((await server.post('history', { chat }, server.token())).status, 200);
+  });
+
+  await t.test("reserves an API key's user, including its earlier account, token and session", async () => {
+    const account = { user: 'app', password: PASSWORD };
+    const { token } = await server.post('account.create', account);
+    const session = await server.connect(token);
+    assert.equal(session.response.type, 'welcome');
+    server.command('key', 'make', 'backend', '--rights', 'read');
+    server.command('key', 'make', 'other', '--rights', 'read', '--tenant', 'acme');
+    await server.reload();
+    await until('the earlier session is closed', () => session.closed, 15000);
+    const others = [server.token({ sub: 'app', app: 'true' }), providerToken({ sub: 'app', aud: 'parley', app: true })];
+    for (const rejected of [token, server.command('token', 'app'), ...others]) assert.match(await server.verdict(rejected), /app's own/);
+    assert.equal((await server.post('chats', {}, token)).status, 401);
+    assert.equal((await server.post('account.login', { ...account, user: 'App' })).status, 401);
+    assert.equal((await server.post('account.create', account)).status, 409);
+    assert.equal((await server.exchange(server.command('token', 'app', '--once'))).status, 401);
+  });
+
+  await t.test('accepts the app claim', async () => {
+    assert.equal(await server.verdict(server.token({ sub: 'app', app: true })), 'accepted');
+    assert.equal(await server.verdict(server.command('token', 'app', '--app')), 'accepted');
+    const { token } = await server.exchange(server.command('token', 'app', '--app', '--once'));
+    assert.equal(await server.verdict(token), 'accepted');
+    const input = '{"type":"send","to":"ann","body":"hello"}\n';
+    const chat = (...args) => spawnSync(parley, ['chat', '--user', 'app', '--json', '--data', server.data, ...args], { input, encoding: 'utf8' });
+    assert.match(chat('--app').stdout, /"ack"/);
+    assert.doesNotMatch(chat().stdout, /"ack"/);
+  });
+
+  await t.test('keeps the user reserved after its API key is revoked', async () => {
+    server.command('key', 'revoke', 'backend');
+    server.command('key', 'revoke', 'other');
+    await server.reload();
+    assert.match(await server.verdict(server.token({ sub: 'app' })), /app's own/);
+    assert.equal(await server.verdict(server.token({ sub: 'app', app: true })), 'accepted');
+  });
+
+  await t.test('gives a token the permissions and the device of its one-time code', async () => {
+    const { token } = await server.exchange(server.code({ sub: 'cyd', rights: ['read_only'] }));
+    assert.equal((await server.post('chats', {}, token)).status, 200);
+    assert.equal((await server.send(token)).status, 403);
+    const code = server.code({ sub: 'cyd', device: 'phone' });
+    assert.equal((await server.exchange(code, { device: 'laptop' })).status, 401);
+    const bound = (await server.exchange(code)).token;
+    assert.equal(await server.verdict(bound, 'phone'), 'accepted');
+    assert.match(await server.verdict(bound, 'laptop'), /another device/);
+  });
+
+  await t.test('does not let a one-time code undo a logout or a revocation', async () => {
+    for (const fields of [{}, { device: 'phone' }]) {
+      const code = server.code({ sub: randomUUID() });
+      const { token } = await server.exchange(code, fields);
+      assert.equal(await server.verdict((await server.exchange(code, fields)).token), 'accepted', 'a retry');
+      assert.equal((await server.post('account.logout', {}, token)).status, 200);
+      assert.match(await server.verdict((await server.exchange(code, fields)).token), /revoked/);
+      assert.equal((await server.exchange(code, { device: 'laptop' })).status, 409);
+    }
+    const code = server.code({ sub: 'dan', device: 'phone' });
+    server.command('revoke', '--user', 'dan', '--device', 'phone');
+    assert.match(await server.verdict((await server.exchange(code)).token), /revoked/);
+  });
+
+  for (const [where, keep] of [
+    ['token.previous.key', () => renameSync(server.path('token.key'), server.path('token.previous.key'))],
+    ['the JWK Set', () => server.writeSet(providerKey, secretKey(server.key()))],
+  ]) {
+    await t.test(`treats the previous key in ${where} like the current key`, async () => {
+      const account = { user: randomUUID(), password: PASSWORD };
+      const phone = (await server.post('account.create', { ...account, device: 'phone' })).token;
+      const loggedOut = (await server.post('account.login', { ...account, device: 'laptop' })).token;
+      assert.equal((await server.post('account.logout', {}, loggedOut)).status, 200);
+      const [app, code] = [server.token({ sub: 'app', app: true }), server.code()];
+      keep();
+      writeFileSync(server.path('token.key'), randomBytes(32).toString('hex'), { mode: 0o600 });
+      await server.reload();
+      assert.equal(await server.verdict(phone, 'phone'), 'accepted');
+      assert.match(await server.verdict(phone, 'tablet'), /another device/);
+      const rejected = async () => /revoked/.test((await server.post('chats', {}, loggedOut)).message);
+      await until('the cached check of the logged-out token expires', rejected, 15000);
+      assert.equal(await server.verdict(app), 'accepted');
+      const { token } = await server.exchange(code);
+
+      rmSync(server.path('token.previous.key'), { force: true });
+      server.writeSet(providerKey);
+      await server.reload();
+      assert.match(await server.verdict(phone, 'phone'), /another key/);
+      assert.equal(await server.verdict(token), 'accepted', 'new tokens are signed with the current key');
+    });
+  }
+
+  await t.test("does not mistake a provider's secret for a previous key", async () => {
+    const [hex, text] = [randomBytes(32).toString('hex'), 'a secret that is not hexadecimal at all'];
+    server.writeSet(secretKey(hex), secretKey(text));
+    await server.reload();
+    assert.match(await server.verdict(hs256(hex, { iss: 'https://id.example' })), /aud is missing/);
+    assert.match(await server.verdict(hs256(text, {})), /aud is missing/);
+    assert.match(await server.verdict(hs256(text, { aud: 'parley', device: 'phone' }), 'laptop'), /another device/);
+    assert.match(server.checkConfig().stderr, /Move it to edge\.token_previous_key_file/);
+  });
+});
+
+test('an existing installation', async (t) => {
+  const server = await Server.create(t);
+  await server.stop();
+  const config = readFileSync(server.path('cluster.conf'), 'utf8');
+  writeFileSync(server.path('cluster.conf'), config.replace(/^ +token_(?!key_file).*\n/gm, ''));
+  server.command('key', 'make', 'backend', '--rights', 'read');
+  await server.start();
+
+  await t.test('accepts the same tokens as before', async () => {
+    for (const token of [providerToken({ azp: 'shop' }), providerToken({ tenant: 'acme' }), server.token({ sub: 'app' })]) {
+      assert.equal(await server.verdict(token), 'accepted');
+    }
+    assert.match(await server.verdict(providerToken({ aud: 'shop' })), /aud names/);
+    assert.match(await server.verdict(providerToken({ sub: 'app' })), /app's own/);
+  });
+
+  await t.test('gets warnings in the log and from config check', () => {
+    const { status, stderr } = server.checkConfig();
+    assert.equal(status, 0);
+    for (const setting of ['token_audience', 'token_jwks_file_tenants', 'token_require_app_claim']) {
+      assert.match(server.log, new RegExp(`event=token_setting_unsafe advice="edge\\.${setting} .* Set it to`));
+      assert.match(stderr, new RegExp(`warning: .* edge\\.${setting} .* Set it to`));
+    }
+  });
+
+  await t.test('requires an audience that is set explicitly, in the configured claim', async () => {
+    await server.stop();
+    await server.start({ EDGE_TOKEN_AUDIENCE: 'parley', EDGE_TOKEN_AUDIENCE_CLAIMS: 'azp', EDGE_TOKEN_JWKS_FILE_TENANTS: 'default acme' });
+    assert.match(await server.verdict(providerToken({ aud: 'parley' })), /aud is missing/);
+    assert.equal(await server.verdict(providerToken({ aud: 'account', azp: 'parley' })), 'accepted');
+    assert.equal(await server.verdict(providerToken({ azp: 'parley', tenant: 'acme' })), 'accepted');
+    server.env.PARLEY_EDGE_TOKEN_JWKS_FILE_TENANTS = 'acme typo';
+    assert.match(server.checkConfig().stderr, /tenant 'typo' is not in cluster\.tenants/);
+  });
+});
