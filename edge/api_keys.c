@@ -79,12 +79,13 @@ bool edge_api_keys_reserve_user(const edge_api_keys *keys, const char *qid)
 void edge_api_keys_revoke(edge_api_keys *keys, const edge_api_key *key)
 {
     mesh_qid user;
-    if (mesh_qid_make(key->tenant, key->user, &user) == MESH_OK) {
-        reserve(keys, user.s);
-    }
+    mesh_err err = mesh_qid_make(key->tenant, key->user, &user);
     size_t at = (size_t)(key - keys->all);
     keys->n--;
     memmove(&keys->all[at], &keys->all[at + 1], (keys->n - at) * sizeof *keys->all);
+    if (err == MESH_OK && !edge_api_keys_have_user(keys, user.s, false)) {
+        reserve(keys, user.s);
+    }
 }
 
 const edge_api_key *edge_api_keys_find(const edge_api_keys *keys, mesh_slice text)
