@@ -3,7 +3,6 @@
 #include "edge/json.h"
 #include "edge/owner.h"
 
-#include <assert.h>
 #include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
@@ -92,6 +91,7 @@ static const struct {
     { 429, "Too Many Requests", "", "Retry-After: 10\r\n" },
     { 501, "Not Implemented", "", "" },
     { 503, "Service Unavailable", "no room, try another node\n", "Retry-After: 5\r\n" },
+    { 0, "", "", "" }, /* any other status: the reason phrase is optional (RFC 9112, 4) */
 };
 
 static const char *type_of(const char *path)
@@ -310,9 +310,8 @@ static void put_head(mesh_buf *out, unsigned status, const char *reason, const c
 static size_t row_of(unsigned status)
 {
     size_t i = 0;
-    while (STATUSES[i].status != status) {
+    while (STATUSES[i].status != status && STATUSES[i].status != 0) {
         i++;
-        assert(i < sizeof STATUSES / sizeof STATUSES[0]);
     }
     return i;
 }

@@ -3,14 +3,33 @@
 
 #include <assert.h>
 
+#include "mesh/num.h"
+
+/* Checks that CR and LF occur only as a pair from body->framing up to end. llhttp 8.1 accepts some bare ones, and a
+ * proxy could then disagree with it on where the request ends. */
+static bool check_framing(edge_http_body *body, const char *end)
+{
+    for (; body->framing < end; body->framing++) {
+        if ((*body->framing == '\n') != body->after_cr) {
+            return false;
+        }
+        body->after_cr = *body->framing == '\r';
+    }
+    return true;
+}
+
 static int on_bytes(llhttp_t *parser, const char *at, size_t size)
 {
     edge_http_body *body = parser->data;
+    if (!check_framing(body, at) || body->after_cr) {
+        return HPE_USER;
+    }
     if (size > body->max - body->bytes.size) {
         body->too_big = true;
         return HPE_USER;
     }
     mesh_buf_put(&body->bytes, at, size);
+    body->framing = at + size;
     return 0;
 }
 
@@ -22,13 +41,17 @@ static int on_end(llhttp_t *parser)
 
 static const llhttp_settings_t CALLBACKS = { .on_body = on_bytes, .on_message_complete = on_end };
 
-void edge_http_body_open(edge_http_body *body, mesh_slice head, size_t max)
+void edge_http_body_open(edge_http_body *body, uint64_t length, size_t max)
 {
-    *body = (edge_http_body){ .max = max };
-    llhttp_init(&body->parser, HTTP_REQUEST, &CALLBACKS);
-    body->parser.data = body;
-    llhttp_errno_t err = llhttp_execute(&body->parser, (const char *)head.data, head.size);
-    assert(err == HPE_OK); /* a head that was read before, of a request with a body */
+    /* llhttp has no entry point for chunks alone. */
+    static const char chunked[] = "POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n";
+    *body = (edge_http_body){ .max = max, .length = length };
+    if (length == 0) {
+        llhttp_init(&body->parser, HTTP_REQUEST, &CALLBACKS);
+        body->parser.data = body;
+        llhttp_errno_t err = llhttp_execute(&body->parser, chunked, sizeof chunked - 1);
+        assert(err == HPE_OK); /* the input is a constant */
+    }
 }
 
 void edge_http_body_close(edge_http_body *body)
@@ -36,15 +59,42 @@ void edge_http_body_close(edge_http_body *body)
     mesh_buf_fini(&body->bytes);
 }
 
-mesh_err edge_http_body_take(edge_http_body *body, mesh_slice bytes, size_t *used_p)
+static mesh_err take_plain(edge_http_body *body, mesh_slice bytes, size_t *used_p)
 {
-    switch (llhttp_execute(&body->parser, (const char *)bytes.data, bytes.size)) {
-    case HPE_OK:
+    if (body->length > body->max) {
+        return MESH_TOO_BIG;
+    }
+    size_t used = mesh_min(bytes.size, (size_t)body->length - body->bytes.size);
+    mesh_buf_put(&body->bytes, bytes.data, used);
+    if (body->bytes.size < body->length) {
         return MESH_AGAIN;
+    }
+    *used_p = used;
+    return MESH_OK;
+}
+
+static mesh_err take_chunks(edge_http_body *body, mesh_slice bytes, size_t *used_p)
+{
+    const char *text = (const char *)bytes.data;
+    body->framing = text;
+    switch (llhttp_execute(&body->parser, text, bytes.size)) {
+    case HPE_OK:
+        return check_framing(body, text + bytes.size) ? MESH_AGAIN : MESH_MALFORMED;
     case HPE_PAUSED:
-        *used_p = (size_t)((const uint8_t *)llhttp_get_error_pos(&body->parser) - bytes.data);
+        if (!check_framing(body, llhttp_get_error_pos(&body->parser)) || body->after_cr) {
+            return MESH_MALFORMED;
+        }
+        *used_p = (size_t)(body->framing - text);
         return MESH_OK;
     default:
         return body->too_big ? MESH_TOO_BIG : MESH_MALFORMED;
     }
+}
+
+mesh_err edge_http_body_take(edge_http_body *body, mesh_slice bytes, size_t *used_p)
+{
+    if (bytes.size == 0) {
+        return MESH_AGAIN;
+    }
+    return body->length > 0 ? take_plain(body, bytes, used_p) : take_chunks(body, bytes, used_p);
 }

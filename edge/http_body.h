@@ -1,4 +1,7 @@
-/* edge/http_body.h: the body of an HTTP request, which comes in pieces, plain or chunked. llhttp finds its end. */
+/* edge/http_body.h: the body of an HTTP request, which comes in pieces, plain or chunked.
+ *
+ * The head is not parsed again: edge/http_head.h has decided how the body is framed. llhttp decodes chunks. A bare CR
+ * or LF outside chunk data is rejected. Chunk extensions and trailers are discarded. */
 #ifndef EDGE_HTTP_BODY_H
 #define EDGE_HTTP_BODY_H
 
@@ -13,10 +16,13 @@ typedef struct edge_http_body { /* must not be moved once it is opened */
     mesh_buf bytes; /* the body so far, without what chunks add */
     size_t max;
     bool too_big;
+    uint64_t length;     /* Content-Length; 0: chunked */
+    const char *framing; /* during edge_http_body_take: the first byte that has not been checked */
+    bool after_cr;       /* the last framing byte was a CR */
 } edge_http_body;
 
-/* head: as edge_http_head_parse took it. max: bytes that the body may have. */
-void edge_http_body_open(edge_http_body *body, mesh_slice head, size_t max);
+/* length: that of a head that announces a body, so 0 means chunked. max: bytes that the body may have. */
+void edge_http_body_open(edge_http_body *body, uint64_t length, size_t max);
 void edge_http_body_close(edge_http_body *body);
 
 /* Take the next bytes of the connection. Errors: MESH_AGAIN all were taken, and more must come; MESH_TOO_BIG;

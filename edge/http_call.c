@@ -150,7 +150,7 @@ void edge_http_call_start(edge_http_conn *c, const edge_http_head *head, mesh_sl
         return;
     }
     mesh_buf_put(&c->call->head, head_bytes.data, head_bytes.size);
-    edge_http_body_open(&c->call->body, head_bytes, max);
+    edge_http_body_open(&c->call->body, head->length, max);
     edge_http_conn_move(c, EDGE_HTTP_BODY, EDGE_HTTP_CONN_BODY_MS);
     if (head->awaits_continue && rest.size == 0) {
         (void)send(c->fd, go_on, sizeof go_on - 1, MSG_NOSIGNAL | MSG_DONTWAIT); /* else the client sends it unasked */

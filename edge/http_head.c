@@ -263,7 +263,8 @@ static int on_end(llhttp_t *parser)
     r->head.http10 = parser->http_minor == 0;
     r->head.length = parser->content_length;
     r->head.body = (parser->flags & F_TRANSFER_ENCODING) != 0 || parser->content_length > 0;
-    r->head.keep_alive = llhttp_should_keep_alive(parser) != 0;
+    /* An HTTP/1.0 proxy may not know chunks, so nothing that follows them is trusted (RFC 9112, 6.1). */
+    r->head.keep_alive = llhttp_should_keep_alive(parser) != 0 && !(r->head.http10 && (parser->flags & F_CHUNKED) != 0);
     r->head.upgrade = edge_http_head_is(r->upgrade, "websocket") && r->connection;
     if (r->head.host.data == NULL) {
         r->head.host = r->host;
@@ -277,19 +278,43 @@ static const llhttp_settings_t CALLBACKS = { .on_url = on_url,
                                              .on_header_value_complete = on_line,
                                              .on_headers_complete = on_end };
 
-mesh_err edge_http_head_parse(mesh_slice bytes, edge_http_head *head, size_t *size_p)
+/* Finds the empty line that ends the head. llhttp 8.1 also accepts a bare CR or LF as a line ending, and some folded
+ * lines. They are rejected here, so that neither llhttp nor a proxy can see other lines than this function does. */
+static mesh_err find_end(mesh_slice bytes, size_t *size_p)
 {
     size_t look = mesh_min(bytes.size, EDGE_HTTP_HEAD_MAX);
-    const uint8_t *end = look > 0 ? memmem(bytes.data, look, "\r\n\r\n", 4) : NULL;
-    if (!end) {
-        return look == EDGE_HTTP_HEAD_MAX ? MESH_TOO_BIG : MESH_AGAIN;
+    for (size_t start = 0; start < look;) {
+        const uint8_t *line = bytes.data + start;
+        const uint8_t *lf = memchr(line, '\n', look - start);
+        size_t size = lf != NULL ? (size_t)(lf - line) : look - start;
+        const uint8_t *cr = memchr(line, '\r', size);
+        bool bare = cr != NULL ? cr != line + size - 1 : lf != NULL;
+        if (bare || line[0] == ' ' || line[0] == '\t') {
+            return MESH_MALFORMED;
+        }
+        if (lf != NULL && size == 1 && start > 0) { /* one empty line may precede the request (RFC 9112, 2.2) */
+            *size_p = start + 2;
+            return MESH_OK;
+        }
+        start += size + 1;
+    }
+    return look == EDGE_HTTP_HEAD_MAX ? MESH_TOO_BIG : MESH_AGAIN;
+}
+
+mesh_err edge_http_head_parse(mesh_slice bytes, edge_http_head *head, size_t *size_p)
+{
+    size_t size;
+    mesh_err err = find_end(bytes, &size);
+    if (err != MESH_OK) {
+        return err;
     }
     reading r = { 0 };
     llhttp_t parser;
     llhttp_init(&parser, HTTP_REQUEST, &CALLBACKS);
     parser.data = &r;
-    size_t size = (size_t)(end + 4 - bytes.data);
-    if (llhttp_execute(&parser, (const char *)bytes.data, size) != HPE_PAUSED || parser.http_major != 1) {
+    const char *text = (const char *)bytes.data;
+    if (llhttp_execute(&parser, text, size) != HPE_PAUSED || llhttp_get_error_pos(&parser) != text + size ||
+        parser.http_major != 1) {
         return MESH_MALFORMED;
     }
     *head = r.head;

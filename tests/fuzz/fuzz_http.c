@@ -56,7 +56,7 @@ static size_t take_request(edge_under_test *e, mesh_slice bytes)
     edge_http_body body;
     size_t used = 0;
     size_t half = rest.size / 2;
-    edge_http_body_open(&body, (mesh_slice){ bytes.data, size }, EDGE_FRAME_MAX);
+    edge_http_body_open(&body, head.length, EDGE_FRAME_MAX);
     mesh_err err = edge_http_body_take(&body, (mesh_slice){ rest.data, half }, &used);
     if (err == MESH_AGAIN) {
         err = edge_http_body_take(&body, (mesh_slice){ rest.data + half, rest.size - half }, &used);

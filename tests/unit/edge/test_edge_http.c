@@ -128,6 +128,7 @@ static void test_head_is_strict(void **state)
         "GET / HTTP/1.1\r\nAuthorization: Bearer a\r\nAuthorization: Bearer b\r\n\r\n",
         "POST / HTTP/1.1\r\nContent-Length: 5\r\nContent-Length: 6\r\n\r\n",
         "POST / HTTP/1.1\r\nContent-Length: 5\r\nTransfer-Encoding: chunked\r\n\r\n",
+        "POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\nContent-Length: 5\r\n\r\n",
         "POST / HTTP/1.1\r\nContent-Length: +5\r\n\r\n",
         "POST / HTTP/1.1\r\nContent-Length: 99999999999999999999999\r\n\r\n",
         "POST / HTTP/1.1\r\nTransfer-Encoding: gzip\r\n\r\n",
@@ -136,6 +137,47 @@ static void test_head_is_strict(void **state)
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
         malformed(bad[i], strlen(bad[i]));
     }
+}
+
+static void test_every_line_of_a_head_must_end_with_crlf(void **state)
+{
+    (void)state;
+    static const char good[] = "\r\nPOST /v1/send HTTP/1.1\r\nHost: x\r\nEmpty:\r\nContent-Length: 2\r\n\r\n{}";
+    edge_http_head head;
+    size_t size;
+    assert_int_equal(edge_http_head_parse(text(good), &head, &size), MESH_OK);
+    assert_string_equal(good + size, "{}");
+    for (size_t i = 0; i < size; i++) {
+        if (good[i] == '\r' || good[i] == '\n') { /* remove it, with and without a later empty line */
+            char bad[sizeof good + 4];
+            snprintf(bad, sizeof bad, "%.*s%s\r\n\r\n", (int)i, good, good + i + 1);
+            malformed(bad, strlen(bad));
+            malformed(bad, strlen(bad) - 4);
+        }
+    }
+}
+
+static void test_folded_lines_are_rejected(void **state)
+{
+    (void)state;
+    static const char *const bad[] = {
+        "POST / HTTP/1.1\r\nContent-Length:\r\n 5\r\n\r\n",
+        "POST / HTTP/1.1\r\nTransfer-Encoding:\r\n\tchunked\r\n\r\n",
+        "POST / HTTP/1.1\r\nX:\r\n Content-Length: 5\r\n\r\n",
+    };
+    for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
+        malformed(bad[i], strlen(bad[i]));
+    }
+}
+
+static void test_chunked_http10_request_ends_the_connection(void **state)
+{
+    (void)state;
+    static const char request[] = "POST / HTTP/1.0\r\nConnection: keep-alive\r\nTransfer-Encoding: chunked\r\n\r\n";
+    edge_http_head head;
+    size_t size;
+    assert_int_equal(edge_http_head_parse(text(request), &head, &size), MESH_OK);
+    assert_false(head.keep_alive);
 }
 
 static void test_upgrades_are_judged(void **state)
@@ -290,6 +332,9 @@ int main(void)
         RIG_TEST(test_head_has_a_limit),
         RIG_TEST(test_tokens_have_a_limit),
         RIG_TEST(test_head_is_strict),
+        RIG_TEST(test_every_line_of_a_head_must_end_with_crlf),
+        RIG_TEST(test_folded_lines_are_rejected),
+        RIG_TEST(test_chunked_http10_request_ends_the_connection),
         RIG_TEST(test_upgrades_are_judged),
         RIG_TEST(test_origins),
         RIG_TEST(test_origins_behind_proxies),

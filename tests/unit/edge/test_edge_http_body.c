@@ -6,12 +6,20 @@
 #define PLAIN "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 5\r\n\r\n"
 #define CHUNKED "POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n"
 
+static void open_body(edge_http_body *body, const char *request, size_t max)
+{
+    edge_http_head head;
+    size_t size;
+    assert_int_equal(edge_http_head_parse(text(request), &head, &size), MESH_OK);
+    edge_http_body_open(body, head.length, max);
+}
+
 /* The first n bytes of wire come as one piece, the rest as another. Returns the bytes of wire that were not its own. */
 static size_t expect_body(const char *head, const char *wire, size_t n, const char *want)
 {
     edge_http_body body;
     size_t used = 0;
-    edge_http_body_open(&body, text(head), 64);
+    open_body(&body, head, 64);
     mesh_err err = edge_http_body_take(&body, (mesh_slice){ (const uint8_t *)wire, n }, &used);
     size_t before = 0;
     if (err == MESH_AGAIN) {
@@ -42,7 +50,7 @@ static mesh_err take(const char *head, const char *wire, size_t max)
 {
     edge_http_body body;
     size_t used;
-    edge_http_body_open(&body, text(head), max);
+    open_body(&body, head, max);
     mesh_err err = edge_http_body_take(&body, text(wire), &used);
     edge_http_body_close(&body);
     return err;
@@ -66,9 +74,53 @@ static void broken_chunks_are_refused(void **state)
     }
 }
 
+static void bare_line_endings_in_framing_are_rejected_at_any_split(void **state)
+{
+    (void)state;
+    static const char *const bad[] = {
+        "1\na\r\n0\r\n\r\n",
+        "1\ra\r\n0\r\n\r\n",
+        "1;x\na\r\n0\r\n\r\n",
+        "1;x=\"\n\"\r\na\r\n0\r\n\r\n",
+        "1\r\na\n0\r\n\r\n",
+        "1\r\na\r0\r\n\r\n",
+        "0\n\r\n",
+        "0\r\n\n",
+        "0\r\n\rX",
+        "0\r\nX: a\n\r\n",
+        "0\r\nX: a\r\n\n",
+        "0\r\nX:\n\r\n",
+        "0\r\nX:\rY: b\r\n\r\n",
+    };
+    for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
+        for (size_t n = 0; n <= strlen(bad[i]); n++) {
+            edge_http_body body;
+            size_t used;
+            open_body(&body, CHUNKED, 64);
+            mesh_err err = edge_http_body_take(&body, (mesh_slice){ (const uint8_t *)bad[i], n }, &used);
+            if (err == MESH_AGAIN) {
+                err = edge_http_body_take(&body, text(bad[i] + n), &used);
+            }
+            edge_http_body_close(&body);
+            assert_int_equal(err, MESH_MALFORMED);
+        }
+    }
+}
+
+static void chunk_data_may_contain_bare_line_endings(void **state)
+{
+    (void)state;
+    static const char wire[] = "3\r\n\na\r\r\n2\r\n\r\r\r\n0\r\n\r\n";
+    for (size_t n = 0; n < sizeof wire; n++) {
+        assert_int_equal(expect_body(CHUNKED, wire, n, "\na\r\r\r"), 0);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = { RIG_TEST(a_body_comes_in_any_pieces), RIG_TEST(a_body_has_a_limit),
-                                        RIG_TEST(broken_chunks_are_refused) };
+                                        RIG_TEST(broken_chunks_are_refused),
+                                        RIG_TEST(bare_line_endings_in_framing_are_rejected_at_any_split),
+                                        RIG_TEST(chunk_data_may_contain_bare_line_endings) };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -310,6 +310,47 @@ static void requests_are_answered_one_after_the_other(void **state)
     close(fd);
 }
 
+static void bare_line_feed_is_answered_with_400(void **state)
+{
+    fixture *f = *state;
+    static const char *const bad[] = {
+        POST "Content-Length: 2\r\n\n{}\r\n\r\n",
+        POST "Transfer-Encoding: chunked\r\n\n0\r\n\r\n",
+        POST "Transfer-Encoding: chunked\r\n\r\n0\r\n\n" POST "\r\n",
+        "GET /healthz HTTP/1.1\nHost: a\n\n",
+        "PUT /v1/media/a HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\nab\r\n\r\n",
+        "GET /v1/ws HTTP/1.1\r\nHost: a\r\nUpgrade: websocket\r\nConnection: upgrade\r\n\nab\r\n\r\n",
+    };
+    for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
+        int fd = call(f, bad[i], strlen(bad[i]));
+        turn(f);
+        expect_answer(fd, "400 Bad Request\r\n");
+        close(fd);
+    }
+    assert_int_equal(f->n_asked, 0);
+}
+
+static void bare_line_feed_in_a_pipelined_request_is_answered_with_400(void **state)
+{
+    fixture *f = *state;
+    static const char both[] = POST "Content-Length: 1\r\n\r\n\n" POST "Content-Length: 2\r\n\n{}\r\n\r\n";
+    int fd = call(f, both, sizeof both - 1);
+    assert_string_equal(f->body, "\n");
+    answer(f, f->asked[0], "first");
+    expect_answer(fd, "firstHTTP/1.1 400 Bad Request\r\n");
+    assert_int_equal(f->n_asked, 1);
+    close(fd);
+}
+
+static void status_without_a_reason_phrase_is_sent(void **state)
+{
+    fixture *f = *state;
+    int fd = call(f, POST "\r\n", sizeof POST + 1);
+    edge_http_conns_reply(f->callers, &(edge_reply){ .caller = f->asked[0], .status = 422, .type = "text/plain" });
+    expect_answer(fd, "HTTP/1.1 422 \r\n");
+    close(fd);
+}
+
 static void who_waits_may_leave(void **state)
 {
     fixture *f = *state;
@@ -398,6 +439,9 @@ int main(void)
         STORY(who_has_its_answer_lingers_a_little),
         STORY(incomplete_heads_are_bounded),
         STORY(requests_are_answered_one_after_the_other),
+        STORY(bare_line_feed_is_answered_with_400),
+        STORY(bare_line_feed_in_a_pipelined_request_is_answered_with_400),
+        STORY(status_without_a_reason_phrase_is_sent),
         STORY(who_waits_may_leave),
         STORY(who_has_asked_may_close_its_half),
         STORY(whose_address_is_full_is_told_when_to_come_back),
