@@ -458,6 +458,7 @@ int main(int argc, char **argv)
     seeds_begin(argv[1], "event");
     put_events(&out);
     put_mesh(argv[1], &out);
+    seeds_http(argv[1]);
     seeds_wals(argv[1]);
     seeds_confirmed(argv[1], &out);
     seeds_states(argv[1], &out);

@@ -15,6 +15,7 @@ void seeds_chunk(mesh_buf *out, const char *head, const void *bytes, size_t n);
 void seeds_chunk_msg(mesh_buf *out, const char *head, const Mesh__Msg *msg);
 
 void seeds_texts(const char *dir);
+void seeds_http(const char *dir);
 void seeds_wals(const char *dir);
 void seeds_empty_stores(mesh_buf *out); /* chunks: both others have no data, this one begins */
 void seeds_replicas(mesh_buf *out);     /* inputs, as all that follows */

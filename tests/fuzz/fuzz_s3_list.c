@@ -1,0 +1,48 @@
+/* S3 ListObjectsV2 responses, and the cleanup decisions that are derived from the object names. */
+#include <assert.h>
+#include <string.h>
+
+#include "edge/media_list.h"
+#include "tests/fuzz/fuzz.h"
+
+#define WALL 1900000000000
+#define KEEP_MS (30LL * 24 * 3600 * 1000)
+
+static void decide(const edge_media_facts *file)
+{
+    if (file->id[0] == '\0') {
+        return;
+    }
+    assert(edge_media_id_valid(file->id) && file->n_uses <= EDGE_MEDIA_USES && file->gone >= 0);
+    (void)edge_media_judge(file, KEEP_MS, WALL);
+    (void)edge_media_decide(file->gone, false, WALL);
+    if (edge_media_judge(file, 0, WALL) != EDGE_MEDIA_LOOK) {
+        return;
+    }
+    for (size_t i = 0; i < file->n_uses; i++) { /* these are sent to stores, and name where the next listing starts */
+        const edge_media_use *use = &file->uses[i];
+        char name[EDGE_MEDIA_OBJECT_SIZE];
+        assert(mesh_qid_valid(use->chat.s));
+        assert(use->seq > 0 || (mesh_qid_valid(use->sender.s) && mesh_id_valid(use->client_msg_id)));
+        edge_media_list_put_use(use, name);
+        assert(strncmp(name, file->id, EDGE_MEDIA_ID) == 0);
+    }
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    mesh_slice xml = { data, size };
+    edge_media_facts file = { 0 };
+    char name[EDGE_MEDIA_OBJECT_SIZE];
+    (void)edge_media_list_goes_on(xml);
+    for (size_t before = xml.size; edge_media_list_next(&xml, name); before = xml.size) {
+        assert(xml.size < before && xml.data + xml.size == data + size);
+        if (!edge_media_list_add(&file, name)) {
+            decide(&file);
+            file = (edge_media_facts){ 0 };
+            (void)edge_media_list_add(&file, name);
+        }
+    }
+    decide(&file);
+    return 0;
+}

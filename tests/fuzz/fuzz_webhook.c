@@ -1,0 +1,40 @@
+/* Raw HTTP responses to event webhooks, of which only the status counts, and to the moderation webhook. */
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "edge/before.h"
+#include "mesh/content.h"
+#include "push/http/hook_json.h"
+#include "push/http/hook_request.h"
+#include "tests/fuzz/fuzz.h"
+#include "tests/fuzz/response.h"
+
+static void check(const push_reply *reply)
+{
+    char why[PUSH_HOOK_WHY + 1];
+    size_t size = strlen(push_hook_why(reply, why));
+    assert(size > 0 && mesh_content_name(why, PUSH_HOOK_WHY)); /* it is logged, and sent to a store */
+
+    push_hook_verdict verdict = { 0 };
+    if (push_hook_json_read(reply->body, &verdict) != MESH_OK) {
+        assert(verdict.body == NULL && verdict.refuse == NULL);
+        return;
+    }
+    if (verdict.body != NULL) {
+        assert(strlen(verdict.body) < reply->body.size);
+        (void)mesh_content_text((mesh_slice){ (const uint8_t *)verdict.body, strlen(verdict.body) });
+    }
+    if (verdict.refuse != NULL) {
+        assert(strlen(verdict.refuse) < reply->body.size);
+        (void)mesh_content_name(verdict.refuse, EDGE_BEFORE_REASON);
+    }
+    free(verdict.body);
+    free(verdict.refuse);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    fuzz_response((mesh_slice){ data, size }, check);
+    return 0;
+}

@@ -1,0 +1,79 @@
+/* Seeds of the targets that read raw HTTP: client connections, and responses of webhooks, push gateways and S3. */
+#include <string.h>
+
+#include "tests/fuzz/seeds.h"
+
+#define SEED(literal) seeds_put(literal, sizeof(literal) - 1)
+
+#define POST "POST /v1/send HTTP/1.1\r\nHost: x\r\n"
+#define PLAIN POST "Content-Length: 2\r\n\r\n{}"
+#define CHUNKED POST "Transfer-Encoding: chunked\r\n\r\n1;a=\"b\"\r\n{\r\n1\r\n}\r\n0\r\nTrailer: 1\r\n\r\n"
+#define UPGRADE                                                                                                        \
+    "GET /v1/ws HTTP/1.1\r\nHost: x\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\n"     \
+    "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Protocol: parley.v1.json, token.a.b.c\r\n\r\n"
+#define FRAMES                                                                                                         \
+    "\x01\x81\0\0\0\0{\x89\x80\0\0\0\0\x80\x81\0\0\0\0}\x88\x82\0\0\0\0\x03\xe8" /* with a ping and a close */
+#define PROXY_V2 "\r\n\r\n\0\r\nQUIT\n\x21\x11\0\x0c\xc6\x33\x64\x07\xc0\0\2\2\x30\x39\0\x50"
+#define FILE_ID "6b2c36af9098423e2de53e654019f91f"
+
+/* The first two bytes are the flags and the read boundaries of fuzz_connection.c. */
+static void put_connections(const char *dir)
+{
+    seeds_begin(dir, "connection");
+    SEED("\0\0" PLAIN CHUNKED "GET /v1/chats?limit=1 HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer a.b.c\r\n\r\n");
+    SEED("\3\7PROXY TCP4 198.51.100.7 192.0.2.2 12345 80\r\n" CHUNKED UPGRADE FRAMES);
+    SEED("\3\3" PROXY_V2 PLAIN UPGRADE FRAMES);
+    SEED("\3\20PROXY TCP6 2001:db8::1 2001:db8::2 1 80\r\n" PLAIN
+         "PUT $PUT HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: 5\r\n\r\nhello");
+    SEED("\0\40GET $GET HTTP/1.1\r\nHost: x\r\nRange: bytes=1-3\r\nOrigin: https://example.org\r\n\r\n");
+    SEED("\1\5" POST
+         "X-Forwarded-For: 198.51.100.7:1, [2001:db8::1]\r\nExpect: 100-continue\r\nContent-Length: 1\r\n\r\n1"
+         "OPTIONS /v1/send HTTP/1.1\r\nHost: x\r\nOrigin: http://x\r\nAccess-Control-Request-Method: POST\r\n\r\n");
+    SEED("\0\11HEAD /v1/openapi.json HTTP/1.1\r\nHost: x\r\nConnection: keep-alive\r\nAccept-Encoding: gzip\r\n\r\n"
+         "GET http://x/metrics HTTP/1.0\r\n\r\n");
+    SEED("\4\2GET /v1/events HTTP/1.1\r\nHost: x\r\nLast-Event-ID: 1\r\n\r\n" PLAIN);
+    SEED("\10\2" UPGRADE);
+    SEED("\0\1" POST "Content-Length: 2\r\n\n{}\r\n\r\n"); /* llhttp 8.1 ends this head at the bare LF */
+}
+
+static void put_webhooks(const char *dir)
+{
+    seeds_begin(dir, "webhook");
+    SEED("HTTP/1.1 204 No Content\r\n\r\n");
+    SEED("HTTP/1.1 200 OK\r\n\r\n{\"body\":\"caf\\u00e9 \\ud83d\\ude00\\n\"}");
+    SEED("HTTP/1.1 200 OK\r\n\r\n{\"body\":null,\"refuse\":\"no links\",\"more\":[1,{}]}");
+    SEED("HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"
+         "e\r\n{\"refuse\":\"x\"}\r\n0\r\n\r\n");
+    SEED("HTTP/1.1 503 Busy\r\nRetry-After: 5\r\nContent-Length: 9\r\n\r\n<html>");
+}
+
+static void put_gateways(const char *dir)
+{
+    seeds_begin(dir, "gateway");
+    SEED("HTTP/1.1 201 Created\r\nTTL: 60\r\nContent-Length: 0\r\n\r\n");
+    SEED("HTTP/1.1 200 OK\r\n\r\n{\"access_token\":\"abc\",\"expires_in\":3599}");
+    SEED("HTTP/1.1 410 Gone\r\n\r\n{\"reason\":\"Unregistered\",\"timestamp\":1740000000000}");
+    SEED("HTTP/1.1 403 Forbidden\r\nDate: Sun, 06 Nov 1994 08:49:37 GMT\r\n\r\n{\"reason\":\"ExpiredProviderToken\"}");
+    SEED("HTTP/1.1 400 Bad\r\n\r\n{\"error\":{\"status\":\"INVALID_ARGUMENT\",\"details\":[{\"errorCode\":\"X\"},"
+         "{\"fieldViolations\":[{\"field\":\"message.token\"}]}]}}");
+    SEED("HTTP/1.1 429 Slow\r\nRetry-After: 120\r\n\r\n{\"error\":\"slow_down\"}");
+    SEED("HTTP/1.1 503 Busy\r\nRetry-After: Thu, 09 Oct 2025 09:00:00 GMT\r\n\r\n{\"errno\":202}");
+}
+
+static void put_listings(const char *dir)
+{
+    seeds_begin(dir, "s3_list");
+    SEED("<ListBucketResult><IsTruncated>true</IsTruncated><Contents><Key>" FILE_ID
+         "</Key></Contents><Contents><Key>" FILE_ID
+         ".named.0.default~g:1~default~ann~m1</Key></Contents></ListBucketResult>");
+    SEED("<Key>" FILE_ID "</Key><Key>" FILE_ID ".gone.1800000000</Key><Key>" FILE_ID ".named.7.default~g:1</Key>");
+    SEED("<Key>" FILE_ID ".sent.1</Key><Key>" FILE_ID ".refused.1</Key><Key>a&amp;&lt;&#233;&#x1f600;&#;</Key><Key>");
+}
+
+void seeds_http(const char *dir)
+{
+    put_connections(dir);
+    put_webhooks(dir);
+    put_gateways(dir);
+    put_listings(dir);
+}
