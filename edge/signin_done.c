@@ -10,6 +10,7 @@
 #include "edge/json.h"
 #include "edge/state.h"
 #include "mesh/alloc.h"
+#include "mesh/content.h"
 #include "mesh/fault.h"
 
 /* ---- passwords ---- */
@@ -20,7 +21,7 @@ static void take_account(struct edge_signin *in, const Mesh__Account *account)
     in->voided_ms = (mesh_ms)account->voided_ms;
     if (in->exists) {
         free(in->name);
-        in->name = mesh_strdup(account->name);
+        in->name = mesh_strdup(mesh_content_name(account->name, MESH_USER_NAME_MAX) ? account->name : "");
     }
     const char *hash = in->exists ? account->password : EDGE_PASSWORD_NOBODY;
     (void)snprintf(in->hash, sizeof in->hash, "%s", hash);

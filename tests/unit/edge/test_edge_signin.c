@@ -404,6 +404,24 @@ static void where_the_app_makes_the_accounts_nobody_signs_up(void **state)
     expect_reply(w, 3, 200, "\"token\"");
 }
 
+/* Truncating such a name would split a character, and the token could not be encoded. */
+static void an_overlong_name_from_the_store_is_left_out_of_the_token(void **state)
+{
+    world *w = *state;
+    char name[302] = "x";
+    for (int i = 0; i < 100; i++) {
+        strcat(name, "\u20ac");
+    }
+    log_in(w, 1, "ann");
+    Mesh__Account account = MESH__ACCOUNT__INIT;
+    account.password = (char *)"hash";
+    account.name = name;
+    MESH_MSG(msg, ACCOUNT, account, &account);
+    answer(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_ACCOUNT_ASK)->corr, &msg);
+    work(w, edge_signin_next(w->core), true);
+    expect_reply(w, 1, 200, "\"token\"");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -423,6 +441,7 @@ int main(void)
         WORLD(a_code_is_no_token_and_a_token_no_code),
         WORLD(anybody_may_ask_for_accounts),
         WORLD(where_the_app_makes_the_accounts_nobody_signs_up),
+        WORLD(an_overlong_name_from_the_store_is_left_out_of_the_token),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
