@@ -17,7 +17,8 @@
  *   8. edge/answer.c: the client's event, if the answer is of a new kind. edge/call.c: edge_api_kind_of, if it only
  *      reads, or makes sense on a connection only.
  *   9. The clients: client/requests.h, web/parley.js, command/talk/.
- *  10. docs/protocol.md: its row in the table of requests, and one for each bad input, with the test. */
+ *  10. tests/http/authorization/requests.mjs: its row in the authorization matrix.
+ *  11. docs/protocol.md: its row in the table of requests, and one for each bad input, with the test. */
 #include "edge/dispatch.h"
 
 #include <assert.h>
