@@ -61,7 +61,7 @@ static const rule apns[] = {
     { 429, 429, NULL, RETRY, 60, 900, PUSH_GO_ON, 0 }, /* for this device only */
     { 503, 503, "Shutdown", RETRY, 900, 1800, PUSH_GO_ON, PUSH_NEW_CONNECTION },
     { 500, 599, NULL, RETRY, 900, 1800, PUSH_GO_ON, 0 },
-    { 0, 999, NULL, OVER, 0, 0, PUSH_GO_ON, 0 },
+    { INT_MIN, INT_MAX, NULL, OVER, 0, 0, PUSH_GO_ON, 0 },
 };
 static const rule fcm[] = {
     { 200, 299, NULL, ACCEPTED, 0, 0, PUSH_GO_ON, 0 },
@@ -77,7 +77,7 @@ static const rule fcm[] = {
     { 429, 429, NULL, RETRY, 60, 120, PUSH_SLOWER, 0 },
     { 503, 503, NULL, RETRY, 10, 60, PUSH_SLOWER, 0 },
     { 500, 599, NULL, RETRY, 10, 60, PUSH_GO_ON, 0 },
-    { 0, 999, NULL, OVER, 0, 0, PUSH_GO_ON, 0 },
+    { INT_MIN, INT_MAX, NULL, OVER, 0, 0, PUSH_GO_ON, 0 },
 };
 static const rule web[] = {
     { 200, 299, NULL, ACCEPTED, 0, 0, PUSH_GO_ON, 0 },
@@ -94,14 +94,14 @@ static const rule web[] = {
     { 503, 503, "errno 202", RETRY, 0, 10, PUSH_GO_ON, 0 },
     { 507, 507, NULL, RETRY, 60, 3600, PUSH_GO_ON, 0 }, /* UnifiedPush: the phone has not been there lately */
     { 500, 599, NULL, RETRY, 10, 60, PUSH_GO_ON, 0 },
-    { 0, 999, NULL, OVER, 0, 0, PUSH_GO_ON, 0 },
+    { INT_MIN, INT_MAX, NULL, OVER, 0, 0, PUSH_GO_ON, 0 },
 };
 static const rule access_token[] = {
     /* to the request for an access token */
     { 200, 299, NULL, ACCEPTED, 0, 0, PUSH_GO_ON, 0 },
     { 429, 429, NULL, RETRY, 10, 60, PUSH_GO_ON, 0 },
     { 500, 599, NULL, RETRY, 1, 60, PUSH_GO_ON, 0 },
-    { 0, 999, NULL, CONFIG, 0, 0, PUSH_PAUSE, 0 },
+    { INT_MIN, INT_MAX, NULL, CONFIG, 0, 0, PUSH_PAUSE, 0 },
 };
 
 static const rule troubles[] = {

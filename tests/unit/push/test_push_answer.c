@@ -232,12 +232,29 @@ static void what_a_service_says_is_cut_and_printable(void **state)
     assert_true(strlen(meaning.reason) <= PUSH_REASON_MAX);
 }
 
+/* libcurl passes on statuses of more than three digits, and a client chooses its own Web Push server. */
+static void status_above_999_ends_the_notification(void **state)
+{
+    (void)state;
+    const push_facts cases[] = { { .platform = APNS }, { .platform = FCM }, { .platform = WEB } };
+    const push_reply reply = { .status = 1000 };
+    push_meaning meaning;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        push_answer_read(&reply, &cases[i], &meaning);
+        assert_int_equal(meaning.outcome, PUSH_OVER);
+        assert_false(meaning.gone);
+    }
+    push_answer_read(&reply, &(push_facts){ .platform = FCM, .credentials = true }, &meaning);
+    assert_int_equal(meaning.outcome, PUSH_KEEP);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         RIG_TEST(every_known_answer_means_what_the_file_says),
         RIG_TEST(a_wrong_clock_is_named),
         RIG_TEST(a_shorter_life_is_told),
+        RIG_TEST(status_above_999_ends_the_notification),
         RIG_TEST(what_a_service_says_is_cut_and_printable),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
