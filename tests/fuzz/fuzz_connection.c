@@ -272,6 +272,26 @@ static bool depends_on_timing(const trace *t)
     return t->responses.size > 0 && memmem(t->responses.data, t->responses.size, "\r\nETag: ", 8) != NULL;
 }
 
+size_t LLVMFuzzerMutate(uint8_t *data, size_t size, size_t max) __attribute__((weak)); /* absent in the replay build */
+size_t LLVMFuzzerCustomMutator(uint8_t *data, size_t size, size_t max, unsigned seed);
+
+/* Parsers tend to disagree on line endings, which random mutations rarely hit. So one in eight removes a CR or an LF.
+ */
+size_t LLVMFuzzerCustomMutator(uint8_t *data, size_t size, size_t max, unsigned seed)
+{
+    mesh_rand rand = { seed };
+    if (size > 2 && mesh_rand_below(&rand, 8) == 0) {
+        size_t at = 2 + (size_t)mesh_rand_below(&rand, size - 2);
+        for (uint64_t skip = mesh_rand_below(&rand, 4); at < size; at++) {
+            if ((data[at] == '\r' || data[at] == '\n') && skip-- == 0) {
+                memmove(data + at, data + at + 1, size - at - 1);
+                return size - 1;
+            }
+        }
+    }
+    return LLVMFuzzerMutate(data, size, max);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     if (size < 3) {

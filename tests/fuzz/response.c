@@ -51,6 +51,7 @@ static void start(void)
     state.loop = mesh_loop_new(on_turn, NULL);
     state.http = push_http_new(state.loop, &conf, on_done, NULL);
     mesh_buf_printf(&state.request.url, "http://127.0.0.1:%u/", (unsigned)ntohs(self.sin_port));
+    push_request_header(&state.request, "content-type: application/json");
     mesh_buf_puts(&state.request.body, "{}");
 }
 

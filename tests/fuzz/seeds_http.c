@@ -57,6 +57,7 @@ static void put_gateways(const char *dir)
     SEED("HTTP/1.1 400 Bad\r\n\r\n{\"error\":{\"status\":\"INVALID_ARGUMENT\",\"details\":[{\"errorCode\":\"X\"},"
          "{\"fieldViolations\":[{\"field\":\"message.token\"}]}]}}");
     SEED("HTTP/1.1 429 Slow\r\nRetry-After: 120\r\n\r\n{\"error\":\"slow_down\"}");
+    SEED("HTTP/2 1000 X\r\n\r\n"); /* libcurl 7.88 reports status 1000 */
     SEED("HTTP/1.1 503 Busy\r\nRetry-After: Thu, 09 Oct 2025 09:00:00 GMT\r\n\r\n{\"errno\":202}");
 }
 
