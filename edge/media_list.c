@@ -165,7 +165,10 @@ bool edge_media_list_add(edge_media_facts *file, const char *name)
             file->uses[file->n_uses++] = use;
         }
     } else if ((rest = after(end, ".gone.")) != NULL) {
-        file->gone = mesh_later(file->gone, (mesh_ms)strtoll(rest, NULL, 10) * 1000);
+        int64_t seconds = strtoll(rest, NULL, 10);
+        if (seconds > 0 && seconds <= INT64_MAX / 1000) {
+            file->gone = mesh_later(file->gone, seconds * 1000);
+        }
     }
     return true;
 }

@@ -69,6 +69,7 @@ static void put_listings(const char *dir)
          ".named.0.default~g:1~default~ann~m1</Key></Contents></ListBucketResult>");
     SEED("<Key>" FILE_ID "</Key><Key>" FILE_ID ".gone.1800000000</Key><Key>" FILE_ID ".named.7.default~g:1</Key>");
     SEED("<Key>" FILE_ID ".sent.1</Key><Key>" FILE_ID ".refused.1</Key><Key>a&amp;&lt;&#233;&#x1f600;&#;</Key><Key>");
+    SEED("<Key>" FILE_ID ".gone.9223372036854775807</Key>"); /* too large in milliseconds */
 }
 
 void seeds_http(const char *dir)
