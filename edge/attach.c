@@ -293,8 +293,7 @@ void edge_attach_failed(const mesh_turn *turn, edge_core *core, edge_session *s,
 void edge_attach_ring(const mesh_turn *turn, edge_core *core)
 {
     for (edge_session *s = TAILQ_FIRST(&core->all); s != NULL; s = TAILQ_NEXT(s, all)) {
-        if (s->attach_state != EDGE_ATTACH_WAIT && s->attach_state != EDGE_ATTACH_SENT &&
-            s->attach_state != EDGE_ATTACH_DONE) {
+        if (s->attach_state == EDGE_ATTACH_NONE || s->attach_state == EDGE_ATTACH_QUEUED) {
             continue;
         }
         mesh_peer owner = edge_requests_router(core, s->user);
@@ -325,7 +324,9 @@ void edge_attach_down(const mesh_turn *turn, edge_core *core, mesh_peer router)
             continue;
         }
         s->router = MESH_NO_PEER;
-        if (s->attach_state == EDGE_ATTACH_SENT || s->attach_state == EDGE_ATTACH_DONE) {
+        /* A starved session attaches again too: a revocation reaches only the sessions that a router knows. */
+        if (s->attach_state == EDGE_ATTACH_SENT || s->attach_state == EDGE_ATTACH_DONE ||
+            s->attach_state == EDGE_ATTACH_STARVED) {
             retry_in(turn, core, s, EDGE_ROUTER_WAIT_MS);
         }
     }

@@ -2,8 +2,8 @@
  *
  * The edge validates a token's signature, but only the store knows whether the token was revoked. It checks that as
  * part of an attach. So the gate closes whenever a session presents a token that the store has not seen (in `hello`, in
- * `refresh` or with a long poll), and opens when an attach with that token succeeds. The held requests then run in
- * order. If the token was revoked, the session is closed and they never run.
+ * `refresh` or with a long poll) or some of the user's tokens are revoked. It opens when an attach with that token
+ * succeeds. The held requests then run in order. If the token was revoked, the session is closed and they never run.
  *
  * Single HTTP requests have no attach; edge/admit.h checks their tokens. */
 #ifndef EDGE_AUTH_GATE_H

@@ -3,6 +3,7 @@
 #include "edge/downlink.h"
 
 #include "edge/attach.h"
+#include "edge/auth_gate.h"
 #include "edge/event.h"
 #include "edge/requests.h"
 #include "edge/stat.h"
@@ -90,6 +91,9 @@ void edge_downlink_replaced(const mesh_turn *turn, edge_core *core, mesh_peer fr
         return;
     }
     uint32_t code = replaced->code == FAULT_NONE ? FAULT_REPLACED : replaced->code;
+    if (code == FAULT_BUSY && s->gate == NULL) { /* how a router reports that some of the user's tokens were revoked */
+        edge_auth_gate_close(turn, core, s, s->token_until, 0);
+    }
     edge_attach_failed(turn, core, s, code); /* another code than REPLACED: the router gave the session up */
 }
 

@@ -81,12 +81,17 @@ static void set_claims(edge_session *s, const login *in)
     s->token_device = in->claims.device[0] == '\0' ? NULL : mesh_strdup(in->claims.device);
 }
 
+/* Whether the store would decide the same for this token as for the session's. */
+static bool is_same_token(const edge_session *s, const login *in)
+{
+    return s->issued_ms == in->claims.issued_ms && strcmp(s->jti != NULL ? s->jti : "", in->claims.jti) == 0;
+}
+
 /* Switches s to this token. Unless the store has already accepted it, requests wait until it has. refresh_id is the
  * request to answer then; 0 means none. */
 static void use_token(const mesh_turn *turn, edge_core *core, edge_session *s, const login *in, uint64_t refresh_id)
 {
-    bool same = s->state != EDGE_HELLO && s->issued_ms == in->claims.issued_ms &&
-                strcmp(s->jti != NULL ? s->jti : "", in->claims.jti) == 0;
+    bool same = s->state != EDGE_HELLO && is_same_token(s, in);
     set_claims(s, in);
     if (same && s->gate == NULL) {
         s->token_until = in->until;
@@ -209,7 +214,10 @@ bool edge_hello_renew(const mesh_turn *turn, edge_core *core, edge_session *s, c
     if (judge_token(core, s, s->device, token, turn->now, &in) != EDGE_TOKEN_GOOD) {
         return false;
     }
+    if (s->gate != NULL && (!is_same_token(s, &in) || s->rights != in.claims.rights)) {
+        return false; /* the held requests must not run with another token than their own */
+    }
     use_token(turn, core, s, &in, 0);
-    s->web->unverified = s->web->unverified || (s->gate != NULL && (s->attached_once || s->token_new));
+    s->web->unverified = s->gate != NULL && s->attached_once;
     return true;
 }

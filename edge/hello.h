@@ -12,8 +12,9 @@ void edge_hello_take(const mesh_turn *turn, edge_core *core, edge_session *s, ui
 /* The token of an HTTP request: s, in EDGE_HELLO, becomes its user's and goes to EDGE_ASKING. False: it was answered.
  */
 bool edge_hello_ask(const mesh_turn *turn, edge_core *core, edge_session *s);
-/* Continues the long-polling session s with the token of its next poll. Returns false if the token is invalid or of
- * another user. If the token is new, the poll gets no response until the store has accepted it. */
+/* Continues the long-polling session s with the token of its next poll. Returns false if the token is invalid, is of
+ * another user, or differs from one that is still being checked. If the token is new, the poll gets no response until
+ * the store has accepted it. */
 bool edge_hello_renew(const mesh_turn *turn, edge_core *core, edge_session *s, const char *token);
 /* Answers once the store has accepted the token. An invalid token changes nothing; a revoked one closes the session. */
 void edge_hello_refresh(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,

@@ -1,4 +1,5 @@
 /* Requests wait until the user's store has accepted the session's token. */
+#include "edge/attach.h"
 #include "edge/auth_gate.h"
 #include "edge/requests.h"
 #include "edge/state.h"
@@ -100,6 +101,30 @@ static void a_repeated_attach_does_not_verify_a_new_token(void **state)
     edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS);
 }
 
+static void a_revocation_holds_requests_until_the_token_is_checked_again(void **state)
+{
+    world *w = *state;
+    edge_session_id id = login(w);
+    Mesh__Replaced revoked = MESH__REPLACED__INIT;
+    revoked.session = id;
+    revoked.code = FAULT_BUSY;
+    MESH_MSG(msg, REPLACED, replaced, &revoked);
+    mesh_says(w, ROUTER1, &msg);
+    says(w, id, CHATS);
+    quiet(w);
+    later(w, 1000);
+    attached(w, ROUTER1, unchanged);
+    edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS);
+}
+
+static void a_starved_session_attaches_to_a_restarted_router(void **state)
+{
+    world *w = *state;
+    edge_attach_starve(w->core, edge_session_find(w->core, login(w)));
+    edge_core_up(w->core, ROUTER1, 99, w->now, w->out);
+    assert_int_equal(TAILQ_FIRST(&w->core->all)->attach_state, EDGE_ATTACH_QUEUED);
+}
+
 static void held_requests_time_out_but_acks_are_kept(void **state)
 {
     world *w = *state;
@@ -157,6 +182,8 @@ int main(void)
         WORLD(requests_behind_a_revoked_refresh_never_run),
         WORLD(a_held_refresh_holds_the_requests_behind_it),
         WORLD(a_repeated_attach_does_not_verify_a_new_token),
+        WORLD(a_revocation_holds_requests_until_the_token_is_checked_again),
+        WORLD(a_starved_session_attaches_to_a_restarted_router),
         WORLD(held_requests_time_out_but_acks_are_kept),
         WORLD(the_number_of_held_requests_is_limited),
         WORLD(the_size_of_held_requests_is_limited),

@@ -323,6 +323,18 @@ static void a_poll_whose_token_cannot_be_checked_gets_no_queued_events(void **st
     assert_false(heard(w, "secret"));
 }
 
+static void held_requests_do_not_run_with_the_token_of_a_later_poll(void **state)
+{
+    world *w = *state;
+    last has;
+    poll_with_new_token(w, &has);
+    uint64_t first = edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH)->attach->session;
+    free(w->token);
+    w->token = edge_token_make(world_key, "alice", NULL, NULL, w->now.wall / 1000 - 4, 3600);
+    poll_on(w, 3, &has, "");
+    assert_int_not_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH)->attach->session, first);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -340,6 +352,7 @@ int main(void)
         WORLD(a_poll_with_a_new_token_is_answered_after_the_store_accepts_it),
         WORLD(a_poll_with_a_revoked_token_gets_no_queued_events),
         WORLD(a_poll_whose_token_cannot_be_checked_gets_no_queued_events),
+        WORLD(held_requests_do_not_run_with_the_token_of_a_later_poll),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
