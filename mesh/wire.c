@@ -280,6 +280,31 @@ size_t mesh_wire_size(const void *message)
     return protobuf_c_message_get_packed_size(message);
 }
 
+size_t mesh_wire_elements(const void *message)
+{
+    const ProtobufCMessage *head = message;
+    size_t n = head->n_unknown_fields;
+    for (unsigned i = 0; i < head->descriptor->n_fields; i++) {
+        const ProtobufCFieldDescriptor *field = &head->descriptor->fields[i];
+        const void *value = (const char *)message + field->offset;
+        const void *quantifier = (const char *)message + field->quantifier_offset;
+        bool nested = field->type == PROTOBUF_C_TYPE_MESSAGE;
+        if ((field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0 && *(const uint32_t *)quantifier != field->id) {
+            continue;
+        }
+        if (field->label == PROTOBUF_C_LABEL_REPEATED) {
+            size_t count = *(const size_t *)quantifier;
+            n += count;
+            for (size_t j = 0; nested && j < count; j++) {
+                n += mesh_wire_elements((*(ProtobufCMessage * *const *)value)[j]);
+            }
+        } else if (nested && *(ProtobufCMessage *const *)value != NULL) {
+            n += 1 + mesh_wire_elements(*(ProtobufCMessage *const *)value);
+        }
+    }
+    return n;
+}
+
 void mesh_wire_pack(const void *message, mesh_buf *out)
 {
     size_t size = protobuf_c_message_get_packed_size(message);

@@ -31,6 +31,8 @@ MESH_MUST mesh_err mesh_wire_unpack(const ProtobufCMessageDescriptor *desc, mesh
 /* Append the packed message (of any generated type) to out. */
 void mesh_wire_pack(const void *message, mesh_buf *out);
 size_t mesh_wire_size(const void *message);
+/* The number of elements inside a message, as mesh_wire_unpack counts them against MESH_WIRE_ELEMENTS. */
+size_t mesh_wire_elements(const void *message);
 void mesh_wire_pack_to(const void *message, uint8_t *to, size_t size); /* size: what mesh_wire_size returned */
 
 /* ---- frames: u8 MESH_FRAME_VERSION, then per message u32le length and a Msg ----

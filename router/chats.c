@@ -11,19 +11,11 @@
 #include <assert.h>
 
 #include "mesh/alloc.h"
+#include "mesh/chat_list.h"
 #include "router/ask.h"
 #include "router/session.h"
 
 #define CHATS_RESYNC 50
-#define LIST_CHATS 200u /* of a page; no store sends more */
-#define LIST_BYTES (256u * 1024)
-#define LIST_ELEMENTS 4096u
-#define PREVIEW_BYTES 256u   /* of a body, where the list would pass the two limits above */
-#define SUMMARY_BYTES 3072u  /* of a summary with such a body; what a store sends is shorter */
-#define SUMMARY_ELEMENTS 14u /* of a summary with such a body, not counting its pins */
-#define LIST_PINS 5000u      /* A store lists at most 100 chats, with at most 50 pinned messages each. */
-static_assert(LIST_ELEMENTS <= LIST_PINS && LIST_PINS + LIST_CHATS * (SUMMARY_ELEMENTS + 1) + 1 <= MESH_WIRE_ELEMENTS,
-              "a full list must pass mesh_wire_unpack");
 
 /* The first step. msg: a UserChats, with its asker's corr, trace and ttl_ms. */
 static router_request *ask_rows(const mesh_turn *turn, router_core *core, Mesh__Msg *msg, mesh_peer from)
@@ -155,23 +147,13 @@ static Mesh__Heads without(mesh_arena *arena, const Mesh__Heads *heads, Mesh__He
     return rest;
 }
 
-/* A summary of what the user's store knows, for a chat whose own store did not answer. */
-static void set_unavailable(Mesh__Summary *s, char *chat, uint64_t inbox_seq)
-{
-    mesh__summary__init(s);
-    s->chat = chat;
-    s->kind = mesh_id_is_direct(chat) ? MESH__CHAT_KIND__CHAT_DIRECT : MESH__CHAT_KIND__CHAT_GROUP;
-    s->inbox_seq = inbox_seq;
-    s->unavailable = true;
-}
-
 static Mesh__ChatList unavailable(const mesh_turn *turn, router_core *core, const Mesh__Heads *heads)
 {
     Mesh__ChatList list = MESH__CHAT_LIST__INIT;
     list.chats = mesh_arena_alloc(turn->arena, (heads->n_chats + 1) * sizeof *list.chats);
     for (size_t i = 0; i < heads->n_chats; i++) {
         Mesh__Summary *s = list.chats[list.n_chats++] = mesh_arena_alloc(turn->arena, sizeof *s);
-        set_unavailable(s, heads->chats[i]->chat, heads->chats[i]->inbox_seq);
+        mesh_chat_list_set_unavailable(s, heads->chats[i]->chat, heads->chats[i]->inbox_seq);
     }
     mesh_stats_add(core->stats, ROUTER_STAT_UNAVAILABLE, list.n_chats);
     return list;
@@ -182,78 +164,6 @@ static int compare_newest(const void *a, const void *b)
     uint64_t x = (*(Mesh__Summary *const *)a)->inbox_seq;
     uint64_t y = (*(Mesh__Summary *const *)b)->inbox_seq;
     return (x < y) - (x > y);
-}
-
-/* Counts the elements inside a message as mesh/wire.c does. The message type must not have a oneof. */
-static size_t elements_of(const ProtobufCMessage *message)
-{
-    const char *base = (const char *)message;
-    size_t n = message->n_unknown_fields;
-    for (unsigned i = 0; i < message->descriptor->n_fields; i++) {
-        const ProtobufCFieldDescriptor *field = &message->descriptor->fields[i];
-        const void *value = base + field->offset;
-        bool nested = field->type == PROTOBUF_C_TYPE_MESSAGE;
-        if (field->label == PROTOBUF_C_LABEL_REPEATED) {
-            size_t count = *(const size_t *)(const void *)(base + field->quantifier_offset);
-            n += count;
-            for (size_t j = 0; nested && j < count; j++) {
-                n += elements_of((*(ProtobufCMessage * *const *)value)[j]);
-            }
-        } else if (nested && *(ProtobufCMessage *const *)value != NULL) {
-            n += 1 + elements_of(*(ProtobufCMessage *const *)value);
-        }
-    }
-    return n;
-}
-
-static void cut_entry(Mesh__Entry *last)
-{
-    last->base.n_unknown_fields = 0;
-    last->n_users = last->n_user_names = last->n_attachments = last->n_mentions = last->n_reactions = 0;
-    size_t size = mesh_min(last->body.len, PREVIEW_BYTES);
-    while (size > 0 && size < last->body.len && (last->body.data[size] & 0xc0) == 0x80) {
-        size--; /* do not cut within a UTF-8 character */
-    }
-    last->body.len = size;
-}
-
-/* Pins are never truncated, so they are counted first. A summary whose pins exceed LIST_PINS is malformed. */
-static size_t count_pins(router_core *core, Mesh__ChatList *list)
-{
-    size_t pins = 0;
-    for (size_t i = 0; i < list->n_chats; i++) {
-        Mesh__Summary *s = list->chats[i];
-        if (pins + s->n_pinned > LIST_PINS) {
-            set_unavailable(s, s->chat, s->inbox_seq);
-            mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
-        }
-        pins += s->n_pinned;
-    }
-    return pins;
-}
-
-/* Each shard's answer is within a page's limits, but the joined list may not be. From the summary that passes them on,
- * bodies are cut to previews, so that the list fits into one message whatever the shards sent. */
-static void shorten(router_core *core, Mesh__ChatList *list)
-{
-    size_t bytes = 0;
-    size_t elements = count_pins(core, list);
-    for (size_t i = 0; i < list->n_chats; i++) {
-        Mesh__Summary *s = list->chats[i];
-        bytes += mesh_wire_size(s);
-        elements += elements_of(&s->base) - s->n_pinned;
-        if (bytes <= LIST_BYTES && elements <= LIST_ELEMENTS) {
-            continue;
-        }
-        s->base.n_unknown_fields = 0;
-        if (s->last) {
-            cut_entry(s->last);
-        }
-        if (mesh_wire_size(s) > SUMMARY_BYTES || elements_of(&s->base) - s->n_pinned > SUMMARY_ELEMENTS) {
-            set_unavailable(s, s->chat, s->inbox_seq);
-            mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
-        }
-    }
 }
 
 /* Add the summaries of other to list, newest first, as a single store sorts them. */
@@ -270,7 +180,8 @@ static void join(const mesh_turn *turn, router_core *core, const Mesh__ChatList 
     qsort(all, n, sizeof *all, compare_newest);
     list->chats = all;
     list->n_chats = n;
-    shorten(core, list);
+    /* Each shard's response fits into a message, but the joined list may not. */
+    mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, mesh_chat_list_fit(list));
 }
 
 /* `summaries` is all that will be known of `chats`. With the last chat the list is sent, and its request removed. */
@@ -351,14 +262,14 @@ static void begin_list(const mesh_turn *turn, router_core *core, const router_re
     ask_heads(turn, core, list, heads);
 }
 
-/* The valid rows of a page: LIST_CHATS at most, each chat once. Others are counted as malformed. */
+/* The valid rows of a page: MESH_CHAT_LIST_MAX at most, each chat once. Others are counted as malformed. */
 static Mesh__Heads rows_of(const mesh_turn *turn, router_core *core, const Mesh__UserChatPage *page)
 {
     Mesh__Heads heads = MESH__HEADS__INIT;
-    heads.chats = mesh_arena_alloc(turn->arena, LIST_CHATS * sizeof *heads.chats);
+    heads.chats = mesh_arena_alloc(turn->arena, MESH_CHAT_LIST_MAX * sizeof *heads.chats);
     for (size_t i = 0; i < page->n_chats; i++) {
         char *chat = page->chats[i]->chat;
-        if (heads.n_chats < LIST_CHATS && mesh_qid_valid(chat) && !has(heads.chats, heads.n_chats, chat)) {
+        if (heads.n_chats < MESH_CHAT_LIST_MAX && mesh_qid_valid(chat) && !has(heads.chats, heads.n_chats, chat)) {
             heads.chats[heads.n_chats++] = page->chats[i];
         } else {
             mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "mesh/chat_list.h"
 #include "mesh/content.h"
 #include "mesh/num.h"
 #include "store/apply/expire.h"
@@ -20,8 +21,6 @@
 #include "store/apply/read_by.h"
 #include "store/apply/rules.h"
 
-#define PREVIEW_BYTES 256
-
 static size_t clamp(uint32_t limit, size_t fallback, size_t max)
 {
     return mesh_min(limit == 0 ? fallback : limit, max);
@@ -29,7 +28,7 @@ static size_t clamp(uint32_t limit, size_t fallback, size_t max)
 
 size_t store_read_elements(const Mesh__Entry *entry)
 {
-    return 5 + entry->n_users + entry->n_user_names + entry->n_attachments + entry->n_mentions + entry->n_reactions;
+    return 2 + mesh_wire_elements(entry); /* the entry itself, and the row that holds it in an inbox page */
 }
 
 /* ---- members ---- */
@@ -169,26 +168,10 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
     return MESH_OK;
 }
 
-/* A list of chats is a preview. If the whole last entries would pass the limits of a page, it has their beginnings. */
-static void shorten(Mesh__Entry *last)
-{
-    last->n_users = 0;
-    last->n_user_names = 0;
-    last->n_attachments = 0;
-    if (last->body.len > PREVIEW_BYTES) {
-        last->body.len = PREVIEW_BYTES;
-        while (last->body.len > 0 && (last->body.data[last->body.len] & 0xc0) == 0x80) {
-            last->body.len--; /* do not cut within a character */
-        }
-    }
-}
-
 static void read_heads(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__Heads *heads = msg->heads;
     Mesh__ChatList *list = mesh_arena_alloc(arena, sizeof *list);
-    size_t bytes = 0;
-    size_t elements = 0;
     mesh__chat_list__init(list);
     list->chats = mesh_arena_alloc(arena, (heads->n_chats + 1) * sizeof *list->chats);
     list->elsewhere = mesh_arena_alloc(arena, (heads->n_chats + 1) * sizeof *list->elsewhere);
@@ -216,16 +199,9 @@ static void read_heads(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, 
             store_fsm_broken(fsm, arena, answer);
             return;
         }
-        size_t size = mesh_wire_size(summary);
-        if (list->n_chats > 0 &&
-            (bytes + size > STORE_PAGE_BYTES || elements + store_read_elements(summary->last) > STORE_PAGE_ELEMENTS)) {
-            shorten(summary->last);
-            size = mesh_wire_size(summary);
-        }
-        bytes += size;
-        elements += store_read_elements(summary->last);
         list->chats[list->n_chats++] = summary;
     }
+    mesh_chat_list_fit(list);
     answer->body_case = MESH__MSG__BODY_CHAT_LIST;
     answer->chat_list = list;
 }

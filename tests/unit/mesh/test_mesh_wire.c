@@ -235,6 +235,29 @@ static void elements_are_bounded(void **state)
     mesh_buf_fini(&b);
 }
 
+static void counted_elements_match_the_unpack_limit(void **state)
+{
+    static uint64_t pinned[MESH_WIRE_ELEMENTS];
+    Mesh__Entry last = MESH__ENTRY__INIT;
+    last.mentions = (char *[]){ "a", "b" };
+    last.n_mentions = 2;
+    Mesh__Summary summary = MESH__SUMMARY__INIT;
+    summary.last = &last;
+    summary.pinned = pinned;
+    Mesh__ChatList list = MESH__CHAT_LIST__INIT;
+    list.chats = (Mesh__Summary *[]){ &summary };
+    list.n_chats = 1;
+    MESH_MSG(msg, CHAT_LIST, chat_list, &list);
+    for (size_t over = 0; over <= 1; over++) {
+        mesh_buf b = { 0 };
+        summary.n_pinned = MESH_WIRE_ELEMENTS - 5 + over; /* 5: the list, the summary, the entry and two mentions */
+        assert_int_equal(mesh_wire_elements(&msg), MESH_WIRE_ELEMENTS + over);
+        mesh_wire_pack(&msg, &b);
+        assert_int_equal(unpack(*state, &mesh__msg__descriptor, b.data, b.size), over ? MESH_MALFORMED : MESH_OK);
+        mesh_buf_fini(&b);
+    }
+}
+
 /* A message of itself, as no .proto of ours has one: depth must hold whatever the schema. */
 static const ProtobufCMessageDescriptor nested_descriptor;
 typedef struct nested {
@@ -481,6 +504,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(nothing_is_given_twice, arena_setup, arena_teardown),
         cmocka_unit_test_setup_teardown(unknown_fields_are_skipped, arena_setup, arena_teardown),
         cmocka_unit_test_setup_teardown(elements_are_bounded, arena_setup, arena_teardown),
+        cmocka_unit_test_setup_teardown(counted_elements_match_the_unpack_limit, arena_setup, arena_teardown),
         cmocka_unit_test_setup_teardown(depth_is_bounded, arena_setup, arena_teardown),
         cmocka_unit_test_setup_teardown(broken_frames_are_refused, arena_setup, arena_teardown),
         cmocka_unit_test_setup_teardown(damaged_bytes_do_no_harm, arena_setup, arena_teardown),

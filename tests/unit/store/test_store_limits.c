@@ -1,6 +1,7 @@
 /* Where lists, counts and numbers end: pages, chats of a user, what former members see, cursors of another era. */
+#include "mesh/content.h"
 #include "store/rescue/salvage.h"
-#include "tests/rig/store_rig.h"
+#include "tests/rig/change_rig.h"
 
 static char *many(rig *r, const char *prefix, unsigned n)
 {
@@ -108,6 +109,39 @@ static void a_list_of_crowds_leaves_users_out(void **state)
         assert_int_equal(list->chats[i]->member_count, 1000);
     }
     assert_in_range(users, 1000, STORE_PAGE_ELEMENTS);
+    rig_destroy(r);
+}
+
+/* Pins and mentions alone add up to 10,000 elements, which is more than a receiver unpacks. */
+static void a_list_with_many_pins_and_mentions_fits_into_a_message(void **state)
+{
+    (void)state;
+    enum { CHATS = 100 };
+    rig *r = rig_ready();
+    char *names = many(r, "u", MESH_MENTIONS_MAX);
+    char *chats[CHATS];
+    for (int i = 0; i < CHATS; i++) {
+        char chat[16];
+        snprintf(chat, sizeof chat, "g%d", i);
+        chats[i] = rig_q(r, chat);
+        ASSERT_KIND(rig_create(r, "ann", chat, chat, names, MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+        for (int pin = 0; pin < STORE_PINNED_MAX; pin++) {
+            uint64_t seq = rig_post_text(r, "ann", chat, "text")->sent->seq;
+            ASSERT_KIND(change_do(r, "ann", chat, MESH__CHANGE_OP__CHANGE_PIN, seq), SENT);
+            rig_forget(r);
+        }
+        Mesh__Send send = rig_send_body(r, "ann", chats[i], NULL, rig_id(r), "last");
+        send.mentions = rig_list(r, names, &send.n_mentions);
+        ASSERT_KIND(change_send_more(r, &send), SENT);
+    }
+    assert_int_equal(head(r, "u0000", chats[0])->last->n_mentions, MESH_MENTIONS_MAX);
+    Mesh__ChatList *list = heads(r, "u0000", chats, CHATS);
+    assert_int_equal(list->n_chats, CHATS);
+    for (size_t i = 0; i < CHATS; i++) {
+        assert_false(list->chats[i]->unavailable);
+        assert_int_equal(list->chats[i]->n_pinned, STORE_PINNED_MAX);
+        assert_string_equal(change_text(r, list->chats[i]->last), "last");
+    }
     rig_destroy(r);
 }
 
@@ -372,6 +406,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         RIG_TEST(pages_of_crowds_are_cut),
         RIG_TEST(a_list_of_crowds_leaves_users_out),
+        RIG_TEST(a_list_with_many_pins_and_mentions_fits_into_a_message),
         RIG_TEST(numbers_beyond_the_head_are_beyond),
         RIG_TEST(members_go_on_after_anybody),
         RIG_TEST(who_was_removed_sees_the_chat_as_it_was),

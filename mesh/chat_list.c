@@ -1,0 +1,70 @@
+/* mesh/chat_list.c: shortens chat lists for store/apply/read.c and router/chats.c. */
+#include "mesh/chat_list.h"
+
+#include <assert.h>
+
+#include "mesh/id.h"
+#include "mesh/num.h"
+
+#define LIST_BYTES (256u * 1024)
+#define LIST_ELEMENTS 4096u
+#define PREVIEW_BYTES 256u   /* of a body, where the list would pass the two limits above */
+#define SUMMARY_BYTES 3072u  /* of a summary with such a body; what a store sends is shorter */
+#define SUMMARY_ELEMENTS 14u /* of a summary with such a body, not counting its pins */
+#define LIST_PINS 5000u      /* A store lists at most 100 chats, with at most 50 pinned messages each. */
+static_assert(LIST_ELEMENTS <= LIST_PINS &&
+                  LIST_PINS + MESH_CHAT_LIST_MAX * (SUMMARY_ELEMENTS + 1) + 1 <= MESH_WIRE_ELEMENTS,
+              "a full list must pass mesh_wire_unpack");
+
+void mesh_chat_list_set_unavailable(Mesh__Summary *s, char *chat, uint64_t inbox_seq)
+{
+    mesh__summary__init(s);
+    s->chat = chat;
+    s->kind = mesh_id_is_direct(chat) ? MESH__CHAT_KIND__CHAT_DIRECT : MESH__CHAT_KIND__CHAT_GROUP;
+    s->inbox_seq = inbox_seq;
+    s->unavailable = true;
+}
+
+static void cut_entry(Mesh__Entry *last)
+{
+    last->base.n_unknown_fields = 0;
+    last->n_users = last->n_user_names = last->n_attachments = last->n_mentions = last->n_reactions = 0;
+    size_t size = mesh_min(last->body.len, PREVIEW_BYTES);
+    while (size > 0 && size < last->body.len && (last->body.data[size] & 0xc0) == 0x80) {
+        size--; /* do not cut within a UTF-8 character */
+    }
+    last->body.len = size;
+}
+
+size_t mesh_chat_list_fit(Mesh__ChatList *list)
+{
+    size_t dropped = 0;
+    size_t bytes = 0;
+    size_t elements = 0;
+    /* Pins are never truncated, so they are counted first. */
+    for (size_t i = 0; i < list->n_chats; i++) {
+        Mesh__Summary *s = list->chats[i];
+        if (elements + s->n_pinned > LIST_PINS) {
+            mesh_chat_list_set_unavailable(s, s->chat, s->inbox_seq);
+            dropped++;
+        }
+        elements += s->n_pinned;
+    }
+    for (size_t i = 0; i < list->n_chats; i++) {
+        Mesh__Summary *s = list->chats[i];
+        bytes += mesh_wire_size(s);
+        elements += mesh_wire_elements(s) - s->n_pinned;
+        if (bytes <= LIST_BYTES && elements <= LIST_ELEMENTS) {
+            continue;
+        }
+        s->base.n_unknown_fields = 0;
+        if (s->last) {
+            cut_entry(s->last);
+        }
+        if (mesh_wire_size(s) > SUMMARY_BYTES || mesh_wire_elements(s) - s->n_pinned > SUMMARY_ELEMENTS) {
+            mesh_chat_list_set_unavailable(s, s->chat, s->inbox_seq);
+            dropped++;
+        }
+    }
+    return dropped;
+}
