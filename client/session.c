@@ -5,11 +5,9 @@
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "client/session_priv.h"
 #include "mesh/alloc.h"
-#include "mesh/utf8.h"
 
 #define TO(s) (1u << CLIENT_##s)
 static const struct {
@@ -108,10 +106,6 @@ mesh_ms client_session_backoff(client_session *s)
 static void note(client_session *s, const char *why)
 {
     snprintf(s->why, sizeof s->why, "%s", why);
-    /* The text can come from the server, and truncation can split a character. Callers need valid UTF-8. */
-    for (size_t n = strlen(s->why); !mesh_utf8_valid((const uint8_t *)s->why, n, NULL);) {
-        s->why[--n] = '\0';
-    }
 }
 
 void client_session_give_up(client_session *s, const char *why, mesh_ms connect_at)

@@ -24,10 +24,14 @@
 
 void libparley_error(parley *p, const char *format, ...)
 {
+    char text[LIBPARLEY_ERROR_SIZE];
     va_list args;
     va_start(args, format);
-    vsnprintf(p->error, sizeof p->error, format, args);
+    vsnprintf(text, sizeof text, format, args);
     va_end(args);
+    /* put_own packs this into a protobuf string, which must be valid UTF-8. A path or a truncated text may not be. */
+    size_t size = strlen(text);
+    p->error[mesh_utf8_mend((const uint8_t *)text, size, size, (uint8_t *)p->error)] = '\0';
 }
 
 /* ---- the queue ---- */
@@ -61,13 +65,13 @@ static void put(parley *p, parley_type type, const Client__Event *event)
 /* What the server has not said. */
 static void put_own(parley *p, parley_type type, uint32_t code, const char *why)
 {
+    libparley_error(p, "%s", why);
     Client__Error error = CLIENT__ERROR__INIT;
     error.code = code;
-    error.message = (char *)why;
+    error.message = p->error;
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_ERROR;
     event.error = &error;
-    libparley_error(p, "%s", why);
     put(p, type, &event);
 }
 

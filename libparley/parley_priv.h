@@ -10,6 +10,7 @@
 #include "libparley/owed.h"
 #include "libparley/parley.h"
 #include "libparley/place.h"
+#include "mesh/utf8.h"
 
 #define LIBPARLEY_ERROR_SIZE 256
 
@@ -53,7 +54,7 @@ struct parley {
     bool offline; /* PARLEY_OFFLINE was the last word on the connection */
     char user[65];
     char cursor[LIBPARLEY_PLACE_SIZE];
-    char error[LIBPARLEY_ERROR_SIZE];
+    char error[MESH_UTF8_MENDED(LIBPARLEY_ERROR_SIZE)]; /* always valid UTF-8 */
 };
 
 void libparley_put(parley *p, libparley_item *item); /* into the queue; taken */

@@ -161,6 +161,12 @@ test('an end says why, and another token mends it', async () => {
   assert.match(await use('end', url, token('eve', '--ttl', '-1000'), token('eve')), /^3 201 .*\ndone$/);
 });
 
+test('invalid UTF-8 in an error message is replaced', async () => {
+  assert.match(await use('bad_state', url, 'x'), /^\/nonexistent\/caf\ufffd: No such file/);
+  // The message is truncated after 255 bytes, which is inside a two-byte character here.
+  assert.match(await use('bad_state', url, 'x', `a${'ä'.repeat(200)}`), /^\/nonexistent\/aä+\ufffd$/);
+});
+
 test('a place that the program keeps itself: each message once', async () => {
   const follow = async (from, last) => (await use('follow', url, token('fred'), from, last)).split('\n').map((line) => line.split('|'));
   const [[first, start]] = await follow('', 'resync');

@@ -145,6 +145,20 @@ static int end(char **words)
     return 0;
 }
 
+/* Prints the error for a state file in a missing directory. words[2] is the file name; without it, the name is not
+ * UTF-8. */
+static int bad_state(char **words)
+{
+    char path[1024];
+    snprintf(path, sizeof path, "/nonexistent/%s", words[2] ? words[2] : "caf\xe9");
+    parley *p = parley_open(&(parley_options){ .url = words[0], .token = words[1], .state = path });
+    const parley_event *e = parley_next(p, 0);
+    assert(e && e->type == PARLEY_ENDED && strcmp(e->text, parley_error(p)) == 0);
+    puts(e->text);
+    parley_close(p);
+    return 0;
+}
+
 /* Print what comes after the place, until `last`, and the place behind each. */
 static int follow(char **words)
 {
@@ -344,10 +358,13 @@ int main(int argc, char **argv)
     static const struct {
         const char *name;
         int (*run)(char **words);
-    } all[] = { { "talk", talk },       { "refuse", refuse }, { "wait", wait_for }, { "end", end },
-                { "say", say },         { "ask", ask },       { "count", count },   { "follow", follow },
-                { "threads", threads }, { "relay", relay },   { "flood", flood },   { "tell", tell },
-                { "cycles", cycles } };
+    } all[] = { { "talk", talk },       { "refuse", refuse },
+                { "wait", wait_for },   { "end", end },
+                { "say", say },         { "ask", ask },
+                { "count", count },     { "follow", follow },
+                { "threads", threads }, { "relay", relay },
+                { "flood", flood },     { "tell", tell },
+                { "cycles", cycles },   { "bad_state", bad_state } };
     for (size_t i = 0; i < sizeof all / sizeof *all && argc > 3; i++) {
         if (strcmp(all[i].name, argv[1]) == 0) {
             return all[i].run(argv + 2);

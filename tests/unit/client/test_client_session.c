@@ -345,28 +345,6 @@ static void messages_are_cut_for_the_edge(void **state)
     mesh_buf_fini(&out);
 }
 
-/* libparley puts the reason into a protobuf string, which must be valid UTF-8. */
-static void a_long_error_message_is_truncated_between_characters(void **state)
-{
-    fixture *f = *state;
-    char message[401] = "";
-    for (size_t i = 0; i < 400; i += 2) {
-        memcpy(message + i, "\xc3\xa4", 2);
-    }
-    Client__Error error = CLIENT__ERROR__INIT;
-    error.retry = CLIENT__RETRY__RETRY_REAUTH;
-    error.message = message;
-    Client__Event event = CLIENT__EVENT__INIT;
-    event.body_case = CLIENT__EVENT__BODY_ERROR;
-    event.error = &error;
-    dial(f);
-    input(f, &event);
-    const char *why = client_session_why(f->s);
-    assert_in_range(strlen(why), 100, 398);
-    assert_int_equal(strlen(why) % 2, 0);
-    assert_memory_equal(why, message, strlen(why));
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -387,7 +365,6 @@ int main(void)
         T(the_window_is_bounded),
 
         T(messages_are_cut_for_the_edge),
-        T(a_long_error_message_is_truncated_between_characters),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
