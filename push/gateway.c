@@ -9,6 +9,7 @@
 #include "mesh/log.h"
 #include "mesh/rand.h"
 #include "push/apns.h"
+#include "push/crypt.h"
 #include "push/fcm.h"
 #include "push/web.h"
 
@@ -77,6 +78,11 @@ mesh_err push_gateway_new(mesh_loop *loop, const mesh_conf *conf, mesh_out *out,
     const push_http_conf http = { .ca_file = mesh_conf_str(conf, "push.ca_file"),
                                   .allow = &gateway->allow,
                                   .connections = (unsigned)mesh_conf_int(conf, "push.connections") };
+    /* Not fatal: libcurl reads the file when it connects, so a repaired file takes effect without a restart. */
+    if (http.ca_file[0] != '\0' && !push_crypt_is_ca_file(http.ca_file)) {
+        mesh_log(MESH_ERROR, "ca_file_unusable", "file=%s hint=%s", http.ca_file,
+                 "push.ca_file must be a readable, complete PEM file of certificates");
+    }
     gateway->http = push_http_new(loop, &http, on_done, gateway);
     gateway->core = new_core(gateway, conf);
     *gateway_p = gateway;

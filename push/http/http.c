@@ -15,7 +15,6 @@
 #include "mesh/alloc.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
-#include "push/crypt.h"
 #include "push/http/resolve.h"
 
 #define HEADER_MAX 64 /* bytes of a header's value that are kept */
@@ -401,11 +400,6 @@ void push_http_post(push_http *http, const push_request *request, void *ticket)
 
 push_http *push_http_new(mesh_loop *loop, const push_http_conf *conf, push_http_done *done, void *arg)
 {
-    /* Not fatal: libcurl reads the file when it connects, so a repaired file takes effect without a restart. */
-    if (conf->ca_file[0] != '\0' && !push_crypt_is_ca_file(conf->ca_file)) {
-        mesh_log(MESH_ERROR, "ca_file_unusable", "file=%s hint=%s", conf->ca_file,
-                 "push.ca_file must be a readable, complete PEM file of certificates");
-    }
     push_http *http = mesh_alloc(sizeof *http);
     http->conf = *conf;
     http->conf.answer_ms = conf->answer_ms > 0 ? conf->answer_ms : PUSH_HTTP_ANSWER_MS;
