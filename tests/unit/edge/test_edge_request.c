@@ -316,9 +316,9 @@ static void requests_may_follow_hello_at_once(void **state)
     says(w, id,
          "{\"type\":\"hello\",\"id\":1,\"device\":\"d\"}\n"
          "{\"type\":\"send\",\"id\":2,\"chat\":\"room\",\"client_msg_id\":\"m1\",\"body\":\"x\"}");
-    assert_int_equal(edge_collect(w), 2);
-    assert_int_equal(w->sent[1].msg->body_case, MESH__MSG__BODY_SEND);
-    sent(w, w->sent[1].msg->corr, "default/room");
+    attached(w, ROUTER1, (attached_as){ .resync = true });
+    hears(w, id);
+    sent(w, edge_only(w, ROUTER1, MESH__MSG__BODY_SEND)->corr, "default/room");
     assert_string_equal(hears(w, id), SENT_TEXT("2", "room"));
 }
 

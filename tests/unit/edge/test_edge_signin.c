@@ -408,6 +408,7 @@ static void where_the_app_makes_the_accounts_nobody_signs_up(void **state)
 static void an_overlong_name_from_the_store_is_left_out_of_the_token(void **state)
 {
     world *w = *state;
+    set_up(w);
     char name[302] = "x";
     for (int i = 0; i < 100; i++) {
         strcat(name, "\u20ac");

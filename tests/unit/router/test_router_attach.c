@@ -95,7 +95,7 @@ static void a_later_hello_ends_an_earlier_attach(void **state)
     hello(f, EDGE2, 2, 0);
     const Mesh__Replaced *replaced = router_only(f, EDGE1, MESH__MSG__BODY_REPLACED)->replaced;
     assert_int_equal(replaced->session, 1);
-    assert_int_equal(replaced->code, FAULT_REPLACED);
+    assert_int_equal(replaced->code, FAULT_BUSY); /* not final: the later hello's token may be revoked */
     change_store(f);
     assert_int_equal(router_only(f, STORE2, MESH__MSG__BODY_ATTACH)->attach->session, 2);
 }
@@ -111,7 +111,11 @@ static void sockets_of_about_one_age_attach_again(void **state)
     assert_int_equal(router_only(f, EDGE2, MESH__MSG__BODY_FAULT)->fault->code, FAULT_BUSY);
     pass(f, 100);
     hello(f, EDGE2, 2, 400); /* as before: opened 300 ms before the router got its first attach */
-    ask(f, EDGE1, 1, 1500);  /* but this one is a second older than it had seemed */
+    Mesh__Attached accepted = MESH__ATTACHED__INIT;
+    MESH_MSG(response, ATTACHED, attached, &accepted);
+    response.corr = router_only(f, STORE1, MESH__MSG__BODY_ATTACH)->corr;
+    say(f, STORE1, &response);
+    ask(f, EDGE1, 1, 1500); /* but this one is a second older than it had seemed */
     assert_int_equal(count(f, MESH__MSG__BODY_ATTACH), 0);
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_FAULT)->fault->code, FAULT_REPLACED);
 }
