@@ -27,8 +27,8 @@ LDLIBS += $(if $(LLHTTP),,-lllhttp)
 PROTOS := client mesh store
 PROTO_H := $(PROTOS:%=$(B)/proto/%.pb-c.h)
 PROTO_O := $(PROTOS:%=$(B)/proto/%.pb-c.o)
-ROOMS := mesh presence edge router push push/* store store/* client command/*
-LIB_C := $(wildcard $(ROOMS:%=%/*.c))
+sources = $(sort $(shell find $(1) -name '$(or $(2),*.c)'))
+LIB_C := $(filter-out command/main.c,$(call sources,mesh presence edge router push store client command))
 LIB_O := $(LIB_C:%.c=$(B)/%.o)
 UNIT := $(patsubst %.c,$(B)/%,$(wildcard tests/unit/*/test_*.c))
 RIG_O := $(patsubst %.c,$(B)/%.o,$(wildcard tests/rig/*.c))

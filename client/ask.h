@@ -1,4 +1,5 @@
-/* client/ask.h: the head of an HTTP request that carries a poll, as a pure step. client/answer.h reads what comes back.
+/* client/ask.h: the head of an HTTP request that carries a poll, as a pure step. client/http_response.h reads what
+ * comes back.
  */
 #ifndef CLIENT_ASK_H
 #define CLIENT_ASK_H

@@ -2,8 +2,8 @@
  *
  * A WebSocket: ESTABLISHED, then messages in pieces (client/partial.c), then CLOSED. Requests without TLS go over a
  * connection that is raw to libwebsockets: WRITEABLE for the request (client/ask.c), RX for the pieces of the answer
- * (client/answer.c), CLOSE. With TLS libwebsockets writes the head and reads the answer, until COMPLETED. The end is
- * told by a CLOSE, by CONNECTION_ERROR or by the destruction of the wsi, whichever comes first.
+ * (client/http_response.c), CLOSE. With TLS libwebsockets writes the head and reads the answer, until COMPLETED. The
+ * end is told by a CLOSE, by CONNECTION_ERROR or by the destruction of the wsi, whichever comes first.
  *
  * libwebsockets knows the wire by the opaque data of its wsi. Who lets go of a wsi sets that to NULL: all that the wsi
  * tells afterwards is passed over. */
@@ -38,7 +38,7 @@ struct client_wire {
     bool waits;       /* for an answer */
     mesh_buf request; /* what is left to be sent of it, behind LWS_PRE bytes; empty: nothing */
     char *token;      /* only with TLS: libwebsockets makes the request's head */
-    client_answer answer;
+    client_http_response answer;
 };
 
 struct client_wires {
@@ -63,7 +63,7 @@ static void destroy(client_wire *wire)
     detach(wire);
     mesh_buf_fini(&wire->in);
     mesh_buf_fini(&wire->request);
-    client_answer_close(&wire->answer);
+    client_http_response_close(&wire->answer);
     free(wire->token);
     free(wire);
 }
@@ -205,8 +205,8 @@ static void put_request(client_wire *wire, const client_url *url, const char *to
         client_ask_head(url, token, body.size, &wire->request);
     }
     mesh_buf_put(&wire->request, body.data, body.size);
-    client_answer_close(&wire->answer);
-    client_answer_open(&wire->answer);
+    client_http_response_close(&wire->answer);
+    client_http_response_open(&wire->answer);
     wire->waits = true;
 }
 
@@ -243,12 +243,12 @@ static int send_request(client_wire *wire)
 /* The owner may drop the wire meanwhile. */
 static int on_answer(client_wire *wire)
 {
-    client_answer answer = wire->answer;
+    client_http_response answer = wire->answer;
     mesh_buf_init(&wire->answer.body);
     wire->answer.parser = NULL;
     wire->waits = false;
     wire->wires->handler->answered(wire->arg, wire, &answer);
-    client_answer_close(&answer);
+    client_http_response_close(&answer);
     return answer.keeps ? 0 : -1;
 }
 
@@ -257,7 +257,7 @@ static int on_piece(client_wire *wire, mesh_slice piece)
     if (!wire->waits) {
         return -1; /* nobody has asked */
     }
-    mesh_err err = client_answer_take(&wire->answer, piece);
+    mesh_err err = client_http_response_take(&wire->answer, piece);
     if (err == MESH_OK) {
         return on_answer(wire);
     }
@@ -267,7 +267,7 @@ static int on_piece(client_wire *wire, mesh_slice piece)
 static void on_hung_up(client_wire *wire)
 {
     struct lws *wsi = wire->wsi;
-    if (wire->is_http && !wire->token && wire->waits && client_answer_end(&wire->answer) == MESH_OK) {
+    if (wire->is_http && !wire->token && wire->waits && client_http_response_end(&wire->answer) == MESH_OK) {
         on_answer(wire);
     }
     if (lws_get_opaque_user_data(wsi) == wire) {
@@ -318,7 +318,7 @@ static int send_body(client_wire *wire)
 
 static void on_status(client_wire *wire)
 {
-    char type[CLIENT_ANSWER_WORD] = "";
+    char type[CLIENT_HTTP_RESPONSE_WORD] = "";
     wire->closing.status = wire->answer.status = lws_http_client_http_response(wire->wsi);
     lws_hdr_copy(wire->wsi, type, sizeof type, WSI_TOKEN_HTTP_CONTENT_TYPE);
     wire->answer.has_frames = strcmp(type, "application/x-protobuf") == 0;
@@ -334,7 +334,7 @@ static int read_body(struct lws *wsi)
 
 static int on_body(client_wire *wire, mesh_slice piece)
 {
-    if (piece.size > CLIENT_ANSWER_MAX - wire->answer.body.size) {
+    if (piece.size > CLIENT_HTTP_RESPONSE_MAX - wire->answer.body.size) {
         return -1;
     }
     mesh_buf_put(&wire->answer.body, piece.data, piece.size);

@@ -2,9 +2,9 @@
  * calls libwebsockets. What goes over a connection, and when, is client/transport.c's business.
  *
  * Without TLS all requests take one connection: libwebsockets brings it, and llhttp reads the answers
- * (client/answer.h). With TLS each takes its own, by libwebsockets' HTTP client: release 4.1.6, that of Debian 12,
- * leaks a libuv handle for each connection that it uses again, and speaks no TLS on raw ones. libcurl would keep them,
- * too, but bring some 30 libraries into each program that uses libparley; these two are there anyway.
+ * (client/http_response.h). With TLS each takes its own, by libwebsockets' HTTP client: release 4.1.6, that of Debian
+ * 12, leaks a libuv handle for each connection that it uses again, and speaks no TLS on raw ones. libcurl would keep
+ * them, too, but bring some 30 libraries into each program that uses libparley; these two are there anyway.
  *
  * One loop thread. */
 #ifndef CLIENT_WIRE_H
@@ -13,7 +13,7 @@
 #include <stdbool.h>
 #include <uv.h>
 
-#include "client/answer.h"
+#include "client/http_response.h"
 #include "client/url.h"
 #include "mesh/buf.h"
 
@@ -31,12 +31,12 @@ typedef struct client_wire_closing {
 
 /* What they are given is borrowed for the call. Only `answered` may drop the connection. */
 typedef struct client_wire_handler {
-    void (*opened)(void *arg, client_wire *wire);                                /* a WebSocket */
-    void (*came)(void *arg, client_wire *wire, mesh_slice message);              /* a whole message */
-    void (*ponged)(void *arg, client_wire *wire);                                /* the answer to client_wire_ping */
-    void (*writable)(void *arg, client_wire *wire);                              /* after client_wire_begin gave NULL */
-    void (*answered)(void *arg, client_wire *wire, const client_answer *answer); /* to a request */
-    void (*closed)(void *arg, client_wire *wire, const client_wire_closing *closing); /* then the wire is freed */
+    void (*opened)(void *arg, client_wire *wire);                   /* a WebSocket */
+    void (*came)(void *arg, client_wire *wire, mesh_slice message); /* a whole message */
+    void (*ponged)(void *arg, client_wire *wire);                   /* the answer to client_wire_ping */
+    void (*writable)(void *arg, client_wire *wire);                 /* after client_wire_begin gave NULL */
+    void (*answered)(void *arg, client_wire *wire, const client_http_response *answer); /* to a request */
+    void (*closed)(void *arg, client_wire *wire, const client_wire_closing *closing);   /* then the wire is freed */
 } client_wire_handler;
 
 /* loop and handler are borrowed. files: as in client_socket_new. Errors: MESH_IO libwebsockets does not start. */

@@ -1,4 +1,5 @@
-/* Accepts sockets: edge/serve.c opens it, and each accepted socket goes on to edge/http_conn.c, or first to edge/tls.c.
+/* Accepts sockets: edge/serve.c opens it, and each accepted socket goes on to edge/http/http_conn.c, or first to
+ * edge/net/tls.c.
  */
 #include "edge/listener.h"
 
@@ -12,8 +13,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "edge/tls.h"
-#include "edge/tls_client.h"
+#include "edge/net/tls.h"
+#include "edge/net/tls_client.h"
 #include "mesh/alloc.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
@@ -45,7 +46,7 @@ struct edge_listener {
     bool stopped;
     mesh_ms retry_at;
     size_t sockets;
-    edge_address_table *addresses;
+    edge_conn_limit_table *addresses;
     mesh_stats *stats;
 };
 
@@ -69,19 +70,19 @@ static accepted accept_one(edge_listener *l, unsigned refuse)
         return none_left ? ACCEPT_NO_ROOM : errno == ECONNABORTED || errno == EINTR ? ACCEPT_ONE : ACCEPT_NONE;
     }
     mesh_stats_add(l->stats, STAT_ACCEPTED, 1);
-    edge_address *address;
-    if (edge_address_hold(l->addresses, (struct sockaddr *)&peer, &address) != MESH_OK) {
+    edge_conn_limit *address;
+    if (edge_conn_limit_hold(l->addresses, (struct sockaddr *)&peer, &address) != MESH_OK) {
         mesh_stats_add(l->stats, STAT_ADDRESS_FULL, 1);
         refuse = 429;
-        if (edge_address_hold_told(l->addresses, (struct sockaddr *)&peer, &address) != MESH_OK) {
+        if (edge_conn_limit_hold_told(l->addresses, (struct sockaddr *)&peer, &address) != MESH_OK) {
             close(fd);
             return ACCEPT_ONE;
         }
     }
-    unsigned how = (edge_address_loopback(address) ? EDGE_TLS_PLAIN_TOO : 0) |
-                   (l->conf.proxy_protocol && edge_address_trusted(address) ? EDGE_TLS_PROXY : 0);
+    unsigned how = (edge_conn_limit_loopback(address) ? EDGE_TLS_PLAIN_TOO : 0) |
+                   (l->conf.proxy_protocol && edge_conn_limit_trusted(address) ? EDGE_TLS_PROXY : 0);
     if (l->tls != NULL && edge_tls_accept(l->tls, fd, how, &fd) != MESH_OK) {
-        edge_address_drop(l->addresses, address);
+        edge_conn_limit_drop(l->addresses, address);
         close(fd);
         return ACCEPT_NO_ROOM;
     }
@@ -188,7 +189,7 @@ static mesh_err open_port(edge_listener *l)
     return err;
 }
 
-static void release_conn(void *arg, edge_address *address)
+static void release_conn(void *arg, edge_conn_limit *address)
 {
     edge_listener_release(arg, address);
 }
@@ -215,7 +216,7 @@ mesh_err edge_listener_new(const edge_listener_conf *conf, const edge_http_conn_
         free(l);
         return err;
     }
-    l->addresses = edge_address_new(conf->max_per_address, &l->conf.proxies);
+    l->addresses = edge_conn_limit_new(conf->max_per_address, &l->conf.proxies);
     l->stats = mesh_stats_new(STAT_INFOS, STATS);
     l->conns = edge_http_conns_new(&(edge_http_conn_conf){ .uv = conf->uv,
                                                            .http = conf->http,
@@ -266,7 +267,7 @@ void edge_listener_destroy(edge_listener **listener_p)
     edge_listener_stop(l);
     edge_http_conns_destroy(&l->conns);
     edge_tls_destroy(&l->tls);
-    edge_address_destroy(&l->addresses);
+    edge_conn_limit_destroy(&l->addresses);
     mesh_stats_destroy(&l->stats);
     free(l);
     *listener_p = NULL;
@@ -294,9 +295,9 @@ void edge_listener_reply(edge_listener *l, edge_reply *reply)
     edge_http_conns_reply(l->conns, reply);
 }
 
-void edge_listener_release(edge_listener *l, edge_address *address)
+void edge_listener_release(edge_listener *l, edge_conn_limit *address)
 {
-    edge_address_drop(l->addresses, address);
+    edge_conn_limit_drop(l->addresses, address);
     l->sockets--;
     /* only with 1% of room, so that a single socket that comes and goes does not stop and resume accepting each time */
     if (l->paused && !l->stopped && l->retry_at == MESH_NEVER &&
@@ -317,7 +318,7 @@ mesh_ms edge_listener_tick(edge_listener *l, mesh_ms now)
 void edge_listener_print_stats(edge_listener *l, const char *node, mesh_buf *out)
 {
     mesh_stats_set(l->stats, STAT_SOCKETS, l->sockets);
-    mesh_stats_set(l->stats, STAT_ADDRESSES, edge_address_count(l->addresses));
+    mesh_stats_set(l->stats, STAT_ADDRESSES, edge_conn_limit_count(l->addresses));
     mesh_stats_print(l->stats, node, out);
     edge_http_conns_print_stats(l->conns, node, out);
     if (l->tls != NULL) {

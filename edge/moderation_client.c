@@ -1,15 +1,16 @@
-/* edge/before_call.c: calls the app's backend for edge/before.c. edge/serve.c runs it; push/http/ makes the request. */
-#include "edge/before_call.h"
+/* edge/moderation_client.c: calls the app's backend for edge/handler/moderation.c. edge/serve.c runs it; push/http/
+ * makes the request. */
+#include "edge/moderation_client.h"
 
 #include <stdlib.h>
 
-#include "edge/before.h"
+#include "edge/handler/moderation.h"
 #include "mesh/alloc.h"
 #include "mesh/log.h"
-#include "push/http/hook_json.h"
-#include "push/http/hook_request.h"
+#include "push/http/webhook_json.h"
+#include "push/http/webhook_request.h"
 
-struct edge_before_call {
+struct edge_moderation_client {
     const mesh_hook_conf *hook;
     edge_core *core;
     mesh_out *out;
@@ -19,15 +20,15 @@ struct edge_before_call {
     push_request request;
 };
 
-static void answered(edge_before_call *call, uint64_t ticket, edge_verdict_kind kind, const char *text)
+static void answered(edge_moderation_client *call, uint64_t ticket, edge_verdict_kind kind, const char *text)
 {
     const edge_verdict verdict = { kind, text };
-    edge_before_answered(call->core, ticket, &verdict, mesh_clock_now(), call->out);
+    edge_moderation_answered(call->core, ticket, &verdict, mesh_clock_now(), call->out);
 }
 
 static void on_done(void *arg, void *number, const push_reply *reply)
 {
-    edge_before_call *call = arg;
+    edge_moderation_client *call = arg;
     uint64_t ticket = (uintptr_t)number;
     push_hook_verdict said = { 0 };
     char why[PUSH_HOOK_WHY + 1];
@@ -35,7 +36,7 @@ static void on_done(void *arg, void *number, const push_reply *reply)
         answered(call, ticket, EDGE_VERDICT_NONE, push_hook_why(reply, why));
     } else if (!reply->is_whole) {
         answered(call, ticket, EDGE_VERDICT_NONE, "its answer was cut off");
-    } else if (push_hook_json_read(reply->body, &said) != MESH_OK) {
+    } else if (push_webhook_json_read(reply->body, &said) != MESH_OK) {
         answered(call, ticket, EDGE_VERDICT_NONE, said.invalid);
     } else if (said.refuse != NULL) {
         answered(call, ticket, EDGE_VERDICT_REFUSE, said.refuse);
@@ -48,14 +49,14 @@ static void on_done(void *arg, void *number, const push_reply *reply)
     free(said.body);
 }
 
-void edge_before_call_turn(edge_before_call *call, mesh_time now)
+void edge_moderation_client_turn(edge_moderation_client *call, mesh_time now)
 {
     uint64_t ticket;
     const Mesh__Msg *msg;
-    while (call != NULL && edge_before_next(call->core, &ticket, &msg)) {
+    while (call != NULL && edge_moderation_next(call->core, &ticket, &msg)) {
         push_request_clear(&call->request);
-        push_hook_json_before(call->hook->name, msg, &call->request.body);
-        const char *wrong = push_hook_request(call->hook, &call->secret, now, &call->request);
+        push_webhook_json_before(call->hook->name, msg, &call->request.body);
+        const char *wrong = push_webhook_request(call->hook, &call->secret, now, &call->request);
         if (wrong != NULL) {
             answered(call, ticket, EDGE_VERDICT_NONE, wrong);
         } else {
@@ -64,17 +65,18 @@ void edge_before_call_turn(edge_before_call *call, mesh_time now)
     }
 }
 
-edge_before_call *edge_before_call_new(mesh_loop *loop, const mesh_conf *conf, edge_core *core, mesh_out *out)
+edge_moderation_client *edge_moderation_client_new(mesh_loop *loop, const mesh_conf *conf, edge_core *core,
+                                                   mesh_out *out)
 {
     const mesh_hook_conf *hook = mesh_conf_before(conf);
     if (hook == NULL) {
         return NULL;
     }
-    edge_before_call *call = mesh_alloc(sizeof *call);
+    edge_moderation_client *call = mesh_alloc(sizeof *call);
     call->hook = hook;
     call->core = core;
     call->out = out;
-    if (mesh_address_allow(mesh_conf_str(conf, "push.allow"), &call->allow) != MESH_OK) {
+    if (mesh_ip_filter_allow(mesh_conf_str(conf, "push.allow"), &call->allow) != MESH_OK) {
         mesh_log(MESH_ERROR, "before_hook_failing", "hook=%s reason=%s next=%s", hook->name, "push.allow is malformed",
                  "only public addresses are called");
         call->allow.n = 0;
@@ -90,9 +92,9 @@ edge_before_call *edge_before_call_new(mesh_loop *loop, const mesh_conf *conf, e
     return call;
 }
 
-void edge_before_call_destroy(edge_before_call **call_p)
+void edge_moderation_client_destroy(edge_moderation_client **call_p)
 {
-    edge_before_call *call = *call_p;
+    edge_moderation_client *call = *call_p;
     if (call == NULL) {
         return;
     }

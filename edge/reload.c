@@ -1,4 +1,5 @@
-/* Reads keys and limits again: edge/serve.c makes one of these for its edge, and SIGHUP and edge/jwks_fetch.c call. */
+/* Reads keys and limits again: edge/serve.c makes one of these for its edge, and SIGHUP and edge/auth/jwks_fetch.c
+ * call. */
 #include "edge/reload.h"
 
 #include <assert.h>
@@ -8,9 +9,9 @@
 #include <unistd.h>
 #include <uv.h>
 
-#include "edge/app_user.h"
-#include "edge/jwks_fetch.h"
-#include "edge/key_files.h"
+#include "edge/auth/jwks_fetch.h"
+#include "edge/auth/key_files.h"
+#include "edge/handler/app_user.h"
 #include "mesh/alloc.h"
 #include "mesh/file.h"
 #include "mesh/log.h"
@@ -67,7 +68,7 @@ mesh_ms edge_reload_tick(edge_reload *r, mesh_ms now)
 /* False: the keys that were in force stay. */
 static bool read_keys(edge_reload *r, mesh_slice fetched)
 {
-    edge_keys *keys;
+    edge_jwt_keys *keys;
     if (edge_key_files_read(r->conf, fetched, &keys) != MESH_OK) {
         mesh_log(MESH_ERROR, "token_keys_kept", "reason=%s", "the line before says it");
         return false;

@@ -7,7 +7,7 @@
 #ifndef EDGE_RELOAD_H
 #define EDGE_RELOAD_H
 
-#include "edge/core.h"
+#include "edge/core/core.h"
 #include "edge/listener.h"
 #include "mesh/loop.h"
 

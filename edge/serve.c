@@ -10,21 +10,21 @@
 #include <string.h>
 #include <sys/resource.h>
 
-#include "edge/before.h"
-#include "edge/before_call.h"
-#include "edge/key_files.h"
+#include "edge/api/login.h"
+#include "edge/auth/key_files.h"
+#include "edge/auth/password_worker.h"
+#include "edge/common/timezones.h"
+#include "edge/handler/moderation.h"
+#include "edge/http/http_media.h"
 #include "edge/listener.h"
-#include "edge/media_conn.h"
-#include "edge/media_keep.h"
-#include "edge/password_run.h"
+#include "edge/media_gc.h"
+#include "edge/moderation_client.h"
+#include "edge/net/tls.h"
 #include "edge/reload.h"
-#include "edge/signin.h"
-#include "edge/tls.h"
-#include "edge/ws.h"
-#include "edge/zones.h"
+#include "edge/ws/ws.h"
 #include "mesh/fault.h"
-#include "mesh/hints.h"
-#include "mesh/link.h"
+#include "mesh/link/hint_socket.h"
+#include "mesh/link/link.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
 #include "mesh/rand.h"
@@ -40,18 +40,18 @@ typedef struct serve {
     serve_state state;
     mesh_ms stop_at;
     edge_reload *reload;
-    edge_zones zones;
+    edge_timezones zones;
     edge_media *media;       /* NULL: no files are kept */
     edge_media_conns *files; /* NULL: they are not in a directory */
-    edge_media_keep *keep;   /* NULL: there are none */
+    edge_media_gc *keep;     /* NULL: there are none */
     mesh_loop *loop;
-    edge_password_run *passwords;
-    edge_before_call *before; /* NULL: no hook is asked before a message */
+    edge_password_worker *passwords;
+    edge_moderation_client *before; /* NULL: no hook is asked before a message */
     mesh_link *link;
-    mesh_hints *hints;
+    mesh_hint_socket *hints;
     mesh_out *out;
     edge_core *core;
-    edge_http *http;
+    edge_http_static *http;
     edge_http_conn_handler handler; /* of the listener */
     edge_listener *listener;
     edge_ws *ws;
@@ -92,7 +92,7 @@ static void on_up(void *arg, mesh_peer peer, uint64_t boot, mesh_time now)
 {
     serve *s = arg;
     edge_core_up(s->core, peer, boot, now, s->out);
-    mesh_hints_up(s->hints, peer, now);
+    mesh_hint_socket_up(s->hints, peer, now);
 }
 
 static void on_hints(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed, mesh_time now)
@@ -105,18 +105,18 @@ static void on_down(void *arg, mesh_peer peer, mesh_time now)
 {
     serve *s = arg;
     edge_core_down(s->core, peer, now, s->out);
-    mesh_hints_down(s->hints, peer);
+    mesh_hint_socket_down(s->hints, peer);
 }
 
 static void print_stats(void *arg, mesh_buf *out)
 {
     serve *s = arg;
     mesh_stats_print(edge_core_stats(s->core), s->name, out);
-    edge_before_print(s->core, s->name, out);
+    edge_moderation_print(s->core, s->name, out);
     edge_ws_print_stats(s->ws, s->name, out);
     edge_listener_print_stats(s->listener, s->name, out);
     edge_media_conns_print_stats(s->files, s->name, out);
-    mesh_hints_print_stats(s->hints, s->name, out);
+    mesh_hint_socket_print_stats(s->hints, s->name, out);
     mesh_link_print_stats(s->link, s->name, out);
 }
 
@@ -152,14 +152,14 @@ static mesh_err on_open(void *arg, const edge_http_head *head, edge_session_id *
     return err;
 }
 
-static void on_adopt(void *arg, edge_session_id session, edge_codec_kind kind, int fd, edge_address *address,
+static void on_adopt(void *arg, edge_session_id session, edge_codec_kind kind, int fd, edge_conn_limit *address,
                      mesh_slice request)
 {
     serve *s = arg;
     edge_ws_adopt(s->ws, session, kind, fd, address, request);
 }
 
-static void on_file(void *arg, int fd, edge_address *address, mesh_slice request)
+static void on_file(void *arg, int fd, edge_conn_limit *address, mesh_slice request)
 {
     serve *s = arg;
     edge_media_conns_add(s->files, fd, address, request);
@@ -170,36 +170,37 @@ static size_t body_max(void *arg, const edge_http_head *head)
 {
     const serve *s = arg;
     bool small = head->length > 0 && head->length <= EDGE_HELLO_FRAME_MAX; /* 0: it does not say */
-    return !small && edge_call_knows(s->core, head->token, head->address, mesh_clock_now()) ? EDGE_FRAME_MAX
-                                                                                            : EDGE_HELLO_FRAME_MAX;
+    return !small && edge_api_request_knows(s->core, head->token, head->address, mesh_clock_now())
+               ? EDGE_FRAME_MAX
+               : EDGE_HELLO_FRAME_MAX;
 }
 
 static mesh_err on_ask(void *arg, uint64_t caller, const edge_http_head *head, mesh_slice body)
 {
     serve *s = arg;
-    edge_call call = { .caller = caller,
-                       .get = head->method == EDGE_GET,
-                       .name = edge_http_head_call(head),
-                       .query = head->query,
-                       .token = head->token,
-                       .address = head->address,
-                       .last_event = head->last_event,
-                       .codec =
-                           edge_http_head_is(head->content_type, "application/x-protobuf") ? EDGE_PROTOBUF : EDGE_JSON,
-                       .body = body };
-    return edge_call_take(s->core, &call, mesh_clock_now(), s->out);
+    edge_api_request call = { .caller = caller,
+                              .get = head->method == EDGE_GET,
+                              .name = edge_http_head_call(head),
+                              .query = head->query,
+                              .token = head->token,
+                              .address = head->address,
+                              .last_event = head->last_event,
+                              .codec = edge_http_head_is(head->content_type, "application/x-protobuf") ? EDGE_PROTOBUF
+                                                                                                       : EDGE_JSON,
+                              .body = body };
+    return edge_api_request_take(s->core, &call, mesh_clock_now(), s->out);
 }
 
 static void on_gone(void *arg, uint64_t caller)
 {
     serve *s = arg;
-    edge_call_gone(s->core, caller, mesh_clock_now(), s->out);
+    edge_api_request_gone(s->core, caller, mesh_clock_now(), s->out);
 }
 
 static void answer_calls(serve *s, mesh_time now)
 {
     edge_reply reply;
-    while (edge_call_next(s->core, now, s->out, &reply)) {
+    while (edge_api_request_next(s->core, now, s->out, &reply)) {
         edge_listener_reply(s->listener, &reply);
     }
 }
@@ -207,18 +208,18 @@ static void answer_calls(serve *s, mesh_time now)
 static void on_password(void *arg, edge_password_job **job_p)
 {
     serve *s = arg;
-    edge_signin_worked(s->core, job_p, mesh_clock_now(), s->out);
+    edge_login_worked(s->core, job_p, mesh_clock_now(), s->out);
 }
 
 static void check_passwords(serve *s)
 {
-    edge_password_job *job = edge_password_run_idle(s->passwords) ? edge_signin_next(s->core) : NULL;
+    edge_password_job *job = edge_password_worker_idle(s->passwords) ? edge_login_next(s->core) : NULL;
     if (job != NULL) {
-        edge_password_run_start(s->passwords, job);
+        edge_password_worker_start(s->passwords, job);
     }
 }
 
-static void on_release(void *arg, edge_address *address)
+static void on_release(void *arg, edge_conn_limit *address)
 {
     serve *s = arg;
     edge_listener_release(s->listener, address);
@@ -246,20 +247,20 @@ static mesh_ms turn(void *arg, mesh_time now)
         start_drain(s, now);
     }
     bool more = mesh_link_receive(s->link, now);
-    more = mesh_hints_receive(s->hints, now) || more;
+    more = mesh_hint_socket_receive(s->hints, now) || more;
     mesh_ms next = edge_core_turn(s->core, now, s->out);
-    edge_before_call_turn(s->before, now);
+    edge_moderation_client_turn(s->before, now);
     edge_ws_flush(s->ws, now);
     answer_calls(s, now);
     check_passwords(s);
     mesh_link_send(s->link, s->out, now);
     edge_ws_resume(s->ws);
     next = mesh_earlier(next, mesh_link_tick(s->link, now));
-    next = mesh_earlier(next, mesh_hints_tick(s->hints, now));
+    next = mesh_earlier(next, mesh_hint_socket_tick(s->hints, now));
     next = mesh_earlier(next, edge_listener_tick(s->listener, now.mono));
     next = mesh_earlier(next, edge_ws_tick(s->ws, now));
     next = mesh_earlier(next, edge_media_conns_tick(s->files, now.mono));
-    next = mesh_earlier(next, edge_media_keep_turn(s->keep, now));
+    next = mesh_earlier(next, edge_media_gc_turn(s->keep, now));
     next = mesh_earlier(next, edge_reload_tick(s->reload, now.mono));
     if (s->state == SERVE_DRAIN) {
         size_t left = edge_ws_sockets(s->ws) + edge_core_sessions(s->core) + edge_media_conns_count(s->files);
@@ -299,13 +300,13 @@ static size_t max_sockets(const mesh_conf *conf, size_t files)
 static mesh_err start_http(serve *s)
 {
     const char *web_dir = mesh_conf_str(s->conf, "edge.web_dir");
-    mesh_err err = edge_http_new(web_dir, &s->http);
+    mesh_err err = edge_http_static_new(web_dir, &s->http);
     if (err == MESH_IO) { /* the edge serves chats without the web page too */
         mesh_log(MESH_WARN, "web_dir_unreadable", "dir=%s", web_dir);
-        err = edge_http_new("", &s->http);
+        err = edge_http_static_new("", &s->http);
     }
     if (err == MESH_OK) {
-        edge_http_allow(s->http, mesh_conf_str(s->conf, "media.s3_url"));
+        edge_http_static_allow(s->http, mesh_conf_str(s->conf, "media.s3_url"));
     }
     return err;
 }
@@ -313,9 +314,9 @@ static mesh_err start_http(serve *s)
 static void start_files(serve *s)
 {
     uv_loop_t *uv = mesh_loop_uv(s->loop);
-    edge_media_ask_open(s->core, s->media);
+    edge_handle_media_open(s->core, s->media);
     if (s->media != NULL) {
-        s->keep = edge_media_keep_new(uv, s->media, s->core, s->out);
+        s->keep = edge_media_gc_new(uv, s->media, s->core, s->out);
     }
     if (edge_media_get_dir(s->media) != NULL) {
         edge_media_conns_conf conf = { .uv = uv, .media = s->media, .release = on_release, .release_arg = s };
@@ -349,7 +350,7 @@ static mesh_err start_sockets(serve *s)
                                 .http = s->http,
                                 .admin_url = s->admin != NULL ? mesh_admin_url(s->admin) : NULL };
     edge_core_set_sockets(s->core, conf.max_sockets);
-    mesh_err err = mesh_address_allow(mesh_conf_str(s->conf, "edge.trusted_proxies"), &conf.proxies);
+    mesh_err err = mesh_ip_filter_allow(mesh_conf_str(s->conf, "edge.trusted_proxies"), &conf.proxies);
     assert(err == MESH_OK); /* the config has checked it */
     err = edge_ws_new(&ws_conf, &s->ws);
     if (err == MESH_OK) {
@@ -361,7 +362,7 @@ static mesh_err start_sockets(serve *s)
         snprintf(url, sizeof url, strchr(conf.host, ':') ? "http%s://[%s]:%d/" : "http%s://%s:%d/",
                  conf.tls_cert[0] != '\0' ? "s" : "", conf.host, edge_listener_port(s->listener));
         mesh_log(MESH_INFO, "edge_started", "url=%s max_sockets=%zu files=%zu", url, conf.max_sockets,
-                 edge_http_files(s->http));
+                 edge_http_static_files(s->http));
     }
     return err;
 }
@@ -378,7 +379,7 @@ static mesh_err start(serve *s, mesh_peer self)
         .message = on_message, .up = on_up, .down = on_down, .stats = print_stats
     };
     edge_key_files_warn(s->conf, log_unsafe_setting, NULL);
-    edge_keys *keys = NULL;
+    edge_jwt_keys *keys = NULL;
     mesh_err err = edge_key_files_read(s->conf, (mesh_slice){ 0 }, &keys);
     if (err == MESH_OK) {
         err = start_http(s);
@@ -387,21 +388,21 @@ static mesh_err start(serve *s, mesh_peer self)
         err = edge_media_new(s->conf, &s->media);
     }
     if (err != MESH_OK) {
-        edge_keys_destroy(&keys);
+        edge_jwt_keys_destroy(&keys);
         return err;
     }
     s->out = mesh_out_new(mesh_conf_nodes(s->conf));
     s->loop = mesh_loop_new(turn, s);
-    edge_zones_open(&s->zones, EDGE_ZONES_FILE);
+    edge_timezones_open(&s->zones, EDGE_TIMEZONES_FILE);
     edge_core_conf core_conf = {
         .conf = s->conf, .self = self, .seed = mesh_rand_seed(), .keys = keys, .zones = s->zones.names
     };
     s->core = edge_core_new(&core_conf, mesh_clock_now());
     s->reload = edge_reload_new(s->loop, s->conf, s->core);
-    s->passwords = edge_password_run_new(s->loop, on_password, s);
-    s->before = edge_before_call_new(s->loop, s->conf, s->core, s->out);
+    s->passwords = edge_password_worker_new(s->loop, on_password, s);
+    s->before = edge_moderation_client_new(s->loop, s->conf, s->core, s->out);
     start_files(s);
-    s->hints = mesh_hints_new(s->loop, s->conf, self, on_hints, s);
+    s->hints = mesh_hint_socket_new(s->loop, s->conf, self, on_hints, s);
     err = mesh_link_new(s->loop, s->conf, self, mesh_rand_seed(), &handler, s, &s->link);
     if (err == MESH_OK) {
         err = edge_reload_api_keys(s->reload);
@@ -421,7 +422,7 @@ static void stop(serve *s)
 {
     s->state = SERVE_STOPPED;
     if (s->core) {
-        edge_media_keep_destroy(&s->keep);
+        edge_media_gc_destroy(&s->keep);
         edge_media_conns_destroy(&s->files);
         edge_ws_destroy(&s->ws); /* sockets go first: they belong to the core and to the listener's count */
         edge_listener_destroy(&s->listener);
@@ -429,17 +430,17 @@ static void stop(serve *s)
             mesh_link_send(s->link, s->out, mesh_clock_now());
             mesh_link_destroy(&s->link);
         }
-        mesh_hints_destroy(&s->hints);
-        edge_before_call_destroy(&s->before);
+        mesh_hint_socket_destroy(&s->hints);
+        edge_moderation_client_destroy(&s->before);
         edge_core_destroy(&s->core);
         edge_reload_destroy(&s->reload);
-        edge_password_run_destroy(&s->passwords);
+        edge_password_worker_destroy(&s->passwords);
         mesh_loop_destroy(&s->loop);
         mesh_out_destroy(&s->out);
     }
-    edge_zones_close(&s->zones);
+    edge_timezones_close(&s->zones);
     edge_media_destroy(&s->media);
-    edge_http_destroy(&s->http);
+    edge_http_static_destroy(&s->http);
 }
 
 int edge_serve_run(const mesh_conf *conf, mesh_peer self, mesh_admin *admin)

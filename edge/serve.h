@@ -2,8 +2,8 @@
 #ifndef EDGE_SERVE_H
 #define EDGE_SERVE_H
 
-#include "mesh/admin.h"
-#include "mesh/conf.h"
+#include "mesh/admin/admin.h"
+#include "mesh/conf/conf.h"
 
 #define EDGE_STOP_MS 27000 /* from SIGTERM to the end, drained or not */
 

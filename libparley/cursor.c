@@ -1,5 +1,5 @@
 /* The place in the inbox as a text. Called by parley.c after each event that the program is done with. */
-#include "libparley/place.h"
+#include "libparley/cursor.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -9,14 +9,14 @@
 
 #define ATTEMPT_MAX ((1ull << 53) - 1) /* of a hello, as the server takes it */
 
-void libparley_place_print(const libparley_place *place, char out[LIBPARLEY_PLACE_SIZE])
+void libparley_cursor_print(const libparley_cursor *place, char out[LIBPARLEY_CURSOR_SIZE])
 {
     const client_cursor *c = &place->cursor;
-    snprintf(out, LIBPARLEY_PLACE_SIZE, "%016llx %020llu %020llu %020llu\n", c->known ? (unsigned long long)c->era : 0,
+    snprintf(out, LIBPARLEY_CURSOR_SIZE, "%016llx %020llu %020llu %020llu\n", c->known ? (unsigned long long)c->era : 0,
              (unsigned long long)c->inbox_seq, (unsigned long long)c->state_seq, (unsigned long long)place->attempt);
 }
 
-bool libparley_place_parse(const char *text, libparley_place *out)
+bool libparley_cursor_parse(const char *text, libparley_cursor *out)
 {
     unsigned long long era, inbox, state, attempt;
     if (sscanf(text, "%16llx %20llu %20llu %20llu", &era, &inbox, &state, &attempt) != 4 || attempt >= ATTEMPT_MAX) {
@@ -27,13 +27,13 @@ bool libparley_place_parse(const char *text, libparley_place *out)
     return true;
 }
 
-int libparley_place_open(const char *path, libparley_place *out)
+int libparley_cursor_open(const char *path, libparley_cursor *out)
 {
-    char text[LIBPARLEY_PLACE_SIZE] = "";
+    char text[LIBPARLEY_CURSOR_SIZE] = "";
     int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     ssize_t n = fd < 0 ? -1 : pread(fd, text, sizeof text - 1, 0);
     int error = n < 0 ? errno : 0;
-    if (fd >= 0 && (n < 0 || (n > 0 && !libparley_place_parse(text, out)))) {
+    if (fd >= 0 && (n < 0 || (n > 0 && !libparley_cursor_parse(text, out)))) {
         close(fd);
         fd = -1;
     }
@@ -41,10 +41,10 @@ int libparley_place_open(const char *path, libparley_place *out)
     return fd;
 }
 
-bool libparley_place_write(int fd, const libparley_place *place)
+bool libparley_cursor_write(int fd, const libparley_cursor *place)
 {
-    char text[LIBPARLEY_PLACE_SIZE];
-    libparley_place_print(place, text);
+    char text[LIBPARLEY_CURSOR_SIZE];
+    libparley_cursor_print(place, text);
     ssize_t n = pwrite(fd, text, strlen(text), 0);
     if (n >= 0 && (size_t)n < strlen(text)) {
         errno = ENOSPC;

@@ -36,9 +36,9 @@ void libparley_error(parley *p, const char *format, ...)
 
 /* ---- the queue ---- */
 
-static libparley_place place_of(const client_session *s)
+static libparley_cursor place_of(const client_session *s)
 {
-    return (libparley_place){ client_session_cursor(s), client_session_attempt(s) };
+    return (libparley_cursor){ client_session_cursor(s), client_session_attempt(s) };
 }
 
 void libparley_put(parley *p, libparley_item *item)
@@ -115,7 +115,7 @@ static void on_welcome(void *arg, const Client__Welcome *welcome)
     snprintf(p->user, sizeof p->user, "%s", welcome->user);
     if (news) {
         PUT(p, WELCOME, welcome, welcome);
-        libparley_owed_bring(p);
+        libparley_pending_bring(p);
     }
 }
 
@@ -187,7 +187,7 @@ static bool read_options(parley *p, const parley_options *o, client_url *url)
         wrong = "token is missing";
     } else if (o->device && !mesh_id_valid(o->device)) {
         wrong = "device is not 1 to 64 of A-Z a-z 0-9 _ . : -";
-    } else if (o->cursor && !libparley_place_parse(o->cursor, &p->place)) {
+    } else if (o->cursor && !libparley_cursor_parse(o->cursor, &p->place)) {
         wrong = "cursor is none that parley_cursor has made";
     }
     if (wrong) {
@@ -195,8 +195,8 @@ static bool read_options(parley *p, const parley_options *o, client_url *url)
         return false;
     }
     if (o->state) {
-        p->state_fd = libparley_place_open(o->state, &p->place);
-        if (p->state_fd < 0 || !libparley_owed_load(p)) {
+        p->state_fd = libparley_cursor_open(o->state, &p->place);
+        if (p->state_fd < 0 || !libparley_pending_load(p)) {
             char why[LIBPARLEY_ERROR_SIZE];
             snprintf(why, sizeof why, "%s: %s", o->state, errno ? strerror(errno) : "this is no state file");
             put_own(p, PARLEY_ENDED, 0, why);
@@ -271,7 +271,7 @@ void parley_close(parley *p)
         p->head = item->next;
         free(item);
     }
-    libparley_owed_fini(p);
+    libparley_pending_fini(p);
     if (p->state_fd >= 0) {
         close(p->state_fd);
     }
@@ -285,11 +285,11 @@ void parley_close(parley *p)
  */
 static void save(parley *p)
 {
-    char now[LIBPARLEY_PLACE_SIZE];
-    libparley_place_print(&p->kept, now);
+    char now[LIBPARLEY_CURSOR_SIZE];
+    libparley_cursor_print(&p->kept, now);
     if (p->state_fd >= 0 && p->state_errno == 0 && strcmp(now, p->saved) != 0) {
         memcpy(p->saved, now, sizeof now);
-        p->state_errno = libparley_place_write(p->state_fd, &p->kept) ? 0 : errno;
+        p->state_errno = libparley_cursor_write(p->state_fd, &p->kept) ? 0 : errno;
     }
 }
 
@@ -299,7 +299,7 @@ static void on_late(uv_timer_t *timer);
 static void keep(parley *p)
 {
     if (p->session) {
-        uint64_t again = libparley_owed_settle(p);
+        uint64_t again = libparley_pending_settle(p);
         if (again > 0) {
             uv_timer_start(&p->late_timer, on_late, again, 0);
         } else {
@@ -451,7 +451,7 @@ const char *parley_error(const parley *p)
 
 const char *parley_cursor(parley *p)
 {
-    libparley_place_print(&p->place, p->cursor);
+    libparley_cursor_print(&p->place, p->cursor);
     p->cursor[strcspn(p->cursor, "\n")] = '\0';
     return p->cursor;
 }

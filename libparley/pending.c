@@ -1,6 +1,6 @@
 /* Keeps account of the messages whose requests have no answer yet. Called by libparley/parley.c whenever the program is
  * done with an event; what is settled moves `kept`, the place in the state file. */
-#include "libparley/owed.h"
+#include "libparley/pending.h"
 
 #include <errno.h>
 #include <sodium.h>
@@ -12,30 +12,30 @@
 #include "libparley/parley_priv.h"
 #include "mesh/alloc.h"
 
-#define PLACE_BYTES (LIBPARLEY_PLACE_SIZE - 1)
+#define PLACE_BYTES (LIBPARLEY_CURSOR_SIZE - 1)
 
-static void append(libparley_list *list, libparley_owed *owed)
+static void append(libparley_list *list, libparley_pending *owed)
 {
     *(list->last ? &list->last->next : &list->first) = owed;
     list->last = owed;
 }
 
-static libparley_owed *take_first(libparley_list *list)
+static libparley_pending *take_first(libparley_list *list)
 {
-    libparley_owed *owed = list->first;
+    libparley_pending *owed = list->first;
     list->first = owed->next;
     list->last = list->first ? list->last : NULL;
     owed->next = NULL;
     return owed;
 }
 
-static void destroy(libparley_owed *owed)
+static void destroy(libparley_pending *owed)
 {
     free(owed->item);
     free(owed);
 }
 
-void libparley_owed_fini(parley *p)
+void libparley_pending_fini(parley *p)
 {
     while (p->owed.first) {
         destroy(take_first(&p->owed));
@@ -58,7 +58,7 @@ static void write_line(parley *p, const mesh_buf *line)
 }
 
 /* False: there is no room for it. */
-static bool write_message(parley *p, libparley_owed *owed)
+static bool write_message(parley *p, libparley_pending *owed)
 {
     mesh_buf line = { 0 };
     size_t hex = 2 * owed->item->size + 1; /* with its NUL, which becomes the end of the line */
@@ -91,9 +91,9 @@ static void write_answered(parley *p, uint64_t number)
     }
 }
 
-static libparley_owed *find_before(const parley *p, uint64_t number, libparley_owed **before_p)
+static libparley_pending *find_before(const parley *p, uint64_t number, libparley_pending **before_p)
 {
-    libparley_owed *owed = p->filed.first;
+    libparley_pending *owed = p->filed.first;
     for (*before_p = NULL; owed && owed->number != number; owed = owed->next) {
         *before_p = owed;
     }
@@ -103,7 +103,7 @@ static libparley_owed *find_before(const parley *p, uint64_t number, libparley_o
 /* Take it out of the list of those in the file. */
 static void forget(parley *p, uint64_t number)
 {
-    libparley_owed *before, *owed = find_before(p, number, &before);
+    libparley_pending *before, *owed = find_before(p, number, &before);
     if (owed) {
         *(before ? &before->next : &p->filed.first) = owed->next;
         p->filed.last = owed->next ? p->filed.last : before;
@@ -119,7 +119,7 @@ static void read_message(parley *p, uint64_t number, const char *hex, size_t siz
         mesh_wire_unpack(&client__event__descriptor, (mesh_slice){ item->frame, item->size }, p->arena, &event) ==
             MESH_OK &&
         ((Client__Event *)event)->body_case == CLIENT__EVENT__BODY_MESSAGE) {
-        libparley_owed *owed = mesh_alloc(sizeof *owed);
+        libparley_pending *owed = mesh_alloc(sizeof *owed);
         owed->number = item->number = number;
         owed->item = item;
         append(&p->filed, owed);
@@ -141,7 +141,7 @@ static void read_line(parley *p, const char *line, size_t size)
     p->filed_number = number > p->filed_number ? number : p->filed_number;
 }
 
-bool libparley_owed_load(parley *p)
+bool libparley_pending_load(parley *p)
 {
     p->state_end = PLACE_BYTES;
     off_t size = lseek(p->state_fd, 0, SEEK_END);
@@ -166,9 +166,9 @@ bool libparley_owed_load(parley *p)
 
 /* ---- what is owed ---- */
 
-void libparley_owed_bring(parley *p)
+void libparley_pending_bring(parley *p)
 {
-    for (libparley_owed *owed = p->filed.first; owed; owed = owed->next) {
+    for (libparley_pending *owed = p->filed.first; owed; owed = owed->next) {
         if (owed->item) {
             libparley_put(p, owed->item);
             owed->item = NULL;
@@ -176,7 +176,7 @@ void libparley_owed_bring(parley *p)
     }
 }
 
-static bool answered(const parley *p, const libparley_owed *owed)
+static bool answered(const parley *p, const libparley_pending *owed)
 {
     return client_session_oldest(p->session, owed->first) > owed->last;
 }
@@ -185,7 +185,7 @@ static bool answered(const parley *p, const libparley_owed *owed)
 static void settle_filed(parley *p, uint64_t newest)
 {
     uint64_t number = p->current->number, id = p->unpacked->id;
-    for (libparley_owed *owed = p->filed.first, *next; owed; owed = next) {
+    for (libparley_pending *owed = p->filed.first, *next; owed; owed = next) {
         next = owed->next;
         if (number != 0 && owed->number == number) {
             owed->first = p->asked + 1;
@@ -203,7 +203,7 @@ static void settle_filed(parley *p, uint64_t newest)
 
 static void owe(parley *p, uint64_t newest)
 {
-    libparley_owed *owed = mesh_alloc(sizeof *owed);
+    libparley_pending *owed = mesh_alloc(sizeof *owed);
     owed->first = p->asked + 1;
     owed->last = newest;
     owed->since = uv_now(&p->loop);
@@ -217,7 +217,7 @@ static void owe(parley *p, uint64_t newest)
 /* The oldest message has waited long enough: the place goes on without it. */
 static bool let_pass(parley *p)
 {
-    libparley_owed *owed = p->owed.first;
+    libparley_pending *owed = p->owed.first;
     if (p->place.cursor.inbox_seq - p->kept.cursor.inbox_seq < LIBPARLEY_HELD ||
         uv_now(&p->loop) - owed->since < LIBPARLEY_LATE_MS) {
         return false;
@@ -246,7 +246,7 @@ static uint64_t wait_ms(const parley *p)
                      : LIBPARLEY_LATE_MS; /* it has, but the place need not go on yet, or the file is full */
 }
 
-uint64_t libparley_owed_settle(parley *p)
+uint64_t libparley_pending_settle(parley *p)
 {
     uint64_t newest = client_session_newest(p->session);
     uv_update_time(&p->loop);
@@ -261,7 +261,7 @@ uint64_t libparley_owed_settle(parley *p)
         p->owed.last->place = p->place;
     }
     while (p->owed.first) {
-        libparley_place place = p->owed.first->place;
+        libparley_cursor place = p->owed.first->place;
         if (answered(p, p->owed.first)) {
             destroy(take_first(&p->owed));
         } else if (!let_pass(p)) {

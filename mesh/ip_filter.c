@@ -1,5 +1,5 @@
-/* Tells push/http/http.c and edge/jwks_fetch.c which addresses they may open sockets to. */
-#include "mesh/address.h"
+/* Tells push/http/http.c and edge/auth/jwks_fetch.c which addresses they may open sockets to. */
+#include "mesh/ip_filter.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
@@ -50,7 +50,7 @@ static bool inside(const mesh_range *range, int family, const uint8_t *bytes)
            (rest == 0 || (range->bytes[whole] ^ bytes[whole]) >> (8 - rest) == 0);
 }
 
-bool mesh_address_good(const mesh_allow *allow, const struct sockaddr *address)
+bool mesh_ip_filter_good(const mesh_allow *allow, const struct sockaddr *address)
 {
     mesh_range room;
     const uint8_t *bytes = bytes_of(address, &room);
@@ -67,7 +67,7 @@ bool mesh_address_good(const mesh_allow *allow, const struct sockaddr *address)
     return room.family == AF_INET || inside(&public6, room.family, bytes);
 }
 
-bool mesh_address_listed(const mesh_allow *allow, const struct sockaddr *address)
+bool mesh_ip_filter_listed(const mesh_allow *allow, const struct sockaddr *address)
 {
     static const mesh_range mapped = { AF_INET6, { [10] = 0xff, [11] = 0xff }, 96 };
     mesh_range room;
@@ -84,10 +84,10 @@ bool mesh_address_listed(const mesh_allow *allow, const struct sockaddr *address
     return false;
 }
 
-bool mesh_address_all_good(const mesh_allow *allow, const struct addrinfo *list)
+bool mesh_ip_filter_all_good(const mesh_allow *allow, const struct addrinfo *list)
 {
     for (const struct addrinfo *one = list; one; one = one->ai_next) {
-        if (!mesh_address_good(allow, one->ai_addr)) {
+        if (!mesh_ip_filter_good(allow, one->ai_addr)) {
             return false;
         }
     }
@@ -116,7 +116,7 @@ static bool read_range(char *text, mesh_range *range)
     return true;
 }
 
-mesh_err mesh_address_allow(const char *text, mesh_allow *allow)
+mesh_err mesh_ip_filter_allow(const char *text, mesh_allow *allow)
 {
     mesh_allow found = { .n = 0 };
     for (text += strspn(text, " "); *text != '\0'; text += strspn(text, " ")) {

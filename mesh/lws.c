@@ -1,4 +1,4 @@
-/* The lifetime of libwebsockets contexts, for edge/ws.c and client/wire.c. */
+/* The lifetime of libwebsockets contexts, for edge/ws/ws.c and client/wire.c. */
 #include "mesh/lws.h"
 
 #include <libwebsockets.h>

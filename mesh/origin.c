@@ -1,4 +1,5 @@
-/* Reads origins: mesh/conf.c checks edge.origins with it, and edge/http_head.c judges the Origin of a WebSocket. */
+/* Reads origins: mesh/conf/conf.c checks edge.origins with it, and edge/http/http_head.c judges the Origin of a
+ * WebSocket. */
 #include "mesh/origin.h"
 
 #include <ctype.h>

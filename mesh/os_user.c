@@ -1,5 +1,5 @@
-/* mesh/who.c: finds out who runs a command, for mesh/link_peer.c and command/node/audit.c. */
-#include "mesh/who.h"
+/* mesh/os_user.c: finds out who runs a command, for mesh/link/link_peer.c and command/node/audit.c. */
+#include "mesh/os_user.h"
 
 #include <inttypes.h>
 #include <pthread.h>
@@ -11,7 +11,7 @@
 
 #define HOST_MAX 64 /* as Linux has it */
 
-static char who[MESH_WHO_MAX + 1];
+static char who[MESH_OS_USER_MAX + 1];
 
 /* Linux remembers who has logged in, whatever they become later. UINT32_MAX: nobody. */
 static uint32_t login_uid(void)
@@ -40,7 +40,7 @@ static void find(void)
     }
 }
 
-const char *mesh_who(void)
+const char *mesh_os_user(void)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     (void)pthread_once(&once, find);

@@ -1,11 +1,11 @@
-/* mesh/who.h: the person who runs this process, for audit logs. */
-#ifndef MESH_WHO_H
-#define MESH_WHO_H
+/* mesh/os_user.h: the person who runs this process, for audit logs. */
+#ifndef MESH_OS_USER_H
+#define MESH_OS_USER_H
 
-#define MESH_WHO_MAX 128
+#define MESH_OS_USER_MAX 128
 
 /* "ann@desk": the account that has logged in on this host, also behind sudo and su; where nobody has, the account that
  * runs the process. It is found at the first call, and stays. */
-const char *mesh_who(void);
+const char *mesh_os_user(void);
 
 #endif

@@ -1,5 +1,5 @@
-/* mesh/p256.c: checks y^2 = x^3 - 3x + b for a public key. edge/uplink_push.c asks. Nothing here is secret, so it need
- * not take the same time for all numbers. */
+/* mesh/p256.c: checks y^2 = x^3 - 3x + b for a public key. edge/handler/handle_push.c asks. Nothing here is secret, so
+ * it need not take the same time for all numbers. */
 #include "mesh/p256.h"
 
 #include <string.h>

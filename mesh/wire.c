@@ -1,5 +1,5 @@
-/* mesh/wire.c: packs and unpacks all protobuf messages, and puts Msgs into frames. mesh/out.c and the store's log write
- * with it; mesh/link_receive.c and the store read with it.
+/* mesh/wire.c: packs and unpacks all protobuf messages, and puts Msgs into frames. mesh/msg/out.c and the store's log
+ * write with it; mesh/link/link_receive.c and the store read with it.
  *
  * Bytes from outside are first walked against the descriptor, and only then given to protobuf-c: see mesh/wire.h. */
 #include "mesh/wire.h"

@@ -1,5 +1,5 @@
-/* Chains of records, as many as half of the records at least: presence/core.c finds users here, edge/watch.c the people
- * whom clients look at. */
+/* Chains of records, as many as half of the records at least: presence/core.c finds users here, edge/presence/watch.c
+ * the people whom clients look at. */
 #include "presence/index.h"
 
 #include <assert.h>

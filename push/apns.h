@@ -7,7 +7,7 @@
 #ifndef PUSH_APNS_H
 #define PUSH_APNS_H
 
-#include "mesh/conf.h"
+#include "mesh/conf/conf.h"
 #include "push/core.h"
 #include "push/http/http.h"
 

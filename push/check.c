@@ -50,7 +50,7 @@ static const char *judge(const trial *t, const push_reply *reply, push_meaning *
                                .accepted_lately = true, /* so that a bad device is taken for that */
                                .ttl = 1,
                                .wall = mesh_clock_now().wall };
-    push_answer_read(reply, &facts, meaning);
+    push_response_read(reply, &facts, meaning);
     return meaning->outcome == PUSH_ACCEPTED || meaning->gone ? NULL : meaning->reason;
 }
 
@@ -81,7 +81,7 @@ static void try_message(check *c, trial *t, const char *app)
     uint8_t random[32];
     randombytes_buf(random, sizeof random);
     sodium_bin2hex(device, sizeof device, random, sizeof random);
-    memcpy(order.note.tag, device, PUSH_NOTE_HASH);
+    memcpy(order.note.tag, device, PUSH_PAYLOAD_HASH);
     to.target = &target;
     target.token = t->platform == APNS ? device : made_up;
     target.app = (char *)(uintptr_t)app;

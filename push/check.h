@@ -8,7 +8,7 @@
 
 #include <stdio.h>
 
-#include "mesh/conf.h"
+#include "mesh/conf/conf.h"
 
 /* Print a line for each thing that was tried. Returns how many are wrong, or -1: nothing is configured. Ends early when
  * mesh_loop_stopping. */

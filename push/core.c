@@ -11,7 +11,7 @@
 #include "mesh/num.h"
 #include "mesh/rand.h"
 #include "push/lane.h"
-#include "push/stat.h"
+#include "push/metrics.h"
 #include "push/target.h"
 
 #define FCM MESH__PUSH_PLATFORM__PUSH_FCM
@@ -25,7 +25,7 @@ struct push_core {
     push_zones *zones;
     mesh_arena *arena; /* for one call */
     mesh_rand rand;
-    push_stat *stat;
+    push_metrics *stat;
     bool stopping;
     push_job *jobs;
     size_t n_jobs;
@@ -40,7 +40,7 @@ push_core *push_core_new(const push_core_conf *conf)
     core->zones = push_zones_new(conf->zone_dir);
     core->arena = mesh_arena_new();
     core->rand.state = conf->seed;
-    core->stat = push_stat_new();
+    core->stat = push_metrics_new();
     return core;
 }
 
@@ -57,7 +57,7 @@ void push_core_destroy(push_core **core_p)
     push_lane_fini(&core->lanes);
     push_zones_destroy(&core->zones);
     mesh_arena_destroy(&core->arena);
-    push_stat_destroy(&core->stat);
+    push_metrics_destroy(&core->stat);
     free(core);
     *core_p = NULL;
 }
@@ -79,7 +79,7 @@ static void settle(push_core *core, push_ring *ring, Mesh__PushVerdict verdict, 
     ring->fate.verdict = verdict;
     ring->fate.until_ms = verdict == HELD ? (uint64_t)until : 0;
     snprintf(ring->reason, sizeof ring->reason, "%s", reason);
-    push_stat_fate(core->stat, verdict);
+    push_metrics_fate(core->stat, verdict);
     if (--ring->job->open == 0) {
         close_job(core, ring->job, now, out);
     }
@@ -127,9 +127,9 @@ static const char *queue(push_core *core, push_ring *ring, const Mesh__PushDevic
 static void begin(push_core *core, push_ring *ring, const Mesh__PushJob *asked, const Mesh__PushDevice *device,
                   mesh_time now, mesh_out *out)
 {
-    push_count count = push_judge_count(asked, now.wall);
+    push_count count = push_policy_count(asked, now.wall);
     const push_zone *zone = push_zones_get(core->zones, asked->wishes ? asked->wishes->zone : "");
-    push_verdict verdict = push_judge_device(asked, &count, device, zone, core->conf.ttl, now.wall);
+    push_verdict verdict = push_policy_device(asked, &count, device, zone, core->conf.ttl, now.wall);
     if (verdict.verdict != SENT) {
         settle(core, ring, verdict.verdict, verdict.reason, verdict.until, now, out);
         return;
@@ -201,10 +201,10 @@ static bool order_ring(push_core *core, push_lane *lane, mesh_time now, push_ord
     mesh_arena_reset(core->arena);
     const Mesh__PushJob *asked = push_job_read(ring->job, core->arena)->push_job;
     const Mesh__PushDevice *device = asked->devices[ring - ring->job->rings];
-    push_count count = push_judge_count(asked, ring->judged_at);
+    push_count count = push_policy_count(asked, ring->judged_at);
     *order =
         (push_order){ ring, lane->sender.platform, lane->sender.name, lane->sender.renewed_at, device, { .badge = 0 } };
-    push_note_make(asked, &count, device, core->conf.previews, core->conf.ttl, ring->judged_at, &order->note);
+    push_payload_make(asked, &count, device, core->conf.previews, core->conf.ttl, ring->judged_at, &order->note);
     lane->sender.flying++;
     lane->sender.used_at = now.mono;
     return true;
@@ -291,8 +291,8 @@ static void judge(push_core *core, push_ring *ring, const push_reply *reply, mes
     facts->token_age = now.mono - reply->token_at;
     facts->ttl = ring->ends_at - now.wall;
     facts->wall = now.wall;
-    push_answer_read(reply, facts, meaning);
-    push_stat_answer(core->stat, lane->sender.platform, meaning->reason);
+    push_response_read(reply, facts, meaning);
+    push_metrics_answer(core->stat, lane->sender.platform, meaning->reason);
     tell_operator(lane, meaning);
     if (meaning->outcome != PUSH_ACCEPTED) {
         memcpy(lane->why, meaning->reason, sizeof lane->why);
@@ -373,5 +373,5 @@ void push_core_print_stats(const push_core *core, const char *node, mesh_buf *ou
         flying[sender->platform] += sender->flying;
         paused[sender->platform] += sender->paused_until > 0;
     }
-    push_stat_print(core->stat, node, core->n_jobs, flying, paused, out);
+    push_metrics_print(core->stat, node, core->n_jobs, flying, paused, out);
 }

@@ -1,18 +1,18 @@
 /* push/core.h: what a push node decides. It takes jobs from stores, says which requests are to be sent, is told their
  * answers, and answers the stores with what became of each device. Pure: no socket, no clock, no key.
  *
- *   PushJob -> push_core_job -> judged (push/judge.h); what may ring waits for its sender (push/sender.h)
+ *   PushJob -> push_core_job -> judged (push/policy.h); what may ring waits for its sender (push/sender.h)
  *           -> push_core_next: an order for push/gateway.c, which makes the request
- *           -> push_core_answered: judged (push/answer.h) -> PushFates, when all devices of the job have their fate
+ *           -> push_core_answered: judged (push/response.h) -> PushFates, when all devices of the job have their fate
  *
  * It keeps nothing. Whatever must be done later is given back as PUSH_HELD, and the store hands it out again with the
  * content of that moment. So this node's queue is short, and if the node dies the stores go on with another one. */
 #ifndef PUSH_CORE_H
 #define PUSH_CORE_H
 
-#include "mesh/out.h"
-#include "push/answer.h"
-#include "push/note.h"
+#include "mesh/msg/out.h"
+#include "push/payload.h"
+#include "push/response.h"
 #include "push/sender.h"
 
 #define PUSH_JOBS_MAX 10000  /* unanswered, of all stores; with more, a job is given back at once */
@@ -40,7 +40,7 @@ typedef struct push_order { /* a request to send; borrowed until the next call o
     const char *sender;             /* web: the origin */
     mesh_ms renewed_at;             /* of the sender */
     const Mesh__PushDevice *device; /* NULL: fetch an access token for Firebase */
-    push_note note;
+    push_payload note;
 } push_order;
 
 push_core *push_core_new(const push_core_conf *conf);

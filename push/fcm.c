@@ -96,7 +96,7 @@ const char *push_fcm_request(push_fcm *fcm, const push_order *order, bool dry, m
     if (n == 0 || n > PUSH_FCM_TOKEN_MAX) {
         return "its token is none of Firebase's";
     }
-    push_note note = order->note;
+    push_payload note = order->note;
     note.ttl = mesh_earlier(note.ttl, PUSH_FCM_TTL_MAX);
     request->token_at = fcm->access_at;
     mesh_buf_printf(&request->url, "%s/v1/projects/%s/messages:send", mesh_conf_str(fcm->conf, "push.fcm_url"),

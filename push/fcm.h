@@ -7,7 +7,7 @@
 #ifndef PUSH_FCM_H
 #define PUSH_FCM_H
 
-#include "mesh/conf.h"
+#include "mesh/conf/conf.h"
 #include "push/core.h"
 #include "push/http/http.h"
 

@@ -63,7 +63,7 @@ mesh_err push_gateway_new(mesh_loop *loop, const mesh_conf *conf, mesh_out *out,
 {
     push_gateway *gateway = mesh_alloc(sizeof *gateway);
     const char *why;
-    if (mesh_address_allow(mesh_conf_str(conf, "push.allow"), &gateway->allow) != MESH_OK) {
+    if (mesh_ip_filter_allow(mesh_conf_str(conf, "push.allow"), &gateway->allow) != MESH_OK) {
         mesh_log(MESH_ERROR, "push_not_started", "reason=%s", "push.allow must be addresses or ADDRESS/BITS");
         free(gateway);
         return MESH_MALFORMED;

@@ -4,9 +4,9 @@
 #ifndef PUSH_GATEWAY_H
 #define PUSH_GATEWAY_H
 
-#include "mesh/conf.h"
+#include "mesh/conf/conf.h"
 #include "mesh/loop.h"
-#include "mesh/out.h"
+#include "mesh/msg/out.h"
 #include "push/core.h"
 
 typedef struct push_gateway push_gateway;

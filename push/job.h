@@ -3,8 +3,8 @@
 #define PUSH_JOB_H
 
 #include "mesh/arena.h"
-#include "mesh/out.h"
-#include "push/answer.h"
+#include "mesh/msg/out.h"
+#include "push/response.h"
 
 typedef struct push_ring {  /* one device of a job, and what became of it */
     struct push_job *job;   /* NULL: the lane's own, for an access token */

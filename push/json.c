@@ -1,5 +1,5 @@
-/* Reads what push services answer, for push/answer.c, and writes the payloads of notifications, for push/apns.c, fcm.c
- * and web.c. */
+/* Reads what push services answer, for push/response.c, and writes the payloads of notifications, for push/apns.c,
+ * fcm.c and web.c. */
 #include "push/json.h"
 
 #include <assert.h>
@@ -130,14 +130,14 @@ static void print(json_t *root, mesh_buf *out)
 }
 
 /* Of what is shown: the title only if there is one. */
-static json_t *alert(const push_note *note)
+static json_t *alert(const push_payload *note)
 {
     return note->title[0] != '\0' ? json_pack("{s:s, s:s}", "title", note->title, "body", note->body)
                                   : json_pack("{s:s}", "body", note->body);
 }
 
 /* mutable-content: the app may fetch the messages and show more than is said here. */
-static json_t *aps(const push_note *note, json_t *shown)
+static json_t *aps(const push_payload *note, json_t *shown)
 {
     json_t *aps = json_pack("{s:i, s:s, s:i}", "badge", (int)note->badge, "sound", "default", "mutable-content", 1);
     if (shown) {
@@ -146,7 +146,7 @@ static json_t *aps(const push_note *note, json_t *shown)
     return aps;
 }
 
-void push_json_apns(const push_note *note, mesh_buf *out)
+void push_json_apns(const push_payload *note, mesh_buf *out)
 {
     print(note->silent
               ? json_pack("{s:{s:i}, s:b, s:i}", "aps", "content-available", 1, "read", 1, "badge", (int)note->badge)
@@ -155,7 +155,7 @@ void push_json_apns(const push_note *note, mesh_buf *out)
 }
 
 /* Of a message without a notification, which the app gets in the background. */
-static json_t *silent_message(const push_note *note, const char *ttl, const char *badge)
+static json_t *silent_message(const push_payload *note, const char *ttl, const char *badge)
 {
     return json_pack("{s:{s:s, s:s}, s:{s:s, s:s, s:s}, s:{s:{s:s, s:s, s:s}, s:{s:{s:i}}}}", "data", "read", "1",
                      "badge", badge, "android", "priority", "normal", "ttl", ttl, "collapse_key", note->tag, "apns",
@@ -163,7 +163,7 @@ static json_t *silent_message(const push_note *note, const char *ttl, const char
                      "payload", "aps", "content-available", 1);
 }
 
-static json_t *message_with(const push_note *note, const char *ttl, const char *badge)
+static json_t *message_with(const push_payload *note, const char *ttl, const char *badge)
 {
     json_t *android = json_pack("{s:s, s:s, s:s, s:{s:s, s:i}}", "priority", "high", "ttl", ttl, "collapse_key",
                                 note->tag, "notification", "tag", note->tag, "notification_count", (int)note->badge);
@@ -173,7 +173,7 @@ static json_t *message_with(const push_note *note, const char *ttl, const char *
                      badge, "android", android, "apns", apple);
 }
 
-void push_json_fcm(const push_note *note, const char *token, bool dry, mesh_buf *out)
+void push_json_fcm(const push_payload *note, const char *token, bool dry, mesh_buf *out)
 {
     char ttl[32], badge[16];
     snprintf(ttl, sizeof ttl, "%" PRId64 "s", note->ttl / 1000);
@@ -188,7 +188,7 @@ void push_json_fcm(const push_note *note, const char *token, bool dry, mesh_buf 
     print(root, out);
 }
 
-void push_json_web(const push_note *note, mesh_buf *out)
+void push_json_web(const push_payload *note, mesh_buf *out)
 {
     json_t *root = alert(note);
     json_object_set_new(root, "tag", json_string(note->tag));

@@ -6,7 +6,7 @@
 
 #include "mesh/buf.h"
 #include "mesh/err.h"
-#include "push/note.h"
+#include "push/payload.h"
 
 #define PUSH_JSON_WORD 64 /* bytes of a code or field name that are read */
 
@@ -33,8 +33,8 @@ void push_json_account_fini(push_json_account *account);
 
 /* Append the payload: for APNs, for FCM HTTP v1 (token: of the device; dry: nobody is rung), for the service worker of
  * a page or an app with UnifiedPush. */
-void push_json_apns(const push_note *note, mesh_buf *out);
-void push_json_fcm(const push_note *note, const char *token, bool dry, mesh_buf *out);
-void push_json_web(const push_note *note, mesh_buf *out);
+void push_json_apns(const push_payload *note, mesh_buf *out);
+void push_json_fcm(const push_payload *note, const char *token, bool dry, mesh_buf *out);
+void push_json_web(const push_payload *note, mesh_buf *out);
 
 #endif

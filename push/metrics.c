@@ -1,5 +1,5 @@
 /* Counts for push/core.c, and prints the counts for the node's metrics page. */
-#include "push/stat.h"
+#include "push/metrics.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -14,7 +14,7 @@ typedef struct answer {
     uint64_t n;
 } answer;
 
-struct push_stat {
+struct push_metrics {
     uint64_t fates[MESH__PUSH_VERDICT__PUSH_REMOVED + 1];
     size_t n_answers;
     answer answers[PUSH_ANSWERS_MAX];
@@ -23,23 +23,23 @@ struct push_stat {
 static const char *const platforms[PUSH_PLATFORMS] = { "none", "apns", "fcm", "web" };
 static const char *const fates[] = { "none", "sent", "held", "dropped", "removed" };
 
-push_stat *push_stat_new(void)
+push_metrics *push_metrics_new(void)
 {
-    return mesh_alloc(sizeof(push_stat));
+    return mesh_alloc(sizeof(push_metrics));
 }
 
-void push_stat_destroy(push_stat **stat_p)
+void push_metrics_destroy(push_metrics **stat_p)
 {
     free(*stat_p);
     *stat_p = NULL;
 }
 
-void push_stat_fate(push_stat *stat, Mesh__PushVerdict verdict)
+void push_metrics_fate(push_metrics *stat, Mesh__PushVerdict verdict)
 {
     stat->fates[verdict]++;
 }
 
-void push_stat_answer(push_stat *stat, Mesh__PushPlatform platform, const char *text)
+void push_metrics_answer(push_metrics *stat, Mesh__PushPlatform platform, const char *text)
 {
     answer *found = NULL;
     for (size_t i = 0; i < stat->n_answers && !found; i++) {
@@ -78,8 +78,8 @@ static void print_label(const char *text, mesh_buf *out)
     }
 }
 
-void push_stat_print(const push_stat *stat, const char *node, size_t jobs, const size_t *flying, const size_t *paused,
-                     mesh_buf *out)
+void push_metrics_print(const push_metrics *stat, const char *node, size_t jobs, const size_t *flying,
+                        const size_t *paused, mesh_buf *out)
 {
     print_head("parley_push_jobs", "Jobs of stores that wait for their answer.", "gauge", out);
     mesh_buf_printf(out, "parley_push_jobs{node=\"%s\"} %zu\n", node, jobs);

@@ -1,5 +1,5 @@
 /* Writes notifications for push/core.c; push/json.c makes a payload for each service of them. */
-#include "push/note.h"
+#include "push/payload.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -10,7 +10,7 @@
 #include "mesh/utf8.h"
 #include "push/text.h"
 
-void push_note_hash(const char *device, const char *id, char out[PUSH_NOTE_HASH + 1])
+void push_payload_hash(const char *device, const char *id, char out[PUSH_PAYLOAD_HASH + 1])
 {
     uint8_t hash[crypto_hash_sha256_BYTES];
     crypto_hash_sha256_state state;
@@ -18,7 +18,7 @@ void push_note_hash(const char *device, const char *id, char out[PUSH_NOTE_HASH 
     crypto_hash_sha256_update(&state, (const uint8_t *)device, strlen(device) + 1);
     crypto_hash_sha256_update(&state, (const uint8_t *)id, strlen(id));
     crypto_hash_sha256_final(&state, hash);
-    sodium_bin2hex(out, PUSH_NOTE_HASH + 1, hash, PUSH_NOTE_HASH / 2);
+    sodium_bin2hex(out, PUSH_PAYLOAD_HASH + 1, hash, PUSH_PAYLOAD_HASH / 2);
 }
 
 /* Append text to out, which has room for max bytes, on one line and cut between characters. */
@@ -45,21 +45,21 @@ static bool shows(const Mesh__PushChat *chat, mesh_ms wall)
            mesh_utf8_valid(entry->body.data, entry->body.len, NULL);
 }
 
-static void preview(const Mesh__PushChat *chat, push_note *note)
+static void preview(const Mesh__PushChat *chat, push_payload *note)
 {
     const Mesh__Entry *entry = chat->last;
     const char *sender = entry->sender_name[0] != '\0' ? entry->sender_name : mesh_qid_bare(entry->sender);
     bool group = chat->kind == MESH__CHAT_KIND__CHAT_GROUP && chat->name[0] != '\0';
     const char *title = group ? chat->name : sender;
-    put_text(note->title, PUSH_NOTE_TITLE_MAX, title, strlen(title));
+    put_text(note->title, PUSH_PAYLOAD_TITLE_MAX, title, strlen(title));
     if (group) {
-        put_text(note->body, PUSH_NOTE_BODY_MAX, sender, strlen(sender));
-        put_text(note->body, PUSH_NOTE_BODY_MAX, ": ", 2);
+        put_text(note->body, PUSH_PAYLOAD_BODY_MAX, sender, strlen(sender));
+        put_text(note->body, PUSH_PAYLOAD_BODY_MAX, ": ", 2);
     }
-    put_text(note->body, PUSH_NOTE_BODY_MAX, (const char *)entry->body.data, entry->body.len);
+    put_text(note->body, PUSH_PAYLOAD_BODY_MAX, (const char *)entry->body.data, entry->body.len);
 }
 
-static void count_text(const Mesh__PushJob *job, const push_count *count, push_note *note)
+static void count_text(const Mesh__PushJob *job, const push_count *count, push_payload *note)
 {
     push_text_kind kind = count->chats == 1 ? PUSH_TEXT_MANY : PUSH_TEXT_CHATS;
     if (count->messages <= 1) {
@@ -69,18 +69,18 @@ static void count_text(const Mesh__PushJob *job, const push_count *count, push_n
                     sizeof note->body);
 }
 
-void push_note_make(const Mesh__PushJob *job, const push_count *count, const Mesh__PushDevice *device, bool previews,
-                    mesh_ms ttl, mesh_ms wall, push_note *note)
+void push_payload_make(const Mesh__PushJob *job, const push_count *count, const Mesh__PushDevice *device, bool previews,
+                       mesh_ms ttl, mesh_ms wall, push_payload *note)
 {
-    *note = (push_note){ .badge = job->badge, .ttl = mesh_later(count->newest + ttl - wall, 0) };
-    push_note_hash(device->device, mesh_qid_bare(job->user), note->tag);
+    *note = (push_payload){ .badge = job->badge, .ttl = mesh_later(count->newest + ttl - wall, 0) };
+    push_payload_hash(device->device, mesh_qid_bare(job->user), note->tag);
     if (job->clear) {
         note->silent = true;
-        note->ttl = mesh_earlier(ttl, PUSH_NOTE_SILENT_MS);
+        note->ttl = mesh_earlier(ttl, PUSH_PAYLOAD_SILENT_MS);
         return;
     }
     if (count->last) {
-        push_note_hash(device->device, mesh_qid_bare(count->last->chat), note->chat);
+        push_payload_hash(device->device, mesh_qid_bare(count->last->chat), note->chat);
     }
     if (count->last && previews && job->wishes && job->wishes->previews && shows(count->last, wall)) {
         preview(count->last, note);

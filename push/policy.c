@@ -1,5 +1,5 @@
 /* Judges the devices of a job for push/core.c, which sends what may ring, and answers the store for the rest. */
-#include "push/judge.h"
+#include "push/policy.h"
 
 #include "mesh/num.h"
 
@@ -16,7 +16,7 @@ static mesh_ms sent_at(const Mesh__PushJob *job, const Mesh__PushChat *chat)
     return (mesh_ms)(chat->last && chat->last->ts_ms > 0 ? chat->last->ts_ms : job->oldest_ms);
 }
 
-push_count push_judge_count(const Mesh__PushJob *job, mesh_ms wall)
+push_count push_policy_count(const Mesh__PushJob *job, mesh_ms wall)
 {
     push_count count = { 0 };
     for (size_t i = 0; i < job->n_chats; i++) {
@@ -61,7 +61,7 @@ static uint32_t quiet_minutes(const Mesh__PushWishes *wishes, uint32_t minute)
     return longest;
 }
 
-mesh_ms push_judge_quiet_until(const Mesh__PushWishes *wishes, const push_zone *zone, mesh_ms wall)
+mesh_ms push_policy_quiet_until(const Mesh__PushWishes *wishes, const push_zone *zone, mesh_ms wall)
 {
     mesh_ms at = wall;
     uint32_t minutes;
@@ -81,8 +81,8 @@ static mesh_ms next_ring(const Mesh__PushDevice *device)
     return (mesh_ms)device->rang_ms + (device->unseen >= PUSH_IGNORED ? PUSH_IGNORED_MS : PUSH_RING_MS);
 }
 
-push_verdict push_judge_device(const Mesh__PushJob *job, const push_count *count, const Mesh__PushDevice *device,
-                               const push_zone *zone, mesh_ms ttl, mesh_ms wall)
+push_verdict push_policy_device(const Mesh__PushJob *job, const push_count *count, const Mesh__PushDevice *device,
+                                const push_zone *zone, mesh_ms ttl, mesh_ms wall)
 {
     if (job->test || job->clear) { /* the operator waits for it; or it makes no sound */
         return (push_verdict){ MESH__PUSH_VERDICT__PUSH_SENT, "", 0 };
@@ -93,7 +93,7 @@ push_verdict push_judge_device(const Mesh__PushJob *job, const push_count *count
     if (count->newest + ttl <= wall) {
         return (push_verdict){ MESH__PUSH_VERDICT__PUSH_DROPPED, "too old", 0 };
     }
-    mesh_ms quiet = job->wishes ? push_judge_quiet_until(job->wishes, zone, wall) : 0;
+    mesh_ms quiet = job->wishes ? push_policy_quiet_until(job->wishes, zone, wall) : 0;
     if (quiet > 0) {
         return (push_verdict){ MESH__PUSH_VERDICT__PUSH_HELD, "quiet hours", quiet };
     }

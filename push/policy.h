@@ -1,4 +1,4 @@
-/* push/judge.h: decides what becomes of a PushJob, device by device: ring now, hold it until later, or drop it, each
+/* push/policy.h: decides what becomes of a PushJob, device by device: ring now, hold it until later, or drop it, each
  * with a reason. Pure: the job and the time in, a verdict out.
  *
  *   which chats ring   a muted chat does not, except for messages that mention the user
@@ -6,8 +6,8 @@
  *   quiet hours        held until they end; the store then hands out one job for all that has come
  *   too often          a device rings once in PUSH_RING_MS, and once in PUSH_IGNORED_MS when nobody has looked at
  *                      the last PUSH_IGNORED notifications; held until then */
-#ifndef PUSH_JUDGE_H
-#define PUSH_JUDGE_H
+#ifndef PUSH_POLICY_H
+#define PUSH_POLICY_H
 
 #include "mesh.pb-c.h"
 #include "mesh/clock.h"
@@ -33,11 +33,11 @@ typedef struct push_verdict {
     mesh_ms until;             /* PUSH_HELD: wall time */
 } push_verdict;
 
-push_count push_judge_count(const Mesh__PushJob *job, mesh_ms wall);
+push_count push_policy_count(const Mesh__PushJob *job, mesh_ms wall);
 /* zone: of the user, NULL is UTC. ttl: in ms. */
-push_verdict push_judge_device(const Mesh__PushJob *job, const push_count *count, const Mesh__PushDevice *device,
-                               const push_zone *zone, mesh_ms ttl, mesh_ms wall);
+push_verdict push_policy_device(const Mesh__PushJob *job, const push_count *count, const Mesh__PushDevice *device,
+                                const push_zone *zone, mesh_ms ttl, mesh_ms wall);
 /* When the quiet hours end that hold at this time; 0: there are none now. */
-mesh_ms push_judge_quiet_until(const Mesh__PushWishes *wishes, const push_zone *zone, mesh_ms wall);
+mesh_ms push_policy_quiet_until(const Mesh__PushWishes *wishes, const push_zone *zone, mesh_ms wall);
 
 #endif

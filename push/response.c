@@ -1,6 +1,6 @@
 /* Judges answers for push/core.c. The table says what a service means; below it stand the few cases that need more than
  * the answer itself. */
-#include "push/answer.h"
+#include "push/response.h"
 
 #include <limits.h>
 #include <stdio.h>
@@ -240,7 +240,7 @@ static bool is_trouble(const push_reply *reply)
     return reply->trouble == PUSH_UNREACHABLE || reply->trouble == PUSH_TIMEOUT || reply->trouble == PUSH_CUT;
 }
 
-void push_answer_read(const push_reply *reply, const push_facts *facts, push_meaning *meaning)
+void push_response_read(const push_reply *reply, const push_facts *facts, push_meaning *meaning)
 {
     push_json_answer body;
     push_json_read_answer(reply->body, &body);

@@ -1,13 +1,13 @@
-/* push/answer.h: what the answer of a push service means for the notification, for the registration and for all others
- * that go to the same service. Pure, and one table (push/answer.c).
+/* push/response.h: what the answer of a push service means for the notification, for the registration and for all
+ * others that go to the same service. Pure, and one table (push/response.c).
  *
  * A registration is removed only by a clear word about this very registration. What could as well be a fault of ours (a
  * wrong key, environment or project) removes it only while the service accepts others.
  *
  * Sources: the services' documentation; RFC 8030 (web push), RFC 8292 (VAPID), RFC 9110 10.2.3 (Retry-After).
  * tests/data/push_answers.json has the known answers, each with its source. */
-#ifndef PUSH_ANSWER_H
-#define PUSH_ANSWER_H
+#ifndef PUSH_RESPONSE_H
+#define PUSH_RESPONSE_H
 
 #include <stdbool.h>
 
@@ -59,6 +59,6 @@ typedef struct push_meaning {
     char reason[PUSH_REASON_MAX + 1];
 } push_meaning;
 
-void push_answer_read(const push_reply *reply, const push_facts *facts, push_meaning *meaning);
+void push_response_read(const push_reply *reply, const push_facts *facts, push_meaning *meaning);
 
 #endif

@@ -13,7 +13,7 @@
 #ifndef PUSH_SENDER_H
 #define PUSH_SENDER_H
 
-#include "push/answer.h"
+#include "push/response.h"
 
 #define PUSH_SENDER_NAME_MAX 160 /* bytes of an origin */
 #define PUSH_SENDERS_MAX 512     /* with more, the one that was idle for longest is forgotten */

@@ -5,13 +5,13 @@
 #include <inttypes.h>
 
 #include "mesh/fault.h"
-#include "mesh/link.h"
+#include "mesh/link/link.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
 #include "mesh/rand.h"
 #include "mesh/version.h"
 #include "push/gateway.h"
-#include "push/hook.h"
+#include "push/webhook.h"
 
 typedef struct serve {
     const mesh_conf *conf;

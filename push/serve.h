@@ -2,8 +2,8 @@
 #ifndef PUSH_SERVE_H
 #define PUSH_SERVE_H
 
-#include "mesh/admin.h"
-#include "mesh/conf.h"
+#include "mesh/admin/admin.h"
+#include "mesh/conf/conf.h"
 
 #define PUSH_STOP_MS 10000 /* so long a node that stops waits for the answers to what is under way */
 

@@ -1,4 +1,4 @@
-/* Words notifications for push/note.c. */
+/* Words notifications for push/payload.c. */
 #include "push/text.h"
 
 #include <ctype.h>

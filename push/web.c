@@ -121,7 +121,7 @@ static const char *get_token(push_web *web, const char *origin, const push_web_k
 
 /* ---- requests ---- */
 
-static mesh_err seal(const Mesh__PushTarget *target, const push_note *note, mesh_buf *out)
+static mesh_err seal(const Mesh__PushTarget *target, const push_payload *note, mesh_buf *out)
 {
     mesh_buf text = { 0 };
     uint8_t salt[PUSH_SALT];

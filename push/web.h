@@ -5,7 +5,7 @@
 #ifndef PUSH_WEB_H
 #define PUSH_WEB_H
 
-#include "mesh/conf.h"
+#include "mesh/conf/conf.h"
 #include "push/core.h"
 #include "push/http/http.h"
 #include "push/web_keys.h"

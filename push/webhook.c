@@ -1,14 +1,14 @@
-/* push/hook.c: calls the app's backend. push/serve.c brings the jobs, push/http/http.c sends the requests, and the
+/* push/webhook.c: calls the app's backend. push/serve.c brings the jobs, push/http/http.c sends the requests, and the
  * answers go back to the store that sent the job. */
-#include "push/hook.h"
+#include "push/webhook.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "mesh/alloc.h"
-#include "push/http/hook_json.h"
-#include "push/http/hook_request.h"
+#include "push/http/webhook_json.h"
+#include "push/http/webhook_request.h"
 
 typedef struct call {
     struct call *next, **link;
@@ -64,7 +64,7 @@ static void on_done(void *arg, void *ticket, const push_reply *reply)
 static size_t find(const mesh_conf *conf, const char *name)
 {
     size_t i = 0;
-    while (i < mesh_conf_hooks(conf) && strcmp(mesh_conf_hook(conf, i)->name, name) != 0) {
+    while (i < mesh_conf_webhooks(conf) && strcmp(mesh_conf_hook(conf, i)->name, name) != 0) {
         i++;
     }
     return i;
@@ -74,18 +74,18 @@ static size_t find(const mesh_conf *conf, const char *name)
 static const char *make_request(push_hooks *hooks, size_t i, const Mesh__HookJob *job, mesh_time now)
 {
     push_request_clear(&hooks->request);
-    push_hook_json(job, &hooks->request.body);
-    return push_hook_request(mesh_conf_hook(hooks->conf, i), &hooks->secrets[i], now, &hooks->request);
+    push_webhook_json(job, &hooks->request.body);
+    return push_webhook_request(mesh_conf_hook(hooks->conf, i), &hooks->secrets[i], now, &hooks->request);
 }
 
 void push_hooks_job(push_hooks *hooks, mesh_peer from, const Mesh__Msg *msg, mesh_time now)
 {
     const Mesh__HookJob *job = msg->hook_job;
     size_t i = find(hooks->conf, job->hook);
-    const char *why = hooks->n >= PUSH_HOOKS_MAX          ? "the push node is busy"
-                      : i == mesh_conf_hooks(hooks->conf) ? "the push node has a config without it"
-                      : strlen(job->chat) > MESH_QID_MAX  ? "malformed"
-                                                          : make_request(hooks, i, job, now);
+    const char *why = hooks->n >= PUSH_HOOKS_MAX             ? "the push node is busy"
+                      : i == mesh_conf_webhooks(hooks->conf) ? "the push node has a config without it"
+                      : strlen(job->chat) > MESH_QID_MAX     ? "malformed"
+                                                             : make_request(hooks, i, job, now);
     if (why != NULL) {
         answer(hooks, from, msg->corr, job->chat, false, false, why);
         return;
@@ -106,7 +106,7 @@ void push_hooks_job(push_hooks *hooks, mesh_peer from, const Mesh__Msg *msg, mes
 mesh_err push_hooks_new(mesh_loop *loop, const mesh_conf *conf, mesh_out *out, push_hooks **hooks_p)
 {
     push_hooks *hooks = mesh_alloc(sizeof *hooks);
-    if (mesh_address_allow(mesh_conf_str(conf, "push.allow"), &hooks->allow) != MESH_OK) {
+    if (mesh_ip_filter_allow(mesh_conf_str(conf, "push.allow"), &hooks->allow) != MESH_OK) {
         free(hooks);
         return MESH_MALFORMED;
     }
@@ -117,7 +117,7 @@ mesh_err push_hooks_new(mesh_loop *loop, const mesh_conf *conf, mesh_out *out, p
     hooks->conf = conf;
     hooks->out = out;
     hooks->http = push_http_new(loop, &http, on_done, hooks);
-    for (size_t i = 0; i < mesh_conf_hooks(conf); i++) {
+    for (size_t i = 0; i < mesh_conf_webhooks(conf); i++) {
         push_hook_check_file(mesh_conf_hook(conf, i));
     }
     *hooks_p = hooks;

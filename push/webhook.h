@@ -1,16 +1,16 @@
-/* push/hook.h: calls the app's backend for the stores: a POST for each HookJob, signed, to the URL that the config has
- * for the hook (docs/hooks.md). It keeps nothing: the store waits for the answer, and gives the job to another push
+/* push/webhook.h: calls the app's backend for the stores: a POST for each HookJob, signed, to the URL that the config
+ * has for the hook (docs/hooks.md). It keeps nothing: the store waits for the answer, and gives the job to another push
  * node if none comes.
  *
  * The guard for addresses is that of push/http/http.h: what is not public must stand in push.allow.
  *
  * Source: Standard Webhooks 1.0.0 (headers and signature). */
-#ifndef PUSH_HOOK_H
-#define PUSH_HOOK_H
+#ifndef PUSH_WEBHOOK_H
+#define PUSH_WEBHOOK_H
 
-#include "mesh/conf.h"
+#include "mesh/conf/conf.h"
 #include "mesh/loop.h"
-#include "mesh/out.h"
+#include "mesh/msg/out.h"
 
 #define PUSH_HOOKS_MAX 1000       /* calls under way; with more, a job is given back */
 #define PUSH_HOOKS_CONNECTIONS 16 /* to one host */

@@ -1,4 +1,4 @@
-/* Tells push/judge.c a user's own time: reads zone files, and keeps those that were read.
+/* Tells push/policy.c a user's own time: reads zone files, and keeps those that were read.
  *
  * A file has two blocks, the first for readers of 32-bit times; only the second is read. Where its transitions end, the
  * rule behind it goes on: push/zone_rule.c. */

@@ -2,8 +2,8 @@
  * router/core.c with what edges and stores say. Acks are cumulative, so at most one per session is on its way. */
 #include "router/ack.h"
 
-#include "router/ask.h"
 #include "router/session.h"
+#include "router/upstream.h"
 
 /* The ack of everything that the session's device has confirmed. */
 static Mesh__InboxAck ack_of(const router_session *s)
@@ -27,13 +27,13 @@ void router_ack_next(const mesh_turn *turn, router_core *core, router_session *s
     Mesh__InboxAck ack = ack_of(s);
     MESH_MSG(msg, INBOX_ACK, inbox_ack, &ack);
     msg.key = s->user->qid;
-    router_request *req = router_ask_store(turn, core, ROUTER_ACK, &msg, MESH_NO_PEER);
+    router_request *req = router_upstream_store(turn, core, ROUTER_ACK, &msg, MESH_NO_PEER);
     if (req) {
         req->session = s->id;
         s->ack_flying = true;
         s->ack_sent = s->acked;
         s->looked = false;
-    } /* else the next ack or the next round of router/heads.c carries it */
+    } /* else the next ack or the next round of router/inbox_heads.c carries it */
 }
 
 void router_ack_take(const mesh_turn *turn, router_core *core, const Mesh__Msg *msg)
@@ -60,8 +60,8 @@ void router_ack_done(const mesh_turn *turn, router_core *core, const router_requ
     }
     s->ack_flying = false;
     if (answer->body_case != MESH__MSG__BODY_DONE) {
-        s->ack_sent = 0; /* sent again with the next ack or round of router/heads.c: a store in trouble is not asked
-                            again at once */
+        s->ack_sent = 0; /* sent again with the next ack or round of router/inbox_heads.c: a store in trouble is not
+                            asked again at once */
         return;
     }
     router_ack_next(turn, core, s);
@@ -69,7 +69,7 @@ void router_ack_done(const mesh_turn *turn, router_core *core, const router_requ
 
 void router_ack_last(const mesh_turn *turn, router_core *core, const router_session *s)
 {
-    mesh_peer store = router_ask_store_of(core, s->user->qid);
+    mesh_peer store = router_upstream_store_of(core, s->user->qid);
     if (s->acked <= s->ack_sent || store == MESH_NO_PEER) {
         return;
     }

@@ -5,10 +5,10 @@
 
 #include "mesh/alloc.h"
 #include "router/ack.h"
-#include "router/ask.h"
 #include "router/chats.h"
 #include "router/presence.h"
 #include "router/session.h"
+#include "router/upstream.h"
 
 static void replace(const mesh_turn *turn, router_core *core, router_session *s)
 {
@@ -181,7 +181,7 @@ static void refuse(const mesh_turn *turn, router_core *core, mesh_peer from, con
     if (s && is_user(s, msg->attach->user)) {
         router_session_forget(core, s);
     }
-    router_ask_fault(turn, core, from, msg->corr, msg->trace, code);
+    router_upstream_fault(turn, core, from, msg->corr, msg->trace, code);
 }
 
 /* Is this a repetition of an attach that the store has not answered yet? Then the answer on its way goes to the
@@ -210,7 +210,7 @@ static bool owns(const router_core *core, const char *user_qid)
 
 static void ask_store(const mesh_turn *turn, router_core *core, router_session *s, const Mesh__Msg *msg, mesh_peer from)
 {
-    router_request *req = router_ask_store(turn, core, ROUTER_ATTACH, msg, from);
+    router_request *req = router_upstream_store(turn, core, ROUTER_ATTACH, msg, from);
     if (!req) {
         router_session_release(core, s);
         return;
@@ -238,7 +238,7 @@ static void attach_session(const mesh_turn *turn, router_core *core, mesh_peer f
     router_session *s = session_for(core, from, attach);
     if (!s) {
         mesh_stats_add(core->stats, ROUTER_STAT_BUSY, 1);
-        router_ask_fault(turn, core, from, msg->corr, msg->trace, FAULT_BUSY);
+        router_upstream_fault(turn, core, from, msg->corr, msg->trace, FAULT_BUSY);
         return;
     }
     s->acked = attach->fresh ? attach->after : mesh_min(attach->acked, attach->after);
@@ -261,10 +261,10 @@ void router_attach_ask(const mesh_turn *turn, router_core *core, mesh_peer from,
     const Mesh__Attach *attach = msg->attach;
     if (!mesh_id_valid(attach->device) || strcmp(attach->user, msg->key) != 0 || attach->session == 0) {
         mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
-        router_ask_fault(turn, core, from, msg->corr, msg->trace, FAULT_MALFORMED);
+        router_upstream_fault(turn, core, from, msg->corr, msg->trace, FAULT_MALFORMED);
     } else if (!owns(core, attach->user)) {
         mesh_stats_add(core->stats, ROUTER_STAT_NOT_OWNER, 1);
-        router_ask_fault(turn, core, from, msg->corr, msg->trace, FAULT_NOT_OWNER);
+        router_upstream_fault(turn, core, from, msg->corr, msg->trace, FAULT_NOT_OWNER);
     } else if (!is_repeated(core, from, msg)) {
         attach_session(turn, core, from, msg);
     }
@@ -293,7 +293,7 @@ void router_attach_done(const mesh_turn *turn, router_core *core, router_request
     }
     if (answer->body_case != MESH__MSG__BODY_ATTACHED) {
         router_session_release(core, s);
-        router_ask_answer(turn, core, req, answer);
+        router_upstream_answer(turn, core, req, answer);
         return;
     }
     mesh_stats_add(core->stats, ROUTER_STAT_ATTACHES, 1);
@@ -324,11 +324,11 @@ void router_attach_revoke(const mesh_turn *turn, router_core *core, mesh_peer fr
 {
     if (!mesh_qid_valid(msg->revoke->user) || strcmp(msg->revoke->user, msg->key) != 0) {
         mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
-        router_ask_fault(turn, core, from, msg->corr, msg->trace, FAULT_MALFORMED);
+        router_upstream_fault(turn, core, from, msg->corr, msg->trace, FAULT_MALFORMED);
     } else if (!owns(core, msg->revoke->user)) {
-        router_ask_fault(turn, core, from, msg->corr, msg->trace, FAULT_NOT_OWNER);
+        router_upstream_fault(turn, core, from, msg->corr, msg->trace, FAULT_NOT_OWNER);
     } else {
-        router_request *req = router_ask_store(turn, core, ROUTER_REVOKE, msg, from);
+        router_request *req = router_upstream_store(turn, core, ROUTER_REVOKE, msg, from);
         if (req) {
             req->held = (uint8_t *)mesh_strdup(msg->revoke->user);
         }
@@ -344,5 +344,5 @@ void router_attach_revoked(const mesh_turn *turn, router_core *core, const route
         next = s->sibling;
         router_session_close(turn, core, s, FAULT_BUSY);
     }
-    router_ask_answer(turn, core, req, answer);
+    router_upstream_answer(turn, core, req, answer);
 }

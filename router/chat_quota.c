@@ -1,14 +1,15 @@
-/* router/room.c: asks the stores of people who are to come into a new chat whether they may have one more. Before that,
- * the store of who begins it counts what router/day.c says. Called by router/answer.c with the answers of stores. */
-#include "router/room.h"
+/* router/chat_quota.c: asks the stores of people who are to come into a new chat whether they may have one more. Before
+ * that, the store of who begins it counts what router/daily_quota.c says. Called by router/response.c with the answers
+ * of stores. */
+#include "router/chat_quota.h"
 
 #include <assert.h>
 
 #include "mesh/alloc.h"
-#include "router/ask.h"
-#include "router/day.h"
+#include "router/daily_quota.h"
+#include "router/upstream.h"
 
-Mesh__Msg router_room_mark(const router_core *core, const Mesh__Msg *msg)
+Mesh__Msg router_chat_quota_mark(const router_core *core, const Mesh__Msg *msg)
 {
     Mesh__Msg marked = *msg;
     const Mesh__Send *send = msg->body_case == MESH__MSG__BODY_SEND          ? msg->send
@@ -23,7 +24,7 @@ Mesh__Msg router_room_mark(const router_core *core, const Mesh__Msg *msg)
     return marked;
 }
 
-bool router_room_is_asked(const Mesh__Msg *answer)
+bool router_chat_quota_is_asked(const Mesh__Msg *answer)
 {
     return answer->body_case == MESH__MSG__BODY_FAULT && answer->fault->code == FAULT_ASK_ROOM;
 }
@@ -71,7 +72,7 @@ static void ask(const mesh_turn *turn, router_core *core, mesh_peer from, const 
     question->corr = request->corr;
     question->trace = request->trace;
     question->ttl_ms = request->ttl_ms;
-    router_request *req = router_ask_store(turn, core, ROUTER_ROOM, question, from);
+    router_request *req = router_upstream_store(turn, core, ROUTER_ROOM, question, from);
     if (req != NULL) {
         hold(req, request, rest);
     }
@@ -131,7 +132,7 @@ static Mesh__Msg *refused_request(const mesh_turn *turn, const router_request *r
     Mesh__Msg *request = (Mesh__Msg *)message;
     Mesh__Room *room = mesh_arena_alloc(turn->arena, sizeof *room);
     mesh__room__init(room);
-    room->by = (char *)(uintptr_t)router_day_user(request);
+    room->by = (char *)(uintptr_t)router_daily_quota_user(request);
     room->group = is_group(request);
     room->known = request->known;
     room->users = fault->users;
@@ -141,13 +142,13 @@ static Mesh__Msg *refused_request(const mesh_turn *turn, const router_request *r
     return request;
 }
 
-const Mesh__Msg *router_room_next(const mesh_turn *turn, router_core *core, const router_request *req,
-                                  const Mesh__Msg *answer)
+const Mesh__Msg *router_chat_quota_next(const mesh_turn *turn, router_core *core, const router_request *req,
+                                        const Mesh__Msg *answer)
 {
     const Mesh__Room *open = NULL;
     bool begins = req->kind != ROUTER_ROOM;
     if (!begins && !agrees(answer)) {
-        router_ask_answer(turn, core, req, answer);
+        router_upstream_answer(turn, core, req, answer);
         return NULL;
     }
     Mesh__Msg *request =
@@ -155,11 +156,11 @@ const Mesh__Msg *router_room_next(const mesh_turn *turn, router_core *core, cons
     Mesh__Spend spend = MESH__SPEND__INIT;
     if (request == NULL || (begins && (!all_valid(open) || (open->n_users == 0 && request->begin == NULL)))) {
         mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
-        router_ask_fault(turn, core, req->from, req->from_corr, req->trace, FAULT_UNAVAILABLE);
+        router_upstream_fault(turn, core, req->from, req->from_corr, req->trace, FAULT_UNAVAILABLE);
         return NULL;
     }
     request->ttl_ms = (uint32_t)mesh_later(req->deadline - turn->now.mono, 1);
-    if (router_day_next(core, request, &spend)) {
+    if (router_daily_quota_next(core, request, &spend)) {
         ask_count(turn, core, req->from, request, open, &spend);
         return NULL;
     }

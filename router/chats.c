@@ -11,9 +11,9 @@
 #include <assert.h>
 
 #include "mesh/alloc.h"
-#include "mesh/chat_list.h"
-#include "router/ask.h"
+#include "mesh/msg/chat_list.h"
 #include "router/session.h"
+#include "router/upstream.h"
 
 #define CHATS_RESYNC 50
 
@@ -21,7 +21,7 @@
 static router_request *ask_rows(const mesh_turn *turn, router_core *core, Mesh__Msg *msg, mesh_peer from)
 {
     msg->key = msg->user_chats->user;
-    router_request *req = router_ask_store(turn, core, ROUTER_CHATS_ROWS, msg, from);
+    router_request *req = router_upstream_store(turn, core, ROUTER_CHATS_ROWS, msg, from);
     if (req) {
         req->held_size = strlen(msg->key) + 1;
         req->held = mesh_memdup(msg->key, req->held_size);
@@ -34,7 +34,7 @@ void router_chats_ask(const mesh_turn *turn, router_core *core, mesh_peer from, 
     const Mesh__Chats *chats = msg->chats;
     if (strcmp(chats->user, msg->key) != 0) {
         mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
-        router_ask_fault(turn, core, from, msg->corr, msg->trace, FAULT_MALFORMED);
+        router_upstream_fault(turn, core, from, msg->corr, msg->trace, FAULT_MALFORMED);
         return;
     }
     Mesh__UserChats rows = MESH__USER_CHATS__INIT;
@@ -73,12 +73,12 @@ static void done(const mesh_turn *turn, router_core *core, router_request *req, 
         return;
     }
     MESH_MSG(msg, CHAT_LIST, chat_list, list);
-    router_ask_answer(turn, core, req, &msg);
+    router_upstream_answer(turn, core, req, &msg);
 }
 
 static void failed(const mesh_turn *turn, router_core *core, router_request *req, const Mesh__Msg *answer)
 {
-    router_ask_answer(turn, core, req, answer);
+    router_upstream_answer(turn, core, req, answer);
     if (req->session) {
         router_session_not_synced(core, req);
     }
@@ -209,7 +209,7 @@ static void ask_part(const mesh_turn *turn, router_core *core, router_request *l
     msg.trace = list->trace;
     msg.ttl_ms = (uint32_t)mesh_later(list->deadline - turn->now.mono, 1);
     msg.key = part->chats[0]->chat;
-    if (!router_ask_store(turn, core, ROUTER_CHATS_HEADS, &msg, MESH_NO_PEER)) {
+    if (!router_upstream_store(turn, core, ROUTER_CHATS_HEADS, &msg, MESH_NO_PEER)) {
         add_summaries(turn, core, list, part, unavailable(turn, core, part));
     }
 }
@@ -244,7 +244,7 @@ static void begin_list(const mesh_turn *turn, router_core *core, const router_re
                                                turn->now.mono + list_wait(core, req, turn->now), 0);
     if (!list) {
         mesh_stats_add(core->stats, ROUTER_STAT_BUSY, 1);
-        router_ask_fault(turn, core, req->from, req->from_corr, req->trace, FAULT_BUSY);
+        router_upstream_fault(turn, core, req->from, req->from_corr, req->trace, FAULT_BUSY);
         router_session_not_synced(core, req);
         return;
     }

@@ -4,8 +4,8 @@
 #ifndef ROUTER_COMMAND_H
 #define ROUTER_COMMAND_H
 
-#include "mesh/conf.h"
-#include "mesh/out.h"
+#include "mesh/conf/conf.h"
+#include "mesh/msg/out.h"
 
 #define ROUTER_COMMANDS_MAX 256 /* without an answer from their edge; one more: the oldest gets none */
 

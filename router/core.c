@@ -1,7 +1,7 @@
 /* Receives every message and event of the router from its shell (router/serve.c), and calls the file that handles it.
  *
- * A chat request is remembered, forwarded to the leader of its shard (router/ask.c, router/retry.c), and answered to
- * the edge. It fails in three ways:
+ * A chat request is remembered, forwarded to the leader of its shard (router/upstream.c, router/retry.c), and answered
+ * to the edge. It fails in three ways:
  * - the shard's only store is down: the edge is told at once;
  * - the table of requests is full: the edge is told `busy`;
  * - the deadline passes: the edge is told then. Nobody knows whether the request was done, but the client may repeat
@@ -12,23 +12,23 @@
 
 #include "mesh/alloc.h"
 #include "router/ack.h"
-#include "router/answer.h"
-#include "router/ask.h"
 #include "router/attach.h"
-#include "router/awake.h"
+#include "router/chat_quota.h"
 #include "router/chats.h"
-#include "router/edges.h"
+#include "router/edge_load.h"
 #include "router/fanout.h"
 #include "router/focus.h"
 #include "router/forward.h"
-#include "router/heads.h"
 #include "router/hints.h"
+#include "router/inbox_heads.h"
 #include "router/lease.h"
 #include "router/presence.h"
+#include "router/push_activity.h"
+#include "router/response.h"
 #include "router/retry.h"
-#include "router/room.h"
 #include "router/session.h"
 #include "router/state_feed.h"
+#include "router/upstream.h"
 #include "router/watch.h"
 
 #define MAP_SHARD 0 /* its stores make the ring */
@@ -194,12 +194,12 @@ static void forward(const mesh_turn *turn, router_core *core, mesh_peer from, co
 {
     mesh_stats_add(core->stats, ROUTER_STAT_FORWARDED, 1);
     bool edits = router_focus_edit(core, msg) || router_watch_edit(core, msg);
-    Mesh__Msg marked = router_room_mark(core, msg);
-    router_request *req = router_ask_store(turn, core, ROUTER_FORWARD, &marked, from);
+    Mesh__Msg marked = router_chat_quota_mark(core, msg);
+    router_request *req = router_upstream_store(turn, core, ROUTER_FORWARD, &marked, from);
     if (edits && req != NULL) {
         req->held = (uint8_t *)mesh_strdup(msg->key);
     } else if (edits) {
-        router_answer_edited(core, msg->key);
+        router_response_edited(core, msg->key);
     }
     const Mesh__Send *send = written(msg);
     if (send != NULL) {
@@ -216,7 +216,7 @@ static void relay(const mesh_turn *turn, router_core *core, mesh_peer from, cons
         return;
     }
     mesh_stats_add(core->stats, ROUTER_STAT_FORWARDED, 1);
-    (void)router_ask_shard(turn, core, ROUTER_RELAY, shard, msg, from);
+    (void)router_upstream_shard(turn, core, ROUTER_RELAY, shard, msg, from);
 }
 
 static void edge_message(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg)
@@ -226,12 +226,12 @@ static void edge_message(const mesh_turn *turn, router_core *core, mesh_peer fro
         return;
     }
     if (msg->body_case == MESH__MSG__BODY_EDGE_STATE) {
-        router_edges_take(turn, core, from, msg->edge_state);
+        router_edge_load_take(turn, core, from, msg->edge_state);
         return;
     }
     if (!mesh_qid_valid(msg->key)) {
         mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
-        router_ask_fault(turn, core, from, msg->corr, msg->trace, FAULT_MALFORMED);
+        router_upstream_fault(turn, core, from, msg->corr, msg->trace, FAULT_MALFORMED);
         return;
     }
     switch (msg->body_case) {
@@ -299,7 +299,7 @@ static void edge_message(const mesh_turn *turn, router_core *core, mesh_peer fro
         break;
     default:
         mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
-        router_ask_fault(turn, core, from, msg->corr, msg->trace, FAULT_MALFORMED);
+        router_upstream_fault(turn, core, from, msg->corr, msg->trace, FAULT_MALFORMED);
     }
 }
 
@@ -318,7 +318,7 @@ static void store_message(const mesh_turn *turn, router_core *core, mesh_peer fr
         router_watch_told(core, msg->permit);
         break;
     case MESH__MSG__BODY_PUSH_AWAKE:
-        router_awake_answer(turn, core, from, msg->push_awake);
+        router_push_activity_answer(turn, core, from, msg->push_awake);
         break;
     case MESH__MSG__BODY_SLOT_ROWS:
     case MESH__MSG__BODY_MAP_SET:
@@ -328,10 +328,10 @@ static void store_message(const mesh_turn *turn, router_core *core, mesh_peer fr
         router_lease_ring(turn, core, from, msg);
         break;
     case MESH__MSG__BODY_LEADING:
-        router_answer_leading(turn, core, from, msg->leading);
+        router_response_leading(turn, core, from, msg->leading);
         break;
     default:
-        router_answer_take(turn, core, from, msg);
+        router_response_take(turn, core, from, msg);
     }
 }
 
@@ -365,7 +365,7 @@ static void store_down(const mesh_turn *turn, router_core *core, mesh_peer store
 
 static void edge_down(const mesh_turn *turn, router_core *core, mesh_peer edge)
 {
-    router_edges_down(turn, core, edge);
+    router_edge_load_down(turn, core, edge);
     router_focus_edge_down(core, edge);
     for (size_t i = router_registry_count(core->registry); i-- > 0;) {
         router_session *s = router_registry_at(core->registry, i);
@@ -435,9 +435,9 @@ mesh_ms router_core_turn(router_core *core, mesh_time now, mesh_out *out)
     router_request *oldest;
     while ((oldest = router_requests_oldest(core->requests)) && oldest->deadline <= now.mono) {
         mesh_stats_add(core->stats, ROUTER_STAT_EXPIRED, 1);
-        router_answer_fail(&turn, core, oldest, FAULT_UNAVAILABLE);
+        router_response_fail(&turn, core, oldest, FAULT_UNAVAILABLE);
     }
-    router_heads_turn(&turn, core);
+    router_inbox_heads_turn(&turn, core);
     mesh_ms next = router_retry_turn(&turn, core);
     set_gauges(core);
     next = mesh_earlier(next, mesh_earlier(core->next_lease, core->next_heads));

@@ -22,9 +22,9 @@
 #define ROUTER_CORE_H
 
 #include "mesh/clock.h"
-#include "mesh/conf.h"
-#include "mesh/out.h"
-#include "mesh/ring.h"
+#include "mesh/conf/conf.h"
+#include "mesh/msg/out.h"
+#include "mesh/msg/ring.h"
 #include "mesh/stats.h"
 
 #define ROUTER_INFLIGHT_MAX 65536 /* requests without an answer */
@@ -60,8 +60,8 @@ void router_core_up(router_core *core, mesh_peer peer, uint64_t boot, mesh_time 
 void router_core_down(router_core *core, mesh_peer peer, mesh_time now, mesh_out *out);
 /* What is due: deadlines, lease, heads. Returns when to call it again. */
 mesh_ms router_core_turn(router_core *core, mesh_time now, mesh_out *out);
-/* After the turn and its messages: frames of hints for edges, one for each at most. They go by mesh/hints.h, and may be
- * lost. Returns when to call it again. */
+/* After the turn and its messages: frames of hints for edges, one for each at most. They go by mesh/link/hint_socket.h,
+ * and may be lost. Returns when to call it again. */
 mesh_ms router_core_hints(router_core *core, mesh_time now, mesh_out *out);
 /* Drain: give up the lease, attach no more sessions. */
 void router_core_leave(router_core *core, mesh_time now, mesh_out *out);

@@ -1,9 +1,10 @@
-/* router/day.c: says what of a request the user's day has less of. Called by router/room.c, which asks the store. */
-#include "router/day.h"
+/* router/daily_quota.c: says what of a request the user's day has less of. Called by router/chat_quota.c, which asks
+ * the store. */
+#include "router/daily_quota.h"
 
-#include "mesh/repeat.h"
+#include "mesh/msg/dedupe_hash.h"
 
-const char *router_day_user(const Mesh__Msg *request)
+const char *router_daily_quota_user(const Mesh__Msg *request)
 {
     switch (request->body_case) {
     case MESH__MSG__BODY_SEND:
@@ -35,15 +36,15 @@ static uint64_t hash_of(const router_core *core, const Mesh__Msg *request)
     const mesh_hash_key *key = mesh_conf_hash_key(core->conf);
     mesh_buf scratch = { 0 };
     uint64_t hash = request->body_case == MESH__MSG__BODY_CHAT_CREATE
-                        ? mesh_repeat_hash_all(key, request->body_case, request->chat_create, &scratch)
+                        ? mesh_dedupe_hash_all(key, request->body_case, request->chat_create, &scratch)
                     : request->body_case == MESH__MSG__BODY_CHAT_EDIT
-                        ? mesh_repeat_hash_all(key, request->body_case, request->chat_edit, &scratch)
-                        : mesh_repeat_hash(key, request, &scratch);
+                        ? mesh_dedupe_hash_all(key, request->body_case, request->chat_edit, &scratch)
+                        : mesh_dedupe_hash(key, request, &scratch);
     mesh_buf_fini(&scratch);
     return hash;
 }
 
-bool router_day_next(const router_core *core, Mesh__Msg *request, Mesh__Spend *spend)
+bool router_daily_quota_next(const router_core *core, Mesh__Msg *request, Mesh__Spend *spend)
 {
     Mesh__Begin *begin = request->begin;
     size_t people = people_of(request);
@@ -60,7 +61,7 @@ bool router_day_next(const router_core *core, Mesh__Msg *request, Mesh__Spend *s
     } else {
         return false;
     }
-    spend->user = (char *)(uintptr_t)router_day_user(request);
+    spend->user = (char *)(uintptr_t)router_daily_quota_user(request);
     spend->request = hash_of(core, request);
     return true;
 }

@@ -1,5 +1,5 @@
 /* Tells edges of each other: router/core.c brings what each says of itself, and which is gone. */
-#include "router/edges.h"
+#include "router/edge_load.h"
 
 static bool is_up(const router_core *core, size_t peer)
 {
@@ -47,7 +47,7 @@ static void answer(const mesh_turn *turn, const router_core *core, mesh_peer to)
     mesh_out_put(turn->out, to, &msg);
 }
 
-void router_edges_take(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__EdgeState *state)
+void router_edge_load_take(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__EdgeState *state)
 {
     bool changed = core->edges[from].open == state->closed;
     core->edges[from] = (router_edge){ .open = !state->closed, .used = state->used };
@@ -59,7 +59,7 @@ void router_edges_take(const mesh_turn *turn, router_core *core, mesh_peer from,
     }
 }
 
-void router_edges_down(const mesh_turn *turn, router_core *core, mesh_peer edge)
+void router_edge_load_down(const mesh_turn *turn, router_core *core, mesh_peer edge)
 {
     if (core->edges[edge].open) {
         core->edges[edge].open = false;

@@ -4,8 +4,8 @@
 #include "router/fanout.h"
 
 #include "mesh/alloc.h"
-#include "router/ask.h"
 #include "router/session.h"
+#include "router/upstream.h"
 
 static void delivered(const mesh_turn *turn, router_core *core, mesh_peer to, const Mesh__Deliver *deliver,
                       Mesh__Delivered *answer)
@@ -110,7 +110,7 @@ static void ask_append(const mesh_turn *turn, router_core *core, mesh_peer from,
         retry_later(turn, core, from, msg->deliver);
         return;
     }
-    router_request *req = router_ask_store(turn, core, ROUTER_APPEND, &ask, MESH_NO_PEER);
+    router_request *req = router_upstream_store(turn, core, ROUTER_APPEND, &ask, MESH_NO_PEER);
     if (!req) {
         router_quota_give(core->held_bytes, shard, packed.size);
         retry_later(turn, core, from, msg->deliver);

@@ -1,4 +1,4 @@
-/* Keeps who has which chat open. router/core.c brings what edges say; router/focus_ask.c asks the stores who is a
+/* Keeps who has which chat open. router/core.c brings what edges say; router/focus_check.c asks the stores who is a
  * member; router/hints.c tells the edges what happens in these chats. */
 #include "router/focus.h"
 

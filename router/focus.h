@@ -84,7 +84,7 @@ void router_focus_take(router_core *core, mesh_peer from, const Mesh__Msg *msg);
 void router_focus_edge_down(router_core *core, mesh_peer edge);
 void router_focus_ring(router_core *core); /* forget the chats whose slot has left */
 
-/* ---- who is a member: router/focus_ask.c ---- */
+/* ---- who is a member: router/focus_check.c ---- */
 /* The answer to question number `asked`. */
 void router_focus_answer(const mesh_turn *turn, router_core *core, uint64_t asked, const Mesh__Msg *answer);
 /* A request passes by. If it removes members, they are told nothing from now on, and the result is true: call
@@ -95,7 +95,7 @@ mesh_ms router_focus_turn(const mesh_turn *turn, router_core *core); /* ask what
 /* How many have read the last message of a chat. NULL: that is not known. */
 void router_focus_read_by(router_core *core, const Mesh__ReadBy *read_by);
 
-/* ---- shared with router/focus_ask.c and router/hints.c ---- */
+/* ---- shared with router/focus_check.c and router/hints.c ---- */
 router_shown *router_focus_shown(const router_core *core, const char *chat); /* NULL: nobody shows it */
 router_focus *router_focus_find(const router_core *core, const router_shown *shown, uint64_t session); /* NULL: no */
 void router_focus_drop(router_core *core, router_focus *f);        /* and the chat with its last focus */

@@ -4,8 +4,8 @@
  *   queue --asked--> member, for ROUTER_FOCUS_GOOD_MS, then again; or no member, and forgotten
  *   somebody types who must answer a request first: asked again, because they may have answered
  *   a removal passes by: no member, until the store has answered it; then again */
-#include "router/ask.h"
 #include "router/focus.h"
+#include "router/upstream.h"
 
 void router_focus_hold(router_core *core, router_focus *f)
 {
@@ -50,7 +50,7 @@ static void ask(const mesh_turn *turn, router_core *core, router_focus *f)
     MESH_MSG(msg, MEMBERS, members, &members);
     msg.key = f->shown->chat;
     msg.corr = place + 1;
-    if (router_ask_store(turn, core, ROUTER_FOCUS, &msg, MESH_NO_PEER) == NULL) {
+    if (router_upstream_store(turn, core, ROUTER_FOCUS, &msg, MESH_NO_PEER) == NULL) {
         pause_asking(turn, core);
         return;
     }

@@ -3,8 +3,8 @@
 #include "router/forward.h"
 
 #include "mesh/alloc.h"
-#include "router/ask.h"
-#include "router/room.h"
+#include "router/chat_quota.h"
+#include "router/upstream.h"
 
 void router_forward_ask(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
@@ -12,7 +12,7 @@ void router_forward_ask(const mesh_turn *turn, router_core *core, mesh_peer from
     Mesh__History history = MESH__HISTORY__INIT;
     if (!mesh_qid_valid(of->chat) || of->seq == 0) {
         mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
-        router_ask_fault(turn, core, from, msg->corr, msg->trace, FAULT_MALFORMED);
+        router_upstream_fault(turn, core, from, msg->corr, msg->trace, FAULT_MALFORMED);
         return;
     }
     history.user = msg->send_more->user;
@@ -24,7 +24,7 @@ void router_forward_ask(const mesh_turn *turn, router_core *core, mesh_peer from
     ask.key = of->chat;
     ask.body_case = MESH__MSG__BODY_HISTORY;
     ask.history = &history;
-    router_request *req = router_ask_store(turn, core, ROUTER_FORWARD_READ, &ask, from);
+    router_request *req = router_upstream_store(turn, core, ROUTER_FORWARD_READ, &ask, from);
     if (req) {
         req->held_size = mesh_wire_size(msg);
         req->held = mesh_alloc(req->held_size + 1);
@@ -62,7 +62,7 @@ void router_forward_read(const mesh_turn *turn, router_core *core, const router_
                   answer->fault->code != FAULT_DENIED;
     if (failed || mesh_wire_unpack(&mesh__msg__descriptor, (mesh_slice){ req->held, req->held_size }, turn->arena,
                                    &message) != MESH_OK) {
-        router_ask_answer(turn, core, req, answer);
+        router_upstream_answer(turn, core, req, answer);
         return;
     }
     Mesh__Msg *msg = (Mesh__Msg *)message;
@@ -72,6 +72,6 @@ void router_forward_read(const mesh_turn *turn, router_core *core, const router_
     }
     msg->ttl_ms = req->deadline > turn->now.mono ? (uint32_t)(req->deadline - turn->now.mono) : 1;
     mesh_stats_add(core->stats, ROUTER_STAT_FORWARDED, 1);
-    Mesh__Msg marked = router_room_mark(core, msg);
-    (void)router_ask_store(turn, core, ROUTER_FORWARD, &marked, req->from);
+    Mesh__Msg marked = router_chat_quota_mark(core, msg);
+    (void)router_upstream_store(turn, core, ROUTER_FORWARD, &marked, req->from);
 }

@@ -1,11 +1,11 @@
 /* Tells edges what happens in the chats that their clients show. router/core.c brings what clients type, and calls it
- * at the end of each turn; mesh/hints.c publishes the frames.
+ * at the end of each turn; mesh/link/hint_socket.c publishes the frames.
  *
  * A session is told a chat's state when the version that it was sent last is not the present one (router/focus.h). */
 #include "router/hints.h"
 
 #include "mesh/alloc.h"
-#include "mesh/hints.h"
+#include "mesh/link/hint_socket.h"
 #include "router/focus.h"
 #include "router/presence.h"
 
@@ -186,7 +186,7 @@ static void list_typing(const mesh_turn *turn, const router_shown *shown, Mesh__
     now->chat = (char *)(uintptr_t)shown->chat;
     now->users = mesh_arena_grab(turn->arena, ROUTER_TYPING_SHOWN * sizeof *now->users);
     now->sessions = mesh_arena_grab(turn->arena, ROUTER_TYPING_SHOWN * sizeof *now->sessions);
-    if (shown->members == 0 || shown->members > MESH_HINTS_MEMBERS_MAX) {
+    if (shown->members == 0 || shown->members > MESH_HINT_SOCKET_MEMBERS_MAX) {
         return;
     }
     for (router_focus *f = TAILQ_FIRST(&shown->focuses); f != NULL; f = TAILQ_NEXT(f, of_chat)) {

@@ -30,7 +30,8 @@ router_hints *router_hints_new(const mesh_conf *conf, mesh_time now);
 void router_hints_free(router_hints **hints_p);
 void router_hints_edge_up(router_core *core, mesh_peer edge);
 
-/* The frame of this tick for the edge, with room for so many more of what router/presence_tell.c tells. NULL: full. */
+/* The frame of this tick for the edge, with room for so many more of what router/presence_publish.c tells. NULL: full.
+ */
 Mesh__Hints *router_hints_frame(const mesh_turn *turn, router_core *core, mesh_peer edge, size_t elements);
 
 void router_hints_skip(router_core *core, mesh_peer edge); /* have the edge ask again: it will miss a number */

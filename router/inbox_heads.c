@@ -1,7 +1,7 @@
 /* Repeats to the edges the last inbox_seq of each live session, so that an edge notices a lost last entry. Called by
  * router/core.c each turn; all sessions are visited once in ROUTER_HEADS_MS. What failed for a session since its last
  * visit, an ack or a page, is tried again. */
-#include "router/heads.h"
+#include "router/inbox_heads.h"
 
 #include "router/ack.h"
 #include "router/session.h"
@@ -57,7 +57,7 @@ static void heads_of_edge(const mesh_turn *turn, router_core *core, mesh_peer ed
     }
 }
 
-void router_heads_turn(const mesh_turn *turn, router_core *core)
+void router_inbox_heads_turn(const mesh_turn *turn, router_core *core)
 {
     if (turn->now.mono < core->next_heads) {
         return;

@@ -1,9 +1,9 @@
-/* router/heads.h: every live session's head, repeated to its edge. */
-#ifndef ROUTER_HEADS_H
-#define ROUTER_HEADS_H
+/* router/inbox_heads.h: every live session's head, repeated to its edge. */
+#ifndef ROUTER_INBOX_HEADS_H
+#define ROUTER_INBOX_HEADS_H
 
 #include "router/state.h"
 
-void router_heads_turn(const mesh_turn *turn, router_core *core);
+void router_inbox_heads_turn(const mesh_turn *turn, router_core *core);
 
 #endif

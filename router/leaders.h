@@ -10,7 +10,7 @@
 #define ROUTER_LEADERS_H
 
 #include "mesh/clock.h"
-#include "mesh/conf.h"
+#include "mesh/conf/conf.h"
 
 #define ROUTER_PAUSE_MIN_MS 20
 #define ROUTER_PAUSE_MAX_MS 500

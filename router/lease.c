@@ -3,12 +3,12 @@
  * for ROUTER_TRY_MS, is asked of the next store (router/leaders.h). */
 #include "router/lease.h"
 
-#include "router/ask.h"
 #include "router/focus.h"
 #include "router/presence.h"
 #include "router/retry.h"
 #include "router/session.h"
 #include "router/state_feed.h"
+#include "router/upstream.h"
 
 #define LEASE_CORR 1 /* of every lease: a ring is taken whichever lease it answers */
 #define LEASE_SHARD 0
@@ -68,7 +68,7 @@ void router_lease_ring(const mesh_turn *turn, router_core *core, mesh_peer from,
         return;
     }
     if (msg->corr == LEASE_CORR) {
-        router_ask_replied(core, from, turn->now);
+        router_upstream_replied(core, from, turn->now);
         core->lease_since = core->lease_to == from ? MESH_NEVER : core->lease_since;
     }
     if (mesh_ring_set(core->ring, msg->ring) != MESH_OK) { /* not newer: the usual answer to a lease */

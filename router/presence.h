@@ -100,12 +100,12 @@ void router_presence_settle(router_core *core, presence_user *user); /* forget w
 /* What time alone has changed. Returns when to come again. */
 mesh_ms router_presence_turn(const mesh_turn *turn, router_core *core);
 
-/* ---- the frames: router/presence_tell.c, called by router/hints.c ---- */
+/* ---- the frames: router/presence_publish.c, called by router/hints.c ---- */
 mesh_ms router_presence_next(const router_core *core); /* when there is something to tell */
 void router_presence_fill(const mesh_turn *turn, router_core *core, mesh_ms hints_ms); /* hints_ms: their tick */
 bool router_presence_is_watched(const router_core *core, mesh_peer edge);              /* it looks at somebody here */
 
-/* ---- shared with router/presence_tell.c ---- */
+/* ---- shared with router/presence_publish.c ---- */
 bool router_presence_is_over(const router_core *core, const router_look *look); /* that edge has gone meanwhile */
 bool router_presence_sweep(router_core *core);        /* go through some users. False: nothing is left to do */
 void router_presence_tell_all(presence_user *user);   /* each edge where somebody may know is to be told */

@@ -1,9 +1,9 @@
 /* Puts into the frames of router/hints.c how people are: each edge gets what somebody there may know, and nothing that
  * it was told before. Also writes down at the stores when people were last seen. */
 #include "mesh/alloc.h"
-#include "router/ask.h"
 #include "router/hints.h"
 #include "router/presence.h"
+#include "router/upstream.h"
 #include "router/watch.h"
 
 #define WRITE_MS 100
@@ -195,7 +195,7 @@ static void write_down(const mesh_turn *turn, router_core *core, const presence_
     last_seen.ms = wall_of(core, user->gone_at);
     MESH_MSG(msg, LAST_SEEN, last_seen, &last_seen);
     msg.key = last_seen.user;
-    router_request *req = router_ask_store(turn, core, ROUTER_LAST_SEEN, &msg, MESH_NO_PEER);
+    router_request *req = router_upstream_store(turn, core, ROUTER_LAST_SEEN, &msg, MESH_NO_PEER);
     if (req != NULL) { /* else it stays as of their last ack */
         req->held = (uint8_t *)mesh_strdup(user->id);
     }

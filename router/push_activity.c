@@ -1,7 +1,7 @@
 /* Answers the question of a store: which of these users have no session that somebody looks at? router/core.c brings
  * it. Of users of other routers, and while the ring is new, it says nothing, and the store waits longer before it has
  * phones rung. */
-#include "router/awake.h"
+#include "router/push_activity.h"
 
 static bool has_active(const router_core *core, const char *qid)
 {
@@ -13,7 +13,7 @@ static bool has_active(const router_core *core, const char *qid)
     return s != NULL;
 }
 
-void router_awake_answer(const mesh_turn *turn, router_core *core, mesh_peer store, const Mesh__PushAwake *ask)
+void router_push_activity_answer(const mesh_turn *turn, router_core *core, mesh_peer store, const Mesh__PushAwake *ask)
 {
     Mesh__PushAwake answer = MESH__PUSH_AWAKE__INIT;
     answer.users = mesh_arena_alloc(turn->arena, ask->n_users * sizeof *answer.users + 1);
@@ -22,7 +22,7 @@ void router_awake_answer(const mesh_turn *turn, router_core *core, mesh_peer sto
             answer.users[answer.n_users++] = ask->users[i];
         }
     }
-    if (answer.n_users > 0 && turn->now.mono >= core->ring_at + ROUTER_AWAKE_SURE_MS) {
+    if (answer.n_users > 0 && turn->now.mono >= core->ring_at + ROUTER_PUSH_ACTIVITY_SURE_MS) {
         MESH_MSG(msg, PUSH_AWAKE, push_awake, &answer);
         msg.epoch = mesh_ring_epoch(core->ring);
         mesh_out_put(turn->out, store, &msg);

@@ -4,7 +4,7 @@
 #ifndef ROUTER_QUOTA_H
 #define ROUTER_QUOTA_H
 
-#include "mesh/conf.h"
+#include "mesh/conf/conf.h"
 
 typedef struct router_quota router_quota;
 

@@ -5,7 +5,7 @@
 #define ROUTER_REGISTRY_H
 
 #include "mesh/clock.h"
-#include "mesh/conf.h"
+#include "mesh/conf/conf.h"
 #include "mesh/wire.h"
 
 typedef enum router_session_state {

@@ -1,5 +1,5 @@
-/* Keeps the open requests, for router/ask.c (which adds them), router/retry.c (which moves them between the lists) and
- * router/core.c (which removes them when they are answered or expire). */
+/* Keeps the open requests, for router/upstream.c (which adds them), router/retry.c (which moves them between the lists)
+ * and router/core.c (which removes them when they are answered or expire). */
 #include "router/requests.h"
 
 #include <stdlib.h>

@@ -9,12 +9,12 @@
 
 #include "mesh/buf.h"
 #include "mesh/clock.h"
-#include "mesh/conf.h"
+#include "mesh/conf/conf.h"
 
 typedef enum router_request_kind {
     ROUTER_FORWARD,      /* an edge's request, answered as it comes */
     ROUTER_FORWARD_READ, /* the message that a client sends on: router/forward.h */
-    ROUTER_ROOM,         /* may people have one more chat? See router/room.h */
+    ROUTER_ROOM,         /* may people have one more chat? See router/chat_quota.h */
     ROUTER_ATTACH,
     ROUTER_REVOKE,
     ROUTER_ACK,
@@ -24,8 +24,8 @@ typedef enum router_request_kind {
     ROUTER_APPEND,
     ROUTER_PULL,
     ROUTER_RELAY,  /* a store asks another shard */
-    ROUTER_FOCUS,  /* is somebody a member? See router/focus_ask.c */
-    ROUTER_PERMIT, /* who may know what of a user? See router/watch_ask.c */
+    ROUTER_FOCUS,  /* is somebody a member? See router/focus_check.c */
+    ROUTER_PERMIT, /* who may know what of a user? See router/watch_permits.c */
     ROUTER_LAST_SEEN
 } router_request_kind;
 

@@ -1,10 +1,10 @@
 /* Takes the answers of stores, and ends the requests that they answer. router/core.c brings them, and the requests
  * whose time is over; what follows is the matter of whoever has asked. */
-#include "router/answer.h"
+#include "router/response.h"
 
 #include "router/ack.h"
-#include "router/ask.h"
 #include "router/attach.h"
+#include "router/chat_quota.h"
 #include "router/chats.h"
 #include "router/fanout.h"
 #include "router/focus.h"
@@ -12,12 +12,12 @@
 #include "router/lease.h"
 #include "router/presence.h"
 #include "router/retry.h"
-#include "router/room.h"
 #include "router/session.h"
 #include "router/state_feed.h"
+#include "router/upstream.h"
 #include "router/watch.h"
 
-void router_answer_edited(router_core *core, const char *key)
+void router_response_edited(router_core *core, const char *key)
 {
     router_focus_edited(core, key);
     router_watch_edited(core, key);
@@ -25,22 +25,22 @@ void router_answer_edited(router_core *core, const char *key)
 
 static void ask_room(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *answer)
 {
-    const Mesh__Msg *again = router_room_next(turn, core, req, answer);
+    const Mesh__Msg *again = router_chat_quota_next(turn, core, req, answer);
     if (again != NULL) {
-        (void)router_ask_store(turn, core, ROUTER_FORWARD, again, req->from);
+        (void)router_upstream_store(turn, core, ROUTER_FORWARD, again, req->from);
     }
 }
 
 /* The store's answer, or a fault in its place, to a request of an edge. */
 static void forwarded(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *answer)
 {
-    if (router_room_is_asked(answer)) {
+    if (router_chat_quota_is_asked(answer)) {
         ask_room(turn, core, req, answer);
         return;
     }
-    router_ask_answer(turn, core, req, answer);
+    router_upstream_answer(turn, core, req, answer);
     if (req->held != NULL) {
-        router_answer_edited(core, (const char *)req->held);
+        router_response_edited(core, (const char *)req->held);
     }
     if (answer->body_case == MESH__MSG__BODY_DONE) {
         router_focus_read_by(core, answer->done->read_by);
@@ -55,7 +55,7 @@ static void finish(const mesh_turn *turn, router_core *core, router_request *req
         forwarded(turn, core, req, answer);
         break;
     case ROUTER_RELAY:
-        router_ask_answer(turn, core, req, answer);
+        router_upstream_answer(turn, core, req, answer);
         break;
     case ROUTER_FORWARD_READ:
         router_forward_read(turn, core, req, answer);
@@ -100,7 +100,7 @@ static void finish(const mesh_turn *turn, router_core *core, router_request *req
     router_requests_remove(core->requests, req);
 }
 
-void router_answer_fail(const mesh_turn *turn, router_core *core, router_request *req, mesh_fault code)
+void router_response_fail(const mesh_turn *turn, router_core *core, router_request *req, mesh_fault code)
 {
     Mesh__Fault fault = MESH__FAULT__INIT;
     fault.code = code;
@@ -110,7 +110,7 @@ void router_answer_fail(const mesh_turn *turn, router_core *core, router_request
     finish(turn, core, req, &msg);
 }
 
-void router_answer_leading(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Leading *leading)
+void router_response_leading(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Leading *leading)
 {
     if (leading->shard != mesh_conf_node(core->conf, from)->shard) {
         mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
@@ -125,7 +125,7 @@ void router_answer_leading(const mesh_turn *turn, router_core *core, mesh_peer f
     }
 }
 
-void router_answer_take(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg)
+void router_response_take(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     router_request *req = router_requests_find(core->requests, msg->corr);
     bool refused = msg->body_case == MESH__MSG__BODY_FAULT &&
@@ -134,7 +134,7 @@ void router_answer_take(const mesh_turn *turn, router_core *core, mesh_peer from
                                                msg->fault->code == FAULT_NOT_LEADER &&
                                                    strcmp(msg->fault->detail, FAULT_DETAIL_DISK_FULL) == 0);
     if (full && req && req->to == from) {
-        router_answer_fail(turn, core, req, FAULT_DISK_FULL); /* trying again would last until somebody makes room */
+        router_response_fail(turn, core, req, FAULT_DISK_FULL); /* trying again would last until somebody makes room */
         req = NULL;
     }
     if (refused) {
@@ -147,7 +147,7 @@ void router_answer_take(const mesh_turn *turn, router_core *core, mesh_peer from
         mesh_stats_add(core->stats, ROUTER_STAT_LATE, 1);
     } else if (!refused) {
         if (msg->body_case != MESH__MSG__BODY_FAULT || msg->fault->code != FAULT_DISK_FULL) {
-            router_ask_replied(core, from, turn->now); /* DISK_FULL comes also from stores that do not lead */
+            router_upstream_replied(core, from, turn->now); /* DISK_FULL comes also from stores that do not lead */
         }
         finish(turn, core, req, msg);
     }

@@ -1,5 +1,5 @@
-/* Sends a request to the leader of its shard, and sends it again until that shard answers. Called by router/ask.c for
- * new requests and by router/core.c for whatever happens to stores.
+/* Sends a request to the leader of its shard, and sends it again until that shard answers. Called by router/upstream.c
+ * for new requests and by router/core.c for whatever happens to stores.
  *
  * The happy path: sent at once, answered. A request is sent again, with the time that is left, when
  * - its store refused it: NOT_LEADER, after the shard's pause (router/leaders.h); UNAVAILABLE, after the time it named;

@@ -6,8 +6,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "mesh/hints.h"
-#include "mesh/link.h"
+#include "mesh/link/hint_socket.h"
+#include "mesh/link/link.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
 #include "mesh/rand.h"
@@ -29,7 +29,7 @@ typedef struct serve {
     mesh_loop *loop;
     mesh_link *link;
     mesh_out *out;
-    mesh_hints *hints;
+    mesh_hint_socket *hints;
     mesh_out *hints_out;
     router_core *core;
     router_command *commands;
@@ -91,7 +91,7 @@ static void print_stats(void *arg, mesh_buf *out)
 {
     serve *s = arg;
     mesh_stats_print(router_core_stats(s->core), s->node->name, out);
-    mesh_hints_print_stats(s->hints, s->node->name, out);
+    mesh_hint_socket_print_stats(s->hints, s->node->name, out);
     mesh_link_print_stats(s->link, s->node->name, out);
 }
 
@@ -132,10 +132,10 @@ static void check_stop(serve *s, mesh_time now)
 /* After the messages of the turn: hints are never in their way. */
 static mesh_ms turn_hints(serve *s, mesh_time now)
 {
-    bool more = mesh_hints_receive(s->hints, now);
+    bool more = mesh_hint_socket_receive(s->hints, now);
     mesh_ms next = router_core_hints(s->core, now, s->hints_out);
-    mesh_hints_send(s->hints, s->hints_out);
-    next = mesh_earlier(next, mesh_hints_tick(s->hints, now));
+    mesh_hint_socket_send(s->hints, s->hints_out);
+    next = mesh_earlier(next, mesh_hint_socket_tick(s->hints, now));
     return more ? now.mono : next;
 }
 
@@ -170,7 +170,7 @@ static mesh_err start(serve *s)
     s->commands = router_command_new(s->conf, s->self);
     s->core = router_core_new(&core_conf, mesh_clock_now());
     s->hints_out = mesh_out_new(mesh_conf_nodes(s->conf));
-    s->hints = mesh_hints_new(s->loop, s->conf, s->self, NULL, NULL);
+    s->hints = mesh_hint_socket_new(s->loop, s->conf, s->self, NULL, NULL);
     mesh_err err = mesh_link_new(s->loop, s->conf, s->self, boot, &handler, s, &s->link);
     if (err != MESH_OK) {
         return err;
@@ -199,7 +199,7 @@ int router_serve_run(const mesh_conf *conf, mesh_peer self, mesh_admin *admin)
         mesh_log(MESH_ERROR, "router_not_started", "error=%s", mesh_err_name(err));
     }
     mesh_link_destroy(&s.link);
-    mesh_hints_destroy(&s.hints);
+    mesh_hint_socket_destroy(&s.hints);
     router_core_destroy(&s.core);
     router_command_destroy(&s.commands);
     mesh_loop_destroy(&s.loop);

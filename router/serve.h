@@ -2,8 +2,8 @@
 #ifndef ROUTER_SERVE_H
 #define ROUTER_SERVE_H
 
-#include "mesh/admin.h"
-#include "mesh/conf.h"
+#include "mesh/admin/admin.h"
+#include "mesh/conf/conf.h"
 
 #define ROUTER_STOP_MS 10000       /* after it began to leave, a router is gone by then, quiet or not */
 #define ROUTER_ALONE_MS 1000       /* the same when no store is there that could take it out of the ring */

@@ -4,8 +4,8 @@
 #include "router/session.h"
 
 #include "mesh/alloc.h"
-#include "router/ask.h"
 #include "router/presence.h"
+#include "router/upstream.h"
 
 void router_session_drop_attach(router_core *core, const router_session *s)
 {
@@ -137,12 +137,12 @@ void router_session_pull(const mesh_turn *turn, router_core *core, router_sessio
     read.limit = credit < ROUTER_PULL_ROWS ? (uint32_t)credit : ROUTER_PULL_ROWS;
     MESH_MSG(msg, INBOX_READ, inbox_read, &read);
     msg.key = s->user->qid;
-    router_request *req = router_ask_store(turn, core, ROUTER_PULL, &msg, MESH_NO_PEER);
+    router_request *req = router_upstream_store(turn, core, ROUTER_PULL, &msg, MESH_NO_PEER);
     if (req) {
         req->session = s->id;
         s->pulling = req->corr;
         mesh_stats_add(core->stats, ROUTER_STAT_PULLS, 1);
-    } /* else the next append or the next round of router/heads.c tries again */
+    } /* else the next append or the next round of router/inbox_heads.c tries again */
 }
 
 void router_session_pull_user(const mesh_turn *turn, router_core *core, const char *user_qid)
@@ -161,7 +161,7 @@ void router_session_page(const mesh_turn *turn, router_core *core, const router_
     }
     s->pulling = 0;
     if (answer->body_case != MESH__MSG__BODY_INBOX_PAGE) {
-        return; /* the store is slow or down: the next round of router/heads.c tries again */
+        return; /* the store is slow or down: the next round of router/inbox_heads.c tries again */
     }
     const Mesh__InboxPage *page = answer->inbox_page;
     bool hole = page->n_entries > 0 && page->entries[0]->inbox_seq > s->next;
@@ -189,7 +189,7 @@ void router_session_start(const mesh_turn *turn, router_core *core, router_sessi
                           const Mesh__Msg *attached)
 {
     s->state = ROUTER_LIVE;
-    router_ask_answer(turn, core, req, attached);
+    router_upstream_answer(turn, core, req, attached);
     router_session_pull(turn, core, s);
 }
 

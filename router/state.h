@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "mesh/fault.h"
+#include "mesh/msg/turn.h"
 #include "mesh/num.h"
-#include "mesh/turn.h"
 #include "router/core.h"
 #include "router/leaders.h"
 #include "router/quota.h"
@@ -78,7 +78,7 @@ struct router_core {
     mesh_ms *state_lost_at; /* by shard: when news of its users' state may have been lost, see router/state_feed.h */
     size_t state_shards;
     mesh_ms next_heads;
-    size_t heads_at; /* which portion of the registry is next, see router/heads.c */
+    size_t heads_at; /* which portion of the registry is next, see router/inbox_heads.c */
     struct router_target {
         mesh_peer edge;
         uint64_t session;
@@ -87,7 +87,7 @@ struct router_core {
     size_t targets_cap;
     struct router_focuses *focuses; /* who has which chat open */
     struct router_hints *hints;
-    struct router_edge *edges;        /* by peer: router/edges.h */
+    struct router_edge *edges;        /* by peer: router/edge_load.h */
     struct router_presence *presence; /* NULL: off */
 };
 

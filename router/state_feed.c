@@ -1,5 +1,5 @@
 /* Passes on what changes of users' state: router/core.c brings the stores' news, and they go to the edges. What can
- * lose news is noted here, by shard, for router/heads.c. */
+ * lose news is noted here, by shard, for router/inbox_heads.c. */
 #include "router/state_feed.h"
 
 #include "router/session.h"

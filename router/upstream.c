@@ -1,14 +1,14 @@
 /* Asks stores on behalf of edges, sessions and other stores, and gives the answers back. Every file of the router core
  * that needs a store calls this one; router/retry.c sends the request. */
-#include "router/ask.h"
+#include "router/upstream.h"
 
 #include <inttypes.h>
 
 #include "mesh/log.h"
 #include "router/retry.h"
 
-void router_ask_fault(const mesh_turn *turn, router_core *core, mesh_peer to, uint64_t corr, uint64_t trace,
-                      mesh_fault code)
+void router_upstream_fault(const mesh_turn *turn, router_core *core, mesh_peer to, uint64_t corr, uint64_t trace,
+                           mesh_fault code)
 {
     mesh_stats_add(core->stats, ROUTER_STAT_FAULTS, 1);
     mesh_log(MESH_DEBUG, "fault", "trace=%016" PRIx64 " fault=%s", trace, mesh_fault_get((uint32_t)code)->name);
@@ -53,7 +53,7 @@ static router_request *ask(const mesh_turn *turn, router_core *core, router_requ
 {
     uint32_t shard = to.shard;
     if (is_shard_down(core, shard)) {
-        router_ask_fault(turn, core, from, msg->corr, msg->trace, FAULT_UNAVAILABLE);
+        router_upstream_fault(turn, core, from, msg->corr, msg->trace, FAULT_UNAVAILABLE);
         return NULL;
     }
     Mesh__Msg forward = *msg;
@@ -66,7 +66,7 @@ static router_request *ask(const mesh_turn *turn, router_core *core, router_requ
         router_requests_add(core->requests, kind, shard, turn->now.mono + time_to_live(core, msg), size);
     if (!req) {
         mesh_stats_add(core->stats, ROUTER_STAT_BUSY, 1);
-        router_ask_fault(turn, core, from, msg->corr, msg->trace, FAULT_BUSY);
+        router_upstream_fault(turn, core, from, msg->corr, msg->trace, FAULT_BUSY);
         return NULL;
     }
     mesh_wire_pack_to(&forward, req->kept, size);
@@ -84,31 +84,32 @@ static router_request *ask(const mesh_turn *turn, router_core *core, router_requ
     return req;
 }
 
-router_request *router_ask_store(const mesh_turn *turn, router_core *core, router_request_kind kind,
-                                 const Mesh__Msg *msg, mesh_peer from)
+router_request *router_upstream_store(const mesh_turn *turn, router_core *core, router_request_kind kind,
+                                      const Mesh__Msg *msg, mesh_peer from)
 {
     mesh_slot slot = mesh_ring_slot(core->ring, msg->key);
     return ask(turn, core, kind, (route){ mesh_ring_shard(core->ring, slot), false, slot }, msg, from);
 }
 
-router_request *router_ask_shard(const mesh_turn *turn, router_core *core, router_request_kind kind, uint32_t shard,
-                                 const Mesh__Msg *msg, mesh_peer from)
+router_request *router_upstream_shard(const mesh_turn *turn, router_core *core, router_request_kind kind,
+                                      uint32_t shard, const Mesh__Msg *msg, mesh_peer from)
 {
     return ask(turn, core, kind, (route){ shard, true, 0 }, msg, from);
 }
 
-mesh_peer router_ask_store_of(const router_core *core, const char *key)
+mesh_peer router_upstream_store_of(const router_core *core, const char *key)
 {
     return router_leaders_target(core->leaders, mesh_ring_shard_of(core->ring, key));
 }
 
-void router_ask_replied(router_core *core, mesh_peer store, mesh_time now)
+void router_upstream_replied(router_core *core, mesh_peer store, mesh_time now)
 {
     core->last_reply_at[store] = now.mono;
     router_leaders_answered(core->leaders, store);
 }
 
-void router_ask_answer(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *answer)
+void router_upstream_answer(const mesh_turn *turn, router_core *core, const router_request *req,
+                            const Mesh__Msg *answer)
 {
     if (req->from == MESH_NO_PEER || req->from_corr == 0) {
         return;

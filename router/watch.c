@@ -1,5 +1,5 @@
-/* Answers edges that ask whom their clients may look at: router/core.c brings the questions, router/watch_ask.c asks
- * the stores, and what is known leaves with the next frames of router/hints.c.
+/* Answers edges that ask whom their clients may look at: router/core.c brings the questions, router/watch_permits.c
+ * asks the stores, and what is known leaves with the next frames of router/hints.c.
  *
  * A Watch lives as a `router_viewer` until the last of its people is answered. Each of them who is not remembered waits
  * as a `router_pair` in the list of that user. */
@@ -7,7 +7,7 @@
 
 #include "mesh/alloc.h"
 #include "router/hints.h"
-#include "router/watch_ask.h"
+#include "router/watch_permits.h"
 
 void router_watch_new(router_core *core)
 {
@@ -142,7 +142,7 @@ static void look_at(const mesh_turn *turn, router_core *core, router_viewer *vie
     pair->viewer = viewer;
     pair->place = (uint8_t)place;
     presence->watches->waiting++;
-    router_watch_ask(core, user, pair);
+    router_watch_permits(core, user, pair);
 }
 
 static const char *user_at(const Mesh__Watch *watch, size_t i)

@@ -4,10 +4,10 @@
  *   queued --asked--> answered: remembered, and told to the viewers
  *                     no answer: queued again after a pause
  *                     who may know has changed meanwhile: the answer is void, and queued again */
-#include "router/watch_ask.h"
+#include "router/watch_permits.h"
 
 #include "mesh/alloc.h"
-#include "router/ask.h"
+#include "router/upstream.h"
 
 static void queue(router_core *core, router_asking *asking)
 {
@@ -25,7 +25,7 @@ static void unqueue(router_core *core, router_asking *asking)
     }
 }
 
-void router_watch_ask(router_core *core, presence_user *user, router_pair *pair)
+void router_watch_permits(router_core *core, presence_user *user, router_pair *pair)
 {
     router_asking *asking = user->watched->asking;
     if (asking == NULL) {
@@ -93,7 +93,7 @@ static bool ask(const mesh_turn *turn, router_core *core, router_asking *asking)
     MESH_MSG(msg, PERMIT, permit, &permit);
     msg.key = permit.user;
     msg.corr = place + 1;
-    if (router_ask_store(turn, core, ROUTER_PERMIT, &msg, MESH_NO_PEER) == NULL) {
+    if (router_upstream_store(turn, core, ROUTER_PERMIT, &msg, MESH_NO_PEER) == NULL) {
         return false;
     }
     mesh_stats_add(core->stats, ROUTER_STAT_PERMITS, 1);

@@ -1,6 +1,6 @@
-/* router/watch_ask.h: the questions to stores behind router/watch.h, shared by the two files that work on them. */
-#ifndef ROUTER_WATCH_ASK_H
-#define ROUTER_WATCH_ASK_H
+/* router/watch_permits.h: the questions to stores behind router/watch.h, shared by the two files that work on them. */
+#ifndef ROUTER_WATCH_PERMITS_H
+#define ROUTER_WATCH_PERMITS_H
 
 #include "router/presence.h"
 
@@ -59,9 +59,9 @@ struct router_watches {
 void router_watch_tell(router_core *core, router_viewer *viewer, presence_user *user, unsigned place, unsigned may);
 void router_watch_pair_done(router_core *core, router_pair *pair); /* frees it, and the viewer with its last one */
 
-/* ---- router/watch_ask.c ---- */
+/* ---- router/watch_permits.c ---- */
 void router_watch_forget(router_core *core, router_watched *watched); /* nobody waits for this user any more */
-void router_watch_ask(router_core *core, presence_user *user, router_pair *pair);
+void router_watch_permits(router_core *core, presence_user *user, router_pair *pair);
 void router_watch_cancel(router_core *core, presence_user *user, mesh_peer edge); /* nobody looks there any more */
 
 #endif

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 // Prints what every member of a group must receive when an IRC log is replayed, for `parley replay --expect`. One line per
 // message: index TAB user id TAB display name TAB kind TAB body as hex
-// The rules are those of command/talk/irc.h for logs in UTF-8 and of the first form, written a second time on purpose.
+// The rules are those of command/talk/replay/irc.h for logs in UTF-8 and of the first form, written a second time on purpose.
 // usage: irc-list.mjs FILE
 import { readFileSync } from 'node:fs';
 

@@ -35,7 +35,7 @@ done
 cp "$packages/node_modules/lit-html/LICENSE" "$new/lit/LICENSE.txt"
 
 # All modules are fetched at once, and not when the one before has named them: but for texts in other languages than English.
-preload=$(cd "$new" && find app client lit -name '*.js' ! -name 'node*' ! -name file.js ! -name first.js ! -path 'app/texts/[!e]*' | sort |
+preload=$(cd "$new" && find app client lit -name '*.js' ! -name 'node*' ! -name file.js ! -name boot.js ! -path 'app/texts/[!e]*' | sort |
     sed 's#.*#  <link rel="modulepreload" href="&">#')
 awk -v links="$preload" '/<script type="module"/ { print links } { print }' "$new/index.html" >"$new/index.html.new"
 mv "$new/index.html.new" "$new/index.html"

@@ -26,7 +26,7 @@ TEST_JOBS=${TEST_JOBS:-2}
 NODE_JOBS=${NODE_JOBS:-3}
 RERUN_MAX=5 # if more files of a stage fail, machine load is not the cause, and none is rerun
 node_dirs=(live push http web client)
-cores=(edge_codec edge_core edge_http edge_push edge_request edge_request_answer edge_request_bad edge_token mesh_base
+cores=(edge_codec edge_core edge_http_static edge_push edge_request edge_request_answer edge_request_bad edge_token mesh_base
     mesh_conf mesh_ring mesh_wire router_core store_core store_omap client_irc client_partial client_session)
 export FILE_SECONDS=${FILE_SECONDS:-480}
 export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_stack_use_after_return=0:strict_string_checks=1}

@@ -9,7 +9,7 @@
 
 #include "mesh/alloc.h"
 #include "mesh/version.h"
-#include "store/apply/fsm.h"
+#include "store/apply/model/fsm_state.h"
 #include "store/core.h"
 
 #define HEAD_SIZE (STORE_STAMP_SIZE + 1) /* stamp and the frame's version */

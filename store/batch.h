@@ -4,7 +4,7 @@
 #define STORE_BATCH_H
 
 #include "mesh/clock.h"
-#include "mesh/conf.h"
+#include "mesh/conf/conf.h"
 #include "mesh/wire.h"
 
 #define STORE_ENTRY_SOFT_MAX (256u * 1024)  /* bytes of a log entry; a larger message is alone in one */

@@ -5,7 +5,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "store/apply/metrics.h"
+#include "store/apply/model/metrics.h"
 #include "store/core_state.h"
 
 static void refuse(store_core *core, mesh_peer to, const Mesh__Msg *msg, mesh_fault code, const char *detail)
@@ -16,7 +16,7 @@ static void refuse(store_core *core, mesh_peer to, const Mesh__Msg *msg, mesh_fa
     fault.detail = (char *)(uintptr_t)detail;
     answer.body_case = MESH__MSG__BODY_FAULT;
     answer.fault = &fault;
-    store_core_answer(core, to, msg, msg->corr, &answer);
+    store_core_response(core, to, msg, msg->corr, &answer);
 }
 
 static bool is_store_here(const store_core *core, const char *node)
@@ -56,7 +56,7 @@ void store_core_command(store_core *core, mesh_peer from, const Mesh__Msg *msg)
     switch (execute(core, command)) {
     case MESH_OK:
         store_fsm_done(core->arena, &answer);
-        store_core_answer(core, from, msg, msg->corr, &answer);
+        store_core_response(core, from, msg, msg->corr, &answer);
         break;
     case MESH_NOT_FOUND:
         refuse(core, from, msg, FAULT_NOT_FOUND,

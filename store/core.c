@@ -22,7 +22,7 @@
 #include "mesh/alloc.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
-#include "store/apply/metrics.h"
+#include "store/apply/model/metrics.h"
 #include "store/core_state.h"
 
 #define TRIM_EVERY 64         /* consensus is asked to trim the log whenever so many more entries can go */
@@ -43,7 +43,7 @@ void store_core_down(store_core *core, mesh_peer peer, mesh_time now, mesh_out *
     }
     if (mesh_conf_node(core->conf, peer)->role == MESH_PUSH) {
         store_pusher_down(core->pusher, peer, boot, now);
-        store_hooks_down(core->hooks, peer);
+        store_webhooks_down(core->hooks, peer);
     }
 }
 
@@ -92,7 +92,7 @@ static void trim_log(store_core *core)
     if (core->sample_ticket != 0 && store_consensus_log_is_long(core->cons, core->safe_applied)) {
         store_kv_want(core->kv, core->sample_ticket);
     }
-    uint64_t kept = store_copy_retain(core);
+    uint64_t kept = store_snapshot_retain(core);
     uint64_t upto = core->safe_applied < kept ? core->safe_applied : kept;
     if (upto >= core->trimmed + TRIM_EVERY) {
         core->trimmed = upto;
@@ -195,7 +195,7 @@ static mesh_ms turn_consensus(store_core *core)
         store_group_lead(core->group, core->cons, core->now, core->out);
         hand_over(core);
     }
-    mesh_ms next = store_forget_turn(core);
+    mesh_ms next = store_purge_turn(core);
     next = mesh_earlier(next, store_leader_turn(core));
     store_leader_check(core);
     trim_log(core);
@@ -216,7 +216,7 @@ mesh_ms store_core_turn(store_core *core, mesh_time now, mesh_out *out)
         begin(core);
     }
     mesh_ms next = core->cons != NULL ? turn_consensus(core) : MESH_NEVER;
-    next = mesh_earlier(next, store_copy_turn(core));
+    next = mesh_earlier(next, store_snapshot_turn(core));
     next = mesh_earlier(next, store_group_send(core->group, core->cons, now, out));
     core->out = NULL;
     return next;
@@ -281,7 +281,7 @@ mesh_err store_core_new(const store_core_conf *conf, store_kv *kv, mesh_time now
         core->slot_move = store_slot_move_new(core->fsm, mesh_rand_next(&core->rand));
         uint64_t seed = mesh_rand_next(&core->rand);
         core->pusher = store_pusher_new(core->fsm, seed);
-        core->hooks = store_hooks_new(core->fsm, ~seed);
+        core->hooks = store_webhooks_new(core->fsm, ~seed);
         core->expiry = store_expiry_new(core->fsm, now);
         core->leases = shard == 0 ? store_leases_new(core->conf, core->fsm->ring) : NULL;
         err = begin_or_wait(core, why, why_size);
@@ -313,7 +313,7 @@ void store_core_destroy(store_core **core_p)
     if (core == NULL) {
         return;
     }
-    store_copy_count(core);
+    store_snapshot_count(core);
     if (core->cons != NULL) {
         store_consensus_close(&core->cons);
     }
@@ -326,7 +326,7 @@ void store_core_destroy(store_core **core_p)
     store_outbox_destroy(&core->outbox);
     store_slot_move_destroy(&core->slot_move);
     store_pusher_destroy(&core->pusher);
-    store_hooks_destroy(&core->hooks);
+    store_webhooks_destroy(&core->hooks);
     store_expiry_destroy(&core->expiry);
     store_leases_destroy(&core->leases);
     store_fsm_destroy(&core->fsm);
@@ -419,8 +419,8 @@ static void count(store_core *core)
     }
     store_metrics_kv(core->stats, core->kv);
     store_pusher_count(core->pusher, core->now);
-    store_hooks_count(core->hooks, core->now);
-    store_copy_count(core);
+    store_webhooks_count(core->hooks, core->now);
+    store_snapshot_count(core);
 }
 
 mesh_stats *store_core_stats(store_core *core)

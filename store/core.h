@@ -4,7 +4,7 @@
  * The replicas of a shard are a Raft group (store/consensus/consensus.h, store/replica/group.h). The leader does what
  * follows. The others apply the same log, and answer routers with the leader's name.
  *
- * Writes (STORE_KIND_WRITE in store/apply/check.c, and the store's own messages) are collected in a batch as they
+ * Writes (STORE_KIND_WRITE in store/apply/validate.c, and the store's own messages) are collected in a batch as they
  * arrive. The batch of a turn becomes one log entry: a time stamp and a mesh frame of the packed messages. When the
  * entry is committed, its messages are applied in order and each is answered. Applying is deterministic: only the
  * entry's bytes and the rows decide, so a replay after a crash gives the same rows.
@@ -21,8 +21,8 @@
 #define STORE_CORE_H
 
 #include "mesh/clock.h"
-#include "mesh/conf.h"
-#include "mesh/out.h"
+#include "mesh/conf/conf.h"
+#include "mesh/msg/out.h"
 #include "mesh/stats.h"
 #include "store/kv/kv.h"
 

@@ -1,15 +1,15 @@
 /* store/core_message.c: every message that arrives: checks who sent it, and passes it on by its kind. A write goes into
- * the batch (store/batch.c), a read to store/leader.c or store/apply/read.c, Raft to store/consensus/, an operator's
- * command to store/command.c, what is about copies to store/copy.c. store/database.c calls it. */
+ * the batch (store/batch.c), a read to store/leader.c or store/apply/read/read.c, Raft to store/consensus/, an
+ * operator's command to store/command.c, what is about copies to store/snapshot.c. store/database.c calls it. */
 #include <string.h>
 
 #include "mesh/log.h"
 #include "mesh/version.h"
-#include "store/apply/check.h"
-#include "store/apply/former.h"
-#include "store/apply/metrics.h"
-#include "store/apply/push.h"
-#include "store/apply/reports.h"
+#include "store/apply/chat/former_member.h"
+#include "store/apply/chat/reports.h"
+#include "store/apply/model/metrics.h"
+#include "store/apply/user/push.h"
+#include "store/apply/validate.h"
 #include "store/core_state.h"
 
 #define TELL_AGAIN_MS 100 /* a router that does not know this leadership is told at most so often */
@@ -83,7 +83,7 @@ static void on_other(store_core *core, mesh_peer from, const Mesh__Msg *msg)
         mesh_stats_add(core->stats, STORE_M_BAD_MESSAGES, 1);
         store_core_refuse(core, from, msg, FAULT_MALFORMED);
     } else if (msg->corr != 0) {
-        store_core_answer_ring(core, from, msg->corr);
+        store_core_response_ring(core, from, msg->corr);
     }
 }
 
@@ -100,7 +100,7 @@ static void refuse_elsewhere(store_core *core, mesh_peer from, const Mesh__Msg *
 {
     Mesh__Msg answer = MESH__MSG__INIT;
     store_fsm_elsewhere(core->arena, &answer);
-    store_core_answer(core, from, msg, msg->corr, &answer);
+    store_core_response(core, from, msg, msg->corr, &answer);
 }
 
 /* Is a slot to move to a shard that the config does not have? */
@@ -175,12 +175,12 @@ static void on_write(store_core *core, mesh_peer from, const Mesh__Msg *msg, mes
     if (needs_no_entry(core, msg)) {
         Mesh__Msg answer = MESH__MSG__INIT;
         store_fsm_done(core->arena, &answer);
-        store_core_answer(core, from, msg, msg->corr, &answer);
+        store_core_response(core, from, msg, msg->corr, &answer);
         return;
     }
-    mesh_fault fault = store_check_content(msg);
+    mesh_fault fault = store_validate_content(msg);
     fault = fault == FAULT_NONE ? may_write(core, msg) : fault;
-    fault = fault == FAULT_NONE && store_former_rejects(core->fsm, msg) ? FAULT_NOT_FOUND : fault;
+    fault = fault == FAULT_NONE && store_former_member_rejects(core->fsm, msg) ? FAULT_NOT_FOUND : fault;
     if (fault == FAULT_NONE) {
         mesh_ms until = msg->ttl_ms > 0 ? core->now.mono + (mesh_ms)msg->ttl_ms : MESH_NEVER;
         store_waiter waiter = { from, msg->corr, until, store_fsm_more(msg) };
@@ -215,8 +215,9 @@ static void on_late(store_core *core, mesh_peer from)
 
 static void from_router(store_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed)
 {
-    store_kind kind = store_check_kind(msg);
-    if (kind == STORE_KIND_UNKNOWN || packed.size > STORE_MSG_MAX || !store_check_fields(msg) || is_leap(core, msg)) {
+    store_kind kind = store_validate_kind(msg);
+    if (kind == STORE_KIND_UNKNOWN || packed.size > STORE_MSG_MAX || !store_validate_fields(msg) ||
+        is_leap(core, msg)) {
         mesh_stats_add(core->stats, STORE_M_BAD_MESSAGES, 1);
         store_core_refuse(core, from, msg, FAULT_MALFORMED);
     } else if (kind == STORE_KIND_ANSWER) {
@@ -245,7 +246,7 @@ static void from_router(store_core *core, mesh_peer from, const Mesh__Msg *msg, 
 static void from_push(store_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     bool hook = msg->body_case == MESH__MSG__BODY_HOOK_ANSWER;
-    if ((!hook && msg->body_case != MESH__MSG__BODY_PUSH_FATES) || !store_check_fields(msg)) {
+    if ((!hook && msg->body_case != MESH__MSG__BODY_PUSH_FATES) || !store_validate_fields(msg)) {
         mesh_stats_add(core->stats, STORE_M_BAD_MESSAGES, 1);
     } else if (core->leads && core->ready) {
         hook ? store_core_hook_answer(core, from, msg) : store_core_push_fates(core, from, msg);
@@ -282,7 +283,7 @@ static void from_replica(store_core *core, mesh_peer from, const Mesh__Msg *msg)
                   ? MESH_STALE
                   : store_consensus_receive(core->cons, msg->raft, core->now);
     } else {
-        err = store_copy_message(core, from, msg);
+        err = store_snapshot_message(core, from, msg);
     }
     mesh_stats_add(core->stats, STORE_M_BAD_MESSAGES, err == MESH_MALFORMED ? 1 : 0);
     store_leader_check(core);
@@ -309,7 +310,7 @@ static void on_reports(store_core *core, mesh_peer from, const Mesh__Msg *msg)
         return;
     }
     store_reports_read(core->fsm, core->arena, msg->reports_read, &answer);
-    store_core_answer(core, from, msg, msg->corr, &answer);
+    store_core_response(core, from, msg, msg->corr, &answer);
     store_leader_check(core); /* rows may not have read back */
 }
 
@@ -331,7 +332,7 @@ static void on_push_ask(store_core *core, mesh_peer from, const Mesh__Msg *msg)
 static void on_hooks_read(store_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     if (core->leads && core->ready) {
-        store_core_hooks_read(core, from, msg);
+        store_core_webhooks_read(core, from, msg);
     } else {
         store_core_refuse(core, from, msg, FAULT_NOT_LEADER);
     }

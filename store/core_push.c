@@ -1,7 +1,7 @@
 /* store/core_push.c: push notifications, as far as they need the log: what push nodes have done goes into it, and a
  * user whose job kills push nodes is set aside by it. store/core_message.c and store/leader.c call it; who is rung when
  * decides store/push/pusher.c. */
-#include "store/apply/push.h"
+#include "store/apply/user/push.h"
 #include "store/core_state.h"
 
 static void log_fates(store_core *core, Mesh__PushFates *fates)
@@ -27,7 +27,7 @@ void store_core_push_ask(store_core *core, mesh_peer from, const Mesh__Msg *msg)
     if (ask->test && answer.body_case == MESH__MSG__BODY_PUSH_TOLD && answer.push_told->n_devices > 0) {
         answer.push_told->why = (char *)(uintptr_t)store_pusher_test(core->pusher, ask->user, core->up, core->now);
     }
-    store_core_answer(core, from, msg, msg->corr, &answer);
+    store_core_response(core, from, msg, msg->corr, &answer);
     store_fsm_evict(core->fsm);
 }
 

@@ -1,16 +1,16 @@
-/* store/core_answer.c: the answers, faults and notices that the core sends to routers. The other files of the core call
- * it. */
+/* store/core_response.c: the answers, faults and notices that the core sends to routers. The other files of the core
+ * call it. */
 #include <inttypes.h>
 #include <string.h>
 
 #include "mesh/log.h"
-#include "store/apply/metrics.h"
-#include "store/apply/presence.h"
-#include "store/apply/read.h"
-#include "store/apply/state_feed.h"
+#include "store/apply/common/state_feed.h"
+#include "store/apply/model/metrics.h"
+#include "store/apply/read/read.h"
+#include "store/apply/user/presence.h"
 #include "store/core_state.h"
 
-void store_core_answer(store_core *core, mesh_peer to, const Mesh__Msg *msg, uint64_t corr, Mesh__Msg *answer)
+void store_core_response(store_core *core, mesh_peer to, const Mesh__Msg *msg, uint64_t corr, Mesh__Msg *answer)
 {
     if (answer->body_case == MESH__MSG__BODY_FAULT) {
         store_metrics_fault(core->stats, answer->fault->code);
@@ -45,10 +45,10 @@ void store_core_refuse(store_core *core, mesh_peer to, const Mesh__Msg *msg, mes
     }
     answer.body_case = MESH__MSG__BODY_FAULT;
     answer.fault = &fault;
-    store_core_answer(core, to, msg, msg->corr, &answer);
+    store_core_response(core, to, msg, msg->corr, &answer);
 }
 
-void store_core_answer_ring(store_core *core, mesh_peer to, uint64_t corr)
+void store_core_response_ring(store_core *core, mesh_peer to, uint64_t corr)
 {
     MESH_MSG(msg, RING, ring, mesh_ring_message(core->fsm->ring, core->arena));
     msg.corr = corr;
@@ -59,7 +59,7 @@ void store_core_answer_ring(store_core *core, mesh_peer to, uint64_t corr)
 void store_core_notify_router(store_core *core, mesh_peer router)
 {
     if (core->leases != NULL) {
-        store_core_answer_ring(core, router, 0);
+        store_core_response_ring(core, router, 0);
     }
     Mesh__Leading leading = MESH__LEADING__INIT;
     leading.shard = core->fsm->shard;
@@ -147,6 +147,6 @@ void store_core_read(store_core *core, mesh_peer from, const Mesh__Msg *msg)
     Mesh__Msg answer = MESH__MSG__INIT;
     store_read(core->fsm, core->arena, msg, (uint64_t)core->now.wall, &answer);
     mesh_stats_add(core->stats, STORE_M_READS, 1);
-    store_core_answer(core, from, msg, msg->corr, &answer);
+    store_core_response(core, from, msg, msg->corr, &answer);
     store_fsm_evict(core->fsm);
 }

@@ -1,25 +1,25 @@
 /* store/core_state.h: what the files of the store's core share. Private to store/core*.c, store/leader.c,
- * store/command.c and store/copy.c. */
+ * store/command.c and store/snapshot.c. */
 #ifndef STORE_CORE_STATE_H
 #define STORE_CORE_STATE_H
 
 #include "mesh/fault.h"
 #include "mesh/rand.h"
-#include "store/apply/fsm.h"
+#include "store/apply/model/fsm_state.h"
 #include "store/batch.h"
 #include "store/consensus/consensus.h"
 #include "store/core.h"
 #include "store/expiry.h"
-#include "store/forget.h"
-#include "store/hooks/hooks.h"
 #include "store/leases.h"
 #include "store/outbox/outbox.h"
+#include "store/purge.h"
 #include "store/push/pusher.h"
 #include "store/replica/fetch.h"
 #include "store/replica/group.h"
 #include "store/replica/retain.h"
 #include "store/replica/transfer.h"
 #include "store/slot_move.h"
+#include "store/webhooks/webhooks.h"
 
 typedef struct store_read_waiting { /* a read that waits until it is certain that this replica still leads */
     struct store_read_waiting *next;
@@ -73,7 +73,7 @@ struct store_core {
     store_outbox *outbox;
     store_slot_move *slot_move;
     store_pusher *pusher;
-    store_hooks *hooks;
+    store_webhooks *hooks;
     store_expiry *expiry;
     store_leases *leases; /* NULL: not shard 0 */
     store_read_waiting *reads, **reads_end;
@@ -87,15 +87,15 @@ struct store_core {
     store_batch_entry *applying; /* an entry of this leadership, with those who wait for its answers; NULL: none */
 };
 
-/* ---- core_answer.c ---- */
-void store_core_answer(store_core *core, mesh_peer to, const Mesh__Msg *msg, uint64_t corr, Mesh__Msg *answer);
+/* ---- core_response.c ---- */
+void store_core_response(store_core *core, mesh_peer to, const Mesh__Msg *msg, uint64_t corr, Mesh__Msg *answer);
 void store_core_refuse(store_core *core, mesh_peer to, const Mesh__Msg *msg, mesh_fault code);
-void store_core_answer_ring(store_core *core, mesh_peer to, uint64_t corr);
+void store_core_response_ring(store_core *core, mesh_peer to, uint64_t corr);
 /* Send every router that is up the ring (shard 0 only), and that this replica leads. */
 void store_core_notify_routers(store_core *core);
 void store_core_notify_router(store_core *core, mesh_peer router);
 /* Before the answer to `from`: tell it, and the user's router if that is another one, that somebody else has changed
- * who may know what of a user (store/apply/presence.h). */
+ * who may know what of a user (store/apply/user/presence.h). */
 void store_core_watchers(store_core *core, mesh_peer from);
 /* A log entry of this leadership was applied: tell the routers what it changed in state feeds. */
 void store_core_news(store_core *core);
@@ -110,10 +110,10 @@ void store_core_push_fates(store_core *core, mesh_peer from, const Mesh__Msg *ms
 void store_core_push_ask(store_core *core, mesh_peer from, const Mesh__Msg *msg);   /* of an operator */
 mesh_ms store_core_push_turn(store_core *core);                                     /* returns the next deadline */
 
-/* ---- core_hooks.c: the same ---- */
-void store_core_hook_answer(store_core *core, mesh_peer from, const Mesh__Msg *msg); /* of a push node */
-void store_core_hooks_read(store_core *core, mesh_peer from, const Mesh__Msg *msg);  /* of an operator */
-mesh_ms store_core_hooks_turn(store_core *core);                                     /* returns the next deadline */
+/* ---- core_webhooks.c: the same ---- */
+void store_core_hook_answer(store_core *core, mesh_peer from, const Mesh__Msg *msg);   /* of a push node */
+void store_core_webhooks_read(store_core *core, mesh_peer from, const Mesh__Msg *msg); /* of an operator */
+mesh_ms store_core_webhooks_turn(store_core *core);                                    /* returns the next deadline */
 
 /* ---- leader.c ---- */
 void store_leader_log(store_core *core, const Mesh__Msg *msg); /* put a message of this store's own into the batch */
@@ -130,17 +130,17 @@ void store_leader_ring(store_core *core, const Mesh__Ring *ring); /* not shard 0
 MESH_MUST mesh_err store_leader_wait(store_core *core, mesh_peer from, mesh_slice packed);
 void store_leader_forget(store_core *core, mesh_peer peer); /* the peer is down: it waits for no answer any more */
 
-/* ---- forget.c ---- */
-mesh_ms store_forget_turn(store_core *core); /* while cons is open; returns the next deadline */
+/* ---- purge.c ---- */
+mesh_ms store_purge_turn(store_core *core); /* while cons is open; returns the next deadline */
 
-/* ---- copy.c: a copy of another replica's rows instead of the log ---- */
-mesh_ms store_copy_turn(store_core *core);
+/* ---- snapshot.c: a copy of another replica's rows instead of the log ---- */
+mesh_ms store_snapshot_turn(store_core *core);
 /* A message between stores of the shard that is about copies. Errors: MESH_MALFORMED it is not, or its fields are
  * impossible. */
-MESH_MUST mesh_err store_copy_message(store_core *core, mesh_peer from, const Mesh__Msg *msg);
+MESH_MUST mesh_err store_snapshot_message(store_core *core, mesh_peer from, const Mesh__Msg *msg);
 /* The log above this index is kept for replicas that are behind; STORE_RETAIN_NONE: none needs it. cons is open. */
-uint64_t store_copy_retain(store_core *core);
+uint64_t store_snapshot_retain(store_core *core);
 /* Add the counts of copies to the stats. Call it before the stats are shown and before fetch is destroyed. */
-void store_copy_count(store_core *core);
+void store_snapshot_count(store_core *core);
 
 #endif

@@ -1,21 +1,22 @@
-/* store/core_hooks.c: hooks, as far as they need the log: which ones there are, and what the backend has taken.
- * store/core_message.c and store/leader.c call it; what goes out when decides store/hooks/hooks.c. */
+/* store/core_webhooks.c: hooks, as far as they need the log: which ones there are, and what the backend has taken.
+ * store/core_message.c and store/leader.c call it; what goes out when decides store/webhooks/webhooks.c. */
 #include "mesh/version.h"
-#include "store/apply/metrics.h"
+#include "store/apply/model/metrics.h"
 #include "store/core_state.h"
 
 /* The config has other hooks than the log. Once every voter knows what hooks are, the log gets them. */
 static void log_hooks(store_core *core)
 {
     Mesh__Hooks hooks;
-    if (core->hooks_logged >= STORE_GROUP_LEVEL_APPS || (mesh_conf_hooks(core->conf) == 0 && core->fsm->n_hooks == 0)) {
+    if (core->hooks_logged >= STORE_GROUP_LEVEL_APPS ||
+        (mesh_conf_webhooks(core->conf) == 0 && core->fsm->n_hooks == 0)) {
         return;
     }
     uint32_t said = store_group_level(core->group, core->cons);
     uint32_t level = said > core->fsm->level ? said : core->fsm->level;
     mesh_arena_reset(core->arena);
     if (core->hooks_logged >= level ||
-        !store_hooks_differ(core->hooks, level >= STORE_GROUP_LEVEL_APPS, core->arena, &hooks) ||
+        !store_webhooks_differ(core->hooks, level >= STORE_GROUP_LEVEL_APPS, core->arena, &hooks) ||
         level < STORE_GROUP_LEVEL_CONVERSATION) {
         return;
     }
@@ -26,18 +27,18 @@ static void log_hooks(store_core *core)
 
 void store_core_hook_answer(store_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
-    store_hooks_answered(core->hooks, from, msg->corr, msg->hook_answer, core->now);
+    store_webhooks_answered(core->hooks, from, msg->corr, msg->hook_answer, core->now);
 }
 
-void store_core_hooks_read(store_core *core, mesh_peer from, const Mesh__Msg *msg)
+void store_core_webhooks_read(store_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     Mesh__Msg answer = MESH__MSG__INIT;
-    store_hooks_retry(core->hooks, msg->hooks_read->retry);
-    store_hooks_read(core->hooks, core->arena, core->now, &answer);
-    store_core_answer(core, from, msg, msg->corr, &answer);
+    store_webhooks_retry(core->hooks, msg->hooks_read->retry);
+    store_webhooks_read(core->hooks, core->arena, core->now, &answer);
+    store_core_response(core, from, msg, msg->corr, &answer);
 }
 
-mesh_ms store_core_hooks_turn(store_core *core)
+mesh_ms store_core_webhooks_turn(store_core *core)
 {
     mesh_slice packed;
     log_hooks(core);
@@ -45,8 +46,8 @@ mesh_ms store_core_hooks_turn(store_core *core)
     if (!core->enough_space || store_kv_full(core->kv)) {
         return MESH_NEVER;
     }
-    mesh_ms next = store_hooks_turn(core->hooks, core->up, core->now, core->arena, core->out);
-    while (store_hooks_log(core->hooks, &packed)) {
+    mesh_ms next = store_webhooks_turn(core->hooks, core->up, core->now, core->arena, core->out);
+    while (store_webhooks_log(core->hooks, &packed)) {
         store_batch_put(core->batch, (store_waiter){ MESH_NO_PEER, 0, MESH_NEVER, 0 }, packed);
     }
     if (core->fsm->n_hooks > 0) {

@@ -7,9 +7,9 @@
 
 #include "mesh/alloc.h"
 #include "mesh/num.h"
-#include "store/apply/calendar.h"
-#include "store/apply/expire.h"
-#include "store/apply/inbox_rules.h"
+#include "store/apply/chat/message_retention.h"
+#include "store/apply/common/retention_clock.h"
+#include "store/apply/user/inbox_retention.h"
 
 /* An Expire that changes nothing is repeated so often: other messages of its log entry had prevented it. */
 #define TRIES 3
@@ -93,8 +93,8 @@ static bool is_old(found *f, const store_key *from, uint64_t before)
     if (store_kv_iter_valid(it)) {
         const Mesh__Entry *entry = (const Mesh__Entry *)unpack(f, &mesh__entry__descriptor, store_kv_iter_value(it));
         f->first = store_key_number(store_kv_iter_key(it));
-        old = entry != NULL && store_expire_stored_ms(entry) < before;
-        bool speaks = old && store_expire_speaks(entry);
+        old = entry != NULL && store_message_retention_stored_ms(entry) < before;
+        bool speaks = old && store_message_retention_speaks(entry);
         if (old && !speaks) {
             store_kv_iter_next(it);
             old = store_kv_iter_valid(it);
@@ -112,8 +112,8 @@ static bool is_old_chat(found *f, mesh_slot slot, mesh_slice value)
     if (row == NULL) {
         return false;
     }
-    uint32_t days = store_expire_rule(row->keep_days, row->keep_was, row->keep_from_ms, f->now_ms);
-    uint64_t before = store_expire_before(f->now_ms, f->e->keep_days, days);
+    uint32_t days = store_message_retention_rule(row->keep_days, row->keep_was, row->keep_from_ms, f->now_ms);
+    uint64_t before = store_message_retention_before(f->now_ms, f->e->keep_days, days);
     if (before == 0) {
         return false;
     }
@@ -128,8 +128,8 @@ static bool is_old_inbox(found *f, mesh_slot slot, mesh_slice value)
     if (row == NULL) {
         return false;
     }
-    const store_inbox_rules rules = { row->n_rule_days, row->rule_days, row->rule_until_ms, row->rule_from_ms };
-    uint64_t before = store_inbox_rules_before(f->now_ms, f->e->keep_days, rules);
+    const store_inbox_retention rules = { row->n_rule_days, row->rule_days, row->rule_until_ms, row->rule_from_ms };
+    uint64_t before = store_inbox_retention_before(f->now_ms, f->e->keep_days, rules);
     if (before == 0) {
         return false;
     }
@@ -141,7 +141,7 @@ static bool is_old_copy(found *f, mesh_slice value)
 {
     const Mesh__Entry *entry = (const Mesh__Entry *)unpack(f, &mesh__entry__descriptor, value);
     f->read = true;
-    return entry != NULL && store_expire_is_old_copy(entry, f->now_ms, f->e->keep_days);
+    return entry != NULL && store_message_retention_is_old_copy(entry, f->now_ms, f->e->keep_days);
 }
 
 /* Look at one row of the table. */
@@ -216,7 +216,7 @@ static void ask(const store_expiry *e, const found *f, Mesh__Msg *msg)
     msg->expire->from = f->first;
 }
 
-/* How long this replica has led since the last one (store/apply/calendar.h). */
+/* How long this replica has led since the last one (store/apply/common/retention_clock.h). */
 static void tick(store_expiry *e, mesh_time now, mesh_arena *arena, Mesh__Msg *msg)
 {
     msg->body_case = MESH__MSG__BODY_TICK;
@@ -242,7 +242,7 @@ static mesh_ms next_look(store_expiry *e, mesh_time now)
 
 mesh_ms store_expiry_turn(store_expiry *e, mesh_time now, mesh_arena *arena, Mesh__Msg *msg)
 {
-    found f = { .e = e, .arena = arena, .now_ms = store_calendar_now(e->fsm) };
+    found f = { .e = e, .arena = arena, .now_ms = store_retention_clock_now(e->fsm) };
     bool end;
     mesh__msg__init(msg);
     if (e->logging) {

@@ -1,5 +1,5 @@
 /* store/expiry.h: finds what is older than it may be kept, at the leader of a shard, and has it deleted by log entries
- * (store/apply/expire.h). store/leader.c owns it.
+ * (store/apply/chat/message_retention.h). store/leader.c owns it.
  *
  * Once in STORE_EXPIRY_EVERY_MS it goes through all chats, then all inboxes, then the copies of other shards' entries.
  * Each turn looks at a few rows, and one Expire at a time is in the log: messages do not wait for it. When that is
@@ -7,12 +7,12 @@
  *
  * Nothing of this survives the leader, and nothing has to: the next one begins anew.
  *
- * As often, it writes a tick, which says how late it is: store/apply/calendar.h. A new leader waits for
+ * As often, it writes a tick, which says how late it is: store/apply/common/retention_clock.h. A new leader waits for
  * STORE_EXPIRY_FIRST_MS, because a machine that has just started may not have the time yet. */
 #ifndef STORE_EXPIRY_H
 #define STORE_EXPIRY_H
 
-#include "store/apply/fsm.h"
+#include "store/apply/model/fsm_state.h"
 
 #define STORE_EXPIRY_EVERY_MS (3600 * 1000)
 #define STORE_EXPIRY_FIRST_MS 10000

@@ -21,7 +21,7 @@
 #include "mesh/log.h"
 #include "mesh/num.h"
 #include "mesh/version.h"
-#include "store/apply/metrics.h"
+#include "store/apply/model/metrics.h"
 #include "store/core_state.h"
 
 #define DONE_WAIT_MS 200 /* an OutboxDone waits so long for an entry that it can join */
@@ -164,8 +164,8 @@ static void reset(store_core *core)
     store_pusher_destroy(&core->pusher);
     uint64_t seed = mesh_rand_next(&core->rand);
     core->pusher = store_pusher_new(core->fsm, seed);
-    store_hooks_destroy(&core->hooks);
-    core->hooks = store_hooks_new(core->fsm, ~seed);
+    store_webhooks_destroy(&core->hooks);
+    core->hooks = store_webhooks_new(core->fsm, ~seed);
     store_expiry_destroy(&core->expiry);
     core->expiry = store_expiry_new(core->fsm, core->now);
     if (core->leases != NULL) {
@@ -217,7 +217,7 @@ static void become_ready(store_core *core)
     core->error = store_outbox_start(core->outbox);
     store_slot_move_applied(core->slot_move); /* a move that an earlier leader began is in the rows now */
     store_pusher_sweep(core->pusher);
-    store_hooks_sweep(core->hooks);
+    store_webhooks_scan(core->hooks);
     for (size_t i = 0; i < mesh_conf_nodes(core->conf); i++) {
         if (core->up[i] != 0 && mesh_conf_node(core->conf, (mesh_peer)i)->role == MESH_ROUTER && core->out != NULL) {
             store_outbox_up(core->outbox, (mesh_peer)i, core->now, core->out);
@@ -240,7 +240,7 @@ static void on_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *ans
     if (at < core->applying->n) {
         store_waiter w = core->applying->waiters[at];
         store_core_watchers(core, w.from);
-        store_core_answer(core, w.from, msg, w.corr, answer);
+        store_core_response(core, w.from, msg, w.corr, answer);
     }
     if (msg->body_case == MESH__MSG__BODY_SLOT_GONE || msg->body_case == MESH__MSG__BODY_SLOT_OWED) {
         store_slot_move_applied(core->slot_move);
@@ -252,7 +252,7 @@ static void on_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *ans
         store_pusher_applied(core->pusher, msg->push_fates, core->now);
     }
     if (msg->body_case == MESH__MSG__BODY_HOOK_DONE) {
-        store_hooks_applied(core->hooks, msg->hook_done);
+        store_webhooks_applied(core->hooks, msg->hook_done);
     }
     if (msg->body_case == MESH__MSG__BODY_RING_SET || msg->body_case == MESH__MSG__BODY_RING) {
         core->ring_pending = false;
@@ -270,10 +270,10 @@ static void applied_own(store_core *core, uint64_t index)
     store_core_watchers(core, MESH_NO_PEER); /* inboxes are written when all messages of the entry are answered */
     store_core_news(core);
     store_pusher_noted(core->pusher, core->now);
-    store_hooks_noted(core->hooks);
+    store_webhooks_noted(core->hooks);
     if (core->fsm->slots_changed) {
         store_pusher_sweep(core->pusher);
-        store_hooks_sweep(core->hooks);
+        store_webhooks_scan(core->hooks);
         store_outbox_slots(core->outbox);
     }
     if (core->fsm->slots_changed || core->fsm->took_owed) {
@@ -445,7 +445,7 @@ mesh_ms store_leader_turn(store_core *core)
         next = mesh_earlier(next, store_slot_move_turn(core->slot_move, core->up, core->now, core->out));
         log_done(core);
         next = mesh_earlier(next, store_core_push_turn(core));
-        next = mesh_earlier(next, store_core_hooks_turn(core));
+        next = mesh_earlier(next, store_core_webhooks_turn(core));
         next = mesh_earlier(next, log_expired(core));
         if (core->done_since != MESH_NEVER) {
             next = mesh_earlier(next, core->done_since + DONE_WAIT_MS);

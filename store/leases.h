@@ -7,7 +7,7 @@
 #define STORE_LEASES_H
 
 #include "mesh/clock.h"
-#include "mesh/ring.h"
+#include "mesh/msg/ring.h"
 
 typedef struct store_leases store_leases;
 

@@ -1,6 +1,6 @@
-/* store/forget.c: cuts the log when deleted texts must leave it, and has LevelDB's tables merged. store/core.c calls it
+/* store/purge.c: cuts the log when deleted texts must leave it, and has LevelDB's tables merged. store/core.c calls it
  * in each turn; nothing is sent to anybody. */
-#include "store/forget.h"
+#include "store/purge.h"
 
 #include "mesh/num.h"
 #include "store/core_state.h"
@@ -36,7 +36,7 @@ static mesh_ms renew(store_core *core, mesh_ms step)
 static mesh_ms cut(store_core *core, mesh_ms step)
 {
     store_forgetting *f = &core->forgetting;
-    if (!f->held && store_copy_retain(core) < f->first) {
+    if (!f->held && store_snapshot_retain(core) < f->first) {
         f->held = true;
         return step;
     }
@@ -52,16 +52,16 @@ static mesh_ms merge(store_core *core)
 {
     store_forgetting *f = &core->forgetting;
     if (f->merging && core->now.mono >= f->merge_at) {
-        f->merging = !store_kv_forget(core->kv, (uint64_t)core->forget_ms / 3);
+        f->merging = !store_kv_purge(core->kv, (uint64_t)core->forget_ms / 3);
         f->merge_at = core->now.mono + AGAIN_MS;
     }
     return f->merging ? f->merge_at : MESH_NEVER;
 }
 
-mesh_ms store_forget_turn(store_core *core)
+mesh_ms store_purge_turn(store_core *core)
 {
     store_forgetting *f = &core->forgetting;
-    mesh_ms now = core->now.mono, step = core->forget_ms / STORE_FORGET_STEPS;
+    mesh_ms now = core->now.mono, step = core->forget_ms / STORE_PURGE_STEPS;
     f->pending = log_remembers(core) || store_kv_remembers(core->kv);
     if (step == 0 || !f->pending) {
         *f = (store_forgetting){ .pending = f->pending, .due = MESH_NEVER };

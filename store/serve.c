@@ -1,5 +1,5 @@
-/* store/serve.c: the loop of one store: passes messages from the link (mesh/link.c) to the database (store/database.c),
- * and what the database wants sent back to the link. command/node/ calls it.
+/* store/serve.c: the loop of one store: passes messages from the link (mesh/link/link.c) to the database
+ * (store/database.c), and what the database wants sent back to the link. command/node/ calls it.
  *
  * How it stops:
  *   RUN
@@ -16,7 +16,7 @@
 
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
-#include "mesh/link.h"
+#include "mesh/link/link.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
 #include "mesh/rand.h"

@@ -2,8 +2,8 @@
 #ifndef STORE_SERVE_H
 #define STORE_SERVE_H
 
-#include "mesh/admin.h"
-#include "mesh/conf.h"
+#include "mesh/admin/admin.h"
+#include "mesh/conf/conf.h"
 
 #define STORE_GRACE_MS 500  /* after the stop signal a store still serves so long: routers finish what they had sent */
 #define STORE_STOP_MS 10000 /* so long after that it ends in any case: only what is not acked can be lost */

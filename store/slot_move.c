@@ -8,7 +8,7 @@
 #include "mesh/alloc.h"
 #include "mesh/num.h"
 #include "mesh/version.h"
-#include "store/apply/slot.h"
+#include "store/apply/model/slot.h"
 
 #define MAP_WAIT_MS 1000    /* after shard 0 has set the map: if the new ring is not here by then, it is sent again */
 #define REFUSED_MAX_MS 1000 /* a refused request is repeated after this time, even if the fault has a longer one */
@@ -19,7 +19,7 @@ struct store_slot_move {
     mesh_buf rows;
     /* the slot that leaves this shard */
     mesh_slot slot; /* MESH_SLOTS: none leaves */
-    uint64_t move;  /* the number of its move (store/apply/slot.h) */
+    uint64_t move;  /* the number of its move (store/apply/model/slot.h) */
     mesh_buf after; /* the new shard has all rows up to this key */
     bool whole;     /* the new shard has all rows */
     uint64_t corr;  /* of the request that waits for an answer, 0: none does */

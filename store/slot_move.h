@@ -1,4 +1,4 @@
-/* store/slot_move.h: drives the moves of slots, at the leader of a shard. The steps are in store/apply/slot.h.
+/* store/slot_move.h: drives the moves of slots, at the leader of a shard. The steps are in store/apply/model/slot.h.
  *
  * At the shard that a slot leaves: it sends the slot's rows to the new shard, then the new map to shard 0, and has the
  * rows deleted.
@@ -10,15 +10,15 @@
  *   refused -> the same request after the time that the fault has
  * It never gives up: a slot that has left must arrive.
  *
- * Danger: shard 0 may be salvaged from an old copy (store/rescue/salvage.h), whose map has the slot at its former
+ * Danger: shard 0 may be salvaged from an old copy (store/recovery/salvage.h), whose map has the slot at its former
  * shard. That shard does nothing about it, because its part of the move is over. So the leader of the shard that has
  * the slot compares the map every STORE_SLOT_MOVE_MAP_MS, and sends shard 0 a MapSet if the map is wrong. The MapSet
  * has the number of the move, so that an older one changes nothing. */
 #ifndef STORE_SLOT_MOVE_H
 #define STORE_SLOT_MOVE_H
 
-#include "mesh/out.h"
-#include "store/apply/fsm.h"
+#include "mesh/msg/out.h"
+#include "store/apply/model/fsm_state.h"
 
 #define STORE_SLOT_MOVE_TRY_MS 2000 /* a request waits so long for its answer */
 #define STORE_SLOT_MOVE_MAP_MS 5000 /* between two comparisons of the slots that came with the map */

@@ -1,5 +1,5 @@
-/* store/copy.c: copies of the rows, for a replica that needs older entries than the log still has. store/core.c calls
- * it in each turn; messages go to the other stores of the shard.
+/* store/snapshot.c: copies of the rows, for a replica that needs older entries than the log still has. store/core.c
+ * calls it in each turn; messages go to the other stores of the shard.
  *
  * Giving (store/replica/transfer.h): any replica gives its rows, and keeps the log after them.
  *
@@ -11,7 +11,7 @@
 
 #include "mesh/log.h"
 #include "mesh/num.h"
-#include "store/apply/metrics.h"
+#include "store/apply/model/metrics.h"
 #include "store/core_state.h"
 
 /* Whom to request the copy from: the stores that are up, and the leader last, because it has the most work. */
@@ -82,7 +82,7 @@ static void end(store_core *core, mesh_err err)
     mesh_log(err == MESH_OK ? MESH_INFO : MESH_ERROR, "copy_ended", "shard=%u index=%llu error=%s", core->fsm->shard,
              (unsigned long long)store_fetch_index(core->fetch), mesh_err_name(err));
     mesh_stats_add(core->stats, err == MESH_OK ? STORE_M_COPIES : STORE_M_COPIES_FAILED, 1);
-    store_copy_count(core);
+    store_snapshot_count(core);
     core->taken = (store_fetch_counts){ 0 };
     core->verdict = err == MESH_OK ? STORE_SWITCH : STORE_REOPEN_LATER;
     store_fetch_destroy(&core->fetch);
@@ -142,7 +142,7 @@ static void log_dropped(store_core *core, uint64_t index, bool dropped)
     core->retain_dropped = dropped;
 }
 
-uint64_t store_copy_retain(store_core *core)
+uint64_t store_snapshot_retain(store_core *core)
 {
     uint64_t needed[MESH_REPLICAS_MAX + 1], kept = STORE_RETAIN_NONE, dropped = STORE_RETAIN_NONE;
     size_t n = store_retain_indexes(core->retain, store_consensus_goes_on_from(core->cons), core->now, needed);
@@ -159,7 +159,7 @@ uint64_t store_copy_retain(store_core *core)
 
 /* ---- both ---- */
 
-void store_copy_count(store_core *core)
+void store_snapshot_count(store_core *core)
 {
     store_transfer_counts given =
         core->transfer != NULL ? store_transfer_counted(core->transfer) : (store_transfer_counts){ 0 };
@@ -177,7 +177,7 @@ void store_copy_count(store_core *core)
     core->taken = taken;
 }
 
-mesh_ms store_copy_turn(store_core *core)
+mesh_ms store_snapshot_turn(store_core *core)
 {
     mesh_ms next = store_transfer_turn(core->transfer, core->now, core->out);
     next = mesh_earlier(next, send_needed(core));
@@ -200,7 +200,7 @@ mesh_ms store_copy_turn(store_core *core)
     return next;
 }
 
-mesh_err store_copy_message(store_core *core, mesh_peer from, const Mesh__Msg *msg)
+mesh_err store_snapshot_message(store_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     if (msg->body_case == MESH__MSG__BODY_STATE_HOLD) {
         return receive_needed(core, from, msg->state_hold);

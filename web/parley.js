@@ -7,7 +7,7 @@
 // this is.
 import { asSent } from './client/codec.js';
 import { newId } from './client/id.js';
-import { Line } from './client/line.js';
+import { Line } from './client/connection.js';
 import { Session } from './client/session.js';
 import { openSocket } from './client/transport/websocket.js';
 

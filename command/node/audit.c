@@ -12,7 +12,7 @@
 #include "command/node/args.h"
 #include "command/node/data.h"
 #include "mesh/log.h"
-#include "mesh/who.h"
+#include "mesh/os_user.h"
 
 /* The file may be root's work in a directory of another user, who must be able to go on with it. A link that this user
  * has put there is not followed. */
@@ -36,7 +36,7 @@ bool cmd_audit(const char *dir, const char *action, const char *on, const char *
 {
     char *path = cmd_data_path(dir, "audit.log");
     int fd = open_file(dir, path);
-    bool done = fd >= 0 && mesh_log_audit(fd, "by=%s action=%s on=%s result=%s", mesh_who(), action, on, result) &&
+    bool done = fd >= 0 && mesh_log_audit(fd, "by=%s action=%s on=%s result=%s", mesh_os_user(), action, on, result) &&
                 fdatasync(fd) == 0;
     if (!done) {
         cmd_args_fail("%s: %s: what changes files here is recorded there", path, strerror(errno));

@@ -1,5 +1,5 @@
 /* command/node/audit.h: DIR/audit.log, the record of what operators change in files. No node sees that, and what nodes
- * see is in their logs (mesh/link_audit.c). Lines are like those. */
+ * see is in their logs (mesh/link/link_audit.c). Lines are like those. */
 #ifndef CMD_AUDIT_H
 #define CMD_AUDIT_H
 

@@ -9,8 +9,8 @@
 
 #include "command/node/args.h"
 #include "command/node/data.h"
-#include "edge/key_files.h"
-#include "edge/tls.h"
+#include "edge/auth/key_files.h"
+#include "edge/net/tls.h"
 #include "push/apns.h"
 #include "push/crypt.h"
 #include "push/fcm.h"
@@ -132,7 +132,7 @@ static int check(const mesh_conf *conf, const char *path)
     n += check_push_keys(conf, path);
     n += web_dir[0] ? check_file(path, "edge.web_dir", page) : 0; /* empty: no page is served */
     free(page);
-    for (size_t i = 0; i < mesh_conf_hooks(conf); i++) {
+    for (size_t i = 0; i < mesh_conf_webhooks(conf); i++) {
         const mesh_hook_conf *hook = mesh_conf_hook(conf, i);
         char setting[sizeof hook->name + sizeof "hook : secret_file"];
         snprintf(setting, sizeof setting, "hook %s: secret_file", hook->name);

@@ -12,7 +12,7 @@
 #include "command/node/args.h"
 #include "command/node/audit.h"
 #include "command/node/data.h"
-#include "edge/api_keys.h"
+#include "edge/auth/api_keys.h"
 #include "mesh/clock.h"
 #include "mesh/file.h"
 
@@ -78,8 +78,8 @@ static int make_key(const key_order *order, const mesh_conf *conf, edge_api_keys
     if (!mesh_tenant_valid(order->name)) {
         return cmd_args_fail("'%s' is no name of a key: 1 to 32 of a-z 0-9 -", order->name);
     }
-    if (!edge_api_rights_parse(order->rights, &key.rights)) {
-        return cmd_args_fail("--rights: some of " EDGE_API_RIGHTS_ALL);
+    if (!edge_permissions_parse(order->rights, &key.rights)) {
+        return cmd_args_fail("--rights: some of " EDGE_PERMISSIONS_ALL);
     }
     if (!mesh_id_valid(order->user)) {
         return cmd_args_fail("'%s' is no user id: 1 to 64 of A-Z a-z 0-9 _ . : -", order->user);
@@ -123,7 +123,7 @@ static int list_keys(const edge_api_keys *keys)
     for (size_t i = 0; i < keys->n; i++) {
         const edge_api_key *key = &keys->all[i];
         mesh_buf rights = { 0 };
-        edge_api_rights_print(key->rights, &rights);
+        edge_permissions_print(key->rights, &rights);
         printf("%-20s %s  %s/%s  %.*s\n", key->name, key->made, key->tenant, key->user, (int)rights.size,
                (const char *)rights.data);
         mesh_buf_fini(&rights);
@@ -158,7 +158,7 @@ int cmd_key_run(int argc, char **argv)
     key_order order = { .rights = "", .user = "app", .tenant = "default" };
     const char *dir = "data", *words[2] = { NULL, NULL };
     const cmd_option options[] = {
-        { "rights", "WORDS", "for make: some of " EDGE_API_RIGHTS_ALL, &order.rights },
+        { "rights", "WORDS", "for make: some of " EDGE_PERMISSIONS_ALL, &order.rights },
         { "user", "USER", "for make: whom the key acts as when a request names nobody (app)", &order.user },
         { "tenant", "TENANT", "for make: whose users it is for (default)", &order.tenant },
         { "data", "DIR", "the cluster's directory (data)", &dir },

@@ -10,7 +10,7 @@
 #include "command/node/data.h"
 #include "command/node/roles.h"
 #include "mesh/alloc.h"
-#include "mesh/link.h"
+#include "mesh/link/link.h"
 #include "mesh/log.h"
 #include "mesh/loop.h"
 

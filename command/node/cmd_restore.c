@@ -1,5 +1,5 @@
 /* `parley restore`, called from command/main.c: gives the config the hash key and tenants of the backup's manifest;
- * store/rescue/restore.c makes the stores from the backup. */
+ * store/recovery/restore.c makes the stores from the backup. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -14,7 +14,7 @@
 #include "mesh/alloc.h"
 #include "mesh/file.h"
 #include "mesh/log.h"
-#include "store/rescue/restore.h"
+#include "store/recovery/restore.h"
 
 #define CONF_MAX (1024u * 1024)
 

@@ -1,5 +1,5 @@
 /* `parley store salvage` and `parley store new-era`, called from cmd_node.c: read the command line;
- * store/rescue/salvage.c works on the directory of the stopped store. */
+ * store/recovery/salvage.c works on the directory of the stopped store. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,7 +10,7 @@
 #include "command/node/cmd_salvage.h"
 #include "command/node/data.h"
 #include "mesh/alloc.h"
-#include "store/rescue/salvage.h"
+#include "store/recovery/salvage.h"
 
 /* The config at path. NULL: cluster.conf beside `from`, or beside the store's directory that it is kept in. */
 static mesh_conf *find_conf(const char *path, const char *from)

@@ -18,7 +18,7 @@
 #include "command/node/paths.h"
 #include "command/node/roles.h"
 #include "mesh/file.h"
-#include "mesh/link.h"
+#include "mesh/link/link.h"
 #include "mesh/log.h"
 #include "mesh/loop.h"
 

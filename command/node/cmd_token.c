@@ -6,7 +6,7 @@
 
 #include "command/node/args.h"
 #include "command/node/data.h"
-#include "edge/token.h"
+#include "edge/auth/jwt.h"
 #include "mesh/alloc.h"
 
 static int print_token(const char *path, const char *user, const char *tenant, const char *name, int64_t ttl,
@@ -14,12 +14,12 @@ static int print_token(const char *path, const char *user, const char *tenant, c
 {
     mesh_buf key = { 0 };
     int code = 0;
-    mesh_err err = edge_token_read_key(path, &key);
+    mesh_err err = edge_jwt_read_key(path, &key);
     if (err != MESH_OK) {
-        cmd_args_fail("%s: %s", path, err == MESH_IO ? strerror(errno) : edge_token_key_error(err));
+        cmd_args_fail("%s: %s", path, err == MESH_IO ? strerror(errno) : edge_jwt_key_error(err));
         code = 1;
     } else {
-        char *token = edge_token_issue(mesh_buf_slice(&key), user, tenant, name, mesh_clock_now().wall, ttl, flags);
+        char *token = edge_jwt_issue(mesh_buf_slice(&key), user, tenant, name, mesh_clock_now().wall, ttl, flags);
         puts(token);
         free(token);
     }
@@ -60,7 +60,7 @@ int cmd_token_run(int argc, char **argv)
         return cmd_args_fail("the name must be 1 to %d characters", MESH_USER_NAME_MAX);
     }
     char *path = key ? mesh_strdup(key) : cmd_data_path(dir, "token.key");
-    unsigned flags = (once ? EDGE_TOKEN_AS_CODE : 0u) | (app ? EDGE_TOKEN_AS_APP : 0u);
+    unsigned flags = (once ? EDGE_JWT_AS_CODE : 0u) | (app ? EDGE_JWT_AS_APP : 0u);
     code = print_token(path, user, tenant, name, seconds, flags);
     free(path);
     return code;

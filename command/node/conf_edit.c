@@ -1,4 +1,4 @@
-/* Changes one setting in the text of a config file (mesh/conf.h has the form). Called by cmd_restore.c. */
+/* Changes one setting in the text of a config file (mesh/conf/conf.h has the form). Called by cmd_restore.c. */
 #include "command/node/conf_edit.h"
 
 #include <stdbool.h>

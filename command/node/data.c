@@ -14,10 +14,10 @@
 #include "command/node/args.h"
 #include "command/node/local.h"
 #include "command/node/paths.h"
-#include "edge/token.h"
+#include "edge/auth/jwt.h"
 #include "mesh/alloc.h"
 #include "mesh/file.h"
-#include "mesh/link.h"
+#include "mesh/link/link.h"
 
 #define TOKEN_KEY_BYTES 32
 #define PORTS_ABOVE 1000 /* routers and stores listen on loopback, from this far above the clients' port on */
@@ -226,13 +226,13 @@ static char *make(const char *dir, const char *user, const char *tenant, const c
     char *path = cmd_data_path(dir, "token.key");
     char *token = NULL;
     mesh_buf key = { 0 };
-    mesh_err err = edge_token_read_key(path, &key);
+    mesh_err err = edge_jwt_read_key(path, &key);
     if (err != MESH_OK) {
-        cmd_args_fail("%s: %s", path, err == MESH_IO ? strerror(errno) : edge_token_key_error(err));
+        cmd_args_fail("%s: %s", path, err == MESH_IO ? strerror(errno) : edge_jwt_key_error(err));
     } else if (!mesh_id_valid(user)) {
         cmd_args_fail("'%s' is no user id: 1 to 64 of A-Z a-z 0-9 _ . : -", user);
     } else {
-        token = edge_token_issue(mesh_buf_slice(&key), user, tenant, name, mesh_clock_now().wall, ttl_s, flags);
+        token = edge_jwt_issue(mesh_buf_slice(&key), user, tenant, name, mesh_clock_now().wall, ttl_s, flags);
     }
     mesh_buf_fini(&key);
     free(path);
@@ -246,12 +246,12 @@ char *cmd_data_token(const char *dir, const char *user, const char *tenant, cons
 
 char *cmd_data_app_token(const char *dir, const char *user, const char *name)
 {
-    return make(dir, user, NULL, name, CMD_TOKEN_TTL_S, EDGE_TOKEN_AS_APP);
+    return make(dir, user, NULL, name, CMD_TOKEN_TTL_S, EDGE_JWT_AS_APP);
 }
 
 char *cmd_data_code(const char *dir, const char *user, const char *name)
 {
-    return make(dir, user, NULL, name, CMD_CODE_TTL_S, EDGE_TOKEN_AS_CODE);
+    return make(dir, user, NULL, name, CMD_CODE_TTL_S, EDGE_JWT_AS_CODE);
 }
 
 /* An address that stands for all addresses of the host. */

@@ -1,6 +1,6 @@
 /* command/node/data.h: the data directory of a cluster:
  *
- *   cluster.conf      nodes and settings (mesh/conf.h)
+ *   cluster.conf      nodes and settings (mesh/conf/conf.h)
  *   token.key         the key of the users' tokens: 32 random bytes in hex, mode 0600
  *   keys/<node>.key   secret keys of the nodes; operator.key is for status, backup and cluster
  *   <store>/          a store's database */
@@ -8,7 +8,7 @@
 #define CMD_DATA_H
 
 #include "client/socket.h"
-#include "mesh/conf.h"
+#include "mesh/conf/conf.h"
 
 #define CMD_TOKEN_TTL_S (30 * 24 * 3600)
 #define CMD_CODE_TTL_S (24 * 3600)

@@ -1,5 +1,5 @@
 /* Opens the directory of the sockets between `parley serve` and operators' commands. Called by cmd_serve.c and
- * command/operator/operator.c; mesh/link.c binds and dials the sockets. */
+ * command/operator/operator.c; mesh/link/link.c binds and dials the sockets. */
 #include "command/node/local.h"
 
 #include <errno.h>

@@ -3,7 +3,7 @@
 #ifndef CMD_LOCAL_H
 #define CMD_LOCAL_H
 
-#include "mesh/conf.h"
+#include "mesh/conf/conf.h"
 
 #define CMD_LOCAL_PORT "operator/port" /* in DIR: where the edge listens, which --port may have changed */
 

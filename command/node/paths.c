@@ -111,7 +111,7 @@ bool cmd_paths_resolve(mesh_conf *conf, const char *conf_path)
         }
         free(found);
     }
-    for (size_t i = 0; ok && i < mesh_conf_hooks(conf); i++) {
+    for (size_t i = 0; ok && i < mesh_conf_webhooks(conf); i++) {
         char *found = find("hook", mesh_conf_hook(conf, i)->secret_file, conf_path);
         ok = found == NULL || mesh_conf_hook_secret(conf, i, found) == MESH_OK;
         if (!ok) {

@@ -2,7 +2,7 @@
 #ifndef CMD_PATHS_H
 #define CMD_PATHS_H
 
-#include "mesh/conf.h"
+#include "mesh/conf/conf.h"
 
 /* The web page that came with this program. False: it is not where it is installed or built. */
 bool cmd_paths_web_dir(char *out, size_t size);

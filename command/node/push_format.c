@@ -1,5 +1,5 @@
 /* What the numbers and words of the ledger of notifications mean, for `parley push why` and `parley chat`. */
-#include "command/node/push_words.h"
+#include "command/node/push_format.h"
 
 #include <stddef.h>
 #include <string.h>

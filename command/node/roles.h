@@ -4,8 +4,8 @@
 
 #include <stdbool.h>
 
-#include "mesh/admin.h"
-#include "mesh/conf.h"
+#include "mesh/admin/admin.h"
+#include "mesh/conf/conf.h"
 
 /* Set store.path to dir if the config does not name it. Each store has a directory of its own name there. False: one
  * line was printed. */

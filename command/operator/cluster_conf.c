@@ -13,7 +13,7 @@
 #include "command/operator/cluster.h"
 #include "mesh/alloc.h"
 #include "mesh/file.h"
-#include "mesh/link.h"
+#include "mesh/link/link.h"
 
 #define FILE_MAX (1024 * 1024)
 

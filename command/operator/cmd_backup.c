@@ -19,9 +19,9 @@
 #include "mesh/log.h"
 #include "mesh/loop.h"
 #include "mesh/rand.h"
+#include "store/recovery/backup.h"
+#include "store/recovery/restore.h"
 #include "store/replica/fetch.h"
-#include "store/rescue/backup.h"
-#include "store/rescue/restore.h"
 
 #define LEADER_MS 30000 /* an election may take that long; after it the backup fails */
 #define LOOK_MS 300     /* between two looks for a leader */

@@ -16,7 +16,7 @@
 #include "command/operator/push_why.h"
 #include "command/operator/sessions.h"
 #include "command/operator/view.h"
-#include "mesh/admin.h"
+#include "mesh/admin/admin.h"
 #include "mesh/alloc.h"
 #include "mesh/id.h"
 #include "mesh/loop.h"

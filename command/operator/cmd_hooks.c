@@ -78,7 +78,7 @@ static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_tim
     a->over = true;
     a->failed = msg->body_case != MESH__MSG__BODY_HOOK_LIST;
     for (size_t i = 0; !a->failed && i < msg->hook_list->n_hooks; i++) {
-        for (size_t j = 0; j < mesh_conf_hooks(a->conf); j++) {
+        for (size_t j = 0; j < mesh_conf_webhooks(a->conf); j++) {
             if (strcmp(mesh_conf_hook(a->conf, j)->name, msg->hook_list->hooks[i]->name) == 0) {
                 add(&a->lines[j], msg->hook_list->hooks[i]);
             }
@@ -233,7 +233,7 @@ static int ask_all(cmd_operator *op, const cmd_view *view, const char *const *te
         }
     }
     printf("%-20s  %-20s  %8s  %10s  %s\n", "HOOK", "LAST SUCCESS", "CHATS", "ANSWERS IN", "STATE");
-    for (size_t i = 0; i < mesh_conf_hooks(a.conf); i++) {
+    for (size_t i = 0; i < mesh_conf_webhooks(a.conf); i++) {
         const mesh_hook_conf *hook = mesh_conf_hook(a.conf, i);
         if (hook->before_default != MESH_BEFORE_NONE) {
             print_before(&a, hook, texts);
@@ -248,11 +248,11 @@ static int ask_all(cmd_operator *op, const cmd_view *view, const char *const *te
 static bool may_retry(const mesh_conf *conf, const char *name)
 {
     size_t i = 0;
-    while (i < mesh_conf_hooks(conf) && (strcmp(mesh_conf_hook(conf, i)->name, name) != 0 ||
-                                         mesh_conf_hook(conf, i)->before_default != MESH_BEFORE_NONE)) {
+    while (i < mesh_conf_webhooks(conf) && (strcmp(mesh_conf_hook(conf, i)->name, name) != 0 ||
+                                            mesh_conf_hook(conf, i)->before_default != MESH_BEFORE_NONE)) {
         i++;
     }
-    return name[0] == '\0' || i < mesh_conf_hooks(conf);
+    return name[0] == '\0' || i < mesh_conf_webhooks(conf);
 }
 
 int cmd_hooks_run(int argc, char **argv)
@@ -275,7 +275,7 @@ int cmd_hooks_run(int argc, char **argv)
     if (op == NULL) {
         return 1;
     }
-    if (mesh_conf_hooks(cmd_operator_conf(op)) == 0) {
+    if (mesh_conf_webhooks(cmd_operator_conf(op)) == 0) {
         puts("the config has no hooks");
         status = 0;
     } else if (!may_retry(cmd_operator_conf(op), retry)) {

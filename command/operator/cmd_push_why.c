@@ -7,7 +7,7 @@
 
 #include "command/node/args.h"
 #include "command/node/cmd_push.h"
-#include "command/node/push_words.h"
+#include "command/node/push_format.h"
 #include "command/operator/operator.h"
 #include "command/operator/push_why.h"
 #include "command/operator/view.h"

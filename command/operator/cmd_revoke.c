@@ -5,10 +5,10 @@
 
 #include "command/node/args.h"
 #include "command/operator/user.h"
-#include "mesh/content.h"
 #include "mesh/fault.h"
 #include "mesh/id.h"
 #include "mesh/loop.h"
+#include "mesh/msg/content_check.h"
 #include "mesh/utf8.h"
 #include "mesh/wire.h"
 

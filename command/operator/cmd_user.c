@@ -26,7 +26,7 @@ static mesh_fault ask_erase(cmd_user *u, char *user, bool look, Mesh__EraseTold 
     MESH_MSG(msg, ERASE, erase, &erase);
     msg.key = erase.user = user;
     erase.look = look;
-    return cmd_user_ask(u, &msg, take_told, told);
+    return cmd_user_request(u, &msg, take_told, told);
 }
 
 static int erase(cmd_user *u, char *user)

@@ -15,7 +15,7 @@
 #include "command/node/local.h"
 #include "command/operator/metrics.h"
 #include "mesh/alloc.h"
-#include "mesh/link.h"
+#include "mesh/link/link.h"
 #include "mesh/log.h"
 #include "mesh/loop.h"
 #include "mesh/rand.h"

@@ -6,8 +6,8 @@
 
 #include "mesh.pb-c.h"
 #include "mesh/clock.h"
-#include "mesh/conf.h"
-#include "mesh/out.h"
+#include "mesh/conf/conf.h"
+#include "mesh/msg/out.h"
 
 #define CMD_OPERATOR_UP_MS 1500  /* a node that did not answer a hello by then counts as down */
 #define CMD_OPERATOR_ASK_MS 1500 /* for metrics */

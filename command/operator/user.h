@@ -17,7 +17,7 @@ typedef struct cmd_user {
 typedef void cmd_user_take(void *arg, const Mesh__Msg *answer);
 /* Ask the shard that has msg->key, until it answers. take is called once, and not for a fault. FAULT_NONE: it was
  * called. FAULT_UNAVAILABLE: nobody has answered; one line was printed. */
-mesh_fault cmd_user_ask(cmd_user *u, Mesh__Msg *msg, cmd_user_take *take, void *arg);
+mesh_fault cmd_user_request(cmd_user *u, Mesh__Msg *msg, cmd_user_take *take, void *arg);
 
 /* The exit status: 0 done, 1 not. user: qualified. */
 int cmd_user_export(cmd_user *u, char *user, const char *file);

@@ -9,9 +9,9 @@
 
 #include "command/node/args.h"
 #include "command/operator/user.h"
-#include "edge/event.h"
-#include "edge/export_entry.h"
-#include "edge/json.h"
+#include "edge/api/export_entry.h"
+#include "edge/codec/json.h"
+#include "edge/session/client_event.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 #include "mesh/loop.h"
@@ -51,7 +51,7 @@ static void take_state(void *arg, const Mesh__Msg *answer)
     const Mesh__StatePage *page = answer->state_page;
     Client__StateChanges changes = CLIENT__STATE_CHANGES__INIT;
     Client__Event event = CLIENT__EVENT__INIT;
-    edge_event_state(e->arena, ALL_FEATURES, page->items, page->n_items, 0, &changes);
+    edge_client_event_state(e->arena, ALL_FEATURES, page->items, page->n_items, 0, &changes);
     changes.era = e->era = page->era;
     changes.state_seq = e->state_seq = page->n_items > 0 ? page->items[page->n_items - 1]->state_seq : page->head;
     event.body_case = CLIENT__EVENT__BODY_STATE;
@@ -80,11 +80,11 @@ static void take_history(void *arg, const Mesh__Msg *answer)
         Client__Message message = CLIENT__MESSAGE__INIT;
         Client__Event event = CLIENT__EVENT__INIT;
         e->seq = page->entries[i]->seq;
-        if (!edge_export_entry(edge_event_bare(e->user), page->entries[i])) {
+        if (!edge_export_entry(edge_client_event_bare(e->user), page->entries[i])) {
             continue;
         }
         page->entries[i]->chat = page->chat;
-        edge_event_message(e->arena, page->entries[i], EDGE_FORM_FULL, &message);
+        edge_client_event_message(e->arena, page->entries[i], EDGE_FORM_FULL, &message);
         event.body_case = CLIENT__EVENT__BODY_MESSAGE;
         event.message = &message;
         put(e, &event);
@@ -99,7 +99,7 @@ static mesh_fault ask(export *e, Mesh__Msg *msg, cmd_user_take *take)
 {
     mesh_arena_reset(e->arena);
     e->more = false;
-    return cmd_user_ask(e->u, msg, take, e);
+    return cmd_user_request(e->u, msg, take, e);
 }
 
 static mesh_fault ask_state(export *e)
@@ -129,7 +129,7 @@ static mesh_fault ask_history(export *e, char *chat)
     history.user = e->user;
     history.after = e->seq;
     history.from_start = true;
-    history.limit = UINT32_MAX; /* an export: store/apply/read_history.c */
+    history.limit = UINT32_MAX; /* an export: store/apply/read/read_history.c */
     return ask(e, &msg, take_history);
 }
 

@@ -60,7 +60,7 @@ static bool is_final(mesh_fault fault)
            fault == FAULT_INVALID;
 }
 
-mesh_fault cmd_user_ask(cmd_user *u, Mesh__Msg *msg, cmd_user_take *take, void *arg)
+mesh_fault cmd_user_request(cmd_user *u, Mesh__Msg *msg, cmd_user_take *take, void *arg)
 {
     mesh_ms end = mesh_clock_now().mono + CMD_USER_GIVE_UP_MS;
     while (mesh_clock_now().mono < end && !mesh_loop_stopping()) {

@@ -4,7 +4,7 @@
 #define CMD_VIEW_H
 
 #include "mesh/buf.h"
-#include "mesh/conf.h"
+#include "mesh/conf/conf.h"
 
 #define CMD_VIEW_NO_SHARD UINT32_MAX
 #define CMD_VIEW_LAG_MAX 2000 /* entries; a replica that is further behind is a problem */

@@ -1,12 +1,12 @@
-/* edge/api_audit.c: edge/call.c tells of each request with an API key, and of its answer. */
-#include "edge/api_audit.h"
+/* edge/api/api_audit.c: edge/core/api_request.c tells of each request with an API key, and of its answer. */
+#include "edge/api/api_audit.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "edge/web.h"
+#include "edge/session/http_types.h"
 #include "mesh/alloc.h"
 #include "mesh/log.h"
 
@@ -53,7 +53,7 @@ void edge_api_audit_end(edge_session *s, unsigned status)
 static void write_key(const edge_api_key *key, const char *action)
 {
     mesh_buf rights = { 0 };
-    edge_api_rights_print(key->rights, &rights);
+    edge_permissions_print(key->rights, &rights);
     (void)mesh_log_audit(STDERR_FILENO, "by=file action=%s on=key:%s as=%s/%s rights=%.*s", action, key->name,
                          key->tenant, key->user, (int)rights.size, (const char *)rights.data);
     mesh_buf_fini(&rights);

@@ -1,5 +1,5 @@
-/* edge/api_audit.h: what the app's backend does with its API keys, as lines `event=audit` in the edge's log. A request
- * has a line when it was answered:
+/* edge/api/api_audit.h: what the app's backend does with its API keys, as lines `event=audit` in the edge's log. A
+ * request has a line when it was answered:
  *   - if it changes something, but for messages that the app sends as itself
  *   - if it reads as somebody else, or exports a user
  *   - if the key may not do it
@@ -7,9 +7,9 @@
 #ifndef EDGE_API_AUDIT_H
 #define EDGE_API_AUDIT_H
 
-#include "edge/api_keys.h"
-#include "edge/json.h"
-#include "edge/session.h"
+#include "edge/auth/api_keys.h"
+#include "edge/codec/json.h"
+#include "edge/session/session.h"
 
 /* s has brought this request with a key. type: "chat.create" and the like. */
 void edge_api_audit_begin(edge_session *s, const edge_api_key *key, const edge_json_as *as, mesh_slice type,

@@ -1,40 +1,41 @@
-/* Who a request with an API key acts for: edge/call.c asks here before such a request goes the way of all others. */
-#include "edge/api_call.h"
+/* Who a request with an API key acts for: edge/core/api_request.c asks here before such a request goes the way of all
+ * others. */
+#include "edge/api/api_key_request.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/ask.h"
-#include "edge/features.h"
-#include "edge/guard.h"
-#include "edge/stat.h"
-#include "edge/state.h"
-#include "edge/tenant.h"
+#include "edge/common/features.h"
+#include "edge/common/metrics.h"
+#include "edge/limit/auth_throttle.h"
+#include "edge/limit/rate_tenant.h"
+#include "edge/session/core_state.h"
+#include "edge/upstream/upstream.h"
 #include "mesh/alloc.h"
-#include "mesh/content.h"
 #include "mesh/fault.h"
 #include "mesh/log.h"
+#include "mesh/msg/content_check.h"
 
-const edge_api_key *edge_api_call_key(const mesh_turn *turn, edge_core *core, edge_session *s)
+const edge_api_key *edge_api_key_request_key(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
     mesh_slice text = { (const uint8_t *)s->token, strlen(s->token) };
     const edge_api_key *key = edge_api_keys_find(&core->api_keys, text);
     if (key != NULL && mesh_conf_has_tenant(core->conf, key->tenant)) {
         return key;
     }
-    if (!edge_guard_token(turn, core, s, 0, NULL)) {
+    if (!edge_auth_throttle_token(turn, core, s, 0, NULL)) {
         return NULL;
     }
-    edge_guard_judged(core, s->address, NULL, false, turn->now);
-    mesh_stats_add(core->stats, EDGE_STAT_REFUSED_TOKENS, 1);
+    edge_auth_throttle_judged(core, s->address, NULL, false, turn->now);
+    mesh_stats_add(core->stats, EDGE_METRIC_REFUSED_TOKENS, 1);
     mesh_log(MESH_INFO, "token_refused", "session=%016" PRIx64 " device=none reason=api_key", s->id);
     edge_session_error(turn, core, s, 0, FAULT_UNAUTHORIZED, "this API key is not known here, or was revoked");
     return NULL;
 }
 
-bool edge_api_call_enter(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_key *key,
-                         const edge_json_as *as)
+bool edge_api_key_request_enter(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_key *key,
+                                const edge_json_as *as)
 {
     const char *user = as->user != NULL ? as->user : key->user;
     mesh_qid qid;
@@ -51,7 +52,7 @@ bool edge_api_call_enter(const mesh_turn *turn, edge_core *core, edge_session *s
         return false;
     }
     s->user = mesh_strdup(qid.s);
-    if (!edge_tenant_join(turn, core, s, 0)) {
+    if (!edge_rate_tenant_join(turn, core, s, 0)) {
         return false;
     }
     s->name = as->name != NULL ? mesh_strdup(as->name) : NULL;

@@ -1,30 +1,30 @@
-/* Requests of the app's backend about people: edge/dispatch.c brings them, and they go the way of all others in
- * edge/uplink.c. */
-#include "edge/uplink_user.h"
+/* Requests of the app's backend about people: edge/core/dispatch.c brings them, and they go the way of all others in
+ * edge/handler/handle_message.c. */
+#include "edge/api/api_users.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/ask.h"
-#include "edge/json.h"
-#include "edge/state.h"
-#include "edge/steps.h"
-#include "edge/uplink_people.h"
+#include "edge/codec/json.h"
+#include "edge/handler/handle_users.h"
+#include "edge/session/core_state.h"
+#include "edge/upstream/multi_step.h"
+#include "edge/upstream/upstream.h"
 #include "mesh/alloc.h"
-#include "mesh/content.h"
+#include "mesh/msg/content_check.h"
 
 /* NULL: it is no id; that was answered. */
 static char *person(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const char *user)
 {
-    char *qid = edge_ask_qualify(turn, s, user);
+    char *qid = edge_upstream_qualify(turn, s, user);
     if (qid == NULL) {
-        edge_ask_invalid(turn, core, s, id, "user: " EDGE_ID_IS);
+        edge_upstream_invalid(turn, core, s, id, "user: " EDGE_ID_IS);
     }
     return qid;
 }
 
-void edge_uplink_user_set(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                          const Client__UserSet *set)
+void edge_api_users_set(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+                        const Client__UserSet *set)
 {
     Client__CardSet card = CLIENT__CARD_SET__INIT;
     card.avatar = set->avatar;
@@ -32,9 +32,9 @@ void edge_uplink_user_set(const mesh_turn *turn, edge_core *core, edge_session *
     card.zone = set->zone;
     const char *wrong = set->name[0] != '\0' && !mesh_content_name(set->name, MESH_USER_NAME_MAX)
                             ? "name: 1 to 64 characters without control characters"
-                            : edge_uplink_wrong_card(core, &card);
+                            : edge_handle_wrong_card(core, &card);
     if (wrong != NULL) {
-        edge_ask_invalid(turn, core, s, id, wrong);
+        edge_upstream_invalid(turn, core, s, id, wrong);
         return;
     }
     Mesh__Card fields = MESH__CARD__INIT;
@@ -53,19 +53,19 @@ void edge_uplink_user_set(const mesh_turn *turn, edge_core *core, edge_session *
         msg.body_case = MESH__MSG__BODY_USER_PUT;
     }
     if (to.user != NULL) {
-        edge_ask(turn, core, s, id, &msg, to.user, MESH__MSG__BODY_DONE);
+        edge_upstream(turn, core, s, id, &msg, to.user, MESH__MSG__BODY_DONE);
     }
 }
 
-void edge_uplink_user_revoke(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                             const Client__UserRevoke *revoke)
+void edge_api_users_revoke(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+                           const Client__UserRevoke *revoke)
 {
     const char *wrong = revoke->device[0] != '\0' && revoke->jti[0] != '\0' ? "device, jti: at most one may be set"
                         : revoke->device[0] != '\0' && !mesh_id_valid(revoke->device) ? "device: must be an id"
                         : strlen(revoke->jti) > MESH_JTI_MAX                          ? "jti: at most 255 bytes"
                                                                                       : NULL;
     if (wrong != NULL) {
-        edge_ask_invalid(turn, core, s, id, wrong);
+        edge_upstream_invalid(turn, core, s, id, wrong);
         return;
     }
     Mesh__Revoke to = MESH__REVOKE__INIT;
@@ -74,14 +74,14 @@ void edge_uplink_user_revoke(const mesh_turn *turn, edge_core *core, edge_sessio
     to.jti = revoke->jti;
     MESH_MSG(msg, REVOKE, revoke, &to);
     if (to.user != NULL) {
-        edge_ask(turn, core, s, id, &msg, to.user, MESH__MSG__BODY_DONE);
+        edge_upstream(turn, core, s, id, &msg, to.user, MESH__MSG__BODY_DONE);
     }
 }
 
 /* ---- erase: revoke, wait, erase ---- */
 
-void edge_uplink_user_erase(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                            const Client__UserErase *erase)
+void edge_api_users_erase(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+                          const Client__UserErase *erase)
 {
     Client__Request request = CLIENT__REQUEST__INIT;
     request.body_case = CLIENT__REQUEST__BODY_USER_ERASE;
@@ -90,11 +90,11 @@ void edge_uplink_user_erase(const mesh_turn *turn, edge_core *core, edge_session
     all.user = person(turn, core, s, id, erase->user);
     MESH_MSG(msg, REVOKE, revoke, &all);
     if (all.user != NULL) {
-        edge_steps_ask(turn, core, s, id, &request, &msg, all.user, MESH__MSG__BODY_DONE);
+        edge_multi_step_ask(turn, core, s, id, &request, &msg, all.user, MESH__MSG__BODY_DONE);
     }
 }
 
-void edge_uplink_user_revoked(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__UserErase *erase)
+void edge_api_users_revoked(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__UserErase *erase)
 {
     s->web->erase = mesh_strdup(erase->user);
     s->web->erase_at = turn->now.mono + EDGE_ERASE_QUIET_MS;
@@ -108,11 +108,11 @@ static void ask_erase(const mesh_turn *turn, edge_core *core, edge_session *s, u
     to.look = look;
     MESH_MSG(msg, ERASE, erase, &to);
     if (to.user != NULL) {
-        edge_ask(turn, core, s, id, &msg, to.user, MESH__MSG__BODY_ERASE_TOLD);
+        edge_upstream(turn, core, s, id, &msg, to.user, MESH__MSG__BODY_ERASE_TOLD);
     }
 }
 
-void edge_uplink_user_due(const mesh_turn *turn, edge_core *core, edge_session *s)
+void edge_api_users_due(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
     char *user = s->web->erase;
     s->web->erase = NULL;
@@ -120,8 +120,8 @@ void edge_uplink_user_due(const mesh_turn *turn, edge_core *core, edge_session *
     free(user);
 }
 
-void edge_uplink_user_erased(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                             const Client__UserErased *erased)
+void edge_api_users_erased(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+                           const Client__UserErased *erased)
 {
     ask_erase(turn, core, s, id, erased->user, true);
 }

@@ -1,23 +1,24 @@
-/* Exports a user page by page: edge/dispatch.c brings the request, and edge/steps.c what stores say. */
-#include "edge/export.h"
+/* Exports a user page by page: edge/core/dispatch.c brings the request, and edge/upstream/multi_step.c what stores say.
+ */
+#include "edge/api/export.h"
 
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/ask.h"
-#include "edge/event.h"
-#include "edge/export_entry.h"
-#include "edge/state.h"
-#include "edge/steps.h"
+#include "edge/api/export_entry.h"
+#include "edge/session/client_event.h"
+#include "edge/session/core_state.h"
+#include "edge/upstream/multi_step.h"
+#include "edge/upstream/upstream.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 
 #define ALL_FEATURES UINT_MAX
 #define PLACE_MAX (2 + 21 + 21 + MESH_ID_MAX + 1)
 
-typedef struct place { /* edge/export.h */
+typedef struct place { /* edge/api/export.h */
     char kind;
     unsigned long long era, seq;
     char chat[MESH_ID_MAX + 1]; /* "": none */
@@ -117,8 +118,8 @@ static bool ask(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_
     Client__Request request = CLIENT__REQUEST__INIT;
     request.body_case = CLIENT__REQUEST__BODY_USER_EXPORT;
     request.user_export = export;
-    char *user = edge_ask_qualify(turn, s, export->user);
-    char *chat = at->chat[0] != '\0' ? edge_ask_qualify(turn, s, at->chat) : none;
+    char *user = edge_upstream_qualify(turn, s, export->user);
+    char *chat = at->chat[0] != '\0' ? edge_upstream_qualify(turn, s, at->chat) : none;
     Mesh__StateRead state = MESH__STATE_READ__INIT;
     Mesh__UserChats chats = MESH__USER_CHATS__INIT;
     Mesh__History history = MESH__HISTORY__INIT;
@@ -143,16 +144,16 @@ static bool ask(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_
         history.chat = chat;
         history.after = at->seq;
         history.from_start = true;
-        history.limit = UINT32_MAX; /* an export: store/apply/read_history.c */
+        history.limit = UINT32_MAX; /* an export: store/apply/read/read_history.c */
         msg.body_case = MESH__MSG__BODY_HISTORY;
         msg.history = &history;
     }
     const char *key = at->kind == 'm' ? chat : user;
     if (first) {
-        edge_steps_ask(turn, core, s, id, &request, &msg, key, answer);
+        edge_multi_step_ask(turn, core, s, id, &request, &msg, key, answer);
         return true;
     }
-    return edge_steps_ask_more(turn, core, s, id, &request, &msg, key, answer);
+    return edge_multi_step_ask_more(turn, core, s, id, &request, &msg, key, answer);
 }
 
 void edge_export_take(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
@@ -162,7 +163,7 @@ void edge_export_take(const mesh_turn *turn, edge_core *core, edge_session *s, u
     Client__UserExport export = *request;
     bool valid = mesh_id_valid(request->user);
     if (!valid || !read_place(request->after, &at)) {
-        edge_ask_invalid(turn, core, s, id, valid ? "after: must be `next` of a page" : "user: must be an id");
+        edge_upstream_invalid(turn, core, s, id, valid ? "after: must be `next` of a page" : "user: must be an id");
         return;
     }
     (void)ask(turn, core, s, id, &export, &at, true);
@@ -174,7 +175,7 @@ static void take_state(const mesh_turn *turn, const Mesh__StatePage *from, Clien
 {
     Client__StateChanges *state = mesh_arena_alloc(turn->arena, sizeof *state);
     client__state_changes__init(state);
-    edge_event_state(turn->arena, ALL_FEATURES, from->items, from->n_items, 0, state);
+    edge_client_event_state(turn->arena, ALL_FEATURES, from->items, from->n_items, 0, state);
     state->era = from->era;
     state->state_seq = from->n_items > 0 ? from->items[from->n_items - 1]->state_seq : from->head;
     page->state = state;
@@ -190,7 +191,7 @@ static void take_messages(const mesh_turn *turn, const char *user, const Mesh__P
         if (edge_export_entry(user, from->entries[i])) {
             Client__Message *message = mesh_arena_alloc(turn->arena, sizeof *message);
             from->entries[i]->chat = from->chat;
-            edge_event_message(turn->arena, from->entries[i], EDGE_FORM_FULL, message);
+            edge_client_event_message(turn->arena, from->entries[i], EDGE_FORM_FULL, message);
             page->messages[page->n_messages++] = message;
         }
     }
@@ -209,7 +210,7 @@ static bool take(const mesh_turn *turn, const Mesh__Msg *answer, Client__Exporte
         if (answer->user_chat_page->n_chats > 0) {
             next->kind = 'm';
             (void)snprintf(next->chat, sizeof next->chat, "%s",
-                           edge_event_bare(answer->user_chat_page->chats[0]->chat));
+                           edge_client_event_bare(answer->user_chat_page->chats[0]->chat));
         }
         return true;
     case MESH__MSG__BODY_PAGE:

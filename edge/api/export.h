@@ -1,5 +1,5 @@
-/* edge/export.h: `user.export`: what a user has written, what others did that names them, and the user's state,
- * in pages, for the app's backend. What of an entry is given: edge/export_entry.h.
+/* edge/api/export.h: `user.export`: what a user has written, what others did that names them, and the user's state,
+ * in pages, for the app's backend. What of an entry is given: edge/api/export_entry.h.
  *
  * A page is what one store has to say, so no store is held up, and nothing is kept between the pages: `after` has the
  * place where the next one begins.
@@ -13,7 +13,7 @@
 #ifndef EDGE_EXPORT_H
 #define EDGE_EXPORT_H
 
-#include "edge/session.h"
+#include "edge/session/session.h"
 
 #define EDGE_EXPORT_MS 3000
 #define EDGE_EXPORT_MESSAGES 200       /* with so many a page is full; it may have those of one more question */

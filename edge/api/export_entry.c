@@ -1,14 +1,14 @@
-/* edge/export_entry.c: decides for each entry of a chat whether it belongs into the export of a user, and how much of
- * it. */
-#include "edge/export_entry.h"
+/* edge/api/export_entry.c: decides for each entry of a chat whether it belongs into the export of a user, and how much
+ * of it. */
+#include "edge/api/export_entry.h"
 
 #include <string.h>
 
-#include "edge/event.h"
+#include "edge/session/client_event.h"
 
 static bool is_user(const char *qid, const char *user)
 {
-    return strcmp(edge_event_bare(qid), user) == 0;
+    return strcmp(edge_client_event_bare(qid), user) == 0;
 }
 
 /* Leave only the user in the list, with the name at the same place. */

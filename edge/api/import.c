@@ -1,17 +1,17 @@
-/* Messages of an older system: edge/dispatch.c brings a request with many of them, and edge/answer.c the store's
- * answer. */
-#include "edge/import.h"
+/* Messages of an older system: edge/core/dispatch.c brings a request with many of them, and edge/core/response.c the
+ * store's answer. */
+#include "edge/api/import.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "edge/api_rights.h"
-#include "edge/ask.h"
-#include "edge/event.h"
-#include "edge/media_ask.h"
-#include "edge/state.h"
-#include "edge/uplink.h"
-#include "mesh/content.h"
+#include "edge/auth/permissions.h"
+#include "edge/handler/handle_media.h"
+#include "edge/handler/handle_message.h"
+#include "edge/session/client_event.h"
+#include "edge/session/core_state.h"
+#include "edge/upstream/upstream.h"
+#include "mesh/msg/content_check.h"
 
 /* The same as a `send`. */
 static Client__Send send_of(const Client__OldMessage *old)
@@ -34,7 +34,7 @@ static const char *convert(const mesh_turn *turn, const edge_core *core, const e
     Client__Send send = send_of(old);
     bool own = old->as[0] == '\0' || strcmp(old->as, mesh_qid_bare(s->user)) == 0;
     *fault = FAULT_INVALID;
-    to->user = own ? s->user : edge_ask_qualify(turn, s, old->as);
+    to->user = own ? s->user : edge_upstream_qualify(turn, s, old->as);
     to->chat = chat;
     to->user_name = old->as_name;
     if (to->user == NULL) {
@@ -51,16 +51,16 @@ static const char *convert(const mesh_turn *turn, const edge_core *core, const e
         return "ts_ms: must be the time when it was sent";
     }
     send.chat = (char *)(uintptr_t)mesh_qid_bare(chat);
-    return edge_uplink_message(turn, core, s, &send, to, fault);
+    return edge_handle_message(turn, core, s, &send, to, fault);
 }
 
 void edge_import_take(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                       const Client__ChatImport *import)
 {
-    char *chat = edge_ask_qualify(turn, s, import->chat);
+    char *chat = edge_upstream_qualify(turn, s, import->chat);
     size_t n = import->n_messages;
     if (chat == NULL || n == 0 || n > EDGE_IMPORT_MAX) {
-        edge_ask_invalid(turn, core, s, id, chat == NULL ? "chat: must be an id" : "messages: 1 to 200");
+        edge_upstream_invalid(turn, core, s, id, chat == NULL ? "chat: must be an id" : "messages: 1 to 200");
         return;
     }
     Mesh__SendMany many = MESH__SEND_MANY__INIT;
@@ -71,7 +71,7 @@ void edge_import_take(const mesh_turn *turn, edge_core *core, edge_session *s, u
         mesh__send__init(to);
         const char *wrong = convert(turn, core, s, chat, import->messages[many.n_sends], to, &fault);
         if (wrong != NULL) {
-            edge_event_refuse(turn, core, s, id, fault, wrong, many.n_sends + 1);
+            edge_client_event_refuse(turn, core, s, id, fault, wrong, many.n_sends + 1);
             return;
         }
     }
@@ -80,17 +80,17 @@ void edge_import_take(const mesh_turn *turn, edge_core *core, edge_session *s, u
         edge_session_error(turn, core, s, id, FAULT_TOO_BIG, "messages: at most 900 KiB together");
         return;
     }
-    edge_ask(turn, core, s, id, &msg, chat, MESH__MSG__BODY_SENT_MANY);
+    edge_upstream(turn, core, s, id, &msg, chat, MESH__MSG__BODY_SENT_MANY);
 }
 
 void edge_import_done(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Mesh__SentMany *sent)
 {
     Client__Imported imported = CLIENT__IMPORTED__INIT;
-    imported.chat = sent->n_sent > 0 ? edge_event_bare(sent->sent[0]->chat) : imported.chat;
+    imported.chat = sent->n_sent > 0 ? edge_client_event_bare(sent->sent[0]->chat) : imported.chat;
     imported.messages = mesh_arena_alloc(turn->arena, sent->n_sent * sizeof *imported.messages + 1);
     for (size_t i = 0; i < sent->n_sent; i++) {
         Client__Sent *one = imported.messages[imported.n_messages++] = mesh_arena_alloc(turn->arena, sizeof *one);
-        *one = edge_event_sent(sent->sent[i]);
+        *one = edge_client_event_sent(sent->sent[i]);
     }
     Client__Event event = CLIENT__EVENT__INIT;
     event.id = id;

@@ -1,39 +1,39 @@
-/* Requests about accounts: edge/call.c and edge/dispatch.c bring them, the user's store is asked, and
- * edge/signin_done.c goes on with its answer. */
-#include "edge/signin_priv.h"
+/* Requests about accounts: edge/core/api_request.c and edge/core/dispatch.c bring them, the user's store is asked, and
+ * edge/api/login_result.c goes on with its answer. */
+#include "edge/api/login_priv.h"
 
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/app_user.h"
-#include "edge/guard.h"
-#include "edge/json.h"
-#include "edge/requests.h"
-#include "edge/stat.h"
-#include "edge/state.h"
+#include "edge/codec/json.h"
+#include "edge/common/metrics.h"
+#include "edge/handler/app_user.h"
+#include "edge/limit/auth_throttle.h"
+#include "edge/session/core_state.h"
+#include "edge/upstream/pending.h"
 #include "mesh/alloc.h"
-#include "mesh/content.h"
 #include "mesh/fault.h"
+#include "mesh/msg/content_check.h"
 
-void edge_signin_init(edge_core *core, mesh_time now)
+void edge_login_init(edge_core *core, mesh_time now)
 {
     TAILQ_INIT(&core->signins.jobs);
     core->signins.each_ms = 100;
-    for (size_t i = 0; i < EDGE_SIGNIN_ROWS; i++) {
-        edge_limit_init(&core->signins.tries[i], EDGE_SIGNIN_TRIES * EDGE_SIGNIN_TRY_S, now.mono);
+    for (size_t i = 0; i < EDGE_LOGIN_ROWS; i++) {
+        edge_token_bucket_init(&core->signins.tries[i], EDGE_LOGIN_TRIES * EDGE_LOGIN_TRY_S, now.mono);
     }
 }
 
-void edge_signin_fini(edge_core *core)
+void edge_login_fini(edge_core *core)
 {
     edge_password_job *job;
-    while ((job = edge_signin_next(core)) != NULL) {
+    while ((job = edge_login_next(core)) != NULL) {
         edge_password_free(job);
     }
 }
 
-bool edge_signin_is_first(mesh_slice name, bool get)
+bool edge_login_is_first(mesh_slice name, bool get)
 {
     static const char *const names[] = { "about", "account.code", "account.create", "account.login" };
     const size_t n = get ? 1 : sizeof names / sizeof *names;
@@ -44,7 +44,7 @@ bool edge_signin_is_first(mesh_slice name, bool get)
     return i < n;
 }
 
-void edge_signin_drop(edge_core *core, edge_session *s)
+void edge_login_drop(edge_core *core, edge_session *s)
 {
     struct edge_signin *in = s->web->signin;
     if (in != NULL) {
@@ -63,7 +63,7 @@ void edge_signin_drop(edge_core *core, edge_session *s)
 
 static bool has_accounts(const edge_core *core)
 {
-    return mesh_conf_int(core->conf, "cluster.accounts") != 0 && edge_keys_own(core->keys).size > 0;
+    return mesh_conf_int(core->conf, "cluster.accounts") != 0 && edge_jwt_keys_own(core->keys).size > 0;
 }
 
 /* Only the app's backend makes accounts: people log in. */
@@ -86,12 +86,12 @@ static char *copy(const char *text)
 /* More are waiting than can be served soon. They come back spread over the time that it takes. */
 static bool refuse_storm(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
-    if (core->signins.n < EDGE_SIGNIN_MAX) {
+    if (core->signins.n < EDGE_LOGIN_MAX) {
         return false;
     }
-    uint32_t all_ms = EDGE_SIGNIN_MAX * core->signins.each_ms;
+    uint32_t all_ms = EDGE_LOGIN_MAX * core->signins.each_ms;
     uint32_t after_ms = all_ms / 2 + (uint32_t)mesh_rand_below(&core->rand, all_ms + 1);
-    mesh_stats_add(core->stats, EDGE_STAT_BUSY, 1);
+    mesh_stats_add(core->stats, EDGE_METRIC_BUSY, 1);
     edge_session_error_after(turn, core, s, EDGE_JSON_CALL_ID, FAULT_BUSY, after_ms);
     return true;
 }
@@ -100,12 +100,12 @@ static bool refuse_storm(const mesh_turn *turn, edge_core *core, edge_session *s
 static bool refuse_guess(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
     uint32_t after_ms;
-    uint64_t row = mesh_id_hash(mesh_conf_hash_key(core->conf), s->user) % EDGE_SIGNIN_ROWS;
-    if (edge_limit_take(&core->signins.tries[row], 1, EDGE_SIGNIN_TRIES * EDGE_SIGNIN_TRY_S,
-                        EDGE_SIGNIN_TRY_S * EDGE_LIMIT_REQUEST, turn->now.mono, &after_ms)) {
+    uint64_t row = mesh_id_hash(mesh_conf_hash_key(core->conf), s->user) % EDGE_LOGIN_ROWS;
+    if (edge_token_bucket_take(&core->signins.tries[row], 1, EDGE_LOGIN_TRIES * EDGE_LOGIN_TRY_S,
+                               EDGE_LOGIN_TRY_S * EDGE_TOKEN_BUCKET_REQUEST, turn->now.mono, &after_ms)) {
         return false;
     }
-    mesh_stats_add(core->stats, EDGE_STAT_LIMITED, 1);
+    mesh_stats_add(core->stats, EDGE_METRIC_LIMITED, 1);
     edge_session_error_after(turn, core, s, EDGE_JSON_CALL_ID, FAULT_RATE_LIMITED, after_ms);
     return true;
 }
@@ -121,11 +121,11 @@ static bool refuse_app(const mesh_turn *turn, edge_core *core, edge_session *s)
     return app;
 }
 
-void edge_signin_tell(const mesh_turn *turn, edge_core *core, edge_session *s, const char *user, Mesh__Msg *msg,
-                      Mesh__Msg__BodyCase answer)
+void edge_login_tell(const mesh_turn *turn, edge_core *core, edge_session *s, const char *user, Mesh__Msg *msg,
+                     Mesh__Msg__BodyCase answer)
 {
     mesh_fault refused;
-    edge_request *r = edge_requests_ask(turn, core, s, EDGE_JSON_CALL_ID, msg, user, answer, &refused);
+    edge_request *r = edge_pending_ask(turn, core, s, EDGE_JSON_CALL_ID, msg, user, answer, &refused);
     if (r != NULL) {
         r->signs = true;
     } else {
@@ -133,14 +133,14 @@ void edge_signin_tell(const mesh_turn *turn, edge_core *core, edge_session *s, c
     }
 }
 
-void edge_signin_ask(const mesh_turn *turn, edge_core *core, edge_session *s, char *user)
+void edge_login_ask(const mesh_turn *turn, edge_core *core, edge_session *s, char *user)
 {
     const struct edge_signin *in = s->web->signin;
     Mesh__AccountAsk ask = MESH__ACCOUNT_ASK__INIT;
     ask.user = user;
     ask.device = in->device != NULL ? in->device : (char *)"";
     MESH_MSG(msg, ACCOUNT_ASK, account_ask, &ask);
-    edge_signin_tell(turn, core, s, user, &msg, MESH__MSG__BODY_ACCOUNT);
+    edge_login_tell(turn, core, s, user, &msg, MESH__MSG__BODY_ACCOUNT);
 }
 
 /* in: given; its texts are copied. */
@@ -149,7 +149,7 @@ static void begin(const mesh_turn *turn, edge_core *core, edge_session *s, const
     bool resets = s->by_key && in->password[0] == '\0';
     if (refuse_storm(turn, core, s) ||
         (resets ? refuse_app(turn, core, s)
-                : !edge_guard_password(turn, core, s, in->kind == CLIENT__REQUEST__BODY_ACCOUNT_CREATE) ||
+                : !edge_auth_throttle_password(turn, core, s, in->kind == CLIENT__REQUEST__BODY_ACCOUNT_CREATE) ||
                       refuse_guess(turn, core, s))) {
         return;
     }
@@ -162,7 +162,7 @@ static void begin(const mesh_turn *turn, edge_core *core, edge_session *s, const
     own->device = copy(in->device);
     own->name = copy(in->name);
     own->typed = copy(in->typed);
-    edge_signin_ask(turn, core, s, s->user);
+    edge_login_ask(turn, core, s, s->user);
 }
 
 static void invalid(const mesh_turn *turn, edge_core *core, edge_session *s, const char *why)
@@ -211,20 +211,19 @@ static void enter(const mesh_turn *turn, edge_core *core, edge_session *s, const
 
 /* ---- links with a code ---- */
 
-void edge_signin_digest(const char *first, const char *second, char out[EDGE_SIGNIN_DIGEST])
+void edge_login_digest(const char *first, const char *second, char out[EDGE_LOGIN_DIGEST])
 {
-    uint8_t hash[EDGE_SIGNIN_DIGEST / 2];
+    uint8_t hash[EDGE_LOGIN_DIGEST / 2];
     crypto_generichash_state state;
     (void)crypto_generichash_init(&state, NULL, 0, sizeof hash);
     (void)crypto_generichash_update(&state, (const uint8_t *)first, strlen(first) + 1);
     (void)crypto_generichash_update(&state, (const uint8_t *)second, strlen(second));
     (void)crypto_generichash_final(&state, hash, sizeof hash);
-    sodium_bin2hex(out, EDGE_SIGNIN_DIGEST, hash, sizeof hash);
+    sodium_bin2hex(out, EDGE_LOGIN_DIGEST, hash, sizeof hash);
 }
 
 /* Returns why a verified code cannot be exchanged for a token of this user and device, or NULL if it can. */
-static const char *code_error(const edge_core *core, const edge_token_claims *code, const char *user,
-                              const char *device)
+static const char *code_error(const edge_core *core, const edge_jwt_claims *code, const char *user, const char *device)
 {
     if (!edge_app_user_allows(core, user, code)) {
         return "code: this ID belongs to an API key and requires a code with the claim app = true";
@@ -235,19 +234,19 @@ static const char *code_error(const edge_core *core, const edge_token_claims *co
 
 static void take_code(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__AccountCode *code)
 {
-    edge_token_rules rules = core->token_rules;
-    edge_token_claims claims;
-    edge_token_reason reason;
+    edge_jwt_rules rules = core->token_rules;
+    edge_jwt_claims claims;
+    edge_jwt_reason reason;
     mesh_qid qid;
     rules.codes = true;
     if (!mesh_id_valid(code->client_msg_id) || (code->device[0] != '\0' && !mesh_id_valid(code->device))) {
         invalid(turn, core, s, "client_msg_id, device: must be ids; device may be left out");
         return;
     }
-    if (edge_token_check(&rules, code->code, turn->now.wall, &claims, &reason) != MESH_OK || claims.jti[0] == '\0' ||
+    if (edge_jwt_check(&rules, code->code, turn->now.wall, &claims, &reason) != MESH_OK || claims.jti[0] == '\0' ||
         !mesh_conf_has_tenant(core->conf, claims.tenant) ||
         mesh_qid_make(claims.tenant, claims.user, &qid) != MESH_OK) {
-        bool ended = reason == EDGE_TOKEN_EXPIRED;
+        bool ended = reason == EDGE_JWT_EXPIRED;
         edge_session_error(turn, core, s, EDGE_JSON_CALL_ID, ended ? FAULT_TOKEN_EXPIRED : FAULT_UNAUTHORIZED,
                            ended ? "code: this link has ended" : "code: none that this server has made");
         return;
@@ -273,12 +272,12 @@ static void take_code(const mesh_turn *turn, edge_core *core, edge_session *s, c
     use.user = s->user;
     use.token = &token;
     /* A request for another device is not a retry: its token would escape a logout of the first device. */
-    char request[EDGE_SIGNIN_DIGEST];
-    edge_signin_digest(code->client_msg_id, own->device, request);
+    char request[EDGE_LOGIN_DIGEST];
+    edge_login_digest(code->client_msg_id, own->device, request);
     use.by = own->device[0] != '\0' ? request : code->client_msg_id;
-    use.until_ms = (uint64_t)claims.exp_ms + (uint64_t)rules.skew_s * 1000 + EDGE_SIGNIN_CODE_MS;
+    use.until_ms = (uint64_t)claims.exp_ms + (uint64_t)rules.skew_s * 1000 + EDGE_LOGIN_CODE_MS;
     MESH_MSG(msg, CODE_USE, code_use, &use);
-    edge_signin_tell(turn, core, s, s->user, &msg, MESH__MSG__BODY_DONE);
+    edge_login_tell(turn, core, s, s->user, &msg, MESH__MSG__BODY_DONE);
 }
 
 static void tell_about(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id)
@@ -320,7 +319,7 @@ static void log_out(const mesh_turn *turn, edge_core *core, edge_session *s, con
         return;
     }
     MESH_MSG(msg, REVOKE, revoke, &revoke);
-    edge_signin_tell(turn, core, s, s->user, &msg, MESH__MSG__BODY_DONE);
+    edge_login_tell(turn, core, s, s->user, &msg, MESH__MSG__BODY_DONE);
 }
 
 static void take(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__Request *r)
@@ -353,7 +352,7 @@ static void take(const mesh_turn *turn, edge_core *core, edge_session *s, const 
     }
 }
 
-void edge_signin_take(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__Request *request)
+void edge_login_take(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__Request *request)
 {
     bool code = request->body_case == CLIENT__REQUEST__BODY_ACCOUNT_CODE;
     if (request->body_case == CLIENT__REQUEST__BODY_ABOUT) {
@@ -363,7 +362,7 @@ void edge_signin_take(const mesh_turn *turn, edge_core *core, edge_session *s, c
         edge_session_error(turn, core, s, request->id, FAULT_UNKNOWN_TYPE, NULL);
     } else if (s->web == NULL || s->web->polls) {
         edge_session_error(turn, core, s, request->id, FAULT_UNKNOWN_TYPE, "accounts: an HTTP request of its own");
-    } else if (code && edge_keys_own(core->keys).size > 0) {
+    } else if (code && edge_jwt_keys_own(core->keys).size > 0) {
         take_code(turn, core, s, request->account_code);
     } else if (code || !has_accounts(core)) {
         edge_session_error(turn, core, s, request->id, FAULT_UNSUPPORTED, "this server has no accounts");

@@ -1,7 +1,8 @@
-/* edge/signin.h: accounts with a password (cluster.accounts): to sign up, log in, change the password, log out and
+/* edge/api/login.h: accounts with a password (cluster.accounts): to sign up, log in, change the password, log out and
  * delete the account. Each is an HTTP request of its own, POST /v1/account.login and so on.
  *
- *   the request -> the user's store tells the password's hash -> a job for the thread that compares (edge/password.h)
+ *   the request -> the user's store tells the password's hash -> a job for the thread that compares
+ * (edge/auth/password.h)
  *   -> a new token, or one more message to the store -> the answer
  *
  * With `cluster.accounts = known` nobody signs up.
@@ -13,43 +14,43 @@
  *
  * What somebody without a token can ask never tells whether a user exists: of who does not, the password is compared,
  * too, and wrong. Only who signs up learns that an id is taken: there is no other way to choose one. */
-#ifndef EDGE_SIGNIN_H
-#define EDGE_SIGNIN_H
+#ifndef EDGE_LOGIN_H
+#define EDGE_LOGIN_H
 
-#include "edge/limit.h"
-#include "edge/password.h"
-#include "edge/session.h"
+#include "edge/auth/password.h"
+#include "edge/common/token_bucket.h"
+#include "edge/session/session.h"
 #include "mesh/buf.h"
 
-#define EDGE_SIGNIN_MAX 64    /* requests with a password at a time; beyond: FAULT_BUSY */
-#define EDGE_SIGNIN_TRIES 10  /* passwords for one user at once ... */
-#define EDGE_SIGNIN_TRY_S 10  /* ... and then one in so many seconds; beyond: FAULT_RATE_LIMITED */
-#define EDGE_SIGNIN_ROWS 4096 /* buckets of tries; users whose ids fall together share one */
-#define EDGE_SIGNIN_TOKEN_MS (INT64_C(30) * 86400000) /* how long a token lasts */
+#define EDGE_LOGIN_MAX 64    /* requests with a password at a time; beyond: FAULT_BUSY */
+#define EDGE_LOGIN_TRIES 10  /* passwords for one user at once ... */
+#define EDGE_LOGIN_TRY_S 10  /* ... and then one in so many seconds; beyond: FAULT_RATE_LIMITED */
+#define EDGE_LOGIN_ROWS 4096 /* buckets of tries; users whose ids fall together share one */
+#define EDGE_LOGIN_TOKEN_MS (INT64_C(30) * 86400000) /* how long a token lasts */
 
 typedef struct edge_signins { /* the core's */
     TAILQ_HEAD(, edge_password_job) jobs;
     size_t n;         /* requests with a password */
     uint32_t each_ms; /* what a job took lately */
-    edge_limit tries[EDGE_SIGNIN_ROWS];
+    edge_token_bucket tries[EDGE_LOGIN_ROWS];
 } edge_signins;
 
-void edge_signin_init(edge_core *core, mesh_time now);
-void edge_signin_fini(edge_core *core);
+void edge_login_init(edge_core *core, mesh_time now);
+void edge_login_fini(edge_core *core);
 
-#define EDGE_SIGNIN_CODE_MS 3600000 /* a store remembers a used code for so long after its end: clocks differ */
+#define EDGE_LOGIN_CODE_MS 3600000 /* a store remembers a used code for so long after its end: clocks differ */
 
 /* Does this call (what follows /v1/) need no token? */
-bool edge_signin_is_first(mesh_slice name, bool get);
+bool edge_login_is_first(mesh_slice name, bool get);
 /* A request about accounts, or one of a type that nobody knows. */
-void edge_signin_take(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__Request *request);
+void edge_login_take(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__Request *request);
 /* The store's answer to a request of this file. False: it is a fault that the client gets as it is. */
-bool edge_signin_answered(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *answer);
-void edge_signin_drop(edge_core *core, edge_session *s); /* the session ends */
+bool edge_login_answered(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *answer);
+void edge_login_drop(edge_core *core, edge_session *s); /* the session ends */
 
 /* ---- for the shell ---- */
-edge_password_job *edge_signin_next(edge_core *core); /* yours; NULL: there is nothing to do */
+edge_password_job *edge_login_next(edge_core *core); /* yours; NULL: there is nothing to do */
 /* It is done; takes the job. */
-void edge_signin_worked(edge_core *core, edge_password_job **job_p, mesh_time now, mesh_out *out);
+void edge_login_worked(edge_core *core, edge_password_job **job_p, mesh_time now, mesh_out *out);
 
 #endif

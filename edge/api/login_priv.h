@@ -1,12 +1,12 @@
-/* edge/signin_priv.h: what the files of accounts share. Private to edge/signin*.c.
+/* edge/api/login_priv.h: what the files of accounts share. Private to edge/signin*.c.
  *
- *   signin.c       the requests, until the user's store is asked
- *   signin_done.c  its answers, passwords that were compared, and new tokens */
-#ifndef EDGE_SIGNIN_PRIV_H
-#define EDGE_SIGNIN_PRIV_H
+ *   login.c       the requests, until the user's store is asked
+ *   login_result.c  its answers, passwords that were compared, and new tokens */
+#ifndef EDGE_LOGIN_PRIV_H
+#define EDGE_LOGIN_PRIV_H
 
-#include "edge/signin.h"
-#include "edge/token.h"
+#include "edge/api/login.h"
+#include "edge/auth/jwt.h"
 
 #define EDGE_SIGNIN_CODE_JTI "code-" /* prefix of the jti of a token that was issued for a one-time code */
 
@@ -21,17 +21,17 @@ struct edge_signin { /* of a request with a password */
     bool resets; /* the app's backend asks, and names no password of before */
     bool worked; /* its job counts for it in core->signins.n, or has */
     mesh_ms voided_ms;
-    edge_token_claims code; /* of the one-time code that is being exchanged */
+    edge_jwt_claims code; /* of the one-time code that is being exchanged */
 };
 
-#define EDGE_SIGNIN_DIGEST 33
+#define EDGE_LOGIN_DIGEST 33
 /* Writes a hash of two strings as 32 hex digits. All edges compute the same value. */
-void edge_signin_digest(const char *first, const char *second, char out[EDGE_SIGNIN_DIGEST]);
+void edge_login_digest(const char *first, const char *second, char out[EDGE_LOGIN_DIGEST]);
 
 /* Send msg to the user's store. */
-void edge_signin_tell(const mesh_turn *turn, edge_core *core, edge_session *s, const char *user, Mesh__Msg *msg,
-                      Mesh__Msg__BodyCase answer);
+void edge_login_tell(const mesh_turn *turn, edge_core *core, edge_session *s, const char *user, Mesh__Msg *msg,
+                     Mesh__Msg__BodyCase answer);
 /* Ask that store about the user's account. */
-void edge_signin_ask(const mesh_turn *turn, edge_core *core, edge_session *s, char *user);
+void edge_login_ask(const mesh_turn *turn, edge_core *core, edge_session *s, char *user);
 
 #endif

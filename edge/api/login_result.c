@@ -1,17 +1,17 @@
-/* What becomes of a request about an account: edge/answer.c brings what stores say, and edge/serve.c the results of
- * edge/password.c. */
-#include "edge/signin_priv.h"
+/* What becomes of a request about an account: edge/core/response.c brings what stores say, and edge/serve.c the results
+ * of edge/auth/password.c. */
+#include "edge/api/login_priv.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/app_user.h"
-#include "edge/json.h"
-#include "edge/state.h"
+#include "edge/codec/json.h"
+#include "edge/handler/app_user.h"
+#include "edge/session/core_state.h"
 #include "mesh/alloc.h"
-#include "mesh/content.h"
 #include "mesh/fault.h"
+#include "mesh/msg/content_check.h"
 
 /* ---- passwords ---- */
 
@@ -52,7 +52,7 @@ static void on_account(const mesh_turn *turn, edge_core *core, edge_session *s, 
     } else if (!in->asked) {
         in->asked = true;
         take_account(in, account);
-        edge_signin_ask(turn, core, s, in->typed);
+        edge_login_ask(turn, core, s, in->typed);
     } else {
         if (account->password[0] != '\0') {
             take_account(in, account);
@@ -64,7 +64,7 @@ static void on_account(const mesh_turn *turn, edge_core *core, edge_session *s, 
     }
 }
 
-edge_password_job *edge_signin_next(edge_core *core)
+edge_password_job *edge_login_next(edge_core *core)
 {
     edge_password_job *job = TAILQ_FIRST(&core->signins.jobs);
     if (job != NULL) {
@@ -77,10 +77,10 @@ edge_password_job *edge_signin_next(edge_core *core)
 
 /* A token is never worth more than its code. It has the code's iat, so later revocations of the user or device apply to
  * it. Its jti follows from the code's, so a retried exchange does not undo a logout. */
-static void inherit_from_code(edge_token_claims *claims, const edge_token_claims *code)
+static void inherit_from_code(edge_jwt_claims *claims, const edge_jwt_claims *code)
 {
-    char digest[EDGE_SIGNIN_DIGEST];
-    edge_signin_digest(code->user, code->jti, digest);
+    char digest[EDGE_LOGIN_DIGEST];
+    edge_login_digest(code->user, code->jti, digest);
     (void)snprintf(claims->jti, sizeof claims->jti, EDGE_SIGNIN_CODE_JTI "%s", digest);
     claims->issued_ms = code->issued_ms;
     claims->rights = code->rights;
@@ -90,11 +90,11 @@ static void inherit_from_code(edge_token_claims *claims, const edge_token_claims
 static void give_token(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
     const struct edge_signin *in = s->web->signin;
-    edge_token_claims claims = { 0 };
+    edge_jwt_claims claims = { 0 };
     const char *bare = mesh_qid_bare(s->user);
     /* Later than what was revoked: the store's clock may be ahead of this one. A time has rounding errors of 1 ms. */
     claims.issued_ms = turn->now.wall > in->voided_ms + 2 ? turn->now.wall : in->voided_ms + 2;
-    claims.exp_ms = claims.issued_ms + EDGE_SIGNIN_TOKEN_MS;
+    claims.exp_ms = claims.issued_ms + EDGE_LOGIN_TOKEN_MS;
     (void)snprintf(claims.user, sizeof claims.user, "%s", bare);
     (void)snprintf(claims.tenant, sizeof claims.tenant, "%.*s", (int)(bare - s->user - 1), s->user);
     (void)snprintf(claims.name, sizeof claims.name, "%s", in->name != NULL ? in->name : "");
@@ -106,7 +106,7 @@ static void give_token(const mesh_turn *turn, edge_core *core, edge_session *s)
     }
     Client__Account account = CLIENT__ACCOUNT__INIT;
     account.user = claims.user;
-    account.token = edge_token_sign(edge_keys_own(core->keys), &claims);
+    account.token = edge_jwt_sign(edge_jwt_keys_own(core->keys), &claims);
     account.until_ms = (uint64_t)claims.exp_ms;
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_ACCOUNT;
@@ -144,7 +144,7 @@ static void make_account(const mesh_turn *turn, edge_core *core, edge_session *s
     add.name = s->web->signin->name;
     add.password = hash;
     MESH_MSG(msg, USER_ADD, user_add, &add);
-    edge_signin_tell(turn, core, s, s->user, &msg, MESH__MSG__BODY_DONE);
+    edge_login_tell(turn, core, s, s->user, &msg, MESH__MSG__BODY_DONE);
 }
 
 /* The first one, of a user whom the app's backend has made. */
@@ -154,7 +154,7 @@ static void give_password(const mesh_turn *turn, edge_core *core, edge_session *
     add.user = s->user;
     add.password = hash;
     MESH_MSG(msg, USER_PUT, user_put, &add);
-    edge_signin_tell(turn, core, s, s->user, &msg, MESH__MSG__BODY_DONE);
+    edge_login_tell(turn, core, s, s->user, &msg, MESH__MSG__BODY_DONE);
 }
 
 static void change_account(const mesh_turn *turn, edge_core *core, edge_session *s, char *hash)
@@ -165,10 +165,10 @@ static void change_account(const mesh_turn *turn, edge_core *core, edge_session 
     revoke.password = hash;
     revoke.gone = s->web->signin->kind == CLIENT__REQUEST__BODY_ACCOUNT_DELETE;
     MESH_MSG(msg, REVOKE, revoke, &revoke);
-    edge_signin_tell(turn, core, s, s->user, &msg, MESH__MSG__BODY_DONE);
+    edge_login_tell(turn, core, s, s->user, &msg, MESH__MSG__BODY_DONE);
 }
 
-void edge_signin_worked(edge_core *core, edge_password_job **job_p, mesh_time now, mesh_out *out)
+void edge_login_worked(edge_core *core, edge_password_job **job_p, mesh_time now, mesh_out *out)
 {
     edge_password_job *job = *job_p;
     const mesh_turn turn = { now, out, core->arena };
@@ -203,7 +203,7 @@ void edge_signin_worked(edge_core *core, edge_password_job **job_p, mesh_time no
     *job_p = NULL;
 }
 
-bool edge_signin_answered(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *answer)
+bool edge_login_answered(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *answer)
 {
     const struct edge_signin *in = s->web->signin;
     bool fault = answer->body_case == MESH__MSG__BODY_FAULT;

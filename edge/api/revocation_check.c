@@ -1,20 +1,20 @@
-/* Asks stores about the tokens of HTTP calls: edge/call.c calls it before a call is done, and edge/answer.c brings the
- * store's word. */
-#include "edge/admit.h"
+/* Asks stores about the tokens of HTTP calls: edge/core/api_request.c calls it before a call is done, and
+ * edge/core/response.c brings the store's word. */
+#include "edge/api/revocation_check.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/ask.h"
-#include "edge/json.h"
-#include "edge/requests.h"
-#include "edge/state.h"
+#include "edge/codec/json.h"
+#include "edge/session/core_state.h"
+#include "edge/upstream/pending.h"
+#include "edge/upstream/upstream.h"
 #include "mesh/alloc.h"
 
 struct edge_held { /* a call, and then the bytes of name, query and body */
-    edge_call call;
+    edge_api_request call;
     char *user_name; /* as the store says; NULL: it has none */
     size_t size;
     uint8_t bytes[];
@@ -26,7 +26,7 @@ static edge_admitted *row_of(edge_core *core, const edge_session *s, uint64_t *t
     (void)snprintf(text, sizeof text, "%s %" PRId64 " %s %s", s->user, s->issued_ms,
                    s->token_device != NULL ? s->token_device : "", s->jti != NULL ? s->jti : "");
     *token = mesh_id_hash(mesh_conf_hash_key(core->conf), text);
-    return &core->admitted[*token % EDGE_ADMIT_TOKENS];
+    return &core->admitted[*token % EDGE_REVOCATION_CHECK_TOKENS];
 }
 
 /* A message bears the name that the user has now. A token says the one of when it was made, and `as_name` goes first.
@@ -50,10 +50,10 @@ static mesh_slice copy(struct edge_held *held, mesh_slice from)
     return (mesh_slice){ to, from.size };
 }
 
-static void hold(edge_core *core, edge_session *s, const edge_call *call)
+static void hold(edge_core *core, edge_session *s, const edge_api_request *call)
 {
     struct edge_held *held = mesh_alloc(sizeof *held + call->name.size + call->query.size + call->body.size);
-    held->call = (edge_call){ .caller = call->caller, .get = call->get, .codec = call->codec };
+    held->call = (edge_api_request){ .caller = call->caller, .get = call->get, .codec = call->codec };
     held->call.name = copy(held, call->name);
     held->call.query = copy(held, call->query);
     held->call.body = copy(held, call->body);
@@ -64,19 +64,19 @@ static void hold(edge_core *core, edge_session *s, const edge_call *call)
 /* Ask the user's store about s, whose call waits. */
 static bool ask(const mesh_turn *turn, edge_core *core, edge_session *s, Mesh__Msg *msg, Mesh__Msg__BodyCase answer)
 {
-    edge_request *r = edge_ask(turn, core, s, EDGE_JSON_CALL_ID, msg, s->user, answer);
+    edge_request *r = edge_upstream(turn, core, s, EDGE_JSON_CALL_ID, msg, s->user, answer);
     if (r != NULL) {
         r->admits = true;
     }
     return r != NULL;
 }
 
-bool edge_admit_adds(const edge_core *core)
+bool edge_revocation_check_adds(const edge_core *core)
 {
     return mesh_conf_int(core->conf, "cluster.users") != 0 || mesh_conf_int(core->conf, "cluster.accounts") != 0;
 }
 
-bool edge_admit_ask(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_call *call)
+bool edge_revocation_check_ask(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_request *call)
 {
     uint64_t token;
     const edge_admitted *row = row_of(core, s, &token);
@@ -92,9 +92,9 @@ bool edge_admit_ask(const mesh_turn *turn, edge_core *core, edge_session *s, con
     blocks.user = s->user;
     blocks.limit = 1;
     blocks.token = &about;
-    blocks.came = edge_admit_adds(core);
+    blocks.came = edge_revocation_check_adds(core);
     MESH_MSG(msg, BLOCKS, blocks, &blocks);
-    if (core->held_bytes + call->body.size > EDGE_ADMIT_HELD_MAX) {
+    if (core->held_bytes + call->body.size > EDGE_REVOCATION_CHECK_HELD_MAX) {
         edge_session_error(turn, core, s, EDGE_JSON_CALL_ID, FAULT_BUSY, NULL);
         return false;
     }
@@ -111,14 +111,14 @@ static bool ends_account(const struct edge_held *held)
     return held->call.name.size == sizeof name - 1 && memcmp(held->call.name.data, name, sizeof name - 1) == 0;
 }
 
-bool edge_admit_add(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *answer)
+bool edge_revocation_check_add(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *answer)
 {
     if (answer->body_case != MESH__MSG__BODY_BLOCK_LIST) {
         return false;
     }
     const char *name = answer->block_list->name;
     s->web->held->user_name = name[0] != '\0' ? mesh_strdup(name) : NULL;
-    if (!edge_admit_adds(core) || answer->block_list->came) {
+    if (!edge_revocation_check_adds(core) || answer->block_list->came) {
         return false;
     }
     if (s->web->as_other && (mesh_conf_int(core->conf, "cluster.users") != 0 || ends_account(s->web->held))) {
@@ -135,14 +135,14 @@ bool edge_admit_add(const mesh_turn *turn, edge_core *core, edge_session *s, con
     return true;
 }
 
-edge_call edge_admit_take(const mesh_turn *turn, edge_core *core, edge_session *s)
+edge_api_request edge_revocation_check_take(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
     uint64_t token;
     edge_admitted *row = row_of(core, s, &token);
     struct edge_held *held = s->web->held;
-    edge_call call = held->call;
+    edge_api_request call = held->call;
     free(row->name);
-    *row = (edge_admitted){ token, turn->now.mono + EDGE_ADMIT_MS, held->user_name };
+    *row = (edge_admitted){ token, turn->now.mono + EDGE_REVOCATION_CHECK_MS, held->user_name };
     held->user_name = NULL;
     take_name(s, row->name);
     uint8_t *bytes = mesh_arena_alloc(turn->arena, held->size + 1);
@@ -150,11 +150,11 @@ edge_call edge_admit_take(const mesh_turn *turn, edge_core *core, edge_session *
     call.name.data = bytes;
     call.query.data = bytes + call.name.size;
     call.body.data = bytes + call.name.size + call.query.size;
-    edge_admit_drop(core, s);
+    edge_revocation_check_drop(core, s);
     return call;
 }
 
-void edge_admit_drop(edge_core *core, edge_session *s)
+void edge_revocation_check_drop(edge_core *core, edge_session *s)
 {
     if (s->web->held != NULL) {
         core->held_bytes -= s->web->held->size;
@@ -164,7 +164,7 @@ void edge_admit_drop(edge_core *core, edge_session *s)
     }
 }
 
-void edge_admit_renamed(edge_core *core, const edge_session *s)
+void edge_revocation_check_renamed(edge_core *core, const edge_session *s)
 {
     uint64_t token;
     edge_admitted *row = row_of(core, s, &token);
@@ -174,9 +174,9 @@ void edge_admit_renamed(edge_core *core, const edge_session *s)
     }
 }
 
-void edge_admit_fini(edge_core *core)
+void edge_revocation_check_fini(edge_core *core)
 {
-    for (size_t i = 0; i < EDGE_ADMIT_TOKENS; i++) {
+    for (size_t i = 0; i < EDGE_REVOCATION_CHECK_TOKENS; i++) {
         free(core->admitted[i].name);
     }
 }

@@ -1,6 +1,6 @@
-/* The API keys of an edge: edge/key_files.c reads them, edge/api_call.c finds the one that a request comes with, and
- * command/node/cmd_key.c makes and revokes them. */
-#include "edge/api_keys.h"
+/* The API keys of an edge: edge/auth/key_files.c reads them, edge/api/api_key_request.c finds the one that a request
+ * comes with, and command/node/cmd_key.c makes and revokes them. */
+#include "edge/auth/api_keys.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -129,7 +129,7 @@ static bool read_line(const char *line, edge_api_key *key)
     if (sscanf(line, "%32s %32s %64s %64s %10s %64s %c", read.name, read.tenant, read.user, rights, read.made, hash,
                &more) != 6 ||
         !mesh_tenant_valid(read.name) || !mesh_tenant_valid(read.tenant) || !mesh_id_valid(read.user) ||
-        !edge_api_rights_parse(rights, &read.rights) || !is_day(read.made) ||
+        !edge_permissions_parse(rights, &read.rights) || !is_day(read.made) ||
         sodium_hex2bin(read.hash, sizeof read.hash, hash, strlen(hash), NULL, &n, NULL) != 0 || n != sizeof read.hash) {
         return false;
     }
@@ -193,7 +193,7 @@ void edge_api_keys_print(const edge_api_keys *keys, mesh_buf *out)
         char hash[2 * EDGE_API_KEY_HASH + 1];
         sodium_bin2hex(hash, sizeof hash, key->hash, sizeof key->hash);
         mesh_buf_printf(out, "%s %s %s ", key->name, key->tenant, key->user);
-        edge_api_rights_print(key->rights, out);
+        edge_permissions_print(key->rights, out);
         mesh_buf_printf(out, " %s %s\n", key->made, hash);
     }
     for (size_t i = 0; i < keys->n_reserved; i++) {

@@ -1,4 +1,4 @@
-/* edge/api_keys.h: the API keys of the app's backend.
+/* edge/auth/api_keys.h: the API keys of the app's backend.
  *
  * A key is text, "parley_NAME_" and 64 hex digits of 32 random bytes. The server has only its BLAKE2b-256, in a file
  * with one line for each key:
@@ -12,7 +12,7 @@
 #ifndef EDGE_API_KEYS_H
 #define EDGE_API_KEYS_H
 
-#include "edge/api_rights.h"
+#include "edge/auth/permissions.h"
 #include "mesh/buf.h"
 #include "mesh/err.h"
 #include "mesh/id.h"

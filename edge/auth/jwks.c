@@ -1,5 +1,5 @@
-/* Reads sets of keys for edge/key_files.c. */
-#include "edge/jwks.h"
+/* Reads sets of keys for edge/auth/key_files.c. */
+#include "edge/auth/jwks.h"
 
 #include <assert.h>
 #include <jansson.h>
@@ -38,27 +38,27 @@ static bool is_for(const json_t *jwk, const char *alg)
 }
 
 /* MESH_UNSUPPORTED: of no kind that is known here. */
-static mesh_err add_key(const json_t *jwk, edge_keys *keys, bool *secret)
+static mesh_err add_key(const json_t *jwk, edge_jwt_keys *keys, bool *secret)
 {
     const char *kty = text_of(jwk, "kty"), *crv = text_of(jwk, "crv"), *kid = text_of(jwk, "kid");
     uint8_t first[FIELD_MAX], second[FIELD_MAX];
     mesh_err err = MESH_UNSUPPORTED;
     if (strcmp(kty, "RSA") == 0 && is_for(jwk, "RS256")) {
-        err = edge_keys_add_rsa(keys, kid, bytes_of(jwk, "n", first), bytes_of(jwk, "e", second));
+        err = edge_jwt_keys_add_rsa(keys, kid, bytes_of(jwk, "n", first), bytes_of(jwk, "e", second));
     } else if (strcmp(kty, "EC") == 0 && strcmp(crv, "P-256") == 0 && is_for(jwk, "ES256")) {
-        err = edge_keys_add_p256(keys, kid, bytes_of(jwk, "x", first), bytes_of(jwk, "y", second));
+        err = edge_jwt_keys_add_p256(keys, kid, bytes_of(jwk, "x", first), bytes_of(jwk, "y", second));
     } else if (strcmp(kty, "OKP") == 0 && strcmp(crv, "Ed25519") == 0 &&
                (is_for(jwk, "EdDSA") || is_for(jwk, "Ed25519"))) {
-        err = edge_keys_add_ed25519(keys, kid, bytes_of(jwk, "x", first));
+        err = edge_jwt_keys_add_ed25519(keys, kid, bytes_of(jwk, "x", first));
     } else if (strcmp(kty, "oct") == 0 && is_for(jwk, "HS256")) {
-        err = edge_keys_add_secret(keys, kid, bytes_of(jwk, "k", first));
+        err = edge_jwt_keys_add_secret(keys, kid, bytes_of(jwk, "k", first));
         *secret = *secret || err == MESH_OK;
         sodium_memzero(first, sizeof first);
     }
     return err;
 }
 
-static mesh_err read_all(const json_t *root, edge_keys *keys, edge_jwks_found *found)
+static mesh_err read_all(const json_t *root, edge_jwt_keys *keys, edge_jwks_found *found)
 {
     size_t i;
     json_t *jwk;
@@ -66,7 +66,7 @@ static mesh_err read_all(const json_t *root, edge_keys *keys, edge_jwks_found *f
     {
         mesh_err err = add_key(jwk, keys, &found->secret);
         if (err == MESH_FULL) {
-            snprintf(found->why, sizeof found->why, "more than %d keys", EDGE_KEYS_MAX);
+            snprintf(found->why, sizeof found->why, "more than %d keys", EDGE_JWT_KEYS_MAX);
             return err;
         }
         if (err == MESH_OK) {
@@ -80,7 +80,7 @@ static mesh_err read_all(const json_t *root, edge_keys *keys, edge_jwks_found *f
     return found->added > 0 ? MESH_OK : MESH_MALFORMED;
 }
 
-mesh_err edge_jwks_read(mesh_slice text, edge_keys *keys, edge_jwks_found *found)
+mesh_err edge_jwks_read(mesh_slice text, edge_jwt_keys *keys, edge_jwks_found *found)
 {
     assert(text.size <= EDGE_JWKS_BYTES_MAX);
     json_error_t wrong;

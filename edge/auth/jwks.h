@@ -1,4 +1,4 @@
-/* edge/jwks.h: reads a JWK Set, the form in which identity providers publish their keys (RFC 7517, 5):
+/* edge/auth/jwks.h: reads a JWK Set, the form in which identity providers publish their keys (RFC 7517, 5):
  *
  *   {"keys":[{"kty":"RSA","kid":"2026-01","n":"…","e":"AQAB"}, {"kty":"oct","kid":"old","k":"…"}]}
  *
@@ -7,7 +7,7 @@
 #ifndef EDGE_JWKS_H
 #define EDGE_JWKS_H
 
-#include "edge/keys.h"
+#include "edge/auth/jwt_keys.h"
 
 #define EDGE_JWKS_BYTES_MAX (64 * 1024)
 #define EDGE_JWKS_WHY 128 /* bytes, with the NUL */
@@ -21,6 +21,6 @@ typedef struct edge_jwks_found {
 
 /* Add the keys of text (at most EDGE_JWKS_BYTES_MAX bytes) to keys. Errors: MESH_MALFORMED no JWK Set, or one without a
  * key that can be used; MESH_FULL there is no room for all of them. On an error throw keys away. */
-MESH_MUST mesh_err edge_jwks_read(mesh_slice text, edge_keys *keys, edge_jwks_found *found);
+MESH_MUST mesh_err edge_jwks_read(mesh_slice text, edge_jwt_keys *keys, edge_jwks_found *found);
 
 #endif

@@ -1,6 +1,6 @@
 /* Fetches keys for edge/serve.c. The thread only runs one transfer and ends; the loop starts it, joins it and looks at
  * what it has brought. */
-#include "edge/jwks_fetch.h"
+#include "edge/auth/jwks_fetch.h"
 
 #include <assert.h>
 #include <curl/curl.h>
@@ -11,8 +11,8 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "mesh/address.h"
 #include "mesh/alloc.h"
+#include "mesh/ip_filter.h"
 #include "mesh/log.h"
 
 struct edge_jwks_fetch {
@@ -58,7 +58,7 @@ static curl_socket_t open_socket(void *arg, curlsocktype purpose, struct curl_so
 {
     edge_jwks_fetch *f = arg;
     (void)purpose;
-    if (!mesh_address_good(&f->allow, &address->addr)) {
+    if (!mesh_ip_filter_good(&f->allow, &address->addr)) {
         f->bad_address = true;
         return CURL_SOCKET_BAD;
     }
@@ -161,7 +161,7 @@ edge_jwks_fetch *edge_jwks_fetch_new(mesh_loop *loop, const mesh_conf *conf, edg
     f->ca_file = mesh_conf_str(conf, "edge.token_jwks_ca_file");
     f->fetched = fetched;
     f->arg = arg;
-    if (mesh_address_allow(mesh_conf_str(conf, "edge.token_jwks_allow"), &f->allow) != MESH_OK) {
+    if (mesh_ip_filter_allow(mesh_conf_str(conf, "edge.token_jwks_allow"), &f->allow) != MESH_OK) {
         mesh_log(MESH_ERROR, "token_keys_not_fetched",
                  "setting=edge.token_jwks_allow error=addresses or ADDRESS/BITS, separated by spaces");
         f->allow.n = 0;

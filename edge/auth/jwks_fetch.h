@@ -1,14 +1,14 @@
-/* edge/jwks_fetch.h: fetches the JWK Set of edge.token_jwks_url, at the start and every EDGE_JWKS_FETCH_MS, in a thread
- * of its own, so that a slow provider holds up nobody. The edge's door to libcurl.
+/* edge/auth/jwks_fetch.h: fetches the JWK Set of edge.token_jwks_url, at the start and every EDGE_JWKS_FETCH_MS, in a
+ * thread of its own, so that a slow provider holds up nobody. The edge's door to libcurl.
  *
  * Never: anything but https, a certificate that does not fit, redirects, proxies, an answer other than 200 or above
- * EDGE_JWKS_BYTES_MAX, an address that is not public (mesh/address.h; edge.token_jwks_allow names exceptions). What was
- * fetched last stays in force until there is something better. */
+ * EDGE_JWKS_BYTES_MAX, an address that is not public (mesh/ip_filter.h; edge.token_jwks_allow names exceptions). What
+ * was fetched last stays in force until there is something better. */
 #ifndef EDGE_JWKS_FETCH_H
 #define EDGE_JWKS_FETCH_H
 
-#include "edge/jwks.h"
-#include "mesh/conf.h"
+#include "edge/auth/jwks.h"
+#include "mesh/conf/conf.h"
 #include "mesh/loop.h"
 
 #define EDGE_JWKS_FETCH_MS (5 * 60 * 1000)

@@ -1,5 +1,6 @@
-/* Checks tokens for edge/hello.c: edge/keys.c says whether the signature is good, and this file reads the claims. */
-#include "edge/token.h"
+/* Checks tokens for edge/handler/hello.c: edge/auth/jwt_keys.c says whether the signature is good, and this file reads
+ * the claims. */
+#include "edge/auth/jwt.h"
 
 #include <assert.h>
 #include <jansson.h>
@@ -8,72 +9,70 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/api_keys.h"
-#include "mesh/content.h"
+#include "edge/auth/api_keys.h"
 #include "mesh/fault.h"
+#include "mesh/msg/content_check.h"
 
 #define SECONDS_MAX 1e12 /* the year 33658: a time above is in milliseconds, and the token would never end */
 
-static const edge_token_refusal refusals[EDGE_TOKEN_REASONS] = {
-    [EDGE_TOKEN_ABSENT] = { FAULT_UNAUTHORIZED, "absent",
-                            "no token: neither in hello, nor as a subprotocol entry, nor in the header "
-                            "`Authorization: Bearer`" },
-    [EDGE_TOKEN_API_KEY] = { FAULT_UNAUTHORIZED, "api_key",
-                             "token: an API key is for single HTTP requests; connections need a user's token" },
-    [EDGE_TOKEN_MALFORMED] = { FAULT_UNAUTHORIZED, "malformed",
-                               "token: not a JWT: header.claims.signature in base64url, up to 4096 bytes" },
-    [EDGE_TOKEN_TYPE] = { FAULT_UNAUTHORIZED, "typ", "token: typ must be JWT or at+jwt, or be left out" },
-    [EDGE_TOKEN_ALGORITHM] = { FAULT_UNAUTHORIZED, "algorithm",
-                               "token: alg must be HS256, RS256, ES256 or EdDSA, and one that the server has a key "
-                               "for" },
-    [EDGE_TOKEN_KID] = { FAULT_UNAUTHORIZED, "kid", "token: the server has no key with its kid for its alg" },
-    [EDGE_TOKEN_SIGNATURE] = { FAULT_UNAUTHORIZED, "signature", "token: signed with another key than the server's" },
-    [EDGE_TOKEN_CRITICAL] = { FAULT_UNAUTHORIZED, "crit", "token: crit names an extension that is not known here" },
-    [EDGE_TOKEN_SUB] = { FAULT_UNAUTHORIZED, "sub",
-                         "token: sub, or the claim set instead, must be a string, the user's id: 1 to 64 of A-Z a-z "
-                         "0-9 _ . : -; ann@example.org and auth0|123 are none: let the provider add a claim with an "
-                         "id" },
-    [EDGE_TOKEN_RIGHTS] = { FAULT_UNAUTHORIZED, "rights",
-                            "token: the claim with the user's rights must be a string, or a list of them" },
-    [EDGE_TOKEN_TENANT] = { FAULT_UNAUTHORIZED, "tenant",
-                            "token: tenant must be a string of 1 to 32 of a-z 0-9 -, or be left out" },
-    [EDGE_TOKEN_TENANT_UNKNOWN] = { FAULT_UNAUTHORIZED, "tenant_unknown", "token: this server has no such tenant" },
-    [EDGE_TOKEN_TENANT_DENIED] = { FAULT_UNAUTHORIZED, "tenant_denied",
-                                   "token: its signing key is not allowed to issue tokens for this tenant" },
-    [EDGE_TOKEN_NO_AUDIENCE] = { FAULT_UNAUTHORIZED, "aud_missing",
-                                 "token: aud is missing; a token of an identity provider must name this server's "
-                                 "audience" },
-    [EDGE_TOKEN_ISSUER] = { FAULT_UNAUTHORIZED, "iss", "token: iss names nobody whose tokens this server takes" },
-    [EDGE_TOKEN_AUDIENCE] = { FAULT_UNAUTHORIZED, "aud", "token: aud names somebody else than this server" },
-    [EDGE_TOKEN_NO_EXP] = { FAULT_UNAUTHORIZED, "exp_missing", "token: exp is missing: when it ends, in seconds" },
-    [EDGE_TOKEN_EXP] = { FAULT_UNAUTHORIZED, "exp",
-                         "token: exp must be a number: seconds since 1970, not milliseconds" },
-    [EDGE_TOKEN_NBF] = { FAULT_UNAUTHORIZED, "nbf",
-                         "token: nbf must be a number: seconds since 1970, not milliseconds" },
-    [EDGE_TOKEN_TOO_EARLY] = { FAULT_UNAUTHORIZED, "too_early", "token: not good yet, says its nbf" },
-    [EDGE_TOKEN_EXPIRED] = { FAULT_TOKEN_EXPIRED, "expired", "token: expired, says its exp" },
-    [EDGE_TOKEN_REVOKED] = { FAULT_UNAUTHORIZED, "revoked", "token: revoked; get a new one, with an iat" },
-    [EDGE_TOKEN_OTHER_DEVICE] = { FAULT_UNAUTHORIZED, "other_device", "token: for another device than this one" },
-    [EDGE_TOKEN_APP] = { FAULT_UNAUTHORIZED, "app",
-                         "token: this id is the app's own; it requires a token that is signed with the server's token "
-                         "key and has the claim app = true" },
-    [EDGE_TOKEN_OTHER_USER] = { FAULT_UNAUTHORIZED, "other_user", "token: of another user than the session's" },
+static const edge_jwt_refusal refusals[EDGE_JWT_REASONS] = {
+    [EDGE_JWT_ABSENT] = { FAULT_UNAUTHORIZED, "absent",
+                          "no token: neither in hello, nor as a subprotocol entry, nor in the header "
+                          "`Authorization: Bearer`" },
+    [EDGE_JWT_API_KEY] = { FAULT_UNAUTHORIZED, "api_key",
+                           "token: an API key is for single HTTP requests; connections need a user's token" },
+    [EDGE_JWT_MALFORMED] = { FAULT_UNAUTHORIZED, "malformed",
+                             "token: not a JWT: header.claims.signature in base64url, up to 4096 bytes" },
+    [EDGE_JWT_TYPE] = { FAULT_UNAUTHORIZED, "typ", "token: typ must be JWT or at+jwt, or be left out" },
+    [EDGE_JWT_ALGORITHM] = { FAULT_UNAUTHORIZED, "algorithm",
+                             "token: alg must be HS256, RS256, ES256 or EdDSA, and one that the server has a key "
+                             "for" },
+    [EDGE_JWT_KID] = { FAULT_UNAUTHORIZED, "kid", "token: the server has no key with its kid for its alg" },
+    [EDGE_JWT_SIGNATURE] = { FAULT_UNAUTHORIZED, "signature", "token: signed with another key than the server's" },
+    [EDGE_JWT_CRITICAL] = { FAULT_UNAUTHORIZED, "crit", "token: crit names an extension that is not known here" },
+    [EDGE_JWT_SUB] = { FAULT_UNAUTHORIZED, "sub",
+                       "token: sub, or the claim set instead, must be a string, the user's id: 1 to 64 of A-Z a-z "
+                       "0-9 _ . : -; ann@example.org and auth0|123 are none: let the provider add a claim with an "
+                       "id" },
+    [EDGE_JWT_RIGHTS] = { FAULT_UNAUTHORIZED, "rights",
+                          "token: the claim with the user's rights must be a string, or a list of them" },
+    [EDGE_JWT_TENANT] = { FAULT_UNAUTHORIZED, "tenant",
+                          "token: tenant must be a string of 1 to 32 of a-z 0-9 -, or be left out" },
+    [EDGE_JWT_TENANT_UNKNOWN] = { FAULT_UNAUTHORIZED, "tenant_unknown", "token: this server has no such tenant" },
+    [EDGE_JWT_TENANT_DENIED] = { FAULT_UNAUTHORIZED, "tenant_denied",
+                                 "token: its signing key is not allowed to issue tokens for this tenant" },
+    [EDGE_JWT_NO_AUDIENCE] = { FAULT_UNAUTHORIZED, "aud_missing",
+                               "token: aud is missing; a token of an identity provider must name this server's "
+                               "audience" },
+    [EDGE_JWT_ISSUER] = { FAULT_UNAUTHORIZED, "iss", "token: iss names nobody whose tokens this server takes" },
+    [EDGE_JWT_AUDIENCE] = { FAULT_UNAUTHORIZED, "aud", "token: aud names somebody else than this server" },
+    [EDGE_JWT_NO_EXP] = { FAULT_UNAUTHORIZED, "exp_missing", "token: exp is missing: when it ends, in seconds" },
+    [EDGE_JWT_EXP] = { FAULT_UNAUTHORIZED, "exp", "token: exp must be a number: seconds since 1970, not milliseconds" },
+    [EDGE_JWT_NBF] = { FAULT_UNAUTHORIZED, "nbf", "token: nbf must be a number: seconds since 1970, not milliseconds" },
+    [EDGE_JWT_TOO_EARLY] = { FAULT_UNAUTHORIZED, "too_early", "token: not good yet, says its nbf" },
+    [EDGE_JWT_EXPIRED] = { FAULT_TOKEN_EXPIRED, "expired", "token: expired, says its exp" },
+    [EDGE_JWT_REVOKED] = { FAULT_UNAUTHORIZED, "revoked", "token: revoked; get a new one, with an iat" },
+    [EDGE_JWT_OTHER_DEVICE] = { FAULT_UNAUTHORIZED, "other_device", "token: for another device than this one" },
+    [EDGE_JWT_APP] = { FAULT_UNAUTHORIZED, "app",
+                       "token: this id is the app's own; it requires a token that is signed with the server's token "
+                       "key and has the claim app = true" },
+    [EDGE_JWT_OTHER_USER] = { FAULT_UNAUTHORIZED, "other_user", "token: of another user than the session's" },
 };
 
-const edge_token_refusal *edge_token_refusal_get(edge_token_reason reason)
+const edge_jwt_refusal *edge_jwt_refusal_get(edge_jwt_reason reason)
 {
-    assert(reason > EDGE_TOKEN_GOOD && reason < EDGE_TOKEN_REASONS);
+    assert(reason > EDGE_JWT_GOOD && reason < EDGE_JWT_REASONS);
     return &refusals[reason];
 }
 
 /* A copy without white space at its ends: who reads a token from a file has the file's line end too. False: too long.
  */
-static bool trim(const char *token, char out[EDGE_TOKEN_MAX + 1])
+static bool trim(const char *token, char out[EDGE_JWT_MAX + 1])
 {
     static const char blank[] = " \t\r\n";
     token += strspn(token, blank);
     size_t n = strcspn(token, blank);
-    if (n > EDGE_TOKEN_MAX || token[n + strspn(token + n, blank)] != '\0') {
+    if (n > EDGE_JWT_MAX || token[n + strspn(token + n, blank)] != '\0') {
         return false;
     }
     memcpy(out, token, n);
@@ -84,7 +83,7 @@ static bool trim(const char *token, char out[EDGE_TOKEN_MAX + 1])
 /* Before anything is decoded: three parts of base64url, none of them empty. */
 static bool well_formed(const char *token)
 {
-    size_t n = strnlen(token, EDGE_TOKEN_MAX + 1);
+    size_t n = strnlen(token, EDGE_JWT_MAX + 1);
     unsigned dots = 0;
     for (size_t i = 0; i < n; i++) {
         char c = token[i];
@@ -98,7 +97,7 @@ static bool well_formed(const char *token)
             return false;
         }
     }
-    return n <= EDGE_TOKEN_MAX && dots == 2;
+    return n <= EDGE_JWT_MAX && dots == 2;
 }
 
 /* ---- the three parts ---- */
@@ -107,7 +106,7 @@ static bool well_formed(const char *token)
  * would mean one thing here and another elsewhere, so it is refused. */
 static json_t *decode(const char *part, size_t size)
 {
-    char text[EDGE_TOKEN_MAX];
+    char text[EDGE_JWT_MAX];
     size_t n;
     if (sodium_base642bin((uint8_t *)text, sizeof text, part, size, NULL, &n, NULL,
                           sodium_base64_VARIANT_URLSAFE_NO_PADDING) != 0) {
@@ -147,42 +146,42 @@ static bool is_login_type(const json_t *typ)
 }
 
 /* *ours: the application has signed it with the server's own key. Otherwise *signer describes the key. */
-static edge_token_reason judge_head(const json_t *head, const json_t *claims, const edge_token_rules *rules,
-                                    mesh_slice text, mesh_slice signature, bool *ours, edge_keys_signer *signer)
+static edge_jwt_reason judge_head(const json_t *head, const json_t *claims, const edge_jwt_rules *rules,
+                                  mesh_slice text, mesh_slice signature, bool *ours, edge_jwt_keys_signer *signer)
 {
-    static const edge_token_reason reasons[] = { [EDGE_KEYS_SIGNED] = EDGE_TOKEN_GOOD,
-                                                 [EDGE_KEYS_SIGNED_TEXT] = EDGE_TOKEN_GOOD,
-                                                 [EDGE_KEYS_NO_ALGORITHM] = EDGE_TOKEN_ALGORITHM,
-                                                 [EDGE_KEYS_NO_KID] = EDGE_TOKEN_KID,
-                                                 [EDGE_KEYS_NOT_SIGNED] = EDGE_TOKEN_SIGNATURE };
+    static const edge_jwt_reason reasons[] = { [EDGE_JWT_KEYS_SIGNED] = EDGE_JWT_GOOD,
+                                               [EDGE_JWT_KEYS_SIGNED_TEXT] = EDGE_JWT_GOOD,
+                                               [EDGE_JWT_KEYS_NO_ALGORITHM] = EDGE_JWT_ALGORITHM,
+                                               [EDGE_JWT_KEYS_NO_KID] = EDGE_JWT_KID,
+                                               [EDGE_JWT_KEYS_NOT_SIGNED] = EDGE_JWT_SIGNATURE };
     const char *alg = json_string_value(json_object_get(head, "alg"));
     const json_t *kid = json_object_get(head, "kid");
     if (alg == NULL) {
-        return EDGE_TOKEN_ALGORITHM;
+        return EDGE_JWT_ALGORITHM;
     }
     if (kid != NULL && !json_is_string(kid)) {
-        return EDGE_TOKEN_KID;
+        return EDGE_JWT_KID;
     }
-    edge_keys_verdict verdict =
-        edge_keys_find_signer(rules->keys, alg, json_string_value(kid), text, signature, signer);
-    edge_token_reason reason = reasons[verdict];
+    edge_jwt_keys_verdict verdict =
+        edge_jwt_keys_find_signer(rules->keys, alg, json_string_value(kid), text, signature, signer);
+    edge_jwt_reason reason = reasons[verdict];
     /* A provider's secret can look like a token.key too, but providers name themselves in iss. */
-    *ours = verdict == EDGE_KEYS_SIGNED_TEXT ||
-            (verdict == EDGE_KEYS_SIGNED && signer->like_token_key && json_object_get(claims, "iss") == NULL);
-    if (reason != EDGE_TOKEN_GOOD) {
+    *ours = verdict == EDGE_JWT_KEYS_SIGNED_TEXT ||
+            (verdict == EDGE_JWT_KEYS_SIGNED && signer->like_token_key && json_object_get(claims, "iss") == NULL);
+    if (reason != EDGE_JWT_GOOD) {
         return reason;
     }
     const json_t *crit = json_object_get(head, "crit");
     if (rules->codes) {
         return *ours && json_array_size(crit) == 1 &&
-                       has_word(EDGE_TOKEN_ONCE, json_string_value(json_array_get(crit, 0)))
-                   ? EDGE_TOKEN_GOOD
-                   : EDGE_TOKEN_TYPE;
+                       has_word(EDGE_JWT_ONCE, json_string_value(json_array_get(crit, 0)))
+                   ? EDGE_JWT_GOOD
+                   : EDGE_JWT_TYPE;
     }
     if (crit != NULL) { /* extensions that the token calls critical: none is known here */
-        return EDGE_TOKEN_CRITICAL;
+        return EDGE_JWT_CRITICAL;
     }
-    return is_login_type(json_object_get(head, "typ")) ? EDGE_TOKEN_GOOD : EDGE_TOKEN_TYPE;
+    return is_login_type(json_object_get(head, "typ")) ? EDGE_JWT_GOOD : EDGE_JWT_TYPE;
 }
 
 /* ---- claims ---- */
@@ -226,21 +225,21 @@ static const json_t *first_claim(const json_t *claims, const char *names)
 }
 
 /* A provider signs tokens for many applications, so its tokens must name this one (RFC 8725, 3.9). */
-static edge_token_reason check_audience(const json_t *claims, const char *audience, const edge_keys_signer *provider)
+static edge_jwt_reason check_audience(const json_t *claims, const char *audience, const edge_jwt_keys_signer *provider)
 {
     if (strcmp(audience, "*") == 0) {
-        return EDGE_TOKEN_GOOD;
+        return EDGE_JWT_GOOD;
     }
     bool required = provider != NULL && provider->set.audience_required;
     const json_t *aud = first_claim(claims, required ? provider->set.audience_claims : "aud");
     if (aud == NULL) {
-        return required ? EDGE_TOKEN_NO_AUDIENCE : EDGE_TOKEN_GOOD;
+        return required ? EDGE_JWT_NO_AUDIENCE : EDGE_JWT_GOOD;
     }
-    return is_for_us(aud, audience) ? EDGE_TOKEN_GOOD : EDGE_TOKEN_AUDIENCE;
+    return is_for_us(aud, audience) ? EDGE_JWT_GOOD : EDGE_JWT_AUDIENCE;
 }
 
 /* `allowed` lists the tenants of the signing key. If it has exactly one, tokens need no tenant claim. */
-static edge_token_reason read_tenant(const json_t *claim, const char *allowed, char out[MESH_TENANT_MAX + 1])
+static edge_jwt_reason read_tenant(const json_t *claim, const char *allowed, char out[MESH_TENANT_MAX + 1])
 {
     allowed += strspn(allowed, " ");
     bool any = allowed[0] == '\0' || strcmp(allowed, "*") == 0;
@@ -250,43 +249,43 @@ static edge_token_reason read_tenant(const json_t *claim, const char *allowed, c
     bool single = !any && allowed[n + strspn(allowed + n, " ")] == '\0';
     const char *tenant = claim != NULL ? json_string_value(claim) : single ? only : "default";
     if (tenant == NULL || !mesh_tenant_valid(tenant)) {
-        return EDGE_TOKEN_TENANT;
+        return EDGE_JWT_TENANT;
     }
     memcpy(out, tenant, strlen(tenant) + 1);
-    return any || has_word(allowed, tenant) ? EDGE_TOKEN_GOOD : EDGE_TOKEN_TENANT_DENIED;
+    return any || has_word(allowed, tenant) ? EDGE_JWT_GOOD : EDGE_JWT_TENANT_DENIED;
 }
 
 /* The words of the claim, in a string as `scope` has them (RFC 8693, 4.2) or in a list. Only read_only is for parley:
  * the claim may have others, for other services. */
-static edge_token_reason read_rights(const json_t *claim, unsigned *rights)
+static edge_jwt_reason read_rights(const json_t *claim, unsigned *rights)
 {
     static const char read_only[] = "read_only";
     bool less = has_word(json_is_string(claim) ? json_string_value(claim) : "", read_only);
     for (size_t i = 0; i < json_array_size(claim); i++) {
         const char *word = json_string_value(json_array_get(claim, i));
         if (word == NULL) {
-            return EDGE_TOKEN_RIGHTS;
+            return EDGE_JWT_RIGHTS;
         }
         less = less || strcmp(word, read_only) == 0;
     }
     *rights = less ? EDGE_RIGHTS_READ_ONLY : EDGE_RIGHTS_USER;
-    return claim == NULL || json_is_string(claim) || json_is_array(claim) ? EDGE_TOKEN_GOOD : EDGE_TOKEN_RIGHTS;
+    return claim == NULL || json_is_string(claim) || json_is_array(claim) ? EDGE_JWT_GOOD : EDGE_JWT_RIGHTS;
 }
 
-static edge_token_reason judge_times(const json_t *claims, mesh_ms now_ms, mesh_ms skew_ms, mesh_ms *exp_ms)
+static edge_jwt_reason judge_times(const json_t *claims, mesh_ms now_ms, mesh_ms skew_ms, mesh_ms *exp_ms)
 {
     mesh_ms nbf_ms = 0;
     mesh_err exp = get_time(claims, "exp", exp_ms);
     if (exp != MESH_OK) {
-        return exp == MESH_NOT_FOUND ? EDGE_TOKEN_NO_EXP : EDGE_TOKEN_EXP;
+        return exp == MESH_NOT_FOUND ? EDGE_JWT_NO_EXP : EDGE_JWT_EXP;
     }
     if (get_time(claims, "nbf", &nbf_ms) == MESH_MALFORMED) {
-        return EDGE_TOKEN_NBF;
+        return EDGE_JWT_NBF;
     }
     if (nbf_ms > now_ms + skew_ms) {
-        return EDGE_TOKEN_TOO_EARLY;
+        return EDGE_JWT_TOO_EARLY;
     }
-    return *exp_ms <= now_ms - skew_ms ? EDGE_TOKEN_EXPIRED : EDGE_TOKEN_GOOD;
+    return *exp_ms <= now_ms - skew_ms ? EDGE_JWT_EXPIRED : EDGE_JWT_GOOD;
 }
 
 static bool is_issuer(const json_t *claims, const char *issuer)
@@ -295,8 +294,8 @@ static bool is_issuer(const json_t *claims, const char *issuer)
 }
 
 /* provider: NULL if the application signed the token. */
-static edge_token_reason judge_claims(const json_t *claims, const edge_token_rules *rules,
-                                      const edge_keys_signer *provider, mesh_ms now_ms, edge_token_claims *out)
+static edge_jwt_reason judge_claims(const json_t *claims, const edge_jwt_rules *rules,
+                                    const edge_jwt_keys_signer *provider, mesh_ms now_ms, edge_jwt_claims *out)
 {
     bool ours = provider == NULL;
     /* Any secret in a local set may be a previous token.key, so the claims that restrict our tokens apply to it. */
@@ -304,25 +303,25 @@ static edge_token_reason judge_claims(const json_t *claims, const edge_token_rul
     const char *user = json_string_value(json_object_get(claims, ours ? "sub" : rules->user_claim));
     const char *name = json_string_value(json_object_get(claims, ours ? "name" : rules->name_claim));
     if (user == NULL || !mesh_id_valid(user)) {
-        return EDGE_TOKEN_SUB;
+        return EDGE_JWT_SUB;
     }
-    edge_token_reason reason =
+    edge_jwt_reason reason =
         read_tenant(json_object_get(claims, "tenant"), ours ? "" : provider->set.tenants, out->tenant);
-    if (reason != EDGE_TOKEN_GOOD) {
+    if (reason != EDGE_JWT_GOOD) {
         return reason;
     }
-    if (read_rights(json_object_get(claims, ours ? "rights" : rules->rights_claim), &out->rights) != EDGE_TOKEN_GOOD) {
-        return EDGE_TOKEN_RIGHTS;
+    if (read_rights(json_object_get(claims, ours ? "rights" : rules->rights_claim), &out->rights) != EDGE_JWT_GOOD) {
+        return EDGE_JWT_RIGHTS;
     }
     unsigned rights;
-    if (!ours && restricts && read_rights(json_object_get(claims, "rights"), &rights) == EDGE_TOKEN_GOOD) {
+    if (!ours && restricts && read_rights(json_object_get(claims, "rights"), &rights) == EDGE_JWT_GOOD) {
         out->rights &= rights;
     }
     if (!ours && !is_issuer(claims, rules->issuer)) {
-        return EDGE_TOKEN_ISSUER;
+        return EDGE_JWT_ISSUER;
     }
     reason = check_audience(claims, rules->audience, provider);
-    if (reason != EDGE_TOKEN_GOOD) {
+    if (reason != EDGE_JWT_GOOD) {
         return reason;
     }
     out->ours = ours;
@@ -346,39 +345,39 @@ static edge_token_reason judge_claims(const json_t *claims, const edge_token_rul
 }
 
 /* token: well_formed. Nothing in it is believed before its signature is found good. */
-static edge_token_reason judge(const char *token, const edge_token_rules *rules, mesh_ms now_ms, edge_token_claims *out)
+static edge_jwt_reason judge(const char *token, const edge_jwt_rules *rules, mesh_ms now_ms, edge_jwt_claims *out)
 {
     const char *body = strchr(token, '.') + 1, *end = strchr(body, '.');
-    uint8_t signature[EDGE_TOKEN_MAX];
+    uint8_t signature[EDGE_JWT_MAX];
     size_t n = 0;
     json_t *head = decode(token, (size_t)(body - 1 - token));
     json_t *claims = decode(body, (size_t)(end - body));
-    edge_token_reason reason = EDGE_TOKEN_MALFORMED;
+    edge_jwt_reason reason = EDGE_JWT_MALFORMED;
     if (head != NULL && claims != NULL &&
         sodium_base642bin(signature, sizeof signature, end + 1, strlen(end + 1), NULL, &n, NULL,
                           sodium_base64_VARIANT_URLSAFE_NO_PADDING) == 0) {
         mesh_slice text = { (const uint8_t *)token, (size_t)(end - token) };
         bool ours = false;
-        edge_keys_signer signer = { 0 };
+        edge_jwt_keys_signer signer = { 0 };
         reason = judge_head(head, claims, rules, text, (mesh_slice){ signature, n }, &ours, &signer);
-        reason = reason == EDGE_TOKEN_GOOD ? judge_claims(claims, rules, ours ? NULL : &signer, now_ms, out) : reason;
+        reason = reason == EDGE_JWT_GOOD ? judge_claims(claims, rules, ours ? NULL : &signer, now_ms, out) : reason;
     }
     json_decref(head);
     json_decref(claims);
     return reason;
 }
 
-mesh_err edge_token_check(const edge_token_rules *rules, const char *token, mesh_ms now_ms, edge_token_claims *out,
-                          edge_token_reason *reason)
+mesh_err edge_jwt_check(const edge_jwt_rules *rules, const char *token, mesh_ms now_ms, edge_jwt_claims *out,
+                        edge_jwt_reason *reason)
 {
-    edge_token_claims claims = { 0 };
-    char trimmed[EDGE_TOKEN_MAX + 1];
+    edge_jwt_claims claims = { 0 };
+    char trimmed[EDGE_JWT_MAX + 1];
     bool sound = trim(token, trimmed) && well_formed(trimmed);
     mesh_slice text = { (const uint8_t *)token, strlen(token) };
     *reason = sound                       ? judge(trimmed, rules, now_ms, &claims)
-              : edge_api_key_is_one(text) ? EDGE_TOKEN_API_KEY
-                                          : EDGE_TOKEN_MALFORMED;
-    if (*reason != EDGE_TOKEN_GOOD) {
+              : edge_api_key_is_one(text) ? EDGE_JWT_API_KEY
+                                          : EDGE_JWT_MALFORMED;
+    if (*reason != EDGE_JWT_GOOD) {
         return MESH_DENIED;
     }
     *out = claims;

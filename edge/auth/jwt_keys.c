@@ -1,5 +1,5 @@
-/* Checks signatures for edge/token.c. edge/key_files.c and edge/jwks.c bring the keys. */
-#include "edge/keys.h"
+/* Checks signatures for edge/auth/jwt.c. edge/auth/key_files.c and edge/auth/jwks.c bring the keys. */
+#include "edge/auth/jwt_keys.h"
 
 #include <assert.h>
 #include <ctype.h>
@@ -21,17 +21,17 @@ typedef enum key_alg { HS256, RS256, ES256, EDDSA, UNKNOWN } key_alg;
 
 typedef struct key {
     key_alg alg;
-    bool text;     /* edge_keys_add_text */
-    bool previous; /* edge_keys_add_previous */
-    edge_keys_set set;
+    bool text;     /* edge_jwt_keys_add_text */
+    bool previous; /* edge_jwt_keys_add_previous */
+    edge_jwt_keys_set set;
     char *kid;      /* NULL: none */
     uint8_t *bytes; /* HS256 only */
     size_t size;
     EVP_PKEY *public; /* of the others */
 } key;
 
-struct edge_keys {
-    key all[EDGE_KEYS_MAX];
+struct edge_jwt_keys {
+    key all[EDGE_JWT_KEYS_MAX];
     size_t n;
 };
 
@@ -52,22 +52,22 @@ static key_alg alg_of(const char *name)
     return UNKNOWN;
 }
 
-edge_keys *edge_keys_new(void)
+edge_jwt_keys *edge_jwt_keys_new(void)
 {
-    return mesh_alloc(sizeof(edge_keys));
+    return mesh_alloc(sizeof(edge_jwt_keys));
 }
 
-edge_keys *edge_keys_of_text(mesh_slice secret)
+edge_jwt_keys *edge_jwt_keys_of_text(mesh_slice secret)
 {
-    edge_keys *keys = edge_keys_new();
-    mesh_err err = edge_keys_add_text(keys, secret);
+    edge_jwt_keys *keys = edge_jwt_keys_new();
+    mesh_err err = edge_jwt_keys_add_text(keys, secret);
     assert(err == MESH_OK);
     return keys;
 }
 
-void edge_keys_destroy(edge_keys **keys_p)
+void edge_jwt_keys_destroy(edge_jwt_keys **keys_p)
 {
-    edge_keys *keys = *keys_p;
+    edge_jwt_keys *keys = *keys_p;
     for (size_t i = 0; keys != NULL && i < keys->n; i++) {
         key *k = &keys->all[i];
         if (k->bytes != NULL) {
@@ -81,7 +81,7 @@ void edge_keys_destroy(edge_keys **keys_p)
     *keys_p = NULL;
 }
 
-size_t edge_keys_count(const edge_keys *keys)
+size_t edge_jwt_keys_count(const edge_jwt_keys *keys)
 {
     return keys->n;
 }
@@ -89,14 +89,14 @@ size_t edge_keys_count(const edge_keys *keys)
 /* ---- adding ---- */
 
 /* Room for one more key; NULL: none, *err says why. */
-static key *add(edge_keys *keys, key_alg alg, const char *kid, mesh_err *err)
+static key *add(edge_jwt_keys *keys, key_alg alg, const char *kid, mesh_err *err)
 {
     bool named = kid != NULL && kid[0] != '\0';
-    if (named && strlen(kid) > EDGE_KEYS_KID_MAX) {
+    if (named && strlen(kid) > EDGE_JWT_KEYS_KID_MAX) {
         *err = MESH_MALFORMED;
         return NULL;
     }
-    if (keys->n == EDGE_KEYS_MAX) {
+    if (keys->n == EDGE_JWT_KEYS_MAX) {
         *err = MESH_FULL;
         return NULL;
     }
@@ -106,7 +106,7 @@ static key *add(edge_keys *keys, key_alg alg, const char *kid, mesh_err *err)
     return k;
 }
 
-static mesh_err add_bytes(edge_keys *keys, const char *kid, bool text, const void *bytes, size_t size)
+static mesh_err add_bytes(edge_jwt_keys *keys, const char *kid, bool text, const void *bytes, size_t size)
 {
     mesh_err err;
     key *k = add(keys, HS256, kid, &err);
@@ -118,7 +118,7 @@ static mesh_err add_bytes(edge_keys *keys, const char *kid, bool text, const voi
     return err;
 }
 
-static mesh_err add_public(edge_keys *keys, key_alg alg, const char *kid, EVP_PKEY *public)
+static mesh_err add_public(edge_jwt_keys *keys, key_alg alg, const char *kid, EVP_PKEY *public)
 {
     ERR_clear_error();
     mesh_err err = MESH_MALFORMED;
@@ -131,12 +131,13 @@ static mesh_err add_public(edge_keys *keys, key_alg alg, const char *kid, EVP_PK
     return err;
 }
 
-mesh_err edge_keys_add_secret(edge_keys *keys, const char *kid, mesh_slice secret)
+mesh_err edge_jwt_keys_add_secret(edge_jwt_keys *keys, const char *kid, mesh_slice secret)
 {
-    return secret.size < EDGE_KEYS_SECRET_MIN ? MESH_MALFORMED : add_bytes(keys, kid, false, secret.data, secret.size);
+    return secret.size < EDGE_JWT_KEYS_SECRET_MIN ? MESH_MALFORMED
+                                                  : add_bytes(keys, kid, false, secret.data, secret.size);
 }
 
-mesh_err edge_keys_add_text(edge_keys *keys, mesh_slice secret)
+mesh_err edge_jwt_keys_add_text(edge_jwt_keys *keys, mesh_slice secret)
 {
     assert(secret.size > 0);
     uint8_t *form = mesh_alloc(secret.size + 2);
@@ -156,17 +157,17 @@ mesh_err edge_keys_add_text(edge_keys *keys, mesh_slice secret)
     return err;
 }
 
-mesh_err edge_keys_add_previous(edge_keys *keys, mesh_slice secret)
+mesh_err edge_jwt_keys_add_previous(edge_jwt_keys *keys, mesh_slice secret)
 {
     size_t first = keys->n;
-    mesh_err err = edge_keys_add_text(keys, secret);
+    mesh_err err = edge_jwt_keys_add_text(keys, secret);
     for (size_t i = first; i < keys->n; i++) {
         keys->all[i].previous = true;
     }
     return err;
 }
 
-void edge_keys_assign(edge_keys *keys, size_t first, edge_keys_set set)
+void edge_jwt_keys_assign(edge_jwt_keys *keys, size_t first, edge_jwt_keys_set set)
 {
     for (size_t i = first; i < keys->n; i++) {
         keys->all[i].set = set;
@@ -182,7 +183,7 @@ static bool is_like_token_key(const key *k)
     return like;
 }
 
-bool edge_keys_have_token_key_in_set(const edge_keys *keys)
+bool edge_jwt_keys_have_token_key_in_set(const edge_jwt_keys *keys)
 {
     bool found = false;
     for (size_t i = 0; i < keys->n && !found; i++) {
@@ -191,7 +192,7 @@ bool edge_keys_have_token_key_in_set(const edge_keys *keys)
     return found;
 }
 
-mesh_slice edge_keys_own(const edge_keys *keys)
+mesh_slice edge_jwt_keys_own(const edge_jwt_keys *keys)
 {
     size_t i = 0;
     while (i < keys->n && (!keys->all[i].text || keys->all[i].previous)) {
@@ -215,15 +216,15 @@ static EVP_PKEY *make(const char *type, OSSL_PARAM_BLD *build)
     return public;
 }
 
-mesh_err edge_keys_add_rsa(edge_keys *keys, const char *kid, mesh_slice n, mesh_slice e)
+mesh_err edge_jwt_keys_add_rsa(edge_jwt_keys *keys, const char *kid, mesh_slice n, mesh_slice e)
 {
-    if (n.size > EDGE_KEYS_RSA_MAX / 8 || e.size == 0 || e.size > 4) {
+    if (n.size > EDGE_JWT_KEYS_RSA_MAX / 8 || e.size == 0 || e.size > 4) {
         return MESH_MALFORMED;
     }
     BIGNUM *modulus = BN_bin2bn(n.data, (int)n.size, NULL), *exponent = BN_bin2bn(e.data, (int)e.size, NULL);
     OSSL_PARAM_BLD *build = OSSL_PARAM_BLD_new();
     assert(modulus && exponent && build);
-    bool good = BN_num_bits(modulus) >= EDGE_KEYS_RSA_MIN && BN_is_odd(modulus) && BN_is_odd(exponent) &&
+    bool good = BN_num_bits(modulus) >= EDGE_JWT_KEYS_RSA_MIN && BN_is_odd(modulus) && BN_is_odd(exponent) &&
                 !BN_is_one(exponent) && OSSL_PARAM_BLD_push_BN(build, OSSL_PKEY_PARAM_RSA_N, modulus) &&
                 OSSL_PARAM_BLD_push_BN(build, OSSL_PKEY_PARAM_RSA_E, exponent);
     EVP_PKEY *public = good ? make("RSA", build) : NULL;
@@ -233,7 +234,7 @@ mesh_err edge_keys_add_rsa(edge_keys *keys, const char *kid, mesh_slice n, mesh_
     return add_public(keys, RS256, kid, public);
 }
 
-mesh_err edge_keys_add_p256(edge_keys *keys, const char *kid, mesh_slice x, mesh_slice y)
+mesh_err edge_jwt_keys_add_p256(edge_jwt_keys *keys, const char *kid, mesh_slice x, mesh_slice y)
 {
     if (x.size != HALF || y.size != HALF) {
         return MESH_MALFORMED;
@@ -250,7 +251,7 @@ mesh_err edge_keys_add_p256(edge_keys *keys, const char *kid, mesh_slice x, mesh
     return add_public(keys, ES256, kid, public);
 }
 
-mesh_err edge_keys_add_ed25519(edge_keys *keys, const char *kid, mesh_slice x)
+mesh_err edge_jwt_keys_add_ed25519(edge_jwt_keys *keys, const char *kid, mesh_slice x)
 {
     if (x.size != crypto_sign_PUBLICKEYBYTES) {
         return MESH_MALFORMED;
@@ -308,32 +309,32 @@ static bool fits_public(const key *k, mesh_slice text, mesh_slice signature)
     return good;
 }
 
-edge_keys_verdict edge_keys_verify(const edge_keys *keys, const char *alg, const char *kid, mesh_slice text,
-                                   mesh_slice signature)
+edge_jwt_keys_verdict edge_jwt_keys_verify(const edge_jwt_keys *keys, const char *alg, const char *kid, mesh_slice text,
+                                           mesh_slice signature)
 {
-    edge_keys_signer signer;
-    return edge_keys_find_signer(keys, alg, kid, text, signature, &signer);
+    edge_jwt_keys_signer signer;
+    return edge_jwt_keys_find_signer(keys, alg, kid, text, signature, &signer);
 }
 
-edge_keys_verdict edge_keys_find_signer(const edge_keys *keys, const char *alg, const char *kid, mesh_slice text,
-                                        mesh_slice signature, edge_keys_signer *signer)
+edge_jwt_keys_verdict edge_jwt_keys_find_signer(const edge_jwt_keys *keys, const char *alg, const char *kid,
+                                                mesh_slice text, mesh_slice signature, edge_jwt_keys_signer *signer)
 {
     key_alg wanted = alg_of(alg);
-    edge_keys_verdict verdict = EDGE_KEYS_NO_ALGORITHM;
+    edge_jwt_keys_verdict verdict = EDGE_JWT_KEYS_NO_ALGORITHM;
     for (size_t i = 0; i < keys->n; i++) {
         const key *k = &keys->all[i];
         if (k->alg != wanted) {
             continue;
         }
         if (kid != NULL && k->kid != NULL && strcmp(kid, k->kid) != 0) {
-            verdict = verdict == EDGE_KEYS_NO_ALGORITHM ? EDGE_KEYS_NO_KID : verdict;
+            verdict = verdict == EDGE_JWT_KEYS_NO_ALGORITHM ? EDGE_JWT_KEYS_NO_KID : verdict;
             continue;
         }
         if (k->public != NULL ? fits_public(k, text, signature) : fits_secret(k, text, signature)) {
-            *signer = (edge_keys_signer){ k->set, k->alg == HS256, is_like_token_key(k) };
-            return k->text ? EDGE_KEYS_SIGNED_TEXT : EDGE_KEYS_SIGNED;
+            *signer = (edge_jwt_keys_signer){ k->set, k->alg == HS256, is_like_token_key(k) };
+            return k->text ? EDGE_JWT_KEYS_SIGNED_TEXT : EDGE_JWT_KEYS_SIGNED;
         }
-        verdict = EDGE_KEYS_NOT_SIGNED;
+        verdict = EDGE_JWT_KEYS_NOT_SIGNED;
     }
     return verdict;
 }

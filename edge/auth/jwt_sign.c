@@ -11,8 +11,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "edge/api_rights.h"
-#include "edge/token.h"
+#include "edge/auth/jwt.h"
+#include "edge/auth/permissions.h"
 #include "mesh/alloc.h"
 
 static bool has(const uint8_t *bytes, size_t n, const char *word)
@@ -27,7 +27,7 @@ static bool is_public(const uint8_t *bytes, size_t n)
            has(bytes, n, "-----BEGIN CERTIFICATE") || has(bytes, n, "\"kty\"");
 }
 
-mesh_err edge_token_read_key(const char *path, mesh_buf *key)
+mesh_err edge_jwt_read_key(const char *path, mesh_buf *key)
 {
     uint8_t bytes[4096];
     int fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -43,7 +43,7 @@ mesh_err edge_token_read_key(const char *path, mesh_buf *key)
     while (n > 0 && isspace(bytes[n - 1])) {
         n--;
     }
-    mesh_err err = n < EDGE_TOKEN_KEY_MIN ? MESH_MALFORMED : is_public(bytes, (size_t)n) ? MESH_UNSUPPORTED : MESH_OK;
+    mesh_err err = n < EDGE_JWT_KEY_MIN ? MESH_MALFORMED : is_public(bytes, (size_t)n) ? MESH_UNSUPPORTED : MESH_OK;
     if (err == MESH_OK) {
         mesh_buf_put(key, bytes, (size_t)n);
     }
@@ -51,14 +51,14 @@ mesh_err edge_token_read_key(const char *path, mesh_buf *key)
     return err;
 }
 
-const char *edge_token_key_error(mesh_err err)
+const char *edge_jwt_key_error(mesh_err err)
 {
     return err == MESH_IO          ? "cannot be read"
            : err == MESH_MALFORMED ? "shorter than 32 bytes"
                                    : "a public key, which is no secret: it belongs to edge.token_jwks_file";
 }
 
-char *edge_token_make(mesh_slice key, const char *user, const char *tenant, const char *name, int64_t now_s,
+char *edge_jwt_create(mesh_slice key, const char *user, const char *tenant, const char *name, int64_t now_s,
                       int64_t ttl_s)
 {
     assert(key.size > 0 && key.size <= INT_MAX && mesh_id_valid(user));
@@ -83,7 +83,7 @@ char *edge_token_make(mesh_slice key, const char *user, const char *tenant, cons
     return token;
 }
 
-static char *sign(mesh_slice key, const edge_token_claims *claims, bool once)
+static char *sign(mesh_slice key, const edge_jwt_claims *claims, bool once)
 {
     char times[96];
     assert(key.size > 0 && key.size <= INT_MAX && mesh_id_valid(claims->user));
@@ -92,7 +92,7 @@ static char *sign(mesh_slice key, const edge_token_claims *claims, bool once)
     jwt_t *jwt = NULL;
     int rc = jwt_new(&jwt);
     assert(rc == 0);
-    rc |= once ? jwt_add_headers_json(jwt, "{\"crit\":[\"" EDGE_TOKEN_ONCE "\"],\"" EDGE_TOKEN_ONCE "\":true}") : 0;
+    rc |= once ? jwt_add_headers_json(jwt, "{\"crit\":[\"" EDGE_JWT_ONCE "\"],\"" EDGE_JWT_ONCE "\":true}") : 0;
     rc |= jwt_set_alg(jwt, JWT_ALG_HS256, key.data, (int)key.size);
     rc |= jwt_add_grants_json(jwt, times);
     rc |= jwt_add_grant(jwt, "sub", claims->user);
@@ -110,31 +110,31 @@ static char *sign(mesh_slice key, const edge_token_claims *claims, bool once)
     return token;
 }
 
-char *edge_token_sign(mesh_slice key, const edge_token_claims *claims)
+char *edge_jwt_sign(mesh_slice key, const edge_jwt_claims *claims)
 {
     return sign(key, claims, false);
 }
 
-char *edge_token_make_code(mesh_slice key, const char *user, const char *tenant, const char *name, mesh_ms now_ms,
+char *edge_jwt_create_code(mesh_slice key, const char *user, const char *tenant, const char *name, mesh_ms now_ms,
                            int64_t ttl_s)
 {
-    return edge_token_issue(key, user, tenant, name, now_ms, ttl_s, EDGE_TOKEN_AS_CODE);
+    return edge_jwt_issue(key, user, tenant, name, now_ms, ttl_s, EDGE_JWT_AS_CODE);
 }
 
-char *edge_token_issue(mesh_slice key, const char *user, const char *tenant, const char *name, mesh_ms now_ms,
-                       int64_t ttl_s, unsigned flags)
+char *edge_jwt_issue(mesh_slice key, const char *user, const char *tenant, const char *name, mesh_ms now_ms,
+                     int64_t ttl_s, unsigned flags)
 {
     if (flags == 0) {
-        return edge_token_make(key, user, tenant, name, now_ms / 1000, ttl_s);
+        return edge_jwt_create(key, user, tenant, name, now_ms / 1000, ttl_s);
     }
-    edge_token_claims claims = { .issued_ms = now_ms,
-                                 .exp_ms = now_ms + ttl_s * 1000,
-                                 .app = (flags & EDGE_TOKEN_AS_APP) != 0 };
+    edge_jwt_claims claims = { .issued_ms = now_ms,
+                               .exp_ms = now_ms + ttl_s * 1000,
+                               .app = (flags & EDGE_JWT_AS_APP) != 0 };
     uint8_t random[16];
     randombytes_buf(random, sizeof random);
     sodium_bin2hex(claims.jti, sizeof claims.jti, random, sizeof random);
     (void)snprintf(claims.user, sizeof claims.user, "%s", user);
     (void)snprintf(claims.tenant, sizeof claims.tenant, "%s", tenant != NULL ? tenant : "default");
     (void)snprintf(claims.name, sizeof claims.name, "%s", name != NULL ? name : "");
-    return sign(key, &claims, (flags & EDGE_TOKEN_AS_CODE) != 0);
+    return sign(key, &claims, (flags & EDGE_JWT_AS_CODE) != 0);
 }

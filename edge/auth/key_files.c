@@ -1,5 +1,5 @@
 /* Brings the keys of tokens for edge/serve.c, at its start and whenever it is told to read them again. */
-#include "edge/key_files.h"
+#include "edge/auth/key_files.h"
 
 #include <errno.h>
 #include <sodium.h>
@@ -7,9 +7,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "edge/jwks.h"
-#include "edge/token.h"
-#include "mesh/conf_explicit.h"
+#include "edge/auth/jwks.h"
+#include "edge/auth/jwt.h"
+#include "mesh/conf/conf_explicit.h"
 #include "mesh/file.h"
 #include "mesh/log.h"
 
@@ -41,32 +41,32 @@ static void wipe(mesh_buf *bytes)
     mesh_buf_fini(bytes);
 }
 
-static mesh_err read_text(const char *path, edge_keys *keys)
+static mesh_err read_text(const char *path, edge_jwt_keys *keys)
 {
     mesh_buf key = { 0 };
-    mesh_err err = edge_token_read_key(path, &key);
+    mesh_err err = edge_jwt_read_key(path, &key);
     if (err == MESH_OK) {
         warn_open(path);
-        err = edge_keys_add_text(keys, mesh_buf_slice(&key));
+        err = edge_jwt_keys_add_text(keys, mesh_buf_slice(&key));
     } else {
-        err = refuse(KEY_FILE, path, edge_token_key_error(err), err);
+        err = refuse(KEY_FILE, path, edge_jwt_key_error(err), err);
     }
     wipe(&key);
     return err;
 }
 
 /* The file exists only during a rotation. */
-static mesh_err read_previous(const char *path, edge_keys *keys)
+static mesh_err read_previous(const char *path, edge_jwt_keys *keys)
 {
     mesh_buf key = { 0 };
-    mesh_err err = edge_token_read_key(path, &key);
+    mesh_err err = edge_jwt_read_key(path, &key);
     if (err == MESH_OK) {
         warn_open(path);
-        err = edge_keys_add_previous(keys, mesh_buf_slice(&key));
+        err = edge_jwt_keys_add_previous(keys, mesh_buf_slice(&key));
     } else if (err == MESH_IO && errno == ENOENT) {
         err = MESH_OK;
     } else {
-        err = refuse(PREVIOUS_FILE, path, edge_token_key_error(err), err);
+        err = refuse(PREVIOUS_FILE, path, edge_jwt_key_error(err), err);
     }
     wipe(&key);
     return err;
@@ -78,9 +78,9 @@ static bool has_audience(const mesh_conf *conf)
     return mesh_conf_is_explicit(conf, "edge.token_audience") && mesh_conf_str(conf, "edge.token_audience")[0] != '\0';
 }
 
-static edge_keys_set set_of(const mesh_conf *conf, bool local)
+static edge_jwt_keys_set set_of(const mesh_conf *conf, bool local)
 {
-    return (edge_keys_set){
+    return (edge_jwt_keys_set){
         .local = local,
         .tenants = mesh_conf_str(conf, local ? "edge.token_jwks_file_tenants" : "edge.token_jwks_url_tenants"),
         .audience_required = has_audience(conf),
@@ -89,7 +89,7 @@ static edge_keys_set set_of(const mesh_conf *conf, bool local)
 }
 
 /* from: the file or the address, for the log. */
-static mesh_err take_set(const char *setting, const char *from, mesh_slice text, edge_keys *keys, bool *secret)
+static mesh_err take_set(const char *setting, const char *from, mesh_slice text, edge_jwt_keys *keys, bool *secret)
 {
     edge_jwks_found found;
     mesh_err err = edge_jwks_read(text, keys, &found);
@@ -103,7 +103,7 @@ static mesh_err take_set(const char *setting, const char *from, mesh_slice text,
     return MESH_OK;
 }
 
-static mesh_err read_set(const char *path, edge_keys *keys)
+static mesh_err read_set(const char *path, edge_jwt_keys *keys)
 {
     mesh_buf text = { 0 };
     bool secret = false;
@@ -120,34 +120,34 @@ static mesh_err read_set(const char *path, edge_keys *keys)
     return err;
 }
 
-mesh_err edge_key_files_read(const mesh_conf *conf, mesh_slice fetched, edge_keys **keys_p)
+mesh_err edge_key_files_read(const mesh_conf *conf, mesh_slice fetched, edge_jwt_keys **keys_p)
 {
     const char *text = mesh_conf_str(conf, KEY_FILE), *set = mesh_conf_str(conf, JWKS_FILE);
     if (text[0] == '\0' && set[0] == '\0' && mesh_conf_str(conf, JWKS_URL)[0] == '\0') {
         return refuse(KEY_FILE, "", "not set", MESH_NOT_FOUND);
     }
-    edge_keys *keys = edge_keys_new();
+    edge_jwt_keys *keys = edge_jwt_keys_new();
     mesh_err err = text[0] != '\0' ? read_text(text, keys) : MESH_OK;
     const char *previous = mesh_conf_str(conf, PREVIOUS_FILE);
     if (err == MESH_OK && previous[0] != '\0') {
         err = read_previous(previous, keys);
     }
     if (err == MESH_OK && set[0] != '\0') {
-        size_t first = edge_keys_count(keys);
+        size_t first = edge_jwt_keys_count(keys);
         err = read_set(set, keys);
-        edge_keys_assign(keys, first, set_of(conf, true));
+        edge_jwt_keys_assign(keys, first, set_of(conf, true));
     }
     if (err == MESH_OK && fetched.size > 0) {
         bool ignored;
-        size_t first = edge_keys_count(keys);
+        size_t first = edge_jwt_keys_count(keys);
         err = take_set(JWKS_URL, "none", fetched, keys, &ignored);
-        edge_keys_assign(keys, first, set_of(conf, false));
+        edge_jwt_keys_assign(keys, first, set_of(conf, false));
     }
     if (err != MESH_OK) {
-        edge_keys_destroy(&keys);
+        edge_jwt_keys_destroy(&keys);
         return err;
     }
-    mesh_log(MESH_INFO, "token_keys_read", "keys=%zu", edge_keys_count(keys));
+    mesh_log(MESH_INFO, "token_keys_read", "keys=%zu", edge_jwt_keys_count(keys));
     *keys_p = keys;
     return MESH_OK;
 }
@@ -178,13 +178,13 @@ static bool set_file_has_token_key(const mesh_conf *conf)
 {
     const char *path = mesh_conf_str(conf, JWKS_FILE);
     mesh_buf text = { 0 };
-    edge_keys *keys = edge_keys_new();
+    edge_jwt_keys *keys = edge_jwt_keys_new();
     edge_jwks_found found;
     bool read = path[0] != '\0' && mesh_file_read(path, EDGE_JWKS_BYTES_MAX, &text) == MESH_OK &&
                 edge_jwks_read(mesh_buf_slice(&text), keys, &found) == MESH_OK;
-    edge_keys_assign(keys, 0, set_of(conf, true));
-    bool has = read && edge_keys_have_token_key_in_set(keys);
-    edge_keys_destroy(&keys);
+    edge_jwt_keys_assign(keys, 0, set_of(conf, true));
+    bool has = read && edge_jwt_keys_have_token_key_in_set(keys);
+    edge_jwt_keys_destroy(&keys);
     wipe(&text);
     return has;
 }

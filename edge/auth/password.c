@@ -1,5 +1,5 @@
-/* Checks and hashes passwords for edge/signin.c, in the thread of edge/password_run.c. */
-#include "edge/password.h"
+/* Checks and hashes passwords for edge/api/login.c, in the thread of edge/auth/password_worker.c. */
+#include "edge/auth/password.h"
 
 #include <assert.h>
 #include <errno.h>

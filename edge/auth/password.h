@@ -1,5 +1,6 @@
-/* edge/password.h: argon2id of passwords, by libsodium. It takes a processor about 0.1 s and 64 MiB on purpose, so it
- * is a job for a thread of its own (edge/password_run.h): the core of the edge only makes jobs and takes their results.
+/* edge/auth/password.h: argon2id of passwords, by libsodium. It takes a processor about 0.1 s and 64 MiB on purpose, so
+ * it is a job for a thread of its own (edge/auth/password_worker.h): the core of the edge only makes jobs and takes
+ * their results.
  */
 #ifndef EDGE_PASSWORD_H
 #define EDGE_PASSWORD_H

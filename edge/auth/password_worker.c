@@ -1,9 +1,9 @@
-/* Runs the jobs of edge/signin.c for edge/serve.c. The thread takes a job, tells the loop that it is done, and waits
+/* Runs the jobs of edge/api/login.c for edge/serve.c. The thread takes a job, tells the loop that it is done, and waits
  * for the next one.
  *
  * Messages go first, so the thread's priority is low, and it may be without a processor at any point. So the loop must
  * never wait for it: not for its end, and not in uv_async_send, for whose callers libuv's loop waits. */
-#include "edge/password_run.h"
+#include "edge/auth/password_worker.h"
 
 #include <assert.h>
 #include <pthread.h>
@@ -16,7 +16,7 @@
 
 #include "mesh/alloc.h"
 
-struct edge_password_run {
+struct edge_password_worker {
     edge_password_worked *worked;
     void *arg;
     int ended; /* an eventfd: there is something to take */
@@ -31,7 +31,7 @@ struct edge_password_run {
 
 static void *run(void *arg)
 {
-    edge_password_run *r = arg;
+    edge_password_worker *r = arg;
     (void)pthread_setschedparam(pthread_self(), SCHED_IDLE, &(struct sched_param){ 0 });
     for (;;) {
         while (sem_wait(&r->next) != 0) { /* a signal came */
@@ -49,7 +49,7 @@ static void on_ended(uv_poll_t *poll, int status, int events)
 {
     (void)status;
     (void)events;
-    edge_password_run *r = poll->data;
+    edge_password_worker *r = poll->data;
     eventfd_t times;
     (void)eventfd_read(r->ended, &times);
     if (atomic_exchange(&r->done, false)) {
@@ -59,9 +59,9 @@ static void on_ended(uv_poll_t *poll, int status, int events)
     }
 }
 
-edge_password_run *edge_password_run_new(mesh_loop *loop, edge_password_worked *worked, void *arg)
+edge_password_worker *edge_password_worker_new(mesh_loop *loop, edge_password_worked *worked, void *arg)
 {
-    edge_password_run *r = mesh_alloc(sizeof *r);
+    edge_password_worker *r = mesh_alloc(sizeof *r);
     r->worked = worked;
     r->arg = arg;
     r->ended = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
@@ -77,14 +77,14 @@ edge_password_run *edge_password_run_new(mesh_loop *loop, edge_password_worked *
 
 static void on_closed(uv_handle_t *handle)
 {
-    edge_password_run *r = handle->data;
+    edge_password_worker *r = handle->data;
     close(r->ended);
     free(r);
 }
 
-void edge_password_run_destroy(edge_password_run **run_p)
+void edge_password_worker_destroy(edge_password_worker **run_p)
 {
-    edge_password_run *r = *run_p;
+    edge_password_worker *r = *run_p;
     if (r == NULL) {
         return;
     }
@@ -99,12 +99,12 @@ void edge_password_run_destroy(edge_password_run **run_p)
     *run_p = NULL;
 }
 
-bool edge_password_run_idle(const edge_password_run *r)
+bool edge_password_worker_idle(const edge_password_worker *r)
 {
     return r->job == NULL;
 }
 
-void edge_password_run_start(edge_password_run *r, edge_password_job *job)
+void edge_password_worker_start(edge_password_worker *r, edge_password_job *job)
 {
     assert(r->job == NULL);
     r->job = job;

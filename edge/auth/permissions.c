@@ -1,5 +1,5 @@
-/* Which right each request needs, and the words for rights: edge/dispatch.c asks before it does a request. */
-#include "edge/api_rights.h"
+/* Which right each request needs, and the words for rights: edge/core/dispatch.c asks before it does a request. */
+#include "edge/auth/permissions.h"
 
 #include <assert.h>
 #include <string.h>
@@ -120,7 +120,7 @@ static unsigned find(const char *word, size_t size)
     return 0;
 }
 
-bool edge_api_rights_parse(const char *list, unsigned *rights)
+bool edge_permissions_parse(const char *list, unsigned *rights)
 {
     unsigned found = 0;
     for (const char *at = list;; at++) {
@@ -138,7 +138,7 @@ bool edge_api_rights_parse(const char *list, unsigned *rights)
     }
 }
 
-void edge_api_rights_print(unsigned rights, mesh_buf *out)
+void edge_permissions_print(unsigned rights, mesh_buf *out)
 {
     const char *comma = "";
     for (size_t i = 0; i < N_WORDS; i++) {

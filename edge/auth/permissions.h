@@ -1,7 +1,8 @@
-/* edge/api_rights.h: what a session may do. A user's token lets them do everything, unless a claim of it says less; an
- * API key lets its holder do what it was made for. Every request needs one right: the table is in edge/api_rights.c. */
-#ifndef EDGE_API_RIGHTS_H
-#define EDGE_API_RIGHTS_H
+/* edge/auth/permissions.h: what a session may do. A user's token lets them do everything, unless a claim of it says
+ * less; an API key lets its holder do what it was made for. Every request needs one right: the table is in
+ * edge/auth/permissions.c. */
+#ifndef EDGE_PERMISSIONS_H
+#define EDGE_PERMISSIONS_H
 
 #include <stdbool.h>
 
@@ -22,7 +23,7 @@ typedef enum edge_right {
     EDGE_RIGHT_ACCOUNT = 1 << 9 /* what voids tokens: a new password, log out. Of keys, a part of users */
 } edge_right;
 
-#define EDGE_API_RIGHTS_ALL "read,send,manage,import,as,users,export,erase"
+#define EDGE_PERMISSIONS_ALL "read,send,manage,import,as,users,export,erase"
 #define EDGE_RIGHTS_USER (EDGE_RIGHT_READ | EDGE_RIGHT_SEND | EDGE_RIGHT_MANAGE | EDGE_RIGHT_OWN | EDGE_RIGHT_ACCOUNT)
 #define EDGE_RIGHTS_READ_ONLY (EDGE_RIGHT_READ | EDGE_RIGHT_OWN)
 
@@ -33,8 +34,8 @@ edge_right edge_api_right_for(const Client__Request *request); /* the same, also
 const char *edge_api_right_name(edge_right right);
 
 /* "read,send" as bits. False: a word is not known, or there is none. */
-bool edge_api_rights_parse(const char *words, unsigned *rights);
-void edge_api_rights_print(unsigned rights, mesh_buf *out);
+bool edge_permissions_parse(const char *words, unsigned *rights);
+void edge_permissions_print(unsigned rights, mesh_buf *out);
 
 /* What a request does. READS may also come by GET; OF_CONNECTION makes sense only where frames flow: in a poll. */
 typedef enum edge_api_kind { EDGE_API_READS, EDGE_API_CHANGES, EDGE_API_OF_CONNECTION } edge_api_kind;

@@ -1,12 +1,12 @@
-/* Frames to structs and back: edge/core.c reads client requests with it, edge/session.c writes events; JSON is done by
- * edge/json_in.c and edge/json_out.c. */
-#include "edge/codec.h"
+/* Frames to structs and back: edge/core/core.c reads client requests with it, edge/session/session.c writes events;
+ * JSON is done by edge/codec/json_in.c and edge/codec/json_out.c. */
+#include "edge/codec/codec.h"
 
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "edge/json.h"
+#include "edge/codec/json.h"
 #include "mesh/fault.h"
 
 #define VARINT_MAX 10

@@ -1,5 +1,5 @@
-/* edge/codec.h: client frames to and from the structs of client.pb-c.h, in both subprotocols. JSON is driven by the
- * protobuf descriptors, so both always have the same fields; the rules are at the top of proto/client.proto.
+/* edge/codec/codec.h: client frames to and from the structs of client.pb-c.h, in both subprotocols. JSON is driven by
+ * the protobuf descriptors, so both always have the same fields; the rules are at the top of proto/client.proto.
  *
  * jansson parses JSON: of four libraries it was the only one that rejected every malformed input tried. Duplicate keys
  * and more than EDGE_JSON_DEPTH levels are refused too. JSON is printed by our own code, which is ten times cheaper. */
@@ -7,7 +7,7 @@
 #define EDGE_CODEC_H
 
 #include "client.pb-c.h"
-#include "edge/core.h"
+#include "edge/core/core.h"
 #include "mesh/wire.h"
 
 /* Walks the frames of one WebSocket message. */

@@ -1,4 +1,4 @@
-/* edge/json.h: structs of client.pb-c.h to and from JSON, by their descriptors. Private to the codec. */
+/* edge/codec/json.h: structs of client.pb-c.h to and from JSON, by their descriptors. Private to the codec. */
 #ifndef EDGE_JSON_H
 #define EDGE_JSON_H
 
@@ -43,8 +43,8 @@ bool edge_json_names_empty(const char *text);
 const ProtobufCFieldDescriptor *edge_json_find_body(const ProtobufCMessageDescriptor *desc, const char *type);
 
 /* Append the OpenAPI 3.1 document of /v1, the AsyncAPI 3.0 document of /v1/ws. */
-void edge_json_openapi(mesh_buf *out);
-void edge_json_asyncapi(mesh_buf *out);
+void edge_openapi(mesh_buf *out);
+void edge_asyncapi(mesh_buf *out);
 
 /* Append {"type":T,"id":N,...} and no line end. message is a Request or Event whose body is set. */
 void edge_json_print(const ProtobufCMessage *message, mesh_buf *out);

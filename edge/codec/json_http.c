@@ -1,10 +1,10 @@
-/* The frame that an HTTP request stands for: edge/call.c has the path, the query and the body, and gets the same struct
- * as from a frame on a WebSocket. So there is one reader of requests, and no handler for each path. */
+/* The frame that an HTTP request stands for: edge/core/api_request.c has the path, the query and the body, and gets the
+ * same struct as from a frame on a WebSocket. So there is one reader of requests, and no handler for each path. */
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "edge/json.h"
+#include "edge/codec/json.h"
 #include "mesh/fault.h"
 
 #define TYPE_MAX 31

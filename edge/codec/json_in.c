@@ -1,12 +1,12 @@
-/* JSON to structs: edge/codec.c brings one line, jansson parses it, and the protobuf descriptors say which fields are
- * expected. */
+/* JSON to structs: edge/codec/codec.c brings one line, jansson parses it, and the protobuf descriptors say which fields
+ * are expected. */
 #include <assert.h>
 #include <jansson.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "edge/json.h"
+#include "edge/codec/json.h"
 #include "mesh/fault.h"
 
 typedef struct reader {

@@ -1,9 +1,9 @@
-/* Structs to JSON, driven by the protobuf descriptors: edge/codec.c calls it for each event. */
+/* Structs to JSON, driven by the protobuf descriptors: edge/codec/codec.c calls it for each event. */
 #include <assert.h>
 #include <string.h>
 
 #include "client.pb-c.h"
-#include "edge/json.h"
+#include "edge/codec/json.h"
 
 /* How a byte is written in a string. 0: as it is; 'u': as an escape with four digits; else: a backslash and this
  * character. */

@@ -1,6 +1,6 @@
-/* The table of close codes: edge/session.h names the code, edge/core.c looks up the text that the socket is closed
- * with. */
-#include "edge/close.h"
+/* The table of close codes: edge/session/session.h names the code, edge/core/core.c looks up the text that the socket
+ * is closed with. */
+#include "edge/common/close_codes.h"
 
 #include <stddef.h>
 

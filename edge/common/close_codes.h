@@ -1,8 +1,9 @@
-/* edge/close.h: every WebSocket close code the edge uses, in one table; docs/protocol.md lists the same. 40xx do not
- * retry, 41xx back off, 42xx reconnect now elsewhere, 43xx get a new token; 1009 is WebSocket's own (RFC 6455, 7.4.1).
+/* edge/common/close_codes.h: every WebSocket close code the edge uses, in one table; docs/protocol.md lists the same.
+ * 40xx do not retry, 41xx back off, 42xx reconnect now elsewhere, 43xx get a new token; 1009 is WebSocket's own (RFC
+ * 6455, 7.4.1).
  */
-#ifndef EDGE_CLOSE_H
-#define EDGE_CLOSE_H
+#ifndef EDGE_CLOSE_CODES_H
+#define EDGE_CLOSE_CODES_H
 
 #include <stdint.h>
 

@@ -1,6 +1,6 @@
-/* The words of `hello.features`: edge/hello.c reads them into the session's bits, and edge/attach.c puts the server's
- * own into `welcome`. */
-#include "edge/features.h"
+/* The words of `hello.features`: edge/handler/hello.c reads them into the session's bits, and edge/inbox/attach.c puts
+ * the server's own into `welcome`. */
+#include "edge/common/features.h"
 
 #include <string.h>
 

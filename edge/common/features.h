@@ -1,5 +1,5 @@
-/* edge/features.h: what a client has said that it knows (`hello.features`). A client that names nothing gets what
- * the first clients got: whatever came later is sent only to sessions with its feature. */
+/* edge/common/features.h: what a client has said that it knows (`hello.features`). A client that names nothing gets
+ * what the first clients got: whatever came later is sent only to sessions with its feature. */
 #ifndef EDGE_FEATURES_H
 #define EDGE_FEATURES_H
 

@@ -1,6 +1,6 @@
 /* The names of all time zones, for edge/serve.c. Without them every well-formed name is taken, and a push node goes by
  * UTC for those that it does not find. */
-#include "edge/zones.h"
+#include "edge/common/timezones.h"
 
 #include "mesh/file.h"
 
@@ -18,10 +18,10 @@ static char *name_in(char *line)
     return line;
 }
 
-void edge_zones_open(edge_zones *zones, const char *path)
+void edge_timezones_open(edge_timezones *zones, const char *path)
 {
-    *zones = (edge_zones){ 0 };
-    if (mesh_file_read(path, EDGE_ZONES_FILE_MAX, &zones->text) != MESH_OK) {
+    *zones = (edge_timezones){ 0 };
+    if (mesh_file_read(path, EDGE_TIMEZONES_FILE_MAX, &zones->text) != MESH_OK) {
         return;
     }
     *mesh_buf_grow(&zones->text, 1) = 0;
@@ -42,7 +42,7 @@ void edge_zones_open(edge_zones *zones, const char *path)
     }
 }
 
-void edge_zones_close(edge_zones *zones)
+void edge_timezones_close(edge_timezones *zones)
 {
     if (zones->names != NULL) {
         mesh_table_destroy(&zones->names);

@@ -1,14 +1,16 @@
-/* The buckets of rate limits: edge/core.c takes from a session's for each frame, edge/account.c from a user's. */
-#include "edge/limit.h"
+/* The buckets of rate limits: edge/core/core.c takes from a session's for each frame, edge/limit/rate_user.c from a
+ * user's. */
+#include "edge/common/token_bucket.h"
 
 #include <assert.h>
 
-void edge_limit_init(edge_limit *limit, int64_t burst, mesh_ms now)
+void edge_token_bucket_init(edge_token_bucket *limit, int64_t burst, mesh_ms now)
 {
-    *limit = (edge_limit){ .level = burst * 1000, .at = now };
+    *limit = (edge_token_bucket){ .level = burst * 1000, .at = now };
 }
 
-bool edge_limit_has(edge_limit *limit, int64_t rate, int64_t burst, int64_t cost, mesh_ms now, uint32_t *after_ms)
+bool edge_token_bucket_has(edge_token_bucket *limit, int64_t rate, int64_t burst, int64_t cost, mesh_ms now,
+                           uint32_t *after_ms)
 {
     assert(rate > 0 && burst > 0);
     /* The time of a turn can be earlier than the time of input that was handled during it. */
@@ -27,17 +29,18 @@ bool edge_limit_has(edge_limit *limit, int64_t rate, int64_t burst, int64_t cost
     return true;
 }
 
-void edge_limit_pay(edge_limit *limit, int64_t burst, int64_t cost)
+void edge_token_bucket_pay(edge_token_bucket *limit, int64_t burst, int64_t cost)
 {
     int64_t least = -burst * 1000;
     limit->level = limit->level - cost > least ? limit->level - cost : least;
 }
 
-bool edge_limit_take(edge_limit *limit, int64_t rate, int64_t burst, int64_t cost, mesh_ms now, uint32_t *after_ms)
+bool edge_token_bucket_take(edge_token_bucket *limit, int64_t rate, int64_t burst, int64_t cost, mesh_ms now,
+                            uint32_t *after_ms)
 {
-    if (!edge_limit_has(limit, rate, burst, cost, now, after_ms)) {
+    if (!edge_token_bucket_has(limit, rate, burst, cost, now, after_ms)) {
         return false;
     }
-    edge_limit_pay(limit, burst, cost);
+    edge_token_bucket_pay(limit, burst, cost);
     return true;
 }

@@ -1,27 +1,28 @@
-/* HTTP requests to /v1: edge/http_conn.c brings one by way of edge/serve.c, the frame it stands for goes the way of
- * every frame (edge/dispatch.c), and the answer is taken out of the session's queue here. Polls go on to edge/poll.c.
+/* HTTP requests to /v1: edge/http/http_conn.c brings one by way of edge/serve.c, the frame it stands for goes the way
+ * of every frame (edge/core/dispatch.c), and the answer is taken out of the session's queue here. Polls go on to
+ * edge/core/long_poll.c.
  */
-#include "edge/call.h"
+#include "edge/core/api_request.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/admit.h"
-#include "edge/api_audit.h"
-#include "edge/api_call.h"
-#include "edge/caller.h"
-#include "edge/dispatch.h"
-#include "edge/events.h"
-#include "edge/guard.h"
-#include "edge/hello.h"
-#include "edge/json.h"
-#include "edge/poll.h"
-#include "edge/stat.h"
-#include "edge/state.h"
+#include "edge/api/api_audit.h"
+#include "edge/api/api_key_request.h"
+#include "edge/api/revocation_check.h"
+#include "edge/codec/json.h"
+#include "edge/common/metrics.h"
+#include "edge/core/dispatch.h"
+#include "edge/core/long_poll.h"
+#include "edge/core/sse.h"
+#include "edge/handler/hello.h"
+#include "edge/limit/auth_throttle.h"
+#include "edge/session/core_state.h"
+#include "edge/session/http_session.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 
-void edge_call_refuse(uint32_t fault, const char *detail, edge_reply *reply)
+void edge_api_request_refuse(uint32_t fault, const char *detail, edge_reply *reply)
 {
     const mesh_fault_info *info = mesh_fault_get(fault);
     Client__Error error = CLIENT__ERROR__INIT;
@@ -37,11 +38,11 @@ void edge_call_refuse(uint32_t fault, const char *detail, edge_reply *reply)
     edge_codec_put_event(EDGE_JSON, &event, &reply->body);
 }
 
-bool edge_call_knows(edge_core *core, mesh_slice token, uint64_t address, mesh_time now)
+bool edge_api_request_knows(edge_core *core, mesh_slice token, uint64_t address, mesh_time now)
 {
     char text[EDGE_CALL_TOKEN_MAX + 1];
-    edge_token_claims claims;
-    edge_token_reason reason;
+    edge_jwt_claims claims;
+    edge_jwt_reason reason;
     if (token.size == 0 || token.size > EDGE_CALL_TOKEN_MAX) {
         return false;
     }
@@ -50,25 +51,25 @@ bool edge_call_knows(edge_core *core, mesh_slice token, uint64_t address, mesh_t
     }
     memcpy(text, token.data, token.size);
     text[token.size] = '\0';
-    if (!edge_guard_knows(core, address, text, now)) {
+    if (!edge_auth_throttle_knows(core, address, text, now)) {
         return false;
     }
-    bool good = edge_token_check(&core->token_rules, text, now.wall, &claims, &reason) == MESH_OK;
-    edge_guard_judged(core, address, text, good, now);
+    bool good = edge_jwt_check(&core->token_rules, text, now.wall, &claims, &reason) == MESH_OK;
+    edge_auth_throttle_judged(core, address, text, good, now);
     return good;
 }
 
 /* ---- sessions of requests ---- */
 
-void edge_call_gone(edge_core *core, uint64_t caller, mesh_time now, mesh_out *out)
+void edge_api_request_gone(edge_core *core, uint64_t caller, mesh_time now, mesh_out *out)
 {
     edge_session *s = mesh_table_get(core->callers, mesh_table_u64(&caller));
     if (s == NULL) {
         return;
     }
-    edge_caller_await(core, s, 0);
+    edge_http_session_await(core, s, 0);
     if (s->web->polls && s->state != EDGE_HELLO) {
-        s->web->until = now.mono + EDGE_POLL_GAP_MS; /* as after an answer that was lost */
+        s->web->until = now.mono + EDGE_LONG_POLL_GAP_MS; /* as after an answer that was lost */
         edge_session_schedule(core, s);
     } else {
         edge_core_closed(core, s->id, now, out);
@@ -77,7 +78,7 @@ void edge_call_gone(edge_core *core, uint64_t caller, mesh_time now, mesh_out *o
 
 /* ---- a call ---- */
 
-static void take_request(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_call *call,
+static void take_request(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_request *call,
                          const Client__Request *request)
 {
     edge_api_kind kind = edge_api_kind_of(request->body_case);
@@ -92,14 +93,14 @@ static void take_request(const mesh_turn *turn, edge_core *core, edge_session *s
 }
 
 /* NULL: it is none, and was answered. */
-static const Client__Request *parse(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_call *call,
-                                    edge_json_as *as)
+static const Client__Request *parse(const mesh_turn *turn, edge_core *core, edge_session *s,
+                                    const edge_api_request *call, edge_json_as *as)
 {
     char detail[96] = "";
     edge_json_error error = { FAULT_NONE, detail, sizeof detail };
     Client__Request *request;
     if (edge_json_call(call->name, call->get, call->query, call->body, turn->arena, &request, as, &error) != MESH_OK) {
-        mesh_stats_add(core->stats, EDGE_STAT_MALFORMED, 1);
+        mesh_stats_add(core->stats, EDGE_METRIC_MALFORMED, 1);
         edge_session_error(turn, core, s, 0, error.fault, detail);
         return NULL;
     }
@@ -107,7 +108,8 @@ static const Client__Request *parse(const mesh_turn *turn, edge_core *core, edge
 }
 
 /* The same for a user's token, which is good for that user alone. */
-static const Client__Request *parse_own(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_call *call)
+static const Client__Request *parse_own(const mesh_turn *turn, edge_core *core, edge_session *s,
+                                        const edge_api_request *call)
 {
     edge_json_as as = { NULL, NULL };
     const Client__Request *request = parse(turn, core, s, call, &as);
@@ -118,19 +120,19 @@ static const Client__Request *parse_own(const mesh_turn *turn, edge_core *core, 
     return request;
 }
 
-void edge_call_admitted(const mesh_turn *turn, edge_core *core, edge_session *s)
+void edge_api_request_admitted(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
-    edge_call call = edge_admit_take(turn, core, s);
+    edge_api_request call = edge_revocation_check_take(turn, core, s);
     const Client__Request *request = parse_own(turn, core, s, &call);
     if (request != NULL) {
         take_request(turn, core, s, &call, request);
     }
 }
 
-static void take_by_token(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_call *call)
+static void take_by_token(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_request *call)
 {
     const Client__Request *request = edge_hello_ask(turn, core, s) ? parse_own(turn, core, s, call) : NULL;
-    if (request != NULL && edge_admit_ask(turn, core, s, call)) {
+    if (request != NULL && edge_revocation_check_ask(turn, core, s, call)) {
         take_request(turn, core, s, call, request);
     }
 }
@@ -142,10 +144,10 @@ static bool bears_name(const edge_session *s, const Client__Request *request)
     return s->name == NULL && ((unsigned)right & (EDGE_RIGHT_SEND | EDGE_RIGHT_MANAGE)) != 0;
 }
 
-static void take_by_key(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_call *call)
+static void take_by_key(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_request *call)
 {
     edge_json_as as = { NULL, NULL };
-    const edge_api_key *key = edge_api_call_key(turn, core, s);
+    const edge_api_key *key = edge_api_key_request_key(turn, core, s);
     if (key != NULL && !call->get && call->query.size > 0) { /* an `as` there would be overlooked */
         edge_session_error(turn, core, s, 0, FAULT_INVALID, "a POST has its fields in the body, not in the URL");
         return;
@@ -153,42 +155,43 @@ static void take_by_key(const mesh_turn *turn, edge_core *core, edge_session *s,
     const Client__Request *request = key != NULL ? parse(turn, core, s, call, &as) : NULL;
     if (request != NULL) {
         edge_api_audit_begin(s, key, &as, call->name, request);
-        if (edge_api_call_enter(turn, core, s, key, &as) &&
-            ((!edge_admit_adds(core) && !bears_name(s, request)) || edge_admit_ask(turn, core, s, call))) {
+        if (edge_api_key_request_enter(turn, core, s, key, &as) &&
+            ((!edge_revocation_check_adds(core) && !bears_name(s, request)) ||
+             edge_revocation_check_ask(turn, core, s, call))) {
             take_request(turn, core, s, call, request);
         }
     }
 }
 
-static bool is_name(const edge_call *call, const char *name)
+static bool is_name(const edge_api_request *call, const char *name)
 {
     return call->name.size == strlen(name) && memcmp(call->name.data, name, call->name.size) == 0;
 }
 
 /* What needs no token. False: this does. */
-static bool take_first(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_call *call)
+static bool take_first(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_request *call)
 {
     edge_json_as nobody = { NULL, NULL };
     bool connects = is_name(call, "connect");
-    if (!connects && !edge_signin_is_first(call->name, call->get)) {
+    if (!connects && !edge_login_is_first(call->name, call->get)) {
         return false;
     }
     const Client__Request *request = parse(turn, core, s, call, &nobody);
     if (request != NULL && connects) {
-        edge_connect_ask(turn, core, s, request->id, request->connect);
+        edge_discovery_ask(turn, core, s, request->id, request->connect);
     } else if (request != NULL) {
-        edge_signin_take(turn, core, s, request);
+        edge_login_take(turn, core, s, request);
     }
     return true;
 }
 
-static mesh_err take_call(const mesh_turn *turn, edge_core *core, const edge_call *call)
+static mesh_err take_call(const mesh_turn *turn, edge_core *core, const edge_api_request *call)
 {
-    if (!edge_caller_has_room(core)) {
+    if (!edge_http_session_has_room(core)) {
         return MESH_FULL;
     }
-    edge_session *s = edge_caller_open(turn, core, call);
-    mesh_stats_add(core->stats, EDGE_STAT_CALLS, 1);
+    edge_session *s = edge_http_session_open(turn, core, call);
+    mesh_stats_add(core->stats, EDGE_METRIC_CALLS, 1);
     if (take_first(turn, core, s, call)) {
         return MESH_OK;
     }
@@ -200,14 +203,14 @@ static mesh_err take_call(const mesh_turn *turn, edge_core *core, const edge_cal
     return MESH_OK;
 }
 
-mesh_err edge_call_take(edge_core *core, const edge_call *call, mesh_time now, mesh_out *out)
+mesh_err edge_api_request_take(edge_core *core, const edge_api_request *call, mesh_time now, mesh_out *out)
 {
     const mesh_turn turn = { now, out, core->arena };
     mesh_arena_reset(core->arena);
     if (call->get && is_name(call, "events")) {
-        return edge_poll_take_events(&turn, core, call);
+        return edge_long_poll_take_events(&turn, core, call);
     }
-    return !call->get && is_name(call, "poll") ? edge_poll_take(&turn, core, call) : take_call(&turn, core, call);
+    return !call->get && is_name(call, "poll") ? edge_long_poll_take(&turn, core, call) : take_call(&turn, core, call);
 }
 
 /* ---- answers ---- */
@@ -259,7 +262,7 @@ static void answer(const mesh_turn *turn, edge_core *core, edge_session *s, edge
 {
     edge_web *web = s->web;
     if (web->polls && s->state != EDGE_CLOSED) {
-        edge_poll_sign(turn, core, s);
+        edge_long_poll_sign(turn, core, s);
     }
     *reply = (edge_reply){ .caller = web->caller, .status = status_of(s), .type = type_of(s), .body = s->queue.frames };
     edge_api_audit_end(s, reply->status);
@@ -267,7 +270,7 @@ static void answer(const mesh_turn *turn, edge_core *core, edge_session *s, edge
         reply->after_ms = web->after_ms;
     }
     if (web->events) {
-        edge_events_wrap(s, reply);
+        edge_sse_wrap(s, reply);
     }
     s->queue = (edge_sendq){ 0 };
     web->status = 0;
@@ -278,7 +281,7 @@ static void answer(const mesh_turn *turn, edge_core *core, edge_session *s, edge
     }
 }
 
-bool edge_call_next(edge_core *core, mesh_time now, mesh_out *out, edge_reply *reply)
+bool edge_api_request_next(edge_core *core, mesh_time now, mesh_out *out, edge_reply *reply)
 {
     const mesh_turn turn = { now, out, core->arena };
     edge_session *s;
@@ -296,8 +299,8 @@ bool edge_call_next(edge_core *core, mesh_time now, mesh_out *out, edge_reply *r
             }
             s->web->over = s->web->again = s->web->patient = false;
             s->web->greeting = 0;
-            s->web->until = now.mono + EDGE_POLL_GAP_MS;
-            edge_caller_await(core, s, 0);
+            s->web->until = now.mono + EDGE_LONG_POLL_GAP_MS;
+            edge_http_session_await(core, s, 0);
         }
         if (closed || (tells && !s->web->polls)) {
             edge_core_closed(core, s->id, now, out);

@@ -1,31 +1,32 @@
-/* edge/call.h: HTTP requests to /v1 at the edge's core. Each is one of two things:
+/* edge/core/api_request.h: HTTP requests to /v1 at the edge's core. Each is one of two things:
  *
  *   a call   POST /v1/send, GET /v1/history?chat=…: one frame of the client protocol, and its answer. It gets a session
  *            of its own (EDGE_ASKING) that has a user, but no device and no inbox, and ends with the answer.
  *   a poll   POST /v1/poll: the frames of a WebSocket in both directions, for those whose network lets no WebSocket
- *            through. It belongs to an ordinary session, whose socket is one request after the other (edge/poll.h).
+ *            through. It belongs to an ordinary session, whose socket is one request after the other
+ * (edge/core/long_poll.h).
  *
- * GET /v1/events is a poll of those who only read (edge/events.h).
+ * GET /v1/events is a poll of those who only read (edge/core/sse.h).
  *
  * The shell gives each request a number, `caller`, and finds its connection by it when the answer comes. Every request
  * is answered, unless the shell says that its connection is gone. */
-#ifndef EDGE_CALL_H
-#define EDGE_CALL_H
+#ifndef EDGE_API_REQUEST_H
+#define EDGE_API_REQUEST_H
 
-#include "edge/session.h"
-#include "edge/web.h"
+#include "edge/session/http_types.h"
+#include "edge/session/session.h"
 
-/* Is this a good token? Then more than EDGE_HELLO_FRAME_MAX may follow. address: as in edge_call. */
-bool edge_call_knows(edge_core *core, mesh_slice token, uint64_t address, mesh_time now);
+/* Is this a good token? Then more than EDGE_HELLO_FRAME_MAX may follow. address: as in edge_api_request. */
+bool edge_api_request_knows(edge_core *core, mesh_slice token, uint64_t address, mesh_time now);
 /* Errors: MESH_FULL no more sessions are taken here; there will be no answer. */
-MESH_MUST mesh_err edge_call_take(edge_core *core, const edge_call *call, mesh_time now, mesh_out *out);
+MESH_MUST mesh_err edge_api_request_take(edge_core *core, const edge_api_request *call, mesh_time now, mesh_out *out);
 /* The next answer; false: there is none now. Once per turn until it is false. */
-bool edge_call_next(edge_core *core, mesh_time now, mesh_out *out, edge_reply *reply);
+bool edge_api_request_next(edge_core *core, mesh_time now, mesh_out *out, edge_reply *reply);
 /* The user's store knows nothing against the token of this call's session: do the call. */
-void edge_call_admitted(const mesh_turn *turn, edge_core *core, edge_session *s);
-void edge_call_gone(edge_core *core, uint64_t caller, mesh_time now, mesh_out *out); /* nobody waits any more */
+void edge_api_request_admitted(const mesh_turn *turn, edge_core *core, edge_session *s);
+void edge_api_request_gone(edge_core *core, uint64_t caller, mesh_time now, mesh_out *out); /* nobody waits any more */
 
 /* The answer to a request that the core does not get. detail NULL: the fault's own message. */
-void edge_call_refuse(uint32_t fault, const char *detail, edge_reply *reply);
+void edge_api_request_refuse(uint32_t fault, const char *detail, edge_reply *reply);
 
 #endif

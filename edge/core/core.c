@@ -1,28 +1,28 @@
 /* The door of the edge core: the shell (serve.c, ws.c, ws_out.c) brings sockets and frames, and the files below decide.
  * Messages of the mesh and the time come to core_mesh.c.
  *
- * A request:  edge_core_input -> dispatch.c -> uplink.c -> requests.c -> mesh_out.
- * Its answer: edge_core_message -> answer.c -> session.c -> the session's queue -> next_ready, pending, wrote. */
-#include "edge/core.h"
+ * A request:  edge_core_input -> dispatch.c -> handle_message.c -> pending.c -> mesh_out.
+ * Its answer: edge_core_message -> response.c -> session.c -> the session's queue -> next_ready, pending, wrote. */
+#include "edge/core/core.h"
 
 #include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "edge/account.h"
-#include "edge/api_audit.h"
-#include "edge/attach.h"
-#include "edge/auth_gate.h"
-#include "edge/dispatch.h"
-#include "edge/guard.h"
-#include "edge/leave.h"
-#include "edge/presence.h"
-#include "edge/reads.h"
-#include "edge/requests.h"
-#include "edge/source.h"
-#include "edge/stat.h"
-#include "edge/state.h"
-#include "edge/tenant.h"
+#include "edge/api/api_audit.h"
+#include "edge/common/metrics.h"
+#include "edge/core/dispatch.h"
+#include "edge/core/session_cleanup.h"
+#include "edge/inbox/attach.h"
+#include "edge/limit/auth_throttle.h"
+#include "edge/limit/rate_tenant.h"
+#include "edge/limit/rate_user.h"
+#include "edge/presence/presence.h"
+#include "edge/session/auth_gate.h"
+#include "edge/session/core_state.h"
+#include "edge/session/hint_source.h"
+#include "edge/upstream/backpressure.h"
+#include "edge/upstream/pending.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 #include "mesh/log.h"
@@ -42,13 +42,13 @@ edge_core *edge_core_new(const edge_core_conf *conf, mesh_time now)
     core->self = conf->self;
     core->zones = conf->zones;
     core->keys = conf->keys;
-    core->token_rules = (edge_token_rules){ .keys = core->keys,
-                                            .audience = mesh_conf_str(conf->conf, "edge.token_audience"),
-                                            .issuer = mesh_conf_str(conf->conf, "edge.token_issuer"),
-                                            .user_claim = mesh_conf_str(conf->conf, "edge.token_user_claim"),
-                                            .name_claim = mesh_conf_str(conf->conf, "edge.token_name_claim"),
-                                            .rights_claim = mesh_conf_str(conf->conf, "edge.token_rights_claim"),
-                                            .skew_s = mesh_conf_int(conf->conf, "edge.token_skew_s") };
+    core->token_rules = (edge_jwt_rules){ .keys = core->keys,
+                                          .audience = mesh_conf_str(conf->conf, "edge.token_audience"),
+                                          .issuer = mesh_conf_str(conf->conf, "edge.token_issuer"),
+                                          .user_claim = mesh_conf_str(conf->conf, "edge.token_user_claim"),
+                                          .name_claim = mesh_conf_str(conf->conf, "edge.token_name_claim"),
+                                          .rights_claim = mesh_conf_str(conf->conf, "edge.token_rights_claim"),
+                                          .skew_s = mesh_conf_int(conf->conf, "edge.token_skew_s") };
     core->heartbeat_ms = mesh_conf_int(conf->conf, "edge.heartbeat_ms");
     core->drain_ms = mesh_conf_int(conf->conf, "edge.drain_ms");
     core->ttl_ms = mesh_conf_int(conf->conf, "router.ttl_ms");
@@ -56,26 +56,26 @@ edge_core *edge_core_new(const edge_core_conf *conf, mesh_time now)
     core->max_sessions = (size_t)mesh_conf_int(conf->conf, "edge.max_sockets");
     core->rand.state = conf->seed;
     core->ring = mesh_ring_new(conf->conf);
-    core->stats = edge_stat_new();
+    core->stats = edge_metrics_new();
     core->arena = mesh_arena_new();
     core->up = mesh_alloc(mesh_conf_nodes(conf->conf) * sizeof *core->up);
     core->sessions = mesh_table_new(mesh_conf_hash_key(conf->conf));
     core->requests = mesh_table_new(mesh_conf_hash_key(conf->conf));
     core->callers = mesh_table_new(NULL);
     core->accounts = mesh_table_new(mesh_conf_hash_key(conf->conf));
-    core->window = edge_window_new(mesh_conf_shards(conf->conf));
-    core->sources = edge_source_new(conf->conf);
+    core->window = edge_load_shed_new(mesh_conf_shards(conf->conf));
+    core->sources = edge_hint_source_new(conf->conf);
     core->last_corr = mesh_rand_next(&core->rand);
-    core->leave = edge_leave_closed;
-    edge_signin_init(core, now);
-    edge_before_init(core);
-    edge_guard_init(core);
+    core->leave = edge_session_cleanup_closed;
+    edge_login_init(core, now);
+    edge_moderation_init(core);
+    edge_auth_throttle_init(core);
     core->tenants = mesh_table_new(NULL);
     edge_core_set_limits(core, conf->conf);
-    edge_connect_init(core, now);
+    edge_discovery_init(core, now);
     edge_focus_init(&core->focuses);
     edge_watch_init(core);
-    edge_wheel_init(&core->wheel, now.mono);
+    edge_timer_wheel_init(&core->wheel, now.mono);
     TAILQ_INIT(&core->all);
     TAILQ_INIT(&core->idle);
     TAILQ_INIT(&core->ready);
@@ -91,7 +91,7 @@ edge_core *edge_core_new(const edge_core_conf *conf, mesh_time now)
 void edge_core_set_sockets(edge_core *core, size_t max)
 {
     core->max_sessions = max;
-    edge_tenant_set_limits(core);
+    edge_rate_tenant_set_limits(core);
 }
 
 void edge_core_set_limits(edge_core *core, const mesh_conf *limits)
@@ -99,8 +99,8 @@ void edge_core_set_limits(edge_core *core, const mesh_conf *limits)
     core->limits = limits;
     core->rate = mesh_conf_int(limits, "edge.rate");
     core->burst = mesh_conf_int(limits, "edge.burst");
-    edge_guard_set_limits(core);
-    edge_tenant_set_limits(core);
+    edge_auth_throttle_set_limits(core);
+    edge_rate_tenant_set_limits(core);
 }
 
 void edge_core_destroy(edge_core **core_p)
@@ -110,15 +110,15 @@ void edge_core_destroy(edge_core **core_p)
         return;
     }
     for (edge_session *s = TAILQ_FIRST(&core->all); s != NULL; s = TAILQ_FIRST(&core->all)) {
-        edge_leave(core, s);
+        edge_session_cleanup(core, s);
     }
-    edge_account_fini(core);
-    edge_signin_fini(core);
-    edge_admit_fini(core);
-    edge_before_fini(core);
-    edge_guard_fini(core);
-    edge_tenant_fini(core);
-    edge_connect_fini(core);
+    edge_rate_user_fini(core);
+    edge_login_fini(core);
+    edge_revocation_check_fini(core);
+    edge_moderation_fini(core);
+    edge_auth_throttle_fini(core);
+    edge_rate_tenant_fini(core);
+    edge_discovery_fini(core);
     edge_focus_fini(&core->focuses);
     edge_watch_fini(core);
     free(core->sources);
@@ -126,7 +126,7 @@ void edge_core_destroy(edge_core **core_p)
     mesh_buf_fini(&core->files_told);
     mesh_table_destroy(&core->requests);
     mesh_table_destroy(&core->callers);
-    edge_window_destroy(&core->window);
+    edge_load_shed_destroy(&core->window);
     mesh_table_destroy(&core->sessions);
     edge_codec_push_fini(&core->push[EDGE_FORM_PLAIN]);
     edge_codec_push_fini(&core->push[EDGE_FORM_FULL]);
@@ -134,14 +134,14 @@ void edge_core_destroy(edge_core **core_p)
     mesh_arena_destroy(&core->arena);
     mesh_stats_destroy(&core->stats);
     mesh_ring_destroy(&core->ring);
-    edge_keys_destroy(&core->keys);
+    edge_jwt_keys_destroy(&core->keys);
     free(core);
     *core_p = NULL;
 }
 
-void edge_core_set_keys(edge_core *core, edge_keys **keys_p)
+void edge_core_set_keys(edge_core *core, edge_jwt_keys **keys_p)
 {
-    edge_keys_destroy(&core->keys);
+    edge_jwt_keys_destroy(&core->keys);
     core->token_rules.keys = core->keys = *keys_p;
     *keys_p = NULL;
 }
@@ -186,8 +186,8 @@ mesh_err edge_core_open(edge_core *core, edge_codec_kind codec, const char *toke
         return MESH_FULL;
     }
     const edge_session *s = edge_session_new(core, codec, token, now);
-    mesh_stats_add(core->stats, EDGE_STAT_OPENED, 1);
-    mesh_stats_set(core->stats, EDGE_STAT_SESSIONS, edge_core_sessions(core));
+    mesh_stats_add(core->stats, EDGE_METRIC_OPENED, 1);
+    mesh_stats_set(core->stats, EDGE_METRIC_SESSIONS, edge_core_sessions(core));
     *session_p = s->id;
     return MESH_OK;
 }
@@ -201,11 +201,11 @@ void edge_core_set_address(edge_core *core, edge_session_id session, uint64_t ad
 static bool within_rate(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, bool cheap)
 {
     uint32_t after_ms;
-    int64_t cost = cheap ? EDGE_LIMIT_ACK : EDGE_LIMIT_REQUEST;
-    if (edge_limit_take(&s->limit, core->rate, core->burst, cost, turn->now.mono, &after_ms)) {
+    int64_t cost = cheap ? EDGE_TOKEN_BUCKET_ACK : EDGE_TOKEN_BUCKET_REQUEST;
+    if (edge_token_bucket_take(&s->limit, core->rate, core->burst, cost, turn->now.mono, &after_ms)) {
         return true;
     }
-    edge_account_refuse(turn, core, s, id, cost, after_ms);
+    edge_rate_user_refuse(turn, core, s, id, cost, after_ms);
     return false;
 }
 
@@ -213,7 +213,7 @@ static bool within_rate(const mesh_turn *turn, edge_core *core, edge_session *s,
 static void refuse(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, uint32_t fault,
                    const char *detail)
 {
-    mesh_stats_add(core->stats, EDGE_STAT_MALFORMED, 1);
+    mesh_stats_add(core->stats, EDGE_METRIC_MALFORMED, 1);
     edge_session_error(turn, core, s, id, fault, detail);
 }
 
@@ -244,7 +244,7 @@ void edge_core_input(edge_core *core, edge_session_id session, mesh_slice bytes,
         if (err == MESH_AGAIN) {
             break;
         }
-        mesh_stats_add(core->stats, EDGE_STAT_FRAMES, 1);
+        mesh_stats_add(core->stats, EDGE_METRIC_FRAMES, 1);
         bool ack = err == MESH_OK && request->body_case == CLIENT__REQUEST__BODY_ACK;
         if (!within_rate(&turn, core, s, id, ack)) {
             continue;
@@ -294,11 +294,11 @@ void edge_core_closed(edge_core *core, edge_session_id session, mesh_time now, m
         detach.user = s->user;
         detach.session = s->id;
         MESH_MSG(msg, DETACH, detach, &detach);
-        edge_requests_stamp(core, &msg, s->user);
+        edge_pending_stamp(core, &msg, s->user);
         mesh_out_put(out, s->router, &msg);
     }
-    edge_leave(core, s);
-    mesh_stats_set(core->stats, EDGE_STAT_SESSIONS, edge_core_sessions(core));
+    edge_session_cleanup(core, s);
+    mesh_stats_set(core->stats, EDGE_METRIC_SESSIONS, edge_core_sessions(core));
 }
 
 void edge_core_pong(edge_core *core, edge_session_id session, mesh_time at)
@@ -326,7 +326,7 @@ void edge_core_drain(edge_core *core, mesh_time now)
         return;
     }
     core->draining = true;
-    edge_connect_soon(core, now);
+    edge_discovery_soon(core, now);
     size_t n = edge_core_sessions(core);
     size_t i = 0;
     mesh_ms over = mesh_earlier(core->drain_ms, (mesh_ms)n * EDGE_DRAIN_EACH_MS);
@@ -394,6 +394,6 @@ void edge_core_wrote(edge_core *core, edge_session_id session, size_t bytes, mes
     }
     if (s->n_postponed > 0) {
         mesh_arena_reset(core->arena);
-        edge_reads_go_on(&turn, core, s);
+        edge_backpressure_go_on(&turn, core, s);
     }
 }

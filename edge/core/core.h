@@ -1,5 +1,6 @@
-/* edge/core.h: one edge, as a pure step. Sockets are numbers here: the shell owns them (edge/serve.c, edge/ws.c),
- * passes their messages in, and writes what edge_core_pending returns (edge/ws_out.c). Keeps nothing durable.
+/* edge/core/core.h: one edge, as a pure step. Sockets are numbers here: the shell owns them (edge/serve.c,
+ * edge/ws/ws.c), passes their messages in, and writes what edge_core_pending returns (edge/ws/ws_out.c). Keeps nothing
+ * durable.
  *
  * A session: HELLO (socket open, nothing proven) -> ATTACHING (token good, attach on its way) -> REPLAYING (welcome
  * sent, inbox flowing) -> LIVE (head reached) -> DRAINING (`reconnect` sent) -> CLOSED. Of the inbox entries that
@@ -10,12 +11,12 @@
 #ifndef EDGE_CORE_H
 #define EDGE_CORE_H
 
-#include "edge/api_keys.h"
-#include "edge/keys.h"
+#include "edge/auth/api_keys.h"
+#include "edge/auth/jwt_keys.h"
 #include "mesh/clock.h"
-#include "mesh/conf.h"
-#include "mesh/out.h"
-#include "mesh/ring.h"
+#include "mesh/conf/conf.h"
+#include "mesh/msg/out.h"
+#include "mesh/msg/ring.h"
 #include "mesh/stats.h"
 #include "mesh/table.h"
 
@@ -33,7 +34,7 @@
 #define EDGE_DRAIN_EACH_MS 250
 #define EDGE_PAGE_MAX 200
 
-/* Close codes: edge/close.h. */
+/* Close codes: edge/common/close_codes.h. */
 
 typedef enum edge_codec_kind { EDGE_JSON, EDGE_PROTOBUF } edge_codec_kind;
 typedef uint64_t edge_session_id; /* random; unique over boots */
@@ -44,7 +45,7 @@ typedef struct edge_core_conf {
     const mesh_conf *conf; /* borrowed for the core's life */
     mesh_peer self;
     uint64_t seed;           /* session ids, jitter */
-    edge_keys *keys;         /* of tokens; taken */
+    edge_jwt_keys *keys;     /* of tokens; taken */
     const mesh_table *zones; /* names of all time zones, borrowed for the core's life; NULL: any name will do */
 } edge_core_conf;
 
@@ -56,14 +57,14 @@ void edge_core_set_sockets(edge_core *core, size_t max);
  */
 void edge_core_set_limits(edge_core *core, const mesh_conf *limits);
 /* From now on tokens are checked with these keys, which are taken. Sessions go on until their tokens end. */
-void edge_core_set_keys(edge_core *core, edge_keys **keys_p);
+void edge_core_set_keys(edge_core *core, edge_jwt_keys **keys_p);
 void edge_core_set_api_keys(edge_core *core, const edge_api_keys *keys); /* instead of those before; copied */
 
 /* ---- the sockets' side ---- */
 /* A WebSocket was opened. token: from the second subprotocol entry, NULL if none. Errors: MESH_FULL. */
 MESH_MUST mesh_err edge_core_open(edge_core *core, edge_codec_kind codec, const char *token, mesh_time now,
                                   edge_session_id *session_p);
-/* It comes from this address (edge_address_key). */
+/* It comes from this address (edge_conn_limit_key). */
 void edge_core_set_address(edge_core *core, edge_session_id session, uint64_t address);
 /* The largest message session may send now: EDGE_FRAME_MAX, before hello EDGE_HELLO_FRAME_MAX. */
 size_t edge_core_input_max(const edge_core *core, edge_session_id session);

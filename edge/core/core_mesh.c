@@ -1,35 +1,35 @@
 /* The mesh's side of the edge core: edge/serve.c brings what routers send, links that come and go, and the time; the
- * files below decide. The sockets' side is edge/core.c. */
+ * files below decide. The sockets' side is edge/core/core.c. */
 #include <inttypes.h>
 
-#include "edge/activity.h"
-#include "edge/answer.h"
-#include "edge/attach.h"
-#include "edge/downlink.h"
-#include "edge/due.h"
-#include "edge/hints.h"
-#include "edge/media_ask.h"
-#include "edge/presence.h"
-#include "edge/requests.h"
-#include "edge/stat.h"
-#include "edge/state.h"
-#include "edge/state_feed.h"
+#include "edge/common/metrics.h"
+#include "edge/core/response.h"
+#include "edge/core/session_timeout.h"
+#include "edge/handler/handle_media.h"
+#include "edge/inbox/attach.h"
+#include "edge/inbox/delivery.h"
+#include "edge/inbox/state_feed.h"
+#include "edge/presence/activity.h"
+#include "edge/presence/hints.h"
+#include "edge/presence/presence.h"
+#include "edge/session/core_state.h"
+#include "edge/upstream/pending.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
 
 static void take_ring(const mesh_turn *turn, edge_core *core, const Mesh__Ring *ring)
 {
     if (mesh_ring_is_leap(core->ring, ring->epoch)) {
-        mesh_stats_add(core->stats, EDGE_STAT_MESH_MALFORMED, 1);
+        mesh_stats_add(core->stats, EDGE_METRIC_MESH_MALFORMED, 1);
         return;
     }
     if (mesh_ring_set(core->ring, ring) != MESH_OK) {
         return; /* every router sends each ring: most are known */
     }
-    mesh_stats_set(core->stats, EDGE_STAT_EPOCH, mesh_ring_epoch(core->ring));
+    mesh_stats_set(core->stats, EDGE_METRIC_EPOCH, mesh_ring_epoch(core->ring));
     for (size_t i = 0; i < mesh_conf_nodes(core->conf); i++) {
         if (core->up[i] && !mesh_ring_has(core->ring, (mesh_peer)i)) {
-            edge_answer_lost(turn, core, (mesh_peer)i);
+            edge_response_lost(turn, core, (mesh_peer)i);
         }
     }
     edge_attach_ring(turn, core);
@@ -50,25 +50,25 @@ void edge_core_message(edge_core *core, mesh_peer from, const Mesh__Msg *msg, me
         if (msg->trace != 0) {
             mesh_log(MESH_DEBUG, "live", "trace=%016" PRIx64 " targets=%zu", msg->trace, msg->live->n_targets);
         }
-        edge_downlink_live(&turn, core, from, msg->live);
+        edge_delivery_live(&turn, core, from, msg->live);
         break;
     case MESH__MSG__BODY_SESSION_HEADS:
-        edge_downlink_heads(&turn, core, from, msg->session_heads);
+        edge_delivery_heads(&turn, core, from, msg->session_heads);
         break;
     case MESH__MSG__BODY_HINTS:
         edge_hints_take(&turn, core, from, msg->hints);
         break;
     case MESH__MSG__BODY_REPLACED:
-        edge_downlink_replaced(&turn, core, from, msg->replaced);
+        edge_delivery_replaced(&turn, core, from, msg->replaced);
         break;
     case MESH__MSG__BODY_EDGE_STATES:
-        edge_connect_take(&turn, core, msg->edge_states);
+        edge_discovery_take(&turn, core, msg->edge_states);
         break;
     case MESH__MSG__BODY_STATE_NEWS:
         edge_state_feed_news(&turn, core, from, msg->state_news);
         break;
     case MESH__MSG__BODY_FILE_NAMED:
-        edge_media_ask_tell(core, msg);
+        edge_handle_media_tell(core, msg);
         break;
     case MESH__MSG__BODY_FAULT:
     case MESH__MSG__BODY_SENT:
@@ -88,10 +88,10 @@ void edge_core_message(edge_core *core, mesh_peer from, const Mesh__Msg *msg, me
     case MESH__MSG__BODY_STATE_PAGE:
     case MESH__MSG__BODY_DONE:
     case MESH__MSG__BODY_ATTACHED:
-        edge_answer_take(&turn, core, from, msg, packed.size);
+        edge_response_take(&turn, core, from, msg, packed.size);
         break;
     default:
-        mesh_stats_add(core->stats, EDGE_STAT_MESH_MALFORMED, 1);
+        mesh_stats_add(core->stats, EDGE_METRIC_MESH_MALFORMED, 1);
         break;
     }
 }
@@ -100,7 +100,7 @@ void edge_core_down(edge_core *core, mesh_peer peer, mesh_time now, mesh_out *ou
 {
     const mesh_turn turn = { now, out, core->arena };
     core->up[peer] = false;
-    edge_answer_lost(&turn, core, peer);
+    edge_response_lost(&turn, core, peer);
     edge_attach_down(&turn, core, peer);
     edge_hints_down(&turn, core, peer);
     edge_focus_owners(core);
@@ -115,7 +115,7 @@ void edge_core_up(edge_core *core, mesh_peer peer, uint64_t boot, mesh_time now,
     core->up[peer] = true;
     edge_attach_up(core, peer);
     edge_hints_up(core, peer, boot, now);
-    edge_connect_soon(core, now);
+    edge_discovery_soon(core, now);
     edge_focus_owners(core);
     edge_watch_owners(core);
 }
@@ -124,20 +124,20 @@ mesh_ms edge_core_turn(edge_core *core, mesh_time now, mesh_out *out)
 {
     const mesh_turn turn = { now, out, core->arena };
     mesh_arena_reset(core->arena);
-    edge_answer_expire(&turn, core);
-    mesh_ms next = edge_before_turn(&turn, core);
-    edge_due_turn(&turn, core);
+    edge_response_expire(&turn, core);
+    mesh_ms next = edge_moderation_turn(&turn, core);
+    edge_session_timeout_turn(&turn, core);
     edge_attach_turn(&turn, core);
-    edge_downlink_acks(&turn, core);
+    edge_delivery_acks(&turn, core);
     next = mesh_earlier(next, edge_hints_turn(&turn, core));
     next = mesh_earlier(next, edge_focus_turn(&turn, core));
     next = mesh_earlier(next, edge_watch_turn(&turn, core));
     next = mesh_earlier(next, edge_presence_turn(&turn, core));
     next = mesh_earlier(next, edge_activity_turn(&turn, core));
-    next = mesh_earlier(next, edge_connect_turn(&turn, core));
+    next = mesh_earlier(next, edge_discovery_turn(&turn, core));
     if (!TAILQ_EMPTY(&core->attach_queue)) {
         return now.mono;
     }
-    mesh_ms due = TAILQ_EMPTY(&core->all) ? MESH_NEVER : edge_wheel_next(&core->wheel);
-    return mesh_earlier(mesh_earlier(due, next), edge_requests_next(core));
+    mesh_ms due = TAILQ_EMPTY(&core->all) ? MESH_NEVER : edge_timer_wheel_next(&core->wheel);
+    return mesh_earlier(mesh_earlier(due, next), edge_pending_next(core));
 }

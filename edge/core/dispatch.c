@@ -1,46 +1,47 @@
-/* Sorts client requests: edge/core.c brings them; what the edge knows is answered here, all else goes on to
- * edge/hello.c or, on its way to a router, to edge/uplink.c, edge/uplink_*.c.
+/* Sorts client requests: edge/core/core.c brings them; what the edge knows is answered here, all else goes on to
+ * edge/handler/hello.c or, on its way to a router, to edge/handler/handle_message.c, edge/uplink_*.c.
  *
  * How to add a request, `wave` for example (`git grep -i chat_pin` shows all places of one that exists):
  *   1. proto/client.proto: a message Wave, and a member `wave` of Request.body. If none of the answers fits, one of
  *      Event.body.
  *   2. Here: a case in send_on.
- *   3. edge/uplink.c, or the edge/uplink_*.c of its kind: edge_uplink_wave checks the fields and makes a message.
+ *   3. edge/handler/handle_message.c, or the edge/uplink_*.c of its kind: edge_handle_wave checks the fields and makes
+ * a message.
  *   4. proto/mesh.proto: that message, as a member of Msg.body. What nodes of the release before do with it:
  *      proto/README.md, rules 5 to 7.
  *   5. router/core.c: a case that sends it on to the store of its key.
- *   6. store/apply/check.c: whether it reads or writes, and what its fields may hold.
- *   7. If it reads: store/apply/read.c; for long answers also edge/reads.c, and their price in edge/account.c.
- *      If it writes: a handler in store/apply/apply_*.c; its case in store/apply/fsm_kinds.c, and there in is_keyed
- * (without it, a write may be applied for a slot that has just moved away) and store_fsm_level_of; may_write in
- *      store/core_message.c, if it causes deliveries.
- *   8. edge/answer.c: the client's event, if the answer is of a new kind. edge/call.c: edge_api_kind_of, if it only
- *      reads, or makes sense on a connection only.
+ *   6. store/apply/validate.c: whether it reads or writes, and what its fields may hold.
+ *   7. If it reads: store/apply/read/read.c; for long answers also edge/upstream/backpressure.c, and their price in
+ * edge/limit/rate_user.c. If it writes: a handler in store/apply/apply_*.c; its case in store/apply/fsm_kinds.c, and
+ * there in is_keyed (without it, a write may be applied for a slot that has just moved away) and store_fsm_level_of;
+ * may_write in store/core_message.c, if it causes deliveries.
+ *   8. edge/core/response.c: the client's event, if the answer is of a new kind. edge/core/api_request.c:
+ * edge_api_kind_of, if it only reads, or makes sense on a connection only.
  *   9. The clients: client/requests.h, web/parley.js, command/talk/.
  *  10. tests/http/authorization/requests.mjs: its row in the authorization matrix.
  *  11. docs/protocol.md: its row in the table of requests, and one for each bad input, with the test. */
-#include "edge/dispatch.h"
+#include "edge/core/dispatch.h"
 
 #include <assert.h>
 #include <stdio.h>
 
-#include "edge/activity.h"
-#include "edge/api_rights.h"
-#include "edge/auth_gate.h"
-#include "edge/export.h"
-#include "edge/hello.h"
-#include "edge/import.h"
-#include "edge/media_ask.h"
-#include "edge/presence.h"
-#include "edge/state.h"
-#include "edge/uplink.h"
-#include "edge/uplink_change.h"
-#include "edge/uplink_chat.h"
-#include "edge/uplink_people.h"
-#include "edge/uplink_presence.h"
-#include "edge/uplink_push.h"
-#include "edge/uplink_state.h"
-#include "edge/uplink_user.h"
+#include "edge/api/api_users.h"
+#include "edge/api/export.h"
+#include "edge/api/import.h"
+#include "edge/auth/permissions.h"
+#include "edge/handler/handle_chat.h"
+#include "edge/handler/handle_contacts.h"
+#include "edge/handler/handle_edit.h"
+#include "edge/handler/handle_media.h"
+#include "edge/handler/handle_message.h"
+#include "edge/handler/handle_push.h"
+#include "edge/handler/handle_state.h"
+#include "edge/handler/handle_users.h"
+#include "edge/handler/hello.h"
+#include "edge/presence/activity.h"
+#include "edge/presence/presence.h"
+#include "edge/session/auth_gate.h"
+#include "edge/session/core_state.h"
 #include "mesh/fault.h"
 
 /* The client finds the answer by its id. With id 0, ack, state, focus and typing are answered only by an error, and
@@ -96,16 +97,16 @@ static void send_backend(const mesh_turn *turn, edge_core *core, edge_session *s
 {
     switch (r->body_case) {
     case CLIENT__REQUEST__BODY_USER_SET:
-        edge_uplink_user_set(turn, core, s, r->id, r->user_set);
+        edge_api_users_set(turn, core, s, r->id, r->user_set);
         break;
     case CLIENT__REQUEST__BODY_USER_REVOKE:
-        edge_uplink_user_revoke(turn, core, s, r->id, r->user_revoke);
+        edge_api_users_revoke(turn, core, s, r->id, r->user_revoke);
         break;
     case CLIENT__REQUEST__BODY_USER_ERASE:
-        edge_uplink_user_erase(turn, core, s, r->id, r->user_erase);
+        edge_api_users_erase(turn, core, s, r->id, r->user_erase);
         break;
     case CLIENT__REQUEST__BODY_USER_ERASED:
-        edge_uplink_user_erased(turn, core, s, r->id, r->user_erased);
+        edge_api_users_erased(turn, core, s, r->id, r->user_erased);
         break;
     case CLIENT__REQUEST__BODY_USER_EXPORT:
         edge_export_take(turn, core, s, r->id, r->user_export);
@@ -114,7 +115,7 @@ static void send_backend(const mesh_turn *turn, edge_core *core, edge_session *s
         edge_import_take(turn, core, s, r->id, r->chat_import);
         break;
     default:
-        edge_signin_take(turn, core, s, r);
+        edge_login_take(turn, core, s, r);
         break;
     }
 }
@@ -124,37 +125,37 @@ static void send_presence(const mesh_turn *turn, edge_core *core, edge_session *
 {
     switch (r->body_case) {
     case CLIENT__REQUEST__BODY_CONTACT_ADD:
-        edge_uplink_contact_add(turn, core, s, r->id, r->contact_add);
+        edge_handle_contact_add(turn, core, s, r->id, r->contact_add);
         break;
     case CLIENT__REQUEST__BODY_CONTACT_REMOVE:
-        edge_uplink_contact_remove(turn, core, s, r->id, r->contact_remove);
+        edge_handle_contact_remove(turn, core, s, r->id, r->contact_remove);
         break;
     case CLIENT__REQUEST__BODY_CONTACTS:
-        edge_uplink_contacts(turn, core, s, r->id, r->contacts);
+        edge_handle_contacts(turn, core, s, r->id, r->contacts);
         break;
     case CLIENT__REQUEST__BODY_AUDIENCE:
-        edge_uplink_audience(turn, core, s, r->id, r->audience);
+        edge_handle_audience(turn, core, s, r->id, r->audience);
         break;
     case CLIENT__REQUEST__BODY_STATUS:
-        edge_uplink_status(turn, core, s, r->id, r->status);
+        edge_handle_status(turn, core, s, r->id, r->status);
         break;
     case CLIENT__REQUEST__BODY_CARD_SET:
-        edge_uplink_card_set(turn, core, s, r->id, r->card_set);
+        edge_handle_card_set(turn, core, s, r->id, r->card_set);
         break;
     case CLIENT__REQUEST__BODY_CARD:
-        edge_uplink_card(turn, core, s, r->id, r->card);
+        edge_handle_card(turn, core, s, r->id, r->card);
         break;
     case CLIENT__REQUEST__BODY_CONNECT:
-        edge_connect_ask(turn, core, s, r->id, r->connect);
+        edge_discovery_ask(turn, core, s, r->id, r->connect);
         break;
     case CLIENT__REQUEST__BODY_UPLOAD:
-        edge_media_ask_upload(turn, core, s, r->id, r->upload);
+        edge_handle_media_upload(turn, core, s, r->id, r->upload);
         break;
     case CLIENT__REQUEST__BODY_DOWNLOAD:
-        edge_media_ask_download(turn, core, s, r->id, r->download);
+        edge_handle_media_download(turn, core, s, r->id, r->download);
         break;
     case CLIENT__REQUEST__BODY_CARDS:
-        edge_uplink_cards(turn, core, s, r->id, r->cards);
+        edge_handle_cards(turn, core, s, r->id, r->cards);
         break;
     default:
         send_backend(turn, core, s, r);
@@ -167,22 +168,22 @@ static void send_people(const mesh_turn *turn, edge_core *core, edge_session *s,
 {
     switch (r->body_case) {
     case CLIENT__REQUEST__BODY_BLOCK:
-        edge_uplink_block(turn, core, s, r->id, r->block);
+        edge_handle_block(turn, core, s, r->id, r->block);
         break;
     case CLIENT__REQUEST__BODY_BLOCKS:
-        edge_uplink_blocks(turn, core, s, r->id, r->blocks);
+        edge_handle_blocks(turn, core, s, r->id, r->blocks);
         break;
     case CLIENT__REQUEST__BODY_CHAT_ANSWER:
-        edge_uplink_chat_answer(turn, core, s, r->id, r->chat_answer);
+        edge_handle_chat_answer(turn, core, s, r->id, r->chat_answer);
         break;
     case CLIENT__REQUEST__BODY_DEVICE_PUSH:
-        edge_uplink_device_push(turn, core, s, r->id, r->device_push);
+        edge_handle_device_push(turn, core, s, r->id, r->device_push);
         break;
     case CLIENT__REQUEST__BODY_PUSHES:
-        edge_uplink_pushes(turn, core, s, r->id, r->pushes);
+        edge_handle_pushes(turn, core, s, r->id, r->pushes);
         break;
     case CLIENT__REQUEST__BODY_REPORT:
-        edge_uplink_report(turn, core, s, r->id, r->report);
+        edge_handle_report(turn, core, s, r->id, r->report);
         break;
     case CLIENT__REQUEST__BODY_WATCH:
         if (edge_watch_take(turn, core, s, r->id, r->watch)) {
@@ -200,25 +201,25 @@ static void send_state(const mesh_turn *turn, edge_core *core, edge_session *s, 
 {
     switch (r->body_case) {
     case CLIENT__REQUEST__BODY_CHAT_MUTE:
-        edge_uplink_chat_mute(turn, core, s, r->id, r->chat_mute);
+        edge_handle_chat_mute(turn, core, s, r->id, r->chat_mute);
         break;
     case CLIENT__REQUEST__BODY_CHAT_PIN:
-        edge_uplink_chat_pin(turn, core, s, r->id, r->chat_pin);
+        edge_handle_chat_pin(turn, core, s, r->id, r->chat_pin);
         break;
     case CLIENT__REQUEST__BODY_CHAT_ARCHIVE:
-        edge_uplink_chat_archive(turn, core, s, r->id, r->chat_archive);
+        edge_handle_chat_archive(turn, core, s, r->id, r->chat_archive);
         break;
     case CLIENT__REQUEST__BODY_CHAT_UNREAD:
-        edge_uplink_chat_unread(turn, core, s, r->id, r->chat_unread);
+        edge_handle_chat_unread(turn, core, s, r->id, r->chat_unread);
         break;
     case CLIENT__REQUEST__BODY_DRAFT:
-        edge_uplink_draft(turn, core, s, r->id, r->draft);
+        edge_handle_draft(turn, core, s, r->id, r->draft);
         break;
     case CLIENT__REQUEST__BODY_READ_ALL:
-        edge_uplink_read_all(turn, core, s, r->id);
+        edge_handle_read_all(turn, core, s, r->id);
         break;
     case CLIENT__REQUEST__BODY_SETTINGS:
-        edge_uplink_settings(turn, core, s, r->id, r->settings);
+        edge_handle_settings(turn, core, s, r->id, r->settings);
         break;
     default:
         send_people(turn, core, s, r);
@@ -230,58 +231,58 @@ static void send_on(const mesh_turn *turn, edge_core *core, edge_session *s, con
 {
     switch (r->body_case) {
     case CLIENT__REQUEST__BODY_SEND:
-        edge_uplink_send(turn, core, s, r->id, r->send);
+        edge_handle_send(turn, core, s, r->id, r->send);
         break;
     case CLIENT__REQUEST__BODY_READ:
-        edge_uplink_read(turn, core, s, r->id, r->read);
+        edge_handle_read(turn, core, s, r->id, r->read);
         break;
     case CLIENT__REQUEST__BODY_HISTORY:
-        edge_uplink_history(turn, core, s, r->id, r->history);
+        edge_handle_history(turn, core, s, r->id, r->history);
         break;
     case CLIENT__REQUEST__BODY_CHATS:
-        edge_uplink_chats(turn, core, s, r->id, r->chats);
+        edge_handle_chats(turn, core, s, r->id, r->chats);
         break;
     case CLIENT__REQUEST__BODY_MEMBERS:
-        edge_uplink_members(turn, core, s, r->id, r->members);
+        edge_handle_members(turn, core, s, r->id, r->members);
         break;
     case CLIENT__REQUEST__BODY_CHAT_CREATE:
-        edge_uplink_chat_create(turn, core, s, r->id, r->chat_create);
+        edge_handle_chat_create(turn, core, s, r->id, r->chat_create);
         break;
     case CLIENT__REQUEST__BODY_CHAT_UPDATE:
-        edge_uplink_chat_update(turn, core, s, r->id, r->chat_update);
+        edge_handle_chat_update(turn, core, s, r->id, r->chat_update);
         break;
     case CLIENT__REQUEST__BODY_CHAT_ADD:
-        edge_uplink_chat_add(turn, core, s, r->id, r->chat_add);
+        edge_handle_chat_add(turn, core, s, r->id, r->chat_add);
         break;
     case CLIENT__REQUEST__BODY_CHAT_REMOVE:
-        edge_uplink_chat_remove(turn, core, s, r->id, r->chat_remove);
+        edge_handle_chat_remove(turn, core, s, r->id, r->chat_remove);
         break;
     case CLIENT__REQUEST__BODY_CHAT_LEAVE:
-        edge_uplink_chat_leave(turn, core, s, r->id, r->chat_leave);
+        edge_handle_chat_leave(turn, core, s, r->id, r->chat_leave);
         break;
     case CLIENT__REQUEST__BODY_MESSAGE_EDIT:
-        edge_uplink_message_edit(turn, core, s, r->id, r->message_edit);
+        edge_handle_message_edit(turn, core, s, r->id, r->message_edit);
         break;
     case CLIENT__REQUEST__BODY_MESSAGE_DELETE:
-        edge_uplink_message_delete(turn, core, s, r->id, r->message_delete);
+        edge_handle_message_delete(turn, core, s, r->id, r->message_delete);
         break;
     case CLIENT__REQUEST__BODY_MESSAGE_REACT:
-        edge_uplink_message_react(turn, core, s, r->id, r->message_react);
+        edge_handle_message_react(turn, core, s, r->id, r->message_react);
         break;
     case CLIENT__REQUEST__BODY_MESSAGE_PIN:
-        edge_uplink_message_pin(turn, core, s, r->id, r->message_pin);
+        edge_handle_message_pin(turn, core, s, r->id, r->message_pin);
         break;
     case CLIENT__REQUEST__BODY_CHAT_ROLE:
-        edge_uplink_chat_role(turn, core, s, r->id, r->chat_role);
+        edge_handle_chat_role(turn, core, s, r->id, r->chat_role);
         break;
     case CLIENT__REQUEST__BODY_CHAT_RULES:
-        edge_uplink_chat_rules(turn, core, s, r->id, r->chat_rules);
+        edge_handle_chat_rules(turn, core, s, r->id, r->chat_rules);
         break;
     case CLIENT__REQUEST__BODY_PROFILE:
-        edge_uplink_profile(turn, core, s, r->id, r->profile);
+        edge_handle_profile(turn, core, s, r->id, r->profile);
         break;
     case CLIENT__REQUEST__BODY_WHO:
-        edge_uplink_who(turn, core, s, r->id, r->who);
+        edge_handle_who(turn, core, s, r->id, r->who);
         break;
     case CLIENT__REQUEST__BODY_FOCUS:
         edge_focus_take(turn, core, s, r->id, r->focus);

@@ -1,21 +1,22 @@
-/* Polls: edge/call.c brings one, its first frame says which session it belongs to, and its other frames go the way of
- * every frame (edge/core.c). What the session is sent goes back with the answer, by edge/call.c. */
-#include "edge/poll.h"
+/* Polls: edge/core/api_request.c brings one, its first frame says which session it belongs to, and its other frames go
+ * the way of every frame (edge/core/core.c). What the session is sent goes back with the answer, by
+ * edge/core/api_request.c. */
+#include "edge/core/long_poll.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/caller.h"
-#include "edge/events.h"
-#include "edge/features.h"
-#include "edge/hello.h"
-#include "edge/stat.h"
-#include "edge/state.h"
+#include "edge/common/features.h"
+#include "edge/common/metrics.h"
+#include "edge/core/sse.h"
+#include "edge/handler/hello.h"
+#include "edge/session/core_state.h"
+#include "edge/session/http_session.h"
 #include "mesh/fault.h"
 
-void edge_poll_due(const mesh_turn *turn, edge_core *core, edge_session *s)
+void edge_long_poll_due(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
     if (s->web->caller == 0 || s->web->unverified) {
         edge_session_close(turn, core, s, EDGE_CLOSE_SILENT);
@@ -26,7 +27,7 @@ void edge_poll_due(const mesh_turn *turn, edge_core *core, edge_session *s)
     edge_session_ready(core, s);
 }
 
-void edge_poll_sign(const mesh_turn *turn, edge_core *core, edge_session *s)
+void edge_long_poll_sign(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
     edge_web *web = s->web;
     char session[17];
@@ -45,7 +46,7 @@ void edge_poll_sign(const mesh_turn *turn, edge_core *core, edge_session *s)
 
 /* ---- which session a poll belongs to ---- */
 
-static bool is_events(const edge_call *call)
+static bool is_events(const edge_api_request *call)
 {
     return call->get;
 }
@@ -72,7 +73,7 @@ static bool is_next(const edge_session *s, const Client__Hello *hello)
 /* The session that goes on with this poll; NULL: there is none here, or the client does not have all that it was sent.
  */
 static edge_session *find_last(const mesh_turn *turn, edge_core *core, const Client__Hello *hello,
-                               const edge_call *call)
+                               const edge_api_request *call)
 {
     uint64_t id = 0;
     if (hello->last == NULL || strlen(hello->last->session) != 16 ||
@@ -83,19 +84,20 @@ static edge_session *find_last(const mesh_turn *turn, edge_core *core, const Cli
     bool goes_on = s != NULL && s->web != NULL && s->web->polls && s->web->events == is_events(call) &&
                    s->codec == call->codec && s->state != EDGE_CLOSED && s->device != NULL &&
                    strcmp(s->device, hello->device) == 0 && is_next(s, hello);
-    const char *token = hello->token[0] != '\0' ? hello->token : edge_caller_token(turn, call);
+    const char *token = hello->token[0] != '\0' ? hello->token : edge_http_session_token(turn, call);
     return goes_on && edge_hello_renew(turn, core, s, token) ? s : NULL;
 }
 
 /* The caller gets a session of its own, which is told of the fault and ends. */
-static void refuse(const mesh_turn *turn, edge_core *core, const edge_call *call, uint32_t fault, uint32_t after_ms)
+static void refuse(const mesh_turn *turn, edge_core *core, const edge_api_request *call, uint32_t fault,
+                   uint32_t after_ms)
 {
-    edge_session_error_after(turn, core, edge_caller_open(turn, core, call), 0, fault, after_ms);
+    edge_session_error_after(turn, core, edge_http_session_open(turn, core, call), 0, fault, after_ms);
 }
 
 /* False: the poll was refused. */
 static bool go_on(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__Hello *hello,
-                  const edge_call *call)
+                  const edge_api_request *call)
 {
     uint32_t after_ms;
     if (hello->attempt != 0 &&
@@ -103,13 +105,14 @@ static bool go_on(const mesh_turn *turn, edge_core *core, edge_session *s, const
         refuse(turn, core, call, FAULT_REPLACED, 0);
         return false;
     }
-    if (!edge_limit_take(&s->limit, core->rate, core->burst, EDGE_LIMIT_REQUEST, turn->now.mono, &after_ms)) {
-        mesh_stats_add(core->stats, EDGE_STAT_LIMITED, 1);
+    if (!edge_token_bucket_take(&s->limit, core->rate, core->burst, EDGE_TOKEN_BUCKET_REQUEST, turn->now.mono,
+                                &after_ms)) {
+        mesh_stats_add(core->stats, EDGE_METRIC_LIMITED, 1);
         refuse(turn, core, call, FAULT_RATE_LIMITED, after_ms);
         return false;
     }
-    edge_call before = { .caller = s->web->caller, .codec = s->codec };
-    edge_caller_await(core, s, call->caller);
+    edge_api_request before = { .caller = s->web->caller, .codec = s->codec };
+    edge_http_session_await(core, s, call->caller);
     if (before.caller != 0) {
         refuse(turn, core, &before, FAULT_REPLACED, 0);
     }
@@ -125,13 +128,13 @@ static bool go_on(const mesh_turn *turn, edge_core *core, edge_session *s, const
     return true;
 }
 
-static edge_session *begin(const mesh_turn *turn, edge_core *core, const edge_call *call, bool is_patient)
+static edge_session *begin(const mesh_turn *turn, edge_core *core, const edge_api_request *call, bool is_patient)
 {
-    edge_session *s = edge_caller_open(turn, core, call);
+    edge_session *s = edge_http_session_open(turn, core, call);
     s->web->polls = true;
     s->web->events = is_events(call);
     s->web->patient = is_patient;
-    mesh_stats_add(core->stats, EDGE_STAT_OPENED, 1);
+    mesh_stats_add(core->stats, EDGE_METRIC_OPENED, 1);
     return s;
 }
 
@@ -145,14 +148,14 @@ static void take_frames(const mesh_turn *turn, edge_core *core, edge_session *s,
         }
         edge_session_close(turn, core, s, EDGE_CLOSE_MALFORMED);
     }
-    s->web->until = turn->now.mono + EDGE_POLL_WAIT_MS;
+    s->web->until = turn->now.mono + EDGE_LONG_POLL_WAIT_MS;
     edge_session_schedule(core, s);
     if (s->web->again || edge_sendq_size(&s->queue) > 0 || s->state == EDGE_CLOSED) {
         edge_session_ready(core, s);
     }
 }
 
-mesh_err edge_poll_take(const mesh_turn *turn, edge_core *core, const edge_call *call)
+mesh_err edge_long_poll_take(const mesh_turn *turn, edge_core *core, const edge_api_request *call)
 {
     edge_codec_reader reader;
     Client__Request *first = NULL;
@@ -161,7 +164,7 @@ mesh_err edge_poll_take(const mesh_turn *turn, edge_core *core, const edge_call 
     char detail[96];
     edge_session *s = NULL;
     bool is_patient = false;
-    mesh_stats_add(core->stats, EDGE_STAT_POLLS, 1);
+    mesh_stats_add(core->stats, EDGE_METRIC_POLLS, 1);
     edge_codec_open(&reader, call->codec, call->body);
     if (edge_codec_request(&reader, turn->arena, &first, &id, &fault, detail, sizeof detail) == MESH_OK &&
         first->body_case == CLIENT__REQUEST__BODY_HELLO) {
@@ -174,20 +177,20 @@ mesh_err edge_poll_take(const mesh_turn *turn, edge_core *core, const edge_call 
         }
         return MESH_OK;
     }
-    if (!edge_caller_has_room(core)) {
+    if (!edge_http_session_has_room(core)) {
         return MESH_FULL;
     }
     take_frames(turn, core, begin(turn, core, call, is_patient), call->body);
     return MESH_OK;
 }
 
-mesh_err edge_poll_take_events(const mesh_turn *turn, edge_core *core, const edge_call *call)
+mesh_err edge_long_poll_take_events(const mesh_turn *turn, edge_core *core, const edge_api_request *call)
 {
     mesh_buf hello = { 0 };
-    edge_events_put_hello(turn, call, &hello);
-    edge_call poll = *call;
+    edge_sse_put_hello(turn, call, &hello);
+    edge_api_request poll = *call;
     poll.body = mesh_buf_slice(&hello);
-    mesh_err err = edge_poll_take(turn, core, &poll);
+    mesh_err err = edge_long_poll_take(turn, core, &poll);
     mesh_buf_fini(&hello);
     return err;
 }

@@ -1,29 +1,29 @@
-/* How a request ends: edge/core.c brings the router's answer, the time or the loss of the router, and the client gets
- * its event by edge/session.c; answers to attaches go on to edge/attach.c. */
-#include "edge/answer.h"
+/* How a request ends: edge/core/core.c brings the router's answer, the time or the loss of the router, and the client
+ * gets its event by edge/session/session.c; answers to attaches go on to edge/inbox/attach.c. */
+#include "edge/core/response.h"
 
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/account.h"
-#include "edge/attach.h"
-#include "edge/call.h"
-#include "edge/day.h"
-#include "edge/dispatch.h"
-#include "edge/event.h"
-#include "edge/export.h"
-#include "edge/import.h"
-#include "edge/media_ask.h"
-#include "edge/requests.h"
-#include "edge/signin.h"
-#include "edge/stat.h"
-#include "edge/state.h"
-#include "edge/state_feed.h"
-#include "edge/uplink_people.h"
-#include "edge/uplink_push.h"
-#include "edge/uplink_user.h"
+#include "edge/api/api_users.h"
+#include "edge/api/export.h"
+#include "edge/api/import.h"
+#include "edge/api/login.h"
+#include "edge/common/metrics.h"
+#include "edge/core/api_request.h"
+#include "edge/core/dispatch.h"
+#include "edge/handler/handle_media.h"
+#include "edge/handler/handle_push.h"
+#include "edge/handler/handle_users.h"
+#include "edge/inbox/attach.h"
+#include "edge/inbox/state_feed.h"
+#include "edge/limit/daily_quota.h"
+#include "edge/limit/rate_user.h"
+#include "edge/session/client_event.h"
+#include "edge/session/core_state.h"
+#include "edge/upstream/pending.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 
@@ -40,7 +40,7 @@ static void put(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_
 
 static void put_sent(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Mesh__Sent *sent)
 {
-    Client__Sent ack = edge_event_sent(sent);
+    Client__Sent ack = edge_client_event_sent(sent);
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_ACK;
     event.ack = &ack;
@@ -50,12 +50,13 @@ static void put_sent(const mesh_turn *turn, edge_core *core, edge_session *s, ui
 static void put_page(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Mesh__Page *from)
 {
     Client__Page page = CLIENT__PAGE__INIT;
-    page.chat = edge_event_bare(from->chat);
+    page.chat = edge_client_event_bare(from->chat);
     page.n_messages = from->n_entries;
     page.messages = mesh_arena_alloc(turn->arena, from->n_entries * sizeof *page.messages + 1);
     for (size_t i = 0; i < from->n_entries; i++) {
         page.messages[i] = mesh_arena_alloc(turn->arena, sizeof **page.messages);
-        edge_event_message(turn->arena, from->entries[i], edge_event_form(s, from->entries[i]), page.messages[i]);
+        edge_client_event_message(turn->arena, from->entries[i], edge_client_event_form(s, from->entries[i]),
+                                  page.messages[i]);
     }
     page.has_more = from->has_more;
     page.has_more_after = from->has_more_after;
@@ -71,13 +72,13 @@ static void put_members(const mesh_turn *turn, edge_core *core, edge_session *s,
                         const Mesh__MemberList *from)
 {
     Client__MemberList list = CLIENT__MEMBER_LIST__INIT;
-    list.chat = edge_event_bare(from->chat);
+    list.chat = edge_client_event_bare(from->chat);
     list.n_members = from->n_members;
     list.members = mesh_arena_alloc(turn->arena, from->n_members * sizeof *list.members + 1);
     for (size_t i = 0; i < from->n_members; i++) {
         Client__Member *m = list.members[i] = mesh_arena_alloc(turn->arena, sizeof *m);
         client__member__init(m);
-        m->user = edge_event_bare(from->members[i]->user);
+        m->user = edge_client_event_bare(from->members[i]->user);
         m->role = (Client__Role)from->members[i]->role;
         m->read_seq = from->members[i]->read_seq;
         if (s->features != 0) {
@@ -98,7 +99,7 @@ static void put_blocks(const mesh_turn *turn, edge_core *core, edge_session *s, 
     list.n_users = from->n_users;
     list.users = mesh_arena_alloc(turn->arena, from->n_users * sizeof *list.users + 1);
     for (size_t i = 0; i < from->n_users; i++) {
-        list.users[i] = edge_event_bare(from->users[i]);
+        list.users[i] = edge_client_event_bare(from->users[i]);
     }
     list.has_more = from->has_more;
     Client__Event event = CLIENT__EVENT__INIT;
@@ -114,7 +115,7 @@ static void put_contacts(const mesh_turn *turn, edge_core *core, edge_session *s
     list.n_contacts = from->n_contacts;
     list.contacts = mesh_arena_alloc(turn->arena, from->n_contacts * sizeof *list.contacts + 1);
     for (size_t i = 0; i < from->n_contacts; i++) {
-        list.contacts[i] = edge_event_contact(turn->arena, from->contacts[i]);
+        list.contacts[i] = edge_client_event_contact(turn->arena, from->contacts[i]);
     }
     list.has_more = from->has_more;
     Client__Event event = CLIENT__EVENT__INIT;
@@ -125,7 +126,7 @@ static void put_contacts(const mesh_turn *turn, edge_core *core, edge_session *s
 
 static void put_card(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Mesh__Card *from)
 {
-    Client__CardShown card = edge_event_card(from);
+    Client__CardShown card = edge_client_event_card(from);
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_CARD;
     event.card = &card;
@@ -135,14 +136,14 @@ static void put_card(const mesh_turn *turn, edge_core *core, edge_session *s, ui
 static void put_who(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Mesh__WhoList *from)
 {
     Client__WhoList list = CLIENT__WHO_LIST__INIT;
-    list.chat = edge_event_bare(from->chat);
+    list.chat = edge_client_event_bare(from->chat);
     list.seq = from->seq;
     list.n_users = from->n_users;
     list.users = mesh_arena_alloc(turn->arena, from->n_users * sizeof *list.users + 1);
     for (size_t i = 0; i < from->n_users; i++) {
         Client__WhoHas *who = list.users[i] = mesh_arena_alloc(turn->arena, sizeof *who);
         client__who_has__init(who);
-        who->user = edge_event_bare(from->users[i]->user);
+        who->user = edge_client_event_bare(from->users[i]->user);
         who->name = from->users[i]->name;
         who->delivered = from->users[i]->delivered;
         who->read = from->users[i]->read;
@@ -158,7 +159,7 @@ static void put_chats(const mesh_turn *turn, edge_core *core, edge_session *s, u
 {
     Client__ChatList list = CLIENT__CHAT_LIST__INIT;
     list.n_chats = from->n_chats;
-    list.chats = edge_event_summaries(turn->arena, s, from->chats, from->n_chats);
+    list.chats = edge_client_event_summaries(turn->arena, s, from->chats, from->n_chats);
     list.has_more = from->has_more;
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_CHATS;
@@ -194,7 +195,7 @@ static const char *detail_of(const mesh_turn *turn, const Mesh__Fault *fault)
     }
     if (fault->code == FAULT_NO_SUCH_USER && fault->n_users == 1 && mesh_qid_valid(fault->users[0])) {
         char *text = mesh_arena_alloc(turn->arena, MESH_QID_MAX + 32);
-        (void)snprintf(text, MESH_QID_MAX + 32, "There is no such user: %s.", edge_event_bare(fault->users[0]));
+        (void)snprintf(text, MESH_QID_MAX + 32, "There is no such user: %s.", edge_client_event_bare(fault->users[0]));
         return text;
     }
     return "";
@@ -203,14 +204,14 @@ static const char *detail_of(const mesh_turn *turn, const Mesh__Fault *fault)
 static void put_fault(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Mesh__Fault *fault)
 {
     const char *detail = detail_of(turn, fault);
-    const char *day = edge_day_over(turn, core, s, fault);
+    const char *day = edge_daily_quota_over(turn, core, s, fault);
     mesh_fault code = mesh_fault_get(fault->code)->code;
     if (id == 0) {
         edge_session_unanswered(turn, core, s, id);
     } else if (day != NULL) {
         edge_session_refuse(turn, core, s, id, code, fault->after_ms, day);
     } else if (detail[0] != '\0' || fault->place > 0) {
-        edge_event_refuse(turn, core, s, id, code, detail, fault->place);
+        edge_client_event_refuse(turn, core, s, id, code, detail, fault->place);
     } else {
         edge_session_error_after(turn, core, s, id, (uint32_t)code, fault->after_ms);
     }
@@ -256,7 +257,7 @@ static void put_answer(const mesh_turn *turn, edge_core *core, edge_session *s, 
         put_card(turn, core, s, id, msg->card);
         break;
     case MESH__MSG__BODY_CARDS:
-        edge_uplink_cards_found(turn, core, s, id, msg->cards);
+        edge_handle_cards_found(turn, core, s, id, msg->cards);
         break;
     case MESH__MSG__BODY_SENT_MANY:
         edge_import_done(turn, core, s, id, msg->sent_many);
@@ -265,7 +266,7 @@ static void put_answer(const mesh_turn *turn, edge_core *core, edge_session *s, 
         put_erased(turn, core, s, id, msg->erase_told);
         break;
     case MESH__MSG__BODY_PUSH_TOLD:
-        edge_uplink_pushes_told(turn, core, s, id, msg->push_told);
+        edge_handle_pushes_told(turn, core, s, id, msg->push_told);
         break;
     case MESH__MSG__BODY_WHO_LIST:
         put_who(turn, core, s, id, msg->who_list);
@@ -299,16 +300,16 @@ static bool take_step(const mesh_turn *turn, edge_core *core, edge_session *s, u
     }
     switch (request->body_case) {
     case CLIENT__REQUEST__BODY_CARD:
-        edge_uplink_card_allowed(turn, core, s, id, request->card);
+        edge_handle_card_allowed(turn, core, s, id, request->card);
         break;
     case CLIENT__REQUEST__BODY_CARDS:
-        edge_uplink_cards_allowed(turn, core, s, id, request->cards);
+        edge_handle_cards_allowed(turn, core, s, id, request->cards);
         break;
     case CLIENT__REQUEST__BODY_USER_ERASE:
-        edge_uplink_user_revoked(turn, core, s, request->user_erase);
+        edge_api_users_revoked(turn, core, s, request->user_erase);
         break;
     default:
-        edge_media_ask_allowed(turn, core, s, id, request, answer);
+        edge_handle_media_allowed(turn, core, s, id, request, answer);
         break;
     }
     return true;
@@ -319,37 +320,37 @@ static void keep_back(const mesh_turn *turn, edge_core *core, edge_request *r)
 {
     edge_session *s = r->session;
     uint64_t id = r->client_id;
-    edge_requests_log(r, "not_sent", FAULT_UNAVAILABLE);
-    edge_requests_remove(core, r);
-    edge_requests_release(turn, core, s);
+    edge_pending_log(r, "not_sent", FAULT_UNAVAILABLE);
+    edge_pending_remove(core, r);
+    edge_pending_release(turn, core, s);
     edge_session_unanswered(turn, core, s, id);
 }
 
-void edge_answer_take(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__Msg *msg, size_t size)
+void edge_response_take(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__Msg *msg, size_t size)
 {
-    edge_request *r = edge_requests_find(core, msg->corr);
+    edge_request *r = edge_pending_find(core, msg->corr);
     if (r == NULL) {
-        mesh_stats_add(core->stats, EDGE_STAT_LATE, 1);
+        mesh_stats_add(core->stats, EDGE_METRIC_LATE, 1);
         return;
     }
     edge_session *s = r->session;
     bool fault = msg->body_case == MESH__MSG__BODY_FAULT;
-    bool attach = edge_requests_is_attach(r);
+    bool attach = edge_pending_is_attach(r);
     const bool was_unsent = r->unsent; /* this is about the message that it copies */
     if (r->peer != from || (!fault && msg->body_case != (was_unsent ? MESH__MSG__BODY_PAGE : r->answer)) ||
         (attach && !fault && msg->attached->session != s->id)) {
-        mesh_stats_add(core->stats, EDGE_STAT_MESH_MALFORMED, 1);
+        mesh_stats_add(core->stats, EDGE_METRIC_MESH_MALFORMED, 1);
         return;
     }
-    if (!fault && edge_requests_is_read(r->answer) && edge_sendq_size(&s->queue) > EDGE_SENDQ_MAX) {
-        edge_requests_postpone(core, r);
+    if (!fault && edge_pending_is_read(r->answer) && edge_sendq_size(&s->queue) > EDGE_SENDQ_MAX) {
+        edge_pending_postpone(core, r);
         return;
     }
-    if (was_unsent && edge_media_ask_copied(turn, core, r, msg)) {
+    if (was_unsent && edge_handle_media_copied(turn, core, r, msg)) {
         if (r->peer == MESH_NO_PEER) {
             keep_back(turn, core, r);
         } else {
-            edge_requests_release(turn, core, s);
+            edge_pending_release(turn, core, s);
         }
         return;
     }
@@ -364,26 +365,26 @@ void edge_answer_take(const mesh_turn *turn, edge_core *core, mesh_peer from, co
         free(s->name);
         s->name = r->name;
         r->name = NULL;
-        edge_admit_renamed(core, s);
+        edge_revocation_check_renamed(core, s);
     }
     if (!fault || (msg->fault->code != FAULT_BUSY && msg->fault->code != FAULT_UNAVAILABLE)) {
-        edge_requests_served(turn, core, r);
+        edge_pending_served(turn, core, r);
     }
-    edge_requests_log(r, mesh_msg_kind_name(msg), fault ? msg->fault->code : FAULT_NONE);
-    edge_requests_remove(core, r);
+    edge_pending_log(r, mesh_msg_kind_name(msg), fault ? msg->fault->code : FAULT_NONE);
+    edge_pending_remove(core, r);
     if (was_unsent) {
-        edge_requests_release(turn, core, s);
+        edge_pending_release(turn, core, s);
     }
     if (admits && (!fault || msg->fault->code == FAULT_UNAUTHORIZED)) {
         if (fault) {
             edge_attach_revoked(turn, core, s);
-        } else if (!edge_admit_add(turn, core, s, msg)) {
-            edge_call_admitted(turn, core, s);
+        } else if (!edge_revocation_check_add(turn, core, s, msg)) {
+            edge_api_request_admitted(turn, core, s);
         }
-    } else if (signs && edge_signin_answered(turn, core, s, msg)) {
+    } else if (signs && edge_login_answered(turn, core, s, msg)) {
         return;
     } else if (!attach) {
-        edge_account_settle(turn, core, s, msg, size);
+        edge_rate_user_settle(turn, core, s, msg, size);
         if (request.size > 0 && take_step(turn, core, s, id, mesh_buf_slice(&request), msg)) {
             /* the next step is under way, or the client has its answer */
         } else if (only_done) {
@@ -403,64 +404,64 @@ void edge_answer_take(const mesh_turn *turn, edge_core *core, mesh_peer from, co
     free(reason);
 }
 
-void edge_answer_expire(const mesh_turn *turn, edge_core *core)
+void edge_response_expire(const mesh_turn *turn, edge_core *core)
 {
     edge_request *r;
-    while ((r = edge_requests_expired(core, turn->now.mono)) != NULL) {
+    while ((r = edge_pending_expired(core, turn->now.mono)) != NULL) {
         edge_session *s = r->session;
         uint64_t id = r->client_id;
-        bool attach = edge_requests_is_attach(r);
-        edge_requests_log(r, "expired", FAULT_UNAVAILABLE);
-        edge_requests_remove(core, r);
+        bool attach = edge_pending_is_attach(r);
+        edge_pending_log(r, "expired", FAULT_UNAVAILABLE);
+        edge_pending_remove(core, r);
         if (attach) {
             edge_attach_failed(turn, core, s, FAULT_NONE);
         } else {
-            edge_requests_release(turn, core, s);
-            mesh_stats_add(core->stats, EDGE_STAT_EXPIRED, 1);
+            edge_pending_release(turn, core, s);
+            mesh_stats_add(core->stats, EDGE_METRIC_EXPIRED, 1);
             edge_session_unanswered(turn, core, s, id);
         }
     }
 }
 
-void edge_answer_lost(const mesh_turn *turn, edge_core *core, mesh_peer peer)
+void edge_response_lost(const mesh_turn *turn, edge_core *core, mesh_peer peer)
 {
     /* An error event may close its session, which removes further requests from the list that is walked here. So all
      * lost requests are removed first, and then answered. */
     struct lost {
         edge_session *session;
         uint64_t id;
-    } *lost = mesh_alloc((size_t)mesh_stats_get(core->stats, EDGE_STAT_WAITING) * sizeof *lost + 1);
+    } *lost = mesh_alloc((size_t)mesh_stats_get(core->stats, EDGE_METRIC_WAITING) * sizeof *lost + 1);
     size_t n = 0;
     for (edge_request *r = TAILQ_FIRST(&core->waiting), *next; r != NULL; r = next) {
         next = TAILQ_NEXT(r, age);
         if (r->peer == peer) {
             lost[n++] = (struct lost){ r->session, r->client_id };
-            edge_requests_log(r, "lost", FAULT_UNAVAILABLE);
-            edge_requests_remove(core, r);
+            edge_pending_log(r, "lost", FAULT_UNAVAILABLE);
+            edge_pending_remove(core, r);
         }
     }
-    mesh_stats_add(core->stats, EDGE_STAT_LOST, n);
+    mesh_stats_add(core->stats, EDGE_METRIC_LOST, n);
     for (size_t i = 0; i < n; i++) {
-        edge_requests_release(turn, core, lost[i].session);
+        edge_pending_release(turn, core, lost[i].session);
         edge_session_unanswered(turn, core, lost[i].session, lost[i].id);
     }
     free(lost);
 }
 
-void edge_answer_marked(edge_core *core, const edge_media_named *named, mesh_time now, mesh_out *out)
+void edge_response_marked(edge_core *core, const edge_media_named *named, mesh_time now, mesh_out *out)
 {
     const mesh_turn turn = { now, out, core->arena };
-    edge_request *r = edge_requests_find(core, named->corr);
+    edge_request *r = edge_pending_find(core, named->corr);
     if (r != NULL && r->named > 0 && --r->named == 0) { /* else it has ended, or more has to come */
         mesh_arena_reset(core->arena);
-        edge_requests_release(&turn, core, r->session);
+        edge_pending_release(&turn, core, r->session);
     }
 }
 
-void edge_answer_not_marked(edge_core *core, const edge_media_named *named, mesh_time now, mesh_out *out)
+void edge_response_not_marked(edge_core *core, const edge_media_named *named, mesh_time now, mesh_out *out)
 {
     const mesh_turn turn = { now, out, core->arena };
-    edge_request *r = edge_requests_find(core, named->corr);
+    edge_request *r = edge_pending_find(core, named->corr);
     if (r != NULL && r->unsent) {
         mesh_arena_reset(core->arena);
         keep_back(&turn, core, r);

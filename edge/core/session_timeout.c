@@ -1,13 +1,13 @@
-/* What is due: edge/core.c calls it each turn, and it closes sessions, asks them to reconnect or has edge/attach.c
- * attach them again. The times checked here are those that edge/session.c schedules. */
-#include "edge/due.h"
+/* What is due: edge/core/core.c calls it each turn, and it closes sessions, asks them to reconnect or has
+ * edge/inbox/attach.c attach them again. The times checked here are those that edge/session/session.c schedules. */
+#include "edge/core/session_timeout.h"
 
-#include "edge/attach.h"
-#include "edge/auth_gate.h"
-#include "edge/poll.h"
-#include "edge/stat.h"
-#include "edge/state.h"
-#include "edge/uplink_user.h"
+#include "edge/api/api_users.h"
+#include "edge/common/metrics.h"
+#include "edge/core/long_poll.h"
+#include "edge/inbox/attach.h"
+#include "edge/session/auth_gate.h"
+#include "edge/session/core_state.h"
 #include "mesh/fault.h"
 #include "mesh/num.h"
 
@@ -31,7 +31,7 @@ static void check_open(const mesh_turn *turn, edge_core *core, edge_session *s)
         edge_session_error(turn, core, s, 0, FAULT_TOKEN_EXPIRED, NULL);
         edge_session_close(turn, core, s, EDGE_CLOSE_TOKEN_EXPIRED);
     } else if (s->web != NULL && turn->now.mono >= s->web->until) {
-        edge_poll_due(turn, core, s);
+        edge_long_poll_due(turn, core, s);
     } else if (s->web == NULL && turn->now.mono >= s->client_seen_at + edge_session_silence(core)) {
         edge_session_close(turn, core, s, EDGE_CLOSE_SILENT);
     } else if (s->web == NULL && turn->now.mono >= mesh_later(s->ask_at, s->client_seen_at + core->heartbeat_ms)) {
@@ -49,7 +49,7 @@ static void check_open(const mesh_turn *turn, edge_core *core, edge_session *s)
     } else if (s->attach_state == EDGE_ATTACH_WAIT && turn->now.mono >= s->attach_at) {
         edge_attach_again(core, s);
     } else if (s->attach_state == EDGE_ATTACH_DONE && turn->now.mono >= s->router_seen_at + EDGE_UNHEARD_MS) {
-        mesh_stats_add(core->stats, EDGE_STAT_UNHEARD, 1);
+        mesh_stats_add(core->stats, EDGE_METRIC_UNHEARD, 1);
         edge_attach_again(core, s);
     }
 }
@@ -78,7 +78,7 @@ static void check(const mesh_turn *turn, edge_core *core, edge_session *s)
             edge_session_error(turn, core, s, 0, FAULT_UNAVAILABLE, NULL);
             edge_session_close(turn, core, s, EDGE_CLOSE_SILENT);
         } else if (s->web->erase != NULL && turn->now.mono >= s->web->erase_at) {
-            edge_uplink_user_due(turn, core, s);
+            edge_api_users_due(turn, core, s);
         }
         break;
     default:
@@ -87,10 +87,10 @@ static void check(const mesh_turn *turn, edge_core *core, edge_session *s)
     }
 }
 
-void edge_due_turn(const mesh_turn *turn, edge_core *core)
+void edge_session_timeout_turn(const mesh_turn *turn, edge_core *core)
 {
     edge_session *s;
-    while ((s = edge_wheel_first(&core->wheel, turn->now.mono)) != NULL) {
+    while ((s = edge_timer_wheel_first(&core->wheel, turn->now.mono)) != NULL) {
         check(turn, core, s);
         edge_session_schedule(core, s);
     }

@@ -1,12 +1,13 @@
-/* Server-sent events: edge/poll.c asks here what the request says, and edge/call.c has the answer put into its form. */
-#include "edge/events.h"
+/* Server-sent events: edge/core/long_poll.c asks here what the request says, and edge/core/api_request.c has the answer
+ * put into its form. */
+#include "edge/core/sse.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "edge/codec.h"
-#include "edge/json.h"
+#include "edge/codec/codec.h"
+#include "edge/codec/json.h"
 #include "mesh/fault.h"
 
 typedef struct event_id {
@@ -17,8 +18,8 @@ typedef struct event_id {
 
 static bool read_id(mesh_slice text, event_id *id)
 {
-    char copy[EDGE_EVENTS_ID_MAX + 1];
-    if (text.size == 0 || text.size > EDGE_EVENTS_ID_MAX) {
+    char copy[EDGE_SSE_ID_MAX + 1];
+    if (text.size == 0 || text.size > EDGE_SSE_ID_MAX) {
         return false;
     }
     memcpy(copy, text.data, text.size);
@@ -30,7 +31,7 @@ static bool read_id(mesh_slice text, event_id *id)
            id->cursor.inbox_seq <= EDGE_JSON_INT_MAX && id->cursor.state_seq <= EDGE_JSON_INT_MAX;
 }
 
-void edge_events_put_hello(const mesh_turn *turn, const edge_call *call, mesh_buf *out)
+void edge_sse_put_hello(const mesh_turn *turn, const edge_api_request *call, mesh_buf *out)
 {
     static char *features[] = { (char *)"edits" };
     static const char name[] = "hello";
@@ -54,7 +55,7 @@ void edge_events_put_hello(const mesh_turn *turn, const edge_call *call, mesh_bu
     edge_codec_put_request(EDGE_JSON, request, out);
 }
 
-void edge_events_wrap(const edge_session *s, edge_reply *reply)
+void edge_sse_wrap(const edge_session *s, edge_reply *reply)
 {
     const edge_had *had = &s->web->had[s->web->answers & 1];
     mesh_buf out = { 0 };
@@ -73,7 +74,7 @@ void edge_events_wrap(const edge_session *s, edge_reply *reply)
         }
         if (reply->status == 200) {
             mesh_buf_printf(&out, "retry: %d\nid: %" PRIu64 ".%" PRIu64 ".%" PRIu64 ".%016" PRIx64 ".%" PRIu64 "\n\n",
-                            EDGE_EVENTS_RETRY_MS, had->era, had->inbox_seq, had->state_seq, s->id, s->web->answers);
+                            EDGE_SSE_RETRY_MS, had->era, had->inbox_seq, had->state_seq, s->id, s->web->answers);
         }
     }
     mesh_buf_fini(&reply->body);

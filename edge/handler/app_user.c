@@ -1,7 +1,8 @@
-/* Decides which credentials may act as the user of an API key, for edge/hello.c, edge/signin.c and edge/reload.c. */
-#include "edge/app_user.h"
+/* Decides which credentials may act as the user of an API key, for edge/handler/hello.c, edge/api/login.c and
+ * edge/reload.c. */
+#include "edge/handler/app_user.h"
 
-#include "edge/state.h"
+#include "edge/session/core_state.h"
 
 static bool is_claim_required(const edge_core *core)
 {
@@ -13,7 +14,7 @@ bool edge_app_user_needs_claim(const edge_core *core, const char *user)
     return edge_api_keys_reserve_user(&core->api_keys, user) && is_claim_required(core);
 }
 
-bool edge_app_user_allows(const edge_core *core, const char *user, const edge_token_claims *claims)
+bool edge_app_user_allows(const edge_core *core, const char *user, const edge_jwt_claims *claims)
 {
     if (edge_app_user_needs_claim(core, user)) {
         return claims->app;

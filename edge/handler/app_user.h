@@ -1,4 +1,4 @@
-/* edge/app_user.h: keeps ordinary users from acting as the user of an API key.
+/* edge/handler/app_user.h: keeps ordinary users from acting as the user of an API key.
  *
  * That user (`app` by default) owns every chat that the backend creates, and people often choose their own IDs. Tokens
  * of an identity provider never act as it. With edge.token_require_app_claim, only tokens and one-time codes with the
@@ -6,14 +6,14 @@
 #ifndef EDGE_APP_USER_H
 #define EDGE_APP_USER_H
 
-#include "edge/api_keys.h"
-#include "edge/core.h"
-#include "edge/token.h"
+#include "edge/auth/api_keys.h"
+#include "edge/auth/jwt.h"
+#include "edge/core/core.h"
 
 /* Whether only credentials with the claim app may act as `user`, a qualified ID. */
 bool edge_app_user_needs_claim(const edge_core *core, const char *user);
 /* Whether a verified token or one-time code with these claims may act as `user`. */
-bool edge_app_user_allows(const edge_core *core, const char *user, const edge_token_claims *claims);
+bool edge_app_user_allows(const edge_core *core, const char *user, const edge_jwt_claims *claims);
 /* Call this before `next` replaces the API keys. It expires the sessions of users that `next` reserves for the first
  * time, so that their tokens are verified again. */
 void edge_app_user_expire_sessions(edge_core *core, const edge_api_keys *next);

@@ -1,17 +1,18 @@
-/* Names edges to clients: edge/call.c and edge/dispatch.c bring the question, edge/core.c what routers say. */
-#include "edge/connect.h"
+/* Names edges to clients: edge/core/api_request.c and edge/core/dispatch.c bring the question, edge/core/core.c what
+ * routers say. */
+#include "edge/handler/discovery.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/state.h"
+#include "edge/session/core_state.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 #include "mesh/num.h"
 
 #define FULL 1000 /* thousandths */
 
-void edge_connect_init(edge_core *core, mesh_time now)
+void edge_discovery_init(edge_core *core, mesh_time now)
 {
     size_t n = mesh_conf_nodes(core->conf);
     core->others.tell_at = now.mono;
@@ -22,7 +23,7 @@ void edge_connect_init(edge_core *core, mesh_time now)
     }
 }
 
-void edge_connect_fini(edge_core *core)
+void edge_discovery_fini(edge_core *core)
 {
     free(core->others.by_peer);
 }
@@ -37,7 +38,7 @@ static edge_other self_of(const edge_core *core, mesh_time now)
 
 /* ---- routers ---- */
 
-void edge_connect_soon(edge_core *core, mesh_time now)
+void edge_discovery_soon(edge_core *core, mesh_time now)
 {
     core->others.tell_at = now.mono;
 }
@@ -62,19 +63,19 @@ static void tell(const mesh_turn *turn, edge_core *core)
     }
 }
 
-mesh_ms edge_connect_turn(const mesh_turn *turn, edge_core *core)
+mesh_ms edge_discovery_turn(const mesh_turn *turn, edge_core *core)
 {
     if (core->others.by_peer == NULL) {
         return MESH_NEVER;
     }
     if (turn->now.mono >= core->others.tell_at) {
         tell(turn, core);
-        core->others.tell_at = turn->now.mono + EDGE_CONNECT_MS;
+        core->others.tell_at = turn->now.mono + EDGE_DISCOVERY_MS;
     }
     return core->others.tell_at;
 }
 
-void edge_connect_take(const mesh_turn *turn, edge_core *core, const Mesh__EdgeStates *states)
+void edge_discovery_take(const mesh_turn *turn, edge_core *core, const Mesh__EdgeStates *states)
 {
     for (size_t i = 0; i < states->n_edges && core->others.by_peer != NULL; i++) {
         const Mesh__EdgeState *state = states->edges[i];
@@ -106,9 +107,9 @@ static size_t choose(edge_core *core, mesh_time now, const char *region, choice 
     for (size_t i = 0; i < mesh_conf_nodes(core->conf) && core->others.by_peer != NULL; i++) {
         const mesh_node_conf *node = mesh_conf_node(core->conf, (mesh_peer)i);
         edge_other other = i == core->self ? self_of(core, now) : core->others.by_peer[i];
-        bool known = other.heard_at != 0 && now.mono - other.heard_at < EDGE_CONNECT_OLD_MS;
+        bool known = other.heard_at != 0 && now.mono - other.heard_at < EDGE_DISCOVERY_OLD_MS;
         if (node->url[0] != '\0' && known && !other.closed) {
-            uint64_t rank = other.used + mesh_rand_below(&core->rand, EDGE_CONNECT_NEAR);
+            uint64_t rank = other.used + mesh_rand_below(&core->rand, EDGE_DISCOVERY_NEAR);
             rank += strcmp(node->region, region) == 0 ? 0 : 2 * FULL;
             to[n++] = (choice){ node, rank };
         }
@@ -116,11 +117,11 @@ static size_t choose(edge_core *core, mesh_time now, const char *region, choice 
     if (n > 1) {
         qsort(to, n, sizeof *to, compare);
     }
-    return mesh_min(n, EDGE_CONNECT_MAX);
+    return mesh_min(n, EDGE_DISCOVERY_MAX);
 }
 
-void edge_connect_ask(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                      const Client__Connect *request)
+void edge_discovery_ask(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+                        const Client__Connect *request)
 {
     static char asked[] = "/";
     if (strlen(request->region) > MESH_NODE_NAME_MAX) {
@@ -130,8 +131,8 @@ void edge_connect_ask(const mesh_turn *turn, edge_core *core, edge_session *s, u
     choice choices[MESH_NODES_MAX];
     const char *own = mesh_conf_node(core->conf, core->self)->region;
     size_t n = choose(core, turn->now, request->region[0] != '\0' ? request->region : own, choices);
-    Client__Edge list[EDGE_CONNECT_MAX];
-    Client__Edge *edges[EDGE_CONNECT_MAX];
+    Client__Edge list[EDGE_DISCOVERY_MAX];
+    Client__Edge *edges[EDGE_DISCOVERY_MAX];
     for (size_t i = 0; i < mesh_max(n, 1); i++) {
         client__edge__init(&list[i]);
         list[i].url = n > 0 ? (char *)(uintptr_t)choices[i].node->url : asked;

@@ -1,18 +1,18 @@
-/* edge/connect.h: which edges clients may use: GET /v1/connect, or the request `connect`.
+/* edge/handler/discovery.h: which edges clients may use: GET /v1/connect, or the request `connect`.
  *
  * The config names each edge's public URL and region. How full the others are, an edge learns from the routers: each
- * edge tells all of them every EDGE_CONNECT_MS how full it is, and asks one of them for what the others have said. That
- * an edge comes, drains or is gone, routers tell by themselves (router/edges.h). Without a URL in the config nothing of
- * this is sent. */
-#ifndef EDGE_CONNECT_H
-#define EDGE_CONNECT_H
+ * edge tells all of them every EDGE_DISCOVERY_MS how full it is, and asks one of them for what the others have said.
+ * That an edge comes, drains or is gone, routers tell by themselves (router/edge_load.h). Without a URL in the config
+ * nothing of this is sent. */
+#ifndef EDGE_DISCOVERY_H
+#define EDGE_DISCOVERY_H
 
-#include "edge/session.h"
+#include "edge/session/session.h"
 
-#define EDGE_CONNECT_MS 5000
-#define EDGE_CONNECT_OLD_MS 20000 /* nothing was heard of an edge for so long: it is not named */
-#define EDGE_CONNECT_MAX 8        /* edges in an answer */
-#define EDGE_CONNECT_NEAR                                                                                              \
+#define EDGE_DISCOVERY_MS 5000
+#define EDGE_DISCOVERY_OLD_MS 20000 /* nothing was heard of an edge for so long: it is not named */
+#define EDGE_DISCOVERY_MAX 8        /* edges in an answer */
+#define EDGE_DISCOVERY_NEAR                                                                                            \
     100 /* thousandths: among edges that differ by less, chance decides, so that not all go to one */
 
 typedef struct edge_other { /* an edge, as a router has described it */
@@ -26,13 +26,13 @@ typedef struct edge_others { /* the core's */
     mesh_ms tell_at;
 } edge_others;
 
-void edge_connect_init(edge_core *core, mesh_time now);
-void edge_connect_fini(edge_core *core);
+void edge_discovery_init(edge_core *core, mesh_time now);
+void edge_discovery_fini(edge_core *core);
 /* Answer s. It may be a stranger. */
-void edge_connect_ask(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                      const Client__Connect *request);
-void edge_connect_take(const mesh_turn *turn, edge_core *core, const Mesh__EdgeStates *states);
-void edge_connect_soon(edge_core *core, mesh_time now); /* a router has come, or this edge drains: tell it now */
-mesh_ms edge_connect_turn(const mesh_turn *turn, edge_core *core); /* returns when to come again */
+void edge_discovery_ask(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+                        const Client__Connect *request);
+void edge_discovery_take(const mesh_turn *turn, edge_core *core, const Mesh__EdgeStates *states);
+void edge_discovery_soon(edge_core *core, mesh_time now); /* a router has come, or this edge drains: tell it now */
+mesh_ms edge_discovery_turn(const mesh_turn *turn, edge_core *core); /* returns when to come again */
 
 #endif

@@ -1,31 +1,32 @@
-/* Requests that make and change chats: edge/dispatch.c brings them, and they go the way of all others in edge/uplink.c.
+/* Requests that make and change chats: edge/core/dispatch.c brings them, and they go the way of all others in
+ * edge/handler/handle_message.c.
  */
-#include "edge/uplink_chat.h"
+#include "edge/handler/handle_chat.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/ask.h"
-#include "edge/before.h"
-#include "edge/day.h"
-#include "edge/media_ask.h"
-#include "edge/requests.h"
-#include "edge/state.h"
-#include "mesh/content.h"
+#include "edge/handler/handle_media.h"
+#include "edge/handler/moderation.h"
+#include "edge/limit/daily_quota.h"
+#include "edge/session/core_state.h"
+#include "edge/upstream/pending.h"
+#include "edge/upstream/upstream.h"
 #include "mesh/fault.h"
 #include "mesh/id.h"
+#include "mesh/msg/content_check.h"
 
 static int by_id(const void *a, const void *b)
 {
     return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
-bool edge_uplink_qualify_all(const mesh_turn *turn, const edge_session *s, char *const *ids, size_t n,
+bool edge_handle_qualify_all(const mesh_turn *turn, const edge_session *s, char *const *ids, size_t n,
                              const char *without, char ***out, size_t *n_out)
 {
     char **qids = mesh_arena_alloc(turn->arena, n * sizeof *qids + 1);
     for (size_t i = 0; i < n; i++) {
-        qids[i] = edge_ask_qualify(turn, s, ids[i]);
+        qids[i] = edge_upstream_qualify(turn, s, ids[i]);
         if (qids[i] == NULL) {
             return false;
         }
@@ -59,7 +60,7 @@ static const char *wrong_create(const Client__ChatCreate *create)
     return NULL;
 }
 
-void edge_uplink_chat_create(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_chat_create(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                              const Client__ChatCreate *create)
 {
     const char *wrong = wrong_create(create);
@@ -69,12 +70,12 @@ void edge_uplink_chat_create(const mesh_turn *turn, edge_core *core, edge_sessio
     }
     bool direct = create->kind == CLIENT__CHAT_KIND__CHAT_KIND_DIRECT;
     Mesh__ChatCreate to = MESH__CHAT_CREATE__INIT;
-    if (wrong == NULL && !edge_uplink_qualify_all(turn, s, create->members, create->n_members, direct ? NULL : s->user,
+    if (wrong == NULL && !edge_handle_qualify_all(turn, s, create->members, create->n_members, direct ? NULL : s->user,
                                                   &to.members, &to.n_members)) {
         wrong = "members: must be ids";
     }
     if (wrong != NULL) {
-        edge_ask_invalid(turn, core, s, id, wrong);
+        edge_upstream_invalid(turn, core, s, id, wrong);
         return;
     }
     mesh_qid chat;
@@ -93,16 +94,17 @@ void edge_uplink_chat_create(const mesh_turn *turn, edge_core *core, edge_sessio
         to.user_name = s->name;
     }
     MESH_MSG(msg, CHAT_CREATE, chat_create, &to);
-    edge_day_begin(turn, core, s, true, to.n_members > 0 && !direct, &msg);
-    edge_before_ask(turn, core, s, id, &msg);
+    edge_daily_quota_begin(turn, core, s, true, to.n_members > 0 && !direct, &msg);
+    edge_moderation_ask(turn, core, s, id, &msg);
 }
 
-edge_request *edge_uplink_chat_edit(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+edge_request *edge_handle_chat_edit(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                                     const char *chat, char *client_msg_id, Mesh__ChatEdit *to)
 {
-    to->chat = edge_ask_qualify(turn, s, chat);
+    to->chat = edge_upstream_qualify(turn, s, chat);
     if (to->chat == NULL || !mesh_id_valid(client_msg_id)) {
-        edge_ask_invalid(turn, core, s, id, to->chat == NULL ? "chat: must be an id" : "client_msg_id: must be an id");
+        edge_upstream_invalid(turn, core, s, id,
+                              to->chat == NULL ? "chat: must be an id" : "client_msg_id: must be an id");
         return NULL;
     }
     to->user = s->user;
@@ -111,15 +113,15 @@ edge_request *edge_uplink_chat_edit(const mesh_turn *turn, edge_core *core, edge
         to->user_name = s->name;
     }
     MESH_MSG(msg, CHAT_EDIT, chat_edit, to);
-    edge_day_begin(turn, core, s, false, to->op == MESH__EDIT_OP__EDIT_ADD, &msg);
+    edge_daily_quota_begin(turn, core, s, false, to->op == MESH__EDIT_OP__EDIT_ADD, &msg);
     if (to->op >= MESH__EDIT_OP__EDIT_ROLE) {
         msg.body_case = MESH__MSG__BODY_CHAT_EDIT_MORE;
     }
     if (to->op == MESH__EDIT_OP__EDIT_RENAME || to->op == MESH__EDIT_OP__EDIT_PICTURE) {
-        edge_before_ask(turn, core, s, id, &msg);
+        edge_moderation_ask(turn, core, s, id, &msg);
         return NULL;
     }
-    return edge_ask(turn, core, s, id, &msg, to->chat, MESH__MSG__BODY_SENT);
+    return edge_upstream(turn, core, s, id, &msg, to->chat, MESH__MSG__BODY_SENT);
 }
 
 /* False: answered with an error. */
@@ -130,8 +132,8 @@ static bool edit_members(const mesh_turn *turn, edge_core *core, edge_session *s
         edge_session_error(turn, core, s, id, FAULT_TOO_MANY_MEMBERS, NULL);
         return false;
     }
-    if (n == 0 || !edge_uplink_qualify_all(turn, s, ids, n, NULL, &to->members, &to->n_members)) {
-        edge_ask_invalid(turn, core, s, id, n == 0 ? "members: at least one" : "members: must be ids");
+    if (n == 0 || !edge_handle_qualify_all(turn, s, ids, n, NULL, &to->members, &to->n_members)) {
+        edge_upstream_invalid(turn, core, s, id, n == 0 ? "members: at least one" : "members: must be ids");
         return false;
     }
     return true;
@@ -144,9 +146,9 @@ static const char *wrong_picture(const mesh_turn *turn, const edge_core *core, c
     if (update->name[0] != '\0' || (update->picture != NULL && update->no_picture)) {
         return "name, picture, no_picture: exactly one must be set";
     }
-    const char *chat = edge_ask_qualify(turn, s, update->chat);
+    const char *chat = edge_upstream_qualify(turn, s, update->chat);
     if (update->no_picture || chat == NULL) {
-        return NULL; /* edge_uplink_chat_edit refuses the chat */
+        return NULL; /* edge_handle_chat_edit refuses the chat */
     }
     const Client__Attachment *file = update->picture;
     if (strncmp(file->content_type, "image/", 6) != 0) {
@@ -156,7 +158,7 @@ static const char *wrong_picture(const mesh_turn *turn, const edge_core *core, c
     names.n_attachments = 1;
     names.attachments = (Client__Attachment **)(uintptr_t)&update->picture;
     const char *wrong = mesh_content_wrong_file(file->ref, file->name, file->content_type);
-    return wrong != NULL ? wrong : edge_media_ask_wrong(turn, core, s->user, chat, &names);
+    return wrong != NULL ? wrong : edge_handle_media_wrong(turn, core, s->user, chat, &names);
 }
 
 static void update_picture(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
@@ -164,7 +166,7 @@ static void update_picture(const mesh_turn *turn, edge_core *core, edge_session 
 {
     const char *wrong = wrong_picture(turn, core, s, update);
     if (wrong != NULL) {
-        edge_ask_invalid(turn, core, s, id, wrong);
+        edge_upstream_invalid(turn, core, s, id, wrong);
         return;
     }
     Mesh__ChatEdit to = MESH__CHAT_EDIT__INIT;
@@ -179,10 +181,10 @@ static void update_picture(const mesh_turn *turn, edge_core *core, edge_session 
         file.height = update->picture->height;
         to.picture = &file;
     }
-    edge_uplink_chat_edit(turn, core, s, id, update->chat, update->client_msg_id, &to);
+    edge_handle_chat_edit(turn, core, s, id, update->chat, update->client_msg_id, &to);
 }
 
-void edge_uplink_chat_update(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_chat_update(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                              const Client__ChatUpdate *update)
 {
     if (update->picture != NULL || update->no_picture) {
@@ -190,39 +192,39 @@ void edge_uplink_chat_update(const mesh_turn *turn, edge_core *core, edge_sessio
         return;
     }
     if (!mesh_content_name(update->name, MESH_CHAT_NAME_MAX)) {
-        edge_ask_invalid(turn, core, s, id, "name: 1 to 128 characters without control characters");
+        edge_upstream_invalid(turn, core, s, id, "name: 1 to 128 characters without control characters");
         return;
     }
     Mesh__ChatEdit to = MESH__CHAT_EDIT__INIT;
     to.op = MESH__EDIT_OP__EDIT_RENAME;
     to.name = update->name;
-    edge_uplink_chat_edit(turn, core, s, id, update->chat, update->client_msg_id, &to);
+    edge_handle_chat_edit(turn, core, s, id, update->chat, update->client_msg_id, &to);
 }
 
-void edge_uplink_chat_add(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_chat_add(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                           const Client__ChatAdd *add)
 {
     Mesh__ChatEdit to = MESH__CHAT_EDIT__INIT;
     to.op = MESH__EDIT_OP__EDIT_ADD;
     if (edit_members(turn, core, s, id, add->members, add->n_members, &to)) {
-        edge_uplink_chat_edit(turn, core, s, id, add->chat, add->client_msg_id, &to);
+        edge_handle_chat_edit(turn, core, s, id, add->chat, add->client_msg_id, &to);
     }
 }
 
-void edge_uplink_chat_remove(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_chat_remove(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                              const Client__ChatRemove *remove)
 {
     Mesh__ChatEdit to = MESH__CHAT_EDIT__INIT;
     to.op = MESH__EDIT_OP__EDIT_REMOVE;
     if (edit_members(turn, core, s, id, remove->members, remove->n_members, &to)) {
-        edge_uplink_chat_edit(turn, core, s, id, remove->chat, remove->client_msg_id, &to);
+        edge_handle_chat_edit(turn, core, s, id, remove->chat, remove->client_msg_id, &to);
     }
 }
 
-void edge_uplink_chat_leave(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_chat_leave(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                             const Client__ChatLeave *leave)
 {
     Mesh__ChatEdit to = MESH__CHAT_EDIT__INIT;
     to.op = MESH__EDIT_OP__EDIT_LEAVE;
-    edge_uplink_chat_edit(turn, core, s, id, leave->chat, leave->client_msg_id, &to);
+    edge_handle_chat_edit(turn, core, s, id, leave->chat, leave->client_msg_id, &to);
 }

@@ -1,14 +1,14 @@
-/* Requests about who may know whether the user is there: edge/dispatch.c brings them, and they go the way of all others
- * in edge/uplink.c. All that change something become a StateSet to the user's store. */
-#include "edge/uplink_presence.h"
+/* Requests about who may know whether the user is there: edge/core/dispatch.c brings them, and they go the way of all
+ * others in edge/handler/handle_message.c. All that change something become a StateSet to the user's store. */
+#include "edge/handler/handle_contacts.h"
 
 #include <assert.h>
 #include <string.h>
 
-#include "edge/ask.h"
-#include "edge/uplink_chat.h"
-#include "edge/uplink_state.h"
-#include "mesh/content.h"
+#include "edge/handler/handle_chat.h"
+#include "edge/handler/handle_state.h"
+#include "edge/upstream/upstream.h"
+#include "mesh/msg/content_check.h"
 
 static_assert((int)CLIENT__CIRCLE__CIRCLE_NOBODY == (int)MESH__CIRCLE__CIRCLE_NOBODY, "circles differ");
 static_assert((int)CLIENT__STATUS_SHOW__STATUS_SHOW_INVISIBLE == (int)MESH__STATUS_SHOW__STATUS_INVISIBLE,
@@ -21,7 +21,7 @@ static void set_contact(const mesh_turn *turn, edge_core *core, edge_session *s,
 {
     Mesh__StateSet to = MESH__STATE_SET__INIT;
     to.op = MESH__STATE_OP__STATE_CONTACT;
-    to.person = edge_ask_qualify(turn, s, user);
+    to.person = edge_upstream_qualify(turn, s, user);
     to.name = name;
     to.number = on;
     const char *wrong = NULL;
@@ -33,31 +33,31 @@ static void set_contact(const mesh_turn *turn, edge_core *core, edge_session *s,
         wrong = "name: at most 64 characters without control characters";
     }
     if (wrong != NULL) {
-        edge_ask_invalid(turn, core, s, id, wrong);
+        edge_upstream_invalid(turn, core, s, id, wrong);
         return;
     }
-    edge_uplink_state_set(turn, core, s, id, &to);
+    edge_handle_state_set(turn, core, s, id, &to);
 }
 
-void edge_uplink_contact_add(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_contact_add(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                              const Client__ContactAdd *add)
 {
     set_contact(turn, core, s, id, add->user, add->name, true);
 }
 
-void edge_uplink_contact_remove(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_contact_remove(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                                 const Client__ContactRemove *remove)
 {
     static char none[] = "";
     set_contact(turn, core, s, id, remove->user, none, false);
 }
 
-void edge_uplink_contacts(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_contacts(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                           const Client__Contacts *contacts)
 {
-    char *after = contacts->after[0] == '\0' ? contacts->after : edge_ask_qualify(turn, s, contacts->after);
+    char *after = contacts->after[0] == '\0' ? contacts->after : edge_upstream_qualify(turn, s, contacts->after);
     if (after == NULL || contacts->limit > EDGE_PAGE_MAX) {
-        edge_ask_invalid(turn, core, s, id, after == NULL ? "after: must be an id" : "limit: at most 200");
+        edge_upstream_invalid(turn, core, s, id, after == NULL ? "after: must be an id" : "limit: at most 200");
         return;
     }
     Mesh__Contacts to = MESH__CONTACTS__INIT;
@@ -65,7 +65,7 @@ void edge_uplink_contacts(const mesh_turn *turn, edge_core *core, edge_session *
     to.after = after;
     to.limit = contacts->limit == 0 ? EDGE_PAGE_MAX : contacts->limit;
     MESH_MSG(msg, CONTACTS, contacts, &to);
-    edge_ask(turn, core, s, id, &msg, s->user, MESH__MSG__BODY_CONTACT_LIST);
+    edge_upstream(turn, core, s, id, &msg, s->user, MESH__MSG__BODY_CONTACT_LIST);
 }
 
 /* ---- who may know ---- */
@@ -78,13 +78,13 @@ static const char *take_circle(const mesh_turn *turn, const edge_session *s, con
         return NULL;
     }
     to->to = (Mesh__Circle)from->to;
-    if (!edge_uplink_qualify_all(turn, s, from->except, from->n_except, NULL, &to->except, &to->n_except)) {
+    if (!edge_handle_qualify_all(turn, s, from->except, from->n_except, NULL, &to->except, &to->n_except)) {
         return "except: must be ids";
     }
     return to->n_except > MESH_EXCEPT_MAX ? "except: at most 100" : NULL;
 }
 
-void edge_uplink_audience(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_audience(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                           const Client__Audience *audience)
 {
     Mesh__Shown online, last_seen;
@@ -93,25 +93,25 @@ void edge_uplink_audience(const mesh_turn *turn, edge_core *core, edge_session *
     const char *wrong = take_circle(turn, s, audience->online, &online);
     wrong = wrong == NULL ? take_circle(turn, s, audience->last_seen, &last_seen) : wrong;
     if (wrong != NULL) {
-        edge_ask_invalid(turn, core, s, id, wrong);
+        edge_upstream_invalid(turn, core, s, id, wrong);
         return;
     }
     all.online = &online;
     all.last_seen = &last_seen;
     to.op = MESH__STATE_OP__STATE_AUDIENCE;
     to.audience = &all;
-    edge_uplink_state_set(turn, core, s, id, &to);
+    edge_handle_state_set(turn, core, s, id, &to);
 }
 
 /* ---- status ---- */
 
-void edge_uplink_status(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_status(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                         const Client__Status *status)
 {
     Mesh__Status is = MESH__STATUS__INIT;
     Mesh__StateSet to = MESH__STATE_SET__INIT;
     if (status->text[0] != '\0' && !mesh_content_name(status->text, MESH_STATUS_MAX)) {
-        edge_ask_invalid(turn, core, s, id, "text: at most 100 characters without control characters");
+        edge_upstream_invalid(turn, core, s, id, "text: at most 100 characters without control characters");
         return;
     }
     is.show = (Mesh__StatusShow)status->show;
@@ -119,5 +119,5 @@ void edge_uplink_status(const mesh_turn *turn, edge_core *core, edge_session *s,
     is.until_ms = status->until_ms;
     to.op = MESH__STATE_OP__STATE_STATUS;
     to.status = &is;
-    edge_uplink_state_set(turn, core, s, id, &to);
+    edge_handle_state_set(turn, core, s, id, &to);
 }

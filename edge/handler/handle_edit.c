@@ -1,16 +1,16 @@
-/* Requests that change messages, roles and rules: edge/dispatch.c brings them, and they go the way of all others in
- * edge/uplink.c. */
-#include "edge/uplink_change.h"
+/* Requests that change messages, roles and rules: edge/core/dispatch.c brings them, and they go the way of all others
+ * in edge/handler/handle_message.c. */
+#include "edge/handler/handle_edit.h"
 
 #include <string.h>
 
-#include "edge/ask.h"
-#include "edge/before.h"
-#include "edge/state.h"
-#include "edge/uplink_chat.h"
-#include "mesh/content.h"
+#include "edge/handler/handle_chat.h"
+#include "edge/handler/moderation.h"
+#include "edge/session/core_state.h"
+#include "edge/upstream/upstream.h"
 #include "mesh/fault.h"
 #include "mesh/id.h"
+#include "mesh/msg/content_check.h"
 
 static const char wrong_mentions[] = "mentions: at most 50 ids";
 
@@ -20,13 +20,13 @@ static const char wrong_mentions[] = "mentions: at most 50 ids";
 static void change(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const char *chat,
                    char *client_msg_id, Mesh__Change *to)
 {
-    to->chat = edge_ask_qualify(turn, s, chat);
+    to->chat = edge_upstream_qualify(turn, s, chat);
     const char *wrong = to->chat == NULL                ? "chat: must be an id"
                         : !mesh_id_valid(client_msg_id) ? "client_msg_id: must be an id"
                         : to->seq == 0                  ? "seq: must be above 0"
                                                         : NULL;
     if (wrong != NULL) {
-        edge_ask_invalid(turn, core, s, id, wrong);
+        edge_upstream_invalid(turn, core, s, id, wrong);
         return;
     }
     to->user = s->user;
@@ -35,7 +35,7 @@ static void change(const mesh_turn *turn, edge_core *core, edge_session *s, uint
         to->user_name = s->name;
     }
     MESH_MSG(msg, CHANGE, change, to);
-    edge_before_ask(turn, core, s, id, &msg);
+    edge_moderation_ask(turn, core, s, id, &msg);
 }
 
 /* How old a message may be that its author changes; 0: of any age. The app's backend answers for what stands there. */
@@ -44,7 +44,7 @@ static uint64_t limit_ms(const edge_core *core, const edge_session *s, const cha
     return s->by_key ? 0 : 1000 * (uint64_t)mesh_conf_int(core->conf, setting);
 }
 
-void edge_uplink_message_edit(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_message_edit(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                               const Client__MessageEdit *edit)
 {
     Mesh__Change to = MESH__CHANGE__INIT;
@@ -53,8 +53,8 @@ void edge_uplink_message_edit(const mesh_turn *turn, edge_core *core, edge_sessi
         return;
     }
     if (edit->n_mentions > MESH_MENTIONS_MAX ||
-        !edge_uplink_qualify_all(turn, s, edit->mentions, edit->n_mentions, NULL, &to.mentions, &to.n_mentions)) {
-        edge_ask_invalid(turn, core, s, id, wrong_mentions);
+        !edge_handle_qualify_all(turn, s, edit->mentions, edit->n_mentions, NULL, &to.mentions, &to.n_mentions)) {
+        edge_upstream_invalid(turn, core, s, id, wrong_mentions);
         return;
     }
     to.op = MESH__CHANGE_OP__CHANGE_EDIT;
@@ -65,7 +65,7 @@ void edge_uplink_message_edit(const mesh_turn *turn, edge_core *core, edge_sessi
     change(turn, core, s, id, edit->chat, edit->client_msg_id, &to);
 }
 
-void edge_uplink_message_delete(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_message_delete(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                                 const Client__MessageDelete *remove)
 {
     Mesh__Change to = MESH__CHANGE__INIT;
@@ -75,11 +75,11 @@ void edge_uplink_message_delete(const mesh_turn *turn, edge_core *core, edge_ses
     change(turn, core, s, id, remove->chat, remove->client_msg_id, &to);
 }
 
-void edge_uplink_message_react(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_message_react(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                                const Client__MessageReact *react)
 {
     if (!mesh_content_reaction(react->reaction)) {
-        edge_ask_invalid(turn, core, s, id, "reaction: 1 to 32 bytes without control characters");
+        edge_upstream_invalid(turn, core, s, id, "reaction: 1 to 32 bytes without control characters");
         return;
     }
     Mesh__Change to = MESH__CHANGE__INIT;
@@ -90,7 +90,7 @@ void edge_uplink_message_react(const mesh_turn *turn, edge_core *core, edge_sess
     change(turn, core, s, id, react->chat, react->client_msg_id, &to);
 }
 
-void edge_uplink_message_pin(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_message_pin(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                              const Client__MessagePin *pin)
 {
     Mesh__Change to = MESH__CHANGE__INIT;
@@ -102,23 +102,23 @@ void edge_uplink_message_pin(const mesh_turn *turn, edge_core *core, edge_sessio
 
 /* ---- who may do what ---- */
 
-void edge_uplink_chat_role(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_chat_role(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                            const Client__ChatRole *role)
 {
     Mesh__ChatEdit to = MESH__CHAT_EDIT__INIT;
-    char *user = edge_ask_qualify(turn, s, role->user);
+    char *user = edge_upstream_qualify(turn, s, role->user);
     if (user == NULL || role->role == CLIENT__ROLE__ROLE_NONE) {
-        edge_ask_invalid(turn, core, s, id, user == NULL ? "user: must be an id" : "role: owner, admin or member");
+        edge_upstream_invalid(turn, core, s, id, user == NULL ? "user: must be an id" : "role: owner, admin or member");
         return;
     }
     to.op = MESH__EDIT_OP__EDIT_ROLE;
     to.n_members = 1;
     to.members = &user;
     to.role = (Mesh__Role)role->role;
-    edge_uplink_chat_edit(turn, core, s, id, role->chat, role->client_msg_id, &to);
+    edge_handle_chat_edit(turn, core, s, id, role->chat, role->client_msg_id, &to);
 }
 
-void edge_uplink_chat_rules(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_chat_rules(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                             const Client__ChatRules *rules)
 {
     Mesh__ChatEdit to = MESH__CHAT_EDIT__INIT;
@@ -130,20 +130,20 @@ void edge_uplink_chat_rules(const mesh_turn *turn, edge_core *core, edge_session
     all.keep_days = rules->keep_days;
     to.op = MESH__EDIT_OP__EDIT_RULES;
     to.rules = &all;
-    edge_uplink_chat_edit(turn, core, s, id, rules->chat, rules->client_msg_id, &to);
+    edge_handle_chat_edit(turn, core, s, id, rules->chat, rules->client_msg_id, &to);
 }
 
 /* ---- send ---- */
 
-bool edge_uplink_has_more(const Client__Send *send)
+bool edge_handle_has_more(const Client__Send *send)
 {
     return send->reply_to != 0 || send->n_mentions > 0 || send->mention_all || send->forward != NULL;
 }
 
-const char *edge_uplink_more(const mesh_turn *turn, const edge_session *s, const Client__Send *send, Mesh__Send *to)
+const char *edge_handle_more(const mesh_turn *turn, const edge_session *s, const Client__Send *send, Mesh__Send *to)
 {
     if (send->n_mentions > MESH_MENTIONS_MAX ||
-        !edge_uplink_qualify_all(turn, s, send->mentions, send->n_mentions, NULL, &to->mentions, &to->n_mentions)) {
+        !edge_handle_qualify_all(turn, s, send->mentions, send->n_mentions, NULL, &to->mentions, &to->n_mentions)) {
         return wrong_mentions;
     }
     to->reply_to = send->reply_to;
@@ -156,7 +156,7 @@ const char *edge_uplink_more(const mesh_turn *turn, const edge_session *s, const
     }
     to->forwarded = mesh_arena_alloc(turn->arena, sizeof *to->forwarded);
     mesh__forwarded__init(to->forwarded);
-    to->forwarded->chat = edge_ask_qualify(turn, s, send->forward->chat);
+    to->forwarded->chat = edge_upstream_qualify(turn, s, send->forward->chat);
     to->forwarded->seq = send->forward->seq;
     return to->forwarded->chat == NULL || send->forward->seq == 0 ? "forward: must have chat and seq" : NULL;
 }

@@ -1,25 +1,25 @@
-/* Frames about files: edge/dispatch.c brings `upload` and `download`, edge/uplink.c messages that name files, and
- * edge/answer.c what the chat's store says. */
-#include "edge/media_ask.h"
+/* Frames about files: edge/core/dispatch.c brings `upload` and `download`, edge/handler/handle_message.c messages that
+ * name files, and edge/core/response.c what the chat's store says. */
+#include "edge/handler/handle_media.h"
 
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "edge/ask.h"
-#include "edge/day.h"
-#include "edge/state.h"
-#include "edge/steps.h"
+#include "edge/limit/daily_quota.h"
+#include "edge/session/core_state.h"
+#include "edge/upstream/multi_step.h"
+#include "edge/upstream/upstream.h"
 #include "mesh/id.h"
 
 static const char NO_FILES[] = "this server keeps no files: neither media.dir nor media.s3_url is set";
 
-void edge_media_ask_open(edge_core *core, const edge_media *media)
+void edge_handle_media_open(edge_core *core, const edge_media *media)
 {
     core->media = media;
 }
 
-void edge_media_ask_date(edge_core *core, mesh_time calendar)
+void edge_handle_media_date(edge_core *core, mesh_time calendar)
 {
     core->calendar = calendar;
 }
@@ -55,9 +55,9 @@ static char *chat_of(const mesh_turn *turn, const edge_session *s, const char *c
         return NULL;
     }
     if (chat[0] != '\0') {
-        return edge_ask_qualify(turn, s, chat);
+        return edge_upstream_qualify(turn, s, chat);
     }
-    const char *other = edge_ask_qualify(turn, s, to);
+    const char *other = edge_upstream_qualify(turn, s, to);
     if (other == NULL) {
         return NULL;
     }
@@ -90,13 +90,13 @@ static void put_upload(const mesh_turn *turn, edge_core *core, edge_session *s, 
 /* Of what the user may upload in a day this goes off. An API key is not the user's, and has no limit. */
 static void spend(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Request *request)
 {
-    uint64_t limit = edge_day_limit(s, MESH_TENANT_UPLOADS) * 1024 * 1024;
+    uint64_t limit = edge_daily_quota_limit(s, MESH_TENANT_UPLOADS) * 1024 * 1024;
     if (limit == 0) {
         put_upload(turn, core, s, id, request->upload);
         return;
     }
     if (request->upload->size > limit) { /* no other day would be better */
-        edge_ask_invalid(turn, core, s, id, "size: more than a user may upload in a day");
+        edge_upstream_invalid(turn, core, s, id, "size: more than a user may upload in a day");
         return;
     }
     Mesh__Spend to = MESH__SPEND__INIT;
@@ -105,11 +105,11 @@ static void spend(const mesh_turn *turn, edge_core *core, edge_session *s, uint6
     to.amount = request->upload->size;
     to.limit = limit;
     MESH_MSG(msg, SPEND, spend, &to);
-    edge_steps_ask(turn, core, s, id, request, &msg, s->user, MESH__MSG__BODY_DONE);
+    edge_multi_step_ask(turn, core, s, id, request, &msg, s->user, MESH__MSG__BODY_DONE);
 }
 
-void edge_media_ask_upload(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                           const Client__Upload *upload)
+void edge_handle_media_upload(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+                              const Client__Upload *upload)
 {
     if (core->media == NULL) {
         edge_session_error(turn, core, s, id, FAULT_UNSUPPORTED, NO_FILES);
@@ -119,7 +119,7 @@ void edge_media_ask_upload(const mesh_turn *turn, edge_core *core, edge_session 
     const char *wrong = chat == NULL ? "chat, to: exactly one must be set, to an id"
                                      : edge_media_wrong_file(core->media, upload->content_type, upload->size);
     if (wrong != NULL) {
-        edge_ask_invalid(turn, core, s, id, wrong);
+        edge_upstream_invalid(turn, core, s, id, wrong);
         return;
     }
     Client__Request request = CLIENT__REQUEST__INIT;
@@ -136,26 +136,26 @@ void edge_media_ask_upload(const mesh_turn *turn, edge_core *core, edge_session 
     members.after = first;
     members.limit = 1;
     MESH_MSG(msg, MEMBERS, members, &members);
-    edge_steps_ask(turn, core, s, id, &request, &msg, chat, MESH__MSG__BODY_MEMBER_LIST);
+    edge_multi_step_ask(turn, core, s, id, &request, &msg, chat, MESH__MSG__BODY_MEMBER_LIST);
 }
 
 /* ---- download ---- */
 
-void edge_media_ask_download(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                             const Client__Download *download)
+void edge_handle_media_download(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+                                const Client__Download *download)
 {
     char name[EDGE_MEDIA_ID + 1];
     if (core->media == NULL) {
         edge_session_error(turn, core, s, id, FAULT_UNSUPPORTED, NO_FILES);
         return;
     }
-    char *chat = edge_ask_qualify(turn, s, download->chat);
+    char *chat = edge_upstream_qualify(turn, s, download->chat);
     const char *wrong = chat == NULL                              ? "chat: must be an id"
                         : download->seq == 0                      ? "seq: must be above 0"
                         : !edge_media_ref_id(download->ref, name) ? "ref: must be one that upload has given"
                                                                   : NULL;
     if (wrong != NULL) {
-        edge_ask_invalid(turn, core, s, id, wrong);
+        edge_upstream_invalid(turn, core, s, id, wrong);
         return;
     }
     Mesh__History history = MESH__HISTORY__INIT;
@@ -167,7 +167,7 @@ void edge_media_ask_download(const mesh_turn *turn, edge_core *core, edge_sessio
     Client__Request request = CLIENT__REQUEST__INIT;
     request.body_case = CLIENT__REQUEST__BODY_DOWNLOAD;
     request.download = (Client__Download *)(uintptr_t)download;
-    edge_steps_ask(turn, core, s, id, &request, &msg, chat, MESH__MSG__BODY_PAGE);
+    edge_multi_step_ask(turn, core, s, id, &request, &msg, chat, MESH__MSG__BODY_PAGE);
 }
 
 /* NULL: the user may not read that message, or it does not name the file. */
@@ -199,8 +199,8 @@ static void put_download(const mesh_turn *turn, edge_core *core, edge_session *s
     put_link(turn, core, s, id, &url, until, file->ref, false);
 }
 
-void edge_media_ask_allowed(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                            const Client__Request *request, const Mesh__Msg *msg)
+void edge_handle_media_allowed(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+                               const Client__Request *request, const Mesh__Msg *msg)
 {
     if (msg->body_case == MESH__MSG__BODY_MEMBER_LIST) {
         spend(turn, core, s, id, request);
@@ -213,8 +213,8 @@ void edge_media_ask_allowed(const mesh_turn *turn, edge_core *core, edge_session
 
 /* ---- messages that name files ---- */
 
-const char *edge_media_ask_wrong(const mesh_turn *turn, const edge_core *core, const char *user, const char *chat,
-                                 const Client__Send *send)
+const char *edge_handle_media_wrong(const mesh_turn *turn, const edge_core *core, const char *user, const char *chat,
+                                    const Client__Send *send)
 {
     const char *wrong = NULL;
     for (size_t i = 0; i < send->n_attachments && wrong == NULL; i++) {
@@ -231,7 +231,7 @@ const char *edge_media_ask_wrong(const mesh_turn *turn, const edge_core *core, c
     return wrong;
 }
 
-bool edge_media_ask_copied(const mesh_turn *turn, edge_core *core, edge_request *r, const Mesh__Msg *msg)
+bool edge_handle_media_copied(const mesh_turn *turn, edge_core *core, edge_request *r, const Mesh__Msg *msg)
 {
     /* Without the message the request still goes to the store: it may have stored it before (router/forward.c). */
     bool is_absent = msg->body_case == MESH__MSG__BODY_FAULT &&
@@ -239,15 +239,16 @@ bool edge_media_ask_copied(const mesh_turn *turn, edge_core *core, edge_request 
     if (msg->body_case != MESH__MSG__BODY_PAGE && !is_absent) {
         return false;
     }
-    const Mesh__Msg *sent = edge_requests_unpack(turn, r);
+    const Mesh__Msg *sent = edge_pending_unpack(turn, r);
     for (size_t i = 0; !is_absent && i < msg->page->n_entries; i++) {
         const Mesh__Entry *entry = msg->page->entries[i];
         if (entry->seq == sent->send_more->forwarded->seq) {
-            r->named += edge_media_name_files(core, r->corr, sent->send_more, entry->attachments, entry->n_attachments);
+            r->named +=
+                edge_attachments_files(core, r->corr, sent->send_more, entry->attachments, entry->n_attachments);
         }
     }
     r->named--;
-    r->peer = edge_requests_router(core, sent->key);
+    r->peer = edge_pending_router(core, sent->key);
     return true;
 }
 
@@ -262,16 +263,16 @@ static bool shift(mesh_buf *list, void *to, size_t size)
     return true;
 }
 
-bool edge_media_ask_next(edge_core *core, edge_media_named *named)
+bool edge_handle_media_next(edge_core *core, edge_media_named *named)
 {
     return shift(&core->named, named, sizeof *named);
 }
 
 /* ---- are they still named? ---- */
 
-uint64_t edge_media_ask_use(edge_core *core, const edge_media_use *use, mesh_out *out)
+uint64_t edge_handle_media_use(edge_core *core, const edge_media_use *use, mesh_out *out)
 {
-    mesh_peer peer = edge_requests_router(core, use->chat.s);
+    mesh_peer peer = edge_pending_router(core, use->chat.s);
     Mesh__FileAsk ask = MESH__FILE_ASK__INIT;
     if (peer == MESH_NO_PEER) {
         return 0;
@@ -285,20 +286,20 @@ uint64_t edge_media_ask_use(edge_core *core, const edge_media_use *use, mesh_out
         ask.sender = (char *)(uintptr_t)use->sender.s;
         ask.client_msg_id = (char *)(uintptr_t)use->client_msg_id;
     }
-    msg.corr = edge_requests_corr(core);
+    msg.corr = edge_pending_corr(core);
     msg.ttl_ms = (uint32_t)core->ttl_ms;
-    edge_requests_stamp(core, &msg, use->chat.s);
+    edge_pending_stamp(core, &msg, use->chat.s);
     mesh_out_put(out, peer, &msg);
     return msg.corr;
 }
 
-void edge_media_ask_tell(edge_core *core, const Mesh__Msg *msg)
+void edge_handle_media_tell(edge_core *core, const Mesh__Msg *msg)
 {
     const edge_media_told told = { msg->corr, msg->file_named->named };
     mesh_buf_put(&core->files_told, &told, core->media != NULL ? sizeof told : 0);
 }
 
-bool edge_media_ask_heard(edge_core *core, edge_media_told *told)
+bool edge_handle_media_heard(edge_core *core, edge_media_told *told)
 {
     return shift(&core->files_told, told, sizeof *told);
 }

@@ -1,20 +1,20 @@
-/* Checks the fields of a client's request and makes a message to the mesh of it: edge/dispatch.c brings the request,
- * edge/requests.c sends the message to a router, edge/answer.c gets the answer. */
-#include "edge/uplink.h"
+/* Checks the fields of a client's request and makes a message to the mesh of it: edge/core/dispatch.c brings the
+ * request, edge/upstream/pending.c sends the message to a router, edge/core/response.c gets the answer. */
+#include "edge/handler/handle_message.h"
 
 #include <string.h>
 
-#include "edge/ask.h"
-#include "edge/before.h"
-#include "edge/day.h"
-#include "edge/media_ask.h"
-#include "edge/requests.h"
-#include "edge/state.h"
-#include "edge/uplink_change.h"
+#include "edge/handler/handle_edit.h"
+#include "edge/handler/handle_media.h"
+#include "edge/handler/moderation.h"
+#include "edge/limit/daily_quota.h"
+#include "edge/session/core_state.h"
+#include "edge/upstream/pending.h"
+#include "edge/upstream/upstream.h"
 #include "mesh/alloc.h"
-#include "mesh/content.h"
 #include "mesh/fault.h"
 #include "mesh/id.h"
+#include "mesh/msg/content_check.h"
 
 static const char *wrong_send(const Client__Send *send)
 {
@@ -63,7 +63,7 @@ static Mesh__Attachment **attachments(mesh_arena *arena, const Client__Send *sen
     return to;
 }
 
-const char *edge_uplink_message(const mesh_turn *turn, const edge_core *core, const edge_session *s,
+const char *edge_handle_message(const mesh_turn *turn, const edge_core *core, const edge_session *s,
                                 const Client__Send *send, Mesh__Send *to, mesh_fault *fault)
 {
     static char plain[] = "text/plain";
@@ -83,8 +83,8 @@ const char *edge_uplink_message(const mesh_turn *turn, const edge_core *core, co
     if (wrong == NULL && send->ts_ms != 0 && send->ts_ms < EDGE_UPLINK_PAST_MS) {
         wrong = "ts_ms: must be milliseconds since 1970, not seconds";
     }
-    wrong = wrong == NULL ? edge_uplink_more(turn, s, send, to) : wrong;
-    wrong = wrong == NULL ? edge_media_ask_wrong(turn, core, to->user, to->chat, send) : wrong;
+    wrong = wrong == NULL ? edge_handle_more(turn, s, send, to) : wrong;
+    wrong = wrong == NULL ? edge_handle_media_wrong(turn, core, to->user, to->chat, send) : wrong;
     if (wrong == NULL) {
         to->client_msg_id = send->client_msg_id;
         to->content_type = send->content_type[0] == '\0' ? plain : send->content_type;
@@ -96,10 +96,10 @@ const char *edge_uplink_message(const mesh_turn *turn, const edge_core *core, co
     return wrong;
 }
 
-void edge_uplink_send(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Send *send)
+void edge_handle_send(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Send *send)
 {
     bool direct = send->to[0] != '\0';
-    char *other = edge_ask_qualify(turn, s, direct ? send->to : send->chat);
+    char *other = edge_upstream_qualify(turn, s, direct ? send->to : send->chat);
     mesh_qid meeting;
     mesh_fault fault;
     Mesh__Send to = MESH__SEND__INIT;
@@ -110,7 +110,7 @@ void edge_uplink_send(const mesh_turn *turn, edge_core *core, edge_session *s, u
         to.chat = meeting.s;
         to.peer = other;
     }
-    const char *wrong = edge_uplink_message(turn, core, s, send, &to, &fault);
+    const char *wrong = edge_handle_message(turn, core, s, send, &to, &fault);
     if (wrong != NULL) {
         edge_session_error(turn, core, s, id, fault, wrong);
         return;
@@ -120,20 +120,20 @@ void edge_uplink_send(const mesh_turn *turn, edge_core *core, edge_session *s, u
     }
     edge_focus_sent(s, to.chat);
     MESH_MSG(msg, SEND, send, &to);
-    edge_day_begin(turn, core, s, direct, false, &msg);
+    edge_daily_quota_begin(turn, core, s, direct, false, &msg);
     if (send->ts_ms != 0) {
         msg.body_case = MESH__MSG__BODY_SEND_PAST;
-    } else if (edge_uplink_has_more(send)) {
+    } else if (edge_handle_has_more(send)) {
         msg.body_case = MESH__MSG__BODY_SEND_MORE;
     }
-    edge_before_ask(turn, core, s, id, &msg);
+    edge_moderation_ask(turn, core, s, id, &msg);
 }
 
-void edge_uplink_read(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Read *read)
+void edge_handle_read(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Read *read)
 {
-    char *chat = edge_ask_qualify(turn, s, read->chat);
+    char *chat = edge_upstream_qualify(turn, s, read->chat);
     if (chat == NULL || read->seq == 0) {
-        edge_ask_invalid(turn, core, s, id, chat == NULL ? "chat: must be an id" : "seq: must be above 0");
+        edge_upstream_invalid(turn, core, s, id, chat == NULL ? "chat: must be an id" : "seq: must be above 0");
         return;
     }
     Mesh__Read to = MESH__READ__INIT;
@@ -144,13 +144,13 @@ void edge_uplink_read(const mesh_turn *turn, edge_core *core, edge_session *s, u
     /* A call by HTTP is no session: an app's backend may read for somebody who is not there. */
     to.active = s->state != EDGE_ASKING && s->activity.now == MESH__ACTIVITY_STATE__ACTIVITY_ACTIVE;
     MESH_MSG(msg, READ, read, &to);
-    edge_ask(turn, core, s, id, &msg, chat, MESH__MSG__BODY_DONE);
+    edge_upstream(turn, core, s, id, &msg, chat, MESH__MSG__BODY_DONE);
 }
 
-void edge_uplink_history(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_history(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                          const Client__History *history)
 {
-    char *chat = edge_ask_qualify(turn, s, history->chat);
+    char *chat = edge_upstream_qualify(turn, s, history->chat);
     const char *wrong = NULL;
     if (chat == NULL) {
         wrong = "chat: must be an id";
@@ -161,7 +161,7 @@ void edge_uplink_history(const mesh_turn *turn, edge_core *core, edge_session *s
         wrong = "limit: at most 200";
     }
     if (wrong != NULL) {
-        edge_ask_invalid(turn, core, s, id, wrong);
+        edge_upstream_invalid(turn, core, s, id, wrong);
         return;
     }
     Mesh__History to = MESH__HISTORY__INIT;
@@ -174,13 +174,13 @@ void edge_uplink_history(const mesh_turn *turn, edge_core *core, edge_session *s
     to.limit = history->limit == 0 ? EDGE_PAGE_DEFAULT : history->limit;
     to.thread = history->thread;
     MESH_MSG(msg, HISTORY, history, &to);
-    edge_ask(turn, core, s, id, &msg, chat, MESH__MSG__BODY_PAGE);
+    edge_upstream(turn, core, s, id, &msg, chat, MESH__MSG__BODY_PAGE);
 }
 
-void edge_uplink_chats(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Chats *chats)
+void edge_handle_chats(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Chats *chats)
 {
     if (chats->limit > EDGE_CHATS_MAX) {
-        edge_ask_invalid(turn, core, s, id, "limit: at most 100");
+        edge_upstream_invalid(turn, core, s, id, "limit: at most 100");
         return;
     }
     Mesh__Chats to = MESH__CHATS__INIT;
@@ -188,14 +188,14 @@ void edge_uplink_chats(const mesh_turn *turn, edge_core *core, edge_session *s, 
     to.before = chats->before;
     to.limit = chats->limit == 0 ? EDGE_PAGE_DEFAULT : chats->limit;
     MESH_MSG(msg, CHATS, chats, &to);
-    edge_ask(turn, core, s, id, &msg, s->user, MESH__MSG__BODY_CHAT_LIST);
+    edge_upstream(turn, core, s, id, &msg, s->user, MESH__MSG__BODY_CHAT_LIST);
 }
 
-void edge_uplink_members(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_members(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                          const Client__Members *members)
 {
-    char *chat = edge_ask_qualify(turn, s, members->chat);
-    char *after = members->after[0] == '\0' ? members->after : edge_ask_qualify(turn, s, members->after);
+    char *chat = edge_upstream_qualify(turn, s, members->chat);
+    char *after = members->after[0] == '\0' ? members->after : edge_upstream_qualify(turn, s, members->after);
     const char *wrong = NULL;
     if (chat == NULL) {
         wrong = "chat: must be an id";
@@ -205,7 +205,7 @@ void edge_uplink_members(const mesh_turn *turn, edge_core *core, edge_session *s
         wrong = "limit: at most 200";
     }
     if (wrong != NULL) {
-        edge_ask_invalid(turn, core, s, id, wrong);
+        edge_upstream_invalid(turn, core, s, id, wrong);
         return;
     }
     Mesh__Members to = MESH__MEMBERS__INIT;
@@ -214,21 +214,21 @@ void edge_uplink_members(const mesh_turn *turn, edge_core *core, edge_session *s
     to.after = after;
     to.limit = members->limit == 0 ? EDGE_PAGE_MAX : members->limit;
     MESH_MSG(msg, MEMBERS, members, &to);
-    edge_ask(turn, core, s, id, &msg, chat, MESH__MSG__BODY_MEMBER_LIST);
+    edge_upstream(turn, core, s, id, &msg, chat, MESH__MSG__BODY_MEMBER_LIST);
 }
 
-void edge_uplink_profile(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_profile(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                          const Client__Profile *profile)
 {
     if (!mesh_content_name(profile->name, MESH_USER_NAME_MAX)) {
-        edge_ask_invalid(turn, core, s, id, "name: 1 to 64 characters without control characters");
+        edge_upstream_invalid(turn, core, s, id, "name: 1 to 64 characters without control characters");
         return;
     }
     Mesh__Profile to = MESH__PROFILE__INIT;
     to.user = s->user;
     to.name = profile->name;
     MESH_MSG(msg, PROFILE, profile, &to);
-    edge_request *r = edge_ask(turn, core, s, id, &msg, s->user, MESH__MSG__BODY_DONE);
+    edge_request *r = edge_upstream(turn, core, s, id, &msg, s->user, MESH__MSG__BODY_DONE);
     if (r != NULL) {
         r->name = mesh_strdup(profile->name);
     }

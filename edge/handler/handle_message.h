@@ -1,9 +1,9 @@
-/* edge/uplink.h: client requests that the mesh answers. Each function checks the fields and sends one message to the
- * router of its key; an invalid field is answered with an error. */
-#ifndef EDGE_UPLINK_H
-#define EDGE_UPLINK_H
+/* edge/handler/handle_message.h: client requests that the mesh answers. Each function checks the fields and sends one
+ * message to the router of its key; an invalid field is answered with an error. */
+#ifndef EDGE_HANDLE_MESSAGE_H
+#define EDGE_HANDLE_MESSAGE_H
 
-#include "edge/session.h"
+#include "edge/session/session.h"
 #include "mesh/fault.h"
 
 #define EDGE_CHATS_MAX 100               /* chats of one page */
@@ -11,21 +11,21 @@
 #define EDGE_UPLINK_PAST_MS 100000000000 /* March 1973: an older message than this has a time in seconds */
 #define EDGE_UPLINK_SKEW_MS 5000         /* the clocks of hosts differ by less: the store decides of old messages */
 
-void edge_uplink_send(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Send *send);
-void edge_uplink_read(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Read *read);
-void edge_uplink_history(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_send(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Send *send);
+void edge_handle_read(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Read *read);
+void edge_handle_history(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                          const Client__History *history);
-void edge_uplink_chats(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_chats(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                        const Client__Chats *chats);
-void edge_uplink_members(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_members(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                          const Client__Members *members);
-void edge_uplink_profile(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_profile(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                          const Client__Profile *profile);
 
 /* ---- shared with the other uplink files ---- */
 /* Fill in what `send` says; user and chat are set, NULL: the client's was no id. Returns NULL, or what is wrong, for
  * the client: "": *fault says it all. */
-const char *edge_uplink_message(const mesh_turn *turn, const edge_core *core, const edge_session *s,
+const char *edge_handle_message(const mesh_turn *turn, const edge_core *core, const edge_session *s,
                                 const Client__Send *send, Mesh__Send *to, mesh_fault *fault);
 
 #endif

@@ -1,14 +1,14 @@
-/* A device registers for push notifications, or gives that up: edge/dispatch.c brings the request, and it goes to the
- * user's store as a PushSet. What a sender could never use is refused here, and the old registration stays. */
-#include "edge/uplink_push.h"
+/* A device registers for push notifications, or gives that up: edge/core/dispatch.c brings the request, and it goes to
+ * the user's store as a PushSet. What a sender could never use is refused here, and the old registration stays. */
+#include "edge/handler/handle_push.h"
 
 #include <assert.h>
 #include <ctype.h>
 #include <sodium.h>
 #include <string.h>
 
-#include "edge/ask.h"
-#include "edge/state.h"
+#include "edge/session/core_state.h"
+#include "edge/upstream/upstream.h"
 #include "mesh/fault.h"
 #include "mesh/p256.h"
 
@@ -119,7 +119,7 @@ static bool is_configured(const mesh_conf *conf, Mesh__PushPlatform platform)
     return mesh_conf_str(conf, keys[platform])[0] != '\0';
 }
 
-void edge_uplink_device_push(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_device_push(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                              const Client__DevicePush *push)
 {
     Mesh__PushTarget target = MESH__PUSH_TARGET__INIT;
@@ -133,7 +133,7 @@ void edge_uplink_device_push(const mesh_turn *turn, edge_core *core, edge_sessio
                                 ? "platform: must be apns, fcm or web"
                                 : app_target(push, &target);
         if (wrong != NULL) {
-            edge_ask_invalid(turn, core, s, id, wrong);
+            edge_upstream_invalid(turn, core, s, id, wrong);
             return;
         }
         if (!is_configured(core->conf, target.platform)) {
@@ -143,7 +143,7 @@ void edge_uplink_device_push(const mesh_turn *turn, edge_core *core, edge_sessio
         to.target = &target;
     }
     MESH_MSG(msg, PUSH_SET, push_set, &to);
-    edge_ask(turn, core, s, id, &msg, s->user, MESH__MSG__BODY_DONE);
+    edge_upstream(turn, core, s, id, &msg, s->user, MESH__MSG__BODY_DONE);
 }
 
 /* ---- what became of notifications ---- */
@@ -151,21 +151,21 @@ void edge_uplink_device_push(const mesh_turn *turn, edge_core *core, edge_sessio
 static_assert((int)CLIENT__PUSH_VERDICT__PUSH_VERDICT_REMOVED == (int)MESH__PUSH_VERDICT__PUSH_REMOVED,
               "verdicts differ");
 
-void edge_uplink_pushes(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_pushes(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                         const Client__Pushes *pushes)
 {
     Mesh__PushAsk to = MESH__PUSH_ASK__INIT;
     bool one = pushes->chat[0] != '\0' || pushes->seq > 0;
-    char *chat = one ? edge_ask_qualify(turn, s, pushes->chat) : to.chat;
+    char *chat = one ? edge_upstream_qualify(turn, s, pushes->chat) : to.chat;
     if (chat == NULL || (one && pushes->seq == 0)) {
-        edge_ask_invalid(turn, core, s, id, chat == NULL ? "chat: must be an id" : "seq: must be above 0");
+        edge_upstream_invalid(turn, core, s, id, chat == NULL ? "chat: must be an id" : "seq: must be above 0");
         return;
     }
     to.user = s->user;
     to.chat = chat;
     to.seq = pushes->seq;
     MESH_MSG(msg, PUSH_ASK, push_ask, &to);
-    edge_ask(turn, core, s, id, &msg, s->user, MESH__MSG__BODY_PUSH_TOLD);
+    edge_upstream(turn, core, s, id, &msg, s->user, MESH__MSG__BODY_PUSH_TOLD);
 }
 
 static Client__RungDevice *rung_device(const mesh_turn *turn, const Mesh__PushDevice *from)
@@ -198,7 +198,7 @@ static Client__PushFate *fate(const mesh_turn *turn, const Mesh__PushLine *from)
     return to;
 }
 
-void edge_uplink_pushes_told(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_pushes_told(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                              const Mesh__PushTold *told)
 {
     Client__PushList list = CLIENT__PUSH_LIST__INIT;
@@ -268,24 +268,24 @@ static bool is_name(const char *text, size_t max, const char *others)
     return n <= max && text[n] == '\0';
 }
 
-bool edge_uplink_is_zone(const edge_core *core, const char *zone)
+bool edge_handle_is_zone(const edge_core *core, const char *zone)
 {
     return is_name(zone, EDGE_ZONE_MAX, "/_+-") &&
            (zone[0] == '\0' || core->zones == NULL || mesh_table_get(core->zones, mesh_table_str(zone)) != NULL);
 }
 
-bool edge_uplink_is_locale(const char *locale)
+bool edge_handle_is_locale(const char *locale)
 {
     return is_name(locale, EDGE_LOCALE_MAX, "-_");
 }
 
-const char *edge_uplink_push_wishes(const mesh_turn *turn, const edge_core *core, const Client__PushSettings *from,
+const char *edge_handle_push_wishes(const mesh_turn *turn, const edge_core *core, const Client__PushSettings *from,
                                     Mesh__PushWishes *to)
 {
-    if (!edge_uplink_is_zone(core, from->zone)) {
+    if (!edge_handle_is_zone(core, from->zone)) {
         return "push.zone: there is no such time zone";
     }
-    if (!edge_uplink_is_locale(from->locale)) {
+    if (!edge_handle_is_locale(from->locale)) {
         return "push.locale: must be a language, as de or pt-BR";
     }
     to->zone = from->zone;

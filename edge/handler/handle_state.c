@@ -1,21 +1,21 @@
-/* Requests about the user's own state: edge/dispatch.c brings them, and they go the way of all others in edge/uplink.c.
- * All but one become a StateSet to the user's store; `who` asks the chat's store. */
-#include "edge/uplink_state.h"
+/* Requests about the user's own state: edge/core/dispatch.c brings them, and they go the way of all others in
+ * edge/handler/handle_message.c. All but one become a StateSet to the user's store; `who` asks the chat's store. */
+#include "edge/handler/handle_state.h"
 
 #include <string.h>
 
-#include "edge/ask.h"
-#include "edge/state.h"
-#include "edge/uplink_push.h"
-#include "mesh/content.h"
+#include "edge/handler/handle_push.h"
+#include "edge/session/core_state.h"
+#include "edge/upstream/upstream.h"
 #include "mesh/fault.h"
+#include "mesh/msg/content_check.h"
 #include "mesh/utf8.h"
 
-void edge_uplink_state_set(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, Mesh__StateSet *to)
+void edge_handle_state_set(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, Mesh__StateSet *to)
 {
     to->user = s->user;
     MESH_MSG(msg, STATE_SET, state_set, to);
-    edge_ask(turn, core, s, id, &msg, s->user, MESH__MSG__BODY_DONE);
+    edge_upstream(turn, core, s, id, &msg, s->user, MESH__MSG__BODY_DONE);
 }
 
 /* Set one value of the user's own state with a chat. */
@@ -25,45 +25,45 @@ static void set_chat(const mesh_turn *turn, edge_core *core, edge_session *s, ui
     Mesh__StateSet to = MESH__STATE_SET__INIT;
     to.op = op;
     to.number = number;
-    to.chat = edge_ask_qualify(turn, s, chat);
+    to.chat = edge_upstream_qualify(turn, s, chat);
     if (to.chat == NULL) {
-        edge_ask_invalid(turn, core, s, id, "chat: must be an id");
+        edge_upstream_invalid(turn, core, s, id, "chat: must be an id");
         return;
     }
-    edge_uplink_state_set(turn, core, s, id, &to);
+    edge_handle_state_set(turn, core, s, id, &to);
 }
 
-void edge_uplink_chat_mute(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_chat_mute(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                            const Client__ChatMute *mute)
 {
     set_chat(turn, core, s, id, mute->chat, MESH__STATE_OP__STATE_MUTE, mute->until_ms);
 }
 
-void edge_uplink_chat_pin(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_chat_pin(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                           const Client__ChatPin *pin)
 {
     set_chat(turn, core, s, id, pin->chat, MESH__STATE_OP__STATE_PIN, !pin->off);
 }
 
-void edge_uplink_chat_archive(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_chat_archive(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                               const Client__ChatArchive *archive)
 {
     set_chat(turn, core, s, id, archive->chat, MESH__STATE_OP__STATE_ARCHIVE, !archive->off);
 }
 
-void edge_uplink_chat_unread(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_chat_unread(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                              const Client__ChatUnread *unread)
 {
     set_chat(turn, core, s, id, unread->chat, MESH__STATE_OP__STATE_UNREAD, !unread->off);
 }
 
-void edge_uplink_draft(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Draft *draft)
+void edge_handle_draft(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Draft *draft)
 {
     Mesh__StateSet to = MESH__STATE_SET__INIT;
     to.op = MESH__STATE_OP__STATE_DRAFT;
-    to.chat = edge_ask_qualify(turn, s, draft->chat);
+    to.chat = edge_upstream_qualify(turn, s, draft->chat);
     if (to.chat == NULL) {
-        edge_ask_invalid(turn, core, s, id, "chat: must be an id");
+        edge_upstream_invalid(turn, core, s, id, "chat: must be an id");
         return;
     }
     to.text = (ProtobufCBinaryData){ strlen(draft->body), (uint8_t *)draft->body };
@@ -73,17 +73,17 @@ void edge_uplink_draft(const mesh_turn *turn, edge_core *core, edge_session *s, 
         return;
     }
     to.number = to.text.len > 0 ? draft->reply_to : 0;
-    edge_uplink_state_set(turn, core, s, id, &to);
+    edge_handle_state_set(turn, core, s, id, &to);
 }
 
-void edge_uplink_read_all(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id)
+void edge_handle_read_all(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id)
 {
     Mesh__StateSet to = MESH__STATE_SET__INIT;
     to.op = MESH__STATE_OP__STATE_READ_ALL;
-    edge_uplink_state_set(turn, core, s, id, &to);
+    edge_handle_state_set(turn, core, s, id, &to);
 }
 
-void edge_uplink_settings(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_settings(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                           const Client__Settings *settings)
 {
     Mesh__Settings values = MESH__SETTINGS__INIT;
@@ -91,9 +91,9 @@ void edge_uplink_settings(const mesh_turn *turn, edge_core *core, edge_session *
     values.requests = settings->requests;
     Mesh__PushWishes wishes = MESH__PUSH_WISHES__INIT;
     if (settings->push != NULL) {
-        const char *wrong = edge_uplink_push_wishes(turn, core, settings->push, &wishes);
+        const char *wrong = edge_handle_push_wishes(turn, core, settings->push, &wishes);
         if (wrong != NULL) {
-            edge_ask_invalid(turn, core, s, id, wrong);
+            edge_upstream_invalid(turn, core, s, id, wrong);
             return;
         }
         values.wishes = &wishes;
@@ -101,13 +101,13 @@ void edge_uplink_settings(const mesh_turn *turn, edge_core *core, edge_session *
     Mesh__StateSet to = MESH__STATE_SET__INIT;
     to.op = MESH__STATE_OP__STATE_SETTINGS;
     to.settings = &values;
-    edge_uplink_state_set(turn, core, s, id, &to);
+    edge_handle_state_set(turn, core, s, id, &to);
 }
 
-void edge_uplink_who(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Who *who)
+void edge_handle_who(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Who *who)
 {
-    char *chat = edge_ask_qualify(turn, s, who->chat);
-    char *after = who->after[0] == '\0' ? who->after : edge_ask_qualify(turn, s, who->after);
+    char *chat = edge_upstream_qualify(turn, s, who->chat);
+    char *after = who->after[0] == '\0' ? who->after : edge_upstream_qualify(turn, s, who->after);
     const char *wrong = NULL;
     if (chat == NULL) {
         wrong = "chat: must be an id";
@@ -119,7 +119,7 @@ void edge_uplink_who(const mesh_turn *turn, edge_core *core, edge_session *s, ui
         wrong = "limit: at most 200";
     }
     if (wrong != NULL) {
-        edge_ask_invalid(turn, core, s, id, wrong);
+        edge_upstream_invalid(turn, core, s, id, wrong);
         return;
     }
     Mesh__Who to = MESH__WHO__INIT;
@@ -129,5 +129,5 @@ void edge_uplink_who(const mesh_turn *turn, edge_core *core, edge_session *s, ui
     to.after = after;
     to.limit = who->limit == 0 ? EDGE_PAGE_MAX : who->limit;
     MESH_MSG(msg, WHO, who, &to);
-    edge_ask(turn, core, s, id, &msg, chat, MESH__MSG__BODY_WHO_LIST);
+    edge_upstream(turn, core, s, id, &msg, chat, MESH__MSG__BODY_WHO_LIST);
 }

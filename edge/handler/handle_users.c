@@ -1,40 +1,41 @@
-/* Requests about other people: edge/dispatch.c brings them, and they go the way of all others in edge/uplink.c. */
-#include "edge/uplink_people.h"
+/* Requests about other people: edge/core/dispatch.c brings them, and they go the way of all others in
+ * edge/handler/handle_message.c. */
+#include "edge/handler/handle_users.h"
 
 #include <string.h>
 
-#include "edge/ask.h"
-#include "edge/day.h"
-#include "edge/event.h"
-#include "edge/requests.h"
-#include "edge/state.h"
-#include "edge/steps.h"
-#include "edge/uplink_chat.h"
-#include "edge/uplink_push.h"
-#include "edge/uplink_state.h"
-#include "mesh/content.h"
-#include "mesh/repeat.h"
+#include "edge/handler/handle_chat.h"
+#include "edge/handler/handle_push.h"
+#include "edge/handler/handle_state.h"
+#include "edge/limit/daily_quota.h"
+#include "edge/session/client_event.h"
+#include "edge/session/core_state.h"
+#include "edge/upstream/multi_step.h"
+#include "edge/upstream/pending.h"
+#include "edge/upstream/upstream.h"
+#include "mesh/msg/content_check.h"
+#include "mesh/msg/dedupe_hash.h"
 #include "mesh/utf8.h"
 
-void edge_uplink_block(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Block *block)
+void edge_handle_block(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Block *block)
 {
     Mesh__StateSet to = MESH__STATE_SET__INIT;
     to.op = MESH__STATE_OP__STATE_BLOCK;
-    to.person = edge_ask_qualify(turn, s, block->user);
+    to.person = edge_upstream_qualify(turn, s, block->user);
     to.number = block->off ? 0 : 1;
     if (to.person == NULL || strcmp(to.person, s->user) == 0) {
-        edge_ask_invalid(turn, core, s, id, to.person == NULL ? "user: must be an id" : "user: not oneself");
+        edge_upstream_invalid(turn, core, s, id, to.person == NULL ? "user: must be an id" : "user: not oneself");
         return;
     }
-    edge_uplink_state_set(turn, core, s, id, &to);
+    edge_handle_state_set(turn, core, s, id, &to);
 }
 
-void edge_uplink_blocks(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_blocks(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                         const Client__Blocks *blocks)
 {
-    char *after = blocks->after[0] == '\0' ? blocks->after : edge_ask_qualify(turn, s, blocks->after);
+    char *after = blocks->after[0] == '\0' ? blocks->after : edge_upstream_qualify(turn, s, blocks->after);
     if (after == NULL || blocks->limit > EDGE_PAGE_MAX) {
-        edge_ask_invalid(turn, core, s, id, after == NULL ? "after: must be an id" : "limit: at most 200");
+        edge_upstream_invalid(turn, core, s, id, after == NULL ? "after: must be an id" : "limit: at most 200");
         return;
     }
     Mesh__Blocks to = MESH__BLOCKS__INIT;
@@ -42,24 +43,24 @@ void edge_uplink_blocks(const mesh_turn *turn, edge_core *core, edge_session *s,
     to.after = after;
     to.limit = blocks->limit == 0 ? EDGE_PAGE_MAX : blocks->limit;
     MESH_MSG(msg, BLOCKS, blocks, &to);
-    edge_ask(turn, core, s, id, &msg, s->user, MESH__MSG__BODY_BLOCK_LIST);
+    edge_upstream(turn, core, s, id, &msg, s->user, MESH__MSG__BODY_BLOCK_LIST);
 }
 
 /* The user's store knows what was accepted. To decline is to leave, which is up to the chat's store. */
-void edge_uplink_chat_answer(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_chat_answer(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                              const Client__ChatAnswer *answer)
 {
     static char declined[] = "declined";
-    char *chat = edge_ask_qualify(turn, s, answer->chat);
+    char *chat = edge_upstream_qualify(turn, s, answer->chat);
     if (chat == NULL || answer->verdict == CLIENT__CHAT_VERDICT__CHAT_VERDICT_NONE) {
-        edge_ask_invalid(turn, core, s, id,
-                         chat == NULL ? "chat: must be an id" : "verdict: must be accept or decline");
+        edge_upstream_invalid(turn, core, s, id,
+                              chat == NULL ? "chat: must be an id" : "verdict: must be accept or decline");
         return;
     }
     if (answer->verdict == CLIENT__CHAT_VERDICT__CHAT_VERDICT_DECLINE) {
         Mesh__ChatEdit leave = MESH__CHAT_EDIT__INIT;
         leave.op = MESH__EDIT_OP__EDIT_DECLINE;
-        edge_request *r = edge_uplink_chat_edit(turn, core, s, id, answer->chat, declined, &leave);
+        edge_request *r = edge_handle_chat_edit(turn, core, s, id, answer->chat, declined, &leave);
         if (r != NULL) {
             r->only_done = true;
         }
@@ -68,21 +69,21 @@ void edge_uplink_chat_answer(const mesh_turn *turn, edge_core *core, edge_sessio
     Mesh__StateSet to = MESH__STATE_SET__INIT;
     to.op = MESH__STATE_OP__STATE_ANSWER;
     to.chat = chat;
-    edge_uplink_state_set(turn, core, s, id, &to);
+    edge_handle_state_set(turn, core, s, id, &to);
 }
 
-void edge_uplink_report(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_report(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                         const Client__Report *report)
 {
     size_t points = 0;
-    char *chat = edge_ask_qualify(turn, s, report->chat);
+    char *chat = edge_upstream_qualify(turn, s, report->chat);
     const char *wrong = chat == NULL ? "chat: must be an id" : report->seq == 0 ? "seq: must be above 0" : NULL;
     (void)mesh_utf8_valid((const uint8_t *)report->reason, strlen(report->reason), &points);
     if (wrong == NULL && points > EDGE_REASON_MAX) {
         wrong = "reason: at most 500 characters";
     }
     if (wrong != NULL) {
-        edge_ask_invalid(turn, core, s, id, wrong);
+        edge_upstream_invalid(turn, core, s, id, wrong);
         return;
     }
     Mesh__Report to = MESH__REPORT__INIT;
@@ -91,26 +92,26 @@ void edge_uplink_report(const mesh_turn *turn, edge_core *core, edge_session *s,
     to.seq = report->seq;
     to.reason = report->reason;
     MESH_MSG(msg, REPORT, report, &to);
-    edge_ask(turn, core, s, id, &msg, chat, MESH__MSG__BODY_DONE);
+    edge_upstream(turn, core, s, id, &msg, chat, MESH__MSG__BODY_DONE);
 }
 
 /* ---- the directory ---- */
 
-const char *edge_uplink_wrong_card(const edge_core *core, const Client__CardSet *card)
+const char *edge_handle_wrong_card(const edge_core *core, const Client__CardSet *card)
 {
     return card->avatar[0] != '\0' && mesh_content_wrong_file(card->avatar, "", "") != NULL
                ? "avatar: at most 1,024 bytes"
-           : !edge_uplink_is_locale(card->locale)   ? "locale: must be a language, as de or pt-BR"
-           : !edge_uplink_is_zone(core, card->zone) ? "zone: there is no such time zone"
+           : !edge_handle_is_locale(card->locale)   ? "locale: must be a language, as de or pt-BR"
+           : !edge_handle_is_zone(core, card->zone) ? "zone: there is no such time zone"
                                                     : NULL;
 }
 
-void edge_uplink_card_set(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_card_set(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                           const Client__CardSet *card)
 {
-    const char *wrong = edge_uplink_wrong_card(core, card);
+    const char *wrong = edge_handle_wrong_card(core, card);
     if (wrong != NULL) {
-        edge_ask_invalid(turn, core, s, id, wrong);
+        edge_upstream_invalid(turn, core, s, id, wrong);
         return;
     }
     Mesh__Card fields = MESH__CARD__INIT;
@@ -121,12 +122,12 @@ void edge_uplink_card_set(const mesh_turn *turn, edge_core *core, edge_session *
     to.user = s->user;
     to.card = &fields;
     MESH_MSG(msg, CARD_SET, card_set, &to);
-    edge_ask(turn, core, s, id, &msg, s->user, MESH__MSG__BODY_DONE);
+    edge_upstream(turn, core, s, id, &msg, s->user, MESH__MSG__BODY_DONE);
 }
 
-/* The user looks up n people, which may tell whether they are here. edge/steps.c goes on if the day has room. Whoever
- * asks for the same people again has learned nothing more, and often asks because a shard did not answer: that counts
- * once. */
+/* The user looks up n people, which may tell whether they are here. edge/upstream/multi_step.c goes on if the day has
+ * room. Whoever asks for the same people again has learned nothing more, and often asks because a shard did not answer:
+ * that counts once. */
 static void spend_lookups(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                           const Client__Request *request, size_t n)
 {
@@ -135,31 +136,31 @@ static void spend_lookups(const mesh_turn *turn, edge_core *core, edge_session *
     to.user = s->user;
     to.kind = MESH__SPEND_KIND__SPEND_LOOKUPS;
     to.amount = n;
-    to.limit = edge_day_limit(s, MESH_TENANT_LOOKUPS);
-    to.request = mesh_repeat_hash_all(mesh_conf_hash_key(core->conf), MESH__MSG__BODY_CARDS, request, &scratch);
+    to.limit = edge_daily_quota_limit(s, MESH_TENANT_LOOKUPS);
+    to.request = mesh_dedupe_hash_all(mesh_conf_hash_key(core->conf), MESH__MSG__BODY_CARDS, request, &scratch);
     mesh_buf_fini(&scratch);
     MESH_MSG(msg, SPEND, spend, &to);
-    edge_steps_ask(turn, core, s, id, request, &msg, s->user, MESH__MSG__BODY_DONE);
+    edge_multi_step_ask(turn, core, s, id, request, &msg, s->user, MESH__MSG__BODY_DONE);
 }
 
-void edge_uplink_card_allowed(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_card_allowed(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                               const Client__Card *card)
 {
     Mesh__CardAsk to = MESH__CARD_ASK__INIT;
-    to.user = edge_ask_qualify(turn, s, card->user);
+    to.user = edge_upstream_qualify(turn, s, card->user);
     to.known = mesh_conf_int(core->conf, "cluster.users") != 0;
     MESH_MSG(msg, CARD_ASK, card_ask, &to);
-    edge_ask(turn, core, s, id, &msg, to.user, MESH__MSG__BODY_CARD);
+    edge_upstream(turn, core, s, id, &msg, to.user, MESH__MSG__BODY_CARD);
 }
 
-void edge_uplink_card(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Card *card)
+void edge_handle_card(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Card *card)
 {
-    const char *user = edge_ask_qualify(turn, s, card->user);
+    const char *user = edge_upstream_qualify(turn, s, card->user);
     bool tells = mesh_conf_int(core->conf, "cluster.users") != 0; /* else every id has a card */
     if (user == NULL) {
-        edge_ask_invalid(turn, core, s, id, "user: must be an id");
+        edge_upstream_invalid(turn, core, s, id, "user: must be an id");
     } else if (!tells || s->by_key || strcmp(user, s->user) == 0) {
-        edge_uplink_card_allowed(turn, core, s, id, card);
+        edge_handle_card_allowed(turn, core, s, id, card);
     } else {
         Client__Request request = CLIENT__REQUEST__INIT;
         request.body_case = CLIENT__REQUEST__BODY_CARD;
@@ -185,21 +186,21 @@ static void ask_shard(const mesh_turn *turn, edge_core *core, edge_session *s, u
         }
     }
     MESH_MSG(msg, CARDS, cards, &part);
-    edge_ask(turn, core, s, id, &msg, part.users[0], MESH__MSG__BODY_CARDS);
+    edge_upstream(turn, core, s, id, &msg, part.users[0], MESH__MSG__BODY_CARDS);
 }
 
-void edge_uplink_cards_allowed(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_cards_allowed(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                                const Client__Cards *cards)
 {
     Mesh__Cards all = MESH__CARDS__INIT;
     all.rest = mesh_arena_alloc(turn->arena, cards->n_users * sizeof *all.rest);
     for (; all.n_rest < cards->n_users; all.n_rest++) {
-        all.rest[all.n_rest] = edge_ask_qualify(turn, s, cards->users[all.n_rest]);
+        all.rest[all.n_rest] = edge_upstream_qualify(turn, s, cards->users[all.n_rest]);
     }
     ask_shard(turn, core, s, id, &all);
 }
 
-void edge_uplink_cards(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Cards *cards)
+void edge_handle_cards(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Cards *cards)
 {
     size_t valid = 0;
     while (valid < cards->n_users && mesh_id_valid(cards->users[valid])) {
@@ -210,11 +211,11 @@ void edge_uplink_cards(const mesh_turn *turn, edge_core *core, edge_session *s, 
         return;
     }
     if (valid < cards->n_users || valid == 0 || valid > EDGE_PAGE_MAX) {
-        edge_ask_invalid(turn, core, s, id, valid < cards->n_users ? "users: must be ids" : "users: 1 to 200");
+        edge_upstream_invalid(turn, core, s, id, valid < cards->n_users ? "users: must be ids" : "users: 1 to 200");
         return;
     }
     if (s->by_key) { /* the app's backend may know its users */
-        edge_uplink_cards_allowed(turn, core, s, id, cards);
+        edge_handle_cards_allowed(turn, core, s, id, cards);
         return;
     }
     Client__Request request = CLIENT__REQUEST__INIT;
@@ -223,7 +224,7 @@ void edge_uplink_cards(const mesh_turn *turn, edge_core *core, edge_session *s, 
     spend_lookups(turn, core, s, id, &request, cards->n_users);
 }
 
-void edge_uplink_cards_found(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_cards_found(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                              const Mesh__Cards *found)
 {
     if (found->n_rest > 0) {
@@ -234,7 +235,7 @@ void edge_uplink_cards_found(const mesh_turn *turn, edge_core *core, edge_sessio
     list.cards = mesh_arena_alloc(turn->arena, found->n_found * sizeof *list.cards + 1);
     for (; list.n_cards < found->n_found; list.n_cards++) {
         Client__CardShown *card = list.cards[list.n_cards] = mesh_arena_alloc(turn->arena, sizeof *card);
-        *card = edge_event_card(found->found[list.n_cards]);
+        *card = edge_client_event_card(found->found[list.n_cards]);
     }
     Client__Event event = CLIENT__EVENT__INIT;
     event.id = id;

@@ -1,36 +1,36 @@
-/* edge/uplink_people.h: requests about other people: whom the user blocks, what they answer to
+/* edge/handler/handle_users.h: requests about other people: whom the user blocks, what they answer to
  * strangers, and reports to the operator. */
-#ifndef EDGE_UPLINK_PEOPLE_H
-#define EDGE_UPLINK_PEOPLE_H
+#ifndef EDGE_HANDLE_USERS_H
+#define EDGE_HANDLE_USERS_H
 
-#include "edge/session.h"
+#include "edge/session/session.h"
 
 #define EDGE_REASON_MAX 500 /* code points of a report's reason */
 
-void edge_uplink_block(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_block(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                        const Client__Block *block);
-void edge_uplink_blocks(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_blocks(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                         const Client__Blocks *blocks);
-void edge_uplink_chat_answer(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_chat_answer(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                              const Client__ChatAnswer *answer);
-void edge_uplink_report(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_report(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                         const Client__Report *report);
-void edge_uplink_card_set(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_card_set(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                           const Client__CardSet *card);
-void edge_uplink_card(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Card *card);
+void edge_handle_card(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Card *card);
 /* The user may look up one more person today. */
-void edge_uplink_card_allowed(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_card_allowed(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                               const Client__Card *card);
 /* What is wrong with it, for the client; NULL: nothing. */
-const char *edge_uplink_wrong_card(const edge_core *core, const Client__CardSet *card);
+const char *edge_handle_wrong_card(const edge_core *core, const Client__CardSet *card);
 
 /* Who of an address book is here? First the user's store counts the ids, up to `edge.lookups` a day; then the stores of
  * those people are asked, one shard after the other. */
-void edge_uplink_cards(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_cards(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                        const Client__Cards *cards);
-void edge_uplink_cards_allowed(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_cards_allowed(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                                const Client__Cards *cards);
-void edge_uplink_cards_found(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+void edge_handle_cards_found(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                              const Mesh__Cards *found);
 
 #endif

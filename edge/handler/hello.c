@@ -1,70 +1,70 @@
-/* Login: edge/dispatch.c brings the client's hello, its token is checked by edge/token.c, and edge/attach.c asks the
- * user's router for the inbox. */
-#include "edge/hello.h"
+/* Login: edge/core/dispatch.c brings the client's hello, its token is checked by edge/auth/jwt.c, and
+ * edge/inbox/attach.c asks the user's router for the inbox. */
+#include "edge/handler/hello.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/account.h"
-#include "edge/activity.h"
-#include "edge/app_user.h"
-#include "edge/attach.h"
-#include "edge/auth_gate.h"
-#include "edge/features.h"
-#include "edge/guard.h"
-#include "edge/stat.h"
-#include "edge/state.h"
-#include "edge/tenant.h"
-#include "edge/token.h"
+#include "edge/auth/jwt.h"
+#include "edge/common/features.h"
+#include "edge/common/metrics.h"
+#include "edge/handler/app_user.h"
+#include "edge/inbox/attach.h"
+#include "edge/limit/auth_throttle.h"
+#include "edge/limit/rate_tenant.h"
+#include "edge/limit/rate_user.h"
+#include "edge/presence/activity.h"
+#include "edge/session/auth_gate.h"
+#include "edge/session/core_state.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 #include "mesh/id.h"
 #include "mesh/log.h"
 
 typedef struct login { /* what a good token says */
-    edge_token_claims claims;
+    edge_jwt_claims claims;
     mesh_qid user;
     mesh_ms until;
 } login;
 
 /* device: that of the session; NULL: of an HTTP call, which has the token's. */
-static edge_token_reason judge_token(const edge_core *core, const edge_session *s, const char *device,
-                                     const char *token, mesh_time now, login *out)
+static edge_jwt_reason judge_token(const edge_core *core, const edge_session *s, const char *device, const char *token,
+                                   mesh_time now, login *out)
 {
-    edge_token_reason reason = EDGE_TOKEN_ABSENT;
+    edge_jwt_reason reason = EDGE_JWT_ABSENT;
     if (token == NULL || token[0] == '\0' ||
-        edge_token_check(&core->token_rules, token, now.wall, &out->claims, &reason) != MESH_OK) {
+        edge_jwt_check(&core->token_rules, token, now.wall, &out->claims, &reason) != MESH_OK) {
         return reason;
     }
     if (!mesh_conf_has_tenant(core->conf, out->claims.tenant) ||
         mesh_qid_make(out->claims.tenant, out->claims.user, &out->user) != MESH_OK) {
-        return EDGE_TOKEN_TENANT_UNKNOWN;
+        return EDGE_JWT_TENANT_UNKNOWN;
     }
     if (!edge_app_user_allows(core, out->user.s, &out->claims)) {
-        return EDGE_TOKEN_APP;
+        return EDGE_JWT_APP;
     }
     out->until = now.mono + out->claims.exp_ms + core->token_rules.skew_s * 1000 - now.wall;
     if (device != NULL && out->claims.device[0] != '\0' && strcmp(out->claims.device, device) != 0) {
-        return EDGE_TOKEN_OTHER_DEVICE;
+        return EDGE_JWT_OTHER_DEVICE;
     }
-    return s->user != NULL && strcmp(out->user.s, s->user) != 0 ? EDGE_TOKEN_OTHER_USER : EDGE_TOKEN_GOOD;
+    return s->user != NULL && strcmp(out->user.s, s->user) != 0 ? EDGE_JWT_OTHER_USER : EDGE_JWT_GOOD;
 }
 
 /* The fault of a token that is refused, which is answered and logged here; FAULT_NONE: the token is good. */
 static uint32_t check_token(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const char *device,
                             const char *token, login *out)
 {
-    if (!edge_guard_token(turn, core, s, id, token)) {
+    if (!edge_auth_throttle_token(turn, core, s, id, token)) {
         return FAULT_RATE_LIMITED;
     }
-    edge_token_reason reason = judge_token(core, s, device, token, turn->now, out);
-    edge_guard_judged(core, s->address, token, reason == EDGE_TOKEN_GOOD, turn->now);
-    if (reason == EDGE_TOKEN_GOOD) {
+    edge_jwt_reason reason = judge_token(core, s, device, token, turn->now, out);
+    edge_auth_throttle_judged(core, s->address, token, reason == EDGE_JWT_GOOD, turn->now);
+    if (reason == EDGE_JWT_GOOD) {
         return FAULT_NONE;
     }
-    const edge_token_refusal *refusal = edge_token_refusal_get(reason);
-    mesh_stats_add(core->stats, EDGE_STAT_REFUSED_TOKENS, 1);
+    const edge_jwt_refusal *refusal = edge_jwt_refusal_get(reason);
+    mesh_stats_add(core->stats, EDGE_METRIC_REFUSED_TOKENS, 1);
     mesh_log(MESH_INFO, "token_refused", "session=%016" PRIx64 " device=%s reason=%s", s->id, device, refusal->name);
     edge_session_error(turn, core, s, id, refusal->fault, refusal->message);
     return refusal->fault;
@@ -136,8 +136,9 @@ void edge_hello_take(const mesh_turn *turn, edge_core *core, edge_session *s, ui
     }
     login in;
     const char *token = hello->token[0] != '\0' ? hello->token : s->token;
-    uint32_t fault = edge_guard_hello(turn, core, s, id) ? check_token(turn, core, s, id, hello->device, token, &in)
-                                                         : FAULT_RATE_LIMITED;
+    uint32_t fault = edge_auth_throttle_hello(turn, core, s, id)
+                         ? check_token(turn, core, s, id, hello->device, token, &in)
+                         : FAULT_RATE_LIMITED;
     if (fault != FAULT_NONE) {
         edge_session_close(turn, core, s, edge_close_of_fault(fault));
         return;
@@ -146,13 +147,13 @@ void edge_hello_take(const mesh_turn *turn, edge_core *core, edge_session *s, ui
     s->token = NULL;
     s->user = mesh_strdup(in.user.s);
     uint32_t after_ms;
-    if (!edge_account_login(turn, core, s, &after_ms)) {
-        mesh_stats_add(core->stats, EDGE_STAT_LIMITED, 1);
+    if (!edge_rate_user_login(turn, core, s, &after_ms)) {
+        mesh_stats_add(core->stats, EDGE_METRIC_LIMITED, 1);
         edge_session_error_after(turn, core, s, id, FAULT_RATE_LIMITED, after_ms);
         edge_session_close(turn, core, s, EDGE_CLOSE_FLOOD);
         return;
     }
-    if (!edge_tenant_join(turn, core, s, id)) {
+    if (!edge_rate_tenant_join(turn, core, s, id)) {
         edge_session_close(turn, core, s, EDGE_CLOSE_FLOOD);
         return;
     }
@@ -170,7 +171,7 @@ void edge_hello_take(const mesh_turn *turn, edge_core *core, edge_session *s, ui
         s->forwarded = s->acked = hello->cursor->inbox_seq;
         s->state_seq = hello->cursor->state_seq;
     }
-    mesh_stats_add(core->stats, EDGE_STAT_HELLOS, 1);
+    mesh_stats_add(core->stats, EDGE_METRIC_HELLOS, 1);
     mesh_log(MESH_INFO, "session_started", "session=%016" PRIx64 " user=%s device=%s client=%s cursor=%" PRIu64, s->id,
              s->user, s->device, hello->client, s->forwarded);
     edge_session_move(s, EDGE_ATTACHING);
@@ -195,7 +196,7 @@ bool edge_hello_ask(const mesh_turn *turn, edge_core *core, edge_session *s)
         return false;
     }
     s->user = mesh_strdup(in.user.s);
-    if (!edge_tenant_join(turn, core, s, 0)) {
+    if (!edge_rate_tenant_join(turn, core, s, 0)) {
         return false;
     }
     s->name = in.claims.name[0] == '\0' ? NULL : mesh_strdup(in.claims.name);
@@ -211,7 +212,7 @@ bool edge_hello_ask(const mesh_turn *turn, edge_core *core, edge_session *s)
 bool edge_hello_renew(const mesh_turn *turn, edge_core *core, edge_session *s, const char *token)
 {
     login in;
-    if (judge_token(core, s, s->device, token, turn->now, &in) != EDGE_TOKEN_GOOD) {
+    if (judge_token(core, s, s->device, token, turn->now, &in) != EDGE_JWT_GOOD) {
         return false;
     }
     if (s->gate != NULL && (!is_same_token(s, &in) || s->rights != in.claims.rights)) {

@@ -1,8 +1,8 @@
-/* edge/hello.h: who a session belongs to: its first request, and a new token later. */
+/* edge/handler/hello.h: who a session belongs to: its first request, and a new token later. */
 #ifndef EDGE_HELLO_H
 #define EDGE_HELLO_H
 
-#include "edge/session.h"
+#include "edge/session/session.h"
 
 /* Of hello; beyond: FAULT_INVALID. */
 #define EDGE_HELLO_FEATURES_MAX 32

@@ -1,6 +1,7 @@
-/* edge/before.c: holds messages until a hook has looked at them. edge/uplink.c, edge/uplink_change.c and
- * edge/uplink_chat.c bring them, edge/before_call.c calls the backend, and edge/ask.c sends them on. */
-#include "edge/before.h"
+/* edge/handler/moderation.c: holds messages until a hook has looked at them. edge/handler/handle_message.c,
+ * edge/handler/handle_edit.c and edge/handler/handle_chat.c bring them, edge/moderation_client.c calls the backend, and
+ * edge/upstream/upstream.c sends them on. */
+#include "edge/handler/moderation.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -8,14 +9,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/ask.h"
-#include "edge/stat.h"
-#include "edge/state.h"
+#include "edge/common/metrics.h"
+#include "edge/session/core_state.h"
+#include "edge/upstream/upstream.h"
 #include "mesh/alloc.h"
-#include "mesh/content.h"
 #include "mesh/log.h"
+#include "mesh/msg/content_check.h"
+#include "mesh/msg/dedupe_hash.h"
 #include "mesh/num.h"
-#include "mesh/repeat.h"
 
 struct edge_held {
     edge_session *session;
@@ -31,19 +32,19 @@ struct edge_held {
     TAILQ_ENTRY(edge_held) call;       /* not called yet */
 };
 
-void edge_before_init(edge_core *core)
+void edge_moderation_init(edge_core *core)
 {
-    edge_before *b = &core->before;
+    edge_moderation *b = &core->before;
     b->hook = mesh_conf_before(core->conf);
     b->tickets = mesh_table_new(mesh_conf_hash_key(core->conf));
     TAILQ_INIT(&b->asked);
     TAILQ_INIT(&b->calls);
 }
 
-void edge_before_print(const edge_core *core, const char *node, mesh_buf *out)
+void edge_moderation_print(const edge_core *core, const char *node, mesh_buf *out)
 {
-    const edge_before *b = &core->before;
-    char why[EDGE_BEFORE_WHY + 1];
+    const edge_moderation *b = &core->before;
+    char why[EDGE_MODERATION_WHY + 1];
     if (b->error_at == 0) {
         return;
     }
@@ -58,7 +59,7 @@ void edge_before_print(const edge_core *core, const char *node, mesh_buf *out)
                     node, why, (uint64_t)b->error_at / 1000);
 }
 
-void edge_before_fini(edge_core *core)
+void edge_moderation_fini(edge_core *core)
 {
     assert(core->before.n == 0);
     mesh_table_destroy(&core->before.tickets);
@@ -82,21 +83,21 @@ static bool is_of_chat(const Mesh__Msg *msg)
 
 /* ---- is the hook there? ---- */
 
-static bool is_paused(const edge_before *b, mesh_ms now)
+static bool is_paused(const edge_moderation *b, mesh_ms now)
 {
-    return b->failures >= EDGE_BEFORE_FAILURES && now < b->paused_until;
+    return b->failures >= EDGE_MODERATION_FAILURES && now < b->paused_until;
 }
 
 /* After a pause one message finds out whether the hook is back. */
-static bool may_ask(const edge_before *b, mesh_ms now)
+static bool may_ask(const edge_moderation *b, mesh_ms now)
 {
-    return b->failures < EDGE_BEFORE_FAILURES || (now >= b->paused_until && TAILQ_EMPTY(&b->asked));
+    return b->failures < EDGE_MODERATION_FAILURES || (now >= b->paused_until && TAILQ_EMPTY(&b->asked));
 }
 
 static void report_error(edge_core *core, const char *why, mesh_time now)
 {
-    edge_before *b = &core->before;
-    mesh_stats_add(core->stats, EDGE_STAT_BEFORE_FAILED, 1);
+    edge_moderation *b = &core->before;
+    mesh_stats_add(core->stats, EDGE_METRIC_BEFORE_FAILED, 1);
     b->error_at = now.wall;
     (void)snprintf(b->error, sizeof b->error, "%s", why);
     mesh_log(MESH_WARN, "before_hook_error", "hook=%s reason=%s before_default=%s", b->hook->name, why,
@@ -105,36 +106,36 @@ static void report_error(edge_core *core, const char *why, mesh_time now)
 
 static void fail(edge_core *core, const char *why, mesh_time now)
 {
-    edge_before *b = &core->before;
+    edge_moderation *b = &core->before;
     report_error(core, why, now);
-    if (mesh_stats_get(core->stats, EDGE_STAT_BEFORE_FAILS_FROM) == 0) {
-        mesh_stats_set(core->stats, EDGE_STAT_BEFORE_FAILS_FROM, (uint64_t)now.wall / 1000);
+    if (mesh_stats_get(core->stats, EDGE_METRIC_BEFORE_FAILS_FROM) == 0) {
+        mesh_stats_set(core->stats, EDGE_METRIC_BEFORE_FAILS_FROM, (uint64_t)now.wall / 1000);
     }
-    if (is_paused(b, now.mono) || ++b->failures < EDGE_BEFORE_FAILURES) {
+    if (is_paused(b, now.mono) || ++b->failures < EDGE_MODERATION_FAILURES) {
         return; /* what was asked before the pause says nothing new */
     }
-    if (b->failures == EDGE_BEFORE_FAILURES) {
+    if (b->failures == EDGE_MODERATION_FAILURES) {
         mesh_log(MESH_WARN, "before_hook_failing", "hook=%s reason=%s next=%s", b->hook->name, why,
                  b->hook->before_default == MESH_BEFORE_ALLOW ? "messages are let through without it"
                                                               : "messages are refused until it is back");
     }
-    mesh_ms doubled = (mesh_ms)EDGE_BEFORE_PAUSE_MS << mesh_min(b->failures - EDGE_BEFORE_FAILURES, 10);
-    b->paused_until = now.mono + mesh_earlier(doubled, EDGE_BEFORE_PAUSE_MAX_MS);
-    mesh_stats_set(core->stats, EDGE_STAT_BEFORE_FAILING, 1);
+    mesh_ms doubled = (mesh_ms)EDGE_MODERATION_PAUSE_MS << mesh_min(b->failures - EDGE_MODERATION_FAILURES, 10);
+    b->paused_until = now.mono + mesh_earlier(doubled, EDGE_MODERATION_PAUSE_MAX_MS);
+    mesh_stats_set(core->stats, EDGE_METRIC_BEFORE_FAILING, 1);
 }
 
 /* asked_at: mono, of the question that it has answered now. */
 static void recover(edge_core *core, mesh_ms asked_at, mesh_time now)
 {
-    edge_before *b = &core->before;
-    uint64_t took = (uint64_t)(now.mono - asked_at), before = mesh_stats_get(core->stats, EDGE_STAT_BEFORE_MS);
-    bool first = mesh_stats_get(core->stats, EDGE_STAT_BEFORE_OK_AT) == 0;
-    mesh_stats_set(core->stats, EDGE_STAT_BEFORE_MS, first ? took : (7 * before + took) / 8);
-    mesh_stats_set(core->stats, EDGE_STAT_BEFORE_OK_AT, (uint64_t)now.wall / 1000);
-    mesh_stats_set(core->stats, EDGE_STAT_BEFORE_FAILS_FROM, 0);
-    if (b->failures >= EDGE_BEFORE_FAILURES) {
+    edge_moderation *b = &core->before;
+    uint64_t took = (uint64_t)(now.mono - asked_at), before = mesh_stats_get(core->stats, EDGE_METRIC_BEFORE_MS);
+    bool first = mesh_stats_get(core->stats, EDGE_METRIC_BEFORE_OK_AT) == 0;
+    mesh_stats_set(core->stats, EDGE_METRIC_BEFORE_MS, first ? took : (7 * before + took) / 8);
+    mesh_stats_set(core->stats, EDGE_METRIC_BEFORE_OK_AT, (uint64_t)now.wall / 1000);
+    mesh_stats_set(core->stats, EDGE_METRIC_BEFORE_FAILS_FROM, 0);
+    if (b->failures >= EDGE_MODERATION_FAILURES) {
         mesh_log(MESH_INFO, "before_hook_back", "hook=%s", b->hook->name);
-        mesh_stats_set(core->stats, EDGE_STAT_BEFORE_FAILING, 0);
+        mesh_stats_set(core->stats, EDGE_METRIC_BEFORE_FAILING, 0);
     }
     b->failures = 0;
 }
@@ -147,7 +148,7 @@ static edge_request *pass(const mesh_turn *turn, edge_core *core, edge_session *
                        : is_edit(msg)    ? msg->chat_edit->chat
                        : is_of_chat(msg) ? msg->chat_create->chat
                                          : msg->send->chat;
-    return edge_ask_pass(turn, core, s, id, msg, chat, MESH__MSG__BODY_SENT);
+    return edge_upstream_pass(turn, core, s, id, msg, chat, MESH__MSG__BODY_SENT);
 }
 
 /* What is refused goes to the store, which answers if it was stored before. That is all that send_judged is for then,
@@ -174,14 +175,14 @@ static edge_request *refuse_chat(const mesh_turn *turn, edge_core *core, edge_se
         send.user = said.user;
         send.chat = said.chat;
         send.client_msg_id = said.client_msg_id;
-        send.said = mesh_repeat_hash_all(key, msg->body_case, &said, &core->before.scratch);
+        send.said = mesh_dedupe_hash_all(key, msg->body_case, &said, &core->before.scratch);
     } else {
         Mesh__ChatCreate said = *msg->chat_create;
         said.user_name = none;
         send.user = said.user;
         send.chat = said.chat;
         send.client_msg_id = said.client_msg_id;
-        send.said = mesh_repeat_hash_all(key, msg->body_case, &said, &core->before.scratch);
+        send.said = mesh_dedupe_hash_all(key, msg->body_case, &said, &core->before.scratch);
     }
     return pass_refused(turn, core, s, id, &send);
 }
@@ -193,7 +194,7 @@ static edge_request *pass_judged(const mesh_turn *turn, edge_core *core, edge_se
     if (is_of_chat(msg)) {
         return refuse_chat(turn, core, s, id, msg);
     }
-    uint64_t said = mesh_repeat_hash(mesh_conf_hash_key(core->conf), msg, &core->before.scratch);
+    uint64_t said = mesh_dedupe_hash(mesh_conf_hash_key(core->conf), msg, &core->before.scratch);
     ProtobufCBinaryData text = { body != NULL ? strlen(body) : 0, (uint8_t *)(uintptr_t)body };
     if (!is_change(msg)) {
         Mesh__Send send = MESH__SEND__INIT;
@@ -221,14 +222,14 @@ static edge_request *pass_judged(const mesh_turn *turn, edge_core *core, edge_se
 
 static void decide_by_default(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, Mesh__Msg *msg)
 {
-    const edge_before *b = &core->before;
-    mesh_stats_add(core->stats, EDGE_STAT_BEFORE_DEFAULT, 1);
+    const edge_moderation *b = &core->before;
+    mesh_stats_add(core->stats, EDGE_METRIC_BEFORE_DEFAULT, 1);
     if (b->hook->before_default == MESH_BEFORE_ALLOW) {
         (void)pass(turn, core, s, id, msg);
     } else { /* clients keep the message and send it again: it is not lost when the hook is back */
         mesh_ms left = is_paused(b, turn->now.mono) ? b->paused_until - turn->now.mono : 0;
         edge_session_error_after(turn, core, s, id, FAULT_UNAVAILABLE,
-                                 (uint32_t)mesh_later(left, EDGE_BEFORE_PAUSE_MS));
+                                 (uint32_t)mesh_later(left, EDGE_MODERATION_PAUSE_MS));
     }
 }
 
@@ -241,11 +242,11 @@ static void carry_out(const mesh_turn *turn, edge_core *core, edge_session *s, u
         (void)pass(turn, core, s, id, msg);
         break;
     case EDGE_VERDICT_CHANGE:
-        mesh_stats_add(core->stats, EDGE_STAT_BEFORE_CHANGED, 1);
+        mesh_stats_add(core->stats, EDGE_METRIC_BEFORE_CHANGED, 1);
         (void)pass_judged(turn, core, s, id, msg, verdict->text);
         break;
     case EDGE_VERDICT_REFUSE:
-        mesh_stats_add(core->stats, EDGE_STAT_BEFORE_REFUSED, 1);
+        mesh_stats_add(core->stats, EDGE_METRIC_BEFORE_REFUSED, 1);
         r = pass_judged(turn, core, s, id, msg, NULL);
         if (r != NULL) {
             r->reason = mesh_strdup(verdict->text);
@@ -262,7 +263,7 @@ static void carry_out(const mesh_turn *turn, edge_core *core, edge_session *s, u
 
 static void settle(edge_core *core, edge_held *held, edge_verdict_kind kind, const char *text)
 {
-    edge_before *b = &core->before;
+    edge_moderation *b = &core->before;
     mesh_table_remove(b->tickets, mesh_table_u64(&held->ticket));
     TAILQ_REMOVE(&b->asked, held, asked);
     if (!held->called) {
@@ -275,7 +276,7 @@ static void settle(edge_core *core, edge_held *held, edge_verdict_kind kind, con
 
 static void drop(edge_core *core, edge_held *held)
 {
-    edge_before *b = &core->before;
+    edge_moderation *b = &core->before;
     if (held->ticket != 0) {
         settle(core, held, EDGE_VERDICT_NONE, "");
     }
@@ -283,13 +284,13 @@ static void drop(edge_core *core, edge_held *held)
     held->session->n_held--;
     b->n--;
     b->bytes -= held->msg.size;
-    mesh_stats_set(core->stats, EDGE_STAT_BEFORE_WAITING, b->n);
+    mesh_stats_set(core->stats, EDGE_METRIC_BEFORE_WAITING, b->n);
     mesh_buf_fini(&held->msg);
     free(held->text);
     free(held);
 }
 
-void edge_before_forget(edge_core *core, edge_session *s)
+void edge_moderation_forget(edge_core *core, edge_session *s)
 {
     edge_held *held;
     while ((held = TAILQ_FIRST(&s->held)) != NULL) {
@@ -320,7 +321,7 @@ static void release(const mesh_turn *turn, edge_core *core, edge_session *s)
 
 static void hold(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Mesh__Msg *msg)
 {
-    edge_before *b = &core->before;
+    edge_moderation *b = &core->before;
     edge_held *held = mesh_alloc(sizeof *held);
     bool asks = may_ask(b, turn->now.mono);
     held->session = s;
@@ -335,7 +336,7 @@ static void hold(const mesh_turn *turn, edge_core *core, edge_session *s, uint64
     s->n_held++;
     b->n++;
     b->bytes += held->msg.size;
-    mesh_stats_set(core->stats, EDGE_STAT_BEFORE_WAITING, b->n);
+    mesh_stats_set(core->stats, EDGE_METRIC_BEFORE_WAITING, b->n);
     if (!asks) { /* an earlier message waits, and this one waits for that alone */
         settle(core, held, EDGE_VERDICT_NONE, "");
     }
@@ -368,18 +369,18 @@ static bool is_asked_about(const edge_core *core, const edge_session *s, const M
     return core->before.hook != NULL && !s->by_key && writes_something(core, msg) && !is_probe(msg);
 }
 
-void edge_before_ask(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, Mesh__Msg *msg)
+void edge_moderation_ask(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, Mesh__Msg *msg)
 {
-    edge_before *b = &core->before;
-    if (!edge_ask_pay(turn, core, s, id, msg)) {
+    edge_moderation *b = &core->before;
+    if (!edge_upstream_pay(turn, core, s, id, msg)) {
         return;
     }
     if (!is_asked_about(core, s, msg)) {
         (void)pass(turn, core, s, id, msg);
     } else if (!may_ask(b, turn->now.mono) && TAILQ_EMPTY(&s->held)) {
         decide_by_default(turn, core, s, id, msg);
-    } else if (b->n >= EDGE_BEFORE_MAX || b->bytes >= EDGE_BEFORE_BYTES) {
-        edge_ask_busy(turn, core, s, id);
+    } else if (b->n >= EDGE_MODERATION_MAX || b->bytes >= EDGE_MODERATION_BYTES) {
+        edge_upstream_busy(turn, core, s, id);
     } else {
         hold(turn, core, s, id, msg);
     }
@@ -397,7 +398,8 @@ static bool is_text_good(const Mesh__Msg *msg, const char *text)
     return !forwarded && mesh_content_text(body) == MESH_TEXT_GOOD && (body.size > 0 || has_files);
 }
 
-void edge_before_answered(edge_core *core, uint64_t ticket, const edge_verdict *verdict, mesh_time now, mesh_out *out)
+void edge_moderation_answered(edge_core *core, uint64_t ticket, const edge_verdict *verdict, mesh_time now,
+                              mesh_out *out)
 {
     const mesh_turn turn = { now, out, core->arena };
     edge_held *held = mesh_table_get(core->before.tickets, mesh_table_u64(&ticket));
@@ -411,7 +413,7 @@ void edge_before_answered(edge_core *core, uint64_t ticket, const edge_verdict *
     if (unusable) {
         taken = (edge_verdict){ EDGE_VERDICT_NONE, "its `body` cannot be the text of this message" };
     }
-    if (taken.kind == EDGE_VERDICT_REFUSE && !mesh_content_name(taken.text, EDGE_BEFORE_REASON)) {
+    if (taken.kind == EDGE_VERDICT_REFUSE && !mesh_content_name(taken.text, EDGE_MODERATION_REASON)) {
         taken.text = "";
     }
     mesh_ms asked_at = held->deadline - core->before.hook->before_ms;
@@ -427,7 +429,7 @@ void edge_before_answered(edge_core *core, uint64_t ticket, const edge_verdict *
     release(&turn, core, s);
 }
 
-bool edge_before_next(edge_core *core, uint64_t *ticket_p, const Mesh__Msg **msg_p)
+bool edge_moderation_next(edge_core *core, uint64_t *ticket_p, const Mesh__Msg **msg_p)
 {
     edge_held *held = TAILQ_FIRST(&core->before.calls);
     if (held == NULL) {
@@ -435,14 +437,14 @@ bool edge_before_next(edge_core *core, uint64_t *ticket_p, const Mesh__Msg **msg
     }
     TAILQ_REMOVE(&core->before.calls, held, call);
     held->called = true;
-    mesh_stats_add(core->stats, EDGE_STAT_BEFORE_ASKED, 1);
+    mesh_stats_add(core->stats, EDGE_METRIC_BEFORE_ASKED, 1);
     mesh_arena_reset(core->arena);
     *ticket_p = held->ticket;
     *msg_p = unpack(held, core->arena);
     return true;
 }
 
-mesh_ms edge_before_turn(const mesh_turn *turn, edge_core *core)
+mesh_ms edge_moderation_turn(const mesh_turn *turn, edge_core *core)
 {
     edge_held *held;
     while ((held = TAILQ_FIRST(&core->before.asked)) != NULL && held->deadline <= turn->now.mono) {

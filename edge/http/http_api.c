@@ -1,16 +1,16 @@
-/* Requests to the API: edge/http_conn.c has read the head of one, the body is put together here, the handler passes
- * both on to edge/call.c, and its answer comes back by edge_http_conns_reply. */
+/* Requests to the API: edge/http/http_conn.c has read the head of one, the body is put together here, the handler
+ * passes both on to edge/core/api_request.c, and its answer comes back by edge_http_conns_reply. */
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 
-#include "edge/http_conn_priv.h"
+#include "edge/http/http_conn_priv.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 
-void edge_http_call_end(edge_http_conn *c)
+void edge_http_api_end(edge_http_conn *c)
 {
     edge_http_call *call = c->call;
     if (call != NULL) {
@@ -31,7 +31,7 @@ static void write_call_reply(edge_http_conn *c, edge_reply *reply)
     c->call->keep_alive = c->call->keep_alive && !c->set->draining;
     mesh_stats_add(c->set->stats, EDGE_HTTP_STAT_REPLIES, 1);
     mesh_stats_add(c->set->stats, EDGE_HTTP_STAT_REFUSED, reply->status >= 400);
-    edge_http_answer_call(reply, c->call->origin, c->call->keep_alive, &c->reply);
+    edge_http_static_answer_call(reply, c->call->origin, c->call->keep_alive, &c->reply);
     edge_http_conn_move(c, EDGE_HTTP_REPLY, EDGE_HTTP_CONN_REPLY_MS);
     edge_http_conn_write(c);
 }
@@ -40,7 +40,7 @@ static void write_call_reply(edge_http_conn *c, edge_reply *reply)
 static void refuse_call(edge_http_conn *c, uint32_t fault, const char *detail)
 {
     edge_reply reply;
-    edge_call_refuse(fault, detail, &reply);
+    edge_api_request_refuse(fault, detail, &reply);
     c->call->keep_alive = false;
     write_call_reply(c, &reply);
 }
@@ -81,7 +81,7 @@ static void take_body(edge_http_conn *c, mesh_slice bytes)
         size_t size;
         err = edge_http_head_parse(mesh_buf_slice(&call->head), &head, &size);
         assert(err == MESH_OK);
-        head.address = edge_address_key(c->address);
+        head.address = edge_conn_limit_key(c->address);
         ask(c, &head, mesh_buf_slice(&call->body.bytes),
             (mesh_slice){ .data = bytes.data + used, .size = bytes.size - used });
     } else if (err != MESH_AGAIN) {
@@ -93,7 +93,7 @@ static void take_body(edge_http_conn *c, mesh_slice bytes)
     }
 }
 
-void edge_http_call_read(edge_http_conn *c)
+void edge_http_api_read(edge_http_conn *c)
 {
     uint8_t piece[EDGE_HTTP_HEAD_MAX];
     ssize_t n = recv(c->fd, piece, sizeof piece, 0);
@@ -116,22 +116,22 @@ static void open_call(edge_http_conn *c, const edge_http_head *head)
 }
 
 /* As edge_http_head_judge has decided. */
-void edge_http_call_refuse(edge_http_conn *c, const edge_http_head *head, unsigned status)
+void edge_http_api_refuse(edge_http_conn *c, const edge_http_head *head, unsigned status)
 {
     static const char foreign[] = "pages of this origin may not connect: edge.origins does not name it";
     edge_reply reply;
     open_call(c, head);
     c->call->keep_alive = false;
-    edge_call_refuse(status == 403   ? FAULT_DENIED
-                     : status == 429 ? FAULT_RATE_LIMITED
-                                     : FAULT_INVALID,
-                     status == 403 ? foreign : head->why, &reply);
+    edge_api_request_refuse(status == 403   ? FAULT_DENIED
+                            : status == 429 ? FAULT_RATE_LIMITED
+                                            : FAULT_INVALID,
+                            status == 403 ? foreign : head->why, &reply);
     reply.status = status;
     write_call_reply(c, &reply);
 }
 
 /* head_bytes: of which head is made; rest: what came after them. */
-void edge_http_call_start(edge_http_conn *c, const edge_http_head *head, mesh_slice head_bytes, mesh_slice rest)
+void edge_http_api_start(edge_http_conn *c, const edge_http_head *head, mesh_slice head_bytes, mesh_slice rest)
 {
     static const char go_on[] = "HTTP/1.1 100 Continue\r\n\r\n";
     edge_http_conns *set = c->set;

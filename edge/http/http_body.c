@@ -1,5 +1,5 @@
-/* Puts the body of a request together for edge/http_call.c. */
-#include "edge/http_body.h"
+/* Puts the body of a request together for edge/http/http_api.c. */
+#include "edge/http/http_body.h"
 
 #include <assert.h>
 

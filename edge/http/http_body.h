@@ -1,7 +1,7 @@
-/* edge/http_body.h: the body of an HTTP request, which comes in pieces, plain or chunked.
+/* edge/http/http_body.h: the body of an HTTP request, which comes in pieces, plain or chunked.
  *
- * The head is not parsed again: edge/http_head.h has decided how the body is framed. llhttp decodes chunks. A bare CR
- * or LF outside chunk data is rejected. Chunk extensions and trailers are discarded. */
+ * The head is not parsed again: edge/http/http_head.h has decided how the body is framed. llhttp decodes chunks. A bare
+ * CR or LF outside chunk data is rejected. Chunk extensions and trailers are discarded. */
 #ifndef EDGE_HTTP_BODY_H
 #define EDGE_HTTP_BODY_H
 

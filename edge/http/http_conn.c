@@ -1,6 +1,7 @@
-/* Sockets before they are WebSockets: edge/listener.c brings them, edge/http_head.c judges their request, and
- * edge/http.c answers it; or, by the handler, edge/ws.c takes the socket over, or edge/call.c the request. */
-#include "edge/http_conn_priv.h"
+/* Sockets before they are WebSockets: edge/listener.c brings them, edge/http/http_head.c judges their request, and
+ * edge/http/http_static.c answers it; or, by the handler, edge/ws/ws.c takes the socket over, or
+ * edge/core/api_request.c the request. */
+#include "edge/http/http_conn_priv.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -10,7 +11,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-#include "edge/proxy.h"
+#include "edge/net/proxy_protocol.h"
 #include "mesh/alloc.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
@@ -54,7 +55,7 @@ static void free_handle(uv_handle_t *handle)
 static void end(edge_http_conn *c)
 {
     edge_http_conns *set = c->set;
-    edge_http_call_end(c);
+    edge_http_api_end(c);
     edge_http_conn_forget_input(c);
     mesh_buf_fini(&c->reply.head);
     if (c->prev) {
@@ -76,7 +77,7 @@ static void end(edge_http_conn *c)
 void edge_http_conn_hang_up(edge_http_conn *c)
 {
     edge_http_conns *set = c->set;
-    edge_address *address = c->address;
+    edge_conn_limit *address = c->address;
     int fd = c->fd;
     if (c->state == EDGE_HTTP_ASKED) {
         set->conf.handler->gone(set->conf.handler_arg, c->call->caller);
@@ -148,9 +149,9 @@ static void decide(edge_http_conn *c, mesh_slice bytes);
 /* The answer is written, and the client may send another request; some of it may be there. */
 static void read_next(edge_http_conn *c)
 {
-    edge_http_call_end(c);
+    edge_http_api_end(c);
     mesh_buf_fini(&c->reply.head);
-    c->reply = (edge_http_reply){ 0 };
+    c->reply = (edge_http_static_reply){ 0 };
     c->sent = 0;
     edge_http_conn_move(c, EDGE_HTTP_HEAD, EDGE_HTTP_CONN_IDLE_MS);
     if (c->in.size > 0) {
@@ -193,14 +194,14 @@ static void reply(edge_http_conn *c, const edge_http_head *head, unsigned status
     edge_http_conns *set = c->set;
     const edge_http_conn_handler *handler = set->conf.handler;
     bool ready = handler->ready == NULL || handler->ready(set->conf.handler_arg);
-    edge_http_asker asker = { .loopback = edge_address_loopback(c->address),
-                              .ready = ready && !set->draining && !c->refuse,
-                              .more = more,
-                              .fd = c->fd,
-                              .admin_url = set->conf.admin_url,
-                              .metrics = handler->metrics,
-                              .arg = set->conf.handler_arg };
-    edge_http_answer(set->conf.http, head, status, &asker, &c->reply);
+    edge_http_static_asker asker = { .loopback = edge_conn_limit_loopback(c->address),
+                                     .ready = ready && !set->draining && !c->refuse,
+                                     .more = more,
+                                     .fd = c->fd,
+                                     .admin_url = set->conf.admin_url,
+                                     .metrics = handler->metrics,
+                                     .arg = set->conf.handler_arg };
+    edge_http_static_answer(set->conf.http, head, status, &asker, &c->reply);
     mesh_stats_add(set->stats, EDGE_HTTP_STAT_REPLIES, 1);
     if (status != 200) {
         mesh_stats_add(set->stats, EDGE_HTTP_STAT_REFUSED, 1);
@@ -223,7 +224,7 @@ static void hand_over(edge_http_conn *c, const edge_http_head *head, mesh_slice 
     edge_http_head_put_upgrade(head, &request);
     mesh_buf_put(&request, rest.data, rest.size);
     edge_codec_kind kind = head->kind;
-    edge_address *address = c->address;
+    edge_conn_limit *address = c->address;
     int fd = c->fd;
     end(c); /* before adopt gives the descriptor to libuv again */
     mesh_stats_add(set->stats, EDGE_HTTP_STAT_UPGRADES, 1);
@@ -241,7 +242,7 @@ static void hand_over_file(edge_http_conn *c, const edge_http_head *head, mesh_s
     }
     mesh_buf request = { 0 };
     mesh_buf_put(&request, bytes.data, bytes.size);
-    edge_address *address = c->address;
+    edge_conn_limit *address = c->address;
     int fd = c->fd;
     end(c); /* as above */
     set->conf.handler->file(set->conf.handler_arg, fd, address, mesh_buf_slice(&request));
@@ -278,18 +279,18 @@ static void read_announcement(edge_http_conn *c, mesh_slice bytes)
 {
     struct sockaddr_storage client;
     size_t size;
-    mesh_err err = edge_proxy_read(bytes, &client, &size);
+    mesh_err err = edge_proxy_protocol_read(bytes, &client, &size);
     if (err == MESH_AGAIN) {
         wait_for_more(c, bytes);
         return;
     }
     if (err == MESH_OK) {
-        err = edge_address_forward(&c->address, (struct sockaddr *)&client);
+        err = edge_conn_limit_forward(&c->address, (struct sockaddr *)&client);
     }
     if (err == MESH_FULL) {
         mesh_stats_add(c->set->stats, EDGE_HTTP_STAT_ADDRESS_FULL, 1);
         c->refuse = 429;
-        err = edge_address_forward_told(&c->address, (struct sockaddr *)&client);
+        err = edge_conn_limit_forward_told(&c->address, (struct sockaddr *)&client);
     }
     if (err != MESH_OK) {
         mesh_stats_add(c->set->stats, EDGE_HTTP_STAT_BAD_PROXIES, err != MESH_FULL);
@@ -297,7 +298,7 @@ static void read_announcement(edge_http_conn *c, mesh_slice bytes)
         return;
     }
     c->announced = false;
-    c->trusted = edge_address_trusted(c->address);
+    c->trusted = edge_conn_limit_trusted(c->address);
     mesh_buf rest = { 0 };
     mesh_buf_put(&rest, bytes.data + size, bytes.size - size); /* bytes may be in c->in */
     edge_http_conn_forget_input(c);
@@ -313,7 +314,7 @@ static void read_announcement(edge_http_conn *c, mesh_slice bytes)
 /* Addresses of this machine have no limits, so behind a proxy on it nobody has one. That is easily overlooked. */
 static void warn_of_proxy(edge_http_conn *c, const edge_http_head *head)
 {
-    if (!c->set->warned && !c->trusted && head->n_forwarded_for > 0 && edge_address_loopback(c->address)) {
+    if (!c->set->warned && !c->trusted && head->n_forwarded_for > 0 && edge_conn_limit_loopback(c->address)) {
         c->set->warned = true;
         mesh_log(MESH_WARN, "proxy_not_trusted", "setting=edge.trusted_proxies reason=%s",
                  "a proxy on this machine names its clients, but their limits do not count: name its address there");
@@ -326,8 +327,9 @@ static bool take_forwarded(edge_http_conn *c, const edge_http_head *head)
     struct sockaddr_storage client;
     warn_of_proxy(c, head);
     if (!c->trusted ||
-        !edge_proxy_find(edge_address_proxies(c->address), head->forwarded_for, head->n_forwarded_for, &client) ||
-        edge_address_forward(&c->address, (struct sockaddr *)&client) == MESH_OK) {
+        !edge_proxy_protocol_find(edge_conn_limit_proxies(c->address), head->forwarded_for, head->n_forwarded_for,
+                                  &client) ||
+        edge_conn_limit_forward(&c->address, (struct sockaddr *)&client) == MESH_OK) {
         return true;
     }
     mesh_stats_add(c->set->stats, EDGE_HTTP_STAT_ADDRESS_FULL, 1);
@@ -356,7 +358,7 @@ static void decide(edge_http_conn *c, mesh_slice bytes)
     }
     unsigned verdict = edge_http_head_judge(&head, set->conf.origins);
     bool welcome = take_forwarded(c, &head) && c->refuse != 429;
-    head.address = edge_address_key(c->address);
+    head.address = edge_conn_limit_key(c->address);
     if (!welcome) {
         head.why = "too many connections from this address";
         verdict = 429;
@@ -367,9 +369,9 @@ static void decide(edge_http_conn *c, mesh_slice bytes)
     } else if (verdict == 102) {
         hand_over_file(c, &head, bytes);
     } else if (verdict == 100) {
-        edge_http_call_start(c, &head, (mesh_slice){ .data = bytes.data, .size = size }, rest);
+        edge_http_api_start(c, &head, (mesh_slice){ .data = bytes.data, .size = size }, rest);
     } else if (verdict >= 400 && !head.upgrade && edge_http_head_call(&head).data != NULL) {
-        edge_http_call_refuse(c, &head, verdict);
+        edge_http_api_refuse(c, &head, verdict);
     } else {
         if (head.upgrade) {
             log_refusal(&head, verdict);
@@ -405,7 +407,7 @@ static void on_event(uv_poll_t *poll, int status, int events)
     } else if (c->state == EDGE_HTTP_HEAD) {
         read_head(c);
     } else if (c->state == EDGE_HTTP_BODY) {
-        edge_http_call_read(c);
+        edge_http_api_read(c);
     } else if (c->state == EDGE_HTTP_ASKED && !c->call->polls) { /* the client has said all, or is gone */
         uv_poll_stop(poll);
     } else if (c->state == EDGE_HTTP_ASKED) {
@@ -441,14 +443,14 @@ void edge_http_conns_destroy(edge_http_conns **conns_p)
     }
 }
 
-void edge_http_conns_add(edge_http_conns *set, int fd, edge_address *address, unsigned refuse)
+void edge_http_conns_add(edge_http_conns *set, int fd, edge_conn_limit *address, unsigned refuse)
 {
     edge_http_conn *c = mesh_alloc(sizeof *c);
     c->set = set;
     c->fd = fd;
     c->address = address;
     c->refuse = refuse;
-    c->trusted = edge_address_trusted(address);
+    c->trusted = edge_conn_limit_trusted(address);
     c->announced = c->trusted && set->conf.proxy_protocol;
     mesh_buf_init(&c->in);
     edge_http_conn_move(c, EDGE_HTTP_HEAD, EDGE_HTTP_CONN_HEAD_MS);

@@ -1,5 +1,5 @@
-/* edge/http_conn.h: accepted sockets that are not WebSockets: their requests are read, plain HTTP is answered, requests
- * to the API are passed on (edge/call.h), and what may become a WebSocket is handed over.
+/* edge/http/http_conn.h: accepted sockets that are not WebSockets: their requests are read, plain HTTP is answered,
+ * requests to the API are passed on (edge/core/api_request.h), and what may become a WebSocket is handed over.
  *
  * HEAD    reading the request head, for EDGE_HTTP_CONN_HEAD_MS; then handed over, or:
  * BODY    reading the body of a request to the API, for EDGE_HTTP_CONN_BODY_MS
@@ -20,8 +20,8 @@
 
 #include <uv.h>
 
-#include "edge/address.h"
-#include "edge/http.h"
+#include "edge/http/http_static.h"
+#include "edge/net/conn_limit.h"
 
 #define EDGE_HTTP_CONN_HEAD_MS 10000
 #define EDGE_HTTP_CONN_BODY_MS 30000
@@ -42,11 +42,11 @@ typedef struct edge_http_conn_handler {
     mesh_err (*open)(void *arg, const edge_http_head *head, edge_session_id *session_p);
     /* Take the socket of that session: fd is yours now; address goes back to the listener when it is closed.
      * request: a minimal handshake, then what the client sent after its own; borrowed for the call. */
-    void (*adopt)(void *arg, edge_session_id session, edge_codec_kind kind, int fd, edge_address *address,
+    void (*adopt)(void *arg, edge_session_id session, edge_codec_kind kind, int fd, edge_conn_limit *address,
                   mesh_slice request);
     /* A file is to be sent or fetched by this socket: fd and address are yours, as above. request: all that came so
      * far; borrowed for the call. NULL: no files are kept here. */
-    void (*file)(void *arg, int fd, edge_address *address, mesh_slice request);
+    void (*file)(void *arg, int fd, edge_conn_limit *address, mesh_slice request);
     /* So many bytes may the body of this request to the API have. */
     size_t (*body_max)(void *arg, const edge_http_head *head);
     /* Such a request, with its body, both borrowed. Errors: MESH_FULL, answered with 503. Else the answer comes by
@@ -59,13 +59,13 @@ typedef struct edge_http_conn_handler {
 
 typedef struct edge_http_conn_conf {
     uv_loop_t *uv; /* borrowed for the life of the edge_http_conns, as all below */
-    const edge_http *http;
-    const char *admin_url; /* see edge_http_asker */
+    const edge_http_static *http;
+    const char *admin_url; /* see edge_http_static_asker */
     const char *origins;   /* see edge_http_head_judge */
-    bool proxy_protocol;   /* connections of trusted proxies begin with its header, see edge/proxy.h */
+    bool proxy_protocol;   /* connections of trusted proxies begin with its header, see edge/net/proxy_protocol.h */
     const edge_http_conn_handler *handler;
     void *handler_arg;
-    void (*release)(void *arg, edge_address *address); /* a socket that was not adopted is closed */
+    void (*release)(void *arg, edge_conn_limit *address); /* a socket that was not adopted is closed */
     void *release_arg;
 } edge_http_conn_conf;
 
@@ -74,7 +74,7 @@ edge_http_conns *edge_http_conns_new(const edge_http_conn_conf *conf);
 void edge_http_conns_destroy(edge_http_conns **conns_p);
 
 /* Takes fd, nonblocking. refuse: 0, or 503: so are its upgrade and /healthz answered, or 429: so is all answered. */
-void edge_http_conns_add(edge_http_conns *conns, int fd, edge_address *address, unsigned refuse);
+void edge_http_conns_add(edge_http_conns *conns, int fd, edge_conn_limit *address, unsigned refuse);
 void edge_http_conns_reply(edge_http_conns *conns, edge_reply *reply); /* takes its body */
 void edge_http_conns_drain(edge_http_conns *conns);                    /* from now on those of all are */
 mesh_ms edge_http_conns_tick(edge_http_conns *conns, mesh_ms now);

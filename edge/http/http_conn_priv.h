@@ -1,10 +1,10 @@
-/* edge/http_conn_priv.h: one connection as http_conn.c (sockets, plain HTTP) and http_call.c (requests to the API)
+/* edge/http/http_conn_priv.h: one connection as http_conn.c (sockets, plain HTTP) and http_api.c (requests to the API)
  * share it. */
 #ifndef EDGE_HTTP_CONN_PRIV_H
 #define EDGE_HTTP_CONN_PRIV_H
 
-#include "edge/http_body.h"
-#include "edge/http_conn.h"
+#include "edge/http/http_body.h"
+#include "edge/http/http_conn.h"
 #include "mesh/stats.h"
 #include "mesh/table.h"
 
@@ -42,7 +42,7 @@ typedef struct edge_http_conn {
     edge_http_conns *set;
     struct edge_http_conn *prev;
     struct edge_http_conn *next;
-    edge_address *address;
+    edge_conn_limit *address;
     mesh_ms deadline;
     int fd;
     edge_http_conn_state state;
@@ -52,7 +52,7 @@ typedef struct edge_http_conn {
     bool trusted;         /* comes from a proxy whose X-Forwarded-For counts */
     mesh_buf in;          /* an incomplete head, or what came after a request */
     edge_http_call *call; /* NULL: not a request to the API */
-    edge_http_reply reply;
+    edge_http_static_reply reply;
     size_t sent;
 } edge_http_conn;
 
@@ -78,12 +78,12 @@ void edge_http_conn_move(edge_http_conn *c, edge_http_conn_state state, mesh_ms 
 void edge_http_conn_forget_input(edge_http_conn *c);
 void edge_http_conn_write(edge_http_conn *c); /* c->reply, or what is left of it; c may be gone then */
 
-/* ---- http_call.c ---- */
+/* ---- http_api.c ---- */
 /* A request to the API begins. head_bytes: of which head is made; rest: what came after them. */
-void edge_http_call_start(edge_http_conn *c, const edge_http_head *head, mesh_slice head_bytes, mesh_slice rest);
-void edge_http_call_read(edge_http_conn *c); /* more of its body */
+void edge_http_api_start(edge_http_conn *c, const edge_http_head *head, mesh_slice head_bytes, mesh_slice rest);
+void edge_http_api_read(edge_http_conn *c); /* more of its body */
 /* As edge_http_head_judge has decided. */
-void edge_http_call_refuse(edge_http_conn *c, const edge_http_head *head, unsigned status);
-void edge_http_call_end(edge_http_conn *c); /* nothing if there is none */
+void edge_http_api_refuse(edge_http_conn *c, const edge_http_head *head, unsigned status);
+void edge_http_api_end(edge_http_conn *c); /* nothing if there is none */
 
 #endif

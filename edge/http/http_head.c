@@ -1,13 +1,13 @@
-/* Reads and judges request heads for edge/http_conn.c. llhttp finds the method, the target and the header lines; what
- * the edge needs of them is taken here. */
-#include "edge/http_head.h"
+/* Reads and judges request heads for edge/http/http_conn.c. llhttp finds the method, the target and the header lines;
+ * what the edge needs of them is taken here. */
+#include "edge/http/http_head.h"
 
 #include <ctype.h>
 #include <llhttp.h>
 #include <string.h>
 #include <strings.h>
 
-#include "edge/media_link.h"
+#include "edge/media/media_signed_url.h"
 #include "mesh/num.h"
 #include "mesh/origin.h"
 

@@ -1,4 +1,4 @@
-/* edge/http_head.h: the head of an HTTP/1.1 request: llhttp reads it, and here is decided how it is answered.
+/* edge/http/http_head.h: the head of an HTTP/1.1 request: llhttp reads it, and here is decided how it is answered.
  *
  * libwebsockets gets a minimal head of the edge's own, because lws 4.1
  *   cuts the list of subprotocols at 127 bytes, and a token is longer;
@@ -9,7 +9,7 @@
 #ifndef EDGE_HTTP_HEAD_H
 #define EDGE_HTTP_HEAD_H
 
-#include "edge/call.h"
+#include "edge/core/api_request.h"
 
 #define EDGE_HTTP_HEAD_MAX 16384 /* bytes up to and including the empty line: browsers send all cookies of the host */
 #define EDGE_HTTP_HEAD_LINES 100 /* header lines */
@@ -31,7 +31,7 @@ typedef struct edge_http_head { /* slices borrow from the bytes that were parsed
     mesh_slice token;        /* of the subprotocol entry token.<jwt>, or of Authorization: Bearer */
     mesh_slice content_type; /* of the body */
     mesh_slice last_event;   /* Last-Event-ID */
-    mesh_slice range;        /* of a file: edge/media_reply.h, as the next one */
+    mesh_slice range;        /* of a file: edge/http/http_media_response.h, as the next one */
     mesh_slice if_range;
     bool upgrade; /* Upgrade: websocket and Connection: upgrade */
     bool version13;
@@ -39,7 +39,7 @@ typedef struct edge_http_head { /* slices borrow from the bytes that were parsed
     edge_codec_kind kind;
     mesh_slice forwarded_for[EDGE_HTTP_HEAD_FORWARDED]; /* the last lines of X-Forwarded-For */
     size_t n_forwarded_for;
-    uint64_t address;     /* of the client (edge_address_key); edge/http_conn.c sets it */
+    uint64_t address;     /* of the client (edge_conn_limit_key); edge/http/http_conn.c sets it */
     bool forwarded;       /* came through a proxy: Forwarded or X-Forwarded-For is there */
     bool body;            /* a body was announced */
     uint64_t length;      /* of the body, if that was said */
@@ -56,11 +56,11 @@ typedef struct edge_http_head { /* slices borrow from the bytes that were parsed
  * untouched then. */
 MESH_MUST mesh_err edge_http_head_parse(mesh_slice bytes, edge_http_head *head, size_t *size_p);
 
-/* The status to answer with; head->why is set. 100: read the body, then ask the core (edge/call.h). 101: the WebSocket
- * may open. 102: the socket is to send or get a file (edge/media_conn.h). 200: look for a file. 204: yes to a
- * preflight. 400: malformed, or a token in the query, which would end up in logs. 403: foreign Origin. Also 404, 405,
- * 426. origins: those allowed besides our own, see mesh/origin.h. Host and X-Forwarded-Host are believed: a page cannot
- * set them. */
+/* The status to answer with; head->why is set. 100: read the body, then ask the core (edge/core/api_request.h). 101:
+ * the WebSocket may open. 102: the socket is to send or get a file (edge/http/http_media.h). 200: look for a file. 204:
+ * yes to a preflight. 400: malformed, or a token in the query, which would end up in logs. 403: foreign Origin. Also
+ * 404, 405, 426. origins: those allowed besides our own, see mesh/origin.h. Host and X-Forwarded-Host are believed: a
+ * page cannot set them. */
 unsigned edge_http_head_judge(edge_http_head *head, const char *origins);
 
 /* Append the handshake request for libwebsockets: only what edge_http_head_judge allowed. */

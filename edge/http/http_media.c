@@ -1,9 +1,9 @@
-/* Files over HTTP: edge/http_conn.c hands a socket over with its request, edge/media_dir.c keeps the bytes, and
- * edge/media_reply.c has the answers.
+/* Files over HTTP: edge/http/http_conn.c hands a socket over with its request, edge/media/media_dir.c keeps the bytes,
+ * and edge/http/http_media_response.c has the answers.
  *
  * A transfer belongs to the loop or to a thread of the pool, never to both: from uv_queue_work to on_worked to the
  * thread. */
-#include "edge/media_conn.h"
+#include "edge/http/http_media.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -34,8 +34,8 @@ typedef struct transfer {
     edge_media_conns *set;
     TAILQ_ENTRY(transfer) all;
     TAILQ_ENTRY(transfer) ready; /* while is_queued */
-    edge_address *address;
-    edge_media_move m;
+    edge_conn_limit *address;
+    edge_http_media_io m;
     edge_media_end end;                     /* of the last piece of work */
     bool is_queued, is_working, is_waiting; /* for a thread, in one, for the socket */
     bool has_room;                          /* of an upload: the disk keeps room for it, or soon does */
@@ -61,7 +61,7 @@ struct edge_media_conns {
 static void work(uv_work_t *job)
 {
     transfer *t = job->data;
-    t->end = edge_media_move_work(&t->m);
+    t->end = edge_http_media_io_work(&t->m);
 }
 
 /* ---- in the loop: what comes next ---- */
@@ -105,7 +105,7 @@ static void on_closed(uv_handle_t *handle)
 static void close_now(transfer *t)
 {
     t->m.stage = EDGE_MEDIA_CLOSE;
-    (void)edge_media_move_work(&t->m);
+    (void)edge_http_media_io_work(&t->m);
 }
 
 /* After CLOSE. */
@@ -145,7 +145,7 @@ static void await_socket(transfer *t)
 static void refuse(transfer *t, uint32_t fault, unsigned status, const char *detail)
 {
     mesh_stats_add(t->set->stats, STAT_REFUSED, 1);
-    edge_media_reply_put_error(fault, status, detail, t->head.origin, &t->m.reply);
+    edge_http_media_response_put_error(fault, status, detail, t->head.origin, &t->m.reply);
     t->m.span = (edge_media_span){ 0 };
     move(t, EDGE_MEDIA_TELL);
 }
@@ -173,12 +173,12 @@ static void begin_upload(transfer *t)
 
 static void begin_download(transfer *t)
 {
-    edge_media_part_of part = edge_media_reply_span(&t->head, t->m.link.id, t->m.size, &t->m.span);
+    edge_media_part_of part = edge_http_media_response_span(&t->head, t->m.link.id, t->m.size, &t->m.span);
     if (part == EDGE_MEDIA_NOTHING) {
         refuse(t, FAULT_INVALID, 416, "the file ends before this range");
         return;
     }
-    edge_media_reply_put_file(&t->m.link, part, t->m.span, t->m.size, t->head.origin, &t->m.reply);
+    edge_http_media_response_put_file(&t->m.link, part, t->m.span, t->m.size, t->head.origin, &t->m.reply);
     if (t->head.method == EDGE_HEAD) {
         t->m.span = (edge_media_span){ 0 };
     }
@@ -198,7 +198,7 @@ static void go_on(transfer *t)
     case EDGE_MEDIA_FINISH:
         t->has_room = false;
         mesh_stats_add(t->set->stats, STAT_UPLOADS, 1);
-        edge_media_reply_put_done(t->head.origin, &t->m.reply);
+        edge_http_media_response_put_done(t->head.origin, &t->m.reply);
         t->m.span = (edge_media_span){ 0 };
         move(t, EDGE_MEDIA_TELL);
         break;
@@ -274,8 +274,8 @@ static unsigned count_same(const edge_media_conns *set, const char *id)
 static void judge(transfer *t)
 {
     bool upload = t->head.method == EDGE_PUT;
-    const char *wrong = edge_media_link_read(edge_media_key(t->set->conf.media), upload, t->head.path, t->head.query,
-                                             mesh_clock_now().wall, &t->m.link);
+    const char *wrong = edge_media_signed_url_read(edge_media_key(t->set->conf.media), upload, t->head.path,
+                                                   t->head.query, mesh_clock_now().wall, &t->m.link);
     if (wrong != NULL) {
         refuse(t, FAULT_DENIED, 0, wrong);
     } else if (upload && t->head.length != t->m.link.size) {
@@ -288,7 +288,7 @@ static void judge(transfer *t)
     }
 }
 
-void edge_media_conns_add(edge_media_conns *set, int fd, edge_address *address, mesh_slice request)
+void edge_media_conns_add(edge_media_conns *set, int fd, edge_conn_limit *address, mesh_slice request)
 {
     transfer *t = mesh_alloc(sizeof *t);
     t->set = set;
@@ -309,7 +309,7 @@ void edge_media_conns_add(edge_media_conns *set, int fd, edge_address *address, 
     set->count++;
     size_t size;
     mesh_err err = edge_http_head_parse(mesh_buf_slice(&t->request), &t->head, &size);
-    assert(err == MESH_OK); /* edge/http_conn.c has read it before */
+    assert(err == MESH_OK); /* edge/http/http_conn.c has read it before */
     t->m.early = (mesh_slice){ t->request.data + size, t->request.size - size };
     judge(t);
 }

@@ -1,5 +1,5 @@
-/* Moves bytes for edge/media_conn.c. */
-#include "edge/media_move.h"
+/* Moves bytes for edge/http/http_media.c. */
+#include "edge/http/http_media_io.h"
 
 #include <errno.h>
 #include <sys/sendfile.h>
@@ -10,7 +10,7 @@
 
 #define BUFFER (64 * 1024) /* bytes of a socket that are read at once */
 
-static edge_media_end fail(edge_media_move *m, mesh_err err)
+static edge_media_end fail(edge_http_media_io *m, mesh_err err)
 {
     m->err = err;
     return err == MESH_OK ? EDGE_MEDIA_DONE : EDGE_MEDIA_FAILED;
@@ -21,13 +21,13 @@ static edge_media_end of_socket(ssize_t n)
     return n < 0 && (errno == EAGAIN || errno == EINTR) ? EDGE_MEDIA_WAIT : EDGE_MEDIA_LOST;
 }
 
-static edge_media_end open_piece(edge_media_move *m)
+static edge_media_end open_piece(edge_http_media_io *m)
 {
     return fail(m, m->link.upload ? edge_media_dir_begin(m->dir, m->link.id, m->link.size, &m->part)
                                   : edge_media_dir_read(m->dir, m->link.id, &m->file, &m->size));
 }
 
-static mesh_err write_all(edge_media_move *m, const uint8_t *bytes, size_t size)
+static mesh_err write_all(edge_http_media_io *m, const uint8_t *bytes, size_t size)
 {
     for (size_t done = 0; done < size;) {
         ssize_t n = write(m->part.fd, bytes + done, size - done);
@@ -40,7 +40,7 @@ static mesh_err write_all(edge_media_move *m, const uint8_t *bytes, size_t size)
     return MESH_OK;
 }
 
-static edge_media_end take_piece(edge_media_move *m)
+static edge_media_end take_piece(edge_http_media_io *m)
 {
     uint8_t bytes[BUFFER];
     mesh_err err = write_all(m, m->early.data, mesh_min(m->early.size, (size_t)(m->span.to - m->span.from)));
@@ -56,12 +56,12 @@ static edge_media_end take_piece(edge_media_move *m)
     return err != MESH_OK ? fail(m, err) : m->span.from < m->span.to ? EDGE_MEDIA_MORE : EDGE_MEDIA_DONE;
 }
 
-static edge_media_end finish_piece(edge_media_move *m)
+static edge_media_end finish_piece(edge_http_media_io *m)
 {
     return fail(m, edge_media_dir_finish(m->dir, m->link.id, &m->part));
 }
 
-static edge_media_end tell_piece(edge_media_move *m)
+static edge_media_end tell_piece(edge_http_media_io *m)
 {
     while (m->sent < m->reply.size) {
         ssize_t n = send(m->fd, m->reply.data + m->sent, m->reply.size - m->sent, MSG_NOSIGNAL);
@@ -73,7 +73,7 @@ static edge_media_end tell_piece(edge_media_move *m)
     return EDGE_MEDIA_DONE;
 }
 
-static edge_media_end give_piece(edge_media_move *m)
+static edge_media_end give_piece(edge_http_media_io *m)
 {
     for (size_t done = 0; done < EDGE_MEDIA_PIECE && m->span.from < m->span.to;) {
         off_t from = (off_t)m->span.from;
@@ -88,7 +88,7 @@ static edge_media_end give_piece(edge_media_move *m)
     return m->span.from < m->span.to ? EDGE_MEDIA_MORE : EDGE_MEDIA_DONE;
 }
 
-static edge_media_end linger_piece(edge_media_move *m)
+static edge_media_end linger_piece(edge_http_media_io *m)
 {
     uint8_t waste[BUFFER];
     for (size_t done = 0; done < EDGE_MEDIA_PIECE;) {
@@ -101,7 +101,7 @@ static edge_media_end linger_piece(edge_media_move *m)
     return EDGE_MEDIA_MORE;
 }
 
-static edge_media_end close_piece(edge_media_move *m)
+static edge_media_end close_piece(edge_http_media_io *m)
 {
     edge_media_dir_drop(m->dir, &m->part);
     if (m->file >= 0) {
@@ -111,9 +111,9 @@ static edge_media_end close_piece(edge_media_move *m)
     return EDGE_MEDIA_DONE;
 }
 
-edge_media_end edge_media_move_work(edge_media_move *m)
+edge_media_end edge_http_media_io_work(edge_http_media_io *m)
 {
-    static edge_media_end (*const pieces[])(edge_media_move *) = {
+    static edge_media_end (*const pieces[])(edge_http_media_io *) = {
         [EDGE_MEDIA_OPEN] = open_piece,   [EDGE_MEDIA_TAKE] = take_piece, [EDGE_MEDIA_FINISH] = finish_piece,
         [EDGE_MEDIA_TELL] = tell_piece,   [EDGE_MEDIA_GIVE] = give_piece, [EDGE_MEDIA_LINGER] = linger_piece,
         [EDGE_MEDIA_CLOSE] = close_piece,

@@ -1,13 +1,13 @@
-/* Answers for edge/media_conn.c. */
-#include "edge/media_reply.h"
+/* Answers for edge/http/http_media.c. */
+#include "edge/http/http_media_response.h"
 
 #include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "edge/http.h"
-#include "edge/media.h"
+#include "edge/http/http_static.h"
+#include "edge/media/media.h"
 #include "mesh/num.h"
 
 #define DIGITS_MAX 18
@@ -62,8 +62,8 @@ static void put_etag(const char *id, char etag[EDGE_MEDIA_ID + 3])
     snprintf(etag, EDGE_MEDIA_ID + 3, "\"%.32s\"", id);
 }
 
-edge_media_part_of edge_media_reply_span(const edge_http_head *head, const char *id, uint64_t size,
-                                         edge_media_span *span)
+edge_media_part_of edge_http_media_response_span(const edge_http_head *head, const char *id, uint64_t size,
+                                                 edge_media_span *span)
 {
     char etag[EDGE_MEDIA_ID + 3];
     put_etag(id, etag);
@@ -76,8 +76,8 @@ edge_media_part_of edge_media_reply_span(const edge_http_head *head, const char 
 
 /* ---- heads ---- */
 
-void edge_media_reply_put_file(const edge_media_link *link, edge_media_part_of part, edge_media_span span,
-                               uint64_t size, mesh_slice origin, mesh_buf *out)
+void edge_http_media_response_put_file(const edge_media_signed_url *link, edge_media_part_of part, edge_media_span span,
+                                       uint64_t size, mesh_slice origin, mesh_buf *out)
 {
     char etag[EDGE_MEDIA_ID + 3];
     put_etag(link->id, etag);
@@ -95,7 +95,7 @@ void edge_media_reply_put_file(const edge_media_link *link, edge_media_part_of p
                     "Content-Security-Policy: default-src 'none'; img-src 'self'; media-src 'self'; style-src "
                     "'unsafe-inline'; sandbox\r\nX-Content-Type-Options: nosniff\r\n"
                     "Referrer-Policy: no-referrer\r\nConnection: close\r\n",
-                    etag, EDGE_MEDIA_LINK_MS / 1000);
+                    etag, EDGE_MEDIA_SIGNED_URL_MS / 1000);
     if (origin.data != NULL) {
         mesh_buf_printf(out, "Access-Control-Allow-Origin: %.*s\r\n", (int)origin.size, (const char *)origin.data);
     }
@@ -104,27 +104,28 @@ void edge_media_reply_put_file(const edge_media_link *link, edge_media_part_of p
 
 static void put_answer(edge_reply *reply, mesh_slice origin, mesh_buf *out)
 {
-    edge_http_reply http;
+    edge_http_static_reply http;
     mesh_buf page = { 0 };
     mesh_buf_put(&page, origin.data, origin.size);
     mesh_buf_put(&page, "", 1);
-    edge_http_answer_call(reply, origin.data != NULL ? (const char *)page.data : NULL, false, &http);
+    edge_http_static_answer_call(reply, origin.data != NULL ? (const char *)page.data : NULL, false, &http);
     mesh_buf_put(out, http.head.data, http.head.size);
     mesh_buf_fini(&http.head);
     mesh_buf_fini(&page);
 }
 
-void edge_media_reply_put_done(mesh_slice origin, mesh_buf *out)
+void edge_http_media_response_put_done(mesh_slice origin, mesh_buf *out)
 {
     edge_reply reply = { .status = 200, .type = "application/json" };
     mesh_buf_puts(&reply.body, "{\"type\":\"done\"}\n");
     put_answer(&reply, origin, out);
 }
 
-void edge_media_reply_put_error(uint32_t fault, unsigned status, const char *detail, mesh_slice origin, mesh_buf *out)
+void edge_http_media_response_put_error(uint32_t fault, unsigned status, const char *detail, mesh_slice origin,
+                                        mesh_buf *out)
 {
     edge_reply reply;
-    edge_call_refuse(fault, detail, &reply);
+    edge_api_request_refuse(fault, detail, &reply);
     reply.status = status != 0 ? status : reply.status;
     put_answer(&reply, origin, out);
 }

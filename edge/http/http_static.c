@@ -1,7 +1,7 @@
-/* Answers plain HTTP: edge/http_conn.c brings a request head and writes the answer to the socket. */
-#include "edge/http.h"
-#include "edge/json.h"
-#include "edge/owner.h"
+/* Answers plain HTTP: edge/http/http_conn.c brings a request head and writes the answer to the socket. */
+#include "edge/http/http_static.h"
+#include "edge/codec/json.h"
+#include "edge/net/peer_uid.h"
 
 #include <ctype.h>
 #include <dirent.h>
@@ -31,8 +31,8 @@ typedef struct web_file {
     mesh_buf packed; /* the same by gzip; empty: that would not be smaller */
 } web_file;
 
-struct edge_http {
-    web_file files[EDGE_HTTP_FILES_MAX];
+struct edge_http_static {
+    web_file files[EDGE_HTTP_STATIC_FILES_MAX];
     size_t n_files;
     size_t bytes;
     web_file schemas[2];       /* OpenAPI, AsyncAPI */
@@ -151,11 +151,11 @@ static void describe_file(web_file *file, const char *path)
     file->type = type_of(path);
 }
 
-static mesh_err read_file(edge_http *http, int fd, size_t size, const char *path)
+static mesh_err read_file(edge_http_static *http, int fd, size_t size, const char *path)
 {
-    if (http->n_files == EDGE_HTTP_FILES_MAX || size > EDGE_HTTP_BYTES_MAX - http->bytes) {
-        mesh_log(MESH_ERROR, "web_dir_too_big", "file=%s files_max=%d bytes_max=%u", path, EDGE_HTTP_FILES_MAX,
-                 EDGE_HTTP_BYTES_MAX);
+    if (http->n_files == EDGE_HTTP_STATIC_FILES_MAX || size > EDGE_HTTP_STATIC_BYTES_MAX - http->bytes) {
+        mesh_log(MESH_ERROR, "web_dir_too_big", "file=%s files_max=%d bytes_max=%u", path, EDGE_HTTP_STATIC_FILES_MAX,
+                 EDGE_HTTP_STATIC_BYTES_MAX);
         return MESH_TOO_BIG;
     }
     web_file *file = &http->files[http->n_files];
@@ -175,9 +175,9 @@ static mesh_err read_file(edge_http *http, int fd, size_t size, const char *path
     http->n_files++;
     return MESH_OK;
 }
-static mesh_err read_dir(edge_http *http, int dir_fd, const char *prefix, int depth);
+static mesh_err read_dir(edge_http_static *http, int dir_fd, const char *prefix, int depth);
 
-static mesh_err read_entry(edge_http *http, int dir_fd, const char *prefix, const char *name, int depth)
+static mesh_err read_entry(edge_http_static *http, int dir_fd, const char *prefix, const char *name, int depth)
 {
     char path[PATH_LENGTH_MAX];
     int n = snprintf(path, sizeof path, "%s/%s", prefix, name);
@@ -196,14 +196,14 @@ static mesh_err read_entry(edge_http *http, int dir_fd, const char *prefix, cons
     mesh_err err = MESH_OK;
     if (S_ISREG(st.st_mode)) {
         err = read_file(http, fd, (size_t)st.st_size, path);
-    } else if (S_ISDIR(st.st_mode) && depth < EDGE_HTTP_DEPTH_MAX) {
+    } else if (S_ISDIR(st.st_mode) && depth < EDGE_HTTP_STATIC_DEPTH_MAX) {
         return read_dir(http, fd, path, depth + 1); /* takes fd */
     }
     close(fd);
     return err;
 }
 
-static mesh_err read_dir(edge_http *http, int dir_fd, const char *prefix, int depth)
+static mesh_err read_dir(edge_http_static *http, int dir_fd, const char *prefix, int depth)
 {
     DIR *dir = fdopendir(dir_fd);
     if (!dir) {
@@ -219,11 +219,11 @@ static mesh_err read_dir(edge_http *http, int dir_fd, const char *prefix, int de
     return err;
 }
 
-mesh_err edge_http_new(const char *web_dir, edge_http **http_p)
+mesh_err edge_http_static_new(const char *web_dir, edge_http_static **http_p)
 {
-    edge_http *http = mesh_alloc(sizeof *http);
-    edge_json_openapi(&http->schemas[0].bytes);
-    edge_json_asyncapi(&http->schemas[1].bytes);
+    edge_http_static *http = mesh_alloc(sizeof *http);
+    edge_openapi(&http->schemas[0].bytes);
+    edge_asyncapi(&http->schemas[1].bytes);
     describe_file(&http->schemas[0], "/v1/openapi.json");
     describe_file(&http->schemas[1], "/v1/asyncapi.json");
     mesh_err err = MESH_OK;
@@ -234,12 +234,12 @@ mesh_err edge_http_new(const char *web_dir, edge_http **http_p)
     if (err == MESH_OK) {
         *http_p = http;
     } else {
-        edge_http_destroy(&http);
+        edge_http_static_destroy(&http);
     }
     return err;
 }
 
-void edge_http_allow(edge_http *http, const char *url)
+void edge_http_static_allow(edge_http_static *http, const char *url)
 {
     const char *host = strstr(url, "://");
     size_t n = host != NULL ? (size_t)(host - url) + 3 + strcspn(host + 3, "/;, ") : 0;
@@ -248,9 +248,9 @@ void edge_http_allow(edge_http *http, const char *url)
     }
 }
 
-void edge_http_destroy(edge_http **http_p)
+void edge_http_static_destroy(edge_http_static **http_p)
 {
-    edge_http *http = *http_p;
+    edge_http_static *http = *http_p;
     if (http) {
         for (size_t i = 0; i < http->n_files; i++) {
             free(http->files[i].path);
@@ -267,12 +267,12 @@ void edge_http_destroy(edge_http **http_p)
     }
 }
 
-size_t edge_http_files(const edge_http *http)
+size_t edge_http_static_files(const edge_http_static *http)
 {
     return http->n_files;
 }
 
-static const web_file *find_file(const edge_http *http, mesh_slice path)
+static const web_file *find_file(const edge_http_static *http, mesh_slice path)
 {
     const char *name = (const char *)path.data;
     size_t size = path.size;
@@ -316,9 +316,9 @@ static size_t row_of(unsigned status)
     return i;
 }
 
-void edge_http_answer_call(edge_reply *from, const char *origin, bool keep_alive, edge_http_reply *reply)
+void edge_http_static_answer_call(edge_reply *from, const char *origin, bool keep_alive, edge_http_static_reply *reply)
 {
-    *reply = (edge_http_reply){ 0 };
+    *reply = (edge_http_static_reply){ 0 };
     mesh_buf *out = &reply->head;
     size_t row = row_of(from->status);
     mesh_buf_printf(out, "HTTP/1.1 %u %s\r\nContent-Length: %zu\r\nConnection: %s\r\n", from->status,
@@ -371,8 +371,8 @@ static bool takes_gzip(mesh_slice accepted)
            memmem(accepted.data, accepted.size, "gzip;q=0", 8) == NULL;
 }
 
-static void answer_file(const edge_http *http, const web_file *file, const edge_http_head *head,
-                        const edge_http_asker *asker, edge_http_reply *reply)
+static void answer_file(const edge_http_static *http, const web_file *file, const edge_http_head *head,
+                        const edge_http_static_asker *asker, edge_http_static_reply *reply)
 {
     mesh_buf *out = &reply->head;
     bool packed = file->packed.size > 0 && takes_gzip(head->accept_encoding);
@@ -405,9 +405,9 @@ static void answer_elsewhere(const char *url, bool with_body, mesh_buf *out)
     mesh_buf_puts(out, with_body ? text : "");
 }
 
-static void answer_metrics(const edge_http_asker *asker, bool with_body, mesh_buf *out)
+static void answer_metrics(const edge_http_static_asker *asker, bool with_body, mesh_buf *out)
 {
-    if (!edge_owner_is_self(asker->fd)) {
+    if (!edge_peer_uid_is_self(asker->fd)) {
         if (asker->admin_url == NULL) {
             answer_text(out, 404, NULL, with_body);
         } else {
@@ -425,10 +425,10 @@ static void answer_metrics(const edge_http_asker *asker, bool with_body, mesh_bu
     mesh_buf_fini(&text);
 }
 
-void edge_http_answer(const edge_http *http, const edge_http_head *head, unsigned status, const edge_http_asker *asker,
-                      edge_http_reply *reply)
+void edge_http_static_answer(const edge_http_static *http, const edge_http_head *head, unsigned status,
+                             const edge_http_static_asker *asker, edge_http_static_reply *reply)
 {
-    *reply = (edge_http_reply){ 0 };
+    *reply = (edge_http_static_reply){ 0 };
     mesh_buf_init(&reply->head);
     bool with_body = !head || head->method != EDGE_HEAD;
     if (status == 204) {

@@ -1,27 +1,28 @@
-/* Attaching: edge/hello.c sends the first attach, edge/due.c and edge/downlink.c ask for further ones, and
- * edge/answer.c brings the router's answer, which becomes welcome, resync and live for the client. */
-#include "edge/attach.h"
+/* Attaching: edge/handler/hello.c sends the first attach, edge/core/session_timeout.c and edge/inbox/delivery.c ask for
+ * further ones, and edge/core/response.c brings the router's answer, which becomes welcome, resync and live for the
+ * client. */
+#include "edge/inbox/attach.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "edge/account.h"
-#include "edge/activity.h"
-#include "edge/day.h"
-#include "edge/event.h"
-#include "edge/features.h"
-#include "edge/media.h"
-#include "edge/requests.h"
-#include "edge/stat.h"
-#include "edge/state.h"
-#include "edge/state_feed.h"
-#include "edge/token.h"
-#include "edge/web.h"
+#include "edge/auth/jwt.h"
+#include "edge/common/features.h"
+#include "edge/common/metrics.h"
+#include "edge/inbox/state_feed.h"
+#include "edge/limit/daily_quota.h"
+#include "edge/limit/rate_user.h"
+#include "edge/media/media.h"
+#include "edge/presence/activity.h"
+#include "edge/session/client_event.h"
+#include "edge/session/core_state.h"
+#include "edge/session/http_types.h"
+#include "edge/upstream/pending.h"
 #include "mesh/alloc.h"
-#include "mesh/content.h"
 #include "mesh/fault.h"
 #include "mesh/log.h"
+#include "mesh/msg/content_check.h"
 #include "mesh/num.h"
 
 void edge_attach_move(edge_core *core, edge_session *s, edge_attach_state to)
@@ -29,9 +30,9 @@ void edge_attach_move(edge_core *core, edge_session *s, edge_attach_state to)
     if (s->attach_state == EDGE_ATTACH_QUEUED) {
         TAILQ_REMOVE(&core->attach_queue, s, attach);
     } else if (s->attach_state == EDGE_ATTACH_SENT) {
-        edge_request *r = edge_requests_find(core, s->attach_corr);
+        edge_request *r = edge_pending_find(core, s->attach_corr);
         if (r != NULL) {
-            edge_requests_remove(core, r);
+            edge_pending_remove(core, r);
         }
     }
     s->attach_state = to;
@@ -42,8 +43,8 @@ void edge_attach_move(edge_core *core, edge_session *s, edge_attach_state to)
 
 void edge_attach_revoked(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
-    const edge_token_refusal *refusal = edge_token_refusal_get(EDGE_TOKEN_REVOKED);
-    mesh_stats_add(core->stats, EDGE_STAT_REFUSED_TOKENS, 1);
+    const edge_jwt_refusal *refusal = edge_jwt_refusal_get(EDGE_JWT_REVOKED);
+    mesh_stats_add(core->stats, EDGE_METRIC_REFUSED_TOKENS, 1);
     mesh_log(MESH_INFO, "token_refused", "session=%016" PRIx64 " device=%s reason=%s", s->id,
              s->device != NULL ? s->device : "none", refusal->name);
     if (s->web != NULL && s->web->unverified) { /* this poll gets the error and none of the queued events */
@@ -70,7 +71,7 @@ void edge_attach_again(edge_core *core, edge_session *s)
 
 void edge_attach_starve(edge_core *core, edge_session *s)
 {
-    mesh_stats_add(core->stats, EDGE_STAT_STARVED, 1);
+    mesh_stats_add(core->stats, EDGE_METRIC_STARVED, 1);
     edge_attach_move(core, s, EDGE_ATTACH_STARVED);
 }
 
@@ -99,7 +100,7 @@ void edge_attach_send(const mesh_turn *turn, edge_core *core, edge_session *s)
     attach.token = &token;
     MESH_MSG(msg, ATTACH, attach, &attach);
     mesh_fault refused;
-    edge_request *r = edge_requests_ask(turn, core, s, 0, &msg, s->user, MESH__MSG__BODY_ATTACHED, &refused);
+    edge_request *r = edge_pending_ask(turn, core, s, 0, &msg, s->user, MESH__MSG__BODY_ATTACHED, &refused);
     if (r == NULL) {
         s->router = MESH_NO_PEER;
         retry_in(turn, core, s, EDGE_ROUTER_WAIT_MS);
@@ -112,7 +113,7 @@ void edge_attach_send(const mesh_turn *turn, edge_core *core, edge_session *s)
     s->attach_corr = r->corr;
     s->router = r->peer;
     s->acked_sent = attach.fresh ? s->acked : 0; /* the last ack may have gone to a lost router: send it again */
-    mesh_stats_add(core->stats, EDGE_STAT_ATTACHES, 1);
+    mesh_stats_add(core->stats, EDGE_METRIC_ATTACHES, 1);
 }
 
 void edge_attach_turn(const mesh_turn *turn, edge_core *core)
@@ -128,10 +129,10 @@ static void put_rates(const edge_core *core, const edge_session *s, Client__Limi
     bool directory = mesh_conf_int(core->conf, "cluster.users") != 0;
     limits->rate = (uint32_t)core->rate;
     limits->burst = (uint32_t)core->burst;
-    limits->new_chats = (uint32_t)edge_day_limit(s, MESH_TENANT_CHATS);
-    limits->invitations = (uint32_t)edge_day_limit(s, MESH_TENANT_PEOPLE);
-    limits->lookups = directory ? (uint32_t)edge_day_limit(s, MESH_TENANT_LOOKUPS) : 0;
-    limits->upload_mib = core->media != NULL ? (uint32_t)edge_day_limit(s, MESH_TENANT_UPLOADS) : 0;
+    limits->new_chats = (uint32_t)edge_daily_quota_limit(s, MESH_TENANT_CHATS);
+    limits->invitations = (uint32_t)edge_daily_quota_limit(s, MESH_TENANT_PEOPLE);
+    limits->lookups = directory ? (uint32_t)edge_daily_quota_limit(s, MESH_TENANT_LOOKUPS) : 0;
+    limits->upload_mib = core->media != NULL ? (uint32_t)edge_daily_quota_limit(s, MESH_TENANT_UPLOADS) : 0;
     limits->requests = EDGE_REQUESTS_MAX;
 }
 
@@ -151,7 +152,7 @@ static void put_welcome(const mesh_turn *turn, edge_core *core, edge_session *s)
     }
     Client__Welcome welcome = CLIENT__WELCOME__INIT;
     welcome.session = session;
-    welcome.user = edge_event_bare(s->user);
+    welcome.user = edge_client_event_bare(s->user);
     welcome.name = s->name;
     welcome.server_time_ms = (uint64_t)turn->now.wall;
     welcome.heartbeat_ms = (uint32_t)core->heartbeat_ms;
@@ -174,12 +175,12 @@ static void put_resync(const mesh_turn *turn, edge_core *core, edge_session *s, 
     resync.era = attached->era;
     resync.inbox_seq = attached->head;
     resync.n_chats = attached->n_chats;
-    resync.chats = edge_event_summaries(turn->arena, s, attached->chats, attached->n_chats);
+    resync.chats = edge_client_event_summaries(turn->arena, s, attached->chats, attached->n_chats);
     resync.has_more = attached->has_more;
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_RESYNC;
     event.resync = &resync;
-    mesh_stats_add(core->stats, EDGE_STAT_RESYNCS, 1);
+    mesh_stats_add(core->stats, EDGE_METRIC_RESYNCS, 1);
     edge_session_put(turn, core, s, &event);
 }
 
@@ -203,7 +204,7 @@ static void first_attached(const mesh_turn *turn, edge_core *core, edge_session 
 {
     s->attached_once = true;
     uint64_t entries = attached->head > s->forwarded ? attached->head - s->forwarded : 0;
-    edge_account_backlog(turn, core, s, attached->resync ? EDGE_PRICE_CHAT_ROWS * attached->n_chats : entries);
+    edge_rate_user_backlog(turn, core, s, attached->resync ? EDGE_PRICE_CHAT_ROWS * attached->n_chats : entries);
     if (mesh_content_name(attached->name, MESH_USER_NAME_MAX)) {
         free(s->name);
         s->name = mesh_strdup(attached->name);
@@ -252,7 +253,7 @@ void edge_attach_done(const mesh_turn *turn, edge_core *core, edge_session *s, c
     }
     edge_attach_check_live(turn, core, s);
     if (first && !attached->resync && queued == 0 && s->web != NULL && s->web->patient) {
-        s->web->greeting = edge_sendq_size(&s->queue); /* edge/poll.h */
+        s->web->greeting = edge_sendq_size(&s->queue); /* edge/core/long_poll.h */
     }
     edge_state_feed_attached(turn, core, s, attached, first);
     edge_attach_check_token(core, s);
@@ -280,7 +281,7 @@ void edge_attach_failed(const mesh_turn *turn, edge_core *core, edge_session *s,
         s->full_told = true; /* who logs in shall know why it takes long; `welcome` follows when there is space */
         edge_session_error(turn, core, s, s->hello_id, FAULT_DISK_FULL, NULL);
     }
-    mesh_stats_add(core->stats, EDGE_STAT_ATTACH_RETRIES, 1);
+    mesh_stats_add(core->stats, EDGE_METRIC_ATTACH_RETRIES, 1);
     if (fault == FAULT_NONE) { /* no answer: EDGE_ATTACH_MS are over already */
         edge_attach_move(core, s, EDGE_ATTACH_QUEUED);
         return;
@@ -296,7 +297,7 @@ void edge_attach_ring(const mesh_turn *turn, edge_core *core)
         if (s->attach_state == EDGE_ATTACH_NONE || s->attach_state == EDGE_ATTACH_QUEUED) {
             continue;
         }
-        mesh_peer owner = edge_requests_router(core, s->user);
+        mesh_peer owner = edge_pending_router(core, s->user);
         if (owner == s->router && s->attach_state != EDGE_ATTACH_WAIT) {
             continue;
         }
@@ -311,7 +312,7 @@ void edge_attach_ring(const mesh_turn *turn, edge_core *core)
 void edge_attach_up(edge_core *core, mesh_peer router)
 {
     for (edge_session *s = TAILQ_FIRST(&core->all); s != NULL; s = TAILQ_NEXT(s, all)) {
-        if (s->attach_state == EDGE_ATTACH_WAIT && edge_requests_router(core, s->user) == router) {
+        if (s->attach_state == EDGE_ATTACH_WAIT && edge_pending_router(core, s->user) == router) {
             edge_attach_move(core, s, EDGE_ATTACH_QUEUED);
         }
     }

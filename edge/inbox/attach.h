@@ -1,4 +1,4 @@
-/* edge/attach.h: how a session gets its inbox, and gets it again.
+/* edge/inbox/attach.h: how a session gets its inbox, and gets it again.
  *
  * An attach that is refused or not answered is tried again, paced, for as long as the socket lives; only REPLACED ends
  * the session. The first attach is `fresh` until one has succeeded. If an answer was lost, the device's generation was
@@ -6,7 +6,7 @@
 #ifndef EDGE_ATTACH_H
 #define EDGE_ATTACH_H
 
-#include "edge/session.h"
+#include "edge/session/session.h"
 
 #define EDGE_ATTACH_RETRY_MS 100 /* first pause after a refused attach, doubled up to EDGE_ATTACH_MS */
 #define EDGE_ROUTER_WAIT_MS 500  /* look again for a router when there is none */

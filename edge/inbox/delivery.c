@@ -1,14 +1,14 @@
-/* What routers push: edge/core.c brings entries, heads and the news that a session was replaced; entries go to the
+/* What routers push: edge/core/core.c brings entries, heads and the news that a session was replaced; entries go to the
  * sessions' queues, and a session that misses one is attached again. The clients' acks go back from here. */
-#include "edge/downlink.h"
+#include "edge/inbox/delivery.h"
 
-#include "edge/attach.h"
-#include "edge/auth_gate.h"
-#include "edge/event.h"
-#include "edge/requests.h"
-#include "edge/stat.h"
-#include "edge/state.h"
-#include "edge/state_feed.h"
+#include "edge/common/metrics.h"
+#include "edge/inbox/attach.h"
+#include "edge/inbox/state_feed.h"
+#include "edge/session/auth_gate.h"
+#include "edge/session/client_event.h"
+#include "edge/session/core_state.h"
+#include "edge/upstream/pending.h"
 #include "mesh/fault.h"
 
 static void raise_head(edge_session *s, uint64_t head)
@@ -21,20 +21,20 @@ static void forward(const mesh_turn *turn, edge_core *core, edge_session *s, edg
     edge_session_push(turn, core, s, form, inbox_seq);
     s->forwarded = inbox_seq;
     raise_head(s, inbox_seq);
-    mesh_stats_add(core->stats, EDGE_STAT_PUSHED, 1);
+    mesh_stats_add(core->stats, EDGE_METRIC_PUSHED, 1);
     edge_attach_check_live(turn, core, s);
 }
 
-void edge_downlink_live(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__Live *live)
+void edge_delivery_live(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__Live *live)
 {
     if (live->entry == NULL) {
-        mesh_stats_add(core->stats, EDGE_STAT_MESH_MALFORMED, 1);
+        mesh_stats_add(core->stats, EDGE_METRIC_MESH_MALFORMED, 1);
         return;
     }
     Client__Message forms[EDGE_FORMS];
-    edge_form last = edge_event_has_forms(live->entry) ? EDGE_FORM_FULL : EDGE_FORM_PLAIN;
+    edge_form last = edge_client_event_has_forms(live->entry) ? EDGE_FORM_FULL : EDGE_FORM_PLAIN;
     for (edge_form form = EDGE_FORM_PLAIN; form <= last; form++) {
-        edge_event_message(turn->arena, live->entry, form, &forms[form]);
+        edge_client_event_message(turn->arena, live->entry, form, &forms[form]);
         forms[form].era = live->era;
         edge_codec_push_open(&core->push[form], &forms[form]);
     }
@@ -45,22 +45,22 @@ void edge_downlink_live(const mesh_turn *turn, edge_core *core, mesh_peer from, 
             continue;
         }
         if (s->era != live->era) {
-            mesh_stats_add(core->stats, EDGE_STAT_STRAYS, 1);
+            mesh_stats_add(core->stats, EDGE_METRIC_STRAYS, 1);
         } else if (inbox_seq <= s->forwarded) {
-            mesh_stats_add(core->stats, EDGE_STAT_DUPLICATES, 1);
+            mesh_stats_add(core->stats, EDGE_METRIC_DUPLICATES, 1);
         } else if (inbox_seq > s->forwarded + 1) {
-            mesh_stats_add(core->stats, EDGE_STAT_GAPS, 1);
+            mesh_stats_add(core->stats, EDGE_METRIC_GAPS, 1);
             edge_attach_again(core, s);
         } else if (edge_sendq_size(&s->queue) > EDGE_SENDQ_MAX) {
             edge_attach_starve(core, s);
         } else {
-            forward(turn, core, s, edge_event_form(s, live->entry), inbox_seq);
+            forward(turn, core, s, edge_client_event_form(s, live->entry), inbox_seq);
             edge_focus_entry(core, s, live->entry);
         }
     }
 }
 
-void edge_downlink_heads(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__SessionHeads *heads)
+void edge_delivery_heads(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__SessionHeads *heads)
 {
     for (size_t i = 0; i < heads->n_heads; i++) {
         edge_session *s = edge_session_fed_by(turn, core, from, heads->heads[i]->session);
@@ -75,19 +75,19 @@ void edge_downlink_heads(const mesh_turn *turn, edge_core *core, mesh_peer from,
         } else if (s->stuck_at != s->forwarded + 1) {
             s->stuck_at = s->forwarded + 1; /* the first time: this entry may be on its way */
         } else {
-            mesh_stats_add(core->stats, EDGE_STAT_STUCK, 1);
+            mesh_stats_add(core->stats, EDGE_METRIC_STUCK, 1);
             edge_attach_again(core, s);
         }
     }
 }
 
-void edge_downlink_replaced(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__Replaced *replaced)
+void edge_delivery_replaced(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__Replaced *replaced)
 {
     edge_session *s = edge_session_find(core, replaced->session);
     if (s == NULL || s->router != from ||
         (s->attach_state != EDGE_ATTACH_DONE && s->attach_state != EDGE_ATTACH_SENT &&
          s->attach_state != EDGE_ATTACH_STARVED)) {
-        mesh_stats_add(core->stats, EDGE_STAT_STRAYS, 1);
+        mesh_stats_add(core->stats, EDGE_METRIC_STRAYS, 1);
         return;
     }
     uint32_t code = replaced->code == FAULT_NONE ? FAULT_REPLACED : replaced->code;
@@ -97,7 +97,7 @@ void edge_downlink_replaced(const mesh_turn *turn, edge_core *core, mesh_peer fr
     edge_attach_failed(turn, core, s, code); /* another code than REPLACED: the router gave the session up */
 }
 
-void edge_downlink_acks(const mesh_turn *turn, edge_core *core)
+void edge_delivery_acks(const mesh_turn *turn, edge_core *core)
 {
     edge_session *s;
     while ((s = TAILQ_FIRST(&core->ack_queue)) != NULL) {
@@ -115,10 +115,10 @@ void edge_downlink_acks(const mesh_turn *turn, edge_core *core)
         ack.receipts = core->receipts;
         ack.active = edge_session_looks(s);
         MESH_MSG(msg, INBOX_ACK, inbox_ack, &ack);
-        edge_requests_stamp(core, &msg, s->user);
+        edge_pending_stamp(core, &msg, s->user);
         mesh_out_put(turn->out, s->router, &msg);
         s->acked_sent = s->acked;
         s->active_sent = ack.active;
-        mesh_stats_add(core->stats, EDGE_STAT_ACKS, 1);
+        mesh_stats_add(core->stats, EDGE_METRIC_ACKS, 1);
     }
 }

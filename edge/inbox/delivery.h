@@ -1,13 +1,13 @@
-/* edge/downlink.h: what routers push to sessions, and the acks that go back. */
-#ifndef EDGE_DOWNLINK_H
-#define EDGE_DOWNLINK_H
+/* edge/inbox/delivery.h: what routers push to sessions, and the acks that go back. */
+#ifndef EDGE_DELIVERY_H
+#define EDGE_DELIVERY_H
 
-#include "edge/core.h"
-#include "mesh/turn.h"
+#include "edge/core/core.h"
+#include "mesh/msg/turn.h"
 
-void edge_downlink_live(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__Live *live);
-void edge_downlink_heads(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__SessionHeads *heads);
-void edge_downlink_replaced(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__Replaced *replaced);
-void edge_downlink_acks(const mesh_turn *turn, edge_core *core); /* those that wait, one per session */
+void edge_delivery_live(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__Live *live);
+void edge_delivery_heads(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__SessionHeads *heads);
+void edge_delivery_replaced(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__Replaced *replaced);
+void edge_delivery_acks(const mesh_turn *turn, edge_core *core); /* those that wait, one per session */
 
 #endif

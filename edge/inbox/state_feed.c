@@ -1,14 +1,15 @@
-/* Feeds sessions their user's state: edge/core.c brings news, edge/downlink.c heads, edge/attach.c the beginning, and
- * edge/answer.c the pages that were read. The client gets `state` events by edge/session.c. */
-#include "edge/state_feed.h"
+/* Feeds sessions their user's state: edge/core/core.c brings news, edge/inbox/delivery.c heads, edge/inbox/attach.c the
+ * beginning, and edge/core/response.c the pages that were read. The client gets `state` events by
+ * edge/session/session.c. */
+#include "edge/inbox/state_feed.h"
 
-#include "edge/event.h"
-#include "edge/features.h"
-#include "edge/focus.h"
-#include "edge/presence.h"
-#include "edge/requests.h"
-#include "edge/stat.h"
-#include "edge/state.h"
+#include "edge/common/features.h"
+#include "edge/common/metrics.h"
+#include "edge/presence/focus.h"
+#include "edge/presence/presence.h"
+#include "edge/session/client_event.h"
+#include "edge/session/core_state.h"
+#include "edge/upstream/pending.h"
 #include "mesh/num.h"
 
 static bool wants(const edge_session *s)
@@ -28,9 +29,9 @@ static void read_on(const mesh_turn *turn, edge_core *core, edge_session *s)
     read.after = s->state_seq;
     MESH_MSG(msg, STATE_READ, state_read, &read);
     mesh_fault refused;
-    if (edge_requests_ask(turn, core, s, 0, &msg, s->user, MESH__MSG__BODY_STATE_PAGE, &refused) != NULL) {
+    if (edge_pending_ask(turn, core, s, 0, &msg, s->user, MESH__MSG__BODY_STATE_PAGE, &refused) != NULL) {
         s->state_read = EDGE_STATE_READ_SENT;
-        mesh_stats_add(core->stats, EDGE_STAT_STATE_READS, 1);
+        mesh_stats_add(core->stats, EDGE_METRIC_STATE_READS, 1);
     }
 }
 
@@ -67,7 +68,7 @@ static void forward(const mesh_turn *turn, edge_core *core, edge_session *s, Mes
                     uint64_t upto, bool has_more)
 {
     Client__StateChanges changes = CLIENT__STATE_CHANGES__INIT;
-    edge_event_state(turn->arena, s->features, items, n, s->state_seq, &changes);
+    edge_client_event_state(turn->arena, s->features, items, n, s->state_seq, &changes);
     changes.era = s->era;
     changes.state_seq = s->state_seq = upto;
     changes.has_more = has_more;
@@ -75,7 +76,7 @@ static void forward(const mesh_turn *turn, edge_core *core, edge_session *s, Mes
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_STATE;
     event.state = &changes;
-    mesh_stats_add(core->stats, EDGE_STAT_STATE_PUSHED, 1);
+    mesh_stats_add(core->stats, EDGE_METRIC_STATE_PUSHED, 1);
     edge_session_put(turn, core, s, &event);
 }
 
@@ -104,7 +105,7 @@ void edge_state_feed_attached(const mesh_turn *turn, edge_core *core, edge_sessi
 static void take_news(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__StateNews *news)
 {
     if (news->era != s->era || news->head <= s->state_seq) {
-        mesh_stats_add(core->stats, EDGE_STAT_STATE_OLD, 1);
+        mesh_stats_add(core->stats, EDGE_METRIC_STATE_OLD, 1);
         return;
     }
     raise_head(s, news->head);

@@ -1,17 +1,17 @@
-/* Limits of addresses: edge/hello.c and edge/api_call.c ask here before they look at a token, edge/signin.c before it
- * has a password compared. */
-#include "edge/guard.h"
+/* Limits of addresses: edge/handler/hello.c and edge/api/api_key_request.c ask here before they look at a token,
+ * edge/api/login.c before it has a password compared. */
+#include "edge/limit/auth_throttle.h"
 
 #include <stdlib.h>
 
-#include "edge/address_rate.h"
-#include "edge/json.h"
-#include "edge/stat.h"
-#include "edge/state.h"
+#include "edge/codec/json.h"
+#include "edge/common/metrics.h"
+#include "edge/limit/rate_ip.h"
+#include "edge/session/core_state.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 
-void edge_guard_set_limits(edge_core *core)
+void edge_auth_throttle_set_limits(edge_core *core)
 {
     const int64_t per_s[EDGE_ADDRESS_KINDS] = {
         [EDGE_ADDRESS_HELLO] = mesh_conf_int(core->limits, "edge.address_hellos"),
@@ -21,13 +21,13 @@ void edge_guard_set_limits(edge_core *core)
     edge_address_rates_set(core->address_rates, per_s);
 }
 
-void edge_guard_init(edge_core *core)
+void edge_auth_throttle_init(edge_core *core)
 {
     core->address_rates = edge_address_rates_new();
-    core->known_tokens = mesh_alloc(EDGE_GUARD_KNOWN * sizeof *core->known_tokens);
+    core->known_tokens = mesh_alloc(EDGE_AUTH_THROTTLE_KNOWN * sizeof *core->known_tokens);
 }
 
-void edge_guard_fini(edge_core *core)
+void edge_auth_throttle_fini(edge_core *core)
 {
     edge_address_rates_destroy(&core->address_rates);
     free(core->known_tokens);
@@ -37,20 +37,20 @@ void edge_guard_fini(edge_core *core)
 static bool allow(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, edge_address_kind kind,
                   unsigned n)
 {
-    static const edge_stat stats[EDGE_ADDRESS_KINDS] = { [EDGE_ADDRESS_HELLO] = EDGE_STAT_ADDRESS_HELLOS,
-                                                         [EDGE_ADDRESS_REFUSED] = EDGE_STAT_ADDRESS_TOKENS,
-                                                         [EDGE_ADDRESS_PASSWORD] = EDGE_STAT_ADDRESS_PASSWORDS };
+    static const edge_metrics stats[EDGE_ADDRESS_KINDS] = { [EDGE_ADDRESS_HELLO] = EDGE_METRIC_ADDRESS_HELLOS,
+                                                            [EDGE_ADDRESS_REFUSED] = EDGE_METRIC_ADDRESS_TOKENS,
+                                                            [EDGE_ADDRESS_PASSWORD] = EDGE_METRIC_ADDRESS_PASSWORDS };
     uint32_t after_ms;
     if (edge_address_rates_has(core->address_rates, s->address, kind, n, turn->now.mono, &after_ms)) {
         return true;
     }
-    after_ms += 1000 + (uint32_t)mesh_rand_below(&core->rand, EDGE_GUARD_AGAIN_MS);
+    after_ms += 1000 + (uint32_t)mesh_rand_below(&core->rand, EDGE_AUTH_THROTTLE_AGAIN_MS);
     mesh_stats_add(core->stats, stats[kind], 1);
     edge_session_error_after(turn, core, s, id, FAULT_RATE_LIMITED, after_ms);
     return false;
 }
 
-bool edge_guard_hello(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id)
+bool edge_auth_throttle_hello(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id)
 {
     if (!allow(turn, core, s, id, EDGE_ADDRESS_HELLO, 1)) {
         return false;
@@ -62,7 +62,7 @@ bool edge_guard_hello(const mesh_turn *turn, edge_core *core, edge_session *s, u
 static uint64_t *row_of(const edge_core *core, const char *token, uint64_t *hash)
 {
     *hash = mesh_id_hash(mesh_conf_hash_key(core->conf), token);
-    return &core->known_tokens[*hash % EDGE_GUARD_KNOWN];
+    return &core->known_tokens[*hash % EDGE_AUTH_THROTTLE_KNOWN];
 }
 
 static bool was_good(const edge_core *core, const char *token)
@@ -71,19 +71,19 @@ static bool was_good(const edge_core *core, const char *token)
     return token != NULL && *row_of(core, token, &hash) == hash;
 }
 
-bool edge_guard_token(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const char *token)
+bool edge_auth_throttle_token(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const char *token)
 {
     return s->user != NULL || was_good(core, token) || allow(turn, core, s, id, EDGE_ADDRESS_REFUSED, 1);
 }
 
-bool edge_guard_knows(const edge_core *core, uint64_t address, const char *token, mesh_time now)
+bool edge_auth_throttle_knows(const edge_core *core, uint64_t address, const char *token, mesh_time now)
 {
     uint32_t ignored;
     return was_good(core, token) ||
            edge_address_rates_has(core->address_rates, address, EDGE_ADDRESS_REFUSED, 1, now.mono, &ignored);
 }
 
-void edge_guard_judged(edge_core *core, uint64_t address, const char *token, bool good, mesh_time now)
+void edge_auth_throttle_judged(edge_core *core, uint64_t address, const char *token, bool good, mesh_time now)
 {
     uint64_t hash = 0;
     uint64_t *row = token != NULL && address != 0 ? row_of(core, token, &hash) : NULL;
@@ -97,9 +97,9 @@ void edge_guard_judged(edge_core *core, uint64_t address, const char *token, boo
     }
 }
 
-bool edge_guard_password(const mesh_turn *turn, edge_core *core, edge_session *s, bool signs_up)
+bool edge_auth_throttle_password(const mesh_turn *turn, edge_core *core, edge_session *s, bool signs_up)
 {
-    unsigned n = signs_up ? EDGE_GUARD_SIGNUP : 1;
+    unsigned n = signs_up ? EDGE_AUTH_THROTTLE_SIGNUP : 1;
     if (!allow(turn, core, s, EDGE_JSON_CALL_ID, EDGE_ADDRESS_PASSWORD, n)) {
         return false;
     }

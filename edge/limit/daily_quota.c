@@ -1,20 +1,20 @@
-/* edge/day.c: the limits of a user's day. The files that know single requests ask here what may be done, and
- * edge/answer.c what to tell a client that was refused. */
-#include "edge/day.h"
+/* edge/limit/daily_quota.c: the limits of a user's day. The files that know single requests ask here what may be done,
+ * and edge/core/response.c what to tell a client that was refused. */
+#include "edge/limit/daily_quota.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "edge/stat.h"
-#include "edge/state.h"
-#include "edge/tenant.h"
+#include "edge/common/metrics.h"
+#include "edge/limit/rate_tenant.h"
+#include "edge/session/core_state.h"
 
 #define TEXT_SIZE 96
 #define MINUTE_MS 60000
 
-uint64_t edge_day_limit(const edge_session *s, mesh_tenant_limit limit)
+uint64_t edge_daily_quota_limit(const edge_session *s, mesh_tenant_limit limit)
 {
-    return s->by_key ? 0 : edge_tenant_limit(s, limit);
+    return s->by_key ? 0 : edge_rate_tenant_limit(s, limit);
 }
 
 /* Who comes into the chat, besides the user of the session. */
@@ -43,13 +43,13 @@ static void add_app(const mesh_turn *turn, const edge_core *core, char *user, Me
     }
 }
 
-void edge_day_begin(const mesh_turn *turn, const edge_core *core, const edge_session *s, bool chat, bool people,
-                    Mesh__Msg *msg)
+void edge_daily_quota_begin(const mesh_turn *turn, const edge_core *core, const edge_session *s, bool chat, bool people,
+                            Mesh__Msg *msg)
 {
     Mesh__Begin begin = MESH__BEGIN__INIT;
     size_t n = 0;
-    begin.chats = chat ? edge_day_limit(s, MESH_TENANT_CHATS) : 0;
-    begin.people = people ? edge_day_limit(s, MESH_TENANT_PEOPLE) : 0;
+    begin.chats = chat ? edge_daily_quota_limit(s, MESH_TENANT_CHATS) : 0;
+    begin.people = people ? edge_daily_quota_limit(s, MESH_TENANT_PEOPLE) : 0;
     if (core->api_keys.n > 0) {
         char **others = people_of(msg, &n);
         add_app(turn, core, s->user, &begin);
@@ -63,17 +63,18 @@ void edge_day_begin(const mesh_turn *turn, const edge_core *core, const edge_ses
     }
 }
 
-const char *edge_day_over(const mesh_turn *turn, const edge_core *core, const edge_session *s, const Mesh__Fault *fault)
+const char *edge_daily_quota_over(const mesh_turn *turn, const edge_core *core, const edge_session *s,
+                                  const Mesh__Fault *fault)
 {
     static const struct {
-        edge_stat stat;
+        edge_metrics stat;
         mesh_tenant_limit limit;
         const char *what;
     } days[] = {
-        [MESH__SPEND_KIND__SPEND_UPLOADS] = { EDGE_STAT_DAY_UPLOADS, MESH_TENANT_UPLOADS, "MiB of files" },
-        [MESH__SPEND_KIND__SPEND_LOOKUPS] = { EDGE_STAT_DAY_LOOKUPS, MESH_TENANT_LOOKUPS, "people to look for" },
-        [MESH__SPEND_KIND__SPEND_CHATS] = { EDGE_STAT_DAY_CHATS, MESH_TENANT_CHATS, "new chats" },
-        [MESH__SPEND_KIND__SPEND_PEOPLE] = { EDGE_STAT_DAY_PEOPLE, MESH_TENANT_PEOPLE, "people to put into groups" },
+        [MESH__SPEND_KIND__SPEND_UPLOADS] = { EDGE_METRIC_DAY_UPLOADS, MESH_TENANT_UPLOADS, "MiB of files" },
+        [MESH__SPEND_KIND__SPEND_LOOKUPS] = { EDGE_METRIC_DAY_LOOKUPS, MESH_TENANT_LOOKUPS, "people to look for" },
+        [MESH__SPEND_KIND__SPEND_CHATS] = { EDGE_METRIC_DAY_CHATS, MESH_TENANT_CHATS, "new chats" },
+        [MESH__SPEND_KIND__SPEND_PEOPLE] = { EDGE_METRIC_DAY_PEOPLE, MESH_TENANT_PEOPLE, "people to put into groups" },
     };
     if (fault->day == MESH__SPEND_KIND__SPEND_NONE) {
         return NULL;
@@ -82,7 +83,8 @@ const char *edge_day_over(const mesh_turn *turn, const edge_core *core, const ed
     uint32_t minutes = fault->after_ms / MINUTE_MS + 1;
     bool hours = minutes > 60;
     char *text = mesh_arena_alloc(turn->arena, TEXT_SIZE);
-    (void)snprintf(text, TEXT_SIZE, "%" PRIu64 " %s a day; again in %u %s", edge_day_limit(s, days[fault->day].limit),
-                   days[fault->day].what, hours ? (minutes + 59) / 60 : minutes, hours ? "h" : "min");
+    (void)snprintf(text, TEXT_SIZE, "%" PRIu64 " %s a day; again in %u %s",
+                   edge_daily_quota_limit(s, days[fault->day].limit), days[fault->day].what,
+                   hours ? (minutes + 59) / 60 : minutes, hours ? "h" : "min");
     return text;
 }

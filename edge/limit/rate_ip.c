@@ -1,5 +1,5 @@
-/* The buckets of addresses: edge/guard.c asks here before a token or a password is looked at. */
-#include "edge/address_rate.h"
+/* The buckets of addresses: edge/limit/auth_throttle.c asks here before a token or a password is looked at. */
+#include "edge/limit/rate_ip.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,20 +1,20 @@
-/* What tenants may have: edge/hello.c and edge/api_call.c ask for a place, edge/account.c pays for requests, and
- * edge/day.c asks for the limits of single users. */
-#include "edge/tenant.h"
+/* What tenants may have: edge/handler/hello.c and edge/api/api_key_request.c ask for a place, edge/limit/rate_user.c
+ * pays for requests, and edge/limit/daily_quota.c asks for the limits of single users. */
+#include "edge/limit/rate_tenant.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/stat.h"
-#include "edge/state.h"
+#include "edge/common/metrics.h"
+#include "edge/session/core_state.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 
-struct edge_tenant {
+struct edge_rate_tenant {
     char name[MESH_TENANT_MAX + 1];
     int64_t limits[MESH_TENANT_LIMITS]; /* sockets: how many it may have here */
     size_t sessions;
-    edge_limit limit;
+    edge_token_bucket limit;
 };
 
 /* How many sockets of this edge a tenant may have that has no number of its own. */
@@ -28,7 +28,7 @@ static size_t share(const edge_core *core)
     return (core->max_sessions * percent + 99) / 100;
 }
 
-static void set_limits(const edge_core *core, edge_tenant *t)
+static void set_limits(const edge_core *core, edge_rate_tenant *t)
 {
     for (unsigned i = 0; i < MESH_TENANT_LIMITS; i++) {
         t->limits[i] = mesh_conf_tenant(core->limits, t->name, (mesh_tenant_limit)i);
@@ -38,49 +38,49 @@ static void set_limits(const edge_core *core, edge_tenant *t)
     }
 }
 
-void edge_tenant_set_limits(edge_core *core)
+void edge_rate_tenant_set_limits(edge_core *core)
 {
-    for (edge_tenant *t = mesh_table_first(core->tenants); t != NULL; t = mesh_table_next(core->tenants)) {
+    for (edge_rate_tenant *t = mesh_table_first(core->tenants); t != NULL; t = mesh_table_next(core->tenants)) {
         set_limits(core, t);
     }
 }
 
-void edge_tenant_fini(edge_core *core)
+void edge_rate_tenant_fini(edge_core *core)
 {
-    for (edge_tenant *t; (t = mesh_table_first(core->tenants)) != NULL;) {
+    for (edge_rate_tenant *t; (t = mesh_table_first(core->tenants)) != NULL;) {
         mesh_table_remove(core->tenants, mesh_table_str(t->name));
         free(t);
     }
     mesh_table_destroy(&core->tenants);
 }
 
-static int64_t burst(const edge_tenant *t)
+static int64_t burst(const edge_rate_tenant *t)
 {
-    return t->limits[MESH_TENANT_RATE] * EDGE_TENANT_BURST_S;
+    return t->limits[MESH_TENANT_RATE] * EDGE_RATE_TENANT_BURST_S;
 }
 
 /* The config's tenants only, so there are few. */
-static edge_tenant *find_or_add(const mesh_turn *turn, edge_core *core, const char *user)
+static edge_rate_tenant *find_or_add(const mesh_turn *turn, edge_core *core, const char *user)
 {
     char name[MESH_TENANT_MAX + 1] = "";
     memcpy(name, user, (size_t)(mesh_qid_bare(user) - user - 1));
-    edge_tenant *t = mesh_table_get(core->tenants, mesh_table_str(name));
+    edge_rate_tenant *t = mesh_table_get(core->tenants, mesh_table_str(name));
     if (t == NULL) {
         t = mesh_alloc(sizeof *t);
         memcpy(t->name, name, sizeof name);
         set_limits(core, t);
-        edge_limit_init(&t->limit, burst(t), turn->now.mono);
+        edge_token_bucket_init(&t->limit, burst(t), turn->now.mono);
         mesh_table_put(core->tenants, mesh_table_str(t->name), t);
     }
     return t;
 }
 
-bool edge_tenant_join(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id)
+bool edge_rate_tenant_join(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id)
 {
-    edge_tenant *t = find_or_add(turn, core, s->user);
+    edge_rate_tenant *t = find_or_add(turn, core, s->user);
     if ((int64_t)t->sessions >= t->limits[MESH_TENANT_SOCKETS]) {
-        uint32_t after_ms = 1000 + (uint32_t)mesh_rand_below(&core->rand, EDGE_TENANT_AGAIN_MS);
-        mesh_stats_add(core->stats, EDGE_STAT_TENANT_FULL, 1);
+        uint32_t after_ms = 1000 + (uint32_t)mesh_rand_below(&core->rand, EDGE_RATE_TENANT_AGAIN_MS);
+        mesh_stats_add(core->stats, EDGE_METRIC_TENANT_FULL, 1);
         edge_session_error_after(turn, core, s, id, FAULT_RATE_LIMITED, after_ms);
         return false;
     }
@@ -89,7 +89,7 @@ bool edge_tenant_join(const mesh_turn *turn, edge_core *core, edge_session *s, u
     return true;
 }
 
-void edge_tenant_leave(edge_session *s)
+void edge_rate_tenant_leave(edge_session *s)
 {
     if (s->tenant != NULL) {
         s->tenant->sessions--;
@@ -102,25 +102,25 @@ static bool has_rate(const edge_session *s)
     return s->tenant != NULL && s->tenant->limits[MESH_TENANT_RATE] > 0;
 }
 
-bool edge_tenant_has(const mesh_turn *turn, const edge_core *core, const edge_session *s, int64_t price,
-                     uint32_t *after_ms)
+bool edge_rate_tenant_has(const mesh_turn *turn, const edge_core *core, const edge_session *s, int64_t price,
+                          uint32_t *after_ms)
 {
-    if (!has_rate(s) || edge_limit_has(&s->tenant->limit, s->tenant->limits[MESH_TENANT_RATE], burst(s->tenant), price,
-                                       turn->now.mono, after_ms)) {
+    if (!has_rate(s) || edge_token_bucket_has(&s->tenant->limit, s->tenant->limits[MESH_TENANT_RATE], burst(s->tenant),
+                                              price, turn->now.mono, after_ms)) {
         return true;
     }
-    mesh_stats_add(core->stats, EDGE_STAT_TENANT_RATE, 1);
+    mesh_stats_add(core->stats, EDGE_METRIC_TENANT_RATE, 1);
     return false;
 }
 
-void edge_tenant_pay(const edge_session *s, int64_t price)
+void edge_rate_tenant_pay(const edge_session *s, int64_t price)
 {
     if (has_rate(s)) {
-        edge_limit_pay(&s->tenant->limit, burst(s->tenant), price);
+        edge_token_bucket_pay(&s->tenant->limit, burst(s->tenant), price);
     }
 }
 
-uint64_t edge_tenant_limit(const edge_session *s, mesh_tenant_limit limit)
+uint64_t edge_rate_tenant_limit(const edge_session *s, mesh_tenant_limit limit)
 {
     return s->tenant != NULL ? (uint64_t)s->tenant->limits[limit] : 0;
 }

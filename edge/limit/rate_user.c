@@ -1,25 +1,25 @@
-/* The accounts of users: edge/uplink.c pays for each request here before it goes to a router, and edge/answer.c for
- * what the answer shows; edge/hello.c and edge/attach.c pay for logins. */
-#include "edge/account.h"
+/* The accounts of users: edge/handler/handle_message.c pays for each request here before it goes to a router, and
+ * edge/core/response.c for what the answer shows; edge/handler/hello.c and edge/inbox/attach.c pay for logins. */
+#include "edge/limit/rate_user.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/stat.h"
-#include "edge/state.h"
-#include "edge/tenant.h"
+#include "edge/common/metrics.h"
+#include "edge/limit/rate_tenant.h"
+#include "edge/session/core_state.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 
-struct edge_account {
+struct edge_rate_user {
     char *user; /* key of the core's table */
     unsigned sessions;
-    edge_limit limit;
-    edge_limit logins;
-    TAILQ_ENTRY(edge_account) idle; /* while it has no session */
+    edge_token_bucket limit;
+    edge_token_bucket logins;
+    TAILQ_ENTRY(edge_rate_user) idle; /* while it has no session */
 };
 
-static void forget(edge_core *core, edge_account *a)
+static void forget(edge_core *core, edge_rate_user *a)
 {
     TAILQ_REMOVE(&core->idle, a, idle);
     mesh_table_remove(core->accounts, mesh_table_str(a->user));
@@ -27,23 +27,24 @@ static void forget(edge_core *core, edge_account *a)
     free(a);
 }
 
-static bool is_full(const mesh_turn *turn, const edge_core *core, edge_limit *limit)
+static bool is_full(const mesh_turn *turn, const edge_core *core, edge_token_bucket *limit)
 {
     uint32_t ignored;
-    return edge_limit_has(limit, core->rate, core->burst, core->burst * EDGE_LIMIT_REQUEST, turn->now.mono, &ignored);
+    return edge_token_bucket_has(limit, core->rate, core->burst, core->burst * EDGE_TOKEN_BUCKET_REQUEST,
+                                 turn->now.mono, &ignored);
 }
 
 /* Who reconnects finds the account as it was. It is forgotten when it would be full again. */
 static void forget_full(const mesh_turn *turn, edge_core *core)
 {
-    edge_account *a;
+    edge_rate_user *a;
     while ((a = TAILQ_FIRST(&core->idle)) != NULL && is_full(turn, core, &a->limit) &&
            is_full(turn, core, &a->logins)) {
         forget(core, a);
     }
 }
 
-void edge_account_fini(edge_core *core)
+void edge_rate_user_fini(edge_core *core)
 {
     while (!TAILQ_EMPTY(&core->idle)) {
         forget(core, TAILQ_FIRST(&core->idle));
@@ -52,27 +53,27 @@ void edge_account_fini(edge_core *core)
 }
 
 /* The user's account, which is a new one if there is none. It is idle until a session joins it. */
-static edge_account *find_or_add(const mesh_turn *turn, edge_core *core, const char *user)
+static edge_rate_user *find_or_add(const mesh_turn *turn, edge_core *core, const char *user)
 {
     forget_full(turn, core);
-    edge_account *a = mesh_table_get(core->accounts, mesh_table_str(user));
+    edge_rate_user *a = mesh_table_get(core->accounts, mesh_table_str(user));
     if (a == NULL) {
         a = mesh_alloc(sizeof *a);
         a->user = mesh_strdup(user);
-        edge_limit_init(&a->limit, core->burst, turn->now.mono);
-        edge_limit_init(&a->logins, core->burst, turn->now.mono);
+        edge_token_bucket_init(&a->limit, core->burst, turn->now.mono);
+        edge_token_bucket_init(&a->logins, core->burst, turn->now.mono);
         mesh_table_put(core->accounts, mesh_table_str(a->user), a);
         TAILQ_INSERT_TAIL(&core->idle, a, idle);
     }
     return a;
 }
 
-static edge_account *account_of(const mesh_turn *turn, edge_core *core, edge_session *s)
+static edge_rate_user *account_of(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
     if (s->account != NULL) {
         return s->account;
     }
-    edge_account *a = find_or_add(turn, core, s->user);
+    edge_rate_user *a = find_or_add(turn, core, s->user);
     if (a->sessions == 0) {
         TAILQ_REMOVE(&core->idle, a, idle);
     }
@@ -82,9 +83,9 @@ static edge_account *account_of(const mesh_turn *turn, edge_core *core, edge_ses
     return s->account = a;
 }
 
-void edge_account_leave(edge_core *core, edge_session *s)
+void edge_rate_user_leave(edge_core *core, edge_session *s)
 {
-    edge_account *a = s->account;
+    edge_rate_user *a = s->account;
     s->account = NULL;
     if (a != NULL && --a->sessions == 0) {
         TAILQ_INSERT_TAIL(&core->idle, a, idle);
@@ -106,9 +107,9 @@ static int64_t price_of(const Mesh__Msg *msg)
                                                                  : 0;
     size_t old = msg->body_case == MESH__MSG__BODY_SEND_MANY ? msg->send_many->n_sends : 0;
     size_t above = size > EDGE_PRICE_BYTES ? size - EDGE_PRICE_BYTES : 0;
-    return EDGE_LIMIT_REQUEST + (int64_t)(above * EDGE_LIMIT_REQUEST / EDGE_PRICE_BYTES) +
-           (int64_t)(users * EDGE_LIMIT_REQUEST / EDGE_PRICE_USERS) +
-           (int64_t)(old * EDGE_LIMIT_REQUEST / EDGE_PRICE_OLD);
+    return EDGE_TOKEN_BUCKET_REQUEST + (int64_t)(above * EDGE_TOKEN_BUCKET_REQUEST / EDGE_PRICE_BYTES) +
+           (int64_t)(users * EDGE_TOKEN_BUCKET_REQUEST / EDGE_PRICE_USERS) +
+           (int64_t)(old * EDGE_TOKEN_BUCKET_REQUEST / EDGE_PRICE_OLD);
 }
 
 static int64_t price_of_answer(const Mesh__Msg *answer, size_t size)
@@ -117,8 +118,8 @@ static int64_t price_of_answer(const Mesh__Msg *answer, size_t size)
     switch (answer->body_case) {
     case MESH__MSG__BODY_SENT:
         rows = answer->sent->members > EDGE_PRICE_ROWS ? answer->sent->members - EDGE_PRICE_ROWS : 0;
-        return (int64_t)(rows * EDGE_LIMIT_REQUEST / EDGE_PRICE_ROWS +
-                         (size_t)answer->sent->bytes * EDGE_LIMIT_REQUEST / EDGE_PRICE_BYTES);
+        return (int64_t)(rows * EDGE_TOKEN_BUCKET_REQUEST / EDGE_PRICE_ROWS +
+                         (size_t)answer->sent->bytes * EDGE_TOKEN_BUCKET_REQUEST / EDGE_PRICE_BYTES);
     case MESH__MSG__BODY_PAGE:
         rows = answer->page->n_entries;
         break;
@@ -143,7 +144,8 @@ static int64_t price_of_answer(const Mesh__Msg *answer, size_t size)
     default:
         return 0;
     }
-    return (int64_t)(rows * EDGE_LIMIT_REQUEST / EDGE_PRICE_ROWS + size * EDGE_LIMIT_REQUEST / EDGE_PRICE_READ_BYTES);
+    return (int64_t)(rows * EDGE_TOKEN_BUCKET_REQUEST / EDGE_PRICE_ROWS +
+                     size * EDGE_TOKEN_BUCKET_REQUEST / EDGE_PRICE_READ_BYTES);
 }
 
 /* The app itself, and nobody it acts for. */
@@ -155,13 +157,13 @@ static bool is_app(const edge_session *s)
 /* Is there enough in the user's account? */
 static bool has(const mesh_turn *turn, edge_core *core, edge_session *s, int64_t price, uint32_t *after_ms)
 {
-    edge_account *a = account_of(turn, core, s);
+    edge_rate_user *a = account_of(turn, core, s);
     unsigned all = s->of_user > a->sessions ? s->of_user : a->sessions;
     uint32_t own_ms;
-    bool own = edge_limit_has(&s->own, part_of(core->rate, 1, all), part_of(core->burst, 1, all), price, turn->now.mono,
-                              &own_ms);
-    bool common = edge_limit_has(&a->limit, part_of(core->rate, a->sessions, all),
-                                 part_of(core->burst, a->sessions, all), price, turn->now.mono, after_ms);
+    bool own = edge_token_bucket_has(&s->own, part_of(core->rate, 1, all), part_of(core->burst, 1, all), price,
+                                     turn->now.mono, &own_ms);
+    bool common = edge_token_bucket_has(&a->limit, part_of(core->rate, a->sessions, all),
+                                        part_of(core->burst, a->sessions, all), price, turn->now.mono, after_ms);
     if (!own && !common) {
         *after_ms = own_ms < *after_ms ? own_ms : *after_ms;
     }
@@ -170,24 +172,26 @@ static bool has(const mesh_turn *turn, edge_core *core, edge_session *s, int64_t
 
 static void pay(const mesh_turn *turn, edge_core *core, edge_session *s, int64_t price)
 {
-    edge_tenant_pay(s, price);
+    edge_rate_tenant_pay(s, price);
     if (!is_app(s)) {
-        edge_limit_pay(&account_of(turn, core, s)->limit, core->burst, price);
-        edge_limit_pay(&s->own, core->burst, price);
+        edge_token_bucket_pay(&account_of(turn, core, s)->limit, core->burst, price);
+        edge_token_bucket_pay(&s->own, core->burst, price);
     }
 }
 
-bool edge_account_pay(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *msg, uint32_t *after_ms)
+bool edge_rate_user_pay(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *msg,
+                        uint32_t *after_ms)
 {
     int64_t price = price_of(msg);
-    if ((!is_app(s) && !has(turn, core, s, price, after_ms)) || !edge_tenant_has(turn, core, s, price, after_ms)) {
+    if ((!is_app(s) && !has(turn, core, s, price, after_ms)) || !edge_rate_tenant_has(turn, core, s, price, after_ms)) {
         return false;
     }
     pay(turn, core, s, price);
     return true;
 }
 
-void edge_account_settle(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *answer, size_t size)
+void edge_rate_user_settle(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *answer,
+                           size_t size)
 {
     int64_t price = price_of_answer(answer, size);
     if (price > 0) {
@@ -195,28 +199,28 @@ void edge_account_settle(const mesh_turn *turn, edge_core *core, edge_session *s
     }
 }
 
-bool edge_account_login(const mesh_turn *turn, edge_core *core, const edge_session *s, uint32_t *after_ms)
+bool edge_rate_user_login(const mesh_turn *turn, edge_core *core, const edge_session *s, uint32_t *after_ms)
 {
-    edge_account *a = find_or_add(turn, core, s->user);
-    return edge_limit_take(&a->logins, core->rate, core->burst, EDGE_PRICE_LOGIN * EDGE_LIMIT_REQUEST, turn->now.mono,
-                           after_ms);
+    edge_rate_user *a = find_or_add(turn, core, s->user);
+    return edge_token_bucket_take(&a->logins, core->rate, core->burst, EDGE_PRICE_LOGIN * EDGE_TOKEN_BUCKET_REQUEST,
+                                  turn->now.mono, after_ms);
 }
 
-void edge_account_backlog(const mesh_turn *turn, edge_core *core, const edge_session *s, uint64_t rows)
+void edge_rate_user_backlog(const mesh_turn *turn, edge_core *core, const edge_session *s, uint64_t rows)
 {
-    edge_account *a = find_or_add(turn, core, s->user);
+    edge_rate_user *a = find_or_add(turn, core, s->user);
     int64_t most = 2 * core->burst * EDGE_PRICE_ROWS; /* more cannot be paid */
     int64_t paid = rows < (uint64_t)most ? (int64_t)rows : most;
-    edge_limit_pay(&a->logins, core->burst, paid * EDGE_LIMIT_REQUEST / EDGE_PRICE_ROWS);
+    edge_token_bucket_pay(&a->logins, core->burst, paid * EDGE_TOKEN_BUCKET_REQUEST / EDGE_PRICE_ROWS);
 }
 
-void edge_account_refuse(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, int64_t cost,
-                         uint32_t after_ms)
+void edge_rate_user_refuse(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, int64_t cost,
+                           uint32_t after_ms)
 {
     uint32_t ignored;
-    mesh_stats_add(core->stats, EDGE_STAT_LIMITED, 1);
+    mesh_stats_add(core->stats, EDGE_METRIC_LIMITED, 1);
     edge_session_error_after(turn, core, s, id, FAULT_RATE_LIMITED, after_ms);
-    if (!edge_limit_take(&s->patience, core->rate, EDGE_LIMITED_MAX, cost, turn->now.mono, &ignored)) {
+    if (!edge_token_bucket_take(&s->patience, core->rate, EDGE_LIMITED_MAX, cost, turn->now.mono, &ignored)) {
         edge_session_close(turn, core, s, EDGE_CLOSE_FLOOD);
     }
 }

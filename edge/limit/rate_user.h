@@ -1,4 +1,4 @@
-/* edge/account.h: what a user's requests cost the others, and how much of that the user may spend.
+/* edge/limit/rate_user.h: what a user's requests cost the others, and how much of that the user may spend.
  *
  * Unit: an ordinary message costs 1,000. A request is paid when it is sent on to the mesh, by its bytes and by the
  * users it names. What only its answer shows is paid then: the rows and bytes of a page, the members a message goes to.
@@ -9,14 +9,15 @@
  * session spends, each other one keeps its own part of the rate.
  *
  * The app itself, whose backend comes with an API key, has no account: it tells news to everybody. What bounds it is
- * the rate of its tenant, and what the stores take (edge/window.h). Whom it acts for pays as in a session of their own.
+ * the rate of its tenant, and what the stores take (edge/limit/load_shed.h). Whom it acts for pays as in a session of
+ * their own.
  *
  * Logins have an account of their own, with the same rate and burst: whoever connects, takes what waits and drops the
  * connection, again and again, costs the others as much as messages would. Messages are never refused for it. */
-#ifndef EDGE_ACCOUNT_H
-#define EDGE_ACCOUNT_H
+#ifndef EDGE_RATE_USER_H
+#define EDGE_RATE_USER_H
 
-#include "edge/session.h"
+#include "edge/session/session.h"
 
 #define EDGE_PRICE_BYTES 4096       /* of a request above the first so many, as much as a message */
 #define EDGE_PRICE_USERS 10         /* to make, add or remove so many members, or to look for so many people */
@@ -28,21 +29,22 @@
 
 /* Pay for a hello of s, whose user is known. False: there is not enough; nothing was paid, and there will be enough in
  * *after_ms. */
-bool edge_account_login(const mesh_turn *turn, edge_core *core, const edge_session *s, uint32_t *after_ms);
+bool edge_rate_user_login(const mesh_turn *turn, edge_core *core, const edge_session *s, uint32_t *after_ms);
 /* Pay for what the session is sent first: so many rows. */
-void edge_account_backlog(const mesh_turn *turn, edge_core *core, const edge_session *s, uint64_t rows);
+void edge_rate_user_backlog(const mesh_turn *turn, edge_core *core, const edge_session *s, uint64_t rows);
 /* Pay for msg, which is about to be sent to the mesh. False: there is not enough; nothing was paid, and there will be
  * enough in *after_ms. */
-bool edge_account_pay(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *msg,
-                      uint32_t *after_ms);
+bool edge_rate_user_pay(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *msg,
+                        uint32_t *after_ms);
 /* Pay for what the answer shows; size: its packed bytes. */
-void edge_account_settle(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *answer, size_t size);
-void edge_account_leave(edge_core *core, edge_session *s); /* the session ends */
+void edge_rate_user_settle(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *answer,
+                           size_t size);
+void edge_rate_user_leave(edge_core *core, edge_session *s); /* the session ends */
 
-void edge_account_fini(edge_core *core); /* all of them; no session has one */
+void edge_rate_user_fini(edge_core *core); /* all of them; no session has one */
 
 /* Answer a frame that is over a limit. Too many of them close the session. */
-void edge_account_refuse(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, int64_t cost,
-                         uint32_t after_ms);
+void edge_rate_user_refuse(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, int64_t cost,
+                           uint32_t after_ms);
 
 #endif

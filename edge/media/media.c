@@ -1,6 +1,7 @@
-/* The two places for files: edge/serve.c opens the one that the config names, and edge/media_ask.c asks it for links.
+/* The two places for files: edge/serve.c opens the one that the config names, and edge/handler/handle_media.c asks it
+ * for links.
  */
-#include "edge/media.h"
+#include "edge/media/media.h"
 
 #include <ctype.h>
 #include <sodium.h>
@@ -8,8 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/media_bucket.h"
-#include "edge/media_s3.h"
+#include "edge/media/media_bucket.h"
+#include "edge/media/media_s3_presign.h"
 #include "mesh/alloc.h"
 #include "mesh/file.h"
 #include "mesh/log.h"
@@ -242,21 +243,21 @@ bool edge_media_is_write_once(const edge_media *media)
 mesh_ms edge_media_put_upload(const edge_media *media, const char *id, const char *type, uint64_t size, mesh_ms wall,
                               mesh_buf *url)
 {
-    mesh_ms begin = edge_media_link_begin(wall);
-    mesh_ms until = begin + 2 * EDGE_MEDIA_LINK_MS;
+    mesh_ms begin = edge_media_signed_url_begin(wall);
+    mesh_ms until = begin + 2 * EDGE_MEDIA_SIGNED_URL_MS;
     if (media->in_bucket) {
         edge_media_s3_request request = { .method = "PUT",
                                           .name = id,
                                           .wall = begin,
-                                          .seconds = 2 * EDGE_MEDIA_LINK_MS / 1000,
+                                          .seconds = 2 * EDGE_MEDIA_SIGNED_URL_MS / 1000,
                                           .type = type,
                                           .size = size,
                                           .write_once = media->write_once };
         edge_media_s3_put_url(&media->s3, &request, url);
     } else {
-        edge_media_link link = { .upload = true, .until = until, .size = size };
+        edge_media_signed_url link = { .upload = true, .until = until, .size = size };
         snprintf(link.id, sizeof link.id, "%s", id);
-        edge_media_link_put(edge_media_key(media), &link, url);
+        edge_media_signed_url_put(edge_media_key(media), &link, url);
     }
     return until;
 }
@@ -270,7 +271,7 @@ static void put_bucket_download(const edge_media *media, const char *id, const c
     edge_media_s3_request request = { .method = "GET",
                                       .name = id,
                                       .wall = begin,
-                                      .seconds = 2 * EDGE_MEDIA_LINK_MS / 1000,
+                                      .seconds = 2 * EDGE_MEDIA_SIGNED_URL_MS / 1000,
                                       .as_type = edge_media_is_shown(type) ? type : "application/octet-stream",
                                       .as_disposition = (const char *)disposition.data };
     edge_media_s3_put_url(&media->s3, &request, url);
@@ -280,16 +281,16 @@ static void put_bucket_download(const edge_media *media, const char *id, const c
 mesh_ms edge_media_put_download(const edge_media *media, const char *id, const char *type, const char *name,
                                 mesh_ms wall, mesh_buf *url)
 {
-    mesh_ms begin = edge_media_link_begin(wall);
-    mesh_ms until = begin + 2 * EDGE_MEDIA_LINK_MS;
+    mesh_ms begin = edge_media_signed_url_begin(wall);
+    mesh_ms until = begin + 2 * EDGE_MEDIA_SIGNED_URL_MS;
     if (media->in_bucket) {
         put_bucket_download(media, id, type, name, begin, url);
     } else {
-        edge_media_link link = { .until = until };
+        edge_media_signed_url link = { .until = until };
         snprintf(link.id, sizeof link.id, "%s", id);
         snprintf(link.type, sizeof link.type, "%s", type);
         snprintf(link.name, sizeof link.name, "%s", name);
-        edge_media_link_put(edge_media_key(media), &link, url);
+        edge_media_signed_url_put(edge_media_key(media), &link, url);
     }
     return until;
 }

@@ -1,19 +1,20 @@
-/* edge/media.h: where files that messages name are kept, and how clients get there: by links that end.
+/* edge/media/media.h: where files that messages name are kept, and how clients get there: by links that end.
  *
- *   a directory   `media.dir`: the links lead to the edges (edge/media_conn.h)
- *   storage       `media.s3_url`: the links lead there (edge/media_s3.h), and no byte of a file comes to parley
+ *   a directory   `media.dir`: the links lead to the edges (edge/http/http_media.h)
+ *   storage       `media.s3_url`: the links lead there (edge/media/media_s3_presign.h), and no byte of a file comes to
+ * parley
  *
- * Either is cleaned by edge/media_keep.h.
+ * Either is cleaned by edge/media_gc.h.
  *
- * A client asks for a link with a frame (edge/media_ask.h), which the core answers with the functions below: they
- * neither wait nor read a disk. */
+ * A client asks for a link with a frame (edge/handler/handle_media.h), which the core answers with the functions below:
+ * they neither wait nor read a disk. */
 #ifndef EDGE_MEDIA_H
 #define EDGE_MEDIA_H
 
 #include "client.pb-c.h"
-#include "edge/media_dir.h"
-#include "edge/media_link.h"
-#include "mesh/conf.h"
+#include "edge/media/media_dir.h"
+#include "edge/media/media_signed_url.h"
+#include "mesh/conf/conf.h"
 
 typedef struct edge_media edge_media;
 typedef struct edge_media_bucket edge_media_bucket;

@@ -1,8 +1,8 @@
-/* Cleans a bucket for edge/media_keep.c.
+/* Cleans a bucket for edge/media_gc.c.
  *
  * A sweep: where did the last one end? -> lists of names -> files that have to go, and uses that have to be looked for
  * -> it is noted how far that was. */
-#include "edge/media_bucket.h"
+#include "edge/media/media_bucket.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -10,8 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/media_http.h"
-#include "edge/media_list.h"
+#include "edge/media/media_s3_client.h"
+#include "edge/media/media_s3_list.h"
 #include "mesh/alloc.h"
 
 #define LINK_S 300 /* a request is signed for so long, in case that clocks differ */
@@ -21,9 +21,9 @@ struct edge_media_bucket {
     bool is_cleaned;
     mesh_ms keep_ms;
     atomic_bool give_up;
-    edge_media_http *marks, *sweeps; /* of each thread */
-    long status;                     /* of the last request that was refused in a sweep; 200: none was */
-    mesh_buf gone;                   /* ids with their NUL: files to look for that have been found to be gone */
+    edge_media_s3_client *marks, *sweeps; /* of each thread */
+    long status;                          /* of the last request that was refused in a sweep; 200: none was */
+    mesh_buf gone;                        /* ids with their NUL: files to look for that have been found to be gone */
 };
 
 /* ---- requests ---- */
@@ -48,7 +48,7 @@ static long ask(edge_media_bucket *b, edge_media_call *call, const char *method,
     call->method = method;
     call->body = body;
     put_url(b, method, name, NULL, NULL, &call->url);
-    edge_media_http_run(b->sweeps, call, 1);
+    edge_media_s3_client_run(b->sweeps, call, 1);
     if (call->status / 100 != 2 && call->status != 404) {
         b->status = call->status;
     }
@@ -76,7 +76,7 @@ static bool list(edge_media_bucket *b, const char *prefix, const char *after, ed
 {
     call->method = "GET";
     put_url(b, "GET", "", prefix, after, &call->url);
-    edge_media_http_run(b->sweeps, call, 1);
+    edge_media_s3_client_run(b->sweeps, call, 1);
     b->status = call->status == 200 ? b->status : call->status;
     return call->status == 200;
 }
@@ -88,12 +88,12 @@ void edge_media_bucket_mark(edge_media_bucket *b, const edge_media_named *named,
     edge_media_call *calls = mesh_alloc(n * sizeof *calls);
     for (size_t i = 0; i < n; i++) {
         char name[EDGE_MEDIA_OBJECT_SIZE];
-        edge_media_list_put_use(&named[i].use, name);
+        edge_media_s3_list_put_use(&named[i].use, name);
         calls[i].method = "PUT";
         calls[i].body = "";
         put_url(b, "PUT", name, NULL, NULL, &calls[i].url);
     }
-    edge_media_http_run(b->marks, calls, n);
+    edge_media_s3_client_run(b->marks, calls, n);
     for (size_t i = 0; i < n; i++) {
         errs[i] = calls[i].status / 100 == 2 ? MESH_OK : MESH_IO;
         edge_media_call_fini(&calls[i]);
@@ -103,7 +103,7 @@ void edge_media_bucket_mark(edge_media_bucket *b, const edge_media_named *named,
 
 /* ---- one file ---- */
 
-static edge_media_fate judge(const edge_media_bucket *b, const edge_media_facts *file, mesh_ms wall)
+static edge_media_retention judge(const edge_media_bucket *b, const edge_media_facts *file, mesh_ms wall)
 {
     bool is_noted = edge_media_id_is_cleaned(file->id) || edge_media_id_is_old(file->id, b->keep_ms, wall);
     return is_noted ? edge_media_judge(file, b->keep_ms, wall) : EDGE_MEDIA_STAYS;
@@ -117,8 +117,8 @@ static bool look(edge_media_bucket *b, const char *id, edge_media_call *call, ed
     if (!list(b, id, "", call)) {
         return false;
     }
-    for (mesh_slice xml = mesh_buf_slice(&call->answer); edge_media_list_next(&xml, name);) {
-        (void)edge_media_list_add(file, name);
+    for (mesh_slice xml = mesh_buf_slice(&call->answer); edge_media_s3_list_next(&xml, name);) {
+        (void)edge_media_s3_list_add(file, name);
     }
     return file->id[0] != '\0';
 }
@@ -129,12 +129,12 @@ static bool drop_all(edge_media_bucket *b, edge_media_call *looked, const char *
 {
     char name[EDGE_MEDIA_OBJECT_SIZE] = "";
     edge_media_facts own = { 0 }; /* whatever the storage says: nothing else is touched */
-    bool good = edge_media_list_add(&own, id);
+    bool good = edge_media_s3_list_add(&own, id);
     for (bool goes_on = true; good && goes_on;) {
         mesh_slice xml = mesh_buf_slice(&looked->answer);
-        goes_on = edge_media_list_goes_on(xml);
-        while (good && edge_media_list_next(&xml, name)) {
-            if (edge_media_list_add(&own, name) && strncmp(name + EDGE_MEDIA_ID, note, strlen(note)) == 0) {
+        goes_on = edge_media_s3_list_goes_on(xml);
+        while (good && edge_media_s3_list_next(&xml, name)) {
+            if (edge_media_s3_list_add(&own, name) && strncmp(name + EDGE_MEDIA_ID, note, strlen(note)) == 0) {
                 good = drop(b, name);
             }
         }
@@ -159,11 +159,11 @@ void edge_media_bucket_read(edge_media_bucket *b, const edge_media_use *last, ed
     edge_media_call call = { 0 };
     char prefix[EDGE_MEDIA_ID + 8], name[EDGE_MEDIA_OBJECT_SIZE];
     snprintf(prefix, sizeof prefix, "%s.named.", last->id);
-    edge_media_list_put_use(last, name);
+    edge_media_s3_list_put_use(last, name);
     *file = (edge_media_facts){ 0 };
     file->is_unclear = !list(b, prefix, name, &call);
-    for (mesh_slice xml = mesh_buf_slice(&call.answer); edge_media_list_next(&xml, name);) {
-        (void)edge_media_list_add(file, name);
+    for (mesh_slice xml = mesh_buf_slice(&call.answer); edge_media_s3_list_next(&xml, name);) {
+        (void)edge_media_s3_list_add(file, name);
     }
     edge_media_call_fini(&call);
 }
@@ -182,7 +182,7 @@ bool edge_media_bucket_settle(edge_media_bucket *b, const char *id, bool is_used
     if (found == EDGE_MEDIA_FORGET_GONE) {
         (void)drop_all(b, &call, id, ".gone.");
     } else if (found == EDGE_MEDIA_NOTE_GONE) {
-        edge_media_list_put_gone(id, wall, name);
+        edge_media_s3_list_put_gone(id, wall, name);
         (void)put(b, name, "");
     } else if (found == EDGE_MEDIA_DELETE) {
         deleted = drop_all(b, &call, id, "");
@@ -227,7 +227,7 @@ static void note_place(const sweep *s)
 /* False: there is no room for its uses, and it is the next sweep's. */
 static bool take(sweep *s, const edge_media_facts *file)
 {
-    edge_media_fate is = file->id[0] != '\0' ? judge(s->b, file, s->wall) : EDGE_MEDIA_STAYS;
+    edge_media_retention is = file->id[0] != '\0' ? judge(s->b, file, s->wall) : EDGE_MEDIA_STAYS;
     if (is == EDGE_MEDIA_GOES) {
         s->deleted += drop_if_over(s->b, file->id, s->wall);
     } else if (is == EDGE_MEDIA_LOOK) {
@@ -247,17 +247,17 @@ static bool take_list(sweep *s, mesh_slice xml)
 {
     edge_media_facts file = { 0 };
     char name[EDGE_MEDIA_OBJECT_SIZE], last[EDGE_MEDIA_OBJECT_SIZE] = "";
-    const bool goes_on = edge_media_list_goes_on(xml);
+    const bool goes_on = edge_media_s3_list_goes_on(xml);
     bool has_ended = false; /* a file in this list */
-    while (edge_media_list_next(&xml, name)) {
-        if (!edge_media_list_add(&file, name)) {
+    while (edge_media_s3_list_next(&xml, name)) {
+        if (!edge_media_s3_list_add(&file, name)) {
             if (!take(s, &file)) {
                 return false;
             }
             has_ended = true;
             memcpy(s->after, last, sizeof last);
             file = (edge_media_facts){ 0 };
-            (void)edge_media_list_add(&file, name);
+            (void)edge_media_s3_list_add(&file, name);
         }
         memcpy(last, name, sizeof last);
     }
@@ -307,8 +307,8 @@ edge_media_bucket *edge_media_bucket_new(const edge_media_s3 *s3, bool is_cleane
     b->s3 = s3;
     b->is_cleaned = is_cleaned;
     b->keep_ms = keep_ms;
-    b->marks = edge_media_http_new(&b->give_up);
-    b->sweeps = edge_media_http_new(&b->give_up);
+    b->marks = edge_media_s3_client_new(&b->give_up);
+    b->sweeps = edge_media_s3_client_new(&b->give_up);
     return b;
 }
 
@@ -326,8 +326,8 @@ void edge_media_bucket_destroy(edge_media_bucket **b_p)
 {
     edge_media_bucket *b = *b_p;
     if (b != NULL) {
-        edge_media_http_destroy(&b->marks);
-        edge_media_http_destroy(&b->sweeps);
+        edge_media_s3_client_destroy(&b->marks);
+        edge_media_s3_client_destroy(&b->sweeps);
         mesh_buf_fini(&b->gone);
         free(b);
         *b_p = NULL;

@@ -1,22 +1,22 @@
-/* edge/media_bucket.h: deletes from a bucket of S3-compatible storage what edge/media_dir.h deletes from a disk, by the
- * same rules and times. `media.s3_clean` is for buckets with files of before, and keys that may only read and write:
- * without it nothing is deleted, and nothing is asked of the storage but what is below for files that have been
- * cleaned.
+/* edge/media/media_bucket.h: deletes from a bucket of S3-compatible storage what edge/media/media_dir.h deletes from a
+ * disk, by the same rules and times. `media.s3_clean` is for buckets with files of before, and keys that may only read
+ * and write: without it nothing is deleted, and nothing is asked of the storage but what is below for files that have
+ * been cleaned.
  *
- * What is noted with a file is in names of empty objects (edge/media_list.h). A file whose id has no EDGE_MEDIA_CLEANED
- * was uploaded without all this: it goes only by `media.keep_days`.
+ * What is noted with a file is in names of empty objects (edge/media/media_s3_list.h). A file whose id has no
+ * EDGE_MEDIA_CLEANED was uploaded without all this: it goes only by `media.keep_days`.
  *
  * All names are looked at once a day. How far that has come is in the bucket, too (EDGE_MEDIA_BUCKET_PLACE), so edges
  * share the work and a restart loses none. When two do the same part at the same moment, the second finds nothing to
  * do. Nothing is deleted on the word of a long list: the file is listed once more by itself, directly before.
  *
- * Everything but new, give_up and destroy waits for the storage, so edge/media_keep.c calls it in its two threads: one
+ * Everything but new, give_up and destroy waits for the storage, so edge/media_gc.c calls it in its two threads: one
  * only marks, the other does all else. */
 #ifndef EDGE_MEDIA_BUCKET_H
 #define EDGE_MEDIA_BUCKET_H
 
-#include "edge/media_s3.h"
-#include "edge/media_uses.h"
+#include "edge/media/media_s3_presign.h"
+#include "edge/media/media_usage.h"
 
 #define EDGE_MEDIA_BUCKET_PLACE "parley.sweep"
 #define EDGE_MEDIA_BUCKET_PAGES 8 /* lists in one sweep: 11 million names a day */
@@ -37,7 +37,7 @@ void edge_media_bucket_read(edge_media_bucket *bucket, const edge_media_use *las
  * how many. deleted: the number of files that went. status: what the storage said when it refused; else 200. */
 size_t edge_media_bucket_sweep(edge_media_bucket *bucket, mesh_ms wall, edge_media_use *uses, size_t max,
                                size_t *deleted, long *status);
-/* As edge_media_uses_settle, for a file of the last sweep. */
+/* As edge_media_usage_settle, for a file of the last sweep. */
 bool edge_media_bucket_settle(edge_media_bucket *bucket, const char *id, bool is_used, mesh_ms wall);
 
 #endif

@@ -1,5 +1,5 @@
-/* Keeps the calendar of `media.dir` for edge/media_keep.c. */
-#include "edge/media_clock.h"
+/* Keeps the calendar of `media.dir` for edge/media_gc.c. */
+#include "edge/media/media_clock.h"
 
 #include <fcntl.h>
 #include <inttypes.h>

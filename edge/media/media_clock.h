@@ -1,4 +1,4 @@
-/* edge/media_clock.h: the time by which files in `media.dir` are too old.
+/* edge/media/media_clock.h: the time by which files in `media.dir` are too old.
  *
  * Danger: an edge's clock may be wrong by a month, and what was deleted does not come back. So no clock decides alone:
  * <media.dir>/clock is a calendar, and each edge moves it on when it sweeps. Uploads are dated by it, too: a host that
@@ -9,12 +9,12 @@
  * once. If none does for EDGE_MEDIA_DOUBT_MS, the clock is believed: the hosts were off for longer, or the calendar was
  * wrong.
  *
- * Messages have similar rules (store/apply/calendar.h). A bucket needs none of this: S3 refuses links that are dated
- * over 15 minutes ahead, or that have ended. */
+ * Messages have similar rules (store/apply/common/retention_clock.h). A bucket needs none of this: S3 refuses links
+ * that are dated over 15 minutes ahead, or that have ended. */
 #ifndef EDGE_MEDIA_CLOCK_H
 #define EDGE_MEDIA_CLOCK_H
 
-#include "edge/media_dir.h"
+#include "edge/media/media_dir.h"
 
 #define EDGE_MEDIA_LEAP_MS ((mesh_ms)25 * 3600 * 1000)  /* the hosts may have been off for a night */
 #define EDGE_MEDIA_DOUBT_MS ((mesh_ms)72 * 3600 * 1000) /* a weekend in which nobody has looked */

@@ -1,5 +1,5 @@
-/* Keeps files for edge/media_conn.c and edge/media_keep.c. */
-#include "edge/media_dir.h"
+/* Keeps files for edge/http/http_media.c and edge/media_gc.c. */
+#include "edge/media/media_dir.h"
 
 #include <dirent.h>
 #include <errno.h>

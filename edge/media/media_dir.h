@@ -1,26 +1,26 @@
-/* edge/media_dir.h: files that messages name, on a disk.
+/* edge/media/media_dir.h: files that messages name, on a disk.
  *
  *   <media.dir>/key              signs references and links; made by the first edge that starts
- *   <media.dir>/clock            how late it is: edge/media_clock.h
+ *   <media.dir>/clock            how late it is: edge/media/media_clock.h
  *   <media.dir>/3f/<id>          a file, once all of it is on disk; 3f: the end of its id
- *   <media.dir>/3f/<id>.named    messages have named it: edge/media_uses.h
+ *   <media.dir>/3f/<id>.named    messages have named it: edge/media/media_usage.h
  *   <media.dir>/3f/<id>.part-*   an upload that is under way
  *
  * All names are made of ids that were checked, below a directory that is open: no request can reach anything else.
  *
- * What is deleted (edge_media_uses_sweep, a shelf at a time, so that all are looked at every few hours):
- *   files, by the rules of edge/media_fate.h, and what is noted with them
+ * What is deleted (edge_media_usage_sweep, a shelf at a time, so that all are looked at every few hours):
+ *   files, by the rules of edge/media/media_retention.h, and what is noted with them
  *   an upload that got nothing more for an hour: its edge died
  *
  * Several edges may have one directory, if it is on a file system that they share. Every call but the first may block
- * for as long as the disk takes, so edge/media_conn.c and edge/media_keep.c make them in threads of libuv's pool. They
- * share no memory but the edge_media_dir, which does not change. */
+ * for as long as the disk takes, so edge/http/http_media.c and edge/media_gc.c make them in threads of libuv's pool.
+ * They share no memory but the edge_media_dir, which does not change. */
 #ifndef EDGE_MEDIA_DIR_H
 #define EDGE_MEDIA_DIR_H
 
 #include <dirent.h>
 
-#include "edge/media_ref.h"
+#include "edge/media/media_ref.h"
 #include "mesh/err.h"
 
 #define EDGE_MEDIA_SHELVES 256
@@ -54,7 +54,7 @@ void edge_media_dir_drop(const edge_media_dir *dir, edge_media_part *part); /* n
 /* Open a file for reading. Errors: MESH_NOT_FOUND, MESH_IO. */
 MESH_MUST mesh_err edge_media_dir_read(const edge_media_dir *dir, const char *id, int *fd, uint64_t *size);
 
-/* For edge/media_uses.h. */
+/* For edge/media/media_usage.h. */
 #define EDGE_MEDIA_PART ".part-"
 #define EDGE_MEDIA_NAMED ".named"
 #define EDGE_MEDIA_GONE ".gone"

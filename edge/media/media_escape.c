@@ -1,5 +1,6 @@
-/* Escapes and signatures for edge/media_ref.c, edge/media_link.c and edge/media_s3.c. */
-#include "edge/media_text.h"
+/* Escapes and signatures for edge/media/media_ref.c, edge/media/media_signed_url.c and edge/media/media_s3_presign.c.
+ */
+#include "edge/media/media_escape.h"
 
 #include <ctype.h>
 #include <sodium.h>

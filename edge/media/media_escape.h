@@ -1,6 +1,6 @@
-/* edge/media_text.h: what links to files are made of: percent escapes and signatures. Pure. */
-#ifndef EDGE_MEDIA_TEXT_H
-#define EDGE_MEDIA_TEXT_H
+/* edge/media/media_escape.h: what links to files are made of: percent escapes and signatures. Pure. */
+#ifndef EDGE_MEDIA_ESCAPE_H
+#define EDGE_MEDIA_ESCAPE_H
 
 #include <stdbool.h>
 

@@ -1,5 +1,5 @@
-/* Makes references for edge/media_ask.c, and checks those that messages bring. */
-#include "edge/media_ref.h"
+/* Makes references for edge/handler/handle_media.c, and checks those that messages bring. */
+#include "edge/media/media_ref.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/content.h"
+#include "mesh/msg/content_check.h"
 
 static const char START[] = MESH_CONTENT_REF;
 #define START_SIZE (sizeof START - 1)

@@ -1,4 +1,4 @@
-/* edge/media_ref.h: the references by which attachments name files that this server keeps. Pure.
+/* edge/media/media_ref.h: the references by which attachments name files that this server keeps. Pure.
  *
  *   parley:<id>.<proof>
  *
@@ -12,13 +12,13 @@
 #ifndef EDGE_MEDIA_REF_H
 #define EDGE_MEDIA_REF_H
 
-#include "edge/media_text.h"
+#include "edge/media/media_escape.h"
 #include "mesh/clock.h"
 
 #define EDGE_MEDIA_ID 32
 #define EDGE_MEDIA_REF_SIZE 73 /* with the NUL */
 /* A message may name a file for so long after the upload was asked for. Files that none has named are deleted an hour
- * later (edge/media_dir.h). */
+ * later (edge/media/media_dir.h). */
 #define EDGE_MEDIA_NAME_MS (24 * 3600 * 1000)
 #define EDGE_MEDIA_GRACE_MS (3600 * 1000)
 #define EDGE_MEDIA_CLEANED 'm'

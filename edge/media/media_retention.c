@@ -1,12 +1,12 @@
-/* Decides about files for edge/media_dir.c, edge/media_uses.c and edge/media_bucket.c. */
-#include "edge/media_fate.h"
+/* Decides about files for edge/media/media_dir.c, edge/media/media_usage.c and edge/media/media_bucket.c. */
+#include "edge/media/media_retention.h"
 
 bool edge_media_is_named(const edge_media_facts *file)
 {
     return file->n_uses > 0 || file->open != 0 || file->is_unclear;
 }
 
-edge_media_fate edge_media_judge(const edge_media_facts *file, mesh_ms keep_ms, mesh_ms wall)
+edge_media_retention edge_media_judge(const edge_media_facts *file, mesh_ms keep_ms, mesh_ms wall)
 {
     if (edge_media_id_is_old(file->id, keep_ms, wall)) {
         return EDGE_MEDIA_GOES;

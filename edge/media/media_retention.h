@@ -1,14 +1,14 @@
-/* edge/media_fate.h: when a file goes, from a directory (edge/media_uses.h) as from a bucket (edge/media_bucket.h).
- * Pure: both read what is noted with a file, ask here, and do it.
+/* edge/media/media_retention.h: when a file goes, from a directory (edge/media/media_usage.h) as from a bucket
+ * (edge/media/media_bucket.h). Pure: both read what is noted with a file, ask here, and do it.
  *
  *   a file that no message has named within EDGE_MEDIA_NAME_MS and an hour, or only messages that were refused
  *   a file older than `media.keep_days`, named or not
  *   a file whose messages are all gone for EDGE_MEDIA_GONE_MS: a cluster that lost its data has no messages until its
  *   backup is restored. They are looked for every EDGE_MEDIA_LOOK_MS. */
-#ifndef EDGE_MEDIA_FATE_H
-#define EDGE_MEDIA_FATE_H
+#ifndef EDGE_MEDIA_RETENTION_H
+#define EDGE_MEDIA_RETENTION_H
 
-#include "edge/media_ref.h"
+#include "edge/media/media_ref.h"
 #include "mesh/id.h"
 
 #define EDGE_MEDIA_USES 64 /* of one file that are looked for at once; if all are gone, the next ones are */
@@ -40,12 +40,12 @@ typedef struct edge_media_facts { /* one file and what is noted with it; begins 
 /* Does some message name it? Yes, if that is not known. */
 bool edge_media_is_named(const edge_media_facts *file);
 
-typedef enum edge_media_fate {
+typedef enum edge_media_retention {
     EDGE_MEDIA_STAYS,
     EDGE_MEDIA_GOES, /* with its notes */
     EDGE_MEDIA_LOOK  /* it stays, and its messages have to be looked for */
-} edge_media_fate;
-edge_media_fate edge_media_judge(const edge_media_facts *file, mesh_ms keep_ms, mesh_ms wall);
+} edge_media_retention;
+edge_media_retention edge_media_judge(const edge_media_facts *file, mesh_ms keep_ms, mesh_ms wall);
 
 typedef enum edge_media_found { /* what to do when its messages were looked for */
                                 EDGE_MEDIA_AS_BEFORE,

@@ -1,5 +1,5 @@
-/* Talks to the storage for edge/media_bucket.c. */
-#include "edge/media_http.h"
+/* Talks to the storage for edge/media/media_bucket.c. */
+#include "edge/media/media_s3_client.h"
 
 #include <assert.h>
 #include <curl/curl.h>
@@ -10,7 +10,7 @@
 
 #define LOOK_MS 100 /* at give_up */
 
-struct edge_media_http {
+struct edge_media_s3_client {
     CURLM *multi;
     const atomic_bool *give_up;
 };
@@ -24,7 +24,7 @@ void edge_media_call_fini(edge_media_call *call)
 static size_t on_body(char *bytes, size_t one, size_t n, void *arg)
 {
     edge_media_call *call = arg;
-    if (call->answer.size + one * n > EDGE_MEDIA_HTTP_MAX) {
+    if (call->answer.size + one * n > EDGE_MEDIA_S3_CLIENT_MAX) {
         return 0; /* the transfer ends with an error */
     }
     mesh_buf_put(&call->answer, bytes, one * n);
@@ -45,15 +45,15 @@ static CURL *begin(edge_media_call *call, struct curl_slist *headers)
     curl_easy_setopt(easy, CURLOPT_PROXY, ""); /* also none from the environment */
     curl_easy_setopt(easy, CURLOPT_FOLLOWLOCATION, 0L);
     curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
-    curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)EDGE_MEDIA_HTTP_CONNECT_MS);
-    curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)EDGE_MEDIA_HTTP_ANSWER_MS);
+    curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)EDGE_MEDIA_S3_CLIENT_CONNECT_MS);
+    curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)EDGE_MEDIA_S3_CLIENT_ANSWER_MS);
     curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_body);
     curl_easy_setopt(easy, CURLOPT_WRITEDATA, call);
     curl_easy_setopt(easy, CURLOPT_PRIVATE, call);
     return easy;
 }
 
-static void collect(edge_media_http *http)
+static void collect(edge_media_s3_client *http)
 {
     int left;
     for (const CURLMsg *message; (message = curl_multi_info_read(http->multi, &left)) != NULL;) {
@@ -65,9 +65,9 @@ static void collect(edge_media_http *http)
     }
 }
 
-static void run_some(edge_media_http *http, edge_media_call *calls, size_t n)
+static void run_some(edge_media_s3_client *http, edge_media_call *calls, size_t n)
 {
-    CURL *easy[EDGE_MEDIA_HTTP_AT_ONCE];
+    CURL *easy[EDGE_MEDIA_S3_CLIENT_AT_ONCE];
     struct curl_slist *headers = curl_slist_append(NULL, "Content-Type:"); /* none, instead of that of a form */
     int running = 1;
     for (size_t i = 0; i < n; i++) {
@@ -87,25 +87,25 @@ static void run_some(edge_media_http *http, edge_media_call *calls, size_t n)
     curl_slist_free_all(headers);
 }
 
-void edge_media_http_run(edge_media_http *http, edge_media_call *calls, size_t n)
+void edge_media_s3_client_run(edge_media_s3_client *http, edge_media_call *calls, size_t n)
 {
-    for (size_t i = 0; i < n; i += EDGE_MEDIA_HTTP_AT_ONCE) {
-        run_some(http, calls + i, mesh_min(n - i, EDGE_MEDIA_HTTP_AT_ONCE));
+    for (size_t i = 0; i < n; i += EDGE_MEDIA_S3_CLIENT_AT_ONCE) {
+        run_some(http, calls + i, mesh_min(n - i, EDGE_MEDIA_S3_CLIENT_AT_ONCE));
     }
 }
 
-edge_media_http *edge_media_http_new(const atomic_bool *give_up)
+edge_media_s3_client *edge_media_s3_client_new(const atomic_bool *give_up)
 {
-    edge_media_http *http = mesh_alloc(sizeof *http);
+    edge_media_s3_client *http = mesh_alloc(sizeof *http);
     http->give_up = give_up;
     http->multi = curl_multi_init();
     assert(http->multi);
     return http;
 }
 
-void edge_media_http_destroy(edge_media_http **http_p)
+void edge_media_s3_client_destroy(edge_media_s3_client **http_p)
 {
-    edge_media_http *http = *http_p;
+    edge_media_s3_client *http = *http_p;
     if (http != NULL) {
         curl_multi_cleanup(http->multi);
         free(http);

@@ -1,5 +1,5 @@
-/* Reads and makes the names in a bucket for edge/media_bucket.c. */
-#include "edge/media_list.h"
+/* Reads and makes the names in a bucket for edge/media/media_bucket.c. */
+#include "edge/media/media_s3_list.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -47,7 +47,7 @@ static size_t decode(const char *text, size_t size, char **to)
 }
 
 /* The next list begins behind the last name of this one, so names of others have to be as they are, too. */
-bool edge_media_list_next(mesh_slice *xml, char name[EDGE_MEDIA_OBJECT_SIZE])
+bool edge_media_s3_list_next(mesh_slice *xml, char name[EDGE_MEDIA_OBJECT_SIZE])
 {
     static const char begin[] = "<Key>", end[] = "</Key>";
     const char *from = find(*xml, begin);
@@ -73,14 +73,14 @@ bool edge_media_list_next(mesh_slice *xml, char name[EDGE_MEDIA_OBJECT_SIZE])
     return true;
 }
 
-bool edge_media_list_goes_on(mesh_slice xml)
+bool edge_media_s3_list_goes_on(mesh_slice xml)
 {
     return find(xml, "<IsTruncated>true</IsTruncated>") != NULL;
 }
 
 /* ---- names ---- */
 
-void edge_media_list_put_use(const edge_media_use *use, char name[EDGE_MEDIA_OBJECT_SIZE])
+void edge_media_s3_list_put_use(const edge_media_use *use, char name[EDGE_MEDIA_OBJECT_SIZE])
 {
     int n = snprintf(name, EDGE_MEDIA_OBJECT_SIZE, "%s.named.%" PRIu64 ".%s", use->id, use->seq, use->chat.s);
     if (use->seq == 0) {
@@ -91,7 +91,7 @@ void edge_media_list_put_use(const edge_media_use *use, char name[EDGE_MEDIA_OBJ
     }
 }
 
-void edge_media_list_put_gone(const char *id, mesh_ms wall, char name[EDGE_MEDIA_OBJECT_SIZE])
+void edge_media_s3_list_put_gone(const char *id, mesh_ms wall, char name[EDGE_MEDIA_OBJECT_SIZE])
 {
     snprintf(name, EDGE_MEDIA_OBJECT_SIZE, "%s.gone.%" PRId64, id, (int64_t)wall / 1000);
 }
@@ -140,7 +140,7 @@ static bool is_end(const char *end)
            after(end, ".named.") != NULL || after(end, ".gone.") != NULL;
 }
 
-bool edge_media_list_add(edge_media_facts *file, const char *name)
+bool edge_media_s3_list_add(edge_media_facts *file, const char *name)
 {
     char id[EDGE_MEDIA_ID + 1];
     const char *rest;

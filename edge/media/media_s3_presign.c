@@ -1,5 +1,5 @@
-/* Signs links to a bucket for edge/media.c and edge/media_bucket.c. */
-#include "edge/media_s3.h"
+/* Signs links to a bucket for edge/media/media.c and edge/media/media_bucket.c. */
+#include "edge/media/media_s3_presign.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -7,7 +7,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "edge/media_text.h"
+#include "edge/media/media_escape.h"
 
 #define SCOPE_MAX (8 + EDGE_MEDIA_S3_REGION_MAX + sizeof "//s3/aws4_request")
 

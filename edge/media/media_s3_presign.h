@@ -1,10 +1,10 @@
-/* edge/media_s3.h: links to a bucket of S3-compatible storage, which nobody can change. Pure: clients have most of
- * them, and edge/media_bucket.c some.
+/* edge/media/media_s3_presign.h: links to a bucket of S3-compatible storage, which nobody can change. Pure: clients
+ * have most of them, and edge/media/media_bucket.c some.
  *
  * Source: "Authenticating Requests: Using Query Parameters (AWS Signature Version 4)" of the Amazon S3 API Reference.
  */
-#ifndef EDGE_MEDIA_S3_H
-#define EDGE_MEDIA_S3_H
+#ifndef EDGE_MEDIA_S3_PRESIGN_H
+#define EDGE_MEDIA_S3_PRESIGN_H
 
 #include <stdbool.h>
 

@@ -1,5 +1,5 @@
-/* Makes links for edge/media.c, and reads them when edge/media_conn.c gets such a request. */
-#include "edge/media_link.h"
+/* Makes links for edge/media/media.c, and reads them when edge/http/http_media.c gets such a request. */
+#include "edge/media/media_signed_url.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -12,9 +12,9 @@ static const char SIG[] = "&sig=";
 #define HEX_SIZE ((size_t)2 * EDGE_MEDIA_MAC)
 #define NUMBER_MAX 20
 
-mesh_ms edge_media_link_begin(mesh_ms wall)
+mesh_ms edge_media_signed_url_begin(mesh_ms wall)
 {
-    return wall - wall % EDGE_MEDIA_LINK_MS;
+    return wall - wall % EDGE_MEDIA_SIGNED_URL_MS;
 }
 
 /* target: the path and the query, up to the signature. */
@@ -29,7 +29,7 @@ static void sign(mesh_slice key, bool upload, mesh_slice target, char hex[HEX_SI
     mesh_buf_fini(&text);
 }
 
-void edge_media_link_put(mesh_slice key, const edge_media_link *link, mesh_buf *out)
+void edge_media_signed_url_put(mesh_slice key, const edge_media_signed_url *link, mesh_buf *out)
 {
     char hex[HEX_SIZE + 1];
     size_t start = out->size;
@@ -46,7 +46,7 @@ void edge_media_link_put(mesh_slice key, const edge_media_link *link, mesh_buf *
     mesh_buf_printf(out, "%s%s", SIG, hex);
 }
 
-/* ---- reading: only what edge_media_link_put writes has a good signature ---- */
+/* ---- reading: only what edge_media_signed_url_put writes has a good signature ---- */
 
 static bool signed_by_us(mesh_slice key, bool upload, mesh_slice path, mesh_slice query)
 {
@@ -81,12 +81,12 @@ static bool take(mesh_slice query, const char *name, char *to, size_t size)
     return false;
 }
 
-const char *edge_media_link_read(mesh_slice key, bool upload, mesh_slice path, mesh_slice query, mesh_ms wall,
-                                 edge_media_link *link)
+const char *edge_media_signed_url_read(mesh_slice key, bool upload, mesh_slice path, mesh_slice query, mesh_ms wall,
+                                       edge_media_signed_url *link)
 {
     char until[NUMBER_MAX + 1];
     char size[NUMBER_MAX + 1] = "0";
-    edge_media_link got = { .upload = upload };
+    edge_media_signed_url got = { .upload = upload };
     size_t start = strlen(EDGE_MEDIA_PATH);
     if (path.size != start + EDGE_MEDIA_ID || !signed_by_us(key, upload, path, query)) {
         return "this is not a link that upload or download has given";

@@ -1,5 +1,5 @@
-/* Keeps the list of messages that use a file: edge/media_keep.c adds to it, and has the messages looked for. */
-#include "edge/media_uses.h"
+/* Keeps the list of messages that use a file: edge/media_gc.c adds to it, and has the messages looked for. */
+#include "edge/media/media_usage.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -13,7 +13,7 @@
 #define LINE_MAX (2 * MESH_QID_MAX + MESH_ID_MAX + 4)
 #define TEXT_MAX (EDGE_MEDIA_USES * LINE_MAX)
 
-mesh_err edge_media_uses_add(const edge_media_dir *dir, const edge_media_use *use)
+mesh_err edge_media_usage_add(const edge_media_dir *dir, const edge_media_use *use)
 {
     char line[LINE_MAX + 1];
     /* the first newline ends a line that a full disk has cut */
@@ -81,7 +81,7 @@ static void read_lines(char *text, size_t size, uint64_t from, edge_media_facts 
     }
 }
 
-void edge_media_uses_read(const edge_media_dir *dir, const char *id, uint64_t from, edge_media_facts *file)
+void edge_media_usage_read(const edge_media_dir *dir, const char *id, uint64_t from, edge_media_facts *file)
 {
     char name[EDGE_MEDIA_NAME_SIZE], text[TEXT_MAX + 1];
     *file = (edge_media_facts){ 0 };
@@ -129,7 +129,7 @@ static void list_due(const edge_media_dir *dir, unsigned shelf, mesh_ms wall, me
     }
 }
 
-size_t edge_media_uses_due(const edge_media_dir *dir, unsigned shelf, mesh_ms wall, edge_media_use *uses, size_t max)
+size_t edge_media_usage_due(const edge_media_dir *dir, unsigned shelf, mesh_ms wall, edge_media_use *uses, size_t max)
 {
     mesh_buf files = { 0 };
     size_t n = 0;
@@ -141,7 +141,7 @@ size_t edge_media_uses_due(const edge_media_dir *dir, unsigned shelf, mesh_ms wa
     }
     for (size_t i = 0; i < count && n < max; i++) {
         edge_media_facts facts;
-        edge_media_uses_read(dir, file[i].id, 0, &facts);
+        edge_media_usage_read(dir, file[i].id, 0, &facts);
         if (edge_media_judge(&facts, dir->keep_ms, wall) == EDGE_MEDIA_LOOK && n + facts.n_uses <= max) {
             memcpy(uses + n, facts.uses, facts.n_uses * sizeof *uses);
             n += facts.n_uses;
@@ -151,7 +151,7 @@ size_t edge_media_uses_due(const edge_media_dir *dir, unsigned shelf, mesh_ms wa
     return n;
 }
 
-void edge_media_uses_postpone(const edge_media_dir *dir, const char *id, mesh_ms wall)
+void edge_media_usage_postpone(const edge_media_dir *dir, const char *id, mesh_ms wall)
 {
     char named[EDGE_MEDIA_NAME_SIZE];
     const struct timespec now[2] = { { .tv_nsec = UTIME_OMIT }, { .tv_sec = wall / 1000 } };
@@ -159,7 +159,7 @@ void edge_media_uses_postpone(const edge_media_dir *dir, const char *id, mesh_ms
     (void)utimensat(dir->fd, named, now, 0);
 }
 
-bool edge_media_uses_settle(const edge_media_dir *dir, const char *id, bool is_used, mesh_ms wall)
+bool edge_media_usage_settle(const edge_media_dir *dir, const char *id, bool is_used, mesh_ms wall)
 {
     char file[EDGE_MEDIA_NAME_SIZE], named[EDGE_MEDIA_NAME_SIZE], gone[EDGE_MEDIA_NAME_SIZE];
     struct stat st;
@@ -181,7 +181,7 @@ bool edge_media_uses_settle(const edge_media_dir *dir, const char *id, bool is_u
         }
         (void)utimensat(dir->fd, gone, now, 0);
     }
-    edge_media_uses_postpone(dir, id, wall);
+    edge_media_usage_postpone(dir, id, wall);
     return false;
 }
 
@@ -204,11 +204,11 @@ static bool is_over(const edge_media_dir *dir, int shelf, const char *name, mesh
         return false;
     }
     edge_media_facts file;
-    edge_media_uses_read(dir, id, 0, &file);
+    edge_media_usage_read(dir, id, 0, &file);
     return edge_media_judge(&file, dir->keep_ms, wall) == EDGE_MEDIA_GOES;
 }
 
-size_t edge_media_uses_sweep(const edge_media_dir *dir, unsigned shelf, mesh_ms wall)
+size_t edge_media_usage_sweep(const edge_media_dir *dir, unsigned shelf, mesh_ms wall)
 {
     DIR *list = edge_media_dir_list(dir, shelf);
     if (list == NULL) {

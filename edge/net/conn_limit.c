@@ -1,5 +1,5 @@
 /* Counts sockets by address: edge/listener.c asks it at each accept and returns the place when the socket is closed. */
-#include "edge/address.h"
+#include "edge/net/conn_limit.h"
 
 #include <arpa/inet.h>
 #include <assert.h>
@@ -12,25 +12,25 @@
 #include "mesh/id.h"
 #include "mesh/table.h"
 
-struct edge_address {
+struct edge_conn_limit {
     char name[INET6_ADDRSTRLEN + 1]; /* of a trusted proxy: '=' and the whole address, as its /64 is not trusted */
     bool loopback;
     bool trusted;
     size_t sockets;
     uint64_t key;
-    edge_address_table *table;
+    edge_conn_limit_table *table;
 };
 
-struct edge_address_table {
+struct edge_conn_limit_table {
     mesh_table *by_name;
     size_t max_per_address;
     const mesh_allow *proxies;
     mesh_hash_key hash_key; /* random: nobody can choose addresses that fall together */
 };
 
-edge_address_table *edge_address_new(size_t max_per_address, const mesh_allow *proxies)
+edge_conn_limit_table *edge_conn_limit_new(size_t max_per_address, const mesh_allow *proxies)
 {
-    edge_address_table *table = mesh_alloc(sizeof *table);
+    edge_conn_limit_table *table = mesh_alloc(sizeof *table);
     table->by_name = mesh_table_new(NULL);
     table->max_per_address = max_per_address;
     table->proxies = proxies;
@@ -38,9 +38,9 @@ edge_address_table *edge_address_new(size_t max_per_address, const mesh_allow *p
     return table;
 }
 
-void edge_address_destroy(edge_address_table **table_p)
+void edge_conn_limit_destroy(edge_conn_limit_table **table_p)
 {
-    edge_address_table *table = *table_p;
+    edge_conn_limit_table *table = *table_p;
     if (table) {
         assert(mesh_table_size(table->by_name) == 0);
         mesh_table_destroy(&table->by_name);
@@ -49,7 +49,7 @@ void edge_address_destroy(edge_address_table **table_p)
     }
 }
 
-static void describe(const struct sockaddr *peer, edge_address *out)
+static void describe(const struct sockaddr *peer, edge_conn_limit *out)
 {
     struct in6_addr a6;
     if (peer->sa_family == AF_INET6) {
@@ -74,11 +74,11 @@ static void describe(const struct sockaddr *peer, edge_address *out)
     inet_ntop(AF_INET, &a4, out->name, sizeof out->name);
 }
 
-static mesh_err hold(edge_address_table *table, const struct sockaddr *peer, size_t max, edge_address **address_p)
+static mesh_err hold(edge_conn_limit_table *table, const struct sockaddr *peer, size_t max, edge_conn_limit **address_p)
 {
-    edge_address wanted = { .table = table, .trusted = mesh_address_listed(table->proxies, peer) };
+    edge_conn_limit wanted = { .table = table, .trusted = mesh_ip_filter_listed(table->proxies, peer) };
     describe(peer, &wanted);
-    edge_address *address = mesh_table_get(table->by_name, mesh_table_str(wanted.name));
+    edge_conn_limit *address = mesh_table_get(table->by_name, mesh_table_str(wanted.name));
     if (address && !address->loopback && !address->trusted && address->sockets >= max) {
         return MESH_FULL;
     }
@@ -92,22 +92,23 @@ static mesh_err hold(edge_address_table *table, const struct sockaddr *peer, siz
     return MESH_OK;
 }
 
-mesh_err edge_address_hold(edge_address_table *table, const struct sockaddr *peer, edge_address **address_p)
+mesh_err edge_conn_limit_hold(edge_conn_limit_table *table, const struct sockaddr *peer, edge_conn_limit **address_p)
 {
     return hold(table, peer, table->max_per_address, address_p);
 }
 
-mesh_err edge_address_hold_told(edge_address_table *table, const struct sockaddr *peer, edge_address **address_p)
+mesh_err edge_conn_limit_hold_told(edge_conn_limit_table *table, const struct sockaddr *peer,
+                                   edge_conn_limit **address_p)
 {
-    return hold(table, peer, table->max_per_address + EDGE_ADDRESS_TOLD, address_p);
+    return hold(table, peer, table->max_per_address + EDGE_CONN_LIMIT_TOLD, address_p);
 }
 
-uint64_t edge_address_key(const edge_address *address)
+uint64_t edge_conn_limit_key(const edge_conn_limit *address)
 {
     return address->key;
 }
 
-void edge_address_drop(edge_address_table *table, edge_address *address)
+void edge_conn_limit_drop(edge_conn_limit_table *table, edge_conn_limit *address)
 {
     assert(address->sockets > 0);
     if (--address->sockets == 0) {
@@ -116,29 +117,29 @@ void edge_address_drop(edge_address_table *table, edge_address *address)
     }
 }
 
-bool edge_address_loopback(const edge_address *address)
+bool edge_conn_limit_loopback(const edge_conn_limit *address)
 {
     return address->loopback;
 }
 
-bool edge_address_trusted(const edge_address *address)
+bool edge_conn_limit_trusted(const edge_conn_limit *address)
 {
     return address->trusted;
 }
 
-const mesh_allow *edge_address_proxies(const edge_address *address)
+const mesh_allow *edge_conn_limit_proxies(const edge_conn_limit *address)
 {
     return address->table->proxies;
 }
 
-static mesh_err forward(edge_address **address_p, const struct sockaddr *client, size_t told)
+static mesh_err forward(edge_conn_limit **address_p, const struct sockaddr *client, size_t told)
 {
-    edge_address_table *table = (*address_p)->table;
-    edge_address *address;
+    edge_conn_limit_table *table = (*address_p)->table;
+    edge_conn_limit *address;
     if (client->sa_family == AF_UNSPEC) {
         return MESH_OK;
     }
-    edge_address wanted = { .trusted = mesh_address_listed(table->proxies, client) };
+    edge_conn_limit wanted = { .trusted = mesh_ip_filter_listed(table->proxies, client) };
     describe(client, &wanted);
     if (strcmp(wanted.name, (*address_p)->name) == 0) { /* another request of the same client */
         return MESH_OK;
@@ -148,25 +149,25 @@ static mesh_err forward(edge_address **address_p, const struct sockaddr *client,
         return err;
     }
     if (address->loopback) { /* which has rights that nobody gets by a header */
-        edge_address_drop(table, address);
+        edge_conn_limit_drop(table, address);
         return MESH_OK;
     }
-    edge_address_drop(table, *address_p);
+    edge_conn_limit_drop(table, *address_p);
     *address_p = address;
     return MESH_OK;
 }
 
-mesh_err edge_address_forward(edge_address **address_p, const struct sockaddr *client)
+mesh_err edge_conn_limit_forward(edge_conn_limit **address_p, const struct sockaddr *client)
 {
     return forward(address_p, client, 0);
 }
 
-mesh_err edge_address_forward_told(edge_address **address_p, const struct sockaddr *client)
+mesh_err edge_conn_limit_forward_told(edge_conn_limit **address_p, const struct sockaddr *client)
 {
-    return forward(address_p, client, EDGE_ADDRESS_TOLD);
+    return forward(address_p, client, EDGE_CONN_LIMIT_TOLD);
 }
 
-size_t edge_address_count(const edge_address_table *table)
+size_t edge_conn_limit_count(const edge_conn_limit_table *table)
 {
     return mesh_table_size(table->by_name);
 }

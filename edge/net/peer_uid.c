@@ -1,5 +1,6 @@
-/* Tells edge/http.c whether /metrics is asked for by a program of the edge's own user. A proxy runs as another one. */
-#include "edge/owner.h"
+/* Tells edge/http/http_static.c whether /metrics is asked for by a program of the edge's own user. A proxy runs as
+ * another one. */
+#include "edge/net/peer_uid.h"
 
 #include <linux/inet_diag.h>
 #include <linux/netlink.h>
@@ -55,7 +56,7 @@ static bool ask_kernel(const question *q, uid_t *uid)
     return true;
 }
 
-bool edge_owner_is_self(int fd)
+bool edge_peer_uid_is_self(int fd)
 {
     struct sockaddr_storage self, peer;
     socklen_t self_size = sizeof self;

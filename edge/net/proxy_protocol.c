@@ -1,5 +1,5 @@
-/* Reads for edge/http_conn.c and edge/tls_client.c what proxies say of their clients. */
-#include "edge/proxy.h"
+/* Reads for edge/http/http_conn.c and edge/net/tls_client.c what proxies say of their clients. */
+#include "edge/net/proxy_protocol.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
@@ -88,7 +88,7 @@ static mesh_err read_version_2(mesh_slice bytes, struct sockaddr_storage *client
     size_t size = HEAD_SIZE + ((size_t)bytes.data[14] << 8) + bytes.data[15];
     size_t addresses = family == 1 ? 12 : family == 2 ? 36 : 0;
     bool relayed = command == 0x21;
-    if ((!relayed && command != 0x20) || size > EDGE_PROXY_HEADER_MAX ||
+    if ((!relayed && command != 0x20) || size > EDGE_PROXY_PROTOCOL_HEADER_MAX ||
         (relayed && (family > 3 || transport > 2 || size < HEAD_SIZE + addresses))) {
         return MESH_MALFORMED;
     }
@@ -107,7 +107,7 @@ static mesh_err read_version_2(mesh_slice bytes, struct sockaddr_storage *client
     return MESH_OK;
 }
 
-mesh_err edge_proxy_read(mesh_slice bytes, struct sockaddr_storage *client, size_t *size_p)
+mesh_err edge_proxy_protocol_read(mesh_slice bytes, struct sockaddr_storage *client, size_t *size_p)
 {
     static const uint8_t word[] = "PROXY ";
     if (bytes.size == 0) {
@@ -165,7 +165,8 @@ static mesh_slice next_entry(mesh_slice *list)
     return entry;
 }
 
-bool edge_proxy_find(const mesh_allow *trusted, const mesh_slice *lines, size_t n, struct sockaddr_storage *client)
+bool edge_proxy_protocol_find(const mesh_allow *trusted, const mesh_slice *lines, size_t n,
+                              struct sockaddr_storage *client)
 {
     struct sockaddr_storage found, entry;
     bool known = false;
@@ -175,7 +176,7 @@ bool edge_proxy_find(const mesh_allow *trusted, const mesh_slice *lines, size_t 
                 known = false; /* whoever wrote this knows no address: what stands before is hearsay */
                 continue;
             }
-            if (!known || !mesh_address_listed(trusted, (const struct sockaddr *)&entry)) {
+            if (!known || !mesh_ip_filter_listed(trusted, (const struct sockaddr *)&entry)) {
                 found = entry;
             }
             known = true;

@@ -1,5 +1,6 @@
-/* The edge's certificate: edge/listener.c hands accepted sockets over, and edge/tls_relay.c speaks with the clients. */
-#include "edge/tls.h"
+/* The edge's certificate: edge/listener.c hands accepted sockets over, and edge/net/tls_relay.c speaks with the
+ * clients. */
+#include "edge/net/tls.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -11,7 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "edge/tls_relay.h"
+#include "edge/net/tls_relay.h"
 #include "mesh/alloc.h"
 #include "mesh/file.h"
 #include "mesh/log.h"

@@ -1,9 +1,9 @@
-/* edge/tls.h: TLS between clients and the edge, with the certificate of edge.tls_cert. OpenSSL does it.
+/* edge/net/tls.h: TLS between clients and the edge, with the certificate of edge.tls_cert. OpenSSL does it.
  *
  * libwebsockets can take over a descriptor, but no TLS connection that somebody else has begun. So a thread of its own
- * speaks TLS (edge/tls_relay.h), and the edge's loop gets one end of a pair of Unix sockets, which carries the plain
- * bytes. What reads HTTP and WebSockets is the same with and without TLS, and a thousand handshakes do not hold up a
- * message. The price is EDGE_TLS_FILES descriptors for each client.
+ * speaks TLS (edge/net/tls_relay.h), and the edge's loop gets one end of a pair of Unix sockets, which carries the
+ * plain bytes. What reads HTTP and WebSockets is the same with and without TLS, and a thousand handshakes do not hold
+ * up a message. The price is EDGE_TLS_FILES descriptors for each client.
  *
  * Clients of this machine may speak plain HTTP on the same port: health checks, `parley chat`, a proxy. Others who do
  * are told to speak TLS.

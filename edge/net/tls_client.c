@@ -1,5 +1,5 @@
-/* Moves bytes between a client that speaks TLS and the edge; edge/tls_relay.c calls it when there may be some. */
-#include "edge/tls_client.h"
+/* Moves bytes between a client that speaks TLS and the edge; edge/net/tls_relay.c calls it when there may be some. */
+#include "edge/net/tls_client.h"
 
 #include <errno.h>
 #include <openssl/err.h>
@@ -8,7 +8,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "edge/proxy.h"
+#include "edge/net/proxy_protocol.h"
 #include "mesh/alloc.h"
 
 #define TLS_HANDSHAKE 0x16 /* the first byte of a client that speaks TLS: RFC 8446 section 5.1 */
@@ -155,18 +155,18 @@ static void shake_hands(edge_tls_client *c)
     }
 }
 
-/* Pass on what the proxy says before the client begins: edge/http_conn.c reads it. False: it is not there yet, or
+/* Pass on what the proxy says before the client begins: edge/http/http_conn.c reads it. False: it is not there yet, or
  * broken. */
 static bool pass_header(edge_tls_client *c)
 {
-    uint8_t bytes[EDGE_PROXY_HEADER_MAX];
+    uint8_t bytes[EDGE_PROXY_PROTOCOL_HEADER_MAX];
     struct sockaddr_storage client = { .ss_family = AF_UNSPEC };
     size_t size;
     ssize_t n = recv(c->outside, bytes, sizeof bytes, MSG_PEEK);
     if (n < 0 && errno == EAGAIN) {
         return false;
     }
-    mesh_err err = n > 0 ? edge_proxy_read((mesh_slice){ bytes, (size_t)n }, &client, &size) : MESH_MALFORMED;
+    mesh_err err = n > 0 ? edge_proxy_protocol_read((mesh_slice){ bytes, (size_t)n }, &client, &size) : MESH_MALFORMED;
     if (err == MESH_AGAIN) {
         return false;
     }

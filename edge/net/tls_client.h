@@ -1,4 +1,4 @@
-/* edge/tls_client.h: one client of edge/tls_relay.h: two sockets, and what moves between them.
+/* edge/net/tls_client.h: one client of edge/net/tls_relay.h: two sockets, and what moves between them.
  *
  * Both are read until there is nothing; the relay then waits for events. What one side does not take at once is kept,
  * EDGE_TLS_PIECE at most in each direction, and until it is gone the other side is not read. When one side ends, the

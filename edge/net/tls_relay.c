@@ -1,9 +1,9 @@
-/* Speaks TLS: edge/tls.c brings accepted sockets, edge/tls_client.c moves their bytes, and at the other end of each
- * pair edge/http_conn.c or libwebsockets reads and writes.
+/* Speaks TLS: edge/net/tls.c brings accepted sockets, edge/net/tls_client.c moves their bytes, and at the other end of
+ * each pair edge/http/http_conn.c or libwebsockets reads and writes.
  *
  * Both sockets of a client are watched edge-triggered: an event means that there may be something to read, and this is
  * remembered until a read finds nothing. */
-#include "edge/tls_relay.h"
+#include "edge/net/tls_relay.h"
 
 #include <assert.h>
 #include <pthread.h>
@@ -15,7 +15,7 @@
 #include <sys/queue.h>
 #include <unistd.h>
 
-#include "edge/tls_client.h"
+#include "edge/net/tls_client.h"
 #include "mesh/alloc.h"
 #include "mesh/clock.h"
 #include "mesh/num.h"

@@ -1,4 +1,4 @@
-/* edge/tls_relay.h: the thread that speaks TLS. It moves bytes between clients and the edge's loop, and decides
+/* edge/net/tls_relay.h: the thread that speaks TLS. It moves bytes between clients and the edge's loop, and decides
  * nothing: whoever is silent for too long is closed by the loop, at its end of the pair, and then here.
  *
  * EDGE_TLS_STEPS of those who shake hands or have much to move get their turn between two looks at all the others. So a
@@ -31,7 +31,7 @@ edge_tls_relay *edge_tls_relay_new(mesh_ms flush_ms);  /* EDGE_TLS_FLUSH_MS */
 void edge_tls_relay_destroy(edge_tls_relay **relay_p); /* after EDGE_TLS_STOP_MS at most */
 
 /* Relay between client, a socket on which ssl will accept, and plain, an end of a pair. Takes all three. Both sockets
- * are nonblocking. how: see edge/tls_client.h. Callable from another thread than the relay's. */
+ * are nonblocking. how: see edge/net/tls_client.h. Callable from another thread than the relay's. */
 void edge_tls_relay_add(edge_tls_relay *relay, SSL *ssl, int client, int plain, unsigned how);
 edge_tls_counts edge_tls_relay_counts(const edge_tls_relay *relay);
 

@@ -1,6 +1,6 @@
 /* The AsyncAPI document of the WebSocket at /v1/ws, made of the descriptors by which frames are read and written:
- * edge/http.c serves it. */
-#include "edge/json_schema.h"
+ * edge/http/http_static.c serves it. */
+#include "edge/openapi/json_schema.h"
 
 typedef struct side { /* who sends these frames */
     const char *name, *action, *title;
@@ -53,7 +53,7 @@ static void put_message(edge_json_schemas *to, const side *by, const ProtobufCFi
     mesh_buf_puts(out, "\"}}}]}}");
 }
 
-void edge_json_asyncapi(mesh_buf *out)
+void edge_asyncapi(mesh_buf *out)
 {
     edge_json_schemas to = { .n = 0 };
     mesh_buf_puts(out, "{\"asyncapi\":\"3.0.0\",\"info\":{\"title\":\"parley\",\"version\":\"1\"},"

@@ -1,5 +1,5 @@
-/* Messages of client.proto as JSON Schema: json_openapi.c and json_asyncapi.c make their documents of it. */
-#include "edge/json_schema.h"
+/* Messages of client.proto as JSON Schema: openapi.c and asyncapi.c make their documents of it. */
+#include "edge/openapi/json_schema.h"
 
 #include <assert.h>
 #include <string.h>

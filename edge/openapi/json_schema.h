@@ -1,9 +1,9 @@
-/* edge/json_schema.h: messages of client.proto as JSON Schema (2020-12), for the documents that the edge serves.
- * Private to edge/json_*.c. */
+/* edge/openapi/json_schema.h: messages of client.proto as JSON Schema (2020-12), for the documents that the edge
+ * serves. Private to edge/json_*.c. */
 #ifndef EDGE_JSON_SCHEMA_H
 #define EDGE_JSON_SCHEMA_H
 
-#include "edge/json.h"
+#include "edge/codec/json.h"
 
 #define EDGE_JSON_SCHEMAS_MAX 200
 
@@ -22,20 +22,20 @@ void edge_json_schema_put_all(edge_json_schemas *to, mesh_buf *out);
 /* Append the frame's type that a member of Request.body or Event.body stands for: chat_create is "chat.create". */
 void edge_json_schema_put_type(const char *member, mesh_buf *out);
 
-/* ---- words (json_words.c) ---- */
+/* ---- words (openapi_descriptions.c) ---- */
 
-typedef struct edge_json_words { /* of a request */
-    const char *name;            /* of the member of Request.body */
+typedef struct edge_openapi_descriptions { /* of a request */
+    const char *name;                      /* of the member of Request.body */
     const char *about;
     const char *needs; /* fields that it cannot do without, with blanks between them */
-} edge_json_words;
+} edge_openapi_descriptions;
 
-const edge_json_words *edge_json_words_of(const char *request); /* empty ones: there are none */
+const edge_openapi_descriptions *edge_openapi_descriptions_of(const char *request); /* empty ones: there are none */
 /* How much this field of message `of` may have: characters, elements, or as a number; 0: it is not said. */
 uint32_t edge_json_limit_of(const ProtobufCMessageDescriptor *of, const char *field);
 bool edge_json_is_id(const char *field); /* are texts of this name ids? */
 
-/* Append "webhooks":{...}, with a comma: what hooks send to the app's backend (json_hooks.c). */
-void edge_json_hooks(edge_json_schemas *to, mesh_buf *out);
+/* Append "webhooks":{...}, with a comma: what hooks send to the app's backend (openapi_webhooks.c). */
+void edge_openapi_webhooks(edge_json_schemas *to, mesh_buf *out);
 
 #endif

@@ -1,9 +1,9 @@
-/* The OpenAPI document of /v1, made of the same descriptors by which frames are read and written: edge/http.c serves
- * it. So it says what this program does, and nobody has to keep it in step. */
+/* The OpenAPI document of /v1, made of the same descriptors by which frames are read and written:
+ * edge/http/http_static.c serves it. So it says what this program does, and nobody has to keep it in step. */
 #include <string.h>
 
-#include "edge/api_rights.h"
-#include "edge/json_schema.h"
+#include "edge/auth/permissions.h"
+#include "edge/openapi/json_schema.h"
 
 /* The member of Event.body that answers this request. */
 static const char *answer_of(const ProtobufCFieldDescriptor *request)
@@ -96,7 +96,7 @@ static void put_parameters(edge_json_schemas *to, const ProtobufCMessageDescript
 /* What the request is for, and the right that an API key needs. */
 static void put_about(const ProtobufCFieldDescriptor *request, mesh_buf *out)
 {
-    mesh_buf_printf(out, "\"summary\":\"%s\",", edge_json_words_of(request->name)->about);
+    mesh_buf_printf(out, "\"summary\":\"%s\",", edge_openapi_descriptions_of(request->name)->about);
     edge_right right = edge_api_right_of((Client__Request__BodyCase)request->id);
     if (right != EDGE_RIGHT_NONE) {
         mesh_buf_printf(out, "\"description\":\"An API key needs the right `%s`.\",", edge_api_right_name(right));
@@ -113,7 +113,7 @@ static void put_security(const char *answer, mesh_buf *out)
 static void put_path(edge_json_schemas *to, const ProtobufCFieldDescriptor *request, mesh_buf *out)
 {
     const char *answer = answer_of(request);
-    const char *needs = edge_json_words_of(request->name)->needs;
+    const char *needs = edge_openapi_descriptions_of(request->name)->needs;
     mesh_buf_puts(out, ",\"/v1/");
     edge_json_schema_put_type(request->name, out);
     mesh_buf_printf(out,
@@ -164,7 +164,7 @@ static const char AS[] =
 static const char AS_PARAMETER[] = "\"parameters\":{\"as\":{\"name\":\"as\",\"in\":\"query\",\"schema\":{\"$ref\":"
                                    "\"#/components/schemas/As/properties/as\"}}},";
 
-void edge_json_openapi(mesh_buf *out)
+void edge_openapi(mesh_buf *out)
 {
     edge_json_schemas to = { .n = 0 };
     const ProtobufCMessageDescriptor *requests = &client__request__descriptor;
@@ -176,7 +176,7 @@ void edge_json_openapi(mesh_buf *out)
         }
     }
     mesh_buf_puts(out, "},");
-    edge_json_hooks(&to, out);
+    edge_openapi_webhooks(&to, out);
     mesh_buf_puts(out, "\"components\":{");
     mesh_buf_puts(out, AS_PARAMETER);
     mesh_buf_puts(out, "\"securitySchemes\":{\"token\":{\"type\":\"http\",\"scheme\":\"bearer\","

@@ -1,17 +1,17 @@
 /* What the schema in proto/client.proto says in comments alone, for the documents that the edge serves: what each
- * request is for, what it cannot do without, and how long its fields may be. edge/json_schema.c and json_openapi.c put
- * it in. tests/http/api.test.mjs finds requests that are missing here, and fields that are not needed after all. */
-#include "edge/json_schema.h"
+ * request is for, what it cannot do without, and how long its fields may be. edge/openapi/json_schema.c and openapi.c
+ * put it in. tests/http/api.test.mjs finds requests that are missing here, and fields that are not needed after all. */
+#include "edge/openapi/json_schema.h"
 
 #include <string.h>
 
-#include "edge/core.h"
-#include "edge/import.h"
-#include "edge/uplink.h"
-#include "edge/uplink_people.h"
-#include "mesh/content.h"
+#include "edge/api/import.h"
+#include "edge/core/core.h"
+#include "edge/handler/handle_message.h"
+#include "edge/handler/handle_users.h"
+#include "mesh/msg/content_check.h"
 
-static const edge_json_words requests[] = {
+static const edge_openapi_descriptions requests[] = {
     { "send", "Write a message, in a `chat` or `to` a person. The first one to a person begins the chat.",
       "client_msg_id" },
     { "read", "The user has read all messages up to this one.", "chat seq" },
@@ -76,9 +76,9 @@ static const edge_json_words requests[] = {
     { "chat_import", "Store messages of an older system, in their order.", "chat messages" },
 };
 
-const edge_json_words *edge_json_words_of(const char *request)
+const edge_openapi_descriptions *edge_openapi_descriptions_of(const char *request)
 {
-    static const edge_json_words none = { "", "", "" };
+    static const edge_openapi_descriptions none = { "", "", "" };
     size_t n = sizeof requests / sizeof *requests;
     size_t i = 0;
     while (i < n && strcmp(requests[i].name, request) != 0) {

@@ -1,6 +1,6 @@
-/* What the app's backend is sent (docs/hooks.md), as the part `webhooks` of the OpenAPI document: json_openapi.c puts
- * it in. push/http/hook_json.c writes the calls, and a test holds them against this. */
-#include "edge/json_schema.h"
+/* What the app's backend is sent (docs/hooks.md), as the part `webhooks` of the OpenAPI document: openapi.c puts
+ * it in. push/http/webhook_json.c writes the calls, and a test holds them against this. */
+#include "edge/openapi/json_schema.h"
 
 #include <string.h>
 
@@ -73,7 +73,7 @@ static void put_before(edge_json_schemas *to, mesh_buf *out)
                        "\"body\":{\"type\":\"string\"},\"refuse\":{\"type\":\"string\"}}}}}}}}}");
 }
 
-void edge_json_hooks(edge_json_schemas *to, mesh_buf *out)
+void edge_openapi_webhooks(edge_json_schemas *to, mesh_buf *out)
 {
     mesh_buf_puts(out, "\"webhooks\":{");
     put_events(to, out);

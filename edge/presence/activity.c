@@ -1,8 +1,9 @@
-/* What clients say of their users' activity: edge/dispatch.c and edge/hello.c bring it, the user's router gets it. */
-#include "edge/activity.h"
+/* What clients say of their users' activity: edge/core/dispatch.c and edge/handler/hello.c bring it, the user's router
+ * gets it. */
+#include "edge/presence/activity.h"
 
-#include "edge/requests.h"
-#include "edge/state.h"
+#include "edge/session/core_state.h"
+#include "edge/upstream/pending.h"
 
 Mesh__ActivityState edge_activity_of(Client__Activity state)
 {
@@ -31,7 +32,7 @@ static void tell(const mesh_turn *turn, edge_core *core, edge_session *s, Mesh__
     activity.state = state;
     activity.idle_ms = idle;
     MESH_MSG(msg, ACTIVITY, activity, &activity);
-    edge_requests_stamp(core, &msg, s->user);
+    edge_pending_stamp(core, &msg, s->user);
     mesh_out_put(turn->out, s->router, &msg);
 }
 

@@ -1,10 +1,10 @@
-/* edge/activity.h: whether the people behind the sockets use them: active, away or inactive (client.proto). The router
- * of the user is told with each attach, and of a change at once, but of one in EDGE_ACTIVITY_MS at most: the last one
- * wins. Heartbeats stay here. */
+/* edge/presence/activity.h: whether the people behind the sockets use them: active, away or inactive (client.proto).
+ * The router of the user is told with each attach, and of a change at once, but of one in EDGE_ACTIVITY_MS at most: the
+ * last one wins. Heartbeats stay here. */
 #ifndef EDGE_ACTIVITY_H
 #define EDGE_ACTIVITY_H
 
-#include "edge/session.h"
+#include "edge/session/session.h"
 
 #define EDGE_ACTIVITY_MS 2000 /* between two changes of a session that its router is told */
 

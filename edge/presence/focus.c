@@ -1,15 +1,15 @@
-/* What clients have open and where they type: edge/dispatch.c brings it, and the routers of the chats are told. Their
- * hints come back through edge/hints.c. */
-#include "edge/focus.h"
+/* What clients have open and where they type: edge/core/dispatch.c brings it, and the routers of the chats are told.
+ * Their hints come back through edge/presence/hints.c. */
+#include "edge/presence/focus.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/account.h"
-#include "edge/ask.h"
-#include "edge/requests.h"
-#include "edge/source.h"
-#include "edge/state.h"
+#include "edge/limit/rate_user.h"
+#include "edge/session/core_state.h"
+#include "edge/session/hint_source.h"
+#include "edge/upstream/pending.h"
+#include "edge/upstream/upstream.h"
 #include "mesh/alloc.h"
 
 enum { SAY_FOCUS = 1, SAY_TYPING = 2, SAY_OFF = 4 };
@@ -114,18 +114,18 @@ static bool pay(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_
     to.chat = chat;
     MESH_MSG(msg, FOCUS, focus, &to);
     uint32_t after_ms;
-    bool paid = edge_account_pay(turn, core, s, &msg, &after_ms);
+    bool paid = edge_rate_user_pay(turn, core, s, &msg, &after_ms);
     if (!paid) {
-        edge_account_refuse(turn, core, s, id, EDGE_LIMIT_REQUEST, after_ms);
+        edge_rate_user_refuse(turn, core, s, id, EDGE_TOKEN_BUCKET_REQUEST, after_ms);
     }
     return paid;
 }
 
 void edge_focus_take(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Focus *focus)
 {
-    char *chat = edge_ask_qualify(turn, s, focus->chat);
+    char *chat = edge_upstream_qualify(turn, s, focus->chat);
     if (chat == NULL) {
-        edge_ask_invalid(turn, core, s, id, "chat: must be an id");
+        edge_upstream_invalid(turn, core, s, id, "chat: must be an id");
         return;
     }
     if (!focus->off && !pay(turn, core, s, id, chat)) {
@@ -140,7 +140,7 @@ void edge_focus_take(const mesh_turn *turn, edge_core *core, edge_session *s, ui
             end(core, TAILQ_FIRST(&s->focuses));
         }
         if (TAILQ_EMPTY(&core->focuses.all)) {
-            edge_source_begin(core, turn->now);
+            edge_hint_source_begin(core, turn->now);
         }
         say(core, add(core, s, chat), SAY_FOCUS);
     }
@@ -150,10 +150,10 @@ void edge_focus_take(const mesh_turn *turn, edge_core *core, edge_session *s, ui
 void edge_focus_typing(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                        const Client__Typing *typing)
 {
-    char *chat = edge_ask_qualify(turn, s, typing->chat);
+    char *chat = edge_upstream_qualify(turn, s, typing->chat);
     edge_focus *f = chat != NULL ? edge_focus_find(s, chat) : NULL;
     if (f == NULL) {
-        edge_ask_invalid(turn, core, s, id, chat == NULL ? "chat: must be an id" : "chat: focus it first");
+        edge_upstream_invalid(turn, core, s, id, chat == NULL ? "chat: must be an id" : "chat: focus it first");
         return;
     }
     f->typing = !typing->off;
@@ -202,7 +202,7 @@ void edge_focus_blocked(edge_core *core, edge_session *s, const char *person)
 void edge_focus_owners(edge_core *core)
 {
     for (edge_focus *f = TAILQ_FIRST(&core->focuses.all); f != NULL; f = TAILQ_NEXT(f, all)) {
-        if (edge_requests_router(core, f->chat) != f->router) {
+        if (edge_pending_router(core, f->chat) != f->router) {
             say(core, f, SAY_FOCUS);
         }
     }
@@ -225,7 +225,7 @@ static void put_focus(const mesh_turn *turn, edge_core *core, const edge_focus *
     focus.session = f->id;
     focus.off = f->session == NULL;
     MESH_MSG(msg, FOCUS, focus, &focus);
-    edge_requests_stamp(core, &msg, f->chat);
+    edge_pending_stamp(core, &msg, f->chat);
     mesh_out_put(turn->out, f->router, &msg);
 }
 
@@ -237,14 +237,14 @@ static void put_typing(const mesh_turn *turn, edge_core *core, const edge_focus 
     typing.session = f->id;
     typing.off = !f->typing;
     MESH_MSG(msg, TYPING, typing, &typing);
-    edge_requests_stamp(core, &msg, f->chat);
+    edge_pending_stamp(core, &msg, f->chat);
     mesh_out_put(turn->out, f->router, &msg);
 }
 
 /* Tell the chat's router. Without one it is told when there is one: edge_focus_owners. */
 static void tell(const mesh_turn *turn, edge_core *core, edge_focus *f)
 {
-    mesh_peer owner = edge_requests_router(core, f->chat);
+    mesh_peer owner = edge_pending_router(core, f->chat);
     unsigned what = f->say;
     TAILQ_REMOVE(&core->focuses.queue, f, queue);
     f->say = 0;

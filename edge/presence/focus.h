@@ -1,5 +1,5 @@
-/* edge/focus.h: the chats that clients have open. The routers that own them are told, and send hints: who types there,
- * how many have read (edge/hints.h).
+/* edge/presence/focus.h: the chats that clients have open. The routers that own them are told, and send hints: who
+ * types there, how many have read (edge/presence/hints.h).
  *
  * A router is told again when it may have forgotten or sent something that did not arrive: it is another one now, its
  * link came up, a frame of hints is missing, or it is silent. All that a router is told goes through one queue, a few
@@ -7,8 +7,8 @@
 #ifndef EDGE_FOCUS_H
 #define EDGE_FOCUS_H
 
-#include "edge/portion.h"
-#include "edge/session.h"
+#include "edge/common/pacer.h"
+#include "edge/session/session.h"
 
 #define EDGE_FOCUS_MAX 8        /* chats that one session has open; with one more the oldest goes */
 #define EDGE_FOCUS_PER_TICK 256 /* that routers are told of in ... */
@@ -38,10 +38,10 @@ TAILQ_HEAD(edge_focus_list, edge_focus);
 
 typedef struct edge_focuses { /* part of the core's state */
     struct edge_focus_list all, queue;
-    struct edge_focus_list telling; /* clients with news: edge/hints.c */
+    struct edge_focus_list telling; /* clients with news: edge/presence/hints.c */
     size_t n_telling;
-    edge_portion portion; /* of them */
-    mesh_ms next;         /* when routers may be told more */
+    edge_pacer portion; /* of them */
+    mesh_ms next;       /* when routers may be told more */
 } edge_focuses;
 
 void edge_focus_init(edge_focuses *all);

@@ -1,25 +1,25 @@
-/* Hints on their way to clients: edge/core.c brings the frames of the routers, and the sessions that they name get
- * events. What is missing is asked for through edge/focus.c. */
-#include "edge/hints.h"
+/* Hints on their way to clients: edge/core/core.c brings the frames of the routers, and the sessions that they name get
+ * events. What is missing is asked for through edge/presence/focus.c. */
+#include "edge/presence/hints.h"
 
 #include <string.h>
 
-#include "edge/event.h"
-#include "edge/focus.h"
-#include "edge/presence.h"
-#include "edge/source.h"
-#include "edge/stat.h"
-#include "edge/state.h"
+#include "edge/common/metrics.h"
+#include "edge/presence/focus.h"
+#include "edge/presence/presence.h"
+#include "edge/session/client_event.h"
+#include "edge/session/core_state.h"
+#include "edge/session/hint_source.h"
 #include "mesh/alloc.h"
 #include "mesh/num.h"
 
 void edge_hints_up(edge_core *core, mesh_peer router, uint64_t boot, mesh_time now)
 {
-    core->sources[router] = (edge_source){ .boot = boot,
-                                           .heard_at = now.mono,
-                                           .frame_at = now.mono,
-                                           .silent_ms = EDGE_HINTS_SILENT_MS,
-                                           .again_at = MESH_NEVER };
+    core->sources[router] = (edge_hint_source){ .boot = boot,
+                                                .heard_at = now.mono,
+                                                .frame_at = now.mono,
+                                                .silent_ms = EDGE_HINTS_SILENT_MS,
+                                                .again_at = MESH_NEVER };
 }
 
 /* ---- to clients ---- */
@@ -38,14 +38,14 @@ static void tell(edge_core *core, edge_focus *f, edge_hint_kind kind, const Clie
 
 static void tell_some(const mesh_turn *turn, edge_core *core)
 {
-    size_t n = edge_portion_take(&core->focuses.portion, core->focuses.n_telling, turn->now.mono);
+    size_t n = edge_pacer_take(&core->focuses.portion, core->focuses.n_telling, turn->now.mono);
     edge_focus *f;
     for (; n > 0 && (f = TAILQ_FIRST(&core->focuses.telling)) != NULL; n--) {
         mesh_buf ready = { 0 };
         edge_session *s = f->session;
         for (int i = 0; i < EDGE_HINT_KINDS; i++) {
             mesh_buf_put(&ready, f->hints[i].data, f->hints[i].size);
-            mesh_stats_add(core->stats, EDGE_STAT_HINTS, f->hints[i].size > 0);
+            mesh_stats_add(core->stats, EDGE_METRIC_HINTS, f->hints[i].size > 0);
         }
         edge_focus_drop_hints(core, f);
         edge_session_put_ready(turn, core, s, mesh_buf_slice(&ready));
@@ -57,15 +57,15 @@ static void tell_some(const mesh_turn *turn, edge_core *core)
 static void put_typing(const mesh_turn *turn, edge_core *core, edge_focus *f, const Mesh__TypingNow *now)
 {
     Client__TypingNow typing = CLIENT__TYPING_NOW__INIT;
-    typing.chat = edge_event_bare(f->chat);
+    typing.chat = edge_client_event_bare(f->chat);
     typing.users = mesh_arena_alloc(turn->arena, (now->n_users + 1) * sizeof *typing.users);
     for (size_t i = 0; i < now->n_users; i++) {
         bool known = now->sessions[i] == f->id;
         for (size_t j = 0; j < typing.n_users; j++) {
-            known = known || strcmp(typing.users[j], edge_event_bare(now->users[i])) == 0;
+            known = known || strcmp(typing.users[j], edge_client_event_bare(now->users[i])) == 0;
         }
         if (!known) {
-            typing.users[typing.n_users++] = edge_event_bare(now->users[i]);
+            typing.users[typing.n_users++] = edge_client_event_bare(now->users[i]);
         }
     }
     if (typing.n_users == 0 && !f->shown) {
@@ -81,7 +81,7 @@ static void put_typing(const mesh_turn *turn, edge_core *core, edge_focus *f, co
 static void put_read_by(edge_core *core, edge_focus *f, const Mesh__ReadBy *from)
 {
     Client__ReadBy read_by = CLIENT__READ_BY__INIT;
-    read_by.chat = edge_event_bare(f->chat);
+    read_by.chat = edge_client_event_bare(f->chat);
     read_by.seq = from->seq;
     read_by.count = from->count;
     Client__Event event = CLIENT__EVENT__INIT;
@@ -99,7 +99,7 @@ static edge_focus *open_at(edge_core *core, edge_session_id id, const char *chat
         return NULL;
     }
     if (edge_sendq_size(&s->queue) > EDGE_HINTS_QUEUE_MAX && !f->shown) {
-        mesh_stats_add(core->stats, EDGE_STAT_HINTS_DROPPED, 1);
+        mesh_stats_add(core->stats, EDGE_METRIC_HINTS_DROPPED, 1);
         return NULL;
     }
     return f;
@@ -142,11 +142,11 @@ static void end_typing(const mesh_turn *turn, edge_core *core, mesh_peer router)
 
 void edge_hints_down(const mesh_turn *turn, edge_core *core, mesh_peer router)
 {
-    core->sources[router] = (edge_source){ .again_at = MESH_NEVER };
+    core->sources[router] = (edge_hint_source){ .again_at = MESH_NEVER };
     end_typing(turn, core, router);
 }
 
-static void ask_again(const mesh_turn *turn, edge_source *from)
+static void ask_again(const mesh_turn *turn, edge_hint_source *from)
 {
     if (from->again_at == MESH_NEVER) {
         from->again_at = mesh_later(turn->now.mono, from->told_at + EDGE_HINTS_AGAIN_MS);
@@ -155,14 +155,14 @@ static void ask_again(const mesh_turn *turn, edge_source *from)
 
 void edge_hints_take(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__Hints *hints)
 {
-    edge_source *source = &core->sources[from];
+    edge_hint_source *source = &core->sources[from];
     bool first = source->number == 0;
     if (source->boot == 0 || hints->boot != source->boot || hints->number <= source->number) {
-        mesh_stats_add(core->stats, EDGE_STAT_HINTS_LATE, 1);
+        mesh_stats_add(core->stats, EDGE_METRIC_HINTS_LATE, 1);
         return;
     }
     if (hints->number != (first ? hints->first : source->number + 1)) {
-        mesh_stats_add(core->stats, EDGE_STAT_HINTS_MISSED, 1);
+        mesh_stats_add(core->stats, EDGE_METRIC_HINTS_MISSED, 1);
         edge_watch_missed(core, from);
         ask_again(turn, source);
     } else if (!first && hints->epoch != source->epoch) {
@@ -190,7 +190,7 @@ static bool is_used(const edge_core *core, mesh_peer router)
 
 static void check_silence(const mesh_turn *turn, edge_core *core, mesh_peer router)
 {
-    edge_source *source = &core->sources[router];
+    edge_hint_source *source = &core->sources[router];
     source->heard_at = turn->now.mono;
     bool idle = edge_watch_uses(core, router) && turn->now.mono >= source->frame_at + EDGE_HINTS_IDLE_MS;
     if (is_used(core, router) || idle) {
@@ -208,7 +208,7 @@ mesh_ms edge_hints_turn(const mesh_turn *turn, edge_core *core)
         return next; /* nobody waits for a hint */
     }
     for (mesh_peer i = 0; i < mesh_conf_nodes(core->conf); i++) {
-        edge_source *source = &core->sources[i];
+        edge_hint_source *source = &core->sources[i];
         if (source->boot == 0) {
             continue;
         }

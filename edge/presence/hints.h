@@ -1,4 +1,4 @@
-/* edge/hints.h: hints from routers, for the sessions that have their chats open (edge/focus.h).
+/* edge/presence/hints.h: hints from routers, for the sessions that have their chats open (edge/presence/focus.h).
  *
  * Each router numbers its frames for this edge. A frame that was seen before, or comes behind a later one, is dropped.
  * At a missing number, and when the router has another ring, the edge tells it again what is open, and gets the present
@@ -7,7 +7,7 @@
 #ifndef EDGE_HINTS_H
 #define EDGE_HINTS_H
 
-#include "edge/session.h"
+#include "edge/session/session.h"
 
 #define EDGE_HINTS_SILENT_MS 5000       /* doubled each time, up to ... */
 #define EDGE_HINTS_SILENT_MAX_MS 300000 /* ... this: a router may be unable to send any */

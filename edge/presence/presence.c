@@ -1,13 +1,14 @@
-/* How people are, on the way to clients: edge/hints.c brings the routers' frames, and those who look get `presence`. */
-#include "edge/presence.h"
+/* How people are, on the way to clients: edge/presence/hints.c brings the routers' frames, and those who look get
+ * `presence`. */
+#include "edge/presence/presence.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/event.h"
-#include "edge/source.h"
-#include "edge/stat.h"
-#include "edge/state.h"
+#include "edge/common/metrics.h"
+#include "edge/session/client_event.h"
+#include "edge/session/core_state.h"
+#include "edge/session/hint_source.h"
 #include "mesh/alloc.h"
 #include "presence/permit.h"
 
@@ -53,7 +54,7 @@ static void put_person(const edge_core *core, edge_look *look, Client__PersonNow
     const edge_person *person = look->person;
     unsigned may = may_of(look);
     client__person_now__init(now);
-    now->user = edge_event_bare(person->id);
+    now->user = edge_client_event_bare(person->id);
     now->state = CLIENT__PRESENCE_STATE__PRESENCE_STATE_OFFLINE;
     if ((may & PRESENCE_MAY_ONLINE) != 0) {
         now->state = (Client__PresenceState)person->state;
@@ -89,7 +90,7 @@ static void put_presence(const mesh_turn *turn, edge_core *core, edge_watch *wat
     event.body_case = CLIENT__EVENT__BODY_PRESENCE;
     event.presence = &presence;
     if (id != 0 || presence.n_users > 0) {
-        mesh_stats_add(core->stats, EDGE_STAT_PRESENCE, presence.n_users);
+        mesh_stats_add(core->stats, EDGE_METRIC_PRESENCE, presence.n_users);
         edge_session_put(turn, core, watch->session, &event);
     }
 }
@@ -119,7 +120,7 @@ void edge_presence_go_on(edge_core *core, edge_session *s)
 mesh_ms edge_presence_turn(const mesh_turn *turn, edge_core *core)
 {
     edge_watch *watch;
-    size_t n = edge_portion_take(&core->watches.portion, core->watches.n_telling, turn->now.mono);
+    size_t n = edge_pacer_take(&core->watches.portion, core->watches.n_telling, turn->now.mono);
     for (; n > 0 && (watch = TAILQ_FIRST(&core->watches.telling)) != NULL; n--) {
         edge_watch_untell(core, watch);
         watch->slow = edge_sendq_size(&watch->session->queue) > EDGE_HINTS_QUEUE_MAX;

@@ -1,4 +1,4 @@
-/* edge/presence.h: how people are, from the routers to the clients that look at them.
+/* edge/presence/presence.h: how people are, from the routers to the clients that look at them.
  *
  * Only the router that owns a person by this edge's ring is believed. Each client gets what its user may know: who may
  * know nothing is told `offline` without a time, as of somebody who does not exist. Of whom nothing is known, nothing
@@ -6,7 +6,7 @@
 #ifndef EDGE_PRESENCE_H
 #define EDGE_PRESENCE_H
 
-#include "edge/watch.h"
+#include "edge/presence/watch.h"
 
 void edge_presence_take(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__Hints *hints);
 /* The answer to a list: all people in it who are known. */

@@ -1,16 +1,17 @@
-/* The lists of people that clients show: edge/dispatch.c brings them, edge/watch_ask.c asks the routers. */
-#include "edge/watch.h"
+/* The lists of people that clients show: edge/core/dispatch.c brings them, edge/presence/watch_subscribe.c asks the
+ * routers. */
+#include "edge/presence/watch.h"
 
 #include <assert.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/account.h"
-#include "edge/ask.h"
-#include "edge/source.h"
-#include "edge/stat.h"
-#include "edge/state.h"
+#include "edge/common/metrics.h"
+#include "edge/limit/rate_user.h"
+#include "edge/session/core_state.h"
+#include "edge/session/hint_source.h"
+#include "edge/upstream/upstream.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 #include "mesh/num.h"
@@ -66,7 +67,7 @@ static edge_person *find_or_add(edge_core *core, const char *id)
         memcpy(person->id, id, size);
         person->slot = mesh_ring_slot(core->ring, id);
         presence_index_put(core->watches.people, &person->item);
-        mesh_stats_set(core->stats, EDGE_STAT_WATCHED, presence_index_size(core->watches.people));
+        mesh_stats_set(core->stats, EDGE_METRIC_WATCHED, presence_index_size(core->watches.people));
         core->watches.slots[person->slot].people++;
     }
     return person;
@@ -76,7 +77,7 @@ void edge_watch_remove(edge_core *core, edge_person *person)
 {
     core->watches.slots[person->slot].people--;
     presence_index_remove(core->watches.people, &person->item);
-    mesh_stats_set(core->stats, EDGE_STAT_WATCHED, presence_index_size(core->watches.people));
+    mesh_stats_set(core->stats, EDGE_METRIC_WATCHED, presence_index_size(core->watches.people));
     edge_watch_say(core, person, "", 0);
     free(person);
 }
@@ -207,22 +208,22 @@ bool edge_watch_take(const mesh_turn *turn, edge_core *core, edge_session *s, ui
         return false;
     }
     if (from->n_users > EDGE_WATCH_MAX) {
-        edge_ask_invalid(turn, core, s, id, "users: at most 200");
+        edge_upstream_invalid(turn, core, s, id, "users: at most 200");
         return false;
     }
     for (size_t i = 0; i < from->n_users; i++) {
-        ids[i] = edge_ask_qualify(turn, s, from->users[i]);
+        ids[i] = edge_upstream_qualify(turn, s, from->users[i]);
         if (ids[i] == NULL) {
-            edge_ask_invalid(turn, core, s, id, "users: must be ids");
+            edge_upstream_invalid(turn, core, s, id, "users: must be ids");
             return false;
         }
     }
     if (is_too_often(turn, s, &after_ms)) {
-        edge_account_refuse(turn, core, s, id, EDGE_LIMIT_REQUEST, after_ms);
+        edge_rate_user_refuse(turn, core, s, id, EDGE_TOKEN_BUCKET_REQUEST, after_ms);
         return false;
     }
     if (!edge_watch_is_used(core)) {
-        edge_source_begin(core, turn->now);
+        edge_hint_source_begin(core, turn->now);
     }
     replace(core, s, ids, from->n_users);
     s->watch->times++;

@@ -1,5 +1,5 @@
-/* edge/watch.h: the people at whom clients look, and what the routers that own them are told of that. How the people
- * are comes back with the hints, through edge/presence.h.
+/* edge/presence/watch.h: the people at whom clients look, and what the routers that own them are told of that. How the
+ * people are comes back with the hints, through edge/presence/presence.h.
  *
  * A client has one list of people. For each of them its user may know something or nothing, as the router has said
  * last. A router is asked about people who are new in a list, all of them at once. It is asked again about everybody
@@ -9,8 +9,8 @@
 #ifndef EDGE_WATCH_H
 #define EDGE_WATCH_H
 
-#include "edge/portion.h"
-#include "edge/session.h"
+#include "edge/common/pacer.h"
+#include "edge/session/session.h"
 #include "presence/index.h"
 
 #define EDGE_WATCH_MAX 200  /* people in one list */
@@ -97,7 +97,7 @@ typedef struct edge_watches { /* part of the core's state; all 0 without presenc
     edge_person **less; /* of whom routers are to learn that fewer look */
     size_t n_less, cap_less;
     mesh_ms next_ask, next_less;
-    edge_portion portion; /* of those who are told something */
+    edge_pacer portion; /* of those who are told something */
 } edge_watches;
 
 void edge_watch_init(edge_core *core);
@@ -115,7 +115,7 @@ void edge_watch_ask(edge_core *core, edge_look *look); /* its router is to be as
 /* Does anybody here still look who may know as much as the router takes them to? If not, it learns that soon. */
 void edge_watch_check(edge_core *core, edge_person *person);
 
-/* ---- who looks at a person, and what the person says: edge/watch_look.c ---- */
+/* ---- who looks at a person, and what the person says: edge/presence/watch_index.c ---- */
 void edge_watch_number(edge_core *core, edge_watch *watch);   /* give the list its number, before any look is put */
 void edge_watch_unnumber(edge_core *core, edge_watch *watch); /* all of its looks are taken */
 edge_look *edge_watch_newest(const edge_core *core, const edge_person *person); /* NULL: nobody looks */

@@ -1,12 +1,12 @@
-/* Who looks at a person, newest first, and what the person says: for edge/watch.c and edge/presence.c. What is kept
- * here is kept for a million people, so it is small: looks are linked by number, and a number is a list and a place in
- * it. */
+/* Who looks at a person, newest first, and what the person says: for edge/presence/watch.c and
+ * edge/presence/presence.c. What is kept here is kept for a million people, so it is small: looks are linked by number,
+ * and a number is a list and a place in it. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/state.h"
-#include "edge/watch.h"
+#include "edge/presence/watch.h"
+#include "edge/session/core_state.h"
 #include "mesh/alloc.h"
 
 #define PLACES 256u /* in a list */

@@ -1,11 +1,11 @@
-/* Tells routers at whom the clients of this edge look: edge/watch.c has the lists. */
+/* Tells routers at whom the clients of this edge look: edge/presence/watch.c has the lists. */
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/requests.h"
-#include "edge/stat.h"
-#include "edge/state.h"
-#include "edge/watch.h"
+#include "edge/common/metrics.h"
+#include "edge/presence/watch.h"
+#include "edge/session/core_state.h"
+#include "edge/upstream/pending.h"
 #include "mesh/alloc.h"
 #include "mesh/num.h"
 #include "presence/permit.h"
@@ -37,7 +37,7 @@ static void put(const mesh_turn *turn, edge_core *core, mesh_peer router, bundle
         what->watch.users = what->users + 1;
         what->watch.n_users = what->n - 1;
         MESH_MSG(msg, WATCH, watch, &what->watch);
-        edge_requests_stamp(core, &msg, what->watch.user);
+        edge_pending_stamp(core, &msg, what->watch.user);
         msg.trace = 0; /* it is part of no request */
         mesh_out_put(turn->out, router, &msg);
         what->n = 0;
@@ -177,7 +177,7 @@ static void ask(const mesh_turn *turn, edge_core *core, edge_watch *watch)
             }
         }
         what->watch.places = (ProtobufCBinaryData){ what->n, what->bytes };
-        mesh_stats_add(core->stats, EDGE_STAT_WATCHES, what->n > 0);
+        mesh_stats_add(core->stats, EDGE_METRIC_WATCHES, what->n > 0);
         put(turn, core, router, what);
     }
     watch->again = false;

@@ -1,10 +1,10 @@
 /* Stores held requests in their encoded form, so that they are parsed later exactly as they were on arrival. */
-#include "edge/auth_gate.h"
+#include "edge/session/auth_gate.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/state.h"
+#include "edge/session/core_state.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 #include "mesh/num.h"
@@ -56,7 +56,7 @@ void edge_auth_gate_hold(const mesh_turn *turn, edge_core *core, edge_session *s
 {
     if (s->gate->n_requests >= EDGE_AUTH_GATE_REQUESTS_MAX ||
         s->gate->requests.size + frame.size > EDGE_AUTH_GATE_BYTES_MAX ||
-        core->held_bytes + frame.size > EDGE_ADMIT_HELD_MAX) {
+        core->held_bytes + frame.size > EDGE_REVOCATION_CHECK_HELD_MAX) {
         edge_session_error(turn, core, s, id, FAULT_BUSY, "Too many requests are waiting for the token check.");
         return;
     }

@@ -1,17 +1,18 @@
-/* edge/auth_gate.h: holds a session's requests until the user's store has checked its token for revocation.
+/* edge/session/auth_gate.h: holds a session's requests until the user's store has checked its token for revocation.
  *
  * The edge validates a token's signature, but only the store knows whether the token was revoked. It checks that as
  * part of an attach. So the gate closes whenever a session presents a token that the store has not seen (in `hello`, in
  * `refresh` or with a long poll) or some of the user's tokens are revoked. It opens when an attach with that token
  * succeeds. The held requests then run in order. If the token was revoked, the session is closed and they never run.
  *
- * Single HTTP requests have no attach; edge/admit.h checks their tokens. */
+ * Single HTTP requests have no attach; edge/api/revocation_check.h checks their tokens. */
 #ifndef EDGE_AUTH_GATE_H
 #define EDGE_AUTH_GATE_H
 
-#include "edge/session.h"
+#include "edge/session/session.h"
 
-/* Limits for one session; a further request gets FAULT_BUSY. The bytes also count towards EDGE_ADMIT_HELD_MAX. */
+/* Limits for one session; a further request gets FAULT_BUSY. The bytes also count towards
+ * EDGE_REVOCATION_CHECK_HELD_MAX. */
 #define EDGE_AUTH_GATE_REQUESTS_MAX 512
 #define EDGE_AUTH_GATE_BYTES_MAX (4u * 1024 * 1024)
 

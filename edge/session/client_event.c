@@ -1,14 +1,15 @@
-/* Mesh structs to client structs: edge/answer.c, edge/attach.c and edge/downlink.c put them into the events they send.
+/* Mesh structs to client structs: edge/core/response.c, edge/inbox/attach.c and edge/inbox/delivery.c put them into the
+ * events they send.
  */
-#include "edge/event.h"
+#include "edge/session/client_event.h"
 
 #include <string.h>
 
-#include "edge/features.h"
-#include "mesh/content.h"
+#include "edge/common/features.h"
 #include "mesh/id.h"
+#include "mesh/msg/content_check.h"
 
-char *edge_event_bare(const char *qid)
+char *edge_client_event_bare(const char *qid)
 {
     return (char *)(uintptr_t)(qid[0] == '\0' ? qid : mesh_qid_bare(qid));
 }
@@ -39,7 +40,7 @@ static char **bare_ids(mesh_arena *arena, char *const *from, size_t n)
 {
     char **to = copy_array(arena, n);
     for (size_t i = 0; i < n; i++) {
-        to[i] = edge_event_bare(from[i]);
+        to[i] = edge_client_event_bare(from[i]);
     }
     return to;
 }
@@ -58,17 +59,17 @@ static char *text(mesh_arena *arena, ProtobufCBinaryData from)
 
 /* ---- the feature `edits` ---- */
 
-bool edge_event_has_forms(const Mesh__Entry *entry)
+bool edge_client_event_has_forms(const Mesh__Entry *entry)
 {
     return entry->kind >= MESH__ENTRY_KIND__ENTRY_EDITED || entry->quote != NULL || entry->thread != 0 ||
            entry->n_mentions > 0 || entry->mention_all || entry->forwarded != NULL || entry->edited_ms != 0 ||
            entry->deleted || entry->n_reactions > 0 || entry->replies > 0 || entry->n_user_names > 0 || entry->off;
 }
 
-edge_form edge_event_form(const edge_session *s, const Mesh__Entry *entry)
+edge_form edge_client_event_form(const edge_session *s, const Mesh__Entry *entry)
 {
     bool hides = entry->kind == MESH__ENTRY_KIND__ENTRY_DELETED && entry->n_users > 0;
-    bool knows = (s->features & EDGE_FEATURE_EDITS) != 0 && edge_event_has_forms(entry);
+    bool knows = (s->features & EDGE_FEATURE_EDITS) != 0 && edge_client_event_has_forms(entry);
     return knows && (!hides || strcmp(entry->users[0], s->user) == 0) ? EDGE_FORM_FULL : EDGE_FORM_PLAIN;
 }
 
@@ -77,7 +78,7 @@ static Client__Quote *quote(mesh_arena *arena, const Mesh__Quote *from)
     Client__Quote *to = mesh_arena_alloc(arena, sizeof *to);
     client__quote__init(to);
     to->seq = from->seq;
-    to->sender = edge_event_bare(from->sender);
+    to->sender = edge_client_event_bare(from->sender);
     to->sender_name = from->sender_name;
     to->body = text(arena, from->body);
     to->deleted = from->deleted;
@@ -88,7 +89,7 @@ static Client__Forwarded *forwarded(mesh_arena *arena, const Mesh__Forwarded *fr
 {
     Client__Forwarded *to = mesh_arena_alloc(arena, sizeof *to);
     client__forwarded__init(to);
-    to->sender = edge_event_bare(from->sender);
+    to->sender = edge_client_event_bare(from->sender);
     to->sender_name = from->sender_name;
     to->ts_ms = from->ts_ms;
     return to;
@@ -144,7 +145,7 @@ static void put_more(mesh_arena *arena, const Mesh__Entry *entry, Client__Messag
 /* A change, for who does not know it: an entry of no kind, so that seqs and inbox_seqs have no hole. */
 static void put_nothing(const Mesh__Entry *entry, Client__Message *out)
 {
-    out->chat = edge_event_bare(entry->chat);
+    out->chat = edge_client_event_bare(entry->chat);
     out->seq = entry->seq;
     out->message_id = entry->id;
     out->ts_ms = entry->ts_ms;
@@ -153,7 +154,7 @@ static void put_nothing(const Mesh__Entry *entry, Client__Message *out)
 
 /* ---- messages ---- */
 
-void edge_event_message(mesh_arena *arena, const Mesh__Entry *from, edge_form form, Client__Message *out)
+void edge_client_event_message(mesh_arena *arena, const Mesh__Entry *from, edge_form form, Client__Message *out)
 {
     if (form == EDGE_FORM_PLAIN && from->kind >= MESH__ENTRY_KIND__ENTRY_EDITED) {
         client__message__init(out);
@@ -164,12 +165,12 @@ void edge_event_message(mesh_arena *arena, const Mesh__Entry *from, edge_form fo
     const Mesh__Entry *entry = &good;
     mesh_content_mend(&good, arena); /* a store of an earlier version sends what it once committed unchecked */
     client__message__init(out);
-    out->chat = edge_event_bare(entry->chat);
+    out->chat = edge_client_event_bare(entry->chat);
     out->seq = entry->seq;
     out->message_id = entry->id;
     out->ts_ms = entry->ts_ms;
     out->kind = (Client__EntryKind)entry->kind;
-    out->sender = edge_event_bare(entry->sender);
+    out->sender = edge_client_event_bare(entry->sender);
     out->sender_name = entry->sender_name;
     out->client_msg_id = entry->client_msg_id;
     out->content_type = entry->content_type;
@@ -197,20 +198,21 @@ static Client__Picture *picture(mesh_arena *arena, const Mesh__Picture *from)
     return to;
 }
 
-Client__Summary **edge_event_summaries(mesh_arena *arena, const edge_session *s, Mesh__Summary *const *chats, size_t n)
+Client__Summary **edge_client_event_summaries(mesh_arena *arena, const edge_session *s, Mesh__Summary *const *chats,
+                                              size_t n)
 {
     Client__Summary **to = copy_array(arena, n);
     for (size_t i = 0; i < n; i++) {
         const Mesh__Summary *from = chats[i];
         Client__Summary *chat = to[i] = mesh_arena_alloc(arena, sizeof *chat);
         client__summary__init(chat);
-        chat->chat = edge_event_bare(from->chat);
+        chat->chat = edge_client_event_bare(from->chat);
         chat->kind = (Client__ChatKind)from->kind;
         chat->name = from->name;
-        chat->peer = edge_event_bare(from->peer);
+        chat->peer = edge_client_event_bare(from->peer);
         if (from->last != NULL) {
             chat->last = mesh_arena_alloc(arena, sizeof *chat->last);
-            edge_event_message(arena, from->last, edge_event_form(s, from->last), chat->last);
+            edge_client_event_message(arena, from->last, edge_client_event_form(s, from->last), chat->last);
         }
         chat->unread = from->unread;
         chat->read_seq = from->read_seq;
@@ -237,7 +239,7 @@ static Client__ChatState *chat_state(mesh_arena *arena, unsigned features, const
 {
     Client__ChatState *to = mesh_arena_alloc(arena, sizeof *to);
     client__chat_state__init(to);
-    to->chat = edge_event_bare(from->chat);
+    to->chat = edge_client_event_bare(from->chat);
     to->read_seq = from->read_seq;
     to->read_count = from->read_count;
     to->others_delivered_seq = from->others_delivered_seq;
@@ -286,11 +288,11 @@ static Client__Settings *settings(mesh_arena *arena, const Mesh__Settings *from)
     return to;
 }
 
-Client__Contact *edge_event_contact(mesh_arena *arena, const Mesh__Contact *from)
+Client__Contact *edge_client_event_contact(mesh_arena *arena, const Mesh__Contact *from)
 {
     Client__Contact *to = mesh_arena_alloc(arena, sizeof *to);
     client__contact__init(to);
-    to->user = edge_event_bare(from->user);
+    to->user = edge_client_event_bare(from->user);
     to->name = from->name;
     to->off = from->off;
     return to;
@@ -304,7 +306,7 @@ static Client__Shown *circle(mesh_arena *arena, const Mesh__Shown *from)
     to->n_except = from != NULL ? from->n_except : 0;
     to->except = copy_array(arena, to->n_except);
     for (size_t i = 0; i < to->n_except; i++) {
-        to->except[i] = edge_event_bare(from->except[i]);
+        to->except[i] = edge_client_event_bare(from->except[i]);
     }
     return to;
 }
@@ -328,8 +330,8 @@ static Client__Status *status(mesh_arena *arena, const Mesh__Status *from)
     return to;
 }
 
-void edge_event_state(mesh_arena *arena, unsigned features, Mesh__StateItem *const *items, size_t n, uint64_t after,
-                      Client__StateChanges *out)
+void edge_client_event_state(mesh_arena *arena, unsigned features, Mesh__StateItem *const *items, size_t n,
+                             uint64_t after, Client__StateChanges *out)
 {
     out->chats = copy_array(arena, n);
     out->blocked = copy_array(arena, n);
@@ -345,11 +347,11 @@ void edge_event_state(mesh_arena *arena, unsigned features, Mesh__StateItem *con
         } else if (item->settings != NULL) {
             out->settings = settings(arena, item->settings);
         } else if (item->person != NULL && item->person->blocked) {
-            out->blocked[out->n_blocked++] = edge_event_bare(item->person->user);
+            out->blocked[out->n_blocked++] = edge_client_event_bare(item->person->user);
         } else if (item->person != NULL) {
-            out->unblocked[out->n_unblocked++] = edge_event_bare(item->person->user);
+            out->unblocked[out->n_unblocked++] = edge_client_event_bare(item->person->user);
         } else if (item->contact != NULL) {
-            out->contacts[out->n_contacts++] = edge_event_contact(arena, item->contact);
+            out->contacts[out->n_contacts++] = edge_client_event_contact(arena, item->contact);
         } else if (item->audience != NULL) {
             out->audience = audience(arena, item->audience);
         } else if (item->status != NULL) {
@@ -358,10 +360,10 @@ void edge_event_state(mesh_arena *arena, unsigned features, Mesh__StateItem *con
     }
 }
 
-Client__CardShown edge_event_card(const Mesh__Card *from)
+Client__CardShown edge_client_event_card(const Mesh__Card *from)
 {
     Client__CardShown card = CLIENT__CARD_SHOWN__INIT;
-    card.user = edge_event_bare(from->user);
+    card.user = edge_client_event_bare(from->user);
     card.name = from->name;
     card.avatar = from->avatar;
     card.locale = from->locale;
@@ -369,12 +371,12 @@ Client__CardShown edge_event_card(const Mesh__Card *from)
     return card;
 }
 
-Client__Sent edge_event_sent(const Mesh__Sent *sent)
+Client__Sent edge_client_event_sent(const Mesh__Sent *sent)
 {
     Client__Sent ack = CLIENT__SENT__INIT;
     ack.state = CLIENT__SENT_STATE__SENT_STATE_SENT;
     ack.durable = sent->durable;
-    ack.chat = edge_event_bare(sent->chat);
+    ack.chat = edge_client_event_bare(sent->chat);
     ack.seq = sent->seq;
     ack.message_id = sent->id;
     ack.ts_ms = sent->ts_ms;
@@ -383,8 +385,8 @@ Client__Sent edge_event_sent(const Mesh__Sent *sent)
     return ack;
 }
 
-void edge_event_refuse(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, mesh_fault fault,
-                       const char *why, size_t place)
+void edge_client_event_refuse(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, mesh_fault fault,
+                              const char *why, size_t place)
 {
     char text[MESH_QID_MAX + 256];
     if (why[0] == '\0') {

@@ -1,30 +1,31 @@
-/* edge/state.h: the state of one edge core, which its files share. Private to edge/.
+/* edge/session/core_state.h: the state of one edge core, which its files share. Private to edge/.
  *
- * Up:   core.c reads a client's frame -> dispatch.c -> hello.c, uplink.c, uplink_chat.c (checks, qualified ids)
- *       -> requests.c remembers the request and sends it to a router.
- * Down: core_mesh.c sorts the routers' messages -> answer.c (to one request), downlink.c (pushed), attach.c (attached)
- *       -> event.c makes client events of them -> session.c queues them.
- * Time: wheel.c finds the sessions whose time has come -> due.c. */
-#ifndef EDGE_STATE_H
-#define EDGE_STATE_H
+ * Up:   core.c reads a client's frame -> dispatch.c -> hello.c, handle_message.c, handle_chat.c (checks, qualified ids)
+ *       -> pending.c remembers the request and sends it to a router.
+ * Down: core_mesh.c sorts the routers' messages -> response.c (to one request), delivery.c (pushed), attach.c
+ * (attached)
+ *       -> client_event.c makes client events of them -> session.c queues them.
+ * Time: timer_wheel.c finds the sessions whose time has come -> session_timeout.c. */
+#ifndef EDGE_CORE_STATE_H
+#define EDGE_CORE_STATE_H
 
-#include "edge/admit.h"
-#include "edge/api_keys.h"
-#include "edge/before.h"
-#include "edge/codec.h"
-#include "edge/connect.h"
-#include "edge/focus.h"
-#include "edge/session.h"
-#include "edge/signin.h"
-#include "edge/source.h"
-#include "edge/token.h"
-#include "edge/watch.h"
-#include "edge/wheel.h"
-#include "edge/window.h"
+#include "edge/api/login.h"
+#include "edge/api/revocation_check.h"
+#include "edge/auth/api_keys.h"
+#include "edge/auth/jwt.h"
+#include "edge/codec/codec.h"
+#include "edge/handler/discovery.h"
+#include "edge/handler/moderation.h"
+#include "edge/limit/load_shed.h"
+#include "edge/presence/focus.h"
+#include "edge/presence/watch.h"
+#include "edge/session/hint_source.h"
+#include "edge/session/session.h"
+#include "edge/session/timer_wheel.h"
 #include "mesh/rand.h"
 #include "mesh/table.h"
 
-TAILQ_HEAD(edge_account_list, edge_account);
+TAILQ_HEAD(edge_account_list, edge_rate_user);
 
 struct edge_core {
     const mesh_conf *conf;
@@ -35,8 +36,8 @@ struct edge_core {
     mesh_time calendar;             /* of the files; wall 0: it is the edge's clock */
     mesh_buf named;                 /* of edge_media_named: files that messages name */
     mesh_buf files_told;            /* of edge_media_told */
-    edge_keys *keys;
-    edge_token_rules token_rules;
+    edge_jwt_keys *keys;
+    edge_jwt_rules token_rules;
     edge_api_keys api_keys; /* of the app's backend */
     int64_t rate, burst;
     mesh_ms heartbeat_ms, ttl_ms, drain_ms;
@@ -54,27 +55,28 @@ struct edge_core {
     struct edge_session_list all, ready, attach_queue, ack_queue;
     struct edge_session_list web_ready; /* as ready, of those whose socket is HTTP requests */
     mesh_table *callers;                /* the same by the number of the request that waits */
-    struct edge_session_list resting;   /* edge/activity.h; the one that was told first is the first */
-    edge_wheel wheel;
+    struct edge_session_list resting;   /* edge/presence/activity.h; the one that was told first is the first */
+    edge_timer_wheel wheel;
     mesh_table *requests;               /* by corr */
-    mesh_table *accounts;               /* by user: edge/account.c */
+    mesh_table *accounts;               /* by user: edge/limit/rate_user.c */
     struct edge_account_list idle;      /* accounts without a session */
     struct edge_request_list waiting;   /* of clients, oldest first, which is also by deadline */
     struct edge_request_list attaching; /* attaches, oldest first */
-    edge_window *window;                /* how many may be in `waiting` */
+    edge_load_shed *window;             /* how many may be in `waiting` */
     edge_focuses focuses;               /* chats that sessions have open */
     edge_watches watches;               /* people at whom clients look */
-    edge_source *sources;               /* of hints, by peer */
+    edge_hint_source *sources;          /* of hints, by peer */
     uint64_t last_corr;
     bool draining;
-    void (*leave)(const mesh_turn *turn, edge_core *core, edge_session *s); /* edge_leave_closed */
-    edge_admitted admitted[EDGE_ADMIT_TOKENS];
-    size_t held_bytes; /* of requests that wait for a token check: edge/admit.h, edge/auth_gate.h */
+    void (*leave)(const mesh_turn *turn, edge_core *core, edge_session *s); /* edge_session_cleanup_closed */
+    edge_admitted admitted[EDGE_REVOCATION_CHECK_TOKENS];
+    size_t
+        held_bytes; /* of requests that wait for a token check: edge/api/revocation_check.h, edge/session/auth_gate.h */
     edge_signins signins;
-    edge_before before;
-    struct edge_address_rates *address_rates; /* edge/guard.h */
+    edge_moderation before;
+    struct edge_address_rates *address_rates; /* edge/limit/auth_throttle.h */
     uint64_t *known_tokens;
-    mesh_table *tenants; /* edge/tenant.h */
+    mesh_table *tenants; /* edge/limit/rate_tenant.h */
     edge_others others;  /* edges that clients may use */
 };
 

@@ -1,15 +1,15 @@
 /* What is known of each router before the first hint comes. */
-#include "edge/source.h"
+#include "edge/session/hint_source.h"
 
-#include "edge/state.h"
+#include "edge/session/core_state.h"
 #include "mesh/alloc.h"
 
-edge_source *edge_source_new(const mesh_conf *conf)
+edge_hint_source *edge_hint_source_new(const mesh_conf *conf)
 {
-    return mesh_alloc(mesh_conf_nodes(conf) * sizeof(edge_source));
+    return mesh_alloc(mesh_conf_nodes(conf) * sizeof(edge_hint_source));
 }
 
-void edge_source_begin(edge_core *core, mesh_time now)
+void edge_hint_source_begin(edge_core *core, mesh_time now)
 {
     for (size_t i = 0; i < mesh_conf_nodes(core->conf); i++) {
         core->sources[i].heard_at = core->sources[i].frame_at = now.mono;

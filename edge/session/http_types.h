@@ -1,24 +1,24 @@
-/* edge/web.h: an HTTP request to /v1 and its answer, and what a session has whose socket is such requests: a call
- * (edge/call.h) or a poll (edge/poll.h). */
-#ifndef EDGE_WEB_H
-#define EDGE_WEB_H
+/* edge/session/http_types.h: an HTTP request to /v1 and its answer, and what a session has whose socket is such
+ * requests: a call (edge/core/api_request.h) or a poll (edge/core/long_poll.h). */
+#ifndef EDGE_HTTP_TYPES_H
+#define EDGE_HTTP_TYPES_H
 
-#include "edge/core.h"
+#include "edge/core/core.h"
 
 #define EDGE_CALL_TOKEN_MAX 4096
 #define EDGE_CALL_MS 60000 /* an answer takes so long at most; the mesh's own deadline, router.ttl_ms, is shorter */
 
-typedef struct edge_call { /* borrowed for the call of edge_call_take */
-    uint64_t caller;       /* above 0; no other open request has it */
-    bool get;              /* the fields stand in the query; else the body has them */
-    mesh_slice name;       /* what follows /v1/ */
+typedef struct edge_api_request { /* borrowed for the call of edge_api_request_take */
+    uint64_t caller;              /* above 0; no other open request has it */
+    bool get;                     /* the fields stand in the query; else the body has them */
+    mesh_slice name;              /* what follows /v1/ */
     mesh_slice query;
     mesh_slice token;
     mesh_slice last_event; /* of the header Last-Event-ID */
-    uint64_t address;      /* where the request comes from, see edge_address_key */
+    uint64_t address;      /* where the request comes from, see edge_conn_limit_key */
     edge_codec_kind codec; /* of the body */
     mesh_slice body;
-} edge_call;
+} edge_api_request;
 
 typedef struct edge_reply {
     uint64_t caller;
@@ -50,11 +50,11 @@ typedef struct edge_web {  /* of a session whose socket is HTTP requests */
     bool unverified;       /* polls: the store has not accepted the token of the waiting poll, so it gets no events */
     size_t greeting;       /* polls: bytes of the queue that wait so; 0: whatever is there is told */
     mesh_ms token_ends_ms; /* calls: of the token, wall time */
-    struct edge_held *held;     /* a call that waits: edge/admit.h */
-    struct edge_api_deed *deed; /* of an API key, for the audit log: edge/api_audit.h */
-    struct edge_signin *signin; /* a request with a password: edge/signin.h */
+    struct edge_held *held;     /* a call that waits: edge/api/revocation_check.h */
+    struct edge_api_deed *deed; /* of an API key, for the audit log: edge/api/api_audit.h */
+    struct edge_signin *signin; /* a request with a password: edge/api/login.h */
     bool as_other;              /* an API key acts for somebody else than its own user */
-    char *erase;                /* whom to erase at erase_at (edge/uplink_user.h); NULL: nobody */
+    char *erase;                /* whom to erase at erase_at (edge/api/api_users.h); NULL: nobody */
     mesh_ms erase_at;
 } edge_web;
 

@@ -1,6 +1,6 @@
-/* The queue between a session and its socket: edge/session.c and edge/downlink.c append frames, and edge/core.c gives
- * them to the shell in chunks. */
-#include "edge/sendq.h"
+/* The queue between a session and its socket: edge/session/session.c and edge/inbox/delivery.c append frames, and
+ * edge/core/core.c gives them to the shell in chunks. */
+#include "edge/session/sendq.h"
 
 #include <assert.h>
 #include <string.h>

@@ -1,8 +1,9 @@
-/* edge/sendq.h: the bytes that wait for one socket: whole frames, in order. Whoever appends to `frames` bounds them. */
+/* edge/session/sendq.h: the bytes that wait for one socket: whole frames, in order. Whoever appends to `frames` bounds
+ * them. */
 #ifndef EDGE_SENDQ_H
 #define EDGE_SENDQ_H
 
-#include "edge/core.h"
+#include "edge/core/core.h"
 
 #define EDGE_CHUNK (64u * 1024) /* bytes of one WebSocket message, unless a single frame is longer */
 

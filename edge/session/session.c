@@ -1,12 +1,12 @@
 /* One session and what belongs to it alone. The other files of the edge's core call it to change a session's state, to
- * send it events and to close it. The events wait in its queue until edge/core.c gives them to the shell. */
-#include "edge/session.h"
+ * send it events and to close it. The events wait in its queue until edge/core/core.c gives them to the shell. */
+#include "edge/session/session.h"
 
 #include <assert.h>
 #include <stdlib.h>
 
-#include "edge/stat.h"
-#include "edge/state.h"
+#include "edge/common/metrics.h"
+#include "edge/session/core_state.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 #include "mesh/num.h"
@@ -23,14 +23,14 @@ edge_session *edge_session_new(edge_core *core, edge_codec_kind codec, const cha
     s->activity.now = MESH__ACTIVITY_STATE__ACTIVITY_ACTIVE;
     s->opened_at = s->client_seen_at = s->progress_at = now.mono;
     s->token_until = s->drain_at = MESH_NEVER;
-    edge_limit_init(&s->limit, core->burst, now.mono);
-    edge_limit_init(&s->patience, EDGE_LIMITED_MAX, now.mono);
+    edge_token_bucket_init(&s->limit, core->burst, now.mono);
+    edge_token_bucket_init(&s->patience, EDGE_LIMITED_MAX, now.mono);
     TAILQ_INIT(&s->requests);
     TAILQ_INIT(&s->held);
     TAILQ_INIT(&s->focuses);
     mesh_table_put(core->sessions, mesh_table_u64(&s->id), s);
     TAILQ_INSERT_TAIL(&core->all, s, all);
-    edge_wheel_put(&core->wheel, s, s->opened_at + EDGE_HELLO_MS);
+    edge_timer_wheel_put(&core->wheel, s, s->opened_at + EDGE_HELLO_MS);
     return s;
 }
 
@@ -43,7 +43,7 @@ edge_session *edge_session_fed_by(const mesh_turn *turn, edge_core *core, mesh_p
 {
     edge_session *s = edge_session_find(core, id);
     if (s == NULL || s->attach_state != EDGE_ATTACH_DONE || s->router != from) {
-        mesh_stats_add(core->stats, EDGE_STAT_STRAYS, 1);
+        mesh_stats_add(core->stats, EDGE_METRIC_STRAYS, 1);
         return NULL;
     }
     s->router_seen_at = turn->now.mono;
@@ -80,7 +80,7 @@ mesh_ms edge_session_silence(const edge_core *core)
     return core->heartbeat_ms * 5 / 2;
 }
 
-/* The next time at which edge/due.c has something to do for s. */
+/* The next time at which edge/core/session_timeout.c has something to do for s. */
 static mesh_ms due(const edge_core *core, const edge_session *s)
 {
     switch (s->state) {
@@ -116,8 +116,8 @@ static mesh_ms due(const edge_core *core, const edge_session *s)
 
 void edge_session_schedule(edge_core *core, edge_session *s)
 {
-    edge_wheel_remove(&core->wheel, s);
-    edge_wheel_put(&core->wheel, s, due(core, s));
+    edge_timer_wheel_remove(&core->wheel, s);
+    edge_timer_wheel_put(&core->wheel, s, due(core, s));
 }
 
 void edge_session_queue_ack(edge_core *core, edge_session *s)
@@ -209,7 +209,7 @@ static void put_error(const mesh_turn *turn, edge_core *core, edge_session *s, u
     event.id = id;
     event.body_case = CLIENT__EVENT__BODY_ERROR;
     event.error = &error;
-    mesh_stats_add(core->stats, EDGE_STAT_ERRORS, 1);
+    mesh_stats_add(core->stats, EDGE_METRIC_ERRORS, 1);
     if (s->web != NULL) {
         s->web->status = edge_close_status(error.code);
         s->web->after_ms = error.after_ms;
@@ -258,26 +258,26 @@ void edge_session_done(const mesh_turn *turn, edge_core *core, edge_session *s, 
 
 /* ---- its end ---- */
 
-static edge_stat close_stat(edge_close code)
+static edge_metrics close_stat(edge_close code)
 {
     switch (code) {
     case EDGE_CLOSE_REPLACED:
-        return EDGE_STAT_CLOSED_REPLACED;
+        return EDGE_METRIC_CLOSED_REPLACED;
     case EDGE_CLOSE_HELLO_TIMEOUT:
-        return EDGE_STAT_CLOSED_HELLO;
+        return EDGE_METRIC_CLOSED_HELLO;
     case EDGE_CLOSE_SILENT:
-        return EDGE_STAT_CLOSED_SILENT;
+        return EDGE_METRIC_CLOSED_SILENT;
     case EDGE_CLOSE_SLOW:
-        return EDGE_STAT_CLOSED_SLOW;
+        return EDGE_METRIC_CLOSED_SLOW;
     case EDGE_CLOSE_FLOOD:
-        return EDGE_STAT_CLOSED_FLOOD;
+        return EDGE_METRIC_CLOSED_FLOOD;
     case EDGE_CLOSE_DRAINING:
-        return EDGE_STAT_CLOSED_DRAINING;
+        return EDGE_METRIC_CLOSED_DRAINING;
     case EDGE_CLOSE_UNAUTHORIZED:
     case EDGE_CLOSE_TOKEN_EXPIRED:
-        return EDGE_STAT_CLOSED_TOKEN;
+        return EDGE_METRIC_CLOSED_TOKEN;
     default:
-        return EDGE_STAT_CLOSED_OTHER;
+        return EDGE_METRIC_CLOSED_OTHER;
     }
 }
 

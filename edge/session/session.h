@@ -1,12 +1,10 @@
-/* edge/session.h: one socket's session: its state, what it is sent, how it ends.
+/* edge/session/session.h: one socket's session: its state, what it is sent, how it ends.
  *
  * HELLO      socket open, nothing proven
- * ASKING     one HTTP request, token good: it has neither device nor inbox, and ends with its answer (edge/call.h)
- * ATTACHING  token good, no Attached yet: nothing is known of the inbox
- * REPLAYING  welcome sent, the inbox flows, `live` not sent yet
- * LIVE       the head of the attach was reached
- * DRAINING   `reconnect` sent; the inbox still flows
- * CLOSED     the close code waits behind what is queued; input is ignored
+ * ASKING     one HTTP request, token good: it has neither device nor inbox, and ends with its answer
+ * (edge/core/api_request.h) ATTACHING  token good, no Attached yet: nothing is known of the inbox REPLAYING  welcome
+ * sent, the inbox flows, `live` not sent yet LIVE       the head of the attach was reached DRAINING   `reconnect` sent;
+ * the inbox still flows CLOSED     the close code waits behind what is queued; input is ignored
  *
  * The attach has a state of its own: WAIT (until attach_at, a router up or a new ring) -> QUEUED (this or a later turn)
  * -> SENT -> DONE. From DONE it goes
@@ -19,11 +17,11 @@
 #include <sys/queue.h>
 
 #include "client.pb-c.h"
-#include "edge/close.h"
-#include "edge/core.h"
-#include "edge/limit.h"
-#include "edge/sendq.h"
-#include "mesh/turn.h"
+#include "edge/common/close_codes.h"
+#include "edge/common/token_bucket.h"
+#include "edge/core/core.h"
+#include "edge/session/sendq.h"
+#include "mesh/msg/turn.h"
 
 /* Bytes queued with answers: one of the longest pages, in JSON, above EDGE_SENDQ_MAX. Only a client that sends without
  * reading can get there, by the short answers; beyond: closed as slow. */
@@ -60,12 +58,12 @@ typedef enum edge_state_read { EDGE_STATE_READ_NONE, EDGE_STATE_READ_SENT, EDGE_
 /* IDLE: nothing to write; READY: in the core's list; TAKEN: given to the shell, which has not written yet. */
 typedef enum edge_ready { EDGE_IDLE, EDGE_READY, EDGE_TAKEN } edge_ready;
 
-/* In which form a session gets an entry: edge/event.h */
+/* In which form a session gets an entry: edge/session/client_event.h */
 typedef enum edge_form { EDGE_FORM_PLAIN, EDGE_FORM_FULL, EDGE_FORMS } edge_form;
 
 typedef struct edge_session edge_session;
 
-typedef struct edge_activity { /* edge/activity.h */
+typedef struct edge_activity { /* edge/presence/activity.h */
     Mesh__ActivityState now, told;
     mesh_ms active_at; /* not active: when it last was; 0: never */
     mesh_ms told_at;
@@ -74,7 +72,7 @@ typedef struct edge_activity { /* edge/activity.h */
     bool said;  /* the client has sent a `state` */
 } edge_activity;
 
-typedef struct edge_auth_gate { /* edge/auth_gate.h */
+typedef struct edge_auth_gate { /* edge/session/auth_gate.h */
     mesh_buf requests;
     unsigned n_requests;
     uint64_t refresh_id; /* the `refresh` request that presented the token; 0: none */
@@ -83,7 +81,7 @@ typedef struct edge_auth_gate { /* edge/auth_gate.h */
 } edge_auth_gate;
 
 typedef struct edge_request edge_request;
-typedef struct edge_account edge_account;
+typedef struct edge_rate_user edge_rate_user;
 TAILQ_HEAD(edge_request_list, edge_request);
 TAILQ_HEAD(edge_session_list, edge_session);
 
@@ -100,26 +98,27 @@ struct edge_session {
     edge_activity activity;
     struct edge_request_list requests;
     unsigned n_requests;          /* with those postponed */
-    unsigned n_unsent;            /* of these, those that wait until files are marked: edge/media_ask.h */
-    TAILQ_HEAD(, edge_held) held; /* messages that wait for a hook (edge/before.h), the oldest first */
+    unsigned n_unsent;            /* of these, those that wait until files are marked: edge/handler/handle_media.h */
+    TAILQ_HEAD(, edge_held) held; /* messages that wait for a hook (edge/handler/moderation.h), the oldest first */
     unsigned n_held;
-    unsigned n_postponed; /* reads that wait for the client to take its queue: edge/reads.h */
+    unsigned n_postponed; /* reads that wait for the client to take its queue: edge/upstream/backpressure.h */
     uint16_t bucket;
 
     edge_state state;
     edge_attach_state attach_state;
     edge_ready ready_state;
     edge_codec_kind codec;
-    struct edge_exported *exported; /* the page of `user.export` that is being made; NULL: none is (edge/export.h) */
-    struct edge_web *web;           /* its socket is HTTP requests (edge/poll.h); NULL: a WebSocket */
-    bool read_again;                /* one of the postponed reads is on its way */
-    bool ack_queued;                /* `acked` has to be sent to the router */
-    bool active_sent;               /* with the last ack or attach: the user looks at this session */
-    bool ask;                       /* the shell is to ask for a sign of life */
-    bool close_shown;               /* the shell was given close_code */
+    struct edge_exported
+        *exported;        /* the page of `user.export` that is being made; NULL: none is (edge/api/export.h) */
+    struct edge_web *web; /* its socket is HTTP requests (edge/core/long_poll.h); NULL: a WebSocket */
+    bool read_again;      /* one of the postponed reads is on its way */
+    bool ack_queued;      /* `acked` has to be sent to the router */
+    bool active_sent;     /* with the last ack or attach: the user looks at this session */
+    bool ask;             /* the shell is to ask for a sign of life */
+    bool close_shown;     /* the shell was given close_code */
     uint16_t close_code;
 
-    uint64_t address;   /* where it comes from, see edge_address_key; 0: limits of addresses do not count */
+    uint64_t address;   /* where it comes from, see edge_conn_limit_key; 0: limits of addresses do not count */
     char *token;        /* of the socket, until hello */
     char *user;         /* qualified; NULL before hello */
     char *device;       /* bare */
@@ -133,7 +132,7 @@ struct edge_session {
     uint64_t hello_id;
     uint64_t attempt;  /* the hello's number by the device's own count, 0: none */
     unsigned features; /* edge_feature bits */
-    unsigned rights;   /* edge_right bits (edge/api_rights.h) */
+    unsigned rights;   /* edge_right bits (edge/auth/permissions.h) */
     bool by_key;       /* they are those of an API key */
 
     bool has_cursor; /* an inbox position is known: from hello or from Attached */
@@ -146,7 +145,7 @@ struct edge_session {
     uint64_t head;       /* of the inbox, as far as known */
     uint64_t live_at;    /* `live` is sent when forwarded reaches this entry */
     uint64_t stuck_at;   /* the entry missing at the last heads; 0: none was */
-    uint64_t state_seq;  /* last change of the user's state given to the client: edge/state_feed.h */
+    uint64_t state_seq;  /* last change of the user's state given to the client: edge/inbox/state_feed.h */
     uint64_t state_head; /* the last one there is, as far as known */
     edge_state_read state_read;
     bool hides_last_seen;  /* the user lets nobody know, so the client is not told it of others */
@@ -166,12 +165,13 @@ struct edge_session {
     mesh_ms closed_at;      /* CLOSED since; DRAINING: close then */
     mesh_ms progress_at;    /* when the queue was last empty, or some of it was written */
 
-    edge_limit limit;           /* of frames, whatever they are */
-    struct edge_tenant *tenant; /* in which it has a place (edge/tenant.h); NULL: none */
-    edge_account *account;      /* of the user (edge/account.h); NULL before the first request to the mesh */
-    edge_limit own;             /* this session's part of it */
-    unsigned of_user;           /* sessions of the user at all edges; 0: not known */
-    edge_limit patience; /* refusals the client may still cause: they come back at the rate, and none left is a flood */
+    edge_token_bucket limit;         /* of frames, whatever they are */
+    struct edge_rate_tenant *tenant; /* in which it has a place (edge/limit/rate_tenant.h); NULL: none */
+    edge_rate_user *account; /* of the user (edge/limit/rate_user.h); NULL before the first request to the mesh */
+    edge_token_bucket own;   /* this session's part of it */
+    unsigned of_user;        /* sessions of the user at all edges; 0: not known */
+    edge_token_bucket
+        patience; /* refusals the client may still cause: they come back at the rate, and none left is a flood */
     edge_sendq queue;
 };
 
@@ -186,7 +186,8 @@ edge_session *edge_session_fed_by(const mesh_turn *turn, edge_core *core, mesh_p
 /* ---- where it is ---- */
 /* The one place where state changes; a move that the table does not allow is our mistake. */
 void edge_session_move(edge_session *s, edge_state to);
-/* Have edge/due.c check s when its next deadline comes. To be called after anything that may bring that closer. */
+/* Have edge/core/session_timeout.c check s when its next deadline comes. To be called after anything that may bring
+ * that closer. */
 void edge_session_schedule(edge_core *core, edge_session *s);
 void edge_session_queue_ack(edge_core *core, edge_session *s); /* unless the router has it, or it is queued */
 /* Has the client said that its user looks at it? Then what the session has is seen, and need not ring elsewhere. One
@@ -209,7 +210,7 @@ void edge_session_error_after(const mesh_turn *turn, edge_core *core, edge_sessi
 /* Both. */
 void edge_session_refuse(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, uint32_t fault,
                          uint32_t after_ms, const char *detail);
-/* The mesh does not answer a request: the client is told, or, if the id is 0, edge/state_feed.c may ask again. */
+/* The mesh does not answer a request: the client is told, or, if the id is 0, edge/inbox/state_feed.c may ask again. */
 void edge_session_unanswered(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id);
 void edge_session_done(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id); /* nothing when id is 0 */
 void edge_session_ready(edge_core *core, edge_session *s); /* there is something for the shell to do */

@@ -1,47 +1,47 @@
-/* The timer wheel: edge/session.c puts sessions on it, edge/due.c does what is due. */
-#include "edge/wheel.h"
+/* The timer wheel: edge/session/session.c puts sessions on it, edge/core/session_timeout.c does what is due. */
+#include "edge/session/timer_wheel.h"
 
 #include "mesh/num.h"
 
 #define LOOK_AHEAD 50 /* ticks */
 
-void edge_wheel_init(edge_wheel *wheel, mesh_ms now)
+void edge_timer_wheel_init(edge_timer_wheel *wheel, mesh_ms now)
 {
     wheel->tick = now / EDGE_TICK_MS;
-    for (size_t i = 0; i < EDGE_WHEEL; i++) {
+    for (size_t i = 0; i < EDGE_TIMER_WHEEL; i++) {
         TAILQ_INIT(&wheel->buckets[i]);
     }
 }
 
-void edge_wheel_put(edge_wheel *wheel, edge_session *s, mesh_ms at)
+void edge_timer_wheel_put(edge_timer_wheel *wheel, edge_session *s, mesh_ms at)
 {
-    /* never the current bucket, which edge/due.c is emptying */
+    /* never the current bucket, which edge/core/session_timeout.c is emptying */
     int64_t tick = at / EDGE_TICK_MS + (at % EDGE_TICK_MS != 0);
     tick = mesh_later(tick, wheel->tick + 1);
-    tick = mesh_earlier(tick, wheel->tick + EDGE_WHEEL - 1);
-    s->bucket = (uint16_t)(tick % EDGE_WHEEL);
+    tick = mesh_earlier(tick, wheel->tick + EDGE_TIMER_WHEEL - 1);
+    s->bucket = (uint16_t)(tick % EDGE_TIMER_WHEEL);
     TAILQ_INSERT_TAIL(&wheel->buckets[s->bucket], s, wheel);
 }
 
-void edge_wheel_remove(edge_wheel *wheel, edge_session *s)
+void edge_timer_wheel_remove(edge_timer_wheel *wheel, edge_session *s)
 {
     TAILQ_REMOVE(&wheel->buckets[s->bucket], s, wheel);
 }
 
-edge_session *edge_wheel_first(edge_wheel *wheel, mesh_ms now)
+edge_session *edge_timer_wheel_first(edge_timer_wheel *wheel, mesh_ms now)
 {
     int64_t last = now / EDGE_TICK_MS;
-    wheel->tick = mesh_later(wheel->tick, last - EDGE_WHEEL); /* after a long pause: each bucket once */
-    while (wheel->tick < last && TAILQ_EMPTY(&wheel->buckets[wheel->tick % EDGE_WHEEL])) {
+    wheel->tick = mesh_later(wheel->tick, last - EDGE_TIMER_WHEEL); /* after a long pause: each bucket once */
+    while (wheel->tick < last && TAILQ_EMPTY(&wheel->buckets[wheel->tick % EDGE_TIMER_WHEEL])) {
         wheel->tick++;
     }
-    return TAILQ_FIRST(&wheel->buckets[wheel->tick % EDGE_WHEEL]);
+    return TAILQ_FIRST(&wheel->buckets[wheel->tick % EDGE_TIMER_WHEEL]);
 }
 
-mesh_ms edge_wheel_next(const edge_wheel *wheel)
+mesh_ms edge_timer_wheel_next(const edge_timer_wheel *wheel)
 {
     int64_t tick = wheel->tick + 1;
-    while (tick < wheel->tick + LOOK_AHEAD && TAILQ_EMPTY(&wheel->buckets[tick % EDGE_WHEEL])) {
+    while (tick < wheel->tick + LOOK_AHEAD && TAILQ_EMPTY(&wheel->buckets[tick % EDGE_TIMER_WHEEL])) {
         tick++;
     }
     return tick * EDGE_TICK_MS;

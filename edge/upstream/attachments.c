@@ -1,10 +1,10 @@
-/* Finds files in messages: edge/requests.c brings what is to leave the edge. */
-#include "edge/media_name.h"
+/* Finds files in messages: edge/upstream/pending.c brings what is to leave the edge. */
+#include "edge/upstream/attachments.h"
 
 #include <stdio.h>
 
-#include "edge/media.h"
-#include "edge/state.h"
+#include "edge/media/media.h"
+#include "edge/session/core_state.h"
 
 static unsigned name(edge_core *core, uint64_t corr, const edge_media_use *by, Mesh__Attachment *const *files, size_t n)
 {
@@ -28,8 +28,8 @@ static edge_media_use use_by(const char *chat, const char *sender, const char *c
     return use;
 }
 
-unsigned edge_media_name_files(edge_core *core, uint64_t corr, const Mesh__Send *send, Mesh__Attachment *const *files,
-                               size_t n)
+unsigned edge_attachments_files(edge_core *core, uint64_t corr, const Mesh__Send *send, Mesh__Attachment *const *files,
+                                size_t n)
 {
     const edge_media_use by = use_by(send->chat, send->user, send->client_msg_id);
     return name(core, corr, &by, files, n);
@@ -41,7 +41,7 @@ static unsigned name_picture(edge_core *core, uint64_t corr, const Mesh__ChatEdi
     return name(core, corr, &by, &edit->picture, edit->picture != NULL);
 }
 
-unsigned edge_media_name_all(edge_core *core, uint64_t corr, const Mesh__Msg *msg)
+unsigned edge_attachments_all(edge_core *core, uint64_t corr, const Mesh__Msg *msg)
 {
     unsigned named = 0;
     switch (msg->body_case) {
@@ -49,11 +49,11 @@ unsigned edge_media_name_all(edge_core *core, uint64_t corr, const Mesh__Msg *ms
     case MESH__MSG__BODY_SEND_MORE:
     case MESH__MSG__BODY_SEND_PAST:
     case MESH__MSG__BODY_SEND_JUDGED:
-        return edge_media_name_files(core, corr, msg->send, msg->send->attachments, msg->send->n_attachments);
+        return edge_attachments_files(core, corr, msg->send, msg->send->attachments, msg->send->n_attachments);
     case MESH__MSG__BODY_SEND_MANY:
         for (size_t i = 0; i < msg->send_many->n_sends; i++) {
             const Mesh__Send *send = msg->send_many->sends[i];
-            named += edge_media_name_files(core, corr, send, send->attachments, send->n_attachments);
+            named += edge_attachments_files(core, corr, send, send->attachments, send->n_attachments);
         }
         return named;
     case MESH__MSG__BODY_CHAT_EDIT_MORE:
@@ -63,7 +63,7 @@ unsigned edge_media_name_all(edge_core *core, uint64_t corr, const Mesh__Msg *ms
     }
 }
 
-const Mesh__Forwarded *edge_media_name_copied(const edge_core *core, const Mesh__Msg *msg)
+const Mesh__Forwarded *edge_attachments_copied(const edge_core *core, const Mesh__Msg *msg)
 {
     return core->media != NULL && msg->body_case == MESH__MSG__BODY_SEND_MORE ? msg->send_more->forwarded : NULL;
 }

@@ -1,11 +1,11 @@
-/* Reads that wait for room in their session's queue: edge/requests.c keeps them, edge/core.c calls here when the client
- * has taken something, and they go to a router like all others. */
-#include "edge/reads.h"
+/* Reads that wait for room in their session's queue: edge/upstream/pending.c keeps them, edge/core/core.c calls here
+ * when the client has taken something, and they go to a router like all others. */
+#include "edge/upstream/backpressure.h"
 
-#include "edge/requests.h"
-#include "edge/state.h"
+#include "edge/session/core_state.h"
+#include "edge/upstream/pending.h"
 
-void edge_reads_go_on(const mesh_turn *turn, edge_core *core, edge_session *s)
+void edge_backpressure_go_on(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
     if (s->n_postponed == 0 || s->read_again || edge_sendq_size(&s->queue) >= EDGE_SENDQ_MAX / 2) {
         return;
@@ -15,8 +15,8 @@ void edge_reads_go_on(const mesh_turn *turn, edge_core *core, edge_session *s)
         r = TAILQ_NEXT(r, of_session);
     }
     uint64_t id = r->client_id;
-    if (!edge_requests_again(turn, core, r)) {
-        edge_requests_remove(core, r);
+    if (!edge_pending_again(turn, core, r)) {
+        edge_pending_remove(core, r);
         edge_session_unanswered(turn, core, s, id);
     }
 }

@@ -1,19 +1,19 @@
-/* The table of requests on their way: edge/uplink.c and edge/attach.c put them in, edge/answer.c takes them out when
- * the answer comes, the deadline passes or the router is lost. */
-#include "edge/requests.h"
+/* The table of requests on their way: edge/handler/handle_message.c and edge/inbox/attach.c put them in,
+ * edge/core/response.c takes them out when the answer comes, the deadline passes or the router is lost. */
+#include "edge/upstream/pending.h"
 
 #include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "edge/media_name.h"
-#include "edge/stat.h"
-#include "edge/state.h"
+#include "edge/common/metrics.h"
+#include "edge/session/core_state.h"
+#include "edge/upstream/attachments.h"
 #include "mesh/alloc.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
 
-bool edge_requests_is_read(Mesh__Msg__BodyCase answer)
+bool edge_pending_is_read(Mesh__Msg__BodyCase answer)
 {
     return answer == MESH__MSG__BODY_PAGE || answer == MESH__MSG__BODY_CHAT_LIST ||
            answer == MESH__MSG__BODY_MEMBER_LIST || answer == MESH__MSG__BODY_WHO_LIST ||
@@ -22,59 +22,59 @@ bool edge_requests_is_read(Mesh__Msg__BodyCase answer)
            answer == MESH__MSG__BODY_STATE_PAGE;
 }
 
-bool edge_requests_must_wait(const edge_session *s)
+bool edge_pending_must_wait(const edge_session *s)
 {
     return edge_sendq_size(&s->queue) > EDGE_SENDQ_MAX || s->n_postponed > 0;
 }
 
-mesh_peer edge_requests_router(const edge_core *core, const char *key)
+mesh_peer edge_pending_router(const edge_core *core, const char *key)
 {
     mesh_peer peer = mesh_ring_router_of(core->ring, key);
     return peer != MESH_NO_PEER && core->up[peer] ? peer : MESH_NO_PEER;
 }
 
-uint64_t edge_requests_corr(edge_core *core)
+uint64_t edge_pending_corr(edge_core *core)
 {
     core->last_corr += core->last_corr == UINT64_MAX ? 2 : 1; /* never 0 */
     return core->last_corr;
 }
 
-void edge_requests_stamp(edge_core *core, Mesh__Msg *msg, const char *key)
+void edge_pending_stamp(edge_core *core, Mesh__Msg *msg, const char *key)
 {
     msg->key = (char *)(uintptr_t)key;
     msg->epoch = mesh_ring_epoch(core->ring);
     msg->trace = mesh_rand_next(&core->rand);
 }
 
-bool edge_requests_is_attach(const edge_request *r)
+bool edge_pending_is_attach(const edge_request *r)
 {
     return r->answer == MESH__MSG__BODY_ATTACHED;
 }
 
 static void count_waiting(edge_core *core, bool more)
 {
-    uint64_t n = mesh_stats_get(core->stats, EDGE_STAT_WAITING);
-    mesh_stats_set(core->stats, EDGE_STAT_WAITING, more ? n + 1 : n - 1);
+    uint64_t n = mesh_stats_get(core->stats, EDGE_METRIC_WAITING);
+    mesh_stats_set(core->stats, EDGE_METRIC_WAITING, more ? n + 1 : n - 1);
 }
 
 static mesh_ms ttl_of(const edge_core *core, const edge_request *r)
 {
-    return edge_requests_is_attach(r) ? EDGE_ATTACH_MS : core->ttl_ms;
+    return edge_pending_is_attach(r) ? EDGE_ATTACH_MS : core->ttl_ms;
 }
 
 /* Wait for the answer to r under a new corr. */
 static void start_waiting(const mesh_turn *turn, edge_core *core, edge_request *r)
 {
-    r->corr = edge_requests_corr(core);
+    r->corr = edge_pending_corr(core);
     r->asked = turn->now.mono;
     r->deadline = turn->now.mono + ttl_of(core, r);
     mesh_table_put(core->requests, mesh_table_u64(&r->corr), r);
-    if (edge_requests_is_attach(r)) {
+    if (edge_pending_is_attach(r)) {
         TAILQ_INSERT_TAIL(&core->attaching, r, age);
     } else {
         TAILQ_INSERT_TAIL(&core->waiting, r, age);
         count_waiting(core, true);
-        mesh_stats_add(core->stats, EDGE_STAT_REQUESTS, 1);
+        mesh_stats_add(core->stats, EDGE_METRIC_REQUESTS, 1);
     }
 }
 
@@ -82,7 +82,7 @@ static void put(const mesh_turn *turn, edge_core *core, edge_request *r, Mesh__M
 {
     msg->corr = r->corr;
     msg->ttl_ms = (uint32_t)ttl_of(core, r);
-    edge_requests_stamp(core, msg, key);
+    edge_pending_stamp(core, msg, key);
     r->trace = msg->trace;
     mesh_log(MESH_DEBUG, "request", "trace=%016" PRIx64 " type=%s session=%016" PRIx64 " user=%s key=%s to=%s",
              r->trace, mesh_msg_kind_name(msg), r->session->id, r->session->user, key,
@@ -90,7 +90,7 @@ static void put(const mesh_turn *turn, edge_core *core, edge_request *r, Mesh__M
     mesh_out_put(turn->out, r->peer, msg);
 }
 
-Mesh__Msg *edge_requests_unpack(const mesh_turn *turn, const edge_request *r)
+Mesh__Msg *edge_pending_unpack(const mesh_turn *turn, const edge_request *r)
 {
     ProtobufCMessage *message = NULL;
     mesh_err err = mesh_wire_unpack(&mesh__msg__descriptor, mesh_buf_slice(&r->kept), turn->arena, &message);
@@ -98,7 +98,7 @@ Mesh__Msg *edge_requests_unpack(const mesh_turn *turn, const edge_request *r)
     return (Mesh__Msg *)message;
 }
 
-void edge_requests_release(const mesh_turn *turn, edge_core *core, edge_session *s)
+void edge_pending_release(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
     for (edge_request *r = TAILQ_FIRST(&s->requests); r != NULL && s->n_unsent > 0; r = TAILQ_NEXT(r, of_session)) {
         if (!r->unsent) {
@@ -107,7 +107,7 @@ void edge_requests_release(const mesh_turn *turn, edge_core *core, edge_session 
         if (r->named > 0) {
             return;
         }
-        Mesh__Msg *msg = edge_requests_unpack(turn, r);
+        Mesh__Msg *msg = edge_pending_unpack(turn, r);
         r->unsent = false;
         s->n_unsent--;
         mesh_buf_fini(&r->kept);
@@ -123,7 +123,7 @@ static void set_postponed(edge_core *core, edge_request *r)
 {
     r->postponed = true;
     r->session->n_postponed++;
-    mesh_stats_add(core->stats, EDGE_STAT_POSTPONED, 1);
+    mesh_stats_add(core->stats, EDGE_METRIC_POSTPONED, 1);
 }
 
 /* Read the message that r sends on: r leaves when its files are marked. */
@@ -142,21 +142,21 @@ static void put_copied(const mesh_turn *turn, edge_core *core, edge_request *r, 
 /* May one more request of a client be sent to this shard? An attach always may: without it nothing else is asked. */
 static bool has_room(const mesh_turn *turn, edge_core *core, uint32_t shard, Mesh__Msg__BodyCase answer)
 {
-    return answer == MESH__MSG__BODY_ATTACHED || edge_window_open(core->window, shard, turn->now.mono);
+    return answer == MESH__MSG__BODY_ATTACHED || edge_load_shed_open(core->window, shard, turn->now.mono);
 }
 
-edge_request *edge_requests_ask(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t client_id,
-                                Mesh__Msg *msg, const char *key, Mesh__Msg__BodyCase answer, mesh_fault *refused_p)
+edge_request *edge_pending_ask(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t client_id,
+                               Mesh__Msg *msg, const char *key, Mesh__Msg__BodyCase answer, mesh_fault *refused_p)
 {
-    mesh_peer peer = edge_requests_router(core, key);
+    mesh_peer peer = edge_pending_router(core, key);
     uint32_t shard = mesh_ring_shard_of(core->ring, key);
-    bool is_read = edge_requests_is_read(answer);
-    bool waits = is_read && edge_requests_must_wait(s);
+    bool is_read = edge_pending_is_read(answer);
+    bool waits = is_read && edge_pending_must_wait(s);
     /* Clients count on the order of what they send. */
     bool is_behind = !is_read && answer != MESH__MSG__BODY_ATTACHED && s->n_unsent > 0;
-    const Mesh__Forwarded *copied = edge_media_name_copied(core, msg);
+    const Mesh__Forwarded *copied = edge_attachments_copied(core, msg);
     if (copied != NULL) {
-        peer = peer != MESH_NO_PEER ? edge_requests_router(core, copied->chat) : peer;
+        peer = peer != MESH_NO_PEER ? edge_pending_router(core, copied->chat) : peer;
     }
     if (peer == MESH_NO_PEER || (!waits && !has_room(turn, core, shard, answer))) {
         *refused_p = peer == MESH_NO_PEER ? FAULT_UNAVAILABLE : FAULT_BUSY;
@@ -168,13 +168,13 @@ edge_request *edge_requests_ask(const mesh_turn *turn, edge_core *core, edge_ses
     r->answer = answer;
     r->peer = peer;
     r->shard = shard;
-    if (!edge_requests_is_attach(r)) {
+    if (!edge_pending_is_attach(r)) {
         TAILQ_INSERT_TAIL(&s->requests, r, of_session);
         s->n_requests++;
     }
     if (!waits) {
         start_waiting(turn, core, r);
-        r->named = edge_media_name_all(core, r->corr, msg) + (copied != NULL);
+        r->named = edge_attachments_all(core, r->corr, msg) + (copied != NULL);
         r->unsent = r->named > 0 || is_behind;
         s->n_unsent += r->unsent;
     }
@@ -196,33 +196,33 @@ edge_request *edge_requests_ask(const mesh_turn *turn, edge_core *core, edge_ses
 static void stop_waiting(edge_core *core, edge_request *r)
 {
     mesh_table_remove(core->requests, mesh_table_u64(&r->corr));
-    if (edge_requests_is_attach(r)) {
+    if (edge_pending_is_attach(r)) {
         TAILQ_REMOVE(&core->attaching, r, age);
         return;
     }
     TAILQ_REMOVE(&core->waiting, r, age);
     count_waiting(core, false);
-    edge_window_close(core->window, r->shard);
+    edge_load_shed_close(core->window, r->shard);
     if (r->again) {
         r->again = r->session->read_again = false;
     }
 }
 
-void edge_requests_postpone(edge_core *core, edge_request *r)
+void edge_pending_postpone(edge_core *core, edge_request *r)
 {
     stop_waiting(core, r);
     set_postponed(core, r);
 }
 
-bool edge_requests_again(const mesh_turn *turn, edge_core *core, edge_request *r)
+bool edge_pending_again(const mesh_turn *turn, edge_core *core, edge_request *r)
 {
-    Mesh__Msg *msg = edge_requests_unpack(turn, r);
-    r->peer = edge_requests_router(core, msg->key);
+    Mesh__Msg *msg = edge_pending_unpack(turn, r);
+    r->peer = edge_pending_router(core, msg->key);
     if (r->peer == MESH_NO_PEER) {
         return false;
     }
     r->shard = mesh_ring_shard_of(core->ring, msg->key);
-    edge_window_add(core->window, r->shard, turn->now.mono);
+    edge_load_shed_add(core->window, r->shard, turn->now.mono);
     r->postponed = false;
     r->session->n_postponed--;
     r->again = r->session->read_again = true;
@@ -231,26 +231,26 @@ bool edge_requests_again(const mesh_turn *turn, edge_core *core, edge_request *r
     return true;
 }
 
-void edge_requests_served(const mesh_turn *turn, edge_core *core, const edge_request *r)
+void edge_pending_served(const mesh_turn *turn, edge_core *core, const edge_request *r)
 {
-    if (!edge_requests_is_attach(r)) {
-        edge_window_served(core->window, r->shard, r->asked, turn->now.mono);
-        edge_stat_took(core->stats, turn->now.mono - r->asked);
+    if (!edge_pending_is_attach(r)) {
+        edge_load_shed_served(core->window, r->shard, r->asked, turn->now.mono);
+        edge_metrics_took(core->stats, turn->now.mono - r->asked);
     }
 }
 
-void edge_requests_log(const edge_request *r, const char *kind, uint32_t fault)
+void edge_pending_log(const edge_request *r, const char *kind, uint32_t fault)
 {
     mesh_log(MESH_DEBUG, "answer", "trace=%016" PRIx64 " type=%s fault=%s session=%016" PRIx64, r->trace, kind,
              fault == FAULT_NONE ? "none" : mesh_fault_get(fault)->name, r->session->id);
 }
 
-edge_request *edge_requests_find(const edge_core *core, uint64_t corr)
+edge_request *edge_pending_find(const edge_core *core, uint64_t corr)
 {
     return mesh_table_get(core->requests, mesh_table_u64(&corr));
 }
 
-void edge_requests_remove(edge_core *core, edge_request *r)
+void edge_pending_remove(edge_core *core, edge_request *r)
 {
     if (r->postponed) {
         r->session->n_postponed--;
@@ -258,7 +258,7 @@ void edge_requests_remove(edge_core *core, edge_request *r)
         stop_waiting(core, r);
     }
     r->session->n_unsent -= r->unsent;
-    if (!edge_requests_is_attach(r)) {
+    if (!edge_pending_is_attach(r)) {
         TAILQ_REMOVE(&r->session->requests, r, of_session);
         r->session->n_requests--;
     }
@@ -269,15 +269,15 @@ void edge_requests_remove(edge_core *core, edge_request *r)
     free(r);
 }
 
-void edge_requests_forget(edge_core *core, edge_session *s)
+void edge_pending_forget(edge_core *core, edge_session *s)
 {
     edge_request *r;
     while ((r = TAILQ_FIRST(&s->requests)) != NULL) {
-        edge_requests_remove(core, r);
+        edge_pending_remove(core, r);
     }
 }
 
-edge_request *edge_requests_expired(const edge_core *core, mesh_ms now)
+edge_request *edge_pending_expired(const edge_core *core, mesh_ms now)
 {
     edge_request *r = TAILQ_FIRST(&core->waiting);
     if (r == NULL || r->deadline > now) {
@@ -286,7 +286,7 @@ edge_request *edge_requests_expired(const edge_core *core, mesh_ms now)
     return r != NULL && r->deadline <= now ? r : NULL;
 }
 
-mesh_ms edge_requests_next(const edge_core *core)
+mesh_ms edge_pending_next(const edge_core *core)
 {
     const edge_request *client = TAILQ_FIRST(&core->waiting);
     const edge_request *attach = TAILQ_FIRST(&core->attaching);

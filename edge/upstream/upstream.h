@@ -1,22 +1,22 @@
-/* edge/ask.h: what requests of clients have in common: ids get their tenant, the user pays, and one message goes to the
- * router of its key. Whatever is refused was answered. */
-#ifndef EDGE_ASK_H
-#define EDGE_ASK_H
+/* edge/upstream/upstream.h: what requests of clients have in common: ids get their tenant, the user pays, and one
+ * message goes to the router of its key. Whatever is refused was answered. */
+#ifndef EDGE_UPSTREAM_H
+#define EDGE_UPSTREAM_H
 
-#include "edge/requests.h"
+#include "edge/upstream/pending.h"
 
 #define EDGE_ID_IS "must be an id: 1 to 64 of A-Z a-z 0-9 _ . : -" /* so that who sends an e-mail address sees why */
 
 /* The qualified id in the session's tenant, borrowed from the arena; NULL when id is not valid. */
-char *edge_ask_qualify(const mesh_turn *turn, const edge_session *s, const char *id);
+char *edge_upstream_qualify(const mesh_turn *turn, const edge_session *s, const char *id);
 /* Send msg as a client's request, or answer busy, rate_limited or unavailable: then NULL. */
-edge_request *edge_ask(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, Mesh__Msg *msg,
-                       const char *key, Mesh__Msg__BodyCase answer);
-/* The two halves of it. False: it was answered. */
-bool edge_ask_pay(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Mesh__Msg *msg);
-edge_request *edge_ask_pass(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, Mesh__Msg *msg,
+edge_request *edge_upstream(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, Mesh__Msg *msg,
                             const char *key, Mesh__Msg__BodyCase answer);
-void edge_ask_busy(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id);
-void edge_ask_invalid(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const char *detail);
+/* The two halves of it. False: it was answered. */
+bool edge_upstream_pay(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Mesh__Msg *msg);
+edge_request *edge_upstream_pass(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, Mesh__Msg *msg,
+                                 const char *key, Mesh__Msg__BodyCase answer);
+void edge_upstream_busy(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id);
+void edge_upstream_invalid(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const char *detail);
 
 #endif

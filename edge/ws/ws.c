@@ -1,6 +1,6 @@
 /* WebSockets, incoming: edge/serve.c hands upgraded sockets over, libwebsockets calls back with pieces of messages, and
- * whole messages go on to edge/core.c. */
-#include "edge/ws_priv.h"
+ * whole messages go on to edge/core/core.c. */
+#include "edge/ws/ws_priv.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -66,7 +66,7 @@ void edge_ws_resume(edge_ws *ws)
 
 static void refuse(edge_ws *ws, edge_ws_socket *s, uint32_t fault, unsigned stat, mesh_time now)
 {
-    edge_partial_drop(&ws->partials, &s->partial);
+    edge_ws_reassembly_drop(&ws->partials, &s->partial);
     s->skipping = 1;
     mesh_stats_add(ws->stats, stat, 1);
     edge_core_refuse(ws->conf.core, s->id, fault, now);
@@ -78,7 +78,7 @@ static void take_message(edge_ws *ws, edge_ws_socket *s, mesh_slice piece, mesh_
     mesh_slice whole = s->partial.bytes ? (mesh_slice){ .data = s->partial.bytes, .size = s->partial.size } : piece;
     mesh_stats_add(ws->stats, EDGE_WS_STAT_MESSAGES_IN, 1);
     edge_core_input(ws->conf.core, s->id, whole, now, ws->conf.out);
-    edge_partial_drop(&ws->partials, &s->partial);
+    edge_ws_reassembly_drop(&ws->partials, &s->partial);
     if (mesh_out_bytes(ws->conf.out) > EDGE_WS_OUT_HIGH) {
         pause_reading(ws, s);
     }
@@ -102,7 +102,7 @@ static void receive(edge_ws *ws, edge_ws_socket *s, const uint8_t *in, size_t si
     } else if (final && !s->partial.bytes && size <= max) {
         take_message(ws, s, piece, now);
     } else {
-        mesh_err err = edge_partial_put(&ws->partials, &s->partial, piece, declared, max);
+        mesh_err err = edge_ws_reassembly_put(&ws->partials, &s->partial, piece, declared, max);
         if (err != MESH_OK) {
             refuse(ws, s, FAULT_TOO_BIG, err == MESH_FULL ? EDGE_WS_STAT_PARTIAL_FULL : EDGE_WS_STAT_TOO_BIG, now);
         } else if (final) {
@@ -169,7 +169,7 @@ static int on_lws(struct lws *wsi, enum lws_callback_reasons reason, void *user,
     }
 }
 
-void edge_ws_adopt(edge_ws *ws, edge_session_id session, edge_codec_kind kind, int fd, edge_address *address,
+void edge_ws_adopt(edge_ws *ws, edge_session_id session, edge_codec_kind kind, int fd, edge_conn_limit *address,
                    mesh_slice request)
 {
     ws->adopting.pending = true;
@@ -248,7 +248,7 @@ mesh_err edge_ws_new(const edge_ws_conf *conf, edge_ws **ws_p)
     ws->blocked = mesh_table_new(NULL);
     TAILQ_INIT(&ws->closing);
     ws->look_at = MESH_NEVER;
-    ws->partials.max = EDGE_PARTIAL_MAX;
+    ws->partials.max = EDGE_WS_REASSEMBLY_MAX;
     ws->stats = mesh_stats_new(STAT_INFOS, EDGE_WS_STATS);
     mesh_buf_init(&ws->paused);
     if (!start_lws(ws)) {

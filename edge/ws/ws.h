@@ -1,8 +1,9 @@
-/* edge/ws.h: the one door to libwebsockets: WebSocket framing between sockets and the edge core.
+/* edge/ws/ws.h: the one door to libwebsockets: WebSocket framing between sockets and the edge core.
  *
- * In: libwebsockets brings pieces of any size. They are put together here (edge/partial.h), and the whole message is
- * passed to edge_core_input. A message is refused when it is, or declares itself, longer than edge_core_input_max, or
- * when all half-received messages hold too much: edge_core_refuse is called, and the rest is read and dropped.
+ * In: libwebsockets brings pieces of any size. They are put together here (edge/ws/ws_reassembly.h), and the whole
+ * message is passed to edge_core_input. A message is refused when it is, or declares itself, longer than
+ * edge_core_input_max, or when all half-received messages hold too much: edge_core_refuse is called, and the rest is
+ * read and dropped.
  *
  * Out: what edge_core_pending returns leaves as one WebSocket message, in pieces of EDGE_WS_PIECE. A piece is written
  * only when libwebsockets holds nothing of the piece before. So a client that does not read costs one piece here; the
@@ -16,8 +17,8 @@
 
 #include <uv.h>
 
-#include "edge/address.h"
-#include "edge/core.h"
+#include "edge/core/core.h"
+#include "edge/net/conn_limit.h"
 
 #define EDGE_WS_PIECE (64u * 1024) /* with its frame header within lws' limit of one send */
 #define EDGE_WS_PIECES_PER_TURN 8  /* of one session */
@@ -31,8 +32,8 @@ typedef struct edge_ws edge_ws;
 typedef struct edge_ws_conf {
     uv_loop_t *uv; /* borrowed for the life of the edge_ws, as all below */
     edge_core *core;
-    mesh_out *out;                                     /* what the core wants sent */
-    void (*release)(void *arg, edge_address *address); /* an adopted socket is closed */
+    mesh_out *out;                                        /* what the core wants sent */
+    void (*release)(void *arg, edge_conn_limit *address); /* an adopted socket is closed */
     void *release_arg;
 } edge_ws_conf;
 
@@ -43,7 +44,7 @@ MESH_MUST mesh_err edge_ws_new(const edge_ws_conf *conf, edge_ws **ws_p);
 void edge_ws_destroy(edge_ws **ws_p);
 
 /* Make fd the socket of session, which is ended if that fails. Takes fd and address; see edge_http_conn_handler. */
-void edge_ws_adopt(edge_ws *ws, edge_session_id session, edge_codec_kind kind, int fd, edge_address *address,
+void edge_ws_adopt(edge_ws *ws, edge_session_id session, edge_codec_kind kind, int fd, edge_conn_limit *address,
                    mesh_slice request);
 void edge_ws_flush(edge_ws *ws, mesh_time now);   /* write what is ready; once per turn */
 void edge_ws_resume(edge_ws *ws);                 /* the mesh has taken everything: read on; once per turn */

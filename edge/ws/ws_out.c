@@ -1,6 +1,6 @@
-/* WebSockets, outgoing: edge/serve.c flushes each turn what edge/core.c has for the clients, and closed sessions lose
- * their socket here. */
-#include "edge/ws_priv.h"
+/* WebSockets, outgoing: edge/serve.c flushes each turn what edge/core/core.c has for the clients, and closed sessions
+ * lose their socket here. */
+#include "edge/ws/ws_priv.h"
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -21,7 +21,7 @@ void edge_ws_leave(edge_ws *ws, edge_ws_socket *s, mesh_time now)
         mesh_table_remove(ws->blocked, mesh_table_u64(&s->id));
         s->waiting = 0;
         s->id = 0;
-        edge_partial_drop(&ws->partials, &s->partial);
+        edge_ws_reassembly_drop(&ws->partials, &s->partial);
         edge_core_closed(ws->conf.core, id, now, ws->conf.out);
     }
 }
@@ -71,9 +71,9 @@ void edge_ws_gone(edge_ws *ws, edge_ws_socket *s, mesh_time now)
         TAILQ_REMOVE(&ws->closing, s, close);
         s->closing = 0;
     }
-    edge_partial_drop(&ws->partials, &s->partial);
+    edge_ws_reassembly_drop(&ws->partials, &s->partial);
     ws->open--;
-    edge_address *address = s->address;
+    edge_conn_limit *address = s->address;
     s->address = NULL;
     ws->conf.release(ws->conf.release_arg, address);
 }

@@ -1,12 +1,12 @@
-/* edge/ws_priv.h: one WebSocket as ws.c (in, start, stop) and ws_out.c (out, leaving) share it. */
+/* edge/ws/ws_priv.h: one WebSocket as ws.c (in, start, stop) and ws_out.c (out, leaving) share it. */
 #ifndef EDGE_WS_PRIV_H
 #define EDGE_WS_PRIV_H
 
 #include <libwebsockets.h>
 #include <sys/queue.h>
 
-#include "edge/partial.h"
-#include "edge/ws.h"
+#include "edge/ws/ws.h"
+#include "edge/ws/ws_reassembly.h"
 #include "mesh/lws.h"
 #include "mesh/table.h"
 
@@ -30,9 +30,9 @@ typedef enum edge_ws_stat {
 typedef struct edge_ws_socket { /* libwebsockets' per-session memory: small, there are many */
     edge_session_id id;         /* 0: its session has ended */
     struct lws *wsi;
-    edge_address *address;
-    edge_partial partial; /* a message being put together */
-    uint32_t turn;        /* the last turn in which it was written */
+    edge_conn_limit *address;
+    edge_ws_reassembly partial; /* a message being put together */
+    uint32_t turn;              /* the last turn in which it was written */
     uint8_t kind;
     uint8_t begun;    /* a part of the current message was written */
     uint8_t skipping; /* the current message was refused: drop the rest */
@@ -55,14 +55,14 @@ struct edge_ws {
     mesh_ms look_at;
     struct edge_ws_list closing; /* by close_at */
     size_t open;
-    edge_partial_pool partials;
+    edge_ws_reassembly_pool partials;
     mesh_buf paused; /* session ids */
     uint32_t turn;
     struct {
         bool pending;
         edge_session_id session;
         edge_codec_kind kind;
-        edge_address *address;
+        edge_conn_limit *address;
     } adopting; /* for established(): lws calls it within the adopt call, but passes no argument */
     uint8_t piece[LWS_PRE + EDGE_WS_PIECE];
     mesh_stats *stats;

@@ -1,5 +1,5 @@
-/* Puts half-received WebSocket messages together: edge/ws.c brings the pieces and gives the whole to the core. */
-#include "edge/partial.h"
+/* Puts half-received WebSocket messages together: edge/ws/ws.c brings the pieces and gives the whole to the core. */
+#include "edge/ws/ws_reassembly.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -8,14 +8,15 @@
 #include "mesh/alloc.h"
 #include "mesh/num.h"
 
-mesh_err edge_partial_put(edge_partial_pool *pool, edge_partial *p, mesh_slice piece, uint64_t declared, size_t max)
+mesh_err edge_ws_reassembly_put(edge_ws_reassembly_pool *pool, edge_ws_reassembly *p, mesh_slice piece,
+                                uint64_t declared, size_t max)
 {
     size_t need = p->size + piece.size;
     if (need > max || declared > max - need) {
         return MESH_TOO_BIG;
     }
     if (need > p->cap) {
-        size_t cap = need + mesh_min((size_t)declared, EDGE_PARTIAL_AHEAD);
+        size_t cap = need + mesh_min((size_t)declared, EDGE_WS_REASSEMBLY_AHEAD);
         cap = mesh_min(mesh_max(cap, 2 * (size_t)p->cap), max);
         if (pool->held + (cap - p->cap) > pool->max) {
             return MESH_FULL;
@@ -31,10 +32,10 @@ mesh_err edge_partial_put(edge_partial_pool *pool, edge_partial *p, mesh_slice p
     return MESH_OK;
 }
 
-void edge_partial_drop(edge_partial_pool *pool, edge_partial *p)
+void edge_ws_reassembly_drop(edge_ws_reassembly_pool *pool, edge_ws_reassembly *p)
 {
     assert(pool->held >= p->cap);
     pool->held -= p->cap;
     free(p->bytes);
-    *p = (edge_partial){ 0 };
+    *p = (edge_ws_reassembly){ 0 };
 }

@@ -1,8 +1,8 @@
-/* mesh/admin.c: answers operators over HTTP. command/node/ opens the door, and each role's serve.c joins it.
+/* mesh/admin/admin.c: answers operators over HTTP. command/node/ opens the door, and each role's serve.c joins it.
  *
  *   request (libmicrohttpd's thread) -> every member is `asked`, its loop is woken -> the loop calls answer_door, which
  * prints into the member -> the request's thread makes the answer of all members */
-#include "mesh/admin.h"
+#include "mesh/admin/admin.h"
 
 #include <arpa/inet.h>
 #include <assert.h>

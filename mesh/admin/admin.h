@@ -1,4 +1,5 @@
-/* mesh/admin.h: the operators' door of a process: HTTP on a port of its own, with metrics and health of all its nodes.
+/* mesh/admin/admin.h: the operators' door of a process: HTTP on a port of its own, with metrics and health of all its
+ * nodes.
  *
  *   GET /metrics       Prometheus text of every node in this process
  *   GET /health/live   200: the loop of every node turns
@@ -10,7 +11,7 @@
 #define MESH_ADMIN_H
 
 #include "mesh/buf.h"
-#include "mesh/conf.h"
+#include "mesh/conf/conf.h"
 #include "mesh/loop.h"
 
 #define ADMIN_ANSWER_MS 2000

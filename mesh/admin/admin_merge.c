@@ -1,8 +1,8 @@
-/* mesh/admin_merge.c: makes one page of the metrics of several nodes, for mesh/admin.c. Prometheus refuses a page that
- * describes a metric twice. */
+/* mesh/admin/admin_merge.c: makes one page of the metrics of several nodes, for mesh/admin/admin.c. Prometheus refuses
+ * a page that describes a metric twice. */
 #include <string.h>
 
-#include "mesh/admin.h"
+#include "mesh/admin/admin.h"
 
 #define HELP "# HELP "
 

@@ -1,9 +1,8 @@
-/* mesh/conf.c: holds the settings of a cluster, checks each one when it is set, and answers the roles that ask.
+/* mesh/conf/conf.c: holds the settings of a cluster, checks each one when it is set, and answers the roles that ask.
  *
- * The settings are one table. mesh/conf_file.c reads a file into it, mesh/conf_check.c judges the config as a whole,
- * mesh/conf_nodes.c has the nodes, and
- * mesh/conf_tenants.c what single tenants may have. */
-#include "mesh/conf_priv.h"
+ * The settings are one table. mesh/conf/conf_file.c reads a file into it, mesh/conf/conf_check.c judges the config as a
+ * whole, mesh/conf/conf_nodes.c has the nodes, and mesh/conf/conf_tenants.c what single tenants may have. */
+#include "mesh/conf/conf_priv.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -11,10 +10,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/address.h"
 #include "mesh/alloc.h"
-#include "mesh/conf_explicit.h"
+#include "mesh/conf/conf_explicit.h"
 #include "mesh/host.h"
+#include "mesh/ip_filter.h"
 #include "mesh/origin.h"
 #include "mesh/utf8.h"
 
@@ -296,7 +295,7 @@ static bool value_valid(const mesh_setting *setting, const char *text, int64_t *
     case MESH_SETTING_TENANTS:
         return tenants_valid(text);
     case MESH_SETTING_RANGES:
-        return mesh_address_allow(text, &ranges) == MESH_OK;
+        return mesh_ip_filter_allow(text, &ranges) == MESH_OK;
     case MESH_SETTING_ORIGINS:
         return mesh_origin_list_valid(text);
     case MESH_SETTING_LEVEL:

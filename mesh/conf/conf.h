@@ -1,4 +1,4 @@
-/* mesh/conf.h: a cluster's config: ZPL through zconfig, then environment overrides (PARLEY_SECTION_KEY).
+/* mesh/conf/conf.h: a cluster's config: ZPL through zconfig, then environment overrides (PARLEY_SECTION_KEY).
  *
  *   cluster
  *       name = "demo"
@@ -12,8 +12,8 @@
  *           shard = 0                            # stores: 1, 3 or 5 of each; shards are numbered from 0
  *           url = https://eu1.chat.example           # edges: where clients reach this one; GET /v1/connect names it
  *           region = eu                              # edges: a word; clients of a region are sent to its edges first
- *           admin = 7901                         # port, or address and port, for metrics and health (mesh/admin.h)
- *   hook                                         # what the app's backend is told: docs/hooks.md
+ *           admin = 7901                         # port, or address and port, for metrics and health
+ * (mesh/admin/admin.h) hook                                         # what the app's backend is told: docs/hooks.md
  *       <name>
  *           url = "https://app.example/parley"
  *           secret_file = hook.key
@@ -55,7 +55,7 @@ typedef struct mesh_node_conf {
     char public_key[41]; /* z85; empty with inproc */
     char local[64];      /* not in a file: the Unix socket where operators dial it, see mesh_conf_open_local */
     uint32_t shard;
-    char admin[MESH_ADMIN_MAX];          /* HOST:PORT or PORT of mesh/admin.h; empty: none */
+    char admin[MESH_ADMIN_MAX];          /* HOST:PORT or PORT of mesh/admin/admin.h; empty: none */
     char url[MESH_NODE_URL_MAX + 1];     /* of edges; http or https; empty: not told */
     char region[MESH_NODE_NAME_MAX + 1]; /* of edges; like a node's name, or empty */
 } mesh_node_conf;
@@ -71,7 +71,7 @@ typedef enum mesh_setting_type {
     MESH_SETTING_HEX,     /* 32 hex digits */
     MESH_SETTING_TENANTS, /* space separated, at least one */
     MESH_SETTING_ORIGINS, /* see mesh/origin.h */
-    MESH_SETTING_RANGES,  /* see mesh_address_allow */
+    MESH_SETTING_RANGES,  /* see mesh_ip_filter_allow */
     MESH_SETTING_LEVEL,   /* debug, info, warn, error */
     MESH_SETTING_SWITCH,  /* on or off; as a number 1 or 0 */
     MESH_SETTING_USERS,   /* known or any; as a number 1 or 0 */
@@ -117,7 +117,7 @@ typedef enum mesh_tenant_limit {
     MESH_TENANT_LIMITS
 } mesh_tenant_limit;
 
-typedef struct mesh_setting { /* one row of the table in mesh/conf.c */
+typedef struct mesh_setting { /* one row of the table in mesh/conf/conf.c */
     const char *name;         /* section.key */
     mesh_setting_type type;
     const char *fallback; /* default, as text */
@@ -149,7 +149,7 @@ uint32_t mesh_conf_sum(const mesh_conf *conf);
 
 void mesh_conf_dump(const mesh_conf *conf, FILE *to); /* every setting with its value and a comment */
 
-/* The value of a setting. `name` is "section.key" and must be in the table of mesh/conf.c (asserted). */
+/* The value of a setting. `name` is "section.key" and must be in the table of mesh/conf/conf.c (asserted). */
 int64_t mesh_conf_int(const mesh_conf *conf, const char *name);
 const char *mesh_conf_str(const mesh_conf *conf, const char *name);                     /* borrowed */
 MESH_MUST mesh_err mesh_conf_set(mesh_conf *conf, const char *name, const char *value); /* MESH_MALFORMED */
@@ -168,8 +168,8 @@ size_t mesh_conf_stores(const mesh_conf *conf, uint32_t shard, mesh_peer stores[
 /* Copy a node to the end of the list. Errors: MESH_FULL MESH_NODES_MAX are there; MESH_MALFORMED a field is not valid;
  * MESH_CONFLICT another node has the same name, key or endpoint. */
 MESH_MUST mesh_err mesh_conf_add_node(mesh_conf *conf, const mesh_node_conf *node);
-/* Where a router publishes hints (mesh/hints.h): beside its endpoint, `router.hints_offset` above it, or below it where
- * there is no such port. False: nowhere. */
+/* Where a router publishes hints (mesh/link/hint_socket.h): beside its endpoint, `router.hints_offset` above it, or
+ * below it where there is no such port. False: nowhere. */
 bool mesh_conf_hints(const mesh_conf *conf, const mesh_node_conf *node, char endpoint[MESH_HINTS_ENDPOINT_MAX]);
 /* All links are inproc: `parley serve` runs such a config, and other processes reach none of its nodes ... */
 bool mesh_conf_one_process(const mesh_conf *conf);
@@ -179,18 +179,18 @@ bool mesh_conf_one_process(const mesh_conf *conf);
 MESH_MUST mesh_err mesh_conf_open_local(mesh_conf *conf, const char *dir);
 const char *mesh_role_name(mesh_role role);
 
-/* ---- mesh/conf_tenants.c ---- */
+/* ---- mesh/conf/conf_tenants.c ---- */
 /* Errors: MESH_NOT_FOUND there is no such key; MESH_MALFORMED the tenant's name or the value; MESH_FULL. */
 MESH_MUST mesh_err mesh_conf_set_tenant(mesh_conf *conf, const char *tenant, const char *key, const char *value);
 /* The tenant's own limit, or that of all. MESH_TENANT_UNSAID: sockets that nobody has limited. */
 int64_t mesh_conf_tenant(const mesh_conf *conf, const char *tenant, mesh_tenant_limit limit);
 const char *mesh_conf_tenant_name(const mesh_conf *conf, size_t i); /* of those with their own; NULL: no more */
 
-/* ---- mesh/conf_hooks.c ---- */
+/* ---- mesh/conf/conf_webhooks.c ---- */
 /* Copy a hook to the end of the list. Errors: MESH_FULL MESH_HOOKS_MAX are there; MESH_MALFORMED a field is not valid;
  * MESH_CONFLICT another hook has this name, or what only one may have: before_default, undelivered. */
 MESH_MUST mesh_err mesh_conf_add_hook(mesh_conf *conf, const mesh_hook_conf *hook);
-size_t mesh_conf_hooks(const mesh_conf *conf);
+size_t mesh_conf_webhooks(const mesh_conf *conf);
 const mesh_hook_conf *mesh_conf_hook(const mesh_conf *conf, size_t i);                 /* NULL: there is none */
 MESH_MUST mesh_err mesh_conf_hook_secret(mesh_conf *conf, size_t i, const char *path); /* Errors: MESH_MALFORMED. */
 const mesh_hook_conf *mesh_conf_before(const mesh_conf *conf); /* the one that is asked before; NULL: none is */

@@ -1,10 +1,10 @@
-/* mesh/conf_check.c: finds what is wrong with a config as a whole, where no single line is to blame. `parley
+/* mesh/conf/conf_check.c: finds what is wrong with a config as a whole, where no single line is to blame. `parley
  * config check` and the cluster commands report the problems to the operator. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "mesh/conf.h"
+#include "mesh/conf/conf.h"
 #include "mesh/host.h"
 #include "mesh/num.h"
 
@@ -250,7 +250,7 @@ size_t mesh_conf_check(const mesh_conf *conf, mesh_conf_problem *problem, void *
     for (size_t i = 0; i < mesh_conf_nodes(conf); i++) {
         check_hints(&c, mesh_conf_node(conf, (mesh_peer)i));
     }
-    for (size_t i = 0; i < mesh_conf_hooks(conf); i++) {
+    for (size_t i = 0; i < mesh_conf_webhooks(conf); i++) {
         check_hook(&c, mesh_conf_hook(conf, i));
     }
     const char *tenant;

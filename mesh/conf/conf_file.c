@@ -1,5 +1,5 @@
-/* mesh/conf_file.c: reads a config file and the environment into a mesh_conf at the start of every command, and prints
- * a mesh_conf as such a file.
+/* mesh/conf/conf_file.c: reads a config file and the environment into a mesh_conf at the start of every command, and
+ * prints a mesh_conf as such a file.
  *
  *   text --conf_text.c, zconfig--> tree --mesh_conf_set, mesh_conf_add_node--> config
  *
@@ -11,7 +11,7 @@
 
 #include "mesh/alloc.h"
 #include "mesh/buf.h"
-#include "mesh/conf_priv.h"
+#include "mesh/conf/conf_priv.h"
 #include "mesh/file.h"
 
 #define FILE_MAX (1024u * 1024)
@@ -434,7 +434,7 @@ void mesh_conf_dump(const mesh_conf *conf, FILE *to)
             mesh_conf_dump_value(to, key, mesh_conf_str(conf, setting->name));
         }
     }
-    for (size_t i = 0; i < mesh_conf_hooks(conf); i++) {
+    for (size_t i = 0; i < mesh_conf_webhooks(conf); i++) {
         (void)fprintf(to, "%s", i == 0 ? "hook\n" : "");
         mesh_hook_dump(mesh_conf_hook(conf, i), to);
     }

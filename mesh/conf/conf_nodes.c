@@ -1,6 +1,6 @@
 /* The nodes of a cluster: each one is checked when it is added; who is where, and how many there are. The settings are
- * in mesh/conf.c. */
-#include "mesh/conf_priv.h"
+ * in mesh/conf/conf.c. */
+#include "mesh/conf/conf_priv.h"
 
 #include <assert.h>
 #include <inttypes.h>

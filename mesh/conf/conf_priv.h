@@ -1,12 +1,12 @@
-/* mesh/conf_priv.h: the config itself, for mesh/conf.c, mesh/conf_hooks.c, mesh/conf_nodes.c and
- * mesh/conf_tenants.c. */
+/* mesh/conf/conf_priv.h: the config itself, for mesh/conf/conf.c, mesh/conf/conf_webhooks.c, mesh/conf/conf_nodes.c and
+ * mesh/conf/conf_tenants.c. */
 #ifndef MESH_CONF_PRIV_H
 #define MESH_CONF_PRIV_H
 
 #include <stdio.h>
 
 #include "mesh/buf.h"
-#include "mesh/conf.h"
+#include "mesh/conf/conf.h"
 
 typedef struct mesh_conf_value {
     char *text;
@@ -39,7 +39,7 @@ bool mesh_conf_url_valid(const char *url);   /* http or https, with a host */
  * other line ends, tabs. Lines keep their numbers. Returns NULL, or what is wrong with *line. */
 const char *mesh_conf_text_clean(mesh_buf *text, unsigned *line);
 
-/* conf_hooks.c: one line of a hook in a file, and the lines of one. known: there is such a key. */
+/* conf_webhooks.c: one line of a hook in a file, and the lines of one. known: there is such a key. */
 bool mesh_hook_key(mesh_hook_conf *hook, const char *key, const char *value, bool *known);
 const char *mesh_hook_wants(const char *key); /* what the value of a known key must be */
 void mesh_hook_dump(const mesh_hook_conf *hook, FILE *to);

@@ -1,6 +1,6 @@
 /* What single tenants may have, where that differs from what the settings say for all: the section `tenant` of a
- * config. mesh/conf_file.c reads it, and edge/tenant.c asks. */
-#include "mesh/conf_priv.h"
+ * config. mesh/conf/conf_file.c reads it, and edge/limit/rate_tenant.c asks. */
+#include "mesh/conf/conf_priv.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,12 +1,12 @@
 /* Prepares the text of a config file for zconfig, and finds the line that zconfig would refuse: zconfig itself tells
- * only the terminal. Called by mesh/conf_file.c.
+ * only the terminal. Called by mesh/conf/conf_file.c.
  *
  * ZPL: each level is indented by 4 spaces more, a line is `name`, `key = value` or `# comment`, and a value in quotes
  * ends at the next quote of the same kind. */
 #include <ctype.h>
 #include <string.h>
 
-#include "mesh/conf_priv.h"
+#include "mesh/conf/conf_priv.h"
 
 #define INDENT 4u            /* spaces for each level */
 #define LINE_MAX_BYTES 1000u /* zconfig reads past the end of the text after a line over 1,024 bytes */

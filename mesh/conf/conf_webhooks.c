@@ -1,6 +1,6 @@
-/* The hooks of a config: what the app's backend is told, and where. The file's section is read by mesh/conf_file.c, and
- * the settings are in mesh/conf.c. */
-#include "mesh/conf_priv.h"
+/* The hooks of a config: what the app's backend is told, and where. The file's section is read by
+ * mesh/conf/conf_file.c, and the settings are in mesh/conf/conf.c. */
+#include "mesh/conf/conf_priv.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -100,7 +100,7 @@ const mesh_hook_conf *mesh_conf_before(const mesh_conf *conf)
     return i < conf->n_hooks ? &conf->hooks[i] : NULL;
 }
 
-size_t mesh_conf_hooks(const mesh_conf *conf)
+size_t mesh_conf_webhooks(const mesh_conf *conf)
 {
     return conf->n_hooks;
 }

@@ -1,16 +1,16 @@
-/* mesh/hints.c: publishes the hints of a router, and receives them at an edge. The loops of router/serve.c and
- * edge/serve.c call it each turn.
+/* mesh/link/hint_socket.c: publishes the hints of a router, and receives them at an edge. The loops of router/serve.c
+ * and edge/serve.c call it each turn.
  *
  *   router: one XPUB; an edge subscribes -> it gets the topic of its key -> frames for it are published, or dropped
  *   edge:   one SUB per router that is up; a lost connection is made anew after a pause that grows */
-#include "mesh/hints.h"
+#include "mesh/link/hint_socket.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "mesh/alloc.h"
-#include "mesh/link_sock.h"
+#include "mesh/link/link_sock.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
 #include "mesh/stats.h"
@@ -40,12 +40,12 @@ typedef struct source { /* a router, as an edge sees it; or the XPUB of this nod
     mesh_ms retry_at;
 } source;
 
-struct mesh_hints {
+struct mesh_hint_socket {
     mesh_loop *loop; /* NULL: the owner drives it by hand */
     const mesh_conf *conf;
     mesh_peer self;
     const mesh_node_conf *node;
-    mesh_hints_message *message;
+    mesh_hint_socket_message *message;
     void *arg;
     bool secure; /* over tcp */
     mesh_link_keys keys;
@@ -57,7 +57,7 @@ struct mesh_hints {
 
 /* ---- sockets ---- */
 
-static void watch(mesh_hints *hints, source *s)
+static void watch(mesh_hint_socket *hints, source *s)
 {
     s->fd = mesh_link_sock_fd(s->socket);
     s->monitor_fd = s->monitor != NULL ? mesh_link_sock_fd(s->monitor) : -1;
@@ -69,7 +69,7 @@ static void watch(mesh_hints *hints, source *s)
     }
 }
 
-static void close_source(mesh_hints *hints, source *s)
+static void close_source(mesh_hint_socket *hints, source *s)
 {
     if (s->socket == NULL) {
         return;
@@ -84,14 +84,15 @@ static void close_source(mesh_hints *hints, source *s)
 }
 
 /* Open the socket of s, and plan the next try for the case that it fails. */
-static void open_source(mesh_hints *hints, source *s, mesh_time now)
+static void open_source(mesh_hint_socket *hints, source *s, mesh_time now)
 {
     const mesh_link_keys *keys = hints->secure ? &hints->keys : NULL;
     bool publish = s->node == hints->node;
     close_source(hints, s);
-    s->retry_at = now.mono + mesh_earlier(MESH_HINTS_RETRY_MS << mesh_min(s->tries, 5), MESH_HINTS_RETRY_MAX);
+    s->retry_at =
+        now.mono + mesh_earlier(MESH_HINT_SOCKET_RETRY_MS << mesh_min(s->tries, 5), MESH_HINT_SOCKET_RETRY_MAX);
     s->tries++;
-    s->socket = publish ? mesh_link_sock_publish(s->endpoint, keys, MESH_HINTS_HWM)
+    s->socket = publish ? mesh_link_sock_publish(s->endpoint, keys, MESH_HINT_SOCKET_HWM)
                         : mesh_link_sock_subscribe(s->endpoint, s->node->public_key, hints->node->name, s->tries, keys,
                                                    &s->monitor);
     if (s->socket == NULL) {
@@ -104,10 +105,10 @@ static void open_source(mesh_hints *hints, source *s, mesh_time now)
     watch(hints, s);
 }
 
-/* Is there work that no fd will announce? See mesh/link.c. */
+/* Is there work that no fd will announce? See mesh/link/link.c. */
 static bool ready(void *arg)
 {
-    mesh_hints *hints = arg;
+    mesh_hint_socket *hints = arg;
     for (size_t i = 0; i < hints->n; i++) {
         if (hints->sources[i].socket != NULL && mesh_link_sock_readable(hints->sources[i].socket)) {
             return true;
@@ -116,10 +117,10 @@ static bool ready(void *arg)
     return false;
 }
 
-mesh_hints *mesh_hints_new(mesh_loop *loop, const mesh_conf *conf, mesh_peer self, mesh_hints_message *message,
-                           void *arg)
+mesh_hint_socket *mesh_hint_socket_new(mesh_loop *loop, const mesh_conf *conf, mesh_peer self,
+                                       mesh_hint_socket_message *message, void *arg)
 {
-    mesh_hints *hints = mesh_alloc(sizeof *hints);
+    mesh_hint_socket *hints = mesh_alloc(sizeof *hints);
     hints->loop = loop;
     hints->conf = conf;
     hints->self = self;
@@ -141,14 +142,14 @@ mesh_hints *mesh_hints_new(mesh_loop *loop, const mesh_conf *conf, mesh_peer sel
         mesh_loop_watch_ready(loop, ready, hints);
     }
     if (hints->node->role == MESH_ROUTER && hints->n > 0) {
-        mesh_hints_up(hints, self, mesh_clock_now());
+        mesh_hint_socket_up(hints, self, mesh_clock_now());
     }
     return hints;
 }
 
-void mesh_hints_destroy(mesh_hints **hints_p)
+void mesh_hint_socket_destroy(mesh_hint_socket **hints_p)
 {
-    mesh_hints *hints = *hints_p;
+    mesh_hint_socket *hints = *hints_p;
     if (hints == NULL) {
         return;
     }
@@ -166,7 +167,7 @@ void mesh_hints_destroy(mesh_hints **hints_p)
     *hints_p = NULL;
 }
 
-void mesh_hints_up(mesh_hints *hints, mesh_peer router, mesh_time now)
+void mesh_hint_socket_up(mesh_hint_socket *hints, mesh_peer router, mesh_time now)
 {
     assert(router < hints->n);
     source *s = &hints->sources[router];
@@ -177,7 +178,7 @@ void mesh_hints_up(mesh_hints *hints, mesh_peer router, mesh_time now)
     }
 }
 
-void mesh_hints_down(mesh_hints *hints, mesh_peer router)
+void mesh_hint_socket_down(mesh_hint_socket *hints, mesh_peer router)
 {
     hints->sources[router].wanted = false;
     close_source(hints, &hints->sources[router]);
@@ -186,7 +187,7 @@ void mesh_hints_down(mesh_hints *hints, mesh_peer router)
 /* ---- a router ---- */
 
 /* Somebody subscribes. The next subscription of this socket's own is for whoever sent the last message read. */
-static void take_subscription(mesh_hints *hints, void *socket, zmq_msg_t *ask)
+static void take_subscription(mesh_hint_socket *hints, void *socket, zmq_msg_t *ask)
 {
     const char *data = zmq_msg_data(ask);
     size_t size = zmq_msg_size(ask);
@@ -210,7 +211,7 @@ static void free_frame(void *data, void *hint)
     free(data);
 }
 
-static void publish(mesh_hints *hints, void *socket, const char *edge, mesh_buf *bytes)
+static void publish(mesh_hint_socket *hints, void *socket, const char *edge, mesh_buf *bytes)
 {
     int n;
     do {
@@ -232,7 +233,7 @@ static void publish(mesh_hints *hints, void *socket, const char *edge, mesh_buf 
     zmq_msg_close(&frame);
 }
 
-void mesh_hints_send(mesh_hints *hints, mesh_out *out)
+void mesh_hint_socket_send(mesh_hint_socket *hints, mesh_out *out)
 {
     mesh_peer to;
     mesh_buf bytes;
@@ -261,7 +262,7 @@ static void take_events(source *s)
     }
 }
 
-static void take_frame(mesh_hints *hints, mesh_peer from, mesh_slice bytes, mesh_time now)
+static void take_frame(mesh_hint_socket *hints, mesh_peer from, mesh_slice bytes, mesh_time now)
 {
     mesh_frame_reader reader;
     Mesh__Msg *msg;
@@ -281,12 +282,12 @@ static void take_frame(mesh_hints *hints, mesh_peer from, mesh_slice bytes, mesh
 }
 
 /* True: there may be more. */
-static bool drain(mesh_hints *hints, source *s, mesh_time now)
+static bool drain(mesh_hint_socket *hints, source *s, mesh_time now)
 {
     mesh_err err = MESH_OK;
     unsigned n = 0;
     bool publishes = s->node == hints->node;
-    for (; n < MESH_HINTS_DRAIN && (err == MESH_OK || err == MESH_MALFORMED); n++) {
+    for (; n < MESH_HINT_SOCKET_DRAIN && (err == MESH_OK || err == MESH_MALFORMED); n++) {
         zmq_msg_t topic;
         zmq_msg_t frame;
         zmq_msg_init(&topic);
@@ -303,10 +304,10 @@ static bool drain(mesh_hints *hints, source *s, mesh_time now)
         zmq_msg_close(&topic);
         zmq_msg_close(&frame);
     }
-    return n == MESH_HINTS_DRAIN;
+    return n == MESH_HINT_SOCKET_DRAIN;
 }
 
-bool mesh_hints_receive(mesh_hints *hints, mesh_time now)
+bool mesh_hint_socket_receive(mesh_hint_socket *hints, mesh_time now)
 {
     bool more = false;
     for (size_t i = 0; i < hints->n; i++) {
@@ -321,7 +322,7 @@ bool mesh_hints_receive(mesh_hints *hints, mesh_time now)
     return more;
 }
 
-mesh_ms mesh_hints_tick(mesh_hints *hints, mesh_time now)
+mesh_ms mesh_hint_socket_tick(mesh_hint_socket *hints, mesh_time now)
 {
     mesh_ms next = MESH_NEVER;
     for (size_t i = 0; i < hints->n; i++) {
@@ -337,7 +338,7 @@ mesh_ms mesh_hints_tick(mesh_hints *hints, mesh_time now)
     return next;
 }
 
-void mesh_hints_print_stats(const mesh_hints *hints, const char *node, mesh_buf *out)
+void mesh_hint_socket_print_stats(const mesh_hint_socket *hints, const char *node, mesh_buf *out)
 {
     mesh_stats_print(hints->stats, node, out);
 }

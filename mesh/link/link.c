@@ -1,9 +1,9 @@
-/* mesh/link.c: opens and closes this node's links, sends the frames of its core, and keeps the connections alive. The
- * owner's loop calls send and tick once a turn; mesh/link_receive.c reads what comes in.
+/* mesh/link/link.c: opens and closes this node's links, sends the frames of its core, and keeps the connections alive.
+ * The owner's loop calls send and tick once a turn; mesh/link/link_receive.c reads what comes in.
  *
  *   tick: broken peers go down, peers that are due get a ping or a hello, waiting frames are tried again
- *   send: the owner's frames go straight to zmq; what zmq does not take waits in mesh/link_queue.c */
-#include "mesh/link.h"
+ *   send: the owner's frames go straight to zmq; what zmq does not take waits in mesh/link/link_queue.c */
+#include "mesh/link/link.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "mesh/alloc.h"
-#include "mesh/link_priv.h"
+#include "mesh/link/link_priv.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
 #include "mesh/version.h"

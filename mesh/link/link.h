@@ -1,4 +1,4 @@
-/* mesh/link.h: a node's authenticated links to other nodes over ZeroMQ.
+/* mesh/link/link.h: a node's authenticated links to other nodes over ZeroMQ.
  *
  * A node that dials has one DEALER per peer; a node that listens has one ROUTER. Edges dial routers, routers dial
  * stores, and a store dials the later stores of its shard. Both sockets carry frames (mesh/wire.h) both ways.
@@ -16,13 +16,13 @@
  *
  * What can be lost: everything that is queued when a peer goes down. So a send proves nothing, and every request needs
  * its own id, deadline and retry. Between `up` and `down`, messages are never doubled, and never reordered but for one
- * thing: control messages go before all others (mesh/control.h), so that a busy node is not taken for dead. */
+ * thing: control messages go before all others (mesh/msg/control.h), so that a busy node is not taken for dead. */
 #ifndef MESH_LINK_H
 #define MESH_LINK_H
 
-#include "mesh/conf.h"
+#include "mesh/conf/conf.h"
 #include "mesh/loop.h"
-#include "mesh/out.h"
+#include "mesh/msg/out.h"
 #include "mesh/wire.h"
 
 #define LINK_PING_MS 500

@@ -1,5 +1,5 @@
-/* mesh/link_audit.c: writes what operators do at this node into its log, as lines `event=audit`. mesh/link_receive.c
- * shows every message that an operator may send, mesh/link.c every frame that goes back.
+/* mesh/link/link_audit.c: writes what operators do at this node into its log, as lines `event=audit`.
+ * mesh/link/link_receive.c shows every message that an operator may send, mesh/link/link.c every frame that goes back.
  *
  * An action has a line when it is asked for, with result=asked, and one with its answer: so one that is never answered
  * has a line, too. A command that reads page by page, or asks again, has another line only when the result is another.
@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "mesh/fault.h"
-#include "mesh/link_priv.h"
+#include "mesh/link/link_priv.h"
 #include "mesh/log.h"
 
 typedef struct deed {

@@ -1,10 +1,10 @@
-/* mesh/link_auth.c: decides which keys may connect. libzmq asks its ZAP handler (ZeroMQ RFC 27), a thread of its own,
- * at every connection; mesh/link_receive.c compares the node name it answers with every frame.
+/* mesh/link/link_auth.c: decides which keys may connect. libzmq asks its ZAP handler (ZeroMQ RFC 27), a thread of its
+ * own, at every connection; mesh/link/link_receive.c compares the node name it answers with every frame.
  *
  * The danger: libzmq lets every key in when a listener has no handler, no domain or no enforcement. So each listener
  * goes through mesh_link_auth_guard, and setup proves the whole chain once: it connects with a new random key, and if
  * that key is not refused, nothing starts. */
-#include "mesh/link_auth.h"
+#include "mesh/link/link_auth.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -18,7 +18,7 @@
 #include <zmq.h>
 
 #include "mesh/alloc.h"
-#include "mesh/link.h"
+#include "mesh/link/link.h"
 #include "mesh/log.h"
 
 #define RAW_KEY 32

@@ -1,11 +1,11 @@
-/* mesh/link_auth.h: the process's ZeroMQ context, the keys that may connect to it, and this machine's own keys.
+/* mesh/link/link_auth.h: the process's ZeroMQ context, the keys that may connect to it, and this machine's own keys.
  * Internal to mesh/link*.c. */
 #ifndef MESH_LINK_AUTH_H
 #define MESH_LINK_AUTH_H
 
 #include <stdint.h>
 
-#include "mesh/conf.h"
+#include "mesh/conf/conf.h"
 
 #define MESH_LINK_KEY_SIZE 41           /* z85 and its NUL */
 #define MESH_LINK_ZAP_DOMAIN "parley"   /* libzmq asks the ZAP handler only when a domain is set */

@@ -1,6 +1,6 @@
-/* mesh/link_backlog.c: keeps the frames that mesh/link_receive.c has read and not handled yet, for each peer in order.
- * Peers take turns, frame by frame, so that one which sends much does not hold up the others. */
-#include "mesh/link_priv.h"
+/* mesh/link/link_backlog.c: keeps the frames that mesh/link/link_receive.c has read and not handled yet, for each peer
+ * in order. Peers take turns, frame by frame, so that one which sends much does not hold up the others. */
+#include "mesh/link/link_priv.h"
 
 static void count(mesh_link *link, size_t before, size_t after)
 {

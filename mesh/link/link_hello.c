@@ -1,12 +1,12 @@
-/* mesh/link_hello.c: judges a hello for mesh/link_peer.c, which then lets the peer come up or not. A node's name is
- * believed only when the key, the identity and the hello all carry it. */
+/* mesh/link/link_hello.c: judges a hello for mesh/link/link_peer.c, which then lets the peer come up or not. A node's
+ * name is believed only when the key, the identity and the hello all carry it. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/link_priv.h"
+#include "mesh/link/link_priv.h"
 #include "mesh/log.h"
 #include "mesh/version.h"
 

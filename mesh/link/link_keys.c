@@ -1,5 +1,5 @@
-/* mesh/link_keys.c: makes and reads the key files of this machine's nodes, for the commands that set nodes up and for
- * mesh/link_auth.c.
+/* mesh/link/link_keys.c: makes and reads the key files of this machine's nodes, for the commands that set nodes up and
+ * for mesh/link/link_auth.c.
  *
  * A file is one line: the secret key in z85. The public key is computed from it. */
 #include <errno.h>
@@ -13,8 +13,8 @@
 #include <zmq.h>
 
 #include "mesh/file.h"
-#include "mesh/link.h"
-#include "mesh/link_auth.h"
+#include "mesh/link/link.h"
+#include "mesh/link/link_auth.h"
 #include "mesh/log.h"
 
 #define KEY_CHARS (MESH_LINK_KEY_SIZE - 1)

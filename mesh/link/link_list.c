@@ -1,10 +1,10 @@
-/* mesh/link_list.c: lists of frames, for those that mesh/link_queue.c could not send yet and for those that wait in
- * mesh/link_backlog.c. */
+/* mesh/link/link_list.c: lists of frames, for those that mesh/link/link_queue.c could not send yet and for those that
+ * wait in mesh/link/link_backlog.c. */
 #include <assert.h>
 #include <stdlib.h>
 
 #include "mesh/alloc.h"
-#include "mesh/link_priv.h"
+#include "mesh/link/link_priv.h"
 
 void mesh_link_list_put(mesh_link_list *list, zmq_msg_t *frame, mesh_control control, bool before)
 {

@@ -1,5 +1,5 @@
-/* mesh/link_peer.c: moves one peer between away, hello and up. mesh/link_receive.c calls it for hellos, mesh/link.c for
- * silence and broken connections; the owner's `up` and `down` handlers learn the result.
+/* mesh/link/link_peer.c: moves one peer between away, hello and up. mesh/link/link_receive.c calls it for hellos,
+ * mesh/link/link.c for silence and broken connections; the owner's `up` and `down` handlers learn the result.
  *
  *   dialed:   HELLO --answer--> UP --silence, lost connection, full queue--> HELLO, with a new socket and identity
  *   listener: AWAY  --hello---> UP --the same---> AWAY, and the identity is forgotten
@@ -16,7 +16,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "mesh/link_priv.h"
+#include "mesh/link/link_priv.h"
 #include "mesh/log.h"
 #include "mesh/version.h"
 
@@ -65,7 +65,7 @@ static Mesh__NodeHello own_hello(const mesh_link *link)
     hello.min_version = LINK_VERSION_MIN;
     hello.max_version = LINK_VERSION;
     if (link->node->role == MESH_OPERATOR) {
-        hello.by = (char *)(uintptr_t)mesh_who();
+        hello.by = (char *)(uintptr_t)mesh_os_user();
     }
     return hello;
 }

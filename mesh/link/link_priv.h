@@ -1,13 +1,13 @@
-/* mesh/link_priv.h: what mesh/link*.c share about one link. */
+/* mesh/link/link_priv.h: what mesh/link*.c share about one link. */
 #ifndef MESH_LINK_PRIV_H
 #define MESH_LINK_PRIV_H
 
-#include "mesh/control.h"
-#include "mesh/link.h"
-#include "mesh/link_sock.h"
+#include "mesh/link/link.h"
+#include "mesh/link/link_sock.h"
+#include "mesh/msg/control.h"
+#include "mesh/os_user.h"
 #include "mesh/stats.h"
 #include "mesh/table.h"
-#include "mesh/who.h"
 
 #define LINK_RID_MAX (MESH_NODE_NAME_MAX + 1 + 16 + 1 + 20) /* bytes of an identity, name.boot.number */
 #define LINK_OLD_BOOTS 4                                    /* earlier boots that are remembered per peer */
@@ -32,12 +32,12 @@ typedef struct mesh_link_list {
     size_t bytes;
 } mesh_link_list;
 
-typedef struct mesh_link_deed { /* what an operator does, for the audit log */
-    char by[MESH_WHO_MAX + 1];  /* from the operator's hello */
-    const char *action;         /* the last one that was logged; NULL: none yet */
-    char on[LINK_DEED_ON];      /* on whom or what */
-    const char *result;         /* the last one that was logged */
-    uint64_t corr;              /* of the request whose answer has not gone yet; 0: none */
+typedef struct mesh_link_deed {    /* what an operator does, for the audit log */
+    char by[MESH_OS_USER_MAX + 1]; /* from the operator's hello */
+    const char *action;            /* the last one that was logged; NULL: none yet */
+    char on[LINK_DEED_ON];         /* on whom or what */
+    const char *result;            /* the last one that was logged */
+    uint64_t corr;                 /* of the request whose answer has not gone yet; 0: none */
 } mesh_link_deed;
 
 typedef struct mesh_link_peer {

@@ -1,9 +1,9 @@
-/* mesh/link_queue.c: hands a peer's frames to zmq, for mesh/link.c and mesh/link_peer.c, and keeps those that zmq does
- * not take yet.
+/* mesh/link/link_queue.c: hands a peer's frames to zmq, for mesh/link/link.c and mesh/link/link_peer.c, and keeps those
+ * that zmq does not take yet.
  *
  * Order is kept by one rule: while a frame waits for a peer, every new frame waits behind it. Frames with control
  * messages wait only behind their like. */
-#include "mesh/link_priv.h"
+#include "mesh/link/link_priv.h"
 
 static void set_broken(mesh_link *link, mesh_link_peer *peer)
 {

@@ -1,16 +1,17 @@
-/* mesh/link_receive.c: reads frames from all peers. The owner's loop calls it once a turn; messages for the link itself
- * are answered here, the others go to the owner's handler.
+/* mesh/link/link_receive.c: reads frames from all peers. The owner's loop calls it once a turn; messages for the link
+ * itself are answered here, the others go to the owner's handler.
  *
  *   connection events -> at most LINK_DRAIN_FRAMES frames of each socket
- *     control messages (mesh/control.h)  are handled at once
- *     all other frames                   wait in mesh/link_backlog.c, and are handled for LINK_TURN_MS in each turn
+ *     control messages (mesh/msg/control.h)  are handled at once
+ *     all other frames                   wait in mesh/link/link_backlog.c, and are handled for LINK_TURN_MS in each
+ * turn
  *
- * A frame counts only when all of it can be read. It is delivered only when its sender is up (mesh/link_peer.c). Over
- * CURVE, the key of the connection must also belong to the name that the sender uses. */
+ * A frame counts only when all of it can be read. It is delivered only when its sender is up (mesh/link/link_peer.c).
+ * Over CURVE, the key of the connection must also belong to the name that the sender uses. */
 #include <string.h>
 
 #include "mesh/alloc.h"
-#include "mesh/link_priv.h"
+#include "mesh/link/link_priv.h"
 #include "mesh/log.h"
 
 #define FRAME_MSGS 65536u /* messages in one frame; a frame with more is malformed */

@@ -1,5 +1,5 @@
-/* mesh/link_sock.c: makes the ZeroMQ sockets for mesh/link*.c, and sends and receives single frames over them. */
-#include "mesh/link_sock.h"
+/* mesh/link/link_sock.c: makes the ZeroMQ sockets for mesh/link*.c, and sends and receives single frames over them. */
+#include "mesh/link/link_sock.h"
 
 #include <arpa/inet.h>
 #include <assert.h>

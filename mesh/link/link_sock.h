@@ -1,11 +1,11 @@
-/* mesh/link_sock.h: the ZeroMQ sockets of a link, with all their options. Nothing here blocks. Internal to
+/* mesh/link/link_sock.h: the ZeroMQ sockets of a link, with all their options. Nothing here blocks. Internal to
  * mesh/link*.c. */
 #ifndef MESH_LINK_SOCK_H
 #define MESH_LINK_SOCK_H
 
 #include <zmq.h>
 
-#include "mesh/link_auth.h"
+#include "mesh/link/link_auth.h"
 
 #define MESH_LINK_HWM 256 /* frames in one pipe; bytes are bounded by LINK_QUEUE_MAX */
 
@@ -30,8 +30,8 @@ void *mesh_link_sock_listen(const char *endpoint, const mesh_link_keys *keys);
  * error; zmq_errno has the reason. */
 void *mesh_link_sock_dial(const char *endpoint, const char *server_key, const char *rid, uint64_t tries,
                           const mesh_link_keys *keys, void **monitor_p);
-/* The sockets of mesh/hints.c. An XPUB in manual mode, with room for hwm frames for each subscriber; the rest as in
- * listen. A SUB that asks for topic and its NUL; the rest as in dial. */
+/* The sockets of mesh/link/hint_socket.c. An XPUB in manual mode, with room for hwm frames for each subscriber; the
+ * rest as in listen. A SUB that asks for topic and its NUL; the rest as in dial. */
 void *mesh_link_sock_publish(const char *endpoint, const mesh_link_keys *keys, int hwm);
 void *mesh_link_sock_subscribe(const char *endpoint, const char *server_key, const char *topic, uint64_t tries,
                                const mesh_link_keys *keys, void **monitor_p);

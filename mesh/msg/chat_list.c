@@ -1,5 +1,5 @@
-/* mesh/chat_list.c: shortens chat lists for store/apply/read.c and router/chats.c. */
-#include "mesh/chat_list.h"
+/* mesh/msg/chat_list.c: shortens chat lists for store/apply/read/read.c and router/chats.c. */
+#include "mesh/msg/chat_list.h"
 
 #include <assert.h>
 

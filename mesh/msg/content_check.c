@@ -1,6 +1,7 @@
-/* mesh/content.c: judges texts, names and files: edge/uplink.c before it sends a request, store/apply/check_content.c
- * before the request is committed. Whoever reads an entry to send it on mends it here. */
-#include "mesh/content.h"
+/* mesh/msg/content_check.c: judges texts, names and files: edge/handler/handle_message.c before it sends a request,
+ * store/apply/validate_content.c before the request is committed. Whoever reads an entry to send it on mends it here.
+ */
+#include "mesh/msg/content_check.h"
 
 #include <string.h>
 

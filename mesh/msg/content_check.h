@@ -1,10 +1,10 @@
-/* mesh/content.h: what people may write: texts, names, files and how many members a group has.
+/* mesh/msg/content_check.h: what people may write: texts, names, files and how many members a group has.
  *
  * The edge checks requests of clients with it, and the store checks again what it is going to commit: a text that no
  * client can read would be sent to all members for ever. Entries that were committed without these checks are mended
  * whenever they are read, in the same way on every replica; their rows stay as they are. */
-#ifndef MESH_CONTENT_H
-#define MESH_CONTENT_H
+#ifndef MESH_CONTENT_CHECK_H
+#define MESH_CONTENT_CHECK_H
 
 #include <stdbool.h>
 
@@ -12,14 +12,14 @@
 #include "mesh/buf.h"
 #include "mesh/wire.h"
 
-#define MESH_TEXT_MAX 100000     /* code points of a body */
-#define MESH_DRAFT_MAX 4000      /* code points of a draft */
-#define MESH_GROUP_MAX 1000      /* members of a group. Danger: decides what a log entry does (store/apply/chat.h) */
-#define MESH_USER_NAME_MAX 64    /* code points */
+#define MESH_TEXT_MAX 100000  /* code points of a body */
+#define MESH_DRAFT_MAX 4000   /* code points of a draft */
+#define MESH_GROUP_MAX 1000   /* members of a group. Danger: decides what a log entry does (store/apply/model/chat.h) */
+#define MESH_USER_NAME_MAX 64 /* code points */
 #define MESH_CHAT_NAME_MAX 128   /* code points */
 #define MESH_CONTENT_TYPE_MAX 64 /* bytes */
 #define MESH_ATTACHMENTS_MAX 10  /* of one message */
-#define MESH_MENTIONS_MAX 50     /* of one message. Danger: decides what a log entry does (store/apply/check.c) */
+#define MESH_MENTIONS_MAX 50     /* of one message. Danger: decides what a log entry does (store/apply/validate.c) */
 #define MESH_REACTION_MAX 32     /* bytes. Danger: as above */
 #define MESH_STATUS_MAX 100      /* code points of a status */
 #define MESH_EXCEPT_MAX 100      /* people excepted from a circle. Danger: as above */
@@ -47,7 +47,7 @@ const char *mesh_content_wrong_file(const char *ref, const char *name, const cha
  * limit are left out. Borrows from arena. */
 void mesh_content_mend(Mesh__Entry *entry, mesh_arena *arena);
 
-/* How the refs of files begin that parley keeps (edge/media_ref.h); all others are the application's own. */
+/* How the refs of files begin that parley keeps (edge/media/media_ref.h); all others are the application's own. */
 #define MESH_CONTENT_REF "parley:"
 
 #endif

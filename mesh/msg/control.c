@@ -1,6 +1,6 @@
-/* mesh/control.c: which messages go before all others. mesh/out.c asks when it puts messages into frames, and
- * mesh/link_receive.c when frames arrive. */
-#include "mesh/control.h"
+/* mesh/msg/control.c: which messages go before all others. mesh/msg/out.c asks when it puts messages into frames, and
+ * mesh/link/link_receive.c when frames arrive. */
+#include "mesh/msg/control.h"
 
 bool mesh_control_is(unsigned kind)
 {

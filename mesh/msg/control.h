@@ -1,8 +1,9 @@
-/* mesh/control.h: control messages keep the mesh together: hellos, pings, leases, rings, and what the stores of a shard
- * tell each other about their log. They go before all other messages of a link, or a busy node would be taken for dead:
+/* mesh/msg/control.h: control messages keep the mesh together: hellos, pings, leases, rings, and what the stores of a
+ * shard tell each other about their log. They go before all other messages of a link, or a busy node would be taken for
+ * dead:
  *
- *   sender    mesh/out.c puts them into frames of their own, which leave first
- *   receiver  mesh/link_receive.c handles such a frame at once; all others wait for their turn
+ *   sender    mesh/msg/out.c puts them into frames of their own, which leave first
+ *   receiver  mesh/link/link_receive.c handles such a frame at once; all others wait for their turn
  *
  * Among themselves control messages keep their order, and so do all others.
  *

@@ -1,13 +1,13 @@
-/* mesh/repeat.c: the hash by which a store knows a repeated request. Edges make the same one when a hook has changed a
- * message. Danger: hashes stand in rows, so another form of them would refuse what was sent before. */
-#include "mesh/repeat.h"
+/* mesh/msg/dedupe_hash.c: the hash by which a store knows a repeated request. Edges make the same one when a hook has
+ * changed a message. Danger: hashes stand in rows, so another form of them would refuse what was sent before. */
+#include "mesh/msg/dedupe_hash.h"
 
 #include <sodium.h>
 #include <string.h>
 
 static char empty[] = "";
 
-uint64_t mesh_repeat_hash_all(const mesh_hash_key *key, Mesh__Msg__BodyCase kind, const void *request,
+uint64_t mesh_dedupe_hash_all(const mesh_hash_key *key, Mesh__Msg__BodyCase kind, const void *request,
                               mesh_buf *scratch)
 {
     uint64_t hash;
@@ -34,10 +34,10 @@ static uint64_t hash_send(const mesh_hash_key *key, const Mesh__Msg *msg, mesh_b
         content.body = (ProtobufCBinaryData){ 0 };
         content.n_attachments = 0;
     }
-    return mesh_repeat_hash_all(key, msg->body_case, &content, scratch);
+    return mesh_dedupe_hash_all(key, msg->body_case, &content, scratch);
 }
 
-uint64_t mesh_repeat_hash(const mesh_hash_key *key, const Mesh__Msg *msg, mesh_buf *scratch)
+uint64_t mesh_dedupe_hash(const mesh_hash_key *key, const Mesh__Msg *msg, mesh_buf *scratch)
 {
     switch (msg->body_case) {
     case MESH__MSG__BODY_SEND_JUDGED:
@@ -48,7 +48,7 @@ uint64_t mesh_repeat_hash(const mesh_hash_key *key, const Mesh__Msg *msg, mesh_b
         Mesh__Change content = *msg->change;
         content.user_name = empty;
         content.limit_ms = 0; /* a setting of the edge */
-        return mesh_repeat_hash_all(key, msg->body_case, &content, scratch);
+        return mesh_dedupe_hash_all(key, msg->body_case, &content, scratch);
     }
     default:
         return hash_send(key, msg, scratch);

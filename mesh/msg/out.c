@@ -1,13 +1,13 @@
-/* mesh/out.c: packs the messages of a core into growing frames, one per peer and one more for its control messages.
- * mesh/link.c takes the frames out and sends them at the end of the turn. */
-#include "mesh/out.h"
+/* mesh/msg/out.c: packs the messages of a core into growing frames, one per peer and one more for its control messages.
+ * mesh/link/link.c takes the frames out and sends them at the end of the turn. */
+#include "mesh/msg/out.h"
 
 #include <assert.h>
 #include <stdlib.h>
 
 #include "mesh/alloc.h"
-#include "mesh/control.h"
 #include "mesh/log.h"
+#include "mesh/msg/control.h"
 
 typedef struct frame {
     struct frame *next;

@@ -1,12 +1,13 @@
-/* mesh/out.h: the messages that a core wants to send. They are packed at once into one frame per peer; control messages
- * (mesh/control.h) go into a frame of their own. At the end of the loop's turn, mesh_link_send sends the frames. */
+/* mesh/msg/out.h: the messages that a core wants to send. They are packed at once into one frame per peer; control
+ * messages (mesh/msg/control.h) go into a frame of their own. At the end of the loop's turn, mesh_link_send sends the
+ * frames. */
 #ifndef MESH_OUT_H
 #define MESH_OUT_H
 
 #include <stddef.h>
 
 #include "mesh/buf.h"
-#include "mesh/conf.h"
+#include "mesh/conf/conf.h"
 #include "mesh/wire.h"
 
 typedef struct mesh_out mesh_out;

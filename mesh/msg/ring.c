@@ -1,6 +1,6 @@
-/* mesh/ring.c: answers which router and which shard a slot belongs to. Every role sets its ring from the Ring messages
- * it gets, and looks up where to send. */
-#include "mesh/ring.h"
+/* mesh/msg/ring.c: answers which router and which shard a slot belongs to. Every role sets its ring from the Ring
+ * messages it gets, and looks up where to send. */
+#include "mesh/msg/ring.h"
 
 #include <assert.h>
 #include <stdlib.h>

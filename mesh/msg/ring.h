@@ -1,4 +1,4 @@
-/* mesh/ring.h: which router owns a slot, and which shard stores it.
+/* mesh/msg/ring.h: which router owns a slot, and which shard stores it.
  *
  * slot -> router: by rendezvous (highest random weight) hashing over the live routers. The same routers, in any order,
  * give the same ring on every machine. When a router joins N - 1 others, about 1/N of the slots move to it.
@@ -7,7 +7,7 @@
 #ifndef MESH_RING_H
 #define MESH_RING_H
 
-#include "mesh/conf.h"
+#include "mesh/conf/conf.h"
 #include "mesh/wire.h"
 
 typedef struct mesh_ring mesh_ring;

@@ -271,7 +271,7 @@ static curl_socket_t open_foreign(void *arg, curlsocktype purpose, struct curl_s
 {
     transfer *t = arg;
     (void)purpose;
-    if (t->bad_address || !mesh_address_good(t->http->conf.allow, &address->addr)) {
+    if (t->bad_address || !mesh_ip_filter_good(t->http->conf.allow, &address->addr)) {
         t->bad_address = true;
         return CURL_SOCKET_BAD;
     }

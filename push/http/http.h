@@ -2,7 +2,7 @@
  * the service has it, and calls back with each answer.
  *
  * Never: redirects, proxies, cookies, anything but https (push_http_conf.plain), a certificate that does not fit.
- * Requests to hosts that clients have named (`foreign`) go to good addresses only (mesh/address.h): all addresses of
+ * Requests to hosts that clients have named (`foreign`) go to good addresses only (mesh/ip_filter.h): all addresses of
  * the name are looked at before anything is opened, and each again when its socket is opened.
  *
  * libcurl sends a request again by itself, over a new connection, when the service says that it has not looked at it
@@ -10,7 +10,7 @@
 #ifndef PUSH_HTTP_H
 #define PUSH_HTTP_H
 
-#include "mesh/address.h"
+#include "mesh/ip_filter.h"
 #include "mesh/loop.h"
 #include "push/http/reply.h"
 

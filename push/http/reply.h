@@ -8,7 +8,7 @@
 typedef enum push_trouble {
     PUSH_ANSWERED,    /* none: there is a status */
     PUSH_UNREACHABLE, /* no address, no connection, or a wrong certificate */
-    PUSH_BAD_ADDRESS, /* mesh/address.h does not let it in */
+    PUSH_BAD_ADDRESS, /* mesh/ip_filter.h does not let it in */
     PUSH_TIMEOUT,
     PUSH_CUT,      /* the connection ended, and nobody knows whether the service took the request */
     PUSH_NOT_TAKEN /* the service says that it has not looked at the request */

@@ -104,7 +104,7 @@ static void conclude(lookup *l, int status, const struct addrinfo *list)
     const char *pins = NULL;
     if (status != 0) {
         trouble = PUSH_UNREACHABLE; /* a name that was good stays so until it is too old */
-    } else if (mesh_address_all_good(resolver->allow, list)) {
+    } else if (mesh_ip_filter_all_good(resolver->allow, list)) {
         pins = remember(resolver, l->head, list);
     } else {
         name *known = find(resolver, l->head);

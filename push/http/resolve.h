@@ -7,7 +7,7 @@
 #ifndef PUSH_RESOLVE_H
 #define PUSH_RESOLVE_H
 
-#include "mesh/address.h"
+#include "mesh/ip_filter.h"
 #include "mesh/loop.h"
 #include "push/http/reply.h"
 

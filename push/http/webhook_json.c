@@ -1,6 +1,6 @@
-/* push/http/hook_json.c: writes what the app's backend gets, with the names that the frame `message` has for
- * clients, and reads what it says to a question. push/hook.c and edge/before_call.c send it. */
-#include "push/http/hook_json.h"
+/* push/http/webhook_json.c: writes what the app's backend gets, with the names that the frame `message` has for
+ * clients, and reads what it says to a question. push/webhook.c and edge/moderation_client.c send it. */
+#include "push/http/webhook_json.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -257,7 +257,7 @@ static void put_members(json_t *to, Mesh__Member *const *members, size_t n)
     put_list(to, "members", list);
 }
 
-void push_hook_json(const Mesh__HookJob *job, mesh_buf *out)
+void push_webhook_json(const Mesh__HookJob *job, mesh_buf *out)
 {
     json_t *root = begin(job->hook, job->chat);
     json_t *events = json_array();
@@ -338,7 +338,7 @@ static json_t *question_of_group(const Mesh__ChatCreate *create)
     return question;
 }
 
-void push_hook_json_before(const char *hook, const Mesh__Msg *msg, mesh_buf *out)
+void push_webhook_json_before(const char *hook, const Mesh__Msg *msg, mesh_buf *out)
 {
     const char *chat;
     json_t *question;
@@ -427,7 +427,7 @@ static const char *read_verdict(const json_t *root, push_hook_verdict *verdict)
     return NULL;
 }
 
-mesh_err push_hook_json_read(mesh_slice answer, push_hook_verdict *verdict)
+mesh_err push_webhook_json_read(mesh_slice answer, push_hook_verdict *verdict)
 {
     *verdict = (push_hook_verdict){ 0 };
     if (answer.size == 0) {

@@ -1,11 +1,11 @@
-/* push/http/hook_request.c: signs calls of the app's backend with a secret that may change while the node runs. */
-#include "push/http/hook_request.h"
+/* push/http/webhook_request.c: signs calls of the app's backend with a secret that may change while the node runs. */
+#include "push/http/webhook_request.h"
 
 #include <stdio.h>
 
 #include "mesh/file.h"
 #include "mesh/log.h"
-#include "push/http/hook_sign.h"
+#include "push/http/webhook_sign.h"
 
 #define SECRET_FILE_MAX 1024
 
@@ -31,16 +31,16 @@ static mesh_slice read_secret(const mesh_hook_conf *hook, push_hook_secret *secr
     return mesh_buf_slice(&secret->text);
 }
 
-const char *push_hook_request(const mesh_hook_conf *hook, push_hook_secret *secret, mesh_time now,
-                              push_request *request)
+const char *push_webhook_request(const mesh_hook_conf *hook, push_hook_secret *secret, mesh_time now,
+                                 push_request *request)
 {
     char id[PUSH_HOOK_ID];
     mesh_buf signature = { 0 };
     request->foreign = true;
     mesh_buf_puts(&request->url, hook->url);
     push_hook_id(mesh_buf_slice(&request->body), id);
-    mesh_err err =
-        push_hook_sign(read_secret(hook, secret, now), id, now.wall / 1000, mesh_buf_slice(&request->body), &signature);
+    mesh_err err = push_webhook_sign(read_secret(hook, secret, now), id, now.wall / 1000,
+                                     mesh_buf_slice(&request->body), &signature);
     if (err == MESH_OK) {
         push_request_header(request, "content-type: application/json");
         push_request_header(request, "webhook-id: %s", id);

@@ -1,5 +1,5 @@
-/* push/http/hook_sign.c: signs what push/hook.c sends to the app's backend. */
-#include "push/http/hook_sign.h"
+/* push/http/webhook_sign.c: signs what push/webhook.c sends to the app's backend. */
+#include "push/http/webhook_sign.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -32,7 +32,7 @@ static void sign(const unsigned char *key, size_t size, const char *id, int64_t 
     mesh_buf_printf(out, "%sv1,%s", out->size > 0 ? " " : "", text);
 }
 
-mesh_err push_hook_sign(mesh_slice secrets, const char *id, int64_t seconds, mesh_slice body, mesh_buf *out)
+mesh_err push_webhook_sign(mesh_slice secrets, const char *id, int64_t seconds, mesh_slice body, mesh_buf *out)
 {
     const char *at = (const char *)secrets.data;
     const char *end = at + secrets.size;

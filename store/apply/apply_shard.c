@@ -6,7 +6,7 @@
  * from the former row. Only the epoch and the map, which do not depend on the config, come from fsm->ring. */
 #include <string.h>
 
-#include "store/apply/fsm.h"
+#include "store/apply/model/fsm_state.h"
 
 void store_apply_genesis(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {

@@ -1,14 +1,14 @@
 /* store/apply/apply_slot.c: the handlers of slot_move, slot_rows, map_set, slot_gone and slot_owed: the steps by which
- * a slot moves to another shard (store/apply/slot.h). Called by store/apply/fsm.c; the answers go to store/slot_move.c
- * of the shard that the slot leaves, by way of a router. */
+ * a slot moves to another shard (store/apply/model/slot.h). Called by store/apply/fsm.c; the answers go to
+ * store/slot_move.c of the shard that the slot leaves, by way of a router. */
 #include <string.h>
 
 #include "mesh/version.h"
-#include "store/apply/asleep.h"
-#include "store/apply/check.h"
-#include "store/apply/fsm.h"
-#include "store/apply/metrics.h"
-#include "store/apply/rewrite.h"
+#include "store/apply/model/fsm_state.h"
+#include "store/apply/model/metrics.h"
+#include "store/apply/model/placeholder_user.h"
+#include "store/apply/user/inbox_rewrite.h"
+#include "store/apply/validate.h"
 #include "store/kv/kv_rows.h"
 
 /* One SlotGone copies so many bytes of long entries. Danger: this number decides what a log entry does. How to change
@@ -33,7 +33,7 @@ void store_apply_slot_move(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     } else if (mesh_ring_shard(fsm->ring, slot) != fsm->shard) {
         /* the slot has just come, and the map must have that first */
         store_fsm_fault(fsm->arena, answer, FAULT_UNAVAILABLE);
-    } else if (store_asleep_wake_slot(fsm->users, fsm->kv, slot, fsm->rows) != MESH_OK) {
+    } else if (store_placeholder_user_wake_slot(fsm->users, fsm->kv, slot, fsm->rows) != MESH_OK) {
         store_fsm_broken(fsm, fsm->arena, answer);
     } else {
         s->state = STORE_SLOT_LEAVING;
@@ -252,12 +252,12 @@ static mesh_err rewrite_taken(store_fsm *fsm, const Mesh__Entry *entry)
     if (err != MESH_OK) {
         return err == MESH_NOT_FOUND ? MESH_OK : err;
     }
-    store_rewrite w = store_rewrite_begin(fsm, entry, chat->n_members);
+    store_inbox_rewrite w = store_inbox_rewrite_begin(fsm, entry, chat->n_members);
     for (size_t i = 0; i < chat->n_members && err == MESH_OK; i++) {
         err = edited && !store_member_present(chat->members[i]) ? MESH_OK
-                                                                : store_rewrite_inbox(&w, chat->members[i]->user);
+                                                                : store_inbox_rewrite_inbox(&w, chat->members[i]->user);
     }
-    return err == MESH_OK ? store_rewrite_copies(&w) : err;
+    return err == MESH_OK ? store_inbox_rewrite_copies(&w) : err;
 }
 
 /* Add the items of a row 'w' to what the outbox owes by this log entry. */

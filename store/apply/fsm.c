@@ -5,26 +5,26 @@
  * rows, chats and users, and writes into the batch of rows. At the end the outbox row and the applied row are added,
  * and the batch is queued. Nobody waits until the batch is on disk. If a crash loses it, the rows are as before the
  * entry, and the log, which was synced first, has the entry again. */
-#include "store/apply/fsm.h"
+#include "store/apply/model/fsm_state.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "mesh/alloc.h"
-#include "mesh/content.h"
 #include "mesh/log.h"
+#include "mesh/msg/content_check.h"
 #include "mesh/version.h"
-#include "store/apply/check.h"
-#include "store/apply/erase.h"
-#include "store/apply/expire.h"
-#include "store/apply/former.h"
+#include "store/apply/chat/former_member.h"
+#include "store/apply/chat/message_retention.h"
+#include "store/apply/common/notice.h"
+#include "store/apply/common/state_feed.h"
+#include "store/apply/common/webhook_queue.h"
 #include "store/apply/fsm_kinds.h"
-#include "store/apply/hook.h"
-#include "store/apply/marks.h"
-#include "store/apply/metrics.h"
-#include "store/apply/push.h"
-#include "store/apply/state_feed.h"
+#include "store/apply/model/metrics.h"
+#include "store/apply/user/erase.h"
+#include "store/apply/user/push.h"
+#include "store/apply/validate.h"
 
 void store_fsm_evict(store_fsm *fsm)
 {
@@ -91,7 +91,7 @@ static void write_applied_row(store_fsm *fsm)
 static void apply_message(store_fsm *fsm, const Mesh__Msg *msg, store_fsm_kind kind, Mesh__Msg *answer)
 {
     fsm->slot = mesh_id_slot(fsm->hash_key, msg->key);
-    if (!store_check_fields(msg)) {
+    if (!store_validate_fields(msg)) {
         mesh_stats_add(fsm->stats, STORE_M_BAD_MESSAGES, 1);
         store_fsm_fault(fsm->arena, answer, FAULT_MALFORMED);
     } else if (kind.keyed && !store_fsm_owns(fsm, fsm->slot)) {
@@ -103,7 +103,7 @@ static void apply_message(store_fsm *fsm, const Mesh__Msg *msg, store_fsm_kind k
         fsm->over = NULL;
         fsm->known = msg->known && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
         kind.handler(fsm, msg, answer);
-        store_former_limit_ack(fsm, msg, answer);
+        store_former_member_limit_ack(fsm, msg, answer);
         if (answer->body_case == MESH__MSG__BODY_FAULT &&
             (answer->fault->code == FAULT_ASK_ROOM || answer->fault->code == FAULT_NO_SUCH_USER)) {
             answer->fault->users = fsm->strangers;
@@ -185,7 +185,7 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
         store_erase_settle(fsm);
         store_apply_inboxes(fsm);
         store_marks_settle(fsm);
-        store_expire_settle(fsm); /* gives marks, too */
+        store_message_retention_settle(fsm); /* gives marks, too */
         store_marks_settle(fsm);
         store_state_save(fsm);
         store_push_settle(fsm);

@@ -2,7 +2,7 @@
 #ifndef STORE_FSM_KINDS_H
 #define STORE_FSM_KINDS_H
 
-#include "store/apply/fsm.h"
+#include "store/apply/model/fsm_state.h"
 
 typedef struct store_fsm_kind {
     store_fsm_handler *handler; /* NULL: this version does not know the kind */

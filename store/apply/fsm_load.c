@@ -1,5 +1,5 @@
 /* store/apply/fsm_load.c: loads the shard's state from its rows, when store/core.c opens the database. */
-#include "store/apply/fsm.h"
+#include "store/apply/model/fsm_state.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,7 +7,7 @@
 
 #include "mesh/alloc.h"
 #include "mesh/version.h"
-#include "store/apply/hook.h"
+#include "store/apply/common/webhook_queue.h"
 
 /* Read one row. Errors: MESH_NOT_FOUND there is none; MESH_CORRUPT. */
 static mesh_err load_row(store_fsm *fsm, const store_key *key, const ProtobufCMessageDescriptor *desc,
@@ -136,7 +136,7 @@ mesh_err store_fsm_new(const mesh_conf *conf, uint32_t shard, store_kv *kv, mesh
         err = store_slot_load(fsm);
     }
     if (err == MESH_OK) {
-        err = store_hook_load(fsm);
+        err = store_webhook_queue_load(fsm);
     }
     if (err != MESH_OK) {
         store_fsm_destroy(&fsm);

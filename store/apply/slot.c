@@ -1,15 +1,15 @@
 /* store/apply/slot.c: what a shard knows of the slots that move: their rows, what happens to them at the end of a log
  * entry, and the parts that go to the new shard. Called by store/apply/fsm.c and apply_slot.c; store/slot_move.c sends
  * the parts. */
-#include "store/apply/slot.h"
+#include "store/apply/model/slot.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "mesh/alloc.h"
-#include "mesh/content.h"
-#include "store/apply/fsm.h"
-#include "store/apply/present.h"
+#include "mesh/msg/content_check.h"
+#include "store/apply/common/entry_resolve.h"
+#include "store/apply/model/fsm_state.h"
 #include "store/kv/kv_rows.h"
 
 /* ---- its row ---- */
@@ -220,7 +220,7 @@ static mesh_err whole_row(store_fsm *fsm, mesh_arena *arena, const char *id, mes
     if (entry->body_elsewhere) {
         mesh_err err = store_fsm_long_entry(fsm, arena, entry->chat, entry->seq, &entry);
         if (err == MESH_OK) {
-            err = store_present_inbox(fsm, arena, id, entry);
+            err = store_entry_resolve_inbox(fsm, arena, id, entry);
         }
         if (err == MESH_NOT_FOUND) {
             store_fsm_absent(fsm, entry->chat, entry->seq);

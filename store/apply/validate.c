@@ -1,21 +1,21 @@
-/* store/apply/check.c: the kind of each message, and what its fields may hold. store/core_message.c calls it for every
- * message of a router, and store/apply/fsm.c for every message of the log. */
-#include "store/apply/check.h"
+/* store/apply/validate.c: the kind of each message, and what its fields may hold. store/core_message.c calls it for
+ * every message of a router, and store/apply/fsm.c for every message of the log. */
+#include "store/apply/validate.h"
 
 #include <string.h>
 
-#include "mesh/conf.h"
-#include "mesh/content.h"
+#include "mesh/conf/conf.h"
 #include "mesh/id.h"
-#include "store/apply/chat.h"
-#include "store/apply/known.h"
-#include "store/apply/read.h"
-#include "store/apply/slot.h"
+#include "mesh/msg/content_check.h"
+#include "store/apply/model/chat.h"
+#include "store/apply/model/slot.h"
+#include "store/apply/read/read.h"
+#include "store/apply/user/account.h"
 #include "store/kv/key.h"
 #include "store/kv/kv_rows.h"
 
-/* Danger: these bounds decide which log entries have an effect. They are wider than those of mesh/content.h, because
- * logs have entries from before the store checked those. */
+/* Danger: these bounds decide which log entries have an effect. They are wider than those of mesh/msg/content_check.h,
+ * because logs have entries from before the store checked those. */
 #define NAME_MAX_BYTES 1024 /* 128 code points of a name are at most 512 */
 #define TYPE_MAX_BYTES 256
 #define REF_MAX_BYTES 4096
@@ -25,7 +25,7 @@
 #define FATES_MAX 64
 #define TARGET_MAX_BYTES 8192 /* of a registration for push notifications, all together */
 
-store_kind store_check_kind(const Mesh__Msg *msg)
+store_kind store_validate_kind(const Mesh__Msg *msg)
 {
     switch (msg->body_case) {
     case MESH__MSG__BODY_SEND:
@@ -422,7 +422,7 @@ static bool check_hook_done(const char *key, const Mesh__HookDone *m)
     return mesh_qid_valid(m->chat) && strcmp(key, m->chat) == 0 && short_string(m->hook, MESH_NODE_NAME_MAX);
 }
 
-bool store_check_fields(const Mesh__Msg *msg)
+bool store_validate_fields(const Mesh__Msg *msg)
 {
     const char *key = msg->key;
     switch (msg->body_case) {

@@ -1,7 +1,7 @@
 /* Checks what people write, before it goes into the log: texts, names, files. Called by store/core_message.c; ids and
- * the bounds of lists are checked in store/apply/check.c. */
-#include "mesh/content.h"
-#include "store/apply/check.h"
+ * the bounds of lists are checked in store/apply/validate.c. */
+#include "mesh/msg/content_check.h"
+#include "store/apply/validate.h"
 
 static bool name_or_none(const char *name, size_t max)
 {
@@ -89,7 +89,7 @@ static mesh_fault state_content(const Mesh__StateSet *m)
     return points <= MESH_DRAFT_MAX ? FAULT_NONE : FAULT_TEXT_TOO_LONG;
 }
 
-mesh_fault store_check_content(const Mesh__Msg *msg)
+mesh_fault store_validate_content(const Mesh__Msg *msg)
 {
     bool good = true;
     switch (msg->body_case) {

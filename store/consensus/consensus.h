@@ -114,7 +114,7 @@ mesh_ms store_consensus_deadline(const store_consensus *cons);
  * deletes at most 16384 entries at once. */
 void store_consensus_trim(store_consensus *cons, uint64_t applied, mesh_time now);
 
-/* Texts that were deleted must leave the log (store/forget.h), in two steps. The first one writes the last entry once
+/* Texts that were deleted must leave the log (store/purge.h), in two steps. The first one writes the last entry once
  * more, into a new file, and returns its index: the log can begin there later. 0: there is no entry above `above` yet
  * that would do, and nothing has changed. */
 uint64_t store_consensus_renew(store_consensus *cons, uint64_t above);

@@ -2,9 +2,9 @@
  * proto/store.proto.
  *
  * A key begins with the byte of its table. In rows of a chat or a user, the slot of the id follows (2 bytes,
- * big-endian). So the rows of a slot stand together in each table, and a slot can move as it is (store/apply/slot.h).
- * Then come ids and big-endian numbers. An id with something behind it ends with 0x00, which no id contains: so the
- * keys of "ann" and "anna" never mix. */
+ * big-endian). So the rows of a slot stand together in each table, and a slot can move as it is
+ * (store/apply/model/slot.h). Then come ids and big-endian numbers. An id with something behind it ends with 0x00,
+ * which no id contains: so the keys of "ann" and "anna" never mix. */
 #ifndef STORE_KEY_H
 #define STORE_KEY_H
 
@@ -39,7 +39,7 @@ void store_key_user_chats(store_key *key, mesh_slot slot, const char *user);
 void store_key_device(store_key *key, mesh_slot slot, const char *user, const char *device);
 void store_key_devices(store_key *key, mesh_slot slot, const char *user);
 void store_key_user(store_key *key, mesh_slot slot, const char *user);
-/* name: of the key in the state feed (store/apply/state_feed.h) */
+/* name: of the key in the state feed (store/apply/common/state_feed.h) */
 void store_key_state(store_key *key, mesh_slot slot, const char *user, const char *name);
 void store_key_change(store_key *key, mesh_slot slot, const char *user, uint64_t state_seq);
 void store_key_changes(store_key *key, mesh_slot slot, const char *user);
@@ -61,7 +61,8 @@ void store_key_targets(store_key *key);
 void store_key_token(store_key *key, mesh_slot slot, const char *token);
 void store_key_fate(store_key *key, mesh_slot slot, const char *user, uint64_t number);
 void store_key_fates(store_key *key, mesh_slot slot, const char *user);
-/* What a hook is owed of a chat; also the prefix of the news behind it, which store/apply/hook.h explains. */
+/* What a hook is owed of a chat; also the prefix of the news behind it, which store/apply/common/webhook_queue.h
+ * explains. */
 void store_key_hook(store_key *key, mesh_slot slot, const char *chat, const char *hook);
 void store_key_hook_news(store_key *key, mesh_slot slot, const char *chat, const char *hook, unsigned kind,
                          const char *user, uint64_t seq);

@@ -79,7 +79,7 @@ mesh_err store_kv_open(const char *path, const store_kv_options *options, store_
         err = store_kv_log_open(kv, why, why_size);
     }
     if (err == MESH_OK) {
-        err = store_kv_forget_open(kv, why, why_size);
+        err = store_kv_purge_open(kv, why, why_size);
     }
     if (err == MESH_OK && (kv->fd < 0 || store_kv_start_threads(kv) != MESH_OK)) {
         snprintf(why, why_size, "no descriptor or thread for the writer: %s", strerror(errno));

@@ -77,7 +77,7 @@ void store_kv_batch_put(store_kv_batch *batch, mesh_slice key, mesh_slice value)
 void store_kv_batch_add(store_kv_batch *batch, mesh_slice key, mesh_slice value);
 void store_kv_batch_delete(store_kv_batch *batch, mesh_slice key);
 size_t store_kv_batch_rows(const store_kv_batch *batch);
-/* Rows of this batch replace or delete texts that must leave the disk: see store_kv_forget. */
+/* Rows of this batch replace or delete texts that must leave the disk: see store_kv_purge. */
 void store_kv_batch_forgets(store_kv_batch *batch);
 
 /* Queue a batch and return its ticket: 1, 2, 3 ... The rows move into the queue; batch is then empty and can be used
@@ -117,7 +117,7 @@ bool store_kv_remembers(const store_kv *kv); /* something of that may still be i
 /* Have the tables merged where such rows are, without a wait for anybody. Call it again every second or so, until it is
  * true: what was marked at the first call is in no file any more. It begins when the rows are on disk and no view is
  * alive, because a view keeps what it sees. within_ms: it takes no longer, if the disk can. */
-bool store_kv_forget(store_kv *kv, uint64_t within_ms);
+bool store_kv_purge(store_kv *kv, uint64_t within_ms);
 
 bool store_kv_full(const store_kv *kv);
 /* MESH_OK, or the error that has ended this handle: MESH_IO (exit), MESH_NO_SPACE (close, wait, open again) or

@@ -1,4 +1,4 @@
-/* store/kv/kv_tidy.c: the thread that gives the space of deleted rows back to the disk, for store_kv_deleted.
+/* store/kv/kv_compact.c: the thread that gives the space of deleted rows back to the disk, for store_kv_deleted.
  *
  * LevelDB writes a deletion beside the rows that it deletes. Both stay on disk until LevelDB merges the tables that
  * have them, and it only does that where new rows come. So what was deleted once in a quiet store would stay for ever.
@@ -7,7 +7,7 @@
  * has KV_TIDY_BYTES, so that LevelDB can do other merging in between, and a close need not wait for long. Where less
  * than one in KV_TIDY_SHARE bytes was deleted it merges nothing yet: it would write more than it gains.
  *
- * It also does what store/kv/kv_forget.c wants merged. */
+ * It also does what store/kv/kv_purge.c wants merged. */
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -129,14 +129,14 @@ static bool is_quiet(store_kv *kv)
     return false;
 }
 
-void *store_kv_tidy_main(void *arg)
+void *store_kv_compact_main(void *arg)
 {
     store_kv *kv = arg;
     pthread_mutex_lock(&kv->lock);
     while (kv->error == MESH_OK && !kv->closing) {
         if (kv->merge == KV_MERGE_RUNS) {
             pthread_mutex_unlock(&kv->lock);
-            store_kv_forget_merge(kv);
+            store_kv_purge_merge(kv);
             pthread_mutex_lock(&kv->lock);
             kv->merge = KV_MERGE_DONE; /* when it was cut off, the handle is closing, and the row on disk stays */
             continue;

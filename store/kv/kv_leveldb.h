@@ -76,7 +76,7 @@ struct store_kv {
     kv_log_places *places; /* the Raft log */
     uint64_t log_file;     /* the first file that the log needs; 0: entries are rows of LevelDB (kv_log_begin.c) */
     bool new_file;         /* the next entry goes into a new file */
-    kv_slots forgotten;    /* slots with texts that must leave the files; kv_forget.c */
+    kv_slots forgotten;    /* slots with texts that must leave the files; kv_purge.c */
     uint64_t forgot;       /* the last ticket that has such rows */
     kv_pending *entries;   /* batches for the log that are not known to be synced, oldest first */
     kv_pending *entries_last;
@@ -135,24 +135,24 @@ void store_kv_fail(store_kv *kv, mesh_err err);
 MESH_MUST mesh_err store_kv_start_threads(store_kv *kv); /* kv_writer.c */
 void store_kv_stop_threads(store_kv *kv);                /* they write what they were given, then end */
 void *store_kv_flush_main(void *kv);                     /* kv_flush.c */
-void *store_kv_tidy_main(void *kv);                      /* kv_tidy.c */
+void *store_kv_compact_main(void *kv);                   /* kv_compact.c */
 void store_kv_tell_loop(store_kv *kv);                   /* with the lock held: synced, flushed or error has changed */
 
-/* ---- kv_tidy.c ---- */
+/* ---- kv_compact.c ---- */
 
 void store_kv_put_prefix(char out[KV_TIDY_PREFIX], uint32_t prefix);
 /* Merge the tables that have the rows from the first to the last prefix of a key: KV_TIDY_PREFIX bytes. */
 void store_kv_merge(store_kv *kv, uint32_t first, uint32_t last);
 uint64_t store_kv_size(store_kv *kv, uint32_t first, uint32_t last); /* bytes on disk of these rows */
 
-/* ---- kv_forget.c ---- */
+/* ---- kv_purge.c ---- */
 
-MESH_MUST mesh_err store_kv_forget_open(store_kv *kv, char *why, size_t why_size); /* Errors: as store_kv_open */
+MESH_MUST mesh_err store_kv_purge_open(store_kv *kv, char *why, size_t why_size); /* Errors: as store_kv_open */
 /* If the batch forgets something, note where, and add the row that says so. */
-void store_kv_forget_note(store_kv *kv, store_kv_batch *batch);
+void store_kv_purge_note(store_kv *kv, store_kv_batch *batch);
 /* Bytes a second with which so many are merged in time; 0 ms: as slowly as others like it. */
-uint64_t store_kv_forget_rate(uint64_t bytes, uint64_t within_ms);
-void store_kv_forget_merge(store_kv *kv); /* for the tidier: merge what kv->merging says */
+uint64_t store_kv_purge_rate(uint64_t bytes, uint64_t within_ms);
+void store_kv_purge_merge(store_kv *kv); /* for the tidier: merge what kv->merging says */
 
 /* ---- kv_queue.c ---- */
 

@@ -1,10 +1,10 @@
-/* store/kv/kv_forget.c: brings texts that were deleted out of LevelDB's files, for store_kv_forget.
+/* store/kv/kv_purge.c: brings texts that were deleted out of LevelDB's files, for store_kv_purge.
  *
  * LevelDB writes a new version of a row beside the old one, and a deletion beside the row. It drops what is old when it
  * merges the tables that have both, and that is where new rows come. So the loop thread notes the slots in which a text
- * was replaced or deleted. The tidier (store/kv/kv_tidy.c) then merges all tables where these slots may have texts. The
- * text may also be in rows that this very batch does not touch: in a draft, or in an inbox row that was deleted before.
- * That is why whole slots are merged.
+ * was replaced or deleted. The tidier (store/kv/kv_compact.c) then merges all tables where these slots may have texts.
+ * The text may also be in rows that this very batch does not touch: in a draft, or in an inbox row that was deleted
+ * before. That is why whole slots are merged.
  *
  * The row \0D has the slots, one bit for each, until their tables are merged. A crash in between only merges again.
  *
@@ -70,7 +70,7 @@ static void put_slots(const store_kv *kv, store_kv_batch *batch)
     }
 }
 
-mesh_err store_kv_forget_open(store_kv *kv, char *why, size_t why_size)
+mesh_err store_kv_purge_open(store_kv *kv, char *why, size_t why_size)
 {
     mesh_buf value = { 0 };
     mesh_err err = store_kv_get(kv, (mesh_slice){ slots_key, sizeof slots_key }, &value);
@@ -84,7 +84,7 @@ mesh_err store_kv_forget_open(store_kv *kv, char *why, size_t why_size)
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-void store_kv_forget_note(store_kv *kv, store_kv_batch *batch)
+void store_kv_purge_note(store_kv *kv, store_kv_batch *batch)
 {
     size_t at = 0;
     store_kv_row row;
@@ -137,7 +137,7 @@ static void end_merge(store_kv *kv)
 }
 
 /* A view that came meanwhile has kept files that were there before: then they are merged once more. */
-bool store_kv_forget(store_kv *kv, uint64_t within_ms)
+bool store_kv_purge(store_kv *kv, uint64_t within_ms)
 {
     kv_merge state = merge_state(kv);
     if (state == KV_MERGE_DONE && kv->viewed == kv->merge_viewed) {
@@ -221,7 +221,7 @@ static bool may_have(const store_kv *kv, char table, unsigned slot)
     return table == OUTBOX ? slot == 0 : has(&kv->merging, slot);
 }
 
-uint64_t store_kv_forget_rate(uint64_t bytes, uint64_t within_ms)
+uint64_t store_kv_purge_rate(uint64_t bytes, uint64_t within_ms)
 {
     return mesh_max(KV_FORGET_RATE, within_ms > 0 ? bytes * 1000 / within_ms : 0);
 }
@@ -235,7 +235,7 @@ static uint64_t rate_of(store_kv *kv)
             bytes += may_have(kv, *table, slot) ? store_kv_size(kv, prefix, prefix) : 0;
         }
     }
-    return store_kv_forget_rate(bytes, kv->merge_ms);
+    return store_kv_purge_rate(bytes, kv->merge_ms);
 }
 
 /* Then leave the disk to others for as long as the rate says. False: the handle is closing. */
@@ -254,7 +254,7 @@ static bool merge(store_kv *kv, uint32_t first, uint32_t last, uint64_t rate)
     return more;
 }
 
-void store_kv_forget_merge(store_kv *kv)
+void store_kv_purge_merge(store_kv *kv)
 {
     uint32_t first = 0, last = 0; /* of the range that is merged next; 0: there is none */
     write_table(kv);

@@ -374,7 +374,7 @@ void store_kv_log_next_file(store_kv *kv)
 
 uint64_t store_kv_write(store_kv *kv, store_kv_batch *batch, bool sync)
 {
-    store_kv_forget_note(kv, batch);
+    store_kv_purge_note(kv, batch);
     log_change c = see_log(kv, batch);
     bool cut = kv->log_file != 0 && c.gone != 0 && c.entries == 0;
     bool front = cut && c.gone <= kv_log_places_first(kv->places);

@@ -109,7 +109,7 @@ static void end_threads(store_kv *kv, pthread_t *const *threads, size_t n)
 
 mesh_err store_kv_start_threads(store_kv *kv)
 {
-    void *(*const mains[])(void *) = { writer_main, store_kv_flush_main, store_kv_tidy_main };
+    void *(*const mains[])(void *) = { writer_main, store_kv_flush_main, store_kv_compact_main };
     pthread_t *const threads[] = { &kv->writer, &kv->flusher, &kv->tidier };
     sigset_t all, before;
     size_t n = 0;

@@ -7,8 +7,8 @@
 
 #include "mesh/alloc.h"
 #include "mesh/num.h"
-#include "store/apply/expire.h"
-#include "store/apply/metrics.h"
+#include "store/apply/chat/message_retention.h"
+#include "store/apply/model/metrics.h"
 #include "store/outbox/outbox_state.h"
 
 #define LOAD_ITEMS 1024 /* given to their routes in one turn, from rows */
@@ -35,7 +35,7 @@ static void give(store_outbox *ob, store_outbox_row *row, size_t position, const
         store_outbox_hold(row, id);
         if (ob->routes[shares[i].route].n == 0 && store_outbox_may_send(ob, shares[i].route)) {
             mesh_arena_reset(ob->arena);
-            Mesh__Entry *entry = store_outbox_marks_of(ob, owed->entry, shares[i].route);
+            Mesh__Entry *entry = store_outbox_notices_of(ob, owed->entry, shares[i].route);
             store_outbox_send(ob, &shares[i], row, id, entry, owed->trace, now, out);
         } else {
             store_outbox_wait(ob, shares[i].route, id);
@@ -55,7 +55,7 @@ void store_outbox_owe(store_outbox *ob, uint64_t index, mesh_time now, mesh_out 
         return;
     }
     store_outbox_row *row = store_outbox_row_new(ob, index, fsm->n_owed);
-    row->ts_ms = store_expire_stored_ms(fsm->owed[0].entry);
+    row->ts_ms = store_message_retention_stored_ms(fsm->owed[0].entry);
     for (size_t i = 0; i < fsm->n_owed && fsm->error == MESH_OK; i++) {
         if (fsm->owed[i].entry->n_marks > 0 || store_fsm_owns_id(fsm, fsm->owed[i].entry->chat)) {
             give(ob, row, i, &fsm->owed[i], now, out);
@@ -97,12 +97,12 @@ static uint64_t time_of(store_outbox *ob, const Store__OutboxItem *item)
     Mesh__Entry *entry;
     mesh_arena_reset(ob->arena);
     if (item->marks.len > 0) {
-        entry = store_outbox_marks(ob, item);
-        return entry != NULL ? store_expire_stored_ms(entry) : 0;
+        entry = store_outbox_notices(ob, item);
+        return entry != NULL ? store_message_retention_stored_ms(entry) : 0;
     }
     mesh_slot slot = mesh_ring_slot(ob->fsm->ring, item->chat);
     return store_fsm_entry(ob->fsm, ob->arena, slot, item->chat, item->seq, &entry) == MESH_OK
-               ? store_expire_stored_ms(entry)
+               ? store_message_retention_stored_ms(entry)
                : 0;
 }
 
@@ -113,7 +113,7 @@ static void queue(store_outbox *ob, store_outbox_row *row, size_t position, cons
     uint64_t id = row->index << STORE_OUTBOX_ROW_SHIFT | position;
     const store_share *shares = NULL;
     mesh_arena_reset(ob->arena);
-    const Mesh__Entry *marks = item->marks.len > 0 ? store_outbox_marks(ob, item) : NULL;
+    const Mesh__Entry *marks = item->marks.len > 0 ? store_outbox_notices(ob, item) : NULL;
     if (marks != NULL) {
         shares = store_outbox_share_marks(ob, marks, STORE_SPLIT_ALL, &n);
     } else if (store_fsm_owns_id(ob->fsm, item->chat)) { /* else another shard delivers it */

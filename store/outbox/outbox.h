@@ -20,8 +20,8 @@
 #define STORE_OUTBOX_H
 
 #include "mesh/clock.h"
-#include "mesh/out.h"
-#include "store/apply/fsm.h"
+#include "mesh/msg/out.h"
+#include "store/apply/model/fsm_state.h"
 
 #define STORE_OUTBOX_BACKLOG_MAX                                                                                       \
     1000000 /* items owed: beyond, sends are answered FAULT_BUSY; ids that wait in memory */

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "mesh/num.h"
-#include "store/apply/metrics.h"
-#include "store/apply/read.h"
+#include "store/apply/model/metrics.h"
+#include "store/apply/read/read.h"
 #include "store/outbox/outbox_state.h"
 
 #define GAP_ENTRIES 256 /* sent at once to fill gaps */

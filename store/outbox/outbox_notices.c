@@ -4,7 +4,7 @@
 
 #include "store/outbox/outbox_state.h"
 
-Mesh__Entry *store_outbox_marks(store_outbox *ob, const Store__OutboxItem *item)
+Mesh__Entry *store_outbox_notices(store_outbox *ob, const Store__OutboxItem *item)
 {
     ProtobufCMessage *message;
     mesh_slice packed = { item->marks.data, item->marks.len };
@@ -28,7 +28,7 @@ store_share *store_outbox_share_marks(store_outbox *ob, const Mesh__Entry *entry
     return shares;
 }
 
-Mesh__Entry *store_outbox_marks_of(store_outbox *ob, Mesh__Entry *entry, size_t route)
+Mesh__Entry *store_outbox_notices_of(store_outbox *ob, Mesh__Entry *entry, size_t route)
 {
     if (entry->n_marks == 0) {
         return entry;
@@ -51,9 +51,9 @@ const store_share *store_outbox_again(store_outbox *ob, const Store__OutboxItem 
 {
     size_t n = 0;
     if (item->marks.len > 0) {
-        Mesh__Entry *marks = store_outbox_marks(ob, item);
+        Mesh__Entry *marks = store_outbox_notices(ob, item);
         const store_share *share = marks != NULL ? store_outbox_share_marks(ob, marks, route, &n) : NULL;
-        *entry_p = n > 0 ? store_outbox_marks_of(ob, marks, route) : NULL;
+        *entry_p = n > 0 ? store_outbox_notices_of(ob, marks, route) : NULL;
         return n > 0 ? share : NULL;
     }
     if (!store_fsm_owns_id(ob->fsm, item->chat)) {

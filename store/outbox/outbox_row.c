@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "mesh/alloc.h"
-#include "mesh/content.h"
-#include "store/apply/present.h"
+#include "mesh/msg/content_check.h"
+#include "store/apply/common/entry_resolve.h"
 #include "store/outbox/outbox_state.h"
 
 #define POSITION(id) ((id) & ((1u << STORE_OUTBOX_ROW_SHIFT) - 1))
@@ -103,7 +103,7 @@ Mesh__Entry *store_outbox_entry(store_outbox *ob, const char *chat, uint64_t seq
     if (err == MESH_OK && (entry->edited_seq > 0 || entry->quote != NULL)) {
         err = store_chats_get(ob->fsm->chats, chat, &members);
         if (err == MESH_OK) {
-            store_present_send(ob->arena, members, entry);
+            store_entry_resolve_send(ob->arena, members, entry);
         }
     }
     if (err == MESH_NOT_FOUND) {

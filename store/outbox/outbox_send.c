@@ -7,7 +7,7 @@
 
 #include "mesh/alloc.h"
 #include "mesh/num.h"
-#include "store/apply/metrics.h"
+#include "store/apply/model/metrics.h"
 #include "store/outbox/outbox_state.h"
 
 #define RETRY_MS 50 /* after a gap, or when the router asked for a retry; doubles while that goes on */

@@ -106,14 +106,15 @@ store_share *store_outbox_share(store_outbox *ob, const char *chat, uint64_t seq
  * whose delivery says all that this one could. NULL: it is nobody's, or rows are broken. */
 store_share *store_outbox_share_again(store_outbox *ob, const char *chat, uint64_t seq, size_t route);
 
-/* ---- outbox_marks.c: items that have marks for users and chats of other shards (store/apply/marks.h) ---- */
+/* ---- outbox_notices.c: items that have marks for users and chats of other shards (store/apply/common/notice.h) ----
+ */
 
 /* In the arena. NULL: the row is broken, and fsm->error says so. */
-Mesh__Entry *store_outbox_marks(store_outbox *ob, const Store__OutboxItem *item);
+Mesh__Entry *store_outbox_notices(store_outbox *ob, const Store__OutboxItem *item);
 /* The addressees by route, one for each mark. */
 store_share *store_outbox_share_marks(store_outbox *ob, const Mesh__Entry *entry, size_t only, size_t *n_p);
 /* The entry as one route gets it: with the marks of its addressees. One without marks stays as it is. */
-Mesh__Entry *store_outbox_marks_of(store_outbox *ob, Mesh__Entry *entry, size_t route);
+Mesh__Entry *store_outbox_notices_of(store_outbox *ob, Mesh__Entry *entry, size_t route);
 /* What the route still has to deliver of an item that was there before, with its entry. NULL: nothing, or rows are
  * broken. */
 const store_share *store_outbox_again(store_outbox *ob, const Store__OutboxItem *item, size_t route,

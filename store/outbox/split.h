@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "mesh/ring.h"
+#include "mesh/msg/ring.h"
 
 typedef struct store_share { /* of one route */
     size_t route;

@@ -1,8 +1,8 @@
-/* store/push/hand_out.c: makes the jobs of users who are due, and gives them to push nodes, whichever has fewest.
+/* store/push/assign.c: makes the jobs of users who are due, and gives them to push nodes, whichever has fewest.
  * store/push/pusher.c calls it in each turn. */
 #include "mesh/num.h"
-#include "store/apply/metrics.h"
-#include "store/apply/push.h"
+#include "store/apply/model/metrics.h"
+#include "store/apply/user/push.h"
 #include "store/push/state.h"
 
 mesh_peer store_push_choose_node(const store_pusher *p, const uint64_t *up, bool idle)

@@ -1,5 +1,5 @@
 /* store/push/pusher.c: who is to be rung, and when. store/leader.c tells it of new messages and of the answers of
- * routers and push nodes; the jobs go out in store/push/hand_out.c. */
+ * routers and push nodes; the jobs go out in store/push/assign.c. */
 #include "store/push/pusher.h"
 
 #include <stdlib.h>
@@ -7,8 +7,8 @@
 
 #include "mesh/alloc.h"
 #include "mesh/num.h"
-#include "store/apply/metrics.h"
-#include "store/apply/push.h"
+#include "store/apply/model/metrics.h"
+#include "store/apply/user/push.h"
 #include "store/push/state.h"
 
 store_pusher *store_pusher_new(store_fsm *fsm, uint64_t seed)

@@ -1,6 +1,6 @@
 /* store/push/pusher.h: has sleeping devices rung, at the leader of a shard. store/leader.c owns it.
  *
- * What is owed stands in rows (store/apply/push.h). Here is only when to look at whom, and who is at it:
+ * What is owed stands in rows (store/apply/user/push.h). Here is only when to look at whom, and who is at it:
  *   - waits: a message came. The user's router says whether a session of the user is active. If none is, the user is
  *     due after STORE_PUSH_WAIT_MS. If one is, or nobody says, after STORE_PUSH_ACTIVE_MS: until then that session may
  *     ack the message, and nothing is owed any more.
@@ -9,7 +9,7 @@
  *   - logged: the node has answered. Its PushFates are in the log and move the marks.
  *
  * Nothing of this survives the leader, and nothing has to: a new one goes through all registrations, STORE_PUSH_SWEEP
- * in a turn (store/push/sweep.c). It does the same when slots came from another shard, and when more than
+ * in a turn (store/push/scan.c). It does the same when slots came from another shard, and when more than
  * STORE_PUSH_USERS users were due at once and some had to be left out. So the memory is bounded, and an outage of all
  * push nodes costs messages nothing.
  *
@@ -21,8 +21,8 @@
 #ifndef STORE_PUSHER_H
 #define STORE_PUSHER_H
 
-#include "mesh/out.h"
-#include "store/apply/fsm.h"
+#include "mesh/msg/out.h"
+#include "store/apply/model/fsm_state.h"
 
 #define STORE_PUSH_WAIT_MS 2000
 #define STORE_PUSH_ACTIVE_MS 10000

@@ -1,9 +1,9 @@
-/* store/push/sweep.c: finds who is owed something by going through the registrations, some in each turn. A new leader
+/* store/push/scan.c: finds who is owed something by going through the registrations, some in each turn. A new leader
  * begins with it; store/push/pusher.c calls it. */
 #include <string.h>
 
 #include "mesh/num.h"
-#include "store/apply/push.h"
+#include "store/apply/user/push.h"
 #include "store/push/state.h"
 
 void store_pusher_sweep(store_pusher *p)

@@ -52,7 +52,7 @@ struct store_pusher {
     uint64_t corr;
     mesh_peer kept; /* for a job that must be alone; MESH_NO_PEER: none is */
     mesh_ms keep_at;
-    /* sweep.c */
+    /* scan.c */
     bool sweeps;      /* one is under way */
     bool sweep_again; /* somebody was left out */
     mesh_ms sweep_at; /* begin one then: somebody who is held was left out */
@@ -69,13 +69,13 @@ void store_pusher_add(store_pusher *p, const char *user, mesh_time now); /* a me
 void store_push_wait(store_pusher *p, push_user *user, mesh_ms until, mesh_time now);
 void store_push_forget(store_pusher *p, push_user *user); /* the user is in no list but `asks` */
 
-/* hand_out.c */
+/* assign.c */
 /* The push node with the fewest jobs, if it may have another one. idle: it must have none. */
 mesh_peer store_push_choose_node(const store_pusher *p, const uint64_t *up, bool idle);
 /* Returns the next deadline. */
 mesh_ms store_push_hand_out(store_pusher *p, const uint64_t *up, mesh_time now, mesh_arena *arena, mesh_out *out);
 
-/* sweep.c: returns the next deadline */
+/* scan.c: returns the next deadline */
 mesh_ms store_pusher_sweep_turn(store_pusher *p, mesh_time now);
 
 #endif

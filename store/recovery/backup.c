@@ -1,6 +1,6 @@
-/* store/rescue/backup.c: writes, reads and checks the manifest of a backup, and reads its databases. `parley backup`
- * calls it, and store/rescue/restore.c before it restores. */
-#include "store/rescue/backup.h"
+/* store/recovery/backup.c: writes, reads and checks the manifest of a backup, and reads its databases. `parley backup`
+ * calls it, and store/recovery/restore.c before it restores. */
+#include "store/recovery/backup.h"
 
 #include <errno.h>
 #include <fcntl.h>

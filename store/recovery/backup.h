@@ -1,6 +1,6 @@
-/* store/rescue/backup.h: a backup of a cluster. It is a directory with a database per shard, shard-0, shard-1 ..., and
- * the file "manifest". The manifest is written last: a directory without it is no backup. The databases hold the rows
- * that a replica copies from another one (store/replica/transfer.h): the applied row and all tables, but no log.
+/* store/recovery/backup.h: a backup of a cluster. It is a directory with a database per shard, shard-0, shard-1 ...,
+ * and the file "manifest". The manifest is written last: a directory without it is no backup. The databases hold the
+ * rows that a replica copies from another one (store/replica/transfer.h): the applied row and all tables, but no log.
  *
  * Each line of the manifest is a word and its value:
  *   parley-backup 1                  STORE_BACKUP_FORMAT
@@ -14,7 +14,7 @@
 #ifndef STORE_BACKUP_H
 #define STORE_BACKUP_H
 
-#include "mesh/conf.h"
+#include "mesh/conf/conf.h"
 #include "store/kv/kv.h"
 
 #define STORE_BACKUP_DIGEST 32

@@ -1,9 +1,9 @@
-/* store/rescue/restore.c: makes the databases of a new cluster's stores from a backup, for `parley restore`. The stores
- * find them at their first start.
+/* store/recovery/restore.c: makes the databases of a new cluster's stores from a backup, for `parley restore`. The
+ * stores find them at their first start.
  *
  * It first reads and checks the whole backup. Then it fills a database beside the place of each shard's first store.
  * Only when all are filled does it put them in place. */
-#include "store/rescue/restore.h"
+#include "store/recovery/restore.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -16,7 +16,7 @@
 #include "mesh/alloc.h"
 #include "mesh/version.h"
 #include "store/kv/kv_rows.h"
-#include "store/rescue/restore_rows.h"
+#include "store/recovery/restore_rows.h"
 
 #define READ_BYTES (256u * 1024)
 

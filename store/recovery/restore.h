@@ -1,4 +1,4 @@
-/* store/rescue/restore.h: makes the stores of a new cluster from a backup (store/rescue/backup.h).
+/* store/recovery/restore.h: makes the stores of a new cluster from a backup (store/recovery/backup.h).
  *
  * The first store of each shard gets the shard's rows, as a group of one voter. The other stores of the shard begin
  * empty and join that group by themselves. Each shard gets a new era: no old cursor of a client is valid any more, and
@@ -20,7 +20,7 @@
 #ifndef STORE_RESTORE_H
 #define STORE_RESTORE_H
 
-#include "store/rescue/backup.h"
+#include "store/recovery/backup.h"
 
 typedef struct store_restore_counts {
     uint64_t rows; /* of all shards */
@@ -30,7 +30,8 @@ typedef struct store_restore_counts {
 } store_restore_counts;
 
 /* Check that the shards in dir can be restored together. dir needs no manifest yet. Errors: MESH_CONFLICT slots were
- * moving between shards (store/apply/slot.h) while they were copied; MESH_CORRUPT, MESH_NOT_FOUND; as store_kv_open. */
+ * moving between shards (store/apply/model/slot.h) while they were copied; MESH_CORRUPT, MESH_NOT_FOUND; as
+ * store_kv_open. */
 MESH_MUST mesh_err store_restore_fits(const mesh_conf *conf, const char *dir, char *why, size_t why_size);
 
 /* Check that no store of conf, in its store.path, has data. Errors: MESH_CONFLICT one has; MESH_IO. */

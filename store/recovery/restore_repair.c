@@ -1,9 +1,9 @@
-/* store/rescue/restore_mend.c: makes shards fit that were copied at different times. store/rescue/restore.c calls it
- * before it writes the rows.
+/* store/recovery/restore_repair.c: makes shards fit that were copied at different times. store/recovery/restore.c calls
+ * it before it writes the rows.
  *
  * It walks twice over each shard: first over the inbox positions of its users, to compare them with the chats of other
  * shards; then over the members of its chats, to compare them with the inboxes of other shards. */
-#include "store/rescue/restore_mend.h"
+#include "store/recovery/restore_repair.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -12,7 +12,7 @@
 #include "mesh/num.h"
 #include "mesh/wire.h"
 #include "store.pb-c.h"
-#include "store/apply/people.h"
+#include "store/apply/user/blocks.h"
 #include "store/kv/key.h"
 
 #define OWED_ROW 1024 /* items in one outbox row */
@@ -30,7 +30,7 @@ typedef struct mender {
     /* first walk: the user whose inbox positions come now */
     mesh_buf user;
     uint64_t left;            /* how many chats have left this user's list */
-    uint32_t answered, asked; /* of these: store/apply/people.h */
+    uint32_t answered, asked; /* of these: store/apply/user/blocks.h */
     /* second walk: the chat whose members come now */
     mesh_buf chat;
     uint64_t head, *ends; /* ends: the entries that its members lack, ascending, each once */

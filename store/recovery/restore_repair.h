@@ -1,11 +1,11 @@
-/* store/rescue/restore_mend.h: makes shards fit that were copied at different times. Why: store/rescue/restore.h.
+/* store/recovery/restore_repair.h: makes shards fit that were copied at different times. Why: store/recovery/restore.h.
  * Internal to restore. */
-#ifndef STORE_RESTORE_MEND_H
-#define STORE_RESTORE_MEND_H
+#ifndef STORE_RESTORE_REPAIR_H
+#define STORE_RESTORE_REPAIR_H
 
-#include "mesh/ring.h"
+#include "mesh/msg/ring.h"
 #include "store/kv/key.h"
-#include "store/rescue/restore.h"
+#include "store/recovery/restore.h"
 
 typedef struct restore_shard {
     store_kv *kv;          /* of the backup, which is only read */

@@ -1,6 +1,6 @@
-/* store/rescue/restore_rows.c: checks that the shards of a backup fit together, and makes the rows in which the
- * restored ones differ from them. store/rescue/restore.c copies all other rows. */
-#include "store/rescue/restore_rows.h"
+/* store/recovery/restore_rows.c: checks that the shards of a backup fit together, and makes the rows in which the
+ * restored ones differ from them. store/recovery/restore.c copies all other rows. */
+#include "store/recovery/restore_rows.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -9,11 +9,11 @@
 #include "mesh/version.h"
 #include "mesh/wire.h"
 #include "store.pb-c.h"
-#include "store/apply/slot.h"
+#include "store/apply/model/slot.h"
 #include "store/consensus/consensus.h"
 #include "store/kv/key.h"
+#include "store/recovery/salvage.h"
 #include "store/replica/group.h"
-#include "store/rescue/salvage.h"
 
 const char *restore_first_store(const mesh_conf *conf, size_t shard)
 {

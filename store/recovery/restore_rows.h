@@ -1,11 +1,11 @@
-/* store/rescue/restore_rows.h: a restore between the open databases of a backup and those of the new stores. It knows
+/* store/recovery/restore_rows.h: a restore between the open databases of a backup and those of the new stores. It knows
  * no files: the simulator restores on its fake disks by it, too. Internal to restore. */
 #ifndef STORE_RESTORE_ROWS_H
 #define STORE_RESTORE_ROWS_H
 
 #include "mesh/arena.h"
 #include "mesh/rand.h"
-#include "store/rescue/restore_mend.h"
+#include "store/recovery/restore_repair.h"
 
 typedef struct restore {
     const mesh_conf *conf;

@@ -1,9 +1,9 @@
-/* store/rescue/salvage.c: makes a usable copy of a damaged database, for `parley store salvage`. The operator then puts
- * the copy in the place of the store's data.
+/* store/recovery/salvage.c: makes a usable copy of a damaged database, for `parley store salvage`. The operator then
+ * puts the copy in the place of the store's data.
  *
  * The steps: copy the files, cut off a torn end, open the copy, apply the end of its log, check the rows, write a new
  * era. */
-#include "store/rescue/salvage.h"
+#include "store/recovery/salvage.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -18,7 +18,7 @@
 #include "store/kv/kv.h"
 #include "store/kv/kv_files.h"
 #include "store/kv/kv_log.h"
-#include "store/rescue/salvage_check.h"
+#include "store/recovery/salvage_check.h"
 
 #define PATH_MAX_HERE 4096
 

@@ -1,5 +1,5 @@
-/* store/rescue/salvage.h: makes a usable copy of a damaged database, or of the only replica that is left. Damage in the
- * files themselves: store/kv/kv_files.h. */
+/* store/recovery/salvage.h: makes a usable copy of a damaged database, or of the only replica that is left. Damage in
+ * the files themselves: store/kv/kv_files.h. */
 #ifndef STORE_SALVAGE_H
 #define STORE_SALVAGE_H
 
@@ -8,7 +8,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#include "mesh/conf.h"
+#include "mesh/conf/conf.h"
 #include "mesh/err.h"
 #include "store/kv/kv.h"
 

@@ -1,10 +1,10 @@
-/* store/rescue/salvage_check.c: looks for rows that are missing in a copy, for store/rescue/salvage.c, and reports each
- * one.
+/* store/recovery/salvage_check.c: looks for rows that are missing in a copy, for store/recovery/salvage.c, and reports
+ * each one.
  *
  * It reads each table once, in order, and looks up what a row refers to. A missing thing is reported once, however many
  * rows refer to it. Chats of other shards cannot be looked up here. The cluster's hash key may not be known, so the
  * slot of a chat can only be seen in the keys: therefore all chats are noted first. */
-#include "store/rescue/salvage_check.h"
+#include "store/recovery/salvage_check.h"
 
 #include <czmq.h>
 #include <inttypes.h>
@@ -17,7 +17,7 @@
 #include "mesh/table.h"
 #include "mesh/wire.h"
 #include "store.pb-c.h"
-#include "store/apply/slot.h"
+#include "store/apply/model/slot.h"
 #include "store/consensus/consensus_log.h"
 #include "store/kv/key.h"
 
@@ -38,7 +38,7 @@ typedef struct checker {
 
 typedef struct noted {
     mesh_slot slot;
-    uint64_t gone; /* entries up to here were deleted because of their age (store/apply/expire.h) */
+    uint64_t gone; /* entries up to here were deleted because of their age (store/apply/chat/message_retention.h) */
     char id[];
 } noted;
 
@@ -234,7 +234,7 @@ static mesh_err check_inbox(checker *c, const row_key *at, const ProtobufCMessag
     return MESH_OK;
 }
 
-/* Users who never came have positions, and no inbox (store/apply/asleep.h). */
+/* Users who never came have positions, and no inbox (store/apply/model/placeholder_user.h). */
 static bool is_asleep(checker *c, mesh_slot slot, const char *user)
 {
     store_key row, inbox, devices;

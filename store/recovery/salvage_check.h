@@ -1,4 +1,4 @@
-/* store/rescue/salvage_check.h: checks that a database has everything that its rows refer to. Internal to salvage. */
+/* store/recovery/salvage_check.h: checks that a database has everything that its rows refer to. Internal to salvage. */
 #ifndef STORE_SALVAGE_CHECK_H
 #define STORE_SALVAGE_CHECK_H
 

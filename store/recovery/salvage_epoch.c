@@ -1,4 +1,5 @@
-/* store/rescue/salvage_epoch.c: raises the ring's epoch and the fences of a copy, for store/rescue/salvage_replay.c.
+/* store/recovery/salvage_epoch.c: raises the ring's epoch and the fences of a copy, for
+ * store/recovery/salvage_replay.c.
  *
  * The danger: routers, edges and other shards go on with the newest ring they know. The copy may lack the last rings of
  * its shard, and the fences that the last attaches wrote. Then it would give the same epoch to another ring, and obey
@@ -10,7 +11,7 @@
 #include "mesh/wire.h"
 #include "store.pb-c.h"
 #include "store/kv/key.h"
-#include "store/rescue/salvage.h"
+#include "store/recovery/salvage.h"
 
 static mesh_err read_ring(store_kv *kv, mesh_arena *arena, Mesh__Ring **ring_p)
 {

@@ -1,4 +1,4 @@
-/* store/rescue/salvage_era.c: gives a database a new era, for salvage, restore and `parley store new-era`.
+/* store/recovery/salvage_era.c: gives a database a new era, for salvage, restore and `parley store new-era`.
  *
  * The danger: a copy that takes the place of a database may lack entries that clients have already got. The same
  * numbers would then be given to new entries, and clients would skip them. With a new era no old cursor is valid, and
@@ -11,7 +11,7 @@
 #include "mesh/wire.h"
 #include "store.pb-c.h"
 #include "store/kv/key.h"
-#include "store/rescue/salvage.h"
+#include "store/recovery/salvage.h"
 
 static mesh_err read_row(store_kv *kv, mesh_slice key, const ProtobufCMessageDescriptor *desc, mesh_arena *arena,
                          ProtobufCMessage **row_p)

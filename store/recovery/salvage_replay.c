@@ -1,22 +1,22 @@
-/* store/rescue/salvage_replay.c: brings the rows of a copy up to the end of its log, for store/rescue/salvage.c. The
- * last entries of a log can be on disk when their rows are not.
+/* store/recovery/salvage_replay.c: brings the rows of a copy up to the end of its log, for store/recovery/salvage.c.
+ * The last entries of a log can be on disk when their rows are not.
  *
  * A core does this at every start. But the copy of one replica of several would wait for the other replicas for ever.
- * So store/rescue/salvage_alone.c first makes the copy a group of its own, whose only voter elects itself. A copy that
- * was the only voter goes the same way: its rows get an era and an epoch that its log does not have, and a replica that
- * joins later must not get the log from its beginning. */
+ * So store/recovery/salvage_single.c first makes the copy a group of its own, whose only voter elects itself. A copy
+ * that was the only voter goes the same way: its rows get an era and an epoch that its log does not have, and a replica
+ * that joins later must not get the log from its beginning. */
 #include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "mesh/rand.h"
-#include "store/apply/metrics.h"
+#include "store/apply/model/metrics.h"
 #include "store/consensus/consensus.h"
 #include "store/core.h"
+#include "store/recovery/salvage.h"
+#include "store/recovery/salvage_single.h"
 #include "store/replica/group.h"
-#include "store/rescue/salvage.h"
-#include "store/rescue/salvage_alone.h"
 
 #define REPLAY_MS 60000
 #define MIB (1024 * 1024)
@@ -167,7 +167,7 @@ mesh_err store_salvage_replay_replica(void *arg, const char *path, char *why, si
     mesh_err err = store_kv_open(path, &options, &kv, why, why_size);
     err = err == MESH_OK ? store_salvage_remains(kv, &remains, why, why_size) : err;
     err = err == MESH_OK ? find_self(r, &remains, &self, why, why_size) : err;
-    err = err == MESH_OK ? store_salvage_alone(r, self, &remains, kv, why, why_size) : err;
+    err = err == MESH_OK ? store_salvage_single(r, self, &remains, kv, why, why_size) : err;
     err = err == MESH_OK ? lead(conf, self, kv, why, why_size) : err;
     err = err == MESH_OK ? raise_epoch(r, mesh_conf_node(conf, self)->shard, remains.alone, kv, why, why_size) : err;
     store_kv_close(&kv);

@@ -1,10 +1,10 @@
-/* store/rescue/salvage_alone.c: makes the copy of one replica the database of a new group with one voter.
- * store/rescue/salvage_replay.c calls it before it starts a core on the copy.
+/* store/recovery/salvage_single.c: makes the copy of one replica the database of a new group with one voter.
+ * store/recovery/salvage_replay.c calls it before it starts a core on the copy.
  *
  * It applies the entries of the log as a replica does when they are committed, because nobody is there to say what is
  * committed. Then the log is deleted, and the rows of the new group are written, in one batch. So after a crash the
  * copy is either the old replica's database or the new group's. */
-#include "store/rescue/salvage_alone.h"
+#include "store/recovery/salvage_single.h"
 
 #include <inttypes.h>
 
@@ -12,8 +12,8 @@
 #include "mesh/rand.h"
 #include "mesh/wire.h"
 #include "store.pb-c.h"
-#include "store/apply/fsm.h"
-#include "store/apply/metrics.h"
+#include "store/apply/model/fsm_state.h"
+#include "store/apply/model/metrics.h"
 #include "store/consensus/consensus_log.h"
 #include "store/kv/key.h"
 #include "store/replica/group.h"
@@ -137,8 +137,8 @@ static void report_all(const store_salvage_replica *r, const char *node, uint32_
             node, index, node, shard);
 }
 
-mesh_err store_salvage_alone(const store_salvage_replica *r, mesh_peer self, const store_remains *remains, store_kv *kv,
-                             char *why, size_t why_size)
+mesh_err store_salvage_single(const store_salvage_replica *r, mesh_peer self, const store_remains *remains,
+                              store_kv *kv, char *why, size_t why_size)
 {
     const mesh_node_conf *node = mesh_conf_node(r->conf, self);
     mesh_stats *stats = store_metrics_new();

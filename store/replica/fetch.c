@@ -1,5 +1,5 @@
 /* store/replica/fetch.c: requests a copy of the rows chunk by chunk, checks each chunk and puts it on disk.
- * store/copy.c calls it at a replica that is too far behind, `parley backup` at an operator.
+ * store/snapshot.c calls it at a replica that is too far behind, `parley backup` at an operator.
  *
  * The note is written in the same batch as the rows of a chunk. It holds what the next request and check need:
  *   u8 STORE_FETCH_VERSION, u64be session, u64be next chunk (0: all are here), u64be index, digest so far, peer's name

@@ -15,8 +15,8 @@
 #define STORE_FETCH_H
 
 #include "mesh/clock.h"
-#include "mesh/conf.h"
-#include "mesh/out.h"
+#include "mesh/conf/conf.h"
+#include "mesh/msg/out.h"
 #include "store/kv/kv.h"
 
 #define STORE_FETCH_ASK_MS 2000

@@ -60,8 +60,8 @@
 #define STORE_GROUP_H
 
 #include "mesh/clock.h"
-#include "mesh/conf.h"
-#include "mesh/out.h"
+#include "mesh/conf/conf.h"
+#include "mesh/msg/out.h"
 #include "store/consensus/consensus.h"
 
 #define STORE_GROUP_SEND_MS 250

@@ -1,5 +1,5 @@
 /* store/replica/retain.c: sends the other stores which log this replica needs, and remembers what they sent.
- * store/copy.c calls it in each turn and trims the log by what it returns. */
+ * store/snapshot.c calls it in each turn and trims the log by what it returns. */
 #include "store/replica/retain.h"
 
 #include <stdlib.h>

@@ -11,14 +11,14 @@
  *
  * A received index counts for STORE_TRANSFER_GRACE_MS.
  * An index below the start of this store's log changes nothing: those entries are gone already.
- * store/copy.c drops what passes the limits (store.log_hold_mib, STORE_RETAIN_ENTRIES, too little free space): the log
- * is trimmed, and the replica that needed it begins again with another copy. */
+ * store/snapshot.c drops what passes the limits (store.log_hold_mib, STORE_RETAIN_ENTRIES, too little free space): the
+ * log is trimmed, and the replica that needed it begins again with another copy. */
 #ifndef STORE_RETAIN_H
 #define STORE_RETAIN_H
 
 #include "mesh/clock.h"
-#include "mesh/conf.h"
-#include "mesh/out.h"
+#include "mesh/conf/conf.h"
+#include "mesh/msg/out.h"
 
 #define STORE_RETAIN_SEND_MS 1000
 #define STORE_RETAIN_ENTRIES 2000000 /* log entries kept for replicas that are behind: each costs some memory */

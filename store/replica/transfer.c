@@ -1,4 +1,4 @@
-/* store/replica/transfer.c: gives this replica's rows to receivers of copies (store/replica/fetch.c). store/copy.c
+/* store/replica/transfer.c: gives this replica's rows to receivers of copies (store/replica/fetch.c). store/snapshot.c
  * calls it in each turn, store/core_message.c for an operator's backup.
  *
  * A request marks its session as waiting. A turn gives one chunk, to the session that has waited longest. The last

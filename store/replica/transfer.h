@@ -21,8 +21,8 @@
 #define STORE_TRANSFER_H
 
 #include "mesh/clock.h"
-#include "mesh/conf.h"
-#include "mesh/out.h"
+#include "mesh/conf/conf.h"
+#include "mesh/msg/out.h"
 #include "store/kv/kv.h"
 
 #define STORE_TRANSFER_CHUNK (256u * 1024) /* bytes of rows in a chunk, or one row if that is larger */

@@ -1,6 +1,6 @@
-/* store/hooks/hooks.c: gives push nodes the jobs of hooks, and learns from their answers. store/core_hooks.c calls it;
- * push/hook.c calls the backend. */
-#include "store/hooks/hooks.h"
+/* store/webhooks/webhooks.c: gives push nodes the jobs of hooks, and learns from their answers. store/core_webhooks.c
+ * calls it; push/webhook.c calls the backend. */
+#include "store/webhooks/webhooks.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,8 +9,8 @@
 #include "mesh/alloc.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
-#include "store/apply/metrics.h"
-#include "store/hooks/hooks_state.h"
+#include "store/apply/model/metrics.h"
+#include "store/webhooks/webhooks_state.h"
 
 /* ---- queues ---- */
 
@@ -65,13 +65,13 @@ static void forget(hook_queue *q, hook_chat *chat)
     free(chat);
 }
 
-void store_hooks_add(store_hooks *h, hook_queue *q, const char *id)
+void store_webhooks_add(store_webhooks *h, hook_queue *q, const char *id)
 {
     (void)h;
     if (mesh_table_get(q->chats, mesh_table_str(id)) != NULL) {
         return; /* its rows are looked at again before it is forgotten */
     }
-    if (mesh_table_size(q->chats) >= STORE_HOOKS_CHATS) {
+    if (mesh_table_size(q->chats) >= STORE_WEBHOOKS_CHATS) {
         q->sweep_again = true;
         return;
     }
@@ -83,7 +83,7 @@ void store_hooks_add(store_hooks *h, hook_queue *q, const char *id)
     move(q, chat, HOOK_READY, 0);
 }
 
-static void queue_open(store_hooks *h, hook_queue *q, const char *name)
+static void queue_open(store_webhooks *h, hook_queue *q, const char *name)
 {
     *q = (hook_queue){ .sweeps = true };
     (void)snprintf(q->name, sizeof q->name, "%s", name);
@@ -106,7 +106,7 @@ static void queue_close(hook_queue *q)
     q->name[0] = '\0';
 }
 
-static hook_queue *find(store_hooks *h, const char *name)
+static hook_queue *find(store_webhooks *h, const char *name)
 {
     for (size_t i = 0; i < MESH_HOOKS_MAX; i++) {
         if (h->queues[i].name[0] != '\0' && strcmp(h->queues[i].name, name) == 0) {
@@ -117,10 +117,10 @@ static hook_queue *find(store_hooks *h, const char *name)
 }
 
 /* There is a queue for each hook of the log, and no other one. */
-static void follow_list(store_hooks *h)
+static void follow_list(store_webhooks *h)
 {
     for (size_t i = 0; i < MESH_HOOKS_MAX; i++) {
-        if (h->queues[i].name[0] != '\0' && store_hook_find(h->fsm, h->queues[i].name) == NULL) {
+        if (h->queues[i].name[0] != '\0' && store_webhook_queue_find(h->fsm, h->queues[i].name) == NULL) {
             queue_close(&h->queues[i]);
             h->cleans = true;
             mesh_buf_clear(&h->clean_after);
@@ -137,18 +137,18 @@ static void follow_list(store_hooks *h)
     }
 }
 
-store_hooks *store_hooks_new(store_fsm *fsm, uint64_t seed)
+store_webhooks *store_webhooks_new(store_fsm *fsm, uint64_t seed)
 {
-    store_hooks *h = mesh_alloc(sizeof *h);
+    store_webhooks *h = mesh_alloc(sizeof *h);
     h->fsm = fsm;
     h->corr = seed;
     h->rand.state = seed;
     return h;
 }
 
-void store_hooks_destroy(store_hooks **h_p)
+void store_webhooks_destroy(store_webhooks **h_p)
 {
-    store_hooks *h = *h_p;
+    store_webhooks *h = *h_p;
     if (h == NULL) {
         return;
     }
@@ -158,30 +158,30 @@ void store_hooks_destroy(store_hooks **h_p)
     mesh_buf_fini(&h->clean_after);
     mesh_buf_fini(&h->gone);
     mesh_buf_fini(&h->missed_after);
-    for (size_t i = 0; i < STORE_HOOKS_TURN; i++) {
+    for (size_t i = 0; i < STORE_WEBHOOKS_TURN; i++) {
         mesh_buf_fini(&h->missed[i]);
     }
     free(h);
     *h_p = NULL;
 }
 
-void store_hooks_noted(store_hooks *h)
+void store_webhooks_noted(store_webhooks *h)
 {
     for (const store_hooked *hooked = h->fsm->hooked; hooked != NULL; hooked = hooked->next) {
         hook_queue *q = find(h, hooked->hook);
         if (q != NULL) { /* else the next turn opens it, and finds this row */
-            store_hooks_add(h, q, hooked->chat);
+            store_webhooks_add(h, q, hooked->chat);
         }
     }
 }
 
 /* ---- answers ---- */
 
-static mesh_ms pause_of(store_hooks *h, const hook_queue *q, unsigned failures, mesh_time now)
+static mesh_ms pause_of(store_webhooks *h, const hook_queue *q, unsigned failures, mesh_time now)
 {
-    bool dead = q->failing_since != 0 && now.wall - q->failing_since >= STORE_HOOKS_DEAD_MS;
-    mesh_ms doubled = (mesh_ms)STORE_HOOKS_PAUSE_MS << mesh_min(failures - 1, 20);
-    mesh_ms pause = dead ? STORE_HOOKS_DEAD_PAUSE_MS : mesh_earlier(doubled, STORE_HOOKS_PAUSE_MAX_MS);
+    bool dead = q->failing_since != 0 && now.wall - q->failing_since >= STORE_WEBHOOKS_DEAD_MS;
+    mesh_ms doubled = (mesh_ms)STORE_WEBHOOKS_PAUSE_MS << mesh_min(failures - 1, 20);
+    mesh_ms pause = dead ? STORE_WEBHOOKS_DEAD_PAUSE_MS : mesh_earlier(doubled, STORE_WEBHOOKS_PAUSE_MAX_MS);
     return pause + (mesh_ms)mesh_rand_below(&h->rand, (uint64_t)pause / 4 + 1);
 }
 
@@ -189,10 +189,10 @@ static mesh_ms pause_of(store_hooks *h, const hook_queue *q, unsigned failures, 
 static void recover(hook_queue *q)
 {
     hook_chat *chat;
-    while (q->failures >= STORE_HOOKS_FAILURES && (chat = TAILQ_FIRST(&q->waits)) != NULL) {
+    while (q->failures >= STORE_WEBHOOKS_FAILURES && (chat = TAILQ_FIRST(&q->waits)) != NULL) {
         move(q, chat, HOOK_READY, 0);
     }
-    if (q->failures >= STORE_HOOKS_FAILURES) {
+    if (q->failures >= STORE_WEBHOOKS_FAILURES) {
         mesh_log(MESH_INFO, "hook_back", "hook=%s", q->name);
     }
     q->failures = 0;
@@ -202,7 +202,7 @@ static void recover(hook_queue *q)
 
 /* The number of failures stays: one job finds out whether the hook is back, and if not, the pause is as long as before.
  */
-void store_hooks_retry(store_hooks *h, const char *name)
+void store_webhooks_retry(store_webhooks *h, const char *name)
 {
     hook_queue *q = name[0] != '\0' ? find(h, name) : NULL;
     hook_chat *chat;
@@ -218,13 +218,13 @@ void store_hooks_retry(store_hooks *h, const char *name)
  * Once the hook is paused, jobs from before the pause say nothing, and the one after it does. */
 static bool counts(const hook_queue *q, const hook_chat *chat, const Mesh__HookAnswer *answer, mesh_time now)
 {
-    if (q->failures >= STORE_HOOKS_FAILURES) {
+    if (q->failures >= STORE_WEBHOOKS_FAILURES) {
         return now.mono >= q->paused_until;
     }
     return chat->failures == 0 || !answer->answered;
 }
 
-static void fail(store_hooks *h, hook_queue *q, hook_chat *chat, const Mesh__HookAnswer *answer, mesh_time now)
+static void fail(store_webhooks *h, hook_queue *q, hook_chat *chat, const Mesh__HookAnswer *answer, mesh_time now)
 {
     bool says = counts(q, chat, answer, now);
     q->failures += says ? 1 : 0;
@@ -235,12 +235,12 @@ static void fail(store_hooks *h, hook_queue *q, hook_chat *chat, const Mesh__Hoo
     chat->failures++;
     mesh_stats_add(h->fsm->stats, STORE_M_HOOK_FAILED, 1);
     move(q, chat, HOOK_WAITS, now.mono + pause_of(h, q, chat->failures, now));
-    if (says && q->failures >= STORE_HOOKS_FAILURES) {
-        if (q->failures == STORE_HOOKS_FAILURES) {
+    if (says && q->failures >= STORE_WEBHOOKS_FAILURES) {
+        if (q->failures == STORE_WEBHOOKS_FAILURES) {
             mesh_log(MESH_WARN, "hook_failing", "hook=%s reason=%s next=%s", q->name, q->error,
                      "nothing is lost: it is tried again, later and later; see parley hooks");
         }
-        q->paused_until = now.mono + pause_of(h, q, q->failures - STORE_HOOKS_FAILURES + 1, now);
+        q->paused_until = now.mono + pause_of(h, q, q->failures - STORE_WEBHOOKS_FAILURES + 1, now);
     }
 }
 
@@ -251,7 +251,8 @@ static void note_answer(hook_queue *q, mesh_ms took, mesh_time now)
     q->ok_at = now.wall;
 }
 
-void store_hooks_answered(store_hooks *h, mesh_peer from, uint64_t corr, const Mesh__HookAnswer *answer, mesh_time now)
+void store_webhooks_answered(store_webhooks *h, mesh_peer from, uint64_t corr, const Mesh__HookAnswer *answer,
+                             mesh_time now)
 {
     for (size_t i = 0; i < MESH_HOOKS_MAX; i++) {
         hook_queue *q = &h->queues[i];
@@ -261,7 +262,7 @@ void store_hooks_answered(store_hooks *h, mesh_peer from, uint64_t corr, const M
         }
         if (chat != NULL && answer->ok) {
             recover(q);
-            note_answer(q, now.mono - (chat->due - STORE_HOOKS_ANSWER_MS), now);
+            note_answer(q, now.mono - (chat->due - STORE_WEBHOOKS_ANSWER_MS), now);
             chat->failures = 0;
             mesh_stats_add(h->fsm->stats, STORE_M_HOOK_EVENTS, chat->events);
             move(q, chat, HOOK_TO_LOG, 0);
@@ -271,7 +272,7 @@ void store_hooks_answered(store_hooks *h, mesh_peer from, uint64_t corr, const M
     }
 }
 
-void store_hooks_down(store_hooks *h, mesh_peer node)
+void store_webhooks_down(store_webhooks *h, mesh_peer node)
 {
     for (size_t i = 0; i < MESH_HOOKS_MAX; i++) {
         hook_queue *q = &h->queues[i];
@@ -287,7 +288,7 @@ void store_hooks_down(store_hooks *h, mesh_peer node)
 
 /* ---- the log ---- */
 
-bool store_hooks_log(store_hooks *h, mesh_slice *packed_p)
+bool store_webhooks_log(store_webhooks *h, mesh_slice *packed_p)
 {
     if (h->gone.size > 0) {
         *packed_p = mesh_buf_slice(&h->gone);
@@ -310,7 +311,7 @@ bool store_hooks_log(store_hooks *h, mesh_slice *packed_p)
     return false;
 }
 
-void store_hooks_applied(store_hooks *h, const Mesh__HookDone *done)
+void store_webhooks_applied(store_webhooks *h, const Mesh__HookDone *done)
 {
     hook_queue *q = find(h, done->hook);
     hook_chat *chat = q != NULL ? mesh_table_get(q->chats, mesh_table_str(done->chat)) : NULL;
@@ -322,7 +323,7 @@ void store_hooks_applied(store_hooks *h, const Mesh__HookDone *done)
 /* ---- the turn ---- */
 
 /* Push nodes take turns. MESH_NO_PEER: none is up. */
-static mesh_peer choose_node(store_hooks *h, const uint64_t *up)
+static mesh_peer choose_node(store_webhooks *h, const uint64_t *up)
 {
     size_t n = mesh_conf_nodes(h->fsm->conf);
     for (size_t i = 0; i < n; i++) {
@@ -334,13 +335,13 @@ static mesh_peer choose_node(store_hooks *h, const uint64_t *up)
     return MESH_NO_PEER;
 }
 
-static void send_job(store_hooks *h, hook_queue *q, hook_chat *chat, mesh_peer to, Mesh__HookJob *job, mesh_time now,
+static void send_job(store_webhooks *h, hook_queue *q, hook_chat *chat, mesh_peer to, Mesh__HookJob *job, mesh_time now,
                      mesh_out *out)
 {
     chat->node = to;
     chat->corr = ++h->corr != 0 ? h->corr : ++h->corr;
     chat->events = job->n_entries + job->n_news;
-    move(q, chat, HOOK_OUT, now.mono + STORE_HOOKS_ANSWER_MS);
+    move(q, chat, HOOK_OUT, now.mono + STORE_WEBHOOKS_ANSWER_MS);
     MESH_MSG(msg, HOOK_JOB, hook_job, job);
     msg.corr = chat->corr;
     msg.key = job->chat;
@@ -349,13 +350,13 @@ static void send_job(store_hooks *h, hook_queue *q, hook_chat *chat, mesh_peer t
 }
 
 /* Send the first chat that is ready to the node, if something is owed now. */
-static void hand_out(store_hooks *h, hook_queue *q, mesh_peer to, mesh_time now, mesh_arena *arena, mesh_out *out)
+static void hand_out(store_webhooks *h, hook_queue *q, mesh_peer to, mesh_time now, mesh_arena *arena, mesh_out *out)
 {
     hook_chat *chat = TAILQ_FIRST(&q->ready);
     Mesh__HookJob *job;
     Mesh__HookDone *done;
     mesh_arena_reset(arena);
-    mesh_err err = store_hook_job(h->fsm, arena, q->name, chat->id, &job, &done);
+    mesh_err err = store_read_webhook_job(h->fsm, arena, q->name, chat->id, &job, &done);
     if (err != MESH_OK || done == NULL) {
         h->fsm->error = err != MESH_OK ? MESH_CORRUPT : h->fsm->error;
         forget(q, chat);
@@ -372,7 +373,7 @@ static void hand_out(store_hooks *h, hook_queue *q, mesh_peer to, mesh_time now,
     }
 }
 
-static void take_due(store_hooks *h, hook_queue *q, mesh_time now)
+static void take_due(store_webhooks *h, hook_queue *q, mesh_time now)
 {
     static char why[] = "no push node answers";
     hook_chat *chat;
@@ -393,14 +394,14 @@ static mesh_ms next_due(const hook_queue *q)
     return mesh_earlier(out != NULL ? out->due : MESH_NEVER, waits != NULL ? waits->due : MESH_NEVER);
 }
 
-static mesh_ms turn_queue(store_hooks *h, hook_queue *q, const uint64_t *up, mesh_time now, mesh_arena *arena,
+static mesh_ms turn_queue(store_webhooks *h, hook_queue *q, const uint64_t *up, mesh_time now, mesh_arena *arena,
                           mesh_out *out)
 {
-    size_t limit = q->failures >= STORE_HOOKS_FAILURES ? 1 : STORE_HOOKS_OUT;
+    size_t limit = q->failures >= STORE_WEBHOOKS_FAILURES ? 1 : STORE_WEBHOOKS_OUT;
     take_due(h, q, now);
-    mesh_ms next = store_hooks_sweep_turn(h, q, now);
+    mesh_ms next = store_webhooks_scan_turn(h, q, now);
     size_t n = 0;
-    for (; n < STORE_HOOKS_TURN && !TAILQ_EMPTY(&q->ready) && now.mono >= q->paused_until && q->n_out < limit; n++) {
+    for (; n < STORE_WEBHOOKS_TURN && !TAILQ_EMPTY(&q->ready) && now.mono >= q->paused_until && q->n_out < limit; n++) {
         mesh_peer node = choose_node(h, up);
         if (node == MESH_NO_PEER) {
             return mesh_earlier(next, next_due(q)); /* a link brings the next turn */
@@ -413,10 +414,10 @@ static mesh_ms turn_queue(store_hooks *h, hook_queue *q, const uint64_t *up, mes
     return mesh_earlier(next, next_due(q));
 }
 
-mesh_ms store_hooks_turn(store_hooks *h, const uint64_t *up, mesh_time now, mesh_arena *arena, mesh_out *out)
+mesh_ms store_webhooks_turn(store_webhooks *h, const uint64_t *up, mesh_time now, mesh_arena *arena, mesh_out *out)
 {
     follow_list(h);
-    mesh_ms next = mesh_earlier(store_hooks_clean_turn(h, now), store_hooks_missed_turn(h, now));
+    mesh_ms next = mesh_earlier(store_hooks_clean_turn(h, now), store_webhooks_undelivered_turn(h, now));
     for (size_t i = 0; i < MESH_HOOKS_MAX; i++) {
         if (h->queues[i].name[0] != '\0') {
             next = mesh_earlier(next, turn_queue(h, &h->queues[i], up, now, arena, out));

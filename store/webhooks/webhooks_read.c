@@ -1,30 +1,30 @@
-/* store/hooks/hooks_read.c: how the hooks are doing, for `parley hooks` and for the metrics; and which hooks the config
- * has. Called by store/core_hooks.c. */
+/* store/webhooks/webhooks_read.c: how the hooks are doing, for `parley hooks` and for the metrics; and which hooks the
+ * config has. Called by store/core_webhooks.c. */
 #include "mesh/num.h"
-#include "store/apply/metrics.h"
-#include "store/hooks/hooks_state.h"
+#include "store/apply/model/metrics.h"
+#include "store/webhooks/webhooks_state.h"
 
 #include <string.h>
 
-static bool is_same(const store_hook *known, const mesh_hook_conf *hook)
+static bool is_same(const store_webhook_queue *known, const mesh_hook_conf *hook)
 {
     return known != NULL && known->kinds == hook->events && known->undelivered_s == hook->undelivered_s &&
            strcmp(known->tenant, hook->tenant) == 0;
 }
 
-bool store_hooks_differ(const store_hooks *h, bool tenants, mesh_arena *arena, Mesh__Hooks *log)
+bool store_webhooks_differ(const store_webhooks *h, bool tenants, mesh_arena *arena, Mesh__Hooks *log)
 {
     const mesh_conf *conf = h->fsm->conf;
     bool differ = false;
     mesh__hooks__init(log);
     log->hooks = mesh_arena_alloc(arena, MESH_HOOKS_MAX * sizeof *log->hooks);
-    for (size_t i = 0; i < mesh_conf_hooks(conf); i++) {
+    for (size_t i = 0; i < mesh_conf_webhooks(conf); i++) {
         const mesh_hook_conf *hook = mesh_conf_hook(conf, i);
-        if (hook->before_default != MESH_BEFORE_NONE || /* edges ask it: edge/before.h */
+        if (hook->before_default != MESH_BEFORE_NONE || /* edges ask it: edge/handler/moderation.h */
             (hook->tenant[0] != '\0' && !tenants)) {
             continue;
         }
-        differ = differ || !is_same(store_hook_find(h->fsm, hook->name), hook);
+        differ = differ || !is_same(store_webhook_queue_find(h->fsm, hook->name), hook);
         Mesh__Hook *item = log->hooks[log->n_hooks++] = mesh_arena_alloc(arena, sizeof *item);
         mesh__hook__init(item);
         item->name = (char *)(uintptr_t)hook->name;
@@ -50,14 +50,14 @@ static void read_refused(const struct hook_list *list, Mesh__HookState *state)
     }
 }
 
-static void read_queue(const store_hooks *h, const hook_queue *q, mesh_time now, Mesh__HookState *state)
+static void read_queue(const store_webhooks *h, const hook_queue *q, mesh_time now, Mesh__HookState *state)
 {
-    const store_hook *hook = store_hook_find(h->fsm, q->name);
+    const store_webhook_queue *hook = store_webhook_queue_find(h->fsm, q->name);
     state->name = (char *)(uintptr_t)q->name;
     state->ok_ms = mesh_max((uint64_t)q->ok_at, hook != NULL ? hook->ok_ms : 0);
     state->chats = mesh_table_size(q->chats);
     state->more = q->sweeps || q->sweep_again;
-    state->failing_ms = q->failures >= STORE_HOOKS_FAILURES ? (uint64_t)q->failing_since : 0;
+    state->failing_ms = q->failures >= STORE_WEBHOOKS_FAILURES ? (uint64_t)q->failing_since : 0;
     state->next_ms = q->paused_until > now.mono ? (uint64_t)(now.wall + q->paused_until - now.mono) : 0;
     state->error = (char *)(uintptr_t)q->error;
     state->error_ms = (uint64_t)q->error_at;
@@ -67,7 +67,7 @@ static void read_queue(const store_hooks *h, const hook_queue *q, mesh_time now,
     read_refused(&q->out, state);
 }
 
-void store_hooks_read(const store_hooks *h, mesh_arena *arena, mesh_time now, Mesh__Msg *answer)
+void store_webhooks_read(const store_webhooks *h, mesh_arena *arena, mesh_time now, Mesh__Msg *answer)
 {
     Mesh__HookList *list = mesh_arena_alloc(arena, sizeof *list);
     mesh__hook_list__init(list);
@@ -84,7 +84,7 @@ void store_hooks_read(const store_hooks *h, mesh_arena *arena, mesh_time now, Me
     answer->hook_list = list;
 }
 
-void store_hooks_count(const store_hooks *h, mesh_time now)
+void store_webhooks_count(const store_webhooks *h, mesh_time now)
 {
     size_t owed = 0;
     mesh_ms failing = 0;

@@ -1,11 +1,12 @@
-/* store/hooks/hooks_sweep.c: finds the chats that are owed to a hook by going through the rows, some in each turn. A
- * new leader begins with it; store/hooks/hooks.c calls it. Rows of hooks that are gone are deleted by the way. */
+/* store/webhooks/webhooks_scan.c: finds the chats that are owed to a hook by going through the rows, some in each turn.
+ * A new leader begins with it; store/webhooks/webhooks.c calls it. Rows of hooks that are gone are deleted by the way.
+ */
 #include <string.h>
 
 #include "mesh/num.h"
-#include "store/hooks/hooks_state.h"
+#include "store/webhooks/webhooks_state.h"
 
-void store_hooks_sweep(store_hooks *h)
+void store_webhooks_scan(store_webhooks *h)
 {
     for (size_t i = 0; i < MESH_HOOKS_MAX; i++) {
         h->queues[i].sweep_again = true; /* after the one that is under way */
@@ -29,7 +30,7 @@ unsigned store_hooks_kind_of(mesh_slice key)
     return kind < key.data + key.size ? *kind : 0;
 }
 
-store_kv_iter *store_hooks_rows_after(const store_hooks *h, const mesh_buf *after)
+store_kv_iter *store_hooks_rows_after(const store_webhooks *h, const mesh_buf *after)
 {
     store_key all;
     store_key_hooked(&all);
@@ -42,7 +43,7 @@ store_kv_iter *store_hooks_rows_after(const store_hooks *h, const mesh_buf *afte
     return it;
 }
 
-bool store_hooks_close_rows(store_hooks *h, store_kv_iter **it_p)
+bool store_hooks_close_rows(store_webhooks *h, store_kv_iter **it_p)
 {
     bool end = !store_kv_iter_valid(*it_p);
     if (end && store_kv_iter_status(*it_p) != MESH_OK) {
@@ -58,9 +59,9 @@ void store_hooks_remember(mesh_buf *after, mesh_slice key)
     mesh_buf_put(after, key.data, key.size);
 }
 
-mesh_ms store_hooks_sweep_turn(store_hooks *h, hook_queue *q, mesh_time now)
+mesh_ms store_webhooks_scan_turn(store_webhooks *h, hook_queue *q, mesh_time now)
 {
-    if (mesh_table_size(q->chats) >= STORE_HOOKS_CHATS / 2) {
+    if (mesh_table_size(q->chats) >= STORE_WEBHOOKS_CHATS / 2) {
         return MESH_NEVER; /* whoever makes room brings the next turn */
     }
     if (!q->sweeps && q->sweep_again) {
@@ -75,8 +76,8 @@ mesh_ms store_hooks_sweep_turn(store_hooks *h, hook_queue *q, mesh_time now)
     for (size_t n = 0; n < STORE_HOOKS_SWEEP && store_kv_iter_valid(it); store_kv_iter_next(it), n++) {
         const char *hook;
         const char *chat = store_hooks_chat_of(store_kv_iter_key(it), &hook);
-        if (strcmp(hook, q->name) == 0 && store_hooks_kind_of(store_kv_iter_key(it)) < STORE_HOOK_DUE) {
-            store_hooks_add(h, q, chat);
+        if (strcmp(hook, q->name) == 0 && store_hooks_kind_of(store_kv_iter_key(it)) < STORE_WEBHOOK_QUEUE_DUE) {
+            store_webhooks_add(h, q, chat);
         }
         store_hooks_remember(&q->after, store_kv_iter_key(it));
     }
@@ -85,7 +86,7 @@ mesh_ms store_hooks_sweep_turn(store_hooks *h, hook_queue *q, mesh_time now)
 }
 
 /* What the hook was owed of this chat is deleted by the log. */
-static void log_gone(store_hooks *h, const char *chat, const char *hook)
+static void log_gone(store_webhooks *h, const char *chat, const char *hook)
 {
     Mesh__HookDone done = MESH__HOOK_DONE__INIT;
     done.hook = (char *)(uintptr_t)hook;
@@ -97,7 +98,7 @@ static void log_gone(store_hooks *h, const char *chat, const char *hook)
     mesh_wire_pack(&msg, &h->gone);
 }
 
-mesh_ms store_hooks_clean_turn(store_hooks *h, mesh_time now)
+mesh_ms store_hooks_clean_turn(store_webhooks *h, mesh_time now)
 {
     if (!h->cleans || h->gone.size > 0) {
         return MESH_NEVER;
@@ -108,7 +109,7 @@ mesh_ms store_hooks_clean_turn(store_hooks *h, mesh_time now)
         const char *hook;
         const char *chat = store_hooks_chat_of(key, &hook);
         store_hooks_remember(&h->clean_after, key);
-        if (store_hook_find(h->fsm, hook) == NULL) {
+        if (store_webhook_queue_find(h->fsm, hook) == NULL) {
             log_gone(h, chat, hook);
             h->cleaned = true;
             h->clean_after.size = (size_t)(hook + strlen(hook) + 1 - (const char *)key.data);

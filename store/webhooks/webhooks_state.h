@@ -1,13 +1,13 @@
-/* store/hooks/hooks_state.h: what the files of store/hooks/ share. */
-#ifndef STORE_HOOKS_STATE_H
-#define STORE_HOOKS_STATE_H
+/* store/webhooks/webhooks_state.h: what the files of store/webhooks/ share. */
+#ifndef STORE_WEBHOOKS_STATE_H
+#define STORE_WEBHOOKS_STATE_H
 
 #include <sys/queue.h>
 
 #include "mesh/rand.h"
 #include "mesh/table.h"
-#include "store/apply/hook.h"
-#include "store/hooks/hooks.h"
+#include "store/apply/common/webhook_queue.h"
+#include "store/webhooks/webhooks.h"
 
 #define STORE_HOOKS_WHY 100 /* bytes of an error that are kept */
 
@@ -38,43 +38,43 @@ typedef struct hook_queue {                     /* of one hook */
     mesh_ms ok_at, error_at; /* wall; 0: not in this leadership */
     mesh_ms answer_ms;       /* how long the backend takes, smoothed */
     char error[STORE_HOOKS_WHY + 1];
-    /* hooks_sweep.c */
+    /* webhooks_scan.c */
     bool sweeps, sweep_again;
     mesh_buf after; /* the last key that was looked at */
 } hook_queue;
 
-struct store_hooks {
+struct store_webhooks {
     store_fsm *fsm;
     uint64_t corr;
     mesh_rand rand;
     size_t turn; /* which push node is next */
     hook_queue queues[MESH_HOOKS_MAX];
-    /* hooks_sweep.c: rows of hooks that are gone */
+    /* webhooks_scan.c: rows of hooks that are gone */
     bool cleans, cleaned; /* cleaned: this sweep has found some, and another one looks whether all are deleted */
     mesh_buf clean_after;
     mesh_buf gone; /* a Msg for the log */
-    /* hooks_missed.c */
-    mesh_ms missed_at;                 /* look again then */
-    mesh_buf missed_after;             /* as `after` */
-    mesh_buf missed[STORE_HOOKS_TURN]; /* Msgs for the log */
+    /* webhooks_undelivered.c */
+    mesh_ms missed_at;                    /* look again then */
+    mesh_buf missed_after;                /* as `after` */
+    mesh_buf missed[STORE_WEBHOOKS_TURN]; /* Msgs for the log */
     size_t n_missed;
 };
 
-/* hooks.c */
-void store_hooks_add(store_hooks *h, hook_queue *q, const char *chat); /* it may be owed something */
+/* webhooks.c */
+void store_webhooks_add(store_webhooks *h, hook_queue *q, const char *chat); /* it may be owed something */
 
-/* hooks_sweep.c: returns the next deadline */
-mesh_ms store_hooks_sweep_turn(store_hooks *h, hook_queue *q, mesh_time now);
-mesh_ms store_hooks_clean_turn(store_hooks *h, mesh_time now);
+/* webhooks_scan.c: returns the next deadline */
+mesh_ms store_webhooks_scan_turn(store_webhooks *h, hook_queue *q, mesh_time now);
+mesh_ms store_hooks_clean_turn(store_webhooks *h, mesh_time now);
 /* The chat of a row's key, and its hook. Borrowed: NULs follow both. */
 const char *store_hooks_chat_of(mesh_slice key, const char **hook_p);
 unsigned store_hooks_kind_of(mesh_slice key); /* of news; 0: the row is of the chat's entries */
 /* All rows from `after` on; empty: from the first. */
-store_kv_iter *store_hooks_rows_after(const store_hooks *h, const mesh_buf *after);
-bool store_hooks_close_rows(store_hooks *h, store_kv_iter **it_p); /* true: the iterator has come to the end */
+store_kv_iter *store_hooks_rows_after(const store_webhooks *h, const mesh_buf *after);
+bool store_hooks_close_rows(store_webhooks *h, store_kv_iter **it_p); /* true: the iterator has come to the end */
 void store_hooks_remember(mesh_buf *after, mesh_slice key);
 
-/* hooks_missed.c: the same */
-mesh_ms store_hooks_missed_turn(store_hooks *h, mesh_time now);
+/* webhooks_undelivered.c: the same */
+mesh_ms store_webhooks_undelivered_turn(store_webhooks *h, mesh_time now);
 
 #endif

@@ -1,29 +1,30 @@
-/* store/hooks/hooks_missed.c: finds chats with messages that are old enough for `undelivered` (docs/hooks.md), by going
- * through the rows from time to time. So there is no timer that a restart could lose. store/hooks/hooks.c calls it; who
- * lacks a message, the log decides (store/apply/hook_missed.c). */
+/* store/webhooks/webhooks_undelivered.c: finds chats with messages that are old enough for `undelivered`
+ * (docs/hooks.md), by going through the rows from time to time. So there is no timer that a restart could lose.
+ * store/webhooks/webhooks.c calls it; who lacks a message, the log decides (store/apply/chat/webhook_undelivered.c). */
 #include <string.h>
 
 #include "mesh/num.h"
-#include "store/hooks/hooks_state.h"
+#include "store/webhooks/webhooks_state.h"
 
-/* The chat of a row STORE_HOOK_DUE of this hook that is old enough; NULL: it is another one. Borrowed from the key. */
-static const char *due_chat(const store_hooks *h, const store_hook *hook, store_kv_iter *it, mesh_time now)
+/* The chat of a row STORE_WEBHOOK_QUEUE_DUE of this hook that is old enough; NULL: it is another one. Borrowed from the
+ * key. */
+static const char *due_chat(const store_webhooks *h, const store_webhook_queue *hook, store_kv_iter *it, mesh_time now)
 {
     const char *name;
     ProtobufCMessage *row;
     mesh_slice key = store_kv_iter_key(it);
     const char *chat = store_hooks_chat_of(key, &name);
-    if (store_hooks_kind_of(key) != STORE_HOOK_DUE || strcmp(name, hook->name) != 0) {
+    if (store_hooks_kind_of(key) != STORE_WEBHOOK_QUEUE_DUE || strcmp(name, hook->name) != 0) {
         return NULL;
     }
     if (mesh_wire_unpack(&mesh__hook_news__descriptor, store_kv_iter_value(it), h->fsm->arena, &row) != MESH_OK) {
         h->fsm->error = MESH_CORRUPT;
         return NULL;
     }
-    return store_hook_is_due(hook, ((const Mesh__HookNews *)row)->ts_ms, (uint64_t)now.wall) ? chat : NULL;
+    return store_webhook_queue_is_due(hook, ((const Mesh__HookNews *)row)->ts_ms, (uint64_t)now.wall) ? chat : NULL;
 }
 
-static void log_missed(store_hooks *h, const char *chat)
+static void log_missed(store_webhooks *h, const char *chat)
 {
     Mesh__HookMissed missed = MESH__HOOK_MISSED__INIT;
     mesh_buf *to = &h->missed[h->n_missed++];
@@ -34,14 +35,14 @@ static void log_missed(store_hooks *h, const char *chat)
     mesh_wire_pack(&msg, to);
 }
 
-mesh_ms store_hooks_missed_turn(store_hooks *h, mesh_time now)
+mesh_ms store_webhooks_undelivered_turn(store_webhooks *h, mesh_time now)
 {
-    const store_hook *hook = store_hook_undelivered(h->fsm);
+    const store_webhook_queue *hook = store_webhook_queue_undelivered(h->fsm);
     if (hook == NULL || now.mono < h->missed_at) {
         return hook == NULL ? MESH_NEVER : h->missed_at;
     }
     store_kv_iter *it = store_hooks_rows_after(h, &h->missed_after);
-    for (size_t n = 0; n < STORE_HOOKS_SWEEP && h->n_missed < STORE_HOOKS_TURN && store_kv_iter_valid(it); n++) {
+    for (size_t n = 0; n < STORE_HOOKS_SWEEP && h->n_missed < STORE_WEBHOOKS_TURN && store_kv_iter_valid(it); n++) {
         const char *chat = due_chat(h, hook, it, now);
         if (chat != NULL) {
             log_missed(h, chat);

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "command/node/data.h"
-#include "edge/token.h"
+#include "edge/auth/jwt.h"
 #include "mesh/rand.h"
 #include "tests/bench/bench.h"
 
@@ -215,7 +215,7 @@ void cluster_start_as(cluster *c, const bench_options *options, const cluster_pl
     run_role(c, "edge");
     char key[160], command[512];
     (void)snprintf(key, sizeof key, "%s/token.key", c->dir);
-    if (edge_token_read_key(key, &c->token_key) != MESH_OK) {
+    if (edge_jwt_read_key(key, &c->token_key) != MESH_OK) {
         die("no token key");
     }
     (void)snprintf(command, sizeof command, "%s/parley wait --data %s --port %u >/dev/null", options->build, c->dir,

@@ -8,11 +8,11 @@
 #include <string.h>
 #include <time.h>
 
-#include "edge/state.h"
+#include "edge/session/core_state.h"
 #include "mesh/alloc.h"
 #include "mesh/rand.h"
 #include "router/state.h"
-#include "router/watch_ask.h"
+#include "router/watch_permits.h"
 
 #define KEY "a key for tests only, 32 bytes or more"
 #define BEGIN_US 100000000u
@@ -256,7 +256,7 @@ static void start(crowd *c, mesh_peer self)
     n->out = mesh_out_new(c->n_nodes);
     if (n->role == MESH_EDGE) {
         n->edge =
-            edge_core_new(&(edge_core_conf){ c->conf, self, self + 1u, edge_keys_of_text(crowd_key()), NULL }, now);
+            edge_core_new(&(edge_core_conf){ c->conf, self, self + 1u, edge_jwt_keys_of_text(crowd_key()), NULL }, now);
     } else if (n->role == MESH_ROUTER) {
         n->hints = mesh_out_new(c->n_nodes);
         n->router = router_core_new(&(router_core_conf){ c->conf, self, self + 1u }, now);

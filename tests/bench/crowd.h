@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "edge/core.h"
+#include "edge/core/core.h"
 #include "mesh/wire.h"
 #include "router/core.h"
 

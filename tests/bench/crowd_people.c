@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "edge/codec.h"
-#include "edge/token.h"
+#include "edge/auth/jwt.h"
+#include "edge/codec/codec.h"
 #include "mesh/alloc.h"
 #include "mesh/num.h"
 #include "tests/bench/crowd.h"
@@ -46,7 +46,7 @@ void crowd_come(crowd *c, unsigned user)
     crowd_node *n = &c->nodes[u->edge];
     char name[16];
     (void)snprintf(name, sizeof name, "u%u", user);
-    char *token = edge_token_make(crowd_key(), name, NULL, NULL, crowd_time(c->now).wall / 1000, 24 * 3600);
+    char *token = edge_jwt_create(crowd_key(), name, NULL, NULL, crowd_time(c->now).wall / 1000, 24 * 3600);
     uint64_t begin = crowd_cpu_ns();
     mesh_err err = edge_core_open(n->edge, EDGE_PROTOBUF, token, crowd_time(c->now), &u->session);
     assert(err == MESH_OK);

@@ -13,7 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "edge/token.h"
+#include "edge/auth/jwt.h"
 #include "mesh/alloc.h"
 #include "mesh/clock.h"
 #include "tests/bench/driver_state.h"
@@ -44,7 +44,7 @@ driver *driver_new(uint16_t port, mesh_slice key, const char *prefix, unsigned n
         c->fd = -1;
         c->index = i;
         (void)snprintf(c->user, sizeof c->user, "%s%u", prefix, i);
-        c->token = edge_token_make(key, c->user, NULL, NULL, (int64_t)time(NULL), 24 * 3600);
+        c->token = edge_jwt_create(key, c->user, NULL, NULL, (int64_t)time(NULL), 24 * 3600);
     }
     return d;
 }

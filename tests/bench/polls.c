@@ -7,7 +7,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "edge/token.h"
+#include "edge/auth/jwt.h"
 #include "mesh/alloc.h"
 #include "mesh/clock.h"
 #include "tests/bench/web.h"
@@ -127,7 +127,7 @@ polls *polls_new(const cluster *c, const char *prefix, unsigned n, polls_message
         person *who = &p->people[i];
         (void)snprintf(who->user, sizeof who->user, "%s%u", prefix, i);
         who->token =
-            edge_token_make(mesh_buf_slice(&c->token_key), who->user, NULL, NULL, (int64_t)time(NULL), 24 * 3600);
+            edge_jwt_create(mesh_buf_slice(&c->token_key), who->user, NULL, NULL, (int64_t)time(NULL), 24 * 3600);
         ask(p, i);
     }
     for (uint64_t begin = mesh_clock_us(); p->live < n;) {

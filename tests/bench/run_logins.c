@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "edge/signin.h"
+#include "edge/api/login.h"
 #include "mesh/clock.h"
 #include "tests/bench/load.h"
 #include "tests/bench/web.h"
@@ -13,7 +13,7 @@
 #define PER_S 300        /* messages whose time is taken */
 #define PER_S_QUICK 100  /* a machine that has other things to do takes these, too */
 #define AT_ONCE 16       /* people who log in */
-#define PEOPLE_PER_S 2.0 /* accounts for each second of log-ins: nobody may try more than EDGE_SIGNIN_TRIES times */
+#define PEOPLE_PER_S 2.0 /* accounts for each second of log-ins: nobody may try more than EDGE_LOGIN_TRIES times */
 
 typedef struct door {
     web *w;

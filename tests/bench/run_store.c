@@ -6,7 +6,7 @@
 
 #include "command/node/data.h"
 #include "mesh/id.h"
-#include "mesh/link.h"
+#include "mesh/link/link.h"
 #include "mesh/rand.h"
 #include "tests/bench/bench.h"
 

@@ -1,5 +1,5 @@
 /* The HTTP client of web.h. Answers of an edge to requests to /v1 always have a Content-Length, and a connection that
- * is to be kept says nothing else of interest; edge/http.c writes them. */
+ * is to be kept says nothing else of interest; edge/http/http_static.c writes them. */
 #include "tests/bench/web.h"
 
 #include <arpa/inet.h>

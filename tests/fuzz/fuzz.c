@@ -9,8 +9,8 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "mesh/content.h"
 #include "mesh/log.h"
+#include "mesh/msg/content_check.h"
 #include "mesh/num.h"
 
 #define GROWN_MAX (1040u * 1000) /* of a body: with the rest, the message is just small enough */

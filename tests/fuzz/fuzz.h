@@ -7,8 +7,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "mesh/conf.h"
-#include "mesh/out.h"
+#include "mesh/conf/conf.h"
+#include "mesh/msg/out.h"
 #include "mesh/wire.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "store/rescue/backup.h"
+#include "store/recovery/backup.h"
 #include "tests/fuzz/fuzz.h"
 
 static void put_digest_right(mesh_buf *text)

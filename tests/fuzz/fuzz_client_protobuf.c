@@ -1,5 +1,5 @@
 /* What clients send, in protobuf. */
-#include "edge/codec.h"
+#include "edge/codec/codec.h"
 #include "tests/fuzz/fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -12,9 +12,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "edge/http_conn.h"
-#include "edge/media_conn.h"
-#include "edge/ws.h"
+#include "edge/http/http_conn.h"
+#include "edge/http/http_media.h"
+#include "edge/ws/ws.h"
 #include "mesh/num.h"
 #include "mesh/rand.h"
 #include "tests/fuzz/fuzz.h"
@@ -43,11 +43,11 @@ static struct {
     mesh_conf *conf;
     edge_core *core;
     edge_ws *ws;
-    edge_http *http;
+    edge_http_static *http;
     edge_media *media;
     edge_media_conns *files;
     edge_http_conns *conns;
-    edge_address_table *addresses;
+    edge_conn_limit_table *addresses;
     mesh_out *out;
     mesh_arena *arena;
     uint8_t flags;
@@ -75,14 +75,14 @@ static mesh_err on_open(void *arg, const edge_http_head *head, edge_session_id *
     return edge_core_open(edge.core, head->kind, NULL, mesh_clock_now(), session_p);
 }
 
-static void on_adopt(void *arg, edge_session_id session, edge_codec_kind kind, int fd, edge_address *address,
+static void on_adopt(void *arg, edge_session_id session, edge_codec_kind kind, int fd, edge_conn_limit *address,
                      mesh_slice request)
 {
     (void)arg;
     edge_ws_adopt(edge.ws, session, kind, fd, address, request);
 }
 
-static void on_file(void *arg, int fd, edge_address *address, mesh_slice request)
+static void on_file(void *arg, int fd, edge_conn_limit *address, mesh_slice request)
 {
     (void)arg;
     mesh_buf_puts(&edge.trace->requests, "file");
@@ -118,11 +118,11 @@ static void on_metrics(void *arg, mesh_buf *out)
     edge_http_conns_print_stats(edge.conns, "edge1", out);
 }
 
-static void on_release(void *arg, edge_address *address)
+static void on_release(void *arg, edge_conn_limit *address)
 {
     (void)arg;
     assert(edge.open);
-    edge_address_drop(edge.addresses, address);
+    edge_conn_limit_drop(edge.addresses, address);
     edge.open = false;
 }
 
@@ -145,20 +145,20 @@ static void start(void)
     edge_core_conf core = { .conf = fuzz_conf_nodes(),
                             .self = FUZZ_EDGE,
                             .seed = 1,
-                            .keys = edge_keys_of_text((mesh_slice){ (const uint8_t *)key, sizeof key - 1 }) };
+                            .keys = edge_jwt_keys_of_text((mesh_slice){ (const uint8_t *)key, sizeof key - 1 }) };
     edge.arena = mesh_arena_new();
     edge.out = mesh_out_new(FUZZ_NODES);
     edge.core = edge_core_new(&core, mesh_clock_now());
     edge.conf = mesh_conf_new();
     edge_ws_conf ws = { .uv = &edge.uv, .core = edge.core, .out = edge.out, .release = on_release };
-    if (uv_loop_init(&edge.uv) != 0 || mesh_address_allow("192.0.2.1", &edge.proxies) != MESH_OK ||
-        edge_ws_new(&ws, &edge.ws) != MESH_OK || edge_http_new("web", &edge.http) != MESH_OK ||
+    if (uv_loop_init(&edge.uv) != 0 || mesh_ip_filter_allow("192.0.2.1", &edge.proxies) != MESH_OK ||
+        edge_ws_new(&ws, &edge.ws) != MESH_OK || edge_http_static_new("web", &edge.http) != MESH_OK ||
         mesh_conf_set(edge.conf, "media.dir", fuzz_dir()) != MESH_OK || atexit(remove_files) != 0 ||
         mesh_conf_set(edge.conf, "media.free_min_mib", "1") != MESH_OK ||
         edge_media_new(edge.conf, &edge.media) != MESH_OK) {
         abort();
     }
-    edge.addresses = edge_address_new(100, &edge.proxies);
+    edge.addresses = edge_conn_limit_new(100, &edge.proxies);
     edge.files =
         edge_media_conns_new(&(edge_media_conns_conf){ .uv = &edge.uv, .media = edge.media, .release = on_release });
 }
@@ -175,9 +175,9 @@ static int connect_client(void)
     int fds[2];
     uint32_t from = (edge.flags & FROM_PROXY) != 0 ? PROXY_ADDRESS : INADDR_LOOPBACK;
     struct sockaddr_in peer = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(from) };
-    edge_address *address;
+    edge_conn_limit *address;
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, fds) != 0 ||
-        edge_address_hold(edge.addresses, (struct sockaddr *)&peer, &address) != MESH_OK) {
+        edge_conn_limit_hold(edge.addresses, (struct sockaddr *)&peer, &address) != MESH_OK) {
         abort();
     }
     edge.conns = edge_http_conns_new(&(edge_http_conn_conf){ .uv = &edge.uv,
@@ -245,21 +245,21 @@ static void run(mesh_slice stream, size_t piece_max, trace *out)
         }
     }
     edge_http_conns_destroy(&edge.conns);
-    assert(!edge.open && edge.caller == 0 && edge_address_count(edge.addresses) == 0);
+    assert(!edge.open && edge.caller == 0 && edge_conn_limit_count(edge.addresses) == 0);
     uv_run(&edge.uv, UV_RUN_NOWAIT);
     close(fd);
 }
 
 static void expand_links(mesh_slice input, mesh_buf *out)
 {
-    edge_media_link link = { .until = INT64_MAX, .id = FILE_ID, .size = 5, .type = "image/png", .name = "a.png" };
+    edge_media_signed_url link = { .until = INT64_MAX, .id = FILE_ID, .size = 5, .type = "image/png", .name = "a.png" };
     const uint8_t *at = input.data, *end = input.data + input.size;
     for (const uint8_t *mark; (mark = memchr(at, '$', (size_t)(end - at))) != NULL && end - mark >= 4;) {
         link.upload = memcmp(mark, "$PUT", 4) == 0;
         bool is_link = link.upload || memcmp(mark, "$GET", 4) == 0;
         mesh_buf_put(out, at, (size_t)(mark - at) + !is_link);
         if (is_link) {
-            edge_media_link_put(edge_media_key(edge.media), &link, out);
+            edge_media_signed_url_put(edge_media_key(edge.media), &link, out);
         }
         at = mark + (is_link ? 4 : 1);
     }

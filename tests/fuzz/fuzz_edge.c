@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/core.h"
-#include "edge/token.h"
+#include "edge/auth/jwt.h"
+#include "edge/core/core.h"
 #include "tests/fuzz/fuzz.h"
 
 static const char key[] = "0123456789abcdef0123456789abcdef";
@@ -20,7 +20,7 @@ typedef struct edge_under_test {
 static void open_clients(edge_under_test *e)
 {
     for (int i = 0; i < 2; i++) {
-        char *token = edge_token_make((mesh_slice){ (const uint8_t *)key, sizeof key - 1 }, "ann", NULL, "Ann",
+        char *token = edge_jwt_create((mesh_slice){ (const uint8_t *)key, sizeof key - 1 }, "ann", NULL, "Ann",
                                       e->now.wall / 1000, 3600);
         (void)!edge_core_open(e->core, i == 0 ? EDGE_JSON : EDGE_PROTOBUF, token, e->now, &e->clients[i]);
         free(token);
@@ -77,7 +77,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     edge_core_conf conf = { .conf = fuzz_conf_nodes(),
                             .self = FUZZ_EDGE,
                             .seed = 1,
-                            .keys = edge_keys_of_text((mesh_slice){ (const uint8_t *)key, sizeof key - 1 }) };
+                            .keys = edge_jwt_keys_of_text((mesh_slice){ (const uint8_t *)key, sizeof key - 1 }) };
     edge_under_test e = { .now = { 1000, 1700000000000 }, .arena = arena };
     e.core = edge_core_new(&conf, e.now);
     e.out = mesh_out_new(mesh_conf_nodes(conf.conf));

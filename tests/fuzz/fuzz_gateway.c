@@ -3,15 +3,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "push/answer.h"
 #include "push/json.h"
+#include "push/response.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/response.h"
 
 static void interpret(const push_reply *reply, const push_facts *facts)
 {
     push_meaning meaning;
-    push_answer_read(reply, facts, &meaning);
+    push_response_read(reply, facts, &meaning);
     for (const char *c = meaning.reason; *c != '\0'; c++) {
         assert(*c >= ' ' && *c < 0x7f); /* it is logged */
     }

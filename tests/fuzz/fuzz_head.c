@@ -2,7 +2,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "edge/http_head.h"
+#include "edge/http/http_head.h"
 #include "tests/fuzz/fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/call.h"
-#include "edge/http_body.h"
-#include "edge/http_head.h"
-#include "edge/token.h"
+#include "edge/auth/jwt.h"
+#include "edge/core/api_request.h"
+#include "edge/http/http_body.h"
+#include "edge/http/http_head.h"
 #include "tests/fuzz/fuzz.h"
 
 static const char key[] = "0123456789abcdef0123456789abcdef";
@@ -22,19 +22,19 @@ typedef struct edge_under_test {
 
 static void ask(edge_under_test *e, const edge_http_head *head, mesh_slice body)
 {
-    edge_call call = { .caller = ++e->caller,
-                       .get = head->method == EDGE_GET,
-                       .name = edge_http_head_call(head),
-                       .query = head->query,
-                       .token = { (const uint8_t *)e->token, strlen(e->token) },
-                       .last_event = head->last_event,
-                       .codec = head->content_type.size % 2 == 0 ? EDGE_JSON : EDGE_PROTOBUF,
-                       .body = body };
+    edge_api_request call = { .caller = ++e->caller,
+                              .get = head->method == EDGE_GET,
+                              .name = edge_http_head_call(head),
+                              .query = head->query,
+                              .token = { (const uint8_t *)e->token, strlen(e->token) },
+                              .last_event = head->last_event,
+                              .codec = head->content_type.size % 2 == 0 ? EDGE_JSON : EDGE_PROTOBUF,
+                              .body = body };
     edge_reply reply;
-    if (edge_call_take(e->core, &call, e->now, e->out) != MESH_OK) {
+    if (edge_api_request_take(e->core, &call, e->now, e->out) != MESH_OK) {
         return;
     }
-    while (edge_call_next(e->core, e->now, e->out, &reply)) {
+    while (edge_api_request_next(e->core, e->now, e->out, &reply)) {
         assert(reply.caller > 0 && reply.caller <= e->caller && reply.status >= 200);
         mesh_buf_fini(&reply.body);
     }
@@ -78,12 +78,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     mesh_slice secret = { (const uint8_t *)key, sizeof key - 1 };
     edge_core_conf conf = {
-        .conf = fuzz_conf_nodes(), .self = FUZZ_EDGE, .seed = 1, .keys = edge_keys_of_text(secret)
+        .conf = fuzz_conf_nodes(), .self = FUZZ_EDGE, .seed = 1, .keys = edge_jwt_keys_of_text(secret)
     };
     edge_under_test e = { .now = { 1000, 1700000000000 } };
     e.core = edge_core_new(&conf, e.now);
     e.out = mesh_out_new(mesh_conf_nodes(conf.conf));
-    e.token = edge_token_make(secret, "ann", NULL, "Ann", e.now.wall / 1000, 3600);
+    e.token = edge_jwt_create(secret, "ann", NULL, "Ann", e.now.wall / 1000, 3600);
     edge_core_up(e.core, FUZZ_ROUTER, 7, e.now, e.out);
     mesh_slice rest = { data, size };
     for (size_t n = 1; n > 0 && rest.size > 0; rest = (mesh_slice){ rest.data + n, rest.size - n }) {

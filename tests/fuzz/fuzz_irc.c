@@ -2,7 +2,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "command/talk/irc.h"
+#include "command/talk/replay/irc.h"
 #include "tests/fuzz/fuzz.h"
 
 static void nick_there_and_back(mesh_slice bytes)

@@ -4,9 +4,9 @@
 #include <string.h>
 #include <zmq.h>
 
-#include "mesh/link.h"
-#include "mesh/link_auth.h"
-#include "mesh/link_priv.h"
+#include "mesh/link/link.h"
+#include "mesh/link/link_auth.h"
+#include "mesh/link/link_priv.h"
 #include "mesh/version.h"
 #include "tests/fuzz/fuzz.h"
 

@@ -2,10 +2,10 @@
  * a broken leader may have written the log. */
 #include <stdlib.h>
 
-#include "mesh/content.h"
-#include "store/apply/fsm.h"
-#include "store/apply/metrics.h"
-#include "store/apply/read.h"
+#include "mesh/msg/content_check.h"
+#include "store/apply/model/fsm_state.h"
+#include "store/apply/model/metrics.h"
+#include "store/apply/read/read.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/sim/kv_mem.h"
 

@@ -3,7 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "push/answer.h"
+#include "push/response.h"
 #include "push/zone.h"
 #include "push/zone_rule.h"
 #include "tests/fuzz/fuzz.h"
@@ -45,7 +45,7 @@ static void read_answer(Mesh__PushPlatform platform, mesh_slice body)
         };
         const push_reply reply = { .status = statuses[i], .retry_after = header, .date = header, .body = body };
         push_meaning meaning;
-        push_answer_read(&reply, &facts, &meaning);
+        push_response_read(&reply, &facts, &meaning);
         assert(strlen(meaning.reason) <= PUSH_REASON_MAX);
         assert(meaning.wait_min >= 0 && meaning.wait_min <= meaning.wait_max);
         assert(meaning.outcome != PUSH_RETRY || meaning.wait_min < facts.ttl);

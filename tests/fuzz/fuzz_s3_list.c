@@ -2,7 +2,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "edge/media_list.h"
+#include "edge/media/media_s3_list.h"
 #include "tests/fuzz/fuzz.h"
 
 #define WALL 1900000000000
@@ -24,7 +24,7 @@ static void decide(const edge_media_facts *file)
         char name[EDGE_MEDIA_OBJECT_SIZE];
         assert(mesh_qid_valid(use->chat.s));
         assert(use->seq > 0 || (mesh_qid_valid(use->sender.s) && mesh_id_valid(use->client_msg_id)));
-        edge_media_list_put_use(use, name);
+        edge_media_s3_list_put_use(use, name);
         assert(strncmp(name, file->id, EDGE_MEDIA_ID) == 0);
     }
 }
@@ -34,13 +34,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     mesh_slice xml = { data, size };
     edge_media_facts file = { 0 };
     char name[EDGE_MEDIA_OBJECT_SIZE];
-    (void)edge_media_list_goes_on(xml);
-    for (size_t before = xml.size; edge_media_list_next(&xml, name); before = xml.size) {
+    (void)edge_media_s3_list_goes_on(xml);
+    for (size_t before = xml.size; edge_media_s3_list_next(&xml, name); before = xml.size) {
         assert(xml.size < before && xml.data + xml.size == data + size);
-        if (!edge_media_list_add(&file, name)) {
+        if (!edge_media_s3_list_add(&file, name)) {
             decide(&file);
             file = (edge_media_facts){ 0 };
-            (void)edge_media_list_add(&file, name);
+            (void)edge_media_s3_list_add(&file, name);
         }
     }
     decide(&file);

@@ -6,9 +6,9 @@
 #include <unistd.h>
 #include <uv.h>
 
-#include "edge/http_conn.h"
-#include "edge/token.h"
-#include "edge/ws.h"
+#include "edge/auth/jwt.h"
+#include "edge/http/http_conn.h"
+#include "edge/ws/ws.h"
 #include "mesh/clock.h"
 #include "mesh/num.h"
 #include "tests/fuzz/fuzz.h"
@@ -33,9 +33,9 @@ typedef struct edge_under_test {
     uv_loop_t uv;
     edge_core *core;
     edge_ws *ws;
-    edge_http *http;
+    edge_http_static *http;
     edge_http_conns *conns;
-    edge_address_table *addresses;
+    edge_conn_limit_table *addresses;
     mesh_out *out;
     mesh_arena *arena;
     size_t open; /* sockets */
@@ -48,7 +48,7 @@ static mesh_err on_open(void *arg, const edge_http_head *head, edge_session_id *
     return edge_core_open(((edge_under_test *)arg)->core, head->kind, NULL, mesh_clock_now(), session_p);
 }
 
-static void on_adopt(void *arg, edge_session_id session, edge_codec_kind kind, int fd, edge_address *address,
+static void on_adopt(void *arg, edge_session_id session, edge_codec_kind kind, int fd, edge_conn_limit *address,
                      mesh_slice request)
 {
     edge_ws_adopt(((edge_under_test *)arg)->ws, session, kind, fd, address, request);
@@ -59,10 +59,10 @@ static void on_metrics(void *arg, mesh_buf *out)
     edge_ws_print_stats(((edge_under_test *)arg)->ws, "edge1", out);
 }
 
-static void on_release(void *arg, edge_address *address)
+static void on_release(void *arg, edge_conn_limit *address)
 {
     edge_under_test *e = arg;
-    edge_address_drop(e->addresses, address);
+    edge_conn_limit_drop(e->addresses, address);
     e->open--;
 }
 
@@ -89,14 +89,14 @@ static edge_under_test *start(void)
     edge_core_conf conf = { .conf = fuzz_conf_nodes(),
                             .self = FUZZ_EDGE,
                             .seed = 1,
-                            .keys = edge_keys_of_text((mesh_slice){ (const uint8_t *)key, sizeof key - 1 }) };
+                            .keys = edge_jwt_keys_of_text((mesh_slice){ (const uint8_t *)key, sizeof key - 1 }) };
     (void)uv_loop_init(&e.uv);
     e.arena = mesh_arena_new();
     e.out = mesh_out_new(FUZZ_NODES);
     e.core = edge_core_new(&conf, mesh_clock_now());
-    e.addresses = edge_address_new(100, &NO_PROXIES);
+    e.addresses = edge_conn_limit_new(100, &NO_PROXIES);
     edge_ws_conf ws = { .uv = &e.uv, .core = e.core, .out = e.out, .release = on_release, .release_arg = &e };
-    if (edge_ws_new(&ws, &e.ws) != MESH_OK || edge_http_new("web", &e.http) != MESH_OK) {
+    if (edge_ws_new(&ws, &e.ws) != MESH_OK || edge_http_static_new("web", &e.http) != MESH_OK) {
         abort();
     }
     e.conns = edge_http_conns_new(&(edge_http_conn_conf){ .uv = &e.uv,
@@ -113,9 +113,9 @@ static int connect_client(edge_under_test *e)
 {
     int fds[2];
     struct sockaddr_in peer = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
-    edge_address *address;
+    edge_conn_limit *address;
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, fds) != 0 ||
-        edge_address_hold(e->addresses, (struct sockaddr *)&peer, &address) != MESH_OK) {
+        edge_conn_limit_hold(e->addresses, (struct sockaddr *)&peer, &address) != MESH_OK) {
         abort();
     }
     e->open++;
@@ -178,7 +178,7 @@ static void put_upgrade(edge_under_test *e, int fd, bool protobuf)
 static void put_hello(edge_under_test *e, int fd)
 {
     mesh_buf text = { 0 };
-    char *token = edge_token_make((mesh_slice){ (const uint8_t *)key, sizeof key - 1 }, "ann", NULL, "Ann",
+    char *token = edge_jwt_create((mesh_slice){ (const uint8_t *)key, sizeof key - 1 }, "ann", NULL, "Ann",
                                   mesh_clock_now().wall / 1000, 3600);
     mesh_buf_printf(&text, "{\"type\":\"hello\",\"id\":1,\"token\":\"%s\",\"device\":\"d\"}", token);
     put_frame(e, fd, 0x81, mesh_buf_slice(&text));

@@ -4,7 +4,7 @@
 #include <sodium.h>
 #include <string.h>
 
-#include "edge/token.h"
+#include "edge/auth/jwt.h"
 #include "tests/fuzz/fuzz.h"
 
 static const char key[] = "0123456789abcdef0123456789abcdef";
@@ -44,15 +44,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         mesh_buf_put(&token, data, size);
     }
     mesh_buf_put(&token, "", 1);
-    edge_token_claims claims;
-    edge_token_reason reason;
-    static edge_keys *keys;
+    edge_jwt_claims claims;
+    edge_jwt_reason reason;
+    static edge_jwt_keys *keys;
     if (keys == NULL) {
-        keys = edge_keys_of_text((mesh_slice){ (const uint8_t *)key, sizeof key - 1 });
+        keys = edge_jwt_keys_of_text((mesh_slice){ (const uint8_t *)key, sizeof key - 1 });
     }
-    const edge_token_rules rules = { .keys = keys, .audience = "parley", .skew_s = 60 };
-    if (strlen((const char *)token.data) <= EDGE_TOKEN_MAX &&
-        edge_token_check(&rules, (const char *)token.data, INT64_C(1700000000000), &claims, &reason) == MESH_OK) {
+    const edge_jwt_rules rules = { .keys = keys, .audience = "parley", .skew_s = 60 };
+    if (strlen((const char *)token.data) <= EDGE_JWT_MAX &&
+        edge_jwt_check(&rules, (const char *)token.data, INT64_C(1700000000000), &claims, &reason) == MESH_OK) {
         assert(mesh_id_valid(claims.user));
         assert(claims.name[0] == '\0' || mesh_content_name(claims.name, MESH_USER_NAME_MAX));
         assert(claims.exp_ms > INT64_C(1700000000000) - 61000);

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "store/kv/kv_files.h"
-#include "store/rescue/salvage.h"
+#include "store/recovery/salvage.h"
 #include "tests/fuzz/fuzz.h"
 
 #define BLOCK 32768u

@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/before.h"
-#include "mesh/content.h"
-#include "push/http/hook_json.h"
-#include "push/http/hook_request.h"
+#include "edge/handler/moderation.h"
+#include "mesh/msg/content_check.h"
+#include "push/http/webhook_json.h"
+#include "push/http/webhook_request.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/response.h"
 
@@ -17,7 +17,7 @@ static void check(const push_reply *reply)
     assert(size > 0 && mesh_content_name(why, PUSH_HOOK_WHY)); /* it is logged, and sent to a store */
 
     push_hook_verdict verdict = { 0 };
-    if (push_hook_json_read(reply->body, &verdict) != MESH_OK) {
+    if (push_webhook_json_read(reply->body, &verdict) != MESH_OK) {
         assert(verdict.body == NULL && verdict.refuse == NULL);
         return;
     }
@@ -27,7 +27,7 @@ static void check(const push_reply *reply)
     }
     if (verdict.refuse != NULL) {
         assert(strlen(verdict.refuse) < reply->body.size);
-        (void)mesh_content_name(verdict.refuse, EDGE_BEFORE_REASON);
+        (void)mesh_content_name(verdict.refuse, EDGE_MODERATION_REASON);
     }
     free(verdict.body);
     free(verdict.refuse);

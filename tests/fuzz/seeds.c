@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 
 #include "client.pb-c.h"
-#include "edge/codec.h"
+#include "edge/codec/codec.h"
 #include "tests/fuzz/seeds.h"
 
 static const char *folder;

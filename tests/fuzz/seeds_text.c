@@ -1,7 +1,7 @@
 /* Seeds that are no messages: configs, heads of HTTP requests, logs of IRC, tokens, and files of LevelDB. seeds.c calls
  * these. */
 #include "client.pb-c.h"
-#include "edge/codec.h"
+#include "edge/codec/codec.h"
 #include "tests/fuzz/seeds.h"
 #include <errno.h>
 #include <stdio.h>

@@ -199,7 +199,7 @@ test('bad requests', async () => {
 test('who guesses is slowed down', async () => {
   const began = performance.now();
   const answers = await Promise.all(Array.from({ length: 14 }, (_, i) => login('guessed', `guess number ${i}`)));
-  const more = Math.floor((performance.now() - began) / 10000); // EDGE_SIGNIN_TRY_S
+  const more = Math.floor((performance.now() - began) / 10000); // EDGE_LOGIN_TRY_S
   const limited = answers.filter((a) => a.name === 'rate_limited');
   assert.ok(limited.length <= 4 && limited.length >= 4 - more, `${limited.length} of 14`);
   for (const { after_ms } of limited) assert.ok(after_ms > 0 && after_ms <= 10000, `${after_ms}`);

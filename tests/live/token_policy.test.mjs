@@ -259,7 +259,7 @@ test('an existing installation', async (t) => {
 
   await t.test('requires an audience that is set explicitly, in the configured claim', async () => {
     await server.stop();
-    await server.start({ EDGE_TOKEN_AUDIENCE: 'parley', EDGE_TOKEN_AUDIENCE_CLAIMS: 'azp', EDGE_TOKEN_JWKS_FILE_TENANTS: 'default acme' });
+    await server.start({ EDGE_JWT_AUDIENCE: 'parley', EDGE_TOKEN_AUDIENCE_CLAIMS: 'azp', EDGE_TOKEN_JWKS_FILE_TENANTS: 'default acme' });
     assert.match(await server.verdict(providerToken({ aud: 'parley' })), /aud is missing/);
     assert.equal(await server.verdict(providerToken({ aud: 'account', azp: 'parley' })), 'accepted');
     assert.equal(await server.verdict(providerToken({ azp: 'parley', tenant: 'acme' })), 'accepted');

@@ -3,8 +3,8 @@
 #define TESTS_RIG_CODEC_RIG_H
 
 /* The client frames in both codecs: every message type there and back, and everything that must be refused. */
-#include "edge/codec.h"
-#include "edge/json.h"
+#include "edge/codec/codec.h"
+#include "edge/codec/json.h"
 #include "mesh/fault.h"
 #include "mesh/rand.h"
 #include "tests/rig/rig.h"

@@ -3,8 +3,8 @@
 #ifndef TESTS_RIG_DESK_RIG_H
 #define TESTS_RIG_DESK_RIG_H
 
-#include "command/talk/chat.h"
-#include "command/talk/chat_priv.h"
+#include "command/talk/chat/chat.h"
+#include "command/talk/chat/chat_priv.h"
 #include "tests/rig/client_rig.h"
 
 #define CHAT "g:lunch"

@@ -299,10 +299,10 @@ int world_setup(void **state)
         assert_int_equal(mesh_conf_add_node(w->conf, &node), MESH_OK);
     }
     w->now = (mesh_time){ 1000000, 1800000000000 };
-    w->token = edge_token_make(world_key, "alice", NULL, NULL, w->now.wall / 1000, 3600);
+    w->token = edge_jwt_create(world_key, "alice", NULL, NULL, w->now.wall / 1000, 3600);
     w->arena = mesh_arena_new();
     w->out = mesh_out_new(PEERS);
-    w->core = edge_core_new(&(edge_core_conf){ w->conf, EDGE1, 7, edge_keys_of_text(world_key), NULL }, w->now);
+    w->core = edge_core_new(&(edge_core_conf){ w->conf, EDGE1, 7, edge_jwt_keys_of_text(world_key), NULL }, w->now);
     edge_core_up(w->core, ROUTER1, 101, w->now, w->out);
     set_ring(w, true, false);
     quiet(w);

@@ -2,9 +2,9 @@
 #ifndef TESTS_RIG_EDGE_RIG_H
 #define TESTS_RIG_EDGE_RIG_H
 
-#include "edge/codec.h"
-#include "edge/core.h"
-#include "edge/token.h"
+#include "edge/auth/jwt.h"
+#include "edge/codec/codec.h"
+#include "edge/core/core.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 #include "mesh/log.h"

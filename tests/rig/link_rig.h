@@ -11,9 +11,9 @@
 #include <zmq.h>
 
 #include "mesh/alloc.h"
-#include "mesh/link.h"
-#include "mesh/link_auth.h"
-#include "mesh/link_priv.h"
+#include "mesh/link/link.h"
+#include "mesh/link/link_auth.h"
+#include "mesh/link/link_priv.h"
 #include "mesh/log.h"
 #include "mesh/version.h"
 #include "tests/rig/capture_rig.h"

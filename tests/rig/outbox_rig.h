@@ -3,7 +3,7 @@
 #ifndef TESTS_RIG_OUTBOX_RIG_H
 #define TESTS_RIG_OUTBOX_RIG_H
 
-#include "store/apply/fsm.h"
+#include "store/apply/model/fsm_state.h"
 #include "tests/rig/store_rig.h"
 
 #define STEP_MS 50

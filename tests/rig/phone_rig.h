@@ -3,7 +3,7 @@
 #ifndef TESTS_RIG_PHONE_RIG_H
 #define TESTS_RIG_PHONE_RIG_H
 
-#include "store/apply/push.h"
+#include "store/apply/user/push.h"
 #include "store/push/pusher.h"
 #include "tests/rig/state_rig.h"
 

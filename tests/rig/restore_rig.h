@@ -4,16 +4,16 @@
 
 /* Backups: what the manifest says and what is refused; restores: what is refused, and how shards that were copied at
  * different times are made to fit. Real databases, written here row by row. */
-#include "mesh/ring.h"
+#include "mesh/msg/ring.h"
 #include "mesh/wire.h"
 #include "store.pb-c.h"
-#include "store/apply/slot.h"
+#include "store/apply/model/slot.h"
 #include "store/kv/key.h"
+#include "store/recovery/backup.h"
+#include "store/recovery/restore.h"
+#include "store/recovery/salvage.h"
 #include "store/replica/fetch.h"
 #include "store/replica/transfer.h"
-#include "store/rescue/backup.h"
-#include "store/rescue/restore.h"
-#include "store/rescue/salvage.h"
 #include "tests/rig/shell_rig.h"
 #include <cmocka.h>
 #include <setjmp.h>

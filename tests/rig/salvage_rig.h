@@ -9,7 +9,7 @@
 #include "store/consensus/consensus.h"
 #include "store/kv/key.h"
 #include "store/kv/kv_files.h"
-#include "store/rescue/salvage.h"
+#include "store/recovery/salvage.h"
 #include "tests/rig/shell_rig.h"
 #include "tests/rig/trio_rig.h"
 #include <cmocka.h>

@@ -3,7 +3,7 @@
 #ifndef TESTS_RIG_STALE_RIG_H
 #define TESTS_RIG_STALE_RIG_H
 
-#include "mesh/out.h"
+#include "mesh/msg/out.h"
 #include "store/replica/group.h"
 #include "tests/rig/group_rig.h"
 

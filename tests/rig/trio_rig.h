@@ -5,7 +5,7 @@
 
 #include "mesh/alloc.h"
 #include "mesh/wire.h"
-#include "store/apply/metrics.h"
+#include "store/apply/model/metrics.h"
 #include "store/core.h"
 #include "tests/rig/rig.h"
 

@@ -3,8 +3,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "store/apply/expire.h"
-#include "store/apply/metrics.h"
+#include "store/apply/chat/message_retention.h"
+#include "store/apply/model/metrics.h"
 #include "store/core_state.h"
 #include "store/expiry.h"
 #include "tests/sim/impl.h"
@@ -80,8 +80,8 @@ static bool is_old(const sim_node *n, store_kv_iter *it, uint64_t before, mesh_a
         return true;
     }
     const Mesh__Entry *entry = (const Mesh__Entry *)message;
-    if (store_expire_stored_ms(entry) >= before || entry->kind == MESH__ENTRY_KIND__ENTRY_NONE) {
-        return false; /* of no kind: only the place where an inbox begins (store/apply/asleep.c) */
+    if (store_message_retention_stored_ms(entry) >= before || entry->kind == MESH__ENTRY_KIND__ENTRY_NONE) {
+        return false; /* of no kind: only the place where an inbox begins (store/apply/model/placeholder_user.c) */
     }
     mesh_buf_put(&prefix, key.data, key.size - 8);
     store_kv_iter *last = store_kv_iter_new(n->store->fsm->kv, mesh_buf_slice(&prefix));
@@ -89,7 +89,7 @@ static bool is_old(const sim_node *n, store_kv_iter *it, uint64_t before, mesh_a
     bool is_last = store_key_number(store_kv_iter_key(last)) == store_key_number(key);
     store_kv_iter_destroy(&last);
     mesh_buf_fini(&prefix);
-    return key.data[0] == 'x' || !is_last || store_expire_speaks(entry);
+    return key.data[0] == 'x' || !is_last || store_message_retention_speaks(entry);
 }
 
 /* A row that is still there, as "table id number". */
@@ -111,7 +111,7 @@ static bool find_old(sim *s, const sim_node *n, char *found, size_t size)
         bool here = table == 'x' || store_fsm_owns(fsm, slot);
         mesh_arena_reset(arena);
         old = here && (strchr("mix", table) ? is_old(n, it, before, arena)
-                                            : at.number > 0 && store_expire_took(fsm, at.id, at.number));
+                                            : at.number > 0 && store_message_retention_took(fsm, at.id, at.number));
         if (old) {
             snprintf(found, size, "%s: %c %s %" PRIu64, n->name, table, at.id, at.number);
         }

@@ -3,7 +3,7 @@
  * a final answer; one that is not kept is lost with its connection. */
 #include "tests/sim/impl.h"
 
-#include "edge/codec.h"
+#include "edge/codec/codec.h"
 #include "mesh/fault.h"
 
 #include <assert.h>

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/before.h"
+#include "edge/handler/moderation.h"
 
 #define CALL_MS 80 /* there and back */
 
@@ -22,7 +22,7 @@ static void answer(sim *s, void *arg, uint64_t boot)
     question *q = arg;
     const edge_verdict verdict = { q->kind, q->text };
     if (q->edge->alive && q->edge->boot == boot) {
-        edge_before_answered(q->edge->edge, q->ticket, &verdict, sim_time(s), q->edge->out);
+        edge_moderation_answered(q->edge->edge, q->ticket, &verdict, sim_time(s), q->edge->out);
         sim_node_wake(q->edge, s->now);
     }
     free(q);
@@ -38,7 +38,7 @@ void sim_before_work(sim_node *edge)
     sim *s = edge->s;
     uint64_t ticket;
     const Mesh__Msg *msg;
-    while (edge_before_next(edge->edge, &ticket, &msg)) {
+    while (edge_moderation_next(edge->edge, &ticket, &msg)) {
         ProtobufCBinaryData body = msg->body_case == MESH__MSG__BODY_CHANGE ? msg->change->body : msg->send->body;
         question *q = mesh_alloc(sizeof *q);
         *q = (question){ .edge = edge, .ticket = ticket, .kind = EDGE_VERDICT_ALLOW };

@@ -2,8 +2,8 @@
  * answer comes without a network in between. Passwords are compared at once, and a hash is the password itself. */
 #include "tests/sim/impl.h"
 
-#include "edge/call.h"
-#include "edge/signin.h"
+#include "edge/api/login.h"
+#include "edge/core/api_request.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -22,8 +22,8 @@ const sim_call *sim_call_post(sim *s, const char *edge, const char *type, const 
     call->number = s->calls ? s->calls->number + 1 : 1;
     call->next = s->calls;
     s->calls = call;
-    edge_call ask = { .caller = call->number, .name = text(type), .token = text(token), .body = text(body) };
-    if (edge_call_take(node->edge, &ask, sim_time(s), node->out) != MESH_OK) {
+    edge_api_request ask = { .caller = call->number, .name = text(type), .token = text(token), .body = text(body) };
+    if (edge_api_request_take(node->edge, &ask, sim_time(s), node->out) != MESH_OK) {
         call->status = 503;
     }
     sim_node_wake(node, s->now);
@@ -45,10 +45,10 @@ void sim_call_answer(sim *s, edge_reply *reply)
 void sim_call_work(sim_node *edge, mesh_time now)
 {
     edge_password_job *job;
-    while ((job = edge_signin_next(edge->edge))) {
+    while ((job = edge_login_next(edge->edge))) {
         job->good = !job->password || strcmp(job->password, job->hash) == 0;
         snprintf(job->made, sizeof job->made, "%s", job->fresh ? job->fresh : "");
-        edge_signin_worked(edge->edge, &job, now, edge->out);
+        edge_login_worked(edge->edge, &job, now, edge->out);
     }
 }
 

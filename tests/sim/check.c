@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "store/apply/metrics.h"
+#include "store/apply/model/metrics.h"
 
 #define LIVE_MS 30000
 #define WHOLE_MS 60000

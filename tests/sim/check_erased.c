@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "mesh/alloc.h"
-#include "store/apply/fsm.h"
-#include "store/apply/reports.h"
+#include "store/apply/chat/reports.h"
+#include "store/apply/model/fsm_state.h"
 #include "store/core_state.h"
 
 #define TEXT_MIN 8 /* shorter ones may stand anywhere */

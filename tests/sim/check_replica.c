@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "store.pb-c.h"
-#include "store/apply/metrics.h"
+#include "store/apply/model/metrics.h"
 #include "store/kv/key.h"
 
 #define CATCH_UP_MS 10000

@@ -1,6 +1,6 @@
 /* tests/sim/check_roles.c: who may do what in a group, written down once more, and shorter than in the store
- * (store/apply/rules.h). Each entry must have been allowed when it was made, and the roles that come of it are those
- * that the lists show. */
+ * (store/apply/model/permissions.h). Each entry must have been allowed when it was made, and the roles that come of it
+ * are those that the lists show. */
 #include "tests/sim/check.h"
 
 #include <inttypes.h>

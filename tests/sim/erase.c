@@ -1,7 +1,7 @@
 /* tests/sim/erase.c: an operator has a person erased, as `parley user erase` does, and looks for what is left. */
 #include <string.h>
 
-#include "store/apply/erase.h"
+#include "store/apply/user/erase.h"
 #include "store/core_state.h"
 #include "tests/sim/impl.h"
 

@@ -223,8 +223,8 @@ void sim_node_plan_sync(sim_node *n); /* a store's, when there is something to s
 void sim_net_init(sim *s);
 void sim_net_fini(sim *s);
 void sim_net_send(sim_node *from, mesh_peer to, mesh_buf *frame); /* takes the bytes */
-/* The same for a frame of hints, which has a way of its own (mesh/hints.h): nothing is held back or sent again, and
- * frames may overtake each other. */
+/* The same for a frame of hints, which has a way of its own (mesh/link/hint_socket.h): nothing is held back or sent
+ * again, and frames may overtake each other. */
 void sim_net_hint(sim_node *from, mesh_peer to, mesh_buf *frame);
 void sim_net_started(sim_node *n);
 void sim_net_died(sim_node *n);

@@ -462,7 +462,7 @@ bool store_kv_remembers(const store_kv *kv)
     return false;
 }
 
-bool store_kv_forget(store_kv *kv, uint64_t within_ms)
+bool store_kv_purge(store_kv *kv, uint64_t within_ms)
 {
     (void)kv;
     (void)within_ms;

@@ -1,4 +1,4 @@
-/* tests/sim/net.c: the links between nodes, as mesh/link.h promises them and no better.
+/* tests/sim/net.c: the links between nodes, as mesh/link/link.h promises them and no better.
  *
  * A link has a dialer and a listener, each with its own opinion of whether it is up. The dialer tries: a try opens a
  * new span with a hello; the listener is up when it has that hello and answers with its own; the dialer is up when it
@@ -7,13 +7,13 @@
  * or down itself) is down after a while of at most LINK_DEAD_MS, and then what it had queued is lost. */
 #include "tests/sim/impl.h"
 
-#include "mesh/link.h"
+#include "mesh/link/link.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define SLOWEST_US 1500000 /* a frame that takes longer is one of a dead link: pings tell (mesh/link.h) */
+#define SLOWEST_US 1500000 /* a frame that takes longer is one of a dead link: pings tell (mesh/link/link.h) */
 
 enum { HELLO = 1, DATA = 2 };
 

@@ -360,7 +360,7 @@ void sim_node_boot(sim_node *n)
     if (n->role == MESH_EDGE) {
         mesh_slice secret = { (const uint8_t *)SIM_TOKEN_KEY, strlen(SIM_TOKEN_KEY) };
         edge_core_conf conf = {
-            .conf = s->mesh, .self = n->self, .seed = mesh_rand_next(&s->rand), .keys = edge_keys_of_text(secret)
+            .conf = s->mesh, .self = n->self, .seed = mesh_rand_next(&s->rand), .keys = edge_jwt_keys_of_text(secret)
         };
         n->edge = edge_core_new(&conf, now);
     } else if (n->role == MESH_ROUTER) {

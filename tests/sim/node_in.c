@@ -2,8 +2,8 @@
  * turn of node.c begins with this. */
 #include "tests/sim/impl.h"
 
-#include "mesh/control.h"
-#include "mesh/link.h"
+#include "mesh/link/link.h"
+#include "mesh/msg/control.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -147,7 +147,7 @@ void sim_node_drop_inputs(sim_node *n)
     }
 }
 
-/* Control messages go before all but the ups and downs of their own link, as in mesh/link_receive.c. */
+/* Control messages go before all but the ups and downs of their own link, as in mesh/link/link_receive.c. */
 static void take_control(sim_node *n)
 {
     bool *changed = mesh_alloc(n->s->n_nodes * sizeof *changed);

@@ -1,6 +1,6 @@
-/* tests/sim/noise.c: single messages that are lost, come twice or late, on links that are up. mesh/link.h promises that
- * this does not happen within a span; what the parts promise each other is more than they need, and this is how that is
- * known. What each kind bears, and why not the rest, stands in the table. */
+/* tests/sim/noise.c: single messages that are lost, come twice or late, on links that are up. mesh/link/link.h promises
+ * that this does not happen within a span; what the parts promise each other is more than they need, and this is how
+ * that is known. What each kind bears, and why not the rest, stands in the table. */
 #include "tests/sim/impl.h"
 
 #include <stdlib.h>

@@ -1,13 +1,13 @@
 /* tests/sim/permit.c: what others may be told of a user, by the rows of the store that leads the user's shard. Those
  * rows have everything that was acked. The rules are written down here once more, and shorter than in the store, which
- * answers routers by its own (store/apply/presence.h). */
+ * answers routers by its own (store/apply/user/presence.h). */
 #include "tests/sim/impl.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "store/apply/fsm.h"
+#include "store/apply/model/fsm_state.h"
 #include "store/core_state.h"
 #include "store/kv/key.h"
 

@@ -2,12 +2,13 @@
  * polls, one after the other, as a client library would do it. Now and then an answer is lost on its way, and the
  * client only learns that there is none.
  *
- * sim_poll_say -> poll_now -> the edge (edge/call.h) -> sim_poll_flush -> sim_poll_answer -> the next poll */
+ * sim_poll_say -> poll_now -> the edge (edge/core/api_request.h) -> sim_poll_flush -> sim_poll_answer -> the next poll
+ */
 #include "tests/sim/impl.h"
 
-#include "edge/call.h"
-#include "edge/close.h"
-#include "edge/codec.h"
+#include "edge/codec/codec.h"
+#include "edge/common/close_codes.h"
+#include "edge/core/api_request.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -139,17 +140,17 @@ void sim_poll_input(sim_node *edge, sim_input *in, mesh_time now)
 {
     sim_socket *k = in->socket;
     if (in->kind == IN_CLOSED) {
-        edge_call_gone(edge->edge, k->polls->caller, now, edge->out);
+        edge_api_request_gone(edge->edge, k->polls->caller, now, edge->out);
         return;
     }
     const uint8_t *end = memchr(in->bytes.data, '\n', in->bytes.size);
     size_t head = (size_t)(end - in->bytes.data);
-    edge_call call = { .caller = in->boot,
-                       .name = { (const uint8_t *)"poll", 4 },
-                       .token = { in->bytes.data, head },
-                       .codec = k->codec,
-                       .body = { end + 1, in->bytes.size - head - 1 } };
-    if (edge_call_take(edge->edge, &call, now, edge->out) != MESH_OK) {
+    edge_api_request call = { .caller = in->boot,
+                              .name = { (const uint8_t *)"poll", 4 },
+                              .token = { in->bytes.data, head },
+                              .codec = k->codec,
+                              .body = { end + 1, in->bytes.size - head - 1 } };
+    if (edge_api_request_take(edge->edge, &call, now, edge->out) != MESH_OK) {
         answer(k, call.caller, 503, &(mesh_buf){ 0 });
     }
 }
@@ -159,7 +160,7 @@ void sim_poll_flush(sim_node *edge, mesh_time now)
     edge_reply reply;
     sim_call_work(edge, now);
     sim_before_work(edge);
-    while (edge_call_next(edge->edge, now, edge->out, &reply)) {
+    while (edge_api_request_next(edge->edge, now, edge->out, &reply)) {
         if (reply.caller < CALLERS_EACH) {
             sim_call_answer(edge->s, &reply);
             continue;

@@ -1,5 +1,5 @@
 /* tests/sim/restore.c: `parley backup` and `parley restore` on fake disks. The shards are copied when all is quiet:
- * how copies of different moments are made to fit is tested with store/rescue/restore_mend.c. */
+ * how copies of different moments are made to fit is tested with store/recovery/restore_repair.c. */
 #include "tests/sim/impl.h"
 
 #include <assert.h>
@@ -9,8 +9,8 @@
 
 #include "store/kv/kv_batch.h"
 #include "store/kv/kv_rows.h"
+#include "store/recovery/restore_rows.h"
 #include "store/replica/transfer.h"
-#include "store/rescue/restore_rows.h"
 
 #define READ_BYTES (256u * 1024)
 

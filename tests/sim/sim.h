@@ -4,7 +4,7 @@
  * from event to event, so a minute costs milliseconds; every random choice (latency, fsync time, order of what happens
  * at the same moment, what a crash loses) comes from one seed, so a run repeats. Frames between nodes are real bytes.
  *
- * The network keeps what mesh/link.h promises and nothing more: per directed pair first in, first out; a cut holds
+ * The network keeps what mesh/link/link.h promises and nothing more: per directed pair first in, first out; a cut holds
  * frames back and they go on when it heals in time; silence for LINK_DEAD_MS is `down`, and what was queued then is
  * lost. On top of that single messages may be lost, doubled and late (sim_noise_set), of the kinds that can bear it.
  *
@@ -28,7 +28,7 @@
 #include <stdint.h>
 
 #include "client.pb-c.h"
-#include "edge/core.h"
+#include "edge/core/core.h"
 #include "mesh/clock.h"
 #include "router/core.h"
 #include "store/core.h"

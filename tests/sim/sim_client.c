@@ -4,8 +4,8 @@
  */
 #include "tests/sim/impl.h"
 
-#include "edge/close.h"
-#include "edge/codec.h"
+#include "edge/codec/codec.h"
+#include "edge/common/close_codes.h"
 #include "mesh/fault.h"
 
 #include <assert.h>

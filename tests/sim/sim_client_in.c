@@ -2,7 +2,7 @@
  * socket brings the events here. A hole, a repeat or another content in its inbox is complained about at once. */
 #include "tests/sim/impl.h"
 
-#include "edge/codec.h"
+#include "edge/codec/codec.h"
 #include "mesh/fault.h"
 
 #include <inttypes.h>

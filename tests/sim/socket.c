@@ -1,6 +1,6 @@
-/* tests/sim/socket.c: the WebSockets between clients and edges, and the edge's shell around them (what edge/ws.c does).
- * Messages arrive whole, in order, with latency. A dead edge closes its sockets a little later, and what was on its way
- * is partly lost. A socket that its client has let go of silently stays open at the edge. */
+/* tests/sim/socket.c: the WebSockets between clients and edges, and the edge's shell around them (what edge/ws/ws.c
+ * does). Messages arrive whole, in order, with latency. A dead edge closes its sockets a little later, and what was on
+ * its way is partly lost. A socket that its client has let go of silently stays open at the edge. */
 #include "tests/sim/impl.h"
 
 #include <assert.h>

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "mesh/log.h"
-#include "store/apply/metrics.h"
+#include "store/apply/model/metrics.h"
 
 void sim_kill(sim *s, const char *node)
 {

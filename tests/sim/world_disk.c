@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "store/apply/metrics.h"
+#include "store/apply/model/metrics.h"
 
 /* Each store, or the one of that name. */
 static bool is_meant(const sim_node *n, const char *store)

@@ -1,6 +1,6 @@
 /* Accounts over HTTP, while edges, routers and stores die: an account is there once it was answered, and only once, and
  * what a log-out ended stays ended. */
-#include "edge/token.h"
+#include "edge/auth/jwt.h"
 #include "story.h"
 
 #define PEOPLE 5
@@ -108,7 +108,7 @@ STORY(a_code_is_good_once_in_the_whole_mesh)
     (void)state;
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = 2, .replicas = 3, .seed = 912 });
     const mesh_slice key = { (const uint8_t *)SIM_TOKEN_KEY, strlen(SIM_TOKEN_KEY) };
-    char *code = edge_token_make_code(key, "ann", NULL, "Ann", SIM_WALL_MS, 3600);
+    char *code = edge_jwt_create_code(key, "ann", NULL, "Ann", SIM_WALL_MS, 3600);
     char first[1000], second[1000];
     snprintf(first, sizeof first, "{\"code\":\"%s\",\"client_msg_id\":\"first\"}", code);
     snprintf(second, sizeof second, "{\"code\":\"%s\",\"client_msg_id\":\"second\"}", code);

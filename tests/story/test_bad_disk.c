@@ -1,6 +1,6 @@
 /* Disks that flip bits, come back with old data, break and fill up: of three replicas the one with the bad disk goes
  * out, begins anew and has everything again, and nobody sees it. */
-#include "store/apply/metrics.h"
+#include "store/apply/model/metrics.h"
 #include "store/core.h"
 #include "story.h"
 

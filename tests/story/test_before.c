@@ -2,7 +2,7 @@
  * it again, and whatever dies in between. Its backend is that of tests/sim/before.c. */
 #include "story.h"
 
-#include "edge/before.h"
+#include "edge/handler/moderation.h"
 #include "mesh/fault.h"
 
 static sim *new_mesh(unsigned replicas, uint64_t seed)
@@ -109,14 +109,14 @@ STORY(a_dead_hook_costs_a_moment)
     sim *s = new_mesh(1, 956);
     sim_client *ann = story_person(s, "ann", "phone", "edge1");
     sim_before_silent(s, 100);
-    for (unsigned i = 0; i < EDGE_BEFORE_FAILURES; i++) {
+    for (unsigned i = 0; i < EDGE_MODERATION_FAILURES; i++) {
         story_acked(s, sim_send(ann, "bob", "hi"), MESH_BEFORE_MS + 500);
     }
     for (unsigned i = 0; i < 20; i++) {
         story_acked(s, sim_send(ann, "bob", "hi"), 200);
     }
     sim_before_silent(s, 0);
-    sim_run(s, EDGE_BEFORE_PAUSE_MAX_MS);
+    sim_run(s, EDGE_MODERATION_PAUSE_MAX_MS);
     unsigned asked = sim_before_asked(s);
     story_acked(s, sim_send(ann, "bob", "hi"), 500);
     story_acked(s, sim_send(ann, "bob", "hi"), 500);

@@ -1,7 +1,7 @@
 /* A router that gave its sessions up and owns their users again, before their edge saw a ring without it. */
 #include "story.h"
 
-#include "edge/state.h"
+#include "edge/session/core_state.h"
 
 #define LEASE_OVER_MS 4000
 

@@ -2,7 +2,7 @@
  * ends by itself. */
 #include "router/hints.h"
 
-#include "edge/hints.h"
+#include "edge/presence/hints.h"
 #include "story.h"
 
 typedef struct room { /* a group of ann, bob and cyd, open at ann's phone and at bob's */

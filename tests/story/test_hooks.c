@@ -3,7 +3,7 @@
  */
 #include "story.h"
 
-#include "store/hooks/hooks.h"
+#include "store/webhooks/webhooks.h"
 
 static sim *new_mesh(unsigned replicas, unsigned pushes, uint64_t seed)
 {
@@ -67,7 +67,7 @@ STORY(a_dead_backend_holds_up_nobody_and_misses_nothing)
     assert_int_equal(story_store_metric(s, "store1", "parley_store_hook_owed"), 2);
     assert_true(story_store_metric(s, "store1", "parley_store_hook_failing_ms") > 3500 * 1000);
     sim_hook_refuse(s, 0);
-    WITHIN(s, 2 * STORE_HOOKS_PAUSE_MAX_MS, sim_hook_find(s, chat)->seq == 201);
+    WITHIN(s, 2 * STORE_WEBHOOKS_PAUSE_MAX_MS, sim_hook_find(s, chat)->seq == 201);
     WITHIN(s, 1000, story_store_metric(s, "store1", "parley_store_hook_owed") == 0);
     assert_int_equal(story_store_metric(s, "store1", "parley_store_hook_failing_ms"), 0);
     assert_int_equal(sim_hook_repeats(s), 0);
@@ -105,7 +105,7 @@ static void while_dying(const char *node, unsigned replicas, uint64_t seed)
         sim_start(s, name);
         sim_run(s, (mesh_ms)sim_random(s, 1000));
     }
-    WITHIN(s, STORE_HOOKS_PAUSE_MAX_MS, sim_hook_find(s, chat)->seq == 31);
+    WITHIN(s, STORE_WEBHOOKS_PAUSE_MAX_MS, sim_hook_find(s, chat)->seq == 31);
     story_end(&s);
 }
 

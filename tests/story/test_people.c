@@ -2,7 +2,7 @@
  * that some of it is decided in one log entry and some of it has to travel. */
 #include "story.h"
 
-#include "store/apply/reports.h"
+#include "store/apply/chat/reports.h"
 #include "store/core_state.h"
 
 static sim *three_shards(uint64_t seed)

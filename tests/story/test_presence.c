@@ -1,6 +1,6 @@
 /* Who is online, away or offline, as others see it: by the whole mesh, on the fake clock, also while parts of it die.
  * ann is the one at whom bob looks. She has written to him, so he may know how she is. */
-#include "edge/watch.h"
+#include "edge/presence/watch.h"
 #include "presence/core.h"
 #include "router/presence.h"
 #include "tests/story/story.h"

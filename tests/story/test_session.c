@@ -1,7 +1,7 @@
 /* Sessions: coming back, falling behind, losing an entry on the way, being replaced. */
 #include "story.h"
 
-#include "edge/close.h"
+#include "edge/common/close_codes.h"
 
 #include <stdlib.h>
 

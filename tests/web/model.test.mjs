@@ -8,7 +8,7 @@ import { Names, clean, findPeople, nearPeople } from '../../web/app/names.js';
 import { isQuiet } from '../../web/app/quiet.js';
 import { MOST, PAGE, Timeline } from '../../web/app/timeline.js';
 import { Unread } from '../../web/app/unread.js';
-import { day, describe, longAgo } from '../../web/app/words.js';
+import { day, describe, longAgo } from '../../web/app/format.js';
 
 const text = (seq, more = {}) => ({ chat: 'g', seq, kind: 'text', sender: 'bob', body: `${seq}`, count: seq, tsMs: 1000, ...more });
 const texts = (from, to) => Array.from({ length: to - from + 1 }, (_, i) => text(from + i));

@@ -97,11 +97,11 @@ function readable(literal) {
   return [...labels, ...literal.replace(/<[^>]*>/g, '\n').replace(/^[^<]*>|<[^>]*$/g, '\n').split('\n')].filter((text) => WORDS.test(text));
 }
 
-// first.js speaks when no table may have arrived.
+// boot.js speaks when no table may have arrived.
 test('no text is outside the tables', () => {
   assert.deepEqual(literals("a = 'one'; b = `x ${c ? `<b>${d}</b>` : 'two'} y`; // 'no'").sort(), ['<b>\0</b>', 'one', 'two', 'x \0 y']);
   assert.deepEqual(['<b>Hello</b>', '<i title="Close">', 'Save', 'It is gone.'].flatMap(readable), ['Hello', 'Close', 'Save', 'It is gone.']);
-  const files = readdirSync(app).filter((file) => file.endsWith('.js') && !['worker.js', 'first.js'].includes(file));
+  const files = readdirSync(app).filter((file) => file.endsWith('.js') && !['worker.js', 'boot.js'].includes(file));
   const outside = files.flatMap((file) => literals(readFileSync(new URL(file, app), 'utf8')).flatMap(readable).map((text) => `${file}: ${text.trim()}`));
   assert.deepEqual(outside.filter((one) => !NAMES.test(one.replace(/^\S+: /, ''))), []);
 });

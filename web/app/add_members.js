@@ -6,7 +6,7 @@ import { PeopleBox } from './people_box.js';
 import { ID } from './form.js';
 import { $, avatar } from './text.js';
 import { t } from './texts.js';
-import { problemWords } from './words.js';
+import { problemWords } from './format.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 

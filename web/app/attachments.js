@@ -6,7 +6,7 @@ import { ownPictures } from './files.js';
 import { clean } from './names.js';
 import { $, complain } from './text.js';
 import { t } from './texts.js';
-import { sizeOf } from './words.js';
+import { sizeOf } from './format.js';
 
 /** @typedef {import('../client/index.js').Attachment} Attachment */
 

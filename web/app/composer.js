@@ -9,7 +9,7 @@ import { barOf } from './people.js';
 import { isNearEnd } from './scroll.js';
 import { $, complain, notice } from './text.js';
 import { t } from './texts.js';
-import { callOf, textOf } from './words.js';
+import { callOf, textOf } from './format.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 /** @typedef {import('../client/index.js').Message} Message */

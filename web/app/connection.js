@@ -3,7 +3,7 @@
 import { html, nothing } from './lit.js';
 import { model } from './model.js';
 import { t } from './texts.js';
-import { problemWords } from './words.js';
+import { problemWords } from './format.js';
 
 const ANSWER_MS = 5000;
 const LEAVING_MS = 3000; // then somebody has stayed after all

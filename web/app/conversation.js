@@ -1,6 +1,6 @@
 // The open chat: its head, its messages, and what was read of them. composer.js is the box below.
 import { whyOffline } from './connection.js';
-import { openSearch } from './find.js';
+import { openSearch } from './search.js';
 import { html, nothing } from './lit.js';
 import { bar, composer } from './composer.js';
 import { openChatMenu } from './menus.js';
@@ -9,10 +9,10 @@ import { model } from './model.js';
 import { isWide, openChat, openPanel } from './open.js';
 import { openMember } from './people.js';
 import { followSize, isAtEnd, keepPlace, noteEnd } from './scroll.js';
-import { nobody, strangerIn } from './strangers.js';
+import { nobody, strangerIn } from './unknown_user.js';
 import { $, avatarOf, complain, notice } from './text.js';
 import { t } from './texts.js';
-import { stateWords, textOf } from './words.js';
+import { stateWords, textOf } from './format.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 

@@ -7,7 +7,7 @@ import { pictureOf } from './pictures.js';
 import { isKept } from './storage.js';
 import { $, notice } from './text.js';
 import { t } from './texts.js';
-import { problemWords, sizeOf } from './words.js';
+import { problemWords, sizeOf } from './format.js';
 
 /** @typedef {import('../client/index.js').Attachment} Attachment */
 /** @typedef {import('../client/index.js').Pending} Pending */

@@ -1,8 +1,8 @@
 // All about a group, in the panel: its name, pinned messages, members with their roles, who may do what.
-import { adder, openAdder } from './adder.js';
+import { adder, openAdder } from './add_members.js';
 import { takesFiles } from './files.js';
-import { openSearch } from './find.js';
-import { keep } from './keep.js';
+import { openSearch } from './search.js';
+import { keep } from './retention.js';
 import { guard, html, live, nothing, repeat } from './lit.js';
 import { muteItems } from './menus.js';
 import { model } from './model.js';
@@ -14,7 +14,7 @@ import { askForPicture, squareOf } from './pictures.js';
 import { isChief, may, RANKS } from './roles.js';
 import { avatar, avatarOf, complain } from './text.js';
 import { t } from './texts.js';
-import { callOf, stateWords, textOf, when } from './words.js';
+import { callOf, stateWords, textOf, when } from './format.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 /** @typedef {import('../client/index.js').Role} Role */

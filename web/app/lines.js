@@ -1,5 +1,5 @@
 // What the open chat shows from top to bottom: days, where the new messages begin, messages, events. Pure: message.js draws it.
-import { isSameDay } from './words.js';
+import { isSameDay } from './format.js';
 
 /** @typedef {import('../client/index.js').Message} Message */
 /** @typedef {import('../client/index.js').Pending} Pending */

@@ -4,7 +4,7 @@ import { model } from './model.js';
 import { openChat } from './open.js';
 import { avatarOf, saidBy } from './text.js';
 import { t } from './texts.js';
-import { callOf, describe, when } from './words.js';
+import { callOf, describe, when } from './format.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 

@@ -7,7 +7,7 @@ import { countSends } from './files.js';
 import { model } from './model.js';
 import { isKept, ofBrowser, ofTab } from './storage.js';
 import { t } from './texts.js';
-import { problemWords, unsentWords } from './words.js';
+import { problemWords, unsentWords } from './format.js';
 
 /** hasPassword: the token came for a password. @typedef {{user: string, token: string, hasPassword?: boolean}} Login */
 

@@ -11,7 +11,7 @@ import { list } from './list.js';
 import { begin, findLogin, logIn } from './login.js';
 import { startMenus } from './menus.js';
 import { model } from './model.js';
-import { myself } from './myself.js';
+import { myself } from './profile_menu.js';
 import { startNotifications } from './notify.js';
 import { startOpening } from './open.js';
 import { panel } from './panel.js';

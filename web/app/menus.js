@@ -1,7 +1,7 @@
 // The menus of a message and of a chat: what can be done with them. A button opens them, on phones also a long press.
 import { edit, reply } from './composer.js';
-import { openSearch } from './find.js';
-import { mayKeep, openKeep } from './keep.js';
+import { openSearch } from './search.js';
+import { mayKeep, openKeep } from './retention.js';
 import { model } from './model.js';
 import { openChat } from './open.js';
 import { peopleItems } from './people.js';
@@ -9,7 +9,7 @@ import { openList, openMenu, openQuestion } from './popup.js';
 import { isChief, may } from './roles.js';
 import { $, complain, notice, saidBy } from './text.js';
 import { t } from './texts.js';
-import { callOf, describe, problemWords } from './words.js';
+import { callOf, describe, problemWords } from './format.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 /** @typedef {import('../client/index.js').Message} Message */

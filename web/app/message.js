@@ -8,7 +8,7 @@ import { openMessageMenu, react } from './menus.js';
 import { model } from './model.js';
 import { avatar, complain, hue, linked } from './text.js';
 import { t } from './texts.js';
-import { callOf, clock, day, describe, problemWords, sizeOf, textOf } from './words.js';
+import { callOf, clock, day, describe, problemWords, sizeOf, textOf } from './format.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 /** @typedef {import('../client/index.js').Message} Message */

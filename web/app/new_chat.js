@@ -1,6 +1,6 @@
-// The box above the list: a name or an id begins a chat with a person, several begin a group. strangers.js has what is said about ids
+// The box above the list: a name or an id begins a chat with a person, several begin a group. unknown_user.js has what is said about ids
 // of which nobody here has heard.
-import { openSearch } from './find.js';
+import { openSearch } from './search.js';
 import { ID } from './form.js';
 import { html, nothing } from './lit.js';
 import { model } from './model.js';
@@ -9,10 +9,10 @@ import { openMade, openNobody } from './open.js';
 import { openPerson, TITLE_MAX } from './people.js';
 import { PeopleBox } from './people_box.js';
 import { openMenu, openQuestion } from './popup.js';
-import { doubt, isKnown } from './strangers.js';
+import { doubt, isKnown } from './unknown_user.js';
 import { $ } from './text.js';
 import { t } from './texts.js';
-import { problemWords } from './words.js';
+import { problemWords } from './format.js';
 
 let problem = '';
 const box = new PeopleBox({

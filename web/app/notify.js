@@ -6,7 +6,7 @@ import { openChat } from './open.js';
 import { isQuiet } from './quiet.js';
 import { isKept, ofBrowser } from './storage.js';
 import { t } from './texts.js';
-import { callOf, describe } from './words.js';
+import { callOf, describe } from './format.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 /** @typedef {import('../client/index.js').Message} Message */

@@ -1,5 +1,5 @@
-// The panel at the side of the open chat, on a phone in its place: about a group (group.js), or the search (find.js).
-import { find } from './find.js';
+// The panel at the side of the open chat, on a phone in its place: about a group (group.js), or the search (search.js).
+import { find } from './search.js';
 import { group } from './group.js';
 import { html, nothing } from './lit.js';
 import { model } from './model.js';

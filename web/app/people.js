@@ -6,7 +6,7 @@ import { openMenu, openQuestion } from './popup.js';
 import { isChief, may } from './roles.js';
 import { complain } from './text.js';
 import { t } from './texts.js';
-import { stateWords } from './words.js';
+import { stateWords } from './format.js';
 import { clean } from './names.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */

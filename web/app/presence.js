@@ -1,8 +1,8 @@
 // Who is in view is watched, and nobody else: the client then tells how they are. Of whom nothing is known, nothing is shown.
-import { lookAtFaces } from './faces.js';
+import { lookAtFaces } from './avatars.js';
 import { model } from './model.js';
 import { $ } from './text.js';
-import { lookAtZone } from './words.js';
+import { lookAtZone } from './format.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 

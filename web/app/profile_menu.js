@@ -1,7 +1,7 @@
 // One's own menu: name, status, who may know what, contacts, notifications, logging out; and the head of the page, which shows
 // oneself.
 import { offlineNote, stateNow } from './connection.js';
-import { chooseOwnFace, removeOwnFace } from './faces.js';
+import { chooseOwnFace, removeOwnFace } from './avatars.js';
 import { countUnsent } from './files.js';
 import { PASSWORD_MIN } from './form.js';
 import { html, nothing } from './lit.js';
@@ -14,7 +14,7 @@ import { openList, openMenu, openPasswords, openQuestion } from './popup.js';
 import { isKept } from './storage.js';
 import { avatar, complain } from './text.js';
 import { t } from './texts.js';
-import { problemWords, unsentWords, when } from './words.js';
+import { problemWords, unsentWords, when } from './format.js';
 
 /** @typedef {import('../client/index.js').Shown} Shown */
 /** @typedef {import('../client/index.js').Status} Status */

@@ -6,7 +6,7 @@ import { model } from './model.js';
 import { openChat, openPanel } from './open.js';
 import { avatarOf, hasWords, saidBy } from './text.js';
 import { t } from './texts.js';
-import { callOf, day, problemWords, when } from './words.js';
+import { callOf, day, problemWords, when } from './format.js';
 
 /** @typedef {import('../client/index.js').Message} Message */
 

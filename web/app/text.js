@@ -3,7 +3,7 @@ import { marks } from '../client/index.js';
 import { html, repeat } from './lit.js';
 import { model } from './model.js';
 import { t } from './texts.js';
-import { problemWords } from './words.js';
+import { problemWords } from './format.js';
 
 /** @param {string} id */
 export const $ = (id) => /** @type {any} */ (document.getElementById(id));

@@ -2,19 +2,19 @@
 // one tab has the engine, and client.js in all tabs talks to it.
 //
 // The way of an entry: session -> #inbox -> rows of messages and chats -> events -> cursor -> acknowledgement.
-// The way of a message: writer.js.
-import { Book, newMe } from './book.js';
+// The way of a message: mutations.js.
+import { Book, newMe } from './chat_cache.js';
 import { isLine } from './chats.js';
-import { Echo } from './echo.js';
+import { Echo } from './optimistic.js';
 import { ParleyError, report } from './errors.js';
 import { History } from './history.js';
 import { Hints } from './hints.js';
-import { Line } from './line.js';
+import { Line } from './connection.js';
 import { Listing } from './listing.js';
 import { Messages } from './messages.js';
 import { Session } from './session.js';
 import { ALL_WAYS } from './transport/fallback.js';
-import { Writer } from './writer.js';
+import { Writer } from './mutations.js';
 
 /**
  * @typedef {import('./internal.js').Frame} Frame

@@ -19,7 +19,7 @@ export class History {
   #ask;
 
   /**
-   * @param {import('./messages.js').Messages} messages @param {import('./book.js').Book} book
+   * @param {import('./messages.js').Messages} messages @param {import('./chat_cache.js').Book} book
    * @param {(fields: Record<string, any>) => Promise<import('./protocol.js').Page>} ask rejects with `offline` when there is no answer
    */
   constructor(messages, book, ask) {

@@ -10,7 +10,7 @@ export class Listing {
   #isRunning = false;
 
   /**
-   * @param {{user: string, book: import('./book.js').Book, rows: import('./internal.js').Rows, clock: import('./internal.js').Clock,
+   * @param {{user: string, book: import('./chat_cache.js').Book, rows: import('./internal.js').Rows, clock: import('./internal.js').Clock,
    *   ask: (type: string, fields: Record<string, any>) => Promise<any>, show: () => void}} options
    */
   constructor(options) {

@@ -72,7 +72,7 @@ export class Messages {
   #last = Promise.resolve();
 
   /**
-   * @param {import('./internal.js').Rows} rows @param {import('./book.js').Book} book @param {string} me
+   * @param {import('./internal.js').Rows} rows @param {import('./chat_cache.js').Book} book @param {string} me
    * @param {number} keep entries of a chat; the server has the older ones
    */
   constructor(rows, book, me, keep) {

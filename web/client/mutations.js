@@ -2,7 +2,7 @@
 //
 //   write() -> row of the outbox -> session -> answer, or its entry, whichever comes first
 import { lengthOf } from './codec.js';
-import { isChange } from './echo.js';
+import { isChange } from './optimistic.js';
 import { ParleyError } from './errors.js';
 import { number } from './messages.js';
 import { Outbox } from './outbox.js';
@@ -46,8 +46,8 @@ export class Writer {
   #isOver = false;
 
   /**
-   * @param {{clock: import('./internal.js').Clock, emit: import('./internal.js').Emit, book: import('./book.js').Book, messages: import('./messages.js').Messages,
-   *   echo: import('./echo.js').Echo, isOnline: () => boolean, keep: (batch: import('./internal.js').Batch) => Promise<void>,
+   * @param {{clock: import('./internal.js').Clock, emit: import('./internal.js').Emit, book: import('./chat_cache.js').Book, messages: import('./messages.js').Messages,
+   *   echo: import('./optimistic.js').Echo, isOnline: () => boolean, keep: (batch: import('./internal.js').Batch) => Promise<void>,
    *   request: (frame: Frame, answer: (frame: Frame) => void) => number, show: () => void, tellChanged: (messages: Message[]) => void,
    *   written: (chat: string) => void}} options  request: gives its key; written: the user no longer types there
    */

@@ -7,15 +7,15 @@
  * - A line typed here is shown when its ack comes, so its inbox entry is skipped (own).
  * - A page shown by /open leaves out what was shown before, and an entry that was on such a page is skipped when it
  *   comes (chat_unread.c). */
-#include "command/talk/chat.h"
+#include "command/talk/chat/chat.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "command/talk/chat_priv.h"
-#include "command/talk/term.h"
+#include "command/talk/chat/chat_priv.h"
+#include "command/talk/term/term.h"
 #include "mesh/alloc.h"
 #include "mesh/num.h"
 #include "mesh/table.h"

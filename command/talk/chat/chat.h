@@ -1,7 +1,7 @@
-/* command/talk/chat.h: the core of `parley chat`, without terminal and socket. Typed lines become requests to the
+/* command/talk/chat/chat.h: the core of `parley chat`, without terminal and socket. Typed lines become requests to the
  * session, what the session reports becomes text. Every message is shown once, however often the connection breaks. */
-#ifndef TALK_CHAT_H
-#define TALK_CHAT_H
+#ifndef COMMAND_CHAT_H
+#define COMMAND_CHAT_H
 
 #include "client/session.h"
 #include "mesh/id.h"

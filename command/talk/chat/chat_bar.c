@@ -1,6 +1,6 @@
 /* What stands above the line that a person types in `parley chat`: how the one at the other end is, who types, one's
  * own status, and in which other chats something is unread. cmd_chat.c draws it anew after each turn. */
-#include "command/talk/chat_priv.h"
+#include "command/talk/chat/chat_priv.h"
 
 static void part(mesh_buf *out, const mesh_buf *text)
 {

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "command/talk/chat_priv.h"
+#include "command/talk/chat/chat_priv.h"
 #include "mesh/alloc.h"
 #include "mesh/num.h"
 #include "mesh/utf8.h"

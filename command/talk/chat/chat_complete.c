@@ -2,7 +2,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "command/talk/chat_priv.h"
+#include "command/talk/chat/chat_priv.h"
 
 #define CHOICES_MAX 40 /* that are shown */
 

@@ -1,7 +1,7 @@
 /* Commands of `parley chat` for groups and the people in them: chat_commands.c calls them by its table. */
 #include <string.h>
 
-#include "command/talk/chat_priv.h"
+#include "command/talk/chat/chat_priv.h"
 
 #define PEOPLE_MAX 1001 /* one more than a group may have: the server says so */
 

@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "command/talk/chat_priv.h"
-#include "command/talk/term.h"
+#include "command/talk/chat/chat_priv.h"
+#include "command/talk/term/term.h"
 #include "mesh/num.h"
 
 #define PREVIEW 60 /* bytes of the last message */

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "command/talk/chat_priv.h"
+#include "command/talk/chat/chat_priv.h"
 #include "mesh/num.h"
 
 /* Cut a `#N` off the beginning of *rest. Without one: `last`. 0, and the user is told: there is no such message. */

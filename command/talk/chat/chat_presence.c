@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "command/talk/chat_priv.h"
-#include "command/talk/term.h"
+#include "command/talk/chat/chat_priv.h"
+#include "command/talk/term/term.h"
 #include "mesh/alloc.h"
 #include "mesh/num.h"
 

@@ -1,10 +1,10 @@
-/* command/talk/chat_priv.h: shared by command/talk/chat*.c only. */
-#ifndef TALK_CHAT_PRIV_H
-#define TALK_CHAT_PRIV_H
+/* command/talk/chat/chat_priv.h: shared by command/talk/chat*.c only. */
+#ifndef COMMAND_CHAT_PRIV_H
+#define COMMAND_CHAT_PRIV_H
 
-#include "command/talk/chat.h"
-#include "command/talk/term.h"
-#include "mesh/content.h"
+#include "command/talk/chat/chat.h"
+#include "command/talk/term/term.h"
+#include "mesh/msg/content_check.h"
 #include "mesh/table.h"
 
 #define TALK_CHAT_LISTED 1000        /* numbers that /open takes */
@@ -166,7 +166,7 @@ void talk_unread_opened(talk_chat *chat, talk_room *room, const Client__Page *pa
 talk_room *talk_unread_newest(const talk_chat *chat, uint64_t before);
 void talk_unread_put(const talk_chat *chat, mesh_buf *out); /* their names; nothing if there are none */
 
-/* chat_people.c */
+/* chat_presence.c */
 void talk_people_fini(talk_chat *chat);
 void talk_people_take(talk_chat *chat, const Client__Presence *presence);
 /* Append how somebody is. False: nothing is known, or nobody is watched. */
@@ -183,7 +183,7 @@ bool talk_chat_do_contact(talk_chat *chat, char *rest);
 bool talk_chat_do_contacts(talk_chat *chat, char *rest);
 void talk_chat_show_contacts(talk_chat *chat, const Client__ContactList *list);
 
-/* chat_self.c: how others see the user */
+/* chat_status.c: how others see the user */
 void talk_self_take(talk_chat *chat, const Client__StateChanges *changes);
 bool talk_self_put(const talk_chat *chat, mesh_buf *out); /* false: no status is set */
 /* "90m", "2h" or "3d" at the beginning of the text is cut off. In ms; 0: there is none. */
@@ -207,7 +207,7 @@ bool talk_chat_do_rename(talk_chat *chat, char *rest);
 bool talk_chat_do_role(talk_chat *chat, char *rest);
 bool talk_chat_do_rules(talk_chat *chat, char *rest);
 
-/* chat_own.c: for what the user decides alone */
+/* chat_settings.c: for what the user decides alone */
 bool talk_chat_do_mute(talk_chat *chat, char *rest);
 bool talk_chat_do_top(talk_chat *chat, char *rest);
 bool talk_chat_do_archive(talk_chat *chat, char *rest);

@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "command/node/push_words.h"
-#include "command/talk/chat_priv.h"
-#include "command/talk/term.h"
+#include "command/node/push_format.h"
+#include "command/talk/chat/chat_priv.h"
+#include "command/talk/term/term.h"
 
 bool talk_chat_do_push(talk_chat *chat, char *rest)
 {

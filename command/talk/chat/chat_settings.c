@@ -2,7 +2,7 @@
  * one blocks. chat_commands.c calls them by its table. */
 #include <string.h>
 
-#include "command/talk/chat_priv.h"
+#include "command/talk/chat/chat_priv.h"
 
 #define FOR_EVER_MS 8640000000000000ull /* the last moment that browsers can name */
 

@@ -2,8 +2,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "command/talk/chat_priv.h"
-#include "command/talk/term.h"
+#include "command/talk/chat/chat_priv.h"
+#include "command/talk/term/term.h"
 #include "mesh/num.h"
 
 #define QUOTE 40 /* bytes of the message that is answered */

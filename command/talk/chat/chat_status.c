@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "command/talk/chat_priv.h"
-#include "command/talk/term.h"
+#include "command/talk/chat/chat_priv.h"
+#include "command/talk/term/term.h"
 #include "mesh/alloc.h"
 
 static const char *const shows[] = { [CLIENT__STATUS_SHOW__STATUS_SHOW_AUTO] = "auto",

@@ -5,8 +5,8 @@
  * the typed line (chat_bar.c) until it is opened. A program that reads a pipe gets every message at once. */
 #include <string.h>
 
-#include "command/talk/chat_priv.h"
-#include "command/talk/term.h"
+#include "command/talk/chat/chat_priv.h"
+#include "command/talk/term/term.h"
 #include "mesh/num.h"
 
 #define NAME 20 /* bytes of a chat's name */

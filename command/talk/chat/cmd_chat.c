@@ -1,5 +1,5 @@
-/* `parley chat`, called from command/main.c: the shell around chat.c, and with --json around bot.c. Reads standard
- * input, prints, keeps the cursor in a file and runs the loop. */
+/* `parley chat`, called from command/main.c: the shell around chat.c, and with --json around json_mode.c. Reads
+ * standard input, prints, keeps the cursor in a file and runs the loop. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -9,11 +9,11 @@
 
 #include "command/node/args.h"
 #include "command/node/data.h"
-#include "command/talk/bot.h"
-#include "command/talk/chat.h"
-#include "command/talk/draw.h"
-#include "command/talk/edit.h"
-#include "command/talk/who.h"
+#include "command/talk/chat/chat.h"
+#include "command/talk/chat/identity.h"
+#include "command/talk/chat/json_mode.h"
+#include "command/talk/term/draw.h"
+#include "command/talk/term/line_editor.h"
 #include "mesh/alloc.h"
 #include "mesh/file.h"
 #include "mesh/loop.h"
@@ -29,14 +29,14 @@
 
 typedef struct shell {
     mesh_loop *loop;
-    talk_chat *chat; /* for people, or: */
-    talk_bot *bot;   /* for programs: --json */
+    talk_chat *chat;     /* for people, or: */
+    talk_json_mode *bot; /* for programs: --json */
     client_session *session;
     mesh_buf in;
     bool watched; /* stdin can be polled: a terminal or a pipe, not a file */
     bool watching;
-    talk_edit *edit; /* NULL: not a terminal */
-    bool begun;      /* the first line is there */
+    talk_line_editor *edit; /* NULL: not a terminal */
+    bool begun;             /* the first line is there */
     bool eof;
     bool ended;  /* all input was carried out, or /quit came */
     bool failed; /* something of the input was lost */
@@ -56,7 +56,7 @@ typedef struct shell {
 static void give_up(shell *sh, const char *what)
 {
     int error = errno;
-    talk_edit_destroy(&sh->edit);
+    talk_line_editor_destroy(&sh->edit);
     fprintf(stderr, "parley: %s cannot be written: %s\n", what, strerror(error));
     exit(1);
 }
@@ -65,7 +65,7 @@ static void print(void *arg, const char *text)
 {
     shell *sh = arg;
     if (sh->edit) {
-        talk_edit_print(sh->edit, text);
+        talk_line_editor_print(sh->edit, text);
     } else if (fputs(text, stdout) == EOF || fflush(stdout) != 0) {
         give_up(sh, "the output");
     }
@@ -80,7 +80,7 @@ static void set_prompt(const shell *sh)
         mesh_buf_put(&left, "> ", 3); /* with its NUL */
         talk_chat_put_bar(sh->chat, &above);
         mesh_buf_put(&above, "", 1);
-        talk_edit_set_prompt(sh->edit, (const char *)left.data, (const char *)above.data);
+        talk_line_editor_set_prompt(sh->edit, (const char *)left.data, (const char *)above.data);
         mesh_buf_fini(&left);
         mesh_buf_fini(&above);
     }
@@ -148,7 +148,7 @@ static void end_input(shell *sh)
 {
     if (!sh->ended) {
         if (sh->edit) {
-            talk_edit_finish(sh->edit);
+            talk_line_editor_finish(sh->edit);
         }
         sh->ended = true;
         sh->end_at = mesh_clock_now().mono + sh->linger;
@@ -173,7 +173,7 @@ static void take_line(shell *sh, char *line, size_t n)
         *at = '\n';
     }
     if (sh->bot) {
-        talk_bot_line(sh->bot, (mesh_slice){ (const uint8_t *)line, n });
+        talk_json_mode_line(sh->bot, (mesh_slice){ (const uint8_t *)line, n });
     } else if (!talk_chat_line(sh->chat, line)) {
         sh->linger = 0;
         end_input(sh);
@@ -211,7 +211,7 @@ static void take_lines(shell *sh)
 static void end_of_input(shell *sh)
 {
     if (sh->edit) {
-        talk_edit_finish(sh->edit);
+        talk_line_editor_finish(sh->edit);
     }
     sh->eof = true;
     sh->end_at = mesh_clock_now().mono + END_WAIT_MS;
@@ -220,12 +220,12 @@ static void end_of_input(shell *sh)
 static void read_input(shell *sh)
 {
     if (sh->edit) {
-        if (!talk_edit_read(sh->edit, &sh->in)) {
+        if (!talk_line_editor_read(sh->edit, &sh->in)) {
             end_of_input(sh);
             return;
         }
-        char first = talk_edit_first(sh->edit);
-        if (talk_edit_is_left(sh->edit)) {
+        char first = talk_line_editor_first(sh->edit);
+        if (talk_line_editor_is_left(sh->edit)) {
             talk_chat_left(sh->chat);
         } else {
             talk_chat_touched(sh->chat, mesh_clock_now().mono);
@@ -284,9 +284,9 @@ static void on_terminal(uv_signal_t *signal, int number)
 {
     const shell *sh = signal->data;
     if (sh->edit && number == SIGCONT) {
-        talk_edit_resumed(sh->edit);
+        talk_line_editor_resumed(sh->edit);
     } else if (sh->edit) {
-        talk_edit_resized(sh->edit);
+        talk_line_editor_resized(sh->edit);
     }
 }
 
@@ -343,12 +343,12 @@ static client_conn *begin(shell *sh, client_socket *cs, const client_url *url, c
 {
     client_conn *conn;
     if (sh->json) {
-        const talk_bot_conf bot = { .print = print, .stored = stored, .hello = hello, .arg = sh };
-        sh->bot = talk_bot_new(&bot);
-        conn = client_socket_open(cs, url, NULL, conf, talk_bot_handler(), sh->bot);
-        talk_bot_set_session(sh->bot, client_conn_session(conn));
+        const talk_json_mode_conf bot = { .print = print, .stored = stored, .hello = hello, .arg = sh };
+        sh->bot = talk_json_mode_new(&bot);
+        conn = client_socket_open(cs, url, NULL, conf, talk_json_mode_handler(), sh->bot);
+        talk_json_mode_set_session(sh->bot, client_conn_session(conn));
     } else {
-        sh->edit = isatty(STDIN_FILENO) && isatty(STDOUT_FILENO) ? talk_edit_new(complete, "/more", sh) : NULL;
+        sh->edit = isatty(STDIN_FILENO) && isatty(STDOUT_FILENO) ? talk_line_editor_new(complete, "/more", sh) : NULL;
         const talk_chat_conf chat = {
             .tty = sh->edit != NULL, .print = print, .stored = stored, .hello = hello, .arg = sh
         };
@@ -367,7 +367,7 @@ static bool went_well(const shell *sh, bool person)
     for (size_t i = 0; i < sh->in.size && !sh->ended; i++) {
         unsent += sh->in.data[i] == '\n';
     }
-    unsigned refused = sh->bot ? talk_bot_failed(sh->bot) : person ? 0 : talk_chat_failed(sh->chat);
+    unsigned refused = sh->bot ? talk_json_mode_failed(sh->bot) : person ? 0 : talk_chat_failed(sh->chat);
     if (unsent > 0) {
         cmd_args_fail("%zu lines were not sent", unsent);
     }
@@ -398,10 +398,10 @@ static int talk(shell *sh, const client_url *url, const client_session_conf *con
     mesh_loop_run(sh->loop);
 
     bool person = sh->edit != NULL;
-    talk_edit_destroy(&sh->edit);
+    talk_line_editor_destroy(&sh->edit);
     int code = went_well(sh, person) ? 0 : 1;
     talk_chat_destroy(&sh->chat);
-    talk_bot_destroy(&sh->bot);
+    talk_json_mode_destroy(&sh->bot);
     sh->session = NULL;
     client_conn_close(&conn);
     if (sh->watched) {
@@ -484,13 +484,13 @@ int cmd_chat_run(int argc, char **argv)
     sh.json = json != NULL;
     char *made = app    ? cmd_data_app_token(dir ? dir : "data", user, name)
                  : user ? cmd_data_token(dir ? dir : "data", user, NULL, name, CMD_TOKEN_TTL_S)
-                        : talk_who_token(token);
+                        : talk_identity_token(token);
     if (!made) {
         return 1;
     }
     talk_device own = { .lock = -1 };
     if (device == NULL) {
-        talk_who_device(&own, user != NULL ? user : made, sh.json || !isatty(STDIN_FILENO) ? "pipe" : "terminal");
+        talk_identity_device(&own, user != NULL ? user : made, sh.json || !isatty(STDIN_FILENO) ? "pipe" : "terminal");
     }
     mesh_loop_signals();
     client_session_conf conf = session_conf(&sh, made, device != NULL ? device : own.id);

@@ -1,6 +1,6 @@
 /* For the device: holds a lock on a file for each name that is in use; the system gives it back when the program ends,
  * however it does. The file's name is a hash, because `who` may be a token. */
-#include "command/talk/who.h"
+#include "command/talk/chat/identity.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -18,7 +18,7 @@
 #define HASH_BYTES 16
 #define TOKEN_MAX 16384 /* bytes of a file with a token */
 
-char *talk_who_token(const char *given)
+char *talk_identity_token(const char *given)
 {
     if (given[0] != '@') {
         char *token = mesh_strdup(given);
@@ -57,7 +57,7 @@ static bool take(talk_device *device, const char *who)
     return false;
 }
 
-void talk_who_device(talk_device *device, const char *who, const char *base)
+void talk_identity_device(talk_device *device, const char *who, const char *base)
 {
     snprintf(device->id, sizeof device->id, "%s", base);
     for (unsigned i = 2; !take(device, who) && i <= TALK_DEVICES; i++) {

@@ -4,13 +4,13 @@
  *
  * The session numbers its requests itself: `asks` has the id that the program gave to each. `focus`, `typing`, `state`
  * and `watch` are kept by the session, which says them again after each reconnect, so they are answered here. */
-#include "command/talk/bot.h"
+#include "command/talk/chat/json_mode.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/codec.h"
+#include "edge/codec/codec.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 #include "mesh/id.h"
@@ -22,8 +22,8 @@ typedef struct bot_ask {
     char *new_token; /* of `refresh` */
 } bot_ask;
 
-struct talk_bot {
-    talk_bot_conf conf;
+struct talk_json_mode {
+    talk_json_mode_conf conf;
     client_session *session;
     mesh_table *asks; /* by the session's id */
     mesh_arena *arena;
@@ -31,9 +31,9 @@ struct talk_bot {
     unsigned failed;
 };
 
-talk_bot *talk_bot_new(const talk_bot_conf *conf)
+talk_json_mode *talk_json_mode_new(const talk_json_mode_conf *conf)
 {
-    talk_bot *bot = mesh_alloc(sizeof *bot);
+    talk_json_mode *bot = mesh_alloc(sizeof *bot);
     bot->conf = *conf;
     bot->asks = mesh_table_new(NULL);
     bot->arena = mesh_arena_new();
@@ -46,9 +46,9 @@ static void free_ask(bot_ask *ask)
     free(ask);
 }
 
-void talk_bot_destroy(talk_bot **bot_p)
+void talk_json_mode_destroy(talk_json_mode **bot_p)
 {
-    talk_bot *bot = *bot_p;
+    talk_json_mode *bot = *bot_p;
     if (!bot) {
         return;
     }
@@ -62,20 +62,20 @@ void talk_bot_destroy(talk_bot **bot_p)
     *bot_p = NULL;
 }
 
-void talk_bot_set_session(talk_bot *bot, client_session *session)
+void talk_json_mode_set_session(talk_json_mode *bot, client_session *session)
 {
     bot->session = session;
     client_session_activity(session, CLIENT__ACTIVITY__ACTIVITY_INACTIVE); /* until the program says `state` */
 }
 
-unsigned talk_bot_failed(const talk_bot *bot)
+unsigned talk_json_mode_failed(const talk_json_mode *bot)
 {
     return bot->failed;
 }
 
 /* ---- out ---- */
 
-static void print(talk_bot *bot, const Client__Event *event)
+static void print(talk_json_mode *bot, const Client__Event *event)
 {
     mesh_buf_clear(&bot->out);
     edge_codec_put_event(EDGE_JSON, event, &bot->out);
@@ -83,7 +83,7 @@ static void print(talk_bot *bot, const Client__Event *event)
     bot->conf.print(bot->conf.arg, (const char *)bot->out.data);
 }
 
-static void refuse(talk_bot *bot, uint64_t id, uint32_t code, const char *message)
+static void refuse(talk_json_mode *bot, uint64_t id, uint32_t code, const char *message)
 {
     const mesh_fault_info *info = mesh_fault_get(code);
     Client__Error error = CLIENT__ERROR__INIT;
@@ -100,7 +100,7 @@ static void refuse(talk_bot *bot, uint64_t id, uint32_t code, const char *messag
 
 static void on_state(void *arg, client_state state)
 {
-    talk_bot *bot = arg;
+    talk_json_mode *bot = arg;
     uint32_t code = client_session_stop_code(bot->session);
     const char *why = client_session_why(bot->session);
     if (state == CLIENT_HELLO) {
@@ -112,7 +112,7 @@ static void on_state(void *arg, client_state state)
     }
 }
 
-static void stored(talk_bot *bot)
+static void stored(talk_json_mode *bot)
 {
     bot->conf.stored(bot->conf.arg, client_session_cursor(bot->session));
 }
@@ -170,7 +170,7 @@ static void on_presence(void *arg, const Client__Presence *presence)
 
 static void on_answer(void *arg, uint64_t id, const Client__Event *event)
 {
-    talk_bot *bot = arg;
+    talk_json_mode *bot = arg;
     bot_ask *ask = mesh_table_remove(bot->asks, mesh_table_u64(&id));
     Client__Event answer = *event;
     if (!ask) {
@@ -185,7 +185,7 @@ static void on_answer(void *arg, uint64_t id, const Client__Event *event)
     free_ask(ask);
 }
 
-const client_handler *talk_bot_handler(void)
+const client_handler *talk_json_mode_handler(void)
 {
     static const client_handler handler = {
         .state = on_state,
@@ -237,7 +237,7 @@ static char **msg_id_of(const Client__Request *r)
     }
 }
 
-static void request(talk_bot *bot, Client__Request *r)
+static void request(talk_json_mode *bot, Client__Request *r)
 {
     char made[33];
     char **msg_id = msg_id_of(r);
@@ -291,7 +291,7 @@ static const char *keep(client_session *session, const Client__Request *r)
     }
 }
 
-static void take(talk_bot *bot, Client__Request *r)
+static void take(talk_json_mode *bot, Client__Request *r)
 {
     Client__Done done = CLIENT__DONE__INIT;
     Client__Event event = CLIENT__EVENT__INIT;
@@ -322,7 +322,7 @@ static void take(talk_bot *bot, Client__Request *r)
     }
 }
 
-void talk_bot_line(talk_bot *bot, mesh_slice line)
+void talk_json_mode_line(talk_json_mode *bot, mesh_slice line)
 {
     edge_codec_reader reader;
     Client__Request *r;

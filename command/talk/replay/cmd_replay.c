@@ -6,8 +6,8 @@
 
 #include "command/node/args.h"
 #include "command/node/data.h"
-#include "command/talk/replay.h"
-#include "edge/token.h"
+#include "command/talk/replay/replay.h"
+#include "edge/auth/jwt.h"
 #include "mesh/loop.h"
 #include "mesh/rand.h"
 
@@ -35,7 +35,7 @@ static mesh_ms turn(void *arg, mesh_time now)
 static char *token(void *arg, const char *user)
 {
     player *p = arg;
-    return edge_token_make(mesh_buf_slice(&p->key), user, NULL, NULL, mesh_clock_now().wall / 1000, 24 * 3600);
+    return edge_jwt_create(mesh_buf_slice(&p->key), user, NULL, NULL, mesh_clock_now().wall / 1000, 24 * 3600);
 }
 
 static bool add_file(player *p, const char *path, const char *expect)
@@ -103,7 +103,7 @@ static int play(player *p, talk_replay_conf *conf, const char **files, int n_fil
 static bool load_key(player *p, const char *dir)
 {
     char *path = cmd_data_path(dir, "token.key");
-    bool ok = edge_token_read_key(path, &p->key) == MESH_OK;
+    bool ok = edge_jwt_read_key(path, &p->key) == MESH_OK;
     if (!ok) {
         cmd_args_fail("%s is no token key", path);
     }

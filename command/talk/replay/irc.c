@@ -1,8 +1,8 @@
 /* Reads IRC channel logs and turns nicks into user ids. Called by cmd_replay.c; replay.c plays the log that comes out.
  * irc.h describes the lines. */
-#include "command/talk/irc.h"
+#include "command/talk/replay/irc.h"
 
-#include "command/talk/irc_text.h"
+#include "command/talk/replay/irc_text.h"
 
 #include <errno.h>
 #include <stdio.h>

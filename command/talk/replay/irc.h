@@ -1,4 +1,4 @@
-/* command/talk/irc.h: IRC channel logs, as plain data: who said what, in which order.
+/* command/talk/replay/irc.h: IRC channel logs, as plain data: who said what, in which order.
  *
  *   [HH:MM] <nick> text           a message
  *   [HH:MM] * nick text           an action
@@ -19,8 +19,8 @@
  * the time is their display name. A rename moves the nick's person to the new nick, whoever had it before. A nick that
  * nobody has at the time belongs to the person first seen with it, else to a new person. scripts/irc-list.mjs has the
  * same rules, written a second time as a check. */
-#ifndef TALK_IRC_H
-#define TALK_IRC_H
+#ifndef COMMAND_IRC_H
+#define COMMAND_IRC_H
 
 #include "mesh/buf.h"
 #include "mesh/err.h"
@@ -65,7 +65,7 @@ typedef struct talk_irc_log {
     size_t lines; /* entries that are messages or actions */
     size_t renames;
     size_t skipped;
-    const char *converted; /* from this encoding (command/talk/irc_text.h); NULL: it was UTF-8 */
+    const char *converted; /* from this encoding (command/talk/replay/irc_text.h); NULL: it was UTF-8 */
 } talk_irc_log;
 
 /* Errors: MESH_IO; MESH_TOO_BIG; MESH_MALFORMED of an unknown encoding or form, a NUL, or a nick that makes no id. why

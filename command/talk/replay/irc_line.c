@@ -4,7 +4,7 @@
 #include <ctype.h>
 #include <string.h>
 
-#include "command/talk/irc.h"
+#include "command/talk/replay/irc.h"
 
 typedef enum log_form {
     FORM_BRACKETS, /* Ubuntu, ZNC */

@@ -1,5 +1,5 @@
 /* Makes UTF-8 with newlines of a log file, for irc.c: logs are written by one program and saved again by others. */
-#include "command/talk/irc_text.h"
+#include "command/talk/replay/irc_text.h"
 
 #include <ctype.h>
 #include <stdbool.h>

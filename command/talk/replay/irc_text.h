@@ -1,6 +1,6 @@
-/* command/talk/irc_text.h: the text of a file as UTF-8 with newlines, whatever program saved it. */
-#ifndef TALK_IRC_TEXT_H
-#define TALK_IRC_TEXT_H
+/* command/talk/replay/irc_text.h: the text of a file as UTF-8 with newlines, whatever program saved it. */
+#ifndef COMMAND_IRC_TEXT_H
+#define COMMAND_IRC_TEXT_H
 
 #include "mesh/buf.h"
 #include "mesh/err.h"

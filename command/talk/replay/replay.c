@@ -7,7 +7,7 @@
  *
  * A person has one display name in all groups. Before a line goes out under another nick, a profile request changes
  * the name, and only while none of the person's lines is on its way in any group. */
-#include "command/talk/replay.h"
+#include "command/talk/replay/replay.h"
 
 #include <math.h>
 #include <stdarg.h>
@@ -15,7 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "command/talk/replay_priv.h"
+#include "command/talk/replay/replay_priv.h"
 #include "mesh/alloc.h"
 #include "mesh/table.h"
 

@@ -1,12 +1,12 @@
-/* command/talk/replay.h: plays IRC logs as the people in them, and checks at every member's device that every line
- * arrives once, in order, byte for byte. Each log is one group of all its people; a person in several logs is one user.
- * The next line of a log is sent when the one before is acked, so that the chat's order must be the file's; logs run
- * side by side. */
-#ifndef TALK_REPLAY_H
-#define TALK_REPLAY_H
+/* command/talk/replay/replay.h: plays IRC logs as the people in them, and checks at every member's device that every
+ * line arrives once, in order, byte for byte. Each log is one group of all its people; a person in several logs is one
+ * user. The next line of a log is sent when the one before is acked, so that the chat's order must be the file's; logs
+ * run side by side. */
+#ifndef COMMAND_REPLAY_H
+#define COMMAND_REPLAY_H
 
 #include "client/socket.h"
-#include "command/talk/irc.h"
+#include "command/talk/replay/irc.h"
 
 typedef struct talk_replay talk_replay;
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "command/talk/replay_priv.h"
+#include "command/talk/replay/replay_priv.h"
 #include "mesh/alloc.h"
 #include "mesh/num.h"
 

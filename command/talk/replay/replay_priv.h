@@ -1,9 +1,9 @@
-/* command/talk/replay_priv.h: shared by command/talk/replay.c (the phases) and command/talk/replay_check.c (what must
- * arrive, and did it) only. */
-#ifndef TALK_REPLAY_PRIV_H
-#define TALK_REPLAY_PRIV_H
+/* command/talk/replay/replay_priv.h: shared by command/talk/replay/replay.c (the phases) and
+ * command/talk/replay/replay_check.c (what must arrive, and did it) only. */
+#ifndef COMMAND_REPLAY_PRIV_H
+#define COMMAND_REPLAY_PRIV_H
 
-#include "command/talk/replay.h"
+#include "command/talk/replay/replay.h"
 #include "mesh/rand.h"
 #include "mesh/table.h"
 

@@ -1,9 +1,10 @@
-/* Draws the line that a person types in `parley chat`. edit.c calls it after each change and writes what it appends.
+/* Draws the line that a person types in `parley chat`. line_editor.c calls it after each change and writes what it
+ * appends.
  *
  * How wide a terminal draws joined characters only the terminal knows. So the cursor gets to its place by writing the
  * text before it once more, wherever that is in doubt. */
 #define _XOPEN_SOURCE 700 /* wcwidth */
-#include "command/talk/draw.h"
+#include "command/talk/term/draw.h"
 
 #include <limits.h>
 #include <string.h>

@@ -1,7 +1,7 @@
-/* command/talk/draw.h: how the line that a person types looks on a terminal: prompt, text and cursor, and a dim line
- * above them. Appends what has to be written to get there; calls no terminal. */
-#ifndef TALK_DRAW_H
-#define TALK_DRAW_H
+/* command/talk/term/draw.h: how the line that a person types looks on a terminal: prompt, text and cursor, and a dim
+ * line above them. Appends what has to be written to get there; calls no terminal. */
+#ifndef COMMAND_DRAW_H
+#define COMMAND_DRAW_H
 
 #include <stdbool.h>
 

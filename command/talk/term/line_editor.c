@@ -3,7 +3,7 @@
  *
  * libedit does not draw the line, because it drops what has no width: accents, vowels of India, the joints of an emoji.
  * draw.c does. To print, the line is wiped off the screen and drawn again below the text. */
-#include "command/talk/edit.h"
+#include "command/talk/term/line_editor.h"
 
 #include <errno.h>
 #include <histedit.h>
@@ -16,7 +16,7 @@
 #include <unistd.h>
 #include <wchar.h>
 
-#include "command/talk/draw.h"
+#include "command/talk/term/draw.h"
 #include "mesh/alloc.h"
 
 #define COLUMNS 80 /* of a terminal that does not say */
@@ -33,7 +33,7 @@
 #define PASTE_ENDS "\x1b[201~"
 #define PASTE_MAX_BYTES (1024u * 1024) /* then it has ended, whatever the terminal says */
 
-struct talk_edit {
+struct talk_line_editor {
     EditLine *el;
     FILE *nowhere; /* what libedit draws */
     History *history;
@@ -47,11 +47,11 @@ struct talk_edit {
     bool given_up;    /* Ctrl+C was pressed */
     mesh_buf choices; /* what Tab could add */
     bool left;        /* another window is used */
-    talk_edit_complete *complete;
+    talk_line_editor_complete *complete;
     void *arg;
 };
 
-static talk_edit *edit_of(EditLine *el)
+static talk_line_editor *edit_of(EditLine *el)
 {
     void *edit = NULL;
     el_get(el, EL_CLIENTDATA, &edit);
@@ -76,7 +76,7 @@ static int width_of(void)
     return ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col : COLUMNS;
 }
 
-static talk_view view_of(const talk_edit *edit)
+static talk_view view_of(const talk_line_editor *edit)
 {
     const LineInfo *line = el_line(edit->el);
     return (talk_view){ .above = edit->above,
@@ -93,7 +93,7 @@ static void show(mesh_buf *out)
     mesh_buf_fini(out);
 }
 
-static void redraw(talk_edit *edit, const char *text)
+static void redraw(talk_line_editor *edit, const char *text)
 {
     mesh_buf out = { 0 };
     talk_view view = view_of(edit);
@@ -105,12 +105,12 @@ static void redraw(talk_edit *edit, const char *text)
     show(&out);
 }
 
-void talk_edit_print(talk_edit *edit, const char *text)
+void talk_line_editor_print(talk_line_editor *edit, const char *text)
 {
     redraw(edit, text);
 }
 
-void talk_edit_set_prompt(talk_edit *edit, const char *prompt, const char *above)
+void talk_line_editor_set_prompt(talk_line_editor *edit, const char *prompt, const char *above)
 {
     if (strcmp(prompt, edit->prompt) != 0 || strcmp(above, edit->above) != 0) {
         free(edit->prompt);
@@ -121,7 +121,7 @@ void talk_edit_set_prompt(talk_edit *edit, const char *prompt, const char *above
     }
 }
 
-void talk_edit_resized(talk_edit *edit)
+void talk_line_editor_resized(talk_line_editor *edit)
 {
     talk_view view = view_of(edit);
     el_resize(edit->el);
@@ -129,7 +129,7 @@ void talk_edit_resized(talk_edit *edit)
     redraw(edit, "");
 }
 
-void talk_edit_resumed(talk_edit *edit)
+void talk_line_editor_resumed(talk_line_editor *edit)
 {
     el_set(edit->el, EL_PREP_TERM, 0); /* otherwise libedit believes that it still has the terminal's mode */
     el_set(edit->el, EL_PREP_TERM, 1);
@@ -138,7 +138,7 @@ void talk_edit_resumed(talk_edit *edit)
     redraw(edit, ASK);
 }
 
-void talk_edit_finish(talk_edit *edit)
+void talk_line_editor_finish(talk_line_editor *edit)
 {
     (void)edit;
     take_ctrl_c(false);
@@ -196,7 +196,7 @@ static int next_char(EditLine *el, wchar_t *c)
 static unsigned char on_tab(EditLine *el, int key)
 {
     (void)key;
-    talk_edit *edit = edit_of(el);
+    talk_line_editor *edit = edit_of(el);
     const LineInfo *line = el_line(el);
     mesh_buf text = { 0 }, rest = { 0 };
     mesh_buf_put(&text, line->buffer, (size_t)(line->cursor - line->buffer));
@@ -244,7 +244,7 @@ static unsigned char on_paste(EditLine *el, int key)
 }
 
 /* Put what is pasted into the line as it is, once all of it has come: so several lines stay one message. */
-static void take_paste(talk_edit *edit)
+static void take_paste(talk_line_editor *edit)
 {
     static const char end[] = PASTE_ENDS;
     size_t mark = sizeof end - 1, n = 0;
@@ -348,13 +348,13 @@ static void bind_keys(EditLine *el)
     el_set(el, EL_BIND, "\\eX", "ed-ignore", NULL);
 }
 
-talk_edit *talk_edit_new(talk_edit_complete *complete, const char *page_up, void *arg)
+talk_line_editor *talk_line_editor_new(talk_line_editor_complete *complete, const char *page_up, void *arg)
 {
     FILE *nowhere = fopen("/dev/null", "we");
     if (!nowhere) {
         return NULL;
     }
-    talk_edit *edit = mesh_alloc(sizeof *edit);
+    talk_line_editor *edit = mesh_alloc(sizeof *edit);
     edit->nowhere = nowhere;
     edit->complete = complete;
     edit->page_up = page_up;
@@ -367,7 +367,7 @@ talk_edit *talk_edit_new(talk_edit_complete *complete, const char *page_up, void
     edit->prompt = mesh_strdup("> ");
     edit->above = mesh_strdup("");
     edit->history = history_init();
-    history(edit->history, &event, H_SETSIZE, TALK_EDIT_HISTORY);
+    history(edit->history, &event, H_SETSIZE, TALK_LINE_EDITOR_HISTORY);
     history(edit->history, &event, H_SETUNIQUE, 1);
     edit->el = el_init_fd("parley", stdin, nowhere, nowhere, STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO);
     el_set(edit->el, EL_CLIENTDATA, edit);
@@ -380,9 +380,9 @@ talk_edit *talk_edit_new(talk_edit_complete *complete, const char *page_up, void
     return edit;
 }
 
-void talk_edit_destroy(talk_edit **edit_p)
+void talk_line_editor_destroy(talk_line_editor **edit_p)
 {
-    talk_edit *edit = *edit_p;
+    talk_line_editor *edit = *edit_p;
     if (!edit) {
         return;
     }
@@ -405,7 +405,7 @@ void talk_edit_destroy(talk_edit **edit_p)
 /* ---- lines ---- */
 
 /* The cursor keys bring the line back. */
-static void remember(talk_edit *edit, const char *line, size_t size)
+static void remember(talk_line_editor *edit, const char *line, size_t size)
 {
     HistEvent event;
     char *copy = mesh_alloc(size + 1);
@@ -416,7 +416,7 @@ static void remember(talk_edit *edit, const char *line, size_t size)
     free(copy);
 }
 
-static void begin_line(talk_edit *edit)
+static void begin_line(talk_line_editor *edit)
 {
     el_set(edit->el, EL_UNBUFFERED, 0);
     el_set(edit->el, EL_UNBUFFERED, 1);
@@ -424,7 +424,7 @@ static void begin_line(talk_edit *edit)
 }
 
 /* The line stays on the screen, without what stood above it. */
-static void finish_line(talk_edit *edit, const char *line, size_t size, mesh_buf *lines)
+static void finish_line(talk_line_editor *edit, const char *line, size_t size, mesh_buf *lines)
 {
     mesh_buf out = { 0 };
     mesh_buf_put(lines, line, size);
@@ -438,7 +438,7 @@ static void finish_line(talk_edit *edit, const char *line, size_t size, mesh_buf
 }
 
 /* False: there is no line. */
-static bool give_up_line(talk_edit *edit)
+static bool give_up_line(talk_line_editor *edit)
 {
     talk_view view = view_of(edit);
     edit->given_up = false;
@@ -448,7 +448,7 @@ static bool give_up_line(talk_edit *edit)
 }
 
 /* False: the person has ended the input. */
-static bool take_key(talk_edit *edit, mesh_buf *lines)
+static bool take_key(talk_line_editor *edit, mesh_buf *lines)
 {
     int n = 0;
     const char *line = el_gets(edit->el, &n);
@@ -461,7 +461,7 @@ static bool take_key(talk_edit *edit, mesh_buf *lines)
     return !(line && n == 1 && line[0] == CTRL_D);
 }
 
-bool talk_edit_read(talk_edit *edit, mesh_buf *lines)
+bool talk_line_editor_read(talk_line_editor *edit, mesh_buf *lines)
 {
     ssize_t got = read(STDIN_FILENO, mesh_buf_grow(&edit->typed, 4096), 4096);
     edit->typed.size -= 4096 - (got > 0 ? (size_t)got : 0);
@@ -488,12 +488,12 @@ bool talk_edit_read(talk_edit *edit, mesh_buf *lines)
     return true;
 }
 
-bool talk_edit_is_left(const talk_edit *edit)
+bool talk_line_editor_is_left(const talk_line_editor *edit)
 {
     return edit->left;
 }
 
-char talk_edit_first(const talk_edit *edit)
+char talk_line_editor_first(const talk_line_editor *edit)
 {
     const LineInfo *line = el_line(edit->el);
     return line->lastchar > line->buffer ? line->buffer[0] : '\0';

@@ -1,6 +1,6 @@
 /* Makes text from other people harmless for a terminal, and prints times. Called by chat.c and chat_list.c for
  * everything they show. */
-#include "command/talk/term.h"
+#include "command/talk/term/term.h"
 
 #include <stdio.h>
 #include <stdlib.h>

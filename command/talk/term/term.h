@@ -1,6 +1,6 @@
-/* command/talk/term.h: text from others, made fit for a terminal. */
-#ifndef TALK_TERM_H
-#define TALK_TERM_H
+/* command/talk/term/term.h: text from others, made fit for a terminal. */
+#ifndef COMMAND_TERM_H
+#define COMMAND_TERM_H
 
 #include <stdbool.h>
 

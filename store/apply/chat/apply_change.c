@@ -1,16 +1,16 @@
-/* store/apply/apply_change.c: the handler of change: a message is edited, deleted, pinned or gets a reaction. Called by
- * store/apply/fsm.c; each change is an entry of the chat, which the outbox delivers to the members. */
+/* store/apply/chat/apply_change.c: the handler of change: a message is edited, deleted, pinned or gets a reaction.
+ * Called by store/apply/fsm.c; each change is an entry of the chat, which the outbox delivers to the members. */
 #include <string.h>
 
-#include "mesh/repeat.h"
-#include "store/apply/erase.h"
-#include "store/apply/fsm.h"
-#include "store/apply/notes.h"
-#include "store/apply/picture.h"
-#include "store/apply/present.h"
-#include "store/apply/reply.h"
-#include "store/apply/rewrite.h"
-#include "store/apply/rules.h"
+#include "mesh/msg/dedupe_hash.h"
+#include "store/apply/chat/group_avatar.h"
+#include "store/apply/chat/reactions.h"
+#include "store/apply/chat/reply.h"
+#include "store/apply/common/entry_resolve.h"
+#include "store/apply/model/fsm_state.h"
+#include "store/apply/model/permissions.h"
+#include "store/apply/user/erase.h"
+#include "store/apply/user/inbox_rewrite.h"
 
 static char empty[] = "";
 
@@ -39,15 +39,16 @@ static bool is_in_time(const store_fsm *fsm, const change *c)
 
 static bool moderates(const change *c)
 {
-    return c->chat->kind == MESH__CHAT_KIND__CHAT_GROUP && store_rules_manages(c->by);
+    return c->chat->kind == MESH__CHAT_KIND__CHAT_GROUP && store_permissions_manages(c->by);
 }
 
 /* Under a forwarded text stands another person's name: nobody may edit that. */
 static mesh_fault check_edit(const store_fsm *fsm, const change *c)
 {
     if (!is_author(c) || c->message->forwarded != NULL || !is_in_time(fsm, c) ||
-        !store_rules_may(c->chat, c->by, STORE_POST) ||
-        (c->request->mention_all && c->chat->kind == MESH__CHAT_KIND__CHAT_GROUP && !store_rules_manages(c->by))) {
+        !store_permissions_may(c->chat, c->by, STORE_POST) ||
+        (c->request->mention_all && c->chat->kind == MESH__CHAT_KIND__CHAT_GROUP &&
+         !store_permissions_manages(c->by))) {
         return FAULT_DENIED;
     }
     return c->request->body.len == 0 && c->message->n_attachments == 0 ? FAULT_INVALID : FAULT_NONE;
@@ -61,7 +62,7 @@ static mesh_fault check(const store_fsm *fsm, const change *c)
     case MESH__CHANGE_OP__CHANGE_DELETE:
         return (is_author(c) && is_in_time(fsm, c)) || moderates(c) ? FAULT_NONE : FAULT_DENIED;
     case MESH__CHANGE_OP__CHANGE_PIN:
-        return store_rules_may(c->chat, c->by, STORE_PIN) ? FAULT_NONE : FAULT_DENIED;
+        return store_permissions_may(c->chat, c->by, STORE_PIN) ? FAULT_NONE : FAULT_DENIED;
     default:
         return FAULT_NONE;
     }
@@ -73,21 +74,21 @@ static mesh_fault check(const store_fsm *fsm, const change *c)
  * keeps what was before an edit; a deleted text nobody keeps. */
 static void renew(store_fsm *fsm, change *c)
 {
-    store_rewrite w = store_rewrite_begin(fsm, c->entry, c->chat->n_members);
-    store_present_renew(fsm->arena, c->message, &w.now);
+    store_inbox_rewrite w = store_inbox_rewrite_begin(fsm, c->entry, c->chat->n_members);
+    store_entry_resolve_renew(fsm->arena, c->message, &w.now);
     store_fsm_save_entry(fsm, c->chat, c->message);
-    store_rewrite_owed(&w, c->chat);
+    store_inbox_rewrite_owed(&w, c->chat);
     for (size_t i = 0; i < c->chat->n_members && !c->message->shared && fsm->error == MESH_OK; i++) {
         const store_member *member = c->chat->members[i];
         bool follows = w.now.deleted || store_member_present(member);
-        if (follows && store_rewrite_inbox(&w, member->user) != MESH_OK) {
+        if (follows && store_inbox_rewrite_inbox(&w, member->user) != MESH_OK) {
             fsm->error = MESH_CORRUPT;
         }
     }
-    if (fsm->error == MESH_OK && store_rewrite_copies(&w) != MESH_OK) { /* from before the chat came back */
+    if (fsm->error == MESH_OK && store_inbox_rewrite_copies(&w) != MESH_OK) { /* from before the chat came back */
         fsm->error = MESH_CORRUPT;
     }
-    c->copies = STORE_REWRITE_ALL - w.rows;
+    c->copies = STORE_INBOX_REWRITE_ALL - w.rows;
 }
 
 static mesh_fault edit(store_fsm *fsm, change *c)
@@ -107,13 +108,13 @@ static mesh_fault edit(store_fsm *fsm, change *c)
 static mesh_fault erase(store_fsm *fsm, change *c)
 {
     c->entry->kind = MESH__ENTRY_KIND__ENTRY_DELETED;
-    store_notes_clear(fsm, (store_note){ c->chat, c->message });
+    store_reactions_clear(fsm, (store_note){ c->chat, c->message });
     renew(fsm, c);
     if (store_chat_has_pin(c->chat, c->request->seq)) {
         store_chat_unpin(c->chat, c->request->seq);
         store_chat_save(c->chat, fsm->rows);
     }
-    store_picture_deleted(fsm, c->chat, c->request->seq, c->entry);
+    store_group_avatar_deleted(fsm, c->chat, c->request->seq, c->entry);
     return FAULT_NONE;
 }
 
@@ -125,7 +126,7 @@ static mesh_fault hide(store_fsm *fsm, change *c)
     c->entry->users = mesh_arena_alloc(fsm->arena, sizeof *c->entry->users);
     c->entry->users[0] = c->request->user;
     c->entry->n_users = 1;
-    mesh_fault fault = store_notes_hide(fsm, (store_note){ c->chat, c->message }, c->request->user, &c->changed);
+    mesh_fault fault = store_reactions_hide(fsm, (store_note){ c->chat, c->message }, c->request->user, &c->changed);
     c->changed = c->changed && store_member_present(c->by);
     return fault;
 }
@@ -135,8 +136,8 @@ static mesh_fault react(store_fsm *fsm, change *c)
     c->entry->kind = MESH__ENTRY_KIND__ENTRY_REACTED;
     c->entry->reaction = c->request->reaction;
     c->entry->off = c->request->off;
-    return store_notes_react(fsm, (store_note){ c->chat, c->message }, c->request->user, c->request->reaction,
-                             c->request->off, &c->changed);
+    return store_reactions_react(fsm, (store_note){ c->chat, c->message }, c->request->user, c->request->reaction,
+                                 c->request->off, &c->changed);
 }
 
 static mesh_fault pin(store_fsm *fsm, change *c)
@@ -208,7 +209,7 @@ static mesh_fault find(store_fsm *fsm, change *c)
     if (fault != FAULT_NONE || c->message->kind == MESH__ENTRY_KIND__ENTRY_TEXT) {
         return fault;
     }
-    bool picture = c->request->op == MESH__CHANGE_OP__CHANGE_DELETE && store_picture_is(c->message);
+    bool picture = c->request->op == MESH__CHANGE_OP__CHANGE_DELETE && store_group_avatar_is(c->message);
     return picture ? FAULT_NONE : FAULT_NOT_FOUND;
 }
 
@@ -234,7 +235,7 @@ static bool is_late(const store_fsm *fsm, const change *c)
 void store_apply_change(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__Change *request = msg->change;
-    uint64_t hash = mesh_repeat_hash(fsm->hash_key, msg, &fsm->scratch);
+    uint64_t hash = mesh_dedupe_hash(fsm->hash_key, msg, &fsm->scratch);
     if (store_fsm_seen(fsm, request->chat, request->user, request->client_msg_id, hash, answer)) {
         return;
     }

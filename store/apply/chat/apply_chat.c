@@ -1,14 +1,14 @@
-/* store/apply/apply_chat.c: the handlers of chat_create and chat_edit: who is in a chat, and what it is called. Called
- * by store/apply/fsm.c; each change is an entry of the chat, which the outbox delivers to the members. */
+/* store/apply/chat/apply_chat.c: the handlers of chat_create and chat_edit: who is in a chat, and what it is called.
+ * Called by store/apply/fsm.c; each change is an entry of the chat, which the outbox delivers to the members. */
 #include <string.h>
 
 #include "mesh/version.h"
-#include "store/apply/apply_rules.h"
-#include "store/apply/fsm.h"
-#include "store/apply/marks.h"
-#include "store/apply/people.h"
-#include "store/apply/picture.h"
-#include "store/apply/rules.h"
+#include "store/apply/chat/apply_rules.h"
+#include "store/apply/chat/group_avatar.h"
+#include "store/apply/common/notice.h"
+#include "store/apply/model/fsm_state.h"
+#include "store/apply/model/permissions.h"
+#include "store/apply/user/blocks.h"
 
 static char empty[] = "";
 
@@ -80,7 +80,7 @@ static void create_direct(store_fsm *fsm, const Mesh__ChatCreate *create, uint64
     }
 }
 
-/* The creator, then the others by id, each once: store/apply/check.c has checked the order of the request. */
+/* The creator, then the others by id, each once: store/apply/validate.c has checked the order of the request. */
 static char **distinct_members(store_fsm *fsm, const Mesh__ChatCreate *create, size_t *n_p)
 {
     char **users = mesh_arena_alloc(fsm->arena, (create->n_members + 1) * sizeof *users);
@@ -211,17 +211,17 @@ static bool may_edit(const edit *e)
 {
     switch (e->request->op) {
     case MESH__EDIT_OP__EDIT_ADD:
-        return store_rules_may(e->chat, e->by, STORE_ADD);
+        return store_permissions_may(e->chat, e->by, STORE_ADD);
     case MESH__EDIT_OP__EDIT_RENAME:
     case MESH__EDIT_OP__EDIT_PICTURE:
-        return store_rules_may(e->chat, e->by, STORE_RENAME);
+        return store_permissions_may(e->chat, e->by, STORE_RENAME);
     case MESH__EDIT_OP__EDIT_LEAVE:
     case MESH__EDIT_OP__EDIT_DECLINE:
     case MESH__EDIT_OP__EDIT_ROLE: /* apply_rules.c checks these two */
     case MESH__EDIT_OP__EDIT_RULES:
         return true;
     default:
-        return store_rules_manages(e->by);
+        return store_permissions_manages(e->by);
     }
 }
 
@@ -348,7 +348,7 @@ static void change_members(store_fsm *fsm, const edit *e, const Mesh__Entry *ent
     }
     if (e->request->op == MESH__EDIT_OP__EDIT_PICTURE) {
         const Mesh__Attachment *picture = e->request->picture;
-        store_picture_set(fsm, e->chat, picture != NULL ? entry->seq : 0, picture != NULL ? picture->ref : NULL);
+        store_group_avatar_set(fsm, e->chat, picture != NULL ? entry->seq : 0, picture != NULL ? picture->ref : NULL);
     }
     store_chat_save(e->chat, fsm->rows);
 }

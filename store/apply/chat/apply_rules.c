@@ -1,11 +1,11 @@
-/* store/apply/apply_rules.c: roles and rules: who may do what in a group, and how long a chat keeps its
- * messages. The two edits of a chat that store/apply/apply_chat.c leaves to this file. */
-#include "store/apply/apply_rules.h"
+/* store/apply/chat/apply_rules.c: roles and rules: who may do what in a group, and how long a chat keeps its
+ * messages. The two edits of a chat that store/apply/chat/apply_chat.c leaves to this file. */
+#include "store/apply/chat/apply_rules.h"
 
 #include <string.h>
 
-#include "store/apply/expire.h"
-#include "store/apply/rules.h"
+#include "store/apply/chat/message_retention.h"
+#include "store/apply/model/permissions.h"
 
 static mesh_fault find_member(const store_chat *chat, const Mesh__ChatEdit *edit, store_member **member_p)
 {
@@ -66,14 +66,14 @@ static mesh_fault check_direct(const store_chat *chat, const Mesh__ChatEdit *edi
  */
 static mesh_fault check_rules(const store_chat *chat, const store_member *by, const Mesh__ChatEdit *edit, bool *changes)
 {
-    if (!store_rules_manages(by)) {
+    if (!store_permissions_manages(by)) {
         return FAULT_DENIED;
     }
     if (edit->rules == NULL) {
         return FAULT_INVALID;
     }
     for (store_action a = 0; a < STORE_ACTIONS; a++) {
-        Mesh__Role now = store_rules_role(chat, a);
+        Mesh__Role now = store_permissions_role(chat, a);
         Mesh__Role next = wanted(edit->rules, a);
         if (next == MESH__ROLE__ROLE_NONE || next == now) {
             continue;
@@ -126,11 +126,11 @@ void store_rules_change(store_fsm *fsm, store_chat *chat, store_member *by, cons
         chat->may[a] = next != MESH__ROLE__ROLE_NONE ? next : chat->may[a];
     }
     if (wanted_days(chat, edit->rules) != chat->keep_days) {
-        store_expire_set_rule(fsm, chat, wanted_days(chat, edit->rules));
+        store_message_retention_set_rule(fsm, chat, wanted_days(chat, edit->rules));
     }
     if (chat->kind == MESH__CHAT_KIND__CHAT_DIRECT) {
-        store_expire_hold_rule(fsm, chat);
+        store_message_retention_hold_rule(fsm, chat);
     }
     store_chat_save(chat, fsm->rows);
-    entry->rules = store_rules_list(chat, fsm->arena);
+    entry->rules = store_permissions_list(chat, fsm->arena);
 }

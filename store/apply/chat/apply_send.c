@@ -1,16 +1,16 @@
-/* store/apply/apply_send.c: the handlers of send, send_more, send_past, send_many, send_judged and read: new messages,
- * those of an older system, and how far a member has read. Called by store/apply/fsm.c; the outbox delivers the message
- * to the members. */
+/* store/apply/chat/apply_send.c: the handlers of send, send_more, send_past, send_many, send_judged and read: new
+ * messages, those of an older system, and how far a member has read. Called by store/apply/fsm.c; the outbox delivers
+ * the message to the members. */
 #include <string.h>
 
-#include "mesh/repeat.h"
+#include "mesh/msg/dedupe_hash.h"
 #include "mesh/version.h"
-#include "store/apply/marks.h"
-#include "store/apply/metrics.h"
-#include "store/apply/people.h"
-#include "store/apply/read_by.h"
-#include "store/apply/reply.h"
-#include "store/apply/rules.h"
+#include "store/apply/chat/read_count.h"
+#include "store/apply/chat/reply.h"
+#include "store/apply/common/notice.h"
+#include "store/apply/model/metrics.h"
+#include "store/apply/model/permissions.h"
+#include "store/apply/user/blocks.h"
 
 /* The first message to a user creates the direct chat: user and peer are its members from seq 1 on. */
 static mesh_fault make_direct(store_fsm *fsm, const Mesh__Send *send, store_chat **chat_p)
@@ -59,7 +59,8 @@ static mesh_fault find_chat(store_fsm *fsm, const Mesh__Send *send, store_chat *
     if (member == NULL) {
         return FAULT_NOT_FOUND;
     }
-    return store_member_present(member) && store_rules_may(*chat_p, member, STORE_POST) ? FAULT_NONE : FAULT_DENIED;
+    return store_member_present(member) && store_permissions_may(*chat_p, member, STORE_POST) ? FAULT_NONE
+                                                                                              : FAULT_DENIED;
 }
 
 /* In a direct chat nobody is denied a message but who blocks the other. */
@@ -75,7 +76,7 @@ static void refuse(store_fsm *fsm, const Mesh__Send *send, mesh_fault fault, Mes
 void store_apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__Send *send = msg->send;
-    uint64_t hash = mesh_repeat_hash(fsm->hash_key, msg, &fsm->scratch);
+    uint64_t hash = mesh_dedupe_hash(fsm->hash_key, msg, &fsm->scratch);
     if (store_fsm_seen(fsm, send->chat, send->user, send->client_msg_id, hash, answer)) {
         return;
     }
@@ -172,6 +173,6 @@ void store_apply_read(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         store_fsm_done(fsm->arena, answer);
     }
     if (answer->body_case == MESH__MSG__BODY_DONE) {
-        answer->done->read_by = store_read_by(chat, fsm->arena);
+        answer->done->read_by = store_read_count(chat, fsm->arena);
     }
 }

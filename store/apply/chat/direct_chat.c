@@ -1,14 +1,15 @@
-/* store/apply/people_chat.c: who is away from a direct chat, whose request is not answered, and how members are called.
- * The handlers of store/apply/apply_*.c call it, and store/apply/marks.c brings what users' stores have to say. */
-#include "store/apply/people.h"
+/* store/apply/chat/direct_chat.c: who is away from a direct chat, whose request is not answered, and how members are
+ * called. The handlers of store/apply/apply_*.c call it, and store/apply/chat/receipts_chat.c brings what users' stores
+ * have to say. */
+#include "store/apply/user/blocks.h"
 
 #include <string.h>
 
 #include "mesh/num.h"
 #include "mesh/version.h"
-#include "store/apply/expire.h"
-#include "store/apply/marks.h"
-#include "store/apply/read.h"
+#include "store/apply/chat/message_retention.h"
+#include "store/apply/common/notice.h"
+#include "store/apply/read/read.h"
 
 static bool is_odd(uint32_t number)
 {
@@ -78,7 +79,7 @@ static void settle(store_fsm *fsm, store_chat *chat, store_member *member)
     } else if (!present && wants) {
         come_back(fsm, chat, member);
     }
-    store_expire_hold_rule(fsm, chat);
+    store_message_retention_hold_rule(fsm, chat);
     store_chat_save_member(chat, member, fsm->rows);
     store_chat_save(chat, fsm->rows);
 }

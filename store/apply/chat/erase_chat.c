@@ -1,12 +1,12 @@
-/* store/apply/erase_chat.c: deletes what an erased user has written in a chat. Marks from the user's store begin it,
- * and marks that the chat owes to itself go on with it. store/apply/fsm.c calls store_erase_settle. */
+/* store/apply/chat/erase_chat.c: deletes what an erased user has written in a chat. Marks from the user's store begin
+ * it, and marks that the chat owes to itself go on with it. store/apply/fsm.c calls store_erase_settle. */
 #include <stdio.h>
 #include <string.h>
 
 #include "mesh/num.h"
-#include "store/apply/erase.h"
-#include "store/apply/marks.h"
-#include "store/apply/picture.h"
+#include "store/apply/chat/group_avatar.h"
+#include "store/apply/common/notice.h"
+#include "store/apply/user/erase.h"
 
 typedef struct store_erase_job {
     struct store_erase_job *next;
@@ -81,7 +81,7 @@ static bool clean(Mesh__Entry *entry, const char *user)
 /* Does it have a text or a picture that may be deleted? */
 static bool has_content(const Mesh__Entry *entry)
 {
-    return (entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT || store_picture_is(entry)) && !entry->deleted;
+    return (entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT || store_group_avatar_is(entry)) && !entry->deleted;
 }
 
 static void erase_entry(store_fsm *fsm, store_chat *chat, const char *user, uint64_t seq, room *left)
@@ -141,7 +141,7 @@ static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, room *left)
         at.from = 1;
         at.upto = chat->head_seq;
     }
-    if (at.from > 0 && store_picture_stays(chat, chat->picture_seq)) {
+    if (at.from > 0 && store_group_avatar_stays(chat, chat->picture_seq)) {
         erase_entry(fsm, chat, marks->user, chat->picture_seq, left);
     }
     at.from = at.from > 0 ? mesh_max(at.from, chat->gone + 1) : 0; /* what was before has gone already */

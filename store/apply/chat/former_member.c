@@ -1,6 +1,6 @@
-/* store/apply/former.c: limits what former members learn from responses. Called by store/core_message.c before a write
- * is logged, by store/apply/fsm.c after it is applied, and by the reads. */
-#include "store/apply/former.h"
+/* store/apply/chat/former_member.c: limits what former members learn from responses. Called by store/core_message.c
+ * before a write is logged, by store/apply/fsm.c after it is applied, and by the reads. */
+#include "store/apply/chat/former_member.h"
 
 #include "mesh/num.h"
 
@@ -9,7 +9,7 @@ static bool is_change(const Mesh__Msg *msg)
     return msg->body_case == MESH__MSG__BODY_CHANGE || msg->body_case == MESH__MSG__BODY_CHANGE_JUDGED;
 }
 
-bool store_former_rejects(store_fsm *fsm, const Mesh__Msg *msg)
+bool store_former_member_rejects(store_fsm *fsm, const Mesh__Msg *msg)
 {
     store_chat *chat;
     if (!is_change(msg) || msg->change->op != MESH__CHANGE_OP__CHANGE_HIDE ||
@@ -35,7 +35,7 @@ static const char *user_of(const Mesh__Msg *msg)
     return is_change(msg) ? msg->change->user : NULL;
 }
 
-void store_former_limit_ack(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
+void store_former_member_limit_ack(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     store_chat *chat;
     Mesh__Entry *entry;
@@ -56,7 +56,7 @@ void store_former_limit_ack(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *ans
     sent->n_files = 0;
 }
 
-void store_former_hide_edit_time(Mesh__Entry *entry, uint64_t end)
+void store_former_member_hide_edit_time(Mesh__Entry *entry, uint64_t end)
 {
     if (entry->edited_seq > end) {
         entry->edited_ms = entry->ts_ms; /* not 0: clients still mark the message, whose text is withheld, as edited */

@@ -1,19 +1,20 @@
-/* store/apply/picture.c: sets and deletes the picture of a group, for store/apply/apply_chat.c and apply_change.c. */
-#include "store/apply/picture.h"
+/* store/apply/chat/group_avatar.c: sets and deletes the picture of a group, for store/apply/chat/apply_chat.c and
+ * apply_change.c. */
+#include "store/apply/chat/group_avatar.h"
 
-bool store_picture_is(const Mesh__Entry *entry)
+bool store_group_avatar_is(const Mesh__Entry *entry)
 {
     return entry->kind == MESH__ENTRY_KIND__ENTRY_RENAMED && (entry->n_attachments > 0 || entry->deleted);
 }
 
-bool store_picture_stays(const store_chat *chat, uint64_t seq)
+bool store_group_avatar_stays(const store_chat *chat, uint64_t seq)
 {
     return seq != 0 && seq == chat->picture_seq && seq <= chat->gone;
 }
 
-void store_picture_set(store_fsm *fsm, store_chat *chat, uint64_t seq, const char *ref)
+void store_group_avatar_set(store_fsm *fsm, store_chat *chat, uint64_t seq, const char *ref)
 {
-    if (store_picture_stays(chat, chat->picture_seq)) {
+    if (store_group_avatar_stays(chat, chat->picture_seq)) {
         store_key key;
         store_key_entry(&key, chat->slot, chat->id, chat->picture_seq);
         store_rows_delete(fsm->rows, &key);
@@ -22,15 +23,16 @@ void store_picture_set(store_fsm *fsm, store_chat *chat, uint64_t seq, const cha
     store_chat_set_picture(chat, seq, ref);
 }
 
-void store_picture_deleted(store_fsm *fsm, store_chat *chat, uint64_t seq, const Mesh__Entry *by)
+void store_group_avatar_deleted(store_fsm *fsm, store_chat *chat, uint64_t seq, const Mesh__Entry *by)
 {
     static char none[] = "";
     if (seq != chat->picture_seq) {
         return;
     }
-    store_picture_set(fsm, chat, 0, NULL);
+    store_group_avatar_set(fsm, chat, 0, NULL);
     store_chat_save(chat, fsm->rows);
-    if (by->erased || fsm->n_owed <= fsm->at + STORE_ENTRY_HEIRS) { /* store/apply/erase_chat.c has room for both */
+    if (by->erased ||
+        fsm->n_owed <= fsm->at + STORE_ENTRY_HEIRS) { /* store/apply/chat/erase_chat.c has room for both */
         Mesh__Entry *entry =
             store_fsm_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_RENAMED, by->sender, by->sender_name, none);
         entry->name = mesh_arena_strdup(fsm->arena, chat->name);

@@ -1,21 +1,21 @@
-/* store/apply/expire.c: the handler of expire, which store/apply/fsm.c calls: deletes what is older than it may be
- * kept. store/expiry.c finds it, at the leader. */
-#include "store/apply/expire.h"
+/* store/apply/chat/message_retention.c: the handler of expire, which store/apply/fsm.c calls: deletes what is older
+ * than it may be kept. store/expiry.c finds it, at the leader. */
+#include "store/apply/chat/message_retention.h"
 
 #include <string.h>
 
 #include "mesh/num.h"
-#include "store/apply/calendar.h"
-#include "store/apply/inbox_rules.h"
-#include "store/apply/marks.h"
-#include "store/apply/metrics.h"
+#include "store/apply/common/notice.h"
+#include "store/apply/common/retention_clock.h"
+#include "store/apply/model/metrics.h"
+#include "store/apply/user/inbox_retention.h"
 
 #define DAY_MS (24ull * 3600 * 1000)
 
-typedef struct store_expire_job {
-    struct store_expire_job *next;
+typedef struct store_message_retention_job {
+    struct store_message_retention_job *next;
     const Mesh__Expire *ask;
-} store_expire_job;
+} store_message_retention_job;
 
 /* ---- what is too old ---- */
 
@@ -24,67 +24,69 @@ static uint32_t shorter(uint32_t a, uint32_t b)
     return a == 0 || (b != 0 && b < a) ? b : a;
 }
 
-uint32_t store_expire_rule(uint32_t keep_days, uint32_t keep_was, uint64_t keep_from_ms, uint64_t now_ms)
+uint32_t store_message_retention_rule(uint32_t keep_days, uint32_t keep_was, uint64_t keep_from_ms, uint64_t now_ms)
 {
     return now_ms < keep_from_ms ? keep_was : keep_days;
 }
 
 static uint32_t rule_of(const store_chat *chat, uint64_t now_ms)
 {
-    return store_expire_rule(chat->keep_days, chat->keep_was, chat->keep_from_ms, now_ms);
+    return store_message_retention_rule(chat->keep_days, chat->keep_was, chat->keep_from_ms, now_ms);
 }
 
-void store_expire_set_rule(store_fsm *fsm, store_chat *chat, uint32_t days)
+void store_message_retention_set_rule(store_fsm *fsm, store_chat *chat, uint32_t days)
 {
-    uint64_t now = store_calendar_now(fsm);
+    uint64_t now = store_retention_clock_now(fsm);
     uint32_t counts = rule_of(chat, now);
     bool waits = days != 0 && (counts == 0 || days < counts);
     chat->keep_days = days;
     chat->keep_was = waits ? counts : 0;
-    chat->keep_from_ms = waits ? now + STORE_EXPIRE_NOTICE_MS : 0;
+    chat->keep_from_ms = waits ? now + STORE_MESSAGE_RETENTION_NOTICE_MS : 0;
 }
 
-void store_expire_hold_rule(store_fsm *fsm, store_chat *chat)
+void store_message_retention_hold_rule(store_fsm *fsm, store_chat *chat)
 {
     bool blocked = false;
-    uint64_t now = store_calendar_now(fsm);
+    uint64_t now = store_retention_clock_now(fsm);
     for (size_t i = 0; i < chat->n_members; i++) {
         blocked = blocked || chat->members[i]->block % 2 == 1;
     }
     if (blocked && chat->keep_from_ms > now) {
         chat->keep_from_ms = UINT64_MAX;
     } else if (!blocked && chat->keep_from_ms == UINT64_MAX) {
-        chat->keep_from_ms = now + STORE_EXPIRE_NOTICE_MS;
+        chat->keep_from_ms = now + STORE_MESSAGE_RETENTION_NOTICE_MS;
     }
 }
 
 /* A rule that somebody's block holds (UINT64_MAX) is held in the chat alone: inboxes are copies. */
-void store_expire_note_rule(const store_fsm *fsm, const store_chat *chat, Mesh__Entry *entry)
+void store_message_retention_note_rule(const store_fsm *fsm, const store_chat *chat, Mesh__Entry *entry)
 {
-    uint64_t now = store_calendar_now(fsm);
+    uint64_t now = store_retention_clock_now(fsm);
     entry->keep_days = chat->keep_days;
-    entry->keep_from_ms = now < chat->keep_from_ms ? mesh_min(chat->keep_from_ms, now + STORE_EXPIRE_NOTICE_MS) : 0;
+    entry->keep_from_ms =
+        now < chat->keep_from_ms ? mesh_min(chat->keep_from_ms, now + STORE_MESSAGE_RETENTION_NOTICE_MS) : 0;
 }
 
-uint64_t store_expire_before(uint64_t now_ms, uint32_t keep_days, uint32_t own_days)
+uint64_t store_message_retention_before(uint64_t now_ms, uint32_t keep_days, uint32_t own_days)
 {
     uint64_t keep_ms = shorter(keep_days, own_days) * DAY_MS;
     return keep_ms > 0 && now_ms > keep_ms ? now_ms - keep_ms : 0;
 }
 
 /* A message of an older system has a time of its own, but its id is new (store_fsm_store). */
-uint64_t store_expire_stored_ms(const Mesh__Entry *entry)
+uint64_t store_message_retention_stored_ms(const Mesh__Entry *entry)
 {
     return entry->id != 0 ? entry->id >> 22 : entry->ts_ms;
 }
 
-bool store_expire_is_old_copy(const Mesh__Entry *entry, uint64_t now_ms, uint32_t keep_days)
+bool store_message_retention_is_old_copy(const Mesh__Entry *entry, uint64_t now_ms, uint32_t keep_days)
 {
-    uint64_t before = store_expire_before(now_ms, keep_days, now_ms < entry->keep_from_ms ? 0 : entry->keep_days);
-    return store_expire_stored_ms(entry) + STORE_EXPIRE_COPIES_DAYS * DAY_MS < before;
+    uint64_t before =
+        store_message_retention_before(now_ms, keep_days, now_ms < entry->keep_from_ms ? 0 : entry->keep_days);
+    return store_message_retention_stored_ms(entry) + STORE_MESSAGE_RETENTION_COPIES_DAYS * DAY_MS < before;
 }
 
-bool store_expire_took(store_fsm *fsm, const char *chat_id, uint64_t seq)
+bool store_message_retention_took(store_fsm *fsm, const char *chat_id, uint64_t seq)
 {
     store_chat *chat;
     return store_chats_get(fsm->chats, chat_id, &chat) == MESH_OK && seq <= chat->gone;
@@ -93,12 +95,12 @@ bool store_expire_took(store_fsm *fsm, const char *chat_id, uint64_t seq)
 /* ---- the last row ---- */
 
 /* Entries that change a message name it, and it is gone: so they, too, become a deleted message. */
-bool store_expire_speaks(const Mesh__Entry *row)
+bool store_message_retention_speaks(const Mesh__Entry *row)
 {
     return (row->kind == MESH__ENTRY_KIND__ENTRY_TEXT && !row->deleted) || row->kind >= MESH__ENTRY_KIND__ENTRY_EDITED;
 }
 
-void store_expire_silence(Mesh__Entry *row)
+void store_message_retention_silence(Mesh__Entry *row)
 {
     static char none[] = "";
     row->kind = MESH__ENTRY_KIND__ENTRY_TEXT;
@@ -186,7 +188,7 @@ static void drop_place(store_fsm *fsm, const store_chat *chat, const Mesh__Entry
 static void drop_entry(store_fsm *fsm, store_chat *chat, const Mesh__Entry *entry, size_t bytes)
 {
     store_key key;
-    if (entry->seq != chat->picture_seq) { /* store/apply/picture.h */
+    if (entry->seq != chat->picture_seq) { /* store/apply/chat/group_avatar.h */
         store_key_entry(&key, chat->slot, chat->id, entry->seq);
         drop_row(fsm, &key, bytes);
     }
@@ -204,7 +206,7 @@ static void silence_head(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
 {
     drop_place(fsm, chat, entry);
     fsm->forgets = true;
-    store_expire_silence(entry);
+    store_message_retention_silence(entry);
     store_fsm_save_entry(fsm, chat, entry);
     chat->gone_count = entry->count;
     chat->plain_seq = chat->head_seq;
@@ -225,8 +227,8 @@ static bool drop_entries(store_fsm *fsm, store_chat *chat, uint64_t before)
     store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&prefix));
     store_key_entry(&first, chat->slot, chat->id, chat->gone + 1);
     store_kv_iter_seek(it, store_key_slice(&first));
-    for (; store_kv_iter_valid(it) && rows < STORE_EXPIRE_ROWS && bytes < STORE_EXPIRE_BYTES &&
-           noted < STORE_EXPIRE_NOTES;
+    for (; store_kv_iter_valid(it) && rows < STORE_MESSAGE_RETENTION_ROWS && bytes < STORE_MESSAGE_RETENTION_BYTES &&
+           noted < STORE_MESSAGE_RETENTION_NOTES;
          store_kv_iter_next(it)) {
         ProtobufCMessage *message;
         mesh_slice value = store_kv_iter_value(it);
@@ -239,7 +241,7 @@ static bool drop_entries(store_fsm *fsm, store_chat *chat, uint64_t before)
         Mesh__Entry *entry = (Mesh__Entry *)message;
         entry->seq = seq;
         bool stays = seq == chat->head_seq;
-        if (store_expire_stored_ms(entry) >= before || (stays && !store_expire_speaks(entry))) {
+        if (store_message_retention_stored_ms(entry) >= before || (stays && !store_message_retention_speaks(entry))) {
             break;
         }
         changed = true;
@@ -263,9 +265,9 @@ static void expire_chat(store_fsm *fsm, const Mesh__Expire *ask)
         fsm->error = err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
         return;
     }
-    uint64_t now = store_calendar_now(fsm);
+    uint64_t now = store_retention_clock_now(fsm);
     if (is_changing(fsm, chat->id) || store_marks_full(fsm) ||
-        !drop_entries(fsm, chat, store_expire_before(now, ask->keep_days, rule_of(chat, now)))) {
+        !drop_entries(fsm, chat, store_message_retention_before(now, ask->keep_days, rule_of(chat, now)))) {
         return;
     }
     store_marks_gone(fsm, chat);
@@ -286,10 +288,10 @@ static void expire_inbox(store_fsm *fsm, const Mesh__Expire *ask)
         fsm->error = MESH_CORRUPT;
         return;
     }
-    const store_inbox_rules rules = { user->n_rules, user->rule_days, user->rule_until_ms, user->rule_from_ms };
-    uint64_t before = store_inbox_rules_before(store_calendar_now(fsm), ask->keep_days, rules);
+    const store_inbox_retention rules = { user->n_rules, user->rule_days, user->rule_until_ms, user->rule_from_ms };
+    uint64_t before = store_inbox_retention_before(store_retention_clock_now(fsm), ask->keep_days, rules);
     if (before > 0 && !user->asleep) {
-        store_inbox_expire(fsm, user, before, STORE_EXPIRE_INBOX);
+        store_inbox_expire(fsm, user, before, STORE_MESSAGE_RETENTION_INBOX);
     }
 }
 
@@ -300,14 +302,15 @@ static void expire_copies(store_fsm *fsm, const Mesh__Expire *ask)
     store_key_copied(&key, mesh_id_slot(fsm->hash_key, ask->id), ask->id, ask->from);
     store_kv_iter *it = store_kv_iter_new(fsm->kv, (mesh_slice){ key.data, key.size - sizeof ask->from });
     store_kv_iter_seek(it, store_key_slice(&key));
-    for (; store_kv_iter_valid(it) && n < STORE_EXPIRE_ROWS; store_kv_iter_next(it), n++) {
+    for (; store_kv_iter_valid(it) && n < STORE_MESSAGE_RETENTION_ROWS; store_kv_iter_next(it), n++) {
         ProtobufCMessage *message;
         mesh_arena_reset(fsm->row_arena);
         if (mesh_wire_unpack(&mesh__entry__descriptor, store_kv_iter_value(it), fsm->row_arena, &message) != MESH_OK) {
             fsm->error = MESH_CORRUPT;
             break;
         }
-        if (!store_expire_is_old_copy((const Mesh__Entry *)message, store_calendar_now(fsm), ask->keep_days)) {
+        if (!store_message_retention_is_old_copy((const Mesh__Entry *)message, store_retention_clock_now(fsm),
+                                                 ask->keep_days)) {
             break;
         }
         store_key_copied(&key, mesh_id_slot(fsm->hash_key, ask->id), ask->id, store_key_number(store_kv_iter_key(it)));
@@ -322,16 +325,17 @@ static void expire_copies(store_fsm *fsm, const Mesh__Expire *ask)
 void store_apply_expire(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     (void)answer;
-    store_expire_job *job = mesh_arena_alloc(fsm->arena, sizeof *job);
+    store_message_retention_job *job = mesh_arena_alloc(fsm->arena, sizeof *job);
     job->ask = msg->expire;
     job->next = fsm->expiring;
     fsm->expiring = job;
 }
 
 /* A slot that a message of this log entry has sent away changes no more. */
-void store_expire_settle(store_fsm *fsm)
+void store_message_retention_settle(store_fsm *fsm)
 {
-    for (const store_expire_job *job = fsm->expiring; job != NULL && fsm->error == MESH_OK; job = job->next) {
+    for (const store_message_retention_job *job = fsm->expiring; job != NULL && fsm->error == MESH_OK;
+         job = job->next) {
         if (job->ask->what == MESH__EXPIRE_WHAT__EXPIRE_COPIES) {
             expire_copies(fsm, job->ask);
         } else if (!store_fsm_owns_id(fsm, job->ask->id)) {

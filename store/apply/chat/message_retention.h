@@ -1,14 +1,14 @@
-/* store/apply/expire.h: messages leave the disk when they are older than they may be kept: by `store.keep_days`, or by
- * a shorter rule of their chat.
+/* store/apply/chat/message_retention.h: messages leave the disk when they are older than they may be kept: by
+ * `store.keep_days`, or by a shorter rule of their chat.
  *
  * The leader looks for what is too old (store/expiry.h) and writes Expire into the log. The time that counts
- * is in the log, too (store/apply/calendar.h), so all replicas delete the same. One log entry deletes a portion, and
- * the leader asks again.
+ * is in the log, too (store/apply/common/retention_clock.h), so all replicas delete the same. One log entry deletes a
+ * portion, and the leader asks again.
  *
  * Danger: an owner may mistype a rule, and what was deleted does not come back. So a rule that is shorter than the one
- * before counts from STORE_EXPIRE_NOTICE_MS on, and a longer one at once. The members learn of it by an entry, and it
- * can be taken back. Of a direct chat, either of the two may set the rule. While one of them blocks the other it does
- * not begin to count: who is blocked must not delete what the other may want to show.
+ * before counts from STORE_MESSAGE_RETENTION_NOTICE_MS on, and a longer one at once. The members learn of it by an
+ * entry, and it can be taken back. Of a direct chat, either of the two may set the rule. While one of them blocks the
+ * other it does not begin to count: who is blocked must not delete what the other may want to show.
  *
  * Of a chat, the entries from the first one on go, with everything that belongs to them: repeated requests, reactions,
  * replies' places in threads, pins. store_chat.gone is the last one that went. Nobody misses the entries up to
@@ -18,51 +18,51 @@
  *   a request that is repeated after so long is a new one
  *   hooks that have not taken them never get them
  * The last entry of a chat is its head, so its row stays, without text. So does the entry of a group's picture
- * (store/apply/picture.h), with the file.
+ * (store/apply/chat/group_avatar.h), with the file.
  *
- * Inbox rows are copies. They go by the strictest rule of the chats in the inbox (store/apply/inbox_rules.h): the inbox
- * loses its first rows, and a device that has been away for longer begins with the list of chats. So do the
+ * Inbox rows are copies. They go by the strictest rule of the chats in the inbox (store/apply/user/inbox_retention.h):
+ * the inbox loses its first rows, and a device that has been away for longer begins with the list of chats. So do the
  * long texts that a shard keeps of other shards' chats, EXPIRE_COPIES_DAYS later, when no inbox names them any more.
  *
  * The age counts from when an entry was stored, not from the time that an imported message has. */
-#ifndef STORE_EXPIRE_H
-#define STORE_EXPIRE_H
+#ifndef STORE_MESSAGE_RETENTION_H
+#define STORE_MESSAGE_RETENTION_H
 
-#include "store/apply/fsm.h"
+#include "store/apply/model/fsm_state.h"
 
 /* Danger: these numbers decide what a log entry does. How to change one: proto/README.md, rule 6. */
-#define STORE_KEEP_DAYS_MAX 36500             /* of a chat's rule: this and more is none */
-#define STORE_EXPIRE_ROWS 500                 /* entries of one chat that one log entry deletes, or copies ... */
-#define STORE_EXPIRE_BYTES (4u * 1024 * 1024) /* ... and their bytes: the rest waits for the next one */
-#define STORE_EXPIRE_NOTES 20000              /* reactions to them: the message that brings so many is the last one */
-#define STORE_EXPIRE_INBOX 2000               /* rows of an inbox */
-#define STORE_EXPIRE_COPIES_DAYS 1
+#define STORE_KEEP_DAYS_MAX 36500        /* of a chat's rule: this and more is none */
+#define STORE_MESSAGE_RETENTION_ROWS 500 /* entries of one chat that one log entry deletes, or copies ... */
+#define STORE_MESSAGE_RETENTION_BYTES (4u * 1024 * 1024) /* ... and their bytes: the rest waits for the next one */
+#define STORE_MESSAGE_RETENTION_NOTES 20000 /* reactions to them: the message that brings so many is the last one */
+#define STORE_MESSAGE_RETENTION_INBOX 2000  /* rows of an inbox */
+#define STORE_MESSAGE_RETENTION_COPIES_DAYS 1
 /* A weekend, so that who sees it on Monday is not too late; and the calendar is up to an hour behind. */
-#define STORE_EXPIRE_NOTICE_MS (73 * 3600 * 1000ull)
+#define STORE_MESSAGE_RETENTION_NOTICE_MS (73 * 3600 * 1000ull)
 
 /* The rule of a chat that counts at this time: the fields of store_chat, or of its row. */
-uint32_t store_expire_rule(uint32_t keep_days, uint32_t keep_was, uint64_t keep_from_ms, uint64_t now_ms);
-void store_expire_set_rule(store_fsm *fsm, store_chat *chat, uint32_t days); /* the caller saves the chat */
+uint32_t store_message_retention_rule(uint32_t keep_days, uint32_t keep_was, uint64_t keep_from_ms, uint64_t now_ms);
+void store_message_retention_set_rule(store_fsm *fsm, store_chat *chat, uint32_t days); /* the caller saves the chat */
 /* Somebody of a direct chat may have begun or ended to block the other, or a rule was set. The caller saves the chat.
  */
-void store_expire_hold_rule(store_fsm *fsm, store_chat *chat);
-/* Put the rule into a new entry, for the inboxes (store/apply/inbox_rules.h). */
-void store_expire_note_rule(const store_fsm *fsm, const store_chat *chat, Mesh__Entry *entry);
+void store_message_retention_hold_rule(store_fsm *fsm, store_chat *chat);
+/* Put the rule into a new entry, for the inboxes (store/apply/user/inbox_retention.h). */
+void store_message_retention_note_rule(const store_fsm *fsm, const store_chat *chat, Mesh__Entry *entry);
 
 /* What was stored before this time is too old; 0: nothing is. Two rules, of which the shorter one holds; 0: none. */
-uint64_t store_expire_before(uint64_t now_ms, uint32_t keep_days, uint32_t own_days);
-bool store_expire_is_old_copy(const Mesh__Entry *entry, uint64_t now_ms, uint32_t keep_days);
-uint64_t store_expire_stored_ms(const Mesh__Entry *entry); /* when it was stored */
+uint64_t store_message_retention_before(uint64_t now_ms, uint32_t keep_days, uint32_t own_days);
+bool store_message_retention_is_old_copy(const Mesh__Entry *entry, uint64_t now_ms, uint32_t keep_days);
+uint64_t store_message_retention_stored_ms(const Mesh__Entry *entry); /* when it was stored */
 /* The last row of a chat or an inbox stays: does it say anything that has to go? */
-bool store_expire_speaks(const Mesh__Entry *row);
-void store_expire_silence(Mesh__Entry *row); /* then it says of nothing but a deleted message */
+bool store_message_retention_speaks(const Mesh__Entry *row);
+void store_message_retention_silence(Mesh__Entry *row); /* then it says of nothing but a deleted message */
 
 /* Is the entry absent because of its age? Only known of chats in this shard. */
-bool store_expire_took(store_fsm *fsm, const char *chat, uint64_t seq);
+bool store_message_retention_took(store_fsm *fsm, const char *chat, uint64_t seq);
 /* After all other messages of a log entry, because these may still have changed what goes. */
-void store_expire_settle(store_fsm *fsm);
+void store_message_retention_settle(store_fsm *fsm);
 
-/* ---- store/apply/apply_inbox.c ---- */
+/* ---- store/apply/user/apply_inbox.c ---- */
 void store_inbox_expire(store_fsm *fsm, store_user *user, uint64_t before_ms, uint64_t rows);
 
 #endif

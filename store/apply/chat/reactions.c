@@ -1,10 +1,10 @@
-/* store/apply/notes.c: keeps the reactions and replies of messages, for store/apply/apply_change.c and reply.c, and
- * puts them into what read.c and read_history.c answer. */
-#include "store/apply/notes.h"
+/* store/apply/chat/reactions.c: keeps the reactions and replies of messages, for store/apply/chat/apply_change.c and
+ * reply.c, and puts them into what read.c and read_history.c answer. */
+#include "store/apply/chat/reactions.h"
 
 #include <string.h>
 
-#include "store/apply/present.h"
+#include "store/apply/common/entry_resolve.h"
 
 static mesh_err load(store_fsm *fsm, mesh_arena *arena, const store_key *key, const ProtobufCMessageDescriptor *desc,
                      ProtobufCMessage **row_p)
@@ -112,8 +112,8 @@ static bool count(store_fsm *fsm, Store__NoteRow *note, char *reaction, bool off
     return true;
 }
 
-mesh_fault store_notes_react(store_fsm *fsm, store_note at, const char *user, const char *reaction, bool off,
-                             bool *changed)
+mesh_fault store_reactions_react(store_fsm *fsm, store_note at, const char *user, const char *reaction, bool off,
+                                 bool *changed)
 {
     Store__OwnNoteRow own;
     Store__NoteRow note;
@@ -150,7 +150,7 @@ mesh_fault store_notes_react(store_fsm *fsm, store_note at, const char *user, co
 
 /* ---- the others ---- */
 
-mesh_fault store_notes_hide(store_fsm *fsm, store_note at, const char *user, bool *changed)
+mesh_fault store_reactions_hide(store_fsm *fsm, store_note at, const char *user, bool *changed)
 {
     Store__OwnNoteRow own;
     Store__NoteRow note;
@@ -169,7 +169,7 @@ mesh_fault store_notes_hide(store_fsm *fsm, store_note at, const char *user, boo
     return FAULT_NONE;
 }
 
-mesh_fault store_notes_reply(store_fsm *fsm, store_note at)
+mesh_fault store_reactions_reply(store_fsm *fsm, store_note at)
 {
     Store__NoteRow note;
     if (load_note(fsm, fsm->arena, at.chat->slot, at.chat->id, at.message->seq, &note) != MESH_OK) {
@@ -181,7 +181,7 @@ mesh_fault store_notes_reply(store_fsm *fsm, store_note at)
 }
 
 /* Rows of members that this same log entry has written stay: they hold no text, and nobody reads them any more. */
-void store_notes_clear(store_fsm *fsm, store_note at)
+void store_reactions_clear(store_fsm *fsm, store_note at)
 {
     Store__NoteRow note;
     store_key key;
@@ -225,7 +225,7 @@ static void fill_reactions(mesh_arena *arena, const Store__NoteRow *note, const 
     }
 }
 
-mesh_err store_notes_fill(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *user, Mesh__Entry *message)
+mesh_err store_reactions_fill(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *user, Mesh__Entry *message)
 {
     Store__NoteRow note;
     Store__OwnNoteRow own = STORE__OWN_NOTE_ROW__INIT;
@@ -243,7 +243,7 @@ mesh_err store_notes_fill(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, con
     if (own.hidden) {
         Mesh__Entry gone = *message;
         gone.deleted = true;
-        store_present_renew(arena, message, &gone);
+        store_entry_resolve_renew(arena, message, &gone);
     } else {
         fill_reactions(arena, &note, &own, message);
     }

@@ -1,14 +1,14 @@
-/* Counts who has read a chat's last message. store/apply/apply_send.c puts it into the answer to a read,
- * store/apply/read.c into a list of members; router/focus.c passes it on. */
-#include "store/apply/read_by.h"
+/* Counts who has read a chat's last message. store/apply/chat/apply_send.c puts it into the answer to a read,
+ * store/apply/read/read.c into a list of members; router/focus.c passes it on. */
+#include "store/apply/chat/read_count.h"
 
-#include "mesh/hints.h"
-#include "store/apply/people.h"
-#include "store/apply/read.h"
+#include "mesh/link/hint_socket.h"
+#include "store/apply/read/read.h"
+#include "store/apply/user/blocks.h"
 
-Mesh__ReadBy *store_read_by(const store_chat *chat, mesh_arena *arena)
+Mesh__ReadBy *store_read_count(const store_chat *chat, mesh_arena *arena)
 {
-    if (chat->last_seq == 0 || chat->member_count > MESH_HINTS_MEMBERS_MAX) {
+    if (chat->last_seq == 0 || chat->member_count > MESH_HINT_SOCKET_MEMBERS_MAX) {
         return NULL;
     }
     Mesh__ReadBy *read_by = mesh_arena_alloc(arena, sizeof *read_by);

@@ -1,11 +1,11 @@
-/* store/apply/marks.c: the marks of a chat's members, and which authors learn that they rose. Called by the handlers of
- * reads, acks and changes of members; what it finds goes on by store/apply/marks_send.c. */
-#include "store/apply/marks.h"
-#include "store/apply/hook.h"
+/* store/apply/chat/receipts_chat.c: the marks of a chat's members, and which authors learn that they rose. Called by
+ * the handlers of reads, acks and changes of members; what it finds goes on by store/apply/common/notice.c. */
+#include "store/apply/common/notice.h"
+#include "store/apply/common/webhook_queue.h"
 
 #include "mesh/num.h"
-#include "store/apply/metrics.h"
-#include "store/apply/people.h"
+#include "store/apply/model/metrics.h"
+#include "store/apply/user/blocks.h"
 
 #define NONE UINT64_MAX
 
@@ -279,7 +279,7 @@ mesh_err store_marks_read(store_fsm *fsm, store_chat *chat, store_member *member
     }
     store_chat_save_member(chat, member, fsm->rows);
     if (tells && member->hide % 2 == 0) {
-        store_hook_news(fsm, chat, MESH__HOOK_KIND__HOOK_READ, member->user, seq, "");
+        store_webhook_queue_news(fsm, chat, MESH__HOOK_KIND__HOOK_READ, member->user, seq, "");
     }
     if (tells) {
         store_marks_end(fsm, chat, &change);

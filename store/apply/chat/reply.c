@@ -1,17 +1,17 @@
-/* store/apply/reply.c: replies, mentions and forwarded messages, for store/apply/apply_send.c; apply_change.c finds the
- * messages here that it changes. */
-#include "store/apply/reply.h"
+/* store/apply/chat/reply.c: replies, mentions and forwarded messages, for store/apply/chat/apply_send.c; apply_change.c
+ * finds the messages here that it changes. */
+#include "store/apply/chat/reply.h"
 
-#include "store/apply/notes.h"
-#include "store/apply/picture.h"
-#include "store/apply/present.h"
-#include "store/apply/rules.h"
+#include "store/apply/chat/group_avatar.h"
+#include "store/apply/chat/reactions.h"
+#include "store/apply/common/entry_resolve.h"
+#include "store/apply/model/permissions.h"
 
 mesh_fault store_reply_entry(store_fsm *fsm, const store_chat *chat, const store_member *by, uint64_t seq,
                              Mesh__Entry **entry_p)
 {
     bool may_see = store_chat_is_open(chat) || store_member_entitled(by, seq);
-    if ((seq <= chat->gone && !store_picture_stays(chat, seq)) || seq > chat->head_seq || !may_see) {
+    if ((seq <= chat->gone && !store_group_avatar_stays(chat, seq)) || seq > chat->head_seq || !may_see) {
         return FAULT_NOT_FOUND;
     }
     mesh_err err = store_fsm_entry_row(fsm, fsm->arena, chat->id, seq, entry_p);
@@ -62,7 +62,7 @@ static mesh_fault answer_to(store_fsm *fsm, const store_chat *chat, const store_
     Mesh__Entry *to;
     mesh_fault fault = find_message(fsm, chat, by, seq, &to);
     if (fault == FAULT_NONE) {
-        entry->quote = store_present_quote(fsm->arena, to, store_reply_closed(chat, seq));
+        entry->quote = store_entry_resolve_quote(fsm->arena, to, store_reply_closed(chat, seq));
         entry->thread = to->thread != 0 ? to->thread : to->seq;
     }
     return fault;
@@ -71,7 +71,7 @@ static mesh_fault answer_to(store_fsm *fsm, const store_chat *chat, const store_
 mesh_fault store_reply_prepare(store_fsm *fsm, const store_chat *chat, const store_member *by, const Mesh__Send *send,
                                Mesh__Entry *entry)
 {
-    if (send->mention_all && chat->kind == MESH__CHAT_KIND__CHAT_GROUP && !store_rules_manages(by)) {
+    if (send->mention_all && chat->kind == MESH__CHAT_KIND__CHAT_GROUP && !store_permissions_manages(by)) {
         return FAULT_DENIED;
     }
     store_reply_mention(fsm, chat, send->mentions, send->n_mentions, entry);
@@ -98,7 +98,7 @@ void store_reply_count(store_fsm *fsm, const store_chat *chat, const Mesh__Entry
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ONLY);
     mesh_err err = store_fsm_entry_row(fsm, fsm->arena, chat->id, entry->thread, &first);
     if (err == MESH_OK) {
-        (void)store_notes_reply(fsm, (store_note){ chat, first }); /* a fault is in fsm->error */
+        (void)store_reactions_reply(fsm, (store_note){ chat, first }); /* a fault is in fsm->error */
     } else if (err != MESH_NOT_FOUND) {
         fsm->error = MESH_CORRUPT;
     }

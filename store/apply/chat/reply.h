@@ -1,9 +1,9 @@
-/* store/apply/reply.h: what a message may have besides its text: the message that it answers, whom it mentions, and
- * whose it was before it was forwarded. */
+/* store/apply/chat/reply.h: what a message may have besides its text: the message that it answers, whom it mentions,
+ * and whose it was before it was forwarded. */
 #ifndef STORE_REPLY_H
 #define STORE_REPLY_H
 
-#include "store/apply/fsm.h"
+#include "store/apply/model/fsm_state.h"
 
 /* Put all that into the new entry, which is not stored yet, and check it. FAULT_NOT_FOUND: there is no such message to
  * answer, or the sender may not see it. FAULT_DENIED: the sender may not notify everybody. FAULT_UNAVAILABLE: see

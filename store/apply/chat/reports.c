@@ -1,13 +1,13 @@
-/* store/apply/reports.c: the handlers of report and report_done, and the list for `parley reports`. Called by
+/* store/apply/chat/reports.c: the handlers of report and report_done, and the list for `parley reports`. Called by
  * store/apply/fsm.c and store/core_message.c. */
-#include "store/apply/reports.h"
+#include "store/apply/chat/reports.h"
 
 #include <string.h>
 
 #include "mesh/num.h"
-#include "store/apply/expire.h"
-#include "store/apply/hook.h"
-#include "store/apply/read.h"
+#include "store/apply/chat/message_retention.h"
+#include "store/apply/common/webhook_queue.h"
+#include "store/apply/read/read.h"
 
 /* The chat's reported messages are counted in the row of seq 0, which no message has. */
 static mesh_err load(store_fsm *fsm, const char *chat, uint64_t seq, Mesh__ReportItem **item_p)
@@ -115,7 +115,7 @@ void store_apply_report(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     }
     if (err == MESH_OK) {
         err = keep(fsm, report, entry);
-        store_hook_news(fsm, chat, MESH__HOOK_KIND__HOOK_REPORTED, report->user, report->seq, report->reason);
+        store_webhook_queue_news(fsm, chat, MESH__HOOK_KIND__HOOK_REPORTED, report->user, report->seq, report->reason);
     }
     if (err == MESH_OK) {
         store_fsm_done(fsm->arena, answer);

@@ -1,4 +1,4 @@
-/* store/apply/reports.h: messages that people have reported to the operator, as they were at the first report.
+/* store/apply/chat/reports.h: messages that people have reported to the operator, as they were at the first report.
  *
  * A row for each reported message: table 'q', chat, seq -> mesh.ReportItem. It stays when the message is edited,
  * deleted or too old to be kept, until the operator has dealt with it (`parley reports --done`): a group's owner, who
@@ -6,7 +6,7 @@
 #ifndef STORE_REPORTS_H
 #define STORE_REPORTS_H
 
-#include "store/apply/fsm.h"
+#include "store/apply/model/fsm_state.h"
 
 /* Danger: these two numbers decide what a log entry does. How to change one: proto/README.md, rule 6. */
 #define STORE_REPORTS_CHAT                                                                                             \

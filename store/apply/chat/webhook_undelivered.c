@@ -1,14 +1,15 @@
-/* store/apply/hook_missed.c: finds members of a chat who have not got its messages for the time that a hook names
- * (`undelivered`), so that the app can reach them in another way. store/hooks/hooks_missed.c says when to look, by
- * HookMissed in the log.
+/* store/apply/chat/webhook_undelivered.c: finds members of a chat who have not got its messages for the time that a
+ * hook names
+ * (`undelivered`), so that the app can reach them in another way. store/webhooks/webhooks_undelivered.c says when to
+ * look, by HookMissed in the log.
  *
- * A message notes in the chat's row STORE_HOOK_DUE from where on nobody has looked yet. When the oldest of these is
- * old enough, everybody who lacks one of them is told of: once, until a device of theirs takes something. That stands
- * in a row STORE_HOOK_TOLD for each, so neither another leader nor a restart tells it again. */
+ * A message notes in the chat's row STORE_WEBHOOK_QUEUE_DUE from where on nobody has looked yet. When the oldest of
+ * these is old enough, everybody who lacks one of them is told of: once, until a device of theirs takes something. That
+ * stands in a row STORE_WEBHOOK_QUEUE_TOLD for each, so neither another leader nor a restart tells it again. */
 #include <string.h>
 
-#include "store/apply/hook.h"
-#include "store/apply/people.h"
+#include "store/apply/common/webhook_queue.h"
+#include "store/apply/user/blocks.h"
 
 typedef struct late {       /* messages that are old enough; 0: none */
     uint64_t last;          /* the newest */
@@ -17,7 +18,7 @@ typedef struct late {       /* messages that are old enough; 0: none */
     Mesh__HookNews next;    /* from where on to look the next time; seq 0: there is nothing */
 } late;
 
-const store_hook *store_hook_undelivered(const store_fsm *fsm)
+const store_webhook_queue *store_webhook_queue_undelivered(const store_fsm *fsm)
 {
     size_t i = 0;
     while (i < fsm->n_hooks && fsm->hooks[i].undelivered_s == 0) {
@@ -26,7 +27,7 @@ const store_hook *store_hook_undelivered(const store_fsm *fsm)
     return i < fsm->n_hooks ? &fsm->hooks[i] : NULL;
 }
 
-bool store_hook_is_due(const store_hook *hook, uint64_t ts_ms, uint64_t now_ms)
+bool store_webhook_queue_is_due(const store_webhook_queue *hook, uint64_t ts_ms, uint64_t now_ms)
 {
     return ts_ms + 1000 * (uint64_t)hook->undelivered_s <= now_ms;
 }
@@ -37,17 +38,17 @@ static bool is_news(const Mesh__Entry *entry)
     return entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && entry->count > 0 && !entry->deleted;
 }
 
-void store_hook_sent(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry)
+void store_webhook_queue_sent(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry)
 {
-    const store_hook *hook = store_hook_undelivered(fsm);
+    const store_webhook_queue *hook = store_webhook_queue_undelivered(fsm);
     Mesh__HookNews row = MESH__HOOK_NEWS__INIT;
     Mesh__HookNews *before;
     store_key key;
-    if (hook == NULL || !store_hook_may_know(hook, chat->id) || !is_news(entry)) {
+    if (hook == NULL || !store_webhook_queue_may_know(hook, chat->id) || !is_news(entry)) {
         return;
     }
-    store_key_hook_news(&key, chat->slot, chat->id, hook->name, STORE_HOOK_DUE, "", 0);
-    if (store_hook_row(fsm, &key, &before) != MESH_OK) {
+    store_key_hook_news(&key, chat->slot, chat->id, hook->name, STORE_WEBHOOK_QUEUE_DUE, "", 0);
+    if (store_webhook_queue_row(fsm, &key, &before) != MESH_OK) {
         fsm->error = MESH_CORRUPT;
     } else if (before == NULL) {
         row.seq = entry->seq;
@@ -57,7 +58,8 @@ void store_hook_sent(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *
 }
 
 /* Go through the messages from seq on. Some of them may be gone because of their age. */
-static mesh_err find_late(store_fsm *fsm, const store_chat *chat, const store_hook *hook, uint64_t seq, late *l)
+static mesh_err find_late(store_fsm *fsm, const store_chat *chat, const store_webhook_queue *hook, uint64_t seq,
+                          late *l)
 {
     size_t bytes = 0;
     seq = seq > chat->gone ? seq : chat->gone + 1;
@@ -71,7 +73,8 @@ static mesh_err find_late(store_fsm *fsm, const store_chat *chat, const store_ho
         if (err != MESH_OK) {
             return err;
         }
-        if (n >= STORE_HOOK_LOOK || bytes >= STORE_HOOK_BYTES || !store_hook_is_due(hook, entry->ts_ms, fsm->stamp)) {
+        if (n >= STORE_WEBHOOK_QUEUE_LOOK || bytes >= STORE_WEBHOOK_QUEUE_BYTES ||
+            !store_webhook_queue_is_due(hook, entry->ts_ms, fsm->stamp)) {
             l->next.seq = seq;
             l->next.ts_ms = entry->ts_ms;
             return MESH_OK;
@@ -99,30 +102,32 @@ static uint64_t has_upto(const store_chat *chat, const store_member *member)
     return got > before ? got : before;
 }
 
-bool store_hook_came_back(const store_chat *chat, const Mesh__HookNews *news)
+bool store_webhook_queue_came_back(const store_chat *chat, const Mesh__HookNews *news)
 {
     const store_member *member = store_chat_member(chat, news->user);
     return member == NULL || has_upto(chat, member) >= news->seq;
 }
 
-static mesh_err tell(store_fsm *fsm, const store_chat *chat, const store_hook *hook, const char *user, uint64_t seq)
+static mesh_err tell(store_fsm *fsm, const store_chat *chat, const store_webhook_queue *hook, const char *user,
+                     uint64_t seq)
 {
     Mesh__HookNews row = MESH__HOOK_NEWS__INIT;
     Mesh__HookNews *told;
     store_key key;
-    store_key_hook_news(&key, chat->slot, chat->id, hook->name, STORE_HOOK_TOLD, user, 0);
-    mesh_err err = store_hook_row(fsm, &key, &told);
-    if (err != MESH_OK || (told != NULL && !store_hook_came_back(chat, told))) {
+    store_key_hook_news(&key, chat->slot, chat->id, hook->name, STORE_WEBHOOK_QUEUE_TOLD, user, 0);
+    mesh_err err = store_webhook_queue_row(fsm, &key, &told);
+    if (err != MESH_OK || (told != NULL && !store_webhook_queue_came_back(chat, told))) {
         return err;
     }
     row.user = (char *)(uintptr_t)user;
     row.seq = seq;
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
-    store_hook_news(fsm, chat, MESH__HOOK_KIND__HOOK_UNDELIVERED, user, seq, "");
+    store_webhook_queue_news(fsm, chat, MESH__HOOK_KIND__HOOK_UNDELIVERED, user, seq, "");
     return MESH_OK;
 }
 
-static mesh_err look(store_fsm *fsm, const store_chat *chat, const store_hook *hook, const Mesh__HookNews *due, late *l)
+static mesh_err look(store_fsm *fsm, const store_chat *chat, const store_webhook_queue *hook, const Mesh__HookNews *due,
+                     late *l)
 {
     mesh_err err = find_late(fsm, chat, hook, due->seq, l);
     for (size_t i = 0; i < chat->n_members && err == MESH_OK && l->last > 0; i++) {
@@ -138,7 +143,7 @@ static mesh_err look(store_fsm *fsm, const store_chat *chat, const store_hook *h
 void store_apply_hook_missed(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const char *id = msg->hook_missed->chat;
-    const store_hook *hook = store_hook_undelivered(fsm);
+    const store_webhook_queue *hook = store_webhook_queue_undelivered(fsm);
     late l = { .next = MESH__HOOK_NEWS__INIT };
     Mesh__HookNews *due;
     store_chat *chat;
@@ -147,9 +152,9 @@ void store_apply_hook_missed(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
     if (hook == NULL) {
         return;
     }
-    store_key_hook_news(&key, fsm->slot, id, hook->name, STORE_HOOK_DUE, "", 0);
-    mesh_err err = store_hook_row(fsm, &key, &due);
-    if (err == MESH_OK && (due == NULL || !store_hook_is_due(hook, due->ts_ms, fsm->stamp))) {
+    store_key_hook_news(&key, fsm->slot, id, hook->name, STORE_WEBHOOK_QUEUE_DUE, "", 0);
+    mesh_err err = store_webhook_queue_row(fsm, &key, &due);
+    if (err == MESH_OK && (due == NULL || !store_webhook_queue_is_due(hook, due->ts_ms, fsm->stamp))) {
         return; /* it was looked at since */
     }
     err = err == MESH_OK ? store_chats_get(fsm->chats, id, &chat) : err;
@@ -161,6 +166,6 @@ void store_apply_hook_missed(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
     } else if (l.next.seq > 0) {
         store_rows_pack(fsm->rows, &key, &l.next, STORE_ROW_ENTRY);
     } else {
-        store_hook_drop(fsm, &key);
+        store_webhook_queue_drop(fsm, &key);
     }
 }

@@ -1,19 +1,19 @@
-/* store/apply/fsm_entry.c: what the handlers of messages (store/apply/apply_*.c) share: answers, dedupe rows, and
+/* store/apply/common/entry.c: what the handlers of messages (store/apply/apply_*.c) share: answers, dedupe rows, and
  * reading and storing chat entries. */
 #include <assert.h>
 #include <inttypes.h>
 #include <string.h>
 
 #include "mesh/log.h"
-#include "mesh/repeat.h"
+#include "mesh/msg/dedupe_hash.h"
 #include "mesh/version.h"
-#include "store/apply/expire.h"
-#include "store/apply/fsm.h"
-#include "store/apply/hook.h"
-#include "store/apply/known.h"
-#include "store/apply/metrics.h"
-#include "store/apply/people.h"
-#include "store/apply/present.h"
+#include "store/apply/chat/message_retention.h"
+#include "store/apply/common/entry_resolve.h"
+#include "store/apply/common/webhook_queue.h"
+#include "store/apply/model/fsm_state.h"
+#include "store/apply/model/metrics.h"
+#include "store/apply/user/account.h"
+#include "store/apply/user/blocks.h"
 
 /* Protobuf's structs have char * fields, but nobody writes through them. */
 static char *borrowed(const char *s)
@@ -69,7 +69,7 @@ static mesh_fault judge(store_fsm *fsm, mesh_arena *arena, const char *id, const
     bool came = true; /* who asks has a good token */
     mesh_err err = store_users_get(fsm->users, id, &user);
     if (err == MESH_OK && known && !own) {
-        err = store_known_came(fsm, arena, user, &came);
+        err = store_account_came(fsm, arena, user, &came);
     }
     return err != MESH_OK                     ? FAULT_UNAVAILABLE
            : !came                            ? FAULT_NO_SUCH_USER
@@ -109,10 +109,10 @@ static mesh_fault count(store_fsm *fsm, const char *by, const char *const *users
     uint64_t people = !group ? 0 : strcmp(users[0], by) == 0 ? n - 1 : n;
     mesh_fault fault = FAULT_NONE;
     if (fsm->begin->chats > 0) {
-        fault = store_known_spend(fsm, by, MESH__SPEND_KIND__SPEND_CHATS, 1, fsm->begin->chats);
+        fault = store_account_spend(fsm, by, MESH__SPEND_KIND__SPEND_CHATS, 1, fsm->begin->chats);
     }
     if (fault == FAULT_NONE && fsm->begin->people > 0 && people > 0) {
-        fault = store_known_spend(fsm, by, MESH__SPEND_KIND__SPEND_PEOPLE, people, fsm->begin->people);
+        fault = store_account_spend(fsm, by, MESH__SPEND_KIND__SPEND_PEOPLE, people, fsm->begin->people);
     }
     return fault;
 }
@@ -163,7 +163,7 @@ void store_fsm_room_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg
 
 uint64_t store_fsm_hash(store_fsm *fsm, Mesh__Msg__BodyCase kind, const void *request)
 {
-    return mesh_repeat_hash_all(fsm->hash_key, kind, request, &fsm->scratch);
+    return mesh_dedupe_hash_all(fsm->hash_key, kind, request, &fsm->scratch);
 }
 
 bool store_fsm_seen(store_fsm *fsm, const char *chat, const char *user, const char *client_msg_id, uint64_t hash,
@@ -183,7 +183,7 @@ bool store_fsm_seen(store_fsm *fsm, const char *chat, const char *user, const ch
     }
     const Store__DedupeRow *old = (const Store__DedupeRow *)row;
     Mesh__Entry *entry;
-    if (store_expire_took(fsm, chat, old->seq)) {
+    if (store_message_retention_took(fsm, chat, old->seq)) {
         return false; /* a request that changed nothing: its row is not deleted with an entry */
     }
     if (old->hash != hash) {
@@ -225,7 +225,7 @@ static mesh_err confirm_absent(store_fsm *fsm, const store_key *key)
 
 void store_fsm_absent(store_fsm *fsm, const char *chat, uint64_t seq)
 {
-    if (store_expire_took(fsm, chat, seq)) {
+    if (store_message_retention_took(fsm, chat, seq)) {
         return;
     }
     mesh_stats_add(fsm->stats, STORE_M_ABSENT, 1);
@@ -241,7 +241,8 @@ void store_fsm_missing(store_fsm *fsm, mesh_err err, const char *chat, uint64_t 
 {
     if (err == MESH_NOT_FOUND) {
         store_fsm_absent(fsm, chat, seq);
-        store_fsm_fault(fsm->arena, answer, store_expire_took(fsm, chat, seq) ? FAULT_NOT_FOUND : FAULT_UNAVAILABLE);
+        store_fsm_fault(fsm->arena, answer,
+                        store_message_retention_took(fsm, chat, seq) ? FAULT_NOT_FOUND : FAULT_UNAVAILABLE);
     } else {
         store_fsm_broken(fsm, fsm->arena, answer);
     }
@@ -275,7 +276,7 @@ mesh_err store_fsm_entry(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, cons
         store_key_entry(&key, slot, chat, seq);
         err = confirm_absent(fsm, &key);
     }
-    return err == MESH_OK ? store_present_fill(fsm, arena, *entry_p) : err;
+    return err == MESH_OK ? store_entry_resolve_fill(fsm, arena, *entry_p) : err;
 }
 
 /* The copy that stayed when the chat left, or that came for many inboxes. */
@@ -309,7 +310,7 @@ mesh_err store_fsm_long_entry(store_fsm *fsm, mesh_arena *arena, const char *cha
     mesh_slot slot = mesh_id_slot(fsm->hash_key, chat);
     mesh_err err = store_fsm_entry_row(fsm, arena, chat, seq, entry_p);
     if (err == MESH_OK) {
-        err = store_present_fill(fsm, arena, *entry_p);
+        err = store_entry_resolve_fill(fsm, arena, *entry_p);
     } else if (err == MESH_NOT_FOUND) {
         store_key key;
         store_key_copied(&key, slot, chat, seq);
@@ -343,7 +344,7 @@ void store_fsm_save_entry(store_fsm *fsm, const store_chat *chat, const Mesh__En
     static char none[] = "";
     store_key key;
     Mesh__Quote quote;
-    Mesh__Entry row = store_present_row(entry, &quote);
+    Mesh__Entry row = store_entry_resolve_row(entry, &quote);
     row.chat = none; /* the key has it */
     store_key_entry(&key, chat->slot, chat->id, entry->seq);
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
@@ -366,7 +367,7 @@ void store_fsm_store(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
     } else {
         chat->plain_seq = entry->seq;
     }
-    store_expire_note_rule(fsm, chat, entry);
+    store_message_retention_note_rule(fsm, chat, entry);
     entry->shared = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION && chat->n_members >= STORE_COPY_USERS;
     store_fsm_save_entry(fsm, chat, entry);
     if (entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT) {
@@ -379,7 +380,7 @@ void store_fsm_store(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
     }
     entry->chat = mesh_arena_strdup(fsm->arena, chat->id);
     store_fsm_owe(fsm, entry);
-    store_hook_entry(fsm, chat, entry);
+    store_webhook_queue_entry(fsm, chat, entry);
     mesh_stats_add(fsm->stats, STORE_M_MESSAGES, 1);
 }
 

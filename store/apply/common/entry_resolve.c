@@ -1,11 +1,12 @@
-/* store/apply/present.c: puts into entries what they say of other messages. store/apply/fsm_entry.c and read_history.c
- * call it for what they read, apply_change.c and rewrite.c for copies of a message that has changed. */
-#include "store/apply/present.h"
+/* store/apply/common/entry_resolve.c: puts into entries what they say of other messages. store/apply/common/entry.c and
+ * read_history.c call it for what they read, apply_change.c and inbox_rewrite.c for copies of a message that has
+ * changed. */
+#include "store/apply/common/entry_resolve.h"
 
 #include <string.h>
 
-#include "store/apply/former.h"
-#include "store/apply/people.h"
+#include "store/apply/chat/former_member.h"
+#include "store/apply/user/blocks.h"
 
 /* The first bytes of a text. It is not cut within a character. */
 static ProtobufCBinaryData beginning(ProtobufCBinaryData text)
@@ -28,7 +29,7 @@ static void fill_quote(Mesh__Quote *quote, const Mesh__Entry *of)
     quote->edited_seq = of->edited_seq;
 }
 
-Mesh__Quote *store_present_quote(mesh_arena *arena, const Mesh__Entry *of, bool closed)
+Mesh__Quote *store_entry_resolve_quote(mesh_arena *arena, const Mesh__Entry *of, bool closed)
 {
     Mesh__Quote *quote = mesh_arena_alloc(arena, sizeof *quote);
     mesh__quote__init(quote);
@@ -40,7 +41,7 @@ Mesh__Quote *store_present_quote(mesh_arena *arena, const Mesh__Entry *of, bool 
     return quote;
 }
 
-Mesh__Entry store_present_changed(const Mesh__Entry *by)
+Mesh__Entry store_entry_resolve_changed(const Mesh__Entry *by)
 {
     Mesh__Entry now = *by;
     now.seq = by->ref_seq;
@@ -77,7 +78,7 @@ static void take_names(Mesh__Entry *copy, const Mesh__Entry *now)
     }
 }
 
-bool store_present_concerns(const Mesh__Entry *copy, const Mesh__Entry *now)
+bool store_entry_resolve_concerns(const Mesh__Entry *copy, const Mesh__Entry *now)
 {
     return names_erased(copy, now) || copy->seq == now->seq || is_edit_of(copy, now) ||
            (copy->quote != NULL && copy->quote->seq == now->seq);
@@ -111,7 +112,7 @@ static void take_deletion(Mesh__Entry *copy)
     copy->edited_seq = 0;
 }
 
-void store_present_withhold(mesh_arena *arena, Mesh__Entry *entry, uint64_t upto)
+void store_entry_resolve_withhold(mesh_arena *arena, Mesh__Entry *entry, uint64_t upto)
 {
     if (entry->edited_seq > upto) {
         entry->body = (ProtobufCBinaryData){ 0 };
@@ -126,16 +127,16 @@ void store_present_withhold(mesh_arena *arena, Mesh__Entry *entry, uint64_t upto
     }
 }
 
-void store_present_former(mesh_arena *arena, Mesh__Entry *entry, uint64_t end)
+void store_entry_resolve_former(mesh_arena *arena, Mesh__Entry *entry, uint64_t end)
 {
-    store_present_withhold(arena, entry, end);
-    store_former_hide_edit_time(entry, end);
+    store_entry_resolve_withhold(arena, entry, end);
+    store_former_member_hide_edit_time(entry, end);
     entry->n_reactions = 0;
     entry->replies = 0;
     entry->n_user_names = 0;
 }
 
-mesh_err store_present_inbox(store_fsm *fsm, mesh_arena *arena, const char *user, Mesh__Entry *entry)
+mesh_err store_entry_resolve_inbox(store_fsm *fsm, mesh_arena *arena, const char *user, Mesh__Entry *entry)
 {
     uint64_t last, ignored;
     if (entry->edited_seq == 0 && entry->quote == NULL) {
@@ -144,25 +145,25 @@ mesh_err store_present_inbox(store_fsm *fsm, mesh_arena *arena, const char *user
     mesh_slot slot = mesh_id_slot(fsm->hash_key, user);
     mesh_err err = store_fsm_position(fsm, arena, slot, user, entry->chat, &last, &ignored);
     if (err == MESH_OK) {
-        store_present_withhold(arena, entry, last);
+        store_entry_resolve_withhold(arena, entry, last);
     }
     return err;
 }
 
-void store_present_send(mesh_arena *arena, const store_chat *chat, Mesh__Entry *entry)
+void store_entry_resolve_send(mesh_arena *arena, const store_chat *chat, Mesh__Entry *entry)
 {
     uint64_t quoted = entry->quote != NULL ? entry->quote->edited_seq : 0;
     uint64_t edited = entry->edited_seq > quoted ? entry->edited_seq : quoted;
     for (size_t i = 0; i < chat->n_members && edited > entry->seq; i++) {
         const store_member *member = chat->members[i];
         if (store_member_entitled(member, entry->seq) && !store_member_entitled(member, edited)) {
-            store_present_withhold(arena, entry, entry->seq);
+            store_entry_resolve_withhold(arena, entry, entry->seq);
             return;
         }
     }
 }
 
-void store_present_renew(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry *now)
+void store_entry_resolve_renew(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry *now)
 {
     static char none[] = "";
     if (copy->quote != NULL && copy->quote->seq == now->seq && !copy->quote->closed) {
@@ -187,7 +188,7 @@ void store_present_renew(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry
     }
 }
 
-Mesh__Entry store_present_row(const Mesh__Entry *entry, Mesh__Quote *quote)
+Mesh__Entry store_entry_resolve_row(const Mesh__Entry *entry, Mesh__Quote *quote)
 {
     Mesh__Entry row = *entry;
     row.n_user_names = 0;
@@ -222,7 +223,7 @@ static mesh_err fill_names(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-mesh_err store_present_fill(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry)
+mesh_err store_entry_resolve_fill(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry)
 {
     bool edit = entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED;
     Mesh__Entry *of;

@@ -1,15 +1,16 @@
-/* store/apply/marks_send.c: brings marks to whoever must know them. An addressee of this shard takes them in the same
- * log entry. To the others this log entry owes them: at its end they become items of the outbox, which delivers them
- * like messages. The handler for marks that come from other shards is here, too; store/apply/apply_inbox.c calls it. */
+/* store/apply/common/notice.c: brings marks to whoever must know them. An addressee of this shard takes them in the
+ * same log entry. To the others this log entry owes them: at its end they become items of the outbox, which delivers
+ * them like messages. The handler for marks that come from other shards is here, too; store/apply/user/apply_inbox.c
+ * calls it. */
 #include <string.h>
 
 #include "mesh/alloc.h"
 #include "mesh/num.h"
-#include "store/apply/erase.h"
-#include "store/apply/marks.h"
-#include "store/apply/metrics.h"
-#include "store/apply/people.h"
-#include "store/apply/push.h"
+#include "store/apply/common/notice.h"
+#include "store/apply/model/metrics.h"
+#include "store/apply/user/blocks.h"
+#include "store/apply/user/erase.h"
+#include "store/apply/user/push.h"
 
 bool store_marks_full(const store_fsm *fsm)
 {

@@ -1,7 +1,7 @@
-/* store/apply/marks.h: what members have got and read of a chat, and who is told.
+/* store/apply/common/notice.h: what members have got and read of a chat, and who is told.
  *
  * The truth is the member's row at the chat's store. When a member's mark moves, two sorts of people learn it by their
- * state feeds (store/apply/state_feed.h):
+ * state feeds (store/apply/common/state_feed.h):
  *   the member: `read_seq` and `read_count`, so that the badge clears on all devices
  *   the authors of messages that everybody else has got or read now: `others_delivered_seq`, `others_read_seq`. That is
  *     the lowest mark of all other present members. Who joined later counts from the joining on; who hides what they
@@ -10,11 +10,11 @@
  *
  * Chat and user may be stored in different shards. Whoever has news gives a Mesh__Marks to store_marks_give. If the
  * addressee is stored here, this log entry takes it. If not, this log entry owes it: the outbox brings it to the other
- * shard's log (store/apply/marks_send.c). Marks only rise, so one that comes twice or late changes nothing. */
-#ifndef STORE_MARKS_H
-#define STORE_MARKS_H
+ * shard's log (store/apply/common/notice.c). Marks only rise, so one that comes twice or late changes nothing. */
+#ifndef STORE_NOTICE_H
+#define STORE_NOTICE_H
 
-#include "store/apply/fsm.h"
+#include "store/apply/model/fsm_state.h"
 
 /* Danger: these numbers decide what a log entry does. How to change one: proto/README.md, rule 6. */
 #define STORE_MARKS_AUTHORS 256 /* messages whose authors are looked for; beyond: all members are told */
@@ -35,7 +35,7 @@ void store_marks_give(store_fsm *fsm, const Mesh__Marks *marks);
 void store_marks_owe(store_fsm *fsm, const Mesh__Marks *marks); /* the same, at the end of the log entry */
 void store_marks_settle(store_fsm *fsm);                        /* at the end of a log entry: fsm->owed gets them */
 
-/* ---- at the chat's store (marks.c) ---- */
+/* ---- at the chat's store (receipts_chat.c) ---- */
 
 /* A change of marks or members: begin, change, end. */
 typedef struct store_marks_change {
@@ -60,7 +60,7 @@ void store_marks_take_chat(store_fsm *fsm, const Mesh__Marks *marks);
 /* Move the read marker to seq, which is above it. tells: the authors are told. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_marks_read(store_fsm *fsm, store_chat *chat, store_member *member, uint64_t seq, bool tells);
 
-/* ---- at the user's store (marks_user.c) ---- */
+/* ---- at the user's store (receipts_user.c) ---- */
 
 /* marks->to is a user of this shard. */
 void store_marks_take_user(store_fsm *fsm, const Mesh__Marks *marks);

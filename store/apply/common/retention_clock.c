@@ -1,13 +1,13 @@
-/* store/apply/calendar.c: the handler of tick, which store/apply/fsm.c calls: decides whether the leader's clock is
- * believed. store/expiry.c writes the ticks. */
-#include "store/apply/calendar.h"
+/* store/apply/common/retention_clock.c: the handler of tick, which store/apply/fsm.c calls: decides whether the
+ * leader's clock is believed. store/expiry.c writes the ticks. */
+#include "store/apply/common/retention_clock.h"
 
 #include <inttypes.h>
 
 #include "mesh/log.h"
-#include "store/apply/metrics.h"
+#include "store/apply/model/metrics.h"
 
-uint64_t store_calendar_now(const store_fsm *fsm)
+uint64_t store_retention_clock_now(const store_fsm *fsm)
 {
     return fsm->calendar.ms != 0 ? fsm->calendar.ms : fsm->stamp;
 }
@@ -21,7 +21,8 @@ static uint64_t first_ms(const store_fsm *fsm)
 static void tell_doubt(const store_fsm *fsm, uint64_t ahead_ms)
 {
     mesh_log(MESH_WARN, "clock_leapt", "shard=%u ahead_h=%" PRIu64 " reason=%s next=%s", fsm->shard,
-             ahead_ms / STORE_CALENDAR_HOUR_MS, "the leader's clock shows a much later time than its shard has counted",
+             ahead_ms / STORE_RETENTION_CLOCK_HOUR_MS,
+             "the leader's clock shows a much later time than its shard has counted",
              "if it is wrong, set it right within three days: until then no message is deleted because of it");
 }
 
@@ -31,12 +32,12 @@ void store_apply_tick(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     store_calendar c = fsm->calendar;
     c.ms = (c.ms != 0 ? c.ms : first_ms(fsm)) + msg->tick->ran_ms;
     uint64_t ahead = fsm->stamp > c.ms ? fsm->stamp - c.ms : 0;
-    bool leapt = ahead > STORE_CALENDAR_LEAP_MS;
+    bool leapt = ahead > STORE_RETENTION_CLOCK_LEAP_MS;
     if (leapt && c.doubted_from_ms == 0) {
         c.doubted_from_ms = c.ms;
         tell_doubt(fsm, ahead);
     }
-    bool doubted = leapt && c.ms - c.doubted_from_ms < STORE_CALENDAR_DOUBT_MS;
+    bool doubted = leapt && c.ms - c.doubted_from_ms < STORE_RETENTION_CLOCK_DOUBT_MS;
     fsm->calendar = doubted ? c : (store_calendar){ .ms = fsm->stamp };
     mesh_stats_set(fsm->stats, STORE_M_CLOCK_AHEAD_MS, doubted ? ahead : 0);
 }

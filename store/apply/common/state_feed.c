@@ -1,13 +1,13 @@
-/* store/apply/state_feed.c: reads and writes the rows of users' state feeds. The handlers of log entries change the
- * items, store/apply/fsm.c has them saved at the end of an entry, and store/apply/read_state.c reads pages. */
-#include "store/apply/state_feed.h"
+/* store/apply/common/state_feed.c: reads and writes the rows of users' state feeds. The handlers of log entries change
+ * the items, store/apply/fsm.c has them saved at the end of an entry, and store/apply/read/read_state.c reads pages. */
+#include "store/apply/common/state_feed.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "store/apply/fsm.h"
-#include "store/apply/metrics.h"
-#include "store/apply/read.h"
+#include "store/apply/model/fsm_state.h"
+#include "store/apply/model/metrics.h"
+#include "store/apply/read/read.h"
 
 /* ---- the head ---- */
 

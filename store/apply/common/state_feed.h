@@ -1,4 +1,5 @@
-/* store/apply/state_feed.h: a user's state feed: what only its last value counts of, for all devices of the user.
+/* store/apply/common/state_feed.h: a user's state feed: what only its last value counts of, for all devices of the
+ * user.
  *
  * The feed has one row for each key: a chat (what one's own state with it is), the settings, or a person. Each change
  * gives the row the next state_seq, so ten changes reach a device that was away as one. A second table has the keys by
@@ -16,7 +17,7 @@
 
 #include "mesh/arena.h"
 #include "mesh/wire.h"
-#include "store/apply/user.h"
+#include "store/apply/model/user.h"
 
 #define STORE_STATE_SETTINGS "settings"
 #define STORE_STATE_AUDIENCE "audience"

@@ -1,13 +1,14 @@
-/* store/apply/hook.c: the rows of what hooks are owed. Handlers of messages note there what has happened, and those of
- * hooks and hook_done, which store/apply/fsm.c calls, are here, too. store/apply/hook_job.c reads the rows. */
-#include "store/apply/hook.h"
+/* store/apply/common/webhook_queue.c: the rows of what hooks are owed. Handlers of messages note there what has
+ * happened, and those of hooks and hook_done, which store/apply/fsm.c calls, are here, too.
+ * store/apply/read/read_webhook_job.c reads the rows. */
+#include "store/apply/common/webhook_queue.h"
 
 #include <stdio.h>
 #include <string.h>
 
 /* ---- which hooks there are ---- */
 
-const store_hook *store_hook_find(const store_fsm *fsm, const char *name)
+const store_webhook_queue *store_webhook_queue_find(const store_fsm *fsm, const char *name)
 {
     size_t i = 0;
     while (i < fsm->n_hooks && strcmp(fsm->hooks[i].name, name) != 0) {
@@ -18,10 +19,10 @@ const store_hook *store_hook_find(const store_fsm *fsm, const char *name)
 
 static void take_list(store_fsm *fsm, const Mesh__Hooks *list)
 {
-    store_hook hooks[MESH_HOOKS_MAX];
+    store_webhook_queue hooks[MESH_HOOKS_MAX];
     memset(hooks, 0, sizeof hooks);
     for (size_t i = 0; i < list->n_hooks; i++) {
-        const store_hook *before = store_hook_find(fsm, list->hooks[i]->name);
+        const store_webhook_queue *before = store_webhook_queue_find(fsm, list->hooks[i]->name);
         (void)snprintf(hooks[i].name, sizeof hooks[i].name, "%s", list->hooks[i]->name);
         hooks[i].kinds = list->hooks[i]->kinds;
         hooks[i].undelivered_s = list->hooks[i]->undelivered_s;
@@ -53,7 +54,7 @@ static void save_list(store_fsm *fsm)
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ONLY);
 }
 
-mesh_err store_hook_load(store_fsm *fsm)
+mesh_err store_webhook_queue_load(store_fsm *fsm)
 {
     store_key key;
     ProtobufCMessage *row;
@@ -87,7 +88,7 @@ static void news_key(store_key *key, const store_fsm *fsm, const char *chat, con
     store_key_hook_news(key, mesh_id_slot(fsm->hash_key, chat), chat, hook, (unsigned)news->kind, news->user, seq);
 }
 
-mesh_err store_hook_row(store_fsm *fsm, const store_key *key, Mesh__HookNews **row_p)
+mesh_err store_webhook_queue_row(store_fsm *fsm, const store_key *key, Mesh__HookNews **row_p)
 {
     mesh_slice value;
     ProtobufCMessage *row;
@@ -103,14 +104,14 @@ mesh_err store_hook_row(store_fsm *fsm, const store_key *key, Mesh__HookNews **r
     return MESH_OK;
 }
 
-void store_hook_drop(store_fsm *fsm, const store_key *key)
+void store_webhook_queue_drop(store_fsm *fsm, const store_key *key)
 {
     store_rows_put(fsm->rows, key, (mesh_slice){ NULL, 0 }, STORE_ROW_ENTRY); /* later messages of this log entry */
     store_rows_delete(fsm->rows, key);
 }
 
 /* The leader looks at the chat when this entry is applied. */
-static void note(store_fsm *fsm, const store_hook *hook, const char *chat)
+static void note(store_fsm *fsm, const store_webhook_queue *hook, const char *chat)
 {
     store_hooked *hooked = mesh_arena_alloc(fsm->arena, sizeof *hooked);
     *hooked =
@@ -139,30 +140,30 @@ static Mesh__HookKind kind_of(const Mesh__Entry *entry)
     }
 }
 
-bool store_hook_wants(const store_hook *hook, const Mesh__Entry *entry)
+bool store_webhook_queue_wants(const store_webhook_queue *hook, const Mesh__Entry *entry)
 {
     return (hook->kinds & 1u << kind_of(entry)) != 0;
 }
 
-bool store_hook_may_know(const store_hook *hook, const char *chat)
+bool store_webhook_queue_may_know(const store_webhook_queue *hook, const char *chat)
 {
     size_t size = strlen(hook->tenant);
     return size == 0 || (strncmp(chat, hook->tenant, size) == 0 && chat[size] == '/');
 }
 
-void store_hook_entry(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry)
+void store_webhook_queue_entry(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry)
 {
-    store_hook_sent(fsm, chat, entry);
+    store_webhook_queue_sent(fsm, chat, entry);
     for (size_t i = 0; i < fsm->n_hooks; i++) {
-        const store_hook *hook = &fsm->hooks[i];
+        const store_webhook_queue *hook = &fsm->hooks[i];
         Mesh__HookNews row = MESH__HOOK_NEWS__INIT;
         Mesh__HookNews *before;
         store_key key;
-        if (!store_hook_wants(hook, entry) || !store_hook_may_know(hook, chat->id)) {
+        if (!store_webhook_queue_wants(hook, entry) || !store_webhook_queue_may_know(hook, chat->id)) {
             continue;
         }
         store_key_hook(&key, chat->slot, chat->id, hook->name);
-        if (store_hook_row(fsm, &key, &before) != MESH_OK) {
+        if (store_webhook_queue_row(fsm, &key, &before) != MESH_OK) {
             fsm->error = MESH_CORRUPT;
             return;
         }
@@ -174,8 +175,8 @@ void store_hook_entry(store_fsm *fsm, const store_chat *chat, const Mesh__Entry 
     }
 }
 
-void store_hook_news(store_fsm *fsm, const store_chat *chat, Mesh__HookKind kind, const char *user, uint64_t seq,
-                     const char *reason)
+void store_webhook_queue_news(store_fsm *fsm, const store_chat *chat, Mesh__HookKind kind, const char *user,
+                              uint64_t seq, const char *reason)
 {
     Mesh__HookNews row = MESH__HOOK_NEWS__INIT;
     row.kind = kind;
@@ -185,7 +186,7 @@ void store_hook_news(store_fsm *fsm, const store_chat *chat, Mesh__HookKind kind
     row.reason = (char *)(uintptr_t)reason;
     for (size_t i = 0; i < fsm->n_hooks; i++) {
         store_key key;
-        if ((fsm->hooks[i].kinds & 1u << kind) != 0 && store_hook_may_know(&fsm->hooks[i], chat->id)) {
+        if ((fsm->hooks[i].kinds & 1u << kind) != 0 && store_webhook_queue_may_know(&fsm->hooks[i], chat->id)) {
             news_key(&key, fsm, chat->id, fsm->hooks[i].name, &row);
             store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
             note(fsm, &fsm->hooks[i], chat->id);
@@ -202,13 +203,13 @@ static mesh_err move_on(store_fsm *fsm, const Mesh__HookDone *done)
     store_chat *chat;
     Mesh__HookNews *row;
     store_key_hook(&key, fsm->slot, done->chat, done->hook);
-    mesh_err err = store_hook_row(fsm, &key, &row);
+    mesh_err err = store_webhook_queue_row(fsm, &key, &row);
     if (err != MESH_OK || row == NULL) {
         return err;
     }
     err = store_chats_get(fsm->chats, done->chat, &chat);
     if (err == MESH_NOT_FOUND || (err == MESH_OK && done->upto >= chat->head_seq)) {
-        store_hook_drop(fsm, &key);
+        store_webhook_queue_drop(fsm, &key);
         return MESH_OK;
     }
     if (err != MESH_OK || done->upto < row->seq) {
@@ -227,9 +228,9 @@ static mesh_err forget_news(store_fsm *fsm, const Mesh__HookDone *done)
         store_key key;
         Mesh__HookNews *row;
         news_key(&key, fsm, done->chat, done->hook, done->news[i]);
-        err = store_hook_row(fsm, &key, &row);
+        err = store_webhook_queue_row(fsm, &key, &row);
         if (err == MESH_OK && row != NULL && row->seq <= done->news[i]->seq) {
-            store_hook_drop(fsm, &key);
+            store_webhook_queue_drop(fsm, &key);
         }
     }
     return err;
@@ -241,7 +242,8 @@ static mesh_err forget_all(store_fsm *fsm, const Mesh__HookDone *done)
     store_key_hook(&key, fsm->slot, done->chat, done->hook);
     store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&key));
     size_t n = 0;
-    for (store_kv_iter_first(it); store_kv_iter_valid(it) && n < STORE_HOOK_GONE; store_kv_iter_next(it), n++) {
+    for (store_kv_iter_first(it); store_kv_iter_valid(it) && n < STORE_WEBHOOK_QUEUE_GONE;
+         store_kv_iter_next(it), n++) {
         mesh_slice k = store_kv_iter_key(it);
         memcpy(key.data, k.data, k.size);
         key.size = k.size;
@@ -255,8 +257,8 @@ static mesh_err forget_all(store_fsm *fsm, const Mesh__HookDone *done)
 /* It has taken something now. */
 static void note_ok(store_fsm *fsm, const char *name)
 {
-    store_hook *hook = (store_hook *)(uintptr_t)store_hook_find(fsm, name);
-    if (hook != NULL && fsm->stamp >= hook->ok_ms + STORE_HOOK_OK_MS) {
+    store_webhook_queue *hook = (store_webhook_queue *)(uintptr_t)store_webhook_queue_find(fsm, name);
+    if (hook != NULL && fsm->stamp >= hook->ok_ms + STORE_WEBHOOK_QUEUE_OK_MS) {
         hook->ok_ms = fsm->stamp;
         save_list(fsm);
     }
@@ -268,7 +270,7 @@ void store_apply_hook_done(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     mesh_err err = MESH_OK;
     (void)answer;
     if (done->gone) {
-        err = store_hook_find(fsm, done->hook) == NULL ? forget_all(fsm, done) : MESH_OK;
+        err = store_webhook_queue_find(fsm, done->hook) == NULL ? forget_all(fsm, done) : MESH_OK;
     } else {
         err = move_on(fsm, done);
         err = err == MESH_OK ? forget_news(fsm, done) : err;

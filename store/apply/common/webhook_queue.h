@@ -1,5 +1,5 @@
-/* store/apply/hook.h: what the app's backend is owed: the events that hooks of the config have asked for
- * (docs/hooks.md).
+/* store/apply/common/webhook_queue.h: what the app's backend is owed: the events that hooks of the config have asked
+ * for (docs/hooks.md).
  *
  * A chat's entries are the queue: they are there anyway. So a hook is owed one row for each chat, with the seq from
  * which it has not been told: table 'H', chat, hook -> mesh.HookNews without a kind. The row comes with the first entry
@@ -9,26 +9,27 @@
  * What is no entry of the chat has a row of its own behind that one: how far a member has read (one row for each, with
  * the last value), each report, and who has not got a message in time.
  *
- * The leader makes jobs of the rows (store/hooks/hooks.h) and gives them to push nodes, which call the backend. What it
- * has taken comes into the log as HookDone. If that is lost, the same events go out again: at least once, and for each
- * chat in order.
+ * The leader makes jobs of the rows (store/webhooks/webhooks.h) and gives them to push nodes, which call the backend.
+ * What it has taken comes into the log as HookDone. If that is lost, the same events go out again: at least once, and
+ * for each chat in order.
  *
  * Which hooks there are decides what a log entry does, so it stands in the log and in a row, too (Hooks, table 'G').
  * The leader writes that when its config has others. Without hooks there is no row, and no entry, of any of this. */
-#ifndef STORE_HOOK_H
-#define STORE_HOOK_H
+#ifndef STORE_WEBHOOK_QUEUE_H
+#define STORE_WEBHOOK_QUEUE_H
 
-#include "store/apply/fsm.h"
+#include "store/apply/model/fsm_state.h"
 
-#define STORE_HOOK_EVENTS 100          /* in one job */
-#define STORE_HOOK_BYTES (256u * 1024) /* of entries in one job; a longer one is alone */
-#define STORE_HOOK_LOOK 1000           /* entries that are looked at for one job */
-#define STORE_HOOK_MEMBERS 50          /* a job names the members of chats that have no more */
-#define STORE_HOOK_GONE 1000           /* rows that one HookDone deletes. Danger: as the next one */
-/* Kinds of news rows that are no events, above all of enum HookKind (store/apply/hook_missed.c) */
-#define STORE_HOOK_DUE 0xf0u  /* from which message on to look who has not got them, and since when it is there */
-#define STORE_HOOK_TOLD 0xf1u /* the hook was told that this user has not got this message */
-#define STORE_HOOK_OK_MS (60 * 1000) /* Hook.ok_ms is this exact. Danger: it decides what a log entry does */
+#define STORE_WEBHOOK_QUEUE_EVENTS 100          /* in one job */
+#define STORE_WEBHOOK_QUEUE_BYTES (256u * 1024) /* of entries in one job; a longer one is alone */
+#define STORE_WEBHOOK_QUEUE_LOOK 1000           /* entries that are looked at for one job */
+#define STORE_WEBHOOK_QUEUE_MEMBERS 50          /* a job names the members of chats that have no more */
+#define STORE_WEBHOOK_QUEUE_GONE 1000           /* rows that one HookDone deletes. Danger: as the next one */
+/* Kinds of news rows that are no events, above all of enum HookKind (store/apply/chat/webhook_undelivered.c) */
+#define STORE_WEBHOOK_QUEUE_DUE                                                                                        \
+    0xf0u /* from which message on to look who has not got them, and since when it is there */
+#define STORE_WEBHOOK_QUEUE_TOLD 0xf1u        /* the hook was told that this user has not got this message */
+#define STORE_WEBHOOK_QUEUE_OK_MS (60 * 1000) /* Hook.ok_ms is this exact. Danger: it decides what a log entry does */
 
 /* A chat that this log entry owes to a hook. In the arena of the fsm. */
 typedef struct store_hooked {
@@ -36,30 +37,33 @@ typedef struct store_hooked {
     const char *hook, *chat;
 } store_hooked;
 
-MESH_MUST mesh_err store_hook_load(store_fsm *fsm); /* Errors: MESH_CORRUPT. */
+MESH_MUST mesh_err store_webhook_queue_load(store_fsm *fsm); /* Errors: MESH_CORRUPT. */
 /* Something has happened: owe it to the hooks that want it. */
-void store_hook_entry(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry);
-void store_hook_news(store_fsm *fsm, const store_chat *chat, Mesh__HookKind kind, const char *user, uint64_t seq,
-                     const char *reason);
+void store_webhook_queue_entry(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry);
+void store_webhook_queue_news(store_fsm *fsm, const store_chat *chat, Mesh__HookKind kind, const char *user,
+                              uint64_t seq, const char *reason);
 
 /* A message was stored: somebody may not get it in time. */
-void store_hook_sent(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry);
-const store_hook *store_hook_undelivered(const store_fsm *fsm); /* that is told of such; NULL: none is */
-bool store_hook_is_due(const store_hook *hook, uint64_t ts_ms, uint64_t now_ms);
+void store_webhook_queue_sent(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry);
+const store_webhook_queue *
+store_webhook_queue_undelivered(const store_fsm *fsm); /* that is told of such; NULL: none is */
+bool store_webhook_queue_is_due(const store_webhook_queue *hook, uint64_t ts_ms, uint64_t now_ms);
 /* News of HOOK_UNDELIVERED: has the user got the message by now, or left? */
-bool store_hook_came_back(const store_chat *chat, const Mesh__HookNews *news);
+bool store_webhook_queue_came_back(const store_chat *chat, const Mesh__HookNews *news);
 
 /* A row, in the arena; NULL: there is none. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_hook_row(store_fsm *fsm, const store_key *key, Mesh__HookNews **row_p);
-void store_hook_drop(store_fsm *fsm, const store_key *key); /* delete it, also for what follows in this log entry */
+MESH_MUST mesh_err store_webhook_queue_row(store_fsm *fsm, const store_key *key, Mesh__HookNews **row_p);
+void store_webhook_queue_drop(store_fsm *fsm,
+                              const store_key *key); /* delete it, also for what follows in this log entry */
 
-bool store_hook_wants(const store_hook *hook, const Mesh__Entry *entry);
-bool store_hook_may_know(const store_hook *hook, const char *chat);        /* is the chat of the hook's tenant? */
-const store_hook *store_hook_find(const store_fsm *fsm, const char *name); /* NULL: there is none */
+bool store_webhook_queue_wants(const store_webhook_queue *hook, const Mesh__Entry *entry);
+bool store_webhook_queue_may_know(const store_webhook_queue *hook,
+                                  const char *chat); /* is the chat of the hook's tenant? */
+const store_webhook_queue *store_webhook_queue_find(const store_fsm *fsm, const char *name); /* NULL: there is none */
 /* What the hook is owed of the chat. done: what to log when the backend has taken it. *done_p NULL: nothing is owed
  * here; *job_p NULL: there is nothing to tell, and done may be logged at once. Both borrow from arena, hook and chat.
  * Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_hook_job(store_fsm *fsm, mesh_arena *arena, const char *hook, const char *chat,
-                                  Mesh__HookJob **job_p, Mesh__HookDone **done_p);
+MESH_MUST mesh_err store_read_webhook_job(store_fsm *fsm, mesh_arena *arena, const char *hook, const char *chat,
+                                          Mesh__HookJob **job_p, Mesh__HookDone **done_p);
 
 #endif

@@ -1,6 +1,6 @@
-/* store/apply/chat.c: reads chats from their rows, keeps them in memory, and writes them back. The handlers of log
- * entries, reads and the outbox use it. */
-#include "store/apply/chat.h"
+/* store/apply/model/chat.c: reads chats from their rows, keeps them in memory, and writes them back. The handlers of
+ * log entries, reads and the outbox use it. */
+#include "store/apply/model/chat.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -1,4 +1,5 @@
-/* store/apply/chat.h: a chat as the store has it: its kind and name, its head, and everybody who is or was a member.
+/* store/apply/model/chat.h: a chat as the store has it: its kind and name, its head, and everybody who is or was a
+ * member.
  *
  * A member's spans [from, to] decide which entries the member gets: those whose seq is in a span. `prev` of seq s is
  * the entry that the member got before s: s - 1 inside a span, at its beginning the end of the span before. Spans only
@@ -9,9 +10,9 @@
 #ifndef STORE_CHAT_H
 #define STORE_CHAT_H
 
-#include "mesh/content.h"
+#include "mesh/msg/content_check.h"
 #include "mesh/wire.h"
-#include "store/apply/rows.h"
+#include "store/apply/model/rows.h"
 
 /* Danger: these two numbers and MESH_GROUP_MAX decide what a log entry does. With other numbers a release would get
  * other rows from the same log, and with lower ones it would take good rows for corrupt. How to change one:
@@ -35,7 +36,7 @@ typedef struct store_member {
     uint64_t read_seq, read_count;
     uint64_t delivered_seq; /* one device at least has all up to here; what was read was delivered, too */
     uint64_t hide;          /* odd: others do not see what this member has read; only rises */
-    /* store/apply/people.h */
+    /* store/apply/user/blocks.h */
     uint32_t block;    /* odd: blocks the other of this direct chat; only rises */
     uint32_t request;  /* odd: a stranger's request that is not answered; only rises */
     bool left;         /* has left this direct chat */
@@ -63,11 +64,13 @@ typedef struct store_chat {
     uint32_t member_count; /* of present members */
     uint64_t created_ms;
     uint64_t head_seq, head_count, head_id, head_ts; /* of the last entry; 0 before the first */
-    uint64_t plain_seq;            /* the last entry of a kind before ENTRY_EDITED: what a list of chats shows */
-    Mesh__Role may[STORE_ACTIONS]; /* the role that each needs; ROLE_NONE: as at first (store/apply/rules.h) */
+    uint64_t plain_seq; /* the last entry of a kind before ENTRY_EDITED: what a list of chats shows */
+    Mesh__Role
+        may[STORE_ACTIONS]; /* the role that each needs; ROLE_NONE: as at first (store/apply/model/permissions.h) */
     size_t n_pinned;
     uint64_t *pinned;   /* in the order in which they were pinned; NULL: none ever was, else STORE_PINNED_MAX places */
-    uint32_t keep_days; /* the rule of the chat; 0: it has none. This and the next four: store/apply/expire.h */
+    uint32_t keep_days; /* the rule of the chat; 0: it has none. This and the next four:
+                           store/apply/chat/message_retention.h */
     uint32_t keep_was;  /* the rule that counts until keep_from_ms */
     uint64_t keep_from_ms;
     uint64_t gone;        /* the entries up to here are deleted; only the last one of the chat always stays */
@@ -81,7 +84,7 @@ typedef struct store_chat {
     size_t n_members, cap_members;
     store_member **members; /* present and former, by user id */
     size_t counted;         /* its share of STORE_CHATS_MEMBERS_MAX, as last counted */
-    bool lowest_known;      /* the next two are; store/apply/marks.c */
+    bool lowest_known;      /* the next two are; store/apply/chat/receipts_chat.c */
     store_lowest delivered, read;
 } store_chat;
 
@@ -115,7 +118,8 @@ MESH_MUST mesh_err store_chat_join(store_chat *chat, const char *user, Mesh__Rol
 /* End the membership of a present member: seq is the last entry the member gets. */
 void store_chat_part(store_chat *chat, store_member *member, uint64_t seq);
 
-/* May members read what came while they were away, and before they came? Not in a direct chat: store/apply/people.h. */
+/* May members read what came while they were away, and before they came? Not in a direct chat:
+ * store/apply/user/blocks.h. */
 bool store_chat_is_open(const store_chat *chat);
 
 bool store_chat_has_pin(const store_chat *chat, uint64_t seq);

@@ -1,4 +1,4 @@
-/* store/apply/fsm.h: the shard's state machine: log entries in, rows and answers out.
+/* store/apply/model/fsm_state.h: the shard's state machine: log entries in, rows and answers out.
  *
  * A log entry is a stamp (u64 little-endian, the leader's wall clock in milliseconds at the submit) and a mesh frame.
  * Applying it is deterministic: only its bytes and the rows decide, so every replica and every replay gets the same
@@ -17,20 +17,20 @@
  *     once and counted (store_fsm_absent), and everything else continues: a request that needs the entry is answered
  *     FAULT_UNAVAILABLE, an inbox row has no body, and a list, a page or a delivery lacks the entry. Only rows decide
  *     this, so the outcome is the same on every replica. */
-#ifndef STORE_FSM_H
-#define STORE_FSM_H
+#ifndef STORE_FSM_STATE_H
+#define STORE_FSM_STATE_H
 
 #include "mesh/clock.h"
-#include "mesh/conf.h"
+#include "mesh/conf/conf.h"
 #include "mesh/fault.h"
-#include "mesh/ring.h"
+#include "mesh/msg/ring.h"
 #include "mesh/stats.h"
 #include "mesh/wire.h"
 #include "store.pb-c.h"
-#include "store/apply/chat.h"
-#include "store/apply/rows.h"
-#include "store/apply/slot.h"
-#include "store/apply/user.h"
+#include "store/apply/model/chat.h"
+#include "store/apply/model/rows.h"
+#include "store/apply/model/slot.h"
+#include "store/apply/model/user.h"
 
 #define STORE_STAMP_SIZE 8
 #define STORE_ENTRY_OPS 4000 /* messages in one log entry, with those within a send_many */
@@ -40,7 +40,9 @@
 /* Of them so many can be second ones of a message: an owner who leaves makes two. Further owners are not named.
  * Danger: this number decides what a log entry does. */
 #define STORE_ENTRY_HEIRS 48
-#define STORE_ENTRY_MARKS 64 /* items with marks besides: store/apply/marks.h bounds how many marks there are */
+#define STORE_ENTRY_MARKS                                                                                              \
+    64 /* items with marks besides: store/apply/common/notice.h bounds how many marks there are                        \
+        */
 /* A chat entry goes into the inboxes of this shard by the log entry that makes it (store_apply_inboxes), until the
  * chats have so many member rows together, former members included. The outbox appends the rest.
  * Danger: this number decides what a log entry does. How to change it: proto/README.md, rule 6. */
@@ -56,15 +58,15 @@ typedef struct store_owed {
     uint64_t *inbox_seqs;
 } store_owed;
 
-typedef struct store_hook { /* store/apply/hook.h */
+typedef struct store_webhook_queue { /* store/apply/common/webhook_queue.h */
     char name[MESH_NODE_NAME_MAX + 1];
     uint32_t kinds;
     uint64_t ok_ms;
     uint32_t undelivered_s;           /* 0: not told of it */
     char tenant[MESH_TENANT_MAX + 1]; /* whose chats; empty: all */
-} store_hook;
+} store_webhook_queue;
 
-typedef struct store_calendar { /* store/apply/calendar.h */
+typedef struct store_calendar { /* store/apply/common/retention_clock.h */
     uint64_t ms;                /* since 1970, as of the last tick; 0: there was none */
     uint64_t doubted_from_ms;   /* since then the leader's clock is not believed; 0: it is */
 } store_calendar;
@@ -83,12 +85,12 @@ typedef struct store_fsm {
     uint64_t era; /* 0: genesis is not applied yet */
     uint64_t applied, term, last_id;
     store_calendar calendar;
-    uint64_t forgot; /* the last entry that deleted a text; 0: none did. store/forget.h */
+    uint64_t forgot; /* the last entry that deleted a text; 0: none did. store/purge.h */
     uint32_t level;  /* the highest STORE_GROUP_LEVEL that an applied entry needed; 0: the first */
     uint64_t fences[MESH_SLOTS], fence_max;
     store_slot *slots;         /* by slot */
     uint64_t eras[MESH_SLOTS]; /* of inboxes that came from another shard; 0: as era */
-    store_hook hooks[MESH_HOOKS_MAX];
+    store_webhook_queue hooks[MESH_HOOKS_MAX];
     size_t n_hooks;
     bool sharded; /* the config has several shards; if not, every slot is stored here */
     mesh_ring *ring;
@@ -113,13 +115,13 @@ typedef struct store_fsm {
     store_owed *owed; /* in the order they were made */
     size_t n_owed;
     size_t at;                   /* which message of the log entry is applied; those within a send_many count, too */
-    struct store_ring *rings;    /* users who have devices to ring for this entry; store/apply/push.h */
-    struct store_hooked *hooked; /* what hooks are owed by this entry; store/apply/hook.h */
-    struct store_state *states;  /* the state feeds that this entry read or changed; store/apply/state_feed.h */
-    struct store_presence_news *watchers; /* whose answers have changed; store/apply/presence.h */
-    struct store_erase_job *erasing;      /* chats whose turn has come; store/apply/erase.h */
-    struct store_expire_job *expiring;    /* what is too old; store/apply/expire.h */
-    Mesh__Marks **marks;                  /* owed to other shards; store/apply/marks.h */
+    struct store_ring *rings;    /* users who have devices to ring for this entry; store/apply/user/push.h */
+    struct store_hooked *hooked; /* what hooks are owed by this entry; store/apply/common/webhook_queue.h */
+    struct store_state *states;  /* the state feeds that this entry read or changed; store/apply/common/state_feed.h */
+    struct store_presence_news *watchers;         /* whose answers have changed; store/apply/user/presence.h */
+    struct store_erase_job *erasing;              /* chats whose turn has come; store/apply/user/erase.h */
+    struct store_message_retention_job *expiring; /* what is too old; store/apply/chat/message_retention.h */
+    Mesh__Marks **marks;                          /* owed to other shards; store/apply/common/notice.h */
     size_t n_marks, cap_marks;
     size_t marks_work, marks_bytes; /* what this entry has done for marks */
     mesh_arena *row_arena;          /* for one row at a time */
@@ -146,12 +148,12 @@ size_t store_fsm_more(const Mesh__Msg *msg); /* how many messages it brings beyo
 void store_fsm_evict(store_fsm *fsm);        /* after reads outside a log entry: keep the caches within their limits */
 
 /* Does this shard answer for the slot now? Nothing else decides it. If the slot has ever moved, its own state does
- * (store/apply/slot.h), otherwise the map; both come from the log. */
+ * (store/apply/model/slot.h), otherwise the map; both come from the log. */
 bool store_fsm_owns(const store_fsm *fsm, mesh_slot slot);
 bool store_fsm_owns_id(const store_fsm *fsm, const char *qid);
 uint64_t store_fsm_era(const store_fsm *fsm, mesh_slot slot); /* of the inboxes in it */
 
-/* ---- for handlers (store/apply/fsm_entry.c) ---- */
+/* ---- for handlers (store/apply/common/entry.c) ---- */
 typedef void store_fsm_handler(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer);
 store_fsm_handler store_apply_send, store_apply_send_many, store_apply_chat_create, store_apply_chat_edit,
     store_apply_read;
@@ -185,7 +187,7 @@ void store_fsm_elsewhere(mesh_arena *arena, Mesh__Msg *answer);
 void store_fsm_broken(store_fsm *fsm, mesh_arena *arena, Mesh__Msg *answer);
 void store_fsm_done(mesh_arena *arena, Mesh__Msg *answer);
 /* A row names this entry, and the entry is absent (MESH_NOT_FOUND of store_fsm_entry): count it, log the first one. One
- * that was deleted because of its age is not missing: nothing is done (store/apply/expire.h). */
+ * that was deleted because of its age is not missing: nothing is done (store/apply/chat/message_retention.h). */
 void store_fsm_absent(store_fsm *fsm, const char *chat, uint64_t seq);
 /* Answer an error of store_fsm_entry: MESH_NOT_FOUND as absent, every other one as broken. FAULT_NOT_FOUND: it was
  * deleted because of its age. */
@@ -195,8 +197,8 @@ void store_fsm_missing(store_fsm *fsm, mesh_err err, const char *chat, uint64_t 
  * FAULT_NO_SUCH_USER: one of them never came (fsm->known), whom fsm->strangers names, for the answer.
  * FAULT_RATE_LIMITED: `by` may not do this any more today (fsm->begin); fsm->over says until when, for the answer.
  * FAULT_UNAVAILABLE: rows did not read back, see fsm->error. FAULT_ASK_ROOM: somebody is of another shard, and the
- * router shall ask there first (router/room.h); fsm->strangers names those who come, for the answer. Chats that are
- * still on their way into an inbox are not counted. Users of API keys have any number of chats (Begin.apps). */
+ * router shall ask there first (router/chat_quota.h); fsm->strangers names those who come, for the answer. Chats that
+ * are still on their way into an inbox are not counted. Users of API keys have any number of chats (Begin.apps). */
 mesh_fault store_fsm_room(store_fsm *fsm, const char *by, const char *const *users, size_t n, bool group);
 /* Does the log entry say that this is a user of an API key? An app's backend writes to all of its people. */
 bool store_fsm_is_app(const store_fsm *fsm, const char *user);
@@ -211,9 +213,9 @@ bool store_fsm_seen(store_fsm *fsm, const char *chat, const char *user, const ch
                     Mesh__Msg *answer);
 void store_fsm_remember(store_fsm *fsm, const char *chat, const char *user, const char *client_msg_id, uint64_t hash,
                         uint64_t seq);
-/* The stored entry, with its chat and what it says of other messages (store/apply/present.h) filled in; borrowed from
- * arena. Errors: MESH_NOT_FOUND the entry is absent, and no
- * file of the database is missing; MESH_CORRUPT. */
+/* The stored entry, with its chat and what it says of other messages (store/apply/common/entry_resolve.h) filled in;
+ * borrowed from arena. Errors: MESH_NOT_FOUND the entry is absent, and no file of the database is missing;
+ * MESH_CORRUPT. */
 MESH_MUST mesh_err store_fsm_entry(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq,
                                    Mesh__Entry **entry_p);
 /* The same for an inbox row whose body is elsewhere. If the chat has left this shard, a copy of the entry stayed. */

@@ -1,6 +1,6 @@
-/* store/apply/metrics.c: the names and help texts of a store's metrics. The core and the outbox count;
+/* store/apply/model/metrics.c: the names and help texts of a store's metrics. The core and the outbox count;
  * store/database.c prints them. */
-#include "store/apply/metrics.h"
+#include "store/apply/model/metrics.h"
 
 #define COUNTER(metric, n, h) [metric] = { .name = "parley_store_" n, .help = h, .type = MESH_COUNTER }
 #define GAUGE(metric, n, h) [metric] = { .name = "parley_store_" n, .help = h, .type = MESH_GAUGE }

@@ -1,5 +1,5 @@
-/* store/apply/metrics.h: the metrics of a store's core. Names and help texts are in store/apply/metrics.c, in the same
- * order. */
+/* store/apply/model/metrics.h: the metrics of a store's core. Names and help texts are in store/apply/model/metrics.c,
+ * in the same order. */
 #ifndef STORE_METRICS_H
 #define STORE_METRICS_H
 

@@ -1,5 +1,5 @@
-/* store/apply/rules.c: decides who may do what in a chat, for the handlers of store/apply/apply_*.c. */
-#include "store/apply/rules.h"
+/* store/apply/model/permissions.c: decides who may do what in a chat, for the handlers of store/apply/apply_*.c. */
+#include "store/apply/model/permissions.h"
 
 /* At first admins add, rename and pin, and members post. Both people of a direct chat may pin and post. */
 static Mesh__Role first_role(const store_chat *chat, store_action action)
@@ -13,22 +13,22 @@ bool store_chat_is_open(const store_chat *chat)
     return chat->history == MESH__HISTORY_RULE__HISTORY_ALL && chat->kind != MESH__CHAT_KIND__CHAT_DIRECT;
 }
 
-Mesh__Role store_rules_role(const store_chat *chat, store_action action)
+Mesh__Role store_permissions_role(const store_chat *chat, store_action action)
 {
     return chat->may[action] != MESH__ROLE__ROLE_NONE ? chat->may[action] : first_role(chat, action);
 }
 
-bool store_rules_may(const store_chat *chat, const store_member *by, store_action action)
+bool store_permissions_may(const store_chat *chat, const store_member *by, store_action action)
 {
-    return by->role != MESH__ROLE__ROLE_NONE && by->role <= store_rules_role(chat, action);
+    return by->role != MESH__ROLE__ROLE_NONE && by->role <= store_permissions_role(chat, action);
 }
 
-bool store_rules_manages(const store_member *by)
+bool store_permissions_manages(const store_member *by)
 {
     return by->role == MESH__ROLE__ROLE_OWNER || by->role == MESH__ROLE__ROLE_ADMIN;
 }
 
-Mesh__Rules *store_rules_list(const store_chat *chat, mesh_arena *arena)
+Mesh__Rules *store_permissions_list(const store_chat *chat, mesh_arena *arena)
 {
     Mesh__Rules *rules = mesh_arena_alloc(arena, sizeof *rules);
     mesh__rules__init(rules);
@@ -36,9 +36,9 @@ Mesh__Rules *store_rules_list(const store_chat *chat, mesh_arena *arena)
     if (chat->kind == MESH__CHAT_KIND__CHAT_DIRECT) {
         return rules;
     }
-    rules->add = store_rules_role(chat, STORE_ADD);
-    rules->rename = store_rules_role(chat, STORE_RENAME);
-    rules->pin = store_rules_role(chat, STORE_PIN);
-    rules->post = store_rules_role(chat, STORE_POST);
+    rules->add = store_permissions_role(chat, STORE_ADD);
+    rules->rename = store_permissions_role(chat, STORE_RENAME);
+    rules->pin = store_permissions_role(chat, STORE_PIN);
+    rules->post = store_permissions_role(chat, STORE_POST);
     return rules;
 }

@@ -1,12 +1,12 @@
-/* store/apply/asleep.c: loads and wakes users who never came. store/apply/user.c loads them, store/apply/apply_inbox.c
- * decides which rows they get. */
-#include "store/apply/asleep.h"
+/* store/apply/model/placeholder_user.c: loads and wakes users who never came. store/apply/model/user.c loads them,
+ * store/apply/user/apply_inbox.c decides which rows they get. */
+#include "store/apply/model/placeholder_user.h"
 
 #include <string.h>
 
 #include "mesh/wire.h"
 #include "store.pb-c.h"
-#include "store/apply/people.h"
+#include "store/apply/user/blocks.h"
 
 /* Is there a row whose key begins with prefix? */
 static mesh_err has_row(store_kv *kv, const store_key *prefix, bool *has_p)
@@ -41,7 +41,7 @@ static mesh_err load_positions(store_kv *kv, mesh_arena *arena, store_user *user
     return err;
 }
 
-mesh_err store_asleep_load(store_kv *kv, mesh_arena *arena, store_user *user)
+mesh_err store_placeholder_user_load(store_kv *kv, mesh_arena *arena, store_user *user)
 {
     store_key devices;
     bool came;
@@ -54,7 +54,7 @@ mesh_err store_asleep_load(store_kv *kv, mesh_arena *arena, store_user *user)
     return load_positions(kv, arena, user);
 }
 
-void store_asleep_wake(store_user *user, store_rows *rows)
+void store_placeholder_user_wake(store_user *user, store_rows *rows)
 {
     if (!user->asleep) {
         return;
@@ -72,7 +72,7 @@ void store_asleep_wake(store_user *user, store_rows *rows)
     store_user_save(user, rows);
 }
 
-mesh_err store_asleep_wake_slot(store_users *users, store_kv *kv, mesh_slot slot, store_rows *rows)
+mesh_err store_placeholder_user_wake_slot(store_users *users, store_kv *kv, mesh_slot slot, store_rows *rows)
 {
     char id[STORE_KEY_MAX + 1] = "";
     store_key prefix;

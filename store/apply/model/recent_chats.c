@@ -1,8 +1,9 @@
-/* store/apply/recent.c: the lists of store/apply/recent.h. store/apply/read.c fills and reads them.
+/* store/apply/model/recent_chats.c: the lists of store/apply/model/recent_chats.h. store/apply/read/read.c fills and
+ * reads them.
  *
  * A list is an array in the order of inbox_seq. A chat with a new entry is put at the end, and its old place stays
  * empty until the array is full: then the empty places are taken out. */
-#include "store/apply/recent.h"
+#include "store/apply/model/recent_chats.h"
 
 #include <assert.h>
 #include <stdbool.h>

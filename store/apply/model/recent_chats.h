@@ -1,16 +1,16 @@
-/* store/apply/recent.h: a user's chats in the order of their last inbox entry, in memory.
+/* store/apply/model/recent_chats.h: a user's chats in the order of their last inbox entry, in memory.
  *
  * The rows of a user's chats are ordered by chat, so a page of the newest ones takes all of them. The first page reads
- * them into a list, which store/apply/apply_inbox.c then keeps in order. So a further page costs its own length, and a
- * message to a user whose list nobody reads costs nothing. There is no row for it: the list can be dropped at any time,
- * and is read again when it is needed. */
-#ifndef STORE_RECENT_H
-#define STORE_RECENT_H
+ * them into a list, which store/apply/user/apply_inbox.c then keeps in order. So a further page costs its own length,
+ * and a message to a user whose list nobody reads costs nothing. There is no row for it: the list can be dropped at any
+ * time, and is read again when it is needed. */
+#ifndef STORE_RECENT_CHATS_H
+#define STORE_RECENT_CHATS_H
 
 #include "mesh/buf.h"
 
-/* Chats of one list. People have fewer (store/apply/user.h), but for some that were on their way when the user reached
- * a limit. An app may have more: its list has a part of them. */
+/* Chats of one list. People have fewer (store/apply/model/user.h), but for some that were on their way when the user
+ * reached a limit. An app may have more: its list has a part of them. */
 #define STORE_RECENT_LIST_MAX 17000
 #define STORE_RECENT_KEEP_MIN 100 /* shorter lists are read again each time: that costs little */
 #define STORE_RECENT_CHATS_MAX                                                                                         \

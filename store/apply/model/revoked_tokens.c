@@ -1,6 +1,6 @@
-/* Keeps what was revoked with the user: store/apply/apply_device.c asks at each attach, store/apply/user.c reads and
- * writes the row. */
-#include "store/apply/revoked.h"
+/* Keeps what was revoked with the user: store/apply/user/apply_device.c asks at each attach, store/apply/model/user.c
+ * reads and writes the row. */
+#include "store/apply/model/revoked_tokens.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -13,7 +13,7 @@ static bool is_same(const store_revoked *r, const char *device, const char *jti)
     return strcmp(r->device, device) == 0 && strcmp(r->jti, jti) == 0;
 }
 
-bool store_revoked_is(const store_user *user, const char *device, const Mesh__Token *token)
+bool store_revoked_tokens_is(const store_user *user, const char *device, const Mesh__Token *token)
 {
     uint64_t issued_ms = token != NULL ? token->issued_ms : 0;
     const char *jti = token != NULL ? token->jti : "";
@@ -31,7 +31,7 @@ bool store_revoked_is(const store_user *user, const char *device, const Mesh__To
     return until_ms > 0 && issued_ms <= until_ms;
 }
 
-uint64_t store_revoked_until(const store_user *user, const char *device)
+uint64_t store_revoked_tokens_until(const store_user *user, const char *device)
 {
     uint64_t until_ms = user->revoked_ms;
     for (size_t i = 0; i < user->n_revoked; i++) {
@@ -92,17 +92,18 @@ static bool add_new(store_user *user, const Store__RevokedRow *row, uint64_t now
         }
     }
     user->n_revoked = n;
-    if (n >= STORE_REVOKED_MAX && !merge_oldest(user, false) && (row->by[0] != '\0' || !merge_oldest(user, true))) {
+    if (n >= STORE_REVOKED_TOKENS_MAX && !merge_oldest(user, false) &&
+        (row->by[0] != '\0' || !merge_oldest(user, true))) {
         return false;
     }
     add(user, row);
     return true;
 }
 
-void store_revoked_add(store_user *user, const Mesh__Revoke *revoke, uint64_t now_ms)
+void store_revoked_tokens_add(store_user *user, const Mesh__Revoke *revoke, uint64_t now_ms)
 {
     if (revoke->device[0] == '\0' && revoke->jti[0] == '\0') {
-        store_revoked_free(user);
+        store_revoked_tokens_free(user);
         user->revoked_ms = now_ms;
         return;
     }
@@ -121,7 +122,7 @@ void store_revoked_add(store_user *user, const Mesh__Revoke *revoke, uint64_t no
     (void)add_new(user, &row, now_ms); /* for this there is always room */
 }
 
-mesh_fault store_revoked_use(store_user *user, const Mesh__CodeUse *use, uint64_t now_ms)
+mesh_fault store_revoked_tokens_use(store_user *user, const Mesh__CodeUse *use, uint64_t now_ms)
 {
     for (size_t i = 0; i < user->n_revoked; i++) {
         const store_revoked *r = &user->revoked[i];
@@ -129,7 +130,7 @@ mesh_fault store_revoked_use(store_user *user, const Mesh__CodeUse *use, uint64_
             return strcmp(r->by, use->by) == 0 ? FAULT_NONE : FAULT_CONFLICT;
         }
     }
-    if (store_revoked_is(user, NULL, use->token)) {
+    if (store_revoked_tokens_is(user, NULL, use->token)) {
         return FAULT_UNAUTHORIZED;
     }
     Store__RevokedRow row = STORE__REVOKED_ROW__INIT;
@@ -140,7 +141,7 @@ mesh_fault store_revoked_use(store_user *user, const Mesh__CodeUse *use, uint64_
     return add_new(user, &row, now_ms) ? FAULT_NONE : FAULT_RATE_LIMITED;
 }
 
-void store_revoked_load(store_user *user, const Store__UserRow *row)
+void store_revoked_tokens_load(store_user *user, const Store__UserRow *row)
 {
     user->revoked_ms = row->revoked_ms;
     for (size_t i = 0; i < row->n_revoked; i++) {
@@ -148,10 +149,11 @@ void store_revoked_load(store_user *user, const Store__UserRow *row)
     }
 }
 
-void store_revoked_put(const store_user *user, Store__UserRow *row, Store__RevokedRow *rows, Store__RevokedRow **list)
+void store_revoked_tokens_put(const store_user *user, Store__UserRow *row, Store__RevokedRow *rows,
+                              Store__RevokedRow **list)
 {
     row->revoked_ms = user->revoked_ms;
-    row->n_revoked = mesh_min(user->n_revoked, STORE_REVOKED_MAX);
+    row->n_revoked = mesh_min(user->n_revoked, STORE_REVOKED_TOKENS_MAX);
     row->revoked = list;
     for (size_t i = 0; i < row->n_revoked; i++) {
         store__revoked_row__init(&rows[i]);
@@ -164,7 +166,7 @@ void store_revoked_put(const store_user *user, Store__UserRow *row, Store__Revok
     }
 }
 
-void store_revoked_free(store_user *user)
+void store_revoked_tokens_free(store_user *user)
 {
     for (size_t i = 0; i < user->n_revoked; i++) {
         free_row(&user->revoked[i]);

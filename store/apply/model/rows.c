@@ -1,6 +1,6 @@
-/* store/apply/rows.c: the batch of the log entry being applied, and the rows kept in memory. Handlers of messages read
- * and write through it; store/apply/fsm.c commits it to the kv. */
-#include "store/apply/rows.h"
+/* store/apply/model/rows.c: the batch of the log entry being applied, and the rows kept in memory. Handlers of messages
+ * read and write through it; store/apply/fsm.c commits it to the kv. */
+#include "store/apply/model/rows.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-/* store/apply/rows.h: the rows that a log entry writes, and hot rows, which stay in memory after their entry.
+/* store/apply/model/rows.h: the rows that a log entry writes, and hot rows, which stay in memory after their entry.
  *
  * All writes of a log entry are one batch, which store_rows_commit queues. A later message of the entry must see what
  * an earlier one wrote. So store_rows_get looks first at the rows of this entry and at the hot rows, then into the kv.

@@ -1,4 +1,4 @@
-/* store/apply/slot.h: slots that move from one shard to another, one by one, under load.
+/* store/apply/model/slot.h: slots that move from one shard to another, one by one, under load.
  *
  * An operator sends SlotMove to the leader of the shard that has the slot. From then on that leader, or the next one,
  * takes the steps (store/slot_move.h). Each step is an entry in the log of the shard that it changes. Each may be

@@ -1,6 +1,6 @@
-/* store/apply/user.c: reads users and their devices from the rows, keeps them in memory, and writes them back. The
- * handlers of log entries and reads use it. */
-#include "store/apply/user.h"
+/* store/apply/model/user.c: reads users and their devices from the rows, keeps them in memory, and writes them back.
+ * The handlers of log entries and reads use it. */
+#include "store/apply/model/user.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -10,9 +10,9 @@
 #include "mesh/table.h"
 #include "mesh/wire.h"
 #include "store.pb-c.h"
-#include "store/apply/asleep.h"
-#include "store/apply/erase.h"
-#include "store/apply/revoked.h"
+#include "store/apply/model/placeholder_user.h"
+#include "store/apply/model/revoked_tokens.h"
+#include "store/apply/user/erase.h"
 
 struct store_users {
     store_kv *kv;
@@ -48,7 +48,7 @@ static void user_free(store_user *user)
 {
     store_recent_drop(&user->recent);
     free_devices(user);
-    store_revoked_free(user);
+    store_revoked_tokens_free(user);
     free(user->erasing);
     free(user->name);
     free(user->id);
@@ -93,7 +93,7 @@ void store_users_wake(store_users *users, mesh_slot slot, store_rows *rows)
 {
     for (store_user *user = mesh_table_first(users->table); user != NULL; user = mesh_table_next(users->table)) {
         if (user->slot == slot) {
-            store_asleep_wake(user, rows);
+            store_placeholder_user_wake(user, rows);
         }
     }
 }
@@ -150,7 +150,7 @@ static mesh_err load_row(store_users *users, store_user *user, bool *known_p)
         user->rule_until_ms[i] = row->rule_until_ms[i];
         user->rule_from_ms[i] = row->n_rule_from_ms != 0 ? row->rule_from_ms[i] : 0; /* earlier builds wrote none */
     }
-    store_revoked_load(user, row);
+    store_revoked_tokens_load(user, row);
     store_erase_load(user, row);
     return MESH_OK;
 }
@@ -188,7 +188,7 @@ mesh_err store_users_get(store_users *users, const char *id, store_user **user_p
         err = load_head(users, user);
     }
     if (err == MESH_OK && !known && user->head == 0) {
-        err = store_asleep_load(users->kv, users->arena, user);
+        err = store_placeholder_user_load(users->kv, users->arena, user);
     }
     if (err != MESH_OK) {
         user_free(user);
@@ -291,9 +291,9 @@ void store_user_save(const store_user *user, store_rows *rows)
     row.rule_days = (uint32_t *)(uintptr_t)user->rule_days;
     row.rule_until_ms = (uint64_t *)(uintptr_t)user->rule_until_ms;
     row.rule_from_ms = (uint64_t *)(uintptr_t)user->rule_from_ms;
-    Store__RevokedRow revoked[STORE_REVOKED_MAX], *list[STORE_REVOKED_MAX];
+    Store__RevokedRow revoked[STORE_REVOKED_TOKENS_MAX], *list[STORE_REVOKED_TOKENS_MAX];
     Store__ErasingRow erasing;
-    store_revoked_put(user, &row, revoked, list);
+    store_revoked_tokens_put(user, &row, revoked, list);
     store_erase_put(user, &row, &erasing);
     store_key key;
     store_key_user(&key, user->slot, user->id);

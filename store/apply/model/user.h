@@ -1,12 +1,12 @@
-/* store/apply/user.h: a user as the store has it: name, inbox head, how far the inbox is trimmed, devices. Every id is
- * a user: one without rows has an empty inbox. Users are cached like chats (store/apply/chat.h); the rows are the
- * truth. */
+/* store/apply/model/user.h: a user as the store has it: name, inbox head, how far the inbox is trimmed, devices. Every
+ * id is a user: one without rows has an empty inbox. Users are cached like chats (store/apply/model/chat.h); the rows
+ * are the truth. */
 #ifndef STORE_USER_H
 #define STORE_USER_H
 
 #include "mesh/id.h"
-#include "store/apply/recent.h"
-#include "store/apply/rows.h"
+#include "store/apply/model/recent_chats.h"
+#include "store/apply/model/rows.h"
 
 /* Danger: these numbers decide what a log entry does. With other numbers a release would get other rows from the same
  * log, and with a lower STORE_DEVICES_MAX it would take good rows for corrupt. How to change one: proto/README.md,
@@ -21,7 +21,7 @@
 /* With so many of these nobody puts the user into another group. So whoever makes groups cannot keep others from
  * writing to the user. */
 #define STORE_USER_INVITED_MAX 4000
-#define STORE_USER_RULES 4          /* different ones of chats that an inbox remembers: store/apply/inbox_rules.h */
+#define STORE_USER_RULES 4 /* different ones of chats that an inbox remembers: store/apply/user/inbox_retention.h */
 #define STORE_USER_PEOPLE_MAX 10000 /* people whom a user has ever blocked; beyond: FAULT_INVALID */
 /* Contacts of a user, and people who ever were: devices must learn who is none any more. Beyond: FAULT_INVALID */
 #define STORE_USER_CONTACTS_MAX 10000
@@ -33,7 +33,7 @@
 
 #define STORE_USERS_MAX 100000 /* users in the cache */
 
-typedef struct store_push { /* of a device that is registered for push notifications: store/apply/push.h */
+typedef struct store_push { /* of a device that is registered for push notifications: store/apply/user/push.h */
     uint64_t number;        /* of the registration */
     uint64_t first;         /* of those that named the same target, without another in between */
     uint64_t notified_upto; /* inbox_seq */
@@ -51,10 +51,10 @@ typedef struct store_device {
     store_push *push; /* NULL: it is not registered */
     uint64_t attempt; /* of the connection that has the device; 0: it sent none */
     uint64_t session; /* that has the device; 0: not known */
-    uint64_t seen_ms; /* store/apply/presence.h */
+    uint64_t seen_ms; /* store/apply/user/presence.h */
 } store_device;
 
-typedef struct store_revoked { /* store/apply/revoked.h */
+typedef struct store_revoked { /* store/apply/model/revoked_tokens.h */
     char *device, *jti;        /* one of them is empty */
     uint64_t ms;
     char *by; /* a one-time code, which this request has used; empty: it is none */
@@ -68,29 +68,29 @@ typedef struct store_user {
     uint64_t head;            /* inbox_seq of the last row, 0 before the first */
     uint64_t trimmed;         /* rows up to here are gone, or were never there */
     uint64_t chats;           /* in the user's list: rows 'u' */
-    uint32_t answered, asked; /* of these: store/apply/people.h */
+    uint32_t answered, asked; /* of these: store/apply/user/blocks.h */
     uint32_t named;           /* how often the name has changed */
     bool lent_name;           /* the name is from a token */
     uint32_t people;          /* whom the user has ever blocked */
     uint32_t contacts;        /* now */
     uint32_t contacts_ever;   /* with those who are not contacts any more */
-    uint64_t seen_ms;         /* the next three: store/apply/presence.h */
+    uint64_t seen_ms;         /* the next three: store/apply/user/presence.h */
     uint64_t hidden_from_ms, hidden_until_ms;
-    uint64_t revoked_ms; /* the next three: store/apply/revoked.h */
+    uint64_t revoked_ms; /* the next three: store/apply/model/revoked_tokens.h */
     size_t n_revoked;
     store_revoked *revoked;
-    size_t n_rules; /* of the inbox, the strictest first: store/apply/inbox_rules.h */
+    size_t n_rules; /* of the inbox, the strictest first: store/apply/user/inbox_retention.h */
     uint32_t rule_days[STORE_USER_RULES];
     uint64_t rule_until_ms[STORE_USER_RULES];
     uint64_t rule_from_ms[STORE_USER_RULES];
-    struct store_erasing *erasing; /* NULL: the user never was erased; store/apply/erase.h */
-    uint32_t rung;                 /* devices that are registered for push notifications: store/apply/push.h */
+    struct store_erasing *erasing; /* NULL: the user never was erased; store/apply/user/erase.h */
+    uint32_t rung;                 /* devices that are registered for push notifications: store/apply/user/push.h */
     uint64_t seen;                 /* the highest `seen` of deleted devices */
     bool rings;                    /* this log entry has something for them */
     bool fates_known;              /* fates is */
     uint64_t fates;                /* number of the last line of the ledger */
     store_recent *recent;          /* the chats, newest first; NULL: not in memory */
-    bool asleep;                   /* never came: store/apply/asleep.h */
+    bool asleep;                   /* never came: store/apply/model/placeholder_user.h */
     bool state_known;              /* state_head is */
     uint64_t state_head;           /* state_seq of the last change in the state feed */
     struct store_state *state;     /* what the present log entry reads of the feed; NULL: nothing */
@@ -108,8 +108,9 @@ MESH_MUST mesh_err store_users_get(store_users *users, const char *id, store_use
 MESH_MUST mesh_err store_users_load_devices(store_users *users, store_user *user);
 store_recents *store_users_recents(store_users *users); /* of all users, borrowed */
 void store_users_evict(store_users *users);             /* down to the limit; between entries only */
-void store_users_wake(store_users *users, mesh_slot slot, store_rows *rows); /* those in memory: store/apply/asleep.h */
-void store_users_forget(store_users *users, mesh_slot slot);                 /* all of a slot; between entries only */
+void store_users_wake(store_users *users, mesh_slot slot,
+                      store_rows *rows);                     /* those in memory: store/apply/model/placeholder_user.h */
+void store_users_forget(store_users *users, mesh_slot slot); /* all of a slot; between entries only */
 
 void store_user_rename(store_user *user, const char *name);
 void store_user_save(const store_user *user, store_rows *rows);

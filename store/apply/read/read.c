@@ -1,25 +1,25 @@
-/* store/apply/read.c: answers members, heads, user_chats, inbox_read and file_ask from the rows. store/core_answer.c
- * calls it at the leader and sends the answer to the router. A list ends at the first of its limits: rows, bytes or
- * elements. */
-#include "store/apply/read.h"
+/* store/apply/read/read.c: answers members, heads, user_chats, inbox_read and file_ask from the rows.
+ * store/core_response.c calls it at the leader and sends the answer to the router. A list ends at the first of its
+ * limits: rows, bytes or elements. */
+#include "store/apply/read/read.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/chat_list.h"
-#include "mesh/content.h"
+#include "mesh/msg/chat_list.h"
+#include "mesh/msg/content_check.h"
 #include "mesh/num.h"
-#include "store/apply/expire.h"
-#include "store/apply/former.h"
-#include "store/apply/known.h"
-#include "store/apply/metrics.h"
-#include "store/apply/notes.h"
-#include "store/apply/people.h"
-#include "store/apply/presence.h"
-#include "store/apply/present.h"
-#include "store/apply/push.h"
-#include "store/apply/read_by.h"
-#include "store/apply/rules.h"
+#include "store/apply/chat/former_member.h"
+#include "store/apply/chat/message_retention.h"
+#include "store/apply/chat/reactions.h"
+#include "store/apply/chat/read_count.h"
+#include "store/apply/common/entry_resolve.h"
+#include "store/apply/model/metrics.h"
+#include "store/apply/model/permissions.h"
+#include "store/apply/user/account.h"
+#include "store/apply/user/blocks.h"
+#include "store/apply/user/presence.h"
+#include "store/apply/user/push.h"
 
 static size_t clamp(uint32_t limit, size_t fallback, size_t max)
 {
@@ -70,7 +70,7 @@ static void read_members(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg
         list->members[list->n_members++] = m;
     }
     list->member_count = chat->member_count;
-    list->read_by = store_read_by(chat, arena);
+    list->read_by = store_read_count(chat, arena);
     list->silent = by->request % 2 == 1;
     answer->body_case = MESH__MSG__BODY_MEMBER_LIST;
     answer->member_list = list;
@@ -97,7 +97,7 @@ static mesh_err last_entry(store_fsm *fsm, mesh_arena *arena, const store_chat *
     uint64_t end = store_member_end(member, chat->head_seq);
     mesh_err err = store_fsm_entry(fsm, arena, chat->slot, chat->id, end, last_p);
     if (err == MESH_OK && (*last_p)->plain != 0 && (*last_p)->plain <= chat->gone) {
-        store_expire_silence(*last_p);
+        store_message_retention_silence(*last_p);
     } else if (err == MESH_OK && (*last_p)->plain != 0) {
         end = (*last_p)->plain;
         err = store_fsm_entry(fsm, arena, chat->slot, chat->id, end, last_p);
@@ -106,10 +106,10 @@ static mesh_err last_entry(store_fsm *fsm, mesh_arena *arena, const store_chat *
         store_fsm_absent(fsm, chat->id, end);
     }
     if (err == MESH_OK) {
-        err = store_notes_fill(fsm, arena, chat->slot, member->user, *last_p);
+        err = store_reactions_fill(fsm, arena, chat->slot, member->user, *last_p);
     }
     if (err == MESH_OK && !store_member_present(member)) {
-        store_present_former(arena, *last_p, store_member_end(member, chat->head_seq));
+        store_entry_resolve_former(arena, *last_p, store_member_end(member, chat->head_seq));
     } else if (err == MESH_OK) {
         store_people_sender(arena, chat, *last_p);
     }
@@ -156,7 +156,7 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
         for (size_t i = 0; i < chat->n_pinned; i++) {
             summary->pinned[i] = chat->pinned[i];
         }
-        summary->rules = direct && chat->keep_days == 0 ? NULL : store_rules_list(chat, arena);
+        summary->rules = direct && chat->keep_days == 0 ? NULL : store_permissions_list(chat, arena);
         summary->picture = chat->picture_seq > 0 ? picture_of(chat, arena) : NULL;
     } else { /* a former member may not see a later name, nor the number of members */
         summary->name = summary->last->name;
@@ -218,11 +218,12 @@ static mesh_err fill_entry(store_fsm *fsm, mesh_arena *arena, const char *user, 
     mesh_err err = store_fsm_long_entry(fsm, arena, (*entry_p)->chat, (*entry_p)->seq, &whole);
     if (err == MESH_OK) {
         *entry_p = whole;
-        err = store_present_inbox(fsm, arena, user, whole);
+        err = store_entry_resolve_inbox(fsm, arena, user, whole);
     } else if (err == MESH_NOT_FOUND) {
         store_fsm_absent(fsm, (*entry_p)->chat, (*entry_p)->seq);
         (*entry_p)->body_elsewhere = false; /* without a body: otherwise the reader could never get past this entry */
-        (*entry_p)->deleted = (*entry_p)->deleted || store_expire_took(fsm, (*entry_p)->chat, (*entry_p)->seq);
+        (*entry_p)->deleted =
+            (*entry_p)->deleted || store_message_retention_took(fsm, (*entry_p)->chat, (*entry_p)->seq);
         err = MESH_OK;
     }
     return err;
@@ -237,7 +238,7 @@ static mesh_err hide_edit_time(store_fsm *fsm, mesh_arena *arena, const char *us
     }
     mesh_err err = store_fsm_position(fsm, arena, fsm->slot, user, entry->chat, &last, &ignored);
     if (err == MESH_OK) {
-        store_former_hide_edit_time(entry, last);
+        store_former_member_hide_edit_time(entry, last);
     }
     return err;
 }
@@ -349,13 +350,13 @@ void store_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, uint64_
         store_read_file(fsm, arena, msg, answer);
         break;
     case MESH__MSG__BODY_CARD_ASK:
-        store_known_card(fsm, arena, msg->card_ask, answer);
+        store_account_card(fsm, arena, msg->card_ask, answer);
         break;
     case MESH__MSG__BODY_CARDS:
-        store_known_cards(fsm, arena, msg->cards, answer);
+        store_account_cards(fsm, arena, msg->cards, answer);
         break;
     case MESH__MSG__BODY_ACCOUNT_ASK:
-        store_known_account(fsm, arena, msg->account_ask, answer);
+        store_account_read(fsm, arena, msg->account_ask, answer);
         break;
     case MESH__MSG__BODY_PERMIT:
         store_presence_permit(fsm, arena, msg, answer);

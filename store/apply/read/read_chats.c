@@ -1,11 +1,12 @@
-/* store/apply/read_chats.c: answers user_chats: which chats a user has, the newest first (store/apply/recent.h) or by
- * their ids. store/apply/read.c calls it; the router then asks the chats' stores for what the list shows of them. */
+/* store/apply/read/read_chats.c: answers user_chats: which chats a user has, the newest first
+ * (store/apply/model/recent_chats.h) or by their ids. store/apply/read/read.c calls it; the router then asks the chats'
+ * stores for what the list shows of them. */
 #include <string.h>
 
 #include "mesh/num.h"
-#include "store/apply/metrics.h"
-#include "store/apply/people.h"
-#include "store/apply/read.h"
+#include "store/apply/model/metrics.h"
+#include "store/apply/read/read.h"
+#include "store/apply/user/blocks.h"
 
 #define CHATS_LIMIT 100
 #define CHATS_DEFAULT 50
@@ -39,7 +40,7 @@ static mesh_err load_newest(store_fsm *fsm, mesh_arena *arena, store_user *user,
         err = mesh_wire_unpack(&mesh__entry__descriptor, store_kv_iter_value(it), arena, &message);
         const char *chat = err == MESH_OK ? ((const Mesh__Entry *)message)->chat : "";
         if (chat[0] == '\0') {
-            continue; /* the row of who woke: store/apply/asleep.c */
+            continue; /* the row of who woke: store/apply/model/placeholder_user.c */
         }
         store_key_user_chat(&key, user->slot, user->id, chat);
         err = store_fsm_user_chat(fsm, arena, &key, false, &row);

@@ -1,6 +1,6 @@
-/* store/apply/read_file.c: answers edges whether a message still names a file of theirs (edge/media_uses.h).
- * store/apply/read.c brings the question. */
-#include "store/apply/read.h"
+/* store/apply/read/read_file.c: answers edges whether a message still names a file of theirs
+ * (edge/media/media_usage.h). store/apply/read/read.c brings the question. */
+#include "store/apply/read/read.h"
 
 #include <string.h>
 
@@ -30,8 +30,8 @@ static mesh_err find_picture(store_fsm *fsm, const Mesh__FileAsk *ask, uint64_t 
     return err;
 }
 
-/* A deleted message has no files any more. An entry that is absent is no damage that matters here: edge/media_uses.h
- * waits for days. */
+/* A deleted message has no files any more. An entry that is absent is no damage that matters here:
+ * edge/media/media_usage.h waits for days. */
 void store_read_file(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__FileAsk *ask = msg->file_ask;

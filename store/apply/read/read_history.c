@@ -1,19 +1,19 @@
-/* store/apply/read_history.c: answers history: a page of a chat's entries, ascending, only those that the user may see.
- * store/apply/read.c calls it at the leader.
- *   rule `all`: a present member sees everything, a former one everything up to the last removal
- *   rule `from_join`, and direct chats: members see the entries of their spans (store/apply/chat.h)
+/* store/apply/read/read_history.c: answers history: a page of a chat's entries, ascending, only those that the user may
+ * see. store/apply/read/read.c calls it at the leader. rule `all`: a present member sees everything, a former one
+ * everything up to the last removal rule `from_join`, and direct chats: members see the entries of their spans
+ * (store/apply/model/chat.h)
  *
- * The highest limit is that of an export (edge/export.h): as many entries as go into a page, and each by which others
- * have changed or marked a message of the user has a quote of it, without text. */
+ * The highest limit is that of an export (edge/api/export.h): as many entries as go into a page, and each by which
+ * others have changed or marked a message of the user has a quote of it, without text. */
 #include <string.h>
 
-#include "mesh/content.h"
+#include "mesh/msg/content_check.h"
 #include "mesh/num.h"
-#include "store/apply/notes.h"
-#include "store/apply/people.h"
-#include "store/apply/picture.h"
-#include "store/apply/present.h"
-#include "store/apply/read.h"
+#include "store/apply/chat/group_avatar.h"
+#include "store/apply/chat/reactions.h"
+#include "store/apply/common/entry_resolve.h"
+#include "store/apply/read/read.h"
+#include "store/apply/user/blocks.h"
 
 #define DEFAULT_ROWS 50
 
@@ -30,11 +30,11 @@ typedef struct view { /* what one user may see of a chat */
     size_t bytes, elements; /* of the page so far */
 } view;
 
-/* Without what was deleted because of its age (store/apply/expire.h). */
+/* Without what was deleted because of its age (store/apply/chat/message_retention.h). */
 static void add_range(view *v, uint64_t from, uint64_t to)
 {
     uint64_t picture = v->chat->picture_seq;
-    if (from <= picture && picture <= to && store_picture_stays(v->chat, picture)) {
+    if (from <= picture && picture <= to && store_group_avatar_stays(v->chat, picture)) {
         v->ranges[v->n_ranges++] = (store_span){ picture, picture };
     }
     from = mesh_max(from, v->chat->gone + 1);
@@ -163,12 +163,12 @@ static mesh_err unpack(const view *v, uint64_t seq, mesh_slice value, Mesh__Entr
     Mesh__Entry *entry = *entry_p = (Mesh__Entry *)message;
     entry->chat = v->chat->id;
     entry->seq = seq;
-    mesh_err err = store_present_fill(v->fsm, v->arena, entry);
+    mesh_err err = store_entry_resolve_fill(v->fsm, v->arena, entry);
     if (err == MESH_OK) {
-        err = store_notes_fill(v->fsm, v->arena, v->chat->slot, v->user, entry);
+        err = store_reactions_fill(v->fsm, v->arena, v->chat->slot, v->user, entry);
     }
     if (err == MESH_OK && v->left != 0) {
-        store_present_former(v->arena, entry, v->left);
+        store_entry_resolve_former(v->arena, entry, v->left);
     } else if (err == MESH_OK) {
         store_people_sender(v->arena, v->chat, entry);
     }

@@ -1,13 +1,13 @@
-/* store/apply/presence_read.c: answers permit, who may know what of a user, and contacts, a page of the user's
- * contacts. store/apply/read.c calls it; the user's router remembers what it is told. */
-#include "store/apply/presence.h"
+/* store/apply/read/read_presence.c: answers permit, who may know what of a user, and contacts, a page of the user's
+ * contacts. store/apply/read/read.c calls it; the user's router remembers what it is told. */
+#include "store/apply/user/presence.h"
 
 #include <string.h>
 
 #include "mesh/num.h"
-#include "store/apply/people.h"
-#include "store/apply/read.h"
-#include "store/apply/state_feed.h"
+#include "store/apply/common/state_feed.h"
+#include "store/apply/read/read.h"
+#include "store/apply/user/blocks.h"
 
 /* ---- what there is between two people ---- */
 

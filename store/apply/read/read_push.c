@@ -1,14 +1,14 @@
-/* store/apply/read_push.c: makes the job for a push node, with what the user's inbox says at this moment, and answers
- * what became of a user's notifications. store/push/pusher.c calls it at the leader, outside of log entries. */
+/* store/apply/read/read_push.c: makes the job for a push node, with what the user's inbox says at this moment, and
+ * answers what became of a user's notifications. store/push/pusher.c calls it at the leader, outside of log entries. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "mesh/num.h"
-#include "store/apply/people.h"
-#include "store/apply/present.h"
-#include "store/apply/push.h"
-#include "store/apply/state_feed.h"
+#include "store/apply/common/entry_resolve.h"
+#include "store/apply/common/state_feed.h"
+#include "store/apply/user/blocks.h"
+#include "store/apply/user/push.h"
 
 typedef struct got { /* a message that somebody sent to the user, and that no device has shown */
     size_t chat;
@@ -221,7 +221,7 @@ static ProtobufCBinaryData text_of(const maker *m, const Mesh__Entry *row)
 {
     Mesh__Entry *entry;
     bool whole = row->body_elsewhere && store_fsm_entry_row(m->fsm, m->arena, row->chat, row->seq, &entry) == MESH_OK &&
-                 store_present_inbox(m->fsm, m->arena, m->user->id, entry) == MESH_OK;
+                 store_entry_resolve_inbox(m->fsm, m->arena, m->user->id, entry) == MESH_OK;
     return whole ? entry->body : row->body; /* a preview is no reason not to ring */
 }
 

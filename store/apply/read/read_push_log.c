@@ -1,12 +1,12 @@
-/* store/apply/read_fates.c: answers operators and users who ask what became of a user's notifications: from the ledger
- * and, for a message that never became a notification, from what the user's rows say now. store/core_push.c and
- * store/apply/read.c call it. */
+/* store/apply/read/read_push_log.c: answers operators and users who ask what became of a user's notifications: from the
+ * ledger and, for a message that never became a notification, from what the user's rows say now. store/core_push.c and
+ * store/apply/read/read.c call it. */
 #include <string.h>
 
 #include "mesh/num.h"
-#include "store/apply/people.h"
-#include "store/apply/push.h"
-#include "store/apply/state_feed.h"
+#include "store/apply/common/state_feed.h"
+#include "store/apply/user/blocks.h"
+#include "store/apply/user/push.h"
 
 typedef struct question {
     store_fsm *fsm;

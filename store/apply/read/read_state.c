@@ -1,11 +1,11 @@
-/* store/apply/read_state.c: answers state_read, a page of a user's state feed, and who, a page of who has got and read
- * a message. store/apply/read.c calls it. */
+/* store/apply/read/read_state.c: answers state_read, a page of a user's state feed, and who, a page of who has got and
+ * read a message. store/apply/read/read.c calls it. */
 #include <string.h>
 
 #include "mesh/num.h"
-#include "store/apply/people.h"
-#include "store/apply/read.h"
-#include "store/apply/state_feed.h"
+#include "store/apply/common/state_feed.h"
+#include "store/apply/read/read.h"
+#include "store/apply/user/blocks.h"
 
 void store_read_state(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {

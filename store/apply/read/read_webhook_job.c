@@ -1,19 +1,19 @@
-/* store/apply/hook_job.c: reads what a hook is owed of a chat, and makes the job for a push node of it.
- * store/hooks/hooks.c calls it at the leader. */
+/* store/apply/read/read_webhook_job.c: reads what a hook is owed of a chat, and makes the job for a push node of it.
+ * store/webhooks/webhooks.c calls it at the leader. */
 #include <string.h>
 
-#include "mesh/content.h"
+#include "mesh/msg/content_check.h"
 #include "mesh/num.h"
-#include "store/apply/hook.h"
-#include "store/apply/notes.h"
-#include "store/apply/people.h"
-#include "store/apply/present.h"
-#include "store/apply/read.h"
+#include "store/apply/chat/reactions.h"
+#include "store/apply/common/entry_resolve.h"
+#include "store/apply/common/webhook_queue.h"
+#include "store/apply/read/read.h"
+#include "store/apply/user/blocks.h"
 
 typedef struct making {
     store_fsm *fsm;
     mesh_arena *arena;
-    const store_hook *hook;
+    const store_webhook_queue *hook;
     const store_chat *chat; /* NULL: it is gone */
     bool probe;             /* nobody but MESH_PROBE_USER is in it: there is nothing to tell */
     Mesh__HookJob *job;
@@ -25,7 +25,7 @@ typedef struct making {
 static bool fits(const making *m, size_t bytes, size_t elements)
 {
     size_t n = m->job->n_entries + m->job->n_news;
-    return n == 0 || (n < STORE_HOOK_EVENTS && m->bytes + bytes <= STORE_HOOK_BYTES &&
+    return n == 0 || (n < STORE_WEBHOOK_QUEUE_EVENTS && m->bytes + bytes <= STORE_WEBHOOK_QUEUE_BYTES &&
                       m->elements + elements <= STORE_PAGE_ELEMENTS);
 }
 
@@ -43,7 +43,7 @@ static mesh_err add_about(making *m, uint64_t seq, Mesh__Entry **of_p)
         i++;
     }
     if (i == m->job->n_about) {
-        m->job->about[m->job->n_about++] = store_present_quote(m->arena, *of_p, false);
+        m->job->about[m->job->n_about++] = store_entry_resolve_quote(m->arena, *of_p, false);
     }
     return MESH_OK;
 }
@@ -57,7 +57,7 @@ static mesh_err add_about_entry(making *m, mesh_slot slot, Mesh__Entry *entry)
     }
     mesh_err err = add_about(m, entry->ref_seq, &of);
     if (err == MESH_OK && of != NULL && entry->kind == MESH__ENTRY_KIND__ENTRY_REACTED) {
-        err = store_notes_fill(m->fsm, m->arena, slot, "", of);
+        err = store_reactions_fill(m->fsm, m->arena, slot, "", of);
         entry->n_reactions = of->n_reactions;
         entry->reactions = of->reactions;
     }
@@ -72,12 +72,13 @@ static mesh_err add_entry(making *m, mesh_slot slot, uint64_t seq, mesh_slice va
         return MESH_CORRUPT;
     }
     Mesh__Entry *entry = (Mesh__Entry *)message;
-    if (m->probe || !store_hook_may_know(m->hook, m->job->chat) || !store_hook_wants(m->hook, entry)) {
+    if (m->probe || !store_webhook_queue_may_know(m->hook, m->job->chat) ||
+        !store_webhook_queue_wants(m->hook, entry)) {
         return MESH_OK;
     }
     entry->chat = m->job->chat;
     entry->seq = seq;
-    mesh_err err = store_present_fill(m->fsm, m->arena, entry);
+    mesh_err err = store_entry_resolve_fill(m->fsm, m->arena, entry);
     if (err != MESH_OK) {
         return err;
     }
@@ -104,7 +105,7 @@ static mesh_err add_entries(making *m, mesh_slot slot, uint64_t from, uint64_t h
     store_kv_iter *it = store_kv_iter_new(m->fsm->kv, store_key_slice(&key));
     store_key_entry(&key, slot, m->job->chat, from);
     store_kv_iter_seek(it, store_key_slice(&key));
-    for (size_t n = 0; n < STORE_HOOK_LOOK && err == MESH_OK && store_kv_iter_valid(it); n++) {
+    for (size_t n = 0; n < STORE_WEBHOOK_QUEUE_LOOK && err == MESH_OK && store_kv_iter_valid(it); n++) {
         uint64_t seq = store_key_number(store_kv_iter_key(it));
         err = add_entry(m, slot, seq, store_kv_iter_value(it), &full);
         if (full) {
@@ -130,9 +131,9 @@ static mesh_err add_news(making *m, mesh_slice value)
         return MESH_CORRUPT;
     }
     Mesh__HookNews *news = (Mesh__HookNews *)message;
-    bool reached =
-        news->kind == MESH__HOOK_KIND__HOOK_UNDELIVERED && (m->chat == NULL || store_hook_came_back(m->chat, news));
-    if (reached || !store_hook_may_know(m->hook, m->job->chat)) {
+    bool reached = news->kind == MESH__HOOK_KIND__HOOK_UNDELIVERED &&
+                   (m->chat == NULL || store_webhook_queue_came_back(m->chat, news));
+    if (reached || !store_webhook_queue_may_know(m->hook, m->job->chat)) {
         m->done->news[m->done->n_news++] = news; /* nobody need be told any more */
         return MESH_OK;
     }
@@ -153,11 +154,11 @@ static void add_chat(making *m)
     bool direct = chat->kind == MESH__CHAT_KIND__CHAT_DIRECT;
     m->job->name = chat->name;
     m->job->member_count = direct ? (uint32_t)chat->n_members : chat->member_count;
-    if (m->job->member_count > STORE_HOOK_MEMBERS) {
+    if (m->job->member_count > STORE_WEBHOOK_QUEUE_MEMBERS) {
         return;
     }
-    m->job->members = mesh_arena_alloc(m->arena, STORE_HOOK_MEMBERS * sizeof *m->job->members);
-    for (size_t i = 0; i < chat->n_members && m->job->n_members < STORE_HOOK_MEMBERS; i++) {
+    m->job->members = mesh_arena_alloc(m->arena, STORE_WEBHOOK_QUEUE_MEMBERS * sizeof *m->job->members);
+    for (size_t i = 0; i < chat->n_members && m->job->n_members < STORE_WEBHOOK_QUEUE_MEMBERS; i++) {
         const store_member *member = chat->members[i];
         if (store_people_listed(chat, member)) {
             Mesh__Member *one = m->job->members[m->job->n_members++] = mesh_arena_alloc(m->arena, sizeof *one);
@@ -169,11 +170,11 @@ static void add_chat(making *m)
     }
 }
 
-/* Is this row an event? Behind these are notes of store/apply/hook_missed.c. */
+/* Is this row an event? Behind these are notes of store/apply/chat/webhook_undelivered.c. */
 static bool is_owed(const store_kv_iter *it, const store_key *prefix)
 {
     mesh_slice key = store_kv_iter_valid(it) ? store_kv_iter_key(it) : (mesh_slice){ NULL, 0 };
-    return key.size > 0 && (key.size == prefix->size || key.data[prefix->size] < STORE_HOOK_DUE);
+    return key.size > 0 && (key.size == prefix->size || key.data[prefix->size] < STORE_WEBHOOK_QUEUE_DUE);
 }
 
 /* Go through the rows: that of the chat's entries is the first one, if there is one. */
@@ -192,7 +193,7 @@ static mesh_err fill(making *m, mesh_slot slot, bool *owed)
     store_kv_iter *it = store_kv_iter_new(m->fsm->kv, store_key_slice(&prefix));
     store_kv_iter_first(it);
     *owed = is_owed(it, &prefix);
-    for (size_t n = 0; n < STORE_HOOK_EVENTS && err == MESH_OK && whole && is_owed(it, &prefix); n++) {
+    for (size_t n = 0; n < STORE_WEBHOOK_QUEUE_EVENTS && err == MESH_OK && whole && is_owed(it, &prefix); n++) {
         mesh_slice value = store_kv_iter_value(it);
         ProtobufCMessage *row;
         if (store_kv_iter_key(it).size > prefix.size) {
@@ -211,11 +212,11 @@ static mesh_err fill(making *m, mesh_slot slot, bool *owed)
     return err;
 }
 
-mesh_err store_hook_job(store_fsm *fsm, mesh_arena *arena, const char *hook, const char *chat, Mesh__HookJob **job_p,
-                        Mesh__HookDone **done_p)
+mesh_err store_read_webhook_job(store_fsm *fsm, mesh_arena *arena, const char *hook, const char *chat,
+                                Mesh__HookJob **job_p, Mesh__HookDone **done_p)
 {
     mesh_slot slot = mesh_id_slot(fsm->hash_key, chat);
-    making m = { .fsm = fsm, .arena = arena, .hook = store_hook_find(fsm, hook) };
+    making m = { .fsm = fsm, .arena = arena, .hook = store_webhook_queue_find(fsm, hook) };
     bool owed = false;
     *job_p = NULL;
     *done_p = NULL;
@@ -229,10 +230,10 @@ mesh_err store_hook_job(store_fsm *fsm, mesh_arena *arena, const char *hook, con
     m.job->hook = m.done->hook = (char *)(uintptr_t)hook;
     m.job->chat = m.done->chat = (char *)(uintptr_t)chat;
     m.job->era = store_fsm_era(fsm, slot);
-    m.job->entries = mesh_arena_alloc(arena, STORE_HOOK_EVENTS * sizeof *m.job->entries);
-    m.job->news = mesh_arena_alloc(arena, STORE_HOOK_EVENTS * sizeof *m.job->news);
-    m.job->about = mesh_arena_alloc(arena, STORE_HOOK_EVENTS * sizeof *m.job->about);
-    m.done->news = mesh_arena_alloc(arena, STORE_HOOK_EVENTS * sizeof *m.done->news);
+    m.job->entries = mesh_arena_alloc(arena, STORE_WEBHOOK_QUEUE_EVENTS * sizeof *m.job->entries);
+    m.job->news = mesh_arena_alloc(arena, STORE_WEBHOOK_QUEUE_EVENTS * sizeof *m.job->news);
+    m.job->about = mesh_arena_alloc(arena, STORE_WEBHOOK_QUEUE_EVENTS * sizeof *m.job->about);
+    m.done->news = mesh_arena_alloc(arena, STORE_WEBHOOK_QUEUE_EVENTS * sizeof *m.done->news);
     mesh_err err = fill(&m, slot, &owed);
     if (err != MESH_OK) {
         return MESH_CORRUPT;

@@ -1,12 +1,12 @@
-/* store/apply/known.c: the handlers of user_add, card_set and spend, and the rows of people. store_fsm_room asks here
- * for a new chat, and store_people_read for the token of an HTTP request; edges ask for accounts. */
-#include "store/apply/known.h"
+/* store/apply/user/account.c: the handlers of user_add, card_set and spend, and the rows of people. store_fsm_room asks
+ * here for a new chat, and store_people_read for the token of an HTTP request; edges ask for accounts. */
+#include "store/apply/user/account.h"
 
 #include <string.h>
 
 #include "mesh/num.h"
-#include "store/apply/people.h"
-#include "store/apply/revoked.h"
+#include "store/apply/model/revoked_tokens.h"
+#include "store/apply/user/blocks.h"
 
 /* Without a row all is empty. Errors: MESH_CORRUPT. */
 static mesh_err load(store_fsm *fsm, mesh_arena *arena, const store_user *user, Store__PersonRow *row)
@@ -50,7 +50,7 @@ static mesh_err has_come(store_fsm *fsm, store_user *user, const Store__PersonRo
     return row->added ? MESH_OK : used_since(fsm, user, row->gone_ms, came_p);
 }
 
-mesh_err store_known_came(store_fsm *fsm, mesh_arena *arena, store_user *user, bool *came_p)
+mesh_err store_account_came(store_fsm *fsm, mesh_arena *arena, store_user *user, bool *came_p)
 {
     Store__PersonRow row;
     *came_p = false;
@@ -77,10 +77,10 @@ static bool has_acted(store_fsm *fsm, const store_user *user)
     return has_traces(fsm, user) || user->revoked_ms > 0 || user->n_revoked > 0;
 }
 
-mesh_err store_known_never_came(store_fsm *fsm, store_user *user, bool *never_p)
+mesh_err store_account_never_came(store_fsm *fsm, store_user *user, bool *never_p)
 {
     bool came;
-    mesh_err err = store_known_came(fsm, fsm->arena, user, &came);
+    mesh_err err = store_account_came(fsm, fsm->arena, user, &came);
     *never_p = err == MESH_OK && !came && !has_traces(fsm, user);
     return err;
 }
@@ -156,7 +156,7 @@ void store_apply_user_add(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
 
 /* ---- accounts ---- */
 
-void store_known_account(store_fsm *fsm, mesh_arena *arena, const Mesh__AccountAsk *ask, Mesh__Msg *answer)
+void store_account_read(store_fsm *fsm, mesh_arena *arena, const Mesh__AccountAsk *ask, Mesh__Msg *answer)
 {
     Store__PersonRow row;
     store_user *user;
@@ -168,12 +168,12 @@ void store_known_account(store_fsm *fsm, mesh_arena *arena, const Mesh__AccountA
     }
     account->password = row.password;
     account->name = mesh_arena_strdup(arena, user->name);
-    account->voided_ms = store_revoked_until(user, ask->device);
+    account->voided_ms = store_revoked_tokens_until(user, ask->device);
     answer->body_case = MESH__MSG__BODY_ACCOUNT;
     answer->account = account;
 }
 
-mesh_fault store_known_change(store_fsm *fsm, store_user *user, const Mesh__Revoke *revoke)
+mesh_fault store_account_change(store_fsm *fsm, store_user *user, const Mesh__Revoke *revoke)
 {
     Store__PersonRow row;
     if (revoke->password[0] == '\0' && !revoke->gone) {
@@ -202,7 +202,7 @@ mesh_fault store_known_change(store_fsm *fsm, store_user *user, const Mesh__Revo
     return FAULT_NONE;
 }
 
-void store_known_forget(store_fsm *fsm, const store_user *user)
+void store_account_forget(store_fsm *fsm, const store_user *user)
 {
     Store__PersonRow row = STORE__PERSON_ROW__INIT;
     row.gone_ms = fsm->stamp;
@@ -257,7 +257,7 @@ static mesh_err read_card(store_fsm *fsm, mesh_arena *arena, const char *id, boo
     return err;
 }
 
-void store_known_card(store_fsm *fsm, mesh_arena *arena, const Mesh__CardAsk *ask, Mesh__Msg *answer)
+void store_account_card(store_fsm *fsm, mesh_arena *arena, const Mesh__CardAsk *ask, Mesh__Msg *answer)
 {
     Mesh__Card *card;
     if (read_card(fsm, arena, ask->user, ask->known, &card) != MESH_OK) {
@@ -272,7 +272,7 @@ void store_known_card(store_fsm *fsm, mesh_arena *arena, const Mesh__CardAsk *as
 
 /* The lists of the question outlive the answer. A user whose slot has moved is asked about again, like those of other
  * shards. That of the key is here, so each answer gets further. */
-void store_known_cards(store_fsm *fsm, mesh_arena *arena, const Mesh__Cards *ask, Mesh__Msg *answer)
+void store_account_cards(store_fsm *fsm, mesh_arena *arena, const Mesh__Cards *ask, Mesh__Msg *answer)
 {
     Mesh__Cards *told = mesh_arena_alloc(arena, sizeof *told);
     mesh__cards__init(told);
@@ -378,7 +378,7 @@ static mesh_fault take(store_fsm *fsm, const Mesh__Spend *spend)
     return FAULT_NONE;
 }
 
-mesh_fault store_known_spend(store_fsm *fsm, const char *id, Mesh__SpendKind kind, uint64_t amount, uint64_t limit)
+mesh_fault store_account_spend(store_fsm *fsm, const char *id, Mesh__SpendKind kind, uint64_t amount, uint64_t limit)
 {
     Mesh__Spend spend = MESH__SPEND__INIT;
     spend.user = (char *)(uintptr_t)id;

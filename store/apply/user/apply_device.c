@@ -1,18 +1,18 @@
-/* store/apply/apply_device.c: the handlers of attach, revoke, code_use, inbox_ack and profile: a user's devices, and
- * what they have got. Called by store/apply/fsm.c; the answers go to the user's router. */
+/* store/apply/user/apply_device.c: the handlers of attach, revoke, code_use, inbox_ack and profile: a user's devices,
+ * and what they have got. Called by store/apply/fsm.c; the answers go to the user's router. */
 #include <string.h>
 
 #include "mesh/num.h"
 #include "mesh/version.h"
-#include "store/apply/asleep.h"
-#include "store/apply/known.h"
-#include "store/apply/marks.h"
-#include "store/apply/metrics.h"
-#include "store/apply/people.h"
-#include "store/apply/presence.h"
-#include "store/apply/push.h"
-#include "store/apply/revoked.h"
-#include "store/apply/state_feed.h"
+#include "store/apply/common/notice.h"
+#include "store/apply/common/state_feed.h"
+#include "store/apply/model/metrics.h"
+#include "store/apply/model/placeholder_user.h"
+#include "store/apply/model/revoked_tokens.h"
+#include "store/apply/user/account.h"
+#include "store/apply/user/blocks.h"
+#include "store/apply/user/presence.h"
+#include "store/apply/user/push.h"
 
 /* Attempts are compared so long after the last use of a device: as long as an edge keeps a silent socket. Danger: this
  * number decides what a log entry does. How to change it: proto/README.md, rule 6. */
@@ -129,7 +129,7 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
     if (user == NULL || !raise_fence(fsm, user->slot, epoch, answer)) {
         return;
     }
-    if (store_revoked_is(user, attach->device, attach->token)) {
+    if (store_revoked_tokens_is(user, attach->device, attach->token)) {
         fsm->forgets = fsm->forgets || user->erasing != NULL; /* this log entry has the user's name */
         store_fsm_fault(fsm->arena, answer, FAULT_UNAUTHORIZED);
         return;
@@ -140,7 +140,7 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
         store_fsm_fault(fsm->arena, answer, FAULT_REPLACED);
         return;
     }
-    store_asleep_wake(user, fsm->rows);
+    store_placeholder_user_wake(user, fsm->rows);
     /* A leader of an earlier version puts fields into the log that it does not know, as routers of this one sent them.
      * Its replicas write nothing for them. */
     bool all_know = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
@@ -218,20 +218,20 @@ void store_apply_revoke(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         return;
     }
     bool never;
-    if (store_known_never_came(fsm, user, &never) != MESH_OK) {
+    if (store_account_never_came(fsm, user, &never) != MESH_OK) {
         store_fsm_broken(fsm, fsm->arena, answer);
         return;
     }
-    mesh_fault fault = store_known_change(fsm, user, msg->revoke);
+    mesh_fault fault = store_account_change(fsm, user, msg->revoke);
     if (fault != FAULT_NONE) {
         store_fsm_fault(fsm->arena, answer, fault);
         return;
     }
-    store_revoked_add(user, msg->revoke, fsm->stamp);
+    store_revoked_tokens_add(user, msg->revoke, fsm->stamp);
     if (msg->revoke->device[0] != '\0' || msg->revoke->jti[0] == '\0') {
         store_push_end(fsm, user, msg->revoke->device);
     } /* the id of a token does not say which device has it */
-    store_asleep_wake(user, fsm->rows);
+    store_placeholder_user_wake(user, fsm->rows);
     store_user_save(user, fsm->rows);
     store_fsm_done(fsm->arena, answer);
     answer->done->never_came = never;
@@ -243,7 +243,7 @@ void store_apply_code_use(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
     if (user == NULL) {
         return;
     }
-    mesh_fault fault = store_revoked_use(user, msg->code_use, fsm->stamp);
+    mesh_fault fault = store_revoked_tokens_use(user, msg->code_use, fsm->stamp);
     if (fault != FAULT_NONE) {
         store_fsm_fault(fsm->arena, answer, fault);
         return;

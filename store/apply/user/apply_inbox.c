@@ -1,18 +1,19 @@
-/* store/apply/apply_inbox.c: the handler of append, and what else comes into users' inboxes or is trimmed from them.
- * Called by store/apply/fsm.c; the answers go to the user's router, which passes new entries on to the sessions. */
+/* store/apply/user/apply_inbox.c: the handler of append, and what else comes into users' inboxes or is trimmed from
+ * them. Called by store/apply/fsm.c; the answers go to the user's router, which passes new entries on to the sessions.
+ */
 #include <string.h>
 
 #include "mesh/version.h"
-#include "store/apply/asleep.h"
-#include "store/apply/calendar.h"
-#include "store/apply/expire.h"
-#include "store/apply/inbox_rules.h"
-#include "store/apply/marks.h"
-#include "store/apply/metrics.h"
-#include "store/apply/people.h"
-#include "store/apply/push.h"
-#include "store/apply/rewrite.h"
-#include "store/apply/state_feed.h"
+#include "store/apply/chat/message_retention.h"
+#include "store/apply/common/notice.h"
+#include "store/apply/common/retention_clock.h"
+#include "store/apply/common/state_feed.h"
+#include "store/apply/model/metrics.h"
+#include "store/apply/model/placeholder_user.h"
+#include "store/apply/user/blocks.h"
+#include "store/apply/user/inbox_retention.h"
+#include "store/apply/user/inbox_rewrite.h"
+#include "store/apply/user/push.h"
 
 /* Danger: these numbers decide what a log entry does. How to change one: proto/README.md, rule 6. */
 #define TRIM_EVERY 128    /* the inbox is trimmed when a cursor or the head passes a multiple of this */
@@ -42,7 +43,7 @@ static bool row_expired(store_fsm *fsm, const store_user *user, uint64_t inbox_s
 
 static uint64_t too_old(const store_fsm *fsm)
 {
-    uint64_t keep = (uint64_t)STORE_INBOX_KEEP_MS, now = store_calendar_now(fsm);
+    uint64_t keep = (uint64_t)STORE_INBOX_KEEP_MS, now = store_retention_clock_now(fsm);
     return now > keep ? now - keep : 0;
 }
 
@@ -133,9 +134,9 @@ void store_inbox_expire(store_fsm *fsm, store_user *user, uint64_t before, uint6
     store_key_inbox(&key, user->slot, user->id, 0);
     store_kv_deleted(fsm->kv, store_key_slice(&key), (user->trimmed - trimmed) * (key.size + ROW_BYTES));
     Mesh__Entry *row = user->head > 0 && user->trimmed == user->head - 1 ? head_row(fsm, user, &key) : NULL;
-    if (row != NULL && row->ts_ms < before && store_expire_speaks(row)) {
+    if (row != NULL && row->ts_ms < before && store_message_retention_speaks(row)) {
         fsm->forgets = true;
-        store_expire_silence(row);
+        store_message_retention_silence(row);
         store_rows_pack(fsm->rows, &key, row, STORE_ROW_ENTRY);
     }
 }
@@ -274,12 +275,12 @@ static mesh_err append_one(store_fsm *fsm, const Mesh__Entry *entry, store_user 
         result->expected = position.last_seq;
         return MESH_OK;
     }
-    bool many = fsm->level >= STORE_GROUP_LEVEL_APPS && user->chats >= STORE_ASLEEP_CHATS_MAX;
+    bool many = fsm->level >= STORE_GROUP_LEVEL_APPS && user->chats >= STORE_PLACEHOLDER_USER_CHATS_MAX;
     bool asleep = user->asleep && fsm->level >= STORE_GROUP_LEVEL_SPARSE && !many;
     if (!asleep) {
-        store_asleep_wake(user, fsm->rows);
+        store_placeholder_user_wake(user, fsm->rows);
     }
-    bool ruled = !asleep && store_inbox_rules_add(fsm, user, entry);
+    bool ruled = !asleep && store_inbox_retention_add(fsm, user, entry);
     if (position.last_seq == 0) {
         user->chats++;
     }
@@ -352,11 +353,11 @@ static mesh_err rewrite_appended(store_fsm *fsm, const Mesh__Append *append)
         (append->entry->kind != MESH__ENTRY_KIND__ENTRY_DELETED || append->entry->n_users > 0)) {
         return MESH_OK;
     }
-    store_rewrite w = store_rewrite_begin(fsm, append->entry, append->n_users);
+    store_inbox_rewrite w = store_inbox_rewrite_begin(fsm, append->entry, append->n_users);
     for (size_t i = 0; i < append->n_users && err == MESH_OK; i++) {
-        err = store_rewrite_inbox(&w, append->users[i]->user);
+        err = store_inbox_rewrite_inbox(&w, append->users[i]->user);
     }
-    return err == MESH_OK ? store_rewrite_copies(&w) : err;
+    return err == MESH_OK ? store_inbox_rewrite_copies(&w) : err;
 }
 
 void store_apply_append(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)

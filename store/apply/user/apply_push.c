@@ -1,12 +1,12 @@
-/* store/apply/apply_push.c: the handlers of push_set, a registration, and push_fates, what became of notifications; and
- * who has a token. Called by store/apply/fsm.c. */
+/* store/apply/user/apply_push.c: the handlers of push_set, a registration, and push_fates, what became of
+ * notifications; and who has a token. Called by store/apply/fsm.c. */
 #include <string.h>
 
 #include "mesh/alloc.h"
 #include "mesh/num.h"
-#include "store/apply/marks.h"
-#include "store/apply/metrics.h"
-#include "store/apply/push.h"
+#include "store/apply/common/notice.h"
+#include "store/apply/model/metrics.h"
+#include "store/apply/user/push.h"
 
 /* ---- notes for the leader ---- */
 

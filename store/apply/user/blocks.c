@@ -1,18 +1,18 @@
-/* store/apply/people_user.c: which chats count against a user, which are requests of strangers, and whom the user
+/* store/apply/user/blocks.c: which chats count against a user, which are requests of strangers, and whom the user
  * blocks. Called by the handlers of what comes into an inbox and of what a user sets; the chats' stores learn it by
  * marks. */
 #include <string.h>
 
 #include "mesh/num.h"
 #include "mesh/version.h"
-#include "store/apply/asleep.h"
-#include "store/apply/known.h"
-#include "store/apply/marks.h"
-#include "store/apply/people.h"
-#include "store/apply/presence.h"
-#include "store/apply/read.h"
-#include "store/apply/revoked.h"
-#include "store/apply/state_feed.h"
+#include "store/apply/common/notice.h"
+#include "store/apply/common/state_feed.h"
+#include "store/apply/model/placeholder_user.h"
+#include "store/apply/model/revoked_tokens.h"
+#include "store/apply/read/read.h"
+#include "store/apply/user/account.h"
+#include "store/apply/user/blocks.h"
+#include "store/apply/user/presence.h"
 
 static bool is_odd(uint32_t number)
 {
@@ -212,7 +212,7 @@ mesh_fault store_people_accept(store_fsm *fsm, store_user *user, const char *cha
 static void change_mind(store_fsm *fsm, store_user *user, store_state_item *item, bool on)
 {
     if (item->row.person->block == 0) {
-        store_asleep_wake(user, fsm->rows);
+        store_placeholder_user_wake(user, fsm->rows);
         user->people++;
         store_user_save(user, fsm->rows);
     }
@@ -223,7 +223,7 @@ static void change_mind(store_fsm *fsm, store_user *user, store_state_item *item
 
 /* The chat and the person's store are told also when it is so already: their shards may be restored from before it
  * was. The person's store is told by way of the person's router, also when it is this one: see
- * store/apply/presence.h. */
+ * store/apply/user/presence.h. */
 mesh_fault store_people_block(store_fsm *fsm, store_user *user, const char *person, bool on)
 {
     mesh_qid chat;
@@ -275,7 +275,7 @@ void store_people_call(store_fsm *fsm, store_user *user, const char *name)
 {
     if (strcmp(user->name, name) != 0 || user->lent_name) {
         user->lent_name = false;
-        store_asleep_wake(user, fsm->rows);
+        store_placeholder_user_wake(user, fsm->rows);
         store_people_rename(fsm, user, name);
     }
 }
@@ -284,7 +284,7 @@ void store_people_lend_name(store_fsm *fsm, store_user *user, const char *name)
 {
     if (name[0] != '\0' && strcmp(name, user->name) != 0 && (user->lent_name || user->name[0] == '\0')) {
         user->lent_name = true;
-        store_asleep_wake(user, fsm->rows);
+        store_placeholder_user_wake(user, fsm->rows);
         store_people_rename(fsm, user, name);
     }
 }
@@ -318,11 +318,11 @@ void store_people_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, 
     store_user *user;
     bool came = false;
     if ((ask_for->token != NULL && store_users_get(fsm->users, ask_for->user, &user) != MESH_OK) ||
-        (ask_for->token != NULL && ask_for->came && store_known_came(fsm, arena, user, &came) != MESH_OK)) {
+        (ask_for->token != NULL && ask_for->came && store_account_came(fsm, arena, user, &came) != MESH_OK)) {
         store_fsm_broken(fsm, arena, answer_p);
         return;
     }
-    if (ask_for->token != NULL && store_revoked_is(user, NULL, ask_for->token)) {
+    if (ask_for->token != NULL && store_revoked_tokens_is(user, NULL, ask_for->token)) {
         store_fsm_fault(arena, answer_p, FAULT_UNAUTHORIZED);
         return;
     }

@@ -1,25 +1,25 @@
-/* store/apply/people.h: what people want of each other: whom they block, which strangers they answer, which direct
+/* store/apply/user/blocks.h: what people want of each other: whom they block, which strangers they answer, which direct
  * chats they leave, and how they are called.
  *
- * At the chat's store (people_chat.c) the member's row has the truth:
+ * At the chat's store (direct_chat.c) the member's row has the truth:
  *   Who blocks the other of a direct chat, or has left it, is away: the member's span ends, and begins again when both
  *     are over. So inboxes, history, unread counts and marks need to know nothing of it. The other is not told, and
  *     still sees two members. What the other writes is stored as always, and reaches the other's own devices.
  *   Who has not answered a stranger's request gets everything, and the others do not see what was got and read.
  *
- * At the user's store (people_user.c) the row of each chat has a standing, by which the chat counts:
+ * At the user's store (blocks.c) the row of each chat has a standing, by which the chat counts:
  *   asked      others have put the user into it (STORE_USER_ASKED_MAX)
  *   answered   the user has made it, written in it or accepted it (STORE_USER_CHATS_MAX)
  *   left       it does not count
  * A stranger is somebody with whom the user has no direct chat that was answered. Whoever switches on the setting
  * `requests` gets the chats that strangers begin as requests.
  *
- * News go from one store to the other as marks (store/apply/marks.h), with numbers that only rise.
+ * News go from one store to the other as marks (store/apply/common/notice.h), with numbers that only rise.
  * All of it begins with STORE_GROUP_LEVEL_CONVERSATION. */
-#ifndef STORE_PEOPLE_H
-#define STORE_PEOPLE_H
+#ifndef STORE_BLOCKS_H
+#define STORE_BLOCKS_H
 
-#include "store/apply/fsm.h"
+#include "store/apply/model/fsm_state.h"
 
 /* Danger: this number decides what a log entry does. How to change it: proto/README.md, rule 6. */
 #define STORE_NAMED_USERS 50 /* of an entry; the others' names are in the list of members */

@@ -1,7 +1,8 @@
-/* store/apply/erase.h: everything that a person has written goes, because an operator says so (`parley user erase`).
+/* store/apply/user/erase.h: everything that a person has written goes, because an operator says so (`parley user
+ * erase`).
  *
  * The work is done in portions, one log entry each. What is left to do stands in the user's row, and in marks that the
- * stores owe each other (store/apply/marks.h). So it goes on by itself, whatever dies and whatever slot moves.
+ * stores owe each other (store/apply/common/notice.h). So it goes on by itself, whatever dies and whatever slot moves.
  *
  * At the user's store (erase_user.c), in this order:
  *   at once    tokens are revoked; devices, status, settings, the display name, password and card go
@@ -15,12 +16,12 @@
  *   the user's name, mentions of the user  are taken out
  *
  * What stays: the user's id in the entries, roles and reactions; texts that were forwarded into chats where the user
- * never was; what stays of every deleted message (store/apply/rewrite.h). All of it begins with
+ * never was; what stays of every deleted message (store/apply/user/inbox_rewrite.h). All of it begins with
  * STORE_GROUP_LEVEL_CONVERSATION. */
 #ifndef STORE_ERASE_H
 #define STORE_ERASE_H
 
-#include "store/apply/fsm.h"
+#include "store/apply/model/fsm_state.h"
 
 /* Danger: these numbers decide what a log entry does. How to change one: proto/README.md, rule 6. */
 #define STORE_ERASE_CHATS 50                 /* of a user that are told at once */
@@ -59,7 +60,7 @@ void store_erase_user_take(store_fsm *fsm, const Mesh__Marks *marks);
 void store_erase_load(store_user *user, const Store__UserRow *row);
 void store_erase_put(const store_user *user, Store__UserRow *row, Store__ErasingRow *erasing);
 
-/* ---- store/apply/apply_change.c ---- */
+/* ---- store/apply/chat/apply_change.c ---- */
 /* Delete the message for everyone, in the name of a user who is erased. Returns how many inbox rows were read. */
 size_t store_change_erase(store_fsm *fsm, store_chat *chat, const char *user, Mesh__Entry *message);
 

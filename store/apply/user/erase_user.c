@@ -1,19 +1,19 @@
-/* store/apply/erase_user.c: the handler of erase, and what goes at the store of the user who is erased. Called by
+/* store/apply/user/erase_user.c: the handler of erase, and what goes at the store of the user who is erased. Called by
  * store/apply/fsm.c, and by erase_chat.c with the marks that lead from one portion to the next. */
 #include <stdio.h>
 #include <string.h>
 
 #include "mesh/alloc.h"
 #include "mesh/num.h"
-#include "store/apply/asleep.h"
-#include "store/apply/erase.h"
-#include "store/apply/known.h"
-#include "store/apply/marks.h"
-#include "store/apply/people.h"
-#include "store/apply/presence.h"
-#include "store/apply/push.h"
-#include "store/apply/revoked.h"
-#include "store/apply/state_feed.h"
+#include "store/apply/common/notice.h"
+#include "store/apply/common/state_feed.h"
+#include "store/apply/model/placeholder_user.h"
+#include "store/apply/model/revoked_tokens.h"
+#include "store/apply/user/account.h"
+#include "store/apply/user/blocks.h"
+#include "store/apply/user/erase.h"
+#include "store/apply/user/presence.h"
+#include "store/apply/user/push.h"
 
 /* ---- the row ---- */
 
@@ -227,19 +227,19 @@ static void begin(store_fsm *fsm, store_user *user)
 {
     Mesh__Revoke all = MESH__REVOKE__INIT;
     uint64_t before = user->erasing != NULL ? user->erasing->number : 0;
-    store_asleep_wake(user, fsm->rows);
+    store_placeholder_user_wake(user, fsm->rows);
     if (user->erasing == NULL) {
         user->erasing = mesh_alloc(sizeof *user->erasing);
     }
     *user->erasing = (store_erasing){ .number = mesh_max(fsm->stamp, before + 1), .phase = STORE_ERASE_IN_CONTACTS };
-    store_revoked_add(user, &all, fsm->stamp);
+    store_revoked_tokens_add(user, &all, fsm->stamp);
     store_push_drop(fsm, user);
     store_user_drop_devices(user, fsm->rows);
     drop_settings(fsm, user);
     user->seen_ms = user->hidden_from_ms = user->hidden_until_ms = 0;
     user->lent_name = false;
     store_people_rename(fsm, user, "");
-    store_known_forget(fsm, user);
+    store_account_forget(fsm, user);
     go_on(fsm, user);
 }
 

@@ -1,18 +1,18 @@
-/* Remembers the rules of chats for store/apply/apply_inbox.c, and says what has to go to store/apply/expire.c and
- * store/expiry.c. */
-#include "store/apply/inbox_rules.h"
+/* Remembers the rules of chats for store/apply/user/apply_inbox.c, and says what has to go to
+ * store/apply/chat/message_retention.c and store/expiry.c. */
+#include "store/apply/user/inbox_retention.h"
 
 #include <string.h>
 
 #include "mesh/num.h"
-#include "store/apply/expire.h"
+#include "store/apply/chat/message_retention.h"
 
 #define HOUR_MS (3600ull * 1000)
 #define DAY_MS (24 * HOUR_MS)
 #define KEEP_DAYS ((uint32_t)(STORE_INBOX_KEEP_MS / (int64_t)DAY_MS))
 
-/* The time of the first row that says anything: a mute one may have stayed as the head (store/apply/expire.h). What
- * this log entry has written is not found, and is of now. */
+/* The time of the first row that says anything: a mute one may have stayed as the head
+ * (store/apply/chat/message_retention.h). What this log entry has written is not found, and is of now. */
 static uint64_t first_row_ms(store_fsm *fsm, const store_user *user)
 {
     for (uint64_t seq = user->trimmed + 1;; seq++) {
@@ -79,7 +79,7 @@ static void insert(store_user *user, uint32_t days, uint64_t until, uint64_t fro
 }
 
 /* The end of the day is remembered, so the user is not saved for each message. Other shards' clocks may be ahead. */
-bool store_inbox_rules_add(store_fsm *fsm, store_user *user, const Mesh__Entry *entry)
+bool store_inbox_retention_add(store_fsm *fsm, store_user *user, const Mesh__Entry *entry)
 {
     uint32_t days = entry->keep_days;
     uint64_t until = ((fsm->stamp + HOUR_MS) / DAY_MS + 1) * DAY_MS;
@@ -98,13 +98,13 @@ bool store_inbox_rules_add(store_fsm *fsm, store_user *user, const Mesh__Entry *
     return true;
 }
 
-uint64_t store_inbox_rules_before(uint64_t now_ms, uint32_t keep_days, store_inbox_rules rules)
+uint64_t store_inbox_retention_before(uint64_t now_ms, uint32_t keep_days, store_inbox_retention rules)
 {
-    uint64_t before = keep_days > 0 ? store_expire_before(now_ms, keep_days, KEEP_DAYS) : 0;
+    uint64_t before = keep_days > 0 ? store_message_retention_before(now_ms, keep_days, KEEP_DAYS) : 0;
     for (size_t i = 0; i < rules.n; i++) {
         uint64_t old = rules.from_ms != NULL && now_ms < rules.from_ms[i]
                            ? 0
-                           : store_expire_before(now_ms, rules.days[i], KEEP_DAYS);
+                           : store_message_retention_before(now_ms, rules.days[i], KEEP_DAYS);
         old = old < rules.until_ms[i] ? old : rules.until_ms[i];
         before = before > old ? before : old;
     }

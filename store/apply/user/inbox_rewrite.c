@@ -1,20 +1,21 @@
-/* store/apply/rewrite.c: changes the copies of an edited or deleted message. store/apply/apply_change.c calls it for
- * the inboxes of the chat's own shard, and apply_inbox.c when the change reaches inboxes of other shards. */
-#include "store/apply/rewrite.h"
+/* store/apply/user/inbox_rewrite.c: changes the copies of an edited or deleted message. store/apply/chat/apply_change.c
+ * calls it for the inboxes of the chat's own shard, and apply_inbox.c when the change reaches inboxes of other shards.
+ */
+#include "store/apply/user/inbox_rewrite.h"
 
 #include <string.h>
 
 #include "mesh/num.h"
-#include "store/apply/present.h"
+#include "store/apply/common/entry_resolve.h"
 
-store_rewrite store_rewrite_begin(store_fsm *fsm, const Mesh__Entry *by, size_t inboxes)
+store_inbox_rewrite store_inbox_rewrite_begin(store_fsm *fsm, const Mesh__Entry *by, size_t inboxes)
 {
     fsm->forgets = true;
-    return (store_rewrite){ fsm, store_present_changed(by), inboxes, STORE_REWRITE_ALL };
+    return (store_inbox_rewrite){ fsm, store_entry_resolve_changed(by), inboxes, STORE_INBOX_REWRITE_ALL };
 }
 
 /* The text that an inbox row names may be a copy, because the chat is in another shard. */
-static mesh_err rewrite_copy(store_rewrite *w, uint64_t seq)
+static mesh_err rewrite_copy(store_inbox_rewrite *w, uint64_t seq)
 {
     static char none[] = "";
     store_fsm *fsm = w->fsm;
@@ -32,15 +33,15 @@ static mesh_err rewrite_copy(store_rewrite *w, uint64_t seq)
     }
     Mesh__Entry *copy = (Mesh__Entry *)message;
     copy->seq = seq;
-    if (store_present_concerns(copy, &w->now)) {
-        store_present_renew(fsm->arena, copy, &w->now);
+    if (store_entry_resolve_concerns(copy, &w->now)) {
+        store_entry_resolve_renew(fsm->arena, copy, &w->now);
         copy->chat = none; /* as in the chat's own row */
         store_rows_pack(fsm->rows, &key, copy, STORE_ROW_ENTRY);
     }
     return MESH_OK;
 }
 
-mesh_err store_rewrite_copies(store_rewrite *w)
+mesh_err store_inbox_rewrite_copies(store_inbox_rewrite *w)
 {
     store_fsm *fsm = w->fsm;
     store_key from;
@@ -49,8 +50,8 @@ mesh_err store_rewrite_copies(store_rewrite *w)
     mesh_slice chat = { from.data, from.size - sizeof w->now.seq };
     store_kv_iter *it = store_kv_iter_new(fsm->kv, chat);
     store_kv_iter_seek(it, store_key_slice(&from));
-    for (size_t left = mesh_min(w->rows, STORE_REWRITE_INBOX); err == MESH_OK && left > 0 && store_kv_iter_valid(it);
-         left--) {
+    for (size_t left = mesh_min(w->rows, STORE_INBOX_REWRITE_INBOX);
+         err == MESH_OK && left > 0 && store_kv_iter_valid(it); left--) {
         err = rewrite_copy(w, store_key_number(store_kv_iter_key(it)));
         store_kv_iter_next(it);
         w->rows--;
@@ -60,18 +61,18 @@ mesh_err store_rewrite_copies(store_rewrite *w)
     return err;
 }
 
-static mesh_err rewrite_row(store_rewrite *w, const store_key *key, Mesh__Entry *row)
+static mesh_err rewrite_row(store_inbox_rewrite *w, const store_key *key, Mesh__Entry *row)
 {
     store_fsm *fsm = w->fsm;
     if (row->body_elsewhere) {
         if (w->now.erased) { /* the row has the sender's name */
-            store_present_renew(fsm->arena, row, &w->now);
+            store_entry_resolve_renew(fsm->arena, row, &w->now);
             store_rows_pack(fsm->rows, key, row, STORE_ROW_ENTRY);
         }
         return rewrite_copy(w, row->seq);
     }
     uint64_t before = row->before;
-    store_present_renew(fsm->arena, row, &w->now);
+    store_entry_resolve_renew(fsm->arena, row, &w->now);
     store_inbox_pack(fsm, row, w->inboxes, &fsm->scratch);
     store_inbox_link(fsm, &fsm->scratch, before);
     store_rows_put(fsm->rows, key, mesh_buf_slice(&fsm->scratch), STORE_ROW_ENTRY);
@@ -79,7 +80,7 @@ static mesh_err rewrite_row(store_rewrite *w, const store_key *key, Mesh__Entry 
 }
 
 /* Read the row. NULL: it is gone, or is no row of the chat. */
-static mesh_err read_row(store_rewrite *w, const store_key *key, Mesh__Entry **row_p)
+static mesh_err read_row(store_inbox_rewrite *w, const store_key *key, Mesh__Entry **row_p)
 {
     ProtobufCMessage *message;
     mesh_slice value;
@@ -96,7 +97,7 @@ static mesh_err read_row(store_rewrite *w, const store_key *key, Mesh__Entry **r
     return MESH_OK;
 }
 
-mesh_err store_rewrite_inbox(store_rewrite *w, const char *id)
+mesh_err store_inbox_rewrite_inbox(store_inbox_rewrite *w, const char *id)
 {
     store_fsm *fsm = w->fsm;
     store_user *user;
@@ -108,7 +109,7 @@ mesh_err store_rewrite_inbox(store_rewrite *w, const char *id)
     if (err == MESH_OK) {
         err = store_fsm_position(fsm, fsm->arena, user->slot, id, w->now.chat, &last, &at);
     }
-    for (size_t left = mesh_min(w->rows, STORE_REWRITE_INBOX); err == MESH_OK && left > 0 && at > user->trimmed;
+    for (size_t left = mesh_min(w->rows, STORE_INBOX_REWRITE_INBOX); err == MESH_OK && left > 0 && at > user->trimmed;
          left--) {
         store_key key;
         Mesh__Entry *row;
@@ -119,20 +120,20 @@ mesh_err store_rewrite_inbox(store_rewrite *w, const char *id)
         }
         w->rows--;
         at = row->before;
-        if (store_present_concerns(row, &w->now)) {
+        if (store_entry_resolve_concerns(row, &w->now)) {
             err = rewrite_row(w, &key, row);
         }
     }
     return err;
 }
 
-void store_rewrite_owed(store_rewrite *w, const store_chat *chat)
+void store_inbox_rewrite_owed(store_inbox_rewrite *w, const store_chat *chat)
 {
     for (size_t i = 0; i < w->fsm->n_owed; i++) {
         Mesh__Entry *entry = w->fsm->owed[i].entry;
-        if (strcmp(entry->chat, w->now.chat) == 0 && store_present_concerns(entry, &w->now)) {
-            store_present_renew(w->fsm->arena, entry, &w->now);
-            store_present_send(w->fsm->arena, chat, entry);
+        if (strcmp(entry->chat, w->now.chat) == 0 && store_entry_resolve_concerns(entry, &w->now)) {
+            store_entry_resolve_renew(w->fsm->arena, entry, &w->now);
+            store_entry_resolve_send(w->fsm->arena, chat, entry);
         }
     }
 }

@@ -1,9 +1,9 @@
-/* store/apply/presence_seen.c: when a user was last seen, and when they were invisible. The handlers of what active
- * sessions do call it, and routers say when a user went offline; store/apply/presence_read.c tells others. */
+/* store/apply/user/last_seen.c: when a user was last seen, and when they were invisible. The handlers of what active
+ * sessions do call it, and routers say when a user went offline; store/apply/read/read_presence.c tells others. */
 #include "mesh/num.h"
-#include "store/apply/asleep.h"
-#include "store/apply/metrics.h"
-#include "store/apply/presence.h"
+#include "store/apply/model/metrics.h"
+#include "store/apply/model/placeholder_user.h"
+#include "store/apply/user/presence.h"
 
 bool store_presence_visible(const store_user *user, uint64_t ms)
 {
@@ -17,7 +17,7 @@ bool store_presence_erased(const store_user *user)
     return user->erasing != NULL && user->n_devices == 0;
 }
 
-void store_presence_seen(store_fsm *fsm, store_user *user, uint64_t ms)
+void store_last_seen(store_fsm *fsm, store_user *user, uint64_t ms)
 {
     uint64_t had;
     ms = mesh_min(ms, fsm->stamp);
@@ -40,7 +40,7 @@ void store_presence_hide(store_fsm *fsm, store_user *user, uint64_t until_ms)
         user->hidden_from_ms = fsm->stamp;
     }
     user->hidden_until_ms = until_ms;
-    store_asleep_wake(user, fsm->rows);
+    store_placeholder_user_wake(user, fsm->rows);
     store_user_save(user, fsm->rows);
 }
 
@@ -69,6 +69,6 @@ void store_apply_last_seen(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
         store_fsm_broken(fsm, fsm->arena, answer);
         return;
     }
-    store_presence_seen(fsm, user, msg->last_seen->ms);
+    store_last_seen(fsm, user, msg->last_seen->ms);
     store_fsm_done(fsm->arena, answer);
 }

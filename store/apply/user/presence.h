@@ -1,5 +1,6 @@
-/* store/apply/presence.h: what the store knows of a user for others who want to see whether the user is there: who may
- * know it, the user's status, and when the user was last seen. Whether the user is there now, only the router knows.
+/* store/apply/user/presence.h: what the store knows of a user for others who want to see whether the user is there: who
+ * may know it, the user's status, and when the user was last seen. Whether the user is there now, only the router
+ * knows.
  *
  * Who may know (Permit, answered from rows):
  *   W sees T if T has W as a contact, or if T has written a message to W in their direct chat. To write to somebody, to
@@ -16,10 +17,9 @@
  * once. Should that be lost, it follows within a minute after somebody looks anew: routers forget a no.
  *
  * Rows of T:
- *   items of the state feed (store/apply/state_feed.h), so that all devices have them: contacts, audience, status
- *   'u' of the direct chat: T has written there
- *   'b' user, person -> BlockerRow: the person blocks T. The person's store tells it by a mark. This is no item of the
- *     feed, because T must not notice.
+ *   items of the state feed (store/apply/common/state_feed.h), so that all devices have them: contacts, audience,
+ * status 'u' of the direct chat: T has written there 'b' user, person -> BlockerRow: the person blocks T. The person's
+ * store tells it by a mark. This is no item of the feed, because T must not notice.
  *
  * Last seen is the latest of what the rows have: the last attach or ack of each device ('v', written anyway), and in
  * the user's row the last message that was read and what the router said when the user went offline. Only active
@@ -30,7 +30,7 @@
 #ifndef STORE_PRESENCE_H
 #define STORE_PRESENCE_H
 
-#include "store/apply/fsm.h"
+#include "store/apply/model/fsm_state.h"
 
 /* The user's row is written for `last seen` at most once in so long. Danger: this number decides what a log entry does.
  * How to change it: proto/README.md, rule 6. */
@@ -53,21 +53,21 @@ mesh_fault store_presence_status(store_fsm *fsm, store_user *user, const Mesh__S
 void store_presence_take_block(store_fsm *fsm, const Mesh__Marks *marks);
 void store_presence_tell(store_fsm *fsm, const char *user, bool more); /* the user's router: store_presence_news */
 
-/* ---- last seen (presence_seen.c) ---- */
+/* ---- last seen (last_seen.c) ---- */
 /* Did others see at that time whether the user was there? */
 bool store_presence_visible(const store_user *user, uint64_t ms);
 /* Was the user erased, and has not come back with a device? What a router says late is of before: whoever was hidden
  * then must not be seen now. The devices must be loaded. */
 bool store_presence_erased(const store_user *user);
 /* The user was there at that time. Writes the user's row if all rows have an earlier minute. */
-void store_presence_seen(store_fsm *fsm, store_user *user, uint64_t ms);
+void store_last_seen(store_fsm *fsm, store_user *user, uint64_t ms);
 /* From now on the user is invisible until that time (0: until they change it), or visible again. */
 void store_presence_hide(store_fsm *fsm, store_user *user, uint64_t until_ms);
 void store_presence_unhide(store_fsm *fsm, store_user *user);
 /* 0: never. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_presence_last_seen(store_fsm *fsm, store_user *user, uint64_t *ms_p);
 
-/* ---- reads (presence_read.c) ---- */
+/* ---- reads (read_presence.c) ---- */
 void store_presence_permit(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer);
 void store_presence_contacts(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer);
 /* key: store_key_blocker. *block_p: odd: that person blocks the user. Errors: MESH_CORRUPT. */

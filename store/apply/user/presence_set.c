@@ -1,11 +1,11 @@
-/* store/apply/presence_set.c: what a user sets for those who look at them: contacts, who may know what, a status. The
- * handler of state_set calls it, and store/apply/marks_user.c when somebody blocks the user. All devices of the user
- * learn it by the state feed. */
+/* store/apply/user/presence_set.c: what a user sets for those who look at them: contacts, who may know what, a status.
+ * The handler of state_set calls it, and store/apply/user/receipts_user.c when somebody blocks the user. All devices of
+ * the user learn it by the state feed. */
 #include <string.h>
 
-#include "store/apply/asleep.h"
-#include "store/apply/presence.h"
-#include "store/apply/state_feed.h"
+#include "store/apply/common/state_feed.h"
+#include "store/apply/model/placeholder_user.h"
+#include "store/apply/user/presence.h"
 
 /* ---- contacts ---- */
 
@@ -14,7 +14,7 @@ static mesh_fault add_contact(store_fsm *fsm, store_user *user, bool before)
     if (user->contacts >= STORE_USER_CONTACTS_MAX || (!before && user->contacts_ever >= STORE_USER_CONTACTS_EVER)) {
         return FAULT_INVALID;
     }
-    store_asleep_wake(user, fsm->rows);
+    store_placeholder_user_wake(user, fsm->rows);
     user->contacts++;
     user->contacts_ever += before ? 0 : 1;
     store_user_save(user, fsm->rows);

@@ -1,7 +1,7 @@
-/* store/apply/push.h: which devices are rung by push notifications, and for what.
+/* store/apply/user/push.h: which devices are rung by push notifications, and for what.
  *
- * A device that is registered has its marks in its own row ('v', store_push in store/apply/user.h), and how it is rung
- * in a row 'y'. An entry of the user's inbox is owed to the device when
+ * A device that is registered has its marks in its own row ('v', store_push in store/apply/model/user.h), and how it is
+ * rung in a row 'y'. An entry of the user's inbox is owed to the device when
  *   - it is a message of somebody else, above the device's notified_upto,
  *   - nobody has seen it: the user has not read it, has not written in that chat since, and no device acked it while
  *     the user looked at it (store_device.seen),
@@ -13,7 +13,7 @@
  *
  * A token rings for one device only: phones change hands, and apps forget to log out. The row 'a' of the token, in the
  * slot of its own id, says who registered it last; whoever had it before loses the registration. The news go as marks
- * (store/apply/marks.h).
+ * (store/apply/common/notice.h).
  *
  * A phone that has rung still shows its notification when the user has read everything elsewhere. The next one replaces
  * it, or the app when it is opened. Phones are also told at once, without a sound: as far as their makers let that
@@ -23,9 +23,9 @@
 #ifndef STORE_PUSH_H
 #define STORE_PUSH_H
 
-#include "store/apply/fsm.h"
+#include "store/apply/model/fsm_state.h"
 
-/* Danger: as the numbers in store/apply/user.h */
+/* Danger: as the numbers in store/apply/model/user.h */
 #define STORE_FATES_MAX 100
 #define STORE_PUSH_ENTRIES 500 /* inbox entries that are looked at for one job, and not trimmed before: the newest */
 

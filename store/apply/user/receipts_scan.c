@@ -1,13 +1,13 @@
-/* store/apply/marks_sweep.c: tells all chats of a user something: that they are read, that a device has got them,
- * whether the user hides what they read, or how the user is called. One log entry tells some; the rest is a mark that
- * the store owes to the user, so it goes on by the outbox, whatever dies. Called by store/apply/apply_state.c and
- * marks_user.c. */
+/* store/apply/user/receipts_scan.c: tells all chats of a user something: that they are read, that a device has got
+ * them, whether the user hides what they read, or how the user is called. One log entry tells some; the rest is a mark
+ * that the store owes to the user, so it goes on by the outbox, whatever dies. Called by store/apply/user/apply_state.c
+ * and receipts_user.c. */
 #include <stdio.h>
 #include <string.h>
 
 #include "mesh/version.h"
-#include "store/apply/marks.h"
-#include "store/apply/state_feed.h"
+#include "store/apply/common/notice.h"
+#include "store/apply/common/state_feed.h"
 
 /* A chat that is marked as unread ends to be so, although nothing in it is unread. */
 static void end_marked(store_fsm *fsm, store_user *user, const char *chat)

@@ -1,15 +1,15 @@
-/* store/apply/marks_user.c: what marks mean to a user: the badges in the state feed, mentions, an archived chat that
- * comes back, and which chats are told what the user's devices have got. Called by store/apply/marks_send.c and by the
- * handlers of what concerns an inbox. */
+/* store/apply/user/receipts_user.c: what marks mean to a user: the badges in the state feed, mentions, an archived chat
+ * that comes back, and which chats are told what the user's devices have got. Called by store/apply/common/notice.c and
+ * by the handlers of what concerns an inbox. */
 #include <string.h>
 
 #include "mesh/num.h"
 #include "mesh/version.h"
-#include "store/apply/marks.h"
-#include "store/apply/people.h"
-#include "store/apply/presence.h"
-#include "store/apply/push.h"
-#include "store/apply/state_feed.h"
+#include "store/apply/common/notice.h"
+#include "store/apply/common/state_feed.h"
+#include "store/apply/user/blocks.h"
+#include "store/apply/user/presence.h"
+#include "store/apply/user/push.h"
 
 /* ---- the state with a chat ---- */
 
@@ -101,7 +101,7 @@ void store_marks_take_user(store_fsm *fsm, const Mesh__Marks *marks)
         store_push_read(fsm, user);
     }
     if (marks->seen) {
-        store_presence_seen(fsm, user, marks->read_ms);
+        store_last_seen(fsm, user, marks->read_ms);
     }
 }
 

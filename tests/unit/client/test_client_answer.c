@@ -1,17 +1,17 @@
 /* Answers to polls as they come: whole, in pieces, from edges and from others. */
-#include "client/answer.h"
+#include "client/http_response.h"
 #include "tests/rig/rig.h"
 
 #define FRAMES "HTTP/1.1 200 OK\r\ncontent-type: application/x-protobuf\r\n"
 
 /* Take it in pieces of this size. */
-static mesh_err take_pieces(client_answer *a, const char *bytes, size_t step)
+static mesh_err take_pieces(client_http_response *a, const char *bytes, size_t step)
 {
     mesh_err err = MESH_AGAIN;
-    client_answer_open(a);
+    client_http_response_open(a);
     for (size_t at = 0, size = strlen(bytes); at < size && err == MESH_AGAIN; at += step) {
         size_t n = size - at < step ? size - at : step;
-        err = client_answer_take(a, (mesh_slice){ (const uint8_t *)bytes + at, n });
+        err = client_http_response_take(a, (mesh_slice){ (const uint8_t *)bytes + at, n });
     }
     return err;
 }
@@ -26,14 +26,14 @@ static void bodies_are_complete_however_they_come(void **state)
     };
     for (size_t i = 0; i < sizeof answers / sizeof *answers; i++) {
         for (size_t step = 1; step < 150; step++) {
-            client_answer a;
+            client_http_response a;
             assert_int_equal(take_pieces(&a, answers[i], step), MESH_OK);
             assert_int_equal(a.status, 200);
             assert_true(a.has_frames);
             assert_true(a.keeps);
             assert_int_equal(a.body.size, 5);
             assert_memory_equal(a.body.data, "hello", 5);
-            client_answer_close(&a);
+            client_http_response_close(&a);
         }
     }
 }
@@ -41,48 +41,48 @@ static void bodies_are_complete_however_they_come(void **state)
 static void the_end_of_the_connection_may_end_it(void **state)
 {
     (void)state;
-    client_answer a;
+    client_http_response a;
     assert_int_equal(take_pieces(&a, "HTTP/1.0 502 Bad\r\n\r\n<p>no", 7), MESH_AGAIN);
-    assert_int_equal(client_answer_end(&a), MESH_OK);
+    assert_int_equal(client_http_response_end(&a), MESH_OK);
     assert_int_equal(a.status, 502);
     assert_false(a.has_frames);
     assert_false(a.keeps);
-    client_answer_close(&a);
+    client_http_response_close(&a);
     assert_int_equal(take_pieces(&a, FRAMES "Content-Length: 5\r\n\r\nhell", 7), MESH_AGAIN);
-    assert_int_equal(client_answer_end(&a), MESH_CLOSED);
-    client_answer_close(&a);
+    assert_int_equal(client_http_response_end(&a), MESH_CLOSED);
+    client_http_response_close(&a);
 }
 
 static void who_closes_gets_no_other_request(void **state)
 {
     (void)state;
-    client_answer a;
+    client_http_response a;
     assert_int_equal(take_pieces(&a, FRAMES "Connection: close\r\nContent-Length: 0\r\n\r\n", 1000), MESH_OK);
     assert_false(a.keeps);
-    client_answer_close(&a);
+    client_http_response_close(&a);
 }
 
 static void nonsense_is_refused(void **state)
 {
     (void)state;
-    client_answer a;
+    client_http_response a;
     assert_int_equal(take_pieces(&a, "SSH-2.0-OpenSSH\r\n", 1000), MESH_MALFORMED);
-    client_answer_close(&a);
+    client_http_response_close(&a);
     assert_int_equal(take_pieces(&a, FRAMES "Content-Length: x\r\n\r\n", 1000), MESH_MALFORMED);
-    client_answer_close(&a);
+    client_http_response_close(&a);
 }
 
 static void an_endless_body_is_refused(void **state)
 {
     (void)state;
-    client_answer a;
+    client_http_response a;
     static uint8_t piece[65536];
     assert_int_equal(take_pieces(&a, "HTTP/1.1 200 OK\r\n\r\n", 1000), MESH_AGAIN);
-    for (size_t n = 0; n < CLIENT_ANSWER_MAX; n += sizeof piece) {
-        assert_int_equal(client_answer_take(&a, (mesh_slice){ piece, sizeof piece }), MESH_AGAIN);
+    for (size_t n = 0; n < CLIENT_HTTP_RESPONSE_MAX; n += sizeof piece) {
+        assert_int_equal(client_http_response_take(&a, (mesh_slice){ piece, sizeof piece }), MESH_AGAIN);
     }
-    assert_int_equal(client_answer_take(&a, (mesh_slice){ piece, 1 }), MESH_TOO_BIG);
-    client_answer_close(&a);
+    assert_int_equal(client_http_response_take(&a, (mesh_slice){ piece, 1 }), MESH_TOO_BIG);
+    client_http_response_close(&a);
 }
 
 int main(void)

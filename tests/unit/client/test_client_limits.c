@@ -12,7 +12,7 @@
 
 #include "client/frame.h"
 #include "client/session.h"
-#include "command/talk/irc.h"
+#include "command/talk/replay/irc.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 

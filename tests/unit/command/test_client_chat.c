@@ -1,7 +1,7 @@
 /* The terminal client's list of chats, when the server cannot tell something of all of them, and how chats are opened.
  */
-#include "command/talk/chat.h"
-#include "command/talk/chat_priv.h"
+#include "command/talk/chat/chat.h"
+#include "command/talk/chat/chat_priv.h"
 #include "tests/rig/client_rig.h"
 
 static void print(void *arg, const char *text)

@@ -1,7 +1,7 @@
 /* How the typed line gets onto a terminal: what is written for it, and how much is wiped off again. */
 #include <locale.h>
 
-#include "command/talk/draw.h"
+#include "command/talk/term/draw.h"
 #include "tests/rig/rig.h"
 
 #define FAMILY "\xf0\x9f\x91\xa8\xe2\x80\x8d\xf0\x9f\x91\xa9" /* man, joiner, woman */

@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "command/talk/irc.h"
-#include "command/talk/term.h"
+#include "command/talk/replay/irc.h"
+#include "command/talk/term/term.h"
 
 static mesh_slice slice(const char *s)
 {

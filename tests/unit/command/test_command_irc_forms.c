@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "command/talk/irc.h"
+#include "command/talk/replay/irc.h"
 
 /* What every log below says: who (by the first nick), under which nick, what. */
 #define TOLD "ann ann: hello\nbob bob: hi there\nann ann * waves\nann ann_away =\nann ann_away: back soon\n"

@@ -10,11 +10,11 @@
 #include <unistd.h>
 
 #include "mesh/clock.h"
-#include "store/apply/fsm.h"
+#include "store/apply/model/fsm_state.h"
 #include "store/core_state.h"
 #include "store/expiry.h"
-#include "store/forget.h"
 #include "store/kv/kv_log.h"
+#include "store/purge.h"
 
 #define LONG_TEXT 60000
 #define CANARY "kzqvxwjpfbymgcuhdnr" /* no letter twice: nothing for a compressor */
@@ -144,7 +144,7 @@ static void a_deleted_text_is_in_no_file(void **state)
 /* ---- nothing new is written ---- */
 
 #define FORGET_S 12
-#define STEP_MS (FORGET_S * 1000 / STORE_FORGET_STEPS)
+#define STEP_MS (FORGET_S * 1000 / STORE_PURGE_STEPS)
 #define DISK_S 60 /* LevelDB may take so long: the machine may have much to do */
 
 /* Time passes for the stores, in steps that no follower takes for the leader's death. */

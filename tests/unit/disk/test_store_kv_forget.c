@@ -31,7 +31,7 @@ static void put(store_kv *kv, char table, unsigned slot, const char *value, bool
 static void forget(store_kv *kv)
 {
     mesh_ms end = mesh_clock_now().mono + WAIT_MS;
-    while (!store_kv_forget(kv, 1)) {
+    while (!store_kv_purge(kv, 1)) {
         assert_int_equal(store_kv_error(kv), MESH_OK);
         assert_true(mesh_clock_now().mono < end);
         usleep(1000);
@@ -48,7 +48,7 @@ static void the_tables_forget(void **state)
     put(kv, 'i', SLOTS - 1, CANARY " in an inbox", false);
     put(kv, 'k', 7, "no draft", false); /* before it was known that the message would be deleted */
     assert_false(store_kv_remembers(kv));
-    assert_true(store_kv_forget(kv, 1)); /* nothing to do */
+    assert_true(store_kv_purge(kv, 1)); /* nothing to do */
     assert_true(files_with(path, CANARY) > 0);
 
     put(kv, 'm', 7, "deleted", true);
@@ -58,14 +58,14 @@ static void the_tables_forget(void **state)
     assert_true(store_kv_remembers(kv));
     store_kv_view *view = store_kv_view_new(kv);
     for (unsigned i = 0; i < 100; i++) { /* the view may need what is to go */
-        assert_false(store_kv_forget(kv, 1));
+        assert_false(store_kv_purge(kv, 1));
     }
     store_kv_view_destroy(&view);
     assert_true(files_with(path, CANARY) > 0);
-    assert_false(store_kv_forget(kv, 1)); /* it begins */
-    view = store_kv_view_new(kv);         /* which may keep files that are merged now */
+    assert_false(store_kv_purge(kv, 1)); /* it begins */
+    view = store_kv_view_new(kv);        /* which may keep files that are merged now */
     for (unsigned i = 0; i < 100; i++) {
-        assert_false(store_kv_forget(kv, 1));
+        assert_false(store_kv_purge(kv, 1));
         usleep(1000);
     }
     store_kv_view_destroy(&view);
@@ -83,9 +83,9 @@ static void much_is_merged_faster_if_it_must_be(void **state)
 {
     (void)state;
     const uint64_t mib = 1024 * 1024, hour = 3600 * 1000;
-    assert_int_equal(store_kv_forget_rate(1024 * mib, 2 * hour), 4 * mib);
-    assert_int_equal(store_kv_forget_rate(7200 * 50 * mib, 2 * hour), 50 * mib);
-    assert_int_equal(store_kv_forget_rate(7200 * 50 * mib, 0), 4 * mib);
+    assert_int_equal(store_kv_purge_rate(1024 * mib, 2 * hour), 4 * mib);
+    assert_int_equal(store_kv_purge_rate(7200 * 50 * mib, 2 * hour), 50 * mib);
+    assert_int_equal(store_kv_purge_rate(7200 * 50 * mib, 0), 4 * mib);
 }
 
 /* What is deleted while tables are merged is for the next time. */
@@ -96,7 +96,7 @@ static void more_comes_meanwhile(void **state)
     store_kv *kv = kv_log_steps_new(path);
     put(kv, 'm', 1, "one", false);
     put(kv, 'm', 1, "", true);
-    assert_false(store_kv_forget(kv, 1)); /* it has begun */
+    assert_false(store_kv_purge(kv, 1)); /* it has begun */
     put(kv, 'm', 2, CANARY, false);
     put(kv, 'm', 2, "", true);
     forget(kv);

@@ -8,7 +8,7 @@
 
 #include "mesh/version.h"
 #include "store.pb-c.h"
-#include "store/apply/state_feed.h"
+#include "store/apply/common/state_feed.h"
 #include "store/core_state.h"
 #include "store/kv/key.h"
 

@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "store/apply/fsm.h"
+#include "store/apply/model/fsm_state.h"
 
 static char path[64];
 

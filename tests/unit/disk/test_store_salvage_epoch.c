@@ -11,7 +11,7 @@
 #include "store.pb-c.h"
 #include "store/core_state.h"
 #include "store/kv/key.h"
-#include "store/rescue/salvage.h"
+#include "store/recovery/salvage.h"
 #include "tests/rig/shell_rig.h"
 #include "tests/rig/trio_rig.h"
 

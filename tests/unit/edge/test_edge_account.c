@@ -1,6 +1,6 @@
 /* What a user's requests cost, and that all of the user's sessions pay from one account. */
-#include "edge/account.h"
-#include "edge/limit.h"
+#include "edge/common/token_bucket.h"
+#include "edge/limit/rate_user.h"
 #include "tests/rig/edge_rig.h"
 
 enum { RATE = 100, BURST = 500 }; /* of the config's defaults */
@@ -264,14 +264,14 @@ static void what_waits_for_a_device_costs(void **state)
 static void a_limit_accepts_an_earlier_time(void **state)
 {
     (void)state;
-    edge_limit limit;
+    edge_token_bucket limit;
     uint32_t after_ms;
-    edge_limit_init(&limit, 2, 1000);
-    assert_true(edge_limit_take(&limit, 1000, 2, EDGE_LIMIT_REQUEST, 1000, &after_ms));
-    assert_true(edge_limit_take(&limit, 1000, 2, EDGE_LIMIT_REQUEST, 999, &after_ms));
-    assert_false(
-        edge_limit_take(&limit, 1000, 2, EDGE_LIMIT_REQUEST, 1000, &after_ms)); /* no millisecond counts twice */
-    assert_true(edge_limit_take(&limit, 1000, 2, EDGE_LIMIT_REQUEST, 1001, &after_ms));
+    edge_token_bucket_init(&limit, 2, 1000);
+    assert_true(edge_token_bucket_take(&limit, 1000, 2, EDGE_TOKEN_BUCKET_REQUEST, 1000, &after_ms));
+    assert_true(edge_token_bucket_take(&limit, 1000, 2, EDGE_TOKEN_BUCKET_REQUEST, 999, &after_ms));
+    assert_false(edge_token_bucket_take(&limit, 1000, 2, EDGE_TOKEN_BUCKET_REQUEST, 1000,
+                                        &after_ms)); /* no millisecond counts twice */
+    assert_true(edge_token_bucket_take(&limit, 1000, 2, EDGE_TOKEN_BUCKET_REQUEST, 1001, &after_ms));
 }
 
 int main(void)

@@ -1,8 +1,8 @@
-/* edge/address.c: how many sockets an address may hold, and which addresses are this machine's. */
+/* edge/net/conn_limit.c: how many sockets an address may hold, and which addresses are this machine's. */
 #include <arpa/inet.h>
 #include <netinet/in.h>
 
-#include "edge/address.h"
+#include "edge/net/conn_limit.h"
 #include "tests/rig/rig.h"
 
 static const mesh_allow NO_PROXIES = { .n = 0 };
@@ -21,17 +21,17 @@ static struct sockaddr_storage address_of(const char *s)
     return out;
 }
 
-static mesh_err hold(edge_address_table *table, const char *s, edge_address **out)
+static mesh_err hold(edge_conn_limit_table *table, const char *s, edge_conn_limit **out)
 {
     struct sockaddr_storage peer = address_of(s);
-    return edge_address_hold(table, (struct sockaddr *)&peer, out);
+    return edge_conn_limit_hold(table, (struct sockaddr *)&peer, out);
 }
 
 static void test_addresses_are_counted(void **state)
 {
     (void)state;
-    edge_address_table *table = edge_address_new(2, &NO_PROXIES);
-    edge_address *a[5];
+    edge_conn_limit_table *table = edge_conn_limit_new(2, &NO_PROXIES);
+    edge_conn_limit *a[5];
     assert_int_equal(hold(table, "10.0.0.1", &a[0]), MESH_OK);
     assert_int_equal(hold(table, "::ffff:10.0.0.1", &a[1]), MESH_OK); /* the same one */
     assert_ptr_equal(a[0], a[1]);
@@ -40,38 +40,38 @@ static void test_addresses_are_counted(void **state)
     assert_int_equal(hold(table, "2001:db8::ffff:1", &a[3]), MESH_OK); /* the same /64 */
     assert_int_equal(hold(table, "2001:db8::2", &a[4]), MESH_FULL);
     assert_int_equal(hold(table, "2001:db8:0:1::1", &a[4]), MESH_OK);
-    assert_int_equal(edge_address_count(table), 3);
+    assert_int_equal(edge_conn_limit_count(table), 3);
     struct sockaddr_storage peer = address_of("10.0.0.1");
-    edge_address *told[EDGE_ADDRESS_TOLD + 1];
-    for (size_t i = 0; i <= EDGE_ADDRESS_TOLD; i++) { /* some more may hear that there are too many */
-        assert_int_equal(edge_address_hold_told(table, (struct sockaddr *)&peer, &told[i]),
-                         i < EDGE_ADDRESS_TOLD ? MESH_OK : MESH_FULL);
+    edge_conn_limit *told[EDGE_CONN_LIMIT_TOLD + 1];
+    for (size_t i = 0; i <= EDGE_CONN_LIMIT_TOLD; i++) { /* some more may hear that there are too many */
+        assert_int_equal(edge_conn_limit_hold_told(table, (struct sockaddr *)&peer, &told[i]),
+                         i < EDGE_CONN_LIMIT_TOLD ? MESH_OK : MESH_FULL);
     }
-    for (size_t i = 0; i < EDGE_ADDRESS_TOLD; i++) {
-        edge_address_drop(table, told[i]);
+    for (size_t i = 0; i < EDGE_CONN_LIMIT_TOLD; i++) {
+        edge_conn_limit_drop(table, told[i]);
     }
     for (size_t i = 0; i < 5; i++) {
-        edge_address_drop(table, a[i]);
+        edge_conn_limit_drop(table, a[i]);
     }
-    assert_int_equal(edge_address_count(table), 0);
+    assert_int_equal(edge_conn_limit_count(table), 0);
     assert_int_equal(hold(table, "10.0.0.1", &a[0]), MESH_OK);
-    edge_address_drop(table, a[0]);
-    edge_address_destroy(&table);
+    edge_conn_limit_drop(table, a[0]);
+    edge_conn_limit_destroy(&table);
 }
 
 /* All clients of a proxy on the edge's host. */
 static void test_loopback_has_no_limit(void **state)
 {
     (void)state;
-    edge_address_table *table = edge_address_new(1, &NO_PROXIES);
-    edge_address *a;
+    edge_conn_limit_table *table = edge_conn_limit_new(1, &NO_PROXIES);
+    edge_conn_limit *a;
     for (int i = 0; i < 3; i++) {
         assert_int_equal(hold(table, "127.0.0.1", &a), MESH_OK);
     }
     for (int i = 0; i < 3; i++) {
-        edge_address_drop(table, a);
+        edge_conn_limit_drop(table, a);
     }
-    edge_address_destroy(&table);
+    edge_conn_limit_destroy(&table);
 }
 
 static void test_loopback(void **state)
@@ -83,20 +83,20 @@ static void test_loopback(void **state)
     } rows[] = { { "127.0.0.1", true },        { "127.9.9.9", true },  { "::1", true },
                  { "::ffff:127.0.0.1", true }, { "128.0.0.1", false }, { "::2", false },
                  { "::ffff:10.0.0.1", false } };
-    edge_address_table *table = edge_address_new(10, &NO_PROXIES);
+    edge_conn_limit_table *table = edge_conn_limit_new(10, &NO_PROXIES);
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        edge_address *a;
+        edge_conn_limit *a;
         assert_int_equal(hold(table, rows[i].address, &a), MESH_OK);
-        assert_int_equal(edge_address_loopback(a), rows[i].loopback);
-        edge_address_drop(table, a);
+        assert_int_equal(edge_conn_limit_loopback(a), rows[i].loopback);
+        edge_conn_limit_drop(table, a);
     }
-    edge_address_destroy(&table);
+    edge_conn_limit_destroy(&table);
 }
 
-static mesh_err forward(edge_address **address, const char *client)
+static mesh_err forward(edge_conn_limit **address, const char *client)
 {
     struct sockaddr_storage to = address_of(client);
-    return edge_address_forward(address, (struct sockaddr *)&to);
+    return edge_conn_limit_forward(address, (struct sockaddr *)&to);
 }
 
 /* A proxy has no limit, and those whom it names have theirs. Its neighbours are not trusted with it. */
@@ -104,29 +104,29 @@ static void test_trusted_proxies(void **state)
 {
     (void)state;
     mesh_allow proxies;
-    assert_int_equal(mesh_address_allow("10.0.0.1 2001:db8::", &proxies), MESH_OK);
-    edge_address_table *table = edge_address_new(1, &proxies);
-    edge_address *a[7];
+    assert_int_equal(mesh_ip_filter_allow("10.0.0.1 2001:db8::", &proxies), MESH_OK);
+    edge_conn_limit_table *table = edge_conn_limit_new(1, &proxies);
+    edge_conn_limit *a[7];
     for (int i = 0; i < 3; i++) {
         assert_int_equal(hold(table, i < 2 ? "::ffff:10.0.0.1" : "2001:db8::", &a[i]), MESH_OK);
-        assert_true(edge_address_trusted(a[i]));
+        assert_true(edge_conn_limit_trusted(a[i]));
     }
     assert_int_equal(hold(table, "10.0.0.2", &a[3]), MESH_OK);
     assert_int_equal(hold(table, "2001:db8::2", &a[4]), MESH_OK);
-    assert_false(edge_address_trusted(a[3]) || edge_address_trusted(a[4]));
+    assert_false(edge_conn_limit_trusted(a[3]) || edge_conn_limit_trusted(a[4]));
     assert_int_equal(hold(table, "2001:db8::", &a[5]), MESH_OK);
     assert_ptr_equal(a[5], a[2]);
     assert_int_equal(hold(table, "2001:db8::3", &a[6]), MESH_FULL);
     assert_int_equal(forward(&a[0], "203.0.113.7"), MESH_OK);
-    assert_false(edge_address_trusted(a[0]));
+    assert_false(edge_conn_limit_trusted(a[0]));
     assert_int_equal(forward(&a[0], "203.0.113.7"), MESH_OK); /* the next request of the connection */
     assert_int_equal(forward(&a[1], "203.0.113.7"), MESH_FULL);
     assert_int_equal(forward(&a[1], "127.0.0.1"), MESH_OK); /* nobody gets this machine's rights by a header */
-    assert_true(edge_address_trusted(a[1]) && !edge_address_loopback(a[1]));
+    assert_true(edge_conn_limit_trusted(a[1]) && !edge_conn_limit_loopback(a[1]));
     for (int i = 0; i < 6; i++) {
-        edge_address_drop(table, a[i]);
+        edge_conn_limit_drop(table, a[i]);
     }
-    edge_address_destroy(&table);
+    edge_conn_limit_destroy(&table);
 }
 
 int main(void)

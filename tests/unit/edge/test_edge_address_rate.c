@@ -1,5 +1,5 @@
-/* edge/address_rate.c: what an address may do at once and for long, and what millions of them do to the table. */
-#include "edge/address_rate.h"
+/* edge/limit/rate_ip.c: what an address may do at once and for long, and what millions of them do to the table. */
+#include "edge/limit/rate_ip.h"
 #include "tests/rig/rig.h"
 
 #define HELLOS 200

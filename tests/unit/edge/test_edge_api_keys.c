@@ -1,8 +1,8 @@
 /* API keys and rights: which key a text is, what stands in the file, and what each request needs. */
 #include <unistd.h>
 
-#include "edge/api_keys.h"
-#include "edge/call.h"
+#include "edge/auth/api_keys.h"
+#include "edge/core/api_request.h"
 #include "mesh/file.h"
 #include "tests/rig/rig.h"
 
@@ -57,7 +57,7 @@ static void the_file_reads_as_it_was_written(void **state)
     edge_api_keys keys = { .n = 2 }, read = { .n = 0 };
     char text[EDGE_API_KEY_MAX + 1];
     unsigned line, rights;
-    assert_true(edge_api_rights_parse(EDGE_API_RIGHTS_ALL, &rights));
+    assert_true(edge_permissions_parse(EDGE_PERMISSIONS_ALL, &rights));
     keys.all[0] = named("all", rights);
     keys.all[1] = named("reader", EDGE_RIGHT_READ);
     edge_api_key_make(&keys.all[0], text);
@@ -122,19 +122,19 @@ static void rights_have_words(void **state)
     unsigned rights = 0;
     static const char *const wrong[] = { "", ",", "read,", ",read", "read send", "reader", "own" };
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
-        assert_false(edge_api_rights_parse(wrong[i], &rights));
+        assert_false(edge_permissions_parse(wrong[i], &rights));
     }
-    assert_true(edge_api_rights_parse("as,read,read", &rights));
+    assert_true(edge_permissions_parse("as,read,read", &rights));
     assert_int_equal(rights, EDGE_RIGHT_AS | EDGE_RIGHT_READ);
     mesh_buf out = { 0 };
-    edge_api_rights_print(rights, &out);
+    edge_permissions_print(rights, &out);
     mesh_buf_put(&out, "", 1);
     assert_string_equal((char *)out.data, "read,as");
-    assert_true(edge_api_rights_parse(EDGE_API_RIGHTS_ALL, &rights));
+    assert_true(edge_permissions_parse(EDGE_PERMISSIONS_ALL, &rights));
     mesh_buf_clear(&out);
-    edge_api_rights_print(rights, &out);
+    edge_permissions_print(rights, &out);
     mesh_buf_put(&out, "", 1);
-    assert_string_equal((char *)out.data, EDGE_API_RIGHTS_ALL);
+    assert_string_equal((char *)out.data, EDGE_PERMISSIONS_ALL);
     assert_true(out.size <= 64 + 1); /* a column of the file */
     mesh_buf_fini(&out);
 }

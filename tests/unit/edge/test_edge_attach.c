@@ -134,7 +134,7 @@ static void attaches_are_paced(void **state)
         char device[16];
         snprintf(device, sizeof device, "d%d", i);
         free(w->token); /* a user each: one alone may not log in so often */
-        w->token = edge_token_make(world_key, device, NULL, NULL, w->now.wall / 1000, 3600);
+        w->token = edge_jwt_create(world_key, device, NULL, NULL, w->now.wall / 1000, 3600);
         login_at(w, EDGE_JSON, device, 5);
     }
     edge_core_up(w->core, ROUTER2, 102, w->now, w->out);

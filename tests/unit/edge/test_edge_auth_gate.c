@@ -1,8 +1,8 @@
 /* Requests wait until the user's store has accepted the session's token. */
-#include "edge/attach.h"
-#include "edge/auth_gate.h"
-#include "edge/requests.h"
-#include "edge/state.h"
+#include "edge/inbox/attach.h"
+#include "edge/session/auth_gate.h"
+#include "edge/session/core_state.h"
+#include "edge/upstream/pending.h"
 #include "tests/rig/edge_rig.h"
 
 #define HELLO "{\"type\":\"hello\",\"id\":1,\"device\":\"phone\"}\n"
@@ -12,7 +12,7 @@ static const attached_as unchanged = { .head = 10, .after = 10 };
 
 static void refresh_then(world *w, edge_session_id id, const char *frames)
 {
-    char *token = edge_token_make(world_key, "alice", NULL, NULL, w->now.wall / 1000 - 5, 7200);
+    char *token = edge_jwt_create(world_key, "alice", NULL, NULL, w->now.wall / 1000 - 5, 7200);
     says(w, id, "{\"type\":\"refresh\",\"id\":9,\"token\":\"%s\"}\n%s", token, frames);
     free(token);
 }

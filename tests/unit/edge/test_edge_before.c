@@ -1,9 +1,9 @@
 /* Messages that wait for a hook of the app's backend: who waits for whom, what the hook may do, and what becomes of a
  * message when it says nothing. The test is the backend. */
-#include "edge/before.h"
-#include "edge/stat.h"
-#include "edge/state.h"
-#include "mesh/repeat.h"
+#include "edge/common/metrics.h"
+#include "edge/handler/moderation.h"
+#include "edge/session/core_state.h"
+#include "mesh/msg/dedupe_hash.h"
 #include "tests/rig/edge_rig.h"
 
 static int setup(void **state)
@@ -37,7 +37,7 @@ static uint64_t next_call(world *w, const char *body)
 {
     uint64_t ticket;
     const Mesh__Msg *msg;
-    assert_true(edge_before_next(w->core, &ticket, &msg));
+    assert_true(edge_moderation_next(w->core, &ticket, &msg));
     ProtobufCBinaryData text = msg->body_case == MESH__MSG__BODY_CHANGE ? msg->change->body : msg->send->body;
     assert_int_equal(text.len, strlen(body));
     assert_memory_equal(text.data, body, text.len);
@@ -48,13 +48,13 @@ static bool is_asked(world *w)
 {
     uint64_t ticket;
     const Mesh__Msg *msg;
-    return edge_before_next(w->core, &ticket, &msg);
+    return edge_moderation_next(w->core, &ticket, &msg);
 }
 
 static void say(world *w, uint64_t ticket, edge_verdict_kind kind, const char *text)
 {
     const edge_verdict verdict = { kind, text };
-    edge_before_answered(w->core, ticket, &verdict, w->now, w->out);
+    edge_moderation_answered(w->core, ticket, &verdict, w->now, w->out);
 }
 
 static void a_message_waits_and_goes_on(void **state)
@@ -100,7 +100,7 @@ static void it_may_change_the_text(void **state)
     send(w, id, 1, "damn");
     say(w, next_call(w, "damn"), EDGE_VERDICT_ALLOW, "");
     uint64_t said =
-        mesh_repeat_hash(mesh_conf_hash_key(w->conf), edge_only(w, ROUTER1, MESH__MSG__BODY_SEND), &scratch);
+        mesh_dedupe_hash(mesh_conf_hash_key(w->conf), edge_only(w, ROUTER1, MESH__MSG__BODY_SEND), &scratch);
     send(w, id, 1, "damn");
     say(w, next_call(w, "damn"), EDGE_VERDICT_CHANGE, "d***");
     const Mesh__Send *send_judged = edge_only(w, ROUTER1, MESH__MSG__BODY_SEND_JUDGED)->send_judged;
@@ -173,7 +173,7 @@ static void unusable_replacement_texts_do_not_pause_the_hook(void **state)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    for (unsigned i = 0; i <= EDGE_BEFORE_FAILURES; i++) {
+    for (unsigned i = 0; i <= EDGE_MODERATION_FAILURES; i++) {
         send(w, id, i + 1, "hi");
         say(w, next_call(w, "hi"), EDGE_VERDICT_CHANGE, "");
         (void)edge_only(w, ROUTER1, MESH__MSG__BODY_SEND);
@@ -186,14 +186,14 @@ static void a_dead_hook_is_not_waited_for(void **state)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    for (unsigned i = 0; i < EDGE_BEFORE_FAILURES; i++) {
+    for (unsigned i = 0; i < EDGE_MODERATION_FAILURES; i++) {
         assert_int_equal(edge_metric(w, "parley_edge_before_failing"), 0);
         send(w, id, i + 1, "hi");
         say(w, next_call(w, "hi"), EDGE_VERDICT_NONE, "cannot connect");
         (void)edge_only(w, ROUTER1, MESH__MSG__BODY_SEND);
     }
     assert_int_equal(edge_metric(w, "parley_edge_before_failing"), 1);
-    for (mesh_ms pause = EDGE_BEFORE_PAUSE_MS; pause < 4 * EDGE_BEFORE_PAUSE_MS; pause *= 2) {
+    for (mesh_ms pause = EDGE_MODERATION_PAUSE_MS; pause < 4 * EDGE_MODERATION_PAUSE_MS; pause *= 2) {
         later(w, pause - 1);
         edge_collect(w);
         send(w, id, 10, "hi");
@@ -209,7 +209,7 @@ static void a_dead_hook_is_not_waited_for(void **state)
         say(w, ticket, EDGE_VERDICT_NONE, "cannot connect");
         assert_int_equal(edge_collect(w), 2);
     }
-    later(w, EDGE_BEFORE_PAUSE_MAX_MS);
+    later(w, EDGE_MODERATION_PAUSE_MAX_MS);
     edge_collect(w);
     send(w, id, 13, "probe");
     say(w, next_call(w, "probe"), EDGE_VERDICT_ALLOW, "");
@@ -252,28 +252,28 @@ static void it_tells_since_when_it_fails_and_why(void **state)
     world *w = *state;
     mesh_buf out = { 0 };
     edge_session_id id = login(w);
-    edge_before_print(w->core, "edge1", &out);
+    edge_moderation_print(w->core, "edge1", &out);
     assert_int_equal(out.size, 0);
     send(w, id, 1, "one");
     say(w, next_call(w, "one"), EDGE_VERDICT_NONE, "no \"TLS\"");
     uint64_t since = (uint64_t)w->now.wall / 1000;
-    assert_int_equal(mesh_stats_get(w->core->stats, EDGE_STAT_BEFORE_FAILS_FROM), since);
+    assert_int_equal(mesh_stats_get(w->core->stats, EDGE_METRIC_BEFORE_FAILS_FROM), since);
     w->now.wall += 5000;
     w->now.mono += 5000;
     send(w, id, 2, "two");
     say(w, next_call(w, "two"), EDGE_VERDICT_NONE, "answered 500");
-    assert_int_equal(mesh_stats_get(w->core->stats, EDGE_STAT_BEFORE_FAILS_FROM), since);
+    assert_int_equal(mesh_stats_get(w->core->stats, EDGE_METRIC_BEFORE_FAILS_FROM), since);
     send(w, id, 3, "three");
     say(w, next_call(w, "three"), EDGE_VERDICT_NONE, "no \"TLS\"");
-    edge_before_print(w->core, "edge1", &out);
+    edge_moderation_print(w->core, "edge1", &out);
     mesh_buf_put(&out, "", 1);
     assert_non_null(strstr((const char *)out.data, "{node=\"edge1\",reason=\"no 'TLS'\"} "));
     send(w, id, 4, "four");
     uint64_t ticket = next_call(w, "four");
     w->now.mono += 80;
     say(w, ticket, EDGE_VERDICT_ALLOW, "");
-    assert_int_equal(mesh_stats_get(w->core->stats, EDGE_STAT_BEFORE_FAILS_FROM), 0);
-    assert_int_equal(mesh_stats_get(w->core->stats, EDGE_STAT_BEFORE_MS), 80);
+    assert_int_equal(mesh_stats_get(w->core->stats, EDGE_METRIC_BEFORE_FAILS_FROM), 0);
+    assert_int_equal(mesh_stats_get(w->core->stats, EDGE_METRIC_BEFORE_MS), 80);
     mesh_buf_fini(&out);
 }
 
@@ -281,7 +281,7 @@ static void more_than_the_limit_is_busy(void **state)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    w->core->before.n = EDGE_BEFORE_MAX;
+    w->core->before.n = EDGE_MODERATION_MAX;
     send(w, id, 1, "hi");
     assert_error(w, id, 1, FAULT_BUSY);
     w->core->before.n = 0;
@@ -296,7 +296,7 @@ static void more_than_the_limit_is_busy(void **state)
 static const Mesh__Msg *next_of(world *w, Mesh__Msg__BodyCase kind, uint64_t *ticket)
 {
     const Mesh__Msg *msg = NULL;
-    assert_true(edge_before_next(w->core, ticket, &msg));
+    assert_true(edge_moderation_next(w->core, ticket, &msg));
     assert_int_equal(msg->body_case, kind);
     return msg;
 }
@@ -308,7 +308,7 @@ static void assert_refused(world *w, Mesh__Msg__BodyCase kind, const void *said)
     const Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_SEND_JUDGED);
     assert_true(msg->send->refused);
     assert_string_equal(msg->send->user, "default/alice");
-    assert_true(msg->send->said == mesh_repeat_hash_all(mesh_conf_hash_key(w->conf), kind, said, &scratch));
+    assert_true(msg->send->said == mesh_dedupe_hash_all(mesh_conf_hash_key(w->conf), kind, said, &scratch));
     mesh_buf_fini(&scratch);
     fault(w, ROUTER1, msg->corr, FAULT_REFUSED);
 }

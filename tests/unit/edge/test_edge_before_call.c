@@ -3,9 +3,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "edge/before.h"
-#include "edge/before_call.h"
-#include "edge/state.h"
+#include "edge/handler/moderation.h"
+#include "edge/moderation_client.h"
+#include "edge/session/core_state.h"
 #include "tests/rig/edge_rig.h"
 
 #define SECRET "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw\n"
@@ -13,7 +13,7 @@
 typedef struct backend {
     world *w;
     mesh_loop *loop;
-    edge_before_call *call;
+    edge_moderation_client *call;
     int listener, client;
     const char *answer;
     char secret_file[64];
@@ -22,7 +22,7 @@ typedef struct backend {
 static void end(void *object)
 {
     backend *b = object;
-    edge_before_call_destroy(&b->call);
+    edge_moderation_client_destroy(&b->call);
     mesh_loop_destroy(&b->loop);
     close(b->listener);
     unlink(b->secret_file);
@@ -47,7 +47,7 @@ static mesh_ms turn(void *arg, mesh_time now)
 {
     backend *b = arg;
     serve(b);
-    edge_before_call_turn(b->call, now);
+    edge_moderation_client_turn(b->call, now);
     if (TAILQ_EMPTY(&b->w->core->before.asked)) {
         mesh_loop_stop(b->loop);
     }
@@ -76,7 +76,7 @@ static backend *begin(world *w)
     assert_int_equal(mesh_conf_set(w->conf, "push.allow", "127.0.0.0/8"), MESH_OK);
     w->core->before.hook = mesh_conf_before(w->conf);
     b->loop = mesh_loop_new(turn, b);
-    b->call = edge_before_call_new(b->loop, w->conf, w->core, w->out);
+    b->call = edge_moderation_client_new(b->loop, w->conf, w->core, w->out);
     rig_keep(b, end);
     return b;
 }

@@ -1,7 +1,7 @@
 /* Requests of /v1: the frame each stands for, and its answer. */
-#include "edge/admit.h"
-#include "edge/call.h"
-#include "edge/json.h"
+#include "edge/api/revocation_check.h"
+#include "edge/codec/json.h"
+#include "edge/core/api_request.h"
 #include "tests/rig/edge_rig.h"
 
 /* ---- the frame of a request ---- */
@@ -88,14 +88,14 @@ static void queries_are_read(void **state)
 
 static void call(world *w, uint64_t caller, const char *type, const char *body, const char *token)
 {
-    edge_call c = { .caller = caller, .name = text(type), .token = text(token), .body = text(body) };
-    assert_int_equal(edge_call_take(w->core, &c, w->now, w->out), MESH_OK);
+    edge_api_request c = { .caller = caller, .name = text(type), .token = text(token), .body = text(body) };
+    assert_int_equal(edge_api_request_take(w->core, &c, w->now, w->out), MESH_OK);
 }
 
 static void expect_reply(world *w, uint64_t caller, unsigned status, const char *part)
 {
     edge_reply reply;
-    assert_true(edge_call_next(w->core, w->now, w->out, &reply));
+    assert_true(edge_api_request_next(w->core, w->now, w->out, &reply));
     mesh_buf_put(&reply.body, "", 1);
     assert_int_equal(reply.caller, caller);
     assert_int_equal(reply.status, status);
@@ -128,7 +128,7 @@ static void a_revoked_token_makes_no_call(void **state)
     call(w, 1, "ping", "", w->token); /* known now */
     expect_reply(w, 1, 200, "\"pong\"");
     quiet(w);
-    later(w, EDGE_ADMIT_MS);
+    later(w, EDGE_REVOCATION_CHECK_MS);
     edge_collect(w);
     call(w, 2, "send", "{\"to\":\"bob\",\"client_msg_id\":\"m\",\"body\":\"hi\"}", w->token);
     Mesh__Fault fault = MESH__FAULT__INIT;
@@ -156,10 +156,10 @@ static void a_call_is_no_activity(void **state)
 static void the_token_of_another_device_admits_nothing(void **state)
 {
     world *w = *state;
-    edge_token_claims claims = { .user = "alice", .tenant = "default", .device = "phone" };
+    edge_jwt_claims claims = { .user = "alice", .tenant = "default", .device = "phone" };
     claims.issued_ms = w->now.wall / 1000 * 1000;
     claims.exp_ms = w->now.wall + 3600000;
-    char *phone = edge_token_sign(world_key, &claims);
+    char *phone = edge_jwt_sign(world_key, &claims);
     admit(w);
     call(w, 1, "ping", "", phone);
     assert_string_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_BLOCKS)->blocks->token->device, "phone");
@@ -183,7 +183,7 @@ static void make_key(world *w, char key[EDGE_API_KEY_MAX + 1])
 {
     edge_api_keys keys = { .n = 1 };
     keys.all[0] = (edge_api_key){ .name = "backend", .tenant = "default", .user = "app", .made = "2026-01-31" };
-    assert_true(edge_api_rights_parse("read,send,as", &keys.all[0].rights));
+    assert_true(edge_permissions_parse("read,send,as", &keys.all[0].rights));
     edge_api_key_make(&keys.all[0], key);
     edge_core_set_api_keys(w->core, &keys);
 }
@@ -223,11 +223,11 @@ static void who_is_called_app_at_the_identity_provider_is_not_the_app(void **sta
     edge_api_keys apps = { .n = 1 };
     apps.all[0] = (edge_api_key){ .name = "backend", .tenant = "default", .user = "app", .made = "2026-01-31" };
     edge_core_set_api_keys(w->core, &apps);
-    edge_keys *keys = edge_keys_of_text(world_key);
-    assert_int_equal(edge_keys_add_secret(keys, "theirs", text(provider)), MESH_OK);
+    edge_jwt_keys *keys = edge_jwt_keys_of_text(world_key);
+    assert_int_equal(edge_jwt_keys_add_secret(keys, "theirs", text(provider)), MESH_OK);
     edge_core_set_keys(w->core, &keys);
-    edge_token_claims claims = { .user = "app", .tenant = "default", .exp_ms = w->now.wall + 3600000 };
-    char *theirs = edge_token_sign(text(provider), &claims), *ours = edge_token_sign(world_key, &claims);
+    edge_jwt_claims claims = { .user = "app", .tenant = "default", .exp_ms = w->now.wall + 3600000 };
+    char *theirs = edge_jwt_sign(text(provider), &claims), *ours = edge_jwt_sign(world_key, &claims);
     call(w, 1, "ping", "", theirs);
     expect_reply(w, 1, 401, "the app's own");
     quiet(w);
@@ -254,7 +254,7 @@ static void a_first_call_adds_its_user(void **state)
     assert_string_equal(add->user_add->user, "default/alice");
     answer(w, ROUTER1, add->corr, &added);
     expect_reply(w, 1, 200, "\"pong\"");
-    later(w, EDGE_ADMIT_MS);
+    later(w, EDGE_REVOCATION_CHECK_MS);
     edge_collect(w);
     list.came = true;
     call(w, 2, "ping", "", w->token);
@@ -269,7 +269,7 @@ static void a_call_has_one_answer_and_leaves_nothing(void **state)
     edge_reply none;
     admit(w);
     call(w, 7, "send", "{\"to\":\"bob\",\"client_msg_id\":\"m\",\"body\":\"hi\"}", w->token);
-    assert_false(edge_call_next(w->core, w->now, w->out, &none));
+    assert_false(edge_api_request_next(w->core, w->now, w->out, &none));
     Mesh__Msg *ask = edge_only(w, ROUTER1, MESH__MSG__BODY_SEND);
     assert_string_equal(ask->send->user, "default/alice");
     Mesh__Sent sent = MESH__SENT__INIT;
@@ -279,7 +279,7 @@ static void a_call_has_one_answer_and_leaves_nothing(void **state)
     answer(w, ROUTER1, ask->corr, &msg);
     expect_reply(w, 7, 200, "{\"type\":\"ack\",\"state\":\"sent\"");
     assert_int_equal(edge_core_sessions(w->core), 0);
-    assert_false(edge_call_next(w->core, w->now, w->out, &none));
+    assert_false(edge_api_request_next(w->core, w->now, w->out, &none));
     quiet(w);
 }
 
@@ -301,10 +301,10 @@ static void a_caller_may_leave(void **state)
     admit(w);
     call(w, 9, "chats", "", w->token);
     (void)edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS);
-    edge_call_gone(w->core, 9, w->now, w->out);
+    edge_api_request_gone(w->core, 9, w->now, w->out);
     assert_int_equal(edge_core_sessions(w->core), 0);
-    assert_false(edge_call_next(w->core, w->now, w->out, &none));
-    edge_call_gone(w->core, 9, w->now, w->out);
+    assert_false(edge_api_request_next(w->core, w->now, w->out, &none));
+    edge_api_request_gone(w->core, 9, w->now, w->out);
 }
 
 static void strangers_are_told_so(void **state)
@@ -326,13 +326,13 @@ static unsigned count_limited(world *w, uint64_t calls, const char *body, const 
     for (uint64_t i = 1; i <= calls; i++) {
         call(w, i, "chats", body, token);
         edge_collect(w);
-        if (edge_call_next(w->core, w->now, w->out, &reply)) {
+        if (edge_api_request_next(w->core, w->now, w->out, &reply)) {
             assert_int_equal(reply.status, 429);
             assert_true(reply.after_ms > 0);
             mesh_buf_fini(&reply.body);
             refused++;
         } else {
-            edge_call_gone(w->core, i, w->now, w->out);
+            edge_api_request_gone(w->core, i, w->now, w->out);
         }
     }
     return refused;

@@ -1,13 +1,13 @@
 /* Changes of messages at the edge: what each request becomes for the mesh, and in which form old and new clients get
  * the entries. */
-#include "edge/session.h"
+#include "edge/session/session.h"
 #include "tests/rig/edge_rig.h"
 
 /* A second session, of bob's, whose client names the feature. */
 static edge_session_id login_new(world *w, const char *user)
 {
     char *old = w->token;
-    w->token = edge_token_make(world_key, user, NULL, NULL, w->now.wall / 1000, 3600);
+    w->token = edge_jwt_create(world_key, user, NULL, NULL, w->now.wall / 1000, 3600);
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
     free(w->token);
     w->token = old;

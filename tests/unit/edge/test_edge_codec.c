@@ -1,7 +1,7 @@
 
 /* The client frames in both codecs: every message type there and back, and everything that must be refused. */
-#include "edge/codec.h"
-#include "edge/json.h"
+#include "edge/codec/codec.h"
+#include "edge/codec/json.h"
 #include "mesh/fault.h"
 #include "mesh/rand.h"
 #include "tests/rig/codec_rig.h"

@@ -1,7 +1,8 @@
-/* edge/connect.c and router/edges.c: three edges and a router, which the test connects, tell clients where to go. */
-#include "edge/call.h"
-#include "edge/connect.h"
-#include "edge/core.h"
+/* edge/handler/discovery.c and router/edge_load.c: three edges and a router, which the test connects, tell clients
+ * where to go. */
+#include "edge/core/api_request.h"
+#include "edge/core/core.h"
+#include "edge/handler/discovery.h"
 #include "mesh/alloc.h"
 #include "router/core.h"
 #include "tests/rig/rig.h"
@@ -95,7 +96,7 @@ static net *make(bool urls)
     }
     n->router = router_core_new(&(router_core_conf){ .conf = n->conf, .self = ROUTER, .boot = 7 }, n->now);
     for (mesh_peer i = 0; i < EDGES; i++) {
-        edge_keys *keys = edge_keys_of_text((mesh_slice){ secret, sizeof secret });
+        edge_jwt_keys *keys = edge_jwt_keys_of_text((mesh_slice){ secret, sizeof secret });
         n->edges[i] = edge_core_new(&(edge_core_conf){ n->conf, i, i + 1u, keys, NULL }, n->now);
         connect_edge(n, i);
     }
@@ -107,10 +108,10 @@ static net *make(bool urls)
 /* What a client hears that has no token. */
 static const char *ask(net *n, mesh_peer edge, const char *query, unsigned status)
 {
-    edge_call call = { .caller = 1, .get = true, .name = text("connect"), .query = text(query) };
+    edge_api_request call = { .caller = 1, .get = true, .name = text("connect"), .query = text(query) };
     edge_reply reply;
-    assert_int_equal(edge_call_take(n->edges[edge], &call, n->now, n->out[edge]), MESH_OK);
-    assert_true(edge_call_next(n->edges[edge], n->now, n->out[edge], &reply));
+    assert_int_equal(edge_api_request_take(n->edges[edge], &call, n->now, n->out[edge]), MESH_OK);
+    assert_true(edge_api_request_next(n->edges[edge], n->now, n->out[edge], &reply));
     assert_int_equal(reply.status, status);
     snprintf(n->heard, sizeof n->heard, "%.*s", (int)reply.body.size, (const char *)reply.body.data);
     mesh_buf_fini(&reply.body);
@@ -126,7 +127,7 @@ static void fill(net *n, mesh_peer edge, int sockets)
     for (int i = 0; i < sockets; i++) {
         assert_int_equal(edge_core_open(n->edges[edge], EDGE_JSON, NULL, n->now, &id), MESH_OK);
     }
-    n->now.mono += EDGE_CONNECT_MS;
+    n->now.mono += EDGE_DISCOVERY_MS;
     turn(n);
 }
 
@@ -164,7 +165,7 @@ static void who_is_gone_is_not_named(void **state)
     connect_edge(n, US1);
     turn(n);
     assert_non_null(strstr(ask(n, EU1, "", 200), "us1"));
-    n->now.mono += EDGE_CONNECT_OLD_MS; /* nothing more is heard */
+    n->now.mono += EDGE_DISCOVERY_OLD_MS; /* nothing more is heard */
     assert_string_equal(ask(n, EU1, "", 200), ANSWER(EDGE("eu1", "eu")));
 }
 

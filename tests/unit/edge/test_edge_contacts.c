@@ -1,8 +1,8 @@
 /* Contacts, audience and status at the edge: what each request becomes for the mesh, and what clients are told. */
 #include "tests/rig/edge_rig.h"
 
-#include "edge/state.h"
-#include "mesh/content.h"
+#include "edge/session/core_state.h"
+#include "mesh/msg/content_check.h"
 
 static char *borrowed(const char *s)
 {

@@ -94,7 +94,7 @@ static void replay_ends_with_live(void **state)
 static void names_of_token_and_store(void **state)
 {
     world *w = *state;
-    char *token = edge_token_make(world_key, "alice", NULL, "Tok", w->now.wall / 1000, 3600);
+    char *token = edge_jwt_create(world_key, "alice", NULL, "Tok", w->now.wall / 1000, 3600);
     edge_session_id id = open_socket(w, EDGE_JSON, token);
     says(w, id, "{\"type\":\"hello\",\"device\":\"a\"}");
     attached(w, ROUTER1, (attached_as){ .resync = true });
@@ -185,8 +185,8 @@ static void bad_tokens_close(void **state)
 {
     world *w = *state;
     int64_t now_s = w->now.wall / 1000;
-    char *old = edge_token_make(world_key, "alice", NULL, NULL, now_s - 7200, 3600);
-    char *stranger = edge_token_make(world_key, "alice", "nobody", NULL, now_s, 3600);
+    char *old = edge_jwt_create(world_key, "alice", NULL, NULL, now_s - 7200, 3600);
+    char *stranger = edge_jwt_create(world_key, "alice", "nobody", NULL, now_s, 3600);
     const struct {
         const char *token;
         uint32_t fault;
@@ -218,8 +218,8 @@ static void a_refused_token_is_told_why(void **state)
 {
     world *w = *state;
     int64_t now_s = w->now.wall / 1000;
-    char *stranger = edge_token_make(world_key, "alice", "nobody", NULL, now_s, 3600);
-    char *old = edge_token_make(world_key, "alice", NULL, NULL, now_s - 7200, 3600);
+    char *stranger = edge_jwt_create(world_key, "alice", "nobody", NULL, now_s, 3600);
+    char *old = edge_jwt_create(world_key, "alice", NULL, NULL, now_s - 7200, 3600);
     const struct {
         const char *token;
         const char *message;
@@ -244,11 +244,11 @@ static void tokens_end_and_are_refreshed(void **state)
     world *w = *state;
     free(w->token);
     int64_t now_s = w->now.wall / 1000;
-    w->token = edge_token_make(world_key, "alice", NULL, NULL, now_s, 20);
+    w->token = edge_jwt_create(world_key, "alice", NULL, NULL, now_s, 20);
     edge_session_id id = login(w);
-    char *bob = edge_token_make(world_key, "bob", NULL, NULL, now_s, 3600);
-    char *tenant = edge_token_make(world_key, "alice", "acme", NULL, now_s, 3600);
-    char *longer = edge_token_make(world_key, "alice", NULL, NULL, now_s, 100);
+    char *bob = edge_jwt_create(world_key, "bob", NULL, NULL, now_s, 3600);
+    char *tenant = edge_jwt_create(world_key, "alice", "acme", NULL, now_s, 3600);
+    char *longer = edge_jwt_create(world_key, "alice", NULL, NULL, now_s, 100);
     says(w, id, "{\"type\":\"refresh\",\"id\":1,\"token\":\"%s\"}", bob);
     assert_error(w, id, 1, FAULT_UNAUTHORIZED);
     says(w, id, "{\"type\":\"refresh\",\"id\":1,\"token\":\"%s\"}", tenant);
@@ -361,7 +361,7 @@ static void sockets_are_bounded(void **state)
     world *w = *state;
     edge_core_destroy(&w->core);
     assert_int_equal(mesh_conf_set(w->conf, "edge.max_sockets", "3"), MESH_OK);
-    w->core = edge_core_new(&(edge_core_conf){ w->conf, EDGE1, 7, edge_keys_of_text(world_key), NULL }, w->now);
+    w->core = edge_core_new(&(edge_core_conf){ w->conf, EDGE1, 7, edge_jwt_keys_of_text(world_key), NULL }, w->now);
     edge_session_id id = 0;
     for (int i = 0; i < 3; i++) {
         id = open_socket(w, EDGE_JSON, NULL);

@@ -1,6 +1,6 @@
 /* What a user may do in a day, at the edge: which requests the mesh shall count, what a client is told of it, and what
  * of a refusal. That the stores count right is in test_store_account.c. */
-#include "edge/media_ask.h"
+#include "edge/handler/handle_media.h"
 #include "tests/rig/edge_rig.h"
 
 #include <unistd.h>
@@ -62,7 +62,7 @@ static void a_client_learns_how_much_it_may_upload(void **state)
     rig_keep(p, end);
     restart(w, "70", "0");
     assert_null(strstr(hears(w, login_named(w)), "upload_mib")); /* this edge takes no files */
-    edge_media_ask_open(w->core, p->media);
+    edge_handle_media_open(w->core, p->media);
     assert_non_null(strstr(hears(w, login_named(w)), "\"upload_mib\":30"));
 }
 

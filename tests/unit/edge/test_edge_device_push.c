@@ -1,8 +1,8 @@
 /* Registrations for push notifications at the edge: what each becomes for the mesh, and what is refused. */
 #include "tests/rig/edge_rig.h"
 
-#include "edge/state.h"
-#include "edge/zones.h"
+#include "edge/common/timezones.h"
+#include "edge/session/core_state.h"
 
 #define POINT "BGsX0fLhLEJH-Lzm5WOkQPJ3A32BLeszoPShOUXYmMKWT-NC4v4af5uO5-tKfA-eFivOM1drMV7Oy7ZAaDe_UfU"
 #define AUTH "AAECAwQFBgcICQoLDA0ODw"
@@ -214,8 +214,8 @@ static void when_and_how(void **state)
 static void wishes_that_cannot_be(void **state)
 {
     world *w = *state;
-    edge_zones zones;
-    edge_zones_open(&zones, EDGE_ZONES_FILE);
+    edge_timezones zones;
+    edge_timezones_open(&zones, EDGE_TIMEZONES_FILE);
     w->core->zones = zones.names;
     edge_session_id id = login(w);
     static const char *const wrong[] = {
@@ -242,7 +242,7 @@ static void wishes_that_cannot_be(void **state)
         edge_only(w, ROUTER1, MESH__MSG__BODY_STATE_SET);
     }
     w->core->zones = NULL;
-    edge_zones_close(&zones);
+    edge_timezones_close(&zones);
 }
 
 int main(void)

@@ -1,7 +1,8 @@
-/* edge/guard.c: an address that does too much is told to come back, and others at it are not locked out. */
-#include "edge/address_rate.h"
-#include "edge/call.h"
-#include "edge/guard.h"
+/* edge/limit/auth_throttle.c: an address that does too much is told to come back, and others at it are not locked out.
+ */
+#include "edge/core/api_request.h"
+#include "edge/limit/auth_throttle.h"
+#include "edge/limit/rate_ip.h"
 #include "tests/rig/edge_rig.h"
 
 enum { NOBODY, OFFICE, HOME }; /* addresses; NOBODY's have no limit */
@@ -12,9 +13,9 @@ static void set_limits(world *w, const char *hellos, const char *refused, const 
     assert_int_equal(mesh_conf_set(w->conf, "edge.address_hellos", hellos), MESH_OK);
     assert_int_equal(mesh_conf_set(w->conf, "edge.address_refused", refused), MESH_OK);
     assert_int_equal(mesh_conf_set(w->conf, "edge.address_passwords", passwords), MESH_OK);
-    edge_guard_fini(w->core);
-    edge_guard_init(w->core);
-    edge_guard_set_limits(w->core);
+    edge_auth_throttle_fini(w->core);
+    edge_auth_throttle_init(w->core);
+    edge_auth_throttle_set_limits(w->core);
 }
 
 /* The first frame that a socket from there hears. */
@@ -36,7 +37,7 @@ static void a_bad_token_is_refused_until_there_were_too_many(void **state)
     const char *heard = hello(w, OFFICE, "bad");
     assert_non_null(strstr(heard, "\"rate_limited\""));
     assert_non_null(strstr(heard, "\"retry\":\"same\""));
-    assert_in_range(strtoul(strstr(heard, "\"after_ms\":") + 11, NULL, 10), 1000, 2000 + EDGE_GUARD_AGAIN_MS);
+    assert_in_range(strtoul(strstr(heard, "\"after_ms\":") + 11, NULL, 10), 1000, 2000 + EDGE_AUTH_THROTTLE_AGAIN_MS);
     assert_int_equal(w->close_code, 4103);
     assert_int_equal(edge_metric(w, "parley_edge_address_limited_total{node=\"edge1\",reason=\"refused_tokens\"}"), 1);
     assert_non_null(strstr(hello(w, HOME, "bad"), "\"unauthorized\""));
@@ -49,7 +50,7 @@ static void who_was_here_before_comes_in_all_the_same(void **state)
 {
     world *w = *state;
     set_limits(w, "0", "1", "0");
-    char *fresh = edge_token_make(world_key, "zoe", NULL, NULL, w->now.wall / 1000, 3600);
+    char *fresh = edge_jwt_create(world_key, "zoe", NULL, NULL, w->now.wall / 1000, 3600);
     assert_string_equal(hello(w, OFFICE, w->token), ""); /* the router is asked for the inbox */
     for (int i = 0; i < EDGE_ADDRESS_BURST_S; i++) {
         (void)hello(w, OFFICE, "bad");
@@ -79,11 +80,11 @@ static void logins_of_an_address_are_bounded(void **state)
 
 /* ---- over HTTP ---- */
 
-static unsigned status_of(world *w, const edge_call *call, uint32_t *after_ms)
+static unsigned status_of(world *w, const edge_api_request *call, uint32_t *after_ms)
 {
     edge_reply reply;
-    assert_int_equal(edge_call_take(w->core, call, w->now, w->out), MESH_OK);
-    if (!edge_call_next(w->core, w->now, w->out, &reply)) {
+    assert_int_equal(edge_api_request_take(w->core, call, w->now, w->out), MESH_OK);
+    if (!edge_api_request_next(w->core, w->now, w->out, &reply)) {
         return 0;
     }
     mesh_buf_fini(&reply.body);
@@ -95,8 +96,8 @@ static void requests_without_a_good_token_are_bounded(void **state)
 {
     world *w = *state;
     uint32_t after_ms;
-    edge_call none = { .caller = 1, .get = true, .name = text("chats"), .address = OFFICE };
-    edge_call key = none;
+    edge_api_request none = { .caller = 1, .get = true, .name = text("chats"), .address = OFFICE };
+    edge_api_request key = none;
     key.token = text("parley_0123456789abcdef0123456789abcdef");
     set_limits(w, "0", "1", "0");
     for (int i = 0; i < EDGE_ADDRESS_BURST_S; i++) {
@@ -105,8 +106,8 @@ static void requests_without_a_good_token_are_bounded(void **state)
     assert_int_equal(status_of(w, &none, &after_ms), 429);
     assert_true(after_ms >= 1000);
     assert_int_equal(status_of(w, &key, &after_ms), 429);
-    assert_false(edge_call_knows(w->core, text(w->token), OFFICE, w->now));
-    assert_true(edge_call_knows(w->core, text(w->token), HOME, w->now));
+    assert_false(edge_api_request_knows(w->core, text(w->token), OFFICE, w->now));
+    assert_true(edge_api_request_knows(w->core, text(w->token), HOME, w->now));
 }
 
 static void passwords_of_an_address_are_bounded(void **state)
@@ -120,12 +121,12 @@ static void passwords_of_an_address_are_bounded(void **state)
     int n = 0;
     for (; status == 0 && n < 100; n++) { /* each for another user */
         (void)snprintf(body, sizeof body, "{\"user\":\"u%d\",\"password\":\"long enough\",\"device\":\"phone\"}", n);
-        edge_call sign_up = { .caller = (uint64_t)n + 1, .name = text("account.create"), .body = text(body) };
+        edge_api_request sign_up = { .caller = (uint64_t)n + 1, .name = text("account.create"), .body = text(body) };
         sign_up.address = OFFICE;
         status = status_of(w, &sign_up, &after_ms);
     }
     assert_int_equal(status, 429);
-    assert_int_equal(n - 1, EDGE_ADDRESS_BURST_S / EDGE_GUARD_SIGNUP);
+    assert_int_equal(n - 1, EDGE_ADDRESS_BURST_S / EDGE_AUTH_THROTTLE_SIGNUP);
     edge_collect(w);
 }
 

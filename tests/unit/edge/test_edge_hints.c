@@ -1,7 +1,7 @@
 /* Chats that clients have open, at the edge: what routers are told of them, and what comes back. */
-#include "edge/focus.h"
-#include "edge/hints.h"
-#include "edge/source.h"
+#include "edge/presence/focus.h"
+#include "edge/presence/hints.h"
+#include "edge/session/hint_source.h"
 #include "tests/rig/edge_rig.h"
 
 #define BOOT 101 /* of router1 */
@@ -236,7 +236,7 @@ static void slow_reader_gets_none(void **state)
 static void many_clients_are_told_in_turns(void **state)
 {
     world *w = *state;
-    enum { SESSIONS = EDGE_PORTION + 5 };
+    enum { SESSIONS = EDGE_PACER + 5 };
     edge_session_id ids[SESSIONS];
     for (int i = 0; i < SESSIONS; i++) {
         char device[16];
@@ -248,9 +248,9 @@ static void many_clients_are_told_in_turns(void **state)
         edge_collect(w);
     }
     hint(w, ROUTER1, (frame_of){ BOOT, 1, 1, w->epoch }, ids, SESSIONS, "default/bob", 77);
-    assert_int_equal(edge_metric(w, "parley_edge_hints_total"), EDGE_PORTION);
-    assert_int_equal(edge_turn(w), w->now.mono + EDGE_PORTION_MS);
-    w->now.mono += EDGE_PORTION_MS;
+    assert_int_equal(edge_metric(w, "parley_edge_hints_total"), EDGE_PACER);
+    assert_int_equal(edge_turn(w), w->now.mono + EDGE_PACER_MS);
+    w->now.mono += EDGE_PACER_MS;
     assert_true(edge_turn(w) > w->now.mono); /* and does not ask for a turn more than it needs */
     assert_int_equal(edge_metric(w, "parley_edge_hints_total"), SESSIONS);
     for (int i = 0; i < SESSIONS; i++) {

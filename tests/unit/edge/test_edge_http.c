@@ -1,6 +1,6 @@
 
 /* The edge's side of HTTP that needs no socket: request heads, verdicts and answers. */
-#include "edge/http.h"
+#include "edge/http/http_static.h"
 #include "tests/rig/rig.h"
 #include <netinet/in.h>
 #include <sys/stat.h>
@@ -286,13 +286,13 @@ static void refused(const char *request, unsigned status, const char *why)
     size_t size;
     assert_int_equal(edge_http_head_parse(text(request), &head, &size), MESH_OK);
     assert_int_equal(edge_http_head_judge(&head, ""), status);
-    edge_http *http;
-    edge_http_reply reply;
-    assert_int_equal(edge_http_new("", &http), MESH_OK);
-    edge_http_answer(http, &head, status, &(edge_http_asker){ 0 }, &reply);
+    edge_http_static *http;
+    edge_http_static_reply reply;
+    assert_int_equal(edge_http_static_new("", &http), MESH_OK);
+    edge_http_static_answer(http, &head, status, &(edge_http_static_asker){ 0 }, &reply);
     assert_non_null(memmem(reply.head.data, reply.head.size, why, strlen(why)));
     mesh_buf_fini(&reply.head);
-    edge_http_destroy(&http);
+    edge_http_static_destroy(&http);
 }
 
 static void test_refusals_say_why(void **state)

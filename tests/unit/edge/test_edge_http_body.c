@@ -1,6 +1,6 @@
 /* Bodies of requests: in any pieces, plain and chunked, up to their limit. */
-#include "edge/http_body.h"
-#include "edge/http_head.h"
+#include "edge/http/http_body.h"
+#include "edge/http/http_head.h"
 #include "tests/rig/rig.h"
 
 #define PLAIN "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 5\r\n\r\n"

@@ -1,4 +1,4 @@
-/* edge/http_conn.c over pairs of sockets: who is not a WebSocket yet has little time and little room. */
+/* edge/http/http_conn.c over pairs of sockets: who is not a WebSocket yet has little time and little room. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -15,7 +15,7 @@
 #include <unistd.h>
 #include <uv.h>
 
-#include "edge/http_conn.h"
+#include "edge/http/http_conn.h"
 #include "mesh/alloc.h"
 
 static const mesh_allow NO_PROXIES = { .n = 0 };
@@ -25,8 +25,8 @@ static const mesh_allow NO_PROXIES = { .n = 0 };
 typedef struct fixture {
     uv_loop_t uv;
     edge_http_conns *callers;
-    edge_address_table *addresses;
-    edge_http *http;
+    edge_conn_limit_table *addresses;
+    edge_http_static *http;
     char dir[64];
     size_t open; /* callers not closed */
     uint64_t asked[4];
@@ -65,10 +65,10 @@ static void caller_gone(void *arg, uint64_t caller)
     f->n_gone++;
 }
 
-static void release(void *arg, edge_address *address)
+static void release(void *arg, edge_conn_limit *address)
 {
     fixture *f = arg;
-    edge_address_drop(f->addresses, address);
+    edge_conn_limit_drop(f->addresses, address);
     f->open--;
 }
 
@@ -89,10 +89,10 @@ static int setup(void **state)
     }
     fclose(file);
     assert_int_equal(uv_loop_init(&f->uv), 0);
-    assert_int_equal(edge_http_new(f->dir, &f->http), MESH_OK);
+    assert_int_equal(edge_http_static_new(f->dir, &f->http), MESH_OK);
     unlink(path);
     rmdir(f->dir);
-    f->addresses = edge_address_new(10000, &NO_PROXIES);
+    f->addresses = edge_conn_limit_new(10000, &NO_PROXIES);
     f->callers = edge_http_conns_new(&(edge_http_conn_conf){ .uv = &f->uv,
                                                              .http = f->http,
                                                              .origins = "",
@@ -111,8 +111,8 @@ static int teardown(void **state)
     assert_int_equal(f->open, 0);
     uv_run(&f->uv, UV_RUN_NOWAIT);
     assert_int_equal(uv_loop_close(&f->uv), 0);
-    edge_address_destroy(&f->addresses);
-    edge_http_destroy(&f->http);
+    edge_conn_limit_destroy(&f->addresses);
+    edge_http_static_destroy(&f->http);
     free(f);
     return 0;
 }
@@ -121,9 +121,9 @@ static int call_refused(fixture *f, const char *request, size_t size, unsigned r
 {
     int fds[2];
     struct sockaddr_in peer = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
-    edge_address *address;
+    edge_conn_limit *address;
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, fds), 0);
-    assert_int_equal(edge_address_hold(f->addresses, (struct sockaddr *)&peer, &address), MESH_OK);
+    assert_int_equal(edge_conn_limit_hold(f->addresses, (struct sockaddr *)&peer, &address), MESH_OK);
     assert_int_equal(send(fds[1], request, size, MSG_NOSIGNAL), (ssize_t)size);
     f->open++;
     edge_http_conns_add(f->callers, fds[0], address, refuse);

@@ -1,6 +1,6 @@
 /* What an edge answers to plain HTTP requests: files of the web page, health and metrics. */
 /* The edge's side of HTTP that needs no socket: request heads, verdicts and answers. */
-#include "edge/http.h"
+#include "edge/http/http_static.h"
 #include "tests/rig/rig.h"
 #include <netinet/in.h>
 #include <sys/stat.h>
@@ -15,7 +15,7 @@ static void print_metrics(void *arg, mesh_buf *out)
 
 typedef struct web {
     char dir[64];
-    edge_http *http;
+    edge_http_static *http;
 } web;
 
 static void put_file(const char *dir, const char *name, const char *bytes)
@@ -44,7 +44,7 @@ static int web_setup(void **state)
     put_file(w->dir, ".hidden", "no");
     put_file(w->dir, "a b.txt", "no");
     put_file(sub, "app.mjs", "export {};");
-    assert_int_equal(edge_http_new(w->dir, &w->http), MESH_OK);
+    assert_int_equal(edge_http_static_new(w->dir, &w->http), MESH_OK);
     *state = w;
     return 0;
 }
@@ -53,7 +53,7 @@ static int web_teardown(void **state)
 {
     web *w = *state;
     char command[128];
-    edge_http_destroy(&w->http);
+    edge_http_static_destroy(&w->http);
     snprintf(command, sizeof command, "rm -rf %s", w->dir);
     int rc = system(command);
     free(w);
@@ -88,9 +88,11 @@ static char *ask_as(const web *w, const char *lines, bool loopback, bool ready)
     edge_http_head head;
     size_t size;
     assert_int_equal(edge_http_head_parse(text(request), &head, &size), MESH_OK);
-    edge_http_asker asker = { .loopback = loopback, .ready = ready, .fd = own_connection(), .metrics = print_metrics };
-    edge_http_reply reply;
-    edge_http_answer(w->http, &head, edge_http_head_judge(&head, ""), &asker, &reply);
+    edge_http_static_asker asker = {
+        .loopback = loopback, .ready = ready, .fd = own_connection(), .metrics = print_metrics
+    };
+    edge_http_static_reply reply;
+    edge_http_static_answer(w->http, &head, edge_http_head_judge(&head, ""), &asker, &reply);
     mesh_buf_put(&reply.head, reply.body.data ? reply.body.data : (const uint8_t *)"", reply.body.size);
     mesh_buf_put(&reply.head, "", 1);
     return (char *)reply.head.data;
@@ -110,7 +112,7 @@ static void expect(const web *w, const char *lines, const char *start, const cha
 static void test_files_are_answered(void **state)
 {
     web *w = *state;
-    assert_int_equal(edge_http_files(w->http), 2);
+    assert_int_equal(edge_http_static_files(w->http), 2);
     expect(w, "GET / HTTP/1.1", "HTTP/1.1 200 ", "\r\n\r\n<p>hello");
     expect(w, "GET /index.html?v=2 HTTP/1.1", "HTTP/1.1 200 ", "Content-Type: text/html; charset=utf-8\r\n");
     expect(w, "GET /js/app.mjs HTTP/1.1", "HTTP/1.1 200 ", "Content-Type: text/javascript; charset=utf-8\r\n");
@@ -131,7 +133,7 @@ static void test_files_are_answered(void **state)
 static void test_page_may_use_the_bucket(void **state)
 {
     const web *w = *state;
-    edge_http_allow(w->http, "https://s3.example:9000/bucket");
+    edge_http_static_allow(w->http, "https://s3.example:9000/bucket");
     expect(w, "GET / HTTP/1.1", "HTTP/1.1 200 ", "connect-src 'self' ws: wss: https://s3.example:9000; ");
     expect(w, "GET / HTTP/1.1", "HTTP/1.1 200 ",
            "img-src 'self' data: https://s3.example:9000; media-src 'self' https://s3.example:9000; object-src 'none'");
@@ -168,7 +170,7 @@ static void test_files_are_packed(void **state)
     fputs(text_of, f);
     fclose(f);
     web w = { 0 };
-    assert_int_equal(edge_http_new(dir, &w.http), MESH_OK);
+    assert_int_equal(edge_http_static_new(dir, &w.http), MESH_OK);
     static const struct {
         const char *lines;
         bool packed;
@@ -205,7 +207,7 @@ static void test_files_are_packed(void **state)
     kept = ask_as(&w, "GET /none HTTP/1.1\r\nConnection: keep-alive", true, true);
     assert_non_null(strstr(kept, "Connection: close\r\n"));
     free(kept);
-    edge_http_destroy(&w.http);
+    edge_http_static_destroy(&w.http);
     unlink(path);
     rmdir(dir);
 }
@@ -228,36 +230,36 @@ static void test_health_and_metrics(void **state)
 static void test_web_dir_has_limits(void **state)
 {
     web *w = *state;
-    edge_http *http = NULL;
-    assert_int_equal(edge_http_new("/nonexistent", &http), MESH_IO);
-    for (int i = 0; i < EDGE_HTTP_FILES_MAX; i++) {
+    edge_http_static *http = NULL;
+    assert_int_equal(edge_http_static_new("/nonexistent", &http), MESH_IO);
+    for (int i = 0; i < EDGE_HTTP_STATIC_FILES_MAX; i++) {
         char name[24];
         snprintf(name, sizeof name, "f%d.txt", i);
         put_file(w->dir, name, "x");
     }
-    assert_int_equal(edge_http_new(w->dir, &http), MESH_TOO_BIG);
+    assert_int_equal(edge_http_static_new(w->dir, &http), MESH_TOO_BIG);
     assert_null(http);
-    assert_int_equal(edge_http_new("", &http), MESH_OK);
-    assert_int_equal(edge_http_files(http), 0);
-    edge_http_destroy(&http);
+    assert_int_equal(edge_http_static_new("", &http), MESH_OK);
+    assert_int_equal(edge_http_static_files(http), 0);
+    edge_http_static_destroy(&http);
 }
 
 static void test_web_dir_has_so_many_bytes(void **state)
 {
     web *w = *state;
-    edge_http *http = NULL;
+    edge_http_static *http = NULL;
     char path[128];
     snprintf(path, sizeof path, "%s/big.txt", w->dir);
     FILE *f = fopen(path, "w");
     assert_non_null(f);
     fclose(f);
     const size_t others = strlen("<p>hello") + strlen("export {};");
-    assert_int_equal(truncate(path, (off_t)(EDGE_HTTP_BYTES_MAX - others)), 0);
-    assert_int_equal(edge_http_new(w->dir, &http), MESH_OK);
-    assert_int_equal(edge_http_files(http), 3);
-    edge_http_destroy(&http);
-    assert_int_equal(truncate(path, (off_t)(EDGE_HTTP_BYTES_MAX - others + 1)), 0);
-    assert_int_equal(edge_http_new(w->dir, &http), MESH_TOO_BIG);
+    assert_int_equal(truncate(path, (off_t)(EDGE_HTTP_STATIC_BYTES_MAX - others)), 0);
+    assert_int_equal(edge_http_static_new(w->dir, &http), MESH_OK);
+    assert_int_equal(edge_http_static_files(http), 3);
+    edge_http_static_destroy(&http);
+    assert_int_equal(truncate(path, (off_t)(EDGE_HTTP_STATIC_BYTES_MAX - others + 1)), 0);
+    assert_int_equal(edge_http_static_new(w->dir, &http), MESH_TOO_BIG);
     assert_null(http);
 }
 
@@ -265,23 +267,23 @@ static void test_web_dir_has_so_many_bytes(void **state)
 static void test_web_dir_has_so_many_levels(void **state)
 {
     web *w = *state;
-    edge_http *http = NULL;
+    edge_http_static *http = NULL;
     char dir[128];
     size_t at = (size_t)snprintf(dir, sizeof dir, "%s", w->dir);
-    for (int depth = 2; depth <= EDGE_HTTP_DEPTH_MAX; depth++) {
+    for (int depth = 2; depth <= EDGE_HTTP_STATIC_DEPTH_MAX; depth++) {
         at += (size_t)snprintf(dir + at, sizeof dir - at, "/d");
         assert_int_equal(mkdir(dir, 0700), 0);
     }
     put_file(dir, "last.txt", "x");
-    assert_int_equal(edge_http_new(w->dir, &http), MESH_OK);
-    assert_int_equal(edge_http_files(http), 3);
-    edge_http_destroy(&http);
+    assert_int_equal(edge_http_static_new(w->dir, &http), MESH_OK);
+    assert_int_equal(edge_http_static_files(http), 3);
+    edge_http_static_destroy(&http);
     strcpy(dir + at, "/d");
     assert_int_equal(mkdir(dir, 0700), 0);
     put_file(dir, "beyond.txt", "x");
-    assert_int_equal(edge_http_new(w->dir, &http), MESH_OK);
-    assert_int_equal(edge_http_files(http), 3);
-    edge_http_destroy(&http);
+    assert_int_equal(edge_http_static_new(w->dir, &http), MESH_OK);
+    assert_int_equal(edge_http_static_files(http), 3);
+    edge_http_static_destroy(&http);
 }
 
 int main(void)

@@ -11,8 +11,8 @@
 #include <sodium.h>
 #include <unistd.h>
 
-#include "edge/jwks.h"
-#include "edge/token.h"
+#include "edge/auth/jwks.h"
+#include "edge/auth/jwt.h"
 
 #define NOW INT64_C(1800000000)
 
@@ -46,28 +46,28 @@ static const char secret[] = "0123456789abcdef0123456789abcdef"; /* in base64url
 static const char other_secret[] = "fedcba9876543210fedcba9876543210";
 #define OTHER_SECRET "ZmVkY2JhOTg3NjU0MzIxMGZlZGNiYTk4NzY1NDMyMTA"
 
-static edge_keys *read_set(const char *text)
+static edge_jwt_keys *read_set(const char *text)
 {
-    edge_keys *keys = edge_keys_new();
+    edge_jwt_keys *keys = edge_jwt_keys_new();
     edge_jwks_found found;
     mesh_err err = edge_jwks_read((mesh_slice){ (const uint8_t *)text, strlen(text) }, keys, &found);
     assert_int_equal(err, MESH_OK);
-    assert_int_equal(found.added, edge_keys_count(keys));
+    assert_int_equal(found.added, edge_jwt_keys_count(keys));
     return keys;
 }
 
 static const char *issuer = "", *user_claim = "sub";
 
-static const char *reason_of(const edge_keys *keys, const char *token)
+static const char *reason_of(const edge_jwt_keys *keys, const char *token)
 {
-    const edge_token_rules rules = { keys, "parley", 60, false, issuer, user_claim, "name", "rights" };
-    edge_token_claims found;
-    edge_token_reason reason;
-    if (edge_token_check(&rules, token, NOW * 1000, &found, &reason) == MESH_OK) {
+    const edge_jwt_rules rules = { keys, "parley", 60, false, issuer, user_claim, "name", "rights" };
+    edge_jwt_claims found;
+    edge_jwt_reason reason;
+    if (edge_jwt_check(&rules, token, NOW * 1000, &found, &reason) == MESH_OK) {
         assert_string_equal(found.user, "ann");
         return "good";
     }
-    return edge_token_refusal_get(reason)->name;
+    return edge_jwt_refusal_get(reason)->name;
 }
 
 /* A token for ann with this header, signed by HMAC-SHA-256. Yours. */
@@ -93,7 +93,7 @@ static char *sign(const char *header, const void *key, size_t size)
     return token;
 }
 
-static void assert_signed(const edge_keys *keys, const char *header, const char *key, const char *reason)
+static void assert_signed(const edge_jwt_keys *keys, const char *header, const char *key, const char *reason)
 {
     char *token = sign(header, key, strlen(key));
     print_message("%s\n", header);
@@ -113,9 +113,9 @@ static void each_algorithm(void **state)
         { "{\"keys\":[" P256 "]}", p256_token, { rsa_token, ed25519_token } },
         { "{\"keys\":[" ED25519 "]}", ed25519_token, { rsa_token, p256_token } },
     };
-    edge_keys *all = read_set("{\"keys\":[" ED25519 "," RSA "," P256 "]}");
+    edge_jwt_keys *all = read_set("{\"keys\":[" ED25519 "," RSA "," P256 "]}");
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
-        edge_keys *one = read_set(rows[i].set);
+        edge_jwt_keys *one = read_set(rows[i].set);
         assert_string_equal(reason_of(all, rows[i].token), "good");
         assert_string_equal(reason_of(one, rows[i].token), "good");
         assert_string_equal(reason_of(one, rows[i].others[0]), "algorithm");
@@ -127,9 +127,9 @@ static void each_algorithm(void **state)
         strcpy(strrchr(forged, '.'), ".AAAA");
         assert_string_equal(reason_of(one, forged), "signature");
         free(forged);
-        edge_keys_destroy(&one);
+        edge_jwt_keys_destroy(&one);
     }
-    edge_keys_destroy(&all);
+    edge_jwt_keys_destroy(&all);
 }
 
 /* RFC 8725, 2.1: whoever takes the token's word for the algorithm takes a public key for a secret, or nothing for a
@@ -137,7 +137,7 @@ static void each_algorithm(void **state)
 static void a_public_key_is_no_secret(void **state)
 {
     (void)state;
-    edge_keys *keys = read_set("{\"keys\":[" RSA "," P256 "," ED25519 "]}");
+    edge_jwt_keys *keys = read_set("{\"keys\":[" RSA "," P256 "," ED25519 "]}");
     static const char *headers[] = { "{\"alg\":\"HS256\"}", "{\"alg\":\"HS256\",\"kid\":\"RS256-1\"}",
                                      "{\"alg\":\"none\"}",  "{\"alg\":\"\"}",
                                      "{\"alg\":\"hs256\"}", "{\"alg\":\"PS256\"}",
@@ -149,14 +149,14 @@ static void a_public_key_is_no_secret(void **state)
         }
     }
     assert_signed(keys, "{\"alg\":\"RS256\"}", RSA, "signature");
-    edge_keys_destroy(&keys);
+    edge_jwt_keys_destroy(&keys);
 }
 
 static void a_token_names_its_key(void **state)
 {
     (void)state;
-    edge_keys *keys = read_set("{\"keys\":[{\"kty\":\"oct\",\"kid\":\"new\",\"k\":\"" SECRET "\"},"
-                               "{\"kty\":\"oct\",\"kid\":\"old\",\"alg\":\"HS256\",\"k\":\"" OTHER_SECRET "\"}]}");
+    edge_jwt_keys *keys = read_set("{\"keys\":[{\"kty\":\"oct\",\"kid\":\"new\",\"k\":\"" SECRET "\"},"
+                                   "{\"kty\":\"oct\",\"kid\":\"old\",\"alg\":\"HS256\",\"k\":\"" OTHER_SECRET "\"}]}");
     assert_signed(keys, "{\"alg\":\"HS256\",\"kid\":\"new\"}", secret, "good");
     assert_signed(keys, "{\"alg\":\"HS256\",\"kid\":\"old\"}", other_secret, "good");
     assert_signed(keys, "{\"alg\":\"HS256\"}", secret, "good"); /* without a name each is tried */
@@ -165,18 +165,18 @@ static void a_token_names_its_key(void **state)
     assert_signed(keys, "{\"alg\":\"HS256\",\"kid\":\"older\"}", secret, "kid");
     assert_signed(keys, "{\"alg\":\"HS256\",\"kid\":7}", secret, "kid");
     assert_signed(keys, "{\"alg\":\"HS256\",\"kid\":\"new\"}", "", "signature");
-    edge_keys_destroy(&keys);
+    edge_jwt_keys_destroy(&keys);
     /* the key of a token.key has no name: it is for all, as before there were sets */
-    keys = edge_keys_of_text((mesh_slice){ (const uint8_t *)secret, strlen(secret) });
+    keys = edge_jwt_keys_of_text((mesh_slice){ (const uint8_t *)secret, strlen(secret) });
     assert_signed(keys, "{\"alg\":\"HS256\",\"kid\":\"any\"}", secret, "good");
     assert_signed(keys, "{\"alg\":\"HS256\",\"kid\":\"any\"}", other_secret, "signature");
-    edge_keys_destroy(&keys);
+    edge_jwt_keys_destroy(&keys);
 }
 
 static void only_tokens_for_logins(void **state)
 {
     (void)state;
-    edge_keys *keys = edge_keys_of_text((mesh_slice){ (const uint8_t *)secret, strlen(secret) });
+    edge_jwt_keys *keys = edge_jwt_keys_of_text((mesh_slice){ (const uint8_t *)secret, strlen(secret) });
     static const char *good[] = { "JWT", "jwt", "at+jwt", "application/at+JWT" };
     static const char *bad[] = { "logout+jwt", "dpop+jwt", "", "application/", "JWTs" };
     char header[80];
@@ -189,15 +189,15 @@ static void only_tokens_for_logins(void **state)
         assert_signed(keys, header, secret, "typ");
     }
     assert_signed(keys, "{\"alg\":\"HS256\",\"typ\":1}", secret, "typ");
-    edge_keys_destroy(&keys);
+    edge_jwt_keys_destroy(&keys);
 }
 
 /* What is set for tokens from elsewhere does not lock out those of the server's own key. */
 static void claims_of_an_issuer(void **state)
 {
     (void)state;
-    edge_keys *set = read_set("{\"keys\":[{\"kty\":\"oct\",\"k\":\"" SECRET "\"}]}");
-    edge_keys *text = edge_keys_of_text((mesh_slice){ (const uint8_t *)secret, strlen(secret) });
+    edge_jwt_keys *set = read_set("{\"keys\":[{\"kty\":\"oct\",\"k\":\"" SECRET "\"}]}");
+    edge_jwt_keys *text = edge_jwt_keys_of_text((mesh_slice){ (const uint8_t *)secret, strlen(secret) });
     static const struct {
         const char *claims;
         const char *of_set, *of_text;
@@ -221,8 +221,8 @@ static void claims_of_an_issuer(void **state)
     issuer = "";
     user_claim = "sub";
     claims = "{\"sub\":\"ann\",\"exp\":1800000100}";
-    edge_keys_destroy(&set);
-    edge_keys_destroy(&text);
+    edge_jwt_keys_destroy(&set);
+    edge_jwt_keys_destroy(&text);
 }
 
 static void sets_that_are_refused(void **state)
@@ -257,14 +257,14 @@ static void sets_that_are_refused(void **state)
         { "{\"keys\":[{\"kty\":\"OKP\",\"crv\":\"Ed25519\",\"x\":\"AA\"}]}", "key 1: broken or too short" },
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
-        edge_keys *keys = edge_keys_new();
+        edge_jwt_keys *keys = edge_jwt_keys_new();
         edge_jwks_found found;
         print_message("%s\n", rows[i].text);
         mesh_slice text = { (const uint8_t *)rows[i].text, strlen(rows[i].text) };
         assert_int_equal(edge_jwks_read(text, keys, &found), MESH_MALFORMED);
         assert_string_equal(found.why, rows[i].why);
-        assert_int_equal(edge_keys_count(keys), 0);
-        edge_keys_destroy(&keys);
+        assert_int_equal(edge_jwt_keys_count(keys), 0);
+        edge_jwt_keys_destroy(&keys);
     }
 }
 
@@ -272,7 +272,7 @@ static void unknown_keys_are_left_out(void **state)
 {
     (void)state;
     static const char text[] = "{\"keys\":[{\"kty\":\"AKP\",\"alg\":\"ML-DSA-44\"}," P256 ",{\"kty\":\"oct\"}]}";
-    edge_keys *keys = edge_keys_new();
+    edge_jwt_keys *keys = edge_jwt_keys_new();
     edge_jwks_found found;
     assert_int_equal(edge_jwks_read((mesh_slice){ (const uint8_t *)text, sizeof text - 1 }, keys, &found), MESH_OK);
     assert_int_equal(found.added, 1);
@@ -280,35 +280,36 @@ static void unknown_keys_are_left_out(void **state)
     assert_false(found.secret);
     assert_string_equal(found.why, "key 3: broken or too short");
     assert_string_equal(reason_of(keys, p256_token), "good");
-    edge_keys_destroy(&keys);
+    edge_jwt_keys_destroy(&keys);
 }
 
 static void sets_are_bounded(void **state)
 {
     (void)state;
-    for (int n = EDGE_KEYS_MAX; n <= EDGE_KEYS_MAX + 1; n++) {
+    for (int n = EDGE_JWT_KEYS_MAX; n <= EDGE_JWT_KEYS_MAX + 1; n++) {
         mesh_buf text = { 0 };
         mesh_buf_puts(&text, "{\"keys\":[" P256);
         for (int i = 1; i < n; i++) {
             mesh_buf_puts(&text, "," P256);
         }
         mesh_buf_puts(&text, "]}");
-        edge_keys *keys = edge_keys_new();
+        edge_jwt_keys *keys = edge_jwt_keys_new();
         edge_jwks_found found;
-        assert_int_equal(edge_jwks_read(mesh_buf_slice(&text), keys, &found), n > EDGE_KEYS_MAX ? MESH_FULL : MESH_OK);
-        edge_keys_destroy(&keys);
+        assert_int_equal(edge_jwks_read(mesh_buf_slice(&text), keys, &found),
+                         n > EDGE_JWT_KEYS_MAX ? MESH_FULL : MESH_OK);
+        edge_jwt_keys_destroy(&keys);
         mesh_buf_fini(&text);
     }
-    char kid[EDGE_KEYS_KID_MAX + 2];
+    char kid[EDGE_JWT_KEYS_KID_MAX + 2];
     memset(kid, 'k', sizeof kid);
-    kid[EDGE_KEYS_KID_MAX + 1] = '\0';
-    edge_keys *keys = edge_keys_new();
-    mesh_slice bytes = { (const uint8_t *)secret, EDGE_KEYS_SECRET_MIN };
-    assert_int_equal(edge_keys_add_secret(keys, kid, bytes), MESH_MALFORMED);
-    assert_int_equal(edge_keys_add_secret(keys, kid + 1, bytes), MESH_OK);
+    kid[EDGE_JWT_KEYS_KID_MAX + 1] = '\0';
+    edge_jwt_keys *keys = edge_jwt_keys_new();
+    mesh_slice bytes = { (const uint8_t *)secret, EDGE_JWT_KEYS_SECRET_MIN };
+    assert_int_equal(edge_jwt_keys_add_secret(keys, kid, bytes), MESH_MALFORMED);
+    assert_int_equal(edge_jwt_keys_add_secret(keys, kid + 1, bytes), MESH_OK);
     bytes.size--;
-    assert_int_equal(edge_keys_add_secret(keys, kid + 1, bytes), MESH_MALFORMED);
-    edge_keys_destroy(&keys);
+    assert_int_equal(edge_jwt_keys_add_secret(keys, kid + 1, bytes), MESH_MALFORMED);
+    edge_jwt_keys_destroy(&keys);
 }
 
 /* A public key in the place of token.key would let everybody in. */
@@ -334,7 +335,7 @@ static void a_token_key_is_secret(void **state)
         assert_int_equal(ftruncate(fd, 0), 0);
         assert_int_equal(pwrite(fd, rows[i].text, strlen(rows[i].text), 0), strlen(rows[i].text));
         print_message("%s\n", rows[i].text);
-        assert_int_equal(edge_token_read_key(path, &key), rows[i].err);
+        assert_int_equal(edge_jwt_read_key(path, &key), rows[i].err);
         assert_int_equal(key.size, rows[i].err == MESH_OK ? 32 : 0);
         mesh_buf_fini(&key);
     }

@@ -1,7 +1,7 @@
 /* What the edge still takes at each limit, and the first that it does not. */
-#include "edge/hello.h"
-#include "edge/json.h"
-#include "edge/uplink.h"
+#include "edge/codec/json.h"
+#include "edge/handler/handle_message.h"
+#include "edge/handler/hello.h"
 #include "tests/rig/edge_rig.h"
 
 /* ---- frames ---- */
@@ -69,17 +69,17 @@ static void words_of_hello_are_bounded(void **state)
 static size_t name_taken(size_t characters)
 {
     char name[EDGE_NAME_MAX + 5] = "";
-    edge_token_claims claims;
-    edge_token_reason reason;
-    edge_keys *keys = edge_keys_of_text(world_key);
-    const edge_token_rules rules = { .keys = keys, .audience = "" };
+    edge_jwt_claims claims;
+    edge_jwt_reason reason;
+    edge_jwt_keys *keys = edge_jwt_keys_of_text(world_key);
+    const edge_jwt_rules rules = { .keys = keys, .audience = "" };
     for (size_t i = 0; i < characters; i++) {
         memcpy(name + 4 * i, "\xf0\x9f\x98\x80", 5);
     }
-    char *token = edge_token_make(world_key, "alice", NULL, name, 1800000000, 3600);
-    assert_int_equal(edge_token_check(&rules, token, INT64_C(1800000000000), &claims, &reason), MESH_OK);
+    char *token = edge_jwt_create(world_key, "alice", NULL, name, 1800000000, 3600);
+    assert_int_equal(edge_jwt_check(&rules, token, INT64_C(1800000000000), &claims, &reason), MESH_OK);
     free(token);
-    edge_keys_destroy(&keys);
+    edge_jwt_keys_destroy(&keys);
     return strlen(claims.name);
 }
 

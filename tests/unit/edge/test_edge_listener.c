@@ -24,7 +24,7 @@ static const char REQUEST[] = "GET /healthz HTTP/1.1\r\nHost: a\r\n\r\n";
 
 typedef struct fixture {
     uv_loop_t uv;
-    edge_http *http;
+    edge_http_static *http;
     edge_listener *full, *other;
     int port;
     int silent[ROOM]; /* who fills it */
@@ -91,7 +91,7 @@ static int setup(void **state)
     fixture *f = &fixture_;
     memset(f, 0, sizeof *f);
     assert_int_equal(uv_loop_init(&f->uv), 0);
-    assert_int_equal(edge_http_new("", &f->http), MESH_OK);
+    assert_int_equal(edge_http_static_new("", &f->http), MESH_OK);
     f->full = listen_on(f, 0, ROOM);
     f->port = edge_listener_port(f->full);
     *state = f;
@@ -103,7 +103,7 @@ static int teardown(void **state)
     fixture *f = *state;
     edge_listener_destroy(&f->full);
     edge_listener_destroy(&f->other);
-    edge_http_destroy(&f->http);
+    edge_http_static_destroy(&f->http);
     for (int i = 0; i < 100 && uv_loop_close(&f->uv) != 0; i++) {
         uv_run(&f->uv, UV_RUN_NOWAIT);
     }

@@ -1,7 +1,7 @@
 /* Files that messages name, without a disk: references, links, ranges, and the signatures of S3. */
-#include "edge/media.h"
-#include "edge/media_reply.h"
-#include "edge/media_s3.h"
+#include "edge/http/http_media_response.h"
+#include "edge/media/media.h"
+#include "edge/media/media_s3_presign.h"
 #include "tests/rig/rig.h"
 
 #define NOW INT64_C(1798059697108)
@@ -89,23 +89,23 @@ static void other_references_are_the_applications(void **state)
 
 /* ---- links ---- */
 
-static const char *read_link(const char *url, bool upload, mesh_ms wall, edge_media_link *link)
+static const char *read_link(const char *url, bool upload, mesh_ms wall, edge_media_signed_url *link)
 {
     const char *query = strchr(url, '?') + 1;
     mesh_slice path = { (const uint8_t *)url, (size_t)(query - 1 - url) };
-    return edge_media_link_read(key(), upload, path, text(query), wall, link);
+    return edge_media_signed_url_read(key(), upload, path, text(query), wall, link);
 }
 
 static void a_link_is_read_as_it_was_made(void **state)
 {
     (void)state;
     mesh_buf url = { 0 };
-    edge_media_link got;
-    edge_media_link link = { .until = NOW + 1000,
-                             .id = "6b2c36af9098423e2de53e654019f91f",
-                             .type = "image/png",
-                             .name = "c\xc3\xa4t&name=x%20\"\r\n../1+1.png" };
-    edge_media_link_put(key(), &link, &url);
+    edge_media_signed_url got;
+    edge_media_signed_url link = { .until = NOW + 1000,
+                                   .id = "6b2c36af9098423e2de53e654019f91f",
+                                   .type = "image/png",
+                                   .name = "c\xc3\xa4t&name=x%20\"\r\n../1+1.png" };
+    edge_media_signed_url_put(key(), &link, &url);
     assert_null(read_link(to_string(&url), false, NOW, &got));
     assert_string_equal(got.id, link.id);
     assert_string_equal(got.type, link.type);
@@ -117,11 +117,11 @@ static void a_changed_link_is_refused(void **state)
 {
     (void)state;
     mesh_buf url = { 0 };
-    edge_media_link got = { .size = 7 };
-    edge_media_link link = {
+    edge_media_signed_url got = { .size = 7 };
+    edge_media_signed_url link = {
         .upload = true, .until = NOW + 1000, .id = "6b2c36af9098423e2de53e654019f91f", .size = 300000
     };
-    edge_media_link_put(key(), &link, &url);
+    edge_media_signed_url_put(key(), &link, &url);
     char *all = (char *)(uintptr_t)to_string(&url);
     assert_null(read_link(all, true, NOW, &got));
     assert_int_equal(got.size, 300000);
@@ -144,9 +144,9 @@ static void a_changed_link_is_refused(void **state)
 static void links_stay_the_same_for_a_while(void **state)
 {
     (void)state;
-    mesh_ms begin = edge_media_link_begin(NOW);
-    assert_true(begin <= NOW && NOW < begin + EDGE_MEDIA_LINK_MS);
-    assert_int_equal(edge_media_link_begin(begin + EDGE_MEDIA_LINK_MS - 1), begin);
+    mesh_ms begin = edge_media_signed_url_begin(NOW);
+    assert_true(begin <= NOW && NOW < begin + EDGE_MEDIA_SIGNED_URL_MS);
+    assert_int_equal(edge_media_signed_url_begin(begin + EDGE_MEDIA_SIGNED_URL_MS - 1), begin);
 }
 
 /* ---- S3 ---- */
@@ -236,7 +236,7 @@ static void expect_span(const char *headers, edge_media_part_of part, uint64_t f
     edge_media_span span;
     snprintf(request, sizeof request, "GET / HTTP/1.1\r\nHost: x\r\n%s\r\n", headers);
     assert_int_equal(edge_http_head_parse(text(request), &head, &size), MESH_OK);
-    assert_int_equal(edge_media_reply_span(&head, "6b2c36af9098423e2de53e654019f91f", 100, &span), part);
+    assert_int_equal(edge_http_media_response_span(&head, "6b2c36af9098423e2de53e654019f91f", 100, &span), part);
     if (part != EDGE_MEDIA_NOTHING) {
         assert_int_equal(span.from, from);
         assert_int_equal(span.to, to);

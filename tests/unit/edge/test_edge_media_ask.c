@@ -1,7 +1,7 @@
 /* Frames about files at the edge: who gets a link, which files a message may name, and when it is acked. */
-#include "edge/answer.h"
-#include "edge/media_ask.h"
-#include "edge/state.h"
+#include "edge/core/response.h"
+#include "edge/handler/handle_media.h"
+#include "edge/session/core_state.h"
 #include "tests/rig/edge_rig.h"
 
 #include <unistd.h>
@@ -30,7 +30,7 @@ static void begin(world *w)
     assert_int_equal(mesh_conf_set(w->conf, "media.types", "image/* application/pdf"), MESH_OK);
     assert_int_equal(edge_media_new(w->conf, &p->media), MESH_OK);
     rig_keep(p, end);
-    edge_media_ask_open(w->core, p->media);
+    edge_handle_media_open(w->core, p->media);
 }
 
 /* The value of a text field in what the socket hears. */
@@ -132,8 +132,8 @@ static edge_media_named mark(world *w)
 {
     edge_media_named named;
     quiet(w);
-    assert_true(edge_media_ask_next(w->core, &named));
-    edge_answer_marked(w->core, &named, w->now, w->out);
+    assert_true(edge_handle_media_next(w->core, &named));
+    edge_response_marked(w->core, &named, w->now, w->out);
     return named;
 }
 
@@ -201,11 +201,11 @@ static void a_message_leaves_when_its_file_is_marked(void **state)
     send_file(w, id, "c1", ref, 9);
     edge_media_named named = mark(w);
     assert_use(&named.use, ref);
-    assert_false(edge_media_ask_next(w->core, &other));
+    assert_false(edge_handle_media_next(w->core, &other));
     store_says_sent(w, edge_only(w, ROUTER1, MESH__MSG__BODY_SEND));
     assert_non_null(strstr(hears(w, id), "\"type\":\"ack\""));
-    assert_false(edge_media_ask_next(w->core, &other));
-    edge_answer_marked(w->core, &named, w->now, w->out); /* nobody waits any more */
+    assert_false(edge_handle_media_next(w->core, &other));
+    edge_response_marked(w->core, &named, w->now, w->out); /* nobody waits any more */
     assert_string_equal(hears(w, id), "");
     quiet(w);
 }
@@ -220,10 +220,10 @@ static void a_message_stays_here_when_its_file_cannot_be_marked(void **state)
     edge_session_id id = login(w);
     upload(w, id, ref);
     send_file(w, id, "c1", ref, 9);
-    assert_true(edge_media_ask_next(w->core, &named));
-    edge_answer_not_marked(w->core, &named, w->now, w->out);
+    assert_true(edge_handle_media_next(w->core, &named));
+    edge_response_not_marked(w->core, &named, w->now, w->out);
     assert_error(w, id, 6, FAULT_UNAVAILABLE);
-    edge_answer_marked(w->core, &named, w->now, w->out);
+    edge_response_marked(w->core, &named, w->now, w->out);
     quiet(w);
 }
 
@@ -249,7 +249,7 @@ static void what_follows_a_file_does_not_overtake_it(void **state)
     assert_int_equal(edge_collect(w), 2);
     assert_int_equal(w->sent[0].msg->send->n_attachments, 1);
     assert_string_equal(w->sent[1].msg->send->client_msg_id, "nice");
-    assert_true(edge_media_ask_next(w->core, &lost)); /* the disk hangs: the others do not wait for ever */
+    assert_true(edge_handle_media_next(w->core, &lost)); /* the disk hangs: the others do not wait for ever */
     (void)later(w, w->core->ttl_ms);
     assert_string_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_SEND)->send->client_msg_id, "last");
 }
@@ -268,8 +268,8 @@ static void too_many_marks_wait_for_no_memory(void **state)
     }
     send_file(w, id, "c1", ref, 9);
     size_t n = 0;
-    while (edge_media_ask_next(w->core, &named)) {
-        edge_answer_marked(w->core, &named, w->now, w->out);
+    while (edge_handle_media_next(w->core, &named)) {
+        edge_response_marked(w->core, &named, w->now, w->out);
         n++;
     }
     assert_int_equal(n, EDGE_MEDIA_ASK_NAMED);
@@ -369,7 +369,7 @@ static void the_store_knows_whether_a_message_names_a_file(void **state)
     begin(w);
     edge_media_use use = { .id = "6b2c36af9098423e2de53e654019f91f", .chat = { "default/c1" }, .seq = 3 };
     for (int i = 0; i < 2; i++) {
-        uint64_t corr = edge_media_ask_use(w->core, &use, w->out);
+        uint64_t corr = edge_handle_media_use(w->core, &use, w->out);
         const Mesh__Msg *asked =
             edge_only(w, ROUTER1, i == 0 ? MESH__MSG__BODY_FILE_ASK : MESH__MSG__BODY_FILE_ASK_SENT);
         assert_string_equal(asked->file_ask->chat, "default/c1");
@@ -381,9 +381,9 @@ static void the_store_knows_whether_a_message_names_a_file(void **state)
         word.named = i == 0;
         MESH_MSG(back, FILE_NAMED, file_named, &word);
         answer(w, ROUTER1, asked->corr, &back);
-        assert_true(edge_media_ask_heard(w->core, &told));
+        assert_true(edge_handle_media_heard(w->core, &told));
         assert_true(told.corr == corr && told.is_used == (i == 0));
-        assert_false(edge_media_ask_heard(w->core, &told));
+        assert_false(edge_handle_media_heard(w->core, &told));
         use = (edge_media_use){ .chat = { "default/c1" }, .sender = { "default/alice" }, .client_msg_id = "m" };
         strcpy(use.id, "6b2c36af9098423e2de53e654019f91f");
     }

@@ -1,13 +1,13 @@
-/* edge/media_conn.c over pairs of sockets: files come and go, and nothing is left of those who do not finish. */
-#include "edge/media_conn.h"
+/* edge/http/http_media.c over pairs of sockets: files come and go, and nothing is left of those who do not finish. */
+#include "edge/http/http_media.h"
 #include "tests/rig/rig.h"
 
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "mesh/address.h"
 #include "mesh/alloc.h"
+#include "mesh/ip_filter.h"
 
 #define SIZE (3u * 1024 * 1024) /* several pieces, and more than a socket holds */
 #define ID "6b2c36af9098423e2de53e654019f91f"
@@ -19,15 +19,15 @@ typedef struct fixture {
     mesh_conf *conf;
     edge_media *media;
     edge_media_conns *conns;
-    edge_address_table *addresses;
+    edge_conn_limit_table *addresses;
     char path[64];
     size_t open;
 } fixture;
 
-static void release(void *arg, edge_address *address)
+static void release(void *arg, edge_conn_limit *address)
 {
     fixture *f = arg;
-    edge_address_drop(f->addresses, address);
+    edge_conn_limit_drop(f->addresses, address);
     f->open--;
 }
 
@@ -41,7 +41,7 @@ static void end(void *arg)
     assert_int_equal(uv_loop_close(&f->uv), 0);
     edge_media_destroy(&f->media);
     mesh_conf_destroy(&f->conf);
-    edge_address_destroy(&f->addresses);
+    edge_conn_limit_destroy(&f->addresses);
     snprintf(command, sizeof command, "rm -r %s", f->path);
     assert_int_equal(system(command), 0);
     free(f);
@@ -56,7 +56,7 @@ static fixture *begin(void)
     assert_int_equal(mesh_conf_set(f->conf, "media.dir", f->path), MESH_OK);
     assert_int_equal(edge_media_new(f->conf, &f->media), MESH_OK);
     assert_int_equal(uv_loop_init(&f->uv), 0);
-    f->addresses = edge_address_new(100, &NO_PROXIES);
+    f->addresses = edge_conn_limit_new(100, &NO_PROXIES);
     edge_media_conns_conf conf = { .uv = &f->uv, .media = f->media, .release = release, .release_arg = f };
     f->conns = edge_media_conns_new(&conf);
     rig_keep(f, end);
@@ -67,10 +67,10 @@ static fixture *begin(void)
 static int request(fixture *f, const char *method, const mesh_buf *url, const char *headers, const char *bytes)
 {
     int fds[2];
-    edge_address *address;
+    edge_conn_limit *address;
     mesh_buf head = { 0 };
     struct sockaddr_in from = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(0x0a000001) };
-    assert_int_equal(edge_address_hold(f->addresses, (struct sockaddr *)&from, &address), MESH_OK);
+    assert_int_equal(edge_conn_limit_hold(f->addresses, (struct sockaddr *)&from, &address), MESH_OK);
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, fds), 0);
     mesh_buf_printf(&head, "%s %.*s HTTP/1.1\r\nHost: x\r\n%s\r\n%s", method, (int)url->size, (const char *)url->data,
                     headers, bytes);

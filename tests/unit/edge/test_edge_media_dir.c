@@ -1,6 +1,6 @@
 /* Files in a directory: what half an upload leaves, what goes with time, and what a full disk does. */
-#include "edge/media_clock.h"
-#include "edge/media_uses.h"
+#include "edge/media/media_clock.h"
+#include "edge/media/media_usage.h"
 #include "mesh/alloc.h"
 #include "tests/rig/rig.h"
 
@@ -58,7 +58,7 @@ static void name(const place *p, const char *client_msg_id)
 {
     edge_media_use use = { .id = ID, .chat = { "default/g" }, .sender = { "default/ann" } };
     snprintf(use.client_msg_id, sizeof use.client_msg_id, "%s", client_msg_id);
-    assert_int_equal(edge_media_uses_add(&p->dir, &use), MESH_OK);
+    assert_int_equal(edge_media_usage_add(&p->dir, &use), MESH_OK);
 }
 
 /* A line as earlier releases wrote it. */
@@ -83,7 +83,7 @@ static size_t sweep(const place *p, mesh_ms wall)
 {
     size_t n = 0;
     for (unsigned shelf = 0; shelf < EDGE_MEDIA_SHELVES; shelf++) {
-        n += edge_media_uses_sweep(&p->dir, shelf, wall);
+        n += edge_media_usage_sweep(&p->dir, shelf, wall);
     }
     return n;
 }
@@ -152,7 +152,7 @@ static void notes_of_earlier_releases_count(void **state)
     name(p, "m1");
     assert_int_equal(sweep(p, MADE + 10000 * HOUR), 0);
     expect_file(p, "cat");
-    edge_media_uses_read(&p->dir, ID, 0, &file);
+    edge_media_usage_read(&p->dir, ID, 0, &file);
     assert_true(file.is_there && !file.is_unclear && file.n_uses == 2);
     assert_int_equal(file.uses[0].seq, 7);
     assert_int_equal(file.uses[1].seq, 0);
@@ -173,7 +173,7 @@ static void lines_that_cannot_be_read_keep_the_file(void **state)
         name(p, "m1");
         note(p, broken[i]);
         assert_int_equal(sweep(p, MADE + 10000 * HOUR), 0);
-        assert_int_equal(edge_media_uses_due(&p->dir, 0x1f, MADE + 10000 * HOUR, uses, 4), 0);
+        assert_int_equal(edge_media_usage_due(&p->dir, 0x1f, MADE + 10000 * HOUR, uses, 4), 0);
     }
 }
 
@@ -191,7 +191,7 @@ static void all_messages_are_read_a_part_at_a_time(void **state)
     uint64_t from = 0;
     int n = 0;
     do {
-        edge_media_uses_read(&p->dir, ID, from, &file);
+        edge_media_usage_read(&p->dir, ID, from, &file);
         assert_false(file.is_unclear);
         for (size_t i = 0; i < file.n_uses; i++) {
             assert_int_equal(atoi(file.uses[i].client_msg_id), n++);
@@ -220,7 +220,7 @@ static size_t due(const place *p, mesh_ms wall, edge_media_use *uses, size_t max
 {
     size_t n = 0;
     for (unsigned shelf = 0; shelf < EDGE_MEDIA_SHELVES; shelf++) {
-        n += edge_media_uses_due(&p->dir, shelf, wall, uses + n, max - n);
+        n += edge_media_usage_due(&p->dir, shelf, wall, uses + n, max - n);
     }
     return n;
 }
@@ -244,14 +244,14 @@ static void files_go_some_days_after_their_last_message(void **state)
     assert_string_equal(uses[0].client_msg_id, "m1");
     assert_string_equal(uses[1].client_msg_id, "m2");
 
-    assert_false(edge_media_uses_settle(&p->dir, ID, false, now));
+    assert_false(edge_media_usage_settle(&p->dir, ID, false, now));
     assert_int_equal(due(p, now + EDGE_MEDIA_LOOK_MS - 1000, uses, 4), 0);
     assert_int_equal(due(p, now + EDGE_MEDIA_LOOK_MS, uses, 4), 2);
-    assert_false(edge_media_uses_settle(&p->dir, ID, true, now + EDGE_MEDIA_LOOK_MS)); /* a backup came back */
+    assert_false(edge_media_usage_settle(&p->dir, ID, true, now + EDGE_MEDIA_LOOK_MS)); /* a backup came back */
     mesh_ms gone = now + EDGE_MEDIA_GONE_MS;
-    assert_false(edge_media_uses_settle(&p->dir, ID, false, gone));
+    assert_false(edge_media_usage_settle(&p->dir, ID, false, gone));
     expect_file(p, "cat");
-    assert_true(edge_media_uses_settle(&p->dir, ID, false, gone + EDGE_MEDIA_GONE_MS));
+    assert_true(edge_media_usage_settle(&p->dir, ID, false, gone + EDGE_MEDIA_GONE_MS));
     assert_int_equal(sweep(p, gone + EDGE_MEDIA_GONE_MS), 0);
     assert_false(is_there(p, "1f/" ID) || is_there(p, "1f/" ID ".named") || is_there(p, "1f/" ID ".gone"));
 }
@@ -271,7 +271,7 @@ static void every_file_has_its_turn(void **state)
         use.id[10] = use.client_msg_id[0] = (char)('0' + i);
         assert_int_equal(edge_media_dir_begin(&p->dir, use.id, 0, &part), MESH_OK);
         assert_int_equal(edge_media_dir_finish(&p->dir, use.id, &part), MESH_OK);
-        assert_int_equal(edge_media_uses_add(&p->dir, &use), MESH_OK);
+        assert_int_equal(edge_media_usage_add(&p->dir, &use), MESH_OK);
     }
     for (unsigned i = 0; i < FILES; i += AT_ONCE) { /* all are due again each time */
         now += EDGE_MEDIA_LOOK_MS;
@@ -279,7 +279,7 @@ static void every_file_has_its_turn(void **state)
         assert_int_equal(n, AT_ONCE);
         while (n-- > 0) {
             seen |= 1u << (uses[n].client_msg_id[0] - '0');
-            (void)edge_media_uses_settle(&p->dir, uses[n].id, true, now);
+            (void)edge_media_usage_settle(&p->dir, uses[n].id, true, now);
         }
     }
     assert_int_equal(seen, (1u << FILES) - 1);

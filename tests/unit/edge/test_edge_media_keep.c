@@ -1,7 +1,7 @@
 /* What the edge does with its files while nobody asks for them: it has their messages looked for. */
-#include "edge/media_clock.h"
-#include "edge/media_keep.h"
-#include "edge/state.h"
+#include "edge/media/media_clock.h"
+#include "edge/media_gc.h"
+#include "edge/session/core_state.h"
 #include "tests/rig/edge_rig.h"
 
 #include <fcntl.h>
@@ -14,7 +14,7 @@
 typedef struct place {
     char path[64];
     edge_media *media;
-    edge_media_keep *keep;
+    edge_media_gc *keep;
     uv_loop_t uv;
 } place;
 
@@ -22,7 +22,7 @@ static void end(void *arg)
 {
     place *p = arg;
     char command[128];
-    edge_media_keep_destroy(&p->keep);
+    edge_media_gc_destroy(&p->keep);
     edge_media_destroy(&p->media);
     (void)uv_loop_close(&p->uv);
     snprintf(command, sizeof command, "rm -r %s", p->path);
@@ -38,8 +38,8 @@ static place *begin(world *w)
     assert_int_equal(mesh_conf_set(w->conf, "media.dir", p->path), MESH_OK);
     assert_int_equal(edge_media_new(w->conf, &p->media), MESH_OK);
     assert_int_equal(uv_loop_init(&p->uv), 0);
-    edge_media_ask_open(w->core, p->media);
-    p->keep = edge_media_keep_new(&p->uv, p->media, w->core, w->out);
+    edge_handle_media_open(w->core, p->media);
+    p->keep = edge_media_gc_new(&p->uv, p->media, w->core, w->out);
     rig_keep(p, end);
     return p;
 }
@@ -48,7 +48,7 @@ static void name(const place *p, int message)
 {
     edge_media_use use = { .id = ID, .chat = { "default/c1" }, .sender = { "default/alice" } };
     snprintf(use.client_msg_id, sizeof use.client_msg_id, "%d", message);
-    assert_int_equal(edge_media_uses_add(edge_media_get_dir(p->media), &use), MESH_OK);
+    assert_int_equal(edge_media_usage_add(edge_media_get_dir(p->media), &use), MESH_OK);
 }
 
 /* A file that message 0 names. */
@@ -67,7 +67,7 @@ static place *begin_with_file(world *w)
 static size_t day(world *w, place *p, mesh_time now)
 {
     for (int i = 0; i < 2 * EDGE_MEDIA_SHELVES + 2; i++) {
-        (void)edge_media_keep_turn(p->keep, now);
+        (void)edge_media_gc_turn(p->keep, now);
         uv_run(&p->uv, UV_RUN_ONCE); /* the thread ends */
         if (edge_collect(w) > 0) {
             break;
@@ -90,7 +90,7 @@ static void tell(world *w, place *p, int stored, mesh_time now)
         msg.corr = asked->corr;
         mesh_says(w, ROUTER1, &msg);
     }
-    (void)edge_media_keep_turn(p->keep, now);
+    (void)edge_media_gc_turn(p->keep, now);
     uv_run(&p->uv, UV_RUN_ONCE);
 }
 
@@ -173,7 +173,7 @@ static void without_a_word_a_file_stays(void **state)
     mesh_time now = { .mono = w->now.mono, .wall = mesh_clock_now().wall + 365 * DAY };
     for (int i = 0; i < 6; i++, now.wall += DAY, now.mono += DAY) {
         assert_int_equal(day(w, p, now), 1);
-        (void)edge_media_keep_turn(p->keep, (mesh_time){ now.mono + EDGE_MEDIA_ASK_MS + DAY, now.wall });
+        (void)edge_media_gc_turn(p->keep, (mesh_time){ now.mono + EDGE_MEDIA_ASK_MS + DAY, now.wall });
         uv_run(&p->uv, UV_RUN_ONCE);
     }
     assert_true(is_there(p));
@@ -220,11 +220,11 @@ static void files_are_marked_while_a_sweep_takes_long(void **state)
     const edge_media_dir *dir = edge_media_get_dir(p->media);
     block(dir);
     mesh_time now = { .mono = w->now.mono, .wall = mesh_clock_now().wall + 365 * DAY };
-    (void)edge_media_keep_turn(p->keep, now);
+    (void)edge_media_gc_turn(p->keep, now);
     mesh_buf_put(&w->core->named, &named, sizeof named);
     bool is_marked = false;
     for (int i = 0; i < 1000 && !is_marked; i++) {
-        (void)edge_media_keep_turn(p->keep, now);
+        (void)edge_media_gc_turn(p->keep, now);
         uv_run(&p->uv, UV_RUN_NOWAIT);
         usleep(5000);
         is_marked = faccessat(dir->fd, "00/00000000000000000000000000000000.named", F_OK, 0) == 0;
@@ -243,7 +243,7 @@ static void a_clock_that_is_behind_dates_no_file(void **state)
     assert_int_equal(edge_media_clock_now(edge_media_get_dir(p->media), 0, now), now); /* another edge */
     edge_session_id alice = login(w);
     w->now.wall = DAY;
-    (void)edge_media_keep_turn(p->keep, w->now);
+    (void)edge_media_gc_turn(p->keep, w->now);
     uv_run(&p->uv, UV_RUN_ONCE);
     w->now.mono += 5000;
     says(w, alice, "{\"id\":5,\"type\":\"upload\",\"to\":\"bob\",\"content_type\":\"image/png\",\"size\":9}");

@@ -1,5 +1,5 @@
 /* What the names in a bucket say of its files, without a bucket. */
-#include "edge/media_list.h"
+#include "edge/media/media_s3_list.h"
 #include "tests/rig/rig.h"
 
 #define ID "6b2c36afm098423e2de53e654019f91f"
@@ -12,21 +12,21 @@ static void names_are_taken_out_of_a_list(void **state)
     mesh_slice xml =
         text("<?xml version=\"1.0\"?><ListBucketResult><IsTruncated>true</IsTruncated><Contents><Key>a.b</Key>"
              "<Size>1</Size></Contents><Contents><Key></Key></Contents><Contents><Key>half");
-    assert_true(edge_media_list_goes_on(xml));
-    assert_true(edge_media_list_next(&xml, name));
+    assert_true(edge_media_s3_list_goes_on(xml));
+    assert_true(edge_media_s3_list_next(&xml, name));
     assert_string_equal(name, "a.b");
-    assert_true(edge_media_list_next(&xml, name));
+    assert_true(edge_media_s3_list_next(&xml, name));
     assert_string_equal(name, "");
-    assert_false(edge_media_list_next(&xml, name));
-    assert_false(edge_media_list_goes_on(text("")));
+    assert_false(edge_media_s3_list_next(&xml, name));
+    assert_false(edge_media_s3_list_goes_on(text("")));
     mesh_buf far = { 0 };
     mesh_buf_puts(&far, "<Key>");
     memset(mesh_buf_grow(&far, EDGE_MEDIA_OBJECT_SIZE), 'x', EDGE_MEDIA_OBJECT_SIZE);
     mesh_buf_puts(&far, "</Key>");
     xml = mesh_buf_slice(&far);
-    assert_true(edge_media_list_next(&xml, name)); /* no name of ours: it is enough to go on behind it */
+    assert_true(edge_media_s3_list_next(&xml, name)); /* no name of ours: it is enough to go on behind it */
     assert_true(strlen(name) > EDGE_MEDIA_OBJECT_SIZE - 8);
-    assert_false(edge_media_list_next(&xml, name));
+    assert_false(edge_media_s3_list_next(&xml, name));
     mesh_buf_fini(&far);
 }
 
@@ -44,9 +44,9 @@ static void names_are_read_as_the_storage_has_them(void **state)
         char xml[128], name[EDGE_MEDIA_OBJECT_SIZE];
         snprintf(xml, sizeof xml, "<Key>%s</Key>", names[i][0]);
         mesh_slice rest = text(xml);
-        assert_true(edge_media_list_next(&rest, name));
+        assert_true(edge_media_s3_list_next(&rest, name));
         assert_string_equal(name, names[i][1]);
-        assert_false(edge_media_list_next(&rest, name));
+        assert_false(edge_media_s3_list_next(&rest, name));
     }
 }
 
@@ -62,15 +62,15 @@ static void a_message_is_read_as_it_was_noted(void **state)
     static const char *const names[] = { ID ".named.0.default~d:x.y_z~default~ann~m.1",
                                          ID ".named.18.default~d:x.y_z" };
     for (size_t i = 0; i < 2; i++) {
-        edge_media_list_put_use(&uses[i], name);
+        edge_media_s3_list_put_use(&uses[i], name);
         assert_string_equal(name, names[i]);
-        assert_true(edge_media_list_add(&file, name));
+        assert_true(edge_media_s3_list_add(&file, name));
         assert_int_equal(file.n_uses, i + 1);
         assert_memory_equal(&file.uses[i], &uses[i], sizeof *uses);
     }
     assert_false(file.is_there || file.is_unclear);
-    edge_media_list_put_gone(ID, 1798059697108, name);
-    assert_true(edge_media_list_add(&file, name));
+    edge_media_s3_list_put_gone(ID, 1798059697108, name);
+    assert_true(edge_media_s3_list_add(&file, name));
     assert_int_equal(file.gone, 1798059697000);
 }
 
@@ -80,7 +80,7 @@ static edge_media_facts read(const char *const *ends, size_t n)
     char name[EDGE_MEDIA_OBJECT_SIZE];
     for (size_t i = 0; i < n; i++) {
         snprintf(name, sizeof name, "%s%s", ID, ends[i]);
-        assert_true(edge_media_list_add(&file, name));
+        assert_true(edge_media_s3_list_add(&file, name));
     }
     return file;
 }
@@ -126,11 +126,11 @@ static void names_of_others_are_left_alone(void **state)
         ID "/x", "6b2c36af",     ID ".png",      ID ".sent", "d41d8cd98f00b204e9800998ecf8427e.png"
     };
     edge_media_facts file = { 0 };
-    assert_true(edge_media_list_add(&file, ID));
+    assert_true(edge_media_s3_list_add(&file, ID));
     for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
-        assert_false(edge_media_list_add(&file, others[i]));
+        assert_false(edge_media_s3_list_add(&file, others[i]));
         edge_media_facts none = { 0 };
-        assert_int_equal(edge_media_list_add(&none, others[i]), strcmp(others[i], OTHER) == 0);
+        assert_int_equal(edge_media_s3_list_add(&none, others[i]), strcmp(others[i], OTHER) == 0);
     }
 }
 

@@ -1,7 +1,7 @@
-/* edge/password_run.h: jobs are done one after the other by a thread, and the loop goes on meanwhile. */
+/* edge/auth/password_worker.h: jobs are done one after the other by a thread, and the loop goes on meanwhile. */
 #include <sodium.h>
 
-#include "edge/password_run.h"
+#include "edge/auth/password_worker.h"
 #include "mesh/alloc.h"
 #include "tests/rig/rig.h"
 
@@ -9,7 +9,7 @@
 
 typedef struct desk {
     mesh_loop *loop;
-    edge_password_run *run;
+    edge_password_worker *run;
     unsigned begun, done, good, turns;
 } desk;
 
@@ -25,7 +25,7 @@ static edge_password_job *next_job(desk *d)
 static void on_worked(void *arg, edge_password_job **job_p)
 {
     desk *d = arg;
-    assert_true(edge_password_run_idle(d->run));
+    assert_true(edge_password_worker_idle(d->run));
     d->done++;
     d->good += (*job_p)->good ? 1 : 0;
     edge_password_free(*job_p);
@@ -38,8 +38,8 @@ static mesh_ms turn(void *arg, mesh_time now)
     d->turns++;
     if (d->done == JOBS) {
         mesh_loop_stop(d->loop);
-    } else if (edge_password_run_idle(d->run)) {
-        edge_password_run_start(d->run, next_job(d));
+    } else if (edge_password_worker_idle(d->run)) {
+        edge_password_worker_start(d->run, next_job(d));
     }
     return now.mono + 1;
 }
@@ -47,12 +47,12 @@ static mesh_ms turn(void *arg, mesh_time now)
 static void open_desk(desk *d)
 {
     *d = (desk){ .loop = mesh_loop_new(turn, d) };
-    d->run = edge_password_run_new(d->loop, on_worked, d);
+    d->run = edge_password_worker_new(d->loop, on_worked, d);
 }
 
 static void close_desk(desk *d)
 {
-    edge_password_run_destroy(&d->run);
+    edge_password_worker_destroy(&d->run);
     assert_null(d->run);
     mesh_loop_destroy(&d->loop);
 }
@@ -73,8 +73,8 @@ static void a_job_under_way_ends_with_the_edge(void **state)
     (void)state;
     desk d;
     open_desk(&d);
-    edge_password_run_start(d.run, next_job(&d));
-    assert_false(edge_password_run_idle(d.run));
+    edge_password_worker_start(d.run, next_job(&d));
+    assert_false(edge_password_worker_idle(d.run));
     close_desk(&d);
     assert_int_equal(d.done, 0);
 }

@@ -1,7 +1,7 @@
 /* Sessions that are made of polls: which poll goes on with which session, and how long one waits. */
-#include "edge/call.h"
-#include "edge/poll.h"
-#include "edge/state.h"
+#include "edge/core/api_request.h"
+#include "edge/core/long_poll.h"
+#include "edge/session/core_state.h"
 #include "tests/rig/edge_rig.h"
 
 typedef struct last { /* what the client has */
@@ -12,8 +12,8 @@ typedef struct last { /* what the client has */
 
 static void poll(world *w, uint64_t caller, const char *token, const char *frames)
 {
-    edge_call c = { .caller = caller, .name = text("poll"), .token = text(token), .body = text(frames) };
-    assert_int_equal(edge_call_take(w->core, &c, w->now, w->out), MESH_OK);
+    edge_api_request c = { .caller = caller, .name = text("poll"), .token = text(token), .body = text(frames) };
+    assert_int_equal(edge_api_request_take(w->core, &c, w->now, w->out), MESH_OK);
 }
 
 static void poll_on(world *w, uint64_t caller, const last *has, const char *frames)
@@ -31,7 +31,7 @@ static void poll_on(world *w, uint64_t caller, const last *has, const char *fram
 static unsigned reply(world *w, uint64_t caller, last *has)
 {
     edge_reply r;
-    if (!edge_call_next(w->core, w->now, w->out, &r)) {
+    if (!edge_api_request_next(w->core, w->now, w->out, &r)) {
         return 0;
     }
     mesh_buf_clear(&w->heard);
@@ -149,7 +149,7 @@ static void nobody_gets_anothers_answers(void **state)
     edge_session_id id = begin(w, &has);
     live(w, ROUTER1, &id, 1, 11, "a secret");
     char *mine = w->token;
-    w->token = edge_token_make(world_key, "mallory", NULL, NULL, w->now.wall / 1000, 3600);
+    w->token = edge_jwt_create(world_key, "mallory", NULL, NULL, w->now.wall / 1000, 3600);
     poll_on(w, 2, &has, "");
     assert_string_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH)->attach->user, "default/mallory");
     assert_int_equal(reply(w, 2, NULL), 0);
@@ -167,12 +167,12 @@ static void a_wait_has_an_end_and_so_has_a_pause(void **state)
     last has;
     begin(w, &has);
     poll_on(w, 2, &has, "");
-    later(w, EDGE_POLL_WAIT_MS - 1000);
+    later(w, EDGE_LONG_POLL_WAIT_MS - 1000);
     assert_int_equal(reply(w, 2, &has), 0);
     later(w, 1500);
     assert_int_equal(reply(w, 2, &has), 200);
     assert_true(has.answer == 2);
-    later(w, EDGE_POLL_GAP_MS - 1000);
+    later(w, EDGE_LONG_POLL_GAP_MS - 1000);
     edge_collect(w);
     assert_int_equal(edge_core_sessions(w->core), 1);
     later(w, 1500);
@@ -265,7 +265,7 @@ static void who_knows_that_sessions_begin_is_told_more_than_that(void **state)
         poll(w, caller, w->token, body);
         attached(w, ROUTER1, (attached_as){ .head = 10, .after = 10 });
         if (caller == 1) { /* there is no news */
-            later(w, EDGE_POLL_WAIT_MS - 1000);
+            later(w, EDGE_LONG_POLL_WAIT_MS - 1000);
             assert_int_equal(reply(w, caller, &has), 0);
             later(w, 1000);
         } else if (caller == 3) {
@@ -287,7 +287,7 @@ static void poll_with_new_token(world *w, last *has)
     edge_session_id id = begin(w, has);
     live(w, ROUTER1, &id, 1, 11, "secret");
     free(w->token);
-    w->token = edge_token_make(world_key, "alice", NULL, NULL, w->now.wall / 1000 - 5, 3600);
+    w->token = edge_jwt_create(world_key, "alice", NULL, NULL, w->now.wall / 1000 - 5, 3600);
     poll_on(w, 2, has, "{\"type\":\"ping\",\"id\":5}");
     assert_int_equal(reply(w, 2, has), 0);
     edge_turn(w);
@@ -318,7 +318,7 @@ static void a_poll_whose_token_cannot_be_checked_gets_no_queued_events(void **st
     world *w = *state;
     last has;
     poll_with_new_token(w, &has);
-    later(w, EDGE_POLL_WAIT_MS + 1000);
+    later(w, EDGE_LONG_POLL_WAIT_MS + 1000);
     assert_int_equal(reply(w, 2, &has), 503);
     assert_false(heard(w, "secret"));
 }
@@ -330,7 +330,7 @@ static void held_requests_do_not_run_with_the_token_of_a_later_poll(void **state
     poll_with_new_token(w, &has);
     uint64_t first = edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH)->attach->session;
     free(w->token);
-    w->token = edge_token_make(world_key, "alice", NULL, NULL, w->now.wall / 1000 - 4, 3600);
+    w->token = edge_jwt_create(world_key, "alice", NULL, NULL, w->now.wall / 1000 - 4, 3600);
     poll_on(w, 3, &has, "");
     assert_int_not_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH)->attach->session, first);
 }

@@ -1,8 +1,8 @@
-/* edge/proxy.c: what proxies say of their clients. */
+/* edge/net/proxy_protocol.c: what proxies say of their clients. */
 #include <arpa/inet.h>
 #include <netinet/in.h>
 
-#include "edge/proxy.h"
+#include "edge/net/proxy_protocol.h"
 #include "tests/rig/rig.h"
 
 #define SIGNATURE "\r\n\r\n\0\r\nQUIT\n"
@@ -62,11 +62,11 @@ static void headers_are_read(void **state)
         size_t size = 0;
         memcpy(bytes, good[i].bytes, good[i].size);
         memcpy(bytes + good[i].size, "GET /", 5);
-        mesh_err err = edge_proxy_read((mesh_slice){ bytes, good[i].size + 5 }, &client, &size);
+        mesh_err err = edge_proxy_protocol_read((mesh_slice){ bytes, good[i].size + 5 }, &client, &size);
         assert_string_equal(name_of(err, &client), good[i].client);
         assert_int_equal(size, good[i].size);
         for (size_t part = 0; part < good[i].size; part++) {
-            assert_int_equal(edge_proxy_read((mesh_slice){ bytes, part }, &client, &size), MESH_AGAIN);
+            assert_int_equal(edge_proxy_protocol_read((mesh_slice){ bytes, part }, &client, &size), MESH_AGAIN);
         }
     }
 }
@@ -100,13 +100,13 @@ static void other_headers_are_refused(void **state)
         ROW(SIGNATURE "\x21\x13\0\x0c" V4, ""), /* a transport that is none */
         ROW(SIGNATURE "\x21\x11\0\x0b" V4, ""), /* shorter than the addresses */
         ROW(SIGNATURE "\x21\x21\0\x0c" V4, ""),
-        ROW(SIGNATURE "\x21\x11\xff\xff" V4, ""), /* longer than EDGE_PROXY_HEADER_MAX */
+        ROW(SIGNATURE "\x21\x11\xff\xff" V4, ""), /* longer than EDGE_PROXY_PROTOCOL_HEADER_MAX */
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         struct sockaddr_storage client;
         size_t size = 77;
         mesh_slice bytes = { (const uint8_t *)rows[i].bytes, rows[i].size };
-        if (edge_proxy_read(bytes, &client, &size) != MESH_MALFORMED) {
+        if (edge_proxy_protocol_read(bytes, &client, &size) != MESH_MALFORMED) {
             fail_msg("row %zu is taken", i);
         }
         assert_int_equal(size, 77);
@@ -139,7 +139,7 @@ static void the_last_one_who_is_no_proxy_has_asked(void **state)
         { { "1.1.1.1, 2222222222222222222222222222222222222222222222222222222222222222222222222222222" }, "not_found" },
     };
     mesh_allow trusted;
-    assert_int_equal(mesh_address_allow("10.0.0.0/8 fd00::/8", &trusted), MESH_OK);
+    assert_int_equal(mesh_ip_filter_allow("10.0.0.0/8 fd00::/8", &trusted), MESH_OK);
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         mesh_slice lines[3];
         size_t n = 0;
@@ -148,7 +148,7 @@ static void the_last_one_who_is_no_proxy_has_asked(void **state)
             lines[n] = text(rows[i].lines[n]);
             n++;
         }
-        bool found = edge_proxy_find(&trusted, lines, n, &client);
+        bool found = edge_proxy_protocol_find(&trusted, lines, n, &client);
         assert_string_equal(name_of(found ? MESH_OK : MESH_NOT_FOUND, &client), rows[i].client);
     }
 }

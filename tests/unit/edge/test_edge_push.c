@@ -1,7 +1,7 @@
 /* What the edge core pushes down to a session, what is acked up, and the queue to the socket. */
 #include "tests/rig/edge_rig.h"
 
-#include "edge/state.h"
+#include "edge/session/core_state.h"
 
 /* ---- entries ---- */
 

@@ -86,7 +86,7 @@ static void other_tenants_do_not_meet(void **state)
 {
     world *w = *state;
     free(w->token);
-    w->token = edge_token_make(world_key, "alice", "acme", NULL, w->now.wall / 1000, 3600);
+    w->token = edge_jwt_create(world_key, "alice", "acme", NULL, w->now.wall / 1000, 3600);
     edge_session_id id = login(w);
     says(w, id, "{\"type\":\"send\",\"id\":1,\"to\":\"bob\",\"client_msg_id\":\"m\",\"body\":\"x\"}");
     Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_SEND);

@@ -1,5 +1,5 @@
 /* Requests the edge core does not take: every bad one, too much of a thing, and too many at a time. */
-#include "mesh/content.h"
+#include "mesh/msg/content_check.h"
 #include "tests/rig/edge_rig.h"
 
 /* ---- bad input: the exact error, nothing to the mesh, and the session goes on ---- */
@@ -134,7 +134,7 @@ static void bad_requests(void **state)
     "{\"type\":\"send\",\"id\":1,\"to\":\"bob\",\"client_msg_id\":\"m\",\"attachments\":[{\"ref\":\"%s\",\"name\":\"%" \
     "s\"}]}"
 
-/* REF_MAX and FILE_NAME_MAX of edge/uplink.c. */
+/* REF_MAX and FILE_NAME_MAX of edge/handler/handle_message.c. */
 static void attachments_are_bounded(void **state)
 {
     world *w = *state;

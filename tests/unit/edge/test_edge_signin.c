@@ -1,15 +1,15 @@
 /* Accounts at an edge core: what is asked of the store, and what a storm of log-ins gets. No password is hashed here.
  */
-#include "edge/api_keys.h"
-#include "edge/call.h"
-#include "edge/signin.h"
-#include "edge/token.h"
+#include "edge/api/login.h"
+#include "edge/auth/api_keys.h"
+#include "edge/auth/jwt.h"
+#include "edge/core/api_request.h"
 #include "tests/rig/edge_rig.h"
 
 static void call(world *w, uint64_t caller, const char *type, const char *body)
 {
-    edge_call c = { .caller = caller, .name = text(type), .body = text(body) };
-    assert_int_equal(edge_call_take(w->core, &c, w->now, w->out), MESH_OK);
+    edge_api_request c = { .caller = caller, .name = text(type), .body = text(body) };
+    assert_int_equal(edge_api_request_take(w->core, &c, w->now, w->out), MESH_OK);
 }
 
 static void log_in(world *w, uint64_t caller, const char *user)
@@ -22,7 +22,7 @@ static void log_in(world *w, uint64_t caller, const char *user)
 static char *reply_of(world *w, uint64_t caller, unsigned status)
 {
     edge_reply reply;
-    assert_true(edge_call_next(w->core, w->now, w->out, &reply));
+    assert_true(edge_api_request_next(w->core, w->now, w->out, &reply));
     mesh_buf_put(&reply.body, "", 1);
     assert_int_equal(reply.caller, caller);
     assert_int_equal(reply.status, status);
@@ -48,7 +48,7 @@ static void say_account(world *w, const Mesh__Msg *ask, const char *hash)
 static edge_password_job *job_for(world *w, const char *hash)
 {
     say_account(w, edge_only(w, ROUTER1, MESH__MSG__BODY_ACCOUNT_ASK), hash);
-    edge_password_job *job = edge_signin_next(w->core);
+    edge_password_job *job = edge_login_next(w->core);
     assert_non_null(job);
     return job;
 }
@@ -56,7 +56,7 @@ static edge_password_job *job_for(world *w, const char *hash)
 static void work(world *w, edge_password_job *job, bool good)
 {
     job->good = good;
-    edge_signin_worked(w->core, &job, w->now, w->out);
+    edge_login_worked(w->core, &job, w->now, w->out);
     edge_collect(w);
 }
 
@@ -65,7 +65,7 @@ static void work_on(world *w, edge_password_job *job)
 {
     job->good = true;
     strcpy(job->made, "new hash");
-    edge_signin_worked(w->core, &job, w->now, w->out);
+    edge_login_worked(w->core, &job, w->now, w->out);
 }
 
 static void set_up(world *w)
@@ -93,17 +93,17 @@ static void who_does_not_exist_has_a_wrong_password(void **state)
 }
 
 /* Of the token that the caller gets. */
-static edge_token_claims claims_of(world *w, uint64_t caller)
+static edge_jwt_claims claims_of(world *w, uint64_t caller)
 {
     char *body = reply_of(w, caller, 200);
     char *token = strstr(body, "\"token\":\"") + 9;
     *strchr(token, '"') = '\0';
-    edge_token_claims claims;
-    edge_token_reason reason;
-    edge_keys *keys = edge_keys_of_text(world_key);
-    const edge_token_rules rules = { .keys = keys, .audience = "parley", .issuer = "", .skew_s = 60 };
-    assert_int_equal(edge_token_check(&rules, token, w->now.wall, &claims, &reason), MESH_OK);
-    edge_keys_destroy(&keys);
+    edge_jwt_claims claims;
+    edge_jwt_reason reason;
+    edge_jwt_keys *keys = edge_jwt_keys_of_text(world_key);
+    const edge_jwt_rules rules = { .keys = keys, .audience = "parley", .issuer = "", .skew_s = 60 };
+    assert_int_equal(edge_jwt_check(&rules, token, w->now.wall, &claims, &reason), MESH_OK);
+    edge_jwt_keys_destroy(&keys);
     free(body);
     return claims;
 }
@@ -114,7 +114,7 @@ static void a_token_is_for_one_device(void **state)
     set_up(w);
     log_in(w, 1, "alice");
     work(w, job_for(w, "a hash"), true);
-    edge_token_claims claims = claims_of(w, 1);
+    edge_jwt_claims claims = claims_of(w, 1);
     assert_string_equal(claims.user, "alice");
     assert_string_equal(claims.device, "phone");
     assert_true(claims.issued_ms >= w->now.wall - 1);
@@ -126,11 +126,11 @@ static edge_password_job *job_for_both(world *w, const char *lower, const char *
     const Mesh__Msg *ask = edge_only(w, ROUTER1, MESH__MSG__BODY_ACCOUNT_ASK);
     assert_string_equal(ask->account_ask->user, "default/alice");
     say_account(w, ask, lower);
-    assert_null(edge_signin_next(w->core));
+    assert_null(edge_login_next(w->core));
     ask = edge_only(w, ROUTER1, MESH__MSG__BODY_ACCOUNT_ASK);
     assert_string_equal(ask->account_ask->user, "default/Alice");
     say_account(w, ask, typed);
-    edge_password_job *job = edge_signin_next(w->core);
+    edge_password_job *job = edge_login_next(w->core);
     assert_non_null(job);
     return job;
 }
@@ -175,7 +175,7 @@ static void a_new_token_is_not_void_already(void **state)
     MESH_MSG(msg, ACCOUNT, account, &account);
     log_in(w, 1, "alice");
     answer(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_ACCOUNT_ASK)->corr, &msg);
-    work(w, edge_signin_next(w->core), true);
+    work(w, edge_login_next(w->core), true);
     assert_true(claims_of(w, 1).issued_ms > (mesh_ms)account.voided_ms);
 }
 
@@ -184,14 +184,14 @@ static void a_storm_is_slowed_down(void **state)
     world *w = *state;
     char name[16];
     set_up(w);
-    for (unsigned i = 0; i < EDGE_SIGNIN_MAX; i++) {
+    for (unsigned i = 0; i < EDGE_LOGIN_MAX; i++) {
         (void)snprintf(name, sizeof name, "user%u", i);
         log_in(w, i + 1, name);
     }
     log_in(w, 1000, "late");
     expect_reply(w, 1000, 503, "\"after_ms\"");
-    for (unsigned i = 0; i < EDGE_SIGNIN_MAX; i++) { /* those who leave make room */
-        edge_call_gone(w->core, i + 1, w->now, w->out);
+    for (unsigned i = 0; i < EDGE_LOGIN_MAX; i++) { /* those who leave make room */
+        edge_api_request_gone(w->core, i + 1, w->now, w->out);
     }
     edge_collect(w);
     quiet(w);
@@ -204,14 +204,14 @@ static void who_guesses_is_slowed_down(void **state)
 {
     world *w = *state;
     set_up(w);
-    for (unsigned i = 0; i < EDGE_SIGNIN_TRIES; i++) {
+    for (unsigned i = 0; i < EDGE_LOGIN_TRIES; i++) {
         log_in(w, i + 1, "alice");
         work(w, job_for(w, "a hash"), false);
         expect_reply(w, i + 1, 401, "unauthorized");
     }
     log_in(w, 100, "alice");
     expect_reply(w, 100, 429, "rate_limited");
-    later(w, EDGE_SIGNIN_TRY_S * 1000);
+    later(w, EDGE_LOGIN_TRY_S * 1000);
     edge_collect(w);
     quiet(w);
     log_in(w, 101, "alice");
@@ -226,10 +226,10 @@ static void who_leaves_leaves_nothing(void **state)
     set_up(w);
     log_in(w, 1, "alice");
     edge_password_job *job = job_for(w, "a hash");
-    edge_call_gone(w->core, 1, w->now, w->out);
+    edge_api_request_gone(w->core, 1, w->now, w->out);
     work(w, job, true);
     assert_int_equal(edge_core_sessions(w->core), 0);
-    assert_null(edge_signin_next(w->core));
+    assert_null(edge_login_next(w->core));
 }
 
 static void without_accounts_there_are_none(void **state)
@@ -247,12 +247,12 @@ static void by_key(world *w, uint64_t caller, const char *type, const char *body
     edge_api_keys keys = { .n = 1 };
     edge_api_key *key = &keys.all[0];
     *key = (edge_api_key){ .name = "backend", .tenant = "default", .user = "app", .made = "2026-01-31" };
-    assert_true(edge_api_rights_parse("users,as", &key->rights));
+    assert_true(edge_permissions_parse("users,as", &key->rights));
     char secret[EDGE_API_KEY_MAX + 1];
     edge_api_key_make(key, secret);
     edge_core_set_api_keys(w->core, &keys);
-    edge_call c = { .caller = caller, .name = text(type), .body = text(body), .token = text(secret) };
-    assert_int_equal(edge_call_take(w->core, &c, w->now, w->out), MESH_OK);
+    edge_api_request c = { .caller = caller, .name = text(type), .body = text(body), .token = text(secret) };
+    assert_int_equal(edge_api_request_take(w->core, &c, w->now, w->out), MESH_OK);
     Mesh__BlockList list = MESH__BLOCK_LIST__INIT;
     list.came = came;
     MESH_MSG(msg, BLOCK_LIST, block_list, &list);
@@ -337,13 +337,13 @@ static void judge(world *w, const Mesh__Msg *use, mesh_fault code)
 static void a_code_is_exchanged_for_a_token(void **state)
 {
     world *w = *state;
-    char *code = edge_token_make_code(world_key, "alice", NULL, "Alice", w->now.wall, 60);
+    char *code = edge_jwt_create_code(world_key, "alice", NULL, "Alice", w->now.wall, 60);
     enter(w, 1, code);
     const Mesh__Msg *use = edge_only(w, ROUTER1, MESH__MSG__BODY_CODE_USE);
     assert_string_equal(use->code_use->user, "default/alice");
     assert_string_equal(use->code_use->by, "once");
     assert_int_equal(strlen(use->code_use->token->jti), 32);
-    assert_true(use->code_use->until_ms >= (uint64_t)w->now.wall + 60000 + EDGE_SIGNIN_CODE_MS);
+    assert_true(use->code_use->until_ms >= (uint64_t)w->now.wall + 60000 + EDGE_LOGIN_CODE_MS);
     judge(w, use, FAULT_NONE);
     char *body = reply_of(w, 1, 200);
     assert_non_null(strstr(body, "\"user\":\"alice\""));
@@ -363,9 +363,9 @@ static void a_code_is_exchanged_for_a_token(void **state)
 static void a_code_is_no_token_and_a_token_no_code(void **state)
 {
     world *w = *state;
-    char *code = edge_token_make_code(world_key, "alice", NULL, NULL, w->now.wall, 60);
-    edge_call ping = { .caller = 1, .name = text("ping"), .token = text(code) };
-    assert_int_equal(edge_call_take(w->core, &ping, w->now, w->out), MESH_OK);
+    char *code = edge_jwt_create_code(world_key, "alice", NULL, NULL, w->now.wall, 60);
+    edge_api_request ping = { .caller = 1, .name = text("ping"), .token = text(code) };
+    assert_int_equal(edge_api_request_take(w->core, &ping, w->now, w->out), MESH_OK);
     expect_reply(w, 1, 401, "crit");
     enter(w, 2, w->token);
     expect_reply(w, 2, 401, "code");
@@ -381,8 +381,8 @@ static void a_code_is_no_token_and_a_token_no_code(void **state)
 static void anybody_may_ask_for_accounts(void **state)
 {
     world *w = *state;
-    edge_call about = { .caller = 1, .get = true, .name = text("about") };
-    assert_int_equal(edge_call_take(w->core, &about, w->now, w->out), MESH_OK);
+    edge_api_request about = { .caller = 1, .get = true, .name = text("about") };
+    assert_int_equal(edge_api_request_take(w->core, &about, w->now, w->out), MESH_OK);
     expect_reply(w, 1, 200, "{\"type\":\"about\"");
     set_up(w);
     call(w, 2, "about", "");
@@ -419,7 +419,7 @@ static void an_overlong_name_from_the_store_is_left_out_of_the_token(void **stat
     account.name = name;
     MESH_MSG(msg, ACCOUNT, account, &account);
     answer(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_ACCOUNT_ASK)->corr, &msg);
-    work(w, edge_signin_next(w->core), true);
+    work(w, edge_login_next(w->core), true);
     expect_reply(w, 1, 200, "\"token\"");
 }
 

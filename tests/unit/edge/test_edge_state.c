@@ -1,7 +1,7 @@
 /* How the edge feeds sessions their user's state, and what it makes of requests that change it. */
 #include "tests/rig/edge_rig.h"
 
-#include "edge/state.h"
+#include "edge/session/core_state.h"
 
 #define FEATURES "\"features\":[\"state\"]"
 
@@ -384,7 +384,7 @@ static void acks_and_reads_say_whether_others_may_see_them(void **state)
     for (int on = 1; on >= 0; on--) {
         assert_int_equal(mesh_conf_set(w->conf, "edge.receipts", on ? "1" : "0"), MESH_OK);
         edge_core_destroy(&w->core);
-        w->core = edge_core_new(&(edge_core_conf){ w->conf, EDGE1, 7, edge_keys_of_text(world_key), NULL }, w->now);
+        w->core = edge_core_new(&(edge_core_conf){ w->conf, EDGE1, 7, edge_jwt_keys_of_text(world_key), NULL }, w->now);
         edge_core_up(w->core, ROUTER1, 101, w->now, w->out);
         set_ring(w, true, false);
         edge_session_id id = login(w);

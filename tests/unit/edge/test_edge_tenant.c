@@ -1,6 +1,6 @@
-/* edge/tenant.c: a storm at one tenant leaves room for the others. */
-#include "edge/call.h"
-#include "edge/tenant.h"
+/* edge/limit/rate_tenant.c: a storm at one tenant leaves room for the others. */
+#include "edge/core/api_request.h"
+#include "edge/limit/rate_tenant.h"
 #include "tests/rig/edge_rig.h"
 
 enum { ROOM = 10 };
@@ -11,7 +11,7 @@ static void restart(world *w, const char *share, const char *rate)
     assert_int_equal(mesh_conf_set(w->conf, "edge.tenant_share", share), MESH_OK);
     assert_int_equal(mesh_conf_set(w->conf, "edge.tenant_rate", rate), MESH_OK);
     edge_core_destroy(&w->core);
-    w->core = edge_core_new(&(edge_core_conf){ w->conf, EDGE1, 7, edge_keys_of_text(world_key), NULL }, w->now);
+    w->core = edge_core_new(&(edge_core_conf){ w->conf, EDGE1, 7, edge_jwt_keys_of_text(world_key), NULL }, w->now);
     edge_core_up(w->core, ROUTER1, 101, w->now, w->out);
     set_ring(w, true, false);
     quiet(w);
@@ -22,7 +22,7 @@ static const char *enter(world *w, const char *tenant, int user, edge_session_id
 {
     char name[16];
     snprintf(name, sizeof name, "u%d", user);
-    char *token = edge_token_make(world_key, name, tenant, NULL, w->now.wall / 1000, 3600);
+    char *token = edge_jwt_create(world_key, name, tenant, NULL, w->now.wall / 1000, 3600);
     *id = open_socket(w, EDGE_JSON, token);
     free(token);
     says(w, *id, "{\"type\":\"hello\",\"id\":1,\"device\":\"phone\"}");
@@ -83,15 +83,15 @@ static unsigned ask(world *w, const char *tenant, int user)
     char name[16];
     edge_reply reply;
     snprintf(name, sizeof name, "u%d", user);
-    char *token = edge_token_make(world_key, name, tenant, NULL, w->now.wall / 1000, 3600);
-    edge_call call = { .caller = 1, .get = true, .name = text("chats"), .token = text(token) };
-    assert_int_equal(edge_call_take(w->core, &call, w->now, w->out), MESH_OK);
-    bool answered = edge_call_next(w->core, w->now, w->out, &reply);
+    char *token = edge_jwt_create(world_key, name, tenant, NULL, w->now.wall / 1000, 3600);
+    edge_api_request call = { .caller = 1, .get = true, .name = text("chats"), .token = text(token) };
+    assert_int_equal(edge_api_request_take(w->core, &call, w->now, w->out), MESH_OK);
+    bool answered = edge_api_request_next(w->core, w->now, w->out, &reply);
     free(token);
     if (answered) {
         mesh_buf_fini(&reply.body);
     }
-    edge_call_gone(w->core, 1, w->now, w->out);
+    edge_api_request_gone(w->core, 1, w->now, w->out);
     edge_collect(w);
     return answered ? reply.status : 0;
 }
@@ -104,7 +104,7 @@ static void a_tenant_has_a_rate(void **state)
     while (ask(w, "acme", n) == 0) { /* each time another user */
         assert_true(++n < 100);
     }
-    assert_int_equal(n, 2 * EDGE_TENANT_BURST_S);
+    assert_int_equal(n, 2 * EDGE_RATE_TENANT_BURST_S);
     assert_int_equal(ask(w, "acme", n), 429);
     assert_int_equal(ask(w, "default", n), 0);
     later(w, 1000);
@@ -149,7 +149,7 @@ static void one_tenant_at_its_rate_slows_no_other(void **state)
     restart(w, "100", "0");
     mesh_conf *own = own_limits("10", "1");
     edge_core_set_limits(w->core, own);
-    for (int i = 0; i < EDGE_TENANT_BURST_S; i++) {
+    for (int i = 0; i < EDGE_RATE_TENANT_BURST_S; i++) {
         assert_int_equal(ask(w, "acme", i), 0);
     }
     assert_int_equal(ask(w, "acme", 0), 429);

@@ -1,4 +1,4 @@
-/* edge/tls.c with a client of OpenSSL: the test is the client, and the edge at the other end. */
+/* edge/net/tls.c with a client of OpenSSL: the test is the client, and the edge at the other end. */
 #include <errno.h>
 #include <fcntl.h>
 #include <openssl/err.h>
@@ -11,9 +11,9 @@
 #include <sys/time.h>
 #include <unistd.h>
 
-#include "edge/tls.h"
-#include "edge/tls_client.h"
-#include "edge/tls_relay.h"
+#include "edge/net/tls.h"
+#include "edge/net/tls_client.h"
+#include "edge/net/tls_relay.h"
 #include "mesh/alloc.h"
 #include "tests/rig/rig.h"
 

@@ -11,7 +11,7 @@
 #include <jwt.h>
 #include <sodium.h>
 
-#include "edge/token.h"
+#include "edge/auth/jwt.h"
 #include "mesh/fault.h"
 
 static const mesh_slice key = { (const uint8_t *)"0123456789abcdef0123456789abcdef", 32 };
@@ -34,30 +34,30 @@ static char *sign(jwt_alg_t alg, mesh_slice with, const char *claims)
 
 static const char *audience = "parley chat.example";
 
-static edge_token_reason reason_of(const char *token, int64_t now, edge_token_claims *out)
+static edge_jwt_reason reason_of(const char *token, int64_t now, edge_jwt_claims *out)
 {
-    edge_keys *keys = edge_keys_of_text(key);
-    const edge_token_rules rules = { .keys = keys, .audience = audience, .skew_s = 60 };
-    edge_token_reason reason = EDGE_TOKEN_REASONS;
-    edge_token_claims before;
+    edge_jwt_keys *keys = edge_jwt_keys_of_text(key);
+    const edge_jwt_rules rules = { .keys = keys, .audience = audience, .skew_s = 60 };
+    edge_jwt_reason reason = EDGE_JWT_REASONS;
+    edge_jwt_claims before;
     memset(out, 0x5a, sizeof *out);
     before = *out;
-    mesh_err err = edge_token_check(&rules, token, now * 1000, out, &reason);
-    assert_int_equal(err, reason == EDGE_TOKEN_GOOD ? MESH_OK : MESH_DENIED);
+    mesh_err err = edge_jwt_check(&rules, token, now * 1000, out, &reason);
+    assert_int_equal(err, reason == EDGE_JWT_GOOD ? MESH_OK : MESH_DENIED);
     if (err != MESH_OK) {
         assert_memory_equal(&before, out, sizeof before);
     }
-    edge_keys_destroy(&keys);
+    edge_jwt_keys_destroy(&keys);
     return reason;
 }
 
-static uint32_t check(const char *token, int64_t now, edge_token_claims *out)
+static uint32_t check(const char *token, int64_t now, edge_jwt_claims *out)
 {
-    edge_token_reason reason = reason_of(token, now, out);
-    return reason == EDGE_TOKEN_GOOD ? FAULT_NONE : edge_token_refusal_get(reason)->fault;
+    edge_jwt_reason reason = reason_of(token, now, out);
+    return reason == EDGE_JWT_GOOD ? FAULT_NONE : edge_jwt_refusal_get(reason)->fault;
 }
 
-static uint32_t check_claims(const char *claims, edge_token_claims *out)
+static uint32_t check_claims(const char *claims, edge_jwt_claims *out)
 {
     char *token = sign(JWT_ALG_HS256, key, claims);
     uint32_t fault = check(token, NOW, out);
@@ -68,15 +68,15 @@ static uint32_t check_claims(const char *claims, edge_token_claims *out)
 static void made_tokens_are_good(void **state)
 {
     (void)state;
-    edge_token_claims c;
-    char *token = edge_token_make(key, "alice", NULL, NULL, NOW, 3600);
+    edge_jwt_claims c;
+    char *token = edge_jwt_create(key, "alice", NULL, NULL, NOW, 3600);
     assert_int_equal(check(token, NOW, &c), FAULT_NONE);
     assert_string_equal(c.user, "alice");
     assert_string_equal(c.tenant, "default");
     assert_string_equal(c.name, "");
     assert_int_equal(c.exp_ms, (NOW + 3600) * 1000);
     free(token);
-    token = edge_token_make(key, "bob", "acme",
+    token = edge_jwt_create(key, "bob", "acme",
                             "B\xc3\xb6"
                             "b",
                             NOW, 60);
@@ -90,22 +90,22 @@ static void made_tokens_are_good(void **state)
 static void white_space_around_a_token_does_not_count(void **state)
 {
     (void)state;
-    edge_token_claims c;
+    edge_jwt_claims c;
     char copied[512];
-    char *token = edge_token_make(key, "alice", NULL, NULL, NOW, 3600);
+    char *token = edge_jwt_create(key, "alice", NULL, NULL, NOW, 3600);
     snprintf(copied, sizeof copied, " %s\r\n", token);
-    assert_int_equal(reason_of(copied, NOW, &c), EDGE_TOKEN_GOOD);
+    assert_int_equal(reason_of(copied, NOW, &c), EDGE_JWT_GOOD);
     snprintf(copied, sizeof copied, "%s x", token);
-    assert_int_equal(reason_of(copied, NOW, &c), EDGE_TOKEN_MALFORMED);
-    assert_int_equal(reason_of(" \n", NOW, &c), EDGE_TOKEN_MALFORMED);
+    assert_int_equal(reason_of(copied, NOW, &c), EDGE_JWT_MALFORMED);
+    assert_int_equal(reason_of(" \n", NOW, &c), EDGE_JWT_MALFORMED);
     free(token);
 }
 
 static void time_is_kept(void **state)
 {
     (void)state;
-    edge_token_claims c;
-    char *token = edge_token_make(key, "alice", NULL, NULL, NOW, 100);
+    edge_jwt_claims c;
+    char *token = edge_jwt_create(key, "alice", NULL, NULL, NOW, 100);
     assert_int_equal(check(token, NOW + 159, &c), FAULT_NONE);
     assert_int_equal(check(token, NOW + 160, &c), FAULT_TOKEN_EXPIRED);
     free(token);
@@ -132,12 +132,12 @@ static void bad_claims_are_refused(void **state)
         "{\"sub\":\"a\",\"exp\":1800000100,\"tenant\":5}",
     };
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
-        edge_token_claims c;
+        edge_jwt_claims c;
         print_message("%s\n", bad[i]);
         assert_int_equal(check_claims(bad[i], &c), FAULT_UNAUTHORIZED);
     }
     /* a name that is not fit for one is left out */
-    edge_token_claims c;
+    edge_jwt_claims c;
     assert_int_equal(check_claims("{\"sub\":\"a\",\"exp\":1800000100,\"name\":\"a\\nb\"}", &c), FAULT_NONE);
     assert_string_equal(c.name, "");
 }
@@ -146,7 +146,7 @@ static void bad_claims_are_refused(void **state)
 static void times_may_have_fractions(void **state)
 {
     (void)state;
-    edge_token_claims c;
+    edge_jwt_claims c;
     assert_int_equal(check_claims("{\"sub\":\"a\",\"exp\":1800000100.25,\"nbf\":1800000060.0}", &c), FAULT_NONE);
     assert_int_equal(c.exp_ms, INT64_C(1800000100250));
     assert_int_equal(check_claims("{\"sub\":\"a\",\"exp\":1.8000001e9}", &c), FAULT_NONE);
@@ -175,16 +175,16 @@ static void each_refusal_has_its_reason(void **state)
         { "{\"sub\":\"a\",\"exp\":1800000100,\"aud\":\"password-reset\"}", "aud" },
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
-        edge_token_claims c;
+        edge_jwt_claims c;
         char *token = sign(JWT_ALG_HS256, key, rows[i].claims);
-        assert_string_equal(edge_token_refusal_get(reason_of(token, NOW, &c))->name, rows[i].name);
+        assert_string_equal(edge_jwt_refusal_get(reason_of(token, NOW, &c))->name, rows[i].name);
         free(token);
     }
-    for (int i = EDGE_TOKEN_GOOD + 1; i < EDGE_TOKEN_REASONS; i++) {
-        const edge_token_refusal *refusal = edge_token_refusal_get((edge_token_reason)i);
+    for (int i = EDGE_JWT_GOOD + 1; i < EDGE_JWT_REASONS; i++) {
+        const edge_jwt_refusal *refusal = edge_jwt_refusal_get((edge_jwt_reason)i);
         assert_true(refusal->fault != FAULT_NONE && refusal->name != NULL && refusal->message != NULL);
     }
-    assert_non_null(strstr(edge_token_refusal_get(EDGE_TOKEN_SUB)->message, "1 to 64 of A-Z a-z 0-9 _ . : -"));
+    assert_non_null(strstr(edge_jwt_refusal_get(EDGE_JWT_SUB)->message, "1 to 64 of A-Z a-z 0-9 _ . : -"));
 }
 
 static void aud_names_the_reader(void **state)
@@ -214,7 +214,7 @@ static void aud_names_the_reader(void **state)
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         char claims[128];
-        edge_token_claims c;
+        edge_jwt_claims c;
         snprintf(claims, sizeof claims, "{\"sub\":\"a\",\"exp\":1800000100,\"aud\":%s}", rows[i].aud);
         audience = rows[i].audience;
         print_message("%s for %s\n", rows[i].aud, rows[i].audience);
@@ -250,15 +250,15 @@ static void critical_extensions_are_refused(void **state)
     (void)state;
     static const struct {
         const char *header;
-        edge_token_reason reason;
+        edge_jwt_reason reason;
     } rows[] = {
-        { "{\"alg\":\"HS256\",\"kid\":\"1\"}", EDGE_TOKEN_GOOD },
-        { "{\"alg\":\"HS256\",\"crit\":[\"exp2\"],\"exp2\":1}", EDGE_TOKEN_CRITICAL },
-        { "{\"alg\":\"HS256\",\"crit\":[]}", EDGE_TOKEN_CRITICAL },
-        { "{\"alg\":\"HS256\",\"crit\":null}", EDGE_TOKEN_CRITICAL },
+        { "{\"alg\":\"HS256\",\"kid\":\"1\"}", EDGE_JWT_GOOD },
+        { "{\"alg\":\"HS256\",\"crit\":[\"exp2\"],\"exp2\":1}", EDGE_JWT_CRITICAL },
+        { "{\"alg\":\"HS256\",\"crit\":[]}", EDGE_JWT_CRITICAL },
+        { "{\"alg\":\"HS256\",\"crit\":null}", EDGE_JWT_CRITICAL },
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
-        edge_token_claims c;
+        edge_jwt_claims c;
         char *token = sign_by_hand(rows[i].header, "{\"sub\":\"a\",\"exp\":1800000100}", key.data, key.size);
         assert_int_equal(reason_of(token, NOW, &c), rows[i].reason);
         free(token);
@@ -272,18 +272,18 @@ static void the_key_is_known_as_it_is_read(void **state)
     static const struct {
         const char *key;
         size_t size;
-        edge_token_reason reason;
+        edge_jwt_reason reason;
     } rows[] = {
-        { "0123456789abcdef0123456789abcdef", 32, EDGE_TOKEN_GOOD },
-        { "0123456789abcdef0123456789abcdef\n", 33, EDGE_TOKEN_GOOD },
-        { "0123456789abcdef0123456789abcdef\r\n", 34, EDGE_TOKEN_GOOD },
-        { "\x01\x23\x45\x67\x89\xab\xcd\xef\x01\x23\x45\x67\x89\xab\xcd\xef", 16, EDGE_TOKEN_GOOD },
-        { "0123456789abcdef0123456789abcde", 31, EDGE_TOKEN_SIGNATURE },
-        { "0123456789abcdef0123456789abcdef ", 33, EDGE_TOKEN_SIGNATURE },
-        { "", 0, EDGE_TOKEN_SIGNATURE },
+        { "0123456789abcdef0123456789abcdef", 32, EDGE_JWT_GOOD },
+        { "0123456789abcdef0123456789abcdef\n", 33, EDGE_JWT_GOOD },
+        { "0123456789abcdef0123456789abcdef\r\n", 34, EDGE_JWT_GOOD },
+        { "\x01\x23\x45\x67\x89\xab\xcd\xef\x01\x23\x45\x67\x89\xab\xcd\xef", 16, EDGE_JWT_GOOD },
+        { "0123456789abcdef0123456789abcde", 31, EDGE_JWT_SIGNATURE },
+        { "0123456789abcdef0123456789abcdef ", 33, EDGE_JWT_SIGNATURE },
+        { "", 0, EDGE_JWT_SIGNATURE },
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
-        edge_token_claims c;
+        edge_jwt_claims c;
         char *token =
             sign_by_hand("{\"alg\":\"HS256\"}", "{\"sub\":\"a\",\"exp\":1800000100}", rows[i].key, rows[i].size);
         print_message("key of %zu bytes\n", rows[i].size);
@@ -295,7 +295,7 @@ static void the_key_is_known_as_it_is_read(void **state)
 static void other_algorithms_are_refused(void **state)
 {
     (void)state;
-    edge_token_claims c;
+    edge_jwt_claims c;
     const char *good = "{\"sub\":\"a\",\"exp\":1800000100}";
     jwt_alg_t others[] = { JWT_ALG_NONE, JWT_ALG_HS384, JWT_ALG_HS512 };
     for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
@@ -324,12 +324,12 @@ static void other_algorithms_are_refused(void **state)
 static void forged_and_broken_are_refused(void **state)
 {
     (void)state;
-    edge_token_claims c;
+    edge_jwt_claims c;
     mesh_slice other = { (const uint8_t *)"another key, another key, another", 32 };
-    char *token = edge_token_make(other, "alice", NULL, NULL, NOW, 3600);
+    char *token = edge_jwt_create(other, "alice", NULL, NULL, NOW, 3600);
     assert_int_equal(check(token, NOW, &c), FAULT_UNAUTHORIZED);
     free(token);
-    token = edge_token_make(key, "alice", NULL, NULL, NOW, 3600);
+    token = edge_jwt_create(key, "alice", NULL, NULL, NOW, 3600);
     for (size_t i = 0; token[i] != '\0'; i++) { /* any one character changed: never somebody else, seldom still good */
         char was = token[i];
         token[i] = was == 'A' ? 'B' : 'A';
@@ -343,9 +343,9 @@ static void forged_and_broken_are_refused(void **state)
         assert_int_equal(check(token, NOW, &c), FAULT_UNAUTHORIZED);
     }
     free(token);
-    char *huge = malloc(EDGE_TOKEN_MAX + 2);
-    memset(huge, 'a', EDGE_TOKEN_MAX + 1);
-    huge[EDGE_TOKEN_MAX + 1] = '\0';
+    char *huge = malloc(EDGE_JWT_MAX + 2);
+    memset(huge, 'a', EDGE_JWT_MAX + 1);
+    huge[EDGE_JWT_MAX + 1] = '\0';
     huge[10] = huge[20] = '.';
     assert_int_equal(check(huge, NOW, &c), FAULT_UNAUTHORIZED);
     free(huge);

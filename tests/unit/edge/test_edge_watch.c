@@ -1,9 +1,9 @@
 /* People at whom clients look, at the edge: what routers are asked, and what clients are told. */
 #include <stdlib.h>
 
-#include "edge/activity.h"
-#include "edge/hints.h"
-#include "edge/watch.h"
+#include "edge/presence/activity.h"
+#include "edge/presence/hints.h"
+#include "edge/presence/watch.h"
 #include "mesh/rand.h"
 #include "presence/permit.h"
 #include "tests/rig/edge_rig.h"
@@ -373,7 +373,7 @@ static const edge_session_id *login_all(world *w)
         char user[16]; /* one alone may not log in so often */
         (void)snprintf(user, sizeof user, "c%u", i);
         free(w->token);
-        w->token = edge_token_make(world_key, user, NULL, NULL, w->now.wall / 1000, 3600);
+        w->token = edge_jwt_create(world_key, user, NULL, NULL, w->now.wall / 1000, 3600);
         ids[i] = login_at(w, EDGE_JSON, "phone", 10);
     }
     return ids;
@@ -427,7 +427,7 @@ static void without_presence_nobody_can_ask(void **state)
     world *w = *state;
     edge_core_destroy(&w->core);
     assert_int_equal(mesh_conf_set(w->conf, "cluster.presence", "off"), MESH_OK);
-    w->core = edge_core_new(&(edge_core_conf){ w->conf, EDGE1, 7, edge_keys_of_text(world_key), NULL }, w->now);
+    w->core = edge_core_new(&(edge_core_conf){ w->conf, EDGE1, 7, edge_jwt_keys_of_text(world_key), NULL }, w->now);
     edge_core_up(w->core, ROUTER1, BOOT, w->now, w->out);
     set_ring(w, true, false);
     edge_session_id id = login(w);

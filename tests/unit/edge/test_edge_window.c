@@ -1,5 +1,5 @@
 /* How many requests an edge lets a shard have. */
-#include "edge/window.h"
+#include "edge/limit/load_shed.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -11,75 +11,75 @@
 #define BURST 10000
 
 /* Ask until one is refused, or BURST times. Returns how many were let in. */
-static unsigned fill(edge_window *w, uint32_t shard, mesh_ms now)
+static unsigned fill(edge_load_shed *w, uint32_t shard, mesh_ms now)
 {
     unsigned n = 0;
-    while (n < BURST && edge_window_open(w, shard, now)) {
+    while (n < BURST && edge_load_shed_open(w, shard, now)) {
         n++;
     }
     return n;
 }
 
-static void serve(edge_window *w, uint32_t shard, unsigned n, mesh_ms asked, mesh_ms now)
+static void serve(edge_load_shed *w, uint32_t shard, unsigned n, mesh_ms asked, mesh_ms now)
 {
     for (unsigned i = 0; i < n; i++) {
-        edge_window_served(w, shard, asked, now);
-        edge_window_close(w, shard);
+        edge_load_shed_served(w, shard, asked, now);
+        edge_load_shed_close(w, shard);
     }
 }
 
 static void a_burst_is_no_overload(void **state)
 {
     (void)state;
-    edge_window *w = edge_window_new(2);
+    edge_load_shed *w = edge_load_shed_new(2);
     assert_int_equal(fill(w, 0, 100000), BURST);
-    serve(w, 0, BURST, 100000, 100000 + EDGE_WINDOW_SLOW);
+    serve(w, 0, BURST, 100000, 100000 + EDGE_LOAD_SHED_SLOW);
     assert_int_equal(fill(w, 0, 101000), BURST);
-    edge_window_destroy(&w);
+    edge_load_shed_destroy(&w);
 }
 
 static void a_slow_shard_gets_what_it_answers(void **state)
 {
     (void)state;
-    edge_window *w = edge_window_new(2);
+    edge_load_shed *w = edge_load_shed_new(2);
     mesh_ms now = 100000;
     assert_int_equal(fill(w, 0, now), BURST);
-    serve(w, 0, 1000, now, now + EDGE_WINDOW_SLOW + 1);
-    now += EDGE_WINDOW_SLOW + 1;
+    serve(w, 0, 1000, now, now + EDGE_LOAD_SHED_SLOW + 1);
+    now += EDGE_LOAD_SHED_SLOW + 1;
     assert_int_equal(fill(w, 0, now), 0); /* 9,000 wait already */
     assert_int_equal(fill(w, 1, now), BURST);
     for (unsigned i = 0; i < BURST - 1000; i++) {
-        edge_window_close(w, 0); /* their clients have left */
+        edge_load_shed_close(w, 0); /* their clients have left */
     }
     assert_int_equal(fill(w, 0, now), 1000);
-    assert_int_equal(fill(w, 0, now + EDGE_WINDOW_MS), 0);
-    now += EDGE_WINDOW_MS;
+    assert_int_equal(fill(w, 0, now + EDGE_LOAD_SHED_MS), 0);
+    now += EDGE_LOAD_SHED_MS;
     serve(w, 0, 1000, now, now + 10);
     assert_int_equal(fill(w, 0, now + 10), BURST); /* it is quick again */
-    edge_window_destroy(&w);
+    edge_load_shed_destroy(&w);
 }
 
 static void a_silent_shard_gets_what_it_answered_before(void **state)
 {
     (void)state;
-    edge_window *w = edge_window_new(1);
+    edge_load_shed *w = edge_load_shed_new(1);
     mesh_ms now = 100000;
     assert_int_equal(fill(w, 0, now), BURST);
     serve(w, 0, BURST, now, now + 1);
     for (unsigned i = 0; i < 500; i++) {
-        assert_true(edge_window_open(w, 0, now + 2));
+        assert_true(edge_load_shed_open(w, 0, now + 2));
     }
-    now += 2 + EDGE_WINDOW_SLOW + 1;
+    now += 2 + EDGE_LOAD_SHED_SLOW + 1;
     assert_int_equal(fill(w, 0, now), BURST - 500);
     for (unsigned i = 0; i < BURST; i++) {
-        edge_window_close(w, 0); /* nobody has answered */
+        edge_load_shed_close(w, 0); /* nobody has answered */
     }
-    assert_true(edge_window_open(w, 0, now));
-    now += 20 * EDGE_WINDOW_MS;
-    assert_int_equal(fill(w, 0, now), EDGE_WINDOW_MIN - 1);
-    edge_window_close(w, 0);
+    assert_true(edge_load_shed_open(w, 0, now));
+    now += 20 * EDGE_LOAD_SHED_MS;
+    assert_int_equal(fill(w, 0, now), EDGE_LOAD_SHED_MIN - 1);
+    edge_load_shed_close(w, 0);
     assert_int_equal(fill(w, 0, now), 1);
-    edge_window_destroy(&w);
+    edge_load_shed_destroy(&w);
 }
 
 int main(void)

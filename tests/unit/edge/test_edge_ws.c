@@ -1,11 +1,11 @@
-/* edge/partial.c by itself, and edge/ws.c over a pair of sockets: the test is the client. */
+/* edge/ws/ws_reassembly.c by itself, and edge/ws/ws.c over a pair of sockets: the test is the client. */
 #include <fcntl.h>
 #include <libwebsockets.h>
 #include <sys/socket.h>
 #include <uv.h>
 
-#include "edge/partial.h"
-#include "edge/ws.h"
+#include "edge/ws/ws.h"
+#include "edge/ws/ws_reassembly.h"
 
 #include "tests/rig/capture_rig.h"
 #define stat world_stat /* the name is taken: uv.h brings the system call */
@@ -15,26 +15,26 @@
 
 /* ---- half-received messages ---- */
 
-static mesh_err put(edge_partial_pool *pool, edge_partial *p, size_t size, uint64_t declared, size_t max)
+static mesh_err put(edge_ws_reassembly_pool *pool, edge_ws_reassembly *p, size_t size, uint64_t declared, size_t max)
 {
     static uint8_t bytes[EDGE_FRAME_MAX + 1];
-    return edge_partial_put(pool, p, (mesh_slice){ bytes, size }, declared, max);
+    return edge_ws_reassembly_put(pool, p, (mesh_slice){ bytes, size }, declared, max);
 }
 
 static void a_message_grows_up_to_its_limit(void **state)
 {
     (void)state;
-    edge_partial_pool pool = { .max = EDGE_PARTIAL_MAX };
-    edge_partial p = { 0 };
+    edge_ws_reassembly_pool pool = { .max = EDGE_WS_REASSEMBLY_MAX };
+    edge_ws_reassembly p = { 0 };
     assert_int_equal(put(&pool, &p, EDGE_FRAME_MAX + 1, 0, EDGE_FRAME_MAX), MESH_TOO_BIG);
     assert_int_equal(put(&pool, &p, 1, EDGE_FRAME_MAX, EDGE_FRAME_MAX), MESH_TOO_BIG);
     assert_int_equal(put(&pool, &p, 1, UINT64_MAX, EDGE_FRAME_MAX), MESH_TOO_BIG);
     assert_true(p.bytes == NULL && pool.held == 0);
     assert_int_equal(
-        edge_partial_put(&pool, &p, (mesh_slice){ (const uint8_t *)"ab", 2 }, EDGE_FRAME_MAX - 2, EDGE_FRAME_MAX),
+        edge_ws_reassembly_put(&pool, &p, (mesh_slice){ (const uint8_t *)"ab", 2 }, EDGE_FRAME_MAX - 2, EDGE_FRAME_MAX),
         MESH_OK);
-    assert_int_equal(p.cap, 2 + EDGE_PARTIAL_AHEAD); /* what is declared may never come */
-    assert_int_equal(edge_partial_put(&pool, &p, (mesh_slice){ NULL, 0 }, 0, EDGE_FRAME_MAX), MESH_OK);
+    assert_int_equal(p.cap, 2 + EDGE_WS_REASSEMBLY_AHEAD); /* what is declared may never come */
+    assert_int_equal(edge_ws_reassembly_put(&pool, &p, (mesh_slice){ NULL, 0 }, 0, EDGE_FRAME_MAX), MESH_OK);
     while (p.size < EDGE_FRAME_MAX) {
         size_t rest = EDGE_FRAME_MAX - p.size;
         assert_int_equal(put(&pool, &p, rest < 1000 ? rest : 1000, 0, EDGE_FRAME_MAX), MESH_OK);
@@ -43,8 +43,8 @@ static void a_message_grows_up_to_its_limit(void **state)
     assert_memory_equal(p.bytes, "ab\0\0", 4);
     assert_int_equal(put(&pool, &p, 1, 0, EDGE_FRAME_MAX), MESH_TOO_BIG);
     assert_int_equal(p.size, EDGE_FRAME_MAX);
-    edge_partial_drop(&pool, &p);
-    edge_partial_drop(&pool, &p);
+    edge_ws_reassembly_drop(&pool, &p);
+    edge_ws_reassembly_drop(&pool, &p);
     assert_true(p.bytes == NULL && p.size == 0 && pool.held == 0);
 }
 
@@ -53,19 +53,19 @@ static void a_message_grows_up_to_its_limit(void **state)
 static void all_messages_together_are_bounded(void **state)
 {
     (void)state;
-    enum { N = EDGE_PARTIAL_MAX / EDGE_HELLO_FRAME_MAX };
-    edge_partial_pool pool = { .max = EDGE_PARTIAL_MAX };
-    edge_partial *all = mesh_alloc((N + 1) * sizeof *all);
+    enum { N = EDGE_WS_REASSEMBLY_MAX / EDGE_HELLO_FRAME_MAX };
+    edge_ws_reassembly_pool pool = { .max = EDGE_WS_REASSEMBLY_MAX };
+    edge_ws_reassembly *all = mesh_alloc((N + 1) * sizeof *all);
     for (size_t i = 0; i < N; i++) {
         assert_int_equal(put(&pool, &all[i], EDGE_HELLO_FRAME_MAX, 0, EDGE_HELLO_FRAME_MAX), MESH_OK);
     }
-    assert_int_equal(pool.held, EDGE_PARTIAL_MAX);
+    assert_int_equal(pool.held, EDGE_WS_REASSEMBLY_MAX);
     assert_int_equal(put(&pool, &all[N], 1, 0, EDGE_HELLO_FRAME_MAX), MESH_FULL);
-    assert_true(all[N].bytes == NULL && pool.held == EDGE_PARTIAL_MAX);
-    edge_partial_drop(&pool, &all[7]);
+    assert_true(all[N].bytes == NULL && pool.held == EDGE_WS_REASSEMBLY_MAX);
+    edge_ws_reassembly_drop(&pool, &all[7]);
     assert_int_equal(put(&pool, &all[N], 1, 0, EDGE_HELLO_FRAME_MAX), MESH_OK);
     for (size_t i = 0; i <= N; i++) {
-        edge_partial_drop(&pool, &all[i]);
+        edge_ws_reassembly_drop(&pool, &all[i]);
     }
     assert_int_equal(pool.held, 0);
     free(all);
@@ -80,7 +80,7 @@ typedef struct shell {
     unsigned released;
 } shell;
 
-static void release(void *arg, edge_address *address)
+static void release(void *arg, edge_conn_limit *address)
 {
     (void)address;
     ((shell *)arg)->released++;
@@ -241,7 +241,7 @@ static void who_is_known_may_send_more(void **state)
     edge_session_id id;
     h->w->now = mesh_clock_now();
     free(h->w->token);
-    h->w->token = edge_token_make(world_key, "alice", NULL, NULL, h->w->now.wall / 1000, 3600);
+    h->w->token = edge_jwt_create(world_key, "alice", NULL, NULL, h->w->now.wall / 1000, 3600);
     int fd = connect_client(h, &id);
     send_frame(h, fd, 0x81, hello, sizeof hello - 1, sizeof hello - 1);
     turns(h, 10);

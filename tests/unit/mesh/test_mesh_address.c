@@ -3,7 +3,7 @@
 #include <arpa/inet.h>
 #include <netinet/in.h>
 
-#include "mesh/address.h"
+#include "mesh/ip_filter.h"
 #include "push/target.h"
 #include "tests/rig/rig.h"
 
@@ -19,7 +19,7 @@ static struct sockaddr_storage parse(const char *text)
 static bool good(const mesh_allow *allow, const char *text)
 {
     struct sockaddr_storage address = parse(text);
-    return mesh_address_good(allow, (struct sockaddr *)&address);
+    return mesh_ip_filter_good(allow, (struct sockaddr *)&address);
 }
 
 static void only_public_addresses_are_good(void **state)
@@ -87,7 +87,7 @@ static void exceptions_are_ranges(void **state)
                                          "10.0.0", "::1/129",     "10.0.0.1,::1" };
     mesh_allow allow;
     (void)state;
-    assert_int_equal(mesh_address_allow(" 10.1.0.0/15  127.0.0.1 fd00::/9 ", &allow), MESH_OK);
+    assert_int_equal(mesh_ip_filter_allow(" 10.1.0.0/15  127.0.0.1 fd00::/9 ", &allow), MESH_OK);
     assert_int_equal(allow.n, 3);
     assert_true(good(&allow, "10.0.255.1"));
     assert_true(good(&allow, "10.1.2.3"));
@@ -97,15 +97,15 @@ static void exceptions_are_ranges(void **state)
     assert_true(good(&allow, "fd7f::1"));
     assert_false(good(&allow, "fd80::1"));
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
-        assert_int_equal(mesh_address_allow(wrong[i], &allow), MESH_MALFORMED);
+        assert_int_equal(mesh_ip_filter_allow(wrong[i], &allow), MESH_MALFORMED);
     }
     char many[8 * (MESH_ALLOW_MAX + 1) + 1] = "";
     for (size_t i = 0; i <= MESH_ALLOW_MAX; i++) {
         strcat(many, "1.2.3.4 ");
     }
-    assert_int_equal(mesh_address_allow(many, &allow), MESH_FULL);
+    assert_int_equal(mesh_ip_filter_allow(many, &allow), MESH_FULL);
     assert_int_equal(allow.n, 3);
-    assert_int_equal(mesh_address_allow("", &allow), MESH_OK);
+    assert_int_equal(mesh_ip_filter_allow("", &allow), MESH_OK);
     assert_int_equal(allow.n, 0);
 }
 
@@ -116,12 +116,12 @@ static void one_bad_address_makes_a_name_bad(void **state)
     struct addrinfo a = { .ai_addr = (struct sockaddr *)&first, .ai_next = &b };
     const mesh_allow none = { .n = 0 };
     (void)state;
-    assert_false(mesh_address_all_good(&none, &a));
+    assert_false(mesh_ip_filter_all_good(&none, &a));
     a.ai_next = NULL;
-    assert_true(mesh_address_all_good(&none, &a));
+    assert_true(mesh_ip_filter_all_good(&none, &a));
     b.ai_next = &a;
-    assert_false(mesh_address_all_good(&none, &b));
-    assert_false(mesh_address_all_good(&none, NULL));
+    assert_false(mesh_ip_filter_all_good(&none, &b));
+    assert_false(mesh_ip_filter_all_good(&none, NULL));
 }
 
 static void endpoints_are_sorted_by_origin(void **state)

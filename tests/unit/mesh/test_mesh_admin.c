@@ -15,7 +15,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "mesh/admin.h"
+#include "mesh/admin/admin.h"
 
 static _Atomic(const char *) lack;
 

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "mesh/conf.h"
+#include "mesh/conf/conf.h"
 
 #define KEY "cluster\n    hash_key = \"000102030405060708090a0b0c0d0e0f\"\n"
 
@@ -106,7 +106,7 @@ static void a_whole_config_is_read(void **state)
     assert_int_equal(mesh_conf_int(conf, "edge.burst"), 500);
     assert_string_equal(mesh_conf_str(conf, "edge.web_dir"), "a \"quoted\" # path");
     assert_string_equal(mesh_conf_str(conf, "log.level"), "debug");
-    assert_int_equal(mesh_conf_hooks(conf), 2);
+    assert_int_equal(mesh_conf_webhooks(conf), 2);
     assert_string_equal(mesh_conf_hook(conf, 0)->name, "app");
     assert_string_equal(mesh_conf_hook(conf, 0)->url, "https://app.example/parley?a=b");
     assert_string_equal(mesh_conf_hook(conf, 0)->secret_file, "hook.key");
@@ -351,7 +351,7 @@ static void nodes_are_added_once(void **state)
 static void files_and_values_have_a_limit(void **state)
 {
     (void)state;
-    const size_t max = 1024 * 1024; /* FILE_MAX of mesh/conf_file.c */
+    const size_t max = 1024 * 1024; /* FILE_MAX of mesh/conf/conf_file.c */
     char *text = malloc(max + 2);
     assert_non_null(text);
     size_t n = (size_t)snprintf(text, max, "%s", KEY);

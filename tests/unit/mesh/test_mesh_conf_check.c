@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "mesh/conf.h"
+#include "mesh/conf/conf.h"
 
 #define KEY "cluster\n    hash_key = \"000102030405060708090a0b0c0d0e0f\"\n"
 

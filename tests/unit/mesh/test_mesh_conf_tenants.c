@@ -1,4 +1,4 @@
-/* mesh/conf_tenants.c: limits of single tenants: read, refused, and as in a dump. */
+/* mesh/conf/conf_tenants.c: limits of single tenants: read, refused, and as in a dump. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "mesh/conf.h"
+#include "mesh/conf/conf.h"
 
 #define KEY "cluster\n    hash_key = \"000102030405060708090a0b0c0d0e0f\"\n    tenants = \"default acme\"\n"
 #define ACME KEY "tenant\n    acme\n"

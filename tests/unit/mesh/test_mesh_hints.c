@@ -1,17 +1,17 @@
 /* The sockets of hints, on the loopback: each edge gets its own frames, whatever it asks for, and one that does not
  * read costs the others nothing. */
-#include "mesh/hints.h"
+#include "mesh/link/hint_socket.h"
 
 #include "tests/rig/link_rig.h"
 
 typedef struct listener { /* an edge */
-    mesh_hints *hints;
+    mesh_hint_socket *hints;
     unsigned got;
     uint64_t last; /* number of the last frame */
     char edge[64]; /* for which it was */
 } listener;
 
-static mesh_hints *router;
+static mesh_hint_socket *router;
 static mesh_out *out;
 
 static void on_hints(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed, mesh_time now)
@@ -27,20 +27,20 @@ static void on_hints(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_slice
 
 static void end_hints(void *hints)
 {
-    mesh_hints_destroy(&(mesh_hints *){ hints });
+    mesh_hint_socket_destroy(&(mesh_hint_socket *){ hints });
 }
 
 static void listen_at(listener *l, mesh_conf *c, mesh_peer self)
 {
-    *l = (listener){ .hints = mesh_hints_new(NULL, c, self, on_hints, l) };
+    *l = (listener){ .hints = mesh_hint_socket_new(NULL, c, self, on_hints, l) };
     rig_keep(l->hints, end_hints);
-    mesh_hints_up(l->hints, ROUTER1, mesh_clock_now());
+    mesh_hint_socket_up(l->hints, ROUTER1, mesh_clock_now());
 }
 
-static void stop_hints(mesh_hints **hints)
+static void stop_hints(mesh_hint_socket **hints)
 {
     rig_let_go(*hints);
-    mesh_hints_destroy(hints);
+    mesh_hint_socket_destroy(hints);
 }
 
 static void publish(mesh_peer to, uint64_t number, size_t size)
@@ -57,15 +57,15 @@ static void publish(mesh_peer to, uint64_t number, size_t size)
     hints.n_typing = 1;
     MESH_MSG(msg, HINTS, hints, &hints);
     mesh_out_put(out, to, &msg);
-    mesh_hints_send(router, out);
+    mesh_hint_socket_send(router, out);
     free(text);
 }
 
-static void turn(mesh_hints *hints)
+static void turn(mesh_hint_socket *hints)
 {
     mesh_time now = mesh_clock_now();
-    mesh_hints_receive(hints, now);
-    mesh_hints_tick(hints, now);
+    mesh_hint_socket_receive(hints, now);
+    mesh_hint_socket_tick(hints, now);
 }
 
 /* Publish until this edge hears it: a frame for an edge that has not subscribed yet is lost. */
@@ -86,10 +86,10 @@ static void reach(listener *l, mesh_peer self)
     l->got = 0;
 }
 
-static uint64_t hints_stat(const mesh_hints *hints, const char *row)
+static uint64_t hints_stat(const mesh_hint_socket *hints, const char *row)
 {
     mesh_buf text = { 0 };
-    mesh_hints_print_stats(hints, "n", &text);
+    mesh_hint_socket_print_stats(hints, "n", &text);
     mesh_buf_put(&text, "", 1);
     const char *at = strstr((const char *)text.data, row);
     assert_non_null(at);
@@ -101,7 +101,7 @@ static uint64_t hints_stat(const mesh_hints *hints, const char *row)
 static void start_router(mesh_conf *c)
 {
     out = mesh_out_new(mesh_conf_nodes(c));
-    router = mesh_hints_new(NULL, c, ROUTER1, NULL, NULL);
+    router = mesh_hint_socket_new(NULL, c, ROUTER1, NULL, NULL);
     rig_keep(router, end_hints);
 }
 
@@ -272,11 +272,11 @@ static void router_that_comes_back_is_heard_again(void **state)
     stop_router();
     start_router(conf);
     reach(&one, EDGE1); /* the connection is made anew */
-    mesh_hints_down(one.hints, ROUTER1);
+    mesh_hint_socket_down(one.hints, ROUTER1);
     publish(EDGE1, 1, 10);
     turn(one.hints);
     assert_int_equal(one.got, 0);
-    mesh_hints_up(one.hints, ROUTER1, mesh_clock_now());
+    mesh_hint_socket_up(one.hints, ROUTER1, mesh_clock_now());
     reach(&one, EDGE1);
     stop_hints(&one.hints);
     stop_router();

@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "mesh/alloc.h"
-#include "mesh/conf.h"
+#include "mesh/conf/conf.h"
 #include "mesh/version.h"
 #include "mesh/wire.h"
 
@@ -75,7 +75,7 @@ static void frames_are_bounded(void **state)
 
 /* ---- config ---- */
 
-enum { LINE = 1000 }; /* LINE_MAX_BYTES of mesh/conf_file.c */
+enum { LINE = 1000 }; /* LINE_MAX_BYTES of mesh/conf/conf_file.c */
 
 static char why[300];
 

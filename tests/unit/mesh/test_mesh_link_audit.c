@@ -2,7 +2,7 @@
 #include <fcntl.h>
 
 #include "mesh/fault.h"
-#include "mesh/who.h"
+#include "mesh/os_user.h"
 #include "tests/rig/link_rig.h"
 
 #define MOVES 300 /* more lines a second than an ordinary event may have */
@@ -68,7 +68,7 @@ static void an_action_is_logged_with_its_result(void **state)
     (void)capture_stop(&c, log_text, sizeof log_text);
     static const char *const results[] = { "asked", "busy", "done" };
     for (size_t i = 0; i < 3; i++) {
-        snprintf(line, sizeof line, " event=audit by=%s action=revoke on=default/ann result=%s\n", mesh_who(),
+        snprintf(line, sizeof line, " event=audit by=%s action=revoke on=default/ann result=%s\n", mesh_os_user(),
                  results[i]);
         assert_int_equal(count(line), 1);
     }

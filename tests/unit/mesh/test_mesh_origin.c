@@ -1,5 +1,5 @@
 /* Origins of web pages, as browsers send them and as people write them into edge.origins. */
-#include "mesh/conf.h"
+#include "mesh/conf/conf.h"
 #include "mesh/origin.h"
 #include "tests/rig/rig.h"
 

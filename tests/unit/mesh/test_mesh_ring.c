@@ -1,5 +1,5 @@
-/* mesh/ring.c: the same ring for everybody, few slots move, nothing older is taken. And who goes by its map of shards:
- * store/leases.c makes the first, store/outbox/split.c splits by it. */
+/* mesh/msg/ring.c: the same ring for everybody, few slots move, nothing older is taken. And who goes by its map of
+ * shards: store/leases.c makes the first, store/outbox/split.c splits by it. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "mesh/ring.h"
+#include "mesh/msg/ring.h"
 #include "store/leases.h"
 #include "store/outbox/split.h"
 

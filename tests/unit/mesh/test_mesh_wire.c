@@ -1,4 +1,4 @@
-/* mesh/wire.c, mesh/arena.c and mesh/out.c: what goes in comes out, and what others make up does no harm. */
+/* mesh/wire.c, mesh/arena.c and mesh/msg/out.c: what goes in comes out, and what others make up does no harm. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,7 +9,7 @@
 
 #include "client.pb-c.h"
 #include "mesh/clock.h"
-#include "mesh/out.h"
+#include "mesh/msg/out.h"
 #include "mesh/rand.h"
 #include "mesh/version.h"
 #include "mesh/wire.h"

@@ -3,7 +3,7 @@
 #include <jansson.h>
 #include <time.h>
 
-#include "push/answer.h"
+#include "push/response.h"
 #include "tests/rig/rig.h"
 
 #define WALL 1760001000000
@@ -153,7 +153,7 @@ static void try_row(const json_t *row, Mesh__PushPlatform platform)
                                .body = text(packed) };
     push_meaning meaning;
     if (trouble >= 0) {
-        push_answer_read(&reply, &facts, &meaning);
+        push_response_read(&reply, &facts, &meaning);
         check(row, &facts, &meaning);
     }
     free(packed);
@@ -194,13 +194,13 @@ static void a_wrong_clock_is_named(void **state)
     push_reply reply = { .status = 403, .date = "Thu, 09 Oct 2025 10:10:00 GMT" };
     push_meaning meaning;
     (void)state;
-    push_answer_read(&reply, &facts, &meaning);
+    push_response_read(&reply, &facts, &meaning);
     assert_string_equal(meaning.reason, "this machine's clock is 60 min behind");
     reply.date = "Thu, 09 Oct 2025 08:10:00 GMT";
-    push_answer_read(&reply, &facts, &meaning);
+    push_response_read(&reply, &facts, &meaning);
     assert_string_equal(meaning.reason, "this machine's clock is 60 min ahead");
     reply.date = "Thu, 09 Oct 2025 09:09:00 GMT";
-    push_answer_read(&reply, &facts, &meaning);
+    push_response_read(&reply, &facts, &meaning);
     assert_string_equal(meaning.reason, "403");
 }
 
@@ -210,10 +210,10 @@ static void a_shorter_life_is_told(void **state)
     push_reply reply = { .status = 201, .ttl = "60" };
     push_meaning meaning;
     (void)state;
-    push_answer_read(&reply, &facts, &meaning);
+    push_response_read(&reply, &facts, &meaning);
     assert_string_equal(meaning.reason, "201, kept for 60 s");
     reply.ttl = "86399"; /* a second has passed */
-    push_answer_read(&reply, &facts, &meaning);
+    push_response_read(&reply, &facts, &meaning);
     assert_string_equal(meaning.reason, "201");
 }
 
@@ -227,7 +227,7 @@ static void what_a_service_says_is_cut_and_printable(void **state)
     const push_reply reply = { .status = 400, .body = text(body) };
     push_meaning meaning;
     (void)state;
-    push_answer_read(&reply, &facts, &meaning);
+    push_response_read(&reply, &facts, &meaning);
     assert_memory_equal(meaning.reason, "400 New[31mxxx", 14);
     assert_true(strlen(meaning.reason) <= PUSH_REASON_MAX);
 }
@@ -240,11 +240,11 @@ static void status_above_999_ends_the_notification(void **state)
     const push_reply reply = { .status = 1000 };
     push_meaning meaning;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        push_answer_read(&reply, &cases[i], &meaning);
+        push_response_read(&reply, &cases[i], &meaning);
         assert_int_equal(meaning.outcome, PUSH_OVER);
         assert_false(meaning.gone);
     }
-    push_answer_read(&reply, &(push_facts){ .platform = FCM, .credentials = true }, &meaning);
+    push_response_read(&reply, &(push_facts){ .platform = FCM, .credentials = true }, &meaning);
     assert_int_equal(meaning.outcome, PUSH_KEEP);
 }
 

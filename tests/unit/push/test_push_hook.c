@@ -1,8 +1,8 @@
 /* What the app's backend gets: the signature, and the body. */
 #include "mesh/wire.h"
-#include "push/hook.h"
-#include "push/http/hook_json.h"
-#include "push/http/hook_sign.h"
+#include "push/http/webhook_json.h"
+#include "push/http/webhook_sign.h"
+#include "push/webhook.h"
 #include "tests/rig/rig.h"
 
 /* The example of the specification (Standard Webhooks 1.0.0), as its libraries have it in their tests. */
@@ -13,7 +13,7 @@ static void the_signature_is_that_of_the_standard(void **state)
 {
     (void)state;
     mesh_buf out = { 0 };
-    assert_int_equal(push_hook_sign(text(SECRET "\n"), "msg_p5jXN8AQM9LWM0D4loKWxJek", 1614265330, text(BODY), &out),
+    assert_int_equal(push_webhook_sign(text(SECRET "\n"), "msg_p5jXN8AQM9LWM0D4loKWxJek", 1614265330, text(BODY), &out),
                      MESH_OK);
     assert_int_equal(out.size, strlen("v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE="));
     assert_memory_equal(out.data, "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=", out.size);
@@ -25,7 +25,7 @@ static void each_secret_signs(void **state)
     (void)state;
     mesh_buf out = { 0 };
     const char *two = SECRET "\r\n\nMfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
-    assert_int_equal(push_hook_sign(text(two), "msg_1", 1, text(BODY), &out), MESH_OK);
+    assert_int_equal(push_webhook_sign(text(two), "msg_1", 1, text(BODY), &out), MESH_OK);
     assert_int_equal(out.size, 2 * 47 + 1);
     assert_memory_equal(out.data, out.data + 48, 47); /* they are the same, with and without the prefix */
     mesh_buf_fini(&out);
@@ -42,7 +42,7 @@ static void bad_secrets_are_refused(void **state)
                                        SECRET "\n" SECRET "\n" SECRET "\n" SECRET "\n" SECRET };
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
         mesh_buf out = { 0 };
-        assert_int_equal(push_hook_sign(text(bad[i]), "msg_1", 1, text(BODY), &out), MESH_MALFORMED);
+        assert_int_equal(push_webhook_sign(text(bad[i]), "msg_1", 1, text(BODY), &out), MESH_MALFORMED);
         mesh_buf_fini(&out);
     }
 }
@@ -87,7 +87,7 @@ static void a_body_tells_all_of_a_chat(void **state)
     job.n_entries = 1;
     job.news = news;
     job.n_news = 1;
-    push_hook_json(&job, &out);
+    push_webhook_json(&job, &out);
     mesh_buf_put(&out, "", 1);
     assert_string_equal(
         (const char *)out.data,
@@ -109,7 +109,7 @@ static void expect_event(Mesh__Entry *entry, const char *has)
     job.chat = chat;
     job.entries = entries;
     job.n_entries = 1;
-    push_hook_json(&job, &out);
+    push_webhook_json(&job, &out);
     mesh_buf_put(&out, "", 1);
     assert_non_null(strstr((const char *)out.data, has));
     mesh_buf_fini(&out);
@@ -178,7 +178,7 @@ static void hidden_is_not_deleted(void **state)
     job.chat = chat;
     job.entries = entries;
     job.n_entries = 1;
-    push_hook_json(&job, &out);
+    push_webhook_json(&job, &out);
     mesh_buf_put(&out, "", 1);
     assert_non_null(strstr((const char *)out.data, "\"kind\":\"hidden\",\"sender\":\"ann\",\"users\":[\"ann\"]"));
     mesh_buf_fini(&out);
@@ -217,7 +217,7 @@ static void it_tells_of_the_chat_and_of_what_the_events_are_about(void **state)
     job.news = news;
     job.n_members = 2;
     job.n_about = entry.n_reactions = job.n_entries = job.n_news = 1;
-    push_hook_json(&job, &out);
+    push_webhook_json(&job, &out);
     mesh_buf_put(&out, "", 1);
 #define QUOTE "\"quote\":{\"seq\":2,\"sender\":\"ann\",\"sender_name\":\"Ann\",\"body\":\"at 8?\"}"
     assert_string_equal((const char *)out.data,
@@ -235,7 +235,7 @@ static void assert_verdict(const char *response, const char *expected)
 {
     char got[200];
     push_hook_verdict verdict;
-    mesh_err err = push_hook_json_read((mesh_slice){ (const uint8_t *)response, strlen(response) }, &verdict);
+    mesh_err err = push_webhook_json_read((mesh_slice){ (const uint8_t *)response, strlen(response) }, &verdict);
     if (err != MESH_OK) {
         snprintf(got, sizeof got, "invalid: %s", verdict.invalid);
     } else if (verdict.refuse != NULL) {

@@ -1,6 +1,6 @@
 /* Which notifications ring, which wait, and which are dropped: mutes, quiet hours over both changes of summer time, and
  * how often a device may ring. */
-#include "push/judge.h"
+#include "push/policy.h"
 #include "tests/rig/push_rig.h"
 
 #define HELD MESH__PUSH_VERDICT__PUSH_HELD
@@ -18,8 +18,8 @@ static void end_zones(void *object)
 
 static push_verdict judge(push_rig *rig, const push_zone *zone)
 {
-    push_count count = push_judge_count(&rig->job, rig->now.wall);
-    return push_judge_device(&rig->job, &count, &rig->devices[0], zone, WEEK, rig->now.wall);
+    push_count count = push_policy_count(&rig->job, rig->now.wall);
+    return push_policy_device(&rig->job, &count, &rig->devices[0], zone, WEEK, rig->now.wall);
 }
 
 static void muted_chats_are_silent_but_for_mentions(void **state)
@@ -33,11 +33,11 @@ static void muted_chats_are_silent_but_for_mentions(void **state)
     assert_string_equal(judge(rig, NULL).reason, "muted");
     rig->chat.mentions = 2;
     assert_int_equal(judge(rig, NULL).verdict, SENT);
-    assert_int_equal(push_judge_count(&rig->job, rig->now.wall).messages, 2);
+    assert_int_equal(push_policy_count(&rig->job, rig->now.wall).messages, 2);
     rig->chat.muted_until_ms = UINT64_MAX; /* for ever */
-    assert_int_equal(push_judge_count(&rig->job, rig->now.wall).messages, 2);
+    assert_int_equal(push_policy_count(&rig->job, rig->now.wall).messages, 2);
     rig->chat.muted_until_ms = PUSH_RIG_START;
-    assert_int_equal(push_judge_count(&rig->job, rig->now.wall).messages, 5);
+    assert_int_equal(push_policy_count(&rig->job, rig->now.wall).messages, 5);
     rig->job.n_chats = 0;
     assert_string_equal(judge(rig, NULL).reason, "nothing new");
 }
@@ -78,7 +78,7 @@ static mesh_ms quiet(const char *name, uint32_t from, uint32_t to, mesh_ms wall)
     hours.to = to;
     wishes.n_quiet = 1;
     wishes.quiet = list;
-    return push_judge_quiet_until(&wishes, push_zones_get(zones, name), wall);
+    return push_policy_quiet_until(&wishes, push_zones_get(zones, name), wall);
 }
 
 static void quiet_hours_are_those_of_the_users_clock(void **state)
@@ -123,10 +123,10 @@ static void windows_that_touch_are_one(void **state)
     b.to = AT(3, 10, 0);
     wishes.n_quiet = 2;
     wishes.quiet = list;
-    assert_int_equal(push_judge_quiet_until(&wishes, NULL, PUSH_RIG_START), PUSH_RIG_START + 400 * 1000 + HOUR);
+    assert_int_equal(push_policy_quiet_until(&wishes, NULL, PUSH_RIG_START), PUSH_RIG_START + 400 * 1000 + HOUR);
     a.from = 0; /* the whole week, in two parts: held again and again, until the message is too old */
     b.to = PUSH_WEEK_MIN;
-    assert_true(push_judge_quiet_until(&wishes, NULL, PUSH_RIG_START) > PUSH_RIG_START);
+    assert_true(push_policy_quiet_until(&wishes, NULL, PUSH_RIG_START) > PUSH_RIG_START);
 }
 
 int main(void)

@@ -1,17 +1,17 @@
 /* What notifications say, and what they do not. */
 #include "mesh/utf8.h"
 #include "push/json.h"
-#include "push/note.h"
+#include "push/payload.h"
 #include "push/text.h"
 #include "tests/rig/push_rig.h"
 
 #define TTL (7 * 24 * 3600 * 1000LL)
 
-static push_note make(push_rig *rig, bool previews)
+static push_payload make(push_rig *rig, bool previews)
 {
-    push_note note;
-    push_count count = push_judge_count(&rig->job, rig->now.wall);
-    push_note_make(&rig->job, &count, &rig->devices[0], previews, TTL, rig->now.wall, &note);
+    push_payload note;
+    push_count count = push_policy_count(&rig->job, rig->now.wall);
+    push_payload_make(&rig->job, &count, &rig->devices[0], previews, TTL, rig->now.wall, &note);
     return note;
 }
 
@@ -95,10 +95,10 @@ static void the_longest_preview_fits_every_service(void **state)
         rig->wishes.previews = true;
         rig->entry.body = (ProtobufCBinaryData){ sizeof body - 4, (uint8_t *)body };
         rig->entry.body.len -= (rig->entry.body.len - (size_t)shift) % 3;
-        push_note note = make(rig, true);
-        assert_true(strlen(note.body) > PUSH_NOTE_BODY_MAX - 3);
+        push_payload note = make(rig, true);
+        assert_true(strlen(note.body) > PUSH_PAYLOAD_BODY_MAX - 3);
         assert_true(mesh_utf8_valid((const uint8_t *)note.body, strlen(note.body), NULL));
-        memset(note.body, '"', PUSH_NOTE_BODY_MAX);
+        memset(note.body, '"', PUSH_PAYLOAD_BODY_MAX);
         push_json_web(&note, &out);
         assert_true(out.size <= 2000);
         mesh_buf_clear(&out);
@@ -108,13 +108,13 @@ static void the_longest_preview_fits_every_service(void **state)
 
 static void ids_leave_as_hashes(void **state)
 {
-    char one[PUSH_NOTE_HASH + 1], other[PUSH_NOTE_HASH + 1];
+    char one[PUSH_PAYLOAD_HASH + 1], other[PUSH_PAYLOAD_HASH + 1];
     mesh_buf out = { 0 };
     (void)state;
     push_rig *rig = push_rig_new();
-    push_note note = make(rig, false);
-    push_note_hash("phone", "g:team", one);
-    push_note_hash("tablet", "g:team", other);
+    push_payload note = make(rig, false);
+    push_payload_hash("phone", "g:team", one);
+    push_payload_hash("tablet", "g:team", other);
     assert_string_equal(note.chat, one);
     assert_string_not_equal(one, other);
     /* printf 'phone\0g:team' | sha256sum */

@@ -40,7 +40,7 @@ static void end(void *object)
 static asking *begin(mesh_allow *allow, const char *exceptions)
 {
     asking *a = mesh_alloc(sizeof *a);
-    assert_int_equal(mesh_address_allow(exceptions, allow), MESH_OK);
+    assert_int_equal(mesh_ip_filter_allow(exceptions, allow), MESH_OK);
     a->loop = mesh_loop_new(turn, a);
     a->resolver = push_resolver_new(a->loop, allow);
     rig_keep(a, end);

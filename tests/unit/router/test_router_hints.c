@@ -1,5 +1,5 @@
 /* A router's hints: whom it asks about, what it tells whom, and when. */
-#include "mesh/hints.h"
+#include "mesh/link/hint_socket.h"
 #include "router/focus.h"
 #include "router/hints.h"
 #include "tests/rig/router_steps.h"
@@ -249,11 +249,11 @@ static void nobody_sees_them_type_who_must_answer_a_request(void **state)
 static void large_groups_have_none(void **state)
 {
     fixture *f = *state;
-    for (uint32_t members = MESH_HINTS_MEMBERS_MAX; members <= MESH_HINTS_MEMBERS_MAX + 1; members++) {
+    for (uint32_t members = MESH_HINT_SOCKET_MEMBERS_MAX; members <= MESH_HINT_SOCKET_MEMBERS_MAX + 1; members++) {
         open_chat(f, EDGE1, members, "default/ann", members);
         send_typing(f, EDGE1, members, "default/ann", false);
         hints(f, ROUTER_HINTS_MS);
-        assert_int_equal(only_typing(f, EDGE1)->n_users, members <= MESH_HINTS_MEMBERS_MAX);
+        assert_int_equal(only_typing(f, EDGE1)->n_users, members <= MESH_HINT_SOCKET_MEMBERS_MAX);
         send_focus(f, EDGE1, members, "default/ann", true);
     }
 }

@@ -4,7 +4,7 @@
 #include "router/hints.h"
 #include "router/presence.h"
 #include "router/watch.h"
-#include "router/watch_ask.h"
+#include "router/watch_permits.h"
 #include "tests/rig/router_steps.h"
 
 #define BOB "default/bob"

@@ -1,6 +1,6 @@
 /* Accounts at a store core: who may make one, what a new password ends, and what is left when it is deleted. */
-#include "store/apply/known.h"
-#include "store/apply/revoked.h"
+#include "store/apply/model/revoked_tokens.h"
+#include "store/apply/user/account.h"
 #include "tests/rig/people_rig.h"
 
 static Mesh__Msg *make(rig *r, const char *user, const char *hash)
@@ -212,7 +212,7 @@ static void codes_make_room(void **state)
     (void)state;
     char jti[16];
     rig *r = rig_with_people("ann", NULL);
-    for (unsigned i = 0; i < STORE_REVOKED_MAX; i++) {
+    for (unsigned i = 0; i < STORE_REVOKED_TOKENS_MAX; i++) {
         (void)snprintf(jti, sizeof jti, "code%u", i);
         ASSERT_KIND(use(r, jti, 0, "ann"), DONE);
     }

@@ -1,7 +1,7 @@
 /* Users of API keys, at a store core: they may have any number of chats, and what the store reads for one of their
  * requests does not grow with that number. */
-#include "store/apply/asleep.h"
-#include "store/apply/recent.h"
+#include "store/apply/model/placeholder_user.h"
+#include "store/apply/model/recent_chats.h"
 #include "store/core_state.h"
 #include "tests/rig/store_rig.h"
 

@@ -1,5 +1,5 @@
 /* Users who never came cost one small row for each chat, and find everything when they come. */
-#include "store/apply/asleep.h"
+#include "store/apply/model/placeholder_user.h"
 #include "store/core_state.h"
 #include "tests/rig/store_rig.h"
 

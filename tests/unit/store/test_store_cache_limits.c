@@ -1,7 +1,7 @@
 /* What the store keeps in memory of rows has a size: one more, and the oldest goes and reads back as it was saved. */
-#include "store/apply/chat.h"
-#include "store/apply/fsm.h"
-#include "store/apply/user.h"
+#include "store/apply/model/chat.h"
+#include "store/apply/model/fsm_state.h"
+#include "store/apply/model/user.h"
 #include "tests/rig/store_rig.h"
 
 /* An object that was changed in memory and not saved: as long as it is cached, the change is seen. */

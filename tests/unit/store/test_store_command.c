@@ -10,8 +10,8 @@
 #include "mesh/log.h"
 #include "mesh/version.h"
 #include "store.pb-c.h"
-#include "store/apply/fsm.h"
-#include "store/apply/metrics.h"
+#include "store/apply/model/fsm_state.h"
+#include "store/apply/model/metrics.h"
 #include "store/replica/group.h"
 #include "tests/rig/group_rig.h"
 

@@ -1,7 +1,7 @@
 /* What the store commits: the same texts, names and files as the edge takes. And what was committed without that check:
  * every replica serves it in the same, readable form, and nothing of it stops a store. */
 #include "mesh/utf8.h"
-#include "store/apply/fsm.h"
+#include "store/apply/model/fsm_state.h"
 #include "store/core_state.h"
 #include "store/kv/kv_rows.h"
 #include "store/replica/transfer.h"

@@ -1,5 +1,5 @@
 /* People who are erased: their texts and names are in no row of either shard, whatever dies or moves in between. */
-#include "store/apply/erase.h"
+#include "store/apply/user/erase.h"
 #include "tests/rig/change_rig.h"
 #include "tests/rig/pair_rig.h"
 #include "tests/rig/presence_rig.h"

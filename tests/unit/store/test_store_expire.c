@@ -1,7 +1,7 @@
 /* Messages that are older than they may be kept: no row has them, nobody takes them for missing, and all else goes on.
  */
-#include "store/apply/expire.h"
-#include "store/apply/reports.h"
+#include "store/apply/chat/message_retention.h"
+#include "store/apply/chat/reports.h"
 #include "tests/rig/change_rig.h"
 #include "tests/rig/days_rig.h"
 #include "tests/rig/pair_rig.h"
@@ -197,7 +197,7 @@ static void more_than_one_portion(void **state)
     (void)state;
     rig *r = rig_ready();
     rig_keep_days(r, "1");
-    for (unsigned i = 0; i < 2 * STORE_EXPIRE_ROWS + 10; i++) {
+    for (unsigned i = 0; i < 2 * STORE_MESSAGE_RETENTION_ROWS + 10; i++) {
         (void)rig_say(r, "ann", "bob", CANARY);
     }
     rig_pass_days(r, 2);
@@ -230,7 +230,7 @@ static void more_reactions_than_one_portion(void **state)
     for (unsigned i = 0; i < 4; i++) {
         (void)rig_say(r, "ann", "bob", CANARY);
     }
-    put_reactions(r, chat, 1, STORE_EXPIRE_NOTES + 10);
+    put_reactions(r, chat, 1, STORE_MESSAGE_RETENTION_NOTES + 10);
     put_reactions(r, chat, 2, 10);
     put_reactions(r, chat, 3, 10);
     rig_pass_days(r, 2);

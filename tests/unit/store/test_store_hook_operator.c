@@ -1,9 +1,9 @@
 /* What an operator decides about a hook: whose chats it is told of, and that it shall be tried again now. */
 #include <string.h>
 
-#include "mesh/conf_priv.h"
+#include "mesh/conf/conf_priv.h"
 #include "store/core_state.h"
-#include "store/hooks/hooks.h"
+#include "store/webhooks/webhooks.h"
 #include "tests/rig/hook_rig.h"
 
 static char *of_tenant(rig *r, const char *tenant, const char *name)
@@ -94,8 +94,8 @@ static void nobody_waits_for_a_pause_to_end(void **state)
         rig_say(r, "ann", people[i], "hi");
         rig_answer_hook(r, rig_wait_hook_job(r, 10000), false, "answered 500");
     }
-    r->now.mono += STORE_HOOKS_DEAD_MS;
-    r->now.wall += STORE_HOOKS_DEAD_MS;
+    r->now.mono += STORE_WEBHOOKS_DEAD_MS;
+    r->now.wall += STORE_WEBHOOKS_DEAD_MS;
     rig_answer_hook(r, rig_wait_hook_job(r, 1000), false, "answered 500");
     rig_sleep(r, 60000);
     assert_null(rig_find_hook_job(r)); /* an hour to go */

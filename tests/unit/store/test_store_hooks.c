@@ -1,8 +1,8 @@
 /* What a store core owes to hooks: which events, in which rows, and which push node gets the job when. */
-#include "mesh/conf_priv.h"
-#include "store/apply/hook.h"
+#include "mesh/conf/conf_priv.h"
+#include "store/apply/common/webhook_queue.h"
 #include "store/core_state.h"
-#include "store/hooks/hooks.h"
+#include "store/webhooks/webhooks.h"
 #include "tests/rig/change_rig.h"
 #include "tests/rig/hook_rig.h"
 
@@ -96,7 +96,7 @@ static void of_large_groups_it_gets_the_number_alone(void **state)
     (void)state;
     rig *r = rig_with_hook("message");
     rig_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
-    for (unsigned i = 0; i < STORE_HOOK_MEMBERS - 1; i++) {
+    for (unsigned i = 0; i < STORE_WEBHOOK_QUEUE_MEMBERS - 1; i++) {
         char id[16], user[16];
         (void)snprintf(id, sizeof id, "a%u", i);
         (void)snprintf(user, sizeof user, "user%u", i);
@@ -104,7 +104,7 @@ static void of_large_groups_it_gets_the_number_alone(void **state)
     }
     rig_post_text(r, "ann", "g1", "hi");
     const Mesh__HookJob *job = rig_wait_hook_job(r, 1000)->hook_job;
-    assert_int_equal(job->member_count, STORE_HOOK_MEMBERS + 1);
+    assert_int_equal(job->member_count, STORE_WEBHOOK_QUEUE_MEMBERS + 1);
     assert_int_equal(job->n_members, 0);
     rig_destroy(r);
 }
@@ -115,14 +115,14 @@ static void a_long_backlog_comes_in_parts(void **state)
     rig *r = rig_with_hook("message");
     rig_push_down(r, RIG_P1);
     rig_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
-    for (unsigned i = 0; i < STORE_HOOK_EVENTS + 5; i++) {
+    for (unsigned i = 0; i < STORE_WEBHOOK_QUEUE_EVENTS + 5; i++) {
         rig_post_text(r, "ann", "g1", "hi");
         rig_forget(r);
     }
     assert_int_equal(rig_rows(r, "H"), 1);
     rig_push_up(r, RIG_P1, 22);
     const Mesh__Msg *job = rig_wait_hook_job(r, 1000);
-    assert_int_equal(job->hook_job->n_entries, STORE_HOOK_EVENTS);
+    assert_int_equal(job->hook_job->n_entries, STORE_WEBHOOK_QUEUE_EVENTS);
     assert_int_equal(job->hook_job->entries[0]->seq, 2);
     rig_answer_hook(r, job, true, "");
     job = rig_wait_hook_job(r, 1000);
@@ -194,8 +194,8 @@ static void long_messages_come_one_by_one(void **state)
     rig *r = rig_with_hook("message");
     rig_push_down(r, RIG_P1);
     rig_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
-    rig_post_text(r, "ann", "g1", rig_body(r, STORE_HOOK_BYTES / 2 + 1));
-    rig_post_text(r, "ann", "g1", rig_body(r, STORE_HOOK_BYTES / 2 + 1));
+    rig_post_text(r, "ann", "g1", rig_body(r, STORE_WEBHOOK_QUEUE_BYTES / 2 + 1));
+    rig_post_text(r, "ann", "g1", rig_body(r, STORE_WEBHOOK_QUEUE_BYTES / 2 + 1));
     rig_push_up(r, RIG_P1, 22);
     const Mesh__Msg *job = rig_wait_hook_job(r, 1000);
     assert_string_equal(seqs(r, job), "2");
@@ -211,7 +211,7 @@ static void without_an_answer_it_goes_out_again(void **state)
     rig *r = rig_with_hook("message");
     rig_say(r, "ann", "bob", "hi");
     (void)rig_wait_hook_job(r, 1000);
-    rig_sleep(r, STORE_HOOKS_ANSWER_MS - 1000);
+    rig_sleep(r, STORE_WEBHOOKS_ANSWER_MS - 1000);
     assert_null(rig_find_hook_job(r));
     rig_answer_hook(r, rig_wait_hook_job(r, 5000), true, "");
     rig_destroy(r);
@@ -252,14 +252,14 @@ static void pauses_grow_and_other_chats_go_on(void **state)
     rig_say(r, "ann", "bob", "hi");
     mesh_ms before = 0;
     for (unsigned i = 0; i < 5; i++) {
-        const Mesh__Msg *job = rig_wait_hook_job(r, STORE_HOOKS_PAUSE_MAX_MS);
+        const Mesh__Msg *job = rig_wait_hook_job(r, STORE_WEBHOOKS_PAUSE_MAX_MS);
         mesh_ms at = r->now.mono;
         rig_answer_hook(r, job, false, "answered 500");
         assert_null(rig_find_hook_job(r));
         assert_string_equal(ask_state(r)->error, "answered 500");
         rig_say(r, "cat", "dan", "hi"); /* one chat that is refused says nothing of the others */
         rig_answer_hook(r, rig_wait_hook_job(r, 500), true, "");
-        assert_true(i == 0 || at - before >= (mesh_ms)STORE_HOOKS_PAUSE_MS << (i - 1));
+        assert_true(i == 0 || at - before >= (mesh_ms)STORE_WEBHOOKS_PAUSE_MS << (i - 1));
         before = at;
     }
     rig_destroy(r);
@@ -317,7 +317,8 @@ static void a_new_leader_finds_what_is_owed(void **state)
     rig_close(r);
     rig_open(r);
     rig_with_router(r);
-    assert_true(ask_state(r)->ok_ms + STORE_HOOK_OK_MS > ok_ms); /* when it last took something, to the minute */
+    assert_true(ask_state(r)->ok_ms + STORE_WEBHOOK_QUEUE_OK_MS >
+                ok_ms); /* when it last took something, to the minute */
     rig_destroy(r);
 }
 
@@ -346,22 +347,22 @@ static void a_short_outage_costs_a_short_pause(void **state)
 {
     (void)state;
     rig *r = rig_with_hook("message");
-    const Mesh__Msg *jobs[STORE_HOOKS_OUT];
+    const Mesh__Msg *jobs[STORE_WEBHOOKS_OUT];
     size_t n = 0;
-    for (size_t i = 0; i < STORE_HOOKS_OUT + 3; i++) { /* no more go out than may */
+    for (size_t i = 0; i < STORE_WEBHOOKS_OUT + 3; i++) { /* no more go out than may */
         char name[16];
         (void)snprintf(name, sizeof name, "user%zu", i);
         rig_say(r, "ann", name, "hi");
         rig_run(r);
     }
     rig_sleep(r, 500);
-    for (size_t i = 0; i < r->n_seen && n < STORE_HOOKS_OUT; i++) {
+    for (size_t i = 0; i < r->n_seen && n < STORE_WEBHOOKS_OUT; i++) {
         if (r->seen[i].msg->body_case == MESH__MSG__BODY_HOOK_JOB) {
             jobs[n++] = r->seen[i].msg;
         }
     }
-    assert_int_equal(n, STORE_HOOKS_OUT);
-    assert_int_equal(rig_count(r, MESH__MSG__BODY_HOOK_JOB), STORE_HOOKS_OUT);
+    assert_int_equal(n, STORE_WEBHOOKS_OUT);
+    assert_int_equal(rig_count(r, MESH__MSG__BODY_HOOK_JOB), STORE_WEBHOOKS_OUT);
     rig_forget(r);
     for (size_t i = 0; i < n; i++) {
         rig_answer_hook(r, jobs[i], false, "answered 503");
@@ -380,10 +381,10 @@ static void a_dead_hook_is_set_aside(void **state)
         rig_say(r, "ann", people[i], "hi");
         rig_answer_hook(r, rig_wait_hook_job(r, 10000), false, "answered 500");
     }
-    r->now.mono += STORE_HOOKS_DEAD_MS;
-    r->now.wall += STORE_HOOKS_DEAD_MS;
+    r->now.mono += STORE_WEBHOOKS_DEAD_MS;
+    r->now.wall += STORE_WEBHOOKS_DEAD_MS;
     unsigned calls = 0;
-    for (mesh_ms end = r->now.mono + 6 * STORE_HOOKS_DEAD_PAUSE_MS; r->now.mono < end;) {
+    for (mesh_ms end = r->now.mono + 6 * STORE_WEBHOOKS_DEAD_PAUSE_MS; r->now.mono < end;) {
         r->now.mono += 10000;
         r->now.wall += 10000;
         rig_run(r);
@@ -438,7 +439,7 @@ static void nothing_stays_of_a_hook_that_is_gone(void **state)
     rig_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     store_kv_batch *batch = store_kv_batch_new();
     rig_push_down(r, RIG_P1);
-    for (unsigned i = 0; i < STORE_HOOK_GONE + 500; i++) {
+    for (unsigned i = 0; i < STORE_WEBHOOK_QUEUE_GONE + 500; i++) {
         char user[32];
         store_key key;
         (void)snprintf(user, sizeof user, "default/u%u", i);

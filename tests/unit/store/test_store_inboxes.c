@@ -1,8 +1,8 @@
 /* Inboxes that are in the chat's own shard: written by the very log entry that makes the message. */
 #include "tests/rig/store_rig.h"
 
-#include "mesh/ring.h"
-#include "store/apply/fsm.h"
+#include "mesh/msg/ring.h"
+#include "store/apply/model/fsm_state.h"
 
 static const Mesh__Deliver *last_deliver(const rig *r)
 {

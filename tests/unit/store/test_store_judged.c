@@ -1,12 +1,12 @@
-/* Messages that a hook has changed or refused (edge/before.h): a client that sends the same again gets the ack of what
- * was stored, whatever the hook says this time. */
-#include "mesh/repeat.h"
+/* Messages that a hook has changed or refused (edge/handler/moderation.h): a client that sends the same again gets the
+ * ack of what was stored, whatever the hook says this time. */
+#include "mesh/msg/dedupe_hash.h"
 #include "tests/rig/store_rig.h"
 
 static uint64_t said(rig *r, Mesh__Msg *msg)
 {
     mesh_buf scratch = { 0 };
-    uint64_t hash = mesh_repeat_hash(mesh_conf_hash_key(r->conf), msg, &scratch);
+    uint64_t hash = mesh_dedupe_hash(mesh_conf_hash_key(r->conf), msg, &scratch);
     mesh_buf_fini(&scratch);
     return hash;
 }
@@ -103,7 +103,7 @@ static Mesh__Msg *refused_name(rig *r, Mesh__Msg__BodyCase kind, const void *req
 {
     mesh_buf scratch = { 0 };
     Mesh__Send send = rig_send_body(r, "ann", rig_q(r, "g"), NULL, id, "");
-    send.said = mesh_repeat_hash_all(mesh_conf_hash_key(r->conf), kind, request, &scratch);
+    send.said = mesh_dedupe_hash_all(mesh_conf_hash_key(r->conf), kind, request, &scratch);
     send.refused = true;
     mesh_buf_fini(&scratch);
     MESH_MSG(msg, SEND_JUDGED, send_judged, &send);

@@ -1,7 +1,7 @@
 /* Nothing is deleted too early: not by a wrong clock, and not by a rule that somebody takes back. And who may set the
  * rule of a direct chat. */
-#include "store/apply/calendar.h"
-#include "store/apply/expire.h"
+#include "store/apply/chat/message_retention.h"
+#include "store/apply/common/retention_clock.h"
 #include "tests/rig/change_rig.h"
 #include "tests/rig/days_rig.h"
 #include "tests/rig/people_rig.h"

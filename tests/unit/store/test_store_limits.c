@@ -1,6 +1,6 @@
 /* Where lists, counts and numbers end: pages, chats of a user, what former members see, cursors of another era. */
-#include "mesh/content.h"
-#include "store/rescue/salvage.h"
+#include "mesh/msg/content_check.h"
+#include "store/recovery/salvage.h"
 #include "tests/rig/change_rig.h"
 
 static char *many(rig *r, const char *prefix, unsigned n)

@@ -1,5 +1,5 @@
 /* Marks between two shards: users and their chat are stored apart, and stores and routers fail in between. */
-#include "store/apply/marks.h"
+#include "store/apply/common/notice.h"
 #include "tests/rig/pair_rig.h"
 
 /* Ann and her chat with bob are in shard 0, bob is in shard 1. */

@@ -1,5 +1,5 @@
 /* Unread mentions at a store core: what adds one, what ends it, and what a list of chats says of them. */
-#include "store/apply/marks.h"
+#include "store/apply/common/notice.h"
 #include "tests/rig/state_rig.h"
 
 /* A message of ann in a group of another shard comes into bob's inbox. */

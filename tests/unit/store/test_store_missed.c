@@ -1,5 +1,5 @@
 /* `undelivered` of a hook: who has not got a message for some time is told of, once. */
-#include "store/hooks/hooks.h"
+#include "store/webhooks/webhooks.h"
 #include "tests/rig/days_rig.h"
 #include "tests/rig/hook_rig.h"
 #include "tests/rig/people_rig.h"

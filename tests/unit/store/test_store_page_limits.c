@@ -1,6 +1,6 @@
 /* What one answer holds and what one request may hold: pages by bytes and by rows, previews, fields. */
-#include "store/apply/chat.h"
-#include "store/apply/fsm.h"
+#include "store/apply/model/chat.h"
+#include "store/apply/model/fsm_state.h"
 #include "tests/rig/store_rig.h"
 
 #define GROUP "g1"
@@ -203,7 +203,7 @@ static void lists_of_members_have_so_many_rows(void **state)
 
 /* ---- lists of chats ---- */
 
-enum { CHATS_LIMIT = 100, PREVIEW_BYTES = 256 }; /* of store/apply/read.c */
+enum { CHATS_LIMIT = 100, PREVIEW_BYTES = 256 }; /* of store/apply/read/read.c */
 
 static Mesh__UserChatPage *user_chats(rig *r, uint64_t before)
 {
@@ -323,7 +323,7 @@ static Mesh__Msg *send_with(rig *r, fields f)
     return rig_ask(r, &msg);
 }
 
-/* The limits of mesh/content.h, each with one beyond it. */
+/* The limits of mesh/msg/content_check.h, each with one beyond it. */
 static void fields_of_a_send_are_bounded(void **state)
 {
     (void)state;

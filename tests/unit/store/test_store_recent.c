@@ -1,5 +1,5 @@
 /* A user's list of chats: its order holds whatever comes between two pages, and a page does not cost the whole list. */
-#include "store/apply/recent.h"
+#include "store/apply/model/recent_chats.h"
 #include "tests/rig/store_rig.h"
 
 #include "mesh/rand.h"

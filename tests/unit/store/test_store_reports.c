@@ -1,5 +1,5 @@
 /* Messages that are reported to the operator, asked of a store core: what is kept, for how long, and of whom. */
-#include "store/apply/reports.h"
+#include "store/apply/chat/reports.h"
 #include "store/core_state.h"
 #include "tests/rig/store_rig.h"
 

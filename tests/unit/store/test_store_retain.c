@@ -1,6 +1,6 @@
 /* What replicas that are behind say about the log, and who listens. */
 #include "mesh/alloc.h"
-#include "store/apply/metrics.h"
+#include "store/apply/model/metrics.h"
 #include "store/core.h"
 #include "store/replica/retain.h"
 #include "store/replica/transfer.h"

@@ -1,5 +1,5 @@
 /* Tokens that were revoked: which attaches the store refuses, also after a restart, and how many it remembers. */
-#include "store/apply/revoked.h"
+#include "store/apply/model/revoked_tokens.h"
 #include "store/core_state.h"
 #include "tests/rig/store_rig.h"
 
@@ -88,7 +88,7 @@ static void one_device_or_one_token(void **state)
 static void every_device_gets_out(void **state)
 {
     (void)state;
-    enum { MORE = STORE_REVOKED_MAX + 8 };
+    enum { MORE = STORE_REVOKED_TOKENS_MAX + 8 };
     rig *r = rig_ready();
     char device[16];
     uint64_t out[MORE];

@@ -1,8 +1,8 @@
 /* How much the store takes in, holds and sends at once: log entries, pages, what is owed, what a chat remembers. */
-#include "store/apply/chat.h"
-#include "store/apply/fsm.h"
+#include "store/apply/model/chat.h"
+#include "store/apply/model/fsm_state.h"
 #include "store/batch.h"
-#include "store/rescue/salvage_check.h"
+#include "store/recovery/salvage_check.h"
 #include "tests/rig/store_rig.h"
 
 static char *filled(rig *r, size_t n)
@@ -388,7 +388,7 @@ static unsigned report_of(rig *r, uint64_t n, uint64_t *missing)
 static void a_hole_is_reported_in_so_many_lines(void **state)
 {
     (void)state;
-    enum { LINES = 10000 }; /* MISSING_PER_GAP_MAX of store/rescue/salvage_check.c */
+    enum { LINES = 10000 }; /* MISSING_PER_GAP_MAX of store/recovery/salvage_check.c */
     uint64_t missing;
     rig *r = rig_ready();
     assert_int_equal(report_of(r, LINES, &missing), LINES);

@@ -1,7 +1,7 @@
 /* How much may be owed when a slot begins to leave: all of it is read in one step. */
 #include <time.h>
 
-#include "store/apply/slot.h"
+#include "store/apply/model/slot.h"
 #include "tests/rig/store_rig.h"
 
 typedef struct owing {

@@ -1,9 +1,9 @@
 /* A slot leaves shard 1 for shard 2; then shard 0, salvaged from an older copy, says with a later epoch that it is
  * shard 0's. */
-#include "store/apply/slot.h"
+#include "store/apply/model/slot.h"
 #include "store/core_state.h"
 #include "store/kv/kv_rows.h"
-#include "store/rescue/salvage.h"
+#include "store/recovery/salvage.h"
 #include "store/slot_move.h"
 #include "tests/rig/store_rig.h"
 

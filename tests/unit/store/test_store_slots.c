@@ -1,6 +1,6 @@
 /* A slot that leaves a shard, one that comes to it, and the map of shard 0: what is late, doubled or nonsense changes
  * nothing. Whole moves: tests/story/test_move.c. */
-#include "store/apply/slot.h"
+#include "store/apply/model/slot.h"
 #include "store/kv/kv_rows.h"
 #include "store/slot_move.h"
 #include "tests/rig/store_rig.h"
@@ -125,7 +125,7 @@ static void a_slot_that_leaves_is_not_answered_for(void **state)
     rig_destroy(r);
 }
 
-/* The new shard may have voters who do not know store/apply/asleep.h. */
+/* The new shard may have voters who do not know store/apply/model/placeholder_user.h. */
 static void who_never_came_leaves_with_all_rows(void **state)
 {
     (void)state;
