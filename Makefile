@@ -30,10 +30,10 @@ PROTO_O := $(PROTOS:%=$(B)/proto/%.pb-c.o)
 sources = $(sort $(shell find $(1) -name '$(or $(2),*.c)'))
 LIB_C := $(filter-out command/main.c,$(call sources,mesh presence edge router push store client command))
 LIB_O := $(LIB_C:%.c=$(B)/%.o)
-UNIT := $(patsubst %.c,$(B)/%,$(wildcard tests/unit/*/test_*.c))
-RIG_O := $(patsubst %.c,$(B)/%.o,$(wildcard tests/rig/*.c))
+UNIT := $(patsubst %.c,$(B)/%,$(call sources,tests/unit,test_*.c))
+FIXTURE_O := $(patsubst %.c,$(B)/%.o,$(call sources,tests/fixtures))
 SIM_O := $(patsubst %.c,$(B)/%.o,$(wildcard tests/sim/*.c))
-STORY := $(patsubst tests/story/%.c,$(B)/tests/story/%,$(wildcard tests/story/test_*.c))
+SIMULATION := $(patsubst tests/simulation/%.c,$(B)/tests/simulation/%,$(wildcard tests/simulation/test_*.c))
 RANDOM_T := $(B)/tests/random/random
 RANDOM_O := $(patsubst %.c,$(B)/%.o,$(wildcard tests/random/*.c))
 
@@ -65,22 +65,22 @@ $(B)/libparley.a: $(LIB_O) $(PROTO_O) $(LLHTTP_O)
 $(B)/parley: $(B)/command/main.o $(B)/libparley.a
 	$(CC) $(LDFLAGS_$(MODE)) -o $@ $^ $(LDLIBS)
 
-# Names of rigs are short and must not get in the way of a shared library's.
-$(B)/tests/rig/%.o: CFLAGS += -fvisibility=hidden
+# Names of fixtures are short and must not get in the way of a shared library's.
+$(B)/tests/fixtures/%.o: CFLAGS += -fvisibility=hidden
 
-$(B)/librig.a: $(RIG_O)
+$(B)/libfixtures.a: $(FIXTURE_O)
 	@rm -f $@
 	ar rcs $@ $^
 
 # The fake disk, tests/sim/kv_mem.c, has the functions of store/kv/kv.h. It stands before the archive, so store/kv/kv.o is
 # never pulled in: unit tests and stories run on the fake disk, and only tests/unit/disk on LevelDB.
-$(B)/tests/unit/disk/%: $(B)/tests/unit/disk/%.o $(B)/librig.a $(B)/libparley.a
+$(B)/tests/unit/disk/%: $(B)/tests/unit/disk/%.o $(B)/libfixtures.a $(B)/libparley.a
 	$(CC) $(LDFLAGS_$(MODE)) -o $@ $^ -lcmocka $(LDLIBS)
 
-$(B)/tests/unit/%: $(B)/tests/unit/%.o $(B)/librig.a $(B)/tests/sim/kv_mem.o $(B)/libparley.a
+$(B)/tests/unit/%: $(B)/tests/unit/%.o $(B)/libfixtures.a $(B)/tests/sim/kv_mem.o $(B)/libparley.a
 	$(CC) $(LDFLAGS_$(MODE)) -o $@ $^ -lcmocka $(LDLIBS)
 
-$(B)/tests/story/%: $(B)/tests/story/%.o $(SIM_O) $(B)/libparley.a
+$(B)/tests/simulation/%: $(B)/tests/simulation/%.o $(SIM_O) $(B)/libfixtures.a $(B)/libparley.a
 	$(CC) $(LDFLAGS_$(MODE)) -o $@ $^ -lcmocka $(LDLIBS)
 
 # what hands out jobs to a push node in tests/push
@@ -97,7 +97,7 @@ build/web/index.html: $(shell find web -type f) scripts/page.sh
 	@scripts/page.sh
 
 build-unit: $(UNIT)
-build-story: $(STORY)
+build-simulation: $(SIMULATION)
 build-random: $(RANDOM_T)
 build-live build-http build-web build-client: $(B)/parley page
 build-live: libparley
@@ -108,7 +108,7 @@ TEST_MODE := $(if $(filter command line,$(origin MODE)),$(MODE),asan)
 TEST_B := $(if $(filter command line,$(origin B)),$(B),build/$(TEST_MODE))
 RUN := scripts/run-tests.sh
 
-unit story random corpus live push http web client:
+unit simulation random corpus live push http web client:
 	$(MAKE) -s -j2 MODE=$(TEST_MODE) build-$@
 	$(RUN) $(TEST_B) $@
 
@@ -125,10 +125,10 @@ upgrade: $(B)/parley
 	PARLEY=$(B)/parley node --test tests/live/long/upgrade.test.mjs
 
 check: check-build
-	$(RUN) build/asan lint scripts unit story random corpus nodes
+	$(RUN) build/asan lint scripts unit simulation random corpus nodes
 
 check-build:
-	$(MAKE) -s -j2 MODE=asan all libparley build-unit build-story build-random build-corpus build-push build-bench
+	$(MAKE) -s -j2 MODE=asan all libparley build-unit build-simulation build-random build-corpus build-push build-bench
 
 # what does not fit into the minutes of `check`: data races, uninitialised memory, an hour of seeds and of fuzzing
 # left out with TSan: what runs threads of libzmq and libleveldb, whose locks it does not see
@@ -136,9 +136,9 @@ check-long: check-build
 	$(MAKE) -s -j2 build-fuzz
 	$(MAKE) -s -j2 MODE=tsan build-unit
 	$(MAKE) -s -j2 MODE=release build-unit
-	UNIT_SKIP="test_mesh_link test_mesh_link_control test_mesh_link_loops test_mesh_link_refused test_store_kv test_store_kv_view test_store_kv_unreadable" $(RUN) build/tsan unit
+	UNIT_SKIP="test_mesh_link test_mesh_link_control test_mesh_link_loops test_mesh_link_rejected test_store_kv test_store_kv_view test_store_kv_unreadable" $(RUN) build/tsan unit
 	$(RUN) build/release valgrind
-	LINT_TEST_FULL=1 RANDOM_SECONDS=1800 FUZZ_SECONDS=120 CHAOS_SECONDS=120 SURVIVES_SECONDS=60 $(RUN) build/asan lint scripts unit story random corpus nodes live-long fuzz
+	LINT_TEST_FULL=1 RANDOM_SECONDS=1800 FUZZ_SECONDS=120 CHAOS_SECONDS=120 SURVIVES_SECONDS=60 $(RUN) build/asan lint scripts unit simulation random corpus nodes live-long fuzz
 
 lint:
 	scripts/lint.sh
@@ -183,5 +183,5 @@ clean:
 
 -include $(shell find $(B) -name '*.d' 2>/dev/null)
 .SECONDARY:
-.PHONY: all page unit story random corpus live push http web client fuzz chaos upgrade check check-build check-long lint test-scripts format install install-command deb clean \
-    build-unit build-story build-random build-live build-push build-http build-web build-client
+.PHONY: all page unit simulation random corpus live push http web client fuzz chaos upgrade check check-build check-long lint test-scripts format install install-command deb clean \
+    build-unit build-simulation build-random build-live build-push build-http build-web build-client

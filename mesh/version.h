@@ -19,8 +19,9 @@
  * level of its voters, is high enough. */
 #define STORE_GROUP_LEVEL 5
 #define STORE_GROUP_LEVEL_ATTACH_ONCE 2 /* the level that an attach_once entry needs */
-#define STORE_GROUP_LEVEL_SPARSE 3 /* from here on fewer rows: store/apply/model/placeholder_user.h, STORE_COPY_USERS  \
-                                    */
+#define STORE_GROUP_LEVEL_SPARSE                                                                                       \
+    3 /* from here on fewer rows: store/apply/model/placeholder_user.h, STORE_COPY_USERS                               \
+       */
 #define STORE_GROUP_LEVEL_CONVERSATION 4 /* from here on state feeds, marks, and changes of messages */
 #define STORE_GROUP_LEVEL_APPS 5 /* from here on users of API keys have any number of chats, and marks say more */
 #define STORE_CONF_FORMAT 1      /* a group's configuration in the log */

@@ -92,7 +92,7 @@ node scripts/lint-docs.mjs || fail "docs: see above"
 while read -r file; do
     [ -e "$file" ] || [ -e "web/$file" ] || fail "no such file, named in: $(git grep -lF "$file" -- . ':!*.json' | paste -sd ' ')"
 done < <(git grep -ohE '\b(client|command|docs|edge|examples|libparley|mesh|presence|proto|push|router|scripts|store|tests|web)/[A-Za-z0-9_/.-]+\.(c|h|js|mjs|sh|md|proto)\b' \
-    -- . ':!*.json' ':!tests/*/push*.mjs' ':!tests/live/canary.test.mjs' ':!tests/web/plain.test.mjs' | sort -u)
+    -- . ':!*.json' ':!tests/*/push*.mjs' ':!tests/live/log_secrets.test.mjs' ':!tests/web/plain_http.test.mjs' | sort -u)
 
 # Every row of the table of bad input names tests that exist.
 rows=$(sed -n '/^## Bad input$/,/^## Bad input between/p' docs/protocol.md | grep -E '^\| [^-]' | tail -n +2)

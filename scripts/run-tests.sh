@@ -3,7 +3,7 @@
 # are listed above it. The output of each test is in BUILD_DIR/log.
 #
 # usage: run-tests.sh BUILD_DIR STAGE…
-# stages: lint scripts unit story random corpus nodes live-long fuzz valgrind
+# stages: lint scripts unit simulation random corpus nodes live-long fuzz valgrind
 #         `nodes` combines the stages live, push, http, web and client.
 #
 # A failure is final, with one exception: a Node test file that started real processes is rerun once, alone.
@@ -26,8 +26,8 @@ TEST_JOBS=${TEST_JOBS:-2}
 NODE_JOBS=${NODE_JOBS:-3}
 RERUN_MAX=5 # if more files of a stage fail, machine load is not the cause, and none is rerun
 node_dirs=(live push http web client)
-cores=(edge_codec edge_core edge_http_static edge_push edge_request edge_request_answer edge_request_bad edge_token mesh_base
-    mesh_conf mesh_ring mesh_wire router_core store_core store_omap client_irc client_partial client_session)
+cores=(edge_codec edge_core edge_http_static edge_delivery edge_request edge_response edge_request_invalid edge_jwt mesh_base
+    mesh_conf mesh_ring mesh_wire router_core store_core store_omap command_irc client_partial client_session)
 export FILE_SECONDS=${FILE_SECONDS:-480}
 export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_stack_use_after_return=0:strict_string_checks=1}
 export UBSAN_OPTIONS=${UBSAN_OPTIONS:-print_stacktrace=1}
@@ -164,7 +164,7 @@ start_node_file() { # JOBS HANDLER FILE
     marker=$(log_of "$3").spawned
     rm -f "$marker"
     start_job "$1" "$2" "$3" $((FILE_SECONDS + 30)) env SPAWN_MARKER="$marker" \
-        NODE_OPTIONS="--require=$PWD/tests/live/lib/limit.cjs --require=$PWD/tests/live/lib/spawned.cjs" node --test "$3"
+        NODE_OPTIONS="--require=$PWD/tests/lib/limit.cjs --require=$PWD/tests/lib/spawned.cjs" node --test "$3"
 }
 
 run_node() { # JOBS DIRECTORY…: runs the test files in each tests/DIRECTORY and its subfolders, except those named `long`
@@ -210,7 +210,7 @@ for stage in "$@"; do
         install_packages client # for tsc
         run_node "$NODE_JOBS" scripts
         ;;
-    unit | story)
+    unit | simulation)
         for t in $(find tests/"$stage" -name 'test_*.c' | sort); do
             t=${t%.c}
             [[ " ${UNIT_SKIP:-} " != *" ${t##*/} "* ]] || continue
@@ -220,7 +220,7 @@ for stage in "$@"; do
     valgrind) # only the pure cores: tests that use threads, child processes or the clock do not suit valgrind
         for t in "${cores[@]}"; do
             start_job "$TEST_JOBS" cmocka_done "valgrind-$t" 600 valgrind -q --error-exitcode=9 --leak-check=full \
-                --errors-for-leak-kinds=definite "$build"/tests/unit/*/test_"$t"
+                --errors-for-leak-kinds=definite "$(find "$build/tests/unit" -name "test_$t")"
         done
         ;;
     random) run_random ;;

@@ -131,12 +131,12 @@ void figure_push_asleep(const bench_options *options);
 void figure_push_sent(const bench_options *options);   /* run_push_node.c */
 void figure_push_outage(const bench_options *options); /* run_outage.c */
 void figure_slots_move(const bench_options *options);  /* run_slots.c */
-void figure_copy(const bench_options *options);        /* run_copy.c */
+void figure_copy(const bench_options *options);        /* run_snapshot.c */
 void figure_http(const bench_options *options);        /* run_http.c */
 void figure_poll(const bench_options *options);        /* run_poll.c */
 void figure_tls(const bench_options *options);         /* run_tls.c */
 void figure_logins(const bench_options *options);      /* run_logins.c */
-void figure_hooks(const bench_options *options);       /* run_hooks.c */
-void figure_before(const bench_options *options);      /* run_before.c */
+void figure_hooks(const bench_options *options);       /* run_webhooks.c */
+void figure_before(const bench_options *options);      /* run_moderation.c */
 
 #endif

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { after, before, test } from 'node:test';
 import { Accounts, Client } from '../../web/client/node.js';
-import { freePort, parley, until } from '../live/lib/cluster.mjs';
+import { freePort, parley, until } from '../lib/cluster.mjs';
 import { Real } from './lib/real.mjs';
 
 let real;

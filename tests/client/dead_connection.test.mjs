@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { connect, createServer } from 'node:net';
 import { test } from 'node:test';
-import { now, until } from '../live/lib/cluster.mjs';
+import { now, until } from '../lib/cluster.mjs';
 import { Real } from './lib/real.mjs';
 
 test('a line that is cut without a word is noticed within 10 s of somebody looking', async () => {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { test } from 'node:test';
-import { until } from '../live/lib/cluster.mjs';
+import { until } from '../lib/cluster.mjs';
 import { Real } from './lib/real.mjs';
 
 test('the client goes to the edge that it is sent to, and finds it again when nobody answers', { timeout: 120000 }, async () => {

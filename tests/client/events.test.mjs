@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Listeners } from '../../web/client/listeners.js';
-import { until } from '../live/lib/cluster.mjs';
+import { until } from '../lib/cluster.mjs';
 import { Real } from './lib/real.mjs';
 
 const folder = mkdtempSync(join(tmpdir(), 'parley-client-'));

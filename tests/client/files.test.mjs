@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Files } from '../../web/client/files.js';
 import { put } from '../../web/client/transport/node_put.js';
-import { until } from '../live/lib/cluster.mjs';
+import { until } from '../lib/cluster.mjs';
 import { Real } from './lib/real.mjs';
 
 let real;

@@ -1,7 +1,7 @@
 // Which tab has the engine, without a browser: while it moves, each tab hears everything.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { until } from '../live/lib/cluster.mjs';
+import { until } from '../lib/cluster.mjs';
 
 // As storage/locks.js where the browser has none: who steals does not wait, and nobody hears of it.
 const held = new Map(); // name -> the end of the last one

@@ -7,7 +7,7 @@ import { dirname, join, resolve } from 'node:path';
 import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { until } from '../live/lib/cluster.mjs';
+import { until } from '../lib/cluster.mjs';
 import { Real } from './lib/real.mjs';
 
 const root = resolve(dirname(fileURLToPath(import.meta.url)), '../..');

@@ -6,7 +6,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { freePort, sleep, until } from '../live/lib/cluster.mjs';
+import { freePort, sleep, until } from '../lib/cluster.mjs';
 import { FileRows } from '../../web/client/storage/file.js';
 import { Real } from './lib/real.mjs';
 

@@ -6,7 +6,7 @@ import { BaseClient } from '../../web/client/client.js';
 import { MemoryRows } from '../../web/client/storage/memory.js';
 import { withFallback } from '../../web/client/transport/fallback.js';
 import { openPoll } from '../../web/client/transport/poll.js';
-import { sleep, until } from '../live/lib/cluster.mjs';
+import { sleep, until } from '../lib/cluster.mjs';
 import { Real } from './lib/real.mjs';
 
 class PollingClient extends BaseClient {

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { OwnRows } from '../../web/client/storage/own.js';
-import { freePort, until } from '../live/lib/cluster.mjs';
+import { freePort, until } from '../lib/cluster.mjs';
 import { Real } from './lib/real.mjs';
 
 const folder = mkdtempSync(join(tmpdir(), 'parley-client-'));

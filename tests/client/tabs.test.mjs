@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { chromium } from 'playwright-core';
-import { sleep, until } from '../live/lib/cluster.mjs';
+import { sleep, until } from '../lib/cluster.mjs';
 import { Real } from './lib/real.mjs';
 
 const PLAIN = 'chat.test'; // for the browser alone

@@ -5,8 +5,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, beforeEach, test } from 'node:test';
-import { freePort, sleep, until } from '../live/lib/cluster.mjs';
-import { Gateway } from '../live/lib/gateway.mjs';
+import { freePort, sleep, until } from '../lib/cluster.mjs';
+import { Gateway } from '../lib/gateway.mjs';
 import { Real } from './lib/real.mjs';
 
 const folder = mkdtempSync(join(tmpdir(), 'parley-blocked-'));

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
-import { freePort, parley, run, until } from '../live/lib/cluster.mjs';
+import { freePort, parley, run, until } from '../lib/cluster.mjs';
 
 const data = mkdtempSync(join(tmpdir(), 'parley-accounts-'));
 let server, url;

@@ -11,8 +11,8 @@ import asyncapi from '@asyncapi/specs';
 import Draft7 from 'ajv';
 import EventSource from 'eventsource';
 import Ajv from 'ajv/dist/2020.js';
-import { freePort, parley, run, sleep, until } from '../live/lib/cluster.mjs';
-import { request } from '../live/lib/poller.mjs';
+import { freePort, parley, run, sleep, until } from '../lib/cluster.mjs';
+import { request } from '../lib/poller.mjs';
 
 const data = mkdtempSync(join(tmpdir(), 'parley-http-'));
 const tokens = {};

@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { SignJWT } from 'jose';
-import { freePort, parley, run, until } from '../live/lib/cluster.mjs';
-import { request } from '../live/lib/poller.mjs';
+import { freePort, parley, run, until } from '../lib/cluster.mjs';
+import { request } from '../lib/poller.mjs';
 
 const data = mkdtempSync(join(tmpdir(), 'parley-keys-'));
 const file = join(data, 'api.keys');

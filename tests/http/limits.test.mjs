@@ -5,8 +5,8 @@ import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { freePort, parley, run, until } from '../live/lib/cluster.mjs';
-import { request } from '../live/lib/poller.mjs';
+import { freePort, parley, run, until } from '../lib/cluster.mjs';
+import { request } from '../lib/poller.mjs';
 
 const dir = mkdtempSync(join(tmpdir(), 'parley-limits-'));
 const BURST = 100; // seconds' worth that an address may do at once

@@ -7,11 +7,11 @@ import net from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { Cluster, freePort, parley, run, sleep, until } from '../live/lib/cluster.mjs';
-import { request } from '../live/lib/poller.mjs';
+import { Cluster, freePort, parley, run, sleep, until } from '../lib/cluster.mjs';
+import { request } from '../lib/poller.mjs';
 import { Files } from '../../web/client/files.js';
 import { put as nodePut } from '../../web/client/transport/node_put.js';
-import { noSeaweed, seaweed, standIn } from '../live/lib/storage.mjs';
+import { noSeaweed, seaweed, standIn } from '../lib/storage.mjs';
 
 const servers = [];
 

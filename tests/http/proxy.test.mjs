@@ -8,8 +8,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import WebSocket from 'ws';
-import { freePort, parley, run, until } from '../live/lib/cluster.mjs';
-import { request } from '../live/lib/poller.mjs';
+import { freePort, parley, run, until } from '../lib/cluster.mjs';
+import { request } from '../lib/poller.mjs';
 
 const dir = mkdtempSync(join(tmpdir(), 'parley-proxy-'));
 const page = readFileSync('docs/run.md', 'utf8');

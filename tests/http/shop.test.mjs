@@ -5,7 +5,7 @@ import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { freePort, parley, run, until } from '../live/lib/cluster.mjs';
+import { freePort, parley, run, until } from '../lib/cluster.mjs';
 
 const data = mkdtempSync(join(tmpdir(), 'parley-shop-'));
 const page = readFileSync('docs/quick-start.md', 'utf8').split('\n## 5. ')[1].split('\n## ')[0];

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import tls from 'node:tls';
 import WebSocket from 'ws';
-import { freePort, now, parley, run, sleep, until } from '../live/lib/cluster.mjs';
+import { freePort, now, parley, run, sleep, until } from '../lib/cluster.mjs';
 
 const dir = mkdtempSync(join(tmpdir(), 'parley-tls-'));
 const at = (name) => join(dir, name);

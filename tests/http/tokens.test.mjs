@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { SignJWT, UnsecuredJWT, exportJWK, exportSPKI, generateKeyPair } from 'jose';
-import { Connection } from '../live/lib/connection.mjs';
-import { freePort, parley, run, until } from '../live/lib/cluster.mjs';
+import { Connection } from '../lib/connection.mjs';
+import { freePort, parley, run, until } from '../lib/cluster.mjs';
 
 const dir = mkdtempSync(join(tmpdir(), 'parley-tokens-'));
 const data = join(dir, 'data');
@@ -139,7 +139,7 @@ test('no token and no key is in the log', () => {
 });
 
 const revoke = (...args) => execFileSync(parley, ['revoke', '--data', data, ...args], { encoding: 'utf8', stdio: 'pipe' });
-const SOON_MS = 15000; // 5 s, and what a busy machine adds; test_edge_call.c has a clock of its own
+const SOON_MS = 15000; // 5 s, and what a busy machine adds; test_edge_api_request.c has a clock of its own
 const closed = (session) => until('the session is closed', () => session.closed !== null, SOON_MS);
 const nextSecond = () => new Promise((done) => setTimeout(done, 1100)); // iat has whole seconds
 const issued = (claims) => mint('next', { iat: Math.floor(Date.now() / 1000), ...claims });

@@ -9,9 +9,9 @@ import { join, resolve } from 'node:path';
 import { after, before, test } from 'node:test';
 import Ajv from 'ajv/dist/2020.js';
 import { Webhook } from 'standardwebhooks';
-import { Client } from '../live/lib/client.mjs';
-import { Cluster, freePort, run, sleep, until } from '../live/lib/cluster.mjs';
-import { tlsServer } from '../live/lib/tls.mjs';
+import { Client } from '../lib/client.mjs';
+import { Cluster, freePort, run, sleep, until } from '../lib/cluster.mjs';
+import { tlsServer } from '../lib/tls.mjs';
 
 const makeSecret = () => `whsec_${randomBytes(32).toString('base64')}`;
 const first = makeSecret();

@@ -6,7 +6,7 @@ import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort, run, until } from './cluster.mjs';
 
-const aws4 = createRequire(new URL('../../http/package.json', import.meta.url))('aws4');
+const aws4 = createRequire(new URL('../http/package.json', import.meta.url))('aws4');
 const key = { accessKeyId: 'AKIDEXAMPLE', secretAccessKey: 'wJalr/XUtn+FEMI' };
 const region = 'eu-north-7';
 

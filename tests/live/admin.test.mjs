@@ -5,7 +5,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { Cluster, freePort, parley, run, until } from './lib/cluster.mjs';
+import { Cluster, freePort, parley, run, until } from '../lib/cluster.mjs';
 
 let cluster;
 const doors = {}; // node -> http://127.0.0.1:PORT

@@ -5,9 +5,9 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { Client } from './lib/client.mjs';
-import { Cluster, parley, run, until } from './lib/cluster.mjs';
-import { Load } from './lib/load.mjs';
+import { Client } from '../lib/client.mjs';
+import { Cluster, parley, run, until } from '../lib/cluster.mjs';
+import { Load } from '../lib/load.mjs';
 
 const SIZE = { edges: 1, routers: 2, shards: 2, replicas: 3, env: { all: { STORE_FREE_MIN_MIB: 0 } } };
 let old, load, dir, acked, cursors, fresh;
@@ -86,7 +86,7 @@ test('a restore refuses a cluster that has data; it makes a new one, which gets 
 let restored; // chat -> its messages
 
 test('all that was acked before the backup is there, in its place', async () => {
-  const { checkHistory } = await import('./lib/recorder.mjs');
+  const { checkHistory } = await import('../lib/recorder.mjs');
   const made = Object.fromEntries(Object.entries(load.members).filter(([chat]) => acked.some((row) => row.chat === chat) || chat === load.group));
   restored = await checkHistory(fresh, acked, Object.fromEntries(Object.entries(made).map(([chat, users]) => [chat, users[0]])));
   const kept = Object.values(restored).flat().length;

@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import { closeSync, cpSync, openSync, readFileSync, readdirSync, rmSync, statSync, truncateSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { Cluster, sleep, until } from './lib/cluster.mjs';
-import { Load } from './lib/load.mjs';
+import { Cluster, sleep, until } from '../lib/cluster.mjs';
+import { Load } from '../lib/load.mjs';
 
 const REBUILT_MS = 60000;
 const RECORDS = 5; // in a log file, before one in the middle of it is spoiled

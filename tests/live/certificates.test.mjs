@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import tls from 'node:tls';
-import { Cluster, freePort, parley, until } from './lib/cluster.mjs';
+import { Cluster, freePort, parley, until } from '../lib/cluster.mjs';
 
 const dir = mkdtempSync(join(tmpdir(), 'parley-certificates-'));
 const at = (name) => join(dir, name);

@@ -10,12 +10,12 @@ import { closeSync, cpSync, mkdtempSync, openSync, readFileSync, writeSync } fro
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { Client } from './lib/client.mjs';
-import { now, sleep, until } from './lib/cluster.mjs';
-import { Faults, canTrace } from './lib/faults.mjs';
-import { Hosts, whyNoHosts } from './lib/hosts.mjs';
-import { Load, random } from './lib/load.mjs';
-import { Recorder, compareChat, compareDevice } from './lib/recorder.mjs';
+import { Client } from '../lib/client.mjs';
+import { now, sleep, until } from '../lib/cluster.mjs';
+import { Faults, canTrace } from '../lib/faults.mjs';
+import { Hosts, whyNoHosts } from '../lib/hosts.mjs';
+import { Load, random } from '../lib/load.mjs';
+import { Recorder, compareChat, compareDevice } from '../lib/recorder.mjs';
 
 const CALM_MS = 2500; // before a failover is measured
 const HEAL_MS = 90000; // everything is up: until every send is answered and every device has everything

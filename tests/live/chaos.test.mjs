@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { chaos, judge } from './chaos.mjs';
-import { whyNoHosts } from './lib/hosts.mjs';
+import { whyNoHosts } from '../lib/hosts.mjs';
 
 const seconds = Number(process.env.CHAOS_SECONDS || 15);
 const seed = Number(process.env.CHAOS_SEED || Date.now() % 1000000);

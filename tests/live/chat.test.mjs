@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { Client } from './lib/client.mjs';
-import { Cluster, parley, run, sleep, until } from './lib/cluster.mjs';
+import { Client } from '../lib/client.mjs';
+import { Cluster, parley, run, sleep, until } from '../lib/cluster.mjs';
 
 let cluster;
 const people = [];

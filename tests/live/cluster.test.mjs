@@ -4,8 +4,8 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { Client } from './lib/client.mjs';
-import { Cluster, get, parley, until } from './lib/cluster.mjs';
+import { Client } from '../lib/client.mjs';
+import { Cluster, get, parley, until } from '../lib/cluster.mjs';
 
 let cluster; // its directory, port and tokens; the script runs the nodes
 

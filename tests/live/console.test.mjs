@@ -1,8 +1,8 @@
 // `parley console`: the page and what it asks for; only with the key that the command has printed.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { Client } from './lib/client.mjs';
-import { Cluster, parley, run, sleep, until } from './lib/cluster.mjs';
+import { Client } from '../lib/client.mjs';
+import { Cluster, parley, run, sleep, until } from '../lib/cluster.mjs';
 
 let cluster, child, origin, key;
 

@@ -2,8 +2,8 @@
 // and the clients carry on by themselves. SEED repeats the choice of nodes (not the timing), SURVIVES_SECONDS is how long.
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import { Cluster, now, sleep } from './lib/cluster.mjs';
-import { Load, random } from './lib/load.mjs';
+import { Cluster, now, sleep } from '../lib/cluster.mjs';
+import { Load, random } from '../lib/load.mjs';
 
 const seed = Number(process.env.SEED ?? Date.now() % 1000000);
 const seconds = Number(process.env.SURVIVES_SECONDS ?? 20);

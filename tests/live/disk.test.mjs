@@ -5,9 +5,9 @@ import { closeSync, mkdtempSync, openSync, readFileSync, readdirSync, rmSync, st
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { Client } from './lib/client.mjs';
-import { Cluster, now, sleep, until } from './lib/cluster.mjs';
-import { Recorder, checkHistory } from './lib/recorder.mjs';
+import { Client } from '../lib/client.mjs';
+import { Cluster, now, sleep, until } from '../lib/cluster.mjs';
+import { Recorder, checkHistory } from '../lib/recorder.mjs';
 
 const DISK_MIB = 48;
 const mounts = [];

@@ -1,9 +1,9 @@
 // SIGTERM: a node finishes what it has begun and leaves with 0, under load, and nothing acked is lost.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { Client } from './lib/client.mjs';
-import { Cluster, until } from './lib/cluster.mjs';
-import { Load } from './lib/load.mjs';
+import { Client } from '../lib/client.mjs';
+import { Cluster, until } from '../lib/cluster.mjs';
+import { Load } from '../lib/load.mjs';
 
 const DRAIN_MS = 4000; // edge.drain_ms here; 20,000 by default
 let cluster, load;

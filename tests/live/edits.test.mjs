@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { WebSocket } from '../../examples/websocket.mjs';
-import { freePort, parley, run, until } from './lib/cluster.mjs';
+import { freePort, parley, run, until } from '../lib/cluster.mjs';
 
 const CANARY = 'kzqvxwjpfbymgcuhdnr'; // no letter twice: nothing for a compressor
 const data = mkdtempSync(join(tmpdir(), 'parley-forget-'));

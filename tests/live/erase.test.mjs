@@ -4,8 +4,8 @@ import { execFile } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { Client } from './lib/client.mjs';
-import { Cluster, parley, sleep } from './lib/cluster.mjs';
+import { Client } from '../lib/client.mjs';
+import { Cluster, parley, sleep } from '../lib/cluster.mjs';
 
 const CANARY = 'kzqvxwjpfbymgcuhdnr'; // no letter twice: nothing for a compressor
 const SECRET = 'between ourselves:'; // before what others write

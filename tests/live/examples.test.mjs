@@ -6,7 +6,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { freePort, parley, run, until } from './lib/cluster.mjs';
+import { freePort, parley, run, until } from '../lib/cluster.mjs';
 
 const data = mkdtempSync(join(tmpdir(), 'parley-examples-'));
 const key = join(data, 'token.key');

@@ -5,7 +5,7 @@ import { chmodSync, copyFileSync, mkdtempSync, readFileSync, readdirSync, rmSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { Cluster, freePort, parley, run, until } from './lib/cluster.mjs';
+import { Cluster, freePort, parley, run, until } from '../lib/cluster.mjs';
 
 const dir = mkdtempSync(join(tmpdir(), 'parley-access-'));
 const ROLES = ['edge', 'router', 'push', 'store'];

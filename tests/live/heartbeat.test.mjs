@@ -5,8 +5,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { freePort, now, parley, run, until, within } from './lib/cluster.mjs';
-import { frame, handshake, OP, Raw } from './lib/ws.mjs';
+import { freePort, now, parley, run, until, within } from '../lib/cluster.mjs';
+import { frame, handshake, OP, Raw } from '../lib/ws.mjs';
 
 const data = mkdtempSync(join(tmpdir(), 'parley-heartbeat-'));
 const BEAT = 2000;

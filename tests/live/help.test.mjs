@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { parley } from './lib/cluster.mjs';
+import { parley } from '../lib/cluster.mjs';
 
 const said = (...words) => spawnSync(parley, words, { encoding: 'utf8' });
 const commands = () => said('help').stdout.match(/^ {2}\w+/gm).map((line) => line.trim());

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { WebSocket } from '../../examples/websocket.mjs';
-import { Client } from './lib/client.mjs';
-import { Cluster, sleep, until } from './lib/cluster.mjs';
+import { Client } from '../lib/client.mjs';
+import { Cluster, sleep, until } from '../lib/cluster.mjs';
 
 let cluster, ann, bob, cat, chat;
 

@@ -6,10 +6,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
-import { assertNoDoubleClose, traceCloses } from './lib/closes.mjs';
-import { Cluster, parley, run, sleep, until } from './lib/cluster.mjs';
-import { install } from './lib/installed.mjs';
-import { tlsServer } from './lib/tls.mjs';
+import { assertNoDoubleClose, traceCloses } from '../lib/closes.mjs';
+import { Cluster, parley, run, sleep, until } from '../lib/cluster.mjs';
+import { install } from '../lib/installed.mjs';
+import { tlsServer } from '../lib/tls.mjs';
 
 const dir = mkdtempSync(join(tmpdir(), 'parley-library-'));
 const { prefix, env, config, compile } = install(dir);
@@ -28,7 +28,7 @@ function use(what, ...words) {
 }
 
 before(async () => {
-  compile('tests/live/lib/library.c', 'library');
+  compile('tests/lib/library.c', 'library');
   cluster = await Cluster.up({ edges: 1, routers: 1 });
   url = `ws://127.0.0.1:${cluster.port}`;
 });
@@ -189,7 +189,7 @@ test('wss:// speaks TLS, and only with the server that it means', async () => {
 
 test('the static library needs no libparley.so', async () => {
   const libs = config('--static', '--libs').filter((word) => !word.startsWith('-L') && word !== '-lparley');
-  compile('tests/live/lib/library.c', 'library-static', join(prefix, 'lib/libparley.a'), ...libs);
+  compile('tests/lib/library.c', 'library-static', join(prefix, 'lib/libparley.a'), ...libs);
   const out = execFileSync(join(dir, 'library-static'), ['say', url, token('stan'), 'bob', 'static'], { env: { ...env, LD_LIBRARY_PATH: '' }, encoding: 'utf8' });
   assert.equal(out, 'done\n');
 });

@@ -5,9 +5,9 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { Client } from './lib/client.mjs';
-import { Cluster, run, until } from './lib/cluster.mjs';
-import { install } from './lib/installed.mjs';
+import { Client } from '../lib/client.mjs';
+import { Cluster, run, until } from '../lib/cluster.mjs';
+import { install } from '../lib/installed.mjs';
 
 const MESSAGES = 150; // with the answers more entries than a device may leave unacknowledged: 256
 const PLACE = 80; // bytes of a state file without messages
@@ -18,7 +18,7 @@ const clients = [];
 let cluster, bot;
 
 before(async () => {
-  compile('tests/live/lib/library.c', 'library');
+  compile('tests/lib/library.c', 'library');
   cluster = await Cluster.up({ edges: 1, routers: 1, shards: 2 });
 });
 

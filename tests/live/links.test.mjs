@@ -4,8 +4,8 @@ import { execFileSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { Client } from './lib/client.mjs';
-import { Cluster, get, parley, run, until } from './lib/cluster.mjs';
+import { Client } from '../lib/client.mjs';
+import { Cluster, get, parley, run, until } from '../lib/cluster.mjs';
 
 let cluster;
 

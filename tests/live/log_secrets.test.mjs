@@ -9,9 +9,9 @@ import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Gateway, apns, environment, fcm, subscription, web } from '../push/lib.mjs';
-import { Client } from './lib/client.mjs';
-import { Cluster, get, until } from './lib/cluster.mjs';
-import { Poller, request } from './lib/poller.mjs';
+import { Client } from '../lib/client.mjs';
+import { Cluster, get, until } from '../lib/cluster.mjs';
+import { Poller, request } from '../lib/poller.mjs';
 
 const canaries = {}; // what it was -> the text
 const secret = (what, text) => (canaries[what] = text);

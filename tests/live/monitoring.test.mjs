@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { Client } from './lib/client.mjs';
-import { Cluster, freePort, run, until } from './lib/cluster.mjs';
+import { Client } from '../lib/client.mjs';
+import { Cluster, freePort, run, until } from '../lib/cluster.mjs';
 
 const program = '/usr/bin/prometheus';
 const skip = existsSync(program) ? false : 'Prometheus is not installed: scripts/deps.sh test';

@@ -6,8 +6,8 @@ import { existsSync, lstatSync, mkdirSync, mkdtempSync, readdirSync, rmSync, sta
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { Cluster, until } from './lib/cluster.mjs';
-import { Load } from './lib/load.mjs';
+import { Cluster, until } from '../lib/cluster.mjs';
+import { Load } from '../lib/load.mjs';
 
 const REBUILT_MS = 60000;
 let cluster, load, mounted;

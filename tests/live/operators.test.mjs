@@ -4,8 +4,8 @@ import { execFile } from 'node:child_process';
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { Client } from './lib/client.mjs';
-import { Cluster, now, parley, run, until } from './lib/cluster.mjs';
+import { Client } from '../lib/client.mjs';
+import { Cluster, now, parley, run, until } from '../lib/cluster.mjs';
 
 const BUSY = 4; // operators who look again and again
 let cluster;

@@ -4,9 +4,9 @@ import { openSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { Client } from './lib/client.mjs';
-import { Cluster, parley, run, until } from './lib/cluster.mjs';
-import { tlsServer } from './lib/tls.mjs';
+import { Client } from '../lib/client.mjs';
+import { Cluster, parley, run, until } from '../lib/cluster.mjs';
+import { tlsServer } from '../lib/tls.mjs';
 
 const dir = mkdtempSync(join(tmpdir(), 'parley-pipe-'));
 let cluster;

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import http from 'node:http';
 import { after, before, test } from 'node:test';
-import { Cluster, sleep, until } from './lib/cluster.mjs';
-import { Client } from './lib/client.mjs';
-import { Poller, request } from './lib/poller.mjs';
+import { Cluster, sleep, until } from '../lib/cluster.mjs';
+import { Client } from '../lib/client.mjs';
+import { Poller, request } from '../lib/poller.mjs';
 
 let cluster;
 

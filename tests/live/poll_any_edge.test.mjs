@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Client } from '../../web/client/node.js';
-import { Cluster, freePort, now, parley, run, sleep, until } from './lib/cluster.mjs';
-import { Gateway } from './lib/gateway.mjs';
-import { request } from './lib/poller.mjs';
+import { Cluster, freePort, now, parley, run, sleep, until } from '../lib/cluster.mjs';
+import { Gateway } from '../lib/gateway.mjs';
+import { request } from '../lib/poller.mjs';
 
 let cluster, gateway, port;
 

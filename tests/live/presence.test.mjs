@@ -2,8 +2,8 @@
 // nobody else ever is. cyd is there all the time; ann and eve come and go; bob looks at all of them.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { Client } from './lib/client.mjs';
-import { Cluster, now, sleep, until } from './lib/cluster.mjs';
+import { Client } from '../lib/client.mjs';
+import { Cluster, now, sleep, until } from '../lib/cluster.mjs';
 
 const AWAY_S = 10;
 const SLOW_MS = 2000; // a machine with much to do, on top of each bound

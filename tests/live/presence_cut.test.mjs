@@ -2,9 +2,9 @@
 // and messages go on.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Client } from './lib/client.mjs';
-import { sleep, until } from './lib/cluster.mjs';
-import { Hosts, whyNoHosts } from './lib/hosts.mjs';
+import { Client } from '../lib/client.mjs';
+import { sleep, until } from '../lib/cluster.mjs';
+import { Hosts, whyNoHosts } from '../lib/hosts.mjs';
 
 const skip = whyNoHosts() ?? false;
 if (skip) console.log(`# presence between hosts is skipped: ${skip}`);

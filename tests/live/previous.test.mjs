@@ -2,7 +2,7 @@
 // show whether they were kept.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { numbers, previousCommit, schema } from './lib/versions.mjs';
+import { numbers, previousCommit, schema } from '../lib/versions.mjs';
 
 const previous = previousCommit();
 const skip = previous ? false : 'this clone does not have the commit of tests/live/previous: git fetch --unshallow --tags';

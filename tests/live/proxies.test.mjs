@@ -9,8 +9,8 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { connect } from 'node:tls';
 import { promisify } from 'node:util';
-import { freePort, parley, run, sleep, until } from './lib/cluster.mjs';
-import { frame, handshake, OP } from './lib/ws.mjs';
+import { freePort, parley, run, sleep, until } from '../lib/cluster.mjs';
+import { frame, handshake, OP } from '../lib/ws.mjs';
 
 const dir = mkdtempSync(join(tmpdir(), 'parley-proxies-'));
 const page = readFileSync('docs/run.md', 'utf8');

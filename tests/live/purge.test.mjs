@@ -6,8 +6,8 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { Client } from './lib/client.mjs';
-import { Cluster, freePort, parley, run, until } from './lib/cluster.mjs';
+import { Client } from '../lib/client.mjs';
+import { Cluster, freePort, parley, run, until } from '../lib/cluster.mjs';
 
 const CANARY = 'kzqvxwjpfbymgcuhdnr'; // no letter twice: nothing for a compressor
 const NAME = 'Wyhkzqxvpj';

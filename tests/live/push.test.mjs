@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Gateway, apns, environment } from '../push/lib.mjs';
-import { Client } from './lib/client.mjs';
-import { Cluster, sleep, until } from './lib/cluster.mjs';
+import { Client } from '../lib/client.mjs';
+import { Cluster, sleep, until } from '../lib/cluster.mjs';
 
 const FEW_MS = 20000;
 const answers = new Map(); // token -> how the gateway answers; others: at once

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { after, before, test } from 'node:test';
 import { Gateway, apns, environment } from '../push/lib.mjs';
-import { Client } from './lib/client.mjs';
-import { Cluster, parley, run, until } from './lib/cluster.mjs';
+import { Client } from '../lib/client.mjs';
+import { Cluster, parley, run, until } from '../lib/cluster.mjs';
 
 let cluster, gateway, ann;
 let answering; // the gateway answers when this is done

@@ -1,7 +1,7 @@
 // The comparisons of lib/recorder.mjs see what they are there to see.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { compareChat, compareDevice } from './lib/recorder.mjs';
+import { compareChat, compareDevice } from '../lib/recorder.mjs';
 
 const message = (seq) => ({ chat: 'c', seq, message_id: `${100 + seq}`, sender: 'ann', client_msg_id: `m${seq}`, body: `b${seq}` });
 const ack = (seq) => ({ chat: 'c', seq, message_id: `${100 + seq}`, client_msg_id: `m${seq}`, user: 'ann' });

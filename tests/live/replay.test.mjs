@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { Cluster, parley, run, sleep } from './lib/cluster.mjs';
+import { Cluster, parley, run, sleep } from '../lib/cluster.mjs';
 
 const dir = 'tests/data/ubuntu-irc';
 const file = join(dir, readdirSync(dir).filter((name) => name.endsWith('.txt')).sort()[0]);

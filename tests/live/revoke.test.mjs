@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { after, before, test } from 'node:test';
-import { Client } from './lib/client.mjs';
-import { Cluster, sleep, until } from './lib/cluster.mjs';
+import { Client } from '../lib/client.mjs';
+import { Cluster, sleep, until } from '../lib/cluster.mjs';
 
 let cluster;
 before(async () => (cluster = await Cluster.up({ edges: 2, routers: 2 })));

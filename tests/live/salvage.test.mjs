@@ -5,8 +5,8 @@ import { createHash } from 'node:crypto';
 import { appendFileSync, closeSync, cpSync, openSync, readFileSync, readdirSync, renameSync, rmSync, statSync, truncateSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { Cluster, parley, until } from './lib/cluster.mjs';
-import { Load } from './lib/load.mjs';
+import { Cluster, parley, until } from '../lib/cluster.mjs';
+import { Load } from '../lib/load.mjs';
 
 let cluster, load, store, good;
 

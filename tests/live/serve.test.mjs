@@ -6,9 +6,9 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, r
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { Client } from './lib/client.mjs';
-import { assertNoDoubleClose, traceCloses } from './lib/closes.mjs';
-import { freePort, parley, run, until } from './lib/cluster.mjs';
+import { Client } from '../lib/client.mjs';
+import { assertNoDoubleClose, traceCloses } from '../lib/closes.mjs';
+import { freePort, parley, run, until } from '../lib/cluster.mjs';
 
 const top = mkdtempSync(join(tmpdir(), 'parley-serve-'));
 const data = "Mes données d'été"; // relative to top, where every command is given

@@ -4,8 +4,8 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { Client } from './lib/client.mjs';
-import { Cluster, freePort, parley, run, until } from './lib/cluster.mjs';
+import { Client } from '../lib/client.mjs';
+import { Cluster, freePort, parley, run, until } from '../lib/cluster.mjs';
 
 const old = mkdtempSync(join(tmpdir(), 'parley-one-'));
 let cluster;

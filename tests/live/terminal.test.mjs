@@ -2,8 +2,8 @@
 // of the test's own, which knows no more than what is written here.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { Client } from './lib/client.mjs';
-import { Cluster, parley, run, until } from './lib/cluster.mjs';
+import { Client } from '../lib/client.mjs';
+import { Cluster, parley, run, until } from '../lib/cluster.mjs';
 
 const COLUMNS = 70;
 const people = [];

@@ -6,8 +6,8 @@ import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { Connection } from './lib/connection.mjs';
-import { freePort, parley, run, until } from './lib/cluster.mjs';
+import { Connection } from '../lib/connection.mjs';
+import { freePort, parley, run, until } from '../lib/cluster.mjs';
 
 const PASSWORD = 'correct horse';
 const encode = (value) => Buffer.from(JSON.stringify(value)).toString('base64url');

@@ -4,10 +4,10 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { Client } from './lib/client.mjs';
-import { Cluster, parley, until } from './lib/cluster.mjs';
-import { Load } from './lib/load.mjs';
-import { version } from './lib/versions.mjs';
+import { Client } from '../lib/client.mjs';
+import { Cluster, parley, until } from '../lib/cluster.mjs';
+import { Load } from '../lib/load.mjs';
+import { version } from '../lib/versions.mjs';
 
 const [later, apart, narrow] = ['later', 'apart', 'narrow'].map((name) => version(name).binary);
 let cluster, load, old;

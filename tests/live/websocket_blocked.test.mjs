@@ -5,10 +5,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, before, test } from 'node:test';
-import { Cluster, parley, run, until } from './lib/cluster.mjs';
-import { Gateway } from './lib/gateway.mjs';
-import { install } from './lib/installed.mjs';
-import { certificate, tlsServer } from './lib/tls.mjs';
+import { Cluster, parley, run, until } from '../lib/cluster.mjs';
+import { Gateway } from '../lib/gateway.mjs';
+import { install } from '../lib/installed.mjs';
+import { certificate, tlsServer } from '../lib/tls.mjs';
 
 const ALL = 200;
 const dir = mkdtempSync(join(tmpdir(), 'parley-blocked-'));
@@ -17,7 +17,7 @@ const started = [];
 let cluster;
 
 before(async () => {
-  compile('tests/live/lib/library.c', 'library');
+  compile('tests/lib/library.c', 'library');
   // One edge: a poll that comes to another one than the last begins a session, and who goes on so has to pause up to 5 s.
   cluster = await Cluster.up({ edges: 1, env: { all: { EDGE_RATE: 2000, EDGE_BURST: 4000 } } });
 });

@@ -4,8 +4,8 @@ import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { after } from 'node:test';
-import { Cluster } from './lib/cluster.mjs';
-import { OP, Raw, acceptOf, frame, handshake } from './lib/ws.mjs';
+import { Cluster } from '../lib/cluster.mjs';
+import { OP, Raw, acceptOf, frame, handshake } from '../lib/ws.mjs';
 
 const FRAME_MAX = 1280 * 1024;
 const cluster = await Cluster.up({ edges: 1, routers: 1 });

@@ -6,7 +6,7 @@ import http2 from 'node:http2';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
-import { until } from '../live/lib/cluster.mjs';
+import { until } from '../lib/cluster.mjs';
 
 export const parley = resolve(process.env.PARLEY ?? 'build/asan/parley');
 const program = join(dirname(parley), 'tests/push/stand');

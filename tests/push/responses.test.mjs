@@ -70,7 +70,7 @@ async function check(row) {
   }
 }
 
-// Ages of tokens are what a clock decides: tests/unit/push/test_push_answer.c has these rows, and all others once more.
+// Ages of tokens are what a clock decides: tests/unit/push/test_push_response.c has these rows, and all others once more.
 const aged = (row) => row.given?.provider_token_age_s > 60 || row.given?.access_token_age_s > 60;
 const plain = rows.filter((row) => row.status && platform(row) && !aged(row));
 

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import ece from 'http_ece';
 import * as webPush from 'web-push';
-import { freePort, until } from '../live/lib/cluster.mjs';
+import { freePort, until } from '../lib/cluster.mjs';
 import { Gateway, Node, apns, apnsKey, authority, dir, localhost, receiverKeys, subscription, web, webKey } from './lib.mjs';
 
 const { Provider, Notification } = createRequire(import.meta.url)('@parse/node-apn');

@@ -35,7 +35,7 @@
  * Then all heals, whoever was taken out is a member again, all is delivered, and the checker looks at everything
  * (tests/sim/check.c): what was acked is in the history, seqs have no holes, each device's list is the chat's. All the
  * time it is watched that a term has one leader, that a committed entry stays what it is, and that replicas which have
- * applied as much have the same rows (tests/sim/judge.c).
+ * applied as much have the same rows (tests/sim/push_policy.c).
  * Each entry was allowed to whoever made it (check_roles.c), unread messages and mentions are counted again
  * (check_list.c), nobody sees what somebody wrote whom they block (check_people.c), and deleted texts are in no row
  * (check_erased.c). All devices of a user have the same map of state (check_state.c).

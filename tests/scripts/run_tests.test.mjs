@@ -13,7 +13,7 @@ class Tree {
   constructor(t) {
     this.dir = mkdtempSync(join(tmpdir(), 'parley-runner-'));
     t.after(() => rmSync(this.dir, { recursive: true, force: true }));
-    for (const file of ['scripts/run-tests.sh', 'tests/live/lib/limit.cjs', 'tests/live/lib/spawned.cjs']) {
+    for (const file of ['scripts/run-tests.sh', 'tests/lib/limit.cjs', 'tests/lib/spawned.cjs']) {
       copyFileSync(join(root, file), this.path(file));
     }
   }
@@ -52,7 +52,7 @@ class Tree {
   }
 }
 
-for (const stage of ['unit', 'story']) {
+for (const stage of ['unit', 'simulation']) {
   test(`a failed ${stage} test is not rerun`, (t) => {
     const tree = new Tree(t);
     tree.program(stage, 'test_flaky');

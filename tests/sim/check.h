@@ -65,6 +65,6 @@ void sim_check_state(check *k);             /* check_state.c: what devices keep 
 void sim_check_erased(check *k);            /* check_erased.c: texts that are gone */
 void sim_check_reports(check *k);           /* check_erased.c: and those that were reported */
 void sim_check_push(check *k);              /* check_push.c: who was rung */
-void sim_check_hooks(check *k);             /* hook.c: the app's backend was told everything */
+void sim_check_hooks(check *k);             /* webhook.c: the app's backend was told everything */
 
 #endif

@@ -148,11 +148,11 @@ typedef struct sim_pushes { /* push.c */
     unsigned deaths; /* of push nodes */
 } sim_pushes;
 
-typedef struct sim_hooks { /* hook.c */
+typedef struct sim_hooks { /* webhook.c */
     sim_hook_chat *chats;
     size_t n, cap;
     unsigned calls, repeats, refuses;
-    unsigned asked, silent; /* before.c */
+    unsigned asked, silent; /* moderation.c */
 } sim_hooks;
 
 struct sim {
@@ -236,9 +236,9 @@ unsigned sim_noise_times(sim_node *to, mesh_peer from, const Mesh__Msg *msg, mes
 void sim_noise_down(sim_node *to, mesh_peer from); /* the link is down: what is late of it never comes */
 void sim_noise_fini(sim *s);
 
-/* hook.c */
+/* webhook.c */
 void sim_hook_conf(sim *s);
-void sim_before_work(sim_node *edge); /* before.c: questions about messages */
+void sim_before_work(sim_node *edge); /* moderation.c: questions about messages */
 void sim_hook_message(sim_node *n, mesh_peer from, const Mesh__Msg *msg);
 
 /* push.c */
@@ -250,7 +250,7 @@ void sim_operator_fini(sim *s);
 void sim_operator_message(sim_node *n, mesh_peer from, const Mesh__Msg *msg);
 void sim_operator_settle(sim *s); /* whoever is out comes in again, now */
 
-/* judge.c */
+/* push_policy.c */
 void sim_judge_init(sim *s);
 void sim_judge_fini(sim *s);
 void sim_judge_forget(sim *s);                                              /* everything begins anew, from a backup */
@@ -282,7 +282,7 @@ void sim_call_work(sim_node *edge, mesh_time now);
 void sim_call_fini(sim *s);
 void sim_poll_answer(sim_socket *k, const sim_item *item);
 
-/* sim_client.c, ask.c */
+/* sim_client.c, request.c */
 void sim_client_event(sim_client *c, mesh_slice bytes);
 void sim_client_cut(sim_client *c, uint16_t code); /* the connection is gone */
 #define SIM_PING_MS 20000

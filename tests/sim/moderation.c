@@ -1,5 +1,5 @@
-/* tests/sim/before.c: a backend that edges ask before each message. It changes "damn" into something else each time,
- * refuses "spam", and sometimes says nothing. */
+/* tests/sim/moderation.c: a backend that edges ask before each message. It changes "damn" into something else each
+ * time, refuses "spam", and sometimes says nothing. */
 #include "tests/sim/impl.h"
 
 #include <stdio.h>

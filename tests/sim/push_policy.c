@@ -1,4 +1,4 @@
-/* tests/sim/judge.c: what may never be, watched from outside while it happens.
+/* tests/sim/push_policy.c: what may never be, watched from outside while it happens.
  *
  * Leaders: whoever sends what only a leader sends names his term; for a shard and a term there is one.
  *

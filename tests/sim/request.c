@@ -1,6 +1,6 @@
-/* tests/sim/ask.c: the requests of a simulated client, and the ledger of them that check.c judges by. A request that is
- * kept is put again with the same client_msg_id, after an error that allows it and after every reconnect, until it has
- * a final answer; one that is not kept is lost with its connection. */
+/* tests/sim/request.c: the requests of a simulated client, and the ledger of them that check.c judges by. A request
+ * that is kept is put again with the same client_msg_id, after an error that allows it and after every reconnect, until
+ * it has a final answer; one that is not kept is lost with its connection. */
 #include "tests/sim/impl.h"
 
 #include "edge/codec/codec.h"

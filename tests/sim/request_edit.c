@@ -1,5 +1,5 @@
-/* tests/sim/ask_change.c: the requests of a simulated client that change messages and roles; ask.c has the others, and
- * what becomes of them. */
+/* tests/sim/request_edit.c: the requests of a simulated client that change messages and roles; request.c has the
+ * others, and what becomes of them. */
 #include "tests/sim/impl.h"
 
 #include <inttypes.h>

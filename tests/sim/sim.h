@@ -8,8 +8,8 @@
  * frames back and they go on when it heals in time; silence for LINK_DEAD_MS is `down`, and what was queued then is
  * lost. On top of that single messages may be lost, doubled and late (sim_noise_set), of the kinds that can bear it.
  *
- * Two judges watch all the time: what each replica applied (judge.c) and who leads (judge.c). What breaks a promise
- * there is complained of at once.
+ * Two judges watch all the time: what each replica applied (push_policy.c) and who leads (push_policy.c). What breaks a
+ * promise there is complained of at once.
  *
  *   sim *s = sim_new((sim_conf){.edges = 2, .routers = 1, .seed = 7});
  *   sim_client *ann = sim_client_new(s, "ann", "phone");

@@ -1,5 +1,5 @@
-/* tests/sim/hook.c: a simple backend of an app, which push nodes call for its hook. It remembers how far it was told of
- * each chat, and complains about holes. It may refuse a call, and the push node may die before its answer is out. */
+/* tests/sim/webhook.c: a simple backend of an app, which push nodes call for its hook. It remembers how far it was told
+ * of each chat, and complains about holes. It may refuse a call, and the push node may die before its answer is out. */
 #include "tests/sim/impl.h"
 
 #include <assert.h>

@@ -1,7 +1,7 @@
-/* tests/story/story.h: what every story does first and last. A story ends with everything healed and the checker: each
- * of them also proves that nothing was lost, doubled or reordered. */
-#ifndef TESTS_STORY_STORY_H
-#define TESTS_STORY_STORY_H
+/* tests/simulation/story.h: what every story does first and last. A story ends with everything healed and the checker:
+ * each of them also proves that nothing was lost, doubled or reordered. */
+#ifndef TESTS_STORY_H
+#define TESTS_STORY_H
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,7 +1,7 @@
 /* Who may know whether somebody is there: by the whole mesh, with stores that die and slots that move. */
 #include "store/apply/user/presence.h"
 #include "store/core_state.h"
-#include "tests/story/story.h"
+#include "tests/simulation/story.h"
 
 #define PEOPLE 4
 

@@ -1,6 +1,6 @@
 /* What stores keep of people for others who look at them: when very many leave at once, and when everything is
  * restarted. */
-#include "tests/story/story.h"
+#include "tests/simulation/story.h"
 
 #define MINUTE 60000
 #define OFFLINE_MS 20000 /* after an edge has died */

@@ -1,5 +1,5 @@
 /* A hook that is asked before each message: what it has changed stays as it was stored, however often the client sends
- * it again, and whatever dies in between. Its backend is that of tests/sim/before.c. */
+ * it again, and whatever dies in between. Its backend is that of tests/sim/moderation.c. */
 #include "story.h"
 
 #include "edge/handler/moderation.h"

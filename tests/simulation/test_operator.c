@@ -1,6 +1,6 @@
 /* An operator changes the members of a group while it serves: stores go and come back, with their data or without, and
  * the leadership is handed over. */
-#include "tests/story/story.h"
+#include "tests/simulation/story.h"
 
 static sim *three(void)
 {

@@ -3,7 +3,7 @@
 #include "edge/presence/watch.h"
 #include "presence/core.h"
 #include "router/presence.h"
-#include "tests/story/story.h"
+#include "tests/simulation/story.h"
 
 #define ONLINE CLIENT__PRESENCE_STATE__PRESENCE_STATE_ONLINE
 #define AWAY CLIENT__PRESENCE_STATE__PRESENCE_STATE_AWAY

@@ -1,5 +1,6 @@
 /* Hooks: the app's backend is told everything it asked for, in order, whatever breaks on the way; and nobody waits for
- * it. The backend of the simulation (tests/sim/hook.c) complains about each hole, and story_end about what never came.
+ * it. The backend of the simulation (tests/sim/webhook.c) complains about each hole, and story_end about what never
+ * came.
  */
 #include "story.h"
 

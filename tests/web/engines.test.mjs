@@ -6,7 +6,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Real } from '../../tests/client/lib/real.mjs';
-import { parley, until } from '../live/lib/cluster.mjs';
+import { parley, until } from '../lib/cluster.mjs';
 import { Browser, missing } from './webdriver.mjs';
 
 const dir = 'build/screens';

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before } from 'node:test';
 import { chromium } from 'playwright-core';
-import { freePort, until } from '../live/lib/cluster.mjs';
+import { freePort, until } from '../lib/cluster.mjs';
 
 export { until };
 

@@ -5,7 +5,7 @@ import { createServer, request as ask } from 'node:http';
 import { connect } from 'node:net';
 import { homedir, tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import { freePort, until } from '../live/lib/cluster.mjs';
+import { freePort, until } from '../lib/cluster.mjs';
 
 const PLACES = [...process.env.PATH.split(delimiter), join(homedir(), '.cache/parley/geckodriver/bin'), '/usr/lib/x86_64-linux-gnu/webkit2gtk-4.1', '/usr/lib/aarch64-linux-gnu/webkit2gtk-4.1'];
 const find = (program) => PLACES.map((place) => join(place, program)).find(existsSync);

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client } from '../../../web/client/node.js';
-import { freePort, parley, run, until } from '../../live/lib/cluster.mjs';
+import { freePort, parley, run, until } from '../../lib/cluster.mjs';
 
 export class Real {
   // settings: environment of the server, by its data directory

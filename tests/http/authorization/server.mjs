@@ -9,8 +9,8 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { freePort, parley, run, until } from '../../live/lib/cluster.mjs';
-import { request } from '../../live/lib/poller.mjs';
+import { freePort, parley, run, until } from '../../lib/cluster.mjs';
+import { request } from '../../lib/poller.mjs';
 
 export const OTHER_TENANT = 'other';
 

@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { Cluster, parley, run, sleep, until } from '../lib/cluster.mjs';
+import { Cluster, parley, run, sleep, until } from '../../lib/cluster.mjs';
 
 const log = 'tests/data/ubuntu-irc/2004-12-25.train-c.txt';
 const SPEED = 12; // lines a second: it lasts as long as the operator is at work

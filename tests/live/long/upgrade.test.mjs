@@ -8,10 +8,10 @@ import { execFile } from 'node:child_process';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { Client } from '../lib/client.mjs';
-import { Cluster, now, parley, run, sleep, until } from '../lib/cluster.mjs';
-import { Load } from '../lib/load.mjs';
-import { numbers, previousCommit, version } from '../lib/versions.mjs';
+import { Client } from '../../lib/client.mjs';
+import { Cluster, now, parley, run, sleep, until } from '../../lib/cluster.mjs';
+import { Load } from '../../lib/load.mjs';
+import { numbers, previousCommit, version } from '../../lib/versions.mjs';
 
 const { binary: previous, skip } = version('previous');
 const higher = !skip && ['level', 'format'].some((number) => numbers()[number] > numbers(previousCommit())[number]);

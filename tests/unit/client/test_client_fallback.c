@@ -1,6 +1,6 @@
 /* When polls take the place of WebSockets, and when not. */
 #include "client/fallback.h"
-#include "tests/rig/rig.h"
+#include "tests/fixtures/fixture.h"
 
 static void two_that_brought_nothing_are_enough(void **state)
 {

@@ -1,6 +1,6 @@
 /* What an owner shows, and whether somebody looks at it: said once, and again after each reconnect. */
-#include "tests/rig/client_rig.h"
-#include "tests/rig/client_steps.h"
+#include "tests/fixtures/client/client.h"
+#include "tests/fixtures/client/client_steps.h"
 
 static void reconnect(fixture *f)
 {

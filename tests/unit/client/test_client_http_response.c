@@ -1,6 +1,6 @@
 /* Answers to polls as they come: whole, in pieces, from edges and from others. */
 #include "client/http_response.h"
-#include "tests/rig/rig.h"
+#include "tests/fixtures/fixture.h"
 
 #define FRAMES "HTTP/1.1 200 OK\r\ncontent-type: application/x-protobuf\r\n"
 

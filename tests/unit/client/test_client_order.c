@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "tests/rig/client_steps.h"
+#include "tests/fixtures/client/client_steps.h"
 
 static uint64_t ids[8]; /* of the requests, in the order in which they were made */
 static int n_ids;

@@ -1,7 +1,7 @@
 /* A WebSocket message from the server as its pieces come: what is passed on, and how much is taken. */
 #include "client/partial.h"
 #include "mesh/alloc.h"
-#include "tests/rig/rig.h"
+#include "tests/fixtures/fixture.h"
 
 static void one_piece_is_not_copied(void **state)
 {

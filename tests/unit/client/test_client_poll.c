@@ -1,6 +1,6 @@
 /* A session's frames as polls: what is in them, when they leave, and what becomes of those that are lost. */
 #include "client/poll.h"
-#include "tests/rig/client_steps.h"
+#include "tests/fixtures/client/client_steps.h"
 
 static client_poll *poll;
 

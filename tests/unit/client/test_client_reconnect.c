@@ -1,7 +1,7 @@
 /* When the C client connects again, how long it waits, and when it stops. */
 /* The client's pure half against a server made of hand-written events. */
-#include "tests/rig/client_rig.h"
-#include "tests/rig/client_steps.h"
+#include "tests/fixtures/client/client.h"
+#include "tests/fixtures/client/client_steps.h"
 
 static void pong(fixture *f, uint64_t id, uint64_t head)
 {

@@ -1,7 +1,7 @@
 
 /* The client's pure half against a server made of hand-written events. */
-#include "tests/rig/client_rig.h"
-#include "tests/rig/client_steps.h"
+#include "tests/fixtures/client/client.h"
+#include "tests/fixtures/client/client_steps.h"
 
 static void sent(fixture *f, uint64_t id)
 {

@@ -1,7 +1,7 @@
 /* Where edges are, and the heads of the requests that go there. */
 #include "client/ask.h"
 #include "client/url.h"
-#include "tests/rig/rig.h"
+#include "tests/fixtures/fixture.h"
 
 static void addresses_are_read(void **state)
 {

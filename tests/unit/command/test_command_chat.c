@@ -2,7 +2,7 @@
  */
 #include "command/talk/chat/chat.h"
 #include "command/talk/chat/chat_priv.h"
-#include "tests/rig/client_rig.h"
+#include "tests/fixtures/client/client.h"
 
 static void print(void *arg, const char *text)
 {

@@ -1,6 +1,6 @@
 /* Replies, edits, reactions and receipts in the terminal client: what is typed, asked for and printed. */
 #include "mesh/rand.h"
-#include "tests/rig/desk_rig.h"
+#include "tests/fixtures/client/terminal.h"
 
 static void commands_take_the_last_message_or_a_number(void **state)
 {

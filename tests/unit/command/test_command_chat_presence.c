@@ -1,6 +1,6 @@
 /* The terminal client shows how people are and what is unread elsewhere, says truly whether somebody sits there, and
  * sets what others see. */
-#include "tests/rig/desk_rig.h"
+#include "tests/fixtures/client/terminal.h"
 
 static void bar_is(const desk *d, const char *want)
 {

@@ -2,7 +2,7 @@
 #include <locale.h>
 
 #include "command/talk/term/draw.h"
-#include "tests/rig/rig.h"
+#include "tests/fixtures/fixture.h"
 
 #define FAMILY "\xf0\x9f\x91\xa8\xe2\x80\x8d\xf0\x9f\x91\xa9" /* man, joiner, woman */
 

@@ -2,7 +2,7 @@
  *
  * Its figures stand in docs/run.md. MESSAGES=100000 before the command takes another number. */
 #pragma GCC diagnostic ignored "-Wunused-function" /* not all of what it offers */
-#include "tests/rig/trio_rig.h"
+#include "tests/fixtures/replica/three_replicas.h"
 
 #include <dirent.h>
 #include <stdio.h>

@@ -2,8 +2,8 @@
 /* The store's key-value layer on real LevelDB: reads see what is queued, order, group commit, kill -9, a full disk, and
  * what open refuses. */
 #include "mesh/clock.h"
-#include "tests/rig/kv_rig.h"
-#include "tests/rig/kv_steps.h"
+#include "tests/fixtures/disk/kv.h"
+#include "tests/fixtures/disk/kv_steps.h"
 #include <cmocka.h>
 #include <poll.h>
 #include <setjmp.h>

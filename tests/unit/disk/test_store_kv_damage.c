@@ -4,8 +4,8 @@
 #include "mesh/clock.h"
 #include "mesh/file.h"
 #include "store/kv/kv_files.h"
-#include "tests/rig/kv_rig.h"
-#include "tests/rig/kv_steps.h"
+#include "tests/fixtures/disk/kv.h"
+#include "tests/fixtures/disk/kv_steps.h"
 #include <cmocka.h>
 #include <fcntl.h>
 #include <poll.h>

@@ -5,8 +5,8 @@
 #include <inttypes.h>
 #include <sys/stat.h>
 
-#include "tests/rig/kv_log_steps.h"
-#include "tests/rig/shell_rig.h"
+#include "tests/fixtures/disk/kv_log_steps.h"
+#include "tests/fixtures/shell.h"
 
 #define FILE_1 "0000000000000001.raft"
 #define FILE_2 "0000000000000002.raft"

@@ -8,8 +8,8 @@
 
 #include "mesh/file.h"
 #include "mesh/num.h"
-#include "tests/rig/kv_log_steps.h"
-#include "tests/rig/shell_rig.h"
+#include "tests/fixtures/disk/kv_log_steps.h"
+#include "tests/fixtures/shell.h"
 
 #define FILE_1 "0000000000000001.raft"
 

@@ -12,7 +12,7 @@
 
 #include "store/kv/kv.h"
 #include "store/kv/kv_rows.h"
-#include "tests/rig/rig.h"
+#include "tests/fixtures/fixture.h"
 
 static char root[64];
 static const store_kv_options options = { 1u << 20, 4u << 20, 200 };

@@ -4,8 +4,8 @@
 #include <sys/stat.h>
 
 #include "store/kv/kv_leveldb.h"
-#include "tests/rig/files_rig.h"
-#include "tests/rig/kv_log_steps.h"
+#include "tests/fixtures/disk/kv_log_steps.h"
+#include "tests/fixtures/files.h"
 
 #define CANARY "kzqvxwjpfbymgcuhdnr" /* no letter twice: nothing for a compressor */
 #define WAIT_MS 60000                /* the machine may have much to do */

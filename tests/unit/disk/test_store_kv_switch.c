@@ -6,8 +6,8 @@
 #include "store/kv/kv_plan.h"
 #include "store/kv/kv_rows.h"
 #include "store/kv/omap.h"
-#include "tests/rig/rig.h"
-#include "tests/rig/view_rig.h"
+#include "tests/fixtures/disk/view.h"
+#include "tests/fixtures/fixture.h"
 #include <signal.h>
 #include <sys/resource.h>
 #include <sys/wait.h>

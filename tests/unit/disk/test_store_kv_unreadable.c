@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "store/kv/kv.h"
-#include "tests/rig/rig.h"
+#include "tests/fixtures/fixture.h"
 
 #define ROWS 3000
 #define ROW_BYTES 1000

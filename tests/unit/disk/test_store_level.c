@@ -2,7 +2,7 @@
  * know. */
 /* not all of what it offers */
 #pragma GCC diagnostic ignored "-Wunused-function"
-#include "tests/rig/trio_rig.h"
+#include "tests/fixtures/replica/three_replicas.h"
 
 #include <unistd.h>
 

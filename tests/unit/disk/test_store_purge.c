@@ -2,8 +2,8 @@
  * and within `store.forget_s` when nothing is. */
 /* not all of what it offers */
 #pragma GCC diagnostic ignored "-Wunused-function"
-#include "tests/rig/files_rig.h"
-#include "tests/rig/trio_rig.h"
+#include "tests/fixtures/files.h"
+#include "tests/fixtures/replica/three_replicas.h"
 
 #include <leveldb/c.h>
 #include <stdio.h>

@@ -11,8 +11,8 @@
 #include "store/recovery/salvage.h"
 #include "store/replica/fetch.h"
 #include "store/replica/transfer.h"
-#include "tests/rig/restore_rig.h"
-#include "tests/rig/shell_rig.h"
+#include "tests/fixtures/disk/restore.h"
+#include "tests/fixtures/shell.h"
 #include <cmocka.h>
 #include <setjmp.h>
 #include <stdarg.h>

@@ -12,8 +12,8 @@
 #include "store/core_state.h"
 #include "store/kv/key.h"
 #include "store/recovery/salvage.h"
-#include "tests/rig/shell_rig.h"
-#include "tests/rig/trio_rig.h"
+#include "tests/fixtures/replica/three_replicas.h"
+#include "tests/fixtures/shell.h"
 
 static char root[64];
 

@@ -8,9 +8,9 @@
 #include "store/kv/kv_files.h"
 #include "store/kv/omap.h"
 #include "store/recovery/salvage.h"
-#include "tests/rig/salvage_rig.h"
-#include "tests/rig/shell_rig.h"
-#include "tests/rig/trio_rig.h"
+#include "tests/fixtures/disk/salvage.h"
+#include "tests/fixtures/replica/three_replicas.h"
+#include "tests/fixtures/shell.h"
 #include <cmocka.h>
 #include <dirent.h>
 #include <setjmp.h>

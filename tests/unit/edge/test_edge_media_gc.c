@@ -2,7 +2,7 @@
 #include "edge/media/media_clock.h"
 #include "edge/media_gc.h"
 #include "edge/session/core_state.h"
-#include "tests/rig/edge_rig.h"
+#include "tests/fixtures/edge/edge.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>

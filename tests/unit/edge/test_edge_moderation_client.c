@@ -6,7 +6,7 @@
 #include "edge/handler/moderation.h"
 #include "edge/moderation_client.h"
 #include "edge/session/core_state.h"
-#include "tests/rig/edge_rig.h"
+#include "tests/fixtures/edge/edge.h"
 
 #define SECRET "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw\n"
 

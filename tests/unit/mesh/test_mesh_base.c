@@ -20,7 +20,7 @@
 #include "mesh/rand.h"
 #include "mesh/stats.h"
 #include "mesh/utf8.h"
-#include "tests/rig/capture_rig.h"
+#include "tests/fixtures/capture.h"
 
 /* ---- ids ---- */
 

@@ -3,7 +3,7 @@
 #include <unistd.h>
 
 #include "mesh/file.h"
-#include "tests/rig/rig.h"
+#include "tests/fixtures/fixture.h"
 
 static char dir[64];
 

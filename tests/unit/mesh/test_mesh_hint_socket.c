@@ -2,7 +2,7 @@
  * read costs the others nothing. */
 #include "mesh/link/hint_socket.h"
 
-#include "tests/rig/link_rig.h"
+#include "tests/fixtures/mesh/link.h"
 
 typedef struct listener { /* an edge */
     mesh_hint_socket *hints;

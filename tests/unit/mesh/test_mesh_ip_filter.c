@@ -5,7 +5,7 @@
 
 #include "mesh/ip_filter.h"
 #include "push/target.h"
-#include "tests/rig/rig.h"
+#include "tests/fixtures/fixture.h"
 
 static struct sockaddr_storage parse(const char *text)
 {

@@ -1,5 +1,5 @@
 /* Links that come up, carry messages, and notice that the other side is gone. */
-#include "tests/rig/link_rig.h"
+#include "tests/fixtures/mesh/link.h"
 
 static void comes_up_and_talks_both_ways(void **state)
 {

@@ -3,7 +3,7 @@
 
 #include "mesh/fault.h"
 #include "mesh/os_user.h"
-#include "tests/rig/link_rig.h"
+#include "tests/fixtures/mesh/link.h"
 
 #define MOVES 300 /* more lines a second than an ordinary event may have */
 

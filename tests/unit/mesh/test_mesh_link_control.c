@@ -1,5 +1,5 @@
 /* Control messages go before all others: at the sender, on the way, and at a receiver that is busy. */
-#include "tests/rig/link_rig.h"
+#include "tests/fixtures/mesh/link.h"
 
 static void put_lease(mesh_out *out, mesh_peer to)
 {

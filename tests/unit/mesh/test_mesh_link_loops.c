@@ -3,7 +3,7 @@
 #include <signal.h>
 #include <stdatomic.h>
 
-#include "tests/rig/link_rig.h"
+#include "tests/fixtures/mesh/link.h"
 
 #define ROUNDS 2000
 typedef struct looped {

@@ -3,7 +3,7 @@
 
 #include "mesh/host.h"
 #include "mesh/version.h"
-#include "tests/rig/link_rig.h"
+#include "tests/fixtures/mesh/link.h"
 
 #define SILENT 100 /* connections without a handshake */
 

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "mesh/lws.h"
-#include "tests/rig/rig.h"
+#include "tests/fixtures/fixture.h"
 
 #define THREADS 4
 #define CYCLES 25

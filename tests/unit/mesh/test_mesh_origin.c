@@ -1,7 +1,7 @@
 /* Origins of web pages, as browsers send them and as people write them into edge.origins. */
 #include "mesh/conf/conf.h"
 #include "mesh/origin.h"
-#include "tests/rig/rig.h"
+#include "tests/fixtures/fixture.h"
 
 static void lists_are_read_as_people_write_them(void **state)
 {

@@ -6,8 +6,8 @@
 
 #include "mesh/rand.h"
 #include "presence/core.h"
-#include "tests/rig/heap_rig.h"
-#include "tests/rig/rig.h"
+#include "tests/fixtures/fixture.h"
+#include "tests/fixtures/heap.h"
 
 #define STEP_MS 250
 #define AWAY_MS 60000

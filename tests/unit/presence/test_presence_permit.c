@@ -2,7 +2,7 @@
 #include <stdio.h>
 
 #include "presence/permit.h"
-#include "tests/rig/rig.h"
+#include "tests/fixtures/fixture.h"
 
 static const mesh_hash_key hash_key = { "0123456789abcdef" };
 

@@ -1,6 +1,6 @@
 /* What a push node does with jobs, answers and troubles, on the test's own clock. */
 #include "mesh/num.h"
-#include "tests/rig/push_rig.h"
+#include "tests/fixtures/push/push.h"
 
 #define HELD MESH__PUSH_VERDICT__PUSH_HELD
 #define SENT MESH__PUSH_VERDICT__PUSH_SENT

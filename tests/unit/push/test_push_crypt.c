@@ -3,7 +3,7 @@
 #include <sodium.h>
 
 #include "push/crypt.h"
-#include "tests/rig/rig.h"
+#include "tests/fixtures/fixture.h"
 
 static size_t decode(const char *from, uint8_t *to, size_t size)
 {

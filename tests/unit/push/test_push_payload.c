@@ -3,7 +3,7 @@
 #include "push/json.h"
 #include "push/payload.h"
 #include "push/text.h"
-#include "tests/rig/push_rig.h"
+#include "tests/fixtures/push/push.h"
 
 #define TTL (7 * 24 * 3600 * 1000LL)
 

@@ -1,7 +1,7 @@
 /* Which notifications ring, which wait, and which are dropped: mutes, quiet hours over both changes of summer time, and
  * how often a device may ring. */
 #include "push/policy.h"
-#include "tests/rig/push_rig.h"
+#include "tests/fixtures/push/push.h"
 
 #define HELD MESH__PUSH_VERDICT__PUSH_HELD
 #define SENT MESH__PUSH_VERDICT__PUSH_SENT

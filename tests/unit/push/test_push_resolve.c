@@ -2,7 +2,7 @@
 #include "mesh/alloc.h"
 #include "mesh/loop.h"
 #include "push/http/resolve.h"
-#include "tests/rig/rig.h"
+#include "tests/fixtures/fixture.h"
 
 typedef struct asking {
     mesh_loop *loop;

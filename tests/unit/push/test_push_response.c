@@ -1,10 +1,10 @@
-/* What answers of push services mean: every row of tests/data/push_answers.json. tests/push/answers.test.mjs sends the
- * same rows through a real HTTP/2 server. */
+/* What answers of push services mean: every row of tests/data/push_answers.json. tests/push/responses.test.mjs sends
+ * the same rows through a real HTTP/2 server. */
 #include <jansson.h>
 #include <time.h>
 
 #include "push/response.h"
-#include "tests/rig/rig.h"
+#include "tests/fixtures/fixture.h"
 
 #define WALL 1760001000000
 #define DAY (24 * 3600 * 1000LL)

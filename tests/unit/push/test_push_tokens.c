@@ -5,7 +5,7 @@
 #include "push/apns.h"
 #include "push/crypt.h"
 #include "push/web.h"
-#include "tests/rig/push_rig.h"
+#include "tests/fixtures/push/push.h"
 
 #define MINUTE 60000
 #define TOKEN_MAX 1024

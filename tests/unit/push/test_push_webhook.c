@@ -3,7 +3,7 @@
 #include "push/http/webhook_json.h"
 #include "push/http/webhook_sign.h"
 #include "push/webhook.h"
-#include "tests/rig/rig.h"
+#include "tests/fixtures/fixture.h"
 
 /* The example of the specification (Standard Webhooks 1.0.0), as its libraries have it in their tests. */
 #define SECRET "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"

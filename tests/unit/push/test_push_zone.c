@@ -4,7 +4,7 @@
 #include "mesh/file.h"
 #include "push/zone.h"
 #include "push/zone_rule.h"
-#include "tests/rig/rig.h"
+#include "tests/fixtures/fixture.h"
 
 static void end_zones(void *object)
 {

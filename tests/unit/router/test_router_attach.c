@@ -1,5 +1,5 @@
 /* An attach that the store has not answered ends with its session: another leader does not get it from the router. */
-#include "tests/rig/router_rig.h"
+#include "tests/fixtures/router/router.h"
 
 enum { EDGE1, EDGE2, ROUTER1, STORE1, STORE2, OPERATOR }; /* two stores of one shard */
 #define BOOT 77

@@ -1,6 +1,6 @@
 /* People of other shards come into a new chat: their stores are asked first whether they have room. With limits of what
  * a user may begin in a day, the user's own store counts it before. */
-#include "tests/rig/shards_rig.h"
+#include "tests/fixtures/router/shards.h"
 
 #define STORY(f) cmocka_unit_test_setup_teardown(f, shards_rig_setup, router_teardown)
 

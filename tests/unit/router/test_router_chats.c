@@ -1,5 +1,5 @@
 /* A chat list is put together from several shards, and does not wait for one that says nothing. */
-#include "tests/rig/shards_rig.h"
+#include "tests/fixtures/router/shards.h"
 
 static char *chat_at(fixture *f, uint32_t shard)
 {

@@ -1,7 +1,7 @@
 
 /* The router core, driven by hand: the test is the edge and the store. */
-#include "tests/rig/router_rig.h"
-#include "tests/rig/router_steps.h"
+#include "tests/fixtures/router/router.h"
+#include "tests/fixtures/router/router_steps.h"
 
 static void send_request(fixture *f, uint64_t corr)
 {

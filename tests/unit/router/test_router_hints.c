@@ -2,7 +2,7 @@
 #include "mesh/link/hint_socket.h"
 #include "router/focus.h"
 #include "router/hints.h"
-#include "tests/rig/router_steps.h"
+#include "tests/fixtures/router/router_steps.h"
 
 #define CHAT "default/g:x"
 

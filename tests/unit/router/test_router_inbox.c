@@ -1,7 +1,7 @@
 /* How a router brings inbox entries to sessions: in turn, from memory or from the store, with credit. */
 /* The router core, driven by hand: the test is the edge and the store. */
-#include "tests/rig/router_rig.h"
-#include "tests/rig/router_steps.h"
+#include "tests/fixtures/router/router.h"
+#include "tests/fixtures/router/router_steps.h"
 
 static void ack(fixture *f, uint64_t session, uint64_t inbox_seq)
 {

@@ -1,8 +1,8 @@
 
 /* Whom the router asks: the table by itself, and the core over a shard of three stores. The test is the edge and the
  * stores. */
-#include "tests/rig/retry_rig.h"
-#include "tests/rig/router_rig.h"
+#include "tests/fixtures/router/retry.h"
+#include "tests/fixtures/router/router.h"
 
 static mesh_time at(mesh_ms mono)
 {

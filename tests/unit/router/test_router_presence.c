@@ -5,7 +5,7 @@
 #include "router/presence.h"
 #include "router/watch.h"
 #include "router/watch_permits.h"
-#include "tests/rig/router_steps.h"
+#include "tests/fixtures/router/router_steps.h"
 
 #define BOB "default/bob"
 

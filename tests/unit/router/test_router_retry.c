@@ -1,8 +1,8 @@
 /* Requests on their way to a leader that moves: which store is asked, how often, and whose answer counts. */
 /* Whom the router asks: the table by itself, and the core over a shard of three stores. The test is the edge and the
  * stores. */
-#include "tests/rig/retry_rig.h"
-#include "tests/rig/router_rig.h"
+#include "tests/fixtures/router/retry.h"
+#include "tests/fixtures/router/router.h"
 
 #define TTL_MS 5000
 

@@ -1,6 +1,6 @@
 /* What becomes of the sessions a router has: pages that were asked for before, and rings that take them away. And who
  * else is told of rings. */
-#include "tests/rig/router_rig.h"
+#include "tests/fixtures/router/router.h"
 
 enum { EDGE1, ROUTER1, STORE1, STORE2 }; /* of shard 0 and shard 1 */
 #define BOOT 77

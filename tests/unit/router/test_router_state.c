@@ -1,7 +1,7 @@
 /* How news of users' state reach the edges, and what the router does when it may have missed some. */
 #include "router/state_feed.h"
-#include "tests/rig/router_rig.h"
-#include "tests/rig/router_steps.h"
+#include "tests/fixtures/router/router.h"
+#include "tests/fixtures/router/router_steps.h"
 
 #define USER "default/bob"
 

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "tests/rig/kv_rig.h"
+#include "tests/fixtures/disk/kv.h"
 #include "tests/sim/kv_mem.h"
 
 static store_kv *open_ok(const char *path)

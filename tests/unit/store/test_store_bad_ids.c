@@ -1,5 +1,5 @@
 /* IDs from other nodes that a store cannot use: too long for a key, or of another tenant. */
-#include "tests/rig/people_rig.h"
+#include "tests/fixtures/store/blocks.h"
 
 static char *overlong_id(rig *r)
 {

@@ -13,7 +13,7 @@
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/metrics.h"
 #include "store/replica/group.h"
-#include "tests/rig/group_rig.h"
+#include "tests/fixtures/replica/group.h"
 
 static mesh_conf *conf_new(void)
 {

@@ -1,6 +1,6 @@
 /* The store core, asked through messages: its start, sends, and what it refuses. */
 #include "store/consensus/consensus.h"
-#include "tests/rig/store_rig.h"
+#include "tests/fixtures/store/store.h"
 
 static Mesh__History before(uint64_t seq, uint32_t limit)
 {

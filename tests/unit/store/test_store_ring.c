@@ -1,7 +1,7 @@
 /* Leases of routers, and the ring that shard 0 makes of them. */
 /* Leases and the ring, the outbox, and what a crash may and may not do. */
-#include "tests/rig/ring_rig.h"
-#include "tests/rig/store_rig.h"
+#include "tests/fixtures/mesh/ring.h"
+#include "tests/fixtures/store/store.h"
 
 static void the_ring_is_pushed_when_it_changes(void **state)
 {

@@ -4,7 +4,7 @@
 #include "edge/auth/api_keys.h"
 #include "edge/auth/jwt.h"
 #include "edge/core/api_request.h"
-#include "tests/rig/edge_rig.h"
+#include "tests/fixtures/edge/edge.h"
 
 static void call(world *w, uint64_t caller, const char *type, const char *body)
 {

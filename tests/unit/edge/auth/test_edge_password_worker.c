@@ -3,7 +3,7 @@
 
 #include "edge/auth/password_worker.h"
 #include "mesh/alloc.h"
-#include "tests/rig/rig.h"
+#include "tests/fixtures/fixture.h"
 
 #define JOBS 3
 

@@ -4,8 +4,8 @@
 #include "edge/codec/json.h"
 #include "mesh/fault.h"
 #include "mesh/rand.h"
-#include "tests/rig/codec_rig.h"
-#include "tests/rig/rig.h"
+#include "tests/fixtures/edge/codec.h"
+#include "tests/fixtures/fixture.h"
 
 static ProtobufCMessage *decode(edge_codec_kind kind, const ProtobufCMessageDescriptor *desc, const mesh_buf *from)
 {

@@ -4,8 +4,8 @@
 #include "edge/codec/json.h"
 #include "mesh/fault.h"
 #include "mesh/rand.h"
-#include "tests/rig/codec_rig.h"
-#include "tests/rig/rig.h"
+#include "tests/fixtures/edge/codec.h"
+#include "tests/fixtures/fixture.h"
 
 static uint32_t fault_of(edge_codec_kind kind, mesh_slice bytes, uint64_t *id, char detail[96])
 {

@@ -2,7 +2,7 @@
 #include "edge/api/revocation_check.h"
 #include "edge/codec/json.h"
 #include "edge/core/api_request.h"
-#include "tests/rig/edge_rig.h"
+#include "tests/fixtures/edge/edge.h"
 
 /* ---- the frame of a request ---- */
 

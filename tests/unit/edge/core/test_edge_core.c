@@ -1,6 +1,6 @@
 
 /* The edge core's sessions: hello, attach, and what time does to them. */
-#include "tests/rig/edge_rig.h"
+#include "tests/fixtures/edge/edge.h"
 
 static void hello_without_cursor_is_welcomed_and_resynced(void **state)
 {

@@ -2,7 +2,7 @@
 #include "edge/codec/json.h"
 #include "edge/handler/handle_message.h"
 #include "edge/handler/hello.h"
-#include "tests/rig/edge_rig.h"
+#include "tests/fixtures/edge/edge.h"
 
 /* ---- frames ---- */
 

@@ -2,7 +2,7 @@
 #include "edge/core/api_request.h"
 #include "edge/core/long_poll.h"
 #include "edge/session/core_state.h"
-#include "tests/rig/edge_rig.h"
+#include "tests/fixtures/edge/edge.h"
 
 typedef struct last { /* what the client has */
     char session[17];

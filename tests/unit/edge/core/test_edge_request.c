@@ -1,5 +1,5 @@
 /* The edge core's requests: what each becomes for the mesh, and what its answer becomes for the client. */
-#include "tests/rig/edge_rig.h"
+#include "tests/fixtures/edge/edge.h"
 
 static void sent(world *w, uint64_t corr, const char *chat)
 {

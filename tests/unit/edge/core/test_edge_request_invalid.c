@@ -1,6 +1,6 @@
 /* Requests the edge core does not take: every bad one, too much of a thing, and too many at a time. */
 #include "mesh/msg/content_check.h"
-#include "tests/rig/edge_rig.h"
+#include "tests/fixtures/edge/edge.h"
 
 /* ---- bad input: the exact error, nothing to the mesh, and the session goes on ---- */
 

@@ -1,6 +1,6 @@
 /* Requests of the edge core on their way: when no answer comes, or a wrong one, and how one is followed in the log. */
-#include "tests/rig/capture_rig.h"
-#include "tests/rig/edge_rig.h"
+#include "tests/fixtures/capture.h"
+#include "tests/fixtures/edge/edge.h"
 
 static void open_requests_are_bounded(void **state)
 {

@@ -1,5 +1,5 @@
 /* Contacts, audience and status at the edge: what each request becomes for the mesh, and what clients are told. */
-#include "tests/rig/edge_rig.h"
+#include "tests/fixtures/edge/edge.h"
 
 #include "edge/session/core_state.h"
 #include "mesh/msg/content_check.h"

@@ -1,5 +1,5 @@
 /* Registrations for push notifications at the edge: what each becomes for the mesh, and what is refused. */
-#include "tests/rig/edge_rig.h"
+#include "tests/fixtures/edge/edge.h"
 
 #include "edge/common/timezones.h"
 #include "edge/session/core_state.h"

@@ -5,7 +5,7 @@
 #include "edge/handler/discovery.h"
 #include "mesh/alloc.h"
 #include "router/core.h"
-#include "tests/rig/rig.h"
+#include "tests/fixtures/fixture.h"
 
 enum { EU1, EU2, US1, EDGES, ROUTER = EDGES, NODES };
 #define ROOM "10" /* sockets of each edge */

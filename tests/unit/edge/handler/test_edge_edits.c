@@ -1,7 +1,7 @@
 /* Changes of messages at the edge: what each request becomes for the mesh, and in which form old and new clients get
  * the entries. */
 #include "edge/session/session.h"
-#include "tests/rig/edge_rig.h"
+#include "tests/fixtures/edge/edge.h"
 
 /* A second session, of bob's, whose client names the feature. */
 static edge_session_id login_new(world *w, const char *user)

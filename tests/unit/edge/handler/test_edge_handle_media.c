@@ -2,7 +2,7 @@
 #include "edge/core/response.h"
 #include "edge/handler/handle_media.h"
 #include "edge/session/core_state.h"
-#include "tests/rig/edge_rig.h"
+#include "tests/fixtures/edge/edge.h"
 
 #include <unistd.h>
 

@@ -4,7 +4,7 @@
 #include "edge/handler/moderation.h"
 #include "edge/session/core_state.h"
 #include "mesh/msg/dedupe_hash.h"
-#include "tests/rig/edge_rig.h"
+#include "tests/fixtures/edge/edge.h"
 
 static int setup(void **state)
 {

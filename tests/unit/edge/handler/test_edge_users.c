@@ -1,5 +1,5 @@
 /* Requests about other people at the edge: what each becomes for the mesh, and what clients of which features get. */
-#include "tests/rig/edge_rig.h"
+#include "tests/fixtures/edge/edge.h"
 
 /* alice's second device, whose client names these features. */
 static edge_session_id login_with(world *w, const char *features)

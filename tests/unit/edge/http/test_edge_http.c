@@ -1,7 +1,7 @@
 
 /* The edge's side of HTTP that needs no socket: request heads, verdicts and answers. */
 #include "edge/http/http_static.h"
-#include "tests/rig/rig.h"
+#include "tests/fixtures/fixture.h"
 #include <netinet/in.h>
 #include <sys/stat.h>
 #include <unistd.h>

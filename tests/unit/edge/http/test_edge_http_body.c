@@ -1,7 +1,7 @@
 /* Bodies of requests: in any pieces, plain and chunked, up to their limit. */
 #include "edge/http/http_body.h"
 #include "edge/http/http_head.h"
-#include "tests/rig/rig.h"
+#include "tests/fixtures/fixture.h"
 
 #define PLAIN "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 5\r\n\r\n"
 #define CHUNKED "POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n"

@@ -1,6 +1,6 @@
 /* edge/http/http_media.c over pairs of sockets: files come and go, and nothing is left of those who do not finish. */
 #include "edge/http/http_media.h"
-#include "tests/rig/rig.h"
+#include "tests/fixtures/fixture.h"
 
 #include <netinet/in.h>
 #include <sys/socket.h>

@@ -1,6 +1,6 @@
 /* How an edge attaches sessions: again until it works, and anew when the ring or a router changes. */
 /* The edge core's sessions: hello, attach, and what time does to them. */
-#include "tests/rig/edge_rig.h"
+#include "tests/fixtures/edge/edge.h"
 
 static void attach_is_tried_until_it_works(void **state)
 {

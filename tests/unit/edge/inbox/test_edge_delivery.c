@@ -1,5 +1,5 @@
 /* What the edge core pushes down to a session, what is acked up, and the queue to the socket. */
-#include "tests/rig/edge_rig.h"
+#include "tests/fixtures/edge/edge.h"
 
 #include "edge/session/core_state.h"
 

@@ -1,5 +1,5 @@
 /* How the edge feeds sessions their user's state, and what it makes of requests that change it. */
-#include "tests/rig/edge_rig.h"
+#include "tests/fixtures/edge/edge.h"
 
 #include "edge/session/core_state.h"
 

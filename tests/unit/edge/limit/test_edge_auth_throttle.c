@@ -3,7 +3,7 @@
 #include "edge/core/api_request.h"
 #include "edge/limit/auth_throttle.h"
 #include "edge/limit/rate_ip.h"
-#include "tests/rig/edge_rig.h"
+#include "tests/fixtures/edge/edge.h"
 
 enum { NOBODY, OFFICE, HOME }; /* addresses; NOBODY's have no limit */
 

@@ -1,7 +1,7 @@
 /* What a user may do in a day, at the edge: which requests the mesh shall count, what a client is told of it, and what
  * of a refusal. That the stores count right is in test_store_account.c. */
 #include "edge/handler/handle_media.h"
-#include "tests/rig/edge_rig.h"
+#include "tests/fixtures/edge/edge.h"
 
 #include <unistd.h>
 

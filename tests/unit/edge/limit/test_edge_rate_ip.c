@@ -1,6 +1,6 @@
 /* edge/limit/rate_ip.c: what an address may do at once and for long, and what millions of them do to the table. */
 #include "edge/limit/rate_ip.h"
-#include "tests/rig/rig.h"
+#include "tests/fixtures/fixture.h"
 
 #define HELLOS 200
 #define START 1000000

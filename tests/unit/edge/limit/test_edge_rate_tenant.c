@@ -1,7 +1,7 @@
 /* edge/limit/rate_tenant.c: a storm at one tenant leaves room for the others. */
 #include "edge/core/api_request.h"
 #include "edge/limit/rate_tenant.h"
-#include "tests/rig/edge_rig.h"
+#include "tests/fixtures/edge/edge.h"
 
 enum { ROOM = 10 };
 

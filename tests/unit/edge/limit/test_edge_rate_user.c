@@ -1,7 +1,7 @@
 /* What a user's requests cost, and that all of the user's sessions pay from one account. */
 #include "edge/common/token_bucket.h"
 #include "edge/limit/rate_user.h"
-#include "tests/rig/edge_rig.h"
+#include "tests/fixtures/edge/edge.h"
 
 enum { RATE = 100, BURST = 500 }; /* of the config's defaults */
 

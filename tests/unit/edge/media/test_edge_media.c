@@ -2,7 +2,7 @@
 #include "edge/http/http_media_response.h"
 #include "edge/media/media.h"
 #include "edge/media/media_s3_presign.h"
-#include "tests/rig/rig.h"
+#include "tests/fixtures/fixture.h"
 
 #define NOW INT64_C(1798059697108)
 static const uint64_t random_bits[2] = { 1, 2 };

@@ -2,7 +2,7 @@
 #include "edge/media/media_clock.h"
 #include "edge/media/media_usage.h"
 #include "mesh/alloc.h"
-#include "tests/rig/rig.h"
+#include "tests/fixtures/fixture.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>

@@ -1,6 +1,6 @@
 /* What the names in a bucket say of its files, without a bucket. */
 #include "edge/media/media_s3_list.h"
-#include "tests/rig/rig.h"
+#include "tests/fixtures/fixture.h"
 
 #define ID "6b2c36afm098423e2de53e654019f91f"
 #define OTHER "6b2c36afm098423e2de53e654019f920"

@@ -3,7 +3,7 @@
 #include <netinet/in.h>
 
 #include "edge/net/conn_limit.h"
-#include "tests/rig/rig.h"
+#include "tests/fixtures/fixture.h"
 
 static const mesh_allow NO_PROXIES = { .n = 0 };
 

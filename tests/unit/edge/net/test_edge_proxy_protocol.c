@@ -3,7 +3,7 @@
 #include <netinet/in.h>
 
 #include "edge/net/proxy_protocol.h"
-#include "tests/rig/rig.h"
+#include "tests/fixtures/fixture.h"
 
 #define SIGNATURE "\r\n\r\n\0\r\nQUIT\n"
 #define V4 "\x0a\1\2\3\x0a\0\0\1\x10\0\x20\0"

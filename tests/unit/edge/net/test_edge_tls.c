@@ -15,7 +15,7 @@
 #include "edge/net/tls_client.h"
 #include "edge/net/tls_relay.h"
 #include "mesh/alloc.h"
-#include "tests/rig/rig.h"
+#include "tests/fixtures/fixture.h"
 
 #define WAIT_S 20 /* a bound, never a delay */
 #define MUCH (4u << 20)

@@ -2,7 +2,7 @@
 #include "edge/presence/focus.h"
 #include "edge/presence/hints.h"
 #include "edge/session/hint_source.h"
-#include "tests/rig/edge_rig.h"
+#include "tests/fixtures/edge/edge.h"
 
 #define BOOT 101 /* of router1 */
 

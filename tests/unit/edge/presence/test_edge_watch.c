@@ -6,8 +6,8 @@
 #include "edge/presence/watch.h"
 #include "mesh/rand.h"
 #include "presence/permit.h"
-#include "tests/rig/edge_rig.h"
-#include "tests/rig/heap_rig.h"
+#include "tests/fixtures/edge/edge.h"
+#include "tests/fixtures/heap.h"
 
 #define BOOT 101 /* of router1 */
 

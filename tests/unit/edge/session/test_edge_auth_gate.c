@@ -3,7 +3,7 @@
 #include "edge/session/auth_gate.h"
 #include "edge/session/core_state.h"
 #include "edge/upstream/pending.h"
-#include "tests/rig/edge_rig.h"
+#include "tests/fixtures/edge/edge.h"
 
 #define HELLO "{\"type\":\"hello\",\"id\":1,\"device\":\"phone\"}\n"
 #define CHATS "{\"type\":\"chats\",\"id\":2}\n"

@@ -7,9 +7,9 @@
 #include "edge/ws/ws.h"
 #include "edge/ws/ws_reassembly.h"
 
-#include "tests/rig/capture_rig.h"
+#include "tests/fixtures/capture.h"
 #define stat world_stat /* the name is taken: uv.h brings the system call */
-#include "tests/rig/edge_rig.h"
+#include "tests/fixtures/edge/edge.h"
 
 #define WAIT_TURNS 2000
 

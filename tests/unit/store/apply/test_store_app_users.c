@@ -3,7 +3,7 @@
 #include "store/apply/model/placeholder_user.h"
 #include "store/apply/model/recent_chats.h"
 #include "store/core_state.h"
-#include "tests/rig/store_rig.h"
+#include "tests/fixtures/store/store.h"
 
 #include "mesh/version.h"
 

@@ -2,7 +2,7 @@
 #include "store/apply/model/chat.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/user.h"
-#include "tests/rig/store_rig.h"
+#include "tests/fixtures/store/store.h"
 
 /* An object that was changed in memory and not saved: as long as it is cached, the change is seen. */
 #define CHANGED "changed in memory"

@@ -1,6 +1,6 @@
 /* Two replicas whose configs differ, as while a new one is rolled out, apply the same log: they have the same rows. */
 #include "store/apply/model/fsm_state.h"
-#include "tests/rig/store_rig.h"
+#include "tests/fixtures/store/store.h"
 
 typedef struct twin {
     mesh_conf *conf;

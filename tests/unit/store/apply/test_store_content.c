@@ -5,7 +5,7 @@
 #include "store/core_state.h"
 #include "store/kv/kv_rows.h"
 #include "store/replica/transfer.h"
-#include "tests/rig/store_rig.h"
+#include "tests/fixtures/store/store.h"
 
 #define SMILE "\xf0\x9f\x98\x80"
 #define GONE "\xef\xbf\xbd" /* U+FFFD */

@@ -1,7 +1,7 @@
 /* Where lists, counts and numbers end: pages, chats of a user, what former members see, cursors of another era. */
 #include "mesh/msg/content_check.h"
 #include "store/recovery/salvage.h"
-#include "tests/rig/change_rig.h"
+#include "tests/fixtures/store/edits.h"
 
 static char *many(rig *r, const char *prefix, unsigned n)
 {

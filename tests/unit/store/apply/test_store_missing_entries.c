@@ -2,7 +2,7 @@
  * does not read back is something else: this replica's data is not to be used. */
 #include "store/apply/model/slot.h"
 #include "store/core_state.h"
-#include "tests/rig/store_rig.h"
+#include "tests/fixtures/store/store.h"
 
 static char long_text[3 * STORE_INBOX_INLINE];
 

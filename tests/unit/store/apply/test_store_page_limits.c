@@ -1,7 +1,7 @@
 /* What one answer holds and what one request may hold: pages by bytes and by rows, previews, fields. */
 #include "store/apply/model/chat.h"
 #include "store/apply/model/fsm_state.h"
-#include "tests/rig/store_rig.h"
+#include "tests/fixtures/store/store.h"
 
 #define GROUP "g1"
 

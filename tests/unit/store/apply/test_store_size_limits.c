@@ -3,7 +3,7 @@
 #include "store/apply/model/fsm_state.h"
 #include "store/batch.h"
 #include "store/recovery/salvage_check.h"
-#include "tests/rig/store_rig.h"
+#include "tests/fixtures/store/store.h"
 
 static char *filled(rig *r, size_t n)
 {

@@ -2,7 +2,7 @@
 #include <time.h>
 
 #include "store/apply/model/slot.h"
-#include "tests/rig/store_rig.h"
+#include "tests/fixtures/store/store.h"
 
 typedef struct owing {
     rig *r;

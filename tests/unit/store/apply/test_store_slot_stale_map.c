@@ -5,7 +5,7 @@
 #include "store/kv/kv_rows.h"
 #include "store/recovery/salvage.h"
 #include "store/slot_move.h"
-#include "tests/rig/store_rig.h"
+#include "tests/fixtures/store/store.h"
 
 static void store_node(rig *r, const char *name, uint32_t shard)
 {

@@ -1,9 +1,9 @@
 /* A slot that leaves a shard, one that comes to it, and the map of shard 0: what is late, doubled or nonsense changes
- * nothing. Whole moves: tests/story/test_move.c. */
+ * nothing. Whole moves: tests/simulation/test_slot_move.c. */
 #include "store/apply/model/slot.h"
 #include "store/kv/kv_rows.h"
 #include "store/slot_move.h"
-#include "tests/rig/store_rig.h"
+#include "tests/fixtures/store/store.h"
 
 #define ERA UINT64_C(0x1234)
 

@@ -1,8 +1,8 @@
 
 /* Leases and the ring, the outbox, and what a crash may and may not do. */
-#include "tests/rig/owed_rig.h"
-#include "tests/rig/ring_rig.h"
-#include "tests/rig/store_rig.h"
+#include "tests/fixtures/mesh/ring.h"
+#include "tests/fixtures/store/delivery.h"
+#include "tests/fixtures/store/store.h"
 
 static void an_entry_reaches_everybodys_inbox(void **state)
 {

@@ -1,8 +1,8 @@
 /* What a store owes after a restart, a crash or a lost link, and what it reads back from rows. */
 /* Leases and the ring, the outbox, and what a crash may and may not do. */
-#include "tests/rig/owed_rig.h"
-#include "tests/rig/ring_rig.h"
-#include "tests/rig/store_rig.h"
+#include "tests/fixtures/mesh/ring.h"
+#include "tests/fixtures/store/delivery.h"
+#include "tests/fixtures/store/store.h"
 
 static size_t packed_size(const rig_seen *seen)
 {

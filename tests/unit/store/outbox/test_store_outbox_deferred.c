@@ -2,7 +2,7 @@
  * everything comes, in order, once and at full speed. */
 #include "store/core_state.h"
 #include "store/outbox/outbox_state.h"
-#include "tests/rig/outbox_rig.h"
+#include "tests/fixtures/store/outbox.h"
 
 #define MANY 8692
 

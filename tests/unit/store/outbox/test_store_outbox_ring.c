@@ -1,7 +1,7 @@
 /* The same as test_store_outbox_deferred.c while users change router and shard. */
 #include "store/core_state.h"
 #include "store/outbox/outbox_state.h"
-#include "tests/rig/outbox_rig.h"
+#include "tests/fixtures/store/outbox.h"
 
 /* What the routes to a shard still have to deliver. */
 static size_t owed_to(const post *p, size_t shard)

@@ -1,6 +1,6 @@
 /* Which phones a store core has rung, for what, and what the answers of push nodes do to its rows. */
-#include "tests/rig/change_rig.h"
-#include "tests/rig/phone_rig.h"
+#include "tests/fixtures/store/edits.h"
+#include "tests/fixtures/store/push_store.h"
 
 #define SENT MESH__PUSH_VERDICT__PUSH_SENT
 #define HELD MESH__PUSH_VERDICT__PUSH_HELD

@@ -1,5 +1,5 @@
 /* When a store core has phones rung, by which push node, and what it does when push nodes are slow or die. */
-#include "tests/rig/phone_rig.h"
+#include "tests/fixtures/store/push_store.h"
 
 #define SENT MESH__PUSH_VERDICT__PUSH_SENT
 #define NONE MESH__PUSH_VERDICT__PUSH_VERDICT_NONE

@@ -1,7 +1,7 @@
 /* Consensus of a group of one, on the simulator's disk: what is committed when, and what a crash leaves. */
 #include "store/consensus/consensus.h"
 #include "store/consensus/consensus_log.h"
-#include "tests/rig/rig.h"
+#include "tests/fixtures/fixture.h"
 #include "tests/sim/kv_mem.h"
 
 /* The owner: for each committed entry one row with its payload and the applied index, in one unsynced batch. */

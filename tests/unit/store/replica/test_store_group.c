@@ -1,5 +1,5 @@
-/* A Raft group of several voters: what a seed brings, with every promise of tests/rig/group_rig.h looked at all the
- * time. */
+/* A Raft group of several voters: what a seed brings, with every promise of tests/fixtures/replica/group.h looked at
+ * all the time. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "tests/rig/group_rig.h"
+#include "tests/fixtures/replica/group.h"
 
 static void three_and_five_elect_and_commit(void **state)
 {

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "tests/rig/group_rig.h"
+#include "tests/fixtures/replica/group.h"
 
 static void cut_off(group *g, const replica *r, bool cut)
 {

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "tests/rig/group_rig.h"
+#include "tests/fixtures/replica/group.h"
 
 /* A configuration as it is encoded. */
 static size_t put_conf(uint8_t out[256], unsigned n, uint8_t role)

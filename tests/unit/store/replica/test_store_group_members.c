@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "tests/rig/group_rig.h"
+#include "tests/fixtures/replica/group.h"
 
 static size_t members(const replica *r, store_replica_role list[STORE_MEMBERS_MAX])
 {

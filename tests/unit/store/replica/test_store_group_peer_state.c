@@ -1,9 +1,9 @@
 /* What replicas know of each other: how long it is kept, what is not taken, and what follows from it besides votes. */
-#include "tests/rig/stale_rig.h"
+#include "tests/fixtures/replica/stale.h"
 
 #include "store.pb-c.h"
 #include "store/replica/transfer.h"
-#include "tests/rig/capture_rig.h"
+#include "tests/fixtures/capture.h"
 
 /* ---- what is known, and for how long ---- */
 

@@ -1,5 +1,5 @@
 /* A replica whose disk is an old copy: it is found, whoever leads, and makes nobody leader before. */
-#include "tests/rig/stale_rig.h"
+#include "tests/fixtures/replica/stale.h"
 
 static void start_old(const scene *s)
 {

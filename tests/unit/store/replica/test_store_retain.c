@@ -4,7 +4,7 @@
 #include "store/core.h"
 #include "store/replica/retain.h"
 #include "store/replica/transfer.h"
-#include "tests/rig/rig.h"
+#include "tests/fixtures/fixture.h"
 #include "tests/sim/kv_mem.h"
 
 enum { S1, S2, S3, ELSEWHERE, ROUTER, OPERATOR, NODES };

@@ -9,8 +9,8 @@
 #include "store/kv/omap.h"
 #include "store/replica/fetch.h"
 #include "store/replica/transfer.h"
-#include "tests/rig/copy_rig.h"
-#include "tests/rig/rig.h"
+#include "tests/fixtures/fixture.h"
+#include "tests/fixtures/replica/snapshot.h"
 #include "tests/sim/kv_mem.h"
 
 static void rate_is_kept(void **state)

@@ -3,8 +3,8 @@
 #include "store/apply/common/webhook_queue.h"
 #include "store/core_state.h"
 #include "store/webhooks/webhooks.h"
-#include "tests/rig/change_rig.h"
-#include "tests/rig/hook_rig.h"
+#include "tests/fixtures/store/edits.h"
+#include "tests/fixtures/store/webhooks.h"
 
 /* The seqs of the job's entries: "1 2 3" */
 static const char *seqs(rig *r, const Mesh__Msg *job)

@@ -4,7 +4,7 @@
 #include "mesh/conf/conf_priv.h"
 #include "store/core_state.h"
 #include "store/webhooks/webhooks.h"
-#include "tests/rig/hook_rig.h"
+#include "tests/fixtures/store/webhooks.h"
 
 static char *of_tenant(rig *r, const char *tenant, const char *name)
 {

@@ -1,8 +1,8 @@
 /* `undelivered` of a hook: who has not got a message for some time is told of, once. */
 #include "store/webhooks/webhooks.h"
-#include "tests/rig/days_rig.h"
-#include "tests/rig/hook_rig.h"
-#include "tests/rig/people_rig.h"
+#include "tests/fixtures/store/blocks.h"
+#include "tests/fixtures/store/retention.h"
+#include "tests/fixtures/store/webhooks.h"
 
 #define MISSED_S 60
 

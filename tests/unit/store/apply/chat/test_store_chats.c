@@ -1,5 +1,5 @@
 /* Groups and direct chats, asked of a store core: who may do what, history, markers and lists of chats. */
-#include "tests/rig/store_rig.h"
+#include "tests/fixtures/store/store.h"
 
 /* ---- chats ---- */
 

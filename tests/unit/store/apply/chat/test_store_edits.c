@@ -1,6 +1,6 @@
 /* Messages that are edited, deleted and hidden: who may, what history and inboxes then have, and where a deleted text
  * is still to be found: nowhere. */
-#include "tests/rig/change_rig.h"
+#include "tests/fixtures/store/edits.h"
 
 #define CANARY "the quick brown canary"
 #define DELETE MESH__CHANGE_OP__CHANGE_DELETE

@@ -1,6 +1,6 @@
 /* Which message names a file of ours: a store says so to the edges that keep them. */
-#include "tests/rig/change_rig.h"
-#include "tests/rig/days_rig.h"
+#include "tests/fixtures/store/edits.h"
+#include "tests/fixtures/store/retention.h"
 
 #define FILE_1 "6b2c36af9098423e2de53e654019f91f"
 

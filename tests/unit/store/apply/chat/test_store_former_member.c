@@ -1,6 +1,6 @@
 /* Responses to a former member do not depend on what happened in the chat after the membership ended. */
-#include "tests/rig/change_rig.h"
-#include "tests/rig/people_rig.h"
+#include "tests/fixtures/store/blocks.h"
+#include "tests/fixtures/store/edits.h"
 
 #define HIDE MESH__CHANGE_OP__CHANGE_HIDE
 

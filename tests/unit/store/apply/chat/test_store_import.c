@@ -1,7 +1,7 @@
 /* Messages of an older system: they have their own time, and are no news to anybody. */
 #include "store/batch.h"
-#include "tests/rig/change_rig.h"
-#include "tests/rig/phone_rig.h"
+#include "tests/fixtures/store/edits.h"
+#include "tests/fixtures/store/push_store.h"
 
 #define SOON (STORE_PUSH_ACTIVE_MS + 1000)
 #define LONG_AGO UINT64_C(1000000000000)

@@ -1,6 +1,6 @@
 /* Unread mentions at a store core: what adds one, what ends it, and what a list of chats says of them. */
 #include "store/apply/common/notice.h"
-#include "tests/rig/state_rig.h"
+#include "tests/fixtures/store/state.h"
 
 /* A message of ann in a group of another shard comes into bob's inbox. */
 static void hear(rig *r, uint64_t seq, const char *mentioned, bool all)

@@ -2,10 +2,10 @@
  */
 #include "store/apply/chat/message_retention.h"
 #include "store/apply/chat/reports.h"
-#include "tests/rig/change_rig.h"
-#include "tests/rig/days_rig.h"
-#include "tests/rig/pair_rig.h"
-#include "tests/rig/phone_rig.h"
+#include "tests/fixtures/store/edits.h"
+#include "tests/fixtures/store/push_store.h"
+#include "tests/fixtures/store/retention.h"
+#include "tests/fixtures/store/two_shards.h"
 
 #define CANARY "the quick brown canary"
 

@@ -1,7 +1,7 @@
 /* Messages that a hook has changed or refused (edge/handler/moderation.h): a client that sends the same again gets the
  * ack of what was stored, whatever the hook says this time. */
 #include "mesh/msg/dedupe_hash.h"
-#include "tests/rig/store_rig.h"
+#include "tests/fixtures/store/store.h"
 
 static uint64_t said(rig *r, Mesh__Msg *msg)
 {

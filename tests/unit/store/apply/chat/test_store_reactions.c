@@ -1,6 +1,6 @@
 /* What people add to messages: reactions, pins, replies, mentions; and who may do what in a group. */
 #include "store/apply/chat/reactions.h"
-#include "tests/rig/change_rig.h"
+#include "tests/fixtures/store/edits.h"
 
 #define PIN MESH__CHANGE_OP__CHANGE_PIN
 

@@ -1,5 +1,5 @@
 /* Marks at a store core that has chats and users: who learns what was delivered and read. */
-#include "tests/rig/state_rig.h"
+#include "tests/fixtures/store/state.h"
 
 static void a_message_is_sent_then_delivered_then_read(void **state)
 {

@@ -2,7 +2,7 @@
  * learns that all others have a message exactly when they have it. The store starts anew now and then, so what it keeps
  * in memory of a chat must say the same as the rows. */
 #include "mesh/rand.h"
-#include "tests/rig/state_rig.h"
+#include "tests/fixtures/store/state.h"
 
 #define PEOPLE 6
 #define MESSAGES 900

@@ -1,6 +1,6 @@
 /* Marks between two shards: users and their chat are stored apart, and stores and routers fail in between. */
 #include "store/apply/common/notice.h"
-#include "tests/rig/pair_rig.h"
+#include "tests/fixtures/store/two_shards.h"
 
 /* Ann and her chat with bob are in shard 0, bob is in shard 1. */
 typedef struct cast {

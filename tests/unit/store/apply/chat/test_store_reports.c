@@ -1,7 +1,7 @@
 /* Messages that are reported to the operator, asked of a store core: what is kept, for how long, and of whom. */
 #include "store/apply/chat/reports.h"
 #include "store/core_state.h"
-#include "tests/rig/store_rig.h"
+#include "tests/fixtures/store/store.h"
 
 static Mesh__Msg *report(rig *r, const char *user, const char *chat, uint64_t seq, const char *reason)
 {

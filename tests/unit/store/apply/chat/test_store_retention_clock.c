@@ -2,9 +2,9 @@
  * rule of a direct chat. */
 #include "store/apply/chat/message_retention.h"
 #include "store/apply/common/retention_clock.h"
-#include "tests/rig/change_rig.h"
-#include "tests/rig/days_rig.h"
-#include "tests/rig/people_rig.h"
+#include "tests/fixtures/store/blocks.h"
+#include "tests/fixtures/store/edits.h"
+#include "tests/fixtures/store/retention.h"
 
 #define CANARY "the quick brown canary"
 #define MONTH_MS (31 * DAY_MS)

@@ -1,7 +1,7 @@
 /* Accounts at a store core: who may make one, what a new password ends, and what is left when it is deleted. */
 #include "store/apply/model/revoked_tokens.h"
 #include "store/apply/user/account.h"
-#include "tests/rig/people_rig.h"
+#include "tests/fixtures/store/blocks.h"
 
 static Mesh__Msg *make(rig *r, const char *user, const char *hash)
 {

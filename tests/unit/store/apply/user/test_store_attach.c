@@ -1,7 +1,7 @@
 /* A hello that is told to the store twice, because its answer was lost or late: one generation. */
 #include "mesh/version.h"
 #include "store/core_state.h"
-#include "tests/rig/store_rig.h"
+#include "tests/fixtures/store/store.h"
 
 static Mesh__Msg *hello(rig *r, uint64_t session, uint64_t attempt)
 {

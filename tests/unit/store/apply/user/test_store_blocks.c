@@ -1,5 +1,5 @@
 /* People at a store core: whom they block, which chats they leave, and how they are called. */
-#include "tests/rig/people_rig.h"
+#include "tests/fixtures/store/blocks.h"
 
 static void what_the_blocked_one_writes_reaches_only_them(void **state)
 {

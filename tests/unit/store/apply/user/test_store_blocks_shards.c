@@ -1,6 +1,6 @@
 /* People whose direct chat is stored in another shard than they are: blocks, names and requests travel there. */
-#include "tests/rig/pair_rig.h"
-#include "tests/rig/people_rig.h"
+#include "tests/fixtures/store/blocks.h"
+#include "tests/fixtures/store/two_shards.h"
 
 /* Bob and the chat are in shard 0, ann is in shard 1. */
 typedef struct cast {

@@ -1,5 +1,5 @@
 /* Contacts, status and last seen of a user, at a store core. */
-#include "tests/rig/presence_rig.h"
+#include "tests/fixtures/store/presence.h"
 
 #define MINUTE 60000
 

@@ -1,5 +1,5 @@
 /* Inboxes of a store core and the devices that read them: appends, cursors, and which hello wins. */
-#include "tests/rig/store_rig.h"
+#include "tests/fixtures/store/store.h"
 
 static Mesh__History before(uint64_t seq, uint32_t limit)
 {

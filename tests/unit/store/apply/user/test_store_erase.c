@@ -1,8 +1,8 @@
 /* People who are erased: their texts and names are in no row of either shard, whatever dies or moves in between. */
 #include "store/apply/user/erase.h"
-#include "tests/rig/change_rig.h"
-#include "tests/rig/pair_rig.h"
-#include "tests/rig/presence_rig.h"
+#include "tests/fixtures/store/edits.h"
+#include "tests/fixtures/store/presence.h"
+#include "tests/fixtures/store/two_shards.h"
 
 #define CANARY "the quick brown canary"
 #define NAME "Annabella"

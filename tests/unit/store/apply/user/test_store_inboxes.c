@@ -1,5 +1,5 @@
 /* Inboxes that are in the chat's own shard: written by the very log entry that makes the message. */
-#include "tests/rig/store_rig.h"
+#include "tests/fixtures/store/store.h"
 
 #include "mesh/msg/ring.h"
 #include "store/apply/model/fsm_state.h"

@@ -1,5 +1,5 @@
 /* Who has come, at a store core: with `known` in a request nobody else comes into a chat. */
-#include "tests/rig/people_rig.h"
+#include "tests/fixtures/store/blocks.h"
 
 static Mesh__Msg *add_user(rig *r, const char *user, const char *name)
 {

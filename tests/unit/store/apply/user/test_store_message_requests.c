@@ -1,6 +1,6 @@
 /* Chats that others begin, at a store core: how many there may be, and what strangers learn before they are answered.
  */
-#include "tests/rig/people_rig.h"
+#include "tests/fixtures/store/blocks.h"
 
 static char *group(rig *r, unsigned i)
 {

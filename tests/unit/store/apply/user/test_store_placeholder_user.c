@@ -1,7 +1,7 @@
 /* Users who never came cost one small row for each chat, and find everything when they come. */
 #include "store/apply/model/placeholder_user.h"
 #include "store/core_state.h"
-#include "tests/rig/store_rig.h"
+#include "tests/fixtures/store/store.h"
 
 #include "mesh/rand.h"
 #include "mesh/version.h"

@@ -1,8 +1,8 @@
 /* Who may know whether somebody is there, at a store core. */
-#include "tests/rig/change_rig.h"
-#include "tests/rig/owed_rig.h"
-#include "tests/rig/pair_rig.h"
-#include "tests/rig/presence_rig.h"
+#include "tests/fixtures/store/delivery.h"
+#include "tests/fixtures/store/edits.h"
+#include "tests/fixtures/store/presence.h"
+#include "tests/fixtures/store/two_shards.h"
 
 #define KNOWN MESH__CIRCLE__CIRCLE_KNOWN
 #define CONTACTS MESH__CIRCLE__CIRCLE_CONTACTS

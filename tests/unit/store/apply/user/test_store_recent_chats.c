@@ -1,6 +1,6 @@
 /* A user's list of chats: its order holds whatever comes between two pages, and a page does not cost the whole list. */
 #include "store/apply/model/recent_chats.h"
-#include "tests/rig/store_rig.h"
+#include "tests/fixtures/store/store.h"
 
 #include "mesh/rand.h"
 

@@ -1,7 +1,7 @@
 /* Tokens that were revoked: which attaches the store refuses, also after a restart, and how many it remembers. */
 #include "store/apply/model/revoked_tokens.h"
 #include "store/core_state.h"
-#include "tests/rig/store_rig.h"
+#include "tests/fixtures/store/store.h"
 
 static Mesh__Msg *hello(rig *r, const char *device, uint64_t issued_ms, const char *jti)
 {

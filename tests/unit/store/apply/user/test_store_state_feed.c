@@ -1,6 +1,6 @@
 /* A user's state feed at a store core: what each device learns of mutes, drafts and settings, and of which changes. */
 #include "store/apply/validate.h"
-#include "tests/rig/state_rig.h"
+#include "tests/fixtures/store/state.h"
 
 static void a_device_that_was_away_gets_each_chat_once(void **state)
 {
