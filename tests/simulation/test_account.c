@@ -1,7 +1,7 @@
 /* Accounts over HTTP, while edges, routers and stores die: an account is there once it was answered, and only once, and
  * what a log-out ended stays ended. */
 #include "edge/auth/jwt.h"
-#include "story.h"
+#include "scenario.h"
 
 #define PEOPLE 5
 
@@ -56,9 +56,8 @@ static void kill_leaders(sim *s)
     }
 }
 
-STORY(accounts_outlive_whoever_dies)
+TEST(accounts_outlive_whoever_dies)
 {
-    (void)state;
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = 2, .replicas = 3, .known = true, .seed = 911 });
     char token[PEOPLE][1000], laptop[1000], user[16], body[300];
     for (int i = 0; i < PEOPLE; i++) {
@@ -103,9 +102,8 @@ STORY(accounts_outlive_whoever_dies)
 }
 
 /* Every edge can exchange the code of a link, and whoever dies meanwhile: one request gets in by it. */
-STORY(a_code_is_good_once_in_the_whole_mesh)
+TEST(a_code_is_good_once_in_the_whole_mesh)
 {
-    (void)state;
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = 2, .replicas = 3, .seed = 912 });
     const mesh_slice key = { (const uint8_t *)SIM_TOKEN_KEY, strlen(SIM_TOKEN_KEY) };
     char *code = edge_jwt_create_code(key, "ann", NULL, "Ann", SIM_WALL_MS, 3600);
@@ -127,11 +125,4 @@ STORY(a_code_is_good_once_in_the_whole_mesh)
     sim_check_replicas(s);
     assert_string_equal(sim_complaints(s), "");
     sim_destroy(&s);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = { cmocka_unit_test(accounts_outlive_whoever_dies),
-                                        cmocka_unit_test(a_code_is_good_once_in_the_whole_mesh) };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,8 +1,8 @@
 /* Disks that flip bits, come back with old data, break and fill up: of three replicas the one with the bad disk goes
  * out, begins anew and has everything again, and nobody sees it. */
+#include "scenario.h"
 #include "store/apply/model/metrics.h"
 #include "store/core.h"
-#include "story.h"
 
 static sim *replicas_new(uint64_t seed)
 {
@@ -27,7 +27,7 @@ static const char *follower_of(sim *s, char name[32])
 static void talk(sim *s, sim_client *from, const char *to, int n)
 {
     for (int i = 0; i < n; i++) {
-        story_acked(s, sim_send(from, to, "one of many"), 15000);
+        scenario_acked(s, sim_send(from, to, "one of many"), 15000);
     }
 }
 
@@ -48,13 +48,12 @@ static void rebuilt(sim *s, const char *store, unsigned times)
     WITHIN(s, 20000, sim_disk_quarantines_at(s, store) == times && sim_disk_sound(s, store) == 3);
 }
 
-STORY(a_flipped_bit_found_at_start)
+TEST(a_flipped_bit_found_at_start)
 {
-    (void)state;
     for (uint64_t seed = 0; seed < 4; seed++) {
         sim *s = replicas_new(1100 + seed);
-        sim_client *ann = story_person(s, "ann", "phone", "edge1");
-        sim_client *bob = story_person(s, "bob", "phone", "edge1");
+        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+        sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
         char store[32];
         talk(s, ann, "bob", 10);
         seed % 2 ? leader_of(s, store) : follower_of(s, store);
@@ -69,7 +68,7 @@ STORY(a_flipped_bit_found_at_start)
         sim_start(s, store);
         sim_run(s, 3000);
         rebuilt(s, store, 1);
-        story_end(&s);
+        scenario_end(&s);
     }
 }
 
@@ -85,16 +84,15 @@ static void read_all(sim *s, sim_client *c, const char *chat, unsigned n)
     }
 }
 
-STORY(a_flipped_bit_found_when_it_is_read)
+TEST(a_flipped_bit_found_when_it_is_read)
 {
-    (void)state;
     unsigned found = 0;
     for (uint64_t seed = 0; seed < 12; seed++) {
         sim *s = replicas_new(1120 + seed);
-        sim_client *ann = story_person(s, "ann", "phone", "edge1");
-        sim_client *bob = story_person(s, "bob", "phone", "edge1");
+        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+        sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
         char store[32];
-        const char *chat = story_acked(s, sim_send(ann, "bob", "the first"), 15000)->chat;
+        const char *chat = scenario_acked(s, sim_send(ann, "bob", "the first"), 15000)->chat;
         talk(s, ann, "bob", 4);
         bool seen = false;
         for (unsigned flips = 0; flips < 6 && !seen; flips++) {
@@ -122,21 +120,20 @@ STORY(a_flipped_bit_found_when_it_is_read)
             /* never two at a time: a member whose disk was wiped counts until it is out of the group */
             WITHIN(s, 20000,
                    sim_disk_sound(s, store) == 3 && sim_replicas_even(s, store) &&
-                       story_store_metric(s, store, "parley_store_voters") == 3);
+                       scenario_store_metric(s, store, "parley_store_voters") == 3);
         }
         found += seen;
-        story_end(&s);
+        scenario_end(&s);
     }
     assert_true(found > 0);
 }
 
-STORY(an_old_copy_of_a_member)
+TEST(an_old_copy_of_a_member)
 {
-    (void)state;
     for (uint64_t seed = 0; seed < 6; seed++) {
         sim *s = replicas_new(1150 + seed);
-        sim_client *ann = story_person(s, "ann", "phone", "edge1");
-        sim_client *bob = story_person(s, "bob", "phone", "edge1");
+        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+        sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
         char store[32];
         talk(s, ann, "bob", 3);
         follower_of(s, store);
@@ -148,15 +145,14 @@ STORY(an_old_copy_of_a_member)
         sim_start(s, store);
         rebuilt(s, store, 1);
         WITHIN(s, 5000, bob->n_got == 6 + 5 * seed);
-        story_end(&s);
+        scenario_end(&s);
     }
 }
 
-STORY(an_old_copy_of_one_that_was_replaced)
+TEST(an_old_copy_of_one_that_was_replaced)
 {
-    (void)state;
     sim *s = replicas_new(1160);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
     char store[32];
     talk(s, ann, "bob", 3);
     follower_of(s, store);
@@ -172,16 +168,15 @@ STORY(an_old_copy_of_one_that_was_replaced)
     sim_start(s, store);
     rebuilt(s, store, 2);
     talk(s, ann, "bob", 3);
-    story_end(&s);
+    scenario_end(&s);
 }
 
 /* Restarts and changes of leaders, with what was not synced lost each time, are no reason to put anything aside. */
-STORY(nobody_is_called_stale_for_nothing)
+TEST(nobody_is_called_stale_for_nothing)
 {
-    (void)state;
     for (uint64_t seed = 0; seed < 8; seed++) {
         sim *s = replicas_new(1170 + seed);
-        sim_client *ann = story_person(s, "ann", "phone", "edge1");
+        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
         for (unsigned round = 0; round < 10; round++) {
             char store[32];
             snprintf(store, sizeof store, "store%u", 1 + (unsigned)sim_random(s, 3));
@@ -199,16 +194,15 @@ STORY(nobody_is_called_stale_for_nothing)
             snprintf(store, sizeof store, "store%u", i);
             assert_int_equal(sim_disk_quarantines_at(s, store), 0);
         }
-        story_end(&s);
+        scenario_end(&s);
     }
 }
 
-STORY(all_are_lost_and_nobody_begins_anew)
+TEST(all_are_lost_and_nobody_begins_anew)
 {
-    (void)state;
     for (unsigned wiped = 0; wiped < 2; wiped++) {
         sim *s = replicas_new(1180 + wiped);
-        sim_client *ann = story_person(s, "ann", "phone", "edge1");
+        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
         talk(s, ann, "bob", 3);
         for (unsigned i = 1; i <= 3; i++) {
             char store[32];
@@ -236,13 +230,12 @@ STORY(all_are_lost_and_nobody_begins_anew)
     }
 }
 
-STORY(a_write_fails_at_the_leader)
+TEST(a_write_fails_at_the_leader)
 {
-    (void)state;
     for (uint64_t seed = 0; seed < 8; seed++) {
         sim *s = replicas_new(1190 + seed);
-        sim_client *ann = story_person(s, "ann", "phone", "edge1");
-        sim_client *bob = story_person(s, "bob", "phone", "edge1");
+        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+        sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
         char old[32];
         leader_of(s, old);
         for (int i = 0; i < 20; i++) {
@@ -254,17 +247,16 @@ STORY(a_write_fails_at_the_leader)
         WITHIN(s, 5000, sim_leader(s, 0));
         WITHIN(s, 20000, bob->n_got == 20);
         sim_start(s, old);
-        story_end(&s);
+        scenario_end(&s);
     }
 }
 
-STORY(no_space_at_one)
+TEST(no_space_at_one)
 {
-    (void)state;
     for (uint64_t seed = 0; seed < 4; seed++) {
         sim *s = replicas_new(1200 + seed);
-        sim_client *ann = story_person(s, "ann", "phone", "edge1");
-        sim_client *bob = story_person(s, "bob", "phone", "edge1");
+        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+        sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
         char full[32], now[32];
         talk(s, ann, "bob", 3);
         seed % 2 ? leader_of(s, full) : follower_of(s, full);
@@ -276,7 +268,7 @@ STORY(no_space_at_one)
         WITHIN(s, 10000, sim_store_at(s, full));
         WITHIN(s, 5000, bob->n_got == 13);
         assert_int_equal(sim_disk_quarantines_at(s, full), 0);
-        story_end(&s);
+        scenario_end(&s);
     }
 }
 
@@ -293,12 +285,11 @@ static uint64_t reigns(sim *s)
     return n;
 }
 
-STORY(the_leader_is_short_of_space)
+TEST(the_leader_is_short_of_space)
 {
-    (void)state;
     for (uint64_t seed = 0; seed < 4; seed++) {
         sim *s = replicas_new(1210 + seed);
-        sim_client *ann = story_person(s, "ann", "phone", "edge1");
+        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
         char leader[32], follower[32], now[32];
         talk(s, ann, "bob", 1);
         leader_of(s, leader);
@@ -306,22 +297,21 @@ STORY(the_leader_is_short_of_space)
         sim_space_at(s, follower, false);
         sim_run(s, 100); /* the leader hears of it */
         sim_space_at(s, leader, false);
-        story_acked(s, sim_send(ann, "bob", "somebody else has room"), 8000);
+        scenario_acked(s, sim_send(ann, "bob", "somebody else has room"), 8000);
         leader_of(s, now);
         assert_string_not_equal(now, leader);
         assert_string_not_equal(now, follower);
         sim_run(s, 3 * STORE_SPACE_HANDOVER_MS);
         assert_string_equal(sim_leader(s, 0), now);
         sim_space(s, true);
-        story_end(&s);
+        scenario_end(&s);
     }
 }
 
-STORY(a_replica_with_space_is_down)
+TEST(a_replica_with_space_is_down)
 {
-    (void)state;
     sim *s = replicas_new(1220);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
     char leader[32], dead[32];
     talk(s, ann, "bob", 1);
     leader_of(s, leader);
@@ -342,19 +332,18 @@ STORY(a_replica_with_space_is_down)
     assert_string_equal(sim_leader(s, 0), leader);
     assert_int_equal(reigns(s), before);
     sim_start(s, dead); /* it has room, catches up, and is asked next */
-    story_acked(s, send, 3 * STORE_SPACE_HANDOVER_MS);
+    scenario_acked(s, send, 3 * STORE_SPACE_HANDOVER_MS);
     assert_string_equal(sim_leader(s, 0), dead);
     sim_space(s, true);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(all_replicas_are_short_of_space)
+TEST(all_replicas_are_short_of_space)
 {
-    (void)state;
     sim *s = replicas_new(1230);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
     char leader[32], follower[32];
-    const char *chat = story_acked(s, sim_send(ann, "bob", "before"), 5000)->chat;
+    const char *chat = scenario_acked(s, sim_send(ann, "bob", "before"), 5000)->chat;
     sim_space(s, false);
     sim_run(s, 1000); /* one may pass it on before it hears that the others are short, too */
     leader_of(s, leader);
@@ -369,26 +358,8 @@ STORY(all_replicas_are_short_of_space)
     WITHIN(s, 1000, history->state == OP_DONE);
     follower_of(s, follower);
     sim_space_at(s, follower, true);
-    assert_int_equal(story_acked(s, send, 3 * STORE_SPACE_HANDOVER_MS)->seq, 2);
+    assert_int_equal(scenario_acked(s, send, 3 * STORE_SPACE_HANDOVER_MS)->seq, 2);
     assert_string_equal(sim_leader(s, 0), follower);
     sim_space(s, true);
-    story_end(&s);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_flipped_bit_found_at_start),
-        cmocka_unit_test(a_flipped_bit_found_when_it_is_read),
-        cmocka_unit_test(an_old_copy_of_a_member),
-        cmocka_unit_test(an_old_copy_of_one_that_was_replaced),
-        cmocka_unit_test(nobody_is_called_stale_for_nothing),
-        cmocka_unit_test(all_are_lost_and_nobody_begins_anew),
-        cmocka_unit_test(a_write_fails_at_the_leader),
-        cmocka_unit_test(no_space_at_one),
-        cmocka_unit_test(the_leader_is_short_of_space),
-        cmocka_unit_test(a_replica_with_space_is_down),
-        cmocka_unit_test(all_replicas_are_short_of_space),
-    };
-    return cmocka_run_group_tests_name("story bad disk", tests, NULL, NULL);
+    scenario_end(&s);
 }

@@ -1,6 +1,6 @@
 /* What people want of each other: blocks, strangers' requests, reports, names. Chats and people are in three shards, so
  * that some of it is decided in one log entry and some of it has to travel. */
-#include "story.h"
+#include "scenario.h"
 
 #include "store/apply/chat/reports.h"
 #include "store/core_state.h"
@@ -12,7 +12,7 @@ static sim *three_shards(uint64_t seed)
 
 static const char *first_words(sim *s, sim_client *from, const char *to)
 {
-    return story_acked(s, sim_send(from, to, "first words"), 1000)->chat;
+    return scenario_acked(s, sim_send(from, to, "first words"), 1000)->chat;
 }
 
 static const Client__Summary *listed(sim *s, sim_client *c, const char *chat)
@@ -34,14 +34,13 @@ static const Client__Summary *listed(sim *s, sim_client *c, const char *chat)
 static const char *const pairs[][2] = { { "ann", "bob" }, { "cat", "dan" }, { "eve", "fay" }, { "gil", "hal" } };
 #define PAIRS (sizeof pairs / sizeof *pairs)
 
-STORY(a_block_ends_what_comes_and_goes)
+TEST(a_block_ends_what_comes_and_goes)
 {
-    (void)state;
     sim *s = three_shards(501);
     for (size_t i = 0; i < PAIRS; i++) {
-        sim_client *ann = story_person(s, pairs[i][0], "phone", "edge1");
-        sim_client *laptop = story_person(s, pairs[i][0], "laptop", "edge2");
-        sim_client *bob = story_person(s, pairs[i][1], "phone", "edge2");
+        sim_client *ann = scenario_person(s, pairs[i][0], "phone", "edge1");
+        sim_client *laptop = scenario_person(s, pairs[i][0], "laptop", "edge2");
+        sim_client *bob = scenario_person(s, pairs[i][1], "phone", "edge2");
         sim_client *bot = sim_client_new(s, pairs[i][1], "bot");
         bot->plain = true; /* it does not ask for the state, in which bob's blocks are */
         sim_hello(bot, "edge1");
@@ -58,7 +57,7 @@ STORY(a_block_ends_what_comes_and_goes)
         sim_saw(bob);
         sim_saw(bot);
 
-        uint64_t unseen = story_acked(s, sim_post(ann, chat, "are you there?"), 1000)->seq;
+        uint64_t unseen = scenario_acked(s, sim_post(ann, chat, "are you there?"), 1000)->seq;
         sim_typing(ann, chat, true);
         sim_typing(bob, chat, true);
         sim_typing(bot, chat, true);
@@ -81,21 +80,20 @@ STORY(a_block_ends_what_comes_and_goes)
         WITHIN(s, 1000, !sim_blocks(bob, ann->user));
         sim_run(s, 500);
         assert_int_equal(listed(s, bob, chat)->last->seq, 1); /* the list does not tell it either */
-        uint64_t seen = story_acked(s, sim_post(ann, chat, "and now?"), 1000)->seq;
+        uint64_t seen = scenario_acked(s, sim_post(ann, chat, "and now?"), 1000)->seq;
         WITHIN(s, 1000, sim_find(bob, chat, seen));
         assert_null(sim_find(bob, chat, unseen));
-        story_acked(s, sim_post(bob, chat, "yes"), 1000);
+        scenario_acked(s, sim_post(bob, chat, "yes"), 1000);
     }
-    story_end(&s);
+    scenario_end(&s);
 }
 
 /* Whoever is blocked before the first word finds nobody who hears it. */
-STORY(a_block_before_there_is_a_chat)
+TEST(a_block_before_there_is_a_chat)
 {
-    (void)state;
     sim *s = three_shards(502);
-    sim_client *bob = story_person(s, "bob", "phone", "edge1");
-    sim_client *ann = story_person(s, "ann", "phone", "edge2");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
     sim_block(bob, "ann", true);
     WITHIN(s, 1000, sim_blocks(bob, "ann"));
     sim_run(s, 500);
@@ -103,19 +101,18 @@ STORY(a_block_before_there_is_a_chat)
     sim_run(s, 2000);
     assert_int_equal(bob->n_got, 0);
     assert_int_equal(ann->n_got, 1);
-    story_end(&s);
+    scenario_end(&s);
 }
 
 /* ---- strangers ---- */
 
-STORY(a_stranger_waits_for_an_answer)
+TEST(a_stranger_waits_for_an_answer)
 {
-    (void)state;
     sim *s = three_shards(503);
     for (size_t i = 0; i < PAIRS; i++) {
-        sim_client *ann = story_person(s, pairs[i][0], "phone", "edge1");
-        sim_client *bob = story_person(s, pairs[i][1], "phone", "edge2");
-        sim_client *laptop = story_person(s, pairs[i][1], "laptop", "edge1");
+        sim_client *ann = scenario_person(s, pairs[i][0], "phone", "edge1");
+        sim_client *bob = scenario_person(s, pairs[i][1], "phone", "edge2");
+        sim_client *laptop = scenario_person(s, pairs[i][1], "laptop", "edge1");
         sim_want_requests(bob, true);
         WITHIN(s, 1000, sim_settings(laptop)->requests);
         const char *chat = first_words(s, ann, bob->user);
@@ -128,49 +125,47 @@ STORY(a_stranger_waits_for_an_answer)
         if (i % 2 == 0) {
             sim_chat_answer(laptop, chat, true);
         } else {
-            story_acked(s, sim_post(laptop, chat, "hello"), 1000);
+            scenario_acked(s, sim_post(laptop, chat, "hello"), 1000);
         }
         WITHIN(s, 1000, !sim_state(bob, chat)->request && sim_state(ann, chat)->others_read_seq == 1);
         assert_false(listed(s, bob, chat)->request);
     }
-    story_end(&s);
+    scenario_end(&s);
 }
 
 /* Declined: as if the chat were not there, until one writes in it oneself. The other is not told. */
-STORY(a_declined_stranger)
+TEST(a_declined_stranger)
 {
-    (void)state;
     sim *s = three_shards(504);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge2");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
     sim_want_requests(bob, true);
     WITHIN(s, 1000, sim_settings(bob)->requests);
     const char *chat = first_words(s, ann, "bob");
     WITHIN(s, 1000, sim_state(bob, chat)->request);
     sim_op *decline = sim_chat_answer(bob, chat, false);
     WITHIN(s, 1000, decline->state == OP_DONE && sim_state(bob, chat)->left);
-    story_acked(s, sim_post(ann, chat, "hello?"), 1000);
+    scenario_acked(s, sim_post(ann, chat, "hello?"), 1000);
     sim_run(s, 1000);
     assert_int_equal(bob->n_got, 1);
-    uint64_t back = story_acked(s, sim_post(bob, chat, "I changed my mind"), 1000)->seq;
+    uint64_t back = scenario_acked(s, sim_post(bob, chat, "I changed my mind"), 1000)->seq;
     WITHIN(s, 1000, sim_find(ann, chat, back) && !sim_state(bob, chat)->left);
-    uint64_t next = story_acked(s, sim_post(ann, chat, "good"), 1000)->seq;
+    uint64_t next = scenario_acked(s, sim_post(ann, chat, "good"), 1000)->seq;
     WITHIN(s, 1000, sim_find(bob, chat, next));
     assert_int_equal(bob->n_got, 3);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(an_invitation_by_a_stranger)
+TEST(an_invitation_by_a_stranger)
 {
-    (void)state;
     sim *s = three_shards(505);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge2");
-    sim_client *cat = story_person(s, "cat", "phone", "edge2");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
+    sim_client *cat = scenario_person(s, "cat", "phone", "edge2");
     sim_want_requests(bob, true);
-    story_acked(s, sim_send(bob, "cat", "I know you"), 1000);
-    const char *strange = story_acked(s, sim_create(ann, "buy now", "bob", false), 1000)->chat;
-    const char *known = story_acked(s, sim_create(cat, "us two", "bob", false), 1000)->chat;
+    scenario_acked(s, sim_send(bob, "cat", "I know you"), 1000);
+    const char *strange = scenario_acked(s, sim_create(ann, "buy now", "bob", false), 1000)->chat;
+    const char *known = scenario_acked(s, sim_create(cat, "us two", "bob", false), 1000)->chat;
     WITHIN(s, 1000, sim_find(bob, strange, 1) && sim_find(bob, known, 1) && sim_state(bob, strange)->request);
     assert_false(sim_state(bob, known)->request);
     sim_op *decline = sim_chat_answer(bob, strange, false);
@@ -178,21 +173,20 @@ STORY(an_invitation_by_a_stranger)
     sim_op *list = sim_members(ann, strange);
     WITHIN(s, 1000, list->state == OP_DONE);
     assert_int_equal(list->answer->members->n_members, 1);
-    story_end(&s);
+    scenario_end(&s);
 }
 
 /* Groups in all shards count, wherever the user is stored. The user can still begin chats, and others can write. */
-STORY(nobody_fills_up_somebody_elses_chats)
+TEST(nobody_fills_up_somebody_elses_chats)
 {
-    (void)state;
     sim *s = three_shards(508);
-    sim_client *bob = story_person(s, "bob", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
     sim_client *bots[10];
     sim_op *asked[10] = { NULL };
     for (int i = 0; i < 10; i++) {
         char name[16];
         snprintf(name, sizeof name, "bot%d", i);
-        bots[i] = story_person(s, name, "phone", "edge2");
+        bots[i] = scenario_person(s, name, "phone", "edge2");
     }
     for (int i = 0; i < STORE_USER_INVITED_MAX; i++) {
         asked[i % 10] = sim_create(bots[i % 10], "buy", "bob", false);
@@ -211,10 +205,10 @@ STORY(nobody_fills_up_somebody_elses_chats)
         assert_int_equal(more->state, OP_REFUSED);
         assert_int_equal(more->code, FAULT_TOO_MANY_CHATS);
     }
-    const char *own = story_acked(s, sim_create(bob, "my own", "bot1", false), 5000)->chat;
-    story_acked(s, sim_send(bots[2], "bob", "but I can write"), 5000);
+    const char *own = scenario_acked(s, sim_create(bob, "my own", "bot1", false), 5000)->chat;
+    scenario_acked(s, sim_send(bots[2], "bob", "but I can write"), 5000);
     sim_op *add = sim_add(bob, own, "bot3"); /* whoever has room is added */
-    story_acked(s, add, 5000);
+    scenario_acked(s, add, 5000);
     sim_settle(s); /* the checker would read 4,000 histories */
     assert_string_equal(sim_complaints(s), "");
     sim_destroy(&s);
@@ -239,39 +233,37 @@ static void expect_report(sim *s, const char *chat, const char *text)
 }
 
 /* The operator sees what was said, whatever becomes of it and wherever the chat goes. */
-STORY(a_reported_message_stays_as_it_was)
+TEST(a_reported_message_stays_as_it_was)
 {
-    (void)state;
     sim *s = three_shards(506);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge2");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
     const char *chat = first_words(s, ann, "bob");
-    uint64_t seq = story_acked(s, sim_post(ann, chat, "something rude"), 1000)->seq;
+    uint64_t seq = scenario_acked(s, sim_post(ann, chat, "something rude"), 1000)->seq;
     sim_op *report = sim_report(bob, chat, seq, "rude");
     WITHIN(s, 1000, report->state == OP_DONE);
-    story_acked(s, sim_change_message(ann, SIM_EDIT, chat, seq, "something nice"), 1000);
+    scenario_acked(s, sim_change_message(ann, SIM_EDIT, chat, seq, "something nice"), 1000);
     expect_report(s, chat, "something rude");
-    story_acked(s, sim_change_message(ann, SIM_DELETE, chat, seq, ""), 1000);
+    scenario_acked(s, sim_change_message(ann, SIM_DELETE, chat, seq, ""), 1000);
     char qid[100];
     snprintf(qid, sizeof qid, "default/%s", chat);
     uint32_t to = (sim_shard(s, qid) + 1) % 3;
     assert_true(sim_move_slot(s, sim_slot(s, qid), to));
     WITHIN(s, 5000, sim_shard(s, qid) == to && !sim_moving(s));
     expect_report(s, chat, "something rude");
-    story_end(&s);
+    scenario_end(&s);
 }
 
 /* ---- names ---- */
 
-STORY(names_are_those_of_now)
+TEST(names_are_those_of_now)
 {
-    (void)state;
     sim *s = three_shards(507);
     for (size_t i = 0; i < PAIRS; i++) {
-        sim_client *ann = story_person(s, pairs[i][0], "phone", "edge1");
-        sim_client *bob = story_person(s, pairs[i][1], "phone", "edge2");
+        sim_client *ann = scenario_person(s, pairs[i][0], "phone", "edge1");
+        sim_client *bob = scenario_person(s, pairs[i][1], "phone", "edge2");
         const char *chat = first_words(s, ann, bob->user);
-        const char *group = story_acked(s, sim_create(bob, "all", ann->user, false), 1000)->chat;
+        const char *group = scenario_acked(s, sim_create(bob, "all", ann->user, false), 1000)->chat;
         static const char *const names[] = { "Ann", "Ann Other" };
         for (size_t n = 0; n < 2; n++) {
             sim_op *named = sim_profile(ann, names[n]);
@@ -283,7 +275,7 @@ STORY(names_are_those_of_now)
             assert_string_equal(list->answer->members->members[0]->user, ann->user);
             assert_string_equal(list->answer->members->members[0]->name, names[n]);
         }
-        uint64_t role = story_acked(s, sim_role(bob, group, ann->user, CLIENT__ROLE__ROLE_ADMIN), 1000)->seq;
+        uint64_t role = scenario_acked(s, sim_role(bob, group, ann->user, CLIENT__ROLE__ROLE_ADMIN), 1000)->seq;
         WITHIN(s, 1000, sim_find(bob, group, role));
         const Client__Message *entry = sim_find(bob, group, role)->message; /* entries about people name them */
         assert_int_equal(entry->n_user_names, 1);
@@ -294,16 +286,5 @@ STORY(names_are_those_of_now)
         assert_string_equal(entry->users[1], ann->user);
         assert_string_equal(entry->user_names[1], names[1]);
     }
-    story_end(&s);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_block_ends_what_comes_and_goes),   cmocka_unit_test(a_block_before_there_is_a_chat),
-        cmocka_unit_test(a_stranger_waits_for_an_answer),     cmocka_unit_test(a_declined_stranger),
-        cmocka_unit_test(an_invitation_by_a_stranger),        cmocka_unit_test(nobody_fills_up_somebody_elses_chats),
-        cmocka_unit_test(a_reported_message_stays_as_it_was), cmocka_unit_test(names_are_those_of_now),
-    };
-    return cmocka_run_group_tests_name("people", tests, NULL, NULL);
+    scenario_end(&s);
 }

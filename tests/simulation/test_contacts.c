@@ -1,7 +1,7 @@
 /* Who may know whether somebody is there: by the whole mesh, with stores that die and slots that move. */
 #include "store/apply/user/presence.h"
 #include "store/core_state.h"
-#include "tests/simulation/story.h"
+#include "tests/simulation/scenario.h"
 
 #define PEOPLE 4
 
@@ -29,14 +29,13 @@ static unsigned permitted(sim *s, const char *user, const char *watcher)
     return may;
 }
 
-STORY(blocks_and_writing_reach_whom_they_concern)
+TEST(blocks_and_writing_reach_whom_they_concern)
 {
-    (void)state;
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 2, .shards = 3, .seed = 91 });
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
     assert_int_equal(sim_may(s, "ann", "bob"), 0);
-    story_acked(s, sim_send(ann, "bob", "hi"), 1000);
+    scenario_acked(s, sim_send(ann, "bob", "hi"), 1000);
     WITHIN(s, 1000, sim_may(s, "ann", "bob") == (SIM_MAY_ONLINE | SIM_MAY_LAST_SEEN));
     assert_int_equal(sim_may(s, "bob", "ann"), 0);
     sim_contact(bob, "ann", true);
@@ -45,15 +44,14 @@ STORY(blocks_and_writing_reach_whom_they_concern)
     WITHIN(s, 1000, permitted(s, "bob", "ann") == 0 && permitted(s, "ann", "bob") == 0);
     sim_block(bob, "ann", false);
     WITHIN(s, 1000, permitted(s, "bob", "ann") == 3 && permitted(s, "ann", "bob") == 3);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(what_a_client_must_not_be_told_is_noticed)
+TEST(what_a_client_must_not_be_told_is_noticed)
 {
-    (void)state;
-    sim *s = story_new(1, 1, 92);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge1");
+    sim *s = scenario_new(1, 1, 92);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
     sim_check_told(bob, "ann", false, 0);
     sim_op *op = sim_contact(ann, "bob", true);
     WITHIN(s, 1000, op->state == OP_DONE);
@@ -146,14 +144,13 @@ static void compare(sim *s)
     }
 }
 
-STORY(the_stores_answer_is_what_the_rows_say)
+TEST(the_stores_answer_is_what_the_rows_say)
 {
-    (void)state;
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = 2, .replicas = 3, .seed = 93 });
     sim_client *people[2 * PEOPLE];
     for (int i = 0; i < PEOPLE; i++) {
-        people[2 * i] = story_person(s, names[i], "phone", "edge1");
-        people[2 * i + 1] = story_person(s, names[i], "laptop", "edge2");
+        people[2 * i] = scenario_person(s, names[i], "phone", "edge1");
+        people[2 * i + 1] = scenario_person(s, names[i], "laptop", "edge2");
     }
     for (unsigned round = 0; round < 12; round++) {
         for (int i = 0; i < 25; i++) {
@@ -168,15 +165,5 @@ STORY(the_stores_answer_is_what_the_rows_say)
     for (int i = 0; i < PEOPLE; i++) {
         WITHIN(s, 12000, sim_same_state(people[2 * i], people[2 * i + 1]));
     }
-    story_end(&s);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(blocks_and_writing_reach_whom_they_concern),
-        cmocka_unit_test(what_a_client_must_not_be_told_is_noticed),
-        cmocka_unit_test(the_stores_answer_is_what_the_rows_say),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    scenario_end(&s);
 }

@@ -1,5 +1,5 @@
 /* What a user may begin in a day is counted by the user's store: at all edges together, and while leaders go. */
-#include "story.h"
+#include "scenario.h"
 
 #include "mesh/id.h"
 
@@ -16,36 +16,35 @@ static void play(unsigned shards)
 {
     sim *s = sim_new((sim_conf){
         .edges = 2, .routers = 2, .shards = shards, .replicas = 3, .new_chats = 7, .invitations = 5, .seed = 911 });
-    sim_client *phone = story_person(s, "ann", "phone", "edge1");
-    sim_client *laptop = story_person(s, "ann", "laptop", "edge2");
+    sim_client *phone = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *laptop = scenario_person(s, "ann", "laptop", "edge2");
     static const char *const people[] = { "bob", "cat", "dan", "eve", "fay" };
     for (int i = 0; i < 5; i++) {
-        story_acked(s, sim_send(i % 2 ? phone : laptop, people[i], "hello"), 5000);
+        scenario_acked(s, sim_send(i % 2 ? phone : laptop, people[i], "hello"), 5000);
         if (i < 3) {
             char leader[32];
-            story_leader(s, (uint32_t)i % shards, leader);
+            scenario_leader(s, (uint32_t)i % shards, leader);
             sim_kill(s, leader);
             sim_run(s, 1000);
             sim_start(s, leader);
         }
     }
-    const char *group = story_acked(s, sim_create(phone, "four of us", "bob cat dan", false), 5000)->chat;
-    story_acked(s, sim_create(laptop, "nobody yet", "", false), 5000);
+    const char *group = scenario_acked(s, sim_create(phone, "four of us", "bob cat dan", false), 5000)->chat;
+    scenario_acked(s, sim_create(laptop, "nobody yet", "", false), 5000);
     expect_limited(s, sim_send(phone, "gil", "the eighth"));
     expect_limited(s, sim_create(laptop, "the eighth, too", "", false));
     for (int i = 0; i < 5; i++) { /* what has begun goes on */
-        story_acked(s, sim_send(phone, people[i], "how are you?"), 5000);
+        scenario_acked(s, sim_send(phone, people[i], "how are you?"), 5000);
     }
-    story_acked(s, sim_add(laptop, group, "eve fay"), 5000);
+    scenario_acked(s, sim_add(laptop, group, "eve fay"), 5000);
     expect_limited(s, sim_add(phone, group, "gil"));
-    sim_client *bob = story_person(s, "bob", "phone", "edge1");
-    story_acked(s, sim_send(bob, "gil", "bob's day is his own"), 5000);
-    story_end(&s);
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    scenario_acked(s, sim_send(bob, "gil", "bob's day is his own"), 5000);
+    scenario_end(&s);
 }
 
-STORY(a_day_has_so_many_new_chats_at_all_edges)
+TEST(a_day_has_so_many_new_chats_at_all_edges)
 {
-    (void)state;
     play(1);
     play(3);
 }
@@ -58,37 +57,27 @@ static uint32_t shard_of(sim *s, const char *user)
 }
 
 /* While a shard is down, its people cannot be asked, and the client repeats: seven people are seven in the end. */
-STORY(an_outage_uses_up_nothing)
+TEST(an_outage_uses_up_nothing)
 {
-    (void)state;
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 3, .replicas = 1, .invitations = 7, .seed = 912 });
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
     uint32_t own = shard_of(s, "ann"), lost = (own + 1) % 3;
-    const char *group = story_group_at(s, ann, "", own);
+    const char *group = scenario_group_at(s, ann, "", own);
     char people[7][16], five[96], leader[32];
     for (int i = 0, n = 0; n < 7; i++) {
         snprintf(people[n], sizeof people[n], "p%d", i);
         n += shard_of(s, people[n]) == lost ? 1 : 0;
     }
     snprintf(five, sizeof five, "%s %s %s %s %s", people[0], people[1], people[2], people[3], people[4]);
-    story_leader(s, lost, leader);
+    scenario_leader(s, lost, leader);
     sim_kill(s, leader);
     sim_op *op = sim_add(ann, group, five);
     WITHIN(s, 60000, op->tries > 5);
     assert_int_equal(op->code, FAULT_UNAVAILABLE);
     sim_start(s, leader);
-    story_acked(s, op, 20000);
-    story_acked(s, sim_add(ann, group, people[5]), 5000);
-    story_acked(s, sim_add(ann, group, people[6]), 5000);
+    scenario_acked(s, op, 20000);
+    scenario_acked(s, sim_add(ann, group, people[5]), 5000);
+    scenario_acked(s, sim_add(ann, group, people[6]), 5000);
     expect_limited(s, sim_add(ann, group, "gil"));
-    story_end(&s);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_day_has_so_many_new_chats_at_all_edges),
-        cmocka_unit_test(an_outage_uses_up_nothing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    scenario_end(&s);
 }

@@ -1,6 +1,6 @@
 /* A shard of three without its majority: it hurts whom and what it stores, and nobody else. It is shard 0, which also
  * keeps the ring. */
-#include "story.h"
+#include "scenario.h"
 
 #include "mesh/id.h"
 
@@ -36,7 +36,7 @@ static sim_client *person_at(sim *s, const char *prefix, uint32_t shard, const c
         char id[16];
         snprintf(id, sizeof id, "%s%d", prefix, i);
         if (shard_of(s, id) == shard && owned_by(s, id, router)) {
-            return story_person(s, id, "phone", edge);
+            return scenario_person(s, id, "phone", edge);
         }
     }
     fail_msg("nobody is stored by shard %u", shard);
@@ -46,7 +46,7 @@ static sim_client *person_at(sim *s, const char *prefix, uint32_t shard, const c
 static const char *group_at(sim *s, sim_client *owner, const char *members, uint32_t shard, const char *router)
 {
     for (int i = 0; i < 100; i++) {
-        const char *chat = story_acked(s, sim_create(owner, "a group", members, false), 1000)->chat;
+        const char *chat = scenario_acked(s, sim_create(owner, "a group", members, false), 1000)->chat;
         if (shard_of(s, chat) == shard && owned_by(s, chat, router)) {
             return chat;
         }
@@ -72,7 +72,7 @@ static void heal(sim *s)
 static void talk(sim *s, sim_client *from, sim_client *to, const char *chat)
 {
     mesh_ms begun = sim_now(s);
-    uint64_t seq = story_acked(s, sim_post(from, chat, "a word"), LATENCY_MS)->seq;
+    uint64_t seq = scenario_acked(s, sim_post(from, chat, "a word"), LATENCY_MS)->seq;
     WITHIN(s, begun + LATENCY_MS - sim_now(s), sim_find(to, chat, seq) != NULL);
     sim_run(s, begun + TALK_MS - sim_now(s));
 }
@@ -111,9 +111,8 @@ static void list_chats(sim *s, sim_client *c, const char *chat, bool unavailable
     expect_listed(op->answer->chats->chats, op->answer->chats->n_chats, chat, unavailable);
 }
 
-STORY(others_talk_on_and_new_devices_are_welcomed)
+TEST(others_talk_on_and_new_devices_are_welcomed)
 {
-    (void)state;
     for (uint64_t seed = 0; seed < 3; seed++) {
         sim *s = three_by_three(1700 + seed);
         sim_client *eve = person_at(s, "eve", 1, NULL, "edge1");
@@ -151,18 +150,17 @@ STORY(others_talk_on_and_new_devices_are_welcomed)
         assert_int_equal(hal->n_got, had);
 
         heal(s);
-        uint64_t seq = story_acked(s, waits, RECOVERED_MS)->seq;
+        uint64_t seq = scenario_acked(s, waits, RECOVERED_MS)->seq;
         WITHIN(s, RECOVERED_MS, sim_find(eve, dead, seq) && sim_find(tablet, dead, seq) && sim_find(hal, dead, seq));
         list_chats(s, tablet, dead, false);
         list_chats(s, hal, mixed, false);
-        story_end(&s);
+        scenario_end(&s);
     }
 }
 
 /* Who is stored by the dead shard cannot come in, and is not told anything wrong; the old ring stays in force. */
-STORY(a_router_that_dies_meanwhile_is_missed_until_it_heals)
+TEST(a_router_that_dies_meanwhile_is_missed_until_it_heals)
 {
-    (void)state;
     for (uint64_t seed = 0; seed < 3; seed++) {
         sim *s = three_by_three(1720 + seed);
         sim_client *eve = person_at(s, "eve", 1, "router1", "edge1");
@@ -195,15 +193,6 @@ STORY(a_router_that_dies_meanwhile_is_missed_until_it_heals)
         }
         heal(s);
         WITHIN(s, RECOVERED_MS, fay->n_got == eve->n_got && sim_live(hal));
-        story_end(&s);
+        scenario_end(&s);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(others_talk_on_and_new_devices_are_welcomed),
-        cmocka_unit_test(a_router_that_dies_meanwhile_is_missed_until_it_heals),
-    };
-    return cmocka_run_group_tests_name("story dead shard", tests, NULL, NULL);
 }

@@ -1,6 +1,6 @@
 /* One of three shards has no majority for a minute, under load: those who are stored elsewhere do not notice, and when
  * it is back everybody gets everything. */
-#include "story.h"
+#include "scenario.h"
 
 #define SICK_MS 60000
 #define POST_MS 200
@@ -22,7 +22,7 @@ static void post(party *p)
     sim_client *to = from == p->hal ? p->dan : p->hal;
     const char *chat = p->chats[p->posts++ / 2 % 2];
     mesh_ms begun = sim_now(p->s);
-    uint64_t seq = story_acked(p->s, sim_post(from, chat, p->text), LATENCY_MS)->seq;
+    uint64_t seq = scenario_acked(p->s, sim_post(from, chat, p->text), LATENCY_MS)->seq;
     WITHIN(p->s, LATENCY_MS, sim_find(to, chat, seq) != NULL);
     mesh_ms took = sim_now(p->s) - begun;
     p->slowest = took > p->slowest ? took : p->slowest;
@@ -32,14 +32,14 @@ static void post(party *p)
 static void begin(party *p, unsigned routers, uint64_t seed)
 {
     p->s = sim_new((sim_conf){ .edges = 2, .routers = routers, .shards = 3, .replicas = 3, .seed = seed });
-    p->hal = story_person(p->s, "hal", "phone", "edge1");
-    p->dan = story_person(p->s, "dan", "phone", "edge2");
-    p->eve = story_person(p->s, "eve", "phone", "edge2");
+    p->hal = scenario_person(p->s, "hal", "phone", "edge1");
+    p->dan = scenario_person(p->s, "dan", "phone", "edge2");
+    p->eve = scenario_person(p->s, "eve", "phone", "edge2");
     assert_int_equal(sim_shard(p->s, "default/hal"), 0);
     assert_int_equal(sim_shard(p->s, "default/eve"), 1);
     assert_int_equal(sim_shard(p->s, "default/dan"), 2);
-    p->chats[0] = story_group_at(p->s, p->hal, "dan eve", 0);
-    p->chats[1] = story_group_at(p->s, p->dan, "hal eve", 2);
+    p->chats[0] = scenario_group_at(p->s, p->hal, "dan eve", 0);
+    p->chats[1] = scenario_group_at(p->s, p->dan, "hal eve", 2);
     for (mesh_ms end = sim_now(p->s) + 3000; sim_now(p->s) < end;) {
         post(p);
     }
@@ -74,18 +74,16 @@ static void a_minute_without(party *p)
     print_message("%u posts, the slowest took %lld ms\n", p->posts, (long long)p->slowest);
 }
 
-STORY(a_shard_without_majority_holds_up_nobody_else)
+TEST(a_shard_without_majority_holds_up_nobody_else)
 {
-    (void)state;
     party p = { .text = "hello" };
     begin(&p, 2, 960);
     a_minute_without(&p);
-    story_end(&p.s);
+    scenario_end(&p.s);
 }
 
-STORY(thousands_of_entries_are_owed_to_a_dead_shard)
+TEST(thousands_of_entries_are_owed_to_a_dead_shard)
 {
-    (void)state;
     enum { BURST = 20, ENTRIES = 4600 };
     party p = { .text = "hello" };
     begin(&p, 1, 961);
@@ -100,13 +98,12 @@ STORY(thousands_of_entries_are_owed_to_a_dead_shard)
         sim_run(p.s, POST_MS);
     }
     get_it_back(&p);
-    story_end(&p.s);
+    scenario_end(&p.s);
 }
 
 /* Routers come and go meanwhile, and so do the leaders of the outboxes. */
-STORY(everything_else_changes_while_a_shard_is_dead)
+TEST(everything_else_changes_while_a_shard_is_dead)
 {
-    (void)state;
     party p = { .text = "hello" };
     begin(&p, 3, 962);
     lose_the_majority(&p);
@@ -123,15 +120,5 @@ STORY(everything_else_changes_while_a_shard_is_dead)
         }
     }
     get_it_back(&p);
-    story_end(&p.s);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_shard_without_majority_holds_up_nobody_else),
-        cmocka_unit_test(thousands_of_entries_are_owed_to_a_dead_shard),
-        cmocka_unit_test(everything_else_changes_while_a_shard_is_dead),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    scenario_end(&p.s);
 }

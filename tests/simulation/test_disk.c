@@ -1,15 +1,14 @@
 /* A full disk, a slow disk, and going away in good order. */
-#include "story.h"
+#include "scenario.h"
 
-STORY(disk_full)
+TEST(disk_full)
 {
-    (void)state;
     for (uint64_t seed = 0; seed < 6; seed++) {
-        sim *s = story_new(1, 1, 100 + seed);
-        sim_client *ann = story_person(s, "ann", "phone", "edge1");
-        sim_client *bob = story_person(s, "bob", "phone", "edge1");
+        sim *s = scenario_new(1, 1, 100 + seed);
+        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+        sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
         for (int i = 0; i < 10; i++) {
-            story_acked(s, sim_send(ann, "bob", "before"), 500);
+            scenario_acked(s, sim_send(ann, "bob", "before"), 500);
         }
         sim_disk_fill(s);
         sim_op *late[10];
@@ -24,19 +23,18 @@ STORY(disk_full)
         }
         sim_disk_free(s);
         for (int i = 0; i < 10; i++) {
-            story_acked(s, late[i], 15000);
+            scenario_acked(s, late[i], 15000);
         }
         WITHIN(s, 10000, bob->n_got == 20);
-        story_end(&s);
+        scenario_end(&s);
     }
 }
 
-STORY(watermark_refuses_writes_and_reads_go_on)
+TEST(watermark_refuses_writes_and_reads_go_on)
 {
-    (void)state;
-    sim *s = story_new(1, 1, 110);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    const char *chat = story_acked(s, sim_send(ann, "bob", "before"), 500)->chat;
+    sim *s = scenario_new(1, 1, 110);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    const char *chat = scenario_acked(s, sim_send(ann, "bob", "before"), 500)->chat;
     sim_run(s, 200);
     sim_space(s, false);
     sim_op *send = sim_send(ann, "bob", "no room");
@@ -47,30 +45,28 @@ STORY(watermark_refuses_writes_and_reads_go_on)
     WITHIN(s, 500, history->state == OP_DONE);
     assert_int_equal(history->answer->page->n_messages, 1);
     sim_space(s, true);
-    assert_int_equal(story_acked(s, send, 8000)->seq, 2);
-    story_end(&s);
+    assert_int_equal(scenario_acked(s, send, 8000)->seq, 2);
+    scenario_end(&s);
 }
 
-STORY(slow_disk)
+TEST(slow_disk)
 {
-    (void)state;
-    sim *s = story_new(1, 1, 111);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge1");
+    sim *s = scenario_new(1, 1, 111);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
     sim_disk_slow(s, 300);
     for (int i = 0; i < 100; i++) {
         sim_send(ann, "bob", "one of many");
     }
     WITHIN(s, 20000, bob->n_got == 100 && ann->n_got == 100);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(disk_stands_still)
+TEST(disk_stands_still)
 {
-    (void)state;
-    sim *s = story_new(2, 2, 114);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge2");
+    sim *s = scenario_new(2, 2, 114);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
     sim_run(s, 1000);
     uint64_t epoch = sim_epoch(s, "edge1");
     sim_disk_hold(s, true);
@@ -85,22 +81,21 @@ STORY(disk_stands_still)
     assert_int_equal(bob->n_got, 0);
     sim_disk_hold(s, false);
     for (int i = 0; i < 10; i++) {
-        story_acked(s, ops[i], 6000);
+        scenario_acked(s, ops[i], 6000);
     }
     WITHIN(s, 10000, bob->n_got == 10 && ann->n_got == 10);
     assert_true(sim_epoch(s, "edge1") == epoch); /* nobody was declared dead for it */
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(edge_drains)
+TEST(edge_drains)
 {
-    (void)state;
-    sim *s = story_new(2, 2, 112);
+    sim *s = scenario_new(2, 2, 112);
     sim_client *c[12];
     for (unsigned i = 0; i < 12; i++) {
         char user[16];
         snprintf(user, sizeof user, "u%u", i);
-        c[i] = story_person(s, user, "phone", "edge1");
+        c[i] = scenario_person(s, user, "phone", "edge1");
     }
     sim_drain(s, "edge1");
     mesh_ms start = sim_now(s);
@@ -124,20 +119,19 @@ STORY(edge_drains)
     assert_true(last - first > 2000); /* spread, not a stampede */
     WITHIN(s, 5000, sim_live(c[0]) && sim_live(c[11]));
     for (unsigned i = 0; i < n; i++) {
-        story_acked(s, ops[i], 5000);
+        scenario_acked(s, ops[i], 5000);
     }
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(router_drains)
+TEST(router_drains)
 {
-    (void)state;
-    sim *s = story_new(2, 2, 113);
+    sim *s = scenario_new(2, 2, 113);
     sim_client *c[8];
     for (unsigned i = 0; i < 8; i++) {
         char user[16];
         snprintf(user, sizeof user, "u%u", i);
-        c[i] = story_person(s, user, "phone", i % 2 ? "edge1" : "edge2");
+        c[i] = scenario_person(s, user, "phone", i % 2 ? "edge1" : "edge2");
     }
     sim_drain(s, "router1");
     sim_op *ops[40];
@@ -148,21 +142,11 @@ STORY(router_drains)
     WITHIN(s, 2000, !sim_ring_has(s, "edge1", "router1") && !sim_ring_has(s, "edge2", "router1"));
     WITHIN(s, 30000, !sim_alive(s, "router1"));
     for (unsigned i = 0; i < 40; i++) {
-        story_acked(s, ops[i], 8000);
+        scenario_acked(s, ops[i], 8000);
     }
     for (unsigned i = 0; i < 8; i++) {
         WITHIN(s, 10000, c[i]->n_got == 10);
         assert_int_equal(c[i]->reconnects, 0);
     }
-    story_end(&s);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(disk_full),   cmocka_unit_test(watermark_refuses_writes_and_reads_go_on),
-        cmocka_unit_test(slow_disk),   cmocka_unit_test(disk_stands_still),
-        cmocka_unit_test(edge_drains), cmocka_unit_test(router_drains),
-    };
-    return cmocka_run_group_tests_name("story disk", tests, NULL, NULL);
+    scenario_end(&s);
 }

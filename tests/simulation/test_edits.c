@@ -1,6 +1,6 @@
 /* Messages that are edited, deleted and get reactions, while some devices are away and nodes die. At the end of each
  * story the checker asks whether every device has made the same chat of it as history has (tests/sim/fold.c). */
-#include "story.h"
+#include "scenario.h"
 
 static bool heard(const sim_client *c, const char *text)
 {
@@ -12,33 +12,32 @@ static bool heard(const sim_client *c, const char *text)
     return false;
 }
 
-STORY(who_was_away_has_the_same_chat)
+TEST(who_was_away_has_the_same_chat)
 {
-    (void)state;
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = 2, .replicas = 3, .seed = 81 });
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge2");
-    sim_client *away = story_person(s, "bob", "laptop", "edge1");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
+    sim_client *away = scenario_person(s, "bob", "laptop", "edge1");
     sim_client *old = sim_client_new(s, "bob", "tablet");
     char leader[32];
     old->plain = true;
     sim_hello(old, "edge2");
     WITHIN(s, 1000, sim_live(old));
     for (uint32_t shard = 0; shard < 2; shard++) { /* once bob's inbox is elsewhere, once it is with the chat */
-        const char *g = story_group_at(s, ann, "bob cyd", shard);
+        const char *g = scenario_group_at(s, ann, "bob cyd", shard);
         WITHIN(s, 2000, sim_find(away, g, 1));
         sim_bye(away);
-        uint64_t first = story_acked(s, sim_post(ann, g, "first words"), 2000)->seq;
-        uint64_t second = story_acked(s, sim_post(ann, g, "second words"), 2000)->seq;
+        uint64_t first = scenario_acked(s, sim_post(ann, g, "first words"), 2000)->seq;
+        uint64_t second = scenario_acked(s, sim_post(ann, g, "second words"), 2000)->seq;
         WITHIN(s, 2000, sim_find(bob, g, second));
-        story_acked(s, sim_change_message(ann, SIM_EDIT, g, first, "other words"), 2000);
-        story_acked(s, sim_change_message(bob, SIM_REACT, g, first, "+1"), 2000);
-        story_leader(s, shard, leader);
+        scenario_acked(s, sim_change_message(ann, SIM_EDIT, g, first, "other words"), 2000);
+        scenario_acked(s, sim_change_message(bob, SIM_REACT, g, first, "+1"), 2000);
+        scenario_leader(s, shard, leader);
         sim_kill(s, leader);
         sim_op *gone = sim_change_message(ann, SIM_DELETE, g, second, "");
         sim_op *reply = sim_reply(bob, g, first, "an answer");
-        story_acked(s, gone, 10000);
-        uint64_t last = story_acked(s, reply, 10000)->seq;
+        scenario_acked(s, gone, 10000);
+        uint64_t last = scenario_acked(s, reply, 10000)->seq;
         sim_start(s, leader);
         sim_kill(s, "router1");
         sim_run(s, 3000);
@@ -51,53 +50,51 @@ STORY(who_was_away_has_the_same_chat)
         assert_int_equal(sim_find(old, g, last - 1)->message->kind, CLIENT__ENTRY_KIND__ENTRY_KIND_UNKNOWN);
     }
     assert_false(heard(away, "first words") || heard(away, "second words"));
-    story_end(&s);
+    scenario_end(&s);
 }
 
 /* Nothing that came after the removal, by no path: also not the new text of an old message. */
-STORY(who_was_removed_sees_no_later_text)
+TEST(who_was_removed_sees_no_later_text)
 {
-    (void)state;
-    sim *s = story_new(1, 1, 82);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge1");
-    const char *g = story_acked(s, sim_create(ann, "club", "bob", false), 500)->chat;
-    uint64_t seq = story_acked(s, sim_post(ann, g, "hello bob"), 500)->seq;
-    story_acked(s, sim_remove(ann, g, "bob"), 500);
-    story_acked(s, sim_change_message(ann, SIM_EDIT, g, seq, "bob is a bore"), 500);
+    sim *s = scenario_new(1, 1, 82);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    const char *g = scenario_acked(s, sim_create(ann, "club", "bob", false), 500)->chat;
+    uint64_t seq = scenario_acked(s, sim_post(ann, g, "hello bob"), 500)->seq;
+    scenario_acked(s, sim_remove(ann, g, "bob"), 500);
+    scenario_acked(s, sim_change_message(ann, SIM_EDIT, g, seq, "bob is a bore"), 500);
     sim_op *asked = sim_history(bob, g, 0, 0, false, 50);
     WITHIN(s, 500, asked->state == OP_DONE);
     assert_int_equal(asked->answer->page->n_messages, 3);
     assert_string_equal(asked->answer->page->messages[1]->body, "");
     assert_false(heard(bob, "bob is a bore"));
-    story_end(&s);
+    scenario_end(&s);
 }
 
 /* The server copies the message; sent again after its deletion, the request still has its first answer. */
-STORY(a_forwarded_message)
+TEST(a_forwarded_message)
 {
-    (void)state;
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 2, .shards = 2, .seed = 83 });
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge1");
-    sim_client *cyd = story_person(s, "cyd", "phone", "edge1");
-    const Client__Sent *said = story_acked(s, sim_send(ann, "bob", "pass it on"), 500);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *cyd = scenario_person(s, "cyd", "phone", "edge1");
+    const Client__Sent *said = scenario_acked(s, sim_send(ann, "bob", "pass it on"), 500);
     sim_op *forward = sim_forward(bob, "cyd", said->chat, said->seq);
-    const Client__Sent *sent = story_acked(s, forward, 500);
+    const Client__Sent *sent = scenario_acked(s, forward, 500);
     WITHIN(s, 500, sim_find(cyd, sent->chat, sent->seq));
     const Client__Message *m = sim_find(cyd, sent->chat, sent->seq)->message;
     assert_string_equal(m->body, "pass it on");
     assert_string_equal(m->sender, "bob");
     assert_string_equal(m->forwarded->sender, "ann");
-    story_acked(s, sim_change_message(ann, SIM_DELETE, said->chat, said->seq, ""), 500);
-    const Client__Sent *again = story_acked(s, sim_again(bob, forward), 500);
+    scenario_acked(s, sim_change_message(ann, SIM_DELETE, said->chat, said->seq, ""), 500);
+    const Client__Sent *again = scenario_acked(s, sim_again(bob, forward), 500);
     assert_true(again->dup && again->seq == sent->seq);
     sim_op *late = sim_forward(bob, "cyd", said->chat, said->seq);
     sim_op *foreign = sim_forward(cyd, "ann", said->chat, said->seq);
     WITHIN(s, 500, late->state == OP_REFUSED && foreign->state == OP_REFUSED);
     assert_int_equal(late->code, FAULT_NOT_FOUND);
     assert_int_equal(foreign->code, FAULT_NOT_FOUND);
-    story_end(&s);
+    scenario_end(&s);
 }
 
 static const Client__Page *page_of(sim *s, sim_client *c, const char *chat, uint64_t thread)
@@ -115,24 +112,23 @@ static const Client__Page *page_of(sim *s, sim_client *c, const char *chat, uint
 }
 
 /* A quote says what its message says now, in history and for who was away. */
-STORY(an_answer_follows_its_message)
+TEST(an_answer_follows_its_message)
 {
-    (void)state;
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 2, .shards = 2, .seed = 84 });
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge1");
-    sim_client *away = story_person(s, "cat", "phone", "edge1");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *away = scenario_person(s, "cat", "phone", "edge1");
     for (uint32_t shard = 0; shard < 2; shard++) {
-        const char *g = story_group_at(s, ann, "bob cat", shard);
+        const char *g = scenario_group_at(s, ann, "bob cat", shard);
         sim_run(s, 1000);
         sim_bye(away);
-        uint64_t first = story_acked(s, sim_post(ann, g, "at eight"), 1000)->seq;
-        uint64_t answer = story_acked(s, sim_reply(bob, g, first, "fine"), 1000)->seq;
-        story_acked(s, sim_post(ann, g, "something else"), 1000);
-        uint64_t second = story_acked(s, sim_reply(ann, g, answer, "good"), 1000)->seq;
+        uint64_t first = scenario_acked(s, sim_post(ann, g, "at eight"), 1000)->seq;
+        uint64_t answer = scenario_acked(s, sim_reply(bob, g, first, "fine"), 1000)->seq;
+        scenario_acked(s, sim_post(ann, g, "something else"), 1000);
+        uint64_t second = scenario_acked(s, sim_reply(ann, g, answer, "good"), 1000)->seq;
         WITHIN(s, 1000, sim_find(bob, g, answer));
         assert_string_equal(sim_find(bob, g, answer)->message->quote->body, "at eight");
-        story_acked(s, sim_change_message(ann, SIM_EDIT, g, first, "at nine"), 1000);
+        scenario_acked(s, sim_change_message(ann, SIM_EDIT, g, first, "at nine"), 1000);
         sim_run(s, 1000);
         sim_hello(away, NULL);
         WITHIN(s, 2000, sim_live(away) && sim_find(away, g, second));
@@ -141,48 +137,35 @@ STORY(an_answer_follows_its_message)
         assert_int_equal(thread->n_messages, 3);
         assert_int_equal(thread->messages[0]->replies, 2);
         assert_int_equal(thread->messages[2]->thread, first);
-        story_acked(s, sim_change_message(ann, SIM_DELETE, g, first, ""), 1000);
+        scenario_acked(s, sim_change_message(ann, SIM_DELETE, g, first, ""), 1000);
         thread = page_of(s, bob, g, first);
         assert_true(thread->messages[1]->quote->deleted);
         assert_string_equal(thread->messages[1]->quote->body, "");
     }
-    story_end(&s);
+    scenario_end(&s);
 }
 
 /* Each counts once for each reaction, and may have three; what one deletes for oneself the others keep. */
-STORY(reactions_and_what_one_hides)
+TEST(reactions_and_what_one_hides)
 {
-    (void)state;
     static const char *const kinds[] = { "+1", "ha", "no", "oh" };
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 2, .seed = 85 });
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge1");
-    const char *chat = story_acked(s, sim_send(ann, "bob", "a joke"), 1000)->chat;
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    const char *chat = scenario_acked(s, sim_send(ann, "bob", "a joke"), 1000)->chat;
     for (int i = 0; i < 3; i++) {
-        story_acked(s, sim_change_message(bob, SIM_REACT, chat, 1, kinds[i]), 1000);
+        scenario_acked(s, sim_change_message(bob, SIM_REACT, chat, 1, kinds[i]), 1000);
     }
     sim_op *fourth = sim_change_message(bob, SIM_REACT, chat, 1, kinds[3]);
     WITHIN(s, 1000, fourth->state == OP_REFUSED);
-    story_acked(s, sim_change_message(ann, SIM_REACT, chat, 1, "+1"), 1000);
-    assert_true(story_acked(s, sim_change_message(ann, SIM_REACT, chat, 1, "+1"), 1000)->dup);
-    story_acked(s, sim_change_message(bob, SIM_REACT_OFF, chat, 1, "no"), 1000);
+    scenario_acked(s, sim_change_message(ann, SIM_REACT, chat, 1, "+1"), 1000);
+    assert_true(scenario_acked(s, sim_change_message(ann, SIM_REACT, chat, 1, "+1"), 1000)->dup);
+    scenario_acked(s, sim_change_message(bob, SIM_REACT_OFF, chat, 1, "no"), 1000);
     const Client__Message *m = page_of(s, ann, chat, 0)->messages[0];
     assert_int_equal(m->n_reactions, 2);
     assert_int_equal(m->reactions[0]->count + m->reactions[1]->count, 3);
-    story_acked(s, sim_change_message(bob, SIM_HIDE, chat, 1, ""), 1000);
+    scenario_acked(s, sim_change_message(bob, SIM_HIDE, chat, 1, ""), 1000);
     assert_true(page_of(s, bob, chat, 0)->messages[0]->deleted);
     assert_string_equal(page_of(s, ann, chat, 0)->messages[0]->body, "a joke");
-    story_end(&s);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(who_was_away_has_the_same_chat),
-        cmocka_unit_test(who_was_removed_sees_no_later_text),
-        cmocka_unit_test(a_forwarded_message),
-        cmocka_unit_test(an_answer_follows_its_message),
-        cmocka_unit_test(reactions_and_what_one_hides),
-    };
-    return cmocka_run_group_tests_name("changes", tests, NULL, NULL);
+    scenario_end(&s);
 }

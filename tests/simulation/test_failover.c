@@ -1,5 +1,5 @@
 /* Nodes die, are cut off, come back. */
-#include "story.h"
+#include "scenario.h"
 
 #define SEEDS 8 /* of the stories about a crash: what it loses is drawn from the seed */
 
@@ -17,15 +17,14 @@ static void user_of(sim *s, const char *router, char out[16])
     fail();
 }
 
-STORY(router_dies)
+TEST(router_dies)
 {
-    (void)state;
-    sim *s = story_new(2, 2, 31);
+    sim *s = scenario_new(2, 2, 31);
     char here[16], there[16];
     user_of(s, "router1", here);
     user_of(s, "router2", there);
-    sim_client *ann = story_person(s, here, "phone", "edge1");
-    sim_client *bob = story_person(s, there, "phone", "edge2");
+    sim_client *ann = scenario_person(s, here, "phone", "edge1");
+    sim_client *bob = scenario_person(s, there, "phone", "edge2");
     for (int i = 0; i < 10; i++) {
         sim_send(ann, there, "before");
         sim_send(bob, here, "before");
@@ -35,39 +34,37 @@ STORY(router_dies)
     WITHIN(s, 5000, sim_epoch(s, "edge1") > epoch && sim_epoch(s, "edge2") > epoch);
     assert_false(sim_ring_has(s, "edge1", "router1"));
     sim_op *op = sim_send(bob, here, "after");
-    story_acked(s, op, 3000);
+    scenario_acked(s, op, 3000);
     WITHIN(s, 3000, ann->n_got == 21 && bob->n_got == 21);
     assert_int_equal(ann->reconnects + bob->reconnects, 0); /* sockets never noticed */
     epoch = sim_epoch(s, "edge1");
     sim_start(s, "router1");
     WITHIN(s, 5000, sim_epoch(s, "edge1") > epoch && sim_ring_has(s, "edge1", "router1"));
-    story_acked(s, sim_send(ann, there, "and back"), 3000);
+    scenario_acked(s, sim_send(ann, there, "and back"), 3000);
     WITHIN(s, 3000, bob->n_got == 22);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(router_reborn_before_its_lease_ends)
+TEST(router_reborn_before_its_lease_ends)
 {
-    (void)state;
-    sim *s = story_new(2, 1, 32);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge2");
+    sim *s = scenario_new(2, 1, 32);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
     sim_kill(s, "router1");
     sim_op *op = sim_send(ann, "bob", "while it is away");
     sim_run(s, 200);
     sim_start(s, "router1");
-    story_acked(s, op, 6000);
+    scenario_acked(s, op, 6000);
     WITHIN(s, 6000, bob->n_got == 1 && ann->n_got == 1);
     assert_int_equal(ann->reconnects + bob->reconnects, 0);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(edge_dies)
+TEST(edge_dies)
 {
-    (void)state;
-    sim *s = story_new(2, 2, 33);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge2");
+    sim *s = scenario_new(2, 2, 33);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
     for (int i = 0; i < 20; i++) {
         sim_send(ann, "bob", "text");
     }
@@ -75,16 +72,15 @@ STORY(edge_dies)
     sim_kill(s, "edge1");
     WITHIN(s, 2000, sim_live(ann) && strcmp(ann->edge, "edge2") == 0);
     WITHIN(s, 3000, bob->n_got == 20 && ann->n_got == 20);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(store_dies_before_the_sync)
+TEST(store_dies_before_the_sync)
 {
-    (void)state;
     for (uint64_t seed = 0; seed < SEEDS; seed++) {
-        sim *s = story_new(1, 1, 40 + seed);
-        sim_client *ann = story_person(s, "ann", "phone", "edge1");
-        sim_client *bob = story_person(s, "bob", "phone", "edge1");
+        sim *s = scenario_new(1, 1, 40 + seed);
+        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+        sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
         sim_run(s, 600);
         sim_disk_hold(s, true);
         sim_op *op = sim_send(ann, "bob", "not on disk yet");
@@ -94,40 +90,38 @@ STORY(store_dies_before_the_sync)
         sim_kill(s, "store1");
         sim_disk_hold(s, false);
         sim_start(s, "store1");
-        const Client__Sent *sent = story_acked(s, op, 8000);
+        const Client__Sent *sent = scenario_acked(s, op, 8000);
         assert_int_equal(sent->seq, 1);
         WITHIN(s, 10000, bob->n_got == 1 && ann->n_got == 1);
-        story_end(&s);
+        scenario_end(&s);
     }
 }
 
-STORY(store_dies_between_commit_and_ack)
+TEST(store_dies_between_commit_and_ack)
 {
-    (void)state;
     for (uint64_t seed = 0; seed < SEEDS; seed++) {
-        sim *s = story_new(1, 1, 60 + seed);
-        sim_client *ann = story_person(s, "ann", "phone", "edge1");
-        sim_client *bob = story_person(s, "bob", "phone", "edge1");
+        sim *s = scenario_new(1, 1, 60 + seed);
+        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+        sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
         sim_lose(s, "router1", "store1", MESH__MSG__BODY_SENT, 1);
         sim_op *op = sim_send(ann, "bob", "committed, not told");
         WITHIN(s, 1000, bob->n_got == 1);
         assert_int_equal(op->state, OP_WAITING);
         sim_kill(s, "store1");
         sim_start(s, "store1");
-        const Client__Sent *sent = story_acked(s, op, 10000);
+        const Client__Sent *sent = scenario_acked(s, op, 10000);
         assert_true(sent->dup);
         assert_int_equal(sent->seq, 1);
-        story_end(&s);
+        scenario_end(&s);
     }
 }
 
-STORY(store_dies_under_load)
+TEST(store_dies_under_load)
 {
-    (void)state;
     for (uint64_t seed = 0; seed < SEEDS; seed++) {
-        sim *s = story_new(2, 2, 80 + seed);
-        sim_client *ann = story_person(s, "ann", "phone", "edge1");
-        sim_client *bob = story_person(s, "bob", "phone", "edge2");
+        sim *s = scenario_new(2, 2, 80 + seed);
+        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+        sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
         for (int i = 0; i < 60; i++) {
             sim_send(i % 2 ? ann : bob, i % 2 ? "bob" : "ann", "text");
             sim_run(s, (mesh_ms)sim_random(s, 4));
@@ -137,16 +131,15 @@ STORY(store_dies_under_load)
             }
         }
         WITHIN(s, 15000, ann->n_got == 60 && bob->n_got == 60);
-        story_end(&s);
+        scenario_end(&s);
     }
 }
 
-STORY(store_cut_off_for_a_while)
+TEST(store_cut_off_for_a_while)
 {
-    (void)state;
-    sim *s = story_new(1, 1, 34);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge1");
+    sim *s = scenario_new(1, 1, 34);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
     sim_cut(s, "router1", "store1");
     sim_op *op = sim_send(ann, "bob", "patience");
     sim_run(s, 8000);
@@ -154,18 +147,17 @@ STORY(store_cut_off_for_a_while)
     assert_true(op->code == FAULT_UNAVAILABLE);
     assert_true(sim_live(ann) && sim_live(bob));
     sim_heal(s, "router1", "store1");
-    story_acked(s, op, 6000);
+    scenario_acked(s, op, 6000);
     WITHIN(s, 10000, bob->n_got == 1);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(deposed_router_can_do_nothing)
+TEST(deposed_router_can_do_nothing)
 {
-    (void)state;
-    sim *s = story_new(2, 2, 35);
+    sim *s = scenario_new(2, 2, 35);
     char bob_id[16];
     user_of(s, "router1", bob_id);
-    sim_client *bob = story_person(s, bob_id, "phone", "edge1");
+    sim_client *bob = scenario_person(s, bob_id, "phone", "edge1");
     uint64_t epoch = sim_epoch(s, "edge1");
     /* router1 and edge2 do not hear of the new ring, and the store does not hear that router1 lives */
     sim_lose(s, "store1", "router1", MESH__MSG__BODY_LEASE, UINT32_MAX);
@@ -180,54 +172,52 @@ STORY(deposed_router_can_do_nothing)
     sim_hello(other, "edge2");
     sim_run(s, 3000);
     assert_false(sim_live(other)); /* the deposed router cannot attach it */
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    story_acked(s, sim_send(ann, bob_id, "hi"), 1000);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    scenario_acked(s, sim_send(ann, bob_id, "hi"), 1000);
     WITHIN(s, 12000, bob->n_got == 1);
     assert_int_equal(other->n_got, 0);
     sim_lose_none(s);
     WITHIN(s, 6000, sim_live(other));
-    story_acked(s, sim_send(ann, bob_id, "both of you"), 3000);
+    scenario_acked(s, sim_send(ann, bob_id, "both of you"), 3000);
     WITHIN(s, 3000, bob->n_got == 2 && other->cursor == bob->cursor);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(router_cut_off_from_the_store)
+TEST(router_cut_off_from_the_store)
 {
-    (void)state;
-    sim *s = story_new(2, 2, 38);
+    sim *s = scenario_new(2, 2, 38);
     char bob_id[16];
     user_of(s, "router1", bob_id);
-    sim_client *bob = story_person(s, bob_id, "phone", "edge1");
-    sim_client *ann = story_person(s, "ann", "phone", "edge2");
+    sim_client *bob = scenario_person(s, bob_id, "phone", "edge1");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
     uint64_t epoch = sim_epoch(s, "edge1");
     sim_cut(s, "router1", "store1");
     sim_op *op = sim_send(ann, bob_id, "go round it");
     WITHIN(s, 5000, sim_epoch(s, "edge1") > epoch && sim_epoch(s, "edge2") > epoch);
     assert_false(sim_ring_has(s, "edge1", "router1"));
-    story_acked(s, op, 6000);
+    scenario_acked(s, op, 6000);
     WITHIN(s, 3000, bob->n_got == 1);
-    story_acked(s, sim_send(ann, bob_id, "and again"), 1000);
+    scenario_acked(s, sim_send(ann, bob_id, "and again"), 1000);
     WITHIN(s, 1000, bob->n_got == 2);
     epoch = sim_epoch(s, "edge1");
     sim_heal(s, "router1", "store1");
     WITHIN(s, 5000, sim_epoch(s, "edge1") > epoch && sim_ring_has(s, "edge1", "router1"));
-    story_acked(s, sim_send(ann, bob_id, "the old way"), 2000);
+    scenario_acked(s, sim_send(ann, bob_id, "the old way"), 2000);
     WITHIN(s, 3000, bob->n_got == 3);
     assert_int_equal(bob->reconnects, 0);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(edge_cut_off_from_one_router)
+TEST(edge_cut_off_from_one_router)
 {
-    (void)state;
-    sim *s = story_new(2, 2, 39);
+    sim *s = scenario_new(2, 2, 39);
     char bob_id[16];
     user_of(s, "router1", bob_id);
-    sim_client *bob = story_person(s, bob_id, "phone", "edge1");
-    sim_client *ann = story_person(s, "ann", "phone", "edge2");
+    sim_client *bob = scenario_person(s, bob_id, "phone", "edge1");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
     sim_cut(s, "edge1", "router1");
     for (int i = 0; i < 5; i++) {
-        story_acked(s, sim_send(ann, bob_id, "into the dark"), 6000);
+        scenario_acked(s, sim_send(ann, bob_id, "into the dark"), 6000);
     }
     sim_run(s, 8000);
     assert_true(sim_ring_has(s, "edge1", "router1")); /* it lives: only this edge cannot see it */
@@ -235,22 +225,21 @@ STORY(edge_cut_off_from_one_router)
     sim_heal(s, "edge1", "router1");
     WITHIN(s, 5000, bob->n_got == 5);
     assert_int_equal(bob->reconnects, 0);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(one_destination_down_does_not_hold_up_others)
+TEST(one_destination_down_does_not_hold_up_others)
 {
-    (void)state;
-    sim *s = story_new(1, 2, 36);
+    sim *s = scenario_new(1, 2, 36);
     char down[16], up[16];
     user_of(s, "router1", down);
     user_of(s, "router2", up);
-    sim_client *here = story_person(s, up, "phone", "edge1");
-    sim_client *there = story_person(s, down, "phone", "edge1");
+    sim_client *here = scenario_person(s, up, "phone", "edge1");
+    sim_client *there = scenario_person(s, down, "phone", "edge1");
     const char *chat = NULL;
     while (!chat) { /* until its own slot is on router2 */
         char qid[128];
-        const char *made = story_acked(s, sim_create(here, "group", down, false), 1000)->chat;
+        const char *made = scenario_acked(s, sim_create(here, "group", down, false), 1000)->chat;
         snprintf(qid, sizeof qid, "default/%s", made);
         chat = strcmp(sim_owner(s, qid), "router2") == 0 ? made : NULL;
     }
@@ -263,63 +252,41 @@ STORY(one_destination_down_does_not_hold_up_others)
     WITHIN(s, 300, here->n_got == before + 10); /* long before anybody knows that router1 is dead */
     assert_int_equal(there->n_got, owed);
     WITHIN(s, 12000, there->n_got == owed + 10);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(stopped_router_is_a_dead_router)
+TEST(stopped_router_is_a_dead_router)
 {
-    (void)state;
-    sim *s = story_new(2, 2, 37);
+    sim *s = scenario_new(2, 2, 37);
     char bob_id[16];
     user_of(s, "router1", bob_id);
-    sim_client *bob = story_person(s, bob_id, "phone", "edge1");
-    sim_client *ann = story_person(s, "ann", "phone", "edge2");
+    sim_client *bob = scenario_person(s, bob_id, "phone", "edge1");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
     sim_pause(s, "router1", 8000);
     sim_op *op = sim_send(ann, bob_id, "hi");
     WITHIN(s, 5000, !sim_ring_has(s, "edge1", "router1"));
-    story_acked(s, op, 6000);
+    scenario_acked(s, op, 6000);
     WITHIN(s, 10000, bob->n_got == 1);
     sim_run(s, 8000); /* it wakes up, and finds out */
-    story_acked(s, sim_send(ann, bob_id, "again"), 3000);
+    scenario_acked(s, sim_send(ann, bob_id, "again"), 3000);
     WITHIN(s, 3000, bob->n_got == 2);
-    story_end(&s);
+    scenario_end(&s);
 }
 
 /* A router that hears nothing of the store is as good as dead, though all that it says arrives. */
-STORY(a_router_that_hears_nothing_leaves_the_ring)
+TEST(a_router_that_hears_nothing_leaves_the_ring)
 {
-    (void)state;
     for (uint64_t seed = 0; seed < 4; seed++) {
-        sim *s = story_new(2, 2, 240 + seed);
-        sim_client *ann = story_person(s, "ann", "phone", "edge1");
-        sim_client *bob = story_person(s, "bob", "phone", "edge2");
-        const char *chat = story_acked(s, sim_send(ann, "bob", "one"), 1000)->chat;
+        sim *s = scenario_new(2, 2, 240 + seed);
+        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+        sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
+        const char *chat = scenario_acked(s, sim_send(ann, "bob", "one"), 1000)->chat;
         sim_cut_one(s, "store1", "router1");
         WITHIN(s, 5000, !sim_ring_has(s, "edge1", "router1") && !sim_ring_has(s, "edge2", "router1"));
-        story_acked(s, sim_send(ann, "bob", "two"), 1000);
+        scenario_acked(s, sim_send(ann, "bob", "two"), 1000);
         WITHIN(s, 1000, sim_find(bob, chat, 2) != NULL);
         sim_heal_all(s);
         WITHIN(s, 5000, sim_ring_has(s, "edge1", "router1"));
-        story_end(&s);
+        scenario_end(&s);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(router_dies),
-        cmocka_unit_test(router_reborn_before_its_lease_ends),
-        cmocka_unit_test(edge_dies),
-        cmocka_unit_test(store_dies_before_the_sync),
-        cmocka_unit_test(store_dies_between_commit_and_ack),
-        cmocka_unit_test(store_dies_under_load),
-        cmocka_unit_test(store_cut_off_for_a_while),
-        cmocka_unit_test(deposed_router_can_do_nothing),
-        cmocka_unit_test(router_cut_off_from_the_store),
-        cmocka_unit_test(edge_cut_off_from_one_router),
-        cmocka_unit_test(one_destination_down_does_not_hold_up_others),
-        cmocka_unit_test(stopped_router_is_a_dead_router),
-        cmocka_unit_test(a_router_that_hears_nothing_leaves_the_ring),
-    };
-    return cmocka_run_group_tests_name("story failover", tests, NULL, NULL);
 }

@@ -3,7 +3,7 @@
 #include "router/hints.h"
 
 #include "edge/presence/hints.h"
-#include "story.h"
+#include "scenario.h"
 
 typedef struct room { /* a group of ann, bob and cyd, open at ann's phone and at bob's */
     sim *s;
@@ -15,10 +15,10 @@ typedef struct room { /* a group of ann, bob and cyd, open at ann's phone and at
 static room open_room(sim *s)
 {
     room r = { .s = s };
-    r.ann = story_person(s, "ann", "phone", "edge1");
-    r.bob = story_person(s, "bob", "phone", "edge2");
-    r.cyd = story_person(s, "cyd", "phone", "edge2");
-    r.chat = story_acked(s, sim_create(r.ann, "room", "bob cyd", false), 1000)->chat;
+    r.ann = scenario_person(s, "ann", "phone", "edge1");
+    r.bob = scenario_person(s, "bob", "phone", "edge2");
+    r.cyd = scenario_person(s, "cyd", "phone", "edge2");
+    r.chat = scenario_acked(s, sim_create(r.ann, "room", "bob cyd", false), 1000)->chat;
     snprintf(r.ann_types, sizeof r.ann_types, "typing %s ann\n", r.chat);
     snprintf(r.nobody_types, sizeof r.nobody_types, "typing %s\n", r.chat);
     sim_focus(r.ann, r.chat, true);
@@ -48,11 +48,10 @@ static bool saw(sim_client *c, const char *line)
         sim_saw(c);                                                                                                    \
     } while (0)
 
-STORY(typing_is_seen_where_the_chat_is_open)
+TEST(typing_is_seen_where_the_chat_is_open)
 {
-    (void)state;
-    room r = open_room(story_new(2, 2, 301));
-    sim_client *laptop = story_person(r.s, "ann", "laptop", "edge2");
+    room r = open_room(scenario_new(2, 2, 301));
+    sim_client *laptop = scenario_person(r.s, "ann", "laptop", "edge2");
     sim_focus(laptop, r.chat, true);
     sim_run(r.s, 1000);
     sim_saw(laptop);
@@ -64,57 +63,53 @@ STORY(typing_is_seen_where_the_chat_is_open)
     assert_string_equal(sim_saw(r.cyd), ""); /* a member who looks at something else */
     sim_typing(r.ann, r.chat, false);
     HEARS(r.s, ROUTER_HINTS_MS + 50, r.bob, r.nobody_types);
-    story_end(&r.s);
+    scenario_end(&r.s);
 }
 
-STORY(typing_ends_with_the_message)
+TEST(typing_ends_with_the_message)
 {
-    (void)state;
-    room r = open_room(story_new(2, 2, 302));
+    room r = open_room(scenario_new(2, 2, 302));
     sim_typing(r.ann, r.chat, true);
     HEARS(r.s, 500, r.bob, r.ann_types);
     sim_typing(r.ann, r.chat, true); /* at the same moment: what is said before the message does not come after it */
-    story_acked(r.s, sim_post(r.ann, r.chat, "done"), 500);
+    scenario_acked(r.s, sim_post(r.ann, r.chat, "done"), 500);
     HEARS(r.s, 500, r.bob, r.nobody_types);
     sim_run(r.s, 1000);
     assert_string_equal(sim_saw(r.bob), "");
-    story_end(&r.s);
+    scenario_end(&r.s);
 }
 
-STORY(typing_of_somebody_who_died_ends_after_5_s)
+TEST(typing_of_somebody_who_died_ends_after_5_s)
 {
-    (void)state;
-    room r = open_room(story_new(2, 2, 303));
+    room r = open_room(scenario_new(2, 2, 303));
     sim_typing(r.ann, r.chat, true);
     HEARS(r.s, 500, r.bob, r.ann_types);
     sim_vanish(r.ann);
     sim_run(r.s, ROUTER_TYPING_MS - 1000);
     assert_string_equal(sim_saw(r.bob), "");
     HEARS(r.s, 1500, r.bob, r.nobody_types);
-    story_end(&r.s);
+    scenario_end(&r.s);
 }
 
-STORY(typing_goes_on_while_it_is_said_again)
+TEST(typing_goes_on_while_it_is_said_again)
 {
-    (void)state;
-    room r = open_room(story_new(2, 2, 304));
+    room r = open_room(scenario_new(2, 2, 304));
     for (int i = 0; i < 4; i++) {
         sim_typing(r.ann, r.chat, true);
         sim_run(r.s, 3000);
     }
     assert_string_equal(sim_saw(r.bob), r.ann_types); /* told once */
-    story_end(&r.s);
+    scenario_end(&r.s);
 }
 
-STORY(removed_member_is_told_nothing_more)
+TEST(removed_member_is_told_nothing_more)
 {
-    (void)state;
-    room r = open_room(story_new(2, 2, 305));
+    room r = open_room(scenario_new(2, 2, 305));
     sim_focus(r.cyd, r.chat, true);
     sim_run(r.s, 500);
     sim_typing(r.cyd, r.chat, true);
     HEARS(r.s, 500, r.bob, "cyd");
-    story_acked(r.s, sim_remove(r.ann, r.chat, "cyd"), 500);
+    scenario_acked(r.s, sim_remove(r.ann, r.chat, "cyd"), 500);
     HEARS(r.s, 500, r.bob, r.nobody_types); /* nor does he type there any more */
     sim_run(r.s, 500);
     sim_saw(r.cyd);
@@ -125,17 +120,16 @@ STORY(removed_member_is_told_nothing_more)
     sim_run(r.s, 2000);
     assert_string_equal(sim_saw(r.cyd), "");
     assert_string_equal(sim_saw(r.bob), "");
-    story_acked(r.s, sim_add(r.ann, r.chat, "cyd"), 500); /* in again: the chat is still open at him */
+    scenario_acked(r.s, sim_add(r.ann, r.chat, "cyd"), 500); /* in again: the chat is still open at him */
     sim_typing(r.ann, r.chat, true);
     HEARS(r.s, 1000, r.cyd, r.ann_types);
-    story_end(&r.s);
+    scenario_end(&r.s);
 }
 
-STORY(stranger_learns_nothing)
+TEST(stranger_learns_nothing)
 {
-    (void)state;
-    room r = open_room(story_new(2, 2, 306));
-    sim_client *eve = story_person(r.s, "eve", "phone", "edge2"); /* at bob's edge, which gets the frames */
+    room r = open_room(scenario_new(2, 2, 306));
+    sim_client *eve = scenario_person(r.s, "eve", "phone", "edge2"); /* at bob's edge, which gets the frames */
     sim_saw(eve);
     sim_focus(eve, r.chat, true);
     sim_typing(eve, r.chat, true);
@@ -144,15 +138,14 @@ STORY(stranger_learns_nothing)
     sim_run(r.s, 2000);
     assert_string_equal(sim_saw(eve), "");
     assert_string_equal(sim_saw(r.bob), "");
-    story_end(&r.s);
+    scenario_end(&r.s);
 }
 
-STORY(how_many_have_read)
+TEST(how_many_have_read)
 {
-    (void)state;
     char want[2][200];
-    room r = open_room(story_new(2, 2, 307));
-    uint64_t seq = story_acked(r.s, sim_post(r.ann, r.chat, "read this"), 500)->seq;
+    room r = open_room(scenario_new(2, 2, 307));
+    uint64_t seq = scenario_acked(r.s, sim_post(r.ann, r.chat, "read this"), 500)->seq;
     sim_read(r.ann, r.chat, seq); /* her own does not count */
     sim_run(r.s, 1000);
     sim_saw(r.ann);
@@ -164,50 +157,47 @@ STORY(how_many_have_read)
     sim_run(r.s, 1000);
     const char *heard = sim_saw(r.ann);
     assert_string_equal(heard, strcmp(heard, want[1]) == 0 ? want[1] : want[0]); /* one or two ticks */
-    sim_client *laptop = story_person(r.s, "ann", "laptop", "edge1");
+    sim_client *laptop = scenario_person(r.s, "ann", "laptop", "edge1");
     sim_focus(laptop, r.chat, true); /* who comes later is told, too */
     HEARS(r.s, 1000, laptop, want[0]);
-    story_end(&r.s);
+    scenario_end(&r.s);
 }
 
 /* ---- what goes wrong ---- */
 
-STORY(lost_frame_heals)
+TEST(lost_frame_heals)
 {
-    (void)state;
-    room r = open_room(story_new(2, 1, 308));
+    room r = open_room(scenario_new(2, 1, 308));
     sim_typing(r.ann, r.chat, true);
     HEARS(r.s, 500, r.bob, r.ann_types);
     sim_lose(r.s, "edge2", NULL, MESH__MSG__BODY_HINTS, 1);
     sim_typing(r.ann, r.chat, false); /* the frame with this news is lost, and the next one shows it */
     HEARS(r.s, ROUTER_HINTS_BEAT_MS + EDGE_HINTS_AGAIN_MS + 1000, r.bob, r.nobody_types);
-    assert_int_equal(story_edge_metric(r.s, "edge2", "parley_edge_hints_missed_total"), 1);
-    story_end(&r.s);
+    assert_int_equal(scenario_edge_metric(r.s, "edge2", "parley_edge_hints_missed_total"), 1);
+    scenario_end(&r.s);
 }
 
-STORY(frames_lost_doubled_and_late_do_no_harm)
+TEST(frames_lost_doubled_and_late_do_no_harm)
 {
-    (void)state;
-    room r = open_room(story_new(2, 2, 309));
+    room r = open_room(scenario_new(2, 2, 309));
     sim_noise_set(r.s, (sim_noise){ .lost = 2000, .twice = 2000, .late = 2000, .late_ms = 3000 });
     for (int i = 0; i < 60; i++) {
         sim_typing(r.ann, r.chat, i % 3 != 2);
         sim_run(r.s, 700);
     }
-    assert_true(story_edge_metric(r.s, "edge2", "parley_edge_hints_missed_total") > 0);
-    assert_true(story_edge_metric(r.s, "edge2", "parley_edge_hints_late_total") > 0);
+    assert_true(scenario_edge_metric(r.s, "edge2", "parley_edge_hints_missed_total") > 0);
+    assert_true(scenario_edge_metric(r.s, "edge2", "parley_edge_hints_late_total") > 0);
     sim_noise_set(r.s, (sim_noise){ 0 });
     sim_run(r.s, 10000); /* nobody types any more, and that is what bob's screen shows */
     const char *heard = sim_saw(r.bob);
     assert_true(strlen(heard) > strlen(r.nobody_types));
     assert_string_equal(heard + strlen(heard) - strlen(r.nobody_types), r.nobody_types);
-    story_end(&r.s);
+    scenario_end(&r.s);
 }
 
-STORY(dead_router_does_not_leave_people_typing)
+TEST(dead_router_does_not_leave_people_typing)
 {
-    (void)state;
-    room r = open_room(story_new(2, 2, 310));
+    room r = open_room(scenario_new(2, 2, 310));
     char qid[100], owner[32];
     snprintf(qid, sizeof qid, "default/%s", r.chat);
     snprintf(owner, sizeof owner, "%s", sim_owner(r.s, qid));
@@ -226,14 +216,13 @@ STORY(dead_router_does_not_leave_people_typing)
     sim_run(r.s, 500);
     sim_typing(r.ann, r.chat, true);
     HEARS(r.s, 1000, r.bob, r.ann_types);
-    story_end(&r.s);
+    scenario_end(&r.s);
 }
 
-STORY(stopped_edge_costs_nobody_else_anything)
+TEST(stopped_edge_costs_nobody_else_anything)
 {
-    (void)state;
-    room r = open_room(story_new(3, 2, 311));
-    sim_client *dan = story_person(r.s, "cyd", "laptop", "edge3");
+    room r = open_room(scenario_new(3, 2, 311));
+    sim_client *dan = scenario_person(r.s, "cyd", "laptop", "edge3");
     sim_focus(dan, r.chat, true);
     sim_run(r.s, 1000);
     sim_pause(r.s, "edge2", 4000);
@@ -242,37 +231,17 @@ STORY(stopped_edge_costs_nobody_else_anything)
         sim_typing(r.ann, r.chat, i % 2 == 0);
         HEARS(r.s, ROUTER_HINTS_MS + 50, dan, i % 2 == 0 ? r.ann_types : r.nobody_types);
     }
-    story_end(&r.s);
+    scenario_end(&r.s);
 }
 
-STORY(no_frame_where_nobody_looks)
+TEST(no_frame_where_nobody_looks)
 {
-    (void)state;
     room r = open_room(sim_new((sim_conf){ .edges = 3, .routers = 1, .seed = 312, .trace = true }));
-    story_person(r.s, "dan", "phone", "edge3");
+    scenario_person(r.s, "dan", "phone", "edge3");
     sim_typing(r.ann, r.chat, true);
     HEARS(r.s, 500, r.bob, r.ann_types);
     sim_run(r.s, 3000);
     assert_non_null(strstr(sim_trace_text(r.s), "edge2 <- router1: hints"));
     assert_null(strstr(sim_trace_text(r.s), "edge3 <- router1: hints"));
-    story_end(&r.s);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(typing_is_seen_where_the_chat_is_open),
-        cmocka_unit_test(typing_ends_with_the_message),
-        cmocka_unit_test(typing_of_somebody_who_died_ends_after_5_s),
-        cmocka_unit_test(typing_goes_on_while_it_is_said_again),
-        cmocka_unit_test(removed_member_is_told_nothing_more),
-        cmocka_unit_test(stranger_learns_nothing),
-        cmocka_unit_test(how_many_have_read),
-        cmocka_unit_test(lost_frame_heals),
-        cmocka_unit_test(frames_lost_doubled_and_late_do_no_harm),
-        cmocka_unit_test(dead_router_does_not_leave_people_typing),
-        cmocka_unit_test(stopped_edge_costs_nobody_else_anything),
-        cmocka_unit_test(no_frame_where_nobody_looks),
-    };
-    return cmocka_run_group_tests_name("hints", tests, NULL, NULL);
+    scenario_end(&r.s);
 }

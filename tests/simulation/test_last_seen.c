@@ -1,6 +1,6 @@
 /* What stores keep of people for others who look at them: when very many leave at once, and when everything is
  * restarted. */
-#include "tests/simulation/story.h"
+#include "tests/simulation/scenario.h"
 
 #define MINUTE 60000
 #define OFFLINE_MS 20000 /* after an edge has died */
@@ -65,29 +65,28 @@ static void kill_their_edge(sim *s)
 static unsigned written_in_a_second(sim *s, sim_client *ann)
 {
     mesh_ms end = sim_now(s) + 1000;
-    unsigned long long before = story_store_metric(s, "store1", "parley_store_last_seen_total");
-    story_acked(s, sim_send(ann, "bob", "still there?"), 100);
+    unsigned long long before = scenario_store_metric(s, "store1", "parley_store_last_seen_total");
+    scenario_acked(s, sim_send(ann, "bob", "still there?"), 100);
     sim_run(s, end - sim_now(s));
-    return (unsigned)(story_store_metric(s, "store1", "parley_store_last_seen_total") - before);
+    return (unsigned)(scenario_store_metric(s, "store1", "parley_store_last_seen_total") - before);
 }
 
-STORY(fifty_thousand_leave_in_one_second)
+TEST(fifty_thousand_leave_in_one_second)
 {
-    (void)state;
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .seed = 801, .no_readers = true });
     come_all(s);
-    sim_client *ann = story_person(s, "ann", "phone", "edge2"), *bob = story_person(s, "bob", "phone", "edge2");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge2"), *bob = scenario_person(s, "bob", "phone", "edge2");
     sim_client *last = sim_clients(s);
     while (strcmp(last->user, "p49999") != 0) {
         last = last->next;
     }
-    story_acked(s, sim_send(last, "bob", "bye"), 1000);
+    scenario_acked(s, sim_send(last, "bob", "bye"), 1000);
     sim_watch(bob, last->user);
     next_minute(s);
     uint64_t left = wall(s) - wall(s) % MINUTE;
     kill_their_edge(s);
     WITHIN(s, OFFLINE_MS, sim_shows(bob, last->user)->state == OFFLINE);
-    unsigned written = (unsigned)story_store_metric(s, "store1", "parley_store_last_seen_total");
+    unsigned written = (unsigned)scenario_store_metric(s, "store1", "parley_store_last_seen_total");
     while (written < MANY) {
         unsigned n = written_in_a_second(s, ann);
         assert_in_range(n, 1, MOST_PER_S);
@@ -95,7 +94,7 @@ STORY(fifty_thousand_leave_in_one_second)
     }
     assert_int_equal(written, MANY);
     restart(s);
-    sim_client *laptop = story_person(s, "bob", "laptop", "edge2");
+    sim_client *laptop = scenario_person(s, "bob", "laptop", "edge2");
     sim_watch(laptop, last->user);
     WITHIN(s, OFFLINE_MS, sim_shows(laptop, last->user)->state == OFFLINE);
     assert_int_equal(sim_shows(laptop, last->user)->last_seen_ms, left);
@@ -105,12 +104,11 @@ STORY(fifty_thousand_leave_in_one_second)
 
 /* ---- everything is restarted ---- */
 
-STORY(what_people_have_set_survives)
+TEST(what_people_have_set_survives)
 {
-    (void)state;
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = 2, .replicas = 3, .seed = 802 });
-    sim_client *ann = story_person(s, "ann", "phone", "edge1"), *bob = story_person(s, "bob", "phone", "edge2");
-    sim_client *cat = story_person(s, "cat", "phone", "edge2"), *dan = story_person(s, "dan", "phone", "edge1");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1"), *bob = scenario_person(s, "bob", "phone", "edge2");
+    sim_client *cat = scenario_person(s, "cat", "phone", "edge2"), *dan = scenario_person(s, "dan", "phone", "edge1");
     sim_op *last = sim_contact(ann, "bob", true);
     sim_contact(ann, "dan", true);
     sim_send(ann, "cat", "hi");
@@ -126,7 +124,7 @@ STORY(what_people_have_set_survives)
     }
     WITHIN(s, 30000, sim_shows(bob, "ann")->state == BUSY && sim_shows(cat, "ann")->state == BUSY);
     assert_string_equal(sim_shows(bob, "ann")->text, "at lunch");
-    sim_client *laptop = story_person(s, "ann", "laptop", "edge2");
+    sim_client *laptop = scenario_person(s, "ann", "laptop", "edge2");
     WITHIN(s, 5000, sim_same_state(ann, laptop));
     sim_bye(laptop);
     next_minute(s);
@@ -138,13 +136,4 @@ STORY(what_people_have_set_survives)
     assert_int_equal(sim_shows(dan, "ann")->times, 1); /* offline, as of a stranger */
     assert_string_equal(sim_complaints(s), "");
     sim_destroy(&s);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(fifty_thousand_leave_in_one_second),
-        cmocka_unit_test(what_people_have_set_survives),
-    };
-    return cmocka_run_group_tests_name("last seen", tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
 /* Of two hellos of a device the later one wins, even when the earlier one's attach is still on its way to the store. */
-#include "story.h"
+#include "scenario.h"
 
 /* The phone's first attach is lost on the way to the leader, and its router would send it to the next one. By then the
  * phone has said hello again, and the clock has jumped: the store cannot tell any more which hello is the earlier one.
@@ -8,11 +8,11 @@ static void lost_attach_meets_the_next_leader(mesh_ms jump, uint64_t seed)
 {
     char leader[32];
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 1, .replicas = 3, .seed = seed });
-    sim_client *ann = story_person(s, "ann", "phone", "edge2");
-    sim_client *bob = story_person(s, "bob", "phone", "edge2");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
     sim_run(s, 1000);
     sim_bye(bob);
-    story_leader(s, 0, leader);
+    scenario_leader(s, 0, leader);
     sim_lose(s, leader, "router1", MESH__MSG__BODY_ATTACH, 1);
     sim_hello(bob, "edge1");
     sim_run(s, 100);
@@ -24,40 +24,36 @@ static void lost_attach_meets_the_next_leader(mesh_ms jump, uint64_t seed)
     sim_run(s, 10000);
     assert_true(sim_live(bob));
     assert_int_equal(bob->replaced + bob->reconnects, 0);
-    story_acked(s, sim_send(ann, "bob", "hi"), 5000);
+    scenario_acked(s, sim_send(ann, "bob", "hi"), 5000);
     WITHIN(s, 1000, bob->n_got == 1);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(earlier_attach_is_not_sent_again)
+TEST(earlier_attach_is_not_sent_again)
 {
-    (void)state;
     lost_attach_meets_the_next_leader(0, 90);
 }
 
-STORY(earlier_attach_is_not_sent_again_after_the_clock_went_back)
+TEST(earlier_attach_is_not_sent_again_after_the_clock_went_back)
 {
-    (void)state;
     lost_attach_meets_the_next_leader(-300000, 91);
 }
 
-STORY(earlier_attach_is_not_sent_again_after_the_clock_went_on)
+TEST(earlier_attach_is_not_sent_again_after_the_clock_went_on)
 {
-    (void)state;
     lost_attach_meets_the_next_leader(300000, 92);
 }
 
 /* An attach waits in a link while its store loses the leadership and leads again. Meanwhile another leader has answered
  * it, and the phone has said hello once more. The phone does not number its hellos: only the order tells them apart. */
-STORY(earlier_attach_does_not_wait_for_the_next_leadership)
+TEST(earlier_attach_does_not_wait_for_the_next_leadership)
 {
-    (void)state;
     char leader[32];
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 1, .replicas = 3, .has_operator = true, .seed = 93 });
     sim_client *bob = sim_client_new(s, "bob", "phone");
     bob->uncounted = true;
     sim_run(s, 3000);
-    story_leader(s, 0, leader);
+    scenario_leader(s, 0, leader);
     sim_cut(s, "router1", leader);
     sim_hello(bob, "edge1");
     sim_run(s, 50);
@@ -77,7 +73,7 @@ STORY(earlier_attach_does_not_wait_for_the_next_leadership)
     sim_run(s, 10000);
     assert_true(sim_live(bob));
     assert_int_equal(bob->replaced + bob->reconnects, 0);
-    story_end(&s);
+    scenario_end(&s);
 }
 
 /* A router stands still while the phone says hello twice, and then gets both attaches at once. The phone does not
@@ -85,9 +81,9 @@ STORY(earlier_attach_does_not_wait_for_the_next_leadership)
  * later one. slow: the link of the first edge, so that the first hello comes last. */
 static void two_hellos_wait_in_a_paused_router(unsigned slow, mesh_ms jump, uint64_t seed)
 {
-    sim *s = story_new(2, 1, seed);
-    sim_client *ann = story_person(s, "ann", "phone", "edge2");
-    sim_client *bob = story_person(s, "bob", "phone", "edge2");
+    sim *s = scenario_new(2, 1, seed);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
     sim_bye(bob);
     bob->uncounted = true;
     sim_run(s, 1000);
@@ -105,40 +101,23 @@ static void two_hellos_wait_in_a_paused_router(unsigned slow, mesh_ms jump, uint
     sim_run(s, 10000);
     assert_true(sim_live(bob));
     assert_int_equal(bob->replaced + bob->reconnects, 0);
-    story_acked(s, sim_send(ann, "bob", "hi"), 1000);
+    scenario_acked(s, sim_send(ann, "bob", "hi"), 1000);
     WITHIN(s, 1000, bob->n_got == 1);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(the_later_of_two_hellos_in_a_paused_router_wins)
+TEST(the_later_of_two_hellos_in_a_paused_router_wins)
 {
-    (void)state;
     two_hellos_wait_in_a_paused_router(1, 0, 94);
 }
 
-STORY(it_wins_also_when_it_is_read_first)
+TEST(it_wins_also_when_it_is_read_first)
 {
-    (void)state;
     two_hellos_wait_in_a_paused_router(5000, 0, 95);
 }
 
-STORY(it_wins_also_when_clocks_jump)
+TEST(it_wins_also_when_clocks_jump)
 {
-    (void)state;
     two_hellos_wait_in_a_paused_router(1, 300000, 96);
     two_hellos_wait_in_a_paused_router(5000, -300000, 97);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(earlier_attach_is_not_sent_again),
-        cmocka_unit_test(earlier_attach_is_not_sent_again_after_the_clock_went_back),
-        cmocka_unit_test(earlier_attach_is_not_sent_again_after_the_clock_went_on),
-        cmocka_unit_test(earlier_attach_does_not_wait_for_the_next_leadership),
-        cmocka_unit_test(the_later_of_two_hellos_in_a_paused_router_wins),
-        cmocka_unit_test(it_wins_also_when_it_is_read_first),
-        cmocka_unit_test(it_wins_also_when_clocks_jump),
-    };
-    return cmocka_run_group_tests_name("later hello", tests, NULL, NULL);
 }

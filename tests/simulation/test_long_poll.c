@@ -1,5 +1,5 @@
 /* People without a WebSocket: they have the same guarantees over POST /v1/poll, whatever dies between two polls. */
-#include "story.h"
+#include "scenario.h"
 
 static sim_client *poller(sim *s, const char *user, const char *edge)
 {
@@ -10,28 +10,26 @@ static sim_client *poller(sim *s, const char *user, const char *edge)
     return c;
 }
 
-STORY(polls_carry_what_a_websocket_does)
+TEST(polls_carry_what_a_websocket_does)
 {
-    (void)state;
-    sim *s = story_new(2, 1, 300);
+    sim *s = scenario_new(2, 1, 300);
     sim_client *ann = poller(s, "ann", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge2");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
     for (int i = 0; i < 50; i++) {
-        story_acked(s, sim_send(ann, "bob", "ping"), 2000);
-        story_acked(s, sim_send(bob, "ann", "pong"), 2000);
+        scenario_acked(s, sim_send(ann, "bob", "ping"), 2000);
+        scenario_acked(s, sim_send(bob, "ann", "pong"), 2000);
     }
     WITHIN(s, 2000, ann->n_got == 100 && bob->n_got == 100);
     assert_int_equal(ann->hellos, 1); /* one session, though answers were lost */
     sim_run(s, 60000);                /* nothing happens: polls come back empty */
     assert_int_equal(ann->hellos, 1);
-    story_acked(s, sim_send(bob, "ann", "still there?"), 2000);
+    scenario_acked(s, sim_send(bob, "ann", "still there?"), 2000);
     WITHIN(s, 1000, ann->n_got == 101);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(nothing_is_lost_whatever_dies_between_polls)
+TEST(nothing_is_lost_whatever_dies_between_polls)
 {
-    (void)state;
     static const char *const nodes[] = { "edge1", "router1", "store1", "edge2", "router2" };
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .seed = 301 });
     sim_client *ann = poller(s, "ann", NULL);
@@ -50,29 +48,27 @@ STORY(nothing_is_lost_whatever_dies_between_polls)
         sim_run(s, 2000);
     }
     WITHIN(s, 30000, ann->n_got == n && bob->n_got == n);
-    story_end(&s);
+    scenario_end(&s);
 }
 
 /* A session that nobody polls is kept for a moment, and its user is seen to leave like any other. */
-STORY(who_stops_polling_is_gone)
+TEST(who_stops_polling_is_gone)
 {
-    (void)state;
-    sim *s = story_new(1, 1, 302);
+    sim *s = scenario_new(1, 1, 302);
     sim_client *ann = poller(s, "ann", "edge1");
     WITHIN(s, 2000, edge_core_sessions(sim_edge(s, "edge1")) == 1);
     sim_vanish(ann);
     WITHIN(s, 36000, edge_core_sessions(sim_edge(s, "edge1")) == 0);
-    story_end(&s);
+    scenario_end(&s);
 }
 
 /* Between two polls there is no connection, and nobody sees it. */
-STORY(who_polls_is_online_all_the_time)
+TEST(who_polls_is_online_all_the_time)
 {
-    (void)state;
-    sim *s = story_new(2, 1, 303);
+    sim *s = scenario_new(2, 1, 303);
     sim_client *ann = poller(s, "ann", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge2");
-    story_acked(s, sim_send(ann, "bob", "hi"), 2000);
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
+    scenario_acked(s, sim_send(ann, "bob", "hi"), 2000);
     sim_run(s, 500);
     sim_watch(bob, "ann");
     WITHIN(s, 1500, sim_shows(bob, "ann")->state == CLIENT__PRESENCE_STATE__PRESENCE_STATE_ONLINE);
@@ -83,14 +79,5 @@ STORY(who_polls_is_online_all_the_time)
     assert_int_equal(sim_shows(bob, "ann")->times, 1);
     sim_vanish(ann);
     WITHIN(s, 60000, sim_shows(bob, "ann")->state == CLIENT__PRESENCE_STATE__PRESENCE_STATE_OFFLINE);
-    story_end(&s);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = { cmocka_unit_test(polls_carry_what_a_websocket_does),
-                                        cmocka_unit_test(nothing_is_lost_whatever_dies_between_polls),
-                                        cmocka_unit_test(who_stops_polling_is_gone),
-                                        cmocka_unit_test(who_polls_is_online_all_the_time) };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    scenario_end(&s);
 }

@@ -1,14 +1,13 @@
 /* A message travels, and what its sender and its readers see. */
-#include "story.h"
+#include "scenario.h"
 
-STORY(end_to_end)
+TEST(end_to_end)
 {
-    (void)state;
-    sim *s = story_new(2, 2, 1);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge2");
+    sim *s = scenario_new(2, 2, 1);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
     sim_op *hi = sim_send(ann, "bob", "hi");
-    const Client__Sent *sent = story_acked(s, hi, 200);
+    const Client__Sent *sent = scenario_acked(s, hi, 200);
     assert_int_equal(sent->seq, 1);
     assert_false(sent->dup);
     assert_string_equal(sent->durable, "disk");
@@ -20,19 +19,18 @@ STORY(end_to_end)
     snprintf(saw, sizeof saw, "welcome\nresync\nlive\nmessage %s 1 ann hi\n", sent->chat);
     assert_string_equal(sim_saw(bob), saw);
     sim_op *back = sim_post(bob, sent->chat, "hello ann");
-    assert_int_equal(story_acked(s, back, 200)->seq, 2);
+    assert_int_equal(scenario_acked(s, back, 200)->seq, 2);
     WITHIN(s, 200, ann->n_got == 2);
     assert_string_equal(ann->got[1].message->body, "hello ann");
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(two_devices_in_step)
+TEST(two_devices_in_step)
 {
-    (void)state;
-    sim *s = story_new(3, 2, 2);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *phone = story_person(s, "bob", "phone", "edge2");
-    sim_client *laptop = story_person(s, "bob", "laptop", "edge3");
+    sim *s = scenario_new(3, 2, 2);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *phone = scenario_person(s, "bob", "phone", "edge2");
+    sim_client *laptop = scenario_person(s, "bob", "laptop", "edge3");
     for (int i = 0; i < 20; i++) {
         char text[32];
         snprintf(text, sizeof text, "line %d", i);
@@ -40,25 +38,24 @@ STORY(two_devices_in_step)
         sim_run(s, 3);
     }
     sim_op *own = sim_send(phone, "ann", "from my phone");
-    story_acked(s, own, 500);
+    scenario_acked(s, own, 500);
     WITHIN(s, 500, phone->n_got == 21 && laptop->n_got == 21 && ann->n_got == 21);
     for (size_t i = 0; i < 21; i++) {
         assert_int_equal(phone->got[i].inbox_seq, laptop->got[i].inbox_seq);
         assert_int_equal(phone->got[i].message->message_id, laptop->got[i].message->message_id);
     }
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(same_request_is_stored_once)
+TEST(same_request_is_stored_once)
 {
-    (void)state;
-    sim *s = story_new(2, 1, 3);
-    sim_client *phone = story_person(s, "ann", "phone", "edge1");
-    sim_client *laptop = story_person(s, "ann", "laptop", "edge2");
+    sim *s = scenario_new(2, 1, 3);
+    sim_client *phone = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *laptop = scenario_person(s, "ann", "laptop", "edge2");
     sim_op *first = sim_send(phone, "bob", "once");
     sim_op *second = sim_again(laptop, first); /* the same moment, another socket */
-    const Client__Sent *a = story_acked(s, first, 500);
-    const Client__Sent *b = story_acked(s, second, 500);
+    const Client__Sent *a = scenario_acked(s, first, 500);
+    const Client__Sent *b = scenario_acked(s, second, 500);
     assert_int_equal(a->seq, b->seq);
     assert_int_equal(a->message_id, b->message_id);
     assert_true(a->dup != b->dup);
@@ -70,17 +67,16 @@ STORY(same_request_is_stored_once)
     WITHIN(s, 500, conflict->state == OP_REFUSED);
     assert_int_equal(conflict->code, FAULT_CONFLICT);
     WITHIN(s, 500, phone->n_got == 1 && laptop->n_got == 1);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(strangers_and_nothing_look_the_same)
+TEST(strangers_and_nothing_look_the_same)
 {
-    (void)state;
-    sim *s = story_new(1, 1, 4);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *eve = story_person(s, "eve", "phone", "edge1");
+    sim *s = scenario_new(1, 1, 4);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *eve = scenario_person(s, "eve", "phone", "edge1");
     sim_op *create = sim_create(ann, "ours", "bob", false);
-    const char *chat = story_acked(s, create, 500)->chat;
+    const char *chat = scenario_acked(s, create, 500)->chat;
     sim_op *asked[] = { sim_post(eve, chat, "let me in"),
                         sim_post(eve, "g:nothing", "let me in"),
                         sim_history(eve, chat, 0, 0, false, 10),
@@ -94,30 +90,28 @@ STORY(strangers_and_nothing_look_the_same)
         assert_int_equal(asked[i]->code, FAULT_NOT_FOUND);
     }
     assert_int_equal(eve->n_got, 0);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(notes_to_oneself)
+TEST(notes_to_oneself)
 {
-    (void)state;
-    sim *s = story_new(1, 1, 5);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    story_acked(s, sim_send(ann, "ann", "milk"), 500);
-    story_acked(s, sim_send(ann, "ann", "bread"), 500);
+    sim *s = scenario_new(1, 1, 5);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    scenario_acked(s, sim_send(ann, "ann", "milk"), 500);
+    scenario_acked(s, sim_send(ann, "ann", "bread"), 500);
     WITHIN(s, 500, ann->n_got == 2);
     assert_string_equal(ann->got[1].message->body, "bread");
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(chat_list_counts_what_is_unread)
+TEST(chat_list_counts_what_is_unread)
 {
-    (void)state;
-    sim *s = story_new(1, 1, 6);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge1");
+    sim *s = scenario_new(1, 1, 6);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
     const char *chat = "";
     for (int i = 0; i < 5; i++) {
-        chat = story_acked(s, sim_send(ann, "bob", "hey"), 500)->chat;
+        chat = scenario_acked(s, sim_send(ann, "bob", "hey"), 500)->chat;
     }
     WITHIN(s, 500, bob->n_got == 5);
     sim_op *list = sim_chats(bob, 0);
@@ -139,19 +133,18 @@ STORY(chat_list_counts_what_is_unread)
     list = sim_chats(ann, 0);
     WITHIN(s, 500, list->state == OP_DONE);
     assert_int_equal(list->answer->chats->chats[0]->unread, 0);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(history_in_pages)
+TEST(history_in_pages)
 {
-    (void)state;
-    sim *s = story_new(1, 1, 7);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
+    sim *s = scenario_new(1, 1, 7);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
     const char *chat = "";
     for (int i = 1; i <= 30; i++) {
         char text[16];
         snprintf(text, sizeof text, "%d", i);
-        chat = story_acked(s, sim_send(ann, "bob", text), 500)->chat;
+        chat = scenario_acked(s, sim_send(ann, "bob", text), 500)->chat;
     }
     sim_op *newest = sim_history(ann, chat, 0, 0, false, 10);
     sim_op *before = sim_history(ann, chat, 21, 0, false, 10);
@@ -175,18 +168,17 @@ STORY(history_in_pages)
     p = oldest->answer->page;
     assert_int_equal(p->messages[0]->seq, 1);
     assert_true(p->has_more);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(a_run_repeats_from_its_seed)
+TEST(a_run_repeats_from_its_seed)
 {
-    (void)state;
     uint64_t hash[2];
     char text[2][4000];
     for (int i = 0; i < 2; i++) {
         sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .seed = 99, .trace = true });
-        sim_client *ann = story_person(s, "ann", "phone", NULL);
-        sim_client *bob = story_person(s, "bob", "phone", NULL);
+        sim_client *ann = scenario_person(s, "ann", "phone", NULL);
+        sim_client *bob = scenario_person(s, "bob", "phone", NULL);
         sim_send(ann, "bob", "hi");
         sim_kill(s, "router1");
         sim_send(bob, "ann", "ho");
@@ -197,19 +189,4 @@ STORY(a_run_repeats_from_its_seed)
     }
     assert_string_equal(text[0], text[1]);
     assert_true(hash[0] == hash[1]);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(end_to_end),
-        cmocka_unit_test(two_devices_in_step),
-        cmocka_unit_test(same_request_is_stored_once),
-        cmocka_unit_test(strangers_and_nothing_look_the_same),
-        cmocka_unit_test(notes_to_oneself),
-        cmocka_unit_test(chat_list_counts_what_is_unread),
-        cmocka_unit_test(history_in_pages),
-        cmocka_unit_test(a_run_repeats_from_its_seed),
-    };
-    return cmocka_run_group_tests_name("story message", tests, NULL, NULL);
 }

@@ -1,6 +1,6 @@
 /* A hook that is asked before each message: what it has changed stays as it was stored, however often the client sends
  * it again, and whatever dies in between. Its backend is that of tests/sim/moderation.c. */
-#include "story.h"
+#include "scenario.h"
 
 #include "edge/handler/moderation.h"
 #include "mesh/fault.h"
@@ -20,14 +20,13 @@ static unsigned count(const sim_client *c, const char *body)
     return n;
 }
 
-STORY(it_changes_refuses_and_lets_through)
+TEST(it_changes_refuses_and_lets_through)
 {
-    (void)state;
     sim *s = new_mesh(1, 951);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge1");
-    story_acked(s, sim_send(ann, "bob", "hi"), 1000);
-    story_acked(s, sim_send(ann, "bob", SIM_CHANGED), 1000);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    scenario_acked(s, sim_send(ann, "bob", "hi"), 1000);
+    scenario_acked(s, sim_send(ann, "bob", SIM_CHANGED), 1000);
     sim_op *spam = sim_send(ann, "bob", SIM_REFUSED);
     WITHIN(s, 1000, spam->state == OP_REFUSED);
     assert_int_equal(spam->code, FAULT_REFUSED);
@@ -35,16 +34,15 @@ STORY(it_changes_refuses_and_lets_through)
     assert_int_equal(count(bob, "hi"), 1);
     assert_int_equal(count(bob, SIM_CHANGED), 0);
     assert_int_equal(sim_before_asked(s), 3);
-    story_end(&s);
+    scenario_end(&s);
 }
 
 /* While one message waits, the next ones keep their places. */
-STORY(messages_stay_in_order)
+TEST(messages_stay_in_order)
 {
-    (void)state;
     sim *s = new_mesh(1, 952);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
     for (unsigned i = 0; i < 50; i++) {
         char text[16];
         (void)snprintf(text, sizeof text, "%u", i);
@@ -54,21 +52,21 @@ STORY(messages_stay_in_order)
     for (unsigned i = 0; i < 50; i++) {
         assert_int_equal(atoi(bob->got[i].message->body), i);
     }
-    story_end(&s);
+    scenario_end(&s);
 }
 
 /* The hook says something else each time. The client has no ack, and sends the same again. */
 static void while_dying(const char *node, unsigned replicas, uint64_t seed)
 {
     sim *s = new_mesh(replicas, seed);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge2");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
     sim_op *ops[30];
     for (unsigned i = 0; i < 30; i++) {
         char leader[32];
         ops[i] = sim_send(ann, "bob", SIM_CHANGED);
         sim_run(s, (mesh_ms)sim_random(s, 150));
-        story_leader(s, 0, leader);
+        scenario_leader(s, 0, leader);
         const char *name = node != NULL ? node : leader;
         sim_kill(s, name);
         sim_run(s, (mesh_ms)sim_random(s, 200));
@@ -81,58 +79,41 @@ static void while_dying(const char *node, unsigned replicas, uint64_t seed)
     }
     WITHIN(s, 60000, bob->n_got == 30);
     assert_int_equal(count(bob, SIM_CHANGED), 0);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(edges_that_die)
+TEST(edges_that_die)
 {
-    (void)state;
     while_dying("edge1", 1, 953);
 }
 
-STORY(a_store_that_dies)
+TEST(a_store_that_dies)
 {
-    (void)state;
     while_dying("store1", 1, 954);
 }
 
-STORY(leaders_that_die)
+TEST(leaders_that_die)
 {
-    (void)state;
     while_dying(NULL, 3, 955);
 }
 
 /* Nobody waits for it: five messages find out that it is dead. */
-STORY(a_dead_hook_costs_a_moment)
+TEST(a_dead_hook_costs_a_moment)
 {
-    (void)state;
     sim *s = new_mesh(1, 956);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
     sim_before_silent(s, 100);
     for (unsigned i = 0; i < EDGE_MODERATION_FAILURES; i++) {
-        story_acked(s, sim_send(ann, "bob", "hi"), MESH_BEFORE_MS + 500);
+        scenario_acked(s, sim_send(ann, "bob", "hi"), MESH_BEFORE_MS + 500);
     }
     for (unsigned i = 0; i < 20; i++) {
-        story_acked(s, sim_send(ann, "bob", "hi"), 200);
+        scenario_acked(s, sim_send(ann, "bob", "hi"), 200);
     }
     sim_before_silent(s, 0);
     sim_run(s, EDGE_MODERATION_PAUSE_MAX_MS);
     unsigned asked = sim_before_asked(s);
-    story_acked(s, sim_send(ann, "bob", "hi"), 500);
-    story_acked(s, sim_send(ann, "bob", "hi"), 500);
+    scenario_acked(s, sim_send(ann, "bob", "hi"), 500);
+    scenario_acked(s, sim_send(ann, "bob", "hi"), 500);
     assert_int_equal(sim_before_asked(s), asked + 2);
-    story_end(&s);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(it_changes_refuses_and_lets_through),
-        cmocka_unit_test(messages_stay_in_order),
-        cmocka_unit_test(edges_that_die),
-        cmocka_unit_test(a_store_that_dies),
-        cmocka_unit_test(leaders_that_die),
-        cmocka_unit_test(a_dead_hook_costs_a_moment),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    scenario_end(&s);
 }

@@ -1,6 +1,6 @@
 /* Somebody puts an old copy of one replica's disk back: whoever leads by then, it is put aside and built anew from the
  * others, and nothing that was acked is missing. */
-#include "story.h"
+#include "scenario.h"
 
 #define TOLD_MS 1500 /* until all know, and on disk, what each has confirmed */
 
@@ -14,7 +14,7 @@ typedef struct trio {
 static void talk(trio *t, unsigned n)
 {
     for (unsigned i = 0; i < n; i++) {
-        story_acked(t->s, sim_send(t->ann, "bob", "one of many"), 15000);
+        scenario_acked(t->s, sim_send(t->ann, "bob", "one of many"), 15000);
     }
     t->sent += n;
 }
@@ -23,8 +23,8 @@ static void talk(trio *t, unsigned n)
 static trio trio_new(uint64_t seed)
 {
     trio t = { .s = sim_new((sim_conf){ .edges = 1, .routers = 1, .replicas = 3, .seed = seed }) };
-    t.ann = story_person(t.s, "ann", "phone", "edge1");
-    t.bob = story_person(t.s, "bob", "phone", "edge1");
+    t.ann = scenario_person(t.s, "ann", "phone", "edge1");
+    t.bob = scenario_person(t.s, "bob", "phone", "edge1");
     talk(&t, 3);
     WITHIN(t.s, 5000, sim_leader(t.s, 0));
     snprintf(t.lead, sizeof t.lead, "%s", sim_leader(t.s, 0));
@@ -52,13 +52,12 @@ static void trio_end(trio *t)
     talk(t, 3);
     WITHIN(t->s, 5000, t->bob->n_got == t->sent);
     assert_int_equal(sim_disk_quarantines_at(t->s, t->lead) + sim_disk_quarantines_at(t->s, t->other), 0);
-    story_end(&t->s);
+    scenario_end(&t->s);
 }
 
 /* Whoever leads has never had a confirmation of it. */
-STORY(in_another_reign)
+TEST(in_another_reign)
 {
-    (void)state;
     for (uint64_t seed = 0; seed < 6; seed++) {
         trio t = trio_new(1300 + seed);
         sim_kill(t.s, t.old);
@@ -72,9 +71,8 @@ STORY(in_another_reign)
     }
 }
 
-STORY(when_all_begin_again)
+TEST(when_all_begin_again)
 {
-    (void)state;
     for (uint64_t seed = 0; seed < 6; seed++) {
         trio t = trio_new(1310 + seed);
         sim_kill(t.s, t.lead);
@@ -88,9 +86,8 @@ STORY(when_all_begin_again)
     }
 }
 
-STORY(while_the_leader_is_down)
+TEST(while_the_leader_is_down)
 {
-    (void)state;
     for (uint64_t seed = 0; seed < 6; seed++) {
         trio t = trio_new(1320 + seed);
         sim_kill(t.s, t.lead);
@@ -101,14 +98,4 @@ STORY(while_the_leader_is_down)
         sim_start(t.s, t.lead);
         trio_end(&t);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(in_another_reign),
-        cmocka_unit_test(when_all_begin_again),
-        cmocka_unit_test(while_the_leader_is_down),
-    };
-    return cmocka_run_group_tests_name("story old disk", tests, NULL, NULL);
 }

@@ -1,6 +1,6 @@
 /* An operator changes the members of a group while it serves: stores go and come back, with their data or without, and
  * the leadership is handed over. */
-#include "tests/simulation/story.h"
+#include "tests/simulation/scenario.h"
 
 static sim *three(void)
 {
@@ -32,21 +32,18 @@ static void go_and_come(bool wipe)
     sim_destroy(&s);
 }
 
-static void a_store_goes_and_comes_back(void **state)
+TEST(a_store_goes_and_comes_back)
 {
-    (void)state;
     go_and_come(false);
 }
 
-static void a_store_goes_and_comes_back_empty(void **state)
+TEST(a_store_goes_and_comes_back_empty)
 {
-    (void)state;
     go_and_come(true);
 }
 
-static void the_leader_goes(void **state)
+TEST(the_leader_goes)
 {
-    (void)state;
     sim *s = three();
     char leader[32];
     snprintf(leader, sizeof leader, "%s", sim_leader(s, 0));
@@ -58,9 +55,8 @@ static void the_leader_goes(void **state)
     sim_destroy(&s);
 }
 
-static void leadership_is_handed_over(void **state)
+TEST(leadership_is_handed_over)
 {
-    (void)state;
     sim *s = three();
     assert_true(sim_transfer_leader(s, 0, "store3"));
     assert_true(SIM_WAIT(s, 5000, sim_leader(s, 0) && strcmp(sim_leader(s, 0), "store3") == 0));
@@ -71,9 +67,8 @@ static void leadership_is_handed_over(void **state)
 }
 
 /* Its links stay up while it is closed for want of space, so nobody has news for it. Whoever leads brings stores in. */
-static void a_leader_that_was_closed_brings_stores_in(void **state)
+TEST(a_leader_that_was_closed_brings_stores_in)
 {
-    (void)state;
     sim *s = three();
     assert_true(sim_transfer_leader(s, 0, "store3"));
     assert_true(SIM_WAIT(s, 5000, sim_leader(s, 0) && strcmp(sim_leader(s, 0), "store3") == 0));
@@ -97,16 +92,4 @@ static void a_leader_that_was_closed_brings_stores_in(void **state)
     sim_check(s);
     assert_string_equal(sim_complaints(s), "");
     sim_destroy(&s);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_store_goes_and_comes_back),
-        cmocka_unit_test(a_store_goes_and_comes_back_empty),
-        cmocka_unit_test(the_leader_goes),
-        cmocka_unit_test(leadership_is_handed_over),
-        cmocka_unit_test(a_leader_that_was_closed_brings_stores_in),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

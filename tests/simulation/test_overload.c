@@ -1,6 +1,6 @@
 /* A store gets three times as much as its disk takes. Who is answered is mostly answered soon; the others are told
  * `busy` at once, and nothing of theirs is stored. */
-#include "story.h"
+#include "scenario.h"
 
 #define PEOPLE 30
 #define SECONDS 6
@@ -51,21 +51,21 @@ static tally count(sim *s, mesh_ms since)
 /* A disk 1,800 times as slow as usual: the log of one store takes some 130 of the messages a second. */
 static void flood_slow_disk(uint64_t seed, tally *sum)
 {
-    sim *s = story_new(1, 1, seed);
+    sim *s = scenario_new(1, 1, seed);
     sim_client *people[PEOPLE];
     for (unsigned i = 0; i < PEOPLE; i++) {
         char name[16];
         snprintf(name, sizeof name, "p%u", i);
-        people[i] = story_person(s, name, "phone", "edge1");
+        people[i] = scenario_person(s, name, "phone", "edge1");
         people[i]->ack_ms = 100;
     }
-    unsigned long long stored = story_store_metric(s, "store1", "parley_store_messages_total");
+    unsigned long long stored = scenario_store_metric(s, "store1", "parley_store_messages_total");
     mesh_ms begin = sim_now(s);
     sim_disk_slow(s, 1800);
     flood(s, people);
     sim_run(s, 6000);
     tally t = count(s, begin);
-    stored = story_store_metric(s, "store1", "parley_store_messages_total") - stored;
+    stored = scenario_store_metric(s, "store1", "parley_store_messages_total") - stored;
     print_message("in time %u, late %u, busy %u, unavailable %u, stored %llu\n", t.in_time, t.late, t.busy,
                   t.unavailable, stored);
     assert_int_equal(t.unavailable, 0);
@@ -74,13 +74,12 @@ static void flood_slow_disk(uint64_t seed, tally *sum)
     sum->in_time += t.in_time;
     sum->late += t.late;
     sim_disk_slow(s, 1);
-    story_acked(s, sim_send(people[0], "p1", "and now?"), 1000);
-    story_end(&s);
+    scenario_acked(s, sim_send(people[0], "p1", "and now?"), 1000);
+    scenario_end(&s);
 }
 
-STORY(three_times_too_much_is_answered_in_time_or_refused)
+TEST(three_times_too_much_is_answered_in_time_or_refused)
 {
-    (void)state;
     tally sum = { 0 };
     for (uint64_t seed = 90; seed < 98; seed++) {
         flood_slow_disk(seed, &sum);
@@ -96,9 +95,8 @@ STORY(three_times_too_much_is_answered_in_time_or_refused)
 
 /* The leader and a router have seconds of work waiting. The leases of both routers are renewed all the same, and the
  * followers hear their leader. */
-STORY(who_is_busy_is_not_taken_for_dead)
+TEST(who_is_busy_is_not_taken_for_dead)
 {
-    (void)state;
     char leader[32];
     sim *s = sim_new((sim_conf){ .edges = EDGES, .routers = 2, .replicas = 3, .seed = 96 });
     sim_client *people[CROWD];
@@ -106,12 +104,12 @@ STORY(who_is_busy_is_not_taken_for_dead)
         char name[16], edge[16];
         snprintf(name, sizeof name, "p%u", i);
         snprintf(edge, sizeof edge, "edge%u", 1 + i % EDGES);
-        people[i] = story_person(s, name, "phone", edge);
+        people[i] = scenario_person(s, name, "phone", edge);
         people[i]->ack_ms = 1000;
     }
-    story_leader(s, 0, leader);
+    scenario_leader(s, 0, leader);
     uint64_t epoch = sim_epoch(s, "edge1");
-    unsigned long long term = story_store_metric(s, leader, "parley_store_term");
+    unsigned long long term = scenario_store_metric(s, leader, "parley_store_term");
     sim_busy(s, leader, WORK_MS);
     sim_busy(s, "router1", WORK_MS);
     for (unsigned i = 0; i < 3000; i++) {
@@ -121,18 +119,9 @@ STORY(who_is_busy_is_not_taken_for_dead)
         sim_run(s, 5);
     }
     assert_string_equal(sim_leader(s, 0), leader);
-    assert_int_equal(story_store_metric(s, leader, "parley_store_term"), term);
+    assert_int_equal(scenario_store_metric(s, leader, "parley_store_term"), term);
     assert_int_equal(sim_epoch(s, "edge1"), epoch);
     sim_busy(s, leader, 0);
     sim_busy(s, "router1", 0);
-    story_end(&s);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(three_times_too_much_is_answered_in_time_or_refused),
-        cmocka_unit_test(who_is_busy_is_not_taken_for_dead),
-    };
-    return cmocka_run_group_tests_name("story overload", tests, NULL, NULL);
+    scenario_end(&s);
 }

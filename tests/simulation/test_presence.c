@@ -3,7 +3,7 @@
 #include "edge/presence/watch.h"
 #include "presence/core.h"
 #include "router/presence.h"
-#include "tests/simulation/story.h"
+#include "tests/simulation/scenario.h"
 
 #define ONLINE CLIENT__PRESENCE_STATE__PRESENCE_STATE_ONLINE
 #define AWAY CLIENT__PRESENCE_STATE__PRESENCE_STATE_AWAY
@@ -27,10 +27,10 @@ typedef struct cast {
 
 static cast meet(sim *s)
 {
-    cast c = { s, story_person(s, "ann", "phone", "edge1"), story_person(s, "bob", "phone", "edge2"),
-               story_person(s, "cyd", "phone", "edge3") };
-    story_acked(s, sim_send(c.ann, "bob", "hi"), 1000);
-    story_acked(s, sim_send(c.cyd, "bob", "hi"), 1000);
+    cast c = { s, scenario_person(s, "ann", "phone", "edge1"), scenario_person(s, "bob", "phone", "edge2"),
+               scenario_person(s, "cyd", "phone", "edge3") };
+    scenario_acked(s, sim_send(c.ann, "bob", "hi"), 1000);
+    scenario_acked(s, sim_send(c.cyd, "bob", "hi"), 1000);
     sim_run(s, 500);
     sim_watch(c.bob, "ann cyd");
     WITHIN(s, 1500, sim_shows(c.bob, "ann")->state == ONLINE && sim_shows(c.bob, "cyd")->state == ONLINE);
@@ -51,9 +51,8 @@ static void gone_within(const cast *c, mesh_ms ms)
     assert_int_equal(sim_shows(c->bob, "cyd")->state, ONLINE);
 }
 
-STORY(online_away_offline)
+TEST(online_away_offline)
 {
-    (void)state;
     cast c = meet_at(701, 2);
     sim_activity(c.ann, HIDDEN);
     sim_run(c.s, 10 * MINUTE - 5000);
@@ -67,7 +66,7 @@ STORY(online_away_offline)
     assert_int_equal(sim_shows(c.bob, "ann")->state, ONLINE);
     WITHIN(c.s, CLOSED_MS - PRESENCE_GRACE_MS + 500, sim_shows(c.bob, "ann")->state == OFFLINE);
     assert_int_equal(sim_shows(c.bob, "ann")->last_seen_ms, left - left % MINUTE);
-    sim_client *dan = story_person(c.s, "dan", "phone", "edge2"); /* to whom she has not written */
+    sim_client *dan = scenario_person(c.s, "dan", "phone", "edge2"); /* to whom she has not written */
     sim_watch(dan, "ann nobody");
     WITHIN(c.s, 1500, sim_shows(dan, "ann")->state == OFFLINE && sim_shows(dan, "nobody")->state == OFFLINE);
     sim_hello(c.ann, "edge4");
@@ -75,31 +74,29 @@ STORY(online_away_offline)
     sim_run(c.s, 5000);
     assert_int_equal(sim_shows(dan, "ann")->state, OFFLINE);
     assert_int_equal(sim_shows(dan, "ann")->times, 1); /* not even that something has happened */
-    story_end(&c.s);
+    scenario_end(&c.s);
 }
 
 /* He looks at them before they have ever written to him, and does nothing when they do. To ann he wrote first. */
-STORY(who_writes_for_the_first_time_is_seen)
+TEST(who_writes_for_the_first_time_is_seen)
 {
-    (void)state;
     for (unsigned shards = 1; shards <= 2; shards++) {
         sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = shards, .seed = 712 });
-        sim_client *ann = story_person(s, "ann", "phone", "edge1");
-        sim_client *cyd = story_person(s, "cyd", "phone", "edge1");
-        sim_client *bob = story_person(s, "bob", "phone", "edge2");
-        story_acked(s, sim_send(bob, "ann", "hi"), 1000);
+        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+        sim_client *cyd = scenario_person(s, "cyd", "phone", "edge1");
+        sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
+        scenario_acked(s, sim_send(bob, "ann", "hi"), 1000);
         sim_watch(bob, "ann cyd");
         WITHIN(s, 1500, sim_shows(bob, "ann")->state == OFFLINE && sim_shows(bob, "cyd")->state == OFFLINE);
-        story_acked(s, sim_send(ann, "bob", "hello"), 1000);
-        story_acked(s, sim_send(cyd, "bob", "hello"), 1000);
+        scenario_acked(s, sim_send(ann, "bob", "hello"), 1000);
+        scenario_acked(s, sim_send(cyd, "bob", "hello"), 1000);
         WITHIN(s, 2000, sim_shows(bob, "ann")->state == ONLINE && sim_shows(bob, "cyd")->state == ONLINE);
-        story_end(&s);
+        scenario_end(&s);
     }
 }
 
-STORY(reconnects_and_phones_in_pockets_are_not_seen)
+TEST(reconnects_and_phones_in_pockets_are_not_seen)
 {
-    (void)state;
     cast c = meet_at(702, 2);
     for (int i = 0; i < 5; i++) {
         sim_hello(c.ann, i % 2 == 0 ? "edge4" : "edge1");
@@ -114,35 +111,32 @@ STORY(reconnects_and_phones_in_pockets_are_not_seen)
     assert_int_equal(sim_shows(c.bob, "ann")->times, 2);
     sim_activity(c.ann, HIDDEN); /* open, but she has not touched it since it is there */
     WITHIN(c.s, 1500, sim_shows(c.bob, "ann")->state == AWAY);
-    story_end(&c.s);
+    scenario_end(&c.s);
 }
 
-STORY(whoever_vanishes_is_offline_in_time)
+TEST(whoever_vanishes_is_offline_in_time)
 {
-    (void)state;
     cast c = meet_at(703, 2);
     sim_vanish(c.ann);
     gone_within(&c, SILENT_MS);
-    story_end(&c.s);
+    scenario_end(&c.s);
 }
 
-STORY(one_user_on_two_edges)
+TEST(one_user_on_two_edges)
 {
-    (void)state;
     cast c = meet_at(704, 2);
-    sim_client *laptop = story_person(c.s, "ann", "laptop", "edge4");
+    sim_client *laptop = scenario_person(c.s, "ann", "laptop", "edge4");
     sim_kill(c.s, "edge4");
     laptop->stay_away = true;
     sim_run(c.s, MINUTE);
     assert_int_equal(sim_shows(c.bob, "ann")->times, 1);
     sim_bye(c.ann);
     gone_within(&c, CLOSED_MS);
-    story_end(&c.s);
+    scenario_end(&c.s);
 }
 
-STORY(dead_edge)
+TEST(dead_edge)
 {
-    (void)state;
     cast c = meet_at(705, 2);
     c.ann->stay_away = true;
     sim_kill(c.s, "edge1");
@@ -150,12 +144,11 @@ STORY(dead_edge)
     sim_start(c.s, "edge1");
     sim_hello(c.ann, "edge1");
     WITHIN(c.s, 3000, sim_shows(c.bob, "ann")->state == ONLINE);
-    story_end(&c.s);
+    scenario_end(&c.s);
 }
 
-STORY(stopped_edge_that_goes_on)
+TEST(stopped_edge_that_goes_on)
 {
-    (void)state;
     cast c = meet_at(706, 2);
     sim_pause(c.s, "edge1", 30000);
     gone_within(&c, EDGE_DEAD_MS);
@@ -165,13 +158,12 @@ STORY(stopped_edge_that_goes_on)
     sim_saw(c.bob);
     sim_run(c.s, MINUTE);
     assert_null(strstr(sim_saw(c.bob), "offline"));
-    story_end(&c.s);
+    scenario_end(&c.s);
 }
 
 /* Everybody's router dies in turn: who is there stays online. */
-STORY(dead_routers)
+TEST(dead_routers)
 {
-    (void)state;
     cast c = meet_at(707, 3);
     for (int i = 1; i <= 3; i++) {
         char router[32];
@@ -182,12 +174,11 @@ STORY(dead_routers)
         sim_run(c.s, 30000);
     }
     assert_null(strstr(sim_saw(c.bob), "offline"));
-    story_end(&c.s);
+    scenario_end(&c.s);
 }
 
-STORY(dead_router_and_dead_edge)
+TEST(dead_router_and_dead_edge)
 {
-    (void)state;
     cast c = meet_at(708, 3);
     char owner[32];
     snprintf(owner, sizeof owner, "%s", sim_owner(c.s, "default/ann"));
@@ -195,12 +186,11 @@ STORY(dead_router_and_dead_edge)
     sim_kill(c.s, "edge1");
     sim_kill(c.s, owner);
     gone_within(&c, ROUTER_DEAD_TOO_MS);
-    story_end(&c.s);
+    scenario_end(&c.s);
 }
 
-STORY(link_cut_one_way)
+TEST(link_cut_one_way)
 {
-    (void)state;
     for (int way = 0; way < 2; way++) {
         cast c = meet_at(709 + (uint64_t)way, 1);
         c.ann->sticky = true;
@@ -210,13 +200,12 @@ STORY(link_cut_one_way)
         gone_within(&c, EDGE_DEAD_MS - 10000);                    /* nobody can tell whether she is there */
         sim_heal_all(c.s);
         WITHIN(c.s, 5000, sim_shows(c.bob, "ann")->state == ONLINE);
-        story_end(&c.s);
+        scenario_end(&c.s);
     }
 }
 
-STORY(clocks_that_jump)
+TEST(clocks_that_jump)
 {
-    (void)state;
     cast c = meet_at(711, 2);
     sim_clock_jump(c.s, 3600000);
     sim_run(c.s, MINUTE);
@@ -226,16 +215,15 @@ STORY(clocks_that_jump)
     sim_bye(c.ann);
     gone_within(&c, CLOSED_MS);
     sim_clock_jump(c.s, 3600000);
-    story_end(&c.s);
+    scenario_end(&c.s);
 }
 
-STORY(leaders_that_change)
+TEST(leaders_that_change)
 {
-    (void)state;
     cast c = meet_at(712, 2);
     for (int i = 0; i < 3; i++) {
         char leader[32];
-        story_leader(c.s, 0, leader);
+        scenario_leader(c.s, 0, leader);
         sim_bye(c.ann);
         sim_kill(c.s, leader);
         gone_within(&c, CLOSED_MS);
@@ -244,12 +232,11 @@ STORY(leaders_that_change)
         sim_start(c.s, leader);
         sim_run(c.s, 5000);
     }
-    story_end(&c.s);
+    scenario_end(&c.s);
 }
 
-STORY(last_seen_survives_a_restart_of_everything)
+TEST(last_seen_survives_a_restart_of_everything)
 {
-    (void)state;
     cast c = meet_at(713, 2);
     sim_bye(c.ann);
     gone_within(&c, CLOSED_MS);
@@ -267,12 +254,11 @@ STORY(last_seen_survives_a_restart_of_everything)
     sim_watch(bob, "ann");
     WITHIN(c.s, 30000, sim_shows(bob, "ann")->state == OFFLINE);
     assert_int_equal(sim_shows(bob, "ann")->last_seen_ms, seen);
-    story_end(&c.s);
+    scenario_end(&c.s);
 }
 
-STORY(frames_lost_doubled_and_late)
+TEST(frames_lost_doubled_and_late)
 {
-    (void)state;
     cast c = meet_at(714, 2);
     sim_noise_set(c.s, (sim_noise){ .lost = 2000, .twice = 2000, .late = 2000, .late_ms = 3000 });
     for (int i = 0; i < 40; i++) {
@@ -283,15 +269,14 @@ STORY(frames_lost_doubled_and_late)
     sim_bye(c.ann);
     sim_noise_set(c.s, (sim_noise){ 0 });
     gone_within(&c, CLOSED_MS + 5000); /* the last frame may have been lost: the next one shows it */
-    story_end(&c.s);
+    scenario_end(&c.s);
 }
 
 /* A stopped edge costs nobody else a late frame, and the mesh nothing where nobody looks. */
-STORY(a_stopped_edge_holds_nobody_up)
+TEST(a_stopped_edge_holds_nobody_up)
 {
-    (void)state;
     cast c = meet_at(715, 2);
-    sim_client *dan = story_person(c.s, "bob", "laptop", "edge4");
+    sim_client *dan = scenario_person(c.s, "bob", "laptop", "edge4");
     sim_watch(dan, "ann");
     WITHIN(c.s, 1500, sim_shows(dan, "ann")->state == ONLINE);
     sim_pause(c.s, "edge2", MINUTE);
@@ -299,7 +284,7 @@ STORY(a_stopped_edge_holds_nobody_up)
     WITHIN(c.s, CLOSED_MS, sim_shows(dan, "ann")->state == OFFLINE);
     sim_hello(c.ann, "edge1");
     WITHIN(c.s, 1500, sim_shows(dan, "ann")->state == ONLINE);
-    story_end(&c.s);
+    scenario_end(&c.s);
 }
 
 /* ---- a random story ---- */
@@ -404,17 +389,16 @@ static bool all_see(sim *s, const char *const *names, bool complain)
 }
 
 /* sim_check_told judges each frame that anybody gets by the rows of the stores. */
-STORY(nobody_is_told_what_they_may_not_know)
+TEST(nobody_is_told_what_they_may_not_know)
 {
-    (void)state;
     static const char *const names[PEOPLE] = { "ann", "bob", "cat", "dan", "eve", "fay" };
     for (uint64_t seed = 720; seed < 723; seed++) {
         sim *s = sim_new((sim_conf){ .edges = 3, .routers = 2, .shards = 2, .replicas = 3, .seed = seed });
         sim_client *people[2 * PEOPLE];
         unsigned sights = 0;
         for (int i = 0; i < PEOPLE; i++) {
-            people[2 * i] = story_person(s, names[i], "phone", "edge1");
-            people[2 * i + 1] = story_person(s, names[i], "laptop", "edge2");
+            people[2 * i] = scenario_person(s, names[i], "phone", "edge1");
+            people[2 * i + 1] = scenario_person(s, names[i], "laptop", "edge2");
             sim_watch(people[2 * i], "ann bob cat dan eve fay nobody");
             for (int j = 0; j < PEOPLE; j++) {
                 if (j != i) {
@@ -445,27 +429,4 @@ STORY(nobody_is_told_what_they_may_not_know)
         assert_string_equal(sim_complaints(s), "");
         sim_destroy(&s);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(online_away_offline),
-        cmocka_unit_test(who_writes_for_the_first_time_is_seen),
-        cmocka_unit_test(reconnects_and_phones_in_pockets_are_not_seen),
-        cmocka_unit_test(whoever_vanishes_is_offline_in_time),
-        cmocka_unit_test(one_user_on_two_edges),
-        cmocka_unit_test(dead_edge),
-        cmocka_unit_test(stopped_edge_that_goes_on),
-        cmocka_unit_test(dead_routers),
-        cmocka_unit_test(dead_router_and_dead_edge),
-        cmocka_unit_test(link_cut_one_way),
-        cmocka_unit_test(clocks_that_jump),
-        cmocka_unit_test(leaders_that_change),
-        cmocka_unit_test(last_seen_survives_a_restart_of_everything),
-        cmocka_unit_test(frames_lost_doubled_and_late),
-        cmocka_unit_test(a_stopped_edge_holds_nobody_up),
-        cmocka_unit_test(nobody_is_told_what_they_may_not_know),
-    };
-    return cmocka_run_group_tests_name("presence", tests, NULL, NULL);
 }

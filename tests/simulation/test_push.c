@@ -1,5 +1,5 @@
 /* Push notifications: a phone rings for what nobody has seen, and for nothing else. */
-#include "story.h"
+#include "scenario.h"
 
 #include "store/push/pusher.h"
 
@@ -13,7 +13,7 @@ static sim *new_mesh(uint64_t seed)
 /* A phone with a registration, asleep. */
 static sim_client *sleeping_phone(sim *s, const char *user, const char *token)
 {
-    sim_client *phone = story_person(s, user, "phone", "edge1");
+    sim_client *phone = scenario_person(s, user, "phone", "edge1");
     sim_op *op = sim_register(phone, token);
     WITHIN(s, 2000, op->state == OP_DONE);
     sim_bye(phone);
@@ -21,11 +21,10 @@ static sim_client *sleeping_phone(sim *s, const char *user, const char *token)
     return phone;
 }
 
-STORY(a_phone_that_sleeps_rings_once)
+TEST(a_phone_that_sleeps_rings_once)
 {
-    (void)state;
     sim *s = new_mesh(801);
-    sim_client *ann = story_person(s, "ann", "phone", "edge2");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
     sleeping_phone(s, "bob", "token-1");
     sim_send(ann, "bob", "hi");
     sim_run(s, STORE_PUSH_WAIT_MS - 200);
@@ -43,30 +42,28 @@ STORY(a_phone_that_sleeps_rings_once)
     assert_int_equal(ring->messages, 2); /* a phone that was off has only the last notification: it says all */
     assert_int_equal(ring->chats, 1);
     assert_int_equal(ring->unseen, 1);
-    story_end(&s);
+    scenario_end(&s);
 }
 
 /* The laptop has every message, but nobody looks at it. */
-STORY(a_laptop_that_nobody_looks_at_silences_nothing)
+TEST(a_laptop_that_nobody_looks_at_silences_nothing)
 {
-    (void)state;
     sim *s = new_mesh(802);
-    sim_client *ann = story_person(s, "ann", "phone", "edge2");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
     sleeping_phone(s, "bob", "token-1");
-    sim_client *laptop = story_person(s, "bob", "laptop", "edge1");
+    sim_client *laptop = scenario_person(s, "bob", "laptop", "edge1");
     sim_send(ann, "bob", "hi");
     WITHIN(s, 1000, laptop->n_got == 1);
     WITHIN(s, STORE_PUSH_WAIT_MS + 500, sim_rang(s, "bob", "phone") == 1);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(what_somebody_looks_at_does_not_ring)
+TEST(what_somebody_looks_at_does_not_ring)
 {
-    (void)state;
     sim *s = new_mesh(803);
-    sim_client *ann = story_person(s, "ann", "phone", "edge2");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
     sleeping_phone(s, "bob", "token-1");
-    sim_client *laptop = story_person(s, "bob", "laptop", "edge1");
+    sim_client *laptop = scenario_person(s, "bob", "laptop", "edge1");
     sim_activity(laptop, CLIENT__ACTIVITY__ACTIVITY_ACTIVE);
     sim_run(s, 500);
     sim_send(ann, "bob", "hi");
@@ -78,34 +75,32 @@ STORY(what_somebody_looks_at_does_not_ring)
     sim_run(s, NIGHT);
     assert_int_equal(sim_rang(s, "bob", "phone"), 1);
     assert_int_equal(sim_last_ring(s, "bob", "phone")->messages, 1);
-    story_end(&s);
+    scenario_end(&s);
 }
 
 /* It was stored in the background, and then he opens the laptop. */
-STORY(who_comes_back_in_time_is_not_rung)
+TEST(who_comes_back_in_time_is_not_rung)
 {
-    (void)state;
     sim *s = new_mesh(804);
-    sim_client *ann = story_person(s, "ann", "phone", "edge2");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
     sleeping_phone(s, "bob", "token-1");
-    sim_client *laptop = story_person(s, "bob", "laptop", "edge1");
+    sim_client *laptop = scenario_person(s, "bob", "laptop", "edge1");
     sim_send(ann, "bob", "hi");
     WITHIN(s, 1000, laptop->n_got == 1);
     sim_run(s, 500);
     sim_activity(laptop, CLIENT__ACTIVITY__ACTIVITY_ACTIVE);
     sim_run(s, NIGHT);
     assert_int_equal(sim_rang(s, "bob", "phone"), 0);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(what_was_read_or_answered_does_not_ring)
+TEST(what_was_read_or_answered_does_not_ring)
 {
-    (void)state;
     sim *s = new_mesh(805);
-    sim_client *ann = story_person(s, "ann", "phone", "edge2");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
     sleeping_phone(s, "bob", "token-1");
-    sim_client *laptop = story_person(s, "bob", "laptop", "edge1");
-    const char *chat = story_acked(s, sim_send(ann, "bob", "hi"), 1000)->chat;
+    sim_client *laptop = scenario_person(s, "bob", "laptop", "edge1");
+    const char *chat = scenario_acked(s, sim_send(ann, "bob", "hi"), 1000)->chat;
     sim_read(laptop, chat, 1);
     sim_run(s, NIGHT);
     sim_send(ann, "bob", "how are you?");
@@ -113,17 +108,16 @@ STORY(what_was_read_or_answered_does_not_ring)
     sim_send(laptop, "ann", "fine");
     sim_run(s, NIGHT);
     assert_int_equal(sim_rang(s, "bob", "phone"), 0);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(a_muted_chat_does_not_ring)
+TEST(a_muted_chat_does_not_ring)
 {
-    (void)state;
     sim *s = new_mesh(806);
-    sim_client *ann = story_person(s, "ann", "phone", "edge2");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
     sleeping_phone(s, "bob", "token-1");
-    sim_client *laptop = story_person(s, "bob", "laptop", "edge1");
-    const char *chat = story_acked(s, sim_send(ann, "bob", "hi"), 1000)->chat;
+    sim_client *laptop = scenario_person(s, "bob", "laptop", "edge1");
+    const char *chat = scenario_acked(s, sim_send(ann, "bob", "hi"), 1000)->chat;
     sim_read(laptop, chat, 1);
     sim_chat_mute(laptop, chat, SIM_WALL_MS + 3600 * 1000);
     sim_run(s, 500);
@@ -136,15 +130,14 @@ STORY(a_muted_chat_does_not_ring)
     sim_run(s, NIGHT);
     assert_int_equal(sim_rang(s, "bob", "phone"), 1);
     assert_int_equal(sim_last_ring(s, "bob", "phone")->messages, 2);
-    story_end(&s);
+    scenario_end(&s);
 }
 
 /* A phone changes hands, and the app forgot to log out. */
-STORY(a_token_rings_for_one_user_only)
+TEST(a_token_rings_for_one_user_only)
 {
-    (void)state;
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = 2, .pushes = 1, .seed = 807 });
-    sim_client *ann = story_person(s, "ann", "phone", "edge2");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
     sleeping_phone(s, "bob", "the-same-token");
     sleeping_phone(s, "cat", "the-same-token");
     sim_send(ann, "bob", "are you still there?");
@@ -152,14 +145,13 @@ STORY(a_token_rings_for_one_user_only)
     sim_run(s, NIGHT);
     assert_int_equal(sim_rang(s, "bob", "phone"), 0);
     assert_int_equal(sim_rang(s, "cat", "phone"), 1);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(who_gives_the_registration_up_is_not_rung)
+TEST(who_gives_the_registration_up_is_not_rung)
 {
-    (void)state;
     sim *s = new_mesh(808);
-    sim_client *ann = story_person(s, "ann", "phone", "edge2");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
     sim_client *phone = sleeping_phone(s, "bob", "token-1");
     sim_hello(phone, "edge1");
     sim_register(phone, NULL);
@@ -168,19 +160,18 @@ STORY(who_gives_the_registration_up_is_not_rung)
     sim_send(ann, "bob", "hi");
     sim_run(s, NIGHT);
     assert_int_equal(sim_rang(s, "bob", "phone"), 0);
-    story_end(&s);
+    scenario_end(&s);
 }
 
 /* Nobody is there to ring: messages go on, and all is rung later, once. */
-STORY(without_push_nodes_it_rings_later)
+TEST(without_push_nodes_it_rings_later)
 {
-    (void)state;
     sim *s = new_mesh(809);
-    sim_client *ann = story_person(s, "ann", "phone", "edge2");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
     sleeping_phone(s, "bob", "token-1");
     sim_kill(s, "push1");
     for (int i = 0; i < 20; i++) {
-        story_acked(s, sim_send(ann, "bob", "again"), 500);
+        scenario_acked(s, sim_send(ann, "bob", "again"), 500);
         sim_run(s, 3000);
     }
     assert_int_equal(sim_rang(s, "bob", "phone"), 0);
@@ -189,21 +180,5 @@ STORY(without_push_nodes_it_rings_later)
     assert_int_equal(sim_last_ring(s, "bob", "phone")->messages, 20);
     sim_run(s, NIGHT);
     assert_int_equal(sim_rang(s, "bob", "phone"), 1);
-    story_end(&s);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_phone_that_sleeps_rings_once),
-        cmocka_unit_test(a_laptop_that_nobody_looks_at_silences_nothing),
-        cmocka_unit_test(what_somebody_looks_at_does_not_ring),
-        cmocka_unit_test(who_comes_back_in_time_is_not_rung),
-        cmocka_unit_test(what_was_read_or_answered_does_not_ring),
-        cmocka_unit_test(a_muted_chat_does_not_ring),
-        cmocka_unit_test(a_token_rings_for_one_user_only),
-        cmocka_unit_test(who_gives_the_registration_up_is_not_rung),
-        cmocka_unit_test(without_push_nodes_it_rings_later),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    scenario_end(&s);
 }

@@ -1,6 +1,6 @@
 /* Push notifications while nodes die or stand still at every step between a message and the ring: whoever is owed a
  * ring gets it, at most twice, and nobody rings for what was read. */
-#include "story.h"
+#include "scenario.h"
 
 #include "store/push/pusher.h"
 
@@ -8,7 +8,7 @@
 
 static sim_client *sleeping_phone(sim *s, const char *user, const char *token)
 {
-    sim_client *phone = story_person(s, user, "phone", "edge1");
+    sim_client *phone = scenario_person(s, user, "phone", "edge1");
     sim_op *op = sim_register(phone, token);
     WITHIN(s, 2000, op->state == OP_DONE);
     sim_bye(phone);
@@ -25,7 +25,7 @@ static void strike(sim *s, const fault *f)
 {
     char node[32];
     if (f->node == NULL) {
-        story_leader(s, 0, node);
+        scenario_leader(s, 0, node);
     } else {
         snprintf(node, sizeof node, "%s", f->node);
     }
@@ -42,13 +42,13 @@ static void strike(sim *s, const fault *f)
 static void one_night(const fault *f, mesh_ms at, uint64_t seed)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 2, .replicas = 3, .pushes = 2, .seed = seed });
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
     sleeping_phone(s, "bob", "bob-1");
     sleeping_phone(s, "cat", "cat-1");
-    sim_client *laptop = story_person(s, "cat", "laptop", "edge1");
+    sim_client *laptop = scenario_person(s, "cat", "laptop", "edge1");
     sim_run(s, 4000); /* the routers have known their ring for a while */
     sim_send(ann, "bob", "hi");
-    const char *chat = story_acked(s, sim_send(ann, "cat", "hi"), 1000)->chat;
+    const char *chat = scenario_acked(s, sim_send(ann, "cat", "hi"), 1000)->chat;
     sim_op *read = sim_read(laptop, chat, 1);
     WITHIN(s, 1000, read->state == OP_DONE);
     sim_run(s, at);
@@ -75,49 +75,42 @@ static void every_step(const fault *f)
     }
 }
 
-STORY(a_push_node_dies)
+TEST(a_push_node_dies)
 {
-    (void)state;
     every_step(&(fault){ .node = "push1", .away = 1000 });
 }
 
-STORY(a_push_node_stands_still)
+TEST(a_push_node_stands_still)
 {
-    (void)state;
     every_step(&(fault){ .node = "push1", .away = 20000, .stops = true });
 }
 
-STORY(the_leader_dies)
+TEST(the_leader_dies)
 {
-    (void)state;
     every_step(&(fault){ .away = 3000 });
 }
 
-STORY(the_leader_stands_still)
+TEST(the_leader_stands_still)
 {
-    (void)state;
     every_step(&(fault){ .away = 5000, .stops = true });
 }
 
-STORY(a_router_dies)
+TEST(a_router_dies)
 {
-    (void)state;
     every_step(&(fault){ .node = "router1", .away = 3000 });
 }
 
-STORY(a_router_stands_still)
+TEST(a_router_stands_still)
 {
-    (void)state;
     every_step(&(fault){ .node = "router1", .away = 5000, .stops = true });
 }
 
 /* The user's slot goes to another shard while the phone is to be rung. */
-STORY(the_slot_moves)
+TEST(the_slot_moves)
 {
-    (void)state;
     for (mesh_ms at = 0; at < STORE_PUSH_WAIT_MS + 200; at += at < 1800 ? 600 : 40) {
         sim *s = sim_new((sim_conf){ .edges = 1, .routers = 2, .shards = 2, .pushes = 1, .seed = 860 + (uint64_t)at });
-        sim_client *ann = story_person(s, "ann", "phone", "edge1");
+        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
         sleeping_phone(s, "bob", "bob-1");
         sim_run(s, 4000);
         sim_send(ann, "bob", "hi");
@@ -132,16 +125,15 @@ STORY(the_slot_moves)
         sim_run(s, MORNING);
         assert_int_equal(sim_rang(s, "bob", "phone"), before + 1);
         assert_int_equal(sim_last_ring(s, "bob", "phone")->messages, 2);
-        story_end(&s);
+        scenario_end(&s);
     }
 }
 
 /* Something in bob's job kills whatever push node gets it. All others are rung, and bob's phone is left alone. */
-STORY(a_poisonous_job)
+TEST(a_poisonous_job)
 {
-    (void)state;
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .pushes = 2, .seed = 870 });
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
     sleeping_phone(s, "bob", "bob-1");
     sleeping_phone(s, "cat", "cat-1");
     sleeping_phone(s, "dan", "dan-1");
@@ -159,16 +151,5 @@ STORY(a_poisonous_job)
     sim_push_poison(s, NULL);
     sim_run(s, STORE_PUSH_ASIDE_MS);
     assert_int_equal(sim_rang(s, "bob", "phone"), 1); /* a day later it is tried again */
-    story_end(&s);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_push_node_dies), cmocka_unit_test(a_push_node_stands_still),
-        cmocka_unit_test(the_leader_dies),  cmocka_unit_test(the_leader_stands_still),
-        cmocka_unit_test(a_router_dies),    cmocka_unit_test(a_router_stands_still),
-        cmocka_unit_test(the_slot_moves),   cmocka_unit_test(a_poisonous_job),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    scenario_end(&s);
 }

@@ -1,5 +1,5 @@
 /* Three stores per shard: any one of them may go, and what was acked stays. */
-#include "story.h"
+#include "scenario.h"
 
 static sim *replicas_new(unsigned shards, uint64_t seed)
 {
@@ -13,15 +13,14 @@ static bool succeeded(sim *s, uint32_t shard, const char *old)
     return leader && strcmp(leader, old) != 0;
 }
 
-STORY(acked_by_a_majority)
+TEST(acked_by_a_majority)
 {
-    (void)state;
     sim *s = replicas_new(1, 1000);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge1");
-    assert_string_equal(story_acked(s, sim_send(ann, "bob", "hi"), 1000)->durable, "quorum");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    assert_string_equal(scenario_acked(s, sim_send(ann, "bob", "hi"), 1000)->durable, "quorum");
     char leader[32];
-    story_leader(s, 0, leader);
+    scenario_leader(s, 0, leader);
     for (unsigned i = 1; i <= 3; i++) { /* nobody else can write: there is no majority */
         char store[32];
         snprintf(store, sizeof store, "store%u", i);
@@ -33,45 +32,43 @@ STORY(acked_by_a_majority)
     sim_run(s, 400);
     assert_int_equal(op->state, OP_WAITING);
     sim_disk_hold(s, false);
-    story_acked(s, op, 10000);
+    scenario_acked(s, op, 10000);
     WITHIN(s, 5000, bob->n_got == 2);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(the_leader_dies)
+TEST(the_leader_dies)
 {
-    (void)state;
     for (uint64_t seed = 0; seed < 6; seed++) {
         sim *s = replicas_new(2, 1010 + seed);
-        sim_client *ann = story_person(s, "ann", "phone", "edge1");
-        sim_client *hal = story_person(s, "hal", "phone", "edge1");
+        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+        sim_client *hal = scenario_person(s, "hal", "phone", "edge1");
         for (int i = 0; i < 20; i++) {
             sim_send(ann, "hal", "some are acked, some are not");
         }
         sim_run(s, (mesh_ms)seed);
         char old[2][32];
         for (uint32_t shard = 0; shard < 2; shard++) {
-            story_leader(s, shard, old[shard]);
+            scenario_leader(s, shard, old[shard]);
             sim_kill(s, old[shard]);
         }
         WITHIN(s, 5000, succeeded(s, 0, old[0]) && succeeded(s, 1, old[1]));
         WITHIN(s, 15000, hal->n_got == 20);
-        story_acked(s, sim_send(hal, "ann", "with two of three"), 5000);
+        scenario_acked(s, sim_send(hal, "ann", "with two of three"), 5000);
         sim_start(s, old[0]);
         sim_start(s, old[1]);
-        story_end(&s);
+        scenario_end(&s);
     }
 }
 
-STORY(a_leader_that_nobody_hears)
+TEST(a_leader_that_nobody_hears)
 {
-    (void)state;
     sim *s = replicas_new(1, 1020);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge1");
-    story_acked(s, sim_send(ann, "bob", "before"), 1000);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    scenario_acked(s, sim_send(ann, "bob", "before"), 1000);
     char old[32];
-    story_leader(s, 0, old);
+    scenario_leader(s, 0, old);
     for (unsigned i = 1; i <= 3; i++) {
         char store[32];
         snprintf(store, sizeof store, "store%u", i);
@@ -80,25 +77,24 @@ STORY(a_leader_that_nobody_hears)
         }
     }
     sim_op *op = sim_send(ann, "bob", "while it is alone");
-    story_acked(s, op, 15000);
+    scenario_acked(s, op, 15000);
     WITHIN(s, 5000, bob->n_got == 2);
     sim_heal_all(s);
-    story_end(&s);
+    scenario_end(&s);
 }
 
 /* A leader does not know whether there is another one by now. What was on its way when a read came proves nothing: that
  * may have been confirmed before the next leader was elected. So the read waits for an entry that is newer than itself.
  */
-STORY(a_read_waits_for_a_newer_commit)
+TEST(a_read_waits_for_a_newer_commit)
 {
-    (void)state;
     sim *s = replicas_new(1, 1025);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
     sim_op *first = sim_send(ann, "bob", "before");
-    story_acked(s, first, 1000);
+    scenario_acked(s, first, 1000);
     sim_run(s, 500);
     char leader[32], others[2][32];
-    story_leader(s, 0, leader);
+    scenario_leader(s, 0, leader);
     for (unsigned i = 1, n = 0; i <= 3; i++) {
         snprintf(others[n], sizeof others[n], "store%u", i);
         n += n < 2 && strcmp(others[n], leader) != 0;
@@ -112,47 +108,45 @@ STORY(a_read_waits_for_a_newer_commit)
     sim_op *read = sim_history(ann, sim_chat(first), 0, 0, true, 10);
     sim_run(s, 30);
     sim_disk_hold(s, false);
-    story_acked(s, write, 200);
+    scenario_acked(s, write, 200);
     sim_run(s, 50);
     assert_string_equal(sim_leader(s, 0), leader);
     assert_int_equal(read->state, OP_WAITING);
     sim_heal_all(s);
     WITHIN(s, 5000, read->state == OP_DONE);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(one_disk_breaks_and_one_is_full)
+TEST(one_disk_breaks_and_one_is_full)
 {
-    (void)state;
     sim *s = replicas_new(1, 1030);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
     char old[32];
-    story_leader(s, 0, old);
+    scenario_leader(s, 0, old);
     sim_disk_break_at(s, old);
     for (int i = 0; i < 5; i++) {
-        story_acked(s, sim_send(ann, "bob", "on the other two"), 15000);
+        scenario_acked(s, sim_send(ann, "bob", "on the other two"), 15000);
     }
     assert_false(sim_alive(s, old));
     sim_start(s, old);
     sim_run(s, 2000);
-    story_leader(s, 0, old);
+    scenario_leader(s, 0, old);
     sim_disk_fill_at(s, old);
     for (int i = 0; i < 5; i++) {
-        story_acked(s, sim_send(ann, "bob", "again on two"), 15000);
+        scenario_acked(s, sim_send(ann, "bob", "again on two"), 15000);
     }
     sim_disk_free_at(s, old);
     WITHIN(s, 5000, bob->n_got == 10);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(all_lose_power_at_once)
+TEST(all_lose_power_at_once)
 {
-    (void)state;
     for (uint64_t seed = 0; seed < 6; seed++) {
         sim *s = replicas_new(1, 1040 + seed);
-        sim_client *ann = story_person(s, "ann", "phone", "edge1");
-        sim_client *bob = story_person(s, "bob", "phone", "edge1");
+        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+        sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
         for (int i = 0; i < 30; i++) {
             sim_send(ann, "bob", "acked or not");
         }
@@ -165,16 +159,6 @@ STORY(all_lose_power_at_once)
         sim_start(s, "store1");
         WITHIN(s, 20000, bob->n_got == 30);
         sim_start(s, "store2");
-        story_end(&s);
+        scenario_end(&s);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(acked_by_a_majority),        cmocka_unit_test(the_leader_dies),
-        cmocka_unit_test(a_leader_that_nobody_hears), cmocka_unit_test(one_disk_breaks_and_one_is_full),
-        cmocka_unit_test(all_lose_power_at_once),     cmocka_unit_test(a_read_waits_for_a_newer_commit),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

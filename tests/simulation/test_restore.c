@@ -1,21 +1,20 @@
 /* All is restored from a backup: what came since is undone, and every device begins anew, with the same map as a device
  * that never was away. */
-#include "story.h"
+#include "scenario.h"
 
-STORY(a_cluster_begins_again_from_its_backup)
+TEST(a_cluster_begins_again_from_its_backup)
 {
-    (void)state;
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = 2, .replicas = 3, .seed = 561 });
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *laptop = story_person(s, "ann", "laptop", "edge2");
-    sim_client *away = story_person(s, "ann", "tablet", "edge2");
-    sim_client *bob = story_person(s, "bob", "phone", "edge2");
-    const char *chat = story_acked(s, sim_send(bob, "ann", "before"), 1000)->chat;
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *laptop = scenario_person(s, "ann", "laptop", "edge2");
+    sim_client *away = scenario_person(s, "ann", "tablet", "edge2");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
+    const char *chat = scenario_acked(s, sim_send(bob, "ann", "before"), 1000)->chat;
     sim_chat_pin(ann, chat, false);
     sim_draft(ann, chat, "not yet");
     assert_true(sim_backup_make(s));
     sim_bye(away);
-    uint64_t lost = story_acked(s, sim_post(bob, chat, "after"), 2000)->seq;
+    uint64_t lost = scenario_acked(s, sim_post(bob, chat, "after"), 2000)->seq;
     sim_chat_pin(ann, chat, true);
     sim_read(ann, chat, lost);
     WITHIN(s, 2000, !sim_state(laptop, chat)->pinned && sim_state(laptop, chat)->read_seq == lost);
@@ -25,17 +24,11 @@ STORY(a_cluster_begins_again_from_its_backup)
     WITHIN(s, 10000, sim_state(ann, chat)->pinned && sim_state(laptop, chat)->pinned);
     assert_int_equal(sim_state(ann, chat)->read_seq, 0);
     assert_string_equal(sim_state(laptop, chat)->draft, "not yet");
-    uint64_t again = story_acked(s, sim_post(bob, chat, "and again"), 10000)->seq;
+    uint64_t again = scenario_acked(s, sim_post(bob, chat, "and again"), 10000)->seq;
     assert_int_equal(again, lost); /* what had this place is gone */
     sim_hello(away, "edge1");
     WITHIN(s, 5000, sim_live(away) && sim_find(ann, chat, again));
     WITHIN(s, 12000, sim_same_state(ann, away) && sim_same_state(ann, laptop));
     assert_int_equal(away->resyncs, 2);
-    story_end(&s);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = { cmocka_unit_test(a_cluster_begins_again_from_its_backup) };
-    return cmocka_run_group_tests_name("restore", tests, NULL, NULL);
+    scenario_end(&s);
 }

@@ -1,6 +1,6 @@
 /* What is deleted does not come back. So a wrong clock and a mistyped rule delete nothing that somebody sets right in
  * time, whoever leads the shard meanwhile. */
-#include "story.h"
+#include "scenario.h"
 
 #define DAY_MS (24LL * 3600 * 1000)
 #define TEXTS 5
@@ -8,9 +8,9 @@
 /* A group with some messages, which are some days old. */
 static const char *old_group(sim *s, sim_client *owner, unsigned days)
 {
-    const char *g = story_acked(s, sim_create(owner, "family", "bob", false), 1000)->chat;
+    const char *g = scenario_acked(s, sim_create(owner, "family", "bob", false), 1000)->chat;
     for (int i = 0; i < TEXTS; i++) {
-        story_acked(s, sim_post(owner, g, "a photo of the sea"), 1000);
+        scenario_acked(s, sim_post(owner, g, "a photo of the sea"), 1000);
     }
     sim_age(s, days);
     return g;
@@ -32,7 +32,7 @@ static void keep(sim *s, sim_client *owner, const char *chat, uint32_t days)
 {
     Client__ChatRules rules = CLIENT__CHAT_RULES__INIT;
     rules.keep_days = days;
-    story_acked(s, sim_rules(owner, chat, rules), 5000);
+    scenario_acked(s, sim_rules(owner, chat, rules), 5000);
 }
 
 /* The leader was in the middle of it when the last day passed, so it needs another hour. */
@@ -46,19 +46,18 @@ static void look_again(sim *s)
 static void another_leader(sim *s)
 {
     char name[32];
-    story_leader(s, 0, name);
+    scenario_leader(s, 0, name);
     sim_kill(s, name);
     WITHIN(s, 10000, sim_leader(s, 0) && strcmp(sim_leader(s, 0), name) != 0);
     sim_start(s, name);
     sim_run(s, 11000); /* it looks for what is too old */
 }
 
-STORY(an_owner_mistypes_a_rule_and_takes_it_back)
+TEST(an_owner_mistypes_a_rule_and_takes_it_back)
 {
-    (void)state;
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .replicas = 3, .seed = 901 });
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
     const char *g = old_group(s, ann, 5);
     keep(s, ann, g, 1); /* and not 10 years */
     sim_age(s, 2);
@@ -75,12 +74,11 @@ STORY(an_owner_mistypes_a_rule_and_takes_it_back)
     sim_destroy(&s);
 }
 
-STORY(the_clock_leaps_by_a_month_and_is_set_right)
+TEST(the_clock_leaps_by_a_month_and_is_set_right)
 {
-    (void)state;
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .replicas = 3, .keep_days = 7, .seed = 902 });
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
     const char *g = old_group(s, ann, 3);
     sim_clock_jump(s, 31 * DAY_MS);
     sim_run(s, 5000);
@@ -95,13 +93,4 @@ STORY(the_clock_leaps_by_a_month_and_is_set_right)
     look_again(s);
     assert_int_equal(texts(s, bob, g), 0);
     sim_destroy(&s);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_owner_mistypes_a_rule_and_takes_it_back),
-        cmocka_unit_test(the_clock_leaps_by_a_month_and_is_set_right),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,6 @@
 /* Roles and rules: who may do what in a group, while stores die and the group moves. At the end of each story the
  * checker plays all entries by the rules once more (tests/sim/check_roles.c). */
-#include "story.h"
+#include "scenario.h"
 
 static void refused(sim *s, sim_op *op, mesh_fault code)
 {
@@ -20,53 +20,51 @@ static Client__Role role_of(sim *s, sim_client *asker, const char *chat, const c
     return CLIENT__ROLE__ROLE_NONE;
 }
 
-STORY(an_admin_is_made_and_the_ownership_passed_on)
+TEST(an_admin_is_made_and_the_ownership_passed_on)
 {
-    (void)state;
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = 2, .seed = 521 });
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge2");
-    const char *g = story_acked(s, sim_create(ann, "club", "bob cat", false), 1000)->chat;
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
+    const char *g = scenario_acked(s, sim_create(ann, "club", "bob cat", false), 1000)->chat;
     refused(s, sim_add(bob, g, "dan"), FAULT_DENIED);
     refused(s, sim_role(bob, g, "bob", CLIENT__ROLE__ROLE_ADMIN), FAULT_DENIED);
-    uint64_t made = story_acked(s, sim_role(ann, g, "bob", CLIENT__ROLE__ROLE_ADMIN), 1000)->seq;
+    uint64_t made = scenario_acked(s, sim_role(ann, g, "bob", CLIENT__ROLE__ROLE_ADMIN), 1000)->seq;
     WITHIN(s, 1000, sim_find(bob, g, made));
     assert_int_equal(sim_find(bob, g, made)->message->role, CLIENT__ROLE__ROLE_ADMIN);
     assert_string_equal(sim_find(bob, g, made)->message->users[0], "bob");
-    story_acked(s, sim_add(bob, g, "dan"), 1000);
+    scenario_acked(s, sim_add(bob, g, "dan"), 1000);
     refused(s, sim_remove(bob, g, "ann"), FAULT_DENIED);
-    story_acked(s, sim_role(ann, g, "bob", CLIENT__ROLE__ROLE_OWNER), 1000);
+    scenario_acked(s, sim_role(ann, g, "bob", CLIENT__ROLE__ROLE_OWNER), 1000);
     assert_int_equal(role_of(s, ann, g, "ann"), CLIENT__ROLE__ROLE_ADMIN);
     assert_int_equal(role_of(s, ann, g, "bob"), CLIENT__ROLE__ROLE_OWNER);
-    uint64_t left = story_acked(s, sim_leave(bob, g), 1000)->seq;
+    uint64_t left = scenario_acked(s, sim_leave(bob, g), 1000)->seq;
     assert_int_equal(role_of(s, ann, g, "ann"), CLIENT__ROLE__ROLE_OWNER); /* the admin, not whoever came first */
     WITHIN(s, 1000, sim_find(ann, g, left + 1));
     assert_int_equal(sim_find(ann, g, left + 1)->message->role, CLIENT__ROLE__ROLE_OWNER);
     assert_string_equal(sim_find(ann, g, left + 1)->message->users[0], "ann");
-    story_end(&s);
+    scenario_end(&s);
 }
 
 /* A group in which only admins write, add or pin; the rules go along with the group. */
-STORY(the_rules_of_a_group)
+TEST(the_rules_of_a_group)
 {
-    (void)state;
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 2, .replicas = 3, .seed = 522 });
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge1");
-    const char *g = story_acked(s, sim_create(ann, "news", "bob", false), 1000)->chat;
-    uint64_t first = story_acked(s, sim_post(bob, g, "may I?"), 1000)->seq;
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    const char *g = scenario_acked(s, sim_create(ann, "news", "bob", false), 1000)->chat;
+    uint64_t first = scenario_acked(s, sim_post(bob, g, "may I?"), 1000)->seq;
     Client__ChatRules rules = CLIENT__CHAT_RULES__INIT;
     rules.post = CLIENT__ROLE__ROLE_ADMIN;
     rules.add = rules.pin = CLIENT__ROLE__ROLE_MEMBER;
     refused(s, sim_rules(bob, g, rules), FAULT_DENIED);
-    story_acked(s, sim_rules(ann, g, rules), 1000);
+    scenario_acked(s, sim_rules(ann, g, rules), 1000);
 
     char qid[100], leader[32];
     snprintf(qid, sizeof qid, "default/%s", g);
     uint32_t to = 1 - sim_shard(s, qid);
     assert_true(sim_move_slot(s, sim_slot(s, qid), to));
     WITHIN(s, 5000, sim_shard(s, qid) == to && !sim_moving(s));
-    story_leader(s, to, leader);
+    scenario_leader(s, to, leader);
     sim_kill(s, leader);
     WITHIN(s, 10000, sim_leader(s, to));
     sim_start(s, leader);
@@ -75,8 +73,8 @@ STORY(the_rules_of_a_group)
     WITHIN(s, 10000, late->state != OP_WAITING);
     refused(s, late, FAULT_DENIED);
     refused(s, sim_rename(bob, g, "mine"), FAULT_DENIED);
-    story_acked(s, sim_add(bob, g, "cat"), 1000);
-    story_acked(s, sim_change_message(bob, SIM_PIN, g, first, ""), 1000);
+    scenario_acked(s, sim_add(bob, g, "cat"), 1000);
+    scenario_acked(s, sim_change_message(bob, SIM_PIN, g, first, ""), 1000);
     sim_op *list = sim_chats(ann, 0);
     WITHIN(s, 1000, list->state == OP_DONE);
     assert_int_equal(list->answer->chats->chats[0]->n_pinned, 1);
@@ -84,14 +82,5 @@ STORY(the_rules_of_a_group)
     assert_non_null(list->answer->chats->chats[0]->rules);
     assert_int_equal(list->answer->chats->chats[0]->rules->post, CLIENT__ROLE__ROLE_ADMIN);
     assert_int_equal(list->answer->chats->chats[0]->rules->add, CLIENT__ROLE__ROLE_MEMBER);
-    story_end(&s);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_admin_is_made_and_the_ownership_passed_on),
-        cmocka_unit_test(the_rules_of_a_group),
-    };
-    return cmocka_run_group_tests_name("roles", tests, NULL, NULL);
+    scenario_end(&s);
 }

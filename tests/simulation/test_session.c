@@ -1,5 +1,5 @@
 /* Sessions: coming back, falling behind, losing an entry on the way, being replaced. */
-#include "story.h"
+#include "scenario.h"
 
 #include "edge/common/close_codes.h"
 
@@ -17,12 +17,11 @@ static void talk(sim *s, sim_client *from, const char *to, int n)
     }
 }
 
-STORY(offline_device_catches_up_on_another_edge)
+TEST(offline_device_catches_up_on_another_edge)
 {
-    (void)state;
-    sim *s = story_new(2, 2, 11);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge1");
+    sim *s = scenario_new(2, 2, 11);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
     talk(s, ann, "bob", 5);
     WITHIN(s, 500, bob->n_got == 5);
     sim_bye(bob);
@@ -33,50 +32,47 @@ STORY(offline_device_catches_up_on_another_edge)
     sim_hello(bob, "edge2");
     WITHIN(s, 1000, sim_live(bob) && bob->n_got == 305);
     assert_int_equal(bob->resyncs, 1);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(lost_last_entry_is_healed_by_heads)
+TEST(lost_last_entry_is_healed_by_heads)
 {
-    (void)state;
-    sim *s = story_new(1, 1, 12);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge1");
+    sim *s = scenario_new(1, 1, 12);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
     sim_run(s, 100);
     sim_lose(s, "edge1", "router1", MESH__MSG__BODY_LIVE, 5);
-    story_acked(s, sim_send(ann, "bob", "lost on its last way"), 500);
+    scenario_acked(s, sim_send(ann, "bob", "lost on its last way"), 500);
     sim_run(s, 100);
     assert_int_equal(bob->n_got, 0);
     sim_lose_none(s);
     WITHIN(s, 2 * ROUTER_HEADS_MS + 1000, bob->n_got == 1 && ann->n_got == 1);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(gap_at_the_edge_attaches_again)
+TEST(gap_at_the_edge_attaches_again)
 {
-    (void)state;
-    sim *s = story_new(1, 1, 13);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge1");
+    sim *s = scenario_new(1, 1, 13);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
     sim_run(s, 100);
     sim_lose(s, "edge1", "router1", MESH__MSG__BODY_LIVE, 1);
-    story_acked(s, sim_send(ann, "bob", "one"), 500);
+    scenario_acked(s, sim_send(ann, "bob", "one"), 500);
     sim_run(s, 100);
     assert_int_equal(bob->n_got, 0);
     sim_lose_none(s);
-    story_acked(s, sim_send(ann, "bob", "two"), 500);
+    scenario_acked(s, sim_send(ann, "bob", "two"), 500);
     WITHIN(s, 500, bob->n_got == 2);
     assert_string_equal(bob->got[0].message->body, "one");
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(slow_device_is_paused_and_then_fed)
+TEST(slow_device_is_paused_and_then_fed)
 {
-    (void)state;
-    sim *s = story_new(2, 2, 14);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *slow = story_person(s, "bob", "phone", "edge2");
-    sim_client *quick = story_person(s, "bob", "laptop", "edge1");
+    sim *s = scenario_new(2, 2, 14);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *slow = scenario_person(s, "bob", "phone", "edge2");
+    sim_client *quick = scenario_person(s, "bob", "laptop", "edge1");
     sim_mute(slow, true);
     talk(s, ann, "bob", 400);
     WITHIN(s, 5000, quick->n_got == 400);
@@ -85,16 +81,15 @@ STORY(slow_device_is_paused_and_then_fed)
     assert_true(sim_live(slow));
     sim_mute(slow, false);
     WITHIN(s, 1000, slow->n_got == 400);
-    story_end(&s);
+    scenario_end(&s);
 }
 
 /* More than its queue takes: what does not fit waits at the router, and comes when there is room. */
-STORY(reader_that_stalls_gets_all_of_it)
+TEST(reader_that_stalls_gets_all_of_it)
 {
-    (void)state;
-    sim *s = story_new(1, 1, 25);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge1");
+    sim *s = scenario_new(1, 1, 25);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
     static char text[30001];
     memset(text, 'x', sizeof text - 1);
     sim_stall(bob, 6000);
@@ -104,17 +99,16 @@ STORY(reader_that_stalls_gets_all_of_it)
     }
     sim_run(s, 2000);
     assert_int_equal(bob->n_got, 0);
-    assert_int_not_equal(story_edge_metric(s, "edge1", "parley_edge_starved_total"), 0);
+    assert_int_not_equal(scenario_edge_metric(s, "edge1", "parley_edge_starved_total"), 0);
     WITHIN(s, 5000, bob->n_got == 100);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(later_hello_wins)
+TEST(later_hello_wins)
 {
-    (void)state;
-    sim *s = story_new(2, 2, 15);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *old = story_person(s, "bob", "phone", "edge1");
+    sim *s = scenario_new(2, 2, 15);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *old = scenario_person(s, "bob", "phone", "edge1");
     talk(s, ann, "bob", 3);
     WITHIN(s, 500, old->n_got == 3);
     sim_client *fresh = sim_client_new(s, "bob", "phone");
@@ -128,35 +122,33 @@ STORY(later_hello_wins)
     talk(s, ann, "bob", 3);
     WITHIN(s, 500, fresh->n_got == 3);
     assert_int_equal(old->n_got, 3);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(later_hello_wins_on_the_same_edge)
+TEST(later_hello_wins_on_the_same_edge)
 {
-    (void)state;
-    sim *s = story_new(1, 1, 16);
-    sim_client *old = story_person(s, "bob", "phone", "edge1");
-    sim_client *fresh = story_person(s, "bob", "phone", "edge1");
+    sim *s = scenario_new(1, 1, 16);
+    sim_client *old = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *fresh = scenario_person(s, "bob", "phone", "edge1");
     WITHIN(s, 1000, old->state == SIM_OFFLINE);
     assert_int_equal(old->replaced, 1);
     assert_true(sim_live(fresh));
     sim_run(s, 15000);
     assert_true(sim_live(fresh));
     assert_int_equal(fresh->reconnects, 0);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(resync_without_a_cursor)
+TEST(resync_without_a_cursor)
 {
-    (void)state;
-    sim *s = story_new(1, 1, 17);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
+    sim *s = scenario_new(1, 1, 17);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
     const char *chat = "";
     for (int i = 0; i < 7; i++) {
-        chat = story_acked(s, sim_send(ann, "bob", "before"), 500)->chat;
+        chat = scenario_acked(s, sim_send(ann, "bob", "before"), 500)->chat;
     }
     sim_run(s, 200);
-    sim_client *bob = story_person(s, "bob", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
     assert_int_equal(bob->resyncs, 1);
     assert_int_equal(bob->n_got, 0);
     assert_int_equal(bob->first, 7);
@@ -165,15 +157,14 @@ STORY(resync_without_a_cursor)
     assert_int_equal(bob->resync->chats[0]->unread, 7);
     talk(s, ann, "bob", 1);
     WITHIN(s, 500, bob->n_got == 1);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(resync_for_a_cursor_of_another_era)
+TEST(resync_for_a_cursor_of_another_era)
 {
-    (void)state;
-    sim *s = story_new(1, 1, 18);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge1");
+    sim *s = scenario_new(1, 1, 18);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
     talk(s, ann, "bob", 4);
     WITHIN(s, 500, bob->n_got == 4);
     uint64_t era = bob->era;
@@ -185,15 +176,14 @@ STORY(resync_for_a_cursor_of_another_era)
     assert_int_equal(bob->resyncs, 2);
     assert_true(bob->era == era);
     assert_int_equal(bob->cursor, 4);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(resync_for_a_cursor_beyond_the_head)
+TEST(resync_for_a_cursor_beyond_the_head)
 {
-    (void)state;
-    sim *s = story_new(1, 1, 19);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge1");
+    sim *s = scenario_new(1, 1, 19);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
     talk(s, ann, "bob", 4);
     WITHIN(s, 500, bob->n_got == 4);
     sim_bye(bob);
@@ -203,15 +193,14 @@ STORY(resync_for_a_cursor_beyond_the_head)
     WITHIN(s, 1000, sim_live(bob));
     assert_int_equal(bob->resyncs, 2);
     assert_int_equal(bob->cursor, 4);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(device_that_lost_its_last_entries_gets_them_again)
+TEST(device_that_lost_its_last_entries_gets_them_again)
 {
-    (void)state;
-    sim *s = story_new(2, 1, 20);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge1");
+    sim *s = scenario_new(2, 1, 20);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
     bob->mute = true;
     talk(s, ann, "bob", 20);
     WITHIN(s, 500, bob->n_got == 20);
@@ -220,15 +209,14 @@ STORY(device_that_lost_its_last_entries_gets_them_again)
     assert_int_equal(bob->cursor, 5);
     sim_hello(bob, "edge2");
     WITHIN(s, 1000, sim_live(bob) && bob->n_got == 35);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(ack_beyond_what_was_sent_moves_nothing)
+TEST(ack_beyond_what_was_sent_moves_nothing)
 {
-    (void)state;
-    sim *s = story_new(1, 1, 21);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge1");
+    sim *s = scenario_new(1, 1, 21);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
     bob->mute = true;
     Client__Ack ack = CLIENT__ACK__INIT;
     Client__Request request = CLIENT__REQUEST__INIT;
@@ -241,15 +229,14 @@ STORY(ack_beyond_what_was_sent_moves_nothing)
     talk(s, ann, "bob", 300);
     sim_run(s, 3000);
     assert_int_equal(bob->n_got, ROUTER_CREDIT);
-    story_end(&s);
+    scenario_end(&s);
 }
 
 /* The first socket is half open: nobody is there any more, but its edge keeps trying to attach it. */
-STORY(hello_that_waited_does_not_push_out_a_later_one)
+TEST(hello_that_waited_does_not_push_out_a_later_one)
 {
-    (void)state;
-    sim *s = story_new(2, 1, 22);
-    sim_client *ann = story_person(s, "ann", "phone", "edge2");
+    sim *s = scenario_new(2, 1, 22);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
     sim_client *bob = sim_client_new(s, "bob", "phone");
     sim_run(s, 300);
     sim_cut(s, "edge1", "router1");
@@ -265,18 +252,17 @@ STORY(hello_that_waited_does_not_push_out_a_later_one)
     assert_true(sim_live(bob));
     talk(s, ann, "bob", 1);
     WITHIN(s, 500, bob->n_got == 1);
-    story_end(&s);
+    scenario_end(&s);
 }
 
 /* The first socket reaches its edge after the second one reached another: that was stuck. */
-STORY(hello_that_a_stuck_edge_sees_late_does_not_push_out_a_later_one)
+TEST(hello_that_a_stuck_edge_sees_late_does_not_push_out_a_later_one)
 {
-    (void)state;
-    sim *s = story_new(2, 1, 26);
-    sim_client *ann = story_person(s, "ann", "phone", "edge2");
+    sim *s = scenario_new(2, 1, 26);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
     sim_client *bob = sim_client_new(s, "bob", "phone");
     sim_run(s, 300);
-    unsigned long long attaches = story_edge_metric(s, "edge1", "parley_edge_attaches_total");
+    unsigned long long attaches = scenario_edge_metric(s, "edge1", "parley_edge_attaches_total");
     sim_pause(s, "edge1", 1500);
     sim_hello(bob, "edge1");
     sim_run(s, 100);
@@ -286,18 +272,17 @@ STORY(hello_that_a_stuck_edge_sees_late_does_not_push_out_a_later_one)
     sim_run(s, 5000);
     assert_true(sim_live(bob));
     assert_int_equal(bob->replaced + bob->reconnects, 0);
-    assert_int_equal(story_edge_metric(s, "edge1", "parley_edge_attaches_total"), attaches + 1);
+    assert_int_equal(scenario_edge_metric(s, "edge1", "parley_edge_attaches_total"), attaches + 1);
     talk(s, ann, "bob", 1);
     WITHIN(s, 500, bob->n_got == 1);
-    story_end(&s);
+    scenario_end(&s);
 }
 
 /* The same, while no router knows of the later one: the store does. */
-STORY(hello_that_a_stuck_edge_sees_late_does_not_take_the_device)
+TEST(hello_that_a_stuck_edge_sees_late_does_not_take_the_device)
 {
-    (void)state;
-    sim *s = story_new(2, 1, 27);
-    story_person(s, "ann", "phone", "edge2");
+    sim *s = scenario_new(2, 1, 27);
+    scenario_person(s, "ann", "phone", "edge2");
     sim_client *bob = sim_client_new(s, "bob", "phone");
     sim_run(s, 300);
     sim_pause(s, "edge1", 1500);
@@ -316,18 +301,17 @@ STORY(hello_that_a_stuck_edge_sees_late_does_not_take_the_device)
     sim_run(s, 5000);
     assert_true(sim_live(bob));
     assert_int_equal(bob->replaced + bob->reconnects, 0);
-    story_end(&s);
+    scenario_end(&s);
 }
 
 /* What every device has acked is trimmed. A device that lags keeps what it needs; a cursor from before that is told so.
  */
-STORY(trimmed_inbox)
+TEST(trimmed_inbox)
 {
-    (void)state;
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .seed = 24, .no_readers = true });
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge1");
-    sim_client *lags = story_person(s, "bob", "laptop", "edge2");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *lags = scenario_person(s, "bob", "laptop", "edge2");
     talk(s, ann, "bob", 50);
     WITHIN(s, 2000, lags->n_got == 50 && bob->n_got == 50);
     sim_run(s, 200);
@@ -355,11 +339,10 @@ STORY(trimmed_inbox)
     sim_destroy(&s);
 }
 
-STORY(heads_are_repeated_and_not_more_often)
+TEST(heads_are_repeated_and_not_more_often)
 {
-    (void)state;
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .seed = 23, .trace = true });
-    story_person(s, "ann", "phone", "edge1");
+    scenario_person(s, "ann", "phone", "edge1");
     sim_run(s, 100); /* the reader has left */
     const char *text = sim_trace_text(s);
     size_t before = strlen(text);
@@ -370,29 +353,5 @@ STORY(heads_are_repeated_and_not_more_often)
         n++;
     }
     assert_in_range(n, 3, 5);
-    story_end(&s);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(offline_device_catches_up_on_another_edge),
-        cmocka_unit_test(lost_last_entry_is_healed_by_heads),
-        cmocka_unit_test(gap_at_the_edge_attaches_again),
-        cmocka_unit_test(slow_device_is_paused_and_then_fed),
-        cmocka_unit_test(reader_that_stalls_gets_all_of_it),
-        cmocka_unit_test(later_hello_wins),
-        cmocka_unit_test(later_hello_wins_on_the_same_edge),
-        cmocka_unit_test(resync_without_a_cursor),
-        cmocka_unit_test(resync_for_a_cursor_of_another_era),
-        cmocka_unit_test(resync_for_a_cursor_beyond_the_head),
-        cmocka_unit_test(device_that_lost_its_last_entries_gets_them_again),
-        cmocka_unit_test(ack_beyond_what_was_sent_moves_nothing),
-        cmocka_unit_test(hello_that_waited_does_not_push_out_a_later_one),
-        cmocka_unit_test(hello_that_a_stuck_edge_sees_late_does_not_push_out_a_later_one),
-        cmocka_unit_test(hello_that_a_stuck_edge_sees_late_does_not_take_the_device),
-        cmocka_unit_test(trimmed_inbox),
-        cmocka_unit_test(heads_are_repeated_and_not_more_often),
-    };
-    return cmocka_run_group_tests_name("story session", tests, NULL, NULL);
+    scenario_end(&s);
 }

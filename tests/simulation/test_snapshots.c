@@ -1,5 +1,5 @@
 /* A replica gets a copy of its shard's rows while the shard is written to: one copy is enough. */
-#include "story.h"
+#include "scenario.h"
 
 #include <limits.h>
 
@@ -16,7 +16,7 @@
 static void follower_of(sim *s, unsigned nth, char name[32])
 {
     char leader[32];
-    story_leader(s, 0, leader);
+    scenario_leader(s, 0, leader);
     for (unsigned i = 1; i <= sim_stores(s); i++) {
         snprintf(name, 32, "store%u", i);
         if (strcmp(name, leader) != 0 && nth-- == 0) {
@@ -44,11 +44,11 @@ static sim *one_is_behind(sim_conf conf, char behind[32], sim_client **ann_p)
     conf.log_trail_kib = 16;
     conf.copy_mib_s = 1;
     sim *s = sim_new(conf);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
     follower_of(s, seed % 2, behind);
     sim_kill(s, behind);
     for (int i = 0; i < BIGS; i++) {
-        story_acked(s, sim_send(ann, "bob", text_of(BIG)), 5000);
+        scenario_acked(s, sim_send(ann, "bob", text_of(BIG)), 5000);
     }
     *ann_p = ann;
     return s;
@@ -57,9 +57,9 @@ static sim *one_is_behind(sim_conf conf, char behind[32], sim_client **ann_p)
 static bool is_level(sim *s, const char *store)
 {
     char leader[32];
-    story_leader(s, 0, leader);
-    return story_store_metric(s, store, "parley_store_applied_index") + 20 >
-           story_store_metric(s, leader, "parley_store_applied_index");
+    scenario_leader(s, 0, leader);
+    return scenario_store_metric(s, store, "parley_store_applied_index") + 20 >
+           scenario_store_metric(s, leader, "parley_store_applied_index");
 }
 
 /* Writes go on for so long, and until the replica is level. */
@@ -79,7 +79,7 @@ static void write_on(sim *s, sim_client *ann, const char *behind, mesh_ms at_lea
 static void write_until_copied(sim *s, sim_client *ann, const char *behind, unsigned long long bytes)
 {
     mesh_ms begun = sim_now(s);
-    while (story_store_metric(s, behind, "parley_store_copy_bytes") < bytes) {
+    while (scenario_store_metric(s, behind, "parley_store_copy_bytes") < bytes) {
         sim_send(ann, "bob", text_of(SMALL));
         sim_run(s, EVERY_MS);
         assert_true(sim_now(s) - begun < 20000);
@@ -93,19 +93,18 @@ static unsigned long long sum(sim *s, const char *but, const char *name)
     for (unsigned i = 1; i <= sim_stores(s); i++) {
         char store[32];
         snprintf(store, sizeof store, "store%u", i);
-        all += strcmp(store, but) != 0 ? story_store_metric(s, store, name) : 0;
+        all += strcmp(store, but) != 0 ? scenario_store_metric(s, store, name) : 0;
     }
     return all;
 }
 
 /* The receiver knows of one that gives, and that one loses its disk. Without the copy there is no majority. */
-STORY(one_that_comes_up_later_gives_too)
+TEST(one_that_comes_up_later_gives_too)
 {
-    (void)state;
     char behind[32], leader[32], other[32];
     sim_client *ann;
     sim *s = one_is_behind((sim_conf){ .seed = 2100 }, behind, &ann);
-    story_leader(s, 0, leader);
+    scenario_leader(s, 0, leader);
     for (unsigned i = 0; i < 2; i++) {
         char name[32];
         follower_of(s, i, name);
@@ -121,20 +120,19 @@ STORY(one_that_comes_up_later_gives_too)
     sim_start(s, leader);
     sim_heal(s, other, behind);
     WITHIN(s, 30000, sim_leader(s, 0) && is_level(s, behind));
-    story_acked(s, sim_send(ann, "bob", "after all"), 10000);
-    story_end(&s);
+    scenario_acked(s, sim_send(ann, "bob", "after all"), 10000);
+    scenario_end(&s);
 }
 
-STORY(one_copy_is_enough_under_load)
+TEST(one_copy_is_enough_under_load)
 {
-    (void)state;
     for (uint64_t seed = 2000; seed < 2002; seed++) {
         char behind[32];
         sim_client *ann;
         sim *s = one_is_behind((sim_conf){ .seed = seed }, behind, &ann);
         sim_start(s, behind);
         write_until_copied(s, ann, behind, 1000000);
-        assert_true(story_store_metric(s, behind, "parley_store_copy_index") > 0);
+        assert_true(scenario_store_metric(s, behind, "parley_store_copy_index") > 0);
         assert_int_equal(sum(s, behind, "parley_store_copy_sessions_total"), 1);
         assert_true(sum(s, behind, "parley_store_copy_given_bytes_total") >= 1000000);
         write_on(s, ann, behind, 6000, 20000);
@@ -142,7 +140,7 @@ STORY(one_copy_is_enough_under_load)
         sim_run(s, STORE_TRANSFER_GRACE_MS); /* whoever gave it holds a while without being told */
         assert_int_equal(sum(s, behind, "parley_store_log_held_bytes"), 0);
         assert_int_equal(sum(s, behind, "parley_store_log_holds_dropped_total"), 0);
-        story_end(&s);
+        scenario_end(&s);
     }
 }
 
@@ -160,14 +158,13 @@ static void keep_in_the_dark(sim *s, sim_client *ann, const char *behind, mesh_m
         sim_send(ann, "bob", text_of(SMALL));
         sim_run(s, 5 * EVERY_MS);
     }
-    assert_true(story_store_metric(s, behind, "parley_store_applied_index") > 0);
+    assert_true(scenario_store_metric(s, behind, "parley_store_applied_index") > 0);
     assert_false(is_level(s, behind));
     sim_lose_none(s);
 }
 
-STORY(the_log_is_kept_until_it_follows)
+TEST(the_log_is_kept_until_it_follows)
 {
-    (void)state;
     for (uint64_t seed = 2070; seed < 2072; seed++) {
         char behind[32];
         sim_client *ann;
@@ -177,14 +174,13 @@ STORY(the_log_is_kept_until_it_follows)
         keep_in_the_dark(s, ann, behind, 3000);
         write_on(s, ann, behind, 2000, 20000);
         assert_int_equal(sim_switches_at(s, behind), 1);
-        story_end(&s);
+        scenario_end(&s);
     }
 }
 
 /* Its disk is new, so it comes under another id, and is in no configuration that is as old as the copy. */
-STORY(a_new_replica_needs_one_copy)
+TEST(a_new_replica_needs_one_copy)
 {
-    (void)state;
     for (uint64_t seed = 2060; seed < 2061; seed++) {
         char behind[32];
         sim_client *ann;
@@ -195,15 +191,14 @@ STORY(a_new_replica_needs_one_copy)
         keep_in_the_dark(s, ann, behind, STORE_TRANSFER_GRACE_MS + 2000);
         write_on(s, ann, behind, 1000, 30000);
         assert_int_equal(sim_switches_at(s, behind), 1);
-        WITHIN(s, 10000, story_store_metric(s, behind, "parley_store_votes") == 1);
-        story_end(&s);
+        WITHIN(s, 10000, scenario_store_metric(s, behind, "parley_store_votes") == 1);
+        scenario_end(&s);
     }
 }
 
 /* So long that what was said at the beginning counts no more. */
-STORY(one_long_copy_is_enough)
+TEST(one_long_copy_is_enough)
 {
-    (void)state;
     char behind[32];
     sim_client *ann;
     sim *s = one_is_behind((sim_conf){ .seed = 2010 }, behind, &ann);
@@ -216,16 +211,15 @@ STORY(one_long_copy_is_enough)
     write_on(s, ann, behind, 1000, 60000);
     assert_true(sim_now(s) - begun > STORE_TRANSFER_GRACE_MS + 10000);
     assert_int_equal(sim_switches_at(s, behind), 1);
-    story_end(&s);
+    scenario_end(&s);
 }
 
 #define DEATHS 24
 
 /* Whoever leads next has the log, too. Seldom it has not yet begun to keep it, and another copy is needed: in one of
  * six stories at most. */
-STORY(the_leader_dies_while_a_copy_is_made)
+TEST(the_leader_dies_while_a_copy_is_made)
 {
-    (void)state;
     unsigned switches = 0;
     for (uint64_t seed = 2020; seed < 2020 + DEATHS; seed++) {
         char behind[32], old[32];
@@ -233,19 +227,18 @@ STORY(the_leader_dies_while_a_copy_is_made)
         sim *s = one_is_behind((sim_conf){ .seed = seed, .replicas = 5 }, behind, &ann);
         sim_start(s, behind);
         write_until_copied(s, ann, behind, 700000);
-        story_leader(s, 0, old);
+        scenario_leader(s, 0, old);
         sim_kill(s, old);
         write_on(s, ann, behind, 8000, 40000);
         switches += sim_switches_at(s, behind);
         sim_start(s, old);
-        story_end(&s);
+        scenario_end(&s);
     }
     assert_in_range(switches, DEATHS, DEATHS + DEATHS / 6);
 }
 
-STORY(the_receiver_is_started_again)
+TEST(the_receiver_is_started_again)
 {
-    (void)state;
     for (uint64_t seed = 2030; seed < 2032; seed++) {
         char behind[32];
         sim_client *ann;
@@ -257,19 +250,18 @@ STORY(the_receiver_is_started_again)
         sim_start(s, behind);
         write_on(s, ann, behind, 4000, 20000);
         assert_int_equal(sim_switches_at(s, behind), 1);
-        story_end(&s);
+        scenario_end(&s);
     }
 }
 
 /* Log is not kept where there is no room for it. The receiver begins again, when there is. */
-STORY(too_little_space_for_the_log)
+TEST(too_little_space_for_the_log)
 {
-    (void)state;
     char behind[32];
     sim_client *ann;
     sim *s = one_is_behind((sim_conf){ .seed = 2040 }, behind, &ann);
     for (int i = 0; i < 2 * BIGS; i++) { /* so that the copy takes longer than all that happens here */
-        story_acked(s, sim_send(ann, "bob", text_of(BIG)), 5000);
+        scenario_acked(s, sim_send(ann, "bob", text_of(BIG)), 5000);
     }
     sim_start(s, behind);
     write_until_copied(s, ann, behind, 700000);
@@ -278,7 +270,7 @@ STORY(too_little_space_for_the_log)
         char store[32];
         snprintf(store, sizeof store, "store%u", i);
         if (strcmp(store, behind) != 0) {
-            assert_true(story_store_metric(s, store, "parley_store_log_held_bytes") > 32768);
+            assert_true(scenario_store_metric(s, store, "parley_store_log_held_bytes") > 32768);
             sim_space_at(s, store, false);
         }
     }
@@ -289,12 +281,11 @@ STORY(too_little_space_for_the_log)
     write_on(s, ann, behind, 8000, 40000);
     assert_int_equal(sim_switches_at(s, behind), 2);
     assert_int_equal(sum(s, behind, "parley_store_log_holds_dropped_total"), 2);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(too_much_log)
+TEST(too_much_log)
 {
-    (void)state;
     char behind[32];
     sim_client *ann;
     sim *s = one_is_behind((sim_conf){ .seed = 2050, .log_hold_mib = 1 }, behind, &ann);
@@ -308,17 +299,5 @@ STORY(too_much_log)
     assert_int_equal(sum(s, behind, "parley_store_log_holds_dropped_total"), 2);
     write_on(s, ann, behind, 8000, 40000);
     assert_int_equal(sim_switches_at(s, behind), 2);
-    story_end(&s);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(one_copy_is_enough_under_load),        cmocka_unit_test(the_log_is_kept_until_it_follows),
-        cmocka_unit_test(a_new_replica_needs_one_copy),         cmocka_unit_test(one_long_copy_is_enough),
-        cmocka_unit_test(the_leader_dies_while_a_copy_is_made), cmocka_unit_test(the_receiver_is_started_again),
-        cmocka_unit_test(too_little_space_for_the_log),         cmocka_unit_test(too_much_log),
-        cmocka_unit_test(one_that_comes_up_later_gives_too),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    scenario_end(&s);
 }

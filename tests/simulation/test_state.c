@@ -1,51 +1,48 @@
 /* State: what only its last value counts of reaches every device of a user, and what others have got and read reaches
  * the writer. */
-#include "story.h"
+#include "scenario.h"
 
 /* The id of the chat between ann and bob, which her first word makes. */
 static const char *first_word(sim *s, sim_client *ann)
 {
-    return story_acked(s, sim_send(ann, "bob", "hi"), 1000)->chat;
+    return scenario_acked(s, sim_send(ann, "bob", "hi"), 1000)->chat;
 }
 
-STORY(sent_then_delivered_then_read)
+TEST(sent_then_delivered_then_read)
 {
-    (void)state;
-    sim *s = story_new(2, 2, 71);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge2");
+    sim *s = scenario_new(2, 2, 71);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
     const char *chat = first_word(s, ann);
     WITHIN(s, 1000, sim_state(ann, chat)->others_delivered_seq == 1);
     assert_int_equal(sim_state(ann, chat)->others_read_seq, 0);
     sim_read(bob, chat, 1);
     WITHIN(s, 1000, sim_state(ann, chat)->others_read_seq == 1);
-    story_end(&s);
+    scenario_end(&s);
 }
 
 /* The writer is away while it happens. */
-STORY(the_writer_learns_it_after_coming_back)
+TEST(the_writer_learns_it_after_coming_back)
 {
-    (void)state;
-    sim *s = story_new(2, 2, 72);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
+    sim *s = scenario_new(2, 2, 72);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
     const char *chat = first_word(s, ann);
     sim_bye(ann);
-    sim_client *bob = story_person(s, "bob", "phone", "edge2");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
     sim_read(bob, chat, 1);
     sim_run(s, 1000);
     assert_int_equal(sim_state(ann, chat)->others_read_seq, 0);
     sim_hello(ann, "edge2");
     WITHIN(s, 1000, sim_state(ann, chat)->others_read_seq == 1 && sim_state(ann, chat)->others_delivered_seq == 1);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(badges_clear_on_the_other_device)
+TEST(badges_clear_on_the_other_device)
 {
-    (void)state;
-    sim *s = story_new(2, 2, 73);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *phone = story_person(s, "bob", "phone", "edge1");
-    sim_client *laptop = story_person(s, "bob", "laptop", "edge2");
+    sim *s = scenario_new(2, 2, 73);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *phone = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *laptop = scenario_person(s, "bob", "laptop", "edge2");
     const char *chat = first_word(s, ann);
     for (int i = 0; i < 4; i++) {
         sim_send(ann, "bob", "and");
@@ -55,15 +52,14 @@ STORY(badges_clear_on_the_other_device)
     WITHIN(s, 1000, sim_state(laptop, chat)->read_seq == 4);
     assert_int_equal(sim_state(laptop, chat)->read_count, 4); /* one unread */
     WITHIN(s, 1000, sim_state(phone, chat)->read_count == 4);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(what_one_device_sets_the_others_have)
+TEST(what_one_device_sets_the_others_have)
 {
-    (void)state;
-    sim *s = story_new(2, 2, 74);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *laptop = story_person(s, "ann", "laptop", "edge2");
+    sim *s = scenario_new(2, 2, 74);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *laptop = scenario_person(s, "ann", "laptop", "edge2");
     const char *chat = first_word(s, ann);
     sim_chat_mute(ann, chat, 99);
     sim_chat_pin(ann, chat, false);
@@ -79,16 +75,15 @@ STORY(what_one_device_sets_the_others_have)
     sim_chat_pin(laptop, chat, true);
     sim_draft(laptop, chat, "");
     WITHIN(s, 1000, !sim_state(ann, chat)->pinned && sim_state(ann, chat)->draft[0] == 0);
-    story_end(&s);
+    scenario_end(&s);
 }
 
 /* Nobody confirms news. The last of them are lost between router and edge, and the heads bring it out. */
-STORY(lost_last_news_are_healed_by_heads)
+TEST(lost_last_news_are_healed_by_heads)
 {
-    (void)state;
-    sim *s = story_new(1, 1, 75);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *laptop = story_person(s, "ann", "laptop", "edge1");
+    sim *s = scenario_new(1, 1, 75);
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *laptop = scenario_person(s, "ann", "laptop", "edge1");
     const char *chat = first_word(s, ann);
     sim_run(s, 1000);
     sim_lose(s, "edge1", "router1", MESH__MSG__BODY_STATE_NEWS, 1);
@@ -96,19 +91,18 @@ STORY(lost_last_news_are_healed_by_heads)
     sim_run(s, 200);
     assert_false(sim_state(laptop, chat)->pinned);
     WITHIN(s, ROUTER_HEADS_MS + 500, sim_state(laptop, chat)->pinned && sim_state(ann, chat)->pinned);
-    story_end(&s);
+    scenario_end(&s);
 }
 
 /* The leader commits, and dies before it tells anybody. */
-STORY(news_that_died_with_their_store_are_read)
+TEST(news_that_died_with_their_store_are_read)
 {
-    (void)state;
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .replicas = 3, .seed = 76 });
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *laptop = story_person(s, "ann", "laptop", "edge1");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *laptop = scenario_person(s, "ann", "laptop", "edge1");
     const char *chat = first_word(s, ann);
     char leader[32];
-    story_leader(s, 0, leader);
+    scenario_leader(s, 0, leader);
     sim_run(s, 8000);
     sim_lose(s, "router1", leader, MESH__MSG__BODY_STATE_NEWS, 1);
     sim_op *pin = sim_chat_pin(ann, chat, false);
@@ -116,7 +110,7 @@ STORY(news_that_died_with_their_store_are_read)
     sim_kill(s, leader);
     assert_false(sim_state(laptop, chat)->pinned);
     WITHIN(s, 2 * ROUTER_HEADS_MS + 3000, sim_state(laptop, chat)->pinned && sim_state(ann, chat)->pinned);
-    story_end(&s);
+    scenario_end(&s);
 }
 
 static void some_change(sim *s, sim_client *by, sim_client *other, const char *chat, int i)
@@ -175,16 +169,15 @@ static void some_trouble(sim *s, int i)
 
 /* Two devices come and go while stores and routers die, slots move and news are lost. In the end both have what the one
  * has that always was there, and what the store has: the checker compares. */
-STORY(devices_that_were_away_have_the_same)
+TEST(devices_that_were_away_have_the_same)
 {
-    (void)state;
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = 2, .replicas = 3, .seed = 77 });
-    sim_client *always = story_person(s, "ann", "always", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge2");
-    sim_client *away[2] = { story_person(s, "ann", "phone", "edge1"), story_person(s, "ann", "laptop", "edge2") };
+    sim_client *always = scenario_person(s, "ann", "always", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
+    sim_client *away[2] = { scenario_person(s, "ann", "phone", "edge1"), scenario_person(s, "ann", "laptop", "edge2") };
     const char *chats[3] = { first_word(s, always) };
-    chats[1] = story_acked(s, sim_create(always, "one", "bob", false), 1000)->chat;
-    chats[2] = story_acked(s, sim_create(bob, "two", "ann", false), 1000)->chat;
+    chats[1] = scenario_acked(s, sim_create(always, "one", "bob", false), 1000)->chat;
+    chats[2] = scenario_acked(s, sim_create(bob, "two", "ann", false), 1000)->chat;
     WITHIN(s, 1000, always->n_got >= 3);
     for (int i = 0; i < 150; i++) {
         sim_client *c = away[sim_random(s, 2)];
@@ -205,19 +198,5 @@ STORY(devices_that_were_away_have_the_same)
     sim_settle(s);
     assert_true(sim_same_state(always, away[0]));
     assert_true(sim_same_state(always, away[1]));
-    story_end(&s);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(sent_then_delivered_then_read),
-        cmocka_unit_test(the_writer_learns_it_after_coming_back),
-        cmocka_unit_test(badges_clear_on_the_other_device),
-        cmocka_unit_test(what_one_device_sets_the_others_have),
-        cmocka_unit_test(lost_last_news_are_healed_by_heads),
-        cmocka_unit_test(news_that_died_with_their_store_are_read),
-        cmocka_unit_test(devices_that_were_away_have_the_same),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    scenario_end(&s);
 }

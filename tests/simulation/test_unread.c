@@ -1,6 +1,6 @@
 /* What is unread, who is mentioned, and who has got and read what: on every device, after crashes and for who was away.
  * At the end of each story the checker counts all of it again from the entries (tests/sim/check_list.c). */
-#include "story.h"
+#include "scenario.h"
 
 static const Client__Summary *listed(sim *s, sim_client *c, const char *chat)
 {
@@ -21,21 +21,20 @@ static const Client__Summary *listed(sim *s, sim_client *c, const char *chat)
     return NULL;
 }
 
-STORY(counts_and_mentions_on_every_device)
+TEST(counts_and_mentions_on_every_device)
 {
-    (void)state;
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = 2, .replicas = 3, .seed = 541 });
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge2");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
     char leader[32];
     for (uint32_t shard = 0; shard < 2; shard++) {
-        const char *g = story_group_at(s, ann, "bob cat", shard);
-        story_acked(s, sim_post(ann, g, "one"), 1000);
-        uint64_t first = story_acked(s, sim_mention(ann, g, "bob", "two, bob"), 1000)->seq;
-        story_acked(s, sim_mention(ann, g, "", "three, all of you"), 1000);
-        story_acked(s, sim_mention(ann, g, "cat zoe", "four, cat"), 1000);
+        const char *g = scenario_group_at(s, ann, "bob cat", shard);
+        scenario_acked(s, sim_post(ann, g, "one"), 1000);
+        uint64_t first = scenario_acked(s, sim_mention(ann, g, "bob", "two, bob"), 1000)->seq;
+        scenario_acked(s, sim_mention(ann, g, "", "three, all of you"), 1000);
+        scenario_acked(s, sim_mention(ann, g, "cat zoe", "four, cat"), 1000);
         WITHIN(s, 1000, sim_state(bob, g)->mentions == 2);
-        story_leader(s, shard, leader);
+        scenario_leader(s, shard, leader);
         sim_kill(s, leader);
         WITHIN(s, 10000, sim_leader(s, shard));
         sim_start(s, leader);
@@ -46,51 +45,49 @@ STORY(counts_and_mentions_on_every_device)
         WITHIN(s, 5000, sim_state(bob, g)->mentions == 1);
         char device[16];
         snprintf(device, sizeof device, "new%u", shard);
-        sim_client *fresh = story_person(s, "bob", device, "edge1"); /* it begins with a resync */
+        sim_client *fresh = scenario_person(s, "bob", device, "edge1"); /* it begins with a resync */
         WITHIN(s, 1000, sim_state(fresh, g)->mentions == 1);
         assert_int_equal(listed(s, fresh, g)->unread, 2);
-        story_acked(s, sim_post(bob, g, "yes?"), 2000); /* whoever writes has read what stands before */
+        scenario_acked(s, sim_post(bob, g, "yes?"), 2000); /* whoever writes has read what stands before */
         WITHIN(s, 1000, sim_state(bob, g)->mentions == 0 && sim_state(fresh, g)->mentions == 0);
         assert_int_equal(listed(s, fresh, g)->unread, 0);
     }
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(an_archived_chat_comes_back_unless_it_is_muted)
+TEST(an_archived_chat_comes_back_unless_it_is_muted)
 {
-    (void)state;
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 2, .seed = 542 });
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge1");
-    sim_client *laptop = story_person(s, "bob", "laptop", "edge1");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *laptop = scenario_person(s, "bob", "laptop", "edge1");
     for (uint32_t shard = 0; shard < 2; shard++) {
-        const char *loud = story_group_at(s, ann, "bob", shard);
-        const char *muted = story_group_at(s, ann, "bob", shard);
+        const char *loud = scenario_group_at(s, ann, "bob", shard);
+        const char *muted = scenario_group_at(s, ann, "bob", shard);
         WITHIN(s, 1000, sim_find(bob, muted, 1));
         sim_chat_archive(bob, loud, false);
         sim_chat_archive(bob, muted, false);
         sim_chat_mute(bob, muted, SIM_WALL_MS + 3600000);
         WITHIN(s, 1000, sim_state(laptop, muted)->archived && sim_state(laptop, muted)->muted_until_ms);
-        story_acked(s, sim_post(ann, loud, "hey"), 1000);
-        story_acked(s, sim_post(ann, muted, "hey"), 1000);
+        scenario_acked(s, sim_post(ann, loud, "hey"), 1000);
+        scenario_acked(s, sim_post(ann, muted, "hey"), 1000);
         WITHIN(s, 1000, !sim_state(laptop, loud)->archived && !sim_state(bob, loud)->archived);
         sim_run(s, 1000);
         assert_true(sim_state(laptop, muted)->archived);
     }
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(marked_as_unread_until_all_is_read)
+TEST(marked_as_unread_until_all_is_read)
 {
-    (void)state;
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 3, .seed = 543 });
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge1");
-    sim_client *laptop = story_person(s, "bob", "laptop", "edge1");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *laptop = scenario_person(s, "bob", "laptop", "edge1");
     const char *chats[3];
     for (uint32_t shard = 0; shard < 3; shard++) {
-        chats[shard] = story_group_at(s, ann, "bob", shard);
-        story_acked(s, sim_post(ann, chats[shard], "hey"), 1000);
+        chats[shard] = scenario_group_at(s, ann, "bob", shard);
+        scenario_acked(s, sim_post(ann, chats[shard], "hey"), 1000);
         WITHIN(s, 1000, sim_find(bob, chats[shard], 2));
     }
     sim_read(bob, chats[0], 2);
@@ -101,7 +98,7 @@ STORY(marked_as_unread_until_all_is_read)
         WITHIN(s, 2000, sim_state(bob, chats[shard])->read_seq == 2 && !sim_state(bob, chats[shard])->marked_unread);
         assert_int_equal(listed(s, bob, chats[shard])->unread, 0);
     }
-    story_end(&s);
+    scenario_end(&s);
 }
 
 /* ---- groups: who has got and read it ---- */
@@ -117,22 +114,21 @@ static unsigned readers(sim *s, sim_client *c, const char *chat, uint64_t seq)
     return n;
 }
 
-STORY(read_by_all_in_a_group)
+TEST(read_by_all_in_a_group)
 {
-    (void)state;
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = 2, .seed = 544 });
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge2");
-    sim_client *cat = story_person(s, "cat", "phone", "edge1");
-    sim_client *laptop = story_person(s, "cat", "laptop", "edge2");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
+    sim_client *cat = scenario_person(s, "cat", "phone", "edge1");
+    sim_client *laptop = scenario_person(s, "cat", "laptop", "edge2");
     for (uint32_t shard = 0; shard < 2; shard++) {
-        const char *g = story_group_at(s, ann, "bob cat", shard);
+        const char *g = scenario_group_at(s, ann, "bob cat", shard);
         sim_op *open = sim_hide_read(cat, false);
         WITHIN(s, 1000, open->state == OP_DONE);
         sim_run(s, 500);
         sim_bye(cat);
         sim_bye(laptop);
-        uint64_t seq = story_acked(s, sim_post(ann, g, "all of you"), 1000)->seq;
+        uint64_t seq = scenario_acked(s, sim_post(ann, g, "all of you"), 1000)->seq;
         sim_read(bob, g, seq);
         sim_run(s, 1000);
         assert_true(sim_state(ann, g)->others_delivered_seq < seq && sim_state(ann, g)->others_read_seq < seq);
@@ -148,7 +144,7 @@ STORY(read_by_all_in_a_group)
         sim_hide_read(cat, true);
         WITHIN(s, 2000, sim_live(laptop) && sim_settings(laptop)->hide_read);
         sim_run(s, 500);
-        uint64_t next = story_acked(s, sim_post(ann, g, "and you?"), 1000)->seq;
+        uint64_t next = scenario_acked(s, sim_post(ann, g, "and you?"), 1000)->seq;
         sim_read(cat, g, next);
         WITHIN(s, 1000, sim_state(laptop, g)->read_seq == next);
         sim_run(s, 500);
@@ -156,19 +152,18 @@ STORY(read_by_all_in_a_group)
         sim_read(bob, g, next);
         WITHIN(s, 1000, sim_state(ann, g)->others_read_seq == next);
     }
-    story_end(&s);
+    scenario_end(&s);
 }
 
 /* The ack dies with the router that had it. */
-STORY(a_lost_ack_is_made_good_at_the_next_attach)
+TEST(a_lost_ack_is_made_good_at_the_next_attach)
 {
-    (void)state;
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 2, .seed = 545 });
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
     sim_lose(s, "store1", "router1", MESH__MSG__BODY_INBOX_ACK, 1000);
     sim_lose(s, "store2", "router1", MESH__MSG__BODY_INBOX_ACK, 1000);
-    const char *chat = story_acked(s, sim_send(ann, "bob", "hi"), 1000)->chat;
+    const char *chat = scenario_acked(s, sim_send(ann, "bob", "hi"), 1000)->chat;
     WITHIN(s, 1000, bob->n_got == 1);
     sim_run(s, 1000);
     assert_int_equal(sim_state(ann, chat)->others_delivered_seq, 0);
@@ -176,17 +171,5 @@ STORY(a_lost_ack_is_made_good_at_the_next_attach)
     sim_kill(s, "router1");
     sim_start(s, "router1");
     WITHIN(s, 10000, sim_state(ann, chat)->others_delivered_seq == 1);
-    story_end(&s);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(counts_and_mentions_on_every_device),
-        cmocka_unit_test(an_archived_chat_comes_back_unless_it_is_muted),
-        cmocka_unit_test(marked_as_unread_until_all_is_read),
-        cmocka_unit_test(read_by_all_in_a_group),
-        cmocka_unit_test(a_lost_ack_is_made_good_at_the_next_attach),
-    };
-    return cmocka_run_group_tests_name("unread", tests, NULL, NULL);
+    scenario_end(&s);
 }

@@ -1,8 +1,8 @@
 /* Hooks: the app's backend is told everything it asked for, in order, whatever breaks on the way; and nobody waits for
- * it. The backend of the simulation (tests/sim/webhook.c) complains about each hole, and story_end about what never
+ * it. The backend of the simulation (tests/sim/webhook.c) complains about each hole, and scenario_end about what never
  * came.
  */
-#include "story.h"
+#include "scenario.h"
 
 #include "store/webhooks/webhooks.h"
 
@@ -19,14 +19,13 @@ static sim *new_mesh(unsigned replicas, unsigned pushes, uint64_t seed)
 
 static const char *say(sim *s, sim_client *from, const char *to, const char *text)
 {
-    return story_acked(s, sim_send(from, to, text), 5000)->chat;
+    return scenario_acked(s, sim_send(from, to, text), 5000)->chat;
 }
 
-STORY(the_backend_is_told_of_a_message)
+TEST(the_backend_is_told_of_a_message)
 {
-    (void)state;
     sim *s = new_mesh(1, 1, 901);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
     const char *chat = say(s, ann, "bob", "hi");
     WITHIN(s, 500, sim_hook_find(s, chat)->seq == 1);
     say(s, ann, "bob", "are you there?");
@@ -34,29 +33,27 @@ STORY(the_backend_is_told_of_a_message)
     assert_int_equal(sim_hook_repeats(s), 0);
     sim_run(s, 5000);
     assert_int_equal(sim_hook_calls(s), 2);
-    assert_int_equal(story_store_metric(s, "store1", "parley_store_hook_owed"), 0);
-    story_end(&s);
+    assert_int_equal(scenario_store_metric(s, "store1", "parley_store_hook_owed"), 0);
+    scenario_end(&s);
 }
 
-STORY(and_of_who_has_read_it)
+TEST(and_of_who_has_read_it)
 {
-    (void)state;
     sim *s = new_mesh(1, 1, 902);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    sim_client *bob = story_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
     const char *chat = say(s, ann, "bob", "hi");
     WITHIN(s, 1000, bob->n_got == 1);
     sim_read(bob, chat, 1);
     WITHIN(s, 1000, sim_hook_find(s, chat)->reads == 1);
-    story_end(&s);
+    scenario_end(&s);
 }
 
 /* While it is dead, messages go on, and it costs one row for each chat. */
-STORY(a_dead_backend_holds_up_nobody_and_misses_nothing)
+TEST(a_dead_backend_holds_up_nobody_and_misses_nothing)
 {
-    (void)state;
     sim *s = new_mesh(1, 1, 903);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
     sim_hook_refuse(s, 100);
     const char *chat = say(s, ann, "bob", "hi");
     for (unsigned i = 0; i < 200; i++) {
@@ -65,41 +62,40 @@ STORY(a_dead_backend_holds_up_nobody_and_misses_nothing)
     say(s, ann, "cat", "and you?");
     sim_run(s, 3600 * 1000);
     assert_true(sim_hook_calls(s) < 60); /* in an hour: the pauses grow */
-    assert_int_equal(story_store_metric(s, "store1", "parley_store_hook_owed"), 2);
-    assert_true(story_store_metric(s, "store1", "parley_store_hook_failing_ms") > 3500 * 1000);
+    assert_int_equal(scenario_store_metric(s, "store1", "parley_store_hook_owed"), 2);
+    assert_true(scenario_store_metric(s, "store1", "parley_store_hook_failing_ms") > 3500 * 1000);
     sim_hook_refuse(s, 0);
     WITHIN(s, 2 * STORE_WEBHOOKS_PAUSE_MAX_MS, sim_hook_find(s, chat)->seq == 201);
-    WITHIN(s, 1000, story_store_metric(s, "store1", "parley_store_hook_owed") == 0);
-    assert_int_equal(story_store_metric(s, "store1", "parley_store_hook_failing_ms"), 0);
+    WITHIN(s, 1000, scenario_store_metric(s, "store1", "parley_store_hook_owed") == 0);
+    assert_int_equal(scenario_store_metric(s, "store1", "parley_store_hook_failing_ms"), 0);
     assert_int_equal(sim_hook_repeats(s), 0);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(without_a_push_node_it_waits)
+TEST(without_a_push_node_it_waits)
 {
-    (void)state;
     sim *s = new_mesh(1, 1, 904);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
     sim_kill(s, "push1");
     const char *chat = say(s, ann, "bob", "hi");
     sim_run(s, 10000);
     assert_int_equal(sim_hook_find(s, chat)->seq, 0);
     sim_start(s, "push1");
     WITHIN(s, 3000, sim_hook_find(s, chat)->seq == 1);
-    story_end(&s);
+    scenario_end(&s);
 }
 
 /* Each of them dies again and again, while messages go on: holes would be complained about. */
 static void while_dying(const char *node, unsigned replicas, uint64_t seed)
 {
     sim *s = new_mesh(replicas, 2, seed);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
     const char *chat = say(s, ann, "bob", "hi");
     for (unsigned i = 0; i < 30; i++) {
         char leader[32];
         sim_send(ann, "bob", "again");
         sim_run(s, (mesh_ms)sim_random(s, 60));
-        story_leader(s, 0, leader);
+        scenario_leader(s, 0, leader);
         const char *name = node != NULL ? node : leader;
         sim_kill(s, name);
         sim_run(s, (mesh_ms)sim_random(s, 200));
@@ -107,33 +103,29 @@ static void while_dying(const char *node, unsigned replicas, uint64_t seed)
         sim_run(s, (mesh_ms)sim_random(s, 1000));
     }
     WITHIN(s, STORE_WEBHOOKS_PAUSE_MAX_MS, sim_hook_find(s, chat)->seq == 31);
-    story_end(&s);
+    scenario_end(&s);
 }
 
-STORY(push_nodes_that_die_lose_nothing)
+TEST(push_nodes_that_die_lose_nothing)
 {
-    (void)state;
     while_dying("push1", 1, 905);
 }
 
-STORY(a_store_that_dies_loses_nothing)
+TEST(a_store_that_dies_loses_nothing)
 {
-    (void)state;
     while_dying("store1", 1, 906);
 }
 
-STORY(leaders_that_die_lose_nothing)
+TEST(leaders_that_die_lose_nothing)
 {
-    (void)state;
     while_dying(NULL, 3, 907);
 }
 
 /* What is owed moves with the chat. */
-STORY(a_chat_that_moves_to_another_shard)
+TEST(a_chat_that_moves_to_another_shard)
 {
-    (void)state;
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 2, .pushes = 1, .hook = true, .seed = 908 });
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
     sim_hook_refuse(s, 100);
     const char *chat = say(s, ann, "bob", "hi");
     char qid[128];
@@ -147,7 +139,7 @@ STORY(a_chat_that_moves_to_another_shard)
     WITHIN(s, 30000, sim_hook_find(s, chat)->seq == 1);
     say(s, ann, "bob", "are you there?");
     WITHIN(s, 30000, sim_hook_find(s, chat)->seq == 2);
-    story_end(&s);
+    scenario_end(&s);
 }
 
 static sim *new_watching(unsigned replicas, uint64_t seed)
@@ -163,12 +155,11 @@ static sim *new_watching(unsigned replicas, uint64_t seed)
 }
 
 /* Bob never came: the app may send him an e-mail, one. Cat has everything. */
-STORY(who_gets_nothing_is_told_of_once)
+TEST(who_gets_nothing_is_told_of_once)
 {
-    (void)state;
     sim *s = new_watching(1, 911);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
-    story_person(s, "cat", "phone", "edge1");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    scenario_person(s, "cat", "phone", "edge1");
     const char *to_bob = say(s, ann, "bob", "hi");
     const char *to_cat = say(s, ann, "cat", "hi");
     sim_run(s, 58000);
@@ -182,7 +173,7 @@ STORY(who_gets_nothing_is_told_of_once)
     assert_int_equal(sim_hook_find(s, to_bob)->missed, 1);
     assert_int_equal(sim_hook_find(s, to_cat)->missed, 0);
     /* He comes, and goes again. */
-    sim_client *bob = story_person(s, "bob", "phone", "edge1");
+    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
     sim_run(s, 2000);
     sim_read(bob, to_bob, 6);
     sim_run(s, 2000);
@@ -192,19 +183,18 @@ STORY(who_gets_nothing_is_told_of_once)
     sim_run(s, 50000);
     assert_int_equal(sim_hook_find(s, to_bob)->missed, 1);
     WITHIN(s, 20000, sim_hook_find(s, to_bob)->missed == 2);
-    story_end(&s);
+    scenario_end(&s);
 }
 
 /* The time does not begin anew with another leader, and none of them tells it again. */
-STORY(leaders_that_die_tell_it_once)
+TEST(leaders_that_die_tell_it_once)
 {
-    (void)state;
     sim *s = new_watching(3, 912);
-    sim_client *ann = story_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
     const char *to_bob = say(s, ann, "bob", "hi");
     for (unsigned i = 0; i < 24; i++) {
         char leader[32];
-        story_leader(s, 0, leader);
+        scenario_leader(s, 0, leader);
         sim_kill(s, leader);
         sim_run(s, 2000);
         sim_start(s, leader);
@@ -214,22 +204,5 @@ STORY(leaders_that_die_tell_it_once)
     WITHIN(s, 10000, sim_hook_find(s, to_bob)->missed == 1);
     sim_run(s, 120000);
     assert_int_equal(sim_hook_find(s, to_bob)->missed, 1);
-    story_end(&s);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_backend_is_told_of_a_message),
-        cmocka_unit_test(and_of_who_has_read_it),
-        cmocka_unit_test(a_dead_backend_holds_up_nobody_and_misses_nothing),
-        cmocka_unit_test(without_a_push_node_it_waits),
-        cmocka_unit_test(push_nodes_that_die_lose_nothing),
-        cmocka_unit_test(a_store_that_dies_loses_nothing),
-        cmocka_unit_test(leaders_that_die_lose_nothing),
-        cmocka_unit_test(a_chat_that_moves_to_another_shard),
-        cmocka_unit_test(who_gets_nothing_is_told_of_once),
-        cmocka_unit_test(leaders_that_die_tell_it_once),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    scenario_end(&s);
 }

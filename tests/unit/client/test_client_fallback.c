@@ -2,9 +2,8 @@
 #include "client/fallback.h"
 #include "tests/fixtures/fixture.h"
 
-static void two_that_brought_nothing_are_enough(void **state)
+TEST(two_that_brought_nothing_are_enough)
 {
-    (void)state;
     client_fallback f = { 0 };
     client_fallback_over(&f, false, 10);
     client_fallback_over(&f, true, 10); /* it begins anew */
@@ -16,17 +15,15 @@ static void two_that_brought_nothing_are_enough(void **state)
     assert_true(client_fallback_polls(&f));
 }
 
-static void one_that_hangs_is_enough(void **state)
+TEST(one_that_hangs_is_enough)
 {
-    (void)state;
     client_fallback f = { 0 };
     client_fallback_over(&f, false, CLIENT_FALLBACK_SLOW_MS);
     assert_true(client_fallback_polls(&f));
 }
 
-static void both_take_turns_when_nothing_gets_through(void **state)
+TEST(both_take_turns_when_nothing_gets_through)
 {
-    (void)state;
     client_fallback f = { 0 };
     client_fallback_over(&f, false, 10);
     for (int i = 0; i < 5; i++) {
@@ -37,9 +34,8 @@ static void both_take_turns_when_nothing_gets_through(void **state)
     }
 }
 
-static void tries_become_rare(void **state)
+TEST(tries_become_rare)
 {
-    (void)state;
     client_fallback f = { 0 };
     mesh_ms now = 1000, pause = CLIENT_FALLBACK_AGAIN_MS;
     client_fallback_begin(&f, now);
@@ -55,15 +51,4 @@ static void tries_become_rare(void **state)
     assert_false(client_fallback_polls(&f));
     client_fallback_begin(&f, now);
     assert_int_equal(f.try_at, now + CLIENT_FALLBACK_AGAIN_MS);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(two_that_brought_nothing_are_enough),
-        RIG_TEST(one_that_hangs_is_enough),
-        RIG_TEST(both_take_turns_when_nothing_gets_through),
-        RIG_TEST(tries_become_rare),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,7 +9,7 @@ static void reconnect(fixture *f)
     dial(f);
 }
 
-static void open_chats_are_said_again(void **state)
+TEST_WITH(open_chats_are_said_again, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     client_session_focus(f->s, "a", false); /* before there is a connection */
@@ -35,7 +35,7 @@ static void open_chats_are_said_again(void **state)
     assert_string_equal(f->requests[0]->focus->chat, "b");
 }
 
-static void the_oldest_of_nine_goes(void **state)
+TEST_WITH(the_oldest_of_nine_goes, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     for (int i = 0; i <= CLIENT_FOCUS_MAX; i++) {
@@ -72,7 +72,7 @@ static void people(fixture *f, uint64_t id, const char *user)
     input(f, &e);
 }
 
-static void watched_people_are_said_again(void **state)
+TEST_WITH(watched_people_are_said_again, client_steps_setup, client_teardown)
 {
     static const client_handler handler = { .presence = on_presence };
     static const char *const first[] = { "ann" }, *const second[] = { "bob", "cat" };
@@ -108,7 +108,7 @@ static void watched_people_are_said_again(void **state)
     assert_int_equal(f->n_requests, 1);
 }
 
-static void at_most_200_are_watched(void **state)
+TEST_WITH(at_most_200_are_watched, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     const char *users[CLIENT_WATCH_MAX + 1];
@@ -122,7 +122,7 @@ static void at_most_200_are_watched(void **state)
     assert_int_equal(f->requests[0]->watch->n_users, CLIENT_WATCH_MAX);
 }
 
-static void how_it_is_used_stands_in_hello(void **state)
+TEST_WITH(how_it_is_used_stands_in_hello, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     client_session_activity(f->s, CLIENT__ACTIVITY__ACTIVITY_AWAY);
@@ -141,13 +141,4 @@ static void how_it_is_used_stands_in_hello(void **state)
     welcome(f);
     take(f);
     assert_int_equal(f->requests[0]->state->state, CLIENT__ACTIVITY__ACTIVITY_ACTIVE);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        T(open_chats_are_said_again), T(the_oldest_of_nine_goes),        T(watched_people_are_said_again),
-        T(at_most_200_are_watched),   T(how_it_is_used_stands_in_hello),
-    };
-    return cmocka_run_group_tests_name("client_hints", tests, NULL, NULL);
 }

@@ -16,9 +16,8 @@ static mesh_err take_pieces(client_http_response *a, const char *bytes, size_t s
     return err;
 }
 
-static void bodies_are_complete_however_they_come(void **state)
+TEST(bodies_are_complete_however_they_come)
 {
-    (void)state;
     static const char *const answers[] = {
         FRAMES "Content-Length: 5\r\n\r\nhello",
         FRAMES "Transfer-Encoding: chunked\r\n\r\n2\r\nhe\r\n3\r\nllo\r\n0\r\n\r\n",
@@ -38,9 +37,8 @@ static void bodies_are_complete_however_they_come(void **state)
     }
 }
 
-static void the_end_of_the_connection_may_end_it(void **state)
+TEST(the_end_of_the_connection_may_end_it)
 {
-    (void)state;
     client_http_response a;
     assert_int_equal(take_pieces(&a, "HTTP/1.0 502 Bad\r\n\r\n<p>no", 7), MESH_AGAIN);
     assert_int_equal(client_http_response_end(&a), MESH_OK);
@@ -53,18 +51,16 @@ static void the_end_of_the_connection_may_end_it(void **state)
     client_http_response_close(&a);
 }
 
-static void who_closes_gets_no_other_request(void **state)
+TEST(who_closes_gets_no_other_request)
 {
-    (void)state;
     client_http_response a;
     assert_int_equal(take_pieces(&a, FRAMES "Connection: close\r\nContent-Length: 0\r\n\r\n", 1000), MESH_OK);
     assert_false(a.keeps);
     client_http_response_close(&a);
 }
 
-static void nonsense_is_refused(void **state)
+TEST(nonsense_is_refused)
 {
-    (void)state;
     client_http_response a;
     assert_int_equal(take_pieces(&a, "SSH-2.0-OpenSSH\r\n", 1000), MESH_MALFORMED);
     client_http_response_close(&a);
@@ -72,9 +68,8 @@ static void nonsense_is_refused(void **state)
     client_http_response_close(&a);
 }
 
-static void an_endless_body_is_refused(void **state)
+TEST(an_endless_body_is_refused)
 {
-    (void)state;
     client_http_response a;
     static uint8_t piece[65536];
     assert_int_equal(take_pieces(&a, "HTTP/1.1 200 OK\r\n\r\n", 1000), MESH_AGAIN);
@@ -83,16 +78,4 @@ static void an_endless_body_is_refused(void **state)
     }
     assert_int_equal(client_http_response_take(&a, (mesh_slice){ piece, 1 }), MESH_TOO_BIG);
     client_http_response_close(&a);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(bodies_are_complete_however_they_come),
-        RIG_TEST(the_end_of_the_connection_may_end_it),
-        RIG_TEST(who_closes_gets_no_other_request),
-        RIG_TEST(nonsense_is_refused),
-        RIG_TEST(an_endless_body_is_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,4 @@
 /* How much the client takes: an event, a log of IRC and its nicks, what it shows of a reason. */
-#include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -8,13 +7,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "client/frame.h"
 #include "client/session.h"
 #include "command/talk/replay/irc.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
+#include "tests/fixtures/test.h"
 
 /* ---- frames ---- */
 
@@ -44,9 +42,8 @@ static void put_frame(mesh_buf *out, size_t size)
     free(body);
 }
 
-static void an_event_is_bounded(void **state)
+TEST(an_event_is_bounded)
 {
-    (void)state;
     mesh_arena *arena = mesh_arena_new();
     mesh_buf bytes = { 0 };
     Client__Event *event;
@@ -87,9 +84,8 @@ static void welcome(client_session *s, mesh_arena *arena, mesh_ms now)
     mesh_buf_fini(&bytes);
 }
 
-static void a_longer_event_ends_the_connection(void **state)
+TEST(a_longer_event_ends_the_connection)
 {
-    (void)state;
     static const client_handler nobody = { 0 };
     client_session_conf conf = { .token = "t", .device = "d", .seed = 5 };
     mesh_ms now = 1000;
@@ -133,9 +129,8 @@ static mesh_err read_log(const char *format, const char *nick, char *why, size_t
     return err;
 }
 
-static void nicks_are_bounded(void **state)
+TEST(nicks_are_bounded)
 {
-    (void)state;
     static const char *const forms[] = { "[09:00] <%s> hi\n", "[09:00]  * %s waves\n", "=== ann is now known as %s\n" };
     char nick[TALK_IRC_NICK_MAX + 2];
     char why[200];
@@ -172,9 +167,8 @@ static void write_log(FILE *file, size_t size)
     free(line);
 }
 
-static void a_log_is_bounded(void **state)
+TEST(a_log_is_bounded)
 {
-    (void)state;
     char path[] = "/dev/shm/parley-irc-XXXXXX";
     char elsewhere[] = "/tmp/parley-irc-XXXXXX";
     char *name = path;
@@ -197,15 +191,4 @@ static void a_log_is_bounded(void **state)
     assert_string_equal(why, "larger than 64 MiB");
     assert_int_equal(log.n_entries, 0);
     unlink(name);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_event_is_bounded),
-        cmocka_unit_test(a_longer_event_ends_the_connection),
-        cmocka_unit_test(nicks_are_bounded),
-        cmocka_unit_test(a_log_is_bounded),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

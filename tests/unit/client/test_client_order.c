@@ -60,7 +60,7 @@ static int setup(void **state)
     return failed;
 }
 
-static void chats_do_not_wait_for_each_other(void **state)
+TEST_WITH(chats_do_not_wait_for_each_other, setup, client_teardown)
 {
     fixture *f = *state;
     send_to(f, "a", NULL);
@@ -77,7 +77,7 @@ static void chats_do_not_wait_for_each_other(void **state)
 }
 
 /* A new chat may be what the next request is about. */
-static void what_concerns_no_chat_waits_for_all(void **state)
+TEST_WITH(what_concerns_no_chat_waits_for_all, setup, client_teardown)
 {
     fixture *f = *state;
     send_to(f, "a", NULL);
@@ -91,7 +91,7 @@ static void what_concerns_no_chat_waits_for_all(void **state)
 }
 
 /* d:x may be the chat with bob, or with cat. */
-static void a_direct_chat_and_its_user_keep_their_order(void **state)
+TEST_WITH(a_direct_chat_and_its_user_keep_their_order, setup, client_teardown)
 {
     fixture *f = *state;
     send_to(f, NULL, "bob");
@@ -116,7 +116,7 @@ static void later(fixture *f)
 }
 
 /* A shard without a leader: whoever writes to its chats goes on with the others. */
-static void a_stuck_request_holds_up_its_chat_alone(void **state)
+TEST_WITH(a_stuck_request_holds_up_its_chat_alone, setup, client_teardown)
 {
     fixture *f = *state;
     send_to(f, "a", NULL);
@@ -137,7 +137,7 @@ static void a_stuck_request_holds_up_its_chat_alone(void **state)
 }
 
 /* Who blocks somebody and then does not must not end with the block. */
-static void what_concerns_no_chat_keeps_its_order_when_stuck(void **state)
+TEST_WITH(what_concerns_no_chat_keeps_its_order_when_stuck, setup, client_teardown)
 {
     fixture *f = *state;
     make_group(f);
@@ -150,7 +150,7 @@ static void what_concerns_no_chat_keeps_its_order_when_stuck(void **state)
 }
 
 /* Each one that is sent too early is refused, and after a thousand the server hangs up. */
-static void who_is_too_fast_sends_one_after_the_other(void **state)
+TEST_WITH(who_is_too_fast_sends_one_after_the_other, setup, client_teardown)
 {
     fixture *f = *state;
     const char *const chats[] = { "a", "b", "c" };
@@ -167,18 +167,4 @@ static void who_is_too_fast_sends_one_after_the_other(void **state)
     left(f, "1");
     answer(f, 1);
     left(f, "2");
-}
-
-int main(void)
-{
-#define ORDER(name) cmocka_unit_test_setup_teardown(name, setup, client_teardown)
-    const struct CMUnitTest tests[] = {
-        ORDER(chats_do_not_wait_for_each_other),
-        ORDER(what_concerns_no_chat_waits_for_all),
-        ORDER(a_direct_chat_and_its_user_keep_their_order),
-        ORDER(a_stuck_request_holds_up_its_chat_alone),
-        ORDER(what_concerns_no_chat_keeps_its_order_when_stuck),
-        ORDER(who_is_too_fast_sends_one_after_the_other),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,9 +3,8 @@
 #include "mesh/alloc.h"
 #include "tests/fixtures/fixture.h"
 
-static void one_piece_is_not_copied(void **state)
+TEST(one_piece_is_not_copied)
 {
-    (void)state;
     mesh_buf in = { 0 };
     mesh_slice whole, piece = text("all of it");
     assert_int_equal(client_partial_put(&in, piece, true, &whole), MESH_OK);
@@ -15,9 +14,8 @@ static void one_piece_is_not_copied(void **state)
     client_partial_clear(&in);
 }
 
-static void pieces_become_one(void **state)
+TEST(pieces_become_one)
 {
-    (void)state;
     mesh_buf in = { 0 };
     mesh_slice whole;
     for (int round = 0; round < 2; round++) {
@@ -32,9 +30,8 @@ static void pieces_become_one(void **state)
 }
 
 /* An event of the largest size, its length before it, in pieces of any size and in one; a byte more is too much. */
-static void the_largest_event_fits(void **state)
+TEST(the_largest_event_fits)
 {
-    (void)state;
     enum { EVENT = CLIENT_FRAME_MAX, HEAD = 4 }; /* bytes of that length */
     uint8_t *bytes = mesh_alloc(CLIENT_MESSAGE_MAX + 1);
     static const size_t steps[] = { 1024, 65536, EVENT, EVENT + HEAD };
@@ -64,14 +61,4 @@ static void the_largest_event_fits(void **state)
     assert_int_equal(in.size, CLIENT_MESSAGE_MAX);
     mesh_buf_fini(&in);
     free(bytes);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(one_piece_is_not_copied),
-        RIG_TEST(pieces_become_one),
-        RIG_TEST(the_largest_event_fits),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -86,7 +86,7 @@ static int teardown(void **state)
     return client_teardown(state);
 }
 
-static void each_says_hello_with_the_cursor_and_the_last_answer(void **state)
+TEST_WITH(each_says_hello_with_the_cursor_and_the_last_answer, setup, teardown)
 {
     fixture *f = *state;
     begin(f);
@@ -107,7 +107,7 @@ static void each_says_hello_with_the_cursor_and_the_last_answer(void **state)
     assert_int_equal(hello->last->answer, 1);
 }
 
-static void who_has_asked_waits_for_the_answer(void **state)
+TEST_WITH(who_has_asked_waits_for_the_answer, setup, teardown)
 {
     fixture *f = *state;
     begin(f);
@@ -124,7 +124,7 @@ static void who_has_asked_waits_for_the_answer(void **state)
     assert_string_equal(f->requests[1]->send->body, "two");
 }
 
-static void who_waits_for_news_is_overtaken(void **state)
+TEST_WITH(who_waits_for_news_is_overtaken, setup, teardown)
 {
     fixture *f = *state;
     begin(f);
@@ -138,7 +138,7 @@ static void who_waits_for_news_is_overtaken(void **state)
     assert_string_equal(f->requests[1]->send->body, "one");
 }
 
-static void a_ping_overtakes_nothing(void **state)
+TEST_WITH(a_ping_overtakes_nothing, setup, teardown)
 {
     fixture *f = *state;
     begin(f);
@@ -155,7 +155,7 @@ static void a_ping_overtakes_nothing(void **state)
     assert_true(client_poll_limit(poll) <= f->now); /* but this poll is dead */
 }
 
-static void what_was_lost_is_said_again_once(void **state)
+TEST_WITH(what_was_lost_is_said_again_once, setup, teardown)
 {
     fixture *f = *state;
     begin(f);
@@ -174,7 +174,7 @@ static void what_was_lost_is_said_again_once(void **state)
     assert_false(client_poll_lost(poll, f->now));
 }
 
-static void an_answer_counts_once(void **state)
+TEST_WITH(an_answer_counts_once, setup, teardown)
 {
     fixture *f = *state;
     begin(f);
@@ -185,7 +185,7 @@ static void an_answer_counts_once(void **state)
 }
 
 /* An answer from another edge waits for news, if the poll says that this may be. */
-static void polls_that_each_go_elsewhere_hear_of_news_soon(void **state)
+TEST_WITH(polls_that_each_go_elsewhere_hear_of_news_soon, setup, teardown)
 {
     fixture *f = *state;
     begin(f);
@@ -206,7 +206,7 @@ static void polls_that_each_go_elsewhere_hear_of_news_soon(void **state)
     assert_int_equal(client_poll_due(poll), f->now + CLIENT_POLL_ELSEWHERE_MS);
 }
 
-static void without_one_edge_polls_become_rare(void **state)
+TEST_WITH(without_one_edge_polls_become_rare, setup, teardown)
 {
     fixture *f = *state;
     begin(f);
@@ -220,21 +220,4 @@ static void without_one_edge_polls_become_rare(void **state)
     assert_int_equal(client_session_send(f->s, "a", NULL, NULL, "one", NULL), MESH_OK);
     say(f); /* but nobody waits to say something */
     assert_in_range(client_poll_due(poll), f->now, f->now + CLIENT_POLL_ARRIVED_MS);
-}
-
-#define P(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        P(polls_that_each_go_elsewhere_hear_of_news_soon),
-        P(each_says_hello_with_the_cursor_and_the_last_answer),
-        P(who_has_asked_waits_for_the_answer),
-        P(who_waits_for_news_is_overtaken),
-        P(a_ping_overtakes_nothing),
-        P(what_was_lost_is_said_again_once),
-        P(an_answer_counts_once),
-        P(without_one_edge_polls_become_rare),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -14,7 +14,7 @@ static void pong(fixture *f, uint64_t id, uint64_t head)
     input(f, &e);
 }
 
-static void backoff_is_jittered_and_capped(void **state)
+TEST_WITH(backoff_is_jittered_and_capped, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     mesh_ms most = 0;
@@ -31,7 +31,7 @@ static void backoff_is_jittered_and_capped(void **state)
     assert_in_range(most, CLIENT_BACKOFF_CAP_MS * 9 / 10, CLIENT_BACKOFF_CAP_MS);
 }
 
-static void one_learns_whether_there_was_a_server(void **state)
+TEST_WITH(one_learns_whether_there_was_a_server, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     client_session_connecting(f->s, f->now);
@@ -43,7 +43,7 @@ static void one_learns_whether_there_was_a_server(void **state)
     assert_string_equal(client_session_why(f->s), "the connection broke");
 }
 
-static void reconnect_is_spread_as_told(void **state)
+TEST_WITH(reconnect_is_spread_as_told, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     come_live(f);
@@ -62,7 +62,7 @@ static void reconnect_is_spread_as_told(void **state)
     assert_int_equal(client_session_want(f->s, f->now), CLIENT_WANT_CONNECT);
 }
 
-static void a_lost_last_entry_shows_in_pong(void **state)
+TEST_WITH(a_lost_last_entry_shows_in_pong, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     come_live(f);
@@ -82,7 +82,7 @@ static void a_lost_last_entry_shows_in_pong(void **state)
     assert_int_equal(client_session_counts(f->s)->gaps, 1);
 }
 
-static void progress_clears_the_suspicion(void **state)
+TEST_WITH(progress_clears_the_suspicion, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     come_live(f);
@@ -99,7 +99,7 @@ static void progress_clears_the_suspicion(void **state)
     assert_int_equal(client_session_state(f->s), CLIENT_READY);
 }
 
-static void silence_ends_the_connection(void **state)
+TEST_WITH(silence_ends_the_connection, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     come_live(f);
@@ -110,7 +110,7 @@ static void silence_ends_the_connection(void **state)
     assert_in_range(f->now, begin + CLIENT_STEP_MS, begin + CLIENT_STEP_MS + 1);
 }
 
-static void no_welcome_is_given_up(void **state)
+TEST_WITH(no_welcome_is_given_up, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     dial(f);
@@ -119,7 +119,7 @@ static void no_welcome_is_given_up(void **state)
     assert_in_range(f->now, begin + CLIENT_STEP_MS, begin + CLIENT_STEP_MS + 1);
 }
 
-static void verdicts_of_close_codes(void **state)
+TEST_WITH(verdicts_of_close_codes, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     come_live(f);
@@ -140,7 +140,7 @@ static void verdicts_of_close_codes(void **state)
     assert_int_equal(client_session_turn(f->s, f->now), MESH_NEVER);
 }
 
-static void a_refused_token_stops(void **state)
+TEST_WITH(a_refused_token_stops, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     dial(f);
@@ -150,7 +150,7 @@ static void a_refused_token_stops(void **state)
     assert_int_equal(client_session_stop_code(f->s), FAULT_UNAUTHORIZED);
 }
 
-static void a_new_token_keeps_the_connection(void **state)
+TEST_WITH(a_new_token_keeps_the_connection, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     come_live(f);
@@ -171,7 +171,7 @@ static void a_new_token_keeps_the_connection(void **state)
     assert_string_equal(f->requests[0]->hello->token, "newer");
 }
 
-static void a_stopped_session_stays_closed(void **state)
+TEST_WITH(a_stopped_session_stays_closed, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     come_live(f);
@@ -190,7 +190,7 @@ static void a_stopped_session_stays_closed(void **state)
     assert_int_equal(client_session_send(f->s, "a", NULL, NULL, "x", NULL), MESH_CLOSED);
 }
 
-static void resync_error_forgets_the_cursor(void **state)
+TEST_WITH(resync_error_forgets_the_cursor, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     come_live(f);
@@ -201,7 +201,7 @@ static void resync_error_forgets_the_cursor(void **state)
     assert_null(f->requests[0]->hello->cursor);
 }
 
-static void nonsense_ends_the_connection(void **state)
+TEST_WITH(nonsense_ends_the_connection, client_steps_setup, client_teardown)
 {
     static const uint8_t bad[][6] = { { 0xff, 0xff, 0xff, 0xff, 0xff, 0x01 },
                                       { 5, 1, 2, 0, 0, 0 },
@@ -218,7 +218,7 @@ static void nonsense_ends_the_connection(void **state)
 }
 
 /* The transport has something better: the session says hello there, and its owner is told nothing. */
-static void another_connection_takes_over(void **state)
+TEST_WITH(another_connection_takes_over, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     uint64_t id;
@@ -237,7 +237,7 @@ static void another_connection_takes_over(void **state)
 }
 
 /* Polls that reach another edge. */
-static void another_session_at_the_server_is_asked_again(void **state)
+TEST_WITH(another_session_at_the_server_is_asked_again, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     uint64_t id;
@@ -249,28 +249,4 @@ static void another_session_at_the_server_is_asked_again(void **state)
     take(f);
     assert_int_equal(f->n_requests, 1);
     assert_int_equal(f->requests[0]->id, id);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-
-        T(backoff_is_jittered_and_capped),
-        T(reconnect_is_spread_as_told),
-        T(a_lost_last_entry_shows_in_pong),
-        T(one_learns_whether_there_was_a_server),
-        T(progress_clears_the_suspicion),
-        T(silence_ends_the_connection),
-        T(no_welcome_is_given_up),
-        T(verdicts_of_close_codes),
-        T(a_refused_token_stops),
-        T(resync_error_forgets_the_cursor),
-        T(nonsense_ends_the_connection),
-        T(a_stopped_session_stays_closed),
-        T(a_new_token_keeps_the_connection),
-        T(another_connection_takes_over),
-        T(another_session_at_the_server_is_asked_again),
-
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -14,7 +14,7 @@ static void sent(fixture *f, uint64_t id)
     input(f, &e);
 }
 
-static void hello_carries_the_cursor(void **state)
+TEST_WITH(hello_carries_the_cursor, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     dial(f);
@@ -32,7 +32,7 @@ static void hello_carries_the_cursor(void **state)
     assert_int_equal(f->requests[0]->hello->cursor->inbox_seq, 11);
 }
 
-static void changes_are_asked_for_like_all_else(void **state)
+TEST_WITH(changes_are_asked_for_like_all_else, client_steps_setup, client_teardown)
 {
     static const char *const features[] = { "edits", NULL };
     fixture *f = *state;
@@ -61,7 +61,7 @@ static void changes_are_asked_for_like_all_else(void **state)
     assert_string_not_equal(f->requests[4]->send->client_msg_id, f->requests[0]->message_edit->client_msg_id);
 }
 
-static void state(fixture *f, uint64_t era, uint64_t state_seq)
+static void receive_state(fixture *f, uint64_t era, uint64_t state_seq)
 {
     Client__StateChanges changes = CLIENT__STATE_CHANGES__INIT;
     changes.era = era;
@@ -73,14 +73,14 @@ static void state(fixture *f, uint64_t era, uint64_t state_seq)
 }
 
 /* It is told once, the next hello says so, and after a resync all of it comes again. */
-static void the_cursor_counts_state(void **state_p)
+TEST_WITH(the_cursor_counts_state, client_steps_setup, client_teardown)
 {
-    fixture *f = *state_p;
+    fixture *f = *state;
     come_live(f);
     client_steps_resync(f, ERA, 10);
-    state(f, ERA, 4);
-    state(f, ERA, 4);
-    state(f, ERA + 1, 9);
+    receive_state(f, ERA, 4);
+    receive_state(f, ERA, 4);
+    receive_state(f, ERA + 1, 9);
     told(f, "resync@10 state@4 ");
     client_session_closed(f->s, 0, f->now);
     client_steps_wait_for(f, CLIENT_WANT_CONNECT, CLIENT_BACKOFF_CAP_MS);
@@ -101,7 +101,7 @@ static uint64_t hello_number(fixture *f)
     return attempt;
 }
 
-static void hellos_are_numbered_by_the_clock_and_always_higher(void **state)
+TEST_WITH(hellos_are_numbered_by_the_clock_and_always_higher, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     assert_int_equal(hello_number(f), 0); /* nobody asked for numbers */
@@ -121,7 +121,7 @@ static void hellos_are_numbered_by_the_clock_and_always_higher(void **state)
     assert_int_equal(hello_number(f), 65000);
 }
 
-static void entries_are_told_once(void **state)
+TEST_WITH(entries_are_told_once, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     come_live(f);
@@ -138,7 +138,7 @@ static void entries_are_told_once(void **state)
     assert_int_equal(client_session_state(f->s), CLIENT_READY);
 }
 
-static void a_hole_reconnects_with_the_cursor(void **state)
+TEST_WITH(a_hole_reconnects_with_the_cursor, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     come_live(f);
@@ -154,7 +154,7 @@ static void a_hole_reconnects_with_the_cursor(void **state)
     told(f, "a/2 a/3 ");
 }
 
-static void nothing_is_taken_before_a_cursor(void **state)
+TEST_WITH(nothing_is_taken_before_a_cursor, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     come_live(f);
@@ -164,7 +164,7 @@ static void nothing_is_taken_before_a_cursor(void **state)
     assert_false(client_session_cursor(f->s).known);
 }
 
-static void another_era_is_a_hole(void **state)
+TEST_WITH(another_era_is_a_hole, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     come_live(f);
@@ -178,7 +178,7 @@ static void another_era_is_a_hole(void **state)
     told(f, "resync@5 a/1 ");
 }
 
-static void acks_are_cumulative_and_few(void **state)
+TEST_WITH(acks_are_cumulative_and_few, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     come_live(f);
@@ -202,7 +202,7 @@ static void acks_are_cumulative_and_few(void **state)
     assert_int_equal(f->n_requests, 0);
 }
 
-static void an_unanswered_send_is_repeated_unchanged(void **state)
+TEST_WITH(an_unanswered_send_is_repeated_unchanged, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     uint64_t id;
@@ -228,7 +228,7 @@ static void an_unanswered_send_is_repeated_unchanged(void **state)
     told(f, want);
 }
 
-static void a_retryable_error_is_repeated_after_its_time(void **state)
+TEST_WITH(a_retryable_error_is_repeated_after_its_time, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     uint64_t id;
@@ -253,7 +253,7 @@ static void a_retryable_error_is_repeated_after_its_time(void **state)
     assert_int_equal(client_session_waiting(f->s), 0);
 }
 
-static void in_order_sends_wait_for_each_other(void **state)
+TEST_WITH(in_order_sends_wait_for_each_other, client_steps_setup_in_order, client_teardown)
 {
     fixture *f = *state;
     uint64_t first, second, third;
@@ -284,7 +284,7 @@ static void in_order_sends_wait_for_each_other(void **state)
 }
 
 /* The user's day has no more new chats: the owner learns it at once, and the chats that exist go on. */
-static void a_wait_of_hours_holds_up_nobody(void **state)
+TEST_WITH(a_wait_of_hours_holds_up_nobody, client_steps_setup_in_order, client_teardown)
 {
     fixture *f = *state;
     uint64_t stranger, old;
@@ -306,7 +306,7 @@ static void a_wait_of_hours_holds_up_nobody(void **state)
     assert_int_equal(f->requests[0]->id, old);
 }
 
-static void the_window_is_bounded(void **state)
+TEST_WITH(the_window_is_bounded, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     come_live(f);
@@ -324,7 +324,7 @@ static void the_window_is_bounded(void **state)
     assert_int_equal(f->requests[0]->id, first + CLIENT_WINDOW);
 }
 
-static void messages_are_cut_for_the_edge(void **state)
+TEST_WITH(messages_are_cut_for_the_edge, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     mesh_buf out = { 0 };
@@ -343,28 +343,4 @@ static void messages_are_cut_for_the_edge(void **state)
     assert_int_equal(messages, 3); /* two in one */
     free(body);
     mesh_buf_fini(&out);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        T(hello_carries_the_cursor),
-        T(changes_are_asked_for_like_all_else),
-        T(the_cursor_counts_state),
-        T(hellos_are_numbered_by_the_clock_and_always_higher),
-        T(entries_are_told_once),
-        T(a_hole_reconnects_with_the_cursor),
-        T(nothing_is_taken_before_a_cursor),
-        T(another_era_is_a_hole),
-        T(acks_are_cumulative_and_few),
-        T(an_unanswered_send_is_repeated_unchanged),
-        T(a_retryable_error_is_repeated_after_its_time),
-        cmocka_unit_test_setup_teardown(a_wait_of_hours_holds_up_nobody, client_steps_setup_in_order, client_teardown),
-        cmocka_unit_test_setup_teardown(in_order_sends_wait_for_each_other, client_steps_setup_in_order,
-                                        client_teardown),
-        T(the_window_is_bounded),
-
-        T(messages_are_cut_for_the_edge),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,20 +1,17 @@
 /* The client's driver in a process that goes on without it. */
-#include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#include <cmocka.h>
-
 #include <libwebsockets.h>
 
 #include "client/socket.h"
+#include "tests/fixtures/test.h"
 
 /* parley serve sends itself a message, and its edge serves on: libwebsockets would write a line for each mistake of a
  * stranger into the log. */
-static void nothing_is_logged_after_it(void **state)
+TEST(nothing_is_logged_after_it)
 {
-    (void)state;
     uv_loop_t loop;
     client_socket *cs = NULL;
     assert_int_equal(uv_loop_init(&loop), 0);
@@ -24,12 +21,4 @@ static void nothing_is_logged_after_it(void **state)
     assert_false(lwsl_visible(LLL_ERR));
     uv_run(&loop, UV_RUN_DEFAULT);
     assert_int_equal(uv_loop_close(&loop), 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(nothing_is_logged_after_it),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,9 +3,8 @@
 #include "client/url.h"
 #include "tests/fixtures/fixture.h"
 
-static void addresses_are_read(void **state)
+TEST(addresses_are_read)
 {
-    (void)state;
     static const struct {
         const char *text, *host, *path;
         int port;
@@ -32,9 +31,8 @@ static void addresses_are_read(void **state)
     }
 }
 
-static void a_token_stays_in_its_line(void **state)
+TEST(a_token_stays_in_its_line)
 {
-    (void)state;
     client_url url = { .host = "h", .port = 80, .path = "/v1/poll" };
     char long_one[CLIENT_ASK_TOKEN_MAX + 2];
     memset(long_one, 'x', sizeof long_one);
@@ -52,13 +50,4 @@ static void a_token_stays_in_its_line(void **state)
         assert_string_equal(out.data, want);
         mesh_buf_fini(&out);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(addresses_are_read),
-        cmocka_unit_test(a_token_stays_in_its_line),
-    };
-    return cmocka_run_group_tests_name("client url", tests, NULL, NULL);
 }

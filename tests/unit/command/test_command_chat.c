@@ -111,7 +111,7 @@ static void asks_after(desk *d, mesh_ms ms, uint64_t before)
     assert_false(talk_chat_busy(d->chat, (mesh_slice){ (const uint8_t *)"/", 1 })); /* who types does not wait for it */
 }
 
-static void what_is_not_known_is_asked_for_again(void **state)
+TEST_WITH(what_is_not_known_is_asked_for_again, sit_down, stand_up)
 {
     desk *d = *state;
     fixture *f = &d->f;
@@ -132,7 +132,7 @@ static void what_is_not_known_is_asked_for_again(void **state)
 }
 
 /* Those beyond have no number. */
-static void the_numbers_are_bounded(void **state)
+TEST_WITH(the_numbers_are_bounded, sit_down, stand_up)
 {
     enum { N = TALK_CHAT_LISTED + 3 };
     desk *d = *state;
@@ -156,7 +156,7 @@ static void the_numbers_are_bounded(void **state)
     assert_int_equal(d->chat->n_listed, 1);
 }
 
-static void the_pauses_are_bounded(void **state)
+TEST_WITH(the_pauses_are_bounded, sit_down, stand_up)
 {
     desk *d = *state;
     mesh_ms pause = TALK_CHAT_AGAIN_MS;
@@ -194,7 +194,7 @@ static const Client__Request *opens(desk *d, const char *what)
     return r;
 }
 
-static void a_chat_is_open_when_it_is_there(void **state)
+TEST_WITH(a_chat_is_open_when_it_is_there, sit_down, stand_up)
 {
     desk *d = *state;
     resync(d, "a");
@@ -218,7 +218,7 @@ static void a_chat_is_open_when_it_is_there(void **state)
     told(&d->f, "! There is no such thing. (not_found): lunch\n-- lunch --\n");
 }
 
-static void people_and_groups_are_found_by_name(void **state)
+TEST_WITH(people_and_groups_are_found_by_name, sit_down, stand_up)
 {
     desk *d = *state;
     talk_room *room = talk_chat_room(d->chat, "d:1");
@@ -232,7 +232,7 @@ static void people_and_groups_are_found_by_name(void **state)
     place_is(d, "@Bob");
 }
 
-static void others_see_that_one_types(void **state)
+TEST_WITH(others_see_that_one_types, sit_at_a_terminal, stand_up)
 {
     desk *d = *state;
     talk_chat_name_room(talk_chat_room(d->chat, "g:2"), "Trip");
@@ -282,7 +282,7 @@ static void turn_page(desk *d, uint64_t id, uint64_t seq, unsigned day, bool has
     input(&d->f, &event);
 }
 
-static void one_reads_back_page_by_page_and_sees_the_days(void **state)
+TEST_WITH(one_reads_back_page_by_page_and_sees_the_days, sit_at_a_terminal, stand_up)
 {
     desk *d = *state;
     talk_chat_name_room(talk_chat_room(d->chat, "g:2"), "Trip");
@@ -297,9 +297,8 @@ static void one_reads_back_page_by_page_and_sees_the_days(void **state)
                 "---- Thursday, 1 January 1970 ----\n| 00:00 #3 bob: hm\n| (the beginning)\n| (the beginning)\n");
 }
 
-static void the_list_tells_time_or_day(void **state)
+TEST_WITH(the_list_tells_time_or_day, sit_at_a_terminal, stand_up)
 {
-    (void)state;
     char when[7];
     talk_term_when(2 * DAY_MS + 60000, 2 * DAY_MS, when);
     assert_string_equal(when, "00:01");
@@ -307,7 +306,7 @@ static void the_list_tells_time_or_day(void **state)
     assert_string_equal(when, "10 Jan");
 }
 
-static void help_fits_on_a_terminal(void **state)
+TEST_WITH(help_fits_on_a_terminal, sit_at_a_terminal, stand_up)
 {
     desk *d = *state;
     unsigned lines = 0;
@@ -324,7 +323,7 @@ static void help_fits_on_a_terminal(void **state)
 }
 
 /* What is newest stays on the screen. */
-static void a_person_is_shown_the_newest_chats(void **state)
+TEST_WITH(a_person_is_shown_the_newest_chats, sit_at_a_terminal, stand_up)
 {
     enum { N = 20 };
     desk *d = *state;
@@ -354,7 +353,7 @@ static bool goes_on(const desk *d, const char *line)
 }
 
 /* A chat whose shard is down holds up what depends on it, and no person who wants to leave it. */
-static void a_person_leaves_a_chat_that_does_not_answer(void **state)
+TEST_WITH(a_person_leaves_a_chat_that_does_not_answer, sit_at_a_terminal, stand_up)
 {
     desk *d = *state;
     talk_chat_name_room(talk_chat_room(d->chat, "g:1"), "one");
@@ -379,7 +378,7 @@ static void a_person_leaves_a_chat_that_does_not_answer(void **state)
     assert_true(goes_on(d, "/quit\n"));
 }
 
-static void tab_completes_what_is_clear(void **state)
+TEST_WITH(tab_completes_what_is_clear, sit_at_a_terminal, stand_up)
 {
     desk *d = *state;
     snprintf(talk_chat_room(d->chat, "d:1")->peer, MESH_ID_MAX, "bob");
@@ -423,7 +422,7 @@ static int sit_at_a_terminal(void **state)
     return 0;
 }
 
-static void an_overlong_chat_id_from_the_server_is_truncated(void **state)
+TEST_WITH(an_overlong_chat_id_from_the_server_is_truncated, sit_down, stand_up)
 {
     desk *d = *state;
     char id[MESH_ID_MAX + 2] = "";
@@ -440,24 +439,4 @@ static void an_overlong_chat_id_from_the_server_is_truncated(void **state)
     input(&d->f, &event);
     input(&d->f, &event);
     assert_int_equal(mesh_table_size(d->chat->rooms), 1);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(what_is_not_known_is_asked_for_again, sit_down, stand_up),
-        cmocka_unit_test_setup_teardown(the_numbers_are_bounded, sit_down, stand_up),
-        cmocka_unit_test_setup_teardown(the_pauses_are_bounded, sit_down, stand_up),
-        cmocka_unit_test_setup_teardown(a_chat_is_open_when_it_is_there, sit_down, stand_up),
-        cmocka_unit_test_setup_teardown(people_and_groups_are_found_by_name, sit_down, stand_up),
-        cmocka_unit_test_setup_teardown(others_see_that_one_types, sit_at_a_terminal, stand_up),
-        cmocka_unit_test_setup_teardown(one_reads_back_page_by_page_and_sees_the_days, sit_at_a_terminal, stand_up),
-        cmocka_unit_test_setup_teardown(help_fits_on_a_terminal, sit_at_a_terminal, stand_up),
-        cmocka_unit_test_setup_teardown(a_person_is_shown_the_newest_chats, sit_at_a_terminal, stand_up),
-        cmocka_unit_test_setup_teardown(a_person_leaves_a_chat_that_does_not_answer, sit_at_a_terminal, stand_up),
-        cmocka_unit_test_setup_teardown(tab_completes_what_is_clear, sit_at_a_terminal, stand_up),
-        cmocka_unit_test_setup_teardown(the_list_tells_time_or_day, sit_at_a_terminal, stand_up),
-        cmocka_unit_test_setup_teardown(an_overlong_chat_id_from_the_server_is_truncated, sit_down, stand_up),
-    };
-    return cmocka_run_group_tests_name("client chat", tests, NULL, NULL);
 }

@@ -2,7 +2,7 @@
 #include "mesh/rand.h"
 #include "tests/fixtures/client/terminal.h"
 
-static void commands_take_the_last_message_or_a_number(void **state)
+TEST_WITH(commands_take_the_last_message_or_a_number, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     desk_open_with_a_message(d);
@@ -53,7 +53,7 @@ static void commands_take_the_last_message_or_a_number(void **state)
     assert_int_equal(r->chat_rules->add, CLIENT__ROLE__ROLE_NONE); /* as it was */
 }
 
-static void what_is_wrong_is_said(void **state)
+TEST_WITH(what_is_wrong_is_said, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     assert_null(desk_type(d, "/reply hello"));
@@ -67,7 +67,7 @@ static void what_is_wrong_is_said(void **state)
     told(&d->f, "! /rules write|add|rename|pin owner|admin|member\n");
 }
 
-static void changes_are_lines(void **state)
+TEST_WITH(changes_are_lines, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     desk_open_with_a_message(d);
@@ -86,7 +86,7 @@ static void changes_are_lines(void **state)
 }
 
 /* Programs read what they always read. */
-static void a_pipe_gets_no_numbers(void **state)
+TEST_WITH(a_pipe_gets_no_numbers, desk_at_a_pipe, desk_stand_up)
 {
     desk *d = *state;
     desk_open_with_a_message(d);
@@ -98,7 +98,7 @@ static void a_pipe_gets_no_numbers(void **state)
     told(&d->f, "00:00 bob: fine\n");
 }
 
-static void who_has_seen_it_is_listed(void **state)
+TEST_WITH(who_has_seen_it_is_listed, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     desk_open_with_a_message(d);
@@ -121,7 +121,7 @@ static void who_has_seen_it_is_listed(void **state)
     told(&d->f, "  @cat  read\n  @dan  delivered\n");
 }
 
-static void the_list_tells_what_became_of_the_last_message(void **state)
+TEST_WITH(the_list_tells_what_became_of_the_last_message, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     Client__Message last = desk_message(4, CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT, "bye");
@@ -143,7 +143,7 @@ static void the_list_tells_what_became_of_the_last_message(void **state)
     }
 }
 
-static void signs_of_a_chat_are_listed(void **state)
+TEST_WITH(signs_of_a_chat_are_listed, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     Client__Summary summary = CLIENT__SUMMARY__INIT, *list[] = { &summary };
@@ -162,7 +162,7 @@ static void signs_of_a_chat_are_listed(void **state)
     told(&d->f, "chats:\n  1  " CHAT " (2 new, you are mentioned) (pinned) (archived) (marked as unread)\n");
 }
 
-static void a_stranger_is_accepted_or_declined(void **state)
+TEST_WITH(a_stranger_is_accepted_or_declined, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     desk_open_with_a_message(d);
@@ -182,7 +182,7 @@ static void a_stranger_is_accepted_or_declined(void **state)
     told(&d->f, "(accepted)\n(declined)\n! no chat is open (/list, /open CHAT or /open @user)\n");
 }
 
-static void people_are_blocked(void **state)
+TEST_WITH(people_are_blocked, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     const Client__Request *r = desk_type(d, "/block @zed");
@@ -213,7 +213,7 @@ static void people_are_blocked(void **state)
                 " --\n(not blocked any more)\n! no chat is open (/list, /open CHAT or /open @user)\n");
 }
 
-static void who_stands_behind_an_at_sign_is_mentioned(void **state)
+TEST_WITH(who_stands_behind_an_at_sign_is_mentioned, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     desk_open_with_a_message(d);
@@ -232,7 +232,7 @@ static void typing_is(const desk *d, const char *want)
     mesh_buf_fini(&text);
 }
 
-static void one_sees_who_types_until_they_write(void **state)
+TEST_WITH(one_sees_who_types_until_they_write, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     desk_open_with_a_message(d);
@@ -255,7 +255,7 @@ static void one_sees_who_types_until_they_write(void **state)
     typing_is(d, "");
 }
 
-static void context_and_rules_are_shown(void **state)
+TEST_WITH(context_and_rules_are_shown, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     desk_open_with_a_message(d);
@@ -304,7 +304,7 @@ static void context_and_rules_are_shown(void **state)
 }
 
 /* "·" stands for what would turn "gpj.exe" around. */
-static void the_name_of_a_file_is_made_harmless(void **state)
+TEST_WITH(the_name_of_a_file_is_made_harmless, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     desk_open_with_a_message(d);
@@ -425,37 +425,12 @@ static void each_is_shown_once(int (*sit)(void **state))
     }
 }
 
-static void a_pipe_gets_each_once(void **state)
+TEST(a_pipe_gets_each_once)
 {
-    (void)state;
     each_is_shown_once(desk_at_a_pipe);
 }
 
-static void a_person_sees_each_once(void **state)
+TEST(a_person_sees_each_once)
 {
-    (void)state;
     each_is_shown_once(desk_at_a_terminal);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(commands_take_the_last_message_or_a_number, desk_at_a_terminal, desk_stand_up),
-        cmocka_unit_test_setup_teardown(what_is_wrong_is_said, desk_at_a_terminal, desk_stand_up),
-        cmocka_unit_test_setup_teardown(changes_are_lines, desk_at_a_terminal, desk_stand_up),
-        cmocka_unit_test_setup_teardown(a_pipe_gets_no_numbers, desk_at_a_pipe, desk_stand_up),
-        cmocka_unit_test_setup_teardown(the_list_tells_what_became_of_the_last_message, desk_at_a_terminal,
-                                        desk_stand_up),
-        cmocka_unit_test_setup_teardown(who_has_seen_it_is_listed, desk_at_a_terminal, desk_stand_up),
-        cmocka_unit_test_setup_teardown(signs_of_a_chat_are_listed, desk_at_a_terminal, desk_stand_up),
-        cmocka_unit_test_setup_teardown(a_stranger_is_accepted_or_declined, desk_at_a_terminal, desk_stand_up),
-        cmocka_unit_test_setup_teardown(people_are_blocked, desk_at_a_terminal, desk_stand_up),
-        cmocka_unit_test_setup_teardown(who_stands_behind_an_at_sign_is_mentioned, desk_at_a_terminal, desk_stand_up),
-        cmocka_unit_test_setup_teardown(one_sees_who_types_until_they_write, desk_at_a_terminal, desk_stand_up),
-        cmocka_unit_test_setup_teardown(context_and_rules_are_shown, desk_at_a_terminal, desk_stand_up),
-        cmocka_unit_test_setup_teardown(the_name_of_a_file_is_made_harmless, desk_at_a_terminal, desk_stand_up),
-        cmocka_unit_test(a_pipe_gets_each_once),
-        cmocka_unit_test(a_person_sees_each_once),
-    };
-    return cmocka_run_group_tests_name("client chat messages", tests, NULL, NULL);
 }

@@ -33,7 +33,7 @@ static void person_is(desk *d, const char *user, Client__PresenceState state, ui
     event(d, 0, CLIENT__EVENT__BODY_PRESENCE, &presence);
 }
 
-static void one_sees_how_the_other_is(void **state)
+TEST_WITH(one_sees_how_the_other_is, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     (void)desk_type(d, "/open @bob");
@@ -58,7 +58,7 @@ static void one_sees_how_the_other_is(void **state)
     bar_is(d, "unread: g:lunch 1"); /* nobody looked meanwhile, so it may be old */
 }
 
-static void who_touches_no_key_is_away(void **state)
+TEST_WITH(who_touches_no_key_is_away, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     fixture *f = &d->f;
@@ -84,7 +84,7 @@ static void who_touches_no_key_is_away(void **state)
 }
 
 /* What goes into a pipe rings on the phone all the same, and shows nobody online. */
-static void nobody_sits_at_a_pipe(void **state)
+TEST_WITH(nobody_sits_at_a_pipe, desk_at_a_pipe, desk_stand_up)
 {
     desk *d = *state;
     client_session_closed(d->f.s, 0, d->f.now);
@@ -116,7 +116,7 @@ static void page_of_trip(desk *d, uint64_t id, uint64_t first, uint64_t last)
     event(d, id, CLIENT__EVENT__BODY_PAGE, &page);
 }
 
-static void other_chats_are_a_list_of_unread(void **state)
+TEST_WITH(other_chats_are_a_list_of_unread, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     desk_comes(d, elsewhere("g:trip", 1, "before"));
@@ -156,7 +156,7 @@ static void other_chats_are_a_list_of_unread(void **state)
 }
 
 /* Programs get every message, as always. */
-static void a_pipe_gets_all_chats(void **state)
+TEST_WITH(a_pipe_gets_all_chats, desk_at_a_pipe, desk_stand_up)
 {
     desk *d = *state;
     desk_open_with_a_message(d);
@@ -164,7 +164,7 @@ static void a_pipe_gets_all_chats(void **state)
     told(&d->f, "00:00 [g:trip] bob: one\n");
 }
 
-static void a_list_of_people_waits_for_how_they_are(void **state)
+TEST_WITH(a_list_of_people_waits_for_how_they_are, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     Client__Contact ann = CLIENT__CONTACT__INIT, bob = CLIENT__CONTACT__INIT, *list[] = { &ann, &bob };
@@ -187,7 +187,7 @@ static void a_list_of_people_waits_for_how_they_are(void **state)
     told(&d->f, "  @ann  (online)\n  @bob  Bobby  (away)\n");
 }
 
-static void contacts_come_and_go(void **state)
+TEST_WITH(contacts_come_and_go, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     const Client__Request *r = desk_type(d, "/contact @bob Bobby Brown");
@@ -201,7 +201,7 @@ static void contacts_come_and_go(void **state)
     told(&d->f, "(a contact now)\n(no contact any more)\n! /contact @user [NAME], or /contact @user off\n");
 }
 
-static void one_says_what_others_see(void **state)
+TEST_WITH(one_says_what_others_see, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     desk_comes(d, elsewhere("g:trip", 1, "x")); /* its time is 0: the server's clock begins there */
@@ -226,7 +226,7 @@ static void one_says_what_others_see(void **state)
     told(&d->f, "(your status is set)\n! /status auto|away|busy|invisible [30m|2h|3d] [TEXT]\n");
 }
 
-static void one_says_who_may_know(void **state)
+TEST_WITH(one_says_who_may_know, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     const Client__Request *r = desk_type(d, "/visible contacts @bob @cat");
@@ -250,7 +250,7 @@ static void one_says_who_may_know(void **state)
          "! /visible known|contacts|nobody [known|contacts|nobody, for last seen] [@except ...]\n");
 }
 
-static void notifications_are_told(void **state)
+TEST_WITH(notifications_are_told, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     Client__RungDevice phone = CLIENT__RUNG_DEVICE__INIT, *devices[] = { &phone };
@@ -281,23 +281,4 @@ static void notifications_are_told(void **state)
     event(d, r->id, CLIENT__EVENT__BODY_PUSHES, &list);
     assert_null(desk_type(d, "/push 1"));
     told(&d->f, "(the user read it before it was due)\n! /push [#N]\n");
-}
-
-#define T(name) cmocka_unit_test_setup_teardown(name, desk_at_a_terminal, desk_stand_up)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        T(one_sees_how_the_other_is),
-        T(who_touches_no_key_is_away),
-        cmocka_unit_test_setup_teardown(nobody_sits_at_a_pipe, desk_at_a_pipe, desk_stand_up),
-        T(other_chats_are_a_list_of_unread),
-        cmocka_unit_test_setup_teardown(a_pipe_gets_all_chats, desk_at_a_pipe, desk_stand_up),
-        T(a_list_of_people_waits_for_how_they_are),
-        T(contacts_come_and_go),
-        T(one_says_what_others_see),
-        T(one_says_who_may_know),
-        T(notifications_are_told),
-    };
-    return cmocka_run_group_tests_name("client chat people", tests, NULL, NULL);
 }

@@ -1,10 +1,7 @@
 /* What `parley cluster` makes of metrics and configs: text in, text out. */
-#include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
-
-#include <cmocka.h>
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +10,7 @@
 #include "command/operator/cluster.h"
 #include "command/operator/metrics.h"
 #include "mesh/alloc.h"
+#include "tests/fixtures/test.h"
 
 enum { STORE1, STORE2, STORE3, ROUTER1, ROUTER2, EDGE1, OPERATOR, NODES };
 
@@ -119,9 +117,8 @@ static const char *text_of(world *w, void (*print)(const cmd_view *, mesh_buf *)
     return (const char *)w->out.data;
 }
 
-static void metrics_are_read(void **state)
+TEST(metrics_are_read)
 {
-    (void)state;
     static const char text[] =
         "# TYPE a_b gauge\na_b{node=\"x\",way=\"in\"} 3\na_bc{node=\"x\"} 9\na_b{node=\"x\",way=\"out\"} "
         "4\na_b 8\na_b{broken\n";
@@ -140,9 +137,8 @@ static void metrics_are_read(void **state)
     assert_false(cmd_metrics_next(&at, "a_b", &sample));
 }
 
-static void a_whole_cluster_is_green(void **state)
+TEST(a_whole_cluster_is_green)
 {
-    (void)state;
     world *w = world_new();
     put_leader(w, STORE2, voters, all_there);
     look(w);
@@ -164,9 +160,8 @@ static void a_whole_cluster_is_green(void **state)
 }
 
 /* Nobody leads shard 0: what some store heard of the ring is still the ring in force. */
-static void the_ring_is_known_without_its_maker(void **state)
+TEST(the_ring_is_known_without_its_maker)
 {
-    (void)state;
     world *w = world_new();
     line(w, STORE3, "parley_store_ring_epoch{node=\"store3\"} 1\nparley_store_slots{node=\"x\",shard=\"0\"} 4096\n");
     line(w, STORE3, "parley_store_map{node=\"x\",shard=\"0\",first=\"0\",last=\"4095\"} 4096\n");
@@ -188,9 +183,8 @@ static void expect(world *w, const char *problem, size_t n)
     assert_non_null(strstr(text_of(w, cmd_view_json), "{\"green\":false,"));
 }
 
-static void what_is_wrong_is_said(void **state)
+TEST(what_is_wrong_is_said)
 {
-    (void)state;
     world *w = world_new();
     expect(w, "shard 0 has no leader", 1);
     world_destroy(w);
@@ -220,9 +214,8 @@ static void what_is_wrong_is_said(void **state)
 }
 
 /* While its new replica takes the place of the old one a store is there twice. */
-static void the_better_of_two_members_counts(void **state)
+TEST(the_better_of_two_members_counts)
 {
-    (void)state;
     world *w = world_new();
     line(w, STORE1, "parley_store_member_index{node=\"x\",member=\"store3\",role=\"spare\"} 0\n");
     put_leader(w, STORE1, voters, all_there);
@@ -237,9 +230,8 @@ static void the_better_of_two_members_counts(void **state)
     world_destroy(w);
 }
 
-static void of_two_leaders_the_later_counts(void **state)
+TEST(of_two_leaders_the_later_counts)
 {
-    (void)state;
     world *w = world_new();
     line(w, STORE1, "parley_store_term{node=\"store1\"} 1\n"); /* 4 in sum */
     put_leader(w, STORE2, voters, all_there);
@@ -251,9 +243,8 @@ static void of_two_leaders_the_later_counts(void **state)
 }
 
 /* A node that only the operator's config has is no reason not to roll; one that is down is. */
-static void a_new_node_is_nothing_serious(void **state)
+TEST(a_new_node_is_nothing_serious)
 {
-    (void)state;
     world *w = world_new();
     put_leader(w, STORE1, voters, all_there);
     add(w, "store4", MESH_STORE, 1);
@@ -284,9 +275,8 @@ static void a_new_node_is_nothing_serious(void **state)
     world_destroy(w);
 }
 
-static void a_node_is_put_at_the_end_of_the_list(void **state)
+TEST(a_node_is_put_at_the_end_of_the_list)
 {
-    (void)state;
     mesh_node_conf store = { .name = "store4", .role = MESH_STORE, .endpoint = "tcp://10.0.0.4:7101", .shard = 1 };
     mesh_node_conf router = { .name = "r2", .role = MESH_ROUTER, .endpoint = "tcp://10.0.0.5:7101" };
     mesh_buf out = { 0 };
@@ -311,9 +301,8 @@ static void a_node_is_put_at_the_end_of_the_list(void **state)
     mesh_buf_fini(&out);
 }
 
-static void slots_are_picked(void **state)
+TEST(slots_are_picked)
 {
-    (void)state;
     world *w = world_new();
     add(w, "store4", MESH_STORE, 1);
     add(w, "store5", MESH_STORE, 2);
@@ -334,27 +323,9 @@ static void slots_are_picked(void **state)
     world_destroy(w);
 }
 
-static void a_command_is_filled(void **state)
+TEST(a_command_is_filled)
 {
-    (void)state;
     char *text = cmd_cluster_fill("start {node} && wait {node}; {no}", "store1");
     assert_string_equal(text, "start store1 && wait store1; {no}");
     free(text);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(metrics_are_read),
-        cmocka_unit_test(a_whole_cluster_is_green),
-        cmocka_unit_test(the_ring_is_known_without_its_maker),
-        cmocka_unit_test(what_is_wrong_is_said),
-        cmocka_unit_test(the_better_of_two_members_counts),
-        cmocka_unit_test(of_two_leaders_the_later_counts),
-        cmocka_unit_test(a_new_node_is_nothing_serious),
-        cmocka_unit_test(a_node_is_put_at_the_end_of_the_list),
-        cmocka_unit_test(slots_are_picked),
-        cmocka_unit_test(a_command_is_filled),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -20,9 +20,8 @@ static void draws(const char *above, const char *text, size_t cursor, int width,
     mesh_buf_fini(&out);
 }
 
-static void lines_wrap_and_go_again(void **state)
+TEST(lines_wrap_and_go_again)
 {
-    (void)state;
     drawn = (talk_draw){ 0 };
     draws("", "abcd", 4, 10, "\r\x1b[J> abcd");
     draws("", "abcdefghijklmn", 14, 10, "\r\x1b[J> abcdefghijklmn");                       /* two rows */
@@ -32,9 +31,8 @@ static void lines_wrap_and_go_again(void **state)
     draws("", "a\x01\v\x7f", 4, 10, "\x1b[1A\r\x1b[J> a^A\xe2\x86\xb5^?");                 /* controls */
 }
 
-static void the_cursor_finds_its_place(void **state)
+TEST(the_cursor_finds_its_place)
 {
-    (void)state;
     drawn = (talk_draw){ 0 };
     draws("", "abcd", 1, 10, "\r\x1b[J> abcd\x1b[3D");
     draws("", "abcdefghijkl", 1, 10, "\r\x1b[J> abcdefghijkl\x1b[1A\r> a"); /* in the row above */
@@ -43,9 +41,8 @@ static void the_cursor_finds_its_place(void **state)
     draws("", FAMILY "!", strlen(FAMILY), 10, "\r\x1b[J> " FAMILY "!\x1b[1D");
 }
 
-static void another_width_lets_rows_flow(void **state)
+TEST(another_width_lets_rows_flow)
 {
-    (void)state;
     talk_view view = { .above = "news of today", .prompt = "> ", .text = "abcdefgh", .size = 8, .cursor = 8 };
     mesh_buf out = { 0 };
     drawn = (talk_draw){ 0 };
@@ -56,9 +53,8 @@ static void another_width_lets_rows_flow(void **state)
     mesh_buf_fini(&out);
 }
 
-static void what_belongs_together_begins_once(void **state)
+TEST(what_belongs_together_begins_once)
 {
-    (void)state;
     static const char text[] = "e\xcc\x81" FAMILY "x";
     static const bool begin[] = { true,  false, false, true,  false, false, false, false,
                                   false, false, false, false, false, false, true,  true };
@@ -69,12 +65,6 @@ static void what_belongs_together_begins_once(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(lines_wrap_and_go_again),
-        cmocka_unit_test(the_cursor_finds_its_place),
-        cmocka_unit_test(another_width_lets_rows_flow),
-        cmocka_unit_test(what_belongs_together_begins_once),
-    };
     setlocale(LC_CTYPE, "C.UTF-8");
-    return cmocka_run_group_tests_name("client draw", tests, NULL, NULL);
+    return test_run(NULL, NULL);
 }

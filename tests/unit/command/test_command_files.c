@@ -1,15 +1,13 @@
 /* Config files that a command changes, and words that a shell must read as they are. */
-#include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "command/node/conf_edit.h"
 #include "command/node/paths.h"
+#include "tests/fixtures/test.h"
 
 static void assert_edit(const char *before, const char *after)
 {
@@ -20,9 +18,8 @@ static void assert_edit(const char *before, const char *after)
     mesh_buf_fini(&out);
 }
 
-static void one_setting_is_changed_and_nothing_else(void **state)
+TEST(one_setting_is_changed_and_nothing_else)
 {
-    (void)state;
     assert_edit("# a\ncluster\n    name = x\n    hash_key = \"old\"  # b\n    tenants = y\nedge\n    hash_key = z\n",
                 "# a\ncluster\n    name = x\n    hash_key = \"new\"\n    tenants = y\nedge\n    hash_key = z\n");
     assert_edit("\xef\xbb\xbf"
@@ -36,9 +33,8 @@ static void one_setting_is_changed_and_nothing_else(void **state)
     assert_edit("", "cluster\n    hash_key = \"new\"\n");
 }
 
-static void words_are_quoted_where_a_shell_needs_it(void **state)
+TEST(words_are_quoted_where_a_shell_needs_it)
 {
-    (void)state;
     static const char *const pairs[][2] = {
         { "/srv/parley-1", "/srv/parley-1" },
         { "", "''" },
@@ -55,13 +51,4 @@ static void words_are_quoted_where_a_shell_needs_it(void **state)
         assert_string_equal(word, pairs[i][1]);
         free(word);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(one_setting_is_changed_and_nothing_else),
-        cmocka_unit_test(words_are_quoted_where_a_shell_needs_it),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

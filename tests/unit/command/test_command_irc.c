@@ -1,15 +1,13 @@
 /* IRC logs: line forms, ids, who is who. And text made fit for a terminal. */
-#include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "command/talk/replay/irc.h"
 #include "command/talk/term/term.h"
+#include "tests/fixtures/test.h"
 
 static mesh_slice slice(const char *s)
 {
@@ -29,9 +27,8 @@ static void parsed(const char *text, talk_irc_kind kind, const char *nick, const
     }
 }
 
-static void line_forms(void **state)
+TEST(line_forms)
 {
-    (void)state;
     parsed("[09:14] <ann> hi there ", TALK_IRC_TEXT, "ann", "hi there ");
     parsed("[09:14] <ann>  two blanks", TALK_IRC_TEXT, "ann", " two blanks");
     parsed("[09:14] <a|b[c]> > quoted <x>", TALK_IRC_TEXT, "a|b[c]", "> quoted <x>");
@@ -60,9 +57,8 @@ static void line_forms(void **state)
     }
 }
 
-static void ids_are_reversible(void **state)
+TEST(ids_are_reversible)
 {
-    (void)state;
     static const struct {
         const char *nick, *id;
     } rows[] = { { "ann_B-9", "ann_B-9" },
@@ -101,9 +97,8 @@ static void read_ok(const char *text, talk_irc_log *log)
     assert_int_equal(talk_irc_read(slice(text), log, why, sizeof why), MESH_OK);
 }
 
-static void one_person_keeps_one_id(void **state)
+TEST(one_person_keeps_one_id)
 {
-    (void)state;
     talk_irc_log log;
     read_ok("[09:00] <ann> 1\n=== ann is now known as ann_away\n[09:01] <ann_away> 2\n=== x has joined\n"
             "[09:02] <bob> 3\n[09:03]  * bob waves\n",
@@ -123,9 +118,8 @@ static void one_person_keeps_one_id(void **state)
     talk_irc_fini(&log);
 }
 
-static void nicks_move_with_people(void **state)
+TEST(nicks_move_with_people)
 {
-    (void)state;
     talk_irc_log log;
     /* bob takes over the nick ann has; who speaks as ann afterwards is bob, and bob again is the person first called so
      */
@@ -143,9 +137,8 @@ static void nicks_move_with_people(void **state)
     talk_irc_fini(&log);
 }
 
-static void bad_logs_are_refused(void **state)
+TEST(bad_logs_are_refused)
 {
-    (void)state;
     char why[200];
     talk_irc_log log;
     assert_int_equal(talk_irc_read(slice("[09:00] <a> x\nnonsense\n"), &log, why, sizeof why), MESH_MALFORMED);
@@ -167,9 +160,8 @@ static void cleaned(const char *text, const char *indent, const char *want)
     mesh_buf_fini(&out);
 }
 
-static void terminal_text_is_harmless(void **state)
+TEST(terminal_text_is_harmless)
 {
-    (void)state;
     cleaned("plain \xc3\xa9 \xf0\x9f\x98\x80", NULL, "plain \xc3\xa9 \xf0\x9f\x98\x80");
     cleaned("\x1b[2Jx\x07\r\x7f", NULL, "\xc2\xb7[2Jx\xc2\xb7\xc2\xb7\xc2\xb7");
     cleaned("a\nb\tc", "  ", "a\n  b    c");
@@ -190,17 +182,4 @@ static void terminal_text_is_harmless(void **state)
     cleaned("👨‍👩‍👧 می‌خواهم", NULL, "👨‍👩‍👧 می‌خواهم");
     cleaned("a\u200db\u200c\u200cé\u200d", NULL, "a·b··é·"); /* invisible: two names would look the same */
     cleaned("\xff\xc0\xaf\xe2\x80", NULL, "\xc2\xb7\xc2\xb7\xc2\xb7\xc2\xb7\xc2\xb7"); /* broken and overlong */
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(line_forms),
-        cmocka_unit_test(ids_are_reversible),
-        cmocka_unit_test(one_person_keeps_one_id),
-        cmocka_unit_test(nicks_move_with_people),
-        cmocka_unit_test(bad_logs_are_refused),
-        cmocka_unit_test(terminal_text_is_harmless),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

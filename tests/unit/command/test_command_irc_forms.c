@@ -1,14 +1,12 @@
 /* IRC logs as people have them: the forms of several programs, and files that were saved again by others. */
-#include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "command/talk/replay/irc.h"
+#include "tests/fixtures/test.h"
 
 /* What every log below says: who (by the first nick), under which nick, what. */
 #define TOLD "ann ann: hello\nbob bob: hi there\nann ann * waves\nann ann_away =\nann ann_away: back soon\n"
@@ -61,9 +59,8 @@ static const char *const forms[] = {
 };
 #define FORMS (sizeof forms / sizeof *forms)
 
-static void the_programs_forms_say_the_same(void **state)
+TEST(the_programs_forms_say_the_same)
 {
-    (void)state;
     for (size_t i = 0; i < FORMS; i++) {
         assert_told(forms[i], strlen(forms[i]), TOLD);
     }
@@ -87,9 +84,8 @@ static size_t save_as(const char *log, const char *bom, size_t bom_size, const c
     return n;
 }
 
-static void other_programs_may_have_saved_the_file(void **state)
+TEST(other_programs_may_have_saved_the_file)
 {
-    (void)state;
     static const struct {
         const char *bom;
         size_t size;
@@ -113,9 +109,8 @@ static void other_programs_may_have_saved_the_file(void **state)
     }
 }
 
-static void latin_1_is_read_where_it_can_be_told(void **state)
+TEST(latin_1_is_read_where_it_can_be_told)
 {
-    (void)state;
     static const char *const western[][2] = {
         { "Gr\xfc\xdf"
           "e aus K\xf6ln",
@@ -153,14 +148,4 @@ static void latin_1_is_read_where_it_can_be_told(void **state)
         assert_int_equal(err, MESH_MALFORMED);
         assert_non_null(strstr(why, "line 2 is not valid UTF-8"));
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_programs_forms_say_the_same),
-        cmocka_unit_test(other_programs_may_have_saved_the_file),
-        cmocka_unit_test(latin_1_is_read_where_it_can_be_told),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

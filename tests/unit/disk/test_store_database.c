@@ -1,10 +1,7 @@
 /* What a store does when its database does not open. */
-#include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
-
-#include <cmocka.h>
 
 #include <signal.h>
 #include <stdio.h>
@@ -15,6 +12,7 @@
 
 #include "mesh/clock.h"
 #include "store/database.h"
+#include "tests/fixtures/test.h"
 
 #define SLOW_MS 10000 /* how long ago the turn began: opening took so long */
 
@@ -69,9 +67,8 @@ static void end(opened *o)
 }
 
 /* The disk is full: between two tries to open the database the store has time for others. */
-static void a_pause_follows_a_long_try(void **state)
+TEST(a_pause_follows_a_long_try)
 {
-    (void)state;
     opened o;
     begin(&o);
     signal(SIGXFSZ, SIG_IGN);
@@ -93,9 +90,8 @@ static void a_pause_follows_a_long_try(void **state)
 }
 
 /* Otherwise people would begin an empty one, and the restore would find data. */
-static void half_a_restore_is_no_new_database(void **state)
+TEST(half_a_restore_is_no_new_database)
 {
-    (void)state;
     opened o;
     char incoming[64];
     begin(&o);
@@ -106,13 +102,4 @@ static void half_a_restore_is_no_new_database(void **state)
     assert_int_equal(store_database_open(o.database, mesh_clock_now()), 0);
     assert_non_null(store_database_core(o.database));
     end(&o);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_pause_follows_a_long_try),
-        cmocka_unit_test(half_a_restore_is_no_new_database),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -101,9 +101,8 @@ static void pass(trio *t, mesh_ms ms)
     }
 }
 
-static void the_disk_has_the_space_again(void **state)
+TEST(the_disk_has_the_space_again)
 {
-    (void)state;
     char root[64] = "/tmp/parley-space.XXXXXX", command[96];
     const char *asked = getenv("MESSAGES");
     unsigned messages = asked != NULL ? (unsigned)strtoul(asked, NULL, 10) : MESSAGES;
@@ -144,10 +143,4 @@ static void the_disk_has_the_space_again(void **state)
     trio_destroy(t);
     snprintf(command, sizeof command, "rm -rf %s", root);
     assert_int_equal(system(command), 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = { RIG_TEST(the_disk_has_the_space_again) };
-    return cmocka_run_group_tests_name("store expire space", tests, NULL, NULL);
 }

@@ -15,9 +15,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-static void same_as_a_model(void **state)
+TEST(same_as_a_model)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 4; seed++) {
         char name[16];
         snprintf(name, sizeof name, "model%d", (int)seed);
@@ -45,9 +44,8 @@ static void same_as_a_model(void **state)
     }
 }
 
-static void iterator_lives_through_writes(void **state)
+TEST(iterator_lives_through_writes)
 {
-    (void)state;
     store_kv *kv = kv_steps_open_ok(kv_steps_dir_named("through"));
     uint64_t ticket = 0;
     for (int i = 0; i < 50; i++) {
@@ -75,9 +73,8 @@ static void iterator_lives_through_writes(void **state)
     store_kv_close(&kv);
 }
 
-static void tickets_and_eventfd(void **state)
+TEST(tickets_and_eventfd)
 {
-    (void)state;
     store_kv *kv = kv_steps_open_ok(kv_steps_dir_named("tickets"));
     assert_int_equal(store_kv_durable(kv), 0);
     assert_int_equal(kv_steps_put(kv, "a", "1", false), 1);
@@ -106,9 +103,8 @@ static void tickets_and_eventfd(void **state)
 
 /* What is queued counts until the loop has taken note that it is on disk, so the writer's speed does not matter here.
  */
-static void so_much_is_queued(void **state)
+TEST(so_much_is_queued)
 {
-    (void)state;
     enum { SIZE = 600 * 1024 };
     store_kv *kv = kv_steps_open_ok(kv_steps_dir_named("queue"));
     char *value = calloc(1, SIZE + 1);
@@ -135,9 +131,8 @@ static void so_much_is_queued(void **state)
     free(value);
 }
 
-static void waiting_batches_share_a_sync(void **state)
+TEST(waiting_batches_share_a_sync)
 {
-    (void)state;
     store_kv *kv = kv_steps_open_ok(kv_steps_dir_named("share"));
     uint64_t last = 0;
     for (int i = 0; i < 5000; i++) {
@@ -153,7 +148,7 @@ static void waiting_batches_share_a_sync(void **state)
 /* LevelDB's background thread does not survive a fork: a child is this program again, with other arguments. */
 static pid_t start_child(const char *what, const char *path, int fd)
 {
-    pid_t child = rig_fork();
+    pid_t child = fixture_fork();
     if (child == 0) {
         char number[16];
         snprintf(number, sizeof number, "%d", fd);
@@ -197,9 +192,8 @@ static int write_for_ever(const char *path, int fd)
     }
 }
 
-static void killed_store_keeps_what_was_durable(void **state)
+TEST(killed_store_keeps_what_was_durable)
 {
-    (void)state;
     const char *path = kv_steps_dir_named("killed");
     for (int round = 0; round < 5; round++) {
         char rm[192];
@@ -283,9 +277,8 @@ static int fill_the_disk(const char *path, int fd)
     return 0;
 }
 
-static void full_disk_ends_the_handle(void **state)
+TEST(full_disk_ends_the_handle)
 {
-    (void)state;
     const char *path = kv_steps_dir_named("full");
     int fds[2];
     assert_int_equal(pipe(fds), 0);
@@ -317,15 +310,5 @@ int main(int argc, char **argv)
         return strcmp(argv[1], "full") == 0 ? fill_the_disk(argv[2], atoi(argv[3]))
                                             : write_for_ever(argv[2], atoi(argv[3]));
     }
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(same_as_a_model),
-        RIG_TEST(iterator_lives_through_writes),
-        RIG_TEST(tickets_and_eventfd),
-        RIG_TEST(so_much_is_queued),
-        RIG_TEST(waiting_batches_share_a_sync),
-        RIG_TEST(killed_store_keeps_what_was_durable),
-        RIG_TEST(full_disk_ends_the_handle),
-
-    };
-    return cmocka_run_group_tests(tests, kv_steps_make_root, kv_steps_remove_root);
+    return test_run(kv_steps_make_root, kv_steps_remove_root);
 }

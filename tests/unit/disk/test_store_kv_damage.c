@@ -48,9 +48,8 @@ static void shell(const char *format, const char *path)
     assert_int_equal(system(command), 0);
 }
 
-static void flipped_bit_is_refused_with_file_and_offset(void **state)
+TEST(flipped_bit_is_refused_with_file_and_offset)
 {
-    (void)state;
     const char *path = kv_steps_dir_named("flipped");
     build_closed(path);
     char command[512];
@@ -62,9 +61,8 @@ static void flipped_bit_is_refused_with_file_and_offset(void **state)
 
 /* Wherever a byte of a log file goes bad, it is noticed: in the length of the last record, too, which looks like an end
  * that a crash has torn. Only LevelDB's padding at the end of a block belongs to nobody. */
-static void every_byte_of_a_log_counts(void **state)
+TEST(every_byte_of_a_log_counts)
 {
-    (void)state;
     const char *path = kv_steps_dir_named("every");
     char file[512], why[512];
     mesh_buf bytes = { 0 };
@@ -92,9 +90,8 @@ static void every_byte_of_a_log_counts(void **state)
     mesh_buf_fini(&bytes);
 }
 
-static void missing_files_are_refused(void **state)
+TEST(missing_files_are_refused)
 {
-    (void)state;
     const char *path = kv_steps_dir_named("missing");
     build_closed(path);
     shell("mv %s/CURRENT %s.current", path);
@@ -110,9 +107,8 @@ static void missing_files_are_refused(void **state)
     refused(kv_steps_dir_named("no/parent"), MESH_IO, "no/parent");
 }
 
-static void unreadable_row_ends_the_handle(void **state)
+TEST(unreadable_row_ends_the_handle)
 {
-    (void)state;
     const char *path = kv_steps_dir_named("rotten");
     store_kv *kv = kv_steps_open_ok(path);
     char value[4001];
@@ -155,9 +151,8 @@ static void unreadable_row_ends_the_handle(void **state)
 
 /* One byte, in the middle of a table file: rows of that block are MESH_CORRUPT by every way of reading, others are
  * right. */
-static void flipped_byte_in_a_table(void **state)
+TEST(flipped_byte_in_a_table)
 {
-    (void)state;
     const char *path = kv_steps_dir_named("byte");
     char key[16], value[64];
     store_kv *kv = kv_steps_open_ok(path);
@@ -198,9 +193,8 @@ static void flipped_byte_in_a_table(void **state)
     mesh_buf_fini(&out);
 }
 
-static void quarantine_keeps_and_marks(void **state)
+TEST(quarantine_keeps_and_marks)
 {
-    (void)state;
     const char *path = kv_steps_dir_named("aside");
     char kept[512], why[256];
     build_closed(path);
@@ -226,14 +220,5 @@ static void quarantine_keeps_and_marks(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-
-        RIG_TEST(flipped_bit_is_refused_with_file_and_offset),
-        RIG_TEST(every_byte_of_a_log_counts),
-        RIG_TEST(missing_files_are_refused),
-        RIG_TEST(unreadable_row_ends_the_handle),
-        RIG_TEST(flipped_byte_in_a_table),
-        RIG_TEST(quarantine_keeps_and_marks),
-    };
-    return cmocka_run_group_tests(tests, kv_steps_make_root, kv_steps_remove_root);
+    return test_run(kv_steps_make_root, kv_steps_remove_root);
 }

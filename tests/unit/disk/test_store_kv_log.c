@@ -11,9 +11,8 @@
 #define FILE_1 "0000000000000001.raft"
 #define FILE_2 "0000000000000002.raft"
 
-static void entries_come_back(void **state)
+TEST(entries_come_back)
 {
-    (void)state;
     const char *path = kv_steps_dir_named("entries");
     store_kv *kv = kv_log_steps_new(path);
     (void)kv_log_steps_append(kv, 1, 5, "old");
@@ -42,9 +41,8 @@ static void entries_come_back(void **state)
 }
 
 /* Batches come while the writer takes others, and buffers of old ones are used again. */
-static void entries_come_fast(void **state)
+TEST(entries_come_fast)
 {
-    (void)state;
     enum { N = 200000 };
     const char *path = kv_steps_dir_named("fast");
     char value[32];
@@ -63,9 +61,8 @@ static void entries_come_fast(void **state)
     store_kv_close(&kv);
 }
 
-static void files_at_the_front_go(void **state)
+TEST(files_at_the_front_go)
 {
-    (void)state;
     enum { SIZE = 1 << 20, N = 40 };
     const char *path = kv_steps_dir_named("front");
     char *value = calloc(1, SIZE + 1), file[256];
@@ -123,9 +120,8 @@ static void refused(const char *path, const char *words)
     }
 }
 
-static void damage_is_refused_and_a_torn_end_cut(void **state)
+TEST(damage_is_refused_and_a_torn_end_cut)
 {
-    (void)state;
     const char *path = kv_steps_dir_named("damage");
     char whole[160], file[256];
     off_t ends[4] = { 0 }; /* of the frames */
@@ -160,9 +156,8 @@ static void damage_is_refused_and_a_torn_end_cut(void **state)
 }
 
 /* After a power cut a file may have its new length, and zeros where a sector was not written. */
-static void a_blank_sector_is_a_torn_end(void **state)
+TEST(a_blank_sector_is_a_torn_end)
 {
-    (void)state;
     const char *path = kv_steps_dir_named("blank");
     char whole[160], file[256], body[2020]; /* so long that the last sector has 16 bytes */
     memset(body, 'b', sizeof body - 1);
@@ -191,9 +186,8 @@ static void a_blank_sector_is_a_torn_end(void **state)
 
 /* ---- the format before ---- */
 
-static void format_2_is_taken_over(void **state)
+TEST(format_2_is_taken_over)
 {
-    (void)state;
     const char *path = kv_steps_dir_named("before");
     shell("cp -r " KV_LOG_STEPS_FORMAT_2 " %s && echo rest > %s/" FILE_1, path,
           path); /* it was killed while it did this before */
@@ -212,13 +206,5 @@ static void format_2_is_taken_over(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(entries_come_back),
-        RIG_TEST(entries_come_fast),
-        RIG_TEST(files_at_the_front_go),
-        RIG_TEST(damage_is_refused_and_a_torn_end_cut),
-        RIG_TEST(a_blank_sector_is_a_torn_end),
-        RIG_TEST(format_2_is_taken_over),
-    };
-    return cmocka_run_group_tests(tests, kv_steps_make_root, kv_steps_remove_root);
+    return test_run(kv_steps_make_root, kv_steps_remove_root);
 }

@@ -116,9 +116,8 @@ static void expect_end(store_kv *kv, mesh_err err)
     assert_int_equal(store_kv_error(kv), err);
 }
 
-static void a_failed_sync_is_never_trusted(void **state)
+TEST(a_failed_sync_is_never_trusted)
 {
-    (void)state;
     const char *path = kv_steps_dir_named("sync");
     char file[256];
     snprintf(file, sizeof file, "%s/" FILE_1, path);
@@ -142,9 +141,8 @@ static void a_failed_sync_is_never_trusted(void **state)
     store_kv_close(&kv);
 }
 
-static void no_space_in_the_middle_of_an_entry(void **state)
+TEST(no_space_in_the_middle_of_an_entry)
 {
-    (void)state;
     const char *path = kv_steps_dir_named("full");
     store_kv *kv = kv_log_steps_new(path);
     assert_int_equal(store_kv_wait(kv, kv_log_steps_append(kv, 1, 1, "good")), MESH_OK);
@@ -176,9 +174,8 @@ static void refused(const char *path, const char *words)
 }
 
 /* The store then puts its data aside, as after a flipped bit, or refuses it when there is no other replica. */
-static void a_file_that_cannot_be_read_is_damage(void **state)
+TEST(a_file_that_cannot_be_read_is_damage)
 {
-    (void)state;
     const char *path = kv_steps_dir_named("unreadable");
     char why[512] = "";
     mesh_buf out = { 0 };
@@ -200,9 +197,8 @@ static void a_file_that_cannot_be_read_is_damage(void **state)
 }
 
 /* As after kill -9: from some write or sync on, nothing comes to disk any more. */
-static void a_conversion_is_cut_off_anywhere(void **state)
+TEST(a_conversion_is_cut_off_anywhere)
 {
-    (void)state;
     const char *path = kv_steps_dir_named("before");
     long steps = 0;
     mesh_err err = MESH_IO;
@@ -233,11 +229,5 @@ static int free_disk(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(a_failed_sync_is_never_trusted),
-        RIG_TEST(no_space_in_the_middle_of_an_entry),
-        RIG_TEST(a_file_that_cannot_be_read_is_damage),
-        RIG_TEST(a_conversion_is_cut_off_anywhere),
-    };
-    return cmocka_run_group_tests(tests, kv_steps_make_root, free_disk);
+    return test_run(kv_steps_make_root, free_disk);
 }

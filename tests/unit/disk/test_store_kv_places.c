@@ -134,7 +134,7 @@ static mesh_err exchange(const char *path, bool quarantine)
 /* Do it in a process of its own, which dies before change n. Returns whether it died. */
 static bool dies_at(const char *path, bool quarantine, int n)
 {
-    pid_t child = rig_fork();
+    pid_t child = fixture_fork();
     assert_true(child >= 0);
     if (child == 0) {
         kill_at = n;
@@ -156,9 +156,8 @@ static void the_version_before_loses_nothing(const char *path)
                      0);
 }
 
-static void killed_at_each_change_of_a_switch(void **state)
+TEST(killed_at_each_change_of_a_switch)
 {
-    (void)state;
     const char *path = dir_named("switch");
     int news = 0, n = 1;
     for (bool died = true; died; n++) {
@@ -174,9 +173,8 @@ static void killed_at_each_change_of_a_switch(void **state)
     assert_true(n > 20 && news > 10);
 }
 
-static void killed_at_each_change_of_a_quarantine(void **state)
+TEST(killed_at_each_change_of_a_quarantine)
 {
-    (void)state;
     const char *path = dir_named("quarantine");
     int n = 1, back = 0;
     for (bool died = true; died; n++) {
@@ -214,9 +212,8 @@ static void exchanges(const char *path)
     assert_false(store_kv_is_lost(path));
 }
 
-static void a_symbolic_link_stays(void **state)
+TEST(a_symbolic_link_stays)
 {
-    (void)state;
     struct stat st;
     const char *path = dir_named("link");
     assert_int_equal(shell("mkdir %s.disk && ln -s %s.disk %1$s", path), 0);
@@ -232,9 +229,8 @@ static bool mount_at(const char *path)
            mount("parley", path, "tmpfs", 0, "size=64m") == 0;
 }
 
-static void a_mount_point_stays(void **state)
+TEST(a_mount_point_stays)
 {
-    (void)state;
     const char *path = dir_named("mount");
     assert_int_equal(mkdir(path, 0700), 0);
     if (!mount_at(path)) {
@@ -252,9 +248,8 @@ static void a_mount_point_stays(void **state)
 }
 
 /* Only the store's own directory belongs to its user, as a mount point often does. */
-static void the_directory_above_may_be_of_another_user(void **state)
+TEST(the_directory_above_may_be_of_another_user)
 {
-    (void)state;
     const char *path = dir_named("above");
     if (getuid() != 0) {
         print_message("skipped: only root can be another user\n");
@@ -263,7 +258,7 @@ static void the_directory_above_may_be_of_another_user(void **state)
     for (int quarantine = 0; quarantine < 2; quarantine++) {
         build(path);
         assert_int_equal(shell("chmod 755 %s/.. && chown -R 65534:65534 %s", path), 0);
-        pid_t child = rig_fork();
+        pid_t child = fixture_fork();
         assert_true(child >= 0);
         if (child == 0) {
             _exit(setgid(65534) != 0 || setuid(65534) != 0 || exchange(path, quarantine != 0) != MESH_OK);
@@ -295,12 +290,5 @@ static int remove_root(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(killed_at_each_change_of_a_switch),
-        RIG_TEST(killed_at_each_change_of_a_quarantine),
-        RIG_TEST(a_symbolic_link_stays),
-        RIG_TEST(a_mount_point_stays),
-        RIG_TEST(the_directory_above_may_be_of_another_user),
-    };
-    return cmocka_run_group_tests(tests, make_root, remove_root);
+    return test_run(make_root, remove_root);
 }

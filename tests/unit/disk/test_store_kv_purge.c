@@ -38,9 +38,8 @@ static void forget(store_kv *kv)
     }
 }
 
-static void the_tables_forget(void **state)
+TEST(the_tables_forget)
 {
-    (void)state;
     const char *path = kv_steps_dir_named("tables");
     store_kv *kv = kv_log_steps_new(path);
     put(kv, 'm', 7, CANARY " a message", false);
@@ -79,9 +78,8 @@ static void the_tables_forget(void **state)
 }
 
 /* Others have the disk, too, but not for so long that the promised time passes. */
-static void much_is_merged_faster_if_it_must_be(void **state)
+TEST(much_is_merged_faster_if_it_must_be)
 {
-    (void)state;
     const uint64_t mib = 1024 * 1024, hour = 3600 * 1000;
     assert_int_equal(store_kv_purge_rate(1024 * mib, 2 * hour), 4 * mib);
     assert_int_equal(store_kv_purge_rate(7200 * 50 * mib, 2 * hour), 50 * mib);
@@ -89,9 +87,8 @@ static void much_is_merged_faster_if_it_must_be(void **state)
 }
 
 /* What is deleted while tables are merged is for the next time. */
-static void more_comes_meanwhile(void **state)
+TEST(more_comes_meanwhile)
 {
-    (void)state;
     const char *path = kv_steps_dir_named("more");
     store_kv *kv = kv_log_steps_new(path);
     put(kv, 'm', 1, "one", false);
@@ -111,9 +108,8 @@ static void more_comes_meanwhile(void **state)
 }
 
 /* The log goes on in a new file, and the old one is deleted when the log begins there. */
-static void the_log_forgets(void **state)
+TEST(the_log_forgets)
 {
-    (void)state;
     const char *path = kv_steps_dir_named("log");
     store_kv *kv = kv_log_steps_new(path);
     (void)kv_log_steps_append(kv, 1, 3, CANARY);
@@ -137,9 +133,8 @@ static void the_log_forgets(void **state)
 }
 
 /* The last entry was being written once more when the power went: it is still in the file before. */
-static void a_torn_new_file_loses_nothing(void **state)
+TEST(a_torn_new_file_loses_nothing)
 {
-    (void)state;
     const char *path = kv_steps_dir_named("torn");
     char file[256];
     store_kv *kv = kv_log_steps_new(path);
@@ -160,9 +155,5 @@ static void a_torn_new_file_loses_nothing(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = { cmocka_unit_test(the_tables_forget), cmocka_unit_test(more_comes_meanwhile),
-                                        cmocka_unit_test(much_is_merged_faster_if_it_must_be),
-                                        cmocka_unit_test(the_log_forgets),
-                                        cmocka_unit_test(a_torn_new_file_loses_nothing) };
-    return cmocka_run_group_tests_name("store kv forget", tests, kv_steps_make_root, kv_steps_remove_root);
+    return test_run(kv_steps_make_root, kv_steps_remove_root);
 }

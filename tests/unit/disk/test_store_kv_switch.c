@@ -24,7 +24,7 @@ static void refused(const char *path, mesh_err want, const char *names)
 {
     store_kv *kv = NULL;
     char why[512] = "";
-    assert_int_equal(store_kv_open(path, &view_rig_options, &kv, why, sizeof why), want);
+    assert_int_equal(store_kv_open(path, &view_fixture_options, &kv, why, sizeof why), want);
     if (strstr(why, names) == NULL) {
         fail_msg("'%s' does not say '%s'", why, names);
     }
@@ -54,12 +54,12 @@ static void finish_ok(store_kv_incoming **in_p, const char *key, const char *val
 /* path holds "which" = old; beside it, if asked, one with "which" = new, finished or not. */
 static void build(const char *path, bool incoming, bool finished)
 {
-    store_kv *kv = view_rig_open_ok(path);
-    assert_int_equal(store_kv_wait(kv, view_rig_put(kv, "which", "old")), MESH_OK);
+    store_kv *kv = view_fixture_open_ok(path);
+    assert_int_equal(store_kv_wait(kv, view_fixture_put(kv, "which", "old")), MESH_OK);
     store_kv_close(&kv);
     if (incoming) {
-        store_kv_incoming *in = view_rig_incoming_ok(path);
-        assert_int_equal(view_rig_put_letters(in, "abc", "note"), MESH_OK);
+        store_kv_incoming *in = view_fixture_incoming_ok(path);
+        assert_int_equal(view_fixture_put_letters(in, "abc", "note"), MESH_OK);
         if (finished) {
             finish_ok(&in, "which", "new");
         }
@@ -71,7 +71,7 @@ static void expect_settled(const char *path, const char *which, bool incoming)
 {
     bool new = strcmp(which, "new") == 0;
     for (int i = 0; i < 2; i++) { /* and it stays so */
-        store_kv *kv = view_rig_open_ok(path);
+        store_kv *kv = view_fixture_open_ok(path);
         holds(kv, "which", which);
         holds(kv, "b", new ? "v" : NULL);
         mesh_buf note = { 0 };
@@ -91,39 +91,37 @@ static mesh_err switch_now(const char *path)
     return err;
 }
 
-static void switched(void **state)
+TEST(switched)
 {
-    (void)state;
-    const char *path = view_rig_dir_named("switched");
+    const char *path = view_fixture_dir_named("switched");
     build(path, true, true);
     store_kv_incoming *in = NULL;
     char why[512] = "";
-    assert_int_equal(store_kv_incoming_open(path, &view_rig_options, &in, why, sizeof why), MESH_CONFLICT);
+    assert_int_equal(store_kv_incoming_open(path, &view_fixture_options, &in, why, sizeof why), MESH_CONFLICT);
     assert_int_equal(switch_now(path), MESH_OK);
     assert_false(there(path, "/outgoing") || there(path, "/FINISHED"));
     expect_settled(path, "new", false);
     assert_int_equal(switch_now(path), MESH_NOT_FOUND);
-    in = view_rig_incoming_ok(path); /* and once more, with what a failed deletion left */
+    in = view_fixture_incoming_ok(path); /* and once more, with what a failed deletion left */
     finish_ok(&in, "which", "newer");
-    view_rig_shell("mkdir %s/outgoing && touch %s/outgoing/000007.ldb", path);
+    view_fixture_shell("mkdir %s/outgoing && touch %s/outgoing/000007.ldb", path);
     assert_int_equal(switch_now(path), MESH_OK);
-    store_kv *kv = view_rig_open_ok(path);
+    store_kv *kv = view_fixture_open_ok(path);
     holds(kv, "which", "newer");
     holds(kv, "b", NULL);
     assert_false(there(path, "/outgoing"));
     store_kv_close(&kv);
-    in = view_rig_incoming_ok(view_rig_dir_named("fresh")); /* in the place of nothing */
+    in = view_fixture_incoming_ok(view_fixture_dir_named("fresh")); /* in the place of nothing */
     finish_ok(&in, "which", "first");
-    assert_int_equal(switch_now(view_rig_dir_named("fresh")), MESH_OK);
-    kv = view_rig_open_ok(view_rig_dir_named("fresh"));
+    assert_int_equal(switch_now(view_fixture_dir_named("fresh")), MESH_OK);
+    kv = view_fixture_open_ok(view_fixture_dir_named("fresh"));
     holds(kv, "which", "first");
     store_kv_close(&kv);
 }
 
 /* The directories as each moment of a switch of the version before left them: it renamed whole directories. */
-static void killed_in_the_version_before(void **state)
+TEST(killed_in_the_version_before)
 {
-    (void)state;
     static const struct {
         const char *moment;
         bool incoming, finished;
@@ -145,25 +143,24 @@ static void killed_in_the_version_before(void **state)
     for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
         char name[32];
         snprintf(name, sizeof name, "killed%d", (int)i);
-        const char *path = view_rig_dir_named(name);
+        const char *path = view_fixture_dir_named(name);
         print_message("%s\n", steps[i].moment);
         build(path, steps[i].incoming, steps[i].finished);
-        view_rig_shell(steps[i].incoming ? "mv %s/incoming %s.incoming" : ": %s", path);
+        view_fixture_shell(steps[i].incoming ? "mv %s/incoming %s.incoming" : ": %s", path);
         char then[256];
         snprintf(then, sizeof then, "p=%%s; %s", steps[i].then);
-        view_rig_shell(then, path);
+        view_fixture_shell(then, path);
         expect_settled(path, steps[i].which, steps[i].left);
         if (steps[i].left && strcmp(steps[i].moment, "discarding") != 0) { /* to go on with */
-            store_kv_incoming *in = view_rig_incoming_ok(path);
-            view_rig_expect_at(in, "c", "note");
+            store_kv_incoming *in = view_fixture_incoming_ok(path);
+            view_fixture_expect_at(in, "c", "note");
             store_kv_incoming_close(&in);
         }
     }
 }
 
-static void plan(void **state)
+TEST(plan)
 {
-    (void)state;
     static const kv_step want[16] = {
         /* bits: 1 db, 2 old, 4 incoming, 8 finished */
         KV_SETTLED, KV_SETTLED,       KV_MOVE_BACK, KV_DROP_OLD, /* no incoming */
@@ -182,35 +179,27 @@ static void plan(void **state)
     }
 }
 
-static void damage_is_refused(void **state)
+TEST(damage_is_refused)
 {
-    (void)state;
-    const char *path = view_rig_dir_named("damage");
+    const char *path = view_fixture_dir_named("damage");
     build(path, true, true);
-    view_rig_shell("cp -r %s/incoming %s.good", path);
-    view_rig_shell("f=$(ls %s/incoming/*.log); printf X | dd of=$f bs=1 seek=9 conv=notrunc 2>/dev/null", path);
+    view_fixture_shell("cp -r %s/incoming %s.good", path);
+    view_fixture_shell("f=$(ls %s/incoming/*.log); printf X | dd of=$f bs=1 seek=9 conv=notrunc 2>/dev/null", path);
     assert_int_equal(switch_now(path), MESH_CORRUPT); /* nothing was moved */
     assert_true(there(path, "/CURRENT") && there(path, "/incoming") && !there(path, "/outgoing"));
-    view_rig_shell("rm -r %1$s/incoming; mv %1$s.good %1$s/incoming", path);
+    view_fixture_shell("rm -r %1$s/incoming; mv %1$s.good %1$s/incoming", path);
     assert_int_equal(switch_now(path), MESH_OK);
-    view_rig_shell("f=$(ls %s/*.log); printf X | dd of=$f bs=1 seek=9 conv=notrunc 2>/dev/null", path);
+    view_fixture_shell("f=$(ls %s/*.log); printf X | dd of=$f bs=1 seek=9 conv=notrunc 2>/dev/null", path);
     refused(path, MESH_CORRUPT, ".log: a record's checksum is wrong at offset ");
 
-    path = view_rig_dir_named("hidden"); /* damage in the place where the old one must go back to */
+    path = view_fixture_dir_named("hidden"); /* damage in the place where the old one must go back to */
     build(path, false, false);
-    view_rig_shell("cp -r %s %s.old && rm %1$s/CURRENT", path);
+    view_fixture_shell("cp -r %s %s.old && rm %1$s/CURRENT", path);
     refused(path, MESH_CORRUPT, "CURRENT is missing");
     assert_true(there(path, "/outgoing/CURRENT"));
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-
-        RIG_TEST(switched),
-        RIG_TEST(killed_in_the_version_before),
-        RIG_TEST(plan),
-        RIG_TEST(damage_is_refused),
-    };
-    return cmocka_run_group_tests(tests, view_rig_make_root, view_rig_remove_root);
+    return test_run(view_fixture_make_root, view_fixture_remove_root);
 }

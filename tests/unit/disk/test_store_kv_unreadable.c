@@ -111,21 +111,18 @@ static void ends_with_words(const char *path, const char *how)
     assert_non_null(strstr(why, ".ldb: only 4096 of "));
 }
 
-static void a_read_error_ends_with_words(void **state)
+TEST(a_read_error_ends_with_words)
 {
-    (void)state;
     ends_with_words(build("read"), "read");
 }
 
-static void so_does_one_of_a_compaction(void **state)
+TEST(so_does_one_of_a_compaction)
 {
-    (void)state;
     ends_with_words(build("compaction"), "compact");
 }
 
-static void the_marked_file_is_tried_again(void **state)
+TEST(the_marked_file_is_tried_again)
 {
-    (void)state;
     const char *path = build("again");
     char why[512] = "";
     store_kv *kv = NULL;
@@ -141,9 +138,8 @@ static void the_marked_file_is_tried_again(void **state)
     assert_non_null(strstr(why, ".ldb cannot be read: Input/output error"));
 }
 
-static void a_short_table_is_refused(void **state)
+TEST(a_short_table_is_refused)
 {
-    (void)state;
     const char *path = build("short");
     store_kv *kv = NULL;
     char why[512] = "";
@@ -152,9 +148,8 @@ static void a_short_table_is_refused(void **state)
     assert_non_null(strstr(why, ".ldb: only "));
 }
 
-static void a_log_that_gives_errors_is_refused(void **state)
+TEST(a_log_that_gives_errors_is_refused)
 {
-    (void)state;
     const char *path = build("log");
     store_kv *kv = NULL;
     char why[512] = "";
@@ -174,9 +169,8 @@ static int read_behind_the_end(const char *path)
     return kv != NULL ? page[0] : 1;
 }
 
-static void a_fault_of_our_own_ends_as_before(void **state)
+TEST(a_fault_of_our_own_ends_as_before)
 {
-    (void)state;
     const char *path = build("own");
     char why[512] = "", command[512];
     snprintf(command, sizeof command, "ulimit -c 0; /proc/%d/exe own %s 2>%s.said", (int)getpid(), path, path);
@@ -191,7 +185,7 @@ static const char *told_to_nobody(const char *path)
     static char why[512];
     int tell[2];
     assert_int_equal(pipe(tell), 0);
-    pid_t child = rig_fork();
+    pid_t child = fixture_fork();
     assert_true(child >= 0);
     if (child == 0) {
         store_kv *kv = NULL;
@@ -209,9 +203,8 @@ static const char *told_to_nobody(const char *path)
     return why;
 }
 
-static void files_of_another_user_are_named(void **state)
+TEST(files_of_another_user_are_named)
 {
-    (void)state;
     if (getuid() != 0) {
         print_message("skipped: only root can be another user\n");
         skip();
@@ -226,9 +219,8 @@ static void files_of_another_user_are_named(void **state)
     assert_non_null(strstr(told_to_nobody(path), ".ldb: Permission denied"));
 }
 
-static void a_disk_for_reading_only_is_named(void **state)
+TEST(a_disk_for_reading_only_is_named)
 {
-    (void)state;
     const char *path = build("readonly");
     char why[512] = "";
     store_kv *kv = NULL;
@@ -266,11 +258,5 @@ int main(int argc, char **argv)
         return strcmp(argv[1], "own") == 0 ? read_behind_the_end(argv[2])
                                            : read_cut_tables(argv[2], strcmp(argv[1], "compact") == 0);
     }
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(a_read_error_ends_with_words),       RIG_TEST(so_does_one_of_a_compaction),
-        RIG_TEST(the_marked_file_is_tried_again),     RIG_TEST(a_short_table_is_refused),
-        RIG_TEST(a_log_that_gives_errors_is_refused), RIG_TEST(a_fault_of_our_own_ends_as_before),
-        RIG_TEST(files_of_another_user_are_named),    RIG_TEST(a_disk_for_reading_only_is_named),
-    };
-    return cmocka_run_group_tests(tests, make_root, remove_root);
+    return test_run(make_root, remove_root);
 }

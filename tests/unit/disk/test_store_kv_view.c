@@ -66,11 +66,10 @@ static void read_some(reading *g, mesh_rand *r)
     mesh_buf_fini(&rows);
 }
 
-static void view_is_one_moment(void **state)
+TEST(view_is_one_moment)
 {
-    (void)state;
-    const char *path = view_rig_dir_named("moment");
-    store_kv *kv = view_rig_open_ok(path);
+    const char *path = view_fixture_dir_named("moment");
+    store_kv *kv = view_fixture_open_ok(path);
     store_kv_batch *batch = store_kv_batch_new();
     mesh_rand r = { 4 };
     reading views[3] = { 0 };
@@ -109,10 +108,9 @@ static void view_is_one_moment(void **state)
     store_kv_close(&kv);
 }
 
-static void view_of_nothing_and_of_large_rows(void **state)
+TEST(view_of_nothing_and_of_large_rows)
 {
-    (void)state;
-    store_kv *kv = view_rig_open_ok(view_rig_dir_named("large"));
+    store_kv *kv = view_fixture_open_ok(view_fixture_dir_named("large"));
     mesh_buf rows = { 0 }, value = { 0 };
     bool end = false;
     store_kv_view *view = store_kv_view_new(kv);
@@ -121,10 +119,10 @@ static void view_of_nothing_and_of_large_rows(void **state)
     char *large = malloc(100001);
     memset(large, 'x', 100000);
     large[100000] = 0;
-    (void)view_rig_put(kv, "b", large);
-    (void)view_rig_put(kv, "a", "1");
-    (void)view_rig_put(kv, "c", "");
-    assert_int_equal(store_kv_wait(kv, view_rig_put(kv, "d", "2")), MESH_OK);
+    (void)view_fixture_put(kv, "b", large);
+    (void)view_fixture_put(kv, "a", "1");
+    (void)view_fixture_put(kv, "c", "");
+    assert_int_equal(store_kv_wait(kv, view_fixture_put(kv, "d", "2")), MESH_OK);
     assert_int_equal(store_kv_view_get(view, text("a"), &value), MESH_NOT_FOUND); /* it is older */
     store_kv_view_destroy(&view);
     view = store_kv_view_new(kv);
@@ -149,11 +147,10 @@ static void view_of_nothing_and_of_large_rows(void **state)
     free(large);
 }
 
-static void view_of_rotten_tables(void **state)
+TEST(view_of_rotten_tables)
 {
-    (void)state;
-    const char *path = view_rig_dir_named("rotten");
-    store_kv *kv = view_rig_open_ok(path);
+    const char *path = view_fixture_dir_named("rotten");
+    store_kv *kv = view_fixture_open_ok(path);
     char value[4001];
     for (int i = 0; i < 1500; i++) { /* several memtables: rows are in table files */
         char key[16];
@@ -162,11 +159,12 @@ static void view_of_rotten_tables(void **state)
             value[j] = (char)('a' + (i * 31 + j * j) % 26);
         }
         value[4000] = 0;
-        (void)view_rig_put(kv, key, value);
+        (void)view_fixture_put(kv, key, value);
     }
     store_kv_close(&kv);
-    kv = view_rig_open_ok(path); /* what is left in the log file goes to a table as well */
-    view_rig_shell("for f in %s/*.ldb; do printf XXXX | dd of=$f bs=1 seek=2000 conv=notrunc 2>/dev/null; done", path);
+    kv = view_fixture_open_ok(path); /* what is left in the log file goes to a table as well */
+    view_fixture_shell("for f in %s/*.ldb; do printf XXXX | dd of=$f bs=1 seek=2000 conv=notrunc 2>/dev/null; done",
+                       path);
     store_kv_view *view = store_kv_view_new(kv);
     mesh_buf rows = { 0 }, after = { 0 };
     mesh_slice last;
@@ -189,19 +187,18 @@ static void view_of_rotten_tables(void **state)
     mesh_buf_fini(&after);
 }
 
-static void incoming_takes_good_rows_only(void **state)
+TEST(incoming_takes_good_rows_only)
 {
-    (void)state;
-    const char *path = view_rig_dir_named("rows");
-    store_kv_incoming *in = view_rig_incoming_ok(path);
+    const char *path = view_fixture_dir_named("rows");
+    store_kv_incoming *in = view_fixture_incoming_ok(path);
     mesh_buf rows = { 0 };
-    view_rig_expect_at(in, "", "");
-    assert_int_equal(view_rig_put_letters(in, "bd", "1"), MESH_OK);
-    view_rig_expect_at(in, "d", "1");
-    assert_int_equal(view_rig_put_letters(in, "d", "2"), MESH_MALFORMED);
-    assert_int_equal(view_rig_put_letters(in, "c", "2"), MESH_MALFORMED);
-    assert_int_equal(view_rig_put_letters(in, "ee", "2"), MESH_MALFORMED);
-    assert_int_equal(view_rig_put_letters(in, "fe", "2"), MESH_MALFORMED);
+    view_fixture_expect_at(in, "", "");
+    assert_int_equal(view_fixture_put_letters(in, "bd", "1"), MESH_OK);
+    view_fixture_expect_at(in, "d", "1");
+    assert_int_equal(view_fixture_put_letters(in, "d", "2"), MESH_MALFORMED);
+    assert_int_equal(view_fixture_put_letters(in, "c", "2"), MESH_MALFORMED);
+    assert_int_equal(view_fixture_put_letters(in, "ee", "2"), MESH_MALFORMED);
+    assert_int_equal(view_fixture_put_letters(in, "fe", "2"), MESH_MALFORMED);
     static const char *const bad[] = {
         "\1",                           /* cut in the head */
         "\1\0\0\0\0\0\0",               /* the same */
@@ -223,18 +220,18 @@ static void incoming_takes_good_rows_only(void **state)
         assert_int_equal(store_kv_incoming_put(in, (mesh_slice){ copy, sizes[i] }, text("2")), MESH_MALFORMED);
         free(copy);
     }
-    view_rig_expect_at(in, "d", "1"); /* nothing of it left a trace */
+    view_fixture_expect_at(in, "d", "1"); /* nothing of it left a trace */
     assert_int_equal(store_kv_incoming_put(in, text(""), text("3")), MESH_OK);
-    view_rig_expect_at(in, "d", "3");
+    view_fixture_expect_at(in, "d", "3");
     store_kv_incoming_close(&in);
-    in = view_rig_incoming_ok(path);
-    view_rig_expect_at(in, "d", "3");
-    assert_int_equal(view_rig_put_letters(in, "xyz", "4"), MESH_OK);
+    in = view_fixture_incoming_ok(path);
+    view_fixture_expect_at(in, "d", "3");
+    assert_int_equal(view_fixture_put_letters(in, "xyz", "4"), MESH_OK);
     store_kv_incoming_close(&in);
     assert_int_equal(store_kv_incoming_discard(path), MESH_OK);
     assert_int_equal(store_kv_incoming_discard(path), MESH_OK); /* nothing there */
-    in = view_rig_incoming_ok(path);
-    view_rig_expect_at(in, "", "");
+    in = view_fixture_incoming_ok(path);
+    view_fixture_expect_at(in, "", "");
     mesh_buf_clear(&rows);
     store_kv_rows_put(&rows, (mesh_slice){ (const uint8_t *)"\0A", 2 }, text("v"));
     assert_int_equal(store_kv_incoming_put(in, mesh_buf_slice(&rows), text("5")), MESH_OK);
@@ -243,9 +240,9 @@ static void incoming_takes_good_rows_only(void **state)
     store_kv_rows_put(&rows, (mesh_slice){ (const uint8_t *)"\0I", 2 }, text("v"));
     assert_int_equal(store_kv_incoming_put(in, mesh_buf_slice(&rows), text("6")), MESH_MALFORMED);
     store_kv_incoming_close(&in);
-    in = view_rig_incoming_ok(path); /* the note is behind the last row here */
+    in = view_fixture_incoming_ok(path); /* the note is behind the last row here */
     assert_int_equal(store_omap_compare(store_kv_incoming_last_key(in), (mesh_slice){ (const uint8_t *)"\0A", 2 }), 0);
-    assert_int_equal(view_rig_put_letters(in, "a", "7"), MESH_OK);
+    assert_int_equal(view_fixture_put_letters(in, "a", "7"), MESH_OK);
     store_kv_incoming_close(&in);
     mesh_buf_fini(&rows);
 }
@@ -255,7 +252,7 @@ static int put_for_ever(const char *path, int fd)
 {
     store_kv_incoming *in = NULL;
     char why[256], key[32], note[16];
-    if (store_kv_incoming_open(path, &view_rig_options, &in, why, sizeof why) != MESH_OK) {
+    if (store_kv_incoming_open(path, &view_fixture_options, &in, why, sizeof why) != MESH_OK) {
         return 3;
     }
     static uint8_t value[5000];
@@ -274,14 +271,13 @@ static int put_for_ever(const char *path, int fd)
     }
 }
 
-static void killed_incoming_is_gone_on_with(void **state)
+TEST(killed_incoming_is_gone_on_with)
 {
-    (void)state;
-    const char *path = view_rig_dir_named("kill");
+    const char *path = view_fixture_dir_named("kill");
     for (unsigned round = 0; round < 4; round++) {
         int fds[2];
         assert_int_equal(pipe(fds), 0);
-        pid_t child = rig_fork();
+        pid_t child = fixture_fork();
         if (child == 0) { /* LevelDB's thread does not survive a fork: this program again */
             char number[16];
             snprintf(number, sizeof number, "%d", fds[1]);
@@ -301,7 +297,7 @@ static void killed_incoming_is_gone_on_with(void **state)
         int status;
         assert_int_equal(waitpid(child, &status, 0), child);
         assert_true(WIFSIGNALED(status));
-        store_kv_incoming *in = view_rig_incoming_ok(path);
+        store_kv_incoming *in = view_fixture_incoming_ok(path);
         mesh_slice last = store_kv_incoming_last_key(in), note = store_kv_incoming_note(in);
         char number[16] = "";
         assert_true(last.size == 10 && note.size == 7 && memcmp(last.data + 1, note.data, 7) == 0);
@@ -316,12 +312,11 @@ static void killed_incoming_is_gone_on_with(void **state)
     }
 }
 
-static void full_disk_ends_the_incoming(void **state)
+TEST(full_disk_ends_the_incoming)
 {
-    (void)state;
-    const char *path = view_rig_dir_named("full");
-    store_kv_incoming *in = view_rig_incoming_ok(path);
-    assert_int_equal(view_rig_put_letters(in, "a", "1"), MESH_OK);
+    const char *path = view_fixture_dir_named("full");
+    store_kv_incoming *in = view_fixture_incoming_ok(path);
+    assert_int_equal(view_fixture_put_letters(in, "a", "1"), MESH_OK);
     struct rlimit before, low = { 300000, 0 };
     assert_int_equal(getrlimit(RLIMIT_FSIZE, &before), 0);
     low.rlim_max = before.rlim_max;
@@ -348,14 +343,5 @@ int main(int argc, char **argv)
     if (argc == 3) {
         return put_for_ever(argv[1], atoi(argv[2]));
     }
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(view_is_one_moment),
-        RIG_TEST(view_of_nothing_and_of_large_rows),
-        RIG_TEST(view_of_rotten_tables),
-        RIG_TEST(incoming_takes_good_rows_only),
-        RIG_TEST(killed_incoming_is_gone_on_with),
-        RIG_TEST(full_disk_ends_the_incoming),
-
-    };
-    return cmocka_run_group_tests(tests, view_rig_make_root, view_rig_remove_root);
+    return test_run(view_fixture_make_root, view_fixture_remove_root);
 }

@@ -91,9 +91,8 @@ static bool has_settings(trio *t, size_t follower)
     return err == MESH_OK;
 }
 
-static void nobody_writes_what_a_voter_does_not_know(void **state)
+TEST(nobody_writes_what_a_voter_does_not_know)
 {
-    (void)state;
     char root[64] = "/tmp/parley-level.XXXXXX", command[96];
     assert_non_null(mkdtemp(root));
     trio *t = trio_new(root);
@@ -121,10 +120,4 @@ static void nobody_writes_what_a_voter_does_not_know(void **state)
     trio_destroy(t);
     snprintf(command, sizeof command, "rm -rf %s", root);
     assert_int_equal(system(command), 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = { RIG_TEST(nobody_writes_what_a_voter_does_not_know) };
-    return cmocka_run_group_tests_name("store level", tests, NULL, NULL);
 }

@@ -1,17 +1,15 @@
 /* A table of the database is gone while it is open: LevelDB says of its keys that there are none. That is this disk,
  * and not a row that no replica has. */
-#include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
-
-#include <cmocka.h>
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "store/apply/model/fsm_state.h"
+#include "tests/fixtures/test.h"
 
 static char path[64];
 
@@ -26,9 +24,8 @@ static store_kv *open_kv(void)
     return kv;
 }
 
-static void an_entry_in_a_lost_table_is_not_absent(void **state)
+TEST(an_entry_in_a_lost_table_is_not_absent)
 {
-    (void)state;
     char command[128];
     store_key key;
     mesh_buf value = { 0 };
@@ -63,10 +60,4 @@ static void an_entry_in_a_lost_table_is_not_absent(void **state)
     store_kv_close(&kv);
     snprintf(command, sizeof command, "rm -rf %s", path);
     assert_int_equal(system(command), 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = { cmocka_unit_test(an_entry_in_a_lost_table_is_not_absent) };
-    return cmocka_run_group_tests_name("store lost file", tests, NULL, NULL);
 }

@@ -115,9 +115,8 @@ static void change(talk *k, char *id, uint64_t seq, char *text)
     post(k->t, &msg, k->chat.s);
 }
 
-static void a_deleted_text_is_in_no_file(void **state)
+TEST(a_deleted_text_is_in_no_file)
 {
-    (void)state;
     talk k;
     char path[160], id[16];
     begin(&k, "store.log_trail_kib", "16");
@@ -169,9 +168,8 @@ static void wait_until_forgotten(trio *t, size_t i)
     assert_int_equal(files_with(trio_path(t, i, path), CANARY), 0);
 }
 
-static void a_quiet_store_forgets_in_time(void **state)
+TEST(a_quiet_store_forgets_in_time)
 {
-    (void)state;
     talk k;
     char path[160];
     begin(&k, "store.forget_s", "12");
@@ -197,9 +195,8 @@ static void a_quiet_store_forgets_in_time(void **state)
     end(&k);
 }
 
-static void a_replica_that_was_down_forgets_too(void **state)
+TEST(a_replica_that_was_down_forgets_too)
 {
-    (void)state;
     talk k;
     begin(&k, "store.forget_s", "12");
     say(&k, (char[]){ "m1" }, (char[]){ CANARY " is what I said" }, sizeof CANARY + 14);
@@ -225,9 +222,8 @@ static void a_replica_that_was_down_forgets_too(void **state)
 }
 
 /* The replicas end at each of the steps. */
-static void a_restart_forgets_nothing_of_it(void **state)
+TEST(a_restart_forgets_nothing_of_it)
 {
-    (void)state;
     for (mesh_ms steps = 0; steps < 4; steps++) {
         talk k;
         begin(&k, "store.forget_s", "12");
@@ -260,9 +256,8 @@ static bool has_renewed(const trio *t)
 
 /* One text is deleted, and another one when the followers have chosen where their logs will begin, and the leader has
  * not. Then nothing more is written, or one message. */
-static void what_is_deleted_meanwhile_leaves_in_time(void **state)
+TEST(what_is_deleted_meanwhile_leaves_in_time)
 {
-    (void)state;
     for (unsigned more = 0; more < 2; more++) {
         talk k;
         begin(&k, "store.forget_s", "12");
@@ -285,14 +280,4 @@ static void what_is_deleted_meanwhile_leaves_in_time(void **state)
         }
         end(&k);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = { RIG_TEST(a_quiet_store_forgets_in_time),
-                                        RIG_TEST(a_replica_that_was_down_forgets_too),
-                                        RIG_TEST(a_restart_forgets_nothing_of_it),
-                                        RIG_TEST(what_is_deleted_meanwhile_leaves_in_time),
-                                        RIG_TEST(a_deleted_text_is_in_no_file) };
-    return cmocka_run_group_tests_name("store forgets", tests, NULL, NULL);
 }

@@ -22,24 +22,23 @@
 #include <string.h>
 #include <unistd.h>
 
-static void a_manifest_says_what_was_saved(void **state)
+TEST_WITH(a_manifest_says_what_was_saved, restore_fixture_setup, restore_fixture_teardown)
 {
-    (void)state;
     store_backup *backup = NULL;
-    assert_int_equal(store_backup_load(restore_rig_backup_dir, &backup, restore_rig_why, WHY), MESH_NOT_FOUND);
-    assert_false(store_backup_is_saved(restore_rig_backup_dir));
-    restore_rig_open_shards();
-    restore_rig_close_shards();
-    assert_int_equal(restore_rig_save(), MESH_OK);
-    assert_true(store_backup_is_saved(restore_rig_backup_dir));
-    assert_int_equal(store_backup_load(restore_rig_backup_dir, &backup, restore_rig_why, WHY), MESH_OK);
+    assert_int_equal(store_backup_load(restore_fixture_backup_dir, &backup, restore_fixture_why, WHY), MESH_NOT_FOUND);
+    assert_false(store_backup_is_saved(restore_fixture_backup_dir));
+    restore_fixture_open_shards();
+    restore_fixture_close_shards();
+    assert_int_equal(restore_fixture_save(), MESH_OK);
+    assert_true(store_backup_is_saved(restore_fixture_backup_dir));
+    assert_int_equal(store_backup_load(restore_fixture_backup_dir, &backup, restore_fixture_why, WHY), MESH_OK);
     assert_string_equal(backup->hash_key, KEY);
     assert_string_equal(backup->cluster, "there");
     assert_string_equal(backup->tenants, "default");
     assert_int_equal(backup->n_shards, 2);
     for (unsigned i = 0; i < 2; i++) {
         store_backup_shard found;
-        assert_int_equal(store_backup_read(restore_rig_backup_dir, i, &found, restore_rig_why, WHY), MESH_OK);
+        assert_int_equal(store_backup_read(restore_fixture_backup_dir, i, &found, restore_fixture_why, WHY), MESH_OK);
         assert_memory_equal(found.digest, backup->shards[i].digest, sizeof found.digest);
         assert_true(backup->shards[i].there);
         assert_int_equal(backup->shards[i].index, INDEX);
@@ -47,46 +46,45 @@ static void a_manifest_says_what_was_saved(void **state)
         assert_int_equal(backup->shards[i].rows, 4);
     }
     store_backup_destroy(&backup);
-    assert_int_equal(restore_rig_check(), MESH_OK);
+    assert_int_equal(restore_fixture_check(), MESH_OK);
 }
 
-static void a_changed_manifest_is_refused(void **state)
+TEST_WITH(a_changed_manifest_is_refused, restore_fixture_setup, restore_fixture_teardown)
 {
-    (void)state;
-    restore_rig_open_shards();
-    restore_rig_close_shards();
+    restore_fixture_open_shards();
+    restore_fixture_close_shards();
     const char *const harms[] = { "sed -i 's/index 100/index 101/'", "sed -i '$d'", "truncate -s -1", "truncate -s 0",
                                   "sed -i 's/^cluster/custer/'" };
     for (size_t i = 0; i < sizeof harms / sizeof *harms; i++) {
-        assert_int_equal(restore_rig_save(), MESH_OK);
-        assert_int_equal(restore_rig_check(), MESH_OK);
-        shell("%s %s/manifest", harms[i], restore_rig_backup_dir);
-        assert_int_equal(restore_rig_check(), MESH_MALFORMED);
-        assert_int_equal(restore_rig_restore(restore_rig_conf, NULL), MESH_MALFORMED);
+        assert_int_equal(restore_fixture_save(), MESH_OK);
+        assert_int_equal(restore_fixture_check(), MESH_OK);
+        shell("%s %s/manifest", harms[i], restore_fixture_backup_dir);
+        assert_int_equal(restore_fixture_check(), MESH_MALFORMED);
+        assert_int_equal(restore_fixture_restore(restore_fixture_conf, NULL), MESH_MALFORMED);
     }
-    assert_int_equal(restore_rig_save(), MESH_OK);
-    shell("sed -i 's/parley-backup 1/parley-backup 2/' %s/manifest", restore_rig_backup_dir);
-    assert_int_equal(restore_rig_check(), MESH_UNSUPPORTED);
+    assert_int_equal(restore_fixture_save(), MESH_OK);
+    shell("sed -i 's/parley-backup 1/parley-backup 2/' %s/manifest", restore_fixture_backup_dir);
+    assert_int_equal(restore_fixture_check(), MESH_UNSUPPORTED);
     assert_int_not_equal(access(place, F_OK), 0);
 }
 
-static void a_check_finds_other_rows(void **state)
+TEST_WITH(a_check_finds_other_rows, restore_fixture_setup, restore_fixture_teardown)
 {
-    (void)state;
     store_key key;
-    restore_rig_open_shards();
-    restore_rig_close_shards();
-    assert_int_equal(restore_rig_save(), MESH_OK);
-    restore_rig_open_shard(0);
-    restore_rig_open_shard(1);
+    restore_fixture_open_shards();
+    restore_fixture_close_shards();
+    assert_int_equal(restore_fixture_save(), MESH_OK);
+    restore_fixture_open_shard(0);
+    restore_fixture_open_shard(1);
     store_key_fence(&key, 13);
-    store_kv_batch_put(restore_rig_to[1].batch, store_key_slice(&key), (mesh_slice){ (const uint8_t *)"12345678", 8 });
-    restore_rig_close_shards();
-    assert_int_equal(restore_rig_check(), MESH_CORRUPT);
-    assert_non_null(strstr(restore_rig_why, "shard-1"));
-    assert_int_equal(restore_rig_restore(restore_rig_conf, NULL), MESH_CORRUPT);
-    shell("rm -r %s/shard-1", restore_rig_backup_dir);
-    assert_int_equal(restore_rig_check(), MESH_NOT_FOUND);
+    store_kv_batch_put(restore_fixture_to[1].batch, store_key_slice(&key),
+                       (mesh_slice){ (const uint8_t *)"12345678", 8 });
+    restore_fixture_close_shards();
+    assert_int_equal(restore_fixture_check(), MESH_CORRUPT);
+    assert_non_null(strstr(restore_fixture_why, "shard-1"));
+    assert_int_equal(restore_fixture_restore(restore_fixture_conf, NULL), MESH_CORRUPT);
+    shell("rm -r %s/shard-1", restore_fixture_backup_dir);
+    assert_int_equal(restore_fixture_check(), MESH_NOT_FOUND);
     assert_int_not_equal(access(place, F_OK), 0);
 }
 
@@ -126,7 +124,7 @@ static void carry(pull *p, mesh_out *out, bool to_store)
 /* Rows of shard 1 into the place, asked for by this node. Ends when all came, or after some time. */
 static mesh_err pull_rows(const char *who, const char *path, uint64_t wanted, unsigned *faults)
 {
-    pull p = { .conf = restore_rig_make_conf(KEY, 2, 1), .now = { .mono = 1000 } };
+    pull p = { .conf = restore_fixture_make_conf(KEY, 2, 1), .now = { .mono = 1000 } };
     mesh_node_conf node = { .role = MESH_OPERATOR, .name = "operator" };
     assert_int_equal(mesh_conf_add_node(p.conf, &node), MESH_OK);
     p.store = mesh_conf_find(p.conf, "store2");
@@ -138,7 +136,7 @@ static mesh_err pull_rows(const char *who, const char *path, uint64_t wanted, un
     p.asks = mesh_out_new(mesh_conf_nodes(p.conf));
     p.answers = mesh_out_new(mesh_conf_nodes(p.conf));
     p.arena = mesh_arena_new();
-    p.transfer = store_transfer_new(&gives, restore_rig_to[1].kv);
+    p.transfer = store_transfer_new(&gives, restore_fixture_to[1].kv);
     p.fetch = store_fetch_new(&gets, &p.store, 1, wanted, p.now);
     for (unsigned i = 0; i < 100 && store_fetch_state(p.fetch) == MESH_AGAIN; i++, p.now.mono++) {
         (void)store_fetch_turn(p.fetch, p.now, p.asks);
@@ -165,16 +163,15 @@ static mesh_err pull_rows(const char *who, const char *path, uint64_t wanted, un
     return err;
 }
 
-static void an_operator_gets_the_rows_and_others_do_not(void **state)
+TEST_WITH(an_operator_gets_the_rows_and_others_do_not, restore_fixture_setup, restore_fixture_teardown)
 {
-    (void)state;
     char path[256];
     unsigned faults;
-    snprintf(path, sizeof path, "%s/shard-1", restore_rig_root);
-    restore_rig_open_shards();
-    assert_int_equal(
-        store_kv_wait(restore_rig_to[1].kv, store_kv_write(restore_rig_to[1].kv, restore_rig_to[1].batch, true)),
-        MESH_OK);
+    snprintf(path, sizeof path, "%s/shard-1", restore_fixture_root);
+    restore_fixture_open_shards();
+    assert_int_equal(store_kv_wait(restore_fixture_to[1].kv,
+                                   store_kv_write(restore_fixture_to[1].kv, restore_fixture_to[1].batch, true)),
+                     MESH_OK);
     assert_int_equal(pull_rows("router1", path, INDEX, &faults), MESH_AGAIN);
     assert_int_equal(faults, 1);
     assert_int_equal(pull_rows("store1", path, INDEX, &faults), MESH_AGAIN);
@@ -182,67 +179,51 @@ static void an_operator_gets_the_rows_and_others_do_not(void **state)
     assert_int_equal(pull_rows("operator", path, INDEX + 1, &faults), MESH_AGAIN); /* it has not come so far */
     assert_int_equal(faults, 1);
     assert_int_equal(pull_rows("operator", path, INDEX, &faults), MESH_OK);
-    assert_int_equal(store_kv_switch(path, restore_rig_why, WHY), MESH_OK);
-    restore_rig_close_shards();
+    assert_int_equal(store_kv_switch(path, restore_fixture_why, WHY), MESH_OK);
+    restore_fixture_close_shards();
     store_backup_shard got, want;
-    assert_int_equal(store_backup_read(restore_rig_root, 1, &got, restore_rig_why, WHY), MESH_OK);
-    assert_int_equal(store_backup_read(restore_rig_backup_dir, 1, &want, restore_rig_why, WHY), MESH_OK);
+    assert_int_equal(store_backup_read(restore_fixture_root, 1, &got, restore_fixture_why, WHY), MESH_OK);
+    assert_int_equal(store_backup_read(restore_fixture_backup_dir, 1, &want, restore_fixture_why, WHY), MESH_OK);
     assert_int_equal(got.rows, want.rows);
     assert_memory_equal(got.digest, want.digest, sizeof got.digest);
 }
 
-static void a_restore_refuses_what_does_not_fit(void **state)
+TEST_WITH(a_restore_refuses_what_does_not_fit, restore_fixture_setup, restore_fixture_teardown)
 {
-    (void)state;
-    restore_rig_open_shards();
-    restore_rig_close_shards();
-    restore_rig_refused(restore_rig_conf, MESH_NOT_FOUND, "manifest");
-    assert_int_equal(restore_rig_save(), MESH_OK);
-    mesh_conf *other = restore_rig_make_conf("ff0102030405060708090a0b0c0d0e0f", 2, 1);
-    restore_rig_refused(other, MESH_CONFLICT, "hash_key");
+    restore_fixture_open_shards();
+    restore_fixture_close_shards();
+    restore_fixture_refused(restore_fixture_conf, MESH_NOT_FOUND, "manifest");
+    assert_int_equal(restore_fixture_save(), MESH_OK);
+    mesh_conf *other = restore_fixture_make_conf("ff0102030405060708090a0b0c0d0e0f", 2, 1);
+    restore_fixture_refused(other, MESH_CONFLICT, "hash_key");
     mesh_conf_destroy(&other);
-    other = restore_rig_make_conf(KEY, 3, 1);
-    restore_rig_refused(other, MESH_CONFLICT, "number of shards");
+    other = restore_fixture_make_conf(KEY, 3, 1);
+    restore_fixture_refused(other, MESH_CONFLICT, "number of shards");
     mesh_conf_destroy(&other);
-    store_backup *backup = store_backup_new(restore_rig_conf);
-    assert_int_equal(store_backup_read(restore_rig_backup_dir, 1, &backup->shards[1], restore_rig_why, WHY), MESH_OK);
-    assert_int_equal(store_backup_save(backup, restore_rig_backup_dir, restore_rig_why, WHY), MESH_OK);
-    restore_rig_refused(restore_rig_conf, MESH_CONFLICT, "not all shards");
+    store_backup *backup = store_backup_new(restore_fixture_conf);
+    assert_int_equal(store_backup_read(restore_fixture_backup_dir, 1, &backup->shards[1], restore_fixture_why, WHY),
+                     MESH_OK);
+    assert_int_equal(store_backup_save(backup, restore_fixture_backup_dir, restore_fixture_why, WHY), MESH_OK);
+    restore_fixture_refused(restore_fixture_conf, MESH_CONFLICT, "not all shards");
     backup->data_format++;
-    assert_int_equal(store_backup_save(backup, restore_rig_backup_dir, restore_rig_why, WHY), MESH_OK);
-    restore_rig_refused(restore_rig_conf, MESH_UNSUPPORTED, "format");
+    assert_int_equal(store_backup_save(backup, restore_fixture_backup_dir, restore_fixture_why, WHY), MESH_OK);
+    restore_fixture_refused(restore_fixture_conf, MESH_UNSUPPORTED, "format");
     store_backup_destroy(&backup);
     assert_int_not_equal(access(place, F_OK), 0);
 }
 
-static void a_restore_refuses_stores_with_data(void **state)
+TEST_WITH(a_restore_refuses_stores_with_data, restore_fixture_setup, restore_fixture_teardown)
 {
-    (void)state;
-    restore_rig_open_shards();
-    restore_rig_close_shards();
-    assert_int_equal(restore_rig_save(), MESH_OK);
-    mesh_conf *three = restore_rig_make_conf(KEY, 2, 3);
+    restore_fixture_open_shards();
+    restore_fixture_close_shards();
+    assert_int_equal(restore_fixture_save(), MESH_OK);
+    mesh_conf *three = restore_fixture_make_conf(KEY, 2, 3);
     shell("mkdir -p %s/store5 && touch %s/store5/000003.log", place, place);
-    restore_rig_refused(three, MESH_CONFLICT, "store5");
+    restore_fixture_refused(three, MESH_CONFLICT, "store5");
     shell("test $(ls %s | wc -l) = 1", place);
     shell("rm %s/store5/000003.log", place);
-    assert_int_equal(restore_rig_restore(three, NULL), MESH_OK); /* an empty directory is no data */
+    assert_int_equal(restore_fixture_restore(three, NULL), MESH_OK); /* an empty directory is no data */
     shell("test -e %s/store1/CURRENT -a -e %s/store4/CURRENT -a ! -e %s/store2", place, place, place);
-    restore_rig_refused(three, MESH_CONFLICT, "store1");
+    restore_fixture_refused(three, MESH_CONFLICT, "store1");
     mesh_conf_destroy(&three);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_manifest_says_what_was_saved, restore_rig_setup, restore_rig_teardown),
-        cmocka_unit_test_setup_teardown(a_changed_manifest_is_refused, restore_rig_setup, restore_rig_teardown),
-        cmocka_unit_test_setup_teardown(a_check_finds_other_rows, restore_rig_setup, restore_rig_teardown),
-        cmocka_unit_test_setup_teardown(an_operator_gets_the_rows_and_others_do_not, restore_rig_setup,
-                                        restore_rig_teardown),
-        cmocka_unit_test_setup_teardown(a_restore_refuses_what_does_not_fit, restore_rig_setup, restore_rig_teardown),
-        cmocka_unit_test_setup_teardown(a_restore_refuses_stores_with_data, restore_rig_setup, restore_rig_teardown),
-
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

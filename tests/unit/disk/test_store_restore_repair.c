@@ -30,26 +30,26 @@ static const char *id_of(const char *what, uint32_t shard)
     char *id = ids[next++ % 64];
     for (unsigned n = 0;; n++) {
         snprintf(id, sizeof ids[0], "default/%s%u", what, n);
-        if (mesh_ring_shard_of(restore_rig_ring, id) == shard) {
+        if (mesh_ring_shard_of(restore_fixture_ring, id) == shard) {
             return id;
         }
     }
 }
 
-static void shards_with_different_maps_do_not_belong_together(void **state)
+TEST_WITH(shards_with_different_maps_do_not_belong_together, restore_fixture_setup, restore_fixture_teardown)
 {
-    (void)state;
     store_key key;
-    restore_rig_open_shards();
-    assert_int_equal(
-        store_kv_wait(restore_rig_to[0].kv, store_kv_write(restore_rig_to[0].kv, restore_rig_to[0].batch, true)),
-        MESH_OK);
+    restore_fixture_open_shards();
+    assert_int_equal(store_kv_wait(restore_fixture_to[0].kv,
+                                   store_kv_write(restore_fixture_to[0].kv, restore_fixture_to[0].batch, true)),
+                     MESH_OK);
     store_key_ring(&key);
-    restore_rig_pack(restore_rig_to[1].batch, &key, restore_rig_ring_row(EPOCH + 1, MESH_SLOTS / 2 + 1));
-    restore_rig_close_shards();
-    assert_int_equal(store_restore_fits(restore_rig_conf, restore_rig_backup_dir, restore_rig_why, WHY), MESH_CONFLICT);
-    assert_int_equal(restore_rig_save(), MESH_OK);
-    restore_rig_refused(restore_rig_conf, MESH_CONFLICT, "moving");
+    restore_fixture_pack(restore_fixture_to[1].batch, &key, restore_fixture_ring_row(EPOCH + 1, MESH_SLOTS / 2 + 1));
+    restore_fixture_close_shards();
+    assert_int_equal(store_restore_fits(restore_fixture_conf, restore_fixture_backup_dir, restore_fixture_why, WHY),
+                     MESH_CONFLICT);
+    assert_int_equal(restore_fixture_save(), MESH_OK);
+    restore_fixture_refused(restore_fixture_conf, MESH_CONFLICT, "moving");
     assert_int_not_equal(access(place, F_OK), 0);
 }
 
@@ -60,13 +60,12 @@ static void put_slot(unsigned shard, mesh_slot slot, unsigned slot_state)
     row.state = slot_state;
     row.era = 77;
     store_key_slot(&key, slot);
-    restore_rig_pack(restore_rig_to[shard].batch, &key, &row);
+    restore_fixture_pack(restore_fixture_to[shard].batch, &key, &row);
 }
 
 /* Slot 1 is shard 0's by the map, the last one shard 1's. */
-static void slots_on_their_way_are_refused(void **state)
+TEST_WITH(slots_on_their_way_are_refused, restore_fixture_setup, restore_fixture_teardown)
 {
-    (void)state;
     const struct {
         unsigned shard;
         mesh_slot slot;
@@ -78,12 +77,12 @@ static void slots_on_their_way_are_refused(void **state)
         { 1, MESH_SLOTS - 1, STORE_SLOT_HELD, MESH_OK }, { 0, MESH_SLOTS - 1, STORE_SLOT_GONE, MESH_OK },
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        restore_rig_open_shards();
+        restore_fixture_open_shards();
         put_slot(cases[i].shard, cases[i].slot, cases[i].state);
-        restore_rig_close_shards();
-        assert_int_equal(store_restore_fits(restore_rig_conf, restore_rig_backup_dir, restore_rig_why, WHY),
+        restore_fixture_close_shards();
+        assert_int_equal(store_restore_fits(restore_fixture_conf, restore_fixture_backup_dir, restore_fixture_why, WHY),
                          cases[i].err);
-        shell("rm -r %s/shard-0 %s/shard-1", restore_rig_backup_dir, restore_rig_backup_dir);
+        shell("rm -r %s/shard-0 %s/shard-1", restore_fixture_backup_dir, restore_fixture_backup_dir);
     }
 }
 
@@ -92,8 +91,8 @@ static void put_entry(unsigned shard, const char *chat, uint64_t seq)
     store_key key;
     Mesh__Entry entry = MESH__ENTRY__INIT;
     entry.seq = entry.count = seq;
-    store_key_entry(&key, mesh_ring_slot(restore_rig_ring, chat), chat, seq);
-    restore_rig_pack(restore_rig_to[shard].batch, &key, &entry);
+    store_key_entry(&key, mesh_ring_slot(restore_fixture_ring, chat), chat, seq);
+    restore_fixture_pack(restore_fixture_to[shard].batch, &key, &entry);
 }
 
 static void put_member(unsigned shard, const char *chat, const char *user, uint64_t from, uint64_t until)
@@ -106,8 +105,8 @@ static void put_member(unsigned shard, const char *chat, const char *user, uint6
     span.to = until;
     row.n_spans = 1;
     row.spans = spans;
-    store_key_member(&key, mesh_ring_slot(restore_rig_ring, chat), chat, user);
-    restore_rig_pack(restore_rig_to[shard].batch, &key, &row);
+    store_key_member(&key, mesh_ring_slot(restore_fixture_ring, chat), chat, user);
+    restore_fixture_pack(restore_fixture_to[shard].batch, &key, &row);
 }
 
 static void put_position(unsigned shard, const char *user, const char *chat, uint64_t seq)
@@ -117,8 +116,8 @@ static void put_position(unsigned shard, const char *user, const char *chat, uin
     row.last_seq = row.own_count = row.inbox_seq = seq;
     row.n_mentions = 1;
     row.mentions = &seq;
-    store_key_user_chat(&key, mesh_ring_slot(restore_rig_ring, user), user, chat);
-    restore_rig_pack(restore_rig_to[shard].batch, &key, &row);
+    store_key_user_chat(&key, mesh_ring_slot(restore_fixture_ring, user), user, chat);
+    restore_fixture_pack(restore_fixture_to[shard].batch, &key, &row);
 }
 
 /* The user's state with the chat: all is read up to seq, and `seq` itself is a mention. */
@@ -132,8 +131,8 @@ static void put_state(unsigned shard, const char *user, const char *chat, uint64
     state.mentions = 1;
     row.state_seq = 1;
     row.chat = &state;
-    store_key_state(&key, mesh_ring_slot(restore_rig_ring, user), user, chat);
-    restore_rig_pack(restore_rig_to[shard].batch, &key, &row);
+    store_key_state(&key, mesh_ring_slot(restore_fixture_ring, user), user, chat);
+    restore_fixture_pack(restore_fixture_to[shard].batch, &key, &row);
 }
 
 static void put_user(unsigned shard, const char *user, uint64_t chats)
@@ -141,8 +140,8 @@ static void put_user(unsigned shard, const char *user, uint64_t chats)
     store_key key;
     Store__UserRow row = STORE__USER_ROW__INIT;
     row.chats = chats;
-    store_key_user(&key, mesh_ring_slot(restore_rig_ring, user), user);
-    restore_rig_pack(restore_rig_to[shard].batch, &key, &row);
+    store_key_user(&key, mesh_ring_slot(restore_fixture_ring, user), user);
+    restore_fixture_pack(restore_fixture_to[shard].batch, &key, &row);
 }
 
 static store_kv *open_made(const char *store)
@@ -151,7 +150,7 @@ static store_kv *open_made(const char *store)
     store_kv *kv;
     store_kv_options options = { 4u << 20, 4u << 20, 200 };
     snprintf(path, sizeof path, "%s/%s", place, store);
-    assert_int_equal(store_kv_open(path, &options, &kv, restore_rig_why, WHY), MESH_OK);
+    assert_int_equal(store_kv_open(path, &options, &kv, restore_fixture_why, WHY), MESH_OK);
     return kv;
 }
 
@@ -172,25 +171,24 @@ static const void *get(store_kv *kv, const store_key *key, const ProtobufCMessag
 static const Store__UserChatRow *position(store_kv *kv, const char *user, const char *chat, mesh_arena *arena)
 {
     store_key key;
-    store_key_user_chat(&key, mesh_ring_slot(restore_rig_ring, user), user, chat);
+    store_key_user_chat(&key, mesh_ring_slot(restore_fixture_ring, user), user, chat);
     return get(kv, &key, &store__user_chat_row__descriptor, arena);
 }
 
 static const Mesh__ChatState *state_with(store_kv *kv, const char *user, const char *chat, mesh_arena *arena)
 {
     store_key key;
-    store_key_state(&key, mesh_ring_slot(restore_rig_ring, user), user, chat);
+    store_key_state(&key, mesh_ring_slot(restore_fixture_ring, user), user, chat);
     return ((const Mesh__StateItem *)get(kv, &key, &mesh__state_item__descriptor, arena))->chat;
 }
 
-static void an_inbox_that_is_ahead_goes_back(void **state)
+TEST_WITH(an_inbox_that_is_ahead_goes_back, restore_fixture_setup, restore_fixture_teardown)
 {
-    (void)state;
     const char *chat = id_of("chat", 0), *unknown = id_of("none", 0), *own = id_of("own", 1);
     const char *left = id_of("left", 0), *ann = id_of("ann", 1);
     store_restore_counts counts;
     store_key key;
-    restore_rig_open_shards();
+    restore_fixture_open_shards();
     for (uint64_t seq = 1; seq <= 5; seq++) {
         put_entry(0, chat, seq);
         put_entry(0, left, seq);
@@ -204,9 +202,9 @@ static void an_inbox_that_is_ahead_goes_back(void **state)
     put_position(1, ann, left, 4);
     put_position(1, ann, own, 9); /* of this shard: it is not for the restore to say what is right */
     put_user(1, ann, 4);
-    restore_rig_close_shards();
-    assert_int_equal(restore_rig_save(), MESH_OK);
-    assert_int_equal(restore_rig_restore(restore_rig_conf, &counts), MESH_OK);
+    restore_fixture_close_shards();
+    assert_int_equal(restore_fixture_save(), MESH_OK);
+    assert_int_equal(restore_fixture_restore(restore_fixture_conf, &counts), MESH_OK);
     assert_int_equal(counts.back, 2);
     assert_int_equal(counts.left, 1);
     assert_int_equal(counts.owed, 0);
@@ -226,20 +224,19 @@ static void an_inbox_that_is_ahead_goes_back(void **state)
     assert_int_equal(position(kv, ann, left, arena)->last_seq, 4);
     assert_int_equal(position(kv, ann, own, arena)->last_seq, 9);
     assert_null(position(kv, ann, unknown, arena));
-    store_key_user(&key, mesh_ring_slot(restore_rig_ring, ann), ann);
+    store_key_user(&key, mesh_ring_slot(restore_fixture_ring, ann), ann);
     assert_int_equal(((const Store__UserRow *)get(kv, &key, &store__user_row__descriptor, arena))->chats, 3);
     store_kv_close(&kv);
     mesh_arena_destroy(&arena);
 }
 
-static void an_inbox_that_is_behind_is_owed_again(void **state)
+TEST_WITH(an_inbox_that_is_behind_is_owed_again, restore_fixture_setup, restore_fixture_teardown)
 {
-    (void)state;
     const char *chat = id_of("chat", 1), *even = id_of("even", 1);
     const char *bob = id_of("bob", 0), *new = id_of("new", 0), *gone = id_of("gone", 0), *here = id_of("here", 1);
     store_restore_counts counts;
     store_key key;
-    restore_rig_open_shards();
+    restore_fixture_open_shards();
     for (uint64_t seq = 1; seq <= 9; seq++) {
         put_entry(1, chat, seq);
         put_entry(1, even, seq);
@@ -252,9 +249,9 @@ static void an_inbox_that_is_behind_is_owed_again(void **state)
     put_position(0, bob, chat, 4);
     put_position(0, gone, chat, 2);
     put_position(0, bob, even, 9);
-    restore_rig_close_shards();
-    assert_int_equal(restore_rig_save(), MESH_OK);
-    assert_int_equal(restore_rig_restore(restore_rig_conf, &counts), MESH_OK);
+    restore_fixture_close_shards();
+    assert_int_equal(restore_fixture_save(), MESH_OK);
+    assert_int_equal(restore_fixture_restore(restore_fixture_conf, &counts), MESH_OK);
     assert_int_equal(counts.back, 0);
     assert_int_equal(counts.owed, 2);
     mesh_arena *arena = mesh_arena_new();
@@ -273,18 +270,17 @@ static void an_inbox_that_is_behind_is_owed_again(void **state)
     mesh_arena_destroy(&arena);
 }
 
-static void a_restored_store_leads_with_a_new_era(void **state)
+TEST_WITH(a_restored_store_leads_with_a_new_era, restore_fixture_setup, restore_fixture_teardown)
 {
-    (void)state;
     store_key key;
     char path[256];
-    restore_rig_open_shards();
+    restore_fixture_open_shards();
     put_slot(1, MESH_SLOTS - 1, STORE_SLOT_HELD);
-    restore_rig_close_shards();
-    assert_int_equal(restore_rig_save(), MESH_OK);
+    restore_fixture_close_shards();
+    assert_int_equal(restore_fixture_save(), MESH_OK);
     shell("mkdir -p %s/store1.incoming && touch %s/store1.incoming/FINISHED", place, place); /* of a try before */
-    assert_int_equal(restore_rig_restore(restore_rig_conf, NULL), MESH_OK);
-    assert_int_equal(restore_rig_check(), MESH_OK); /* the backup is as it was */
+    assert_int_equal(restore_fixture_restore(restore_fixture_conf, NULL), MESH_OK);
+    assert_int_equal(restore_fixture_check(), MESH_OK); /* the backup is as it was */
     mesh_arena *arena = mesh_arena_new();
     uint64_t eras[2];
     for (unsigned i = 0; i < 2; i++) {
@@ -311,27 +307,13 @@ static void a_restored_store_leads_with_a_new_era(void **state)
     assert_true(eras[0] != eras[1]);
     mesh_arena_destroy(&arena);
     snprintf(path, sizeof path, "%s/store1", place);
-    assert_int_equal(store_salvage_replay_core(restore_rig_conf, path, restore_rig_why, WHY),
+    assert_int_equal(store_salvage_replay_core(restore_fixture_conf, path, restore_fixture_why, WHY),
                      MESH_OK); /* it leads, and applies its opening */
-    assert_int_equal(store_salvage_replay_core(restore_rig_conf, path, restore_rig_why, WHY), MESH_OK);
+    assert_int_equal(store_salvage_replay_core(restore_fixture_conf, path, restore_fixture_why, WHY), MESH_OK);
     store_kv *kv = open_made("store1");
     arena = mesh_arena_new();
     store_key_applied(&key);
     assert_true(((const Store__AppliedRow *)get(kv, &key, &store__applied_row__descriptor, arena))->index > INDEX);
     store_kv_close(&kv);
     mesh_arena_destroy(&arena);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-
-        cmocka_unit_test_setup_teardown(shards_with_different_maps_do_not_belong_together, restore_rig_setup,
-                                        restore_rig_teardown),
-        cmocka_unit_test_setup_teardown(slots_on_their_way_are_refused, restore_rig_setup, restore_rig_teardown),
-        cmocka_unit_test_setup_teardown(an_inbox_that_is_ahead_goes_back, restore_rig_setup, restore_rig_teardown),
-        cmocka_unit_test_setup_teardown(an_inbox_that_is_behind_is_owed_again, restore_rig_setup, restore_rig_teardown),
-        cmocka_unit_test_setup_teardown(a_restored_store_leads_with_a_new_era, restore_rig_setup, restore_rig_teardown),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -43,90 +43,88 @@ static uint64_t last_record(const char *file)
     return found.good_end;
 }
 
-static void whole_image(void **state)
+TEST(whole_image)
 {
-    (void)state;
-    const char *path = salvage_rig_image(MESSAGES);
+    const char *path = salvage_fixture_image(MESSAGES);
     store_kv_files_found found;
-    assert_int_equal(store_kv_files_scan(salvage_rig_log_file, &found), MESH_OK);
+    assert_int_equal(store_kv_files_scan(salvage_fixture_log_file, &found), MESH_OK);
     assert_false(found.bad);
     assert_int_equal(found.good_end, found.size);
     assert_int_equal(found.records, 1 + MESSAGES); /* bootstrap, and the rows of each */
-    assert_int_equal(salvage_rig_salvage(path, "room 1\nroom 40\ndefault/room 7\n"), MESH_OK);
-    salvage_rig_expect_said("salvaged: 165 rows, 0 missing\n"); /* 41 of the log, 40 each of m, i, d, and H, F, A, u */
-    salvage_rig_expect_messages(salvage_rig_at_root("to"), MESSAGES);
-    assert_int_equal(store_salvage_run(path, salvage_rig_at_root("to"), NULL, NULL, NULL, stdout), MESH_CONFLICT);
+    assert_int_equal(salvage_fixture_salvage(path, "room 1\nroom 40\ndefault/room 7\n"), MESH_OK);
+    salvage_fixture_expect_said(
+        "salvaged: 165 rows, 0 missing\n"); /* 41 of the log, 40 each of m, i, d, and H, F, A, u */
+    salvage_fixture_expect_messages(salvage_fixture_at_root("to"), MESSAGES);
+    assert_int_equal(store_salvage_run(path, salvage_fixture_at_root("to"), NULL, NULL, NULL, stdout), MESH_CONFLICT);
 }
 
 /* The last record torn at each of its bytes: nothing before it is lost, by open or by salvage. */
-static void torn_at_every_byte(void **state)
+TEST(torn_at_every_byte)
 {
-    (void)state;
-    const char *path = salvage_rig_image(5);
-    uint64_t from = last_record(salvage_rig_log_file), size = size_of(salvage_rig_log_file);
+    const char *path = salvage_fixture_image(5);
+    uint64_t from = last_record(salvage_fixture_log_file), size = size_of(salvage_fixture_log_file);
     assert_true(size - from > 100);
     char why[512];
-    shell("cp -r %s %s", path, salvage_rig_at_root("whole"));
-    salvage_rig_check_untouched = false; /* the others look */
+    shell("cp -r %s %s", path, salvage_fixture_at_root("whole"));
+    salvage_fixture_check_untouched = false; /* the others look */
     for (uint64_t cut = from; cut < size; cut++) {
-        shell("rm -rf %s && cp -r %s %s && truncate -s %llu %s", path, salvage_rig_at_root("whole"), path,
-              (unsigned long long)cut, salvage_rig_log_file);
+        shell("rm -rf %s && cp -r %s %s && truncate -s %llu %s", path, salvage_fixture_at_root("whole"), path,
+              (unsigned long long)cut, salvage_fixture_log_file);
         store_kv_files_found found;
-        assert_int_equal(store_kv_files_scan(salvage_rig_log_file, &found), MESH_OK);
+        assert_int_equal(store_kv_files_scan(salvage_fixture_log_file, &found), MESH_OK);
         assert_int_equal(found.bad, cut > from);
         assert_int_equal(found.good_end, from);
         assert_false(found.valid_after);
         if ((cut - from) % 6 < 2) {
-            assert_int_equal(salvage_rig_salvage(path, NULL), MESH_OK);
-            salvage_rig_expect_said("unapplied: 1 log entries");
-            salvage_rig_expect_said("0 missing");
-            salvage_rig_expect_messages(salvage_rig_at_root("to"), 4);
+            assert_int_equal(salvage_fixture_salvage(path, NULL), MESH_OK);
+            salvage_fixture_expect_said("unapplied: 1 log entries");
+            salvage_fixture_expect_said("0 missing");
+            salvage_fixture_expect_messages(salvage_fixture_at_root("to"), 4);
         }
         store_kv *kv = NULL;
-        assert_int_equal(salvage_rig_open_at(path, &kv, why), MESH_OK); /* LevelDB takes a clean tear for the end */
+        assert_int_equal(salvage_fixture_open_at(path, &kv, why), MESH_OK); /* LevelDB takes a clean tear for the end */
         store_kv_close(&kv);
-        salvage_rig_expect_messages(path, 4);
+        salvage_fixture_expect_messages(path, 4);
     }
-    salvage_rig_check_untouched = true;
-    shell("rm -rf %s", salvage_rig_at_root("whole"));
+    salvage_fixture_check_untouched = true;
+    shell("rm -rf %s", salvage_fixture_at_root("whole"));
 }
 
 /* The last record half written: its first bytes right, then garbage or zeroes. */
-static void garbage_end(void **state)
+TEST(garbage_end)
 {
-    (void)state;
     int refused = 0;
     for (int zero = 0; zero < 2; zero++) {
         for (unsigned keep = 0; keep < 60; keep += 7) {
-            const char *path = salvage_rig_image(5);
-            uint64_t from = last_record(salvage_rig_log_file);
-            shell("n=$(($(stat -c %%s %s) - %llu)); truncate -s %llu %s; head -c $n %s >> %s", salvage_rig_log_file,
-                  (unsigned long long)(from + keep), (unsigned long long)(from + keep), salvage_rig_log_file,
-                  zero ? "/dev/zero" : "/dev/urandom", salvage_rig_log_file);
+            const char *path = salvage_fixture_image(5);
+            uint64_t from = last_record(salvage_fixture_log_file);
+            shell("n=$(($(stat -c %%s %s) - %llu)); truncate -s %llu %s; head -c $n %s >> %s", salvage_fixture_log_file,
+                  (unsigned long long)(from + keep), (unsigned long long)(from + keep), salvage_fixture_log_file,
+                  zero ? "/dev/zero" : "/dev/urandom", salvage_fixture_log_file);
             char why[512] = "";
             store_kv *kv = NULL;
             store_kv_files_found found;
-            assert_int_equal(store_kv_files_scan(salvage_rig_log_file, &found), MESH_OK);
+            assert_int_equal(store_kv_files_scan(salvage_fixture_log_file, &found), MESH_OK);
             assert_false(found.valid_after);
-            shell("cd %s && cksum * > %s", path, salvage_rig_at_root("before"));
-            mesh_err err = salvage_rig_open_at(path, &kv, why);
+            shell("cd %s && cksum * > %s", path, salvage_fixture_at_root("before"));
+            mesh_err err = salvage_fixture_open_at(path, &kv, why);
             store_kv_close(&kv);
             if (err != MESH_OK) {
                 shell("cd %s && cksum * | cmp - %s", path,
-                      salvage_rig_at_root("before")); /* not even LevelDB's own LOG */
+                      salvage_fixture_at_root("before")); /* not even LevelDB's own LOG */
                 assert_int_equal(err, MESH_CORRUPT);
-                assert_non_null(strstr(why, salvage_rig_log_file));
+                assert_non_null(strstr(why, salvage_fixture_log_file));
                 assert_non_null(strstr(why, "nothing good follows"));
-                assert_int_equal(salvage_rig_salvage(path, NULL), MESH_OK);
-                salvage_rig_expect_said("cut: ");
-                salvage_rig_expect_said("0 missing");
-                salvage_rig_expect_messages(salvage_rig_at_root("to"), 4);
+                assert_int_equal(salvage_fixture_salvage(path, NULL), MESH_OK);
+                salvage_fixture_expect_said("cut: ");
+                salvage_fixture_expect_said("0 missing");
+                salvage_fixture_expect_messages(salvage_fixture_at_root("to"), 4);
                 refused++;
             } else { /* zeroes right behind a record are space; a length beyond the file's end is a clean tear */
                 if (found.bad && strstr(found.reason, "cut off") == NULL) {
                     fail_msg("opened, but %s (keep %u, zero %d)", found.reason, keep, zero);
                 }
-                salvage_rig_expect_messages(path, 4);
+                salvage_fixture_expect_messages(path, 4);
             }
         }
     }
@@ -134,113 +132,110 @@ static void garbage_end(void **state)
 }
 
 /* Damage with good records behind it: both refuse, with file and offset. */
-static void damage_in_the_middle(void **state)
+TEST(damage_in_the_middle)
 {
-    (void)state;
     for (int at = 20; at < 3000; at += 53) { /* somewhere in a length, a type, a checksum, a payload */
-        const char *path = salvage_rig_image(MESSAGES);
+        const char *path = salvage_fixture_image(MESSAGES);
         char why[512] = "", offset[64];
         store_kv *kv = NULL;
         store_kv_files_found found;
-        shell("printf '\\377\\000\\377' | dd of=%s bs=1 seek=%d conv=notrunc 2>/dev/null", salvage_rig_log_file, at);
-        assert_int_equal(store_kv_files_scan(salvage_rig_log_file, &found), MESH_OK);
+        shell("printf '\\377\\000\\377' | dd of=%s bs=1 seek=%d conv=notrunc 2>/dev/null", salvage_fixture_log_file,
+              at);
+        assert_int_equal(store_kv_files_scan(salvage_fixture_log_file, &found), MESH_OK);
         assert_true(found.bad && found.valid_after);
         assert_true(found.bad_offset <= (uint64_t)at + 2 && found.good_end <= found.bad_offset);
-        shell("cd %s && cksum * > %s", path, salvage_rig_at_root("before"));
-        assert_int_equal(salvage_rig_open_at(path, &kv, why), MESH_CORRUPT);
-        shell("cd %s && cksum * | cmp - %s", path, salvage_rig_at_root("before"));
-        assert_non_null(strstr(why, salvage_rig_log_file));
+        shell("cd %s && cksum * > %s", path, salvage_fixture_at_root("before"));
+        assert_int_equal(salvage_fixture_open_at(path, &kv, why), MESH_CORRUPT);
+        shell("cd %s && cksum * | cmp - %s", path, salvage_fixture_at_root("before"));
+        assert_non_null(strstr(why, salvage_fixture_log_file));
         assert_non_null(strstr(why, "good records follow"));
-        assert_int_equal(salvage_rig_salvage(path, NULL), MESH_CORRUPT);
+        assert_int_equal(salvage_fixture_salvage(path, NULL), MESH_CORRUPT);
         snprintf(offset, sizeof offset, "at offset %llu of ", (unsigned long long)found.bad_offset);
-        salvage_rig_expect_said("refused: ");
-        salvage_rig_expect_said(offset);
-        salvage_rig_expect_said("good records follow");
+        salvage_fixture_expect_said("refused: ");
+        salvage_fixture_expect_said(offset);
+        salvage_fixture_expect_said("good records follow");
     }
 }
 
 /* A record of several blocks that was being written: later pieces may be on disk while earlier ones are not. */
-static void torn_long_record(void **state)
+TEST(torn_long_record)
 {
-    (void)state;
-    const char *path = salvage_rig_image(3);
+    const char *path = salvage_fixture_image(3);
     char why[512] = "";
     store_kv *kv = NULL;
     uint8_t *big = calloc(1, 150000);
     for (size_t i = 0; i < 150000; i++) {
         big[i] = (uint8_t)(i * 7 + i / 251);
     }
-    assert_int_equal(salvage_rig_open_at(path, &kv, why), MESH_OK);
+    assert_int_equal(salvage_fixture_open_at(path, &kv, why), MESH_OK);
     store_kv_batch *batch = store_kv_batch_new();
     store_kv_batch_put(batch, (mesh_slice){ (const uint8_t *)"before", 6 }, (mesh_slice){ big, 10 });
     assert_int_equal(store_kv_wait(kv, store_kv_write(kv, batch, true)), MESH_OK);
     store_kv_batch_put(batch, (mesh_slice){ (const uint8_t *)"zz", 2 }, (mesh_slice){ big, 150000 });
     assert_int_equal(store_kv_wait(kv, store_kv_write(kv, batch, true)), MESH_OK);
     store_kv_close(&kv);
-    salvage_rig_find_log(path);
-    uint64_t from = last_record(salvage_rig_log_file);
-    shell("dd if=/dev/zero of=%s bs=1 seek=%llu count=40000 conv=notrunc 2>/dev/null", salvage_rig_log_file,
+    salvage_fixture_find_log(path);
+    uint64_t from = last_record(salvage_fixture_log_file);
+    shell("dd if=/dev/zero of=%s bs=1 seek=%llu count=40000 conv=notrunc 2>/dev/null", salvage_fixture_log_file,
           (unsigned long long)from);
     store_kv_files_found found;
-    assert_int_equal(store_kv_files_scan(salvage_rig_log_file, &found), MESH_OK);
+    assert_int_equal(store_kv_files_scan(salvage_fixture_log_file, &found), MESH_OK);
     assert_true(found.bad);
     assert_false(found.valid_after); /* middle and last pieces follow, no beginning */
     assert_int_equal(found.good_end, from);
-    assert_int_equal(salvage_rig_salvage(path, NULL), MESH_OK);
-    salvage_rig_expect_said("0 missing");
-    salvage_rig_expect_messages(salvage_rig_at_root("to"), 3);
+    assert_int_equal(salvage_fixture_salvage(path, NULL), MESH_OK);
+    salvage_fixture_expect_said("0 missing");
+    salvage_fixture_expect_messages(salvage_fixture_at_root("to"), 3);
 
     /* the same hole with a whole record after it: that one was acked after the long one */
-    shell("cp %s %s.torn", salvage_rig_log_file, salvage_rig_log_file);
-    path = salvage_rig_image(3);
-    assert_int_equal(salvage_rig_open_at(path, &kv, why), MESH_OK);
+    shell("cp %s %s.torn", salvage_fixture_log_file, salvage_fixture_log_file);
+    path = salvage_fixture_image(3);
+    assert_int_equal(salvage_fixture_open_at(path, &kv, why), MESH_OK);
     store_kv_batch_put(batch, (mesh_slice){ (const uint8_t *)"zz", 2 }, (mesh_slice){ big, 150000 });
     assert_int_equal(store_kv_wait(kv, store_kv_write(kv, batch, true)), MESH_OK);
     store_kv_batch_put(batch, (mesh_slice){ (const uint8_t *)"after", 5 }, (mesh_slice){ big, 10 });
     assert_int_equal(store_kv_wait(kv, store_kv_write(kv, batch, true)), MESH_OK);
     store_kv_close(&kv);
     store_kv_batch_destroy(&batch);
-    salvage_rig_find_log(path);
-    shell("dd if=/dev/zero of=%s bs=1 count=40000 conv=notrunc 2>/dev/null", salvage_rig_log_file);
-    assert_int_equal(salvage_rig_salvage(path, NULL), MESH_CORRUPT);
-    salvage_rig_expect_said("good records follow");
+    salvage_fixture_find_log(path);
+    shell("dd if=/dev/zero of=%s bs=1 count=40000 conv=notrunc 2>/dev/null", salvage_fixture_log_file);
+    assert_int_equal(salvage_fixture_salvage(path, NULL), MESH_CORRUPT);
+    salvage_fixture_expect_said("good records follow");
     free(big);
 }
 
 /* An older log file has no right to a torn end: the newer one was written after it. */
-static void older_log_is_torn(void **state)
+TEST(older_log_is_torn)
 {
-    (void)state;
-    const char *path = salvage_rig_image(5);
-    shell("cp %s %s/000099.log && truncate -s -3 %s", salvage_rig_log_file, path, salvage_rig_log_file);
+    const char *path = salvage_fixture_image(5);
+    shell("cp %s %s/000099.log && truncate -s -3 %s", salvage_fixture_log_file, path, salvage_fixture_log_file);
     char why[512] = "";
     store_kv *kv = NULL;
-    assert_int_equal(salvage_rig_open_at(path, &kv, why), MESH_CORRUPT);
-    assert_non_null(strstr(why, salvage_rig_log_file));
-    assert_int_equal(salvage_rig_salvage(path, NULL), MESH_CORRUPT);
-    salvage_rig_expect_said(strrchr(salvage_rig_log_file, '/'));
+    assert_int_equal(salvage_fixture_open_at(path, &kv, why), MESH_CORRUPT);
+    assert_non_null(strstr(why, salvage_fixture_log_file));
+    assert_int_equal(salvage_fixture_salvage(path, NULL), MESH_CORRUPT);
+    salvage_fixture_expect_said(strrchr(salvage_fixture_log_file, '/'));
 }
 
 /* A crash while opening leaves the torn file with an empty newer one, or one that is no longer needed: neither is
  * damage. */
-static void crash_while_opening(void **state)
+TEST(crash_while_opening)
 {
-    (void)state;
-    const char *path = salvage_rig_image(5);
+    const char *path = salvage_fixture_image(5);
     char why[512] = "";
     store_kv *kv = NULL;
-    shell("truncate -s -3 %s && : > %s/000099.log", salvage_rig_log_file, path);
-    shell("cp %s %s", salvage_rig_log_file, salvage_rig_at_root("torn.log"));
-    assert_int_equal(salvage_rig_salvage(path, NULL), MESH_OK);
-    salvage_rig_expect_said("cut: ");
-    salvage_rig_expect_messages(salvage_rig_at_root("to"), 4);
-    assert_int_equal(salvage_rig_open_at(path, &kv, why), MESH_OK);
+    shell("truncate -s -3 %s && : > %s/000099.log", salvage_fixture_log_file, path);
+    shell("cp %s %s", salvage_fixture_log_file, salvage_fixture_at_root("torn.log"));
+    assert_int_equal(salvage_fixture_salvage(path, NULL), MESH_OK);
+    salvage_fixture_expect_said("cut: ");
+    salvage_fixture_expect_messages(salvage_fixture_at_root("to"), 4);
+    assert_int_equal(salvage_fixture_open_at(path, &kv, why), MESH_OK);
     store_kv_close(&kv);
-    salvage_rig_expect_messages(path, 4);
-    shell("cp %s %s/000003.log", salvage_rig_at_root("torn.log"), path);
-    assert_int_equal(salvage_rig_salvage(path, NULL), MESH_OK);
-    salvage_rig_expect_messages(salvage_rig_at_root("to"), 4);
-    salvage_rig_expect_messages(path, 4);
+    salvage_fixture_expect_messages(path, 4);
+    shell("cp %s %s/000003.log", salvage_fixture_at_root("torn.log"), path);
+    assert_int_equal(salvage_fixture_salvage(path, NULL), MESH_OK);
+    salvage_fixture_expect_messages(salvage_fixture_at_root("to"), 4);
+    salvage_fixture_expect_messages(path, 4);
 }
 
 static void change_rows(const char *path, void (*change)(store_kv_batch *batch))
@@ -248,7 +243,7 @@ static void change_rows(const char *path, void (*change)(store_kv_batch *batch))
     char why[512] = "";
     store_kv *kv = NULL;
     store_kv_batch *batch = store_kv_batch_new();
-    assert_int_equal(salvage_rig_open_at(path, &kv, why), MESH_OK);
+    assert_int_equal(salvage_fixture_open_at(path, &kv, why), MESH_OK);
     change(batch);
     assert_int_equal(store_kv_wait(kv, store_kv_write(kv, batch, true)), MESH_OK);
     store_kv_batch_destroy(&batch);
@@ -271,7 +266,7 @@ static void lose_rows(store_kv_batch *batch)
     Store__DeviceRow device = STORE__DEVICE_ROW__INIT;
     device.cursor = MESSAGES + 2;
     store_key_device(&key, BOB_SLOT, "default/bob", "phone");
-    salvage_rig_pack(batch, &key, &device);
+    salvage_fixture_pack(batch, &key, &device);
     Store__OutboxItem item = STORE__OUTBOX_ITEM__INIT;
     Store__OutboxItem *items[] = { &item };
     Store__OutboxRow outbox = STORE__OUTBOX_ROW__INIT;
@@ -280,19 +275,18 @@ static void lose_rows(store_kv_batch *batch)
     outbox.n_items = 1;
     outbox.items = items;
     store_key_outbox(&key, 30);
-    salvage_rig_pack(batch, &key, &outbox);
+    salvage_fixture_pack(batch, &key, &outbox);
     Store__UserChatRow elsewhere = STORE__USER_CHAT_ROW__INIT; /* a chat of another shard: cannot be judged here */
     elsewhere.last_seq = 1000;
     store_key_user_chat(&key, BOB_SLOT, "default/bob", "default/far");
-    salvage_rig_pack(batch, &key, &elsewhere);
+    salvage_fixture_pack(batch, &key, &elsewhere);
 }
 
-static void missing_things_are_named(void **state)
+TEST(missing_things_are_named)
 {
-    (void)state;
-    const char *path = salvage_rig_image(MESSAGES);
+    const char *path = salvage_fixture_image(MESSAGES);
     change_rows(path, lose_rows);
-    assert_int_equal(salvage_rig_salvage(path, "room 5\nroom 9\nroom 77\nother/room 1\n"), MESH_OK);
+    assert_int_equal(salvage_fixture_salvage(path, "room 5\nroom 9\nroom 77\nother/room 1\n"), MESH_OK);
     static const char *const lines[] = {
         "missing chat=default/room seq=1\n",       "missing chat=default/room seq=7\n",
         "missing chat=default/room seq=8\n",       "missing chat=default/room seq=9\n",
@@ -302,13 +296,13 @@ static void missing_things_are_named(void **state)
         "missing chat=other/room seq=1\n",
     };
     for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++) {
-        salvage_rig_expect_said(lines[i]);
+        salvage_fixture_expect_said(lines[i]);
     }
-    salvage_rig_expect_said(" rows, 11 missing\n"); /* each once */
-    assert_null(strstr(salvage_rig_said, "far"));
-    assert_int_equal(salvage_rig_salvage(path, "room\n"), MESH_MALFORMED);
-    assert_int_equal(salvage_rig_salvage(path, "room 1 x\n"), MESH_MALFORMED);
-    assert_int_equal(salvage_rig_salvage(path, "no/such/id 1\n"), MESH_MALFORMED);
+    salvage_fixture_expect_said(" rows, 11 missing\n"); /* each once */
+    assert_null(strstr(salvage_fixture_said, "far"));
+    assert_int_equal(salvage_fixture_salvage(path, "room\n"), MESH_MALFORMED);
+    assert_int_equal(salvage_fixture_salvage(path, "room 1 x\n"), MESH_MALFORMED);
+    assert_int_equal(salvage_fixture_salvage(path, "no/such/id 1\n"), MESH_MALFORMED);
 }
 
 static void lose_log_row(store_kv_batch *batch)
@@ -322,23 +316,22 @@ static void trim_inbox(store_kv_batch *batch)
     Store__UserRow user = STORE__USER_ROW__INIT;
     user.trimmed = 10;
     store_key_user(&key, BOB_SLOT, "default/bob");
-    salvage_rig_pack(batch, &key, &user);
+    salvage_fixture_pack(batch, &key, &user);
     for (uint64_t seq = 1; seq <= 10; seq++) {
         store_key_inbox(&key, BOB_SLOT, "default/bob", seq);
         store_kv_batch_delete(batch, store_key_slice(&key));
     }
 }
 
-static void log_hole_and_trimmed_inbox(void **state)
+TEST(log_hole_and_trimmed_inbox)
 {
-    (void)state;
-    const char *path = salvage_rig_image(MESSAGES);
+    const char *path = salvage_fixture_image(MESSAGES);
     change_rows(path, trim_inbox);
-    assert_int_equal(salvage_rig_salvage(path, NULL), MESH_OK);
-    salvage_rig_expect_said(" 0 missing\n");
+    assert_int_equal(salvage_fixture_salvage(path, NULL), MESH_OK);
+    salvage_fixture_expect_said(" 0 missing\n");
     change_rows(path, lose_log_row);
-    assert_int_equal(salvage_rig_salvage(path, NULL), MESH_CORRUPT);
-    salvage_rig_expect_said("the log ends at 4");
+    assert_int_equal(salvage_fixture_salvage(path, NULL), MESH_CORRUPT);
+    salvage_fixture_expect_said("the log ends at 4");
 }
 
 static void expire_chat(store_kv_batch *batch)
@@ -347,40 +340,26 @@ static void expire_chat(store_kv_batch *batch)
     Store__ChatRow chat = STORE__CHAT_ROW__INIT;
     chat.gone = 5;
     store_key_chat(&key, ROOM_SLOT, "default/room");
-    salvage_rig_pack(batch, &key, &chat);
+    salvage_fixture_pack(batch, &key, &chat);
     for (uint64_t seq = 1; seq <= 5; seq++) {
         store_key_entry(&key, ROOM_SLOT, "default/room", seq);
         store_kv_batch_delete(batch, store_key_slice(&key));
     }
 }
 
-static void what_was_too_old_is_not_missing(void **state)
+TEST(what_was_too_old_is_not_missing)
 {
-    (void)state;
-    const char *path = salvage_rig_image(MESSAGES);
+    const char *path = salvage_fixture_image(MESSAGES);
     change_rows(path, expire_chat);
-    assert_int_equal(salvage_rig_salvage(path, "room 5\n"), MESH_OK);
-    salvage_rig_expect_said(" 0 missing\n");
+    assert_int_equal(salvage_fixture_salvage(path, "room 5\n"), MESH_OK);
+    salvage_fixture_expect_said(" 0 missing\n");
     change_rows(path, lose_rows);
-    assert_int_equal(salvage_rig_salvage(path, NULL), MESH_OK);
-    salvage_rig_expect_said("missing chat=default/room seq=7\n");
-    assert_null(strstr(salvage_rig_said, "missing chat=default/room seq=1\n"));
+    assert_int_equal(salvage_fixture_salvage(path, NULL), MESH_OK);
+    salvage_fixture_expect_said("missing chat=default/room seq=7\n");
+    assert_null(strstr(salvage_fixture_said, "missing chat=default/room seq=1\n"));
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(whole_image),
-        RIG_TEST(torn_at_every_byte),
-        RIG_TEST(garbage_end),
-        RIG_TEST(damage_in_the_middle),
-        RIG_TEST(torn_long_record),
-        RIG_TEST(older_log_is_torn),
-        RIG_TEST(crash_while_opening),
-        RIG_TEST(missing_things_are_named),
-        RIG_TEST(log_hole_and_trimmed_inbox),
-        RIG_TEST(what_was_too_old_is_not_missing),
-
-    };
-    return cmocka_run_group_tests(tests, salvage_rig_make_root, salvage_rig_remove_root);
+    return test_run(salvage_fixture_make_root, salvage_fixture_remove_root);
 }

@@ -86,9 +86,8 @@ static void put_rows(store_kv *kv)
     mesh_buf_fini(&value);
 }
 
-static void epochs_of_each_shard(void **state)
+TEST_WITH(epochs_of_each_shard, setup, teardown)
 {
-    (void)state;
     char path[128];
     snprintf(path, sizeof path, "%s/rows", root);
     for (unsigned i = 0; i < 4; i++) {
@@ -140,9 +139,8 @@ static uint64_t epoch_after_lease(trio *t, uint64_t boot)
 }
 
 /* The copy was taken early; what its group decided after that, the routers still have. */
-static void a_group_that_is_salvaged_begins_above_all_rings(void **state)
+TEST_WITH(a_group_that_is_salvaged_begins_above_all_rings, setup, teardown)
 {
-    (void)state;
     char from[160], to[128];
     trio *t = trio_new(root);
     for (size_t i = 0; i < TRIO; i++) {
@@ -179,9 +177,8 @@ static void a_group_that_is_salvaged_begins_above_all_rings(void **state)
 }
 
 /* A store that was the only voter has its whole log; who joins its copy must not be given that, but the rows. */
-static void who_joins_the_copy_of_a_lone_store_has_its_rows(void **state)
+TEST_WITH(who_joins_the_copy_of_a_lone_store_has_its_rows, setup, teardown)
 {
-    (void)state;
     char from[160], to[128];
     trio *t = trio_new(root);
     for (size_t i = 0; i < TRIO; i++) {
@@ -230,14 +227,4 @@ static int teardown(void **state)
     (void)state;
     shell("rm -rf %s", root);
     return 0;
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(epochs_of_each_shard, setup, teardown),
-        cmocka_unit_test_setup_teardown(who_joins_the_copy_of_a_lone_store_has_its_rows, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_group_that_is_salvaged_begins_above_all_rings, setup, teardown),
-    };
-    return cmocka_run_group_tests_name("store salvage epoch", tests, NULL, NULL);
 }

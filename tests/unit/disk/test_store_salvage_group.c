@@ -28,23 +28,22 @@ static mesh_err replay_fails(void *arg, const char *path, char *why, size_t why_
     return MESH_CORRUPT;
 }
 
-static void replay_is_asked(void **state)
+TEST(replay_is_asked)
 {
-    (void)state;
-    const char *path = salvage_rig_image(3);
+    const char *path = salvage_fixture_image(3);
     int calls = 0;
     char *text = NULL;
     size_t size = 0;
     FILE *report = open_memstream(&text, &size);
-    assert_int_equal(store_salvage_run(path, salvage_rig_at_root("to"), replay_fails, &calls, NULL, report),
+    assert_int_equal(store_salvage_run(path, salvage_fixture_at_root("to"), replay_fails, &calls, NULL, report),
                      MESH_CORRUPT);
     fclose(report);
     assert_int_equal(calls, 1);
     assert_non_null(strstr(text, "called with "));
     free(text);
-    shell("rm -rf %s", salvage_rig_at_root("to"));
+    shell("rm -rf %s", salvage_fixture_at_root("to"));
     assert_int_equal(
-        store_salvage_run(salvage_rig_at_root("nothing"), salvage_rig_at_root("to"), NULL, NULL, NULL, stderr),
+        store_salvage_run(salvage_fixture_at_root("nothing"), salvage_fixture_at_root("to"), NULL, NULL, NULL, stderr),
         MESH_IO);
 }
 
@@ -58,7 +57,7 @@ static uint64_t era_at(const char *path)
     uint64_t era = 0;
     mesh_arena *arena = mesh_arena_new();
     ProtobufCMessage *row;
-    assert_int_equal(salvage_rig_open_at(path, &kv, why), MESH_OK);
+    assert_int_equal(salvage_fixture_open_at(path, &kv, why), MESH_OK);
     store_key_shard(&key);
     if (store_kv_get(kv, store_key_slice(&key), &value) == MESH_OK) {
         assert_int_equal(mesh_wire_unpack(&store__shard_row__descriptor, mesh_buf_slice(&value), arena, &row), MESH_OK);
@@ -71,10 +70,9 @@ static uint64_t era_at(const char *path)
     return era;
 }
 
-static void a_copy_that_takes_over_has_a_new_era(void **state)
+TEST(a_copy_that_takes_over_has_a_new_era)
 {
-    (void)state;
-    const char *path = salvage_rig_image(3);
+    const char *path = salvage_fixture_image(3);
     char why[512] = "";
     uint64_t eras[2];
     assert_int_equal(store_salvage_new_era(path, &eras[0], why, sizeof why), MESH_OK);
@@ -82,22 +80,24 @@ static void a_copy_that_takes_over_has_a_new_era(void **state)
     assert_true(era_at(path) == eras[0]);
     assert_int_equal(store_salvage_new_era(path, &eras[1], why, sizeof why), MESH_OK);
     assert_true(era_at(path) == eras[1] && eras[1] != eras[0]);
-    salvage_rig_expect_messages(path, 3);
-    salvage_rig_find_log(path);
-    assert_int_equal(salvage_rig_salvage(path, NULL), MESH_OK);
-    uint64_t salvaged = era_at(salvage_rig_at_root("to"));
+    salvage_fixture_expect_messages(path, 3);
+    salvage_fixture_find_log(path);
+    assert_int_equal(salvage_fixture_salvage(path, NULL), MESH_OK);
+    uint64_t salvaged = era_at(salvage_fixture_at_root("to"));
     assert_true(salvaged != 0 && salvaged != eras[1]);
     assert_true(era_at(path) == eras[1]);
 
-    assert_int_equal(store_salvage_new_era(salvage_rig_at_root("nothing"), &eras[0], why, sizeof why), MESH_NOT_FOUND);
+    assert_int_equal(store_salvage_new_era(salvage_fixture_at_root("nothing"), &eras[0], why, sizeof why),
+                     MESH_NOT_FOUND);
     assert_non_null(strstr(why, "nothing"));
-    shell("! test -e %s", salvage_rig_at_root("nothing"));
+    shell("! test -e %s", salvage_fixture_at_root("nothing"));
     store_kv *kv = NULL;
-    assert_int_equal(salvage_rig_open_at(salvage_rig_at_root("empty"), &kv, why), MESH_OK);
-    assert_int_not_equal(store_salvage_new_era(salvage_rig_at_root("empty"), &eras[0], why, sizeof why),
+    assert_int_equal(salvage_fixture_open_at(salvage_fixture_at_root("empty"), &kv, why), MESH_OK);
+    assert_int_not_equal(store_salvage_new_era(salvage_fixture_at_root("empty"), &eras[0], why, sizeof why),
                          MESH_OK); /* it is open */
     store_kv_close(&kv);
-    assert_int_equal(store_salvage_new_era(salvage_rig_at_root("empty"), &eras[0], why, sizeof why), MESH_NOT_FOUND);
+    assert_int_equal(store_salvage_new_era(salvage_fixture_at_root("empty"), &eras[0], why, sizeof why),
+                     MESH_NOT_FOUND);
     assert_non_null(strstr(why, "no store"));
 }
 
@@ -110,15 +110,15 @@ static mesh_err salvage_replica(const char *from, bool cut)
     char *text = NULL;
     size_t size = 0;
     FILE *report = open_memstream(&text, &size);
-    shell("rm -rf %s; cd %s && cksum * > %s", salvage_rig_at_root("to"), from, salvage_rig_at_root("before"));
+    shell("rm -rf %s; cd %s && cksum * > %s", salvage_fixture_at_root("to"), from, salvage_fixture_at_root("before"));
     replica.from = from;
     replica.cut = cut;
     replica.report = report;
     mesh_err err =
-        store_salvage_run(from, salvage_rig_at_root("to"), store_salvage_replay_replica, &replica, NULL, report);
-    shell("cd %s && cksum * | cmp - %s", from, salvage_rig_at_root("before"));
+        store_salvage_run(from, salvage_fixture_at_root("to"), store_salvage_replay_replica, &replica, NULL, report);
+    shell("cd %s && cksum * | cmp - %s", from, salvage_fixture_at_root("before"));
     fclose(report);
-    snprintf(salvage_rig_said, sizeof salvage_rig_said, "%s", text);
+    snprintf(salvage_fixture_said, sizeof salvage_fixture_said, "%s", text);
     free(text);
     return err;
 }
@@ -132,7 +132,7 @@ static char *rows_of(const char *path)
     FILE *out = open_memstream(&text, &size);
     store_key shard;
     store_key_shard(&shard);
-    assert_int_equal(salvage_rig_open_at(path, &kv, why), MESH_OK);
+    assert_int_equal(salvage_fixture_open_at(path, &kv, why), MESH_OK);
     store_kv_iter *it = store_kv_iter_new(kv, (mesh_slice){ NULL, 0 });
     for (store_kv_iter_first(it); store_kv_iter_valid(it); store_kv_iter_next(it)) {
         mesh_slice key = store_kv_iter_key(it), value = store_kv_iter_value(it);
@@ -171,7 +171,7 @@ static unsigned messages_in(const char *path)
     store_kv *kv = NULL;
     store_key key;
     mesh_slice entries;
-    assert_int_equal(salvage_rig_open_at(path, &kv, why), MESH_OK);
+    assert_int_equal(salvage_fixture_open_at(path, &kv, why), MESH_OK);
     store_key_entry(&key, 0, "x", 1);
     entries = (mesh_slice){ store_key_slice(&key).data, 1 };
     store_kv_iter *it = store_kv_iter_new(kv, entries);
@@ -186,15 +186,15 @@ static unsigned messages_in(const char *path)
 static char *store_at(size_t i)
 {
     static char paths[TRIO][160];
-    snprintf(paths[i], sizeof paths[i], "%s/group/store%zu", salvage_rig_root, i + 1);
+    snprintf(paths[i], sizeof paths[i], "%s/group/store%zu", salvage_fixture_root, i + 1);
     return paths[i];
 }
 
 /* Three replicas with SAID messages, all applied on all. */
 static trio *make_trio(void)
 {
-    shell("rm -rf %s && mkdir %s", salvage_rig_at_root("group"), salvage_rig_at_root("group"));
-    trio *t = trio_new(salvage_rig_at_root("group"));
+    shell("rm -rf %s && mkdir %s", salvage_fixture_at_root("group"), salvage_fixture_at_root("group"));
+    trio *t = trio_new(salvage_fixture_at_root("group"));
     for (size_t i = 0; i < TRIO; i++) {
         trio_start(t, i);
     }
@@ -217,8 +217,9 @@ static void stop_all(trio *t)
 /* The copy takes its store's place, the others begin empty: all three vote again and have the same rows. */
 static void rejoin(trio *t, size_t place)
 {
-    char *before = rows_of(salvage_rig_at_root("to"));
-    shell("rm -rf %s/store*; mv %s %s", salvage_rig_at_root("group"), salvage_rig_at_root("to"), store_at(place));
+    char *before = rows_of(salvage_fixture_at_root("to"));
+    shell("rm -rf %s/store*; mv %s %s", salvage_fixture_at_root("group"), salvage_fixture_at_root("to"),
+          store_at(place));
     trio_start(t, place);
     for (unsigned turn = 0; turn < TRIO_TURNS && trio_leader(t) != place; turn++) {
         trio_turn(t);
@@ -240,9 +241,8 @@ static void rejoin(trio *t, size_t place)
     free(before);
 }
 
-static void a_replica_becomes_a_group_of_one(void **state)
+TEST(a_replica_becomes_a_group_of_one)
 {
-    (void)state;
     trio *t = make_trio();
     size_t follower = (trio_leader(t) + 1) % TRIO;
     char name[32];
@@ -251,23 +251,22 @@ static void a_replica_becomes_a_group_of_one(void **state)
     for (size_t i = 0; i < TRIO; i++) {
         assert_int_equal(salvage_replica(store_at(i), false), MESH_OK);
         snprintf(name, sizeof name, "replica: store%zu, one of 3 ", i + 1);
-        salvage_rig_expect_said(name);
-        salvage_rig_expect_said("unproven: 0 entries of the log that may or may not have been committed\n");
+        salvage_fixture_expect_said(name);
+        salvage_fixture_expect_said("unproven: 0 entries of the log that may or may not have been committed\n");
         snprintf(name, sizeof name, "group of one voter, store%zu,", i + 1);
-        salvage_rig_expect_said(name);
-        salvage_rig_expect_said(" 0 missing\n");
-        expect_same_rows(salvage_rig_at_root("to"), store_at(follower));
+        salvage_fixture_expect_said(name);
+        salvage_fixture_expect_said(" 0 missing\n");
+        expect_same_rows(salvage_fixture_at_root("to"), store_at(follower));
     }
     assert_int_equal(salvage_replica(store_at(follower), true), MESH_OK);
-    expect_same_rows(salvage_rig_at_root("to"), store_at(follower));
+    expect_same_rows(salvage_fixture_at_root("to"), store_at(follower));
     rejoin(t, follower);
     trio_destroy(t);
 }
 
 /* A follower has entries that the leader never heard it has: whether they are committed nobody can say. */
-static void what_is_not_proven_is_kept_or_cut(void **state)
+TEST(what_is_not_proven_is_kept_or_cut)
 {
-    (void)state;
     trio *t = make_trio();
     size_t leader = trio_leader(t), follower = (leader + 1) % TRIO, other = (leader + 2) % TRIO;
     trio_stop(t, other);
@@ -285,13 +284,13 @@ static void what_is_not_proven_is_kept_or_cut(void **state)
     expect_same_rows(store_at(follower), store_at(other));
 
     assert_int_equal(salvage_replica(store_at(follower), true), MESH_OK);
-    salvage_rig_expect_said("unproven: 2 entries of the log that may or may not have been committed: cut\n");
-    assert_int_equal(messages_in(salvage_rig_at_root("to")), SAID);
-    expect_same_rows(salvage_rig_at_root("to"), store_at(other));
+    salvage_fixture_expect_said("unproven: 2 entries of the log that may or may not have been committed: cut\n");
+    assert_int_equal(messages_in(salvage_fixture_at_root("to")), SAID);
+    expect_same_rows(salvage_fixture_at_root("to"), store_at(other));
     assert_int_equal(salvage_replica(store_at(follower), false), MESH_OK);
-    salvage_rig_expect_said("unproven: 2 entries of the log that may or may not have been committed: applied\n");
-    salvage_rig_expect_said(" 0 missing\n");
-    assert_int_equal(messages_in(salvage_rig_at_root("to")), SAID + 2);
+    salvage_fixture_expect_said("unproven: 2 entries of the log that may or may not have been committed: applied\n");
+    salvage_fixture_expect_said(" 0 missing\n");
+    assert_int_equal(messages_in(salvage_fixture_at_root("to")), SAID + 2);
     t->deaf[follower][leader] = false;
     rejoin(t, follower);
     trio_destroy(t);
@@ -299,9 +298,8 @@ static void what_is_not_proven_is_kept_or_cut(void **state)
 
 /* Only what consensus has: a machine went down before it wrote any row. The last configurations prove what was before.
  */
-static void rows_come_from_the_log(void **state)
+TEST(rows_come_from_the_log)
 {
-    (void)state;
     trio *t = make_trio();
     size_t leader = trio_leader(t);
     stop_all(t);
@@ -310,9 +308,9 @@ static void rows_come_from_the_log(void **state)
     store_kv_batch *batch = store_kv_batch_new();
     store_key applied;
     store_key_applied(&applied);
-    shell("rm -rf %s", salvage_rig_at_root("store9.quarantine-then"));
-    assert_int_equal(salvage_rig_open_at(store_at(leader), &from, why), MESH_OK);
-    assert_int_equal(salvage_rig_open_at(salvage_rig_at_root("store9.quarantine-then"), &to, why), MESH_OK);
+    shell("rm -rf %s", salvage_fixture_at_root("store9.quarantine-then"));
+    assert_int_equal(salvage_fixture_open_at(store_at(leader), &from, why), MESH_OK);
+    assert_int_equal(salvage_fixture_open_at(salvage_fixture_at_root("store9.quarantine-then"), &to, why), MESH_OK);
     store_kv_iter *it = store_kv_iter_new(from, (mesh_slice){ (const uint8_t *)"", 1 });
     for (store_kv_iter_first(it); store_kv_iter_valid(it); store_kv_iter_next(it)) {
         if (store_omap_compare(store_kv_iter_key(it), store_key_slice(&applied)) != 0) {
@@ -325,28 +323,27 @@ static void rows_come_from_the_log(void **state)
     store_kv_close(&from);
     store_kv_close(&to);
 
-    assert_int_equal(salvage_replica(salvage_rig_at_root("store9.quarantine-then"), false), MESH_OK);
-    expect_same_rows(salvage_rig_at_root("to"), store_at(leader));
-    salvage_rig_expect_said("applied: ");
-    salvage_rig_expect_said(": applied\n");
-    assert_int_equal(salvage_replica(salvage_rig_at_root("store9.quarantine-then"), true), MESH_OK);
-    salvage_rig_expect_said("applied: ");
-    salvage_rig_expect_said(": cut\n");
-    assert_int_equal(messages_in(salvage_rig_at_root("to")), 0);
+    assert_int_equal(salvage_replica(salvage_fixture_at_root("store9.quarantine-then"), false), MESH_OK);
+    expect_same_rows(salvage_fixture_at_root("to"), store_at(leader));
+    salvage_fixture_expect_said("applied: ");
+    salvage_fixture_expect_said(": applied\n");
+    assert_int_equal(salvage_replica(salvage_fixture_at_root("store9.quarantine-then"), true), MESH_OK);
+    salvage_fixture_expect_said("applied: ");
+    salvage_fixture_expect_said(": cut\n");
+    assert_int_equal(messages_in(salvage_fixture_at_root("to")), 0);
 
     replica.node = "store7";
     assert_int_equal(salvage_replica(store_at(leader), false), MESH_MALFORMED);
-    salvage_rig_expect_said("the config has no store store7");
+    salvage_fixture_expect_said("the config has no store store7");
     replica.node = leader == 2 ? "store1" : "store3"; /* another place of the same shard */
     assert_int_equal(salvage_replica(store_at(leader), false), MESH_OK);
-    salvage_rig_expect_said(leader == 2 ? "group of one voter, store1," : "group of one voter, store3,");
+    salvage_fixture_expect_said(leader == 2 ? "group of one voter, store1," : "group of one voter, store3,");
     trio_destroy(t);
 }
 
 /* The log's last frame is damaged: a store refuses it, salvage cuts it off, and its rows are there all the same. */
-static void a_damaged_end_of_the_raft_log(void **state)
+TEST(a_damaged_end_of_the_raft_log)
 {
-    (void)state;
     trio *t = make_trio();
     char why[512] = "";
     store_kv *kv = NULL;
@@ -355,27 +352,19 @@ static void a_damaged_end_of_the_raft_log(void **state)
     shell("f=%s/0000000000000001.raft; printf X | dd of=$f bs=1 seek=$(($(stat -c %%s $f) - 20)) conv=notrunc "
           "status=none",
           store_at(0));
-    assert_int_equal(salvage_rig_open_at(store_at(0), &kv, why), MESH_CORRUPT);
+    assert_int_equal(salvage_fixture_open_at(store_at(0), &kv, why), MESH_CORRUPT);
     assert_non_null(strstr(why, ".raft: a damaged frame at offset "));
     assert_non_null(strstr(why, "nothing good follows"));
     assert_int_equal(salvage_replica(store_at(0), false), MESH_OK);
-    salvage_rig_expect_said("cut: ");
-    salvage_rig_expect_said(" 0 missing\n");
+    salvage_fixture_expect_said("cut: ");
+    salvage_fixture_expect_said(" 0 missing\n");
     char whole[200];
     snprintf(whole, sizeof whole, "%s.whole", store_at(0));
-    expect_same_rows(salvage_rig_at_root("to"), whole);
+    expect_same_rows(salvage_fixture_at_root("to"), whole);
     trio_destroy(t);
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(replay_is_asked),
-        RIG_TEST(a_copy_that_takes_over_has_a_new_era),
-        RIG_TEST(a_replica_becomes_a_group_of_one),
-        RIG_TEST(what_is_not_proven_is_kept_or_cut),
-        RIG_TEST(rows_come_from_the_log),
-        RIG_TEST(a_damaged_end_of_the_raft_log),
-    };
-    return cmocka_run_group_tests(tests, salvage_rig_make_root, salvage_rig_remove_root);
+    return test_run(salvage_fixture_make_root, salvage_fixture_remove_root);
 }

@@ -1,10 +1,7 @@
 /* edge/listener.c over real sockets: an edge without room leaves the port to others, and comes back. */
-#include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
-
-#include <cmocka.h>
 
 #include <errno.h>
 #include <netinet/in.h>
@@ -15,6 +12,7 @@
 #include <unistd.h>
 
 #include "edge/listener.h"
+#include "tests/fixtures/test.h"
 
 #define ROOM 10
 #define CALLS 40
@@ -122,7 +120,7 @@ static void fill(fixture *f)
     }
 }
 
-static void a_full_edge_leaves_the_port_to_the_other(void **state)
+TEST_WITH(a_full_edge_leaves_the_port_to_the_other, setup, teardown)
 {
     fixture *f = *state;
     fill(f);
@@ -138,7 +136,7 @@ static void a_full_edge_leaves_the_port_to_the_other(void **state)
     assert_int_equal(ask(f, dial(f)), 200); /* it is back */
 }
 
-static void who_waits_at_a_full_edge_is_answered(void **state)
+TEST_WITH(who_waits_at_a_full_edge_is_answered, setup, teardown)
 {
     fixture *f = *state;
     int late[CALLS];
@@ -155,7 +153,7 @@ static void who_waits_at_a_full_edge_is_answered(void **state)
     assert_int_equal(dial(f), -1); /* alone on the port: refused at once */
 }
 
-static void a_draining_edge_answers_who_waits(void **state)
+TEST_WITH(a_draining_edge_answers_who_waits, setup, teardown)
 {
     fixture *f = *state;
     int fd = dial(f);
@@ -164,7 +162,7 @@ static void a_draining_edge_answers_who_waits(void **state)
     assert_int_equal(dial(f), -1);
 }
 
-static void an_edge_without_descriptors_leaves_the_port(void **state)
+TEST_WITH(an_edge_without_descriptors_leaves_the_port, setup, teardown)
 {
     fixture *f = *state;
     struct rlimit old, none;
@@ -186,15 +184,4 @@ static void an_edge_without_descriptors_leaves_the_port(void **state)
         turn(f);
     }
     assert_int_equal(ask(f, dial(f)), 200);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_full_edge_leaves_the_port_to_the_other, setup, teardown),
-        cmocka_unit_test_setup_teardown(who_waits_at_a_full_edge_is_answered, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_draining_edge_answers_who_waits, setup, teardown),
-        cmocka_unit_test_setup_teardown(an_edge_without_descriptors_leaves_the_port, setup, teardown),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -40,7 +40,7 @@ static place *begin(world *w)
     assert_int_equal(uv_loop_init(&p->uv), 0);
     edge_handle_media_open(w->core, p->media);
     p->keep = edge_media_gc_new(&p->uv, p->media, w->core, w->out);
-    rig_keep(p, end);
+    fixture_keep(p, end);
     return p;
 }
 
@@ -105,7 +105,7 @@ static bool is_there(const place *p)
     return found;
 }
 
-static void a_file_goes_when_its_message_was_gone_for_days(void **state)
+EDGE_TEST(a_file_goes_when_its_message_was_gone_for_days)
 {
     world *w = *state;
     place *p = begin_with_file(w);
@@ -122,7 +122,7 @@ static void a_file_goes_when_its_message_was_gone_for_days(void **state)
 }
 
 /* A picture that went round: all are looked for, and it stays as long as one has it. */
-static void a_file_of_many_messages_goes_with_the_last(void **state)
+EDGE_TEST(a_file_of_many_messages_goes_with_the_last)
 {
     world *w = *state;
     enum { ALL = 3 * EDGE_MEDIA_USES + 5 };
@@ -146,7 +146,7 @@ static void a_file_of_many_messages_goes_with_the_last(void **state)
 }
 
 /* It leaps ahead by a year, and nobody sets it right for three days. */
-static void a_clock_that_leaps_deletes_nothing_for_days(void **state)
+EDGE_TEST(a_clock_that_leaps_deletes_nothing_for_days)
 {
     world *w = *state;
     assert_int_equal(mesh_conf_set(w->conf, "media.keep_days", "30"), MESH_OK);
@@ -166,7 +166,7 @@ static void a_clock_that_leaps_deletes_nothing_for_days(void **state)
 }
 
 /* No shard answers, or the message is in a part of the cluster that is down. */
-static void without_a_word_a_file_stays(void **state)
+EDGE_TEST(without_a_word_a_file_stays)
 {
     world *w = *state;
     place *p = begin_with_file(w);
@@ -212,7 +212,7 @@ static void unblock(const edge_media_dir *dir)
 }
 
 /* Their clients get no ack before that. */
-static void files_are_marked_while_a_sweep_takes_long(void **state)
+EDGE_TEST(files_are_marked_while_a_sweep_takes_long)
 {
     world *w = *state;
     edge_media_named named = { .use = { .id = "00000000000000000000000000000000", .chat = { "default/c1" } } };
@@ -234,7 +234,7 @@ static void files_are_marked_while_a_sweep_takes_long(void **state)
 }
 
 /* A host without a battery for its clock starts in 1970, and shares its files with others. */
-static void a_clock_that_is_behind_dates_no_file(void **state)
+EDGE_TEST(a_clock_that_is_behind_dates_no_file)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE], id[EDGE_MEDIA_ID + 1];
@@ -252,14 +252,4 @@ static void a_clock_that_is_behind_dates_no_file(void **state)
     snprintf(ref, sizeof ref, "%s", heard);
     assert_true(edge_media_ref_id(ref, id));
     assert_int_equal(edge_media_id_made(id) / 1000, (now + 5000) / 1000);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        WORLD(a_file_goes_when_its_message_was_gone_for_days), WORLD(a_file_of_many_messages_goes_with_the_last),
-        WORLD(a_clock_that_leaps_deletes_nothing_for_days),    WORLD(without_a_word_a_file_stays),
-        WORLD(files_are_marked_while_a_sweep_takes_long),      WORLD(a_clock_that_is_behind_dates_no_file),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

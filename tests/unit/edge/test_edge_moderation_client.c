@@ -77,7 +77,7 @@ static backend *begin(world *w)
     w->core->before.hook = mesh_conf_before(w->conf);
     b->loop = mesh_loop_new(turn, b);
     b->call = edge_moderation_client_new(b->loop, w->conf, w->core, w->out);
-    rig_keep(b, end);
+    fixture_keep(b, end);
     return b;
 }
 
@@ -98,7 +98,7 @@ static bool allows(backend *b, edge_session_id id, const char *answer)
     return passed;
 }
 
-static void only_a_whole_answer_allows_a_message(void **state)
+EDGE_TEST(only_a_whole_answer_allows_a_message)
 {
     world *w = *state;
     backend *b = begin(w);
@@ -116,12 +116,4 @@ static void only_a_whole_answer_allows_a_message(void **state)
     assert_false(allows(b, id, "HTTP/1.0 200 OK\r\n\r\n")); /* nobody knows whether more was to come */
     assert_false(allows(b, id, "HTTP/1.0 200 OK\r\n\r\n{\"refu"));
     assert_false(allows(b, id, "HTTP/1.1 200 OK\r\n"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        WORLD(only_a_whole_answer_allows_a_message),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,10 +1,7 @@
 /* mesh/admin*.c: what the operators' door says of nodes that are there, stuck, or not there yet. */
-#include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
-
-#include <cmocka.h>
 
 #include <netinet/in.h>
 #include <pthread.h>
@@ -16,6 +13,7 @@
 #include <unistd.h>
 
 #include "mesh/admin/admin.h"
+#include "tests/fixtures/test.h"
 
 static _Atomic(const char *) lack;
 
@@ -101,9 +99,8 @@ static void expect(const mesh_admin *admin, const char *path, const char *status
     assert_string_equal(strstr(answer, "\r\n\r\n") + 4, body);
 }
 
-static void nodes_are_asked_in_their_own_loops(void **state)
+TEST(nodes_are_asked_in_their_own_loops)
 {
-    (void)state;
     static role a, b;
     mesh_admin *admin;
     assert_int_equal(mesh_admin_new("0", 2, &admin), MESH_OK);
@@ -139,9 +136,8 @@ static void nodes_are_asked_in_their_own_loops(void **state)
     mesh_loop_destroy(&b.loop);
 }
 
-static void pages_become_one(void **state)
+TEST(pages_become_one)
 {
-    (void)state;
     static const char *const texts[] = { "# HELP a A.\n# TYPE a gauge\na 1\na 2\n# HELP b B.\n# TYPE b gauge\nb 1\n",
                                          "# HELP ab AB.\n# TYPE ab gauge\nab 1\n# HELP a A.\n# TYPE a gauge\na 3\n" };
     mesh_buf pages[2] = { { 0 }, { 0 } };
@@ -159,23 +155,12 @@ static void pages_become_one(void **state)
     mesh_buf_fini(&out);
 }
 
-static void a_door_that_cannot_open_says_so(void **state)
+TEST(a_door_that_cannot_open_says_so)
 {
-    (void)state;
     mesh_admin *admin, *second;
     assert_int_equal(mesh_admin_new("127.0.0.1", 1, &admin), MESH_MALFORMED);
     assert_int_equal(mesh_admin_new("[::1]:0", 1, &admin), MESH_OK);
     assert_memory_equal(mesh_admin_url(admin), "http://[::1]:", 13);
     assert_int_equal(mesh_admin_new(mesh_admin_url(admin) + 7, 1, &second), MESH_IO);
     mesh_admin_destroy(&admin);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(pages_become_one),
-        cmocka_unit_test(a_door_that_cannot_open_says_so),
-        cmocka_unit_test(nodes_are_asked_in_their_own_loops),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -24,9 +24,8 @@
 
 /* ---- ids ---- */
 
-static void ids_are_bounded_and_of_a_small_alphabet(void **state)
+TEST(ids_are_bounded_and_of_a_small_alphabet)
 {
-    (void)state;
     assert_true(mesh_id_valid("alice"));
     assert_true(mesh_id_valid("A.b_c:d-9"));
     assert_false(mesh_id_valid(""));
@@ -46,9 +45,8 @@ static void ids_are_bounded_and_of_a_small_alphabet(void **state)
     assert_false(mesh_tenant_valid(""));
 }
 
-static void qualified_ids_have_two_good_parts(void **state)
+TEST(qualified_ids_have_two_good_parts)
 {
-    (void)state;
     mesh_qid q;
     assert_int_equal(mesh_qid_make("default", "alice", &q), MESH_OK);
     assert_string_equal(q.s, "default/alice");
@@ -68,9 +66,8 @@ static void qualified_ids_have_two_good_parts(void **state)
     assert_true(mesh_qid_valid(full));
 }
 
-static void a_pair_meets_in_one_chat(void **state)
+TEST(a_pair_meets_in_one_chat)
 {
-    (void)state;
     mesh_qid ab;
     mesh_qid ba;
     mesh_qid ac;
@@ -89,9 +86,8 @@ static void a_pair_meets_in_one_chat(void **state)
     assert_string_equal(ab.s, "default/d:ob6qwldiznta7oenrrlqm532jdebxlue");
 }
 
-static void a_group_id_repeats_for_the_same_request(void **state)
+TEST(a_group_id_repeats_for_the_same_request)
 {
-    (void)state;
     mesh_qid one;
     mesh_qid again;
     mesh_qid two;
@@ -106,9 +102,8 @@ static void a_group_id_repeats_for_the_same_request(void **state)
     assert_true(mesh_qid_valid(one.s));
 }
 
-static void slots_are_the_top_bits_of_siphash(void **state)
+TEST(slots_are_the_top_bits_of_siphash)
 {
-    (void)state;
     /* the reference vector of SipHash-2-4: key 00..0f, message 00..0e has a NUL, so the empty message is used */
     mesh_hash_key key;
     for (unsigned i = 0; i < sizeof key.bytes; i++) {
@@ -129,9 +124,8 @@ static void slots_are_the_top_bits_of_siphash(void **state)
 
 /* ---- bytes ---- */
 
-static void a_buffer_grows_and_shrinks(void **state)
+TEST(a_buffer_grows_and_shrinks)
 {
-    (void)state;
     mesh_buf b = { 0 };
     for (int i = 0; i < 1000; i++) {
         mesh_buf_puts(&b, "abc");
@@ -153,9 +147,8 @@ static void a_buffer_grows_and_shrinks(void **state)
     assert_null(b.data);
 }
 
-static void numbers_keep_their_order_as_bytes(void **state)
+TEST(numbers_keep_their_order_as_bytes)
 {
-    (void)state;
     uint8_t a[8];
     uint8_t b[8];
     mesh_put_u64be(a, 255);
@@ -169,9 +162,8 @@ static void numbers_keep_their_order_as_bytes(void **state)
     assert_true(mesh_get_u32le(a) == 0x01020304);
 }
 
-static void random_numbers_repeat_from_a_seed(void **state)
+TEST(random_numbers_repeat_from_a_seed)
 {
-    (void)state;
     mesh_rand r = { 0 }; /* the first three of splitmix64 with seed 0 */
     assert_true(mesh_rand_next(&r) == UINT64_C(0xe220a8397b1dcdaf));
     assert_true(mesh_rand_next(&r) == UINT64_C(0x6e789e6aa1b965f4));
@@ -187,9 +179,8 @@ static void random_numbers_repeat_from_a_seed(void **state)
     assert_true(mesh_rand_seed() != mesh_rand_seed());
 }
 
-static void the_clock_does_not_go_back(void **state)
+TEST(the_clock_does_not_go_back)
 {
-    (void)state;
     mesh_time a = mesh_clock_now();
     uint64_t us = mesh_clock_us();
     mesh_time b = mesh_clock_now();
@@ -198,9 +189,8 @@ static void the_clock_does_not_go_back(void **state)
     assert_true(a.wall > INT64_C(1577836800000)); /* 2020 */
 }
 
-static void copies_are_copies(void **state)
+TEST(copies_are_copies)
 {
-    (void)state;
     char *zeroed = mesh_alloc(100);
     for (int i = 0; i < 100; i++) {
         assert_int_equal(zeroed[i], 0);
@@ -221,9 +211,8 @@ static bool utf8(const char *s, size_t *points)
     return mesh_utf8_valid((const uint8_t *)s, strlen(s), points);
 }
 
-static void utf8_counts_code_points(void **state)
+TEST(utf8_counts_code_points)
 {
-    (void)state;
     size_t n = 99;
     assert_true(mesh_utf8_valid((const uint8_t *)"", 0, &n));
     assert_int_equal(n, 0);
@@ -237,9 +226,8 @@ static void utf8_counts_code_points(void **state)
     assert_true(mesh_utf8_valid((const uint8_t *)"a\0b", 3, NULL));
 }
 
-static void utf8_refuses_what_is_not(void **state)
+TEST(utf8_refuses_what_is_not)
 {
-    (void)state;
     static const char *const wrong[] = {
         "\x80",
         "\xbf",
@@ -273,9 +261,8 @@ static void utf8_refuses_what_is_not(void **state)
 
 /* ---- tables ---- */
 
-static void every_error_has_a_name(void **state)
+TEST(every_error_has_a_name)
 {
-    (void)state;
     for (unsigned i = 0; i < MESH_ERRS; i++) {
         assert_non_null(mesh_err_name((mesh_err)i));
         assert_string_not_equal(mesh_err_name((mesh_err)i), "unknown");
@@ -283,9 +270,8 @@ static void every_error_has_a_name(void **state)
     assert_string_equal(mesh_err_name((mesh_err)999), "unknown");
 }
 
-static void faults_are_distinct_and_complete(void **state)
+TEST(faults_are_distinct_and_complete)
 {
-    (void)state;
     static const unsigned sections[] = { 0, 108, 207, 304, 405, 503 }; /* one past the last code of each hundred */
     unsigned rows = 0;
     const mesh_fault_info *row;
@@ -302,9 +288,8 @@ static void faults_are_distinct_and_complete(void **state)
     assert_int_equal(mesh_fault_get(12345)->code, FAULT_UNAVAILABLE);
 }
 
-static void statistics_print_as_prometheus_text(void **state)
+TEST(statistics_print_as_prometheus_text)
 {
-    (void)state;
     static const mesh_stat_info infos[] = {
         { "parley_x_total", "Xs seen.", MESH_COUNTER, "kind=\"a\"" },
         { "parley_x_total", "Xs seen.", MESH_COUNTER, "kind=\"b\"" },
@@ -331,9 +316,8 @@ static void statistics_print_as_prometheus_text(void **state)
 
 /* ---- log ---- */
 
-static void a_log_line_cannot_be_forged(void **state)
+TEST(a_log_line_cannot_be_forged)
 {
-    (void)state;
     capture c;
     char text[16384];
     char *huge = mesh_alloc(8001);
@@ -365,9 +349,8 @@ static void a_log_line_cannot_be_forged(void **state)
     assert_int_equal(text[26], 'Z');
 }
 
-static void a_flood_of_one_event_is_cut(void **state)
+TEST(a_flood_of_one_event_is_cut)
 {
-    (void)state;
     capture c;
     static char text[60000];
     mesh_log_setup("n", MESH_INFO);
@@ -392,9 +375,8 @@ static int evaluated(int *times)
     return ++*times;
 }
 
-static void a_level_that_is_off_costs_nothing(void **state)
+TEST(a_level_that_is_off_costs_nothing)
 {
-    (void)state;
     capture c;
     static char text[60000];
     int times = 0;
@@ -417,29 +399,4 @@ static void a_level_that_is_off_costs_nothing(void **state)
     }
     assert_int_equal(lines, 450);
     mesh_log_setup("n", MESH_INFO);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(ids_are_bounded_and_of_a_small_alphabet),
-        RIG_TEST(qualified_ids_have_two_good_parts),
-        RIG_TEST(a_pair_meets_in_one_chat),
-        RIG_TEST(a_group_id_repeats_for_the_same_request),
-        RIG_TEST(slots_are_the_top_bits_of_siphash),
-        RIG_TEST(a_buffer_grows_and_shrinks),
-        RIG_TEST(numbers_keep_their_order_as_bytes),
-        RIG_TEST(random_numbers_repeat_from_a_seed),
-        RIG_TEST(the_clock_does_not_go_back),
-        RIG_TEST(copies_are_copies),
-        RIG_TEST(utf8_counts_code_points),
-        RIG_TEST(utf8_refuses_what_is_not),
-        RIG_TEST(every_error_has_a_name),
-        RIG_TEST(faults_are_distinct_and_complete),
-        RIG_TEST(statistics_print_as_prometheus_text),
-        RIG_TEST(a_log_line_cannot_be_forged),
-        RIG_TEST(a_flood_of_one_event_is_cut),
-        RIG_TEST(a_level_that_is_off_costs_nothing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,12 @@
 /* mesh/conf*.c: what is read, what is refused and how it says why, and that a dump reads back. */
-#include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "mesh/conf/conf.h"
+#include "tests/fixtures/test.h"
 
 #define KEY "cluster\n    hash_key = \"000102030405060708090a0b0c0d0e0f\"\n"
 
@@ -80,9 +78,8 @@ static const char demo[] = "# a cluster\n"
                            "log\n"
                            "    level = debug\n";
 
-static void a_whole_config_is_read(void **state)
+TEST(a_whole_config_is_read)
 {
-    (void)state;
     mesh_conf *conf = mesh_conf_new();
     assert_int_equal(load(conf, demo), MESH_OK);
     assert_string_equal(mesh_conf_str(conf, "cluster.name"), "demo");
@@ -133,9 +130,8 @@ static char *dump(const mesh_conf *conf)
     return text;
 }
 
-static void a_config_from_windows_reads_the_same(void **state)
+TEST(a_config_from_windows_reads_the_same)
 {
-    (void)state;
     char windows[2 * sizeof demo] = "\xef\xbb\xbf";
     size_t n = 3;
     for (const char *p = demo; *p != '\0'; p++) {
@@ -157,9 +153,8 @@ static void a_config_from_windows_reads_the_same(void **state)
             "UTF-16");
 }
 
-static void what_editors_add_changes_nothing(void **state)
+TEST(what_editors_add_changes_nothing)
 {
-    (void)state;
     static const char *const same[] = {
         KEY "edge\n    port = 81\n",
         KEY "edge\n\tport = 81\n",
@@ -192,9 +187,8 @@ static void what_editors_add_changes_nothing(void **state)
     mesh_conf_destroy(&conf);
 }
 
-static void a_dump_reads_back_the_same(void **state)
+TEST(a_dump_reads_back_the_same)
 {
-    (void)state;
     mesh_conf *conf = mesh_conf_new();
     mesh_conf *again = mesh_conf_new();
     assert_int_equal(load(conf, demo), MESH_OK);
@@ -228,9 +222,8 @@ static void a_dump_reads_back_the_same(void **state)
     mesh_conf_destroy(&again);
 }
 
-static void unknown_and_double_keys_are_refused(void **state)
+TEST(unknown_and_double_keys_are_refused)
 {
-    (void)state;
     refused(KEY "edge\n    prot = 80\n", "edge.prot: unknown setting");
     refused(KEY "egde\n    port = 80\n", "egde.port: unknown setting");
     refused(KEY "edge\n    port = 80\n    port = 81\n", "edge.port: given twice");
@@ -243,9 +236,8 @@ static void unknown_and_double_keys_are_refused(void **state)
             "node a: name, key or endpoint is another");
 }
 
-static void bad_values_are_refused(void **state)
+TEST(bad_values_are_refused)
 {
-    (void)state;
     refused(KEY "edge\n    port = 65536\n", "'65536' is not a number from 0 to 65535");
     refused(KEY "edge\n    port = -1\n", "is not a number");
     refused(KEY "edge\n    port = 80x\n", "is not a number");
@@ -272,9 +264,8 @@ static void bad_values_are_refused(void **state)
     refused(KEY "node\n    a\n        role = operator\n        region = eu\n", "only edges have url");
 }
 
-static void broken_text_names_its_line(void **state)
+TEST(broken_text_names_its_line)
 {
-    (void)state;
     refused(KEY "edge\n  port = 80\n", ":4: indent by 4 spaces, or by a tab");
     refused(KEY "edge\n    port 80\n", ":4: = is missing");
     refused(KEY "edge\n    port: 80\n", ":4: = is missing");
@@ -299,9 +290,8 @@ static void broken_text_names_its_line(void **state)
     mesh_conf_destroy(&conf);
 }
 
-static void the_environment_wins(void **state)
+TEST(the_environment_wins)
 {
-    (void)state;
     mesh_conf *conf = mesh_conf_new();
     setenv("PARLEY_EDGE_PORT", "9999", 1);
     setenv("PARLEY_EDGE_MAX_SOCKETS_PER_ADDRESS", "7", 1);
@@ -319,9 +309,8 @@ static void the_environment_wins(void **state)
     mesh_conf_destroy(&conf);
 }
 
-static void nodes_are_added_once(void **state)
+TEST(nodes_are_added_once)
 {
-    (void)state;
     mesh_conf *conf = mesh_conf_new();
     mesh_node_conf node = { .name = "r1", .role = MESH_ROUTER, .endpoint = "inproc://r1" };
     assert_int_equal(mesh_conf_add_node(conf, &node), MESH_OK);
@@ -348,9 +337,8 @@ static void nodes_are_added_once(void **state)
 
 /* ---- as a whole ---- */
 
-static void files_and_values_have_a_limit(void **state)
+TEST(files_and_values_have_a_limit)
 {
-    (void)state;
     const size_t max = 1024 * 1024; /* FILE_MAX of mesh/conf/conf_file.c */
     char *text = malloc(max + 2);
     assert_non_null(text);
@@ -380,9 +368,8 @@ static void files_and_values_have_a_limit(void **state)
 #define BEFORE "        url = \"https://x\"\n        secret_file = k\n        before_default = refuse\n"
 #define HOOK "        secret_file = k\n        events = read\n"
 
-static void bad_hooks_are_refused(void **state)
+TEST(bad_hooks_are_refused)
 {
-    (void)state;
     refused(KEY "hook\n    a\n        url = \"ftp://x\"\n" HOOK, "it needs url");
     refused(KEY "hook\n    a\n        url = \"https:///x\"\n" HOOK, "it needs url");
     refused(KEY "hook\n    A\n        url = \"https://x\"\n" HOOK, "name is 1 to");
@@ -407,22 +394,4 @@ static void bad_hooks_are_refused(void **state)
         n += (size_t)snprintf(text + n, sizeof text - n, "    h%zu\n        url = \"https://x\"\n%s", i, HOOK);
     }
     refused(text, "more than 8 hooks");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_whole_config_is_read),
-        cmocka_unit_test(a_config_from_windows_reads_the_same),
-        cmocka_unit_test(what_editors_add_changes_nothing),
-        cmocka_unit_test(a_dump_reads_back_the_same),
-        cmocka_unit_test(unknown_and_double_keys_are_refused),
-        cmocka_unit_test(bad_values_are_refused),
-        cmocka_unit_test(broken_text_names_its_line),
-        cmocka_unit_test(the_environment_wins),
-        cmocka_unit_test(nodes_are_added_once),
-        cmocka_unit_test(files_and_values_have_a_limit),
-        cmocka_unit_test(bad_hooks_are_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,4 @@
 /* mesh_conf_check: what is wrong with a cluster as a whole, although each of its settings is right. */
-#include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -7,9 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "mesh/conf/conf.h"
+#include "tests/fixtures/test.h"
 
 #define KEY "cluster\n    hash_key = \"000102030405060708090a0b0c0d0e0f\"\n"
 
@@ -57,9 +55,8 @@ static void checked(const char *text, const char *expected)
     "    " name "\n        role = store\n        endpoint = \"inproc://" name "\"\n        shard = " shard "\n"
 #define TOKENS "edge\n    token_key_file = \"/x\"\n"
 
-static void a_router_needs_a_second_port(void **state)
+TEST(a_router_needs_a_second_port)
 {
-    (void)state;
     static const struct {
         const char *store, *admin, *settings;
         const char *taken_by; /* NULL: by nobody */
@@ -89,9 +86,8 @@ static void a_router_needs_a_second_port(void **state)
     }
 }
 
-static void a_cluster_is_looked_at_as_a_whole(void **state)
+TEST(a_cluster_is_looked_at_as_a_whole)
 {
-    (void)state;
     checked(KEY "node\n" EDGE ROUTER STORE("store1", "0") TOKENS, "");
     checked(KEY, "node: the cluster has no nodes\n");
     checked(KEY "node\n" EDGE, "node: the cluster has no store\n"
@@ -108,9 +104,8 @@ static void a_cluster_is_looked_at_as_a_whole(void **state)
             "node store1: no public_key, and links over tcp are encrypted\n");
 }
 
-static void endpoints_that_nobody_could_dial_are_found(void **state)
+TEST(endpoints_that_nobody_could_dial_are_found)
 {
-    (void)state;
     static const struct {
         const char *endpoint, *problem;
     } rows[] = {
@@ -144,9 +139,8 @@ static void endpoints_that_nobody_could_dial_are_found(void **state)
     }
 }
 
-static void the_edges_host_is_one(void **state)
+TEST(the_edges_host_is_one)
 {
-    (void)state;
     static const struct {
         const char *host;
         bool good;
@@ -167,9 +161,8 @@ static void the_edges_host_is_one(void **state)
 
 #define THREE(a, b, c, shard) STORE(a, shard) STORE(b, shard) STORE(c, shard)
 
-static void somebody_must_call_the_hooks(void **state)
+TEST(somebody_must_call_the_hooks)
 {
-    (void)state;
 #define HOOK                                                                                                           \
     "hook\n    app\n        url = \"http://backend.test/\"\n        secret_file = key\n        events = message\n"
     checked(KEY "node\n" EDGE ROUTER STORE("store1", "0") TOKENS HOOK, ""); /* `parley serve` has a push node itself */
@@ -183,9 +176,8 @@ static void somebody_must_call_the_hooks(void **state)
     mesh_conf_destroy(&conf);
 }
 
-static void a_shard_has_one_three_or_five_stores(void **state)
+TEST(a_shard_has_one_three_or_five_stores)
 {
-    (void)state;
 #define REST KEY "node\n" EDGE ROUTER
     checked(REST THREE("s1", "s2", "s3", "0") TOKENS, "");
     checked(REST THREE("s1", "s2", "s3", "0") STORE("s4", "0") STORE("s5", "0") TOKENS, "");
@@ -203,9 +195,8 @@ static void a_shard_has_one_three_or_five_stores(void **state)
                                              "shards are numbered 0, 1, 2 ...\n");
 }
 
-static void stores_are_found_by_shard(void **state)
+TEST(stores_are_found_by_shard)
 {
-    (void)state;
     mesh_conf *conf = mesh_conf_new();
     mesh_peer stores[MESH_REPLICAS_MAX];
     assert_int_equal(mesh_conf_shards(conf), 0);
@@ -224,9 +215,8 @@ static void stores_are_found_by_shard(void **state)
 #define ALL REST STORE("s1", "0")
 
 /* With each of these alone an edge would not start, or serve somebody badly without a word. */
-static void what_two_settings_mean_together_is_looked_at(void **state)
+TEST(what_two_settings_mean_together_is_looked_at)
 {
-    (void)state;
     checked(ALL TOKENS "media\n    s3_url = \"https://b.s3.example\"\n", "");
     checked(ALL TOKENS "media\n    s3_url = \"b.s3.example\"\n", "media.s3_url: must begin with https:// or http://\n");
     checked(ALL TOKENS "media\n    s3_url = \"https://b.s3.example\"\n    dir = \"/x\"\n",
@@ -240,9 +230,8 @@ static void what_two_settings_mean_together_is_looked_at(void **state)
             "edge.token_key_file: not set, and cluster.accounts needs it: who logs in gets a token\n");
 }
 
-static void misspelt_variables_are_named(void **state)
+TEST(misspelt_variables_are_named)
 {
-    (void)state;
     char *const environment[] = { "PARLEY_EDGE_PORT=1",
                                   "PARLEY_EDGE_PROT=1",
                                   "PARLEY_EDGE_MAX_SOCKETS_PER_ADDRESS=1",
@@ -257,20 +246,4 @@ static void misspelt_variables_are_named(void **state)
     assert_int_equal(mesh_conf_check_environment(environment, collect, NULL), 2);
     assert_string_equal(problems, "PARLEY_EDGE_PROT: in the environment, but no such setting\n"
                                   "PARLEY_STORE_: in the environment, but no such setting\n");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_router_needs_a_second_port),
-        cmocka_unit_test(a_cluster_is_looked_at_as_a_whole),
-        cmocka_unit_test(endpoints_that_nobody_could_dial_are_found),
-        cmocka_unit_test(the_edges_host_is_one),
-        cmocka_unit_test(somebody_must_call_the_hooks),
-        cmocka_unit_test(a_shard_has_one_three_or_five_stores),
-        cmocka_unit_test(stores_are_found_by_shard),
-        cmocka_unit_test(what_two_settings_mean_together_is_looked_at),
-        cmocka_unit_test(misspelt_variables_are_named),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

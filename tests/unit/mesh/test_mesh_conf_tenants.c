@@ -1,14 +1,12 @@
 /* mesh/conf/conf_tenants.c: limits of single tenants: read, refused, and as in a dump. */
-#include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "mesh/conf/conf.h"
+#include "tests/fixtures/test.h"
 
 #define KEY "cluster\n    hash_key = \"000102030405060708090a0b0c0d0e0f\"\n    tenants = \"default acme\"\n"
 #define ACME KEY "tenant\n    acme\n"
@@ -40,9 +38,8 @@ static void expect_acme(const mesh_conf *conf)
     assert_null(mesh_conf_tenant_name(conf, 1));
 }
 
-static void a_tenant_has_its_own_and_else_those_of_all(void **state)
+TEST(a_tenant_has_its_own_and_else_those_of_all)
 {
-    (void)state;
     mesh_conf *conf = mesh_conf_new(), *again = mesh_conf_new();
     assert_int_equal(load(conf, ACME "        sockets = 2000\n        new_chats = 0\n"), MESH_OK);
     expect_acme(conf);
@@ -68,9 +65,8 @@ static void refused(const char *text, const char *reason)
     mesh_conf_destroy(&conf);
 }
 
-static void what_is_wrong_is_named(void **state)
+TEST(what_is_wrong_is_named)
 {
-    (void)state;
     refused(ACME "        chats = 1\n", "tenant acme: chats: unknown key");
     refused(ACME "        sockets = 0\n", "tenant acme: sockets: bad value");
     refused(ACME "        rate = -1\n", "tenant acme: rate: bad value");
@@ -86,9 +82,8 @@ static void count_problem(void *arg, const char *what)
     *(unsigned *)arg += strcmp(what, "tenant other: cluster.tenants does not name it") == 0;
 }
 
-static void a_tenant_that_is_none_is_a_problem(void **state)
+TEST(a_tenant_that_is_none_is_a_problem)
 {
-    (void)state;
     unsigned found = 0;
     mesh_conf *conf = mesh_conf_new();
     assert_int_equal(mesh_conf_set_tenant(conf, "default", "rate", "5"), MESH_OK);
@@ -96,14 +91,4 @@ static void a_tenant_that_is_none_is_a_problem(void **state)
     (void)mesh_conf_check(conf, count_problem, &found);
     assert_int_equal(found, 1);
     mesh_conf_destroy(&conf);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_tenant_has_its_own_and_else_those_of_all),
-        cmocka_unit_test(what_is_wrong_is_named),
-        cmocka_unit_test(a_tenant_that_is_none_is_a_problem),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -23,9 +23,8 @@ static void assert_holds(const char *path, const char *want)
     mesh_buf_fini(&got);
 }
 
-static void a_file_is_replaced_whole_with_its_mode(void **state)
+TEST(a_file_is_replaced_whole_with_its_mode)
 {
-    (void)state;
     struct stat st;
     const char *path = in_dir("key");
     assert_int_equal(mesh_file_write(path, 0644, text("first")), MESH_OK);
@@ -40,9 +39,8 @@ static void a_file_is_replaced_whole_with_its_mode(void **state)
     assert_int_not_equal(access(in_dir("key.new"), F_OK), 0);
 }
 
-static void what_cannot_be_written_changes_nothing(void **state)
+TEST(what_cannot_be_written_changes_nothing)
 {
-    (void)state;
     assert_int_equal(mkdir(in_dir("full"), 0700), 0);
     assert_int_equal(mesh_file_write(in_dir("full/in"), 0600, text("x")), MESH_OK);
     assert_int_equal(mesh_file_write(in_dir("full"), 0600, text("x")), MESH_IO); /* a directory stands there */
@@ -51,9 +49,8 @@ static void what_cannot_be_written_changes_nothing(void **state)
     assert_int_equal(mesh_file_write(in_dir("no/such"), 0600, text("x")), MESH_NOT_FOUND);
 }
 
-static void open_is_what_every_account_reaches(void **state)
+TEST(open_is_what_every_account_reaches)
 {
-    (void)state;
     unsigned mode = 0;
     assert_int_equal(mkdir(in_dir("room"), 0700), 0);
     assert_int_equal(mesh_file_write(in_dir("room/conf"), 0600, text("x")), MESH_OK);
@@ -70,9 +67,8 @@ static void open_is_what_every_account_reaches(void **state)
     assert_false(mesh_file_is_open(in_dir("nothing"), &mode));
 }
 
-static void a_file_is_read_up_to_a_limit(void **state)
+TEST(a_file_is_read_up_to_a_limit)
 {
-    (void)state;
     mesh_buf got = { 0 };
     mesh_buf_puts(&got, "before");
     assert_int_equal(mesh_file_write(in_dir("ten"), 0600, text("0123456789")), MESH_OK);
@@ -87,9 +83,8 @@ static void a_file_is_read_up_to_a_limit(void **state)
     mesh_buf_fini(&got);
 }
 
-static void large_files_are_read_whole(void **state)
+TEST(large_files_are_read_whole)
 {
-    (void)state;
     mesh_buf big = { 0 };
     mesh_buf got = { 0 };
     for (size_t i = 0; i < 3000000; i++) {
@@ -124,12 +119,5 @@ static int remove_dir(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(a_file_is_replaced_whole_with_its_mode),
-        RIG_TEST(what_cannot_be_written_changes_nothing),
-        RIG_TEST(open_is_what_every_account_reaches),
-        RIG_TEST(a_file_is_read_up_to_a_limit),
-        RIG_TEST(large_files_are_read_whole),
-    };
-    return cmocka_run_group_tests(tests, make_dir, remove_dir);
+    return test_run(make_dir, remove_dir);
 }

@@ -33,13 +33,13 @@ static void end_hints(void *hints)
 static void listen_at(listener *l, mesh_conf *c, mesh_peer self)
 {
     *l = (listener){ .hints = mesh_hint_socket_new(NULL, c, self, on_hints, l) };
-    rig_keep(l->hints, end_hints);
+    fixture_keep(l->hints, end_hints);
     mesh_hint_socket_up(l->hints, ROUTER1, mesh_clock_now());
 }
 
 static void stop_hints(mesh_hint_socket **hints)
 {
-    rig_let_go(*hints);
+    fixture_let_go(*hints);
     mesh_hint_socket_destroy(hints);
 }
 
@@ -102,7 +102,7 @@ static void start_router(mesh_conf *c)
 {
     out = mesh_out_new(mesh_conf_nodes(c));
     router = mesh_hint_socket_new(NULL, c, ROUTER1, NULL, NULL);
-    rig_keep(router, end_hints);
+    fixture_keep(router, end_hints);
 }
 
 static void stop_router(void)
@@ -141,15 +141,13 @@ static void each_edge_gets_its_own(mesh_conf *c)
     stop_router();
 }
 
-static void over_tcp_each_edge_gets_its_own(void **state)
+TEST(over_tcp_each_edge_gets_its_own)
 {
-    (void)state;
     each_edge_gets_its_own(conf);
 }
 
-static void over_inproc_each_edge_gets_its_own(void **state)
+TEST(over_inproc_each_edge_gets_its_own)
 {
-    (void)state;
     mesh_conf *c = mesh_conf_new();
     add_nodes(c, "inproc://hints-router", false);
     each_edge_gets_its_own(c);
@@ -169,7 +167,7 @@ static void *raw_subscriber(mesh_peer self, const char *topic, size_t size)
     const int none = 0;
     own_keys(self, &keys);
     void *s = zmq_socket(mesh_link_auth_context(), ZMQ_SUB);
-    rig_keep(s, end_raw);
+    fixture_keep(s, end_raw);
     assert_true(mesh_conf_hints(conf, mesh_conf_node(conf, ROUTER1), endpoint));
     zmq_setsockopt(s, ZMQ_LINGER, &none, sizeof none);
     zmq_setsockopt(s, ZMQ_CURVE_SERVERKEY, public_keys[ROUTER1], MESH_LINK_KEY_SIZE);
@@ -180,9 +178,8 @@ static void *raw_subscriber(mesh_peer self, const char *topic, size_t size)
     return s;
 }
 
-static void who_asks_for_all_gets_their_own_topic(void **state)
+TEST(who_asks_for_all_gets_their_own_topic)
 {
-    (void)state;
     static listener ten;
     start_router(conf);
     void *greedy = raw_subscriber(EDGE1, "", 0);
@@ -218,17 +215,16 @@ static void who_asks_for_all_gets_their_own_topic(void **state)
         }
     }
     assert_int_equal(zmq_recv(store, topic, sizeof topic, ZMQ_DONTWAIT), -1);
-    rig_let_go(greedy);
-    rig_let_go(store);
+    fixture_let_go(greedy);
+    fixture_let_go(store);
     zmq_close(greedy);
     zmq_close(store);
     stop_hints(&ten.hints);
     stop_router();
 }
 
-static void edge_that_does_not_read_costs_the_others_nothing(void **state)
+TEST(edge_that_does_not_read_costs_the_others_nothing)
 {
-    (void)state;
     static listener stuck, good;
     start_router(conf);
     listen_at(&stuck, conf, EDGE1);
@@ -262,9 +258,8 @@ static void edge_that_does_not_read_costs_the_others_nothing(void **state)
     stop_router();
 }
 
-static void router_that_comes_back_is_heard_again(void **state)
+TEST(router_that_comes_back_is_heard_again)
 {
-    (void)state;
     static listener one;
     start_router(conf);
     listen_at(&one, conf, EDGE1);
@@ -282,9 +277,8 @@ static void router_that_comes_back_is_heard_again(void **state)
     stop_router();
 }
 
-static void taken_port_costs_only_the_hints(void **state)
+TEST(taken_port_costs_only_the_hints)
 {
-    (void)state;
     char endpoint[MESH_HINTS_ENDPOINT_MAX];
     static listener one;
     assert_true(mesh_conf_hints(conf, mesh_conf_node(conf, ROUTER1), endpoint));
@@ -302,9 +296,8 @@ static void taken_port_costs_only_the_hints(void **state)
     stop_router();
 }
 
-static void the_port_is_beside_the_endpoint(void **state)
+TEST(the_port_is_beside_the_endpoint)
 {
-    (void)state;
     static const struct {
         const char *endpoint, *hints;
         const char *offset;
@@ -332,11 +325,5 @@ static void the_port_is_beside_the_endpoint(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(over_tcp_each_edge_gets_its_own),         RIG_TEST(over_inproc_each_edge_gets_its_own),
-        RIG_TEST(who_asks_for_all_gets_their_own_topic),   RIG_TEST(edge_that_does_not_read_costs_the_others_nothing),
-        RIG_TEST(router_that_comes_back_is_heard_again),   RIG_TEST(taken_port_costs_only_the_hints),
-        cmocka_unit_test(the_port_is_beside_the_endpoint),
-    };
-    return cmocka_run_group_tests_name("mesh_hints", tests, link_setup, link_teardown);
+    return test_run(link_setup, link_teardown);
 }

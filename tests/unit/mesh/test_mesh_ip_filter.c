@@ -22,7 +22,7 @@ static bool good(const mesh_allow *allow, const char *text)
     return mesh_ip_filter_good(allow, (struct sockaddr *)&address);
 }
 
-static void only_public_addresses_are_good(void **state)
+TEST(only_public_addresses_are_good)
 {
     static const char *const no[] = {
         "0.0.0.0",
@@ -68,7 +68,6 @@ static void only_public_addresses_are_good(void **state)
                                        "172.15.0.1", "172.32.0.1",           "192.169.0.1",
                                        "198.20.0.1", "2001:4860:4860::8888", "2a00:1450::1" };
     const mesh_allow none = { .n = 0 };
-    (void)state;
     for (size_t i = 0; i < sizeof no / sizeof *no; i++) {
         if (good(&none, no[i])) {
             fail_msg("%s is let in", no[i]);
@@ -81,12 +80,11 @@ static void only_public_addresses_are_good(void **state)
     }
 }
 
-static void exceptions_are_ranges(void **state)
+TEST(exceptions_are_ranges)
 {
     static const char *const wrong[] = { "host",   "10.0.0.0/33", "10.0.0.0/",   "10.0.0.0/x",
                                          "10.0.0", "::1/129",     "10.0.0.1,::1" };
     mesh_allow allow;
-    (void)state;
     assert_int_equal(mesh_ip_filter_allow(" 10.1.0.0/15  127.0.0.1 fd00::/9 ", &allow), MESH_OK);
     assert_int_equal(allow.n, 3);
     assert_true(good(&allow, "10.0.255.1"));
@@ -109,13 +107,12 @@ static void exceptions_are_ranges(void **state)
     assert_int_equal(allow.n, 0);
 }
 
-static void one_bad_address_makes_a_name_bad(void **state)
+TEST(one_bad_address_makes_a_name_bad)
 {
     struct sockaddr_storage first = parse("8.8.8.8"), second = parse("10.0.0.1");
     struct addrinfo b = { .ai_addr = (struct sockaddr *)&second };
     struct addrinfo a = { .ai_addr = (struct sockaddr *)&first, .ai_next = &b };
     const mesh_allow none = { .n = 0 };
-    (void)state;
     assert_false(mesh_ip_filter_all_good(&none, &a));
     a.ai_next = NULL;
     assert_true(mesh_ip_filter_all_good(&none, &a));
@@ -124,7 +121,7 @@ static void one_bad_address_makes_a_name_bad(void **state)
     assert_false(mesh_ip_filter_all_good(&none, NULL));
 }
 
-static void endpoints_are_sorted_by_origin(void **state)
+TEST(endpoints_are_sorted_by_origin)
 {
     static char good_one[] = "https://Push.Example.NET:8443/a?b=c", long_one[PUSH_ENDPOINT_MAX + 10] = "https://a/";
     static const char *const wrong[] = { "",
@@ -139,7 +136,6 @@ static void endpoints_are_sorted_by_origin(void **state)
                                          "HTTPS://a/" };
     Mesh__PushTarget target = MESH__PUSH_TARGET__INIT;
     char name[PUSH_SENDER_NAME_MAX + 1];
-    (void)state;
     target.platform = MESH__PUSH_PLATFORM__PUSH_WEB;
     target.endpoint = good_one;
     assert_null(push_target_sender(&target, name));
@@ -156,15 +152,4 @@ static void endpoints_are_sorted_by_origin(void **state)
     target.platform = MESH__PUSH_PLATFORM__PUSH_NONE;
     assert_non_null(push_target_sender(&target, name));
     assert_non_null(push_target_sender(NULL, name));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(only_public_addresses_are_good),
-        RIG_TEST(exceptions_are_ranges),
-        RIG_TEST(one_bad_address_makes_a_name_bad),
-        RIG_TEST(endpoints_are_sorted_by_origin),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,4 @@
 /* What mesh/ still takes at each limit, and the first that it does not: frames, messages, lines of a config, names. */
-#include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -8,12 +7,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "mesh/alloc.h"
 #include "mesh/conf/conf.h"
 #include "mesh/version.h"
 #include "mesh/wire.h"
+#include "tests/fixtures/test.h"
 
 /* ---- frames ---- */
 
@@ -50,9 +48,8 @@ static mesh_err read_one(mesh_slice packed)
     return err;
 }
 
-static void messages_are_bounded(void **state)
+TEST(messages_are_bounded)
 {
-    (void)state;
     mesh_buf packed = { 0 };
     pack_of(&packed, MESH_MSG_MAX);
     assert_int_equal(read_one(mesh_buf_slice(&packed)), MESH_OK);
@@ -62,9 +59,8 @@ static void messages_are_bounded(void **state)
     mesh_buf_fini(&packed);
 }
 
-static void frames_are_bounded(void **state)
+TEST(frames_are_bounded)
 {
-    (void)state;
     mesh_frame_reader reader;
     uint8_t *bytes = mesh_alloc(MESH_FRAME_MAX + 1);
     bytes[0] = MESH_FRAME_VERSION;
@@ -100,9 +96,8 @@ static void put_config(mesh_buf *text)
     mesh_buf_puts(text, "cluster\n    hash_key = \"000102030405060708090a0b0c0d0e0f\"\n");
 }
 
-static void lines_of_a_config_are_bounded(void **state)
+TEST(lines_of_a_config_are_bounded)
 {
-    (void)state;
     mesh_buf text = { 0 };
     for (size_t over = 0; over < 2; over++) {
         put_config(&text);
@@ -114,9 +109,8 @@ static void lines_of_a_config_are_bounded(void **state)
     mesh_buf_fini(&text);
 }
 
-static void names_of_nodes_are_bounded(void **state)
+TEST(names_of_nodes_are_bounded)
 {
-    (void)state;
     mesh_buf text = { 0 };
     for (size_t over = 0; over < 2; over++) {
         put_config(&text);
@@ -129,15 +123,4 @@ static void names_of_nodes_are_bounded(void **state)
         }
     }
     mesh_buf_fini(&text);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(messages_are_bounded),
-        cmocka_unit_test(frames_are_bounded),
-        cmocka_unit_test(lines_of_a_config_are_bounded),
-        cmocka_unit_test(names_of_nodes_are_bounded),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

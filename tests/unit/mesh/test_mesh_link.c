@@ -1,9 +1,8 @@
 /* Links that come up, carry messages, and notice that the other side is gone. */
 #include "tests/fixtures/mesh/link.h"
 
-static void comes_up_and_talks_both_ways(void **state)
+TEST(comes_up_and_talks_both_ways)
 {
-    (void)state;
     static node edge, router;
     pair(&edge, &router);
     put_deliver(edge.out, ROUTER1, 0);
@@ -14,9 +13,8 @@ static void comes_up_and_talks_both_ways(void **state)
     stop(&router);
 }
 
-static void ten_thousand_arrive_in_order(void **state)
+TEST(ten_thousand_arrive_in_order)
 {
-    (void)state;
     static node edge, router;
     pair(&edge, &router);
     router.frozen = true; /* so that zmq's pipe fills and frames wait in the link */
@@ -37,9 +35,8 @@ static void ten_thousand_arrive_in_order(void **state)
     stop(&router);
 }
 
-static void a_full_queue_takes_the_peer_down(void **state)
+TEST(a_full_queue_takes_the_peer_down)
 {
-    (void)state;
     static node edge, router;
     pair(&edge, &router);
     router.frozen = true;
@@ -65,9 +62,8 @@ static void a_full_queue_takes_the_peer_down(void **state)
     stop(&router);
 }
 
-static void a_reborn_peer_is_down_then_up(void **state)
+TEST(a_reborn_peer_is_down_then_up)
 {
-    (void)state;
     static node edge, router;
     pair(&edge, &router);
     stop(&edge);
@@ -87,9 +83,8 @@ static void a_reborn_peer_is_down_then_up(void **state)
     stop(&router);
 }
 
-static void a_silent_peer_goes_down_and_comes_back(void **state)
+TEST(a_silent_peer_goes_down_and_comes_back)
 {
-    (void)state;
     static node edge, router;
     pair(&edge, &router);
     edge.frozen = true;
@@ -112,9 +107,8 @@ static void a_silent_peer_goes_down_and_comes_back(void **state)
     stop(&router);
 }
 
-static void a_lost_connection_is_noticed_at_once(void **state)
+TEST(a_lost_connection_is_noticed_at_once)
 {
-    (void)state;
     static node edge, router;
     pair(&edge, &router);
     mesh_ms before = mesh_clock_now().mono;
@@ -124,9 +118,8 @@ static void a_lost_connection_is_noticed_at_once(void **state)
     stop(&edge);
 }
 
-static void stores_of_a_shard_have_one_link(void **state)
+TEST(stores_of_a_shard_have_one_link)
 {
-    (void)state;
     static node first, second;
     start(&first, conf, STORE1, 100);
     start(&second, conf, STORE2, 200);
@@ -147,9 +140,8 @@ static void stores_of_a_shard_have_one_link(void **state)
     stop(&second);
 }
 
-static void inproc_needs_no_keys(void **state)
+TEST(inproc_needs_no_keys)
 {
-    (void)state;
     static node edge, router;
     mesh_conf *c = mesh_conf_new();
     add_nodes(c, "inproc://test-router1", false);
@@ -179,9 +171,8 @@ static void put_stats(node *n)
     mesh_out_put(n->out, ROUTER1, &msg);
 }
 
-static void commands_of_an_operator_work_side_by_side(void **state)
+TEST(commands_of_an_operator_work_side_by_side)
 {
-    (void)state;
     static node router, ops[MESH_OPERATOR_LINKS + 1];
     start(&router, conf, ROUTER1, 900);
     for (unsigned i = 0; i < MESH_OPERATOR_LINKS; i++) {
@@ -224,9 +215,8 @@ static unsigned free_port(void)
     return ntohs(at.sin6_port);
 }
 
-static void endpoints_may_be_names_and_ipv6(void **state)
+TEST(endpoints_may_be_names_and_ipv6)
 {
-    (void)state;
     static const char *const hosts[] = { "localhost", "[::1]" };
     for (size_t i = 0; i < sizeof hosts / sizeof *hosts; i++) {
         static node edge, router;
@@ -246,17 +236,5 @@ static void endpoints_may_be_names_and_ipv6(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(comes_up_and_talks_both_ways),
-        RIG_TEST(ten_thousand_arrive_in_order),
-        RIG_TEST(a_full_queue_takes_the_peer_down),
-        RIG_TEST(a_reborn_peer_is_down_then_up),
-        RIG_TEST(a_silent_peer_goes_down_and_comes_back),
-        RIG_TEST(a_lost_connection_is_noticed_at_once),
-        RIG_TEST(stores_of_a_shard_have_one_link),
-        RIG_TEST(inproc_needs_no_keys),
-        RIG_TEST(commands_of_an_operator_work_side_by_side),
-        RIG_TEST(endpoints_may_be_names_and_ipv6),
-    };
-    return cmocka_run_group_tests(tests, link_setup, link_teardown);
+    return test_run(link_setup, link_teardown);
 }

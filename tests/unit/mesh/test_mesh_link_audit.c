@@ -54,9 +54,8 @@ static size_t count(const char *what)
     return n;
 }
 
-static void an_action_is_logged_with_its_result(void **state)
+TEST(an_action_is_logged_with_its_result)
 {
-    (void)state;
     char line[512];
     capture c;
     open_both();
@@ -78,9 +77,8 @@ static void an_action_is_logged_with_its_result(void **state)
     stop(&router);
 }
 
-static void no_rate_leaves_actions_out(void **state)
+TEST(no_rate_leaves_actions_out)
 {
-    (void)state;
     capture c;
     open_both();
     capture_start(&c);
@@ -97,9 +95,8 @@ static void no_rate_leaves_actions_out(void **state)
     stop(&router);
 }
 
-static void reading_metrics_is_no_action(void **state)
+TEST(reading_metrics_is_no_action)
 {
-    (void)state;
     capture c;
     open_both();
     Mesh__Operate order = MESH__OPERATE__INIT;
@@ -116,9 +113,8 @@ static void reading_metrics_is_no_action(void **state)
 }
 
 /* A log that cannot be written is not quietly incomplete. */
-static void lost_lines_are_counted(void **state)
+TEST(lost_lines_are_counted)
 {
-    (void)state;
     const char row[] = "parley_log_lost_total{node=\"n\"}";
     int full = open("/dev/full", O_WRONLY), saved = dup(STDERR_FILENO);
     open_both();
@@ -135,11 +131,5 @@ static void lost_lines_are_counted(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(an_action_is_logged_with_its_result),
-        RIG_TEST(no_rate_leaves_actions_out),
-        RIG_TEST(reading_metrics_is_no_action),
-        RIG_TEST(lost_lines_are_counted),
-    };
-    return cmocka_run_group_tests(tests, link_setup, link_teardown);
+    return test_run(link_setup, link_teardown);
 }

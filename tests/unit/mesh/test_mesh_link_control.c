@@ -25,9 +25,8 @@ static mesh_control frame_of(const char *kinds) /* l: a lease, d: a delivery */
     return found;
 }
 
-static void frames_are_told_apart(void **state)
+TEST(frames_are_told_apart)
 {
-    (void)state;
     assert_int_equal(frame_of("l"), MESH_CONTROL_ONLY);
     assert_int_equal(frame_of("lll"), MESH_CONTROL_ONLY);
     assert_int_equal(frame_of("d"), MESH_CONTROL_NONE);
@@ -45,9 +44,8 @@ static void frames_are_told_apart(void **state)
     mesh_buf_fini(&later);
 }
 
-static void they_leave_first_in_a_frame_of_their_own(void **state)
+TEST(they_leave_first_in_a_frame_of_their_own)
 {
-    (void)state;
     mesh_out *out = mesh_out_new(2);
     mesh_peer to;
     mesh_buf frame;
@@ -68,9 +66,8 @@ static void they_leave_first_in_a_frame_of_their_own(void **state)
 }
 
 /* Half a second of work waits when the lease comes. */
-static void a_busy_receiver_takes_them_first(void **state)
+TEST(a_busy_receiver_takes_them_first)
 {
-    (void)state;
     static node edge, router;
     pair(&edge, &router);
     router.spend_ms = 2;
@@ -89,9 +86,8 @@ static void a_busy_receiver_takes_them_first(void **state)
 }
 
 /* zmq takes no more frames for the router: those that wait in the edge's own queue are overtaken there. */
-static void they_overtake_what_zmq_did_not_take(void **state)
+TEST(they_overtake_what_zmq_did_not_take)
 {
-    (void)state;
     static node edge, router;
     pair(&edge, &router);
     router.frozen = true;
@@ -150,9 +146,8 @@ static void send_frame(void *socket, const char *kinds)
 }
 
 /* An earlier release puts all messages into one frame. What it sends later must not come before them. */
-static void nothing_overtakes_a_mixed_frame(void **state)
+TEST(nothing_overtakes_a_mixed_frame)
 {
-    (void)state;
     static node router;
     mesh_link_keys keys;
     char rid[LINK_RID_MAX + 1];
@@ -180,12 +175,5 @@ static void nothing_overtakes_a_mixed_frame(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(frames_are_told_apart),
-        RIG_TEST(they_leave_first_in_a_frame_of_their_own),
-        RIG_TEST(a_busy_receiver_takes_them_first),
-        RIG_TEST(they_overtake_what_zmq_did_not_take),
-        RIG_TEST(nothing_overtakes_a_mixed_frame),
-    };
-    return cmocka_run_group_tests_name("mesh link control", tests, link_setup, link_teardown);
+    return test_run(link_setup, link_teardown);
 }

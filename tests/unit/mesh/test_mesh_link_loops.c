@@ -87,9 +87,8 @@ static void ping_pong(mesh_conf *c)
     assert_int_equal(router.rounds, ROUNDS);
 }
 
-static void loops_lose_no_wake_up(void **state)
+TEST(loops_lose_no_wake_up)
 {
-    (void)state;
     ping_pong(conf);
     mesh_conf *c = mesh_conf_new();
     add_nodes(c, "inproc://test-loop", false);
@@ -131,22 +130,21 @@ static void wait_turns(counted *c, unsigned turns)
 static void end_counted(void *arg)
 {
     counted *c = arg;
-    rig_let_go(c);
+    fixture_let_go(c);
     kill(getpid(), SIGTERM); /* stops every loop */
     pthread_join(c->thread, NULL);
     mesh_loop_destroy(&c->loop);
 }
 
 /* Deadlines past, near and none; a wake from another thread; the signal stops every loop. */
-static void loops_wake_when_they_must(void **state)
+TEST(loops_wake_when_they_must)
 {
-    (void)state;
     mesh_loop_signals();
     static counted loops[2];
     for (size_t i = 0; i < 2; i++) {
         loops[i].loop = mesh_loop_new(count_turns, &loops[i]);
         assert_int_equal(pthread_create(&loops[i].thread, NULL, run_counted, &loops[i]), 0);
-        rig_keep(&loops[i], end_counted);
+        fixture_keep(&loops[i], end_counted);
     }
     for (size_t i = 0; i < 2; i++) {
         wait_turns(&loops[i], 8);
@@ -164,9 +162,5 @@ static void loops_wake_when_they_must(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(loops_lose_no_wake_up),
-        RIG_TEST(loops_wake_when_they_must),
-    };
-    return cmocka_run_group_tests(tests, link_setup, link_teardown);
+    return test_run(link_setup, link_teardown);
 }

@@ -8,16 +8,14 @@
 #define SILENT 100 /* connections without a handshake */
 
 /* Setup has just had a key refused to see that keys are refused. */
-static void the_self_test_is_neither_counted_nor_logged(void **state)
+TEST(the_self_test_is_neither_counted_nor_logged)
 {
-    (void)state;
     assert_true(mesh_link_auth_refused() == 0);
     assert_string_equal(setup_log, "");
 }
 
-static void a_strangers_key_is_refused(void **state)
+TEST(a_strangers_key_is_refused)
 {
-    (void)state;
     static node router, nobody;
     start(&router, conf, ROUTER1, 900);
     uint64_t before = stat_of(router.link, REFUSED_KEY);
@@ -41,9 +39,8 @@ static void a_strangers_key_is_refused(void **state)
     stop(&router);
 }
 
-static void a_known_key_cannot_take_anothers_name(void **state)
+TEST(a_known_key_cannot_take_anothers_name)
 {
-    (void)state;
     static node router, edge;
     pair(&edge, &router);
     mesh_link_keys keys;
@@ -68,9 +65,8 @@ static void a_known_key_cannot_take_anothers_name(void **state)
 }
 
 /* Connections that say nothing: they hold up nobody, and are closed. */
-static void who_does_not_finish_the_handshake_is_closed(void **state)
+TEST(who_does_not_finish_the_handshake_is_closed)
 {
-    (void)state;
     static node router, edge;
     int silent[SILENT];
     mesh_host at;
@@ -99,9 +95,8 @@ static void who_does_not_finish_the_handshake_is_closed(void **state)
     stop(&router);
 }
 
-static void another_cluster_is_refused(void **state)
+TEST(another_cluster_is_refused)
 {
-    (void)state;
     static node router, nobody;
     start(&router, conf, ROUTER1, 900);
     mesh_link_keys keys;
@@ -117,9 +112,8 @@ static void another_cluster_is_refused(void **state)
 }
 
 /* Without a version that both speak there is no link, and both can say why; with one there is. */
-static void versions_must_meet(void **state)
+TEST(versions_must_meet)
 {
-    (void)state;
     static node router, nobody;
     static char log[16384], answer[4096];
     capture c;
@@ -152,9 +146,8 @@ static void versions_must_meet(void **state)
     stop(&router);
 }
 
-static void a_malformed_frame_is_counted_and_nothing_else(void **state)
+TEST(a_malformed_frame_is_counted_and_nothing_else)
 {
-    (void)state;
     static node router, nobody;
     start(&router, conf, ROUTER1, 900);
     mesh_link_keys keys;
@@ -179,9 +172,8 @@ static void a_malformed_frame_is_counted_and_nothing_else(void **state)
     stop(&router);
 }
 
-static void a_late_hello_is_not_a_rebirth(void **state)
+TEST(a_late_hello_is_not_a_rebirth)
 {
-    (void)state;
     static node router, edge;
     pair(&edge, &router);
     mesh_link_keys keys;
@@ -213,9 +205,8 @@ static void refused_store(mesh_peer from, mesh_peer to)
     stop(&listener);
 }
 
-static void other_stores_may_not_dial(void **state)
+TEST(other_stores_may_not_dial)
 {
-    (void)state;
     refused_store(STORE2, STORE1); /* of two, the later one waits */
     refused_store(STORE3, STORE1);
     refused_store(STORE1, OTHER); /* a store of another shard */
@@ -232,9 +223,8 @@ static void put_order(mesh_out *out, mesh_peer to)
     mesh_out_put(out, to, &msg);
 }
 
-static void an_operator_may_only_ask(void **state)
+TEST(an_operator_may_only_ask)
 {
-    (void)state;
     static node ops, router;
     start(&router, conf, ROUTER1, 900);
     start(&ops, conf, OPS, 300);
@@ -256,9 +246,8 @@ static void an_operator_may_only_ask(void **state)
 }
 
 /* Only an operator gives commands, and a router to an edge. */
-static void an_order_is_not_for_everybody(void **state)
+TEST(an_order_is_not_for_everybody)
 {
-    (void)state;
     static node edge, router;
     start(&router, conf, ROUTER1, 900);
     start(&edge, conf, EDGE1, 300);
@@ -276,9 +265,8 @@ static void an_order_is_not_for_everybody(void **state)
     stop(&router);
 }
 
-static void keys_are_kept_to_oneself(void **state)
+TEST(keys_are_kept_to_oneself)
 {
-    (void)state;
     char path[256];
     char key[MESH_LINK_KEY_SIZE];
     struct stat st;
@@ -300,19 +288,5 @@ static void keys_are_kept_to_oneself(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(the_self_test_is_neither_counted_nor_logged),
-        RIG_TEST(a_strangers_key_is_refused),
-        RIG_TEST(a_known_key_cannot_take_anothers_name),
-        RIG_TEST(who_does_not_finish_the_handshake_is_closed),
-        RIG_TEST(another_cluster_is_refused),
-        RIG_TEST(versions_must_meet),
-        RIG_TEST(a_malformed_frame_is_counted_and_nothing_else),
-        RIG_TEST(a_late_hello_is_not_a_rebirth),
-        RIG_TEST(other_stores_may_not_dial),
-        RIG_TEST(an_operator_may_only_ask),
-        RIG_TEST(an_order_is_not_for_everybody),
-        RIG_TEST(keys_are_kept_to_oneself),
-    };
-    return cmocka_run_group_tests(tests, link_setup, link_teardown);
+    return test_run(link_setup, link_teardown);
 }

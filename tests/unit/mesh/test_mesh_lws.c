@@ -62,18 +62,16 @@ static int count_descriptors(void)
     return n;
 }
 
-static void no_descriptor_is_closed_twice(void **state)
+TEST(no_descriptor_is_closed_twice)
 {
-    (void)state;
     open_and_close();
     assert_int_equal(failures, 0);
     assert_true(closes > 0);
     assert_int_equal(bad_closes, 0);
 }
 
-static void cycles_in_several_threads_leak_no_descriptors_or_openssl_indexes(void **state)
+TEST(cycles_in_several_threads_leak_no_descriptors_or_openssl_indexes)
 {
-    (void)state;
     pthread_t threads[THREADS];
     open_and_close(); /* the libraries allocate some things once per process */
     int descriptors = count_descriptors();
@@ -92,10 +90,6 @@ static void cycles_in_several_threads_leak_no_descriptors_or_openssl_indexes(voi
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(no_descriptor_is_closed_twice),
-        RIG_TEST(cycles_in_several_threads_leak_no_descriptors_or_openssl_indexes),
-    };
     lws_set_log_level(0, NULL);
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return test_run(NULL, NULL);
 }

@@ -3,9 +3,8 @@
 #include "mesh/origin.h"
 #include "tests/fixtures/fixture.h"
 
-static void lists_are_read_as_people_write_them(void **state)
+TEST(lists_are_read_as_people_write_them)
 {
-    (void)state;
     static const struct {
         const char *list;
         const char *origin;
@@ -49,9 +48,8 @@ static void lists_are_read_as_people_write_them(void **state)
     }
 }
 
-static void what_means_nothing_is_refused(void **state)
+TEST(what_means_nothing_is_refused)
 {
-    (void)state;
     static const char *const bad[] = { "https://",
                                        "https://app.example:http",
                                        "app.example:0",
@@ -74,21 +72,10 @@ static void what_means_nothing_is_refused(void **state)
 }
 
 /* A request of HTTP/1.0 may have an Origin and no Host. */
-static void a_page_of_no_host_is_a_stranger(void **state)
+TEST(a_page_of_no_host_is_a_stranger)
 {
-    (void)state;
     mesh_slice page = { (const uint8_t *)"https://app.example", 19 };
     assert_false(mesh_origin_of_host(page, (mesh_slice){ 0 }));
     assert_false(mesh_origin_of_host((mesh_slice){ 0 }, page));
     assert_false(mesh_origin_of_host((mesh_slice){ 0 }, (mesh_slice){ 0 }));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(lists_are_read_as_people_write_them),
-        RIG_TEST(what_means_nothing_is_refused),
-        RIG_TEST(a_page_of_no_host_is_a_stranger),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,17 +1,15 @@
 /* mesh/msg/ring.c: the same ring for everybody, few slots move, nothing older is taken. And who goes by its map of
  * shards: store/leases.c makes the first, store/outbox/split.c splits by it. */
-#include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "mesh/msg/ring.h"
 #include "store/leases.h"
 #include "store/outbox/split.h"
+#include "tests/fixtures/test.h"
 
 #define ROUTERS 5
 
@@ -58,9 +56,8 @@ static const char *owner_name(const mesh_conf *conf, const mesh_ring *ring, mesh
     return peer == MESH_NO_PEER ? "" : mesh_conf_node(conf, peer)->name;
 }
 
-static void an_empty_ring_owns_nothing(void **state)
+TEST(an_empty_ring_owns_nothing)
 {
-    (void)state;
     mesh_conf *conf = conf_new(false);
     mesh_ring *ring = mesh_ring_new(conf);
     assert_true(mesh_ring_epoch(ring) == 0);
@@ -77,9 +74,8 @@ static void an_empty_ring_owns_nothing(void **state)
     mesh_conf_destroy(&conf);
 }
 
-static void only_newer_rings_are_taken(void **state)
+TEST(only_newer_rings_are_taken)
 {
-    (void)state;
     mesh_conf *conf = conf_new(false);
     mesh_ring *ring = mesh_ring_new(conf);
     assert_int_equal(set(ring, 5, (int[]){ 1, 2, 77, 2, 0 }), MESH_OK); /* 77 is not known, 2 is there twice */
@@ -96,9 +92,8 @@ static void only_newer_rings_are_taken(void **state)
     mesh_conf_destroy(&conf);
 }
 
-static void everybody_computes_the_same_ring(void **state)
+TEST(everybody_computes_the_same_ring)
 {
-    (void)state;
     mesh_conf *a = conf_new(false);
     mesh_conf *b = conf_new(true);
     mesh_ring *ra = mesh_ring_new(a);
@@ -114,9 +109,8 @@ static void everybody_computes_the_same_ring(void **state)
     mesh_conf_destroy(&b);
 }
 
-static void slots_are_spread_and_few_move(void **state)
+TEST(slots_are_spread_and_few_move)
 {
-    (void)state;
     mesh_conf *conf = conf_new(false);
     mesh_ring *four = mesh_ring_new(conf);
     mesh_ring *five = mesh_ring_new(conf);
@@ -142,9 +136,8 @@ static void slots_are_spread_and_few_move(void **state)
     mesh_conf_destroy(&conf);
 }
 
-static void a_ring_travels_as_a_message(void **state)
+TEST(a_ring_travels_as_a_message)
 {
-    (void)state;
     mesh_conf *conf = conf_new(false);
     mesh_ring *ring = mesh_ring_new(conf);
     mesh_ring *copy = mesh_ring_new(conf);
@@ -172,9 +165,8 @@ static void a_ring_travels_as_a_message(void **state)
 }
 
 /* Slots can be given to another shard one by one; the map survives being sent on. */
-static void the_map_says_which_shard_stores_a_slot(void **state)
+TEST(the_map_says_which_shard_stores_a_slot)
 {
-    (void)state;
     mesh_conf *conf = conf_new(false);
     mesh_ring *ring = mesh_ring_new(conf);
     mesh_slot slot = mesh_id_slot(mesh_conf_hash_key(conf), "default/ann");
@@ -208,9 +200,8 @@ static void the_map_says_which_shard_stores_a_slot(void **state)
 }
 
 /* Every slot is in one range, the ranges differ by one slot at most, and the ring that takes the map says the same. */
-static void an_even_map_gives_each_shard_its_part(void **state)
+TEST(an_even_map_gives_each_shard_its_part)
 {
-    (void)state;
     mesh_conf *conf = conf_new(false);
     mesh_ring *ring = mesh_ring_new(conf);
     mesh_arena *arena = mesh_arena_new();
@@ -245,9 +236,8 @@ static void an_even_map_gives_each_shard_its_part(void **state)
 }
 
 /* The first RingSet of a cluster with several shards has the map; no other has: what is stored stays where it is. */
-static void only_the_first_ring_has_the_map(void **state)
+TEST(only_the_first_ring_has_the_map)
 {
-    (void)state;
     mesh_conf *conf = conf_new(false); /* two shards */
     mesh_ring *ring = mesh_ring_new(conf);
     mesh_arena *arena = mesh_arena_new();
@@ -275,9 +265,8 @@ static void only_the_first_ring_has_the_map(void **state)
 }
 
 /* Each route gets a share of its own, and nobody is left out or in two. */
-static void shares_are_of_one_router_and_one_shard(void **state)
+TEST(shares_are_of_one_router_and_one_shard)
 {
-    (void)state;
     mesh_conf *conf = conf_new(false);
     mesh_ring *ring = mesh_ring_new(conf);
     mesh_arena *arena = mesh_arena_new();
@@ -322,20 +311,4 @@ static void shares_are_of_one_router_and_one_shard(void **state)
     mesh_arena_destroy(&arena);
     mesh_ring_destroy(&ring);
     mesh_conf_destroy(&conf);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_map_says_which_shard_stores_a_slot),
-        cmocka_unit_test(an_even_map_gives_each_shard_its_part),
-        cmocka_unit_test(only_the_first_ring_has_the_map),
-        cmocka_unit_test(shares_are_of_one_router_and_one_shard),
-        cmocka_unit_test(an_empty_ring_owns_nothing),
-        cmocka_unit_test(only_newer_rings_are_taken),
-        cmocka_unit_test(everybody_computes_the_same_ring),
-        cmocka_unit_test(slots_are_spread_and_few_move),
-        cmocka_unit_test(a_ring_travels_as_a_message),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

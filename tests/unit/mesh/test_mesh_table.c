@@ -1,5 +1,4 @@
 /* Tests of mesh/table.h. The model is an array sorted by key, whose items also know when they were put. */
-#include <setjmp.h>
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -9,11 +8,10 @@
 #include <string.h>
 #include <time.h>
 
-#include <cmocka.h>
-
 #include "mesh/alloc.h"
 #include "mesh/rand.h"
 #include "mesh/table.h"
+#include "tests/fixtures/test.h"
 
 #define KEYS 700 /* of the model test: enough to grow often, few enough to collide with what is there */
 #define STEPS 60000
@@ -152,9 +150,8 @@ static void run_model(uint64_t seed, bool numbers)
     free(items);
 }
 
-static void it_does_what_a_sorted_array_does(void **state)
+TEST(it_does_what_a_sorted_array_does)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 5; seed++) {
         run_model(seed, false);
         run_model(seed, true);
@@ -171,9 +168,8 @@ static void room_holds(const mesh_table *table, size_t most)
 }
 
 /* Numbers that agree in all but a few bits, wherever those are, are as good as any. */
-static void room_depends_on_the_number_of_items_only(void **state)
+TEST(room_depends_on_the_number_of_items_only)
 {
-    (void)state;
     enum { N = 40000 };
     uint64_t *ids = mesh_alloc(N * sizeof *ids);
     for (unsigned shift = 0; shift <= 48; shift += 16) {
@@ -191,9 +187,8 @@ static void room_depends_on_the_number_of_items_only(void **state)
     free(ids);
 }
 
-static void places_of_removed_items_are_used_again(void **state)
+TEST(places_of_removed_items_are_used_again)
 {
-    (void)state;
     enum { KEPT = 100, TURNS = 100000 };
     uint64_t *ids = mesh_alloc(TURNS * sizeof *ids);
     mesh_table *table = mesh_table_new(&KEY);
@@ -209,9 +204,8 @@ static void places_of_removed_items_are_used_again(void **state)
     free(ids);
 }
 
-static void a_million_items_are_quick(void **state)
+TEST(a_million_items_are_quick)
 {
-    (void)state;
     uint64_t *ids = mesh_alloc(MANY * sizeof *ids);
     mesh_table *table = mesh_table_new(&KEY);
     clock_t start = clock();
@@ -238,9 +232,8 @@ static void a_million_items_are_quick(void **state)
 
 /* ---- order, keys ---- */
 
-static void the_order_is_the_same_under_all_hash_keys(void **state)
+TEST(the_order_is_the_same_under_all_hash_keys)
 {
-    (void)state;
     enum { N = 300 };
     uint64_t ids[N];
     mesh_table *tables[] = { mesh_table_new(NULL), mesh_table_new(&KEY), mesh_table_new_seeded(1) };
@@ -268,9 +261,8 @@ static void the_order_is_the_same_under_all_hash_keys(void **state)
     }
 }
 
-static void items_may_go_while_they_are_walked(void **state)
+TEST(items_may_go_while_they_are_walked)
 {
-    (void)state;
     enum { N = 100 };
     uint64_t ids[N];
     for (size_t ahead = 0; ahead < 3; ahead++) { /* the one at hand, the next, the one after */
@@ -298,9 +290,8 @@ static void items_may_go_while_they_are_walked(void **state)
     }
 }
 
-static void keys_are_whole_runs_of_bytes(void **state)
+TEST(keys_are_whole_runs_of_bytes)
 {
-    (void)state;
     mesh_table *table = mesh_table_new(&KEY);
     static const uint8_t bytes[] = { 'a', 0, 'b' };
     int items[4];
@@ -317,9 +308,8 @@ static void keys_are_whole_runs_of_bytes(void **state)
     mesh_table_destroy(&table);
 }
 
-static void an_empty_table_has_nothing(void **state)
+TEST(an_empty_table_has_nothing)
 {
-    (void)state;
     mesh_table *table = mesh_table_new(&KEY);
     assert_null(mesh_table_first(table));
     assert_null(mesh_table_next(table));
@@ -330,19 +320,4 @@ static void an_empty_table_has_nothing(void **state)
     assert_int_equal(mesh_table_size(table), 0);
     assert_int_equal(mesh_table_room(table), MESH_TABLE_FIRST);
     mesh_table_destroy(&table);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(it_does_what_a_sorted_array_does),
-        cmocka_unit_test(room_depends_on_the_number_of_items_only),
-        cmocka_unit_test(places_of_removed_items_are_used_again),
-        cmocka_unit_test(a_million_items_are_quick),
-        cmocka_unit_test(the_order_is_the_same_under_all_hash_keys),
-        cmocka_unit_test(items_may_go_while_they_are_walked),
-        cmocka_unit_test(keys_are_whole_runs_of_bytes),
-        cmocka_unit_test(an_empty_table_has_nothing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

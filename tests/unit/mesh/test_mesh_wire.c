@@ -1,11 +1,8 @@
 /* mesh/wire.c, mesh/arena.c and mesh/msg/out.c: what goes in comes out, and what others make up does no harm. */
-#include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "client.pb-c.h"
 #include "mesh/clock.h"
@@ -13,6 +10,7 @@
 #include "mesh/rand.h"
 #include "mesh/version.h"
 #include "mesh/wire.h"
+#include "tests/fixtures/test.h"
 
 static mesh_err unpack(mesh_arena *arena, const ProtobufCMessageDescriptor *desc, const void *bytes, size_t n)
 {
@@ -53,7 +51,7 @@ static void put_send(mesh_buf *frame, uint64_t corr, const char *text)
     mesh_frame_put(frame, &msg);
 }
 
-static void a_frame_gives_back_its_messages(void **state)
+TEST_WITH(a_frame_gives_back_its_messages, arena_setup, arena_teardown)
 {
     mesh_arena *arena = *state;
     mesh_buf frame = { 0 };
@@ -82,7 +80,7 @@ static void a_frame_gives_back_its_messages(void **state)
     mesh_buf_fini(&frame);
 }
 
-static void every_shape_survives_the_round_trip(void **state)
+TEST_WITH(every_shape_survives_the_round_trip, arena_setup, arena_teardown)
 {
     mesh_arena *arena = *state;
     uint64_t items[] = { 0, 1, 127, 128, UINT64_MAX };
@@ -124,7 +122,7 @@ static void every_shape_survives_the_round_trip(void **state)
     mesh_buf_fini(&b);
 }
 
-static void an_empty_message_is_a_message(void **state)
+TEST_WITH(an_empty_message_is_a_message, arena_setup, arena_teardown)
 {
     mesh_arena *arena = *state;
     ProtobufCMessage *out;
@@ -134,7 +132,7 @@ static void an_empty_message_is_a_message(void **state)
 
 /* ---- what others make up ---- */
 
-static void numbers_that_do_not_fit_are_refused(void **state)
+TEST_WITH(numbers_that_do_not_fit_are_refused, arena_setup, arena_teardown)
 {
     mesh_arena *arena = *state;
     TAKEN(mesh__msg__descriptor, "\x10\xff\xff\xff\xff\x0f");                           /* ttl_ms = 2^32 - 1 */
@@ -152,7 +150,7 @@ static void numbers_that_do_not_fit_are_refused(void **state)
     REFUSED(mesh__member__descriptor, "\x10\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01"); /* -1 */
 }
 
-static void tags_and_wire_types_must_be_right(void **state)
+TEST_WITH(tags_and_wire_types_must_be_right, arena_setup, arena_teardown)
 {
     mesh_arena *arena = *state;
     REFUSED(mesh__msg__descriptor, "\x00\x01");                     /* field 0 */
@@ -169,7 +167,7 @@ static void tags_and_wire_types_must_be_right(void **state)
                                    "a"); /* length of six bytes */
 }
 
-static void strings_are_utf8_without_nul(void **state)
+TEST_WITH(strings_are_utf8_without_nul, arena_setup, arena_teardown)
 {
     mesh_arena *arena = *state;
     TAKEN(mesh__msg__descriptor, "\x2a\x02\xc3\xa4");
@@ -180,7 +178,7 @@ static void strings_are_utf8_without_nul(void **state)
     TAKEN(mesh__send__descriptor, "\x32\x02\xff\x00");      /* a body is bytes */
 }
 
-static void nothing_is_given_twice(void **state)
+TEST_WITH(nothing_is_given_twice, arena_setup, arena_teardown)
 {
     mesh_arena *arena = *state;
     REFUSED(mesh__msg__descriptor, "\x10\x01\x10\x01");
@@ -189,7 +187,7 @@ static void nothing_is_given_twice(void **state)
     TAKEN(mesh__heads__descriptor, "\x12\x00\x12\x00"); /* repeated */
 }
 
-static void unknown_fields_are_skipped(void **state)
+TEST_WITH(unknown_fields_are_skipped, arena_setup, arena_teardown)
 {
     mesh_arena *arena = *state;
     ProtobufCMessage *out;
@@ -207,7 +205,7 @@ static void unknown_fields_are_skipped(void **state)
     REFUSED(mesh__msg__descriptor, "\xa3\x3e\xa4\x3e"); /* an unknown group */
 }
 
-static void elements_are_bounded(void **state)
+TEST_WITH(elements_are_bounded, arena_setup, arena_teardown)
 {
     mesh_arena *arena = *state;
     mesh_buf b = { 0 };
@@ -235,7 +233,7 @@ static void elements_are_bounded(void **state)
     mesh_buf_fini(&b);
 }
 
-static void counted_elements_match_the_unpack_limit(void **state)
+TEST_WITH(counted_elements_match_the_unpack_limit, arena_setup, arena_teardown)
 {
     static uint64_t pinned[MESH_WIRE_ELEMENTS];
     Mesh__Entry last = MESH__ENTRY__INIT;
@@ -290,7 +288,7 @@ static const ProtobufCMessageDescriptor nested_descriptor = { PROTOBUF_C__MESSAG
                                                               NULL,
                                                               NULL };
 
-static void depth_is_bounded(void **state)
+TEST_WITH(depth_is_bounded, arena_setup, arena_teardown)
 {
     mesh_arena *arena = *state;
     uint8_t bytes[2 * 100];
@@ -307,7 +305,7 @@ static void depth_is_bounded(void **state)
 
 /* ---- frames ---- */
 
-static void broken_frames_are_refused(void **state)
+TEST_WITH(broken_frames_are_refused, arena_setup, arena_teardown)
 {
     mesh_arena *arena = *state;
     mesh_frame_reader r;
@@ -352,7 +350,7 @@ static void read_all(mesh_arena *arena, mesh_slice frame)
     mesh_arena_reset(arena);
 }
 
-static void damaged_bytes_do_no_harm(void **state)
+TEST_WITH(damaged_bytes_do_no_harm, arena_setup, arena_teardown)
 {
     mesh_arena *arena = *state;
     mesh_rand r = { 20261121 };
@@ -390,7 +388,7 @@ static void damaged_bytes_do_no_harm(void **state)
 
 /* ---- arena ---- */
 
-static void an_arena_gives_aligned_zeroed_memory_again_and_again(void **state)
+TEST_WITH(an_arena_gives_aligned_zeroed_memory_again_and_again, arena_setup, arena_teardown)
 {
     mesh_arena *arena = *state;
     for (int round = 0; round < 3; round++) {
@@ -411,9 +409,8 @@ static void an_arena_gives_aligned_zeroed_memory_again_and_again(void **state)
 
 /* ---- out ---- */
 
-static void out_batches_per_peer_in_start_order(void **state)
+TEST(out_batches_per_peer_in_start_order)
 {
-    (void)state;
     mesh_out *out = mesh_out_new(3);
     Mesh__NodePing ping = MESH__NODE_PING__INIT;
     MESH_MSG(msg, NODE_PING, node_ping, &ping);
@@ -442,9 +439,8 @@ static void out_batches_per_peer_in_start_order(void **state)
     assert_null(out);
 }
 
-static void out_closes_frames_at_their_size(void **state)
+TEST(out_closes_frames_at_their_size)
 {
-    (void)state;
     mesh_out *out = mesh_out_new(1);
     uint8_t *body = calloc(1, 100000);
     Mesh__Send send = MESH__SEND__INIT;
@@ -467,9 +463,8 @@ static void out_closes_frames_at_their_size(void **state)
 }
 
 /* What comes from other nodes may grow on its way through this one. */
-static void out_drops_what_nobody_would_take(void **state)
+TEST(out_drops_what_nobody_would_take)
 {
-    (void)state;
     mesh_out *out = mesh_out_new(1);
     uint8_t *body = calloc(1, MESH_MSG_MAX);
     Mesh__Send send = MESH__SEND__INIT;
@@ -490,29 +485,4 @@ static void out_drops_what_nobody_would_take(void **state)
     assert_false(mesh_out_take(out, &peer, &frame));
     free(body);
     mesh_out_destroy(&out);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_frame_gives_back_its_messages, arena_setup, arena_teardown),
-        cmocka_unit_test_setup_teardown(every_shape_survives_the_round_trip, arena_setup, arena_teardown),
-        cmocka_unit_test_setup_teardown(an_empty_message_is_a_message, arena_setup, arena_teardown),
-        cmocka_unit_test_setup_teardown(numbers_that_do_not_fit_are_refused, arena_setup, arena_teardown),
-        cmocka_unit_test_setup_teardown(tags_and_wire_types_must_be_right, arena_setup, arena_teardown),
-        cmocka_unit_test_setup_teardown(strings_are_utf8_without_nul, arena_setup, arena_teardown),
-        cmocka_unit_test_setup_teardown(nothing_is_given_twice, arena_setup, arena_teardown),
-        cmocka_unit_test_setup_teardown(unknown_fields_are_skipped, arena_setup, arena_teardown),
-        cmocka_unit_test_setup_teardown(elements_are_bounded, arena_setup, arena_teardown),
-        cmocka_unit_test_setup_teardown(counted_elements_match_the_unpack_limit, arena_setup, arena_teardown),
-        cmocka_unit_test_setup_teardown(depth_is_bounded, arena_setup, arena_teardown),
-        cmocka_unit_test_setup_teardown(broken_frames_are_refused, arena_setup, arena_teardown),
-        cmocka_unit_test_setup_teardown(damaged_bytes_do_no_harm, arena_setup, arena_teardown),
-        cmocka_unit_test_setup_teardown(an_arena_gives_aligned_zeroed_memory_again_and_again, arena_setup,
-                                        arena_teardown),
-        cmocka_unit_test(out_batches_per_peer_in_start_order),
-        cmocka_unit_test(out_closes_frames_at_their_size),
-        cmocka_unit_test(out_drops_what_nobody_would_take),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

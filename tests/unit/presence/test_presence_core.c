@@ -203,9 +203,8 @@ static void random_story(uint64_t seed)
     free(s);
 }
 
-static void does_what_the_plain_model_does(void **state)
+TEST(does_what_the_plain_model_does)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 60; seed++) {
         random_story(seed);
     }
@@ -230,9 +229,8 @@ static presence_state state_at(presence_core *core, mesh_ms now)
     return ann != NULL ? (presence_state)ann->state : PRESENCE_UNKNOWN;
 }
 
-static void reconnect_is_not_seen(void **state)
+TEST(reconnect_is_not_seen)
 {
-    (void)state;
     presence_core *core = core_of_all(0);
     presence_core_set(core, "default/ann", PRESENCE_ACTIVE, 0, 0);
     assert_int_equal(state_at(core, 0), PRESENCE_ONLINE);
@@ -247,9 +245,8 @@ static void reconnect_is_not_seen(void **state)
     presence_core_destroy(&core);
 }
 
-static void reconnect_alone_makes_nobody_online(void **state)
+TEST(reconnect_alone_makes_nobody_online)
 {
-    (void)state;
     presence_core *core = core_of_all(0);
     presence_core_get(core, "default/ann", 0)->watched = (struct router_watched *)(void *)core;
     assert_int_equal(state_at(core, 0), PRESENCE_UNKNOWN); /* the slot has just been taken */
@@ -267,9 +264,8 @@ static void reconnect_alone_makes_nobody_online(void **state)
     presence_core_destroy(&core);
 }
 
-static void who_was_silent_long_enough_is_offline_at_once(void **state)
+TEST(who_was_silent_long_enough_is_offline_at_once)
 {
-    (void)state;
     presence_core *core = core_of_all(0);
     presence_core_set(core, "default/ann", PRESENCE_ACTIVE, 0, 0);
     for (mesh_ms t = 0; t <= 75000; t += 500) {
@@ -284,9 +280,8 @@ static void who_was_silent_long_enough_is_offline_at_once(void **state)
     presence_core_destroy(&core);
 }
 
-static void work_is_bounded(void **state)
+TEST(work_is_bounded)
 {
-    (void)state;
     presence_core *core = core_of_all(0);
     char id[32];
     for (int i = 0; i < 1000; i++) {
@@ -306,9 +301,8 @@ static void work_is_bounded(void **state)
 }
 
 /* What the router has for their sessions comes on top, and is there without presence too. */
-static void an_online_user_takes_200_bytes(void **state)
+TEST(an_online_user_takes_200_bytes)
 {
-    (void)state;
     if (!heap_is_known()) {
         skip();
     }
@@ -324,17 +318,4 @@ static void an_online_user_takes_200_bytes(void **state)
     print_message("%.1f bytes for each\n", each);
     assert_true(each > 50 && each <= 200);
     presence_core_destroy(&core);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(does_what_the_plain_model_does),
-        cmocka_unit_test(reconnect_is_not_seen),
-        cmocka_unit_test(reconnect_alone_makes_nobody_online),
-        cmocka_unit_test(who_was_silent_long_enough_is_offline_at_once),
-        cmocka_unit_test(work_is_bounded),
-        cmocka_unit_test(an_online_user_takes_200_bytes),
-    };
-    return cmocka_run_group_tests_name("presence core", tests, NULL, NULL);
 }

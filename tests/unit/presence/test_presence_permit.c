@@ -12,9 +12,8 @@ static unsigned known(presence_permits *permits, uint64_t version, const char *w
     return presence_permit_get(permits, version, watcher, now, &may) ? may : UINT32_MAX;
 }
 
-static void a_yes_lasts_until_something_changes(void **state)
+TEST(a_yes_lasts_until_something_changes)
 {
-    (void)state;
     presence_permits *permits = presence_permit_new(&hash_key);
     assert_int_equal(known(permits, 1, "default/ann", 0), UINT32_MAX);
     presence_permit_put(permits, 1, "default/ann", PRESENCE_MAY_ONLINE, 0);
@@ -25,9 +24,8 @@ static void a_yes_lasts_until_something_changes(void **state)
     presence_permit_destroy(&permits);
 }
 
-static void a_no_is_asked_again_after_a_minute(void **state)
+TEST(a_no_is_asked_again_after_a_minute)
 {
-    (void)state;
     presence_permits *permits = presence_permit_new(&hash_key);
     for (mesh_ms at = 0; at < 2 * PRESENCE_NO_MS; at += PRESENCE_NO_MS / 4) {
         presence_permit_put(permits, 1, "default/ann", 0, at);
@@ -38,9 +36,8 @@ static void a_no_is_asked_again_after_a_minute(void **state)
 }
 
 /* Twice as many answers as there is room for. One of them is needed all the time. */
-static void what_was_not_used_lately_is_forgotten(void **state)
+TEST(what_was_not_used_lately_is_forgotten)
 {
-    (void)state;
     presence_permits *permits = presence_permit_new(&hash_key);
     presence_permit_put(permits, 1, "default/old", PRESENCE_MAY_ALL, 0);
     presence_permit_put(permits, 1, "default/used", PRESENCE_MAY_ALL, 0);
@@ -52,14 +49,4 @@ static void what_was_not_used_lately_is_forgotten(void **state)
     }
     assert_int_equal(known(permits, 1, "default/old", 0), UINT32_MAX);
     presence_permit_destroy(&permits);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_yes_lasts_until_something_changes),
-        cmocka_unit_test(a_no_is_asked_again_after_a_minute),
-        cmocka_unit_test(what_was_not_used_lately_is_forgotten),
-    };
-    return cmocka_run_group_tests_name("presence permits", tests, NULL, NULL);
 }

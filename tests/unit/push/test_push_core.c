@@ -12,315 +12,280 @@
 static const char bad_key[] = "{\"reason\":\"InvalidProviderToken\"}";
 
 /* One accepted notification, so that the sender is known to work. */
-static void warm_up(push_rig *rig)
+static void warm_up(push_fixture *rig)
 {
-    push_rig_job(rig);
-    push_rig_answer(rig, push_rig_order(rig).ticket, 200, "");
-    assert_int_equal(push_rig_fate(rig)->verdict, SENT);
+    push_fixture_job(rig);
+    push_fixture_answer(rig, push_fixture_order(rig).ticket, 200, "");
+    assert_int_equal(push_fixture_fate(rig)->verdict, SENT);
 }
 
-static void a_job_is_answered_when_all_devices_have_their_fate(void **state)
+TEST(a_job_is_answered_when_all_devices_have_their_fate)
 {
     static char endpoint[] = "https://push.example.net/1";
-    (void)state;
-    push_rig *rig = push_rig_new();
+    push_fixture *rig = push_fixture_new();
     rig->job.n_devices = 3;
-    rig->devices[1].rang_ms = PUSH_RIG_START - 1;
+    rig->devices[1].rang_ms = PUSH_FIXTURE_START - 1;
     rig->targets[2].platform = WEB;
     rig->targets[2].endpoint = endpoint;
-    uint64_t corr = push_rig_job(rig);
-    assert_null(push_rig_fates(rig));
-    push_order phone = push_rig_order(rig);
+    uint64_t corr = push_fixture_job(rig);
+    assert_null(push_fixture_fates(rig));
+    push_order phone = push_fixture_order(rig);
     assert_string_equal(phone.sender, "apns");
     assert_string_equal(phone.device->target->token, "ab12");
-    push_order page = push_rig_order(rig);
+    push_order page = push_fixture_order(rig);
     assert_string_equal(page.sender, "https://push.example.net");
-    assert_true(push_rig_idle(rig));
-    push_rig_answer(rig, page.ticket, 410, "");
-    assert_null(push_rig_fates(rig));
-    push_rig_answer(rig, phone.ticket, 200, "");
-    const Mesh__PushFates *fates = push_rig_fates(rig);
+    assert_true(push_fixture_idle(rig));
+    push_fixture_answer(rig, page.ticket, 410, "");
+    assert_null(push_fixture_fates(rig));
+    push_fixture_answer(rig, phone.ticket, 200, "");
+    const Mesh__PushFates *fates = push_fixture_fates(rig);
     assert_int_equal(fates->n_fates, 3);
     assert_int_equal(fates->fates[0]->verdict, SENT);
     assert_int_equal(fates->fates[0]->number, 7);
     assert_int_equal(fates->fates[1]->verdict, HELD);
-    assert_int_equal(fates->fates[1]->until_ms, PUSH_RIG_START - 1 + PUSH_RING_MS);
+    assert_int_equal(fates->fates[1]->until_ms, PUSH_FIXTURE_START - 1 + PUSH_RING_MS);
     assert_int_equal(fates->fates[2]->verdict, REMOVED);
     assert_string_equal(fates->user, "default/ann");
     assert_int_equal(corr, 1);
     assert_true(push_core_quiet(rig->core));
 }
 
-static void a_job_without_devices_is_answered(void **state)
+TEST(a_job_without_devices_is_answered)
 {
-    (void)state;
-    push_rig *rig = push_rig_new();
+    push_fixture *rig = push_fixture_new();
     rig->job.n_devices = 0;
-    push_rig_job(rig);
-    assert_int_equal(push_rig_fates(rig)->n_fates, 0);
+    push_fixture_job(rig);
+    assert_int_equal(push_fixture_fates(rig)->n_fates, 0);
 }
 
-static void a_sender_gets_one_request_at_first_and_then_more(void **state)
+TEST(a_sender_gets_one_request_at_first_and_then_more)
 {
     push_order orders[3];
-    (void)state;
-    push_rig *rig = push_rig_new();
+    push_fixture *rig = push_fixture_new();
     for (int i = 0; i < 6; i++) {
-        push_rig_job(rig);
+        push_fixture_job(rig);
     }
-    orders[0] = push_rig_order(rig);
-    assert_true(push_rig_idle(rig));
-    push_rig_answer(rig, orders[0].ticket, 200, "");
-    orders[1] = push_rig_order(rig);
-    orders[2] = push_rig_order(rig);
-    assert_true(push_rig_idle(rig));
-    push_rig_answer(rig, orders[1].ticket, 200, "");
-    push_rig_answer(rig, orders[2].ticket, 200, "");
+    orders[0] = push_fixture_order(rig);
+    assert_true(push_fixture_idle(rig));
+    push_fixture_answer(rig, orders[0].ticket, 200, "");
+    orders[1] = push_fixture_order(rig);
+    orders[2] = push_fixture_order(rig);
+    assert_true(push_fixture_idle(rig));
+    push_fixture_answer(rig, orders[1].ticket, 200, "");
+    push_fixture_answer(rig, orders[2].ticket, 200, "");
     for (int i = 0; i < 3; i++) {
-        orders[i] = push_rig_order(rig);
+        orders[i] = push_fixture_order(rig);
     }
-    assert_true(push_rig_idle(rig));
+    assert_true(push_fixture_idle(rig));
 }
 
-static void a_stalled_sender_holds_up_nobody_else(void **state)
+TEST(a_stalled_sender_holds_up_nobody_else)
 {
     static char endpoint[] = "https://stalled.example.net/1";
-    (void)state;
-    push_rig *rig = push_rig_new();
+    push_fixture *rig = push_fixture_new();
     rig->targets[0].platform = WEB;
     rig->targets[0].endpoint = endpoint;
-    push_rig_job(rig);
-    push_order stalled = push_rig_order(rig);
-    push_rig_job(rig); /* waits behind it */
+    push_fixture_job(rig);
+    push_order stalled = push_fixture_order(rig);
+    push_fixture_job(rig); /* waits behind it */
     rig->targets[0].platform = MESH__PUSH_PLATFORM__PUSH_APNS;
     warm_up(rig);
-    push_rig_wait(rig, PUSH_STALE_MS - 1);
-    assert_null(push_rig_fates(rig));
-    push_rig_wait(rig, 1); /* given back, to come with the content of that moment */
-    assert_int_equal(push_rig_fate(rig)->verdict, HELD);
-    push_rig_trouble(rig, stalled.ticket, PUSH_TIMEOUT);
-    const Mesh__PushFate *fate = push_rig_fate(rig);
+    push_fixture_wait(rig, PUSH_STALE_MS - 1);
+    assert_null(push_fixture_fates(rig));
+    push_fixture_wait(rig, 1); /* given back, to come with the content of that moment */
+    assert_int_equal(push_fixture_fate(rig)->verdict, HELD);
+    push_fixture_trouble(rig, stalled.ticket, PUSH_TIMEOUT);
+    const Mesh__PushFate *fate = push_fixture_fate(rig);
     assert_int_equal(fate->verdict, HELD);
     assert_in_range(fate->until_ms, rig->now.wall + 10000, rig->now.wall + 60000);
 }
 
 /* All fates that are there; returns how many. */
-static unsigned expect_held(push_rig *rig)
+static unsigned expect_held(push_fixture *rig)
 {
     unsigned n = 0;
-    for (const Mesh__PushFates *fates; (fates = push_rig_fates(rig)) != NULL; n++) {
+    for (const Mesh__PushFates *fates; (fates = push_fixture_fates(rig)) != NULL; n++) {
         assert_int_equal(fates->fates[0]->verdict, HELD);
         assert_string_equal(fates->fates[0]->reason, "403 InvalidProviderToken");
     }
     return n;
 }
 
-static void a_wrong_key_pauses_the_sender_and_loses_no_registration(void **state)
+TEST(a_wrong_key_pauses_the_sender_and_loses_no_registration)
 {
     unsigned asked = 0, held = 0;
-    (void)state;
-    push_rig *rig = push_rig_new();
+    push_fixture *rig = push_fixture_new();
     for (int i = 0; i < 10000; i++) { /* registrations, one job each, over an hour */
         push_order order;
-        push_rig_job(rig);
-        push_rig_wait(rig, 360);
+        push_fixture_job(rig);
+        push_fixture_wait(rig, 360);
         while (push_core_next(rig->core, rig->now, &order)) {
             asked++;
-            push_rig_answer(rig, order.ticket, 403, bad_key);
+            push_fixture_answer(rig, order.ticket, 403, bad_key);
         }
         held += expect_held(rig);
     }
     assert_int_equal(held, 10000);
     assert_in_range(asked, 15, 3600 / 180 + 1); /* a probe every three minutes */
-    push_rig_wait(rig, PUSH_PAUSE_MS);
+    push_fixture_wait(rig, PUSH_PAUSE_MS);
     warm_up(rig); /* the key was put right */
 }
 
-static void after_a_long_outage_devices_come_back_spread(void **state)
+TEST(after_a_long_outage_devices_come_back_spread)
 {
     mesh_ms latest = 0;
-    (void)state;
-    push_rig *rig = push_rig_new();
+    push_fixture *rig = push_fixture_new();
     for (int i = 0; i < 40; i++) { /* 2 h */
-        push_rig_job(rig);
-        push_rig_answer(rig, push_rig_order(rig).ticket, 403, bad_key);
-        mesh_ms until = (mesh_ms)push_rig_fate(rig)->until_ms - rig->now.wall;
+        push_fixture_job(rig);
+        push_fixture_answer(rig, push_fixture_order(rig).ticket, 403, bad_key);
+        mesh_ms until = (mesh_ms)push_fixture_fate(rig)->until_ms - rig->now.wall;
         assert_in_range(until, PUSH_PAUSE_MS, PUSH_PAUSE_MS + PUSH_JITTER_MAX_MS);
         latest = i == 0 ? 0 : mesh_later(latest, until);
         assert_true(i > 0 || until <= PUSH_PAUSE_MS + PUSH_JITTER_MS);
-        push_rig_wait(rig, PUSH_PAUSE_MS);
+        push_fixture_wait(rig, PUSH_PAUSE_MS);
     }
     assert_true(latest > PUSH_PAUSE_MS + PUSH_JITTER_MAX_MS / 2);
 }
 
-static void a_refusal_means_the_device_only_while_others_are_accepted(void **state)
+TEST(a_refusal_means_the_device_only_while_others_are_accepted)
 {
-    (void)state;
-    push_rig *rig = push_rig_new();
+    push_fixture *rig = push_fixture_new();
     warm_up(rig);
-    push_rig_job(rig);
-    push_rig_answer(rig, push_rig_order(rig).ticket, 403, "");
-    const Mesh__PushFate *fate = push_rig_fate(rig);
+    push_fixture_job(rig);
+    push_fixture_answer(rig, push_fixture_order(rig).ticket, 403, "");
+    const Mesh__PushFate *fate = push_fixture_fate(rig);
     assert_int_equal(fate->verdict, DROPPED);
     assert_true(fate->refused);
-    push_rig_wait(rig, PUSH_ACCEPTED_MS);
-    push_rig_job(rig);
-    push_rig_answer(rig, push_rig_order(rig).ticket, 403, "");
-    fate = push_rig_fate(rig);
+    push_fixture_wait(rig, PUSH_ACCEPTED_MS);
+    push_fixture_job(rig);
+    push_fixture_answer(rig, push_fixture_order(rig).ticket, 403, "");
+    fate = push_fixture_fate(rig);
     assert_int_equal(fate->verdict, HELD);
     assert_false(fate->refused);
 }
 
-static void firebase_gets_one_access_token_for_all_who_wait(void **state)
+TEST(firebase_gets_one_access_token_for_all_who_wait)
 {
-    (void)state;
-    push_rig *rig = push_rig_new();
+    push_fixture *rig = push_fixture_new();
     rig->targets[0].platform = FCM;
-    push_rig_job(rig);
-    push_rig_job(rig);
-    push_order access = push_rig_order(rig);
+    push_fixture_job(rig);
+    push_fixture_job(rig);
+    push_order access = push_fixture_order(rig);
     assert_null(access.device);
-    assert_true(push_rig_idle(rig));
-    push_rig_answer(rig, access.ticket, 200, "");
+    assert_true(push_fixture_idle(rig));
+    push_fixture_answer(rig, access.ticket, 200, "");
     for (int i = 0; i < 2; i++) {
-        push_order ring = push_rig_order(rig);
+        push_order ring = push_fixture_order(rig);
         assert_non_null(ring.device);
-        push_rig_answer(rig, ring.ticket, 200, "");
-        assert_int_equal(push_rig_fate(rig)->verdict, SENT);
+        push_fixture_answer(rig, ring.ticket, 200, "");
+        assert_int_equal(push_fixture_fate(rig)->verdict, SENT);
     }
-    push_rig_wait(rig, 3600 * 1000 - PUSH_ACCESS_EARLY_MS); /* the next one is fetched early, ... */
-    push_rig_job(rig);
-    access = push_rig_order(rig);
+    push_fixture_wait(rig, 3600 * 1000 - PUSH_ACCESS_EARLY_MS); /* the next one is fetched early, ... */
+    push_fixture_job(rig);
+    access = push_fixture_order(rig);
     assert_null(access.device);
-    push_order ring = push_rig_order(rig); /* ... and until it is there the old one does */
+    push_order ring = push_fixture_order(rig); /* ... and until it is there the old one does */
     assert_non_null(ring.device);
-    push_rig_answer(rig, access.ticket, 503, "");
-    push_rig_answer(rig, ring.ticket, 200, "");
-    assert_int_equal(push_rig_fate(rig)->verdict, SENT);
-    push_rig_job(rig);
-    assert_non_null(push_rig_order(rig).device);
+    push_fixture_answer(rig, access.ticket, 503, "");
+    push_fixture_answer(rig, ring.ticket, 200, "");
+    assert_int_equal(push_fixture_fate(rig)->verdict, SENT);
+    push_fixture_job(rig);
+    assert_non_null(push_fixture_order(rig).device);
 }
 
-static void without_an_access_token_all_wait(void **state)
+TEST(without_an_access_token_all_wait)
 {
-    (void)state;
-    push_rig *rig = push_rig_new();
+    push_fixture *rig = push_fixture_new();
     rig->targets[0].platform = FCM;
-    push_rig_job(rig);
-    push_rig_answer(rig, push_rig_order(rig).ticket, 400, "{\"error\":\"invalid_grant\"}");
-    push_rig_wait(rig, 0);
-    const Mesh__PushFate *fate = push_rig_fate(rig);
+    push_fixture_job(rig);
+    push_fixture_answer(rig, push_fixture_order(rig).ticket, 400, "{\"error\":\"invalid_grant\"}");
+    push_fixture_wait(rig, 0);
+    const Mesh__PushFate *fate = push_fixture_fate(rig);
     assert_int_equal(fate->verdict, HELD);
     assert_string_equal(fate->reason, "400 invalid_grant");
     assert_true(fate->until_ms >= (uint64_t)rig->now.wall + PUSH_PAUSE_MS);
 }
 
-static void a_late_refusal_of_an_old_token_is_no_fault_of_the_new_one(void **state)
+TEST(a_late_refusal_of_an_old_token_is_no_fault_of_the_new_one)
 {
-    (void)state;
-    push_rig *rig = push_rig_new();
+    push_fixture *rig = push_fixture_new();
     rig->targets[0].platform = FCM;
-    push_rig_job(rig);
-    push_rig_answer(rig, push_rig_order(rig).ticket, 200, "");
+    push_fixture_job(rig);
+    push_fixture_answer(rig, push_fixture_order(rig).ticket, 200, "");
     mesh_ms old = rig->now.mono;
-    push_rig_answer(rig, push_rig_order(rig).ticket, 200, "");
-    push_rig_wait(rig, 1000 * 1000);
-    push_rig_job(rig);
-    push_rig_job(rig);
-    push_order first = push_rig_order(rig), second = push_rig_order(rig);
+    push_fixture_answer(rig, push_fixture_order(rig).ticket, 200, "");
+    push_fixture_wait(rig, 1000 * 1000);
+    push_fixture_job(rig);
+    push_fixture_job(rig);
+    push_order first = push_fixture_order(rig), second = push_fixture_order(rig);
     const push_reply refused = { .status = 401, .token_at = old };
     push_core_answered(rig->core, first.ticket, &refused, 0, rig->now, rig->out);
-    push_rig_job(rig);
-    push_rig_answer(rig, push_rig_order(rig).ticket, 200, ""); /* the new token */
+    push_fixture_job(rig);
+    push_fixture_answer(rig, push_fixture_order(rig).ticket, 200, ""); /* the new token */
     push_core_answered(rig->core, second.ticket, &refused, 0, rig->now, rig->out);
-    assert_non_null(push_rig_order(rig).device); /* no pause, and no third token */
+    assert_non_null(push_fixture_order(rig).device); /* no pause, and no third token */
 }
 
-static void a_lost_store_is_not_answered(void **state)
+TEST(a_lost_store_is_not_answered)
 {
-    (void)state;
-    push_rig *rig = push_rig_new();
-    push_rig_job(rig);
-    push_order order = push_rig_order(rig);
-    push_rig_job(rig);
+    push_fixture *rig = push_fixture_new();
+    push_fixture_job(rig);
+    push_order order = push_fixture_order(rig);
+    push_fixture_job(rig);
     push_core_down(rig->core, 1); /* another store hands these jobs out */
-    push_rig_wait(rig, 0);
-    assert_true(push_rig_idle(rig));
-    push_rig_answer(rig, order.ticket, 200, "");
-    assert_null(push_rig_fates(rig));
+    push_fixture_wait(rig, 0);
+    assert_true(push_fixture_idle(rig));
+    push_fixture_answer(rig, order.ticket, 200, "");
+    assert_null(push_fixture_fates(rig));
     assert_true(push_core_quiet(rig->core));
 }
 
-static void a_node_that_stops_gives_back_what_waits(void **state)
+TEST(a_node_that_stops_gives_back_what_waits)
 {
-    (void)state;
-    push_rig *rig = push_rig_new();
-    push_rig_job(rig);
-    push_order order = push_rig_order(rig);
-    push_rig_job(rig);
+    push_fixture *rig = push_fixture_new();
+    push_fixture_job(rig);
+    push_order order = push_fixture_order(rig);
+    push_fixture_job(rig);
     push_core_stop(rig->core);
-    push_rig_wait(rig, 0);
-    assert_int_equal(push_rig_fate(rig)->verdict, HELD);
-    push_rig_job(rig);
-    assert_int_equal(push_rig_fate(rig)->verdict, HELD);
+    push_fixture_wait(rig, 0);
+    assert_int_equal(push_fixture_fate(rig)->verdict, HELD);
+    push_fixture_job(rig);
+    assert_int_equal(push_fixture_fate(rig)->verdict, HELD);
     assert_false(push_core_quiet(rig->core));
-    push_rig_answer(rig, order.ticket, 200, "");
-    assert_int_equal(push_rig_fate(rig)->verdict, SENT);
+    push_fixture_answer(rig, order.ticket, 200, "");
+    assert_int_equal(push_fixture_fate(rig)->verdict, SENT);
     assert_true(push_core_quiet(rig->core));
 }
 
-static void more_jobs_than_fit_come_again(void **state)
+TEST(more_jobs_than_fit_come_again)
 {
-    (void)state;
-    push_rig *rig = push_rig_new();
+    push_fixture *rig = push_fixture_new();
     for (int i = 0; i < PUSH_JOBS_MAX; i++) {
-        push_rig_job(rig);
+        push_fixture_job(rig);
     }
-    assert_null(push_rig_fates(rig));
-    push_rig_job(rig);
-    assert_string_equal(push_rig_fate(rig)->reason, "busy");
+    assert_null(push_fixture_fates(rig));
+    push_fixture_job(rig);
+    assert_string_equal(push_fixture_fate(rig)->reason, "busy");
 }
 
-static void more_senders_than_fit_take_the_place_of_idle_ones(void **state)
+TEST(more_senders_than_fit_take_the_place_of_idle_ones)
 {
     char endpoint[60];
     push_order first = { .ticket = NULL };
-    (void)state;
-    push_rig *rig = push_rig_new();
+    push_fixture *rig = push_fixture_new();
     rig->targets[0].platform = WEB;
     rig->targets[0].endpoint = endpoint;
     for (int i = 0; i < PUSH_SENDERS_MAX; i++) {
         snprintf(endpoint, sizeof endpoint, "https://push%d.example.net/1", i);
-        push_rig_job(rig);
-        push_order order = push_rig_order(rig);
+        push_fixture_job(rig);
+        push_order order = push_fixture_order(rig);
         first = i == 0 ? order : first;
     }
     snprintf(endpoint, sizeof endpoint, "https://one-more.example.net/1");
-    push_rig_job(rig);
-    assert_string_equal(push_rig_fate(rig)->reason, "busy");
-    push_rig_answer(rig, first.ticket, 201, "");
-    assert_int_equal(push_rig_fate(rig)->verdict, SENT);
-    push_rig_job(rig);
-    assert_string_equal(push_rig_order(rig).sender, "https://one-more.example.net");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(a_job_is_answered_when_all_devices_have_their_fate),
-        RIG_TEST(a_job_without_devices_is_answered),
-        RIG_TEST(a_sender_gets_one_request_at_first_and_then_more),
-        RIG_TEST(a_stalled_sender_holds_up_nobody_else),
-        RIG_TEST(a_wrong_key_pauses_the_sender_and_loses_no_registration),
-        RIG_TEST(after_a_long_outage_devices_come_back_spread),
-        RIG_TEST(a_refusal_means_the_device_only_while_others_are_accepted),
-        RIG_TEST(firebase_gets_one_access_token_for_all_who_wait),
-        RIG_TEST(without_an_access_token_all_wait),
-        RIG_TEST(a_late_refusal_of_an_old_token_is_no_fault_of_the_new_one),
-        RIG_TEST(a_lost_store_is_not_answered),
-        RIG_TEST(a_node_that_stops_gives_back_what_waits),
-        RIG_TEST(more_jobs_than_fit_come_again),
-        RIG_TEST(more_senders_than_fit_take_the_place_of_idle_ones),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    push_fixture_job(rig);
+    assert_string_equal(push_fixture_fate(rig)->reason, "busy");
+    push_fixture_answer(rig, first.ticket, 201, "");
+    assert_int_equal(push_fixture_fate(rig)->verdict, SENT);
+    push_fixture_job(rig);
+    assert_string_equal(push_fixture_order(rig).sender, "https://one-more.example.net");
 }

@@ -13,7 +13,8 @@ static size_t decode(const char *from, uint8_t *to, size_t size)
     return n;
 }
 
-static void the_example_comes_out_byte_for_byte(void **state) /* RFC 8291, 5 and appendix A */
+/* RFC 8291, 5 and appendix A */
+TEST(the_example_comes_out_byte_for_byte)
 {
     uint8_t receiver[PUSH_POINT], auth[PUSH_AUTH], salt[PUSH_SALT], secret[PUSH_SECRET], point[PUSH_POINT];
     uint8_t expected[200];
@@ -41,11 +42,10 @@ static void the_example_comes_out_byte_for_byte(void **state) /* RFC 8291, 5 and
     mesh_buf_fini(&out);
 }
 
-static void what_does_not_fit_is_refused(void **state)
+TEST(what_does_not_fit_is_refused)
 {
     uint8_t point[PUSH_POINT], auth[PUSH_AUTH] = { 0 }, salt[PUSH_SALT] = { 0 };
     mesh_buf out = { 0 };
-    (void)state;
     push_pair *own = push_crypt_pair_new();
     push_crypt_pair_point(own, point);
     const push_seal seal = { point, auth, own, salt };
@@ -62,12 +62,11 @@ static void what_does_not_fit_is_refused(void **state)
     mesh_buf_fini(&out);
 }
 
-static void a_pair_is_written_and_read(void **state)
+TEST(a_pair_is_written_and_read)
 {
     uint8_t written[PUSH_POINT], read[PUSH_POINT];
     mesh_buf pem = { 0 };
     push_pair *pair = push_crypt_pair_new(), *again;
-    (void)state;
     push_crypt_pair_write(pair, &pem);
     push_crypt_pair_point(pair, written);
     push_crypt_pair_destroy(&pair);
@@ -77,14 +76,4 @@ static void a_pair_is_written_and_read(void **state)
     push_crypt_pair_destroy(&again);
     assert_int_equal(push_crypt_pair_read((mesh_slice){ pem.data, 60 }, &again), MESH_MALFORMED);
     mesh_buf_fini(&pem);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(the_example_comes_out_byte_for_byte),
-        RIG_TEST(what_does_not_fit_is_refused),
-        RIG_TEST(a_pair_is_written_and_read),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

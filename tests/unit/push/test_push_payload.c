@@ -7,7 +7,7 @@
 
 #define TTL (7 * 24 * 3600 * 1000LL)
 
-static push_payload make(push_rig *rig, bool previews)
+static push_payload make(push_fixture *rig, bool previews)
 {
     push_payload note;
     push_count count = push_policy_count(&rig->job, rig->now.wall);
@@ -15,11 +15,10 @@ static push_payload make(push_rig *rig, bool previews)
     return note;
 }
 
-static void says_how_many(void **state)
+TEST(says_how_many)
 {
     static char german[] = "de-AT";
-    (void)state;
-    push_rig *rig = push_rig_new();
+    push_fixture *rig = push_fixture_new();
     assert_string_equal(make(rig, true).body, "New message");
     rig->wishes.locale = german;
     rig->chat.messages = 5;
@@ -33,12 +32,11 @@ static void says_how_many(void **state)
     assert_string_equal(make(rig, true).chat, "");
 }
 
-static void every_language_has_every_sentence(void **state)
+TEST(every_language_has_every_sentence)
 {
     static const char *const locales[] = { "en", "de", "fr", "es", "it", "pt-BR", "nl",
                                            "pl", "ru", "uk", "tr", "ja", "zh_TW" };
     char english[100], out[100];
-    (void)state;
     for (size_t i = 0; i < sizeof locales / sizeof *locales; i++) {
         for (push_text_kind kind = 0; kind < PUSH_TEXTS; kind++) {
             push_text_print("en", kind, 47, 83, english, sizeof english);
@@ -55,11 +53,10 @@ static void every_language_has_every_sentence(void **state)
     assert_string_equal(out, "47 n");
 }
 
-static void a_preview_needs_server_user_and_plain_text(void **state)
+TEST(a_preview_needs_server_user_and_plain_text)
 {
     static char name[] = "Team", bob[] = "Bob", sealed[] = "application/encrypted", plain[] = "text/plain";
-    (void)state;
-    push_rig *rig = push_rig_new();
+    push_fixture *rig = push_fixture_new();
     rig->chat.name = name;
     rig->entry.sender_name = bob;
     rig->entry.content_type = plain;
@@ -79,12 +76,11 @@ static void a_preview_needs_server_user_and_plain_text(void **state)
     assert_string_equal(make(rig, true).title, "");
 }
 
-static void the_longest_preview_fits_every_service(void **state)
+TEST(the_longest_preview_fits_every_service)
 {
     static char body[5000], name[600];
     mesh_buf out = { 0 };
-    (void)state;
-    push_rig *rig = push_rig_new();
+    push_fixture *rig = push_fixture_new();
     for (int shift = 0; shift < 3; shift++) {
         memset(body, '"', sizeof body); /* becomes two bytes */
         for (size_t i = (size_t)shift; i + 3 < sizeof body; i += 3) {
@@ -106,12 +102,11 @@ static void the_longest_preview_fits_every_service(void **state)
     mesh_buf_fini(&out);
 }
 
-static void ids_leave_as_hashes(void **state)
+TEST(ids_leave_as_hashes)
 {
     char one[PUSH_PAYLOAD_HASH + 1], other[PUSH_PAYLOAD_HASH + 1];
     mesh_buf out = { 0 };
-    (void)state;
-    push_rig *rig = push_rig_new();
+    push_fixture *rig = push_fixture_new();
     push_payload note = make(rig, false);
     push_payload_hash("phone", "g:team", one);
     push_payload_hash("tablet", "g:team", other);
@@ -127,16 +122,4 @@ static void ids_leave_as_hashes(void **state)
     assert_null(strstr((char *)out.data, "ann"));
     assert_null(strstr((char *)out.data, "canary"));
     mesh_buf_fini(&out);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(says_how_many),
-        RIG_TEST(every_language_has_every_sentence),
-        RIG_TEST(a_preview_needs_server_user_and_plain_text),
-        RIG_TEST(the_longest_preview_fits_every_service),
-        RIG_TEST(ids_leave_as_hashes),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

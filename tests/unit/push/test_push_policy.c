@@ -16,19 +16,18 @@ static void end_zones(void *object)
     push_zones_destroy(&zones);
 }
 
-static push_verdict judge(push_rig *rig, const push_zone *zone)
+static push_verdict judge(push_fixture *rig, const push_zone *zone)
 {
     push_count count = push_policy_count(&rig->job, rig->now.wall);
     return push_policy_device(&rig->job, &count, &rig->devices[0], zone, WEEK, rig->now.wall);
 }
 
-static void muted_chats_are_silent_but_for_mentions(void **state)
+TEST(muted_chats_are_silent_but_for_mentions)
 {
-    (void)state;
-    push_rig *rig = push_rig_new();
+    push_fixture *rig = push_fixture_new();
     assert_int_equal(judge(rig, NULL).verdict, SENT);
     rig->chat.messages = 5;
-    rig->chat.muted_until_ms = PUSH_RIG_START + 1;
+    rig->chat.muted_until_ms = PUSH_FIXTURE_START + 1;
     assert_int_equal(judge(rig, NULL).verdict, DROPPED);
     assert_string_equal(judge(rig, NULL).reason, "muted");
     rig->chat.mentions = 2;
@@ -36,34 +35,32 @@ static void muted_chats_are_silent_but_for_mentions(void **state)
     assert_int_equal(push_policy_count(&rig->job, rig->now.wall).messages, 2);
     rig->chat.muted_until_ms = UINT64_MAX; /* for ever */
     assert_int_equal(push_policy_count(&rig->job, rig->now.wall).messages, 2);
-    rig->chat.muted_until_ms = PUSH_RIG_START;
+    rig->chat.muted_until_ms = PUSH_FIXTURE_START;
     assert_int_equal(push_policy_count(&rig->job, rig->now.wall).messages, 5);
     rig->job.n_chats = 0;
     assert_string_equal(judge(rig, NULL).reason, "nothing new");
 }
 
-static void old_messages_ring_nobody(void **state)
+TEST(old_messages_ring_nobody)
 {
-    (void)state;
-    push_rig *rig = push_rig_new();
-    rig->entry.ts_ms = (uint64_t)(PUSH_RIG_START - WEEK + 1);
+    push_fixture *rig = push_fixture_new();
+    rig->entry.ts_ms = (uint64_t)(PUSH_FIXTURE_START - WEEK + 1);
     assert_int_equal(judge(rig, NULL).verdict, SENT);
     rig->entry.ts_ms--;
     assert_int_equal(judge(rig, NULL).verdict, DROPPED);
 }
 
-static void a_device_rings_once_in_a_while(void **state)
+TEST(a_device_rings_once_in_a_while)
 {
-    (void)state;
-    push_rig *rig = push_rig_new();
-    rig->devices[0].rang_ms = (uint64_t)(PUSH_RIG_START - PUSH_RING_MS + 1);
+    push_fixture *rig = push_fixture_new();
+    rig->devices[0].rang_ms = (uint64_t)(PUSH_FIXTURE_START - PUSH_RING_MS + 1);
     assert_int_equal(judge(rig, NULL).verdict, HELD);
-    assert_int_equal(judge(rig, NULL).until, PUSH_RIG_START + 1);
+    assert_int_equal(judge(rig, NULL).until, PUSH_FIXTURE_START + 1);
     rig->devices[0].rang_ms--;
     assert_int_equal(judge(rig, NULL).verdict, SENT);
     rig->devices[0].unseen = PUSH_IGNORED;
-    assert_int_equal(judge(rig, NULL).until, PUSH_RIG_START - PUSH_RING_MS + PUSH_IGNORED_MS);
-    rig->devices[0].rang_ms = PUSH_RIG_START + 5000; /* written by a clock that was ahead */
+    assert_int_equal(judge(rig, NULL).until, PUSH_FIXTURE_START - PUSH_RING_MS + PUSH_IGNORED_MS);
+    rig->devices[0].rang_ms = PUSH_FIXTURE_START + 5000; /* written by a clock that was ahead */
     assert_int_equal(judge(rig, NULL).verdict, SENT);
 }
 
@@ -71,7 +68,7 @@ static void a_device_rings_once_in_a_while(void **state)
 static mesh_ms quiet(const char *name, uint32_t from, uint32_t to, mesh_ms wall)
 {
     push_zones *zones = push_zones_new(PUSH_ZONE_DIR);
-    rig_keep(zones, end_zones);
+    fixture_keep(zones, end_zones);
     Mesh__QuietHours hours = MESH__QUIET_HOURS__INIT, *list[] = { &hours };
     Mesh__PushWishes wishes = MESH__PUSH_WISHES__INIT;
     hours.from = from;
@@ -81,10 +78,9 @@ static mesh_ms quiet(const char *name, uint32_t from, uint32_t to, mesh_ms wall)
     return push_policy_quiet_until(&wishes, push_zones_get(zones, name), wall);
 }
 
-static void quiet_hours_are_those_of_the_users_clock(void **state)
+TEST(quiet_hours_are_those_of_the_users_clock)
 {
-    const mesh_ms thursday = PUSH_RIG_START; /* 08:53:20 UTC, 10:53:20 in Berlin, 04:53:20 in New York */
-    (void)state;
+    const mesh_ms thursday = PUSH_FIXTURE_START; /* 08:53:20 UTC, 10:53:20 in Berlin, 04:53:20 in New York */
     assert_int_equal(quiet("", AT(3, 8, 0), AT(3, 9, 0), thursday), thursday + 400 * 1000);
     assert_int_equal(quiet("Europe/Berlin", AT(3, 8, 0), AT(3, 9, 0), thursday), 0);
     assert_int_equal(quiet("Europe/Berlin", AT(3, 10, 0), AT(3, 11, 0), thursday), thursday + 400 * 1000);
@@ -93,52 +89,36 @@ static void quiet_hours_are_those_of_the_users_clock(void **state)
     assert_int_equal(quiet("", AT(3, 7, 0), AT(3, 8, 53), thursday), 0);
 }
 
-static void quiet_hours_go_over_the_end_of_the_week(void **state)
+TEST(quiet_hours_go_over_the_end_of_the_week)
 {
     const mesh_ms sunday = 1760310000000; /* 12 October 2025, 23:00 UTC */
-    (void)state;
     assert_int_equal(quiet("", AT(6, 22, 0), AT(0, 7, 0), sunday), sunday + 8 * HOUR);
     assert_int_equal(quiet("", AT(6, 22, 0), AT(0, 7, 0), sunday + 7 * HOUR), sunday + 8 * HOUR);
     assert_int_equal(quiet("", AT(6, 22, 0), AT(0, 7, 0), sunday + 8 * HOUR), 0);
     assert_int_equal(quiet("", AT(6, 22, 0), PUSH_WEEK_MIN, sunday), sunday + HOUR);
 }
 
-static void quiet_hours_end_by_the_clock_when_it_is_changed(void **state)
+TEST(quiet_hours_end_by_the_clock_when_it_is_changed)
 {
     const mesh_ms spring =
         1774735200000; /* Saturday, 28 March 2026, 23:00 in Berlin; the night has 8 hours until 8:00 */
     const mesh_ms autumn = 1792875600000; /* Saturday, 24 October 2026, 23:00 in Berlin; the night has 10 hours */
-    (void)state;
     assert_int_equal(quiet("Europe/Berlin", AT(5, 22, 0), AT(6, 8, 0), spring), spring + 8 * HOUR);
     assert_int_equal(quiet("Europe/Berlin", AT(5, 22, 0), AT(6, 8, 0), autumn), autumn + 10 * HOUR);
 }
 
-static void windows_that_touch_are_one(void **state)
+TEST(windows_that_touch_are_one)
 {
     Mesh__QuietHours a = MESH__QUIET_HOURS__INIT, b = MESH__QUIET_HOURS__INIT, *list[] = { &b, &a };
     Mesh__PushWishes wishes = MESH__PUSH_WISHES__INIT;
-    (void)state;
     a.from = AT(3, 8, 0);
     a.to = b.from = AT(3, 9, 0);
     b.to = AT(3, 10, 0);
     wishes.n_quiet = 2;
     wishes.quiet = list;
-    assert_int_equal(push_policy_quiet_until(&wishes, NULL, PUSH_RIG_START), PUSH_RIG_START + 400 * 1000 + HOUR);
+    assert_int_equal(push_policy_quiet_until(&wishes, NULL, PUSH_FIXTURE_START),
+                     PUSH_FIXTURE_START + 400 * 1000 + HOUR);
     a.from = 0; /* the whole week, in two parts: held again and again, until the message is too old */
     b.to = PUSH_WEEK_MIN;
-    assert_true(push_policy_quiet_until(&wishes, NULL, PUSH_RIG_START) > PUSH_RIG_START);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(muted_chats_are_silent_but_for_mentions),
-        RIG_TEST(old_messages_ring_nobody),
-        RIG_TEST(a_device_rings_once_in_a_while),
-        RIG_TEST(quiet_hours_are_those_of_the_users_clock),
-        RIG_TEST(quiet_hours_go_over_the_end_of_the_week),
-        RIG_TEST(quiet_hours_end_by_the_clock_when_it_is_changed),
-        RIG_TEST(windows_that_touch_are_one),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    assert_true(push_policy_quiet_until(&wishes, NULL, PUSH_FIXTURE_START) > PUSH_FIXTURE_START);
 }

@@ -43,14 +43,13 @@ static asking *begin(mesh_allow *allow, const char *exceptions)
     assert_int_equal(mesh_ip_filter_allow(exceptions, allow), MESH_OK);
     a->loop = mesh_loop_new(turn, a);
     a->resolver = push_resolver_new(a->loop, allow);
-    rig_keep(a, end);
+    fixture_keep(a, end);
     return a;
 }
 
-static void a_good_name_is_looked_up_once(void **state)
+TEST(a_good_name_is_looked_up_once)
 {
     mesh_allow allow;
-    (void)state;
     asking *a = begin(&allow, "127.0.0.0/8 ::1");
     push_resolve(a->resolver, "localhost", "443", on_done, a);
     assert_int_equal(a->answers, 0);
@@ -62,10 +61,9 @@ static void a_good_name_is_looked_up_once(void **state)
     assert_int_equal(a->answers, 2);
 }
 
-static void a_bad_name_is_never_remembered(void **state)
+TEST(a_bad_name_is_never_remembered)
 {
     mesh_allow allow;
-    (void)state;
     asking *a = begin(&allow, "");
     for (int i = 0; i < 2; i++) {
         a->answers = 0;
@@ -77,11 +75,10 @@ static void a_bad_name_is_never_remembered(void **state)
     }
 }
 
-static void only_a_few_are_looked_up_at_a_time(void **state)
+TEST(only_a_few_are_looked_up_at_a_time)
 {
     mesh_allow allow;
     char port[16];
-    (void)state;
     asking *a = begin(&allow, "127.0.0.0/8 ::1");
     for (int i = 0; i < PUSH_RESOLVE_LOOKUPS; i++) {
         snprintf(port, sizeof port, "%d", 1000 + i);
@@ -93,25 +90,13 @@ static void only_a_few_are_looked_up_at_a_time(void **state)
     assert_int_equal(a->trouble, PUSH_TIMEOUT);
 }
 
-static void the_longest_name_fits(void **state)
+TEST(the_longest_name_fits)
 {
     mesh_allow allow;
     char host[PUSH_RESOLVE_HOST_MAX + 40];
-    (void)state;
     asking *a = begin(&allow, "");
     memset(host, 'x', sizeof host);
     host[sizeof host - 1] = '\0';
     push_resolve(a->resolver, host, "443", on_done, a);
     assert_int_equal(a->trouble, PUSH_BAD_ADDRESS);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(a_good_name_is_looked_up_once),
-        RIG_TEST(a_bad_name_is_never_remembered),
-        RIG_TEST(only_a_few_are_looked_up_at_a_time),
-        RIG_TEST(the_longest_name_fits),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

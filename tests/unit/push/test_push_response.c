@@ -159,12 +159,11 @@ static void try_row(const json_t *row, Mesh__PushPlatform platform)
     free(packed);
 }
 
-static void every_known_answer_means_what_the_file_says(void **state)
+TEST(every_known_answer_means_what_the_file_says)
 {
     json_error_t error;
     size_t i;
     json_t *row;
-    (void)state;
     json_t *file = json_load_file("tests/data/push_answers.json", 0, &error);
     assert_non_null(file);
     json_t *rows = json_object_get(file, "rows");
@@ -188,12 +187,11 @@ static void every_known_answer_means_what_the_file_says(void **state)
     json_decref(file);
 }
 
-static void a_wrong_clock_is_named(void **state)
+TEST(a_wrong_clock_is_named)
 {
     const push_facts facts = { .platform = WEB, .wall = WALL };
     push_reply reply = { .status = 403, .date = "Thu, 09 Oct 2025 10:10:00 GMT" };
     push_meaning meaning;
-    (void)state;
     push_response_read(&reply, &facts, &meaning);
     assert_string_equal(meaning.reason, "this machine's clock is 60 min behind");
     reply.date = "Thu, 09 Oct 2025 08:10:00 GMT";
@@ -204,12 +202,11 @@ static void a_wrong_clock_is_named(void **state)
     assert_string_equal(meaning.reason, "403");
 }
 
-static void a_shorter_life_is_told(void **state)
+TEST(a_shorter_life_is_told)
 {
     const push_facts facts = { .platform = WEB, .wall = WALL, .ttl = DAY };
     push_reply reply = { .status = 201, .ttl = "60" };
     push_meaning meaning;
-    (void)state;
     push_response_read(&reply, &facts, &meaning);
     assert_string_equal(meaning.reason, "201, kept for 60 s");
     reply.ttl = "86399"; /* a second has passed */
@@ -217,7 +214,7 @@ static void a_shorter_life_is_told(void **state)
     assert_string_equal(meaning.reason, "201");
 }
 
-static void what_a_service_says_is_cut_and_printable(void **state)
+TEST(what_a_service_says_is_cut_and_printable)
 {
     const push_facts facts = { .platform = WEB, .wall = WALL, .accepted_lately = true };
     char body[300] = "{\"reason\":\"New\\n\\u001b[31m";
@@ -226,16 +223,14 @@ static void what_a_service_says_is_cut_and_printable(void **state)
     memcpy(body + n + 200, "\"}", 3);
     const push_reply reply = { .status = 400, .body = text(body) };
     push_meaning meaning;
-    (void)state;
     push_response_read(&reply, &facts, &meaning);
     assert_memory_equal(meaning.reason, "400 New[31mxxx", 14);
     assert_true(strlen(meaning.reason) <= PUSH_REASON_MAX);
 }
 
 /* libcurl passes on statuses of more than three digits, and a client chooses its own Web Push server. */
-static void status_above_999_ends_the_notification(void **state)
+TEST(status_above_999_ends_the_notification)
 {
-    (void)state;
     const push_facts cases[] = { { .platform = APNS }, { .platform = FCM }, { .platform = WEB } };
     const push_reply reply = { .status = 1000 };
     push_meaning meaning;
@@ -246,16 +241,4 @@ static void status_above_999_ends_the_notification(void **state)
     }
     push_response_read(&reply, &(push_facts){ .platform = FCM, .credentials = true }, &meaning);
     assert_int_equal(meaning.outcome, PUSH_KEEP);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(every_known_answer_means_what_the_file_says),
-        RIG_TEST(a_wrong_clock_is_named),
-        RIG_TEST(a_shorter_life_is_told),
-        RIG_TEST(status_above_999_ends_the_notification),
-        RIG_TEST(what_a_service_says_is_cut_and_printable),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -55,16 +55,15 @@ static bool is_new(push_request *request, char last[TOKEN_MAX])
     return other;
 }
 
-static void apple_gets_one_token_for_half_an_hour(void **state)
+TEST(apple_gets_one_token_for_half_an_hour)
 {
-    (void)state;
     const char *why;
     char last[TOKEN_MAX] = "";
     unsigned tokens = 0;
     keys k = make_keys();
-    push_rig *rig = push_rig_new();
-    push_rig_job(rig);
-    push_order order = push_rig_order(rig);
+    push_fixture *rig = push_fixture_new();
+    push_fixture_job(rig);
+    push_order order = push_fixture_order(rig);
     push_request request = { .foreign = false };
     push_apns *apns = push_apns_new(k.conf, &why);
     assert_null(why);
@@ -81,16 +80,15 @@ static void apple_gets_one_token_for_half_an_hour(void **state)
     drop_keys(&k);
 }
 
-static void each_service_of_browsers_gets_its_own_for_hours(void **state)
+TEST(each_service_of_browsers_gets_its_own_for_hours)
 {
-    (void)state;
     static const char *const services[] = { "https://one.example", "https://two.example" };
     static char endpoint[] = "https://one.example/1";
     const char *why;
     char last[2][TOKEN_MAX] = { "", "" };
     unsigned tokens = 0;
     keys k = make_keys();
-    push_rig *rig = push_rig_new();
+    push_fixture *rig = push_fixture_new();
     push_pair *browser = push_crypt_pair_new();
     uint8_t point[PUSH_POINT], auth[PUSH_AUTH] = { 1 };
     push_crypt_pair_point(browser, point);
@@ -98,8 +96,8 @@ static void each_service_of_browsers_gets_its_own_for_hours(void **state)
     rig->targets[0].endpoint = endpoint;
     rig->targets[0].p256dh = (ProtobufCBinaryData){ sizeof point, point };
     rig->targets[0].auth = (ProtobufCBinaryData){ sizeof auth, auth };
-    push_rig_job(rig);
-    push_order order = push_rig_order(rig);
+    push_fixture_job(rig);
+    push_order order = push_fixture_order(rig);
     push_request request = { .foreign = false };
     push_web *web = push_web_new(k.conf, &why);
     assert_null(why);
@@ -119,13 +117,4 @@ static void each_service_of_browsers_gets_its_own_for_hours(void **state)
     push_crypt_pair_destroy(&browser);
     push_request_fini(&request);
     drop_keys(&k);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(apple_gets_one_token_for_half_an_hour),
-        RIG_TEST(each_service_of_browsers_gets_its_own_for_hours),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

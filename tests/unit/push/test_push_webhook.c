@@ -9,9 +9,8 @@
 #define SECRET "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"
 #define BODY "{\"test\": 2432232314}"
 
-static void the_signature_is_that_of_the_standard(void **state)
+TEST(the_signature_is_that_of_the_standard)
 {
-    (void)state;
     mesh_buf out = { 0 };
     assert_int_equal(push_webhook_sign(text(SECRET "\n"), "msg_p5jXN8AQM9LWM0D4loKWxJek", 1614265330, text(BODY), &out),
                      MESH_OK);
@@ -20,9 +19,8 @@ static void the_signature_is_that_of_the_standard(void **state)
     mesh_buf_fini(&out);
 }
 
-static void each_secret_signs(void **state)
+TEST(each_secret_signs)
 {
-    (void)state;
     mesh_buf out = { 0 };
     const char *two = SECRET "\r\n\nMfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
     assert_int_equal(push_webhook_sign(text(two), "msg_1", 1, text(BODY), &out), MESH_OK);
@@ -31,9 +29,8 @@ static void each_secret_signs(void **state)
     mesh_buf_fini(&out);
 }
 
-static void bad_secrets_are_refused(void **state)
+TEST(bad_secrets_are_refused)
 {
-    (void)state;
     static const char *const bad[] = { "",
                                        "\n\n",
                                        "whsec_",
@@ -47,9 +44,8 @@ static void bad_secrets_are_refused(void **state)
     }
 }
 
-static void the_same_body_has_the_same_id(void **state)
+TEST(the_same_body_has_the_same_id)
 {
-    (void)state;
     char a[PUSH_HOOK_ID], b[PUSH_HOOK_ID], c[PUSH_HOOK_ID];
     push_hook_id(text("one"), a);
     push_hook_id(text("one"), b);
@@ -59,9 +55,8 @@ static void the_same_body_has_the_same_id(void **state)
     assert_int_equal(strlen(a), PUSH_HOOK_ID - 1);
 }
 
-static void a_body_tells_all_of_a_chat(void **state)
+TEST(a_body_tells_all_of_a_chat)
 {
-    (void)state;
     char hook[] = "app", chat[] = "default/g:1", ann[] = "default/ann", words[] = "a \"b\"", reason[] = "rude";
     Mesh__Entry entry = MESH__ENTRY__INIT;
     Mesh__Entry *entries[] = { &entry };
@@ -115,9 +110,8 @@ static void expect_event(Mesh__Entry *entry, const char *has)
     mesh_buf_fini(&out);
 }
 
-static void it_tells_who_may_do_what_now(void **state)
+TEST(it_tells_who_may_do_what_now)
 {
-    (void)state;
     char ann[] = "default/ann", name[] = "Ann", none[] = "";
     char *users[] = { ann, ann }, *names[] = { name, none };
     Mesh__Entry entry = MESH__ENTRY__INIT;
@@ -137,9 +131,8 @@ static void it_tells_who_may_do_what_now(void **state)
     expect_event(&entry, "\"rules\":{\"add\":\"member\",\"post\":\"owner\",\"keep_days\":7}}");
 }
 
-static void it_tells_where_a_message_is_from_and_how_large_pictures_are(void **state)
+TEST(it_tells_where_a_message_is_from_and_how_large_pictures_are)
 {
-    (void)state;
     char ann[] = "default/ann", name[] = "Ann";
     Mesh__Entry entry = MESH__ENTRY__INIT;
     Mesh__Forwarded from = MESH__FORWARDED__INIT;
@@ -159,9 +152,8 @@ static void it_tells_where_a_message_is_from_and_how_large_pictures_are(void **s
 }
 
 /* Somebody has deleted it for themselves: the others still have it, and a backend must not drop it. */
-static void hidden_is_not_deleted(void **state)
+TEST(hidden_is_not_deleted)
 {
-    (void)state;
     char hook[] = "app", chat[] = "default/g:1", ann[] = "default/ann";
     char *users[] = { ann };
     Mesh__Entry entry = MESH__ENTRY__INIT;
@@ -185,9 +177,8 @@ static void hidden_is_not_deleted(void **state)
 }
 
 /* So that a backend can notify people without asking who they are, and what it is about. */
-static void it_tells_of_the_chat_and_of_what_the_events_are_about(void **state)
+TEST(it_tells_of_the_chat_and_of_what_the_events_are_about)
 {
-    (void)state;
     char hook[] = "app", chat[] = "default/d:1", ann[] = "default/ann", bob[] = "default/bob", name[] = "Ann";
     char words[] = "at 8?", up[] = "+1";
     Mesh__Member one = MESH__MEMBER__INIT, two = MESH__MEMBER__INIT, *members[] = { &one, &two };
@@ -248,18 +239,16 @@ static void assert_verdict(const char *response, const char *expected)
     assert_string_equal(got, expected);
 }
 
-static void null_and_empty_fields_are_absent(void **state)
+TEST(null_and_empty_fields_are_absent)
 {
-    (void)state;
     assert_verdict("{\"body\":null,\"refuse\":null}", "allow: unchanged");
     assert_verdict("{\"body\":\"\",\"refuse\":\"\"}", "allow: unchanged");
     assert_verdict("{\"body\":\"r***\",\"refuse\":null}", "allow: r***");
     assert_verdict("{\"body\":\"r***\",\"refuse\":\"\"}", "allow: r***");
 }
 
-static void a_rejection_wins_over_every_other_field(void **state)
+TEST(a_rejection_wins_over_every_other_field)
 {
-    (void)state;
     static const char *const others[] = {
         "\"body\":null",
         "\"body\":\"\"",
@@ -285,9 +274,8 @@ static void a_rejection_wins_over_every_other_field(void **state)
     assert_verdict("{\"refuse\":\"cut \\ud83d\"}", "refuse: ");
 }
 
-static void an_invalid_response_has_a_reason(void **state)
+TEST(an_invalid_response_has_a_reason)
 {
-    (void)state;
     static const char *const malformed[] = {
         "ok", "[]", "{\"refuse\":\"No\\", "{\"a\":{\"refuse\":\"No.\"},\"b\":NaN}", "{\"a\":\"refuse\",\"b\":NaN}",
     };
@@ -296,23 +284,4 @@ static void an_invalid_response_has_a_reason(void **state)
     }
     assert_verdict("{\"refuse\":true}", "invalid: `refuse` in the response must be a string or null");
     assert_verdict("{\"body\":7}", "invalid: `body` in the response must be a string or null");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_signature_is_that_of_the_standard),
-        cmocka_unit_test(each_secret_signs),
-        cmocka_unit_test(bad_secrets_are_refused),
-        cmocka_unit_test(the_same_body_has_the_same_id),
-        cmocka_unit_test(a_body_tells_all_of_a_chat),
-        cmocka_unit_test(it_tells_of_the_chat_and_of_what_the_events_are_about),
-        cmocka_unit_test(hidden_is_not_deleted),
-        cmocka_unit_test(null_and_empty_fields_are_absent),
-        cmocka_unit_test(a_rejection_wins_over_every_other_field),
-        cmocka_unit_test(an_invalid_response_has_a_reason),
-        cmocka_unit_test(it_tells_who_may_do_what_now),
-        cmocka_unit_test(it_tells_where_a_message_is_from_and_how_large_pictures_are),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,7 +12,7 @@ static void end_zones(void *object)
     push_zones_destroy(&zones);
 }
 
-static void offsets_are_those_of_the_c_library(void **state)
+TEST(offsets_are_those_of_the_c_library)
 {
     static const char *const names[] = { "Europe/Berlin",
                                          "America/New_York",
@@ -29,9 +29,8 @@ static void offsets_are_those_of_the_c_library(void **state)
                                          "America/Argentina/Buenos_Aires",
                                          "UTC",
                                          "Etc/GMT+5" };
-    (void)state;
     push_zones *zones = push_zones_new(PUSH_ZONE_DIR);
-    rig_keep(zones, end_zones);
+    fixture_keep(zones, end_zones);
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         const push_zone *zone = push_zones_get(zones, names[i]);
         assert_non_null(zone);
@@ -50,7 +49,7 @@ static void offsets_are_those_of_the_c_library(void **state)
     tzset();
 }
 
-static void rules_are_read_or_refused(void **state)
+TEST(rules_are_read_or_refused)
 {
     static const char *const wrong[] = { "",
                                          "CET",
@@ -65,7 +64,6 @@ static void rules_are_read_or_refused(void **state)
                                          "CET-1CEST,J0,J5",
                                          "CET-1CEST,M3.5.0,M10.5.0x" };
     push_zone_rule rule;
-    (void)state;
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
         assert_false(push_zone_rule_parse(wrong[i], &rule));
     }
@@ -76,11 +74,10 @@ static void rules_are_read_or_refused(void **state)
     assert_int_equal(push_zone_rule_offset(&rule, 1709251200 + 7200), 3600);
 }
 
-static void unknown_and_foreign_names_are_utc(void **state)
+TEST(unknown_and_foreign_names_are_utc)
 {
-    (void)state;
     push_zones *zones = push_zones_new(PUSH_ZONE_DIR);
-    rig_keep(zones, end_zones);
+    fixture_keep(zones, end_zones);
     assert_null(push_zones_get(zones, ""));
     assert_null(push_zones_get(zones, "Europe/Atlantis"));
     assert_null(push_zones_get(zones, "../../../etc/passwd"));
@@ -89,11 +86,10 @@ static void unknown_and_foreign_names_are_utc(void **state)
     assert_int_equal(push_zone_offset(NULL, 1760000000), 0);
 }
 
-static void a_damaged_file_is_refused(void **state)
+TEST(a_damaged_file_is_refused)
 {
     mesh_buf file = { 0 };
     push_zone *zone = NULL;
-    (void)state;
     assert_int_equal(mesh_file_read(PUSH_ZONE_DIR "/Europe/Berlin", PUSH_ZONE_FILE_MAX, &file), MESH_OK);
     for (size_t n = 0; n < file.size; n++) { /* cut anywhere */
         uint8_t *cut = malloc(n + 1);        /* so that the sanitizer sees a read behind the end */
@@ -111,15 +107,4 @@ static void a_damaged_file_is_refused(void **state)
         file.data[i] ^= 0xff;
     }
     mesh_buf_fini(&file);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(offsets_are_those_of_the_c_library),
-        RIG_TEST(rules_are_read_or_refused),
-        RIG_TEST(unknown_and_foreign_names_are_utc),
-        RIG_TEST(a_damaged_file_is_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -14,7 +14,7 @@ static int setup(void **state)
     add_node(conf, "store1", MESH_STORE, 0);
     add_node(conf, "store2", MESH_STORE, 0);
     assert_int_equal(mesh_conf_add_node(conf, &(mesh_node_conf){ .name = "operator", .role = MESH_OPERATOR }), MESH_OK);
-    fixture *f = router_rig_new(conf, ROUTER1, BOOT);
+    fixture *f = router_fixture_new(conf, ROUTER1, BOOT);
     up(f, EDGE1);
     up(f, EDGE2);
     up(f, STORE1);
@@ -63,7 +63,7 @@ static void change_store(fixture *f)
     pass(f, ROUTER_PAUSE_MIN_MS);
 }
 
-static void an_edge_that_comes_back_has_one_attach_open(void **state)
+TEST_WITH(an_edge_that_comes_back_has_one_attach_open, setup, router_teardown)
 {
     fixture *f = *state;
     hello(f, EDGE1, 1, 0);
@@ -74,7 +74,7 @@ static void an_edge_that_comes_back_has_one_attach_open(void **state)
     assert_int_equal(router_only(f, STORE2, MESH__MSG__BODY_ATTACH)->attach->session, 1);
 }
 
-static void a_session_that_ends_leaves_no_attach(void **state)
+TEST_WITH(a_session_that_ends_leaves_no_attach, setup, router_teardown)
 {
     fixture *f = *state;
     hello(f, EDGE1, 1, 0);
@@ -88,7 +88,7 @@ static void a_session_that_ends_leaves_no_attach(void **state)
     assert_int_equal(count(f, MESH__MSG__BODY_ATTACH), 0);
 }
 
-static void a_later_hello_ends_an_earlier_attach(void **state)
+TEST_WITH(a_later_hello_ends_an_earlier_attach, setup, router_teardown)
 {
     fixture *f = *state;
     hello(f, EDGE1, 1, ROUTER_AGE_ERROR_MS + 1);
@@ -101,7 +101,7 @@ static void a_later_hello_ends_an_earlier_attach(void **state)
 }
 
 /* Both attaches may have waited here, and the socket that seems younger may be the older one. */
-static void sockets_of_about_one_age_attach_again(void **state)
+TEST_WITH(sockets_of_about_one_age_attach_again, setup, router_teardown)
 {
     fixture *f = *state;
     hello(f, EDGE1, 1, 0);
@@ -120,8 +120,6 @@ static void sockets_of_about_one_age_attach_again(void **state)
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_FAULT)->fault->code, FAULT_REPLACED);
 }
 
-#define STORY(name) cmocka_unit_test_setup_teardown(name, setup, router_teardown)
-
 static void revoke(fixture *f, const char *user)
 {
     Mesh__Revoke body = MESH__REVOKE__INIT;
@@ -133,7 +131,7 @@ static void revoke(fixture *f, const char *user)
 }
 
 /* Their edges attach them again, and then the store judges their tokens. */
-static void all_sessions_attach_again_when_tokens_are_revoked(void **state)
+TEST_WITH(all_sessions_attach_again_when_tokens_are_revoked, setup, router_teardown)
 {
     fixture *f = *state;
     hello(f, EDGE1, 1, 0);
@@ -155,16 +153,4 @@ static void all_sessions_attach_again_when_tokens_are_revoked(void **state)
             assert_int_equal(sent->corr, 900);
         }
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        STORY(an_edge_that_comes_back_has_one_attach_open),
-        STORY(a_session_that_ends_leaves_no_attach),
-        STORY(all_sessions_attach_again_when_tokens_are_revoked),
-        STORY(a_later_hello_ends_an_earlier_attach),
-        STORY(sockets_of_about_one_age_attach_again),
-    };
-    return cmocka_run_group_tests_name("router attach", tests, NULL, NULL);
 }

@@ -2,8 +2,6 @@
  * a user may begin in a day, the user's own store counts it before. */
 #include "tests/fixtures/router/shards.h"
 
-#define STORY(f) cmocka_unit_test_setup_teardown(f, shards_rig_setup, router_teardown)
-
 /* ann of shard 0 makes a group there with one of shard 1 and two of shard 2. */
 typedef struct people {
     char *chat, *ann, *others[3];
@@ -11,10 +9,10 @@ typedef struct people {
 
 static people create_with(fixture *f, Mesh__Begin *begin, size_t n)
 {
-    people p = { .chat = shards_rig_id(f, "g:", 0, 0), .ann = shards_rig_id(f, "u", 0, 0) };
-    p.others[0] = shards_rig_id(f, "u", 2, 0);
-    p.others[1] = shards_rig_id(f, "u", 1, 0);
-    p.others[2] = shards_rig_id(f, "u", 2, 1);
+    people p = { .chat = shards_fixture_id(f, "g:", 0, 0), .ann = shards_fixture_id(f, "u", 0, 0) };
+    p.others[0] = shards_fixture_id(f, "u", 2, 0);
+    p.others[1] = shards_fixture_id(f, "u", 1, 0);
+    p.others[2] = shards_fixture_id(f, "u", 2, 1);
     Mesh__ChatCreate create = MESH__CHAT_CREATE__INIT;
     create.chat = p.chat;
     create.user = p.ann;
@@ -64,7 +62,7 @@ static void answer_room(fixture *f, mesh_peer store, mesh_fault code)
     say(f, store, code == FAULT_NONE ? &yes : &no);
 }
 
-static void each_shard_is_asked_before_the_chat_begins(void **state)
+TEST_WITH(each_shard_is_asked_before_the_chat_begins, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     people p = create(f);
@@ -90,7 +88,7 @@ static void each_shard_is_asked_before_the_chat_begins(void **state)
     assert_int_equal(router_only(f, EDGE, MESH__MSG__BODY_SENT)->corr, 9);
 }
 
-static void who_has_no_room_ends_it(void **state)
+TEST_WITH(who_has_no_room_ends_it, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     people p = create(f);
@@ -104,7 +102,7 @@ static void who_has_no_room_ends_it(void **state)
 
 /* A store that refuses like that, and names nobody or no id: the client tries again, and nothing goes round for ever.
  */
-static void a_store_that_names_nobody(void **state)
+TEST_WITH(a_store_that_names_nobody, shards_fixture_setup, router_teardown)
 {
     static char bad[] = "no id";
     char *users[] = { bad };
@@ -142,7 +140,7 @@ static void answer_spend(fixture *f, mesh_fault code)
     say(f, S0A, code == FAULT_NONE ? &yes : &no);
 }
 
-static void the_users_store_counts_first(void **state)
+TEST_WITH(the_users_store_counts_first, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     Mesh__Begin begin = MESH__BEGIN__INIT;
@@ -162,7 +160,7 @@ static void the_users_store_counts_first(void **state)
 }
 
 /* All is counted and everybody has room. Then the chat's store still has to know for whom there is no limit. */
-static void the_chats_store_learns_again_who_is_an_app(void **state)
+TEST_WITH(the_chats_store_learns_again_who_is_an_app, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     Mesh__Begin begin = MESH__BEGIN__INIT;
@@ -181,7 +179,7 @@ static void the_chats_store_learns_again_who_is_an_app(void **state)
 }
 
 /* A client repeats until it is answered: the user's store sees that it is the same. With other people it is not. */
-static void a_repeated_request_is_the_same_to_the_users_store(void **state)
+TEST_WITH(a_repeated_request_is_the_same_to_the_users_store, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     uint64_t said[3];
@@ -200,7 +198,7 @@ static void a_repeated_request_is_the_same_to_the_users_store(void **state)
 }
 
 /* As a store of the release before answers questions that it does not know. */
-static void an_upgrade_refuses_nobody(void **state)
+TEST_WITH(an_upgrade_refuses_nobody, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     Mesh__Begin begin = MESH__BEGIN__INIT;
@@ -213,7 +211,7 @@ static void an_upgrade_refuses_nobody(void **state)
     assert_int_equal(router_only(f, S0A, MESH__MSG__BODY_CHAT_CREATE)->room, MESH__ROOM_CHECK__ROOM_KNOWN);
 }
 
-static void a_day_that_is_over_ends_it(void **state)
+TEST_WITH(a_day_that_is_over_ends_it, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     Mesh__Begin begin = MESH__BEGIN__INIT;
@@ -230,15 +228,15 @@ static void a_day_that_is_over_ends_it(void **state)
 }
 
 /* The router adds the original's attachments to a forward, which can take it beyond MESH_WIRE_ELEMENTS. */
-static void an_oversized_forward_is_rejected(void **state)
+TEST_WITH(an_oversized_forward_is_rejected, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     Mesh__Forwarded original = MESH__FORWARDED__INIT;
-    original.chat = shards_rig_id(f, "g:", 1, 0);
+    original.chat = shards_fixture_id(f, "g:", 1, 0);
     original.seq = 1;
     Mesh__Send send = MESH__SEND__INIT;
-    send.user = shards_rig_id(f, "u", 0, 0);
-    send.chat = shards_rig_id(f, "g:", 2, 0);
+    send.user = shards_fixture_id(f, "u", 0, 0);
+    send.chat = shards_fixture_id(f, "g:", 2, 0);
     send.forwarded = &original;
     send.mentions = &send.user;
     send.n_mentions = 1;
@@ -280,20 +278,4 @@ static void an_oversized_forward_is_rejected(void **state)
     say(f, S2, &answer);
     assert_int_equal(router_only(f, EDGE, MESH__MSG__BODY_FAULT)->fault->code, FAULT_UNAVAILABLE);
     assert_int_equal(metric_of(f, "parley_router_malformed_total"), 1);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        STORY(each_shard_is_asked_before_the_chat_begins),
-        STORY(who_has_no_room_ends_it),
-        STORY(a_store_that_names_nobody),
-        STORY(the_users_store_counts_first),
-        STORY(the_chats_store_learns_again_who_is_an_app),
-        STORY(a_repeated_request_is_the_same_to_the_users_store),
-        STORY(an_upgrade_refuses_nobody),
-        STORY(a_day_that_is_over_ends_it),
-        STORY(an_oversized_forward_is_rejected),
-    };
-    return cmocka_run_group_tests_name("router room", tests, NULL, NULL);
 }

@@ -3,7 +3,7 @@
 
 static char *chat_at(fixture *f, uint32_t shard)
 {
-    return shards_rig_id(f, "g:", shard, 0);
+    return shards_fixture_id(f, "g:", shard, 0);
 }
 
 /* ---- what edge and stores say ---- */
@@ -12,7 +12,7 @@ static char *chat_at(fixture *f, uint32_t shard)
 static void ask_list(fixture *f, uint32_t ttl_ms, mesh_ms after)
 {
     Mesh__Chats chats = MESH__CHATS__INIT;
-    chats.user = shards_rig_id(f, "u", 1, 0);
+    chats.user = shards_fixture_id(f, "u", 1, 0);
     MESH_MSG(ask, CHATS, chats, &chats);
     ask.key = chats.user;
     ask.corr = 5;
@@ -99,10 +99,10 @@ static void expect_answer(fixture *f, char *const *chats, const char *known)
 
 /* ---- the tests ---- */
 
-static void all_shards_are_asked_at_once(void **state)
+TEST_WITH(all_shards_are_asked_at_once, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
-    char *chats[] = { chat_at(f, 2), chat_at(f, 0), shards_rig_id(f, "g:", 2, 1), chat_at(f, 1) };
+    char *chats[] = { chat_at(f, 2), chat_at(f, 0), shards_fixture_id(f, "g:", 2, 1), chat_at(f, 1) };
     list_of(f, TTL_MS, 0, chats, 4);
     Mesh__Msg *zero = router_only(f, S0A, MESH__MSG__BODY_HEADS);
     Mesh__Msg *one = router_only(f, S1, MESH__MSG__BODY_HEADS);
@@ -122,10 +122,10 @@ static void all_shards_are_asked_at_once(void **state)
     assert_int_equal(router_only(f, EDGE, MESH__MSG__BODY_CHAT_LIST)->chat_list->n_chats, 0);
 }
 
-static void a_silent_shard_is_not_waited_for(void **state)
+TEST_WITH(a_silent_shard_is_not_waited_for, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
-    char *chats[] = { chat_at(f, 1), chat_at(f, 0), shards_rig_id(f, "d:", 0, 0), chat_at(f, 2) };
+    char *chats[] = { chat_at(f, 1), chat_at(f, 0), shards_fixture_id(f, "d:", 0, 0), chat_at(f, 2) };
     list_of(f, TTL_MS, 0, chats, 4);
     Mesh__Msg *zero = router_only(f, S0A, MESH__MSG__BODY_HEADS);
     Mesh__Msg *one = router_only(f, S1, MESH__MSG__BODY_HEADS);
@@ -144,7 +144,7 @@ static void a_silent_shard_is_not_waited_for(void **state)
 }
 
 /* The list is there well before whoever asked has given it up. */
-static void the_second_step_has_half_of_what_is_left(void **state)
+TEST_WITH(the_second_step_has_half_of_what_is_left, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     char *chats[] = { chat_at(f, 0) };
@@ -159,7 +159,7 @@ static void the_second_step_has_half_of_what_is_left(void **state)
     assert_int_equal(router_only(f, EDGE, MESH__MSG__BODY_FAULT)->fault->code, FAULT_UNAVAILABLE);
 }
 
-static void a_shard_that_is_down_is_known_at_once(void **state)
+TEST_WITH(a_shard_that_is_down_is_known_at_once, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     char *chats[] = { chat_at(f, 2), chat_at(f, 1) };
@@ -171,7 +171,7 @@ static void a_shard_that_is_down_is_known_at_once(void **state)
     expect_answer(f, chats, "?");
 }
 
-static void a_fault_marks_only_what_was_asked_there(void **state)
+TEST_WITH(a_fault_marks_only_what_was_asked_there, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     char *chats[] = { chat_at(f, 0), chat_at(f, 1) };
@@ -183,7 +183,7 @@ static void a_fault_marks_only_what_was_asked_there(void **state)
 }
 
 /* A chat whose slot is on its way is asked for again, and in the end not waited for either. */
-static void a_chat_on_its_way_is_asked_for_again(void **state)
+TEST_WITH(a_chat_on_its_way_is_asked_for_again, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     char *chats[] = { chat_at(f, 0), chat_at(f, 1) };
@@ -204,12 +204,12 @@ static void a_chat_on_its_way_is_asked_for_again(void **state)
     }
 }
 
-static void a_new_device_is_welcomed_without_them(void **state)
+TEST_WITH(a_new_device_is_welcomed_without_them, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     char *chats[] = { chat_at(f, 0), chat_at(f, 1) };
     Mesh__Attach attach = MESH__ATTACH__INIT;
-    attach.user = shards_rig_id(f, "u", 1, 0);
+    attach.user = shards_fixture_id(f, "u", 1, 0);
     attach.device = "phone";
     attach.session = 9;
     attach.fresh = true;
@@ -259,7 +259,7 @@ static void tell_many(fixture *f, mesh_peer store, uint64_t corr, char *chat, si
 }
 
 /* Each answer is what one message may be, and all of them together are more. */
-static void an_answer_has_only_what_was_asked(void **state)
+TEST_WITH(an_answer_has_only_what_was_asked, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     const size_t n = 4000;
@@ -268,14 +268,14 @@ static void an_answer_has_only_what_was_asked(void **state)
     Mesh__Msg *zero = router_only(f, S0A, MESH__MSG__BODY_HEADS);
     Mesh__Msg *one = router_only(f, S1, MESH__MSG__BODY_HEADS);
     Mesh__Msg *two = router_only(f, S2, MESH__MSG__BODY_HEADS);
-    tell_many(f, S1, one->corr, chats[1], n);                     /* over and over */
-    tell_many(f, S2, two->corr, shards_rig_id(f, "g:", 2, 1), n); /* not asked for */
+    tell_many(f, S1, one->corr, chats[1], n);                         /* over and over */
+    tell_many(f, S2, two->corr, shards_fixture_id(f, "g:", 2, 1), n); /* not asked for */
     tell_heads(f, S0A, zero, false);
     expect_answer(f, chats, "nn");
     assert_int_equal(metric_of(f, "parley_router_malformed_total"), 2 * n - 1);
 }
 
-static void rows_are_ids_and_each_once(void **state)
+TEST_WITH(rows_are_ids_and_each_once, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     enum { N = 203 };
@@ -284,7 +284,7 @@ static void rows_are_ids_and_each_once(void **state)
     Mesh__UserChatPage page = MESH__USER_CHAT_PAGE__INIT;
     for (unsigned i = 0; i < N; i++) {
         mesh__head_ask__init(list[i] = &asks[i]);
-        asks[i].chat = shards_rig_id(f, "g:", 0, i);
+        asks[i].chat = shards_fixture_id(f, "g:", 0, i);
         asks[i].inbox_seq = 1000 - i;
     }
     asks[1].chat = "no id";
@@ -330,7 +330,7 @@ static Mesh__Summary **tell_long(fixture *f, Mesh__Entry *first, Mesh__Entry *se
 }
 
 /* Each is within a page's bytes, both are not: of the later one comes a preview. */
-static void a_list_is_bounded_in_bytes(void **state)
+TEST_WITH(a_list_is_bounded_in_bytes, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     enum { BYTES = 200001 };
@@ -354,7 +354,7 @@ static void a_list_is_bounded_in_bytes(void **state)
     assert_int_equal(metric_of(f, "parley_router_malformed_total"), 1);
 }
 
-static void a_list_is_bounded_in_elements(void **state)
+TEST_WITH(a_list_is_bounded_in_elements, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     Mesh__Entry entry = MESH__ENTRY__INIT;
@@ -372,7 +372,7 @@ static void ask_many(fixture *f, char *chat, unsigned n)
 {
     Mesh__Read read = MESH__READ__INIT;
     mesh_buf packed = { 0 };
-    read.user = shards_rig_id(f, "u", 1, 0);
+    read.user = shards_fixture_id(f, "u", 1, 0);
     read.chat = chat;
     read.seq = 1;
     MESH_MSG(msg, READ, read, &read);
@@ -389,7 +389,7 @@ static void ask_many(fixture *f, char *chat, unsigned n)
 }
 
 /* What waits for a shard fills its part of the table and all that is common; the others still have theirs. */
-static void a_dead_shard_leaves_room_for_the_others(void **state)
+TEST_WITH(a_dead_shard_leaves_room_for_the_others, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     const unsigned sure = ROUTER_INFLIGHT_MAX / 2 / SHARDS;
@@ -436,7 +436,7 @@ static void tell_busy_heads(fixture *f, mesh_peer store, const Mesh__Msg *ask)
 }
 
 /* The responses of the first two shards have more than MESH_WIRE_ELEMENTS together. */
-static void pins_and_mentions_count_towards_the_element_limit(void **state)
+TEST_WITH(pins_and_mentions_count_towards_the_element_limit, shards_fixture_setup, router_teardown)
 {
     enum { CHATS = 99 };
     fixture *f = *state;
@@ -445,7 +445,7 @@ static void pins_and_mentions_count_towards_the_element_limit(void **state)
     Mesh__UserChatPage page = MESH__USER_CHAT_PAGE__INIT;
     for (unsigned i = 0; i < CHATS; i++) {
         mesh__head_ask__init(list[i] = &rows[i]);
-        rows[i].chat = shards_rig_id(f, "g:", i == CHATS - 1 ? 0 : 1 + i % 2, i / 2);
+        rows[i].chat = shards_fixture_id(f, "g:", i == CHATS - 1 ? 0 : 1 + i % 2, i / 2);
         rows[i].inbox_seq = CHATS - i;
     }
     page.chats = list;
@@ -469,7 +469,7 @@ static void pins_and_mentions_count_towards_the_element_limit(void **state)
     assert_int_equal(metric_of(f, "parley_router_malformed_total"), 0);
 }
 
-static void a_summary_with_too_many_pins_is_rejected(void **state)
+TEST_WITH(a_summary_with_too_many_pins_is_rejected, shards_fixture_setup, router_teardown)
 {
     static uint64_t pinned[MESH_WIRE_ELEMENTS - 2];
     fixture *f = *state;
@@ -490,24 +490,4 @@ static void a_summary_with_too_many_pins_is_rejected(void **state)
     assert_int_equal(metric_of(f, "parley_router_malformed_total"), 1);
 }
 
-#define STORY(name) cmocka_unit_test_setup_teardown(name, shards_rig_setup, router_teardown)
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        STORY(all_shards_are_asked_at_once),
-        STORY(a_silent_shard_is_not_waited_for),
-        STORY(the_second_step_has_half_of_what_is_left),
-        STORY(a_shard_that_is_down_is_known_at_once),
-        STORY(a_fault_marks_only_what_was_asked_there),
-        STORY(a_chat_on_its_way_is_asked_for_again),
-        STORY(an_answer_has_only_what_was_asked),
-        STORY(rows_are_ids_and_each_once),
-        STORY(a_list_is_bounded_in_bytes),
-        STORY(a_list_is_bounded_in_elements),
-        STORY(a_new_device_is_welcomed_without_them),
-        STORY(a_dead_shard_leaves_room_for_the_others),
-        STORY(a_summary_with_too_many_pins_is_rejected),
-        STORY(pins_and_mentions_count_towards_the_element_limit),
-    };
-    return cmocka_run_group_tests_name("router chats", tests, NULL, NULL);
-}
+#define STORY(name) cmocka_unit_test_setup_teardown(name, shards_fixture_setup, router_teardown)

@@ -1,16 +1,14 @@
 /* An operator's commands at a router. */
-#include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
-
-#include <cmocka.h>
 
 #include <stdio.h>
 #include <string.h>
 
 #include "mesh/fault.h"
 #include "router/command.h"
+#include "tests/fixtures/test.h"
 
 enum { ROUTER, EDGE1, EDGE2, OPERATOR, NODES };
 static const char *const names[NODES] = { "router1", "edge1", "edge2", "operator" };
@@ -92,7 +90,7 @@ static bool answer(rig *r, mesh_peer from, uint64_t corr)
     return router_command_answer(r->commands, from, &msg, r->out);
 }
 
-static void an_edge_is_asked_and_its_answer_goes_back(void **state)
+TEST_WITH(an_edge_is_asked_and_its_answer_goes_back, setup, teardown)
 {
     rig *r = *state;
     assert_false(order(r, MESH__OPERATE_OP__OPERATE_STATS, "edge1", 77));
@@ -110,7 +108,7 @@ static void an_edge_is_asked_and_its_answer_goes_back(void **state)
     assert_false(answer(r, EDGE1, corr)); /* once */
 }
 
-static void a_drain_goes_to_the_edge_or_to_the_router(void **state)
+TEST_WITH(a_drain_goes_to_the_edge_or_to_the_router, setup, teardown)
 {
     rig *r = *state;
     assert_false(order(r, MESH__OPERATE_OP__OPERATE_DRAIN, "edge1", 5));
@@ -131,7 +129,7 @@ static void refused(rig *r, Mesh__OperateOp op, const char *node, mesh_fault cod
     assert_int_equal(r->msg->corr, 9);
 }
 
-static void what_cannot_be_is_refused(void **state)
+TEST_WITH(what_cannot_be_is_refused, setup, teardown)
 {
     rig *r = *state;
     refused(r, MESH__OPERATE_OP__OPERATE_STATS, "edge2", FAULT_UNAVAILABLE); /* it is not up */
@@ -141,7 +139,7 @@ static void what_cannot_be_is_refused(void **state)
     refused(r, MESH__OPERATE_OP__OPERATE_REMOVE, "edge1", FAULT_UNKNOWN_TYPE);
 }
 
-static void only_so_many_are_remembered(void **state)
+TEST_WITH(only_so_many_are_remembered, setup, teardown)
 {
     rig *r = *state;
     assert_false(order(r, MESH__OPERATE_OP__OPERATE_STATS, "edge1", 1));
@@ -154,23 +152,11 @@ static void only_so_many_are_remembered(void **state)
 }
 
 /* The operator went away before the answer came. */
-static void nobody_is_told_who_is_gone(void **state)
+TEST_WITH(nobody_is_told_who_is_gone, setup, teardown)
 {
     rig *r = *state;
     assert_false(order(r, MESH__OPERATE_OP__OPERATE_STATS, "edge1", 1));
     router_command_down(r->commands, OPERATOR);
     assert_true(answer(r, EDGE1, r->msg->corr));
     assert_false(sent(r));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(an_edge_is_asked_and_its_answer_goes_back, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_drain_goes_to_the_edge_or_to_the_router, setup, teardown),
-        cmocka_unit_test_setup_teardown(what_cannot_be_is_refused, setup, teardown),
-        cmocka_unit_test_setup_teardown(only_so_many_are_remembered, setup, teardown),
-        cmocka_unit_test_setup_teardown(nobody_is_told_who_is_gone, setup, teardown),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

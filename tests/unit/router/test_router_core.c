@@ -23,7 +23,7 @@ static void expect_fault(fixture *f, mesh_peer to, uint64_t corr, uint32_t code)
     assert_int_equal(msg->fault->code, code);
 }
 
-static void request_is_forwarded_and_answered(void **state)
+TEST_WITH(request_is_forwarded_and_answered, steps_setup, router_teardown)
 {
     fixture *f = *state;
     send_request(f, 42);
@@ -42,7 +42,7 @@ static void request_is_forwarded_and_answered(void **state)
     assert_int_equal(f->n_sent, 0);
 }
 
-static void deadline_and_store_down_answer_unavailable(void **state)
+TEST_WITH(deadline_and_store_down_answer_unavailable, steps_setup, router_teardown)
 {
     fixture *f = *state;
     send_request(f, 42);
@@ -82,7 +82,7 @@ static void ask_with_ttl(fixture *f, uint64_t corr, uint32_t ttl_ms)
 }
 
 /* The earlier of what the edge gives and what the router allows, whatever the order they came in. */
-static void deadlines_are_the_askers(void **state)
+TEST_WITH(deadlines_are_the_askers, steps_setup, router_teardown)
 {
     static const struct {
         uint32_t ttl_ms;
@@ -124,7 +124,7 @@ static void deadlines_are_the_askers(void **state)
 }
 
 /* An edge asks again after its two seconds; the attach that is on its way must be there still. */
-static void an_attach_outlives_its_asker(void **state)
+TEST_WITH(an_attach_outlives_its_asker, steps_setup, router_teardown)
 {
     fixture *f = *state;
     Mesh__Attach body = MESH__ATTACH__INIT;
@@ -147,7 +147,7 @@ static void an_attach_outlives_its_asker(void **state)
     assert_int_equal(count(f, MESH__MSG__BODY_ATTACH), 0);
 }
 
-static void inflight_is_bounded(void **state)
+TEST_WITH(inflight_is_bounded, steps_setup, router_teardown)
 {
     fixture *f = *state;
     for (uint64_t i = 1; i <= ROUTER_INFLIGHT_MAX; i++) {
@@ -160,7 +160,7 @@ static void inflight_is_bounded(void **state)
 }
 
 /* Parcels of half a megabyte, none of them answered by the users' store. */
-static void held_deliveries_are_bounded(void **state)
+TEST_WITH(held_deliveries_are_bounded, steps_setup, router_teardown)
 {
     fixture *f = *state;
     const size_t size = 512 * 1024;
@@ -194,7 +194,7 @@ static void held_deliveries_are_bounded(void **state)
     free(entry.body.data);
 }
 
-static void sessions_are_bounded(void **state)
+TEST_WITH(sessions_are_bounded, steps_setup, router_teardown)
 {
     fixture *f = *state;
     router_core_destroy(&f->core);
@@ -226,7 +226,7 @@ static void sessions_are_bounded(void **state)
     router_only(f, STORE1, MESH__MSG__BODY_ATTACH);
 }
 
-static void slow_attach_is_asked_once_and_answered_to_the_last_asker(void **state)
+TEST_WITH(slow_attach_is_asked_once_and_answered_to_the_last_asker, steps_setup, router_teardown)
 {
     fixture *f = *state;
     uint64_t corr = steps_attach_ask(f, EDGE1, 1, "phone", 10)->corr;
@@ -246,7 +246,7 @@ static void slow_attach_is_asked_once_and_answered_to_the_last_asker(void **stat
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_ATTACHED)->corr, 777);
 }
 
-static void twenty_sessions_of_a_user_are_the_limit(void **state)
+TEST_WITH(twenty_sessions_of_a_user_are_the_limit, steps_setup, router_teardown)
 {
     fixture *f = *state;
     char device[16];
@@ -262,7 +262,7 @@ static void twenty_sessions_of_a_user_are_the_limit(void **state)
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_REPLACED)->replaced->session, 1);
 }
 
-static void later_hello_of_a_device_wins(void **state)
+TEST_WITH(later_hello_of_a_device_wins, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 10);
@@ -294,7 +294,7 @@ static void hello(fixture *f, mesh_peer edge, uint64_t session, uint64_t attempt
 }
 
 /* A socket that was let go of reached a stuck edge after the one that its client opened next. */
-static void higher_attempt_wins_whatever_the_ages(void **state)
+TEST_WITH(higher_attempt_wins_whatever_the_ages, steps_setup, router_teardown)
 {
     fixture *f = *state;
     hello(f, EDGE1, 1, 7, 3000, 0);
@@ -312,7 +312,7 @@ static void higher_attempt_wins_whatever_the_ages(void **state)
     expect_fault(f, EDGE1, 501, FAULT_REPLACED);
 }
 
-static void a_revoked_hello_does_not_replace_a_session_that_is_attaching(void **state)
+TEST_WITH(a_revoked_hello_does_not_replace_a_session_that_is_attaching, steps_setup, router_teardown)
 {
     fixture *f = *state;
     hello(f, EDGE1, 1, 7, 0, 0);
@@ -331,7 +331,7 @@ static void a_revoked_hello_does_not_replace_a_session_that_is_attaching(void **
     assert_int_equal(count(f, MESH__MSG__BODY_ATTACHED), 1);
 }
 
-static void equal_or_absent_attempts_go_by_age(void **state)
+TEST_WITH(equal_or_absent_attempts_go_by_age, steps_setup, router_teardown)
 {
     fixture *f = *state;
     hello(f, EDGE1, 1, 7, 4 * ROUTER_AGE_ERROR_MS, 0);
@@ -350,7 +350,7 @@ static void equal_or_absent_attempts_go_by_age(void **state)
     expect_fault(f, EDGE2, 504, FAULT_REPLACED);
 }
 
-static void resync_brings_the_chats_before_anything_else(void **state)
+TEST_WITH(resync_brings_the_chats_before_anything_else, steps_setup, router_teardown)
 {
     fixture *f = *state;
     Mesh__Msg *ask = steps_attach_ask(f, EDGE1, 1, "phone", 0);
@@ -389,7 +389,7 @@ static void resync_brings_the_chats_before_anything_else(void **state)
     assert_int_equal(router_only(f, STORE1, MESH__MSG__BODY_INBOX_READ)->inbox_read->after, 40);
 }
 
-static void ring_change_drops_what_moved(void **state)
+TEST_WITH(ring_change_drops_what_moved, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 10);
@@ -427,7 +427,7 @@ static void ring_change_drops_what_moved(void **state)
     assert_int_equal(owned + refused, 200);
 }
 
-static void lost_edge_takes_its_sessions_along(void **state)
+TEST_WITH(lost_edge_takes_its_sessions_along, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 10);
@@ -438,7 +438,7 @@ static void lost_edge_takes_its_sessions_along(void **state)
     assert_int_equal(count(f, MESH__MSG__BODY_DELIVERED), 1);
 }
 
-static void malformed_messages_change_nothing(void **state)
+TEST_WITH(malformed_messages_change_nothing, steps_setup, router_teardown)
 {
     fixture *f = *state;
     Mesh__Send send = MESH__SEND__INIT;
@@ -459,7 +459,7 @@ static void malformed_messages_change_nothing(void **state)
     expect_fault(f, EDGE1, 6, FAULT_MALFORMED);
 }
 
-static void leaving_gives_up_the_lease_and_ends(void **state)
+TEST_WITH(leaving_gives_up_the_lease_and_ends, steps_setup, router_teardown)
 {
     fixture *f = *state;
     router_core_leave(f->core, f->now, f->out);
@@ -471,29 +471,4 @@ static void leaving_gives_up_the_lease_and_ends(void **state)
     MESH_MSG(msg, RING, ring, &ring);
     say(f, STORE1, &msg);
     assert_true(router_core_quiet(f->core, f->now));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        STORY(request_is_forwarded_and_answered),
-        STORY(deadline_and_store_down_answer_unavailable),
-        STORY(deadlines_are_the_askers),
-        STORY(an_attach_outlives_its_asker),
-        STORY(inflight_is_bounded),
-        STORY(held_deliveries_are_bounded),
-        STORY(sessions_are_bounded),
-        STORY(slow_attach_is_asked_once_and_answered_to_the_last_asker),
-        STORY(twenty_sessions_of_a_user_are_the_limit),
-        STORY(later_hello_of_a_device_wins),
-        STORY(higher_attempt_wins_whatever_the_ages),
-        STORY(a_revoked_hello_does_not_replace_a_session_that_is_attaching),
-        STORY(equal_or_absent_attempts_go_by_age),
-        STORY(resync_brings_the_chats_before_anything_else),
-        STORY(ring_change_drops_what_moved),
-        STORY(lost_edge_takes_its_sessions_along),
-        STORY(malformed_messages_change_nothing),
-        STORY(leaving_gives_up_the_lease_and_ends),
-    };
-    return cmocka_run_group_tests_name("router core", tests, NULL, NULL);
 }

@@ -98,7 +98,7 @@ static const Mesh__TypingNow *only_typing(fixture *f, mesh_peer edge)
     return typing;
 }
 
-static void store_is_asked_once_for_a_while(void **state)
+TEST_WITH(store_is_asked_once_for_a_while, steps_setup, router_teardown)
 {
     fixture *f = *state;
     send_focus(f, EDGE1, 1, "default/ann", false);
@@ -122,7 +122,7 @@ static void store_is_asked_once_for_a_while(void **state)
     assert_int_equal(only_typing(f, EDGE1)->n_users, 1);
 }
 
-static void who_is_no_member_is_forgotten(void **state)
+TEST_WITH(who_is_no_member_is_forgotten, steps_setup, router_teardown)
 {
     fixture *f = *state;
     open_chat(f, EDGE1, 1, "default/ann", 3);
@@ -141,7 +141,7 @@ static void who_is_no_member_is_forgotten(void **state)
     }
 }
 
-static void one_numbered_frame_for_each_edge_and_tick(void **state)
+TEST_WITH(one_numbered_frame_for_each_edge_and_tick, steps_setup, router_teardown)
 {
     fixture *f = *state;
     open_chat(f, EDGE1, 1, "default/ann", 3);
@@ -184,7 +184,7 @@ static void one_numbered_frame_for_each_edge_and_tick(void **state)
     }
 }
 
-static void typing_ends_after_5_s_or_with_the_message(void **state)
+TEST_WITH(typing_ends_after_5_s_or_with_the_message, steps_setup, router_teardown)
 {
     fixture *f = *state;
     open_chat(f, EDGE1, 1, "default/ann", 2);
@@ -217,7 +217,7 @@ static void typing_ends_after_5_s_or_with_the_message(void **state)
     }
 }
 
-static void nobody_sees_them_type_who_must_answer_a_request(void **state)
+TEST_WITH(nobody_sees_them_type_who_must_answer_a_request, steps_setup, router_teardown)
 {
     fixture *f = *state;
     const Mesh__TypingNow *typing = NULL;
@@ -246,7 +246,7 @@ static void nobody_sees_them_type_who_must_answer_a_request(void **state)
     assert_int_equal(only_typing(f, EDGE1)->n_users, 1);
 }
 
-static void large_groups_have_none(void **state)
+TEST_WITH(large_groups_have_none, steps_setup, router_teardown)
 {
     fixture *f = *state;
     for (uint32_t members = MESH_HINT_SOCKET_MEMBERS_MAX; members <= MESH_HINT_SOCKET_MEMBERS_MAX + 1; members++) {
@@ -258,7 +258,7 @@ static void large_groups_have_none(void **state)
     }
 }
 
-static void at_most_20_are_named(void **state)
+TEST_WITH(at_most_20_are_named, steps_setup, router_teardown)
 {
     fixture *f = *state;
     for (uint64_t i = 1; i <= ROUTER_TYPING_SHOWN + 5; i++) {
@@ -290,7 +290,7 @@ static void send_edit(fixture *f, Mesh__EditOp op, uint64_t corr)
     say(f, EDGE1, &msg);
 }
 
-static void removal_that_passes_by_ends_hints_at_once(void **state)
+TEST_WITH(removal_that_passes_by_ends_hints_at_once, steps_setup, router_teardown)
 {
     fixture *f = *state;
     open_chat(f, EDGE1, 1, "default/ann", 2);
@@ -324,7 +324,7 @@ static void removal_that_passes_by_ends_hints_at_once(void **state)
     }
 }
 
-static void questions_never_crowd_out_messages(void **state)
+TEST_WITH(questions_never_crowd_out_messages, steps_setup, router_teardown)
 {
     fixture *f = *state;
     for (uint64_t i = 1; i <= 2 * ROUTER_FOCUS_ASKS_MAX; i++) {
@@ -345,7 +345,7 @@ static void questions_never_crowd_out_messages(void **state)
     assert_int_equal(questions(f, 1), 1);
 }
 
-static void ticks_get_longer_when_the_loop_is_late(void **state)
+TEST_WITH(ticks_get_longer_when_the_loop_is_late, steps_setup, router_teardown)
 {
     fixture *f = *state;
     open_chat(f, EDGE1, 1, "default/ann", 2);
@@ -363,7 +363,7 @@ static void ticks_get_longer_when_the_loop_is_late(void **state)
     }
 }
 
-static void what_does_not_fit_comes_with_the_next_frame(void **state)
+TEST_WITH(what_does_not_fit_comes_with_the_next_frame, steps_setup, router_teardown)
 {
     fixture *f = *state;
     enum { SESSIONS = ROUTER_HINTS_ELEMENTS + 100 };
@@ -388,7 +388,7 @@ static void what_does_not_fit_comes_with_the_next_frame(void **state)
     assert_int_equal(told, SESSIONS);
 }
 
-static void chats_that_have_left_are_forgotten(void **state)
+TEST_WITH(chats_that_have_left_are_forgotten, steps_setup, router_teardown)
 {
     fixture *f = *state;
     open_chat(f, EDGE1, 1, "default/ann", 2);
@@ -410,7 +410,7 @@ static void chats_that_have_left_are_forgotten(void **state)
     assert_int_equal(metric_of(f, "parley_router_focuses"), here);
 }
 
-static void nonsense_is_ignored(void **state)
+TEST_WITH(nonsense_is_ignored, steps_setup, router_teardown)
 {
     fixture *f = *state;
     open_chat(f, EDGE1, 1, "default/ann", 2);
@@ -421,24 +421,4 @@ static void nonsense_is_ignored(void **state)
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_HINTS)->hints->n_typing, 0);
     assert_int_equal(metric_of(f, "parley_router_focuses"), 1);
     assert_int_equal(metric_of(f, "parley_router_malformed_total"), 1);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        STORY(store_is_asked_once_for_a_while),
-        STORY(who_is_no_member_is_forgotten),
-        STORY(one_numbered_frame_for_each_edge_and_tick),
-        STORY(typing_ends_after_5_s_or_with_the_message),
-        STORY(nobody_sees_them_type_who_must_answer_a_request),
-        STORY(large_groups_have_none),
-        STORY(at_most_20_are_named),
-        STORY(removal_that_passes_by_ends_hints_at_once),
-        STORY(questions_never_crowd_out_messages),
-        STORY(ticks_get_longer_when_the_loop_is_late),
-        STORY(what_does_not_fit_comes_with_the_next_frame),
-        STORY(chats_that_have_left_are_forgotten),
-        STORY(nonsense_is_ignored),
-    };
-    return cmocka_run_group_tests_name("router_hints", tests, NULL, NULL);
 }

@@ -37,7 +37,7 @@ static void page(fixture *f, uint64_t corr, uint64_t from, uint64_t to, uint64_t
     say(f, STORE1, &msg);
 }
 
-static void live_entry_goes_out_in_turn(void **state)
+TEST_WITH(live_entry_goes_out_in_turn, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 10);
@@ -74,7 +74,7 @@ static void deliver_to_two(fixture *f, uint64_t bob, uint64_t cid)
     say(f, STORE1, &msg);
 }
 
-static void what_the_store_appended_itself_goes_out_at_once(void **state)
+TEST_WITH(what_the_store_appended_itself_goes_out_at_once, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 10);
@@ -91,7 +91,7 @@ static void what_the_store_appended_itself_goes_out_at_once(void **state)
     assert_int_equal(router_only(f, STORE1, MESH__MSG__BODY_INBOX_READ)->inbox_read->after, 11);
 }
 
-static void only_who_lacks_it_is_appended_to(void **state)
+TEST_WITH(only_who_lacks_it_is_appended_to, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 10);
@@ -110,7 +110,7 @@ static void only_who_lacks_it_is_appended_to(void **state)
     assert_int_equal(router_only(f, STORE1, MESH__MSG__BODY_APPEND)->append->n_users, 2);
 }
 
-static void entry_beyond_next_is_pulled_in_order(void **state)
+TEST_WITH(entry_beyond_next_is_pulled_in_order, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 10);
@@ -126,7 +126,7 @@ static void entry_beyond_next_is_pulled_in_order(void **state)
     assert_int_equal(count(f, MESH__MSG__BODY_INBOX_READ), 0); /* head reached */
 }
 
-static void gap_and_refusal_go_back_to_the_outbox(void **state)
+TEST_WITH(gap_and_refusal_go_back_to_the_outbox, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_appended(f, steps_deliver(f, 900, 5)->corr, MESH__APPEND_STATE__APPEND_GAP, 0, 2);
@@ -138,7 +138,7 @@ static void gap_and_refusal_go_back_to_the_outbox(void **state)
     assert_true(router_only(f, STORE1, MESH__MSG__BODY_DELIVERED)->delivered->retry);
 }
 
-static void doubled_append_only_raises_the_head(void **state)
+TEST_WITH(doubled_append_only_raises_the_head, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 10);
@@ -148,7 +148,7 @@ static void doubled_append_only_raises_the_head(void **state)
     assert_false(router_only(f, STORE1, MESH__MSG__BODY_DELIVERED)->delivered->retry);
 }
 
-static void credit_pauses_a_session_that_does_not_ack(void **state)
+TEST_WITH(credit_pauses_a_session_that_does_not_ack, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 0);
@@ -166,7 +166,7 @@ static void credit_pauses_a_session_that_does_not_ack(void **state)
     assert_int_equal(router_only(f, STORE1, MESH__MSG__BODY_INBOX_READ)->inbox_read->after, ROUTER_CREDIT);
 }
 
-static void acks_are_one_at_a_time_and_cumulative(void **state)
+TEST_WITH(acks_are_one_at_a_time_and_cumulative, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 0);
@@ -185,7 +185,7 @@ static void acks_are_one_at_a_time_and_cumulative(void **state)
     assert_int_equal(router_only(f, STORE1, MESH__MSG__BODY_INBOX_ACK)->inbox_ack->inbox_seq, 9);
 }
 
-static void ack_that_failed_is_said_again(void **state)
+TEST_WITH(ack_that_failed_is_said_again, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 0);
@@ -206,7 +206,7 @@ static void ack_that_failed_is_said_again(void **state)
     assert_int_equal(again, 1);
 }
 
-static void another_era_means_resync(void **state)
+TEST_WITH(another_era_means_resync, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 10);
@@ -217,7 +217,7 @@ static void another_era_means_resync(void **state)
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_REPLACED)->replaced->code, FAULT_RESYNC);
 }
 
-static void hole_in_a_page_is_not_asked_for_again_and_again(void **state)
+TEST_WITH(hole_in_a_page_is_not_asked_for_again_and_again, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 10);
@@ -228,7 +228,7 @@ static void hole_in_a_page_is_not_asked_for_again_and_again(void **state)
 }
 
 /* A group on one edge, larger than one Live may be. */
-static void many_targets_go_in_several_frames(void **state)
+TEST_WITH(many_targets_go_in_several_frames, steps_setup, router_teardown)
 {
     fixture *f = *state;
     enum { USERS = 1500 };
@@ -286,7 +286,7 @@ static void many_targets_go_in_several_frames(void **state)
     assert_int_equal(count(f, MESH__MSG__BODY_LIVE), 2);
 }
 
-static void heads_are_repeated(void **state)
+TEST_WITH(heads_are_repeated, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 10);
@@ -303,24 +303,4 @@ static void heads_are_repeated(void **state)
         }
     }
     assert_true(seen >= 1);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        STORY(live_entry_goes_out_in_turn),
-        STORY(what_the_store_appended_itself_goes_out_at_once),
-        STORY(only_who_lacks_it_is_appended_to),
-        STORY(entry_beyond_next_is_pulled_in_order),
-        STORY(gap_and_refusal_go_back_to_the_outbox),
-        STORY(doubled_append_only_raises_the_head),
-        STORY(credit_pauses_a_session_that_does_not_ack),
-        STORY(acks_are_one_at_a_time_and_cumulative),
-        STORY(ack_that_failed_is_said_again),
-        STORY(another_era_means_resync),
-        STORY(hole_in_a_page_is_not_asked_for_again_and_again),
-        STORY(many_targets_go_in_several_frames),
-        STORY(heads_are_repeated),
-    };
-    return cmocka_run_group_tests_name("router core", tests, NULL, NULL);
 }

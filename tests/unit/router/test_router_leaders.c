@@ -16,7 +16,7 @@ static void all_up(fixture *f)
     router_leaders_up(f->leaders, S3);
 }
 
-static void shards_are_the_configs(void **state)
+TEST_WITH(shards_are_the_configs, retry_fixture_table_setup, retry_fixture_table_teardown)
 {
     fixture *f = *state;
     assert_int_equal(router_leaders_count(f->leaders), 2);
@@ -35,7 +35,7 @@ static void shards_are_the_configs(void **state)
     assert_int_equal(router_leaders_target(f->leaders, 7), MESH_NO_PEER);
 }
 
-static void a_hint_is_followed_if_it_can_be(void **state)
+TEST_WITH(a_hint_is_followed_if_it_can_be, retry_fixture_table_setup, retry_fixture_table_teardown)
 {
     fixture *f = *state;
     router_leaders_up(f->leaders, S1);
@@ -56,7 +56,7 @@ static void a_hint_is_followed_if_it_can_be(void **state)
     assert_int_equal(router_leaders_target(f->leaders, 0), S1);
 }
 
-static void a_shard_is_full_when_a_majority_of_its_disks_is(void **state)
+TEST_WITH(a_shard_is_full_when_a_majority_of_its_disks_is, retry_fixture_table_setup, retry_fixture_table_teardown)
 {
     fixture *f = *state;
     all_up(f);
@@ -71,7 +71,7 @@ static void a_shard_is_full_when_a_majority_of_its_disks_is(void **state)
     assert_false(router_leaders_full(f->leaders, S1, true));
 }
 
-static void pauses_double_and_a_success_ends_them(void **state)
+TEST_WITH(pauses_double_and_a_success_ends_them, retry_fixture_table_setup, retry_fixture_table_teardown)
 {
     static const mesh_ms pauses[] = { 20, 40, 80, 160, 320, 500, 500 };
     fixture *f = *state;
@@ -90,7 +90,7 @@ static void pauses_double_and_a_success_ends_them(void **state)
     assert_int_equal(router_leaders_ready_at(f->leaders, 0), 2000 + FIRST_PAUSE);
 }
 
-static void down_and_silence_move_on(void **state)
+TEST_WITH(down_and_silence_move_on, retry_fixture_table_setup, retry_fixture_table_teardown)
 {
     fixture *f = *state;
     all_up(f);
@@ -112,7 +112,7 @@ static void down_and_silence_move_on(void **state)
     assert_int_equal(router_leaders_ready_at(f->leaders, 0), 0);
 }
 
-static void a_lone_store_stays_the_target(void **state)
+TEST_WITH(a_lone_store_stays_the_target, retry_fixture_table_setup, retry_fixture_table_teardown)
 {
     fixture *f = *state;
     router_leaders_up(f->leaders, LONE);
@@ -126,7 +126,7 @@ static void a_lone_store_stays_the_target(void **state)
     assert_int_equal(router_leaders_target(f->leaders, 7), MESH_NO_PEER);
 }
 
-static void a_leader_of_an_old_term_is_not_believed(void **state)
+TEST_WITH(a_leader_of_an_old_term_is_not_believed, retry_fixture_table_setup, retry_fixture_table_teardown)
 {
     fixture *f = *state;
     all_up(f);
@@ -145,44 +145,44 @@ static void a_leader_of_an_old_term_is_not_believed(void **state)
     assert_int_equal(router_leaders_leading(f->leaders, S1, 9), MESH_STALE); /* is not there */
 }
 
-static void the_lease_follows_the_leader(void **state)
+TEST_WITH(the_lease_follows_the_leader, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     pass(f, ROUTER_LEASE_RENEW_MS);
-    uint64_t corr = retry_rig_lone(f, S1, MESH__MSG__BODY_LEASE)->corr;
-    retry_rig_refuse(f, S1, corr, "s2");
+    uint64_t corr = retry_fixture_lone(f, S1, MESH__MSG__BODY_LEASE)->corr;
+    retry_fixture_refuse(f, S1, corr, "s2");
     pass(f, FIRST_PAUSE);
-    retry_rig_lone(f, S2, MESH__MSG__BODY_LEASE);
-    retry_rig_set_ring(f, S2, 1, corr); /* nothing new: the usual answer */
-    retry_rig_nothing(f, MESH__MSG__BODY_RING);
-    retry_rig_say_leading(f, S3, 0, 5);
+    retry_fixture_lone(f, S2, MESH__MSG__BODY_LEASE);
+    retry_fixture_set_ring(f, S2, 1, corr); /* nothing new: the usual answer */
+    retry_fixture_nothing(f, MESH__MSG__BODY_RING);
+    retry_fixture_say_leading(f, S3, 0, 5);
     pass(f, 0);
-    retry_rig_lone(f, S3, MESH__MSG__BODY_LEASE);
-    retry_rig_set_ring(f, S3, 2, corr);
-    retry_rig_lone(f, EDGE, MESH__MSG__BODY_RING);
-    retry_rig_set_ring(f, S1, 1, 0); /* older */
-    retry_rig_nothing(f, MESH__MSG__BODY_RING);
+    retry_fixture_lone(f, S3, MESH__MSG__BODY_LEASE);
+    retry_fixture_set_ring(f, S3, 2, corr);
+    retry_fixture_lone(f, EDGE, MESH__MSG__BODY_RING);
+    retry_fixture_set_ring(f, S1, 1, 0); /* older */
+    retry_fixture_nothing(f, MESH__MSG__BODY_RING);
     down(f, S3);
     pass(f, FIRST_PAUSE);
-    retry_rig_lone(f, S1, MESH__MSG__BODY_LEASE);
+    retry_fixture_lone(f, S1, MESH__MSG__BODY_LEASE);
 }
 
 /* Only shard 0 makes rings. One with an epoch from nowhere would be the last that this router takes. */
-static void a_ring_of_a_broken_store_is_not_taken(void **state)
+TEST_WITH(a_ring_of_a_broken_store_is_not_taken, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     up(f, LONE);
-    retry_rig_set_ring(f, LONE, 2, 1);
+    retry_fixture_set_ring(f, LONE, 2, 1);
     assert_int_equal(metric_of(f, "parley_router_malformed_total"), 1);
-    retry_rig_set_ring(f, S1, 2 + MESH_RING_LEAP, 1);
+    retry_fixture_set_ring(f, S1, 2 + MESH_RING_LEAP, 1);
     assert_int_equal(metric_of(f, "parley_router_malformed_total"), 2);
     assert_int_equal(metric_of(f, "parley_router_ring_epoch"), 1);
-    retry_rig_set_ring(f, S1, 1 + MESH_RING_LEAP, 1);
+    retry_fixture_set_ring(f, S1, 1 + MESH_RING_LEAP, 1);
     assert_int_equal(metric_of(f, "parley_router_ring_epoch"), 1 + MESH_RING_LEAP);
 }
 
 /* Nothing but the lease is asked, and nothing is answered. */
-static void the_lease_leaves_a_silent_store(void **state)
+TEST_WITH(the_lease_leaves_a_silent_store, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     mesh_ms end = f->now.mono + ROUTER_TRY_MS + ROUTER_LEASE_RENEW_MS + FIRST_PAUSE;
@@ -197,30 +197,30 @@ static void the_lease_leaves_a_silent_store(void **state)
 }
 
 /* It has just opened its database, and the link was up all the time: nothing else would tell it. */
-static void a_store_with_an_old_ring_gets_the_new_one(void **state)
+TEST_WITH(a_store_with_an_old_ring_gets_the_new_one, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     up(f, LONE);
-    retry_rig_set_ring(f, S1, 7, 0);
-    retry_rig_set_ring(f, LONE, 6, 0);
-    retry_rig_set_ring(f, LONE, 6, 0); /* again, however soon: it may have been opened again */
+    retry_fixture_set_ring(f, S1, 7, 0);
+    retry_fixture_set_ring(f, LONE, 6, 0);
+    retry_fixture_set_ring(f, LONE, 6, 0); /* again, however soon: it may have been opened again */
     assert_int_equal(router_only(f, LONE, MESH__MSG__BODY_RING)->ring->epoch, 7);
-    retry_rig_set_ring(f, LONE, 7, 0);
-    retry_rig_nothing(f, MESH__MSG__BODY_RING);
+    retry_fixture_set_ring(f, LONE, 7, 0);
+    retry_fixture_nothing(f, MESH__MSG__BODY_RING);
 }
 
-static void an_old_term_changes_nothing(void **state)
+TEST_WITH(an_old_term_changes_nothing, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
-    retry_rig_say_leading(f, S2, 0, 5);
-    retry_rig_say_leading(f, S1, 0, 4);
-    retry_rig_say_leading(f, S3, 7, 9); /* not its shard */
-    assert_true(retry_rig_metric(f, "parley_router_malformed_total{node=\"router1\"} 1\n"));
-    retry_rig_send_text(f, 42, 0, 10);
-    retry_rig_asked(f, S2);
+    retry_fixture_say_leading(f, S2, 0, 5);
+    retry_fixture_say_leading(f, S1, 0, 4);
+    retry_fixture_say_leading(f, S3, 7, 9); /* not its shard */
+    assert_true(retry_fixture_metric(f, "parley_router_malformed_total{node=\"router1\"} 1\n"));
+    retry_fixture_send_text(f, 42, 0, 10);
+    retry_fixture_asked(f, S2);
 }
 
-static void a_store_asks_another_shard(void **state)
+TEST_WITH(a_store_asks_another_shard, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     Mesh__SlotRows part = MESH__SLOT_ROWS__INIT;
@@ -230,49 +230,26 @@ static void a_store_asks_another_shard(void **state)
     MESH_MSG(msg, SLOT_ROWS, slot_rows, &part);
     msg.corr = 99;
     say(f, S1, &msg); /* nobody is there */
-    assert_int_equal(retry_rig_lone(f, S1, MESH__MSG__BODY_FAULT)->fault->code, FAULT_UNAVAILABLE);
+    assert_int_equal(retry_fixture_lone(f, S1, MESH__MSG__BODY_FAULT)->fault->code, FAULT_UNAVAILABLE);
     up(f, LONE);
     say(f, S1, &msg);
-    uint64_t corr = retry_rig_lone(f, LONE, MESH__MSG__BODY_SLOT_ROWS)->corr;
-    retry_rig_give_all_to_lone(f); /* the map has no say in it */
-    retry_rig_nothing(f, MESH__MSG__BODY_SLOT_ROWS);
+    uint64_t corr = retry_fixture_lone(f, LONE, MESH__MSG__BODY_SLOT_ROWS)->corr;
+    retry_fixture_give_all_to_lone(f); /* the map has no say in it */
+    retry_fixture_nothing(f, MESH__MSG__BODY_SLOT_ROWS);
     Mesh__SlotTaken taken = MESH__SLOT_TAKEN__INIT;
     taken.slot = 5;
     taken.whole = true;
     MESH_MSG(yes, SLOT_TAKEN, slot_taken, &taken);
     yes.corr = corr;
     say(f, LONE, &yes);
-    assert_true(retry_rig_lone(f, S1, MESH__MSG__BODY_SLOT_TAKEN)->corr == 99);
+    assert_true(retry_fixture_lone(f, S1, MESH__MSG__BODY_SLOT_TAKEN)->corr == 99);
     Mesh__MapSet set = MESH__MAP_SET__INIT;
     set.move = 1;
     MESH_MSG(map, MAP_SET, map_set, &set);
     map.corr = 100;
     say(f, LONE, &map);
-    retry_rig_lone(f, S1, MESH__MSG__BODY_MAP_SET);
+    retry_fixture_lone(f, S1, MESH__MSG__BODY_MAP_SET);
     part.shard = 3; /* there is no such shard */
     say(f, S1, &msg);
-    assert_int_equal(retry_rig_lone(f, S1, MESH__MSG__BODY_FAULT)->fault->code, FAULT_UNAVAILABLE);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TABLE(shards_are_the_configs),
-        TABLE(a_hint_is_followed_if_it_can_be),
-        TABLE(a_shard_is_full_when_a_majority_of_its_disks_is),
-        TABLE(pauses_double_and_a_success_ends_them),
-        TABLE(down_and_silence_move_on),
-        TABLE(a_lone_store_stays_the_target),
-        TABLE(a_leader_of_an_old_term_is_not_believed),
-
-        STORY(the_lease_follows_the_leader),
-        STORY(a_ring_of_a_broken_store_is_not_taken),
-        STORY(the_lease_leaves_a_silent_store),
-        STORY(a_store_with_an_old_ring_gets_the_new_one),
-
-        STORY(an_old_term_changes_nothing),
-
-        STORY(a_store_asks_another_shard),
-    };
-    return cmocka_run_group_tests_name("router leaders", tests, NULL, NULL);
+    assert_int_equal(retry_fixture_lone(f, S1, MESH__MSG__BODY_FAULT)->fault->code, FAULT_UNAVAILABLE);
 }

@@ -150,7 +150,7 @@ static void ann_sees_bob(fixture *f, uint32_t may)
     assert_true(may == 0 || t.last.state == ONLINE);
 }
 
-static void online_away_offline(void **state)
+TEST_WITH(online_away_offline, steps_setup, router_teardown)
 {
     fixture *f = *state;
     ann_sees_bob(f, 3);
@@ -169,7 +169,7 @@ static void online_away_offline(void **state)
     assert_int_equal(t.last.since_ms, 0); /* that is for those who may know when he was last seen */
 }
 
-static void a_reconnect_is_not_seen(void **state)
+TEST_WITH(a_reconnect_is_not_seen, steps_setup, router_teardown)
 {
     fixture *f = *state;
     ann_sees_bob(f, 3);
@@ -185,7 +185,7 @@ static void a_reconnect_is_not_seen(void **state)
     assert_int_equal(told_in(f, EDGE2, 1100).last.state, ONLINE);
 }
 
-static void who_may_know_nothing_gets_nothing(void **state)
+TEST_WITH(who_may_know_nothing_gets_nothing, steps_setup, router_teardown)
 {
     fixture *f = *state;
     ann_sees_bob(f, 0);
@@ -195,7 +195,7 @@ static void who_may_know_nothing_gets_nothing(void **state)
     assert_in_range(t.frames, 10, 14); /* the last number is repeated every 5 s */
 }
 
-static void an_answer_is_remembered(void **state)
+TEST_WITH(an_answer_is_remembered, steps_setup, router_teardown)
 {
     fixture *f = *state;
     ann_sees_bob(f, 3);
@@ -212,7 +212,7 @@ static void an_answer_is_remembered(void **state)
 }
 
 /* So that the edge notices that one was lost. */
-static void without_news_there_is_a_frame_every_5_s(void **state)
+TEST_WITH(without_news_there_is_a_frame_every_5_s, steps_setup, router_teardown)
 {
     fixture *f = *state;
     ann_sees_bob(f, 3);
@@ -224,7 +224,7 @@ static void without_news_there_is_a_frame_every_5_s(void **state)
 }
 
 /* From a change's way to the store on, until edges have asked again, nothing is told. */
-static void a_change_of_who_may_know_comes_first(void **state)
+TEST_WITH(a_change_of_who_may_know_comes_first, steps_setup, router_teardown)
 {
     fixture *f = *state;
     ann_sees_bob(f, 3);
@@ -258,7 +258,7 @@ static void a_change_of_who_may_know_comes_first(void **state)
 }
 
 /* He has written to ann for the first time, so she may know now. If he is not there, there is nothing new to know. */
-static void who_greets_and_is_never_there_costs_nobody_a_question(void **state)
+TEST_WITH(who_greets_and_is_never_there_costs_nobody_a_question, steps_setup, router_teardown)
 {
     fixture *f = *state;
     char *greeted[] = { (char *)(uintptr_t) "default/ann" };
@@ -280,7 +280,7 @@ static void who_greets_and_is_never_there_costs_nobody_a_question(void **state)
     assert_int_equal(told_in(f, EDGE2, 1500).again, 1); /* now there is */
 }
 
-static void an_answer_from_before_the_change_is_void(void **state)
+TEST_WITH(an_answer_from_before_the_change_is_void, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 4);
@@ -297,7 +297,7 @@ static void an_answer_from_before_the_change_is_void(void **state)
     assert_int_equal(told_in(f, EDGE2, 5000).people, 0);
 }
 
-static void a_status_hides_and_ends(void **state)
+TEST_WITH(a_status_hides_and_ends, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 4);
@@ -320,7 +320,7 @@ static void a_status_hides_and_ends(void **state)
 }
 
 /* Of users without a session nothing is known before a grace has passed. */
-static void a_new_router_is_silent_first(void **state)
+TEST_WITH(a_new_router_is_silent_first, steps_setup, router_teardown)
 {
     fixture *f = *state;
     watch(f, EDGE2, 9, "default/ann", BOB, false);
@@ -333,7 +333,7 @@ static void a_new_router_is_silent_first(void **state)
     assert_int_equal(t.last.last_seen_ms, 600000);
 }
 
-static void an_edge_goes_with_all_its_people(void **state)
+TEST_WITH(an_edge_goes_with_all_its_people, steps_setup, router_teardown)
 {
     fixture *f = *state;
     ann_sees_bob(f, 3);
@@ -348,7 +348,7 @@ static void an_edge_goes_with_all_its_people(void **state)
 }
 
 /* Who may know one thing of somebody is not sent the other. */
-static void each_edge_gets_what_somebody_there_may_know(void **state)
+TEST_WITH(each_edge_gets_what_somebody_there_may_know, steps_setup, router_teardown)
 {
     fixture *f = *state;
     ann_sees_bob(f, PRESENCE_MAY_ONLINE);
@@ -364,7 +364,7 @@ static void each_edge_gets_what_somebody_there_may_know(void **state)
     assert_true(t.last.last_seen_ms > 0);
 }
 
-static void who_leaves_invisible_was_last_seen_before(void **state)
+TEST_WITH(who_leaves_invisible_was_last_seen_before, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 4);
@@ -381,7 +381,7 @@ static void who_leaves_invisible_was_last_seen_before(void **state)
 }
 
 /* More than the frames of one tick hold: the others are told with the next ones. */
-static void a_whole_town_leaves_at_once(void **state)
+TEST_WITH(a_whole_town_leaves_at_once, steps_setup, router_teardown)
 {
     enum { PEOPLE = ROUTER_HINTS_FRAMES * ROUTER_HINTS_ELEMENTS + 5000 };
     fixture *f = *state;
@@ -405,7 +405,7 @@ static void a_whole_town_leaves_at_once(void **state)
     assert_in_range(t.frames, ROUTER_HINTS_FRAMES + 1, 2 * ROUTER_HINTS_FRAMES + 1); /* few, and full */
 }
 
-static void a_store_that_is_busy_is_asked_later(void **state)
+TEST_WITH(a_store_that_is_busy_is_asked_later, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 4);
@@ -422,7 +422,7 @@ static void a_store_that_is_busy_is_asked_later(void **state)
     assert_int_equal(told_in(f, EDGE2, ROUTER_HINTS_MS).last.state, ONLINE);
 }
 
-static void nonsense_is_counted(void **state)
+TEST_WITH(nonsense_is_counted, steps_setup, router_teardown)
 {
     fixture *f = *state;
     watch(f, EDGE2, 9, "", BOB, false);
@@ -433,7 +433,7 @@ static void nonsense_is_counted(void **state)
 }
 
 /* The loop comes late, and then in time again. */
-static void the_tick_gets_longer_under_load(void **state)
+TEST_WITH(the_tick_gets_longer_under_load, steps_setup, router_teardown)
 {
     fixture *f = *state;
     ann_sees_bob(f, 3);
@@ -450,7 +450,7 @@ static void the_tick_gets_longer_under_load(void **state)
 }
 
 /* ROUTER_RUNS times, which is when the number of the link's run comes again, with no time to clean up between. */
-static void an_edge_that_fails_often_must_ask_again(void **state)
+TEST_WITH(an_edge_that_fails_often_must_ask_again, steps_setup, router_teardown)
 {
     fixture *f = *state;
     ann_sees_bob(f, 3);
@@ -465,7 +465,7 @@ static void an_edge_that_fails_often_must_ask_again(void **state)
     assert_int_equal(told_in(f, EDGE2, ROUTER_HINTS_MS).last.state, OFFLINE);
 }
 
-static void without_presence_there_is_none(void **state)
+TEST_WITH(without_presence_there_is_none, steps_setup, router_teardown)
 {
     fixture *f = *state;
     router_core_destroy(&f->core);
@@ -481,30 +481,4 @@ static void without_presence_there_is_none(void **state)
     assert_int_equal(told_in(f, EDGE2, MINUTE).frames, 0);
     assert_int_equal(metric_of(f, "parley_router_permits_total"), 0);
     down(f, EDGE1);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        STORY(online_away_offline),
-        STORY(a_reconnect_is_not_seen),
-        STORY(who_may_know_nothing_gets_nothing),
-        STORY(an_answer_is_remembered),
-        STORY(without_news_there_is_a_frame_every_5_s),
-        STORY(a_change_of_who_may_know_comes_first),
-        STORY(who_greets_and_is_never_there_costs_nobody_a_question),
-        STORY(an_answer_from_before_the_change_is_void),
-        STORY(a_status_hides_and_ends),
-        STORY(a_new_router_is_silent_first),
-        STORY(an_edge_goes_with_all_its_people),
-        STORY(each_edge_gets_what_somebody_there_may_know),
-        STORY(who_leaves_invisible_was_last_seen_before),
-        STORY(a_whole_town_leaves_at_once),
-        STORY(a_store_that_is_busy_is_asked_later),
-        STORY(nonsense_is_counted),
-        STORY(the_tick_gets_longer_under_load),
-        STORY(an_edge_that_fails_often_must_ask_again),
-        STORY(without_presence_there_is_none),
-    };
-    return cmocka_run_group_tests_name("router_presence", tests, NULL, NULL);
 }

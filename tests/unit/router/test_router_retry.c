@@ -9,30 +9,30 @@
 /* Another try of it, which has a corr of its own. */
 static uint64_t asked_anew(fixture *f, mesh_peer store, uint64_t before)
 {
-    uint64_t corr = retry_rig_asked(f, store);
+    uint64_t corr = retry_fixture_asked(f, store);
     assert_int_not_equal(corr, before);
     return corr;
 }
 
 static void expect_fault(fixture *f, uint64_t corr, uint32_t code)
 {
-    const Mesh__Msg *msg = retry_rig_lone(f, EDGE, MESH__MSG__BODY_FAULT);
+    const Mesh__Msg *msg = retry_fixture_lone(f, EDGE, MESH__MSG__BODY_FAULT);
     assert_int_equal(msg->corr, corr);
     assert_int_equal(msg->fault->code, code);
 }
 
-static void a_refused_request_follows_the_hint(void **state)
+TEST_WITH(a_refused_request_follows_the_hint, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
-    retry_rig_send_text(f, 42, 3000, 10);
-    uint64_t corr = retry_rig_asked(f, S1);
-    assert_int_equal(retry_rig_lone(f, S1, MESH__MSG__BODY_SEND)->ttl_ms, 3000);
-    retry_rig_refuse(f, S1, corr, "s3");
+    retry_fixture_send_text(f, 42, 3000, 10);
+    uint64_t corr = retry_fixture_asked(f, S1);
+    assert_int_equal(retry_fixture_lone(f, S1, MESH__MSG__BODY_SEND)->ttl_ms, 3000);
+    retry_fixture_refuse(f, S1, corr, "s3");
     assert_int_equal(f->n_sent, 0);
-    retry_rig_send_text(f, 43, 0, 10); /* the shard pauses for new ones too */
-    retry_rig_nothing(f, MESH__MSG__BODY_SEND);
+    retry_fixture_send_text(f, 43, 0, 10); /* the shard pauses for new ones too */
+    retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
     pass(f, FIRST_PAUSE - 1);
-    retry_rig_nothing(f, MESH__MSG__BODY_SEND);
+    retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
     pass(f, 1);
     assert_int_equal(count(f, MESH__MSG__BODY_SEND), 2);
     assert_int_equal(f->sent[0].to, S3);
@@ -40,51 +40,51 @@ static void a_refused_request_follows_the_hint(void **state)
     corr = f->sent[0].msg->corr;
     assert_int_equal(f->sent[0].msg->ttl_ms, 3000 - FIRST_PAUSE);
     assert_int_equal(f->sent[0].msg->send->body.len, 10);
-    retry_rig_sent(f, S3, corr, 7);
-    assert_int_equal(retry_rig_lone(f, EDGE, MESH__MSG__BODY_SENT)->corr, 42);
+    retry_fixture_sent(f, S3, corr, 7);
+    assert_int_equal(retry_fixture_lone(f, EDGE, MESH__MSG__BODY_SENT)->corr, 42);
     pass(f, 0);
-    assert_true(retry_rig_metric(f, "parley_router_resent_total{node=\"router1\"} 1\n"));
-    assert_true(retry_rig_metric(f, "parley_router_leader_changes_total{node=\"router1\"} 1\n"));
-    assert_true(retry_rig_metric(f, "parley_router_leader_known{node=\"router1\",shard=\"0\"} 1\n"));
-    assert_true(retry_rig_metric(f, "parley_router_leader_known{node=\"router1\",shard=\"7\"} 0\n"));
+    assert_true(retry_fixture_metric(f, "parley_router_resent_total{node=\"router1\"} 1\n"));
+    assert_true(retry_fixture_metric(f, "parley_router_leader_changes_total{node=\"router1\"} 1\n"));
+    assert_true(retry_fixture_metric(f, "parley_router_leader_known{node=\"router1\",shard=\"0\"} 1\n"));
+    assert_true(retry_fixture_metric(f, "parley_router_leader_known{node=\"router1\",shard=\"7\"} 0\n"));
 }
 
 /* During an election nobody knows: each is asked in turn, slower and slower, until one says that it leads. */
-static void without_a_hint_the_stores_are_asked_in_turn(void **state)
+TEST_WITH(without_a_hint_the_stores_are_asked_in_turn, retry_fixture_setup, router_teardown)
 {
     static const mesh_peer turns[] = { S1, S2, S3, S1 };
     fixture *f = *state;
     mesh_ms pause = ROUTER_PAUSE_MIN_MS;
-    retry_rig_send_text(f, 42, 0, 10);
+    retry_fixture_send_text(f, 42, 0, 10);
     uint64_t corr = 0;
     for (size_t i = 0; i < sizeof turns / sizeof *turns; i++, pause *= 2) {
         corr = asked_anew(f, turns[i], corr);
-        retry_rig_refuse(f, turns[i], corr, "");
-        retry_rig_nothing(f, MESH__MSG__BODY_SEND);
+        retry_fixture_refuse(f, turns[i], corr, "");
+        retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
         if (i + 1 < sizeof turns / sizeof *turns) {
             pass(f, pause);
         }
     }
     pass(f, 1);
-    assert_true(retry_rig_metric(f, "parley_router_leader_known{node=\"router1\",shard=\"0\"} 0\n"));
-    retry_rig_say_leading(f, S3, 0, 2);
+    assert_true(retry_fixture_metric(f, "parley_router_leader_known{node=\"router1\",shard=\"0\"} 0\n"));
+    retry_fixture_say_leading(f, S3, 0, 2);
     corr = asked_anew(f, S3, corr); /* at once */
 }
 
-static void the_leader_goes_down_in_the_middle(void **state)
+TEST_WITH(the_leader_goes_down_in_the_middle, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
-    retry_rig_send_text(f, 42, 0, 10);
-    uint64_t corr = retry_rig_asked(f, S1);
+    retry_fixture_send_text(f, 42, 0, 10);
+    uint64_t corr = retry_fixture_asked(f, S1);
     down(f, S1);
-    retry_rig_nothing(f, MESH__MSG__BODY_FAULT);
+    retry_fixture_nothing(f, MESH__MSG__BODY_FAULT);
     pass(f, FIRST_PAUSE);
     corr = asked_anew(f, S2, corr);
     down(f, S2);
     down(f, S3);
     pass(f, 1000); /* nobody is there: it waits */
-    retry_rig_nothing(f, MESH__MSG__BODY_SEND);
-    retry_rig_send_text(f, 43, 0, 10); /* and so does one that comes now */
+    retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
+    retry_fixture_send_text(f, 43, 0, 10); /* and so does one that comes now */
     assert_int_equal(f->n_sent, 0);
     up(f, S3);
     assert_int_equal(count(f, MESH__MSG__BODY_SEND), 2);
@@ -97,57 +97,57 @@ static void the_leader_goes_down_in_the_middle(void **state)
         first++;
     }
     corr = f->sent[first].msg->corr;
-    retry_rig_sent(f, S3, corr, 7);
-    assert_int_equal(retry_rig_lone(f, EDGE, MESH__MSG__BODY_SENT)->corr, 42);
+    retry_fixture_sent(f, S3, corr, 7);
+    assert_int_equal(retry_fixture_lone(f, EDGE, MESH__MSG__BODY_SENT)->corr, 42);
 }
 
-static void a_silent_store_is_not_waited_for(void **state)
+TEST_WITH(a_silent_store_is_not_waited_for, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
-    retry_rig_send_text(f, 42, 0, 10);
-    uint64_t corr = retry_rig_asked(f, S1);
+    retry_fixture_send_text(f, 42, 0, 10);
+    uint64_t corr = retry_fixture_asked(f, S1);
     pass(f, ROUTER_TRY_MS - 1);
-    retry_rig_nothing(f, MESH__MSG__BODY_SEND);
+    retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
     pass(f, 1);
     pass(f, FIRST_PAUSE);
     corr = asked_anew(f, S2, corr);
-    retry_rig_refuse(f, S2, corr, "s1"); /* it still believes in that one */
+    retry_fixture_refuse(f, S2, corr, "s1"); /* it still believes in that one */
     pass(f, 2 * FIRST_PAUSE);
     corr = asked_anew(f, S1, corr);
-    retry_rig_say_leading(f, S3, 0, 2); /* what the others have is not waited for */
+    retry_fixture_say_leading(f, S3, 0, 2); /* what the others have is not waited for */
     corr = asked_anew(f, S3, corr);
-    retry_rig_refuse(f, S1, corr, "s3"); /* late */
+    retry_fixture_refuse(f, S1, corr, "s3"); /* late */
     assert_int_equal(f->n_sent, 0);
     pass(f, 100);
-    retry_rig_nothing(f, MESH__MSG__BODY_SEND);
-    retry_rig_sent(f, S3, corr, 7);
-    assert_int_equal(retry_rig_lone(f, EDGE, MESH__MSG__BODY_SENT)->corr, 42);
+    retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
+    retry_fixture_sent(f, S3, corr, 7);
+    assert_int_equal(retry_fixture_lone(f, EDGE, MESH__MSG__BODY_SENT)->corr, 42);
 }
 
 /* A store that answers others is slow, not gone: the same again would make it slower. */
-static void a_slow_store_is_not_asked_twice(void **state)
+TEST_WITH(a_slow_store_is_not_asked_twice, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
-    retry_rig_send_text(f, 42, 0, 10);
-    uint64_t corr = retry_rig_asked(f, S1);
+    retry_fixture_send_text(f, 42, 0, 10);
+    uint64_t corr = retry_fixture_asked(f, S1);
     for (unsigned i = 0; i < 4; i++) {
         pass(f, ROUTER_TRY_MS / 2);
-        retry_rig_send_text(f, 50 + i, 0, 10);
-        retry_rig_sent(f, S1, retry_rig_asked(f, S1), i + 1);
-        retry_rig_set_ring(f, S1, 1, 1); /* the lease */
+        retry_fixture_send_text(f, 50 + i, 0, 10);
+        retry_fixture_sent(f, S1, retry_fixture_asked(f, S1), i + 1);
+        retry_fixture_set_ring(f, S1, 1, 1); /* the lease */
         pass(f, ROUTER_TRY_MS / 2);
-        retry_rig_nothing(f, MESH__MSG__BODY_SEND);
+        retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
     }
-    retry_rig_sent(f, S1, corr, 9);
-    assert_int_equal(retry_rig_lone(f, EDGE, MESH__MSG__BODY_SENT)->corr, 42);
+    retry_fixture_sent(f, S1, corr, 9);
+    assert_int_equal(retry_fixture_lone(f, EDGE, MESH__MSG__BODY_SENT)->corr, 42);
 }
 
 /* An earlier try may have been denied what a later one may do: what it is answered is nobody's. */
-static void only_the_last_try_counts(void **state)
+TEST_WITH(only_the_last_try_counts, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
-    retry_rig_send_text(f, 42, 0, 10);
-    uint64_t first = retry_rig_asked(f, S1);
+    retry_fixture_send_text(f, 42, 0, 10);
+    uint64_t first = retry_fixture_asked(f, S1);
     pass(f, ROUTER_TRY_MS);
     pass(f, FIRST_PAUSE);
     uint64_t last = asked_anew(f, S2, first);
@@ -157,35 +157,35 @@ static void only_the_last_try_counts(void **state)
     msg.corr = first;
     say(f, S1, &msg);
     assert_int_equal(f->n_sent, 0);
-    assert_true(retry_rig_metric(f, "parley_router_late_total{node=\"router1\"} 1\n"));
-    retry_rig_sent(f, S2, last, 7);
-    assert_int_equal(retry_rig_lone(f, EDGE, MESH__MSG__BODY_SENT)->corr, 42);
+    assert_true(retry_fixture_metric(f, "parley_router_late_total{node=\"router1\"} 1\n"));
+    retry_fixture_sent(f, S2, last, 7);
+    assert_int_equal(retry_fixture_lone(f, EDGE, MESH__MSG__BODY_SENT)->corr, 42);
 }
 
-static void a_store_that_is_not_ready_is_asked_again(void **state)
+TEST_WITH(a_store_that_is_not_ready_is_asked_again, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
-    retry_rig_send_text(f, 42, 0, 10);
+    retry_fixture_send_text(f, 42, 0, 10);
     Mesh__Fault fault = MESH__FAULT__INIT;
     fault.code = FAULT_UNAVAILABLE;
     fault.after_ms = 250;
     MESH_MSG(msg, FAULT, fault, &fault);
-    msg.corr = retry_rig_asked(f, S1);
+    msg.corr = retry_fixture_asked(f, S1);
     uint64_t corr = msg.corr;
     say(f, S1, &msg);
     assert_int_equal(f->n_sent, 0);
-    retry_rig_send_text(f, 43, 0, 10); /* others need not wait for it */
-    retry_rig_sent(f, S1, retry_rig_asked(f, S1), 1);
+    retry_fixture_send_text(f, 43, 0, 10); /* others need not wait for it */
+    retry_fixture_sent(f, S1, retry_fixture_asked(f, S1), 1);
     pass(f, 249);
-    retry_rig_nothing(f, MESH__MSG__BODY_SEND);
+    retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
     pass(f, 1);
     corr = asked_anew(f, S1, corr);
 }
 
-static void the_deadline_ends_it_all(void **state)
+TEST_WITH(the_deadline_ends_it_all, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
-    retry_rig_send_text(f, 42, 0, 10);
+    retry_fixture_send_text(f, 42, 0, 10);
     mesh_ms end = f->now.mono + TTL_MS;
     while (f->now.mono < end - 1) {
         for (size_t i = 0; i < f->n_sent; i++) {
@@ -208,10 +208,10 @@ static void the_deadline_ends_it_all(void **state)
     pass(f, 1);
     expect_fault(f, 42, FAULT_UNAVAILABLE);
     pass(f, 1000);
-    retry_rig_nothing(f, MESH__MSG__BODY_SEND);
+    retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
 }
 
-static void what_is_kept_is_bounded(void **state)
+TEST_WITH(what_is_kept_is_bounded, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     const size_t size = 500 * 1024;
@@ -220,18 +220,18 @@ static void what_is_kept_is_bounded(void **state)
     uint64_t first = 0;
     for (;; n++) {
         mesh_arena_reset(f->arena);
-        retry_rig_send_text(f, n + 1, 0, size);
+        retry_fixture_send_text(f, n + 1, 0, size);
         if (count(f, MESH__MSG__BODY_FAULT) > 0) {
             break;
         }
-        first = first ? first : retry_rig_asked(f, S1);
+        first = first ? first : retry_fixture_asked(f, S1);
         assert_true(n < max / size);
     }
     assert_int_equal(n, max / size);
     expect_fault(f, n + 1, FAULT_BUSY);
-    retry_rig_sent(f, S1, first, 1);
-    retry_rig_send_text(f, n + 2, 0, size); /* one is done: there is room for one */
-    retry_rig_asked(f, S1);
+    retry_fixture_sent(f, S1, first, 1);
+    retry_fixture_send_text(f, n + 2, 0, size); /* one is done: there is room for one */
+    retry_fixture_asked(f, S1);
 }
 
 /* What was just asked of S1 is refused, and comes to S2 the same. Then S1 leads again, for the next kind. */
@@ -239,14 +239,14 @@ static uint64_t bounces(fixture *f, Mesh__Msg__BodyCase kind, uint64_t term)
 {
     mesh_buf first = { 0 };
     mesh_buf second = { 0 };
-    Mesh__Msg *msg = retry_rig_lone(f, S1, kind);
+    Mesh__Msg *msg = retry_fixture_lone(f, S1, kind);
     uint64_t corr = msg->corr;
     assert_int_not_equal(corr, 0);
     msg->ttl_ms = 0;
     mesh_wire_pack(msg, &first);
-    retry_rig_refuse(f, S1, corr, "s2");
+    retry_fixture_refuse(f, S1, corr, "s2");
     pass(f, FIRST_PAUSE);
-    msg = retry_rig_lone(f, S2, kind);
+    msg = retry_fixture_lone(f, S2, kind);
     assert_in_range(msg->ttl_ms, 1, TTL_MS - FIRST_PAUSE);
     assert_int_not_equal(msg->corr, corr);
     msg->corr = corr;
@@ -256,8 +256,8 @@ static uint64_t bounces(fixture *f, Mesh__Msg__BodyCase kind, uint64_t term)
     assert_memory_equal(first.data, second.data, first.size);
     mesh_buf_fini(&first);
     mesh_buf_fini(&second);
-    retry_rig_say_leading(f, S1, 0, term);
-    return retry_rig_lone(f, S1, kind)->corr; /* S2 has not answered yet */
+    retry_fixture_say_leading(f, S1, 0, term);
+    return retry_fixture_lone(f, S1, kind)->corr; /* S2 has not answered yet */
 }
 
 static void say_attached(fixture *f, mesh_peer from, uint64_t corr, uint64_t generation, bool resync)
@@ -302,7 +302,7 @@ static void attach_and_resync(fixture *f)
     MESH_MSG(heads, CHAT_LIST, chat_list, &list);
     heads.corr = bounces(f, MESH__MSG__BODY_HEADS, 3);
     say(f, S2, &heads);
-    assert_int_equal(retry_rig_lone(f, EDGE, MESH__MSG__BODY_ATTACHED)->corr, 8);
+    assert_int_equal(retry_fixture_lone(f, EDGE, MESH__MSG__BODY_ATTACHED)->corr, 8);
 }
 
 static void append_pull_and_ack(fixture *f)
@@ -331,7 +331,7 @@ static void append_pull_and_ack(fixture *f)
     MESH_MSG(done, APPENDED, appended, &appended);
     done.corr = bounces(f, MESH__MSG__BODY_APPEND, 4);
     say(f, S1, &done);
-    assert_int_equal(retry_rig_lone(f, S3, MESH__MSG__BODY_DELIVERED)->delivered->item, 900); /* whoever sent it */
+    assert_int_equal(retry_fixture_lone(f, S3, MESH__MSG__BODY_DELIVERED)->delivered->item, 900); /* whoever sent it */
     Mesh__InboxEntry row = MESH__INBOX_ENTRY__INIT;
     Mesh__InboxEntry *rows[] = { &row };
     row.inbox_seq = 1;
@@ -342,7 +342,7 @@ static void append_pull_and_ack(fixture *f)
     MESH_MSG(pulled, INBOX_PAGE, inbox_page, &page);
     pulled.corr = bounces(f, MESH__MSG__BODY_INBOX_READ, 5);
     say(f, S1, &pulled);
-    retry_rig_lone(f, EDGE, MESH__MSG__BODY_LIVE);
+    retry_fixture_lone(f, EDGE, MESH__MSG__BODY_LIVE);
     Mesh__InboxAck ack = MESH__INBOX_ACK__INIT;
     ack.user = "default/bob";
     ack.device = "phone";
@@ -353,84 +353,84 @@ static void append_pull_and_ack(fixture *f)
     bounces(f, MESH__MSG__BODY_INBOX_ACK, 6);
 }
 
-static void every_kind_is_sent_again(void **state)
+TEST_WITH(every_kind_is_sent_again, retry_fixture_setup, router_teardown)
 {
     attach_and_resync(*state);
     append_pull_and_ack(*state);
 }
 
 /* Each try may have raised the device's generation: what an earlier one says may be too low by now. */
-static void an_attach_takes_the_answer_of_its_last_try(void **state)
+TEST_WITH(an_attach_takes_the_answer_of_its_last_try, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     ask_attach(f);
-    uint64_t first = retry_rig_lone(f, S1, MESH__MSG__BODY_ATTACH)->corr;
+    uint64_t first = retry_fixture_lone(f, S1, MESH__MSG__BODY_ATTACH)->corr;
     down(f, S1);
     pass(f, FIRST_PAUSE);
-    uint64_t last = retry_rig_lone(f, S2, MESH__MSG__BODY_ATTACH)->corr;
+    uint64_t last = retry_fixture_lone(f, S2, MESH__MSG__BODY_ATTACH)->corr;
     up(f, S1);
     say_attached(f, S1, first, 1, false);
     assert_int_equal(f->n_sent, 0);
     say_attached(f, S2, last, 2, false);
-    assert_int_equal(retry_rig_lone(f, EDGE, MESH__MSG__BODY_ATTACHED)->attached->generation, 2);
+    assert_int_equal(retry_fixture_lone(f, EDGE, MESH__MSG__BODY_ATTACHED)->attached->generation, 2);
 }
 
 /* In a later term it has nothing of what it was asked before; said again in the same term it still has it. */
-static void a_later_term_of_the_same_store_is_asked_again(void **state)
+TEST_WITH(a_later_term_of_the_same_store_is_asked_again, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
-    retry_rig_say_leading(f, S1, 0, 5);
-    retry_rig_send_text(f, 42, 0, 10);
-    uint64_t corr = retry_rig_asked(f, S1);
+    retry_fixture_say_leading(f, S1, 0, 5);
+    retry_fixture_send_text(f, 42, 0, 10);
+    uint64_t corr = retry_fixture_asked(f, S1);
     ask_attach(f);
-    uint64_t first = retry_rig_lone(f, S1, MESH__MSG__BODY_ATTACH)->corr;
-    retry_rig_say_leading(f, S1, 0, 5);
-    retry_rig_nothing(f, MESH__MSG__BODY_SEND);
-    retry_rig_say_leading(f, S1, 0, 6);
+    uint64_t first = retry_fixture_lone(f, S1, MESH__MSG__BODY_ATTACH)->corr;
+    retry_fixture_say_leading(f, S1, 0, 5);
+    retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
+    retry_fixture_say_leading(f, S1, 0, 6);
     corr = asked_anew(f, S1, corr);
-    assert_int_not_equal(retry_rig_lone(f, S1, MESH__MSG__BODY_ATTACH)->corr, first);
-    retry_rig_sent(f, S1, corr, 7);
-    assert_int_equal(retry_rig_lone(f, EDGE, MESH__MSG__BODY_SENT)->corr, 42);
-    retry_rig_say_leading(f, S1, 0, 7);
-    retry_rig_nothing(f, MESH__MSG__BODY_SEND);
+    assert_int_not_equal(retry_fixture_lone(f, S1, MESH__MSG__BODY_ATTACH)->corr, first);
+    retry_fixture_sent(f, S1, corr, 7);
+    assert_int_equal(retry_fixture_lone(f, EDGE, MESH__MSG__BODY_SENT)->corr, 42);
+    retry_fixture_say_leading(f, S1, 0, 7);
+    retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
 }
 
 /* A router that leaves is not done while something waits to be sent again. */
-static void quiet_waits_for_what_is_sent_again(void **state)
+TEST_WITH(quiet_waits_for_what_is_sent_again, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
-    retry_rig_send_text(f, 42, 0, 10);
-    uint64_t corr = retry_rig_asked(f, S1);
+    retry_fixture_send_text(f, 42, 0, 10);
+    uint64_t corr = retry_fixture_asked(f, S1);
     router_core_leave(f->core, f->now, f->out);
     Mesh__Ring ring = MESH__RING__INIT;
     ring.epoch = 2;
     MESH_MSG(msg, RING, ring, &ring);
     say(f, S1, &msg);
-    assert_true(retry_rig_lone(f, S1, MESH__MSG__BODY_LEASE)->lease->leaving);
+    assert_true(retry_fixture_lone(f, S1, MESH__MSG__BODY_LEASE)->lease->leaving);
     down(f, S1);
     assert_false(router_core_quiet(f->core, f->now));
     pass(f, FIRST_PAUSE);
-    assert_true(retry_rig_lone(f, S2, MESH__MSG__BODY_LEASE)->lease->leaving); /* said to the next one too */
+    assert_true(retry_fixture_lone(f, S2, MESH__MSG__BODY_LEASE)->lease->leaving); /* said to the next one too */
     corr = router_only(f, S2, MESH__MSG__BODY_SEND)->corr;
-    retry_rig_sent(f, S2, corr, 7);
+    retry_fixture_sent(f, S2, corr, 7);
     assert_true(router_core_quiet(f->core, f->now));
 }
 
-static void what_waits_goes_where_its_slot_has_gone(void **state)
+TEST_WITH(what_waits_goes_where_its_slot_has_gone, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     up(f, LONE);
-    retry_rig_send_text(f, 42, 0, 10);
-    uint64_t corr = retry_rig_asked(f, S1); /* has no answer yet */
-    retry_rig_send_text(f, 43, 0, 10);
-    uint64_t second = retry_rig_asked(f, S1);
+    retry_fixture_send_text(f, 42, 0, 10);
+    uint64_t corr = retry_fixture_asked(f, S1); /* has no answer yet */
+    retry_fixture_send_text(f, 43, 0, 10);
+    uint64_t second = retry_fixture_asked(f, S1);
     Mesh__Fault fault = MESH__FAULT__INIT;
     fault.code = FAULT_UNAVAILABLE;
     fault.after_ms = 50;
     MESH_MSG(no, FAULT, fault, &fault);
     no.corr = second;
     say(f, S1, &no); /* and this one pauses */
-    retry_rig_give_all_to_lone(f);
+    retry_fixture_give_all_to_lone(f);
     assert_int_equal(count(f, MESH__MSG__BODY_SEND), 2);
     uint64_t anew[2] = { 0 };
     for (size_t i = 0, n = 0; i < f->n_sent; i++) {
@@ -439,35 +439,10 @@ static void what_waits_goes_where_its_slot_has_gone(void **state)
             anew[n++] = f->sent[i].msg->corr;
         }
     }
-    retry_rig_sent(f, S1, corr, 7); /* the old shard's word comes too late: the new one says the same */
-    retry_rig_nothing(f, MESH__MSG__BODY_SENT);
-    retry_rig_sent(f, LONE, anew[0], 7);
-    assert_int_equal(retry_rig_lone(f, EDGE, MESH__MSG__BODY_SENT)->corr, 42);
-    retry_rig_sent(f, LONE, anew[1], 8);
-    assert_int_equal(retry_rig_lone(f, EDGE, MESH__MSG__BODY_SENT)->corr, 43);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-
-        STORY(a_refused_request_follows_the_hint),
-        STORY(without_a_hint_the_stores_are_asked_in_turn),
-        STORY(the_leader_goes_down_in_the_middle),
-        STORY(a_silent_store_is_not_waited_for),
-        STORY(a_slow_store_is_not_asked_twice),
-        STORY(only_the_last_try_counts),
-        STORY(a_store_that_is_not_ready_is_asked_again),
-        STORY(the_deadline_ends_it_all),
-        STORY(what_is_kept_is_bounded),
-
-        STORY(every_kind_is_sent_again),
-        STORY(an_attach_takes_the_answer_of_its_last_try),
-        STORY(a_later_term_of_the_same_store_is_asked_again),
-
-        STORY(quiet_waits_for_what_is_sent_again),
-        STORY(what_waits_goes_where_its_slot_has_gone),
-
-    };
-    return cmocka_run_group_tests_name("router leaders", tests, NULL, NULL);
+    retry_fixture_sent(f, S1, corr, 7); /* the old shard's word comes too late: the new one says the same */
+    retry_fixture_nothing(f, MESH__MSG__BODY_SENT);
+    retry_fixture_sent(f, LONE, anew[0], 7);
+    assert_int_equal(retry_fixture_lone(f, EDGE, MESH__MSG__BODY_SENT)->corr, 42);
+    retry_fixture_sent(f, LONE, anew[1], 8);
+    assert_int_equal(retry_fixture_lone(f, EDGE, MESH__MSG__BODY_SENT)->corr, 43);
 }

@@ -28,7 +28,7 @@ static int setup(void **state)
     add_node(conf, "router1", MESH_ROUTER, 0);
     add_node(conf, "store1", MESH_STORE, 0);
     add_node(conf, "store2", MESH_STORE, 1);
-    fixture *f = router_rig_new(conf, ROUTER1, BOOT);
+    fixture *f = router_fixture_new(conf, ROUTER1, BOOT);
     up(f, EDGE1);
     up(f, STORE1);
     up(f, STORE2);
@@ -93,7 +93,7 @@ static void page(fixture *f, uint64_t corr, uint64_t from, uint64_t to)
 }
 
 /* The edge missed some of what was sent and goes on from before it, while the next page is on its way. */
-static void a_page_of_an_earlier_attach_is_void(void **state)
+TEST_WITH(a_page_of_an_earlier_attach_is_void, setup, router_teardown)
 {
     fixture *f = *state;
     attach(f, 10, 12);
@@ -106,7 +106,7 @@ static void a_page_of_an_earlier_attach_is_void(void **state)
     assert_int_equal(count(f, MESH__MSG__BODY_LIVE), 7);
 }
 
-static void an_earlier_page_that_failed_changes_nothing(void **state)
+TEST_WITH(an_earlier_page_that_failed_changes_nothing, setup, router_teardown)
 {
     fixture *f = *state;
     attach(f, 10, 12);
@@ -126,7 +126,7 @@ static void an_earlier_page_that_failed_changes_nothing(void **state)
     assert_int_equal(count(f, MESH__MSG__BODY_LIVE), 7);
 }
 
-static void who_loses_its_router_is_told_after_the_ring(void **state)
+TEST_WITH(who_loses_its_router_is_told_after_the_ring, setup, router_teardown)
 {
     fixture *f = *state;
     attach(f, 10, 10);
@@ -157,7 +157,7 @@ static size_t rings_after_word(fixture *f, mesh_peer from, uint64_t epoch)
 }
 
 /* It may have had no database when the ring came, and what it said since, that it leads, need not have come here. */
-static void a_store_that_is_behind_is_told_the_ring(void **state)
+TEST_WITH(a_store_that_is_behind_is_told_the_ring, setup, router_teardown)
 {
     fixture *f = *state;
     set_ring(f, true);
@@ -170,17 +170,4 @@ static void a_store_that_is_behind_is_told_the_ring(void **state)
     f->now.mono += 1;
     assert_int_equal(rings_after_word(f, STORE2, 0), 1);
     assert_int_equal(rings_after_word(f, STORE1, f->epoch - 1), 0); /* where rings are made */
-}
-
-#define STORY(test) cmocka_unit_test_setup_teardown(test, setup, router_teardown)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        STORY(a_page_of_an_earlier_attach_is_void),
-        STORY(an_earlier_page_that_failed_changes_nothing),
-        STORY(who_loses_its_router_is_told_after_the_ring),
-        STORY(a_store_that_is_behind_is_told_the_ring),
-    };
-    return cmocka_run_group_tests_name("router session", tests, NULL, NULL);
 }

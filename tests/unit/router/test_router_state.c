@@ -51,7 +51,7 @@ static void news(fixture *f, const char *user, uint64_t before, uint64_t head)
     say(f, STORE1, &msg);
 }
 
-static void news_go_once_to_each_edge(void **state)
+TEST_WITH(news_go_once_to_each_edge, steps_setup, router_teardown)
 {
     fixture *f = *state;
     attach(f, EDGE1, 1, "phone", true);
@@ -99,7 +99,7 @@ static void leading(fixture *f, uint64_t term)
     say(f, STORE1, &msg);
 }
 
-static void heads_carry_the_states_head(void **state)
+TEST_WITH(heads_carry_the_states_head, steps_setup, router_teardown)
 {
     fixture *f = *state;
     unsigned unsure;
@@ -120,7 +120,7 @@ static unsigned two_rounds(fixture *f)
     return one + two;
 }
 
-static void edges_read_on_when_news_may_be_lost(void **state)
+TEST_WITH(edges_read_on_when_news_may_be_lost, steps_setup, router_teardown)
 {
     fixture *f = *state;
     attach(f, EDGE1, 1, "phone", true);
@@ -139,7 +139,7 @@ static void edges_read_on_when_news_may_be_lost(void **state)
     assert_int_equal(two_rounds(f), 1);
 }
 
-static void what_edges_ask_goes_to_the_store(void **state)
+TEST_WITH(what_edges_ask_goes_to_the_store, steps_setup, router_teardown)
 {
     fixture *f = *state;
     Mesh__StateRead read = MESH__STATE_READ__INIT;
@@ -172,7 +172,7 @@ static void what_edges_ask_goes_to_the_store(void **state)
 }
 
 /* An ack that the router sends by itself says what the device's last one said. */
-static void acks_keep_the_operators_word(void **state)
+TEST_WITH(acks_keep_the_operators_word, steps_setup, router_teardown)
 {
     fixture *f = *state;
     attach(f, EDGE1, 1, "phone", false);
@@ -187,14 +187,4 @@ static void acks_keep_the_operators_word(void **state)
     msg.key = ack.user;
     say(f, EDGE1, &msg);
     assert_true(router_only(f, STORE1, MESH__MSG__BODY_INBOX_ACK)->inbox_ack->receipts);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        STORY(news_go_once_to_each_edge),           STORY(heads_carry_the_states_head),
-        STORY(edges_read_on_when_news_may_be_lost), STORY(what_edges_ask_goes_to_the_store),
-        STORY(acks_keep_the_operators_word),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

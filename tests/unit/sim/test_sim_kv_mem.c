@@ -17,9 +17,8 @@ static store_kv *open_ok(const char *path)
     return kv;
 }
 
-static void same_as_a_model(void **state)
+TEST(same_as_a_model)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 6; seed++) {
         sim_disk *disk = sim_disk_new("disk", seed);
         mesh_rand r = { seed };
@@ -44,9 +43,8 @@ static void same_as_a_model(void **state)
 }
 
 /* After a crash the rows are those of some moment between the last durable batch and the last queued one. */
-static void crash_keeps_a_prefix(void **state)
+TEST(crash_keeps_a_prefix)
 {
-    (void)state;
     uint64_t kept_all = 0, kept_none = 0;
     for (uint64_t seed = 1; seed <= 300; seed++) {
         sim_disk *disk = sim_disk_new("disk", seed);
@@ -97,9 +95,8 @@ static void crash_keeps_a_prefix(void **state)
     assert_true(kept_all > 10 && kept_none > 10);
 }
 
-static void failed_disk_is_final(void **state)
+TEST(failed_disk_is_final)
 {
-    (void)state;
     sim_disk *disk = sim_disk_new("disk", 3);
     store_kv *kv = open_ok("disk");
     store_kv_batch *batch = store_kv_batch_new();
@@ -126,14 +123,4 @@ static void failed_disk_is_final(void **state)
     assert_int_equal(store_kv_open("disk", NULL, &second, why, sizeof why), MESH_CORRUPT);
     store_kv_batch_destroy(&batch);
     sim_disk_destroy(&disk);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(same_as_a_model),
-        RIG_TEST(crash_keeps_a_prefix),
-        RIG_TEST(failed_disk_is_final),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -22,77 +22,62 @@ static Mesh__Msg *append_mark(rig *r, Mesh__Marks *marks)
     append.n_users = 1;
     MESH_MSG(msg, APPEND, append, &append);
     msg.key = marks->to;
-    return rig_ask(r, &msg);
+    return fixture_ask(r, &msg);
 }
 
-static void a_mark_with_an_overlong_chat_is_rejected(void **state)
+TEST(a_mark_with_an_overlong_chat_is_rejected)
 {
-    (void)state;
-    rig *r = rig_with_people("ann", NULL);
+    rig *r = fixture_with_people("ann", NULL);
     Mesh__Marks marks = MESH__MARKS__INIT;
-    marks.to = rig_q(r, "ann");
-    marks.person = rig_q(r, "bob");
+    marks.to = fixture_q(r, "ann");
+    marks.person = fixture_q(r, "bob");
     marks.left_seq = 1;
     ASSERT_KIND(append_mark(r, &marks), APPENDED);
     marks.chat = overlong_id(r);
     ASSERT_FAULT(append_mark(r, &marks), FAULT_MALFORMED);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void a_mark_with_an_overlong_person_is_rejected(void **state)
+TEST(a_mark_with_an_overlong_person_is_rejected)
 {
-    (void)state;
-    rig *r = rig_with_people("ann", NULL);
+    rig *r = fixture_with_people("ann", NULL);
     Mesh__Sweep sweep = MESH__SWEEP__INIT;
     Mesh__Marks marks = MESH__MARKS__INIT;
-    marks.to = rig_q(r, "ann");
+    marks.to = fixture_q(r, "ann");
     marks.sweep = &sweep;
     ASSERT_KIND(append_mark(r, &marks), APPENDED);
     marks.person = overlong_id(r);
     ASSERT_FAULT(append_mark(r, &marks), FAULT_MALFORMED);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void an_operator_request_with_an_overlong_chat_is_rejected(void **state)
+TEST(an_operator_request_with_an_overlong_chat_is_rejected)
 {
-    (void)state;
-    rig *r = rig_with_people("ann", NULL);
+    rig *r = fixture_with_people("ann", NULL);
     Mesh__PushAsk ask = MESH__PUSH_ASK__INIT;
-    ask.user = rig_q(r, "ann");
+    ask.user = fixture_q(r, "ann");
     ask.chat = overlong_id(r);
     ask.seq = 1;
     MESH_MSG(msg, PUSH_ASK, push_ask, &ask);
-    ASSERT_FAULT(rig_ask_from(r, RIG_OPERATOR, &msg), FAULT_MALFORMED);
-    rig_destroy(r);
+    ASSERT_FAULT(fixture_ask_from(r, FIXTURE_OPERATOR, &msg), FAULT_MALFORMED);
+    fixture_destroy(r);
 }
 
-static void a_sender_of_another_tenant_is_a_stranger(void **state)
+TEST(a_sender_of_another_tenant_is_a_stranger)
 {
-    (void)state;
-    rig *r = rig_with_people("ann", NULL);
+    rig *r = fixture_with_people("ann", NULL);
     Mesh__Settings settings = MESH__SETTINGS__INIT;
     settings.requests = true;
     Mesh__StateSet set = MESH__STATE_SET__INIT;
-    set.user = rig_q(r, "ann");
+    set.user = fixture_q(r, "ann");
     set.op = MESH__STATE_OP__STATE_SETTINGS;
     set.settings = &settings;
     MESH_MSG(msg, STATE_SET, state_set, &set);
     msg.key = set.user;
-    ASSERT_KIND(rig_ask(r, &msg), DONE);
-    Mesh__Entry entry = rig_entry(r, rig_q(r, "g"), 1, "eve", "hello");
+    ASSERT_KIND(fixture_ask(r, &msg), DONE);
+    Mesh__Entry entry = fixture_entry(r, fixture_q(r, "g"), 1, "eve", "hello");
     entry.sender = "other/eve";
-    ASSERT_KIND(rig_append(r, &entry, 0, "ann"), APPENDED);
-    assert_true(rig_chat_state(r, "ann", entry.chat)->request);
-    rig_destroy(r);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(a_mark_with_an_overlong_chat_is_rejected),
-        RIG_TEST(a_mark_with_an_overlong_person_is_rejected),
-        RIG_TEST(an_operator_request_with_an_overlong_chat_is_rejected),
-        RIG_TEST(a_sender_of_another_tenant_is_a_stranger),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    ASSERT_KIND(fixture_append(r, &entry, 0, "ann"), APPENDED);
+    assert_true(fixture_chat_state(r, "ann", entry.chat)->request);
+    fixture_destroy(r);
 }

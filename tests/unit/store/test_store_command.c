@@ -77,9 +77,8 @@ static void hear_and_lead(group *g, const mesh_conf *conf, size_t who, uint64_t 
     mesh_out_destroy(&out);
 }
 
-static void a_store_taken_out_stays_out_until_it_is_added(void **state)
+TEST(a_store_taken_out_stays_out_until_it_is_added)
 {
-    (void)state;
     mesh_conf *conf = conf_new();
     group *g = group_new(3, 5);
     bool there;
@@ -117,9 +116,8 @@ static void a_store_taken_out_stays_out_until_it_is_added(void **state)
     mesh_conf_destroy(&conf);
 }
 
-static void a_leader_and_the_last_voter_are_not_taken_out(void **state)
+TEST(a_leader_and_the_last_voter_are_not_taken_out)
 {
-    (void)state;
     group *g = group_new(3, 6);
     (void)elect(g, 3000);
     put(g, 10);
@@ -138,9 +136,8 @@ static void a_leader_and_the_last_voter_are_not_taken_out(void **state)
 }
 
 /* A new replica that had begun to join when its node was taken out goes too. */
-static void what_was_joining_goes_too(void **state)
+TEST(what_was_joining_goes_too)
 {
-    (void)state;
     mesh_conf *conf = conf_new();
     group *g = group_new(3, 7);
     bool there;
@@ -163,9 +160,8 @@ static void what_was_joining_goes_too(void **state)
     mesh_conf_destroy(&conf);
 }
 
-static void the_level_is_the_lowest_of_the_voters(void **state)
+TEST(the_level_is_the_lowest_of_the_voters)
 {
-    (void)state;
     mesh_conf *conf = conf_new();
     group *g = group_new(3, 8);
     (void)elect(g, 3000);
@@ -204,9 +200,8 @@ static void nobody_asked(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *
     (void)reply;
 }
 
-static void an_entry_of_an_unknown_kind_ends_it(void **state)
+TEST(an_entry_of_an_unknown_kind_ends_it)
 {
-    (void)state;
     char why[256] = "";
     mesh_conf *conf = conf_new();
     sim_disk *disk = sim_disk_new("/operate", 1);
@@ -233,9 +228,8 @@ static void an_entry_of_an_unknown_kind_ends_it(void **state)
     mesh_conf_destroy(&conf);
 }
 
-static void data_of_a_later_format_is_refused(void **state)
+TEST(data_of_a_later_format_is_refused)
 {
-    (void)state;
     char why[256] = "";
     group *g = group_new(1, 9);
     (void)elect(g, 2000);
@@ -268,13 +262,5 @@ static void data_of_a_later_format_is_refused(void **state)
 int main(void)
 {
     mesh_log_level(MESH_ERROR + 1);
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(a_store_taken_out_stays_out_until_it_is_added),
-        RIG_TEST(a_leader_and_the_last_voter_are_not_taken_out),
-        RIG_TEST(what_was_joining_goes_too),
-        RIG_TEST(the_level_is_the_lowest_of_the_voters),
-        RIG_TEST(an_entry_of_an_unknown_kind_ends_it),
-        RIG_TEST(data_of_a_later_format_is_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return test_run(NULL, NULL);
 }

@@ -73,7 +73,7 @@ static void set_up(world *w)
     assert_int_equal(mesh_conf_set(w->conf, "cluster.accounts", "on"), MESH_OK);
 }
 
-static void who_does_not_exist_has_a_wrong_password(void **state)
+EDGE_TEST(who_does_not_exist_has_a_wrong_password)
 {
     world *w = *state;
     set_up(w);
@@ -108,7 +108,7 @@ static edge_jwt_claims claims_of(world *w, uint64_t caller)
     return claims;
 }
 
-static void a_token_is_for_one_device(void **state)
+EDGE_TEST(a_token_is_for_one_device)
 {
     world *w = *state;
     set_up(w);
@@ -135,7 +135,7 @@ static edge_password_job *job_for_both(world *w, const char *lower, const char *
     return job;
 }
 
-static void a_phone_writes_a_capital_first(void **state)
+EDGE_TEST(a_phone_writes_a_capital_first)
 {
     world *w = *state;
     set_up(w);
@@ -153,7 +153,7 @@ static void a_phone_writes_a_capital_first(void **state)
     assert_string_equal(claims_of(w, 2).user, "alice");
 }
 
-static void an_account_of_before_keeps_its_capitals(void **state)
+EDGE_TEST(an_account_of_before_keeps_its_capitals)
 {
     world *w = *state;
     set_up(w);
@@ -165,7 +165,7 @@ static void an_account_of_before_keeps_its_capitals(void **state)
 }
 
 /* The store has voided all tokens until then, by a clock that is ahead of the edge's. */
-static void a_new_token_is_not_void_already(void **state)
+EDGE_TEST(a_new_token_is_not_void_already)
 {
     world *w = *state;
     set_up(w);
@@ -179,7 +179,7 @@ static void a_new_token_is_not_void_already(void **state)
     assert_true(claims_of(w, 1).issued_ms > (mesh_ms)account.voided_ms);
 }
 
-static void a_storm_is_slowed_down(void **state)
+EDGE_TEST(a_storm_is_slowed_down)
 {
     world *w = *state;
     char name[16];
@@ -200,7 +200,7 @@ static void a_storm_is_slowed_down(void **state)
     expect_reply(w, 1001, 200, "\"token\"");
 }
 
-static void who_guesses_is_slowed_down(void **state)
+EDGE_TEST(who_guesses_is_slowed_down)
 {
     world *w = *state;
     set_up(w);
@@ -220,7 +220,7 @@ static void who_guesses_is_slowed_down(void **state)
 }
 
 /* The client has gone while its password was compared. */
-static void who_leaves_leaves_nothing(void **state)
+EDGE_TEST(who_leaves_leaves_nothing)
 {
     world *w = *state;
     set_up(w);
@@ -232,7 +232,7 @@ static void who_leaves_leaves_nothing(void **state)
     assert_null(edge_login_next(w->core));
 }
 
-static void without_accounts_there_are_none(void **state)
+EDGE_TEST(without_accounts_there_are_none)
 {
     world *w = *state;
     log_in(w, 1, "alice");
@@ -259,7 +259,7 @@ static void by_key(world *w, uint64_t caller, const char *type, const char *body
     answer(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_BLOCKS)->corr, &msg);
 }
 
-static void the_app_needs_no_old_password(void **state)
+EDGE_TEST(the_app_needs_no_old_password)
 {
     world *w = *state;
     set_up(w);
@@ -287,7 +287,7 @@ static void the_app_needs_no_old_password(void **state)
 }
 
 /* The backend of an app that asks people for their old password lets this server compare it. */
-static void an_old_password_that_the_app_names_is_compared(void **state)
+EDGE_TEST(an_old_password_that_the_app_names_is_compared)
 {
     world *w = *state;
     set_up(w);
@@ -299,7 +299,7 @@ static void an_old_password_that_the_app_names_is_compared(void **state)
     quiet(w);
 }
 
-static void the_app_has_no_password_and_a_deleted_user_stays_away(void **state)
+EDGE_TEST(the_app_has_no_password_and_a_deleted_user_stays_away)
 {
     world *w = *state;
     set_up(w);
@@ -334,7 +334,7 @@ static void judge(world *w, const Mesh__Msg *use, mesh_fault code)
 }
 
 /* With accounts or without. */
-static void a_code_is_exchanged_for_a_token(void **state)
+EDGE_TEST(a_code_is_exchanged_for_a_token)
 {
     world *w = *state;
     char *code = edge_jwt_create_code(world_key, "alice", NULL, "Alice", w->now.wall, 60);
@@ -360,7 +360,7 @@ static void a_code_is_exchanged_for_a_token(void **state)
     free(code);
 }
 
-static void a_code_is_no_token_and_a_token_no_code(void **state)
+EDGE_TEST(a_code_is_no_token_and_a_token_no_code)
 {
     world *w = *state;
     char *code = edge_jwt_create_code(world_key, "alice", NULL, NULL, w->now.wall, 60);
@@ -378,7 +378,7 @@ static void a_code_is_no_token_and_a_token_no_code(void **state)
     free(code);
 }
 
-static void anybody_may_ask_for_accounts(void **state)
+EDGE_TEST(anybody_may_ask_for_accounts)
 {
     world *w = *state;
     edge_api_request about = { .caller = 1, .get = true, .name = text("about") };
@@ -389,7 +389,7 @@ static void anybody_may_ask_for_accounts(void **state)
     expect_reply(w, 2, 200, "\"accounts\":true");
 }
 
-static void where_the_app_makes_the_accounts_nobody_signs_up(void **state)
+EDGE_TEST(where_the_app_makes_the_accounts_nobody_signs_up)
 {
     world *w = *state;
     assert_int_equal(mesh_conf_set(w->conf, "cluster.accounts", "some"), MESH_MALFORMED);
@@ -405,7 +405,7 @@ static void where_the_app_makes_the_accounts_nobody_signs_up(void **state)
 }
 
 /* Truncating such a name would split a character, and the token could not be encoded. */
-static void an_overlong_name_from_the_store_is_left_out_of_the_token(void **state)
+EDGE_TEST(an_overlong_name_from_the_store_is_left_out_of_the_token)
 {
     world *w = *state;
     set_up(w);
@@ -421,28 +421,4 @@ static void an_overlong_name_from_the_store_is_left_out_of_the_token(void **stat
     answer(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_ACCOUNT_ASK)->corr, &msg);
     work(w, edge_login_next(w->core), true);
     expect_reply(w, 1, 200, "\"token\"");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        WORLD(who_does_not_exist_has_a_wrong_password),
-        WORLD(a_token_is_for_one_device),
-        WORLD(a_phone_writes_a_capital_first),
-        WORLD(an_account_of_before_keeps_its_capitals),
-        WORLD(a_new_token_is_not_void_already),
-        WORLD(a_storm_is_slowed_down),
-        WORLD(who_guesses_is_slowed_down),
-        WORLD(who_leaves_leaves_nothing),
-        WORLD(without_accounts_there_are_none),
-        WORLD(the_app_needs_no_old_password),
-        WORLD(an_old_password_that_the_app_names_is_compared),
-        WORLD(the_app_has_no_password_and_a_deleted_user_stays_away),
-        WORLD(a_code_is_exchanged_for_a_token),
-        WORLD(a_code_is_no_token_and_a_token_no_code),
-        WORLD(anybody_may_ask_for_accounts),
-        WORLD(where_the_app_makes_the_accounts_nobody_signs_up),
-        WORLD(an_overlong_name_from_the_store_is_left_out_of_the_token),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

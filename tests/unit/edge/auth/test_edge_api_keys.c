@@ -30,9 +30,8 @@ static mesh_err read_text(const char *text, edge_api_keys *keys, unsigned *line)
     return err;
 }
 
-static void only_the_whole_key_is_found(void **state)
+TEST(only_the_whole_key_is_found)
 {
-    (void)state;
     edge_api_keys keys = { .n = 2 };
     char one[EDGE_API_KEY_MAX + 1], two[EDGE_API_KEY_MAX + 1], longest[EDGE_API_KEY_MAX + 1];
     keys.all[0] = named("one", EDGE_RIGHT_READ);
@@ -51,9 +50,8 @@ static void only_the_whole_key_is_found(void **state)
     assert_int_equal(strlen(longest), EDGE_API_KEY_MAX);
 }
 
-static void the_file_reads_as_it_was_written(void **state)
+TEST(the_file_reads_as_it_was_written)
 {
-    (void)state;
     edge_api_keys keys = { .n = 2 }, read = { .n = 0 };
     char text[EDGE_API_KEY_MAX + 1];
     unsigned line, rights;
@@ -74,9 +72,8 @@ static void the_file_reads_as_it_was_written(void **state)
 
 #define HASH "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff"
 
-static void a_broken_line_changes_nothing(void **state)
+TEST(a_broken_line_changes_nothing)
 {
-    (void)state;
     static const char *const broken[] = {
         "k default app read 2026-01-31 " HASH " more",
         "k default app read 2026-01-31",
@@ -102,9 +99,8 @@ static void a_broken_line_changes_nothing(void **state)
     }
 }
 
-static void too_many_keys_are_refused(void **state)
+TEST(too_many_keys_are_refused)
 {
-    (void)state;
     edge_api_keys keys = { .n = 0 };
     unsigned line;
     mesh_buf text = { 0 };
@@ -116,9 +112,8 @@ static void too_many_keys_are_refused(void **state)
     mesh_buf_fini(&text);
 }
 
-static void rights_have_words(void **state)
+TEST(rights_have_words)
 {
-    (void)state;
     unsigned rights = 0;
     static const char *const wrong[] = { "", ",", "read,", ",read", "read send", "reader", "own" };
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
@@ -140,9 +135,8 @@ static void rights_have_words(void **state)
 }
 
 /* What may come by GET is what the right to read is for, and nothing that changes something needs less than that. */
-static void reading_changes_nothing(void **state)
+TEST(reading_changes_nothing)
 {
-    (void)state;
     const ProtobufCMessageDescriptor *requests = &client__request__descriptor;
     unsigned n = 0;
     for (unsigned i = 0; i < requests->n_fields; i++) {
@@ -161,17 +155,4 @@ static void reading_changes_nothing(void **state)
         n++;
     }
     assert_true(n > 40);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(only_the_whole_key_is_found),
-        RIG_TEST(the_file_reads_as_it_was_written),
-        RIG_TEST(a_broken_line_changes_nothing),
-        RIG_TEST(too_many_keys_are_refused),
-        RIG_TEST(rights_have_words),
-        RIG_TEST(reading_changes_nothing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

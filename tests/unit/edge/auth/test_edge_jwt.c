@@ -1,5 +1,4 @@
 /* Tokens: what is accepted, and everything that must not be. */
-#include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -7,12 +6,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
 #include <jwt.h>
 #include <sodium.h>
 
 #include "edge/auth/jwt.h"
 #include "mesh/fault.h"
+#include "tests/fixtures/test.h"
 
 static const mesh_slice key = { (const uint8_t *)"0123456789abcdef0123456789abcdef", 32 };
 #define NOW INT64_C(1800000000)
@@ -65,9 +64,8 @@ static uint32_t check_claims(const char *claims, edge_jwt_claims *out)
     return fault;
 }
 
-static void made_tokens_are_good(void **state)
+TEST(made_tokens_are_good)
 {
-    (void)state;
     edge_jwt_claims c;
     char *token = edge_jwt_create(key, "alice", NULL, NULL, NOW, 3600);
     assert_int_equal(check(token, NOW, &c), FAULT_NONE);
@@ -87,9 +85,8 @@ static void made_tokens_are_good(void **state)
     free(token);
 }
 
-static void white_space_around_a_token_does_not_count(void **state)
+TEST(white_space_around_a_token_does_not_count)
 {
-    (void)state;
     edge_jwt_claims c;
     char copied[512];
     char *token = edge_jwt_create(key, "alice", NULL, NULL, NOW, 3600);
@@ -101,9 +98,8 @@ static void white_space_around_a_token_does_not_count(void **state)
     free(token);
 }
 
-static void time_is_kept(void **state)
+TEST(time_is_kept)
 {
-    (void)state;
     edge_jwt_claims c;
     char *token = edge_jwt_create(key, "alice", NULL, NULL, NOW, 100);
     assert_int_equal(check(token, NOW + 159, &c), FAULT_NONE);
@@ -113,9 +109,8 @@ static void time_is_kept(void **state)
     assert_int_equal(check_claims("{\"sub\":\"a\",\"exp\":1800000100,\"nbf\":1800000061}", &c), FAULT_UNAUTHORIZED);
 }
 
-static void bad_claims_are_refused(void **state)
+TEST(bad_claims_are_refused)
 {
-    (void)state;
     static const char *bad[] = {
         "{\"exp\":1800000100}",                               /* no sub */
         "{\"sub\":\"\",\"exp\":1800000100}",                  /* empty */
@@ -143,9 +138,8 @@ static void bad_claims_are_refused(void **state)
 }
 
 /* Times as `time.time() + 3600` gives them, to the millisecond. */
-static void times_may_have_fractions(void **state)
+TEST(times_may_have_fractions)
 {
-    (void)state;
     edge_jwt_claims c;
     assert_int_equal(check_claims("{\"sub\":\"a\",\"exp\":1800000100.25,\"nbf\":1800000060.0}", &c), FAULT_NONE);
     assert_int_equal(c.exp_ms, INT64_C(1800000100250));
@@ -156,9 +150,8 @@ static void times_may_have_fractions(void **state)
     assert_int_equal(check_claims("{\"sub\":\"a\",\"exp\":1800000100,\"nbf\":1800000060.5}", &c), FAULT_UNAUTHORIZED);
 }
 
-static void each_refusal_has_its_reason(void **state)
+TEST(each_refusal_has_its_reason)
 {
-    (void)state;
     static const struct {
         const char *claims;
         const char *name;
@@ -187,9 +180,8 @@ static void each_refusal_has_its_reason(void **state)
     assert_non_null(strstr(edge_jwt_refusal_get(EDGE_JWT_SUB)->message, "1 to 64 of A-Z a-z 0-9 _ . : -"));
 }
 
-static void aud_names_the_reader(void **state)
+TEST(aud_names_the_reader)
 {
-    (void)state;
     static const struct {
         const char *aud;
         const char *audience;
@@ -245,9 +237,8 @@ static char *sign_by_hand(const char *header, const char *claims, const void *wi
 }
 
 /* RFC 7515, 4.1.11: who does not know a critical extension refuses the token. */
-static void critical_extensions_are_refused(void **state)
+TEST(critical_extensions_are_refused)
 {
-    (void)state;
     static const struct {
         const char *header;
         edge_jwt_reason reason;
@@ -266,9 +257,8 @@ static void critical_extensions_are_refused(void **state)
 }
 
 /* The key as an application has it after reading token.key: with a line end or without, or decoded. */
-static void the_key_is_known_as_it_is_read(void **state)
+TEST(the_key_is_known_as_it_is_read)
 {
-    (void)state;
     static const struct {
         const char *key;
         size_t size;
@@ -292,9 +282,8 @@ static void the_key_is_known_as_it_is_read(void **state)
     }
 }
 
-static void other_algorithms_are_refused(void **state)
+TEST(other_algorithms_are_refused)
 {
-    (void)state;
     edge_jwt_claims c;
     const char *good = "{\"sub\":\"a\",\"exp\":1800000100}";
     jwt_alg_t others[] = { JWT_ALG_NONE, JWT_ALG_HS384, JWT_ALG_HS512 };
@@ -321,9 +310,8 @@ static void other_algorithms_are_refused(void **state)
     free(signed_one);
 }
 
-static void forged_and_broken_are_refused(void **state)
+TEST(forged_and_broken_are_refused)
 {
-    (void)state;
     edge_jwt_claims c;
     mesh_slice other = { (const uint8_t *)"another key, another key, another", 32 };
     char *token = edge_jwt_create(other, "alice", NULL, NULL, NOW, 3600);
@@ -357,9 +345,8 @@ static void forged_and_broken_are_refused(void **state)
     }
 }
 
-static void names(void **state)
+TEST(names)
 {
-    (void)state;
     assert_true(mesh_content_name("a", 1));
     assert_false(mesh_content_name("", 1));
     assert_true(mesh_content_name("\xc3\xa4\xc3\xa4", 2));
@@ -371,17 +358,4 @@ static void names(void **state)
                                   "b",
                                   9));
     assert_false(mesh_content_name("\xc0\x80", 9));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(made_tokens_are_good),           cmocka_unit_test(time_is_kept),
-        cmocka_unit_test(bad_claims_are_refused),         cmocka_unit_test(other_algorithms_are_refused),
-        cmocka_unit_test(forged_and_broken_are_refused),  cmocka_unit_test(names),
-        cmocka_unit_test(times_may_have_fractions),       cmocka_unit_test(each_refusal_has_its_reason),
-        cmocka_unit_test(aud_names_the_reader),           cmocka_unit_test(critical_extensions_are_refused),
-        cmocka_unit_test(the_key_is_known_as_it_is_read), cmocka_unit_test(white_space_around_a_token_does_not_count),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,4 @@
 /* Keys of tokens: sets of them, each algorithm, and which key a token is held against. */
-#include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -7,12 +6,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
 #include <sodium.h>
 #include <unistd.h>
 
 #include "edge/auth/jwks.h"
 #include "edge/auth/jwt.h"
+#include "tests/fixtures/test.h"
 
 #define NOW INT64_C(1800000000)
 
@@ -101,9 +100,8 @@ static void assert_signed(const edge_jwt_keys *keys, const char *header, const c
     free(token);
 }
 
-static void each_algorithm(void **state)
+TEST(each_algorithm)
 {
-    (void)state;
     static const struct {
         const char *set;
         const char *token;
@@ -134,9 +132,8 @@ static void each_algorithm(void **state)
 
 /* RFC 8725, 2.1: whoever takes the token's word for the algorithm takes a public key for a secret, or nothing for a
  * signature. */
-static void a_public_key_is_no_secret(void **state)
+TEST(a_public_key_is_no_secret)
 {
-    (void)state;
     edge_jwt_keys *keys = read_set("{\"keys\":[" RSA "," P256 "," ED25519 "]}");
     static const char *headers[] = { "{\"alg\":\"HS256\"}", "{\"alg\":\"HS256\",\"kid\":\"RS256-1\"}",
                                      "{\"alg\":\"none\"}",  "{\"alg\":\"\"}",
@@ -152,9 +149,8 @@ static void a_public_key_is_no_secret(void **state)
     edge_jwt_keys_destroy(&keys);
 }
 
-static void a_token_names_its_key(void **state)
+TEST(a_token_names_its_key)
 {
-    (void)state;
     edge_jwt_keys *keys = read_set("{\"keys\":[{\"kty\":\"oct\",\"kid\":\"new\",\"k\":\"" SECRET "\"},"
                                    "{\"kty\":\"oct\",\"kid\":\"old\",\"alg\":\"HS256\",\"k\":\"" OTHER_SECRET "\"}]}");
     assert_signed(keys, "{\"alg\":\"HS256\",\"kid\":\"new\"}", secret, "good");
@@ -173,9 +169,8 @@ static void a_token_names_its_key(void **state)
     edge_jwt_keys_destroy(&keys);
 }
 
-static void only_tokens_for_logins(void **state)
+TEST(only_tokens_for_logins)
 {
-    (void)state;
     edge_jwt_keys *keys = edge_jwt_keys_of_text((mesh_slice){ (const uint8_t *)secret, strlen(secret) });
     static const char *good[] = { "JWT", "jwt", "at+jwt", "application/at+JWT" };
     static const char *bad[] = { "logout+jwt", "dpop+jwt", "", "application/", "JWTs" };
@@ -193,9 +188,8 @@ static void only_tokens_for_logins(void **state)
 }
 
 /* What is set for tokens from elsewhere does not lock out those of the server's own key. */
-static void claims_of_an_issuer(void **state)
+TEST(claims_of_an_issuer)
 {
-    (void)state;
     edge_jwt_keys *set = read_set("{\"keys\":[{\"kty\":\"oct\",\"k\":\"" SECRET "\"}]}");
     edge_jwt_keys *text = edge_jwt_keys_of_text((mesh_slice){ (const uint8_t *)secret, strlen(secret) });
     static const struct {
@@ -225,9 +219,8 @@ static void claims_of_an_issuer(void **state)
     edge_jwt_keys_destroy(&text);
 }
 
-static void sets_that_are_refused(void **state)
+TEST(sets_that_are_refused)
 {
-    (void)state;
     static const struct {
         const char *text;
         const char *why;
@@ -268,9 +261,8 @@ static void sets_that_are_refused(void **state)
     }
 }
 
-static void unknown_keys_are_left_out(void **state)
+TEST(unknown_keys_are_left_out)
 {
-    (void)state;
     static const char text[] = "{\"keys\":[{\"kty\":\"AKP\",\"alg\":\"ML-DSA-44\"}," P256 ",{\"kty\":\"oct\"}]}";
     edge_jwt_keys *keys = edge_jwt_keys_new();
     edge_jwks_found found;
@@ -283,9 +275,8 @@ static void unknown_keys_are_left_out(void **state)
     edge_jwt_keys_destroy(&keys);
 }
 
-static void sets_are_bounded(void **state)
+TEST(sets_are_bounded)
 {
-    (void)state;
     for (int n = EDGE_JWT_KEYS_MAX; n <= EDGE_JWT_KEYS_MAX + 1; n++) {
         mesh_buf text = { 0 };
         mesh_buf_puts(&text, "{\"keys\":[" P256);
@@ -313,9 +304,8 @@ static void sets_are_bounded(void **state)
 }
 
 /* A public key in the place of token.key would let everybody in. */
-static void a_token_key_is_secret(void **state)
+TEST(a_token_key_is_secret)
 {
-    (void)state;
     static const struct {
         const char *text;
         mesh_err err;
@@ -341,20 +331,4 @@ static void a_token_key_is_secret(void **state)
     }
     close(fd);
     unlink(path);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_algorithm),
-        cmocka_unit_test(a_public_key_is_no_secret),
-        cmocka_unit_test(a_token_names_its_key),
-        cmocka_unit_test(only_tokens_for_logins),
-        cmocka_unit_test(claims_of_an_issuer),
-        cmocka_unit_test(sets_that_are_refused),
-        cmocka_unit_test(unknown_keys_are_left_out),
-        cmocka_unit_test(sets_are_bounded),
-        cmocka_unit_test(a_token_key_is_secret),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -57,9 +57,8 @@ static void close_desk(desk *d)
     mesh_loop_destroy(&d->loop);
 }
 
-static void jobs_are_done_one_after_the_other(void **state)
+TEST(jobs_are_done_one_after_the_other)
 {
-    (void)state;
     desk d;
     open_desk(&d);
     mesh_loop_run(d.loop);
@@ -68,9 +67,8 @@ static void jobs_are_done_one_after_the_other(void **state)
     close_desk(&d);
 }
 
-static void a_job_under_way_ends_with_the_edge(void **state)
+TEST(a_job_under_way_ends_with_the_edge)
 {
-    (void)state;
     desk d;
     open_desk(&d);
     edge_password_worker_start(d.run, next_job(&d));
@@ -79,9 +77,8 @@ static void a_job_under_way_ends_with_the_edge(void **state)
     assert_int_equal(d.done, 0);
 }
 
-static void nobody_needs_a_thread_without_jobs(void **state)
+TEST(nobody_needs_a_thread_without_jobs)
 {
-    (void)state;
     desk d;
     open_desk(&d);
     close_desk(&d);
@@ -89,10 +86,5 @@ static void nobody_needs_a_thread_without_jobs(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(jobs_are_done_one_after_the_other),
-        cmocka_unit_test(a_job_under_way_ends_with_the_edge),
-        cmocka_unit_test(nobody_needs_a_thread_without_jobs),
-    };
-    return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
+    return sodium_init() < 0 ? 1 : test_run(NULL, NULL);
 }

@@ -17,46 +17,45 @@ static ProtobufCMessage *decode(edge_codec_kind kind, const ProtobufCMessageDesc
         uint64_t id;
         uint32_t fault;
         char detail[96];
-        mesh_err err = edge_codec_request(&reader, codec_rig_arena, &request, &id, &fault, detail, sizeof detail);
+        mesh_err err = edge_codec_request(&reader, codec_fixture_arena, &request, &id, &fault, detail, sizeof detail);
         if (err != MESH_OK) {
             fail_msg("%s: %.*s", detail, (int)from->size, (const char *)from->data);
         }
         assert_true(id == request->id);
         m = &request->base;
-        assert_int_equal(edge_codec_request(&reader, codec_rig_arena, &request, &id, &fault, detail, sizeof detail),
+        assert_int_equal(edge_codec_request(&reader, codec_fixture_arena, &request, &id, &fault, detail, sizeof detail),
                          MESH_AGAIN);
     } else {
         Client__Event *event = NULL;
-        assert_int_equal(edge_codec_event(&reader, codec_rig_arena, &event), MESH_OK);
+        assert_int_equal(edge_codec_event(&reader, codec_fixture_arena, &event), MESH_OK);
         m = &event->base;
-        assert_int_equal(edge_codec_event(&reader, codec_rig_arena, &event), MESH_AGAIN);
+        assert_int_equal(edge_codec_event(&reader, codec_fixture_arena, &event), MESH_AGAIN);
     }
     return m;
 }
 
-static void every_type_there_and_back(void **state)
+TEST(every_type_there_and_back)
 {
-    (void)state;
     const ProtobufCMessageDescriptor *frames[] = { &client__request__descriptor, &client__event__descriptor };
     mesh_rand r = { 42 };
     mesh_buf json = { 0 }, protobuf = { 0 }, json2 = { 0 }, protobuf2 = { 0 };
     for (size_t f = 0; f < 2; f++) {
         for (unsigned body = 1; body < frames[f]->n_fields; body++) {
             for (int round = 0; round < 50; round++) {
-                mesh_arena_reset(codec_rig_arena);
-                ProtobufCMessage *m = codec_rig_random_frame(&r, frames[f], body);
+                mesh_arena_reset(codec_fixture_arena);
+                ProtobufCMessage *m = codec_fixture_random_frame(&r, frames[f], body);
                 mesh_buf_clear(&json);
                 mesh_buf_clear(&protobuf);
                 mesh_buf_clear(&json2);
                 mesh_buf_clear(&protobuf2);
-                codec_rig_encode(EDGE_JSON, m, &json);
+                codec_fixture_encode(EDGE_JSON, m, &json);
                 assert_int_equal(json.data[json.size - 1], '\n');
-                codec_rig_encode(EDGE_PROTOBUF, decode(EDGE_JSON, frames[f], &json), &protobuf);
-                codec_rig_encode(EDGE_PROTOBUF, m,
-                                 &protobuf2); /* struct -> protobuf is what JSON -> struct -> protobuf is */
+                codec_fixture_encode(EDGE_PROTOBUF, decode(EDGE_JSON, frames[f], &json), &protobuf);
+                codec_fixture_encode(EDGE_PROTOBUF, m,
+                                     &protobuf2); /* struct -> protobuf is what JSON -> struct -> protobuf is */
                 assert_int_equal(protobuf.size, protobuf2.size);
                 assert_memory_equal(protobuf.data, protobuf2.data, protobuf.size);
-                codec_rig_encode(EDGE_JSON, decode(EDGE_PROTOBUF, frames[f], &protobuf), &json2);
+                codec_fixture_encode(EDGE_JSON, decode(EDGE_PROTOBUF, frames[f], &protobuf), &json2);
                 assert_int_equal(json.size, json2.size);
                 assert_memory_equal(json.data, json2.data, json.size);
             }
@@ -68,9 +67,8 @@ static void every_type_there_and_back(void **state)
     mesh_buf_fini(&protobuf2);
 }
 
-static void what_json_looks_like(void **state)
+TEST(what_json_looks_like)
 {
-    (void)state;
     Client__Attachment file = CLIENT__ATTACHMENT__INIT;
     file.ref = (char *)"r";
     Client__Attachment *files[] = { &file };
@@ -119,15 +117,14 @@ static void what_json_looks_like(void **state)
 }
 
 /* The pushed form of an entry is, field for field, the event printed whole. */
-static void a_push_is_the_same_event(void **state)
+TEST(a_push_is_the_same_event)
 {
-    (void)state;
     mesh_rand r = { 7 };
     edge_codec_push push = { 0 };
     mesh_buf out = { 0 };
     for (int round = 0; round < 300; round++) {
-        mesh_arena_reset(codec_rig_arena);
-        Client__Message *m = (Client__Message *)codec_rig_random_message(&r, &client__message__descriptor);
+        mesh_arena_reset(codec_fixture_arena);
+        Client__Message *m = (Client__Message *)codec_fixture_random_message(&r, &client__message__descriptor);
         m->inbox_seq = 0;
         edge_codec_push_open(&push, m);
         for (uint64_t seq = 1; seq < EDGE_JSON_INT_MAX; seq = seq * 129 + 1) {
@@ -152,9 +149,8 @@ static void a_push_is_the_same_event(void **state)
     mesh_buf_fini(&out);
 }
 
-static void lines_are_read_one_by_one(void **state)
+TEST(lines_are_read_one_by_one)
 {
-    (void)state;
     edge_codec_reader reader;
     edge_codec_open(&reader, EDGE_JSON,
                     text("\n\n{\"type\":\"ping\",\"id\":1}\r\n \t\r\nnonsense\n{\"type\":\"ping\",\"id\":2}\n\n"));
@@ -162,29 +158,22 @@ static void lines_are_read_one_by_one(void **state)
     uint64_t id;
     uint32_t fault;
     char detail[96];
-    assert_int_equal(edge_codec_request(&reader, codec_rig_arena, &request, &id, &fault, detail, sizeof detail),
+    assert_int_equal(edge_codec_request(&reader, codec_fixture_arena, &request, &id, &fault, detail, sizeof detail),
                      MESH_OK);
     assert_true(id == 1);
-    assert_int_equal(edge_codec_request(&reader, codec_rig_arena, &request, &id, &fault, detail, sizeof detail),
+    assert_int_equal(edge_codec_request(&reader, codec_fixture_arena, &request, &id, &fault, detail, sizeof detail),
                      MESH_MALFORMED);
-    assert_int_equal(edge_codec_request(&reader, codec_rig_arena, &request, &id, &fault, detail, sizeof detail),
+    assert_int_equal(edge_codec_request(&reader, codec_fixture_arena, &request, &id, &fault, detail, sizeof detail),
                      MESH_OK);
     assert_true(id == 2);
-    assert_int_equal(edge_codec_request(&reader, codec_rig_arena, &request, &id, &fault, detail, sizeof detail),
+    assert_int_equal(edge_codec_request(&reader, codec_fixture_arena, &request, &id, &fault, detail, sizeof detail),
                      MESH_AGAIN);
     edge_codec_open(&reader, EDGE_JSON, text(""));
-    assert_int_equal(edge_codec_request(&reader, codec_rig_arena, &request, &id, &fault, detail, sizeof detail),
+    assert_int_equal(edge_codec_request(&reader, codec_fixture_arena, &request, &id, &fault, detail, sizeof detail),
                      MESH_AGAIN);
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(every_type_there_and_back),
-        RIG_TEST(what_json_looks_like),
-        RIG_TEST(a_push_is_the_same_event),
-        RIG_TEST(lines_are_read_one_by_one),
-
-    };
-    return cmocka_run_group_tests(tests, codec_rig_setup, codec_rig_teardown);
+    return test_run(codec_fixture_setup, codec_fixture_teardown);
 }

@@ -13,15 +13,14 @@ static uint32_t fault_of(edge_codec_kind kind, mesh_slice bytes, uint64_t *id, c
     edge_codec_open(&reader, kind, bytes);
     Client__Request *request = NULL;
     uint32_t fault = 0;
-    mesh_arena_reset(codec_rig_arena);
-    mesh_err err = edge_codec_request(&reader, codec_rig_arena, &request, id, &fault, detail, 96);
+    mesh_arena_reset(codec_fixture_arena);
+    mesh_err err = edge_codec_request(&reader, codec_fixture_arena, &request, id, &fault, detail, 96);
     assert_int_equal(err, fault == FAULT_NONE ? MESH_OK : MESH_MALFORMED);
     return fault;
 }
 
-static void malformed_json(void **state)
+TEST(malformed_json)
 {
-    (void)state;
     static const struct {
         const char *line;
         uint32_t fault;
@@ -134,9 +133,8 @@ static void malformed_json(void **state)
     assert_int_equal(fault_of(EDGE_JSON, raw_nul, &id, detail), FAULT_MALFORMED);
 }
 
-static void depth_and_size_are_bounded(void **state)
+TEST(depth_and_size_are_bounded)
 {
-    (void)state;
     uint64_t id;
     char detail[96];
     mesh_buf b = { 0 };
@@ -169,9 +167,8 @@ static void depth_and_size_are_bounded(void **state)
     mesh_buf_fini(&b);
 }
 
-static void malformed_protobuf(void **state)
+TEST(malformed_protobuf)
 {
-    (void)state;
     static const struct {
         const char *bytes;
         size_t size;
@@ -214,27 +211,26 @@ static void malformed_protobuf(void **state)
     uint32_t fault;
     char detail[96];
     edge_codec_open(&reader, EDGE_PROTOBUF, (mesh_slice){ (const uint8_t *)"\x02\x70\x00\x02\x72\x00\x09\x72", 8 });
-    assert_int_equal(edge_codec_request(&reader, codec_rig_arena, &request, &id, &fault, detail, sizeof detail),
+    assert_int_equal(edge_codec_request(&reader, codec_fixture_arena, &request, &id, &fault, detail, sizeof detail),
                      MESH_MALFORMED);
-    assert_int_equal(edge_codec_request(&reader, codec_rig_arena, &request, &id, &fault, detail, sizeof detail),
+    assert_int_equal(edge_codec_request(&reader, codec_fixture_arena, &request, &id, &fault, detail, sizeof detail),
                      MESH_OK);
-    assert_int_equal(edge_codec_request(&reader, codec_rig_arena, &request, &id, &fault, detail, sizeof detail),
+    assert_int_equal(edge_codec_request(&reader, codec_fixture_arena, &request, &id, &fault, detail, sizeof detail),
                      MESH_MALFORMED);
-    assert_int_equal(edge_codec_request(&reader, codec_rig_arena, &request, &id, &fault, detail, sizeof detail),
+    assert_int_equal(edge_codec_request(&reader, codec_fixture_arena, &request, &id, &fault, detail, sizeof detail),
                      MESH_AGAIN);
 }
 
 /* Good frames, cut and with bits turned: any answer, but one. */
-static void damaged_frames_do_no_harm(void **state)
+TEST(damaged_frames_do_no_harm)
 {
-    (void)state;
     mesh_rand r = { 99 };
     for (int round = 0; round < 3000; round++) {
-        mesh_arena_reset(codec_rig_arena);
+        mesh_arena_reset(codec_fixture_arena);
         edge_codec_kind kind = (edge_codec_kind)(round % 2);
         mesh_buf b = { 0 };
         unsigned body = 1 + (unsigned)mesh_rand_below(&r, client__request__descriptor.n_fields - 1);
-        codec_rig_encode(kind, codec_rig_random_frame(&r, &client__request__descriptor, body), &b);
+        codec_fixture_encode(kind, codec_fixture_random_frame(&r, &client__request__descriptor, body), &b);
         for (uint64_t n = mesh_rand_below(&r, 4); n > 0; n--) {
             b.data[mesh_rand_below(&r, b.size)] ^= (uint8_t)(1u << mesh_rand_below(&r, 8));
         }
@@ -246,7 +242,7 @@ static void damaged_frames_do_no_harm(void **state)
             uint64_t id;
             uint32_t fault;
             char detail[96];
-            err = edge_codec_request(&reader, codec_rig_arena, &request, &id, &fault, detail, sizeof detail);
+            err = edge_codec_request(&reader, codec_fixture_arena, &request, &id, &fault, detail, sizeof detail);
             assert_true(err == MESH_AGAIN || (err == MESH_OK) == (fault == FAULT_NONE));
         } while (err != MESH_AGAIN);
         mesh_buf_fini(&b);
@@ -255,12 +251,5 @@ static void damaged_frames_do_no_harm(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-
-        RIG_TEST(malformed_json),
-        RIG_TEST(depth_and_size_are_bounded),
-        RIG_TEST(malformed_protobuf),
-        RIG_TEST(damaged_frames_do_no_harm),
-    };
-    return cmocka_run_group_tests(tests, codec_rig_setup, codec_rig_teardown);
+    return test_run(codec_fixture_setup, codec_fixture_teardown);
 }

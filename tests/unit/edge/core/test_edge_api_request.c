@@ -28,9 +28,8 @@ static void expect_frame(const char *type, const char *query, const char *body, 
 
 #define TWICE "malformed a field is there twice; the body of an HTTP request has no `type` and no `id`"
 
-static void bodies_are_frames(void **state)
+TEST(bodies_are_frames)
 {
-    (void)state;
     expect_frame("ping", NULL, "", "{\"type\":\"ping\",\"id\":1}");
     expect_frame("ping", NULL, " { } ", "{\"type\":\"ping\",\"id\":1}");
     expect_frame("chat.leave", NULL, "{\n  \"chat\": \"c\"\n}\r\n",
@@ -42,9 +41,8 @@ static void bodies_are_frames(void **state)
 }
 
 /* Who brings 200 texts of an old database in one request must find the bad one. */
-static void what_is_wrong_in_a_body_is_named(void **state)
+TEST(what_is_wrong_in_a_body_is_named)
 {
-    (void)state;
     static const char *const bad[][2] = {
         { "{\"name\":\"Ren\xe9\"}", "12: a character that is not UTF-8" },
         { "{\"name\":\"\\ud83d\"}", "16: half a character, like \\ud83d" },
@@ -65,9 +63,8 @@ static void what_is_wrong_in_a_body_is_named(void **state)
                  "malformed messages[1]: ts_ms must be an integer from 0 to 2^53-1");
 }
 
-static void queries_are_read(void **state)
+TEST(queries_are_read)
 {
-    (void)state;
     expect_frame("history", "chat=d%3Ax&limit=5&from_start=true&&nonsense=%20", NULL,
                  "{\"type\":\"history\",\"id\":1,\"chat\":\"d:x\",\"limit\":5,\"from_start\":true}");
     expect_frame("members", "chat=a+b%22%5C", NULL, "{\"type\":\"members\",\"id\":1,\"chat\":\"a b\\\"\\\\\"}");
@@ -121,7 +118,7 @@ static void admit(world *w)
     expect_reply(w, 1000, 200, "\"pong\"");
 }
 
-static void a_revoked_token_makes_no_call(void **state)
+EDGE_TEST(a_revoked_token_makes_no_call)
 {
     world *w = *state;
     admit(w);
@@ -144,7 +141,7 @@ static void a_revoked_token_makes_no_call(void **state)
 }
 
 /* An app's backend reads for people who are not there: that moves nobody's `last seen`. */
-static void a_call_is_no_activity(void **state)
+EDGE_TEST(a_call_is_no_activity)
 {
     world *w = *state;
     admit(w);
@@ -153,7 +150,7 @@ static void a_call_is_no_activity(void **state)
 }
 
 /* Made in the same second, and without names of their own. */
-static void the_token_of_another_device_admits_nothing(void **state)
+EDGE_TEST(the_token_of_another_device_admits_nothing)
 {
     world *w = *state;
     edge_jwt_claims claims = { .user = "alice", .tenant = "default", .device = "phone" };
@@ -188,7 +185,7 @@ static void make_key(world *w, char key[EDGE_API_KEY_MAX + 1])
     edge_core_set_api_keys(w->core, &keys);
 }
 
-static void a_message_bears_the_name_that_its_sender_has_now(void **state)
+EDGE_TEST(a_message_bears_the_name_that_its_sender_has_now)
 {
     static const char hi[] = "{\"to\":\"bob\",\"client_msg_id\":\"m\",\"body\":\"hi\"}";
     world *w = *state;
@@ -216,7 +213,7 @@ static void a_message_bears_the_name_that_its_sender_has_now(void **state)
 }
 
 /* With a token that a key of the provider's set has signed, and one that the application has signed itself. */
-static void who_is_called_app_at_the_identity_provider_is_not_the_app(void **state)
+EDGE_TEST(who_is_called_app_at_the_identity_provider_is_not_the_app)
 {
     world *w = *state;
     static const char provider[] = "a secret of the identity provider, long enough";
@@ -238,7 +235,7 @@ static void who_is_called_app_at_the_identity_provider_is_not_the_app(void **sta
 }
 
 /* With `cluster.users = known` a first call makes its user known. */
-static void a_first_call_adds_its_user(void **state)
+EDGE_TEST(a_first_call_adds_its_user)
 {
     world *w = *state;
     Mesh__BlockList list = MESH__BLOCK_LIST__INIT;
@@ -263,7 +260,7 @@ static void a_first_call_adds_its_user(void **state)
     quiet(w);
 }
 
-static void a_call_has_one_answer_and_leaves_nothing(void **state)
+EDGE_TEST(a_call_has_one_answer_and_leaves_nothing)
 {
     world *w = *state;
     edge_reply none;
@@ -283,7 +280,7 @@ static void a_call_has_one_answer_and_leaves_nothing(void **state)
     quiet(w);
 }
 
-static void what_nobody_answers_is_unavailable(void **state)
+EDGE_TEST(what_nobody_answers_is_unavailable)
 {
     world *w = *state;
     admit(w);
@@ -294,7 +291,7 @@ static void what_nobody_answers_is_unavailable(void **state)
     assert_int_equal(edge_core_sessions(w->core), 0);
 }
 
-static void a_caller_may_leave(void **state)
+EDGE_TEST(a_caller_may_leave)
 {
     world *w = *state;
     edge_reply none;
@@ -307,7 +304,7 @@ static void a_caller_may_leave(void **state)
     edge_api_request_gone(w->core, 9, w->now, w->out);
 }
 
-static void strangers_are_told_so(void **state)
+EDGE_TEST(strangers_are_told_so)
 {
     world *w = *state;
     call(w, 1, "chats", "", "");
@@ -338,7 +335,7 @@ static unsigned count_limited(world *w, uint64_t calls, const char *body, const 
     return refused;
 }
 
-static void a_user_pays_for_calls_as_for_frames(void **state)
+EDGE_TEST(a_user_pays_for_calls_as_for_frames)
 {
     world *w = *state;
     admit(w);
@@ -347,7 +344,7 @@ static void a_user_pays_for_calls_as_for_frames(void **state)
 }
 
 /* A shop tells all its buyers; but a bot that speaks for one of them is as slow as they are. */
-static void the_app_pays_as_no_user(void **state)
+EDGE_TEST(the_app_pays_as_no_user)
 {
     world *w = *state;
     char key[EDGE_API_KEY_MAX + 1];
@@ -363,26 +360,4 @@ static void the_app_pays_as_no_user(void **state)
     assert_int_equal(count_limited(w, 600, "", key), 580); /* what a second brings */
     edge_core_set_limits(w->core, w->conf);
     mesh_conf_destroy(&limits);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(bodies_are_frames),
-        RIG_TEST(what_is_wrong_in_a_body_is_named),
-        RIG_TEST(queries_are_read),
-        WORLD(a_revoked_token_makes_no_call),
-        WORLD(a_call_is_no_activity),
-        WORLD(the_token_of_another_device_admits_nothing),
-        WORLD(a_message_bears_the_name_that_its_sender_has_now),
-        WORLD(who_is_called_app_at_the_identity_provider_is_not_the_app),
-        WORLD(a_first_call_adds_its_user),
-        WORLD(a_call_has_one_answer_and_leaves_nothing),
-        WORLD(what_nobody_answers_is_unavailable),
-        WORLD(a_caller_may_leave),
-        WORLD(strangers_are_told_so),
-        WORLD(a_user_pays_for_calls_as_for_frames),
-        WORLD(the_app_pays_as_no_user),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,7 +2,7 @@
 /* The edge core's sessions: hello, attach, and what time does to them. */
 #include "tests/fixtures/edge/edge.h"
 
-static void hello_without_cursor_is_welcomed_and_resynced(void **state)
+EDGE_TEST(hello_without_cursor_is_welcomed_and_resynced)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, NULL);
@@ -60,7 +60,7 @@ static void hello_without_cursor_is_welcomed_and_resynced(void **state)
     assert_true(edge_only(w, ROUTER1, MESH__MSG__BODY_INBOX_ACK)->inbox_ack->inbox_seq == 10);
 }
 
-static void replay_ends_with_live(void **state)
+EDGE_TEST(replay_ends_with_live)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token); /* token by the socket */
@@ -91,7 +91,7 @@ static void replay_ends_with_live(void **state)
     assert_string_equal(hears(w, id), want);
 }
 
-static void names_of_token_and_store(void **state)
+EDGE_TEST(names_of_token_and_store)
 {
     world *w = *state;
     char *token = edge_jwt_create(world_key, "alice", NULL, "Tok", w->now.wall / 1000, 3600);
@@ -106,7 +106,7 @@ static void names_of_token_and_store(void **state)
     free(token);
 }
 
-static void before_hello(void **state)
+EDGE_TEST(before_hello)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
@@ -123,7 +123,7 @@ static void before_hello(void **state)
     assert_non_null(strstr(hears(w, id), "\"welcome\",\"id\":7"));
 }
 
-static void hello_in_time_or_never(void **state)
+EDGE_TEST(hello_in_time_or_never)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
@@ -139,7 +139,7 @@ static void hello_in_time_or_never(void **state)
     quiet(w);
 }
 
-static void second_hello_changes_nothing(void **state)
+EDGE_TEST(second_hello_changes_nothing)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -153,7 +153,7 @@ static void second_hello_changes_nothing(void **state)
     assert_string_equal(hears(w, id), want);
 }
 
-static void hello_with_bad_fields_may_be_said_again(void **state)
+EDGE_TEST(hello_with_bad_fields_may_be_said_again)
 {
     world *w = *state;
     static const char *bad[] = {
@@ -181,7 +181,7 @@ static void hello_with_bad_fields_may_be_said_again(void **state)
     edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH);
 }
 
-static void bad_tokens_close(void **state)
+EDGE_TEST(bad_tokens_close)
 {
     world *w = *state;
     int64_t now_s = w->now.wall / 1000;
@@ -214,7 +214,7 @@ static void bad_tokens_close(void **state)
 }
 
 /* The client reads why, and can say it to whoever makes the tokens. */
-static void a_refused_token_is_told_why(void **state)
+EDGE_TEST(a_refused_token_is_told_why)
 {
     world *w = *state;
     int64_t now_s = w->now.wall / 1000;
@@ -239,7 +239,7 @@ static void a_refused_token_is_told_why(void **state)
     free(old);
 }
 
-static void tokens_end_and_are_refreshed(void **state)
+EDGE_TEST(tokens_end_and_are_refreshed)
 {
     world *w = *state;
     free(w->token);
@@ -280,7 +280,7 @@ static void tokens_end_and_are_refreshed(void **state)
     free(longer);
 }
 
-static void drain_is_spread(void **state)
+EDGE_TEST(drain_is_spread)
 {
     world *w = *state;
     edge_session_id ids[10];
@@ -316,7 +316,7 @@ static void drain_is_spread(void **state)
     }
 }
 
-static void refused_by_the_shell(void **state)
+EDGE_TEST(refused_by_the_shell)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -332,7 +332,7 @@ static void refused_by_the_shell(void **state)
 }
 
 /* The shell asks how much one message may be: little before hello. At the cap the core reads all of it. */
-static void messages_are_bounded(void **state)
+EDGE_TEST(messages_are_bounded)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
@@ -356,7 +356,7 @@ static void messages_are_bounded(void **state)
     free(ping);
 }
 
-static void sockets_are_bounded(void **state)
+EDGE_TEST(sockets_are_bounded)
 {
     world *w = *state;
     edge_core_destroy(&w->core);
@@ -373,7 +373,7 @@ static void sockets_are_bounded(void **state)
     open_socket(w, EDGE_JSON, NULL);
 }
 
-static void nonsense_from_the_mesh_is_counted(void **state)
+EDGE_TEST(nonsense_from_the_mesh_is_counted)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -390,27 +390,4 @@ static void nonsense_from_the_mesh_is_counted(void **state)
     assert_int_equal(edge_metric(w, "parley_edge_late_answers_total"), 1);
     assert_string_equal(hears(w, id), "");
     quiet(w);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        WORLD(hello_without_cursor_is_welcomed_and_resynced),
-        WORLD(replay_ends_with_live),
-        WORLD(names_of_token_and_store),
-        WORLD(before_hello),
-        WORLD(hello_in_time_or_never),
-        WORLD(second_hello_changes_nothing),
-        WORLD(hello_with_bad_fields_may_be_said_again),
-        WORLD(bad_tokens_close),
-        WORLD(a_refused_token_is_told_why),
-        WORLD(tokens_end_and_are_refreshed),
-
-        WORLD(drain_is_spread),
-        WORLD(refused_by_the_shell),
-        WORLD(messages_are_bounded),
-        WORLD(sockets_are_bounded),
-        WORLD(nonsense_from_the_mesh_is_counted),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

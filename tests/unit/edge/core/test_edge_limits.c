@@ -20,7 +20,7 @@ static void ping_of(world *w, edge_session_id id, uint64_t request, size_t n)
     mesh_buf_fini(&line);
 }
 
-static void elements_of_a_frame_are_bounded(void **state)
+EDGE_TEST(elements_of_a_frame_are_bounded)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -49,7 +49,7 @@ static void say_hello(world *w, edge_session_id id, unsigned features, int word,
     mesh_buf_fini(&list);
 }
 
-static void words_of_hello_are_bounded(void **state)
+EDGE_TEST(words_of_hello_are_bounded)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
@@ -83,16 +83,15 @@ static size_t name_taken(size_t characters)
     return strlen(claims.name);
 }
 
-static void names_of_tokens_are_bounded(void **state)
+EDGE_TEST(names_of_tokens_are_bounded)
 {
-    (void)state;
     assert_int_equal(name_taken(MESH_USER_NAME_MAX), EDGE_NAME_MAX);
     assert_int_equal(name_taken(MESH_USER_NAME_MAX + 1), 0); /* left out */
 }
 
 /* ---- lists ---- */
 
-static void pages_are_bounded(void **state)
+EDGE_TEST(pages_are_bounded)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -123,7 +122,7 @@ static void create(world *w, edge_session_id id, unsigned n)
     mesh_buf_fini(&list);
 }
 
-static void groups_are_bounded(void **state)
+EDGE_TEST(groups_are_bounded)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -167,7 +166,7 @@ static uint16_t closed_with(world *w, edge_session_id id, size_t *queued_p)
 enum { PAGE_SIZE = 256 * 1024, READS = 12 };
 
 /* All at once, and the client takes its answers one by one. */
-static void who_reads_a_lot_is_served(void **state)
+EDGE_TEST(who_reads_a_lot_is_served)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -195,7 +194,7 @@ static void who_reads_a_lot_is_served(void **state)
     edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY);
 }
 
-static void short_answers_are_bounded(void **state)
+EDGE_TEST(short_answers_are_bounded)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -210,7 +209,7 @@ static void short_answers_are_bounded(void **state)
     assert_int_equal(queued, 0);
 }
 
-static void patience_is_bounded(void **state)
+EDGE_TEST(patience_is_bounded)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -224,19 +223,4 @@ static void patience_is_bounded(void **state)
     }
     assert_int_equal(w->close_code, 4103);
     assert_int_equal(limited, EDGE_LIMITED_MAX + 1);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        WORLD(elements_of_a_frame_are_bounded),
-        WORLD(words_of_hello_are_bounded),
-        WORLD(names_of_tokens_are_bounded),
-        WORLD(pages_are_bounded),
-        WORLD(groups_are_bounded),
-        WORLD(who_reads_a_lot_is_served),
-        WORLD(short_answers_are_bounded),
-        WORLD(patience_is_bounded),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -69,7 +69,7 @@ static edge_session_id begin(world *w, last *has)
     return strtoull(has->session, NULL, 16);
 }
 
-static void a_session_goes_on_from_answer_to_answer(void **state)
+EDGE_TEST(a_session_goes_on_from_answer_to_answer)
 {
     world *w = *state;
     last has;
@@ -90,7 +90,7 @@ static void a_session_goes_on_from_answer_to_answer(void **state)
     assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_INBOX_ACK)->inbox_ack->inbox_seq, 11);
 }
 
-static void a_lost_answer_is_given_again(void **state)
+EDGE_TEST(a_lost_answer_is_given_again)
 {
     world *w = *state;
     last has;
@@ -108,7 +108,7 @@ static void a_lost_answer_is_given_again(void **state)
     assert_true(heard(w, "\"pong\""));
 }
 
-static void another_cursor_begins_anew(void **state)
+EDGE_TEST(another_cursor_begins_anew)
 {
     world *w = *state;
     last has;
@@ -119,7 +119,7 @@ static void another_cursor_begins_anew(void **state)
     assert_true(ask->attach->fresh && ask->attach->after == 9 && ask->attach->attempt == 2);
 }
 
-static void entries_that_wait_for_their_listener_do_not_come_again(void **state)
+EDGE_TEST(entries_that_wait_for_their_listener_do_not_come_again)
 {
     world *w = *state;
     last has;
@@ -142,7 +142,7 @@ static void entries_that_wait_for_their_listener_do_not_come_again(void **state)
     assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH)->attach->after, 10);
 }
 
-static void nobody_gets_anothers_answers(void **state)
+EDGE_TEST(nobody_gets_anothers_answers)
 {
     world *w = *state;
     last has;
@@ -161,7 +161,7 @@ static void nobody_gets_anothers_answers(void **state)
     w->token = mine;
 }
 
-static void a_wait_has_an_end_and_so_has_a_pause(void **state)
+EDGE_TEST(a_wait_has_an_end_and_so_has_a_pause)
 {
     world *w = *state;
     last has;
@@ -182,7 +182,7 @@ static void a_wait_has_an_end_and_so_has_a_pause(void **state)
     assert_int_equal(w->sent[n - 1].msg->body_case, MESH__MSG__BODY_DETACH);
 }
 
-static void the_later_poll_counts(void **state)
+EDGE_TEST(the_later_poll_counts)
 {
     world *w = *state;
     last has;
@@ -197,7 +197,7 @@ static void the_later_poll_counts(void **state)
     quiet(w);
 }
 
-static void a_poll_begins_with_hello(void **state)
+EDGE_TEST(a_poll_begins_with_hello)
 {
     world *w = *state;
     static const char *const bad[] = { "", "{\"type\":\"ping\",\"id\":1}", "nonsense" };
@@ -210,7 +210,7 @@ static void a_poll_begins_with_hello(void **state)
     assert_int_equal(edge_core_sessions(w->core), 0);
 }
 
-static void a_token_is_good_as_long_as_it_lasts(void **state)
+EDGE_TEST(a_token_is_good_as_long_as_it_lasts)
 {
     world *w = *state;
     last has;
@@ -231,7 +231,7 @@ static void a_token_is_good_as_long_as_it_lasts(void **state)
     fail_msg("the token never ended");
 }
 
-static void polls_have_the_rate_of_frames(void **state)
+EDGE_TEST(polls_have_the_rate_of_frames)
 {
     world *w = *state;
     last has;
@@ -252,7 +252,7 @@ static void polls_have_the_rate_of_frames(void **state)
 }
 
 /* Each poll goes to another edge. Told at once that a session begins, the client would never hear of more. */
-static void who_knows_that_sessions_begin_is_told_more_than_that(void **state)
+EDGE_TEST(who_knows_that_sessions_begin_is_told_more_than_that)
 {
     world *w = *state;
     last has = { .answer = 0 };
@@ -293,7 +293,7 @@ static void poll_with_new_token(world *w, last *has)
     edge_turn(w);
 }
 
-static void a_poll_with_a_new_token_is_answered_after_the_store_accepts_it(void **state)
+EDGE_TEST(a_poll_with_a_new_token_is_answered_after_the_store_accepts_it)
 {
     world *w = *state;
     last has;
@@ -303,7 +303,7 @@ static void a_poll_with_a_new_token_is_answered_after_the_store_accepts_it(void 
     assert_true(heard(w, "secret") && heard(w, "\"pong\"") && !heard(w, "welcome"));
 }
 
-static void a_poll_with_a_revoked_token_gets_no_queued_events(void **state)
+EDGE_TEST(a_poll_with_a_revoked_token_gets_no_queued_events)
 {
     world *w = *state;
     last has;
@@ -313,7 +313,7 @@ static void a_poll_with_a_revoked_token_gets_no_queued_events(void **state)
     assert_true(heard(w, "revoked") && !heard(w, "secret") && !heard(w, "pong"));
 }
 
-static void a_poll_whose_token_cannot_be_checked_gets_no_queued_events(void **state)
+EDGE_TEST(a_poll_whose_token_cannot_be_checked_gets_no_queued_events)
 {
     world *w = *state;
     last has;
@@ -323,7 +323,7 @@ static void a_poll_whose_token_cannot_be_checked_gets_no_queued_events(void **st
     assert_false(heard(w, "secret"));
 }
 
-static void held_requests_do_not_run_with_the_token_of_a_later_poll(void **state)
+EDGE_TEST(held_requests_do_not_run_with_the_token_of_a_later_poll)
 {
     world *w = *state;
     last has;
@@ -333,26 +333,4 @@ static void held_requests_do_not_run_with_the_token_of_a_later_poll(void **state
     w->token = edge_jwt_create(world_key, "alice", NULL, NULL, w->now.wall / 1000 - 4, 3600);
     poll_on(w, 3, &has, "");
     assert_int_not_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH)->attach->session, first);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        WORLD(a_session_goes_on_from_answer_to_answer),
-        WORLD(a_lost_answer_is_given_again),
-        WORLD(another_cursor_begins_anew),
-        WORLD(entries_that_wait_for_their_listener_do_not_come_again),
-        WORLD(nobody_gets_anothers_answers),
-        WORLD(a_wait_has_an_end_and_so_has_a_pause),
-        WORLD(the_later_poll_counts),
-        WORLD(a_poll_begins_with_hello),
-        WORLD(a_token_is_good_as_long_as_it_lasts),
-        WORLD(polls_have_the_rate_of_frames),
-        WORLD(who_knows_that_sessions_begin_is_told_more_than_that),
-        WORLD(a_poll_with_a_new_token_is_answered_after_the_store_accepts_it),
-        WORLD(a_poll_with_a_revoked_token_gets_no_queued_events),
-        WORLD(a_poll_whose_token_cannot_be_checked_gets_no_queued_events),
-        WORLD(held_requests_do_not_run_with_the_token_of_a_later_poll),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -22,7 +22,7 @@ static void sent(world *w, uint64_t corr, const char *chat)
 
 /* ---- each kind ---- */
 
-static void send_to_a_chat(void **state)
+EDGE_TEST(send_to_a_chat)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -55,7 +55,7 @@ static void send_to_a_chat(void **state)
     assert_int_equal(edge_metric(w, "parley_edge_late_answers_total"), 1);
 }
 
-static void send_to_a_user(void **state)
+EDGE_TEST(send_to_a_user)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -82,7 +82,7 @@ static void send_to_a_user(void **state)
     assert_error(w, id, 3, FAULT_NOT_FOUND);
 }
 
-static void other_tenants_do_not_meet(void **state)
+EDGE_TEST(other_tenants_do_not_meet)
 {
     world *w = *state;
     free(w->token);
@@ -97,7 +97,7 @@ static void other_tenants_do_not_meet(void **state)
     assert_string_equal(msg->send->chat, want.s);
 }
 
-static void read_history_members_chats(void **state)
+EDGE_TEST(read_history_members_chats)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -207,7 +207,7 @@ static void read_history_members_chats(void **state)
         "\"has_more\":true}\n");
 }
 
-static void chats_are_made_and_changed(void **state)
+EDGE_TEST(chats_are_made_and_changed)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -272,7 +272,7 @@ static void chats_are_made_and_changed(void **state)
     }
 }
 
-static void names_ride_on_messages(void **state)
+EDGE_TEST(names_ride_on_messages)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -294,7 +294,7 @@ static void names_ride_on_messages(void **state)
     assert_string_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_CHAT_EDIT)->chat_edit->user_name, "\xc3\x84nn");
 }
 
-static void answered_by_the_edge(void **state)
+EDGE_TEST(answered_by_the_edge)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -309,7 +309,7 @@ static void answered_by_the_edge(void **state)
     quiet(w);
 }
 
-static void requests_may_follow_hello_at_once(void **state)
+EDGE_TEST(requests_may_follow_hello_at_once)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
@@ -322,7 +322,7 @@ static void requests_may_follow_hello_at_once(void **state)
     assert_string_equal(hears(w, id), SENT_TEXT("2", "room"));
 }
 
-static void protobuf_is_the_same(void **state)
+EDGE_TEST(protobuf_is_the_same)
 {
     world *w = *state;
     edge_session_id id = login_at(w, EDGE_PROTOBUF, "p", 10);
@@ -352,20 +352,4 @@ static void protobuf_is_the_same(void **state)
     assert_int_equal(edge_codec_event(&reader, arena, &event), MESH_OK);
     assert_true(event->id == 6 && event->body_case == CLIENT__EVENT__BODY_ACK && event->ack->seq == 5);
     mesh_arena_destroy(&arena);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        WORLD(send_to_a_chat),
-        WORLD(send_to_a_user),
-        WORLD(other_tenants_do_not_meet),
-        WORLD(read_history_members_chats),
-        WORLD(chats_are_made_and_changed),
-        WORLD(names_ride_on_messages),
-        WORLD(answered_by_the_edge),
-        WORLD(requests_may_follow_hello_at_once),
-        WORLD(protobuf_is_the_same),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

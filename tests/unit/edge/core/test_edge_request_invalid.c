@@ -17,7 +17,7 @@ static edge_session_id unattended(world *w, edge_session_id id)
     return id;
 }
 
-static void bad_requests(void **state)
+EDGE_TEST(bad_requests)
 {
     static const struct {
         const char *line; /* without type's brace and id */
@@ -135,7 +135,7 @@ static void bad_requests(void **state)
     "s\"}]}"
 
 /* REF_MAX and FILE_NAME_MAX of edge/handler/handle_message.c. */
-static void attachments_are_bounded(void **state)
+EDGE_TEST(attachments_are_bounded)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -158,7 +158,7 @@ static void attachments_are_bounded(void **state)
 }
 
 /* 50 ids are taken, and one more is not. */
-static void mentions_are_bounded(void **state)
+EDGE_TEST(mentions_are_bounded)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -181,7 +181,7 @@ static void mentions_are_bounded(void **state)
     }
 }
 
-static void good_at_the_limits(void **state)
+EDGE_TEST(good_at_the_limits)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -195,7 +195,7 @@ static void good_at_the_limits(void **state)
     edge_only(w, ROUTER1, MESH__MSG__BODY_PROFILE);
 }
 
-static void text_is_counted_in_code_points(void **state)
+EDGE_TEST(text_is_counted_in_code_points)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -212,7 +212,7 @@ static void text_is_counted_in_code_points(void **state)
     free(body);
 }
 
-static void members_are_bounded(void **state)
+EDGE_TEST(members_are_bounded)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -237,7 +237,7 @@ static void members_are_bounded(void **state)
     }
 }
 
-static void frames_of_a_message_are_bounded(void **state)
+EDGE_TEST(frames_of_a_message_are_bounded)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -254,7 +254,7 @@ static void frames_of_a_message_are_bounded(void **state)
 
 /* ---- limits in time ---- */
 
-static void a_burst_and_then_the_rate(void **state)
+EDGE_TEST(a_burst_and_then_the_rate)
 {
     world *w = *state;
     edge_session_id id = unattended(w, login(w)); /* one */
@@ -289,7 +289,7 @@ static void a_burst_and_then_the_rate(void **state)
     assert_error(w, id, 0, FAULT_RATE_LIMITED);
 }
 
-static void a_flood_is_closed(void **state)
+EDGE_TEST(a_flood_is_closed)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -326,7 +326,7 @@ static mesh_ms flood(world *w, const char *device, unsigned times)
     return 0;
 }
 
-static void a_steady_flood_is_closed(void **state)
+EDGE_TEST(a_steady_flood_is_closed)
 {
     world *w = *state;
     assert_in_range(flood(w, "b", 5), 4000, 5000); /* the burst of 500 at 4 over, then 1,000 refusals at 3 over */
@@ -335,21 +335,4 @@ static void a_steady_flood_is_closed(void **state)
     assert_int_equal(flood(w, "e", 2), 0); /* refused half of the time, but as much is forgiven */
     assert_int_equal(flood(w, "f", 1), 0);
     assert_int_equal(edge_metric(w, "parley_edge_closed_total{node=\"edge1\",reason=\"flood\"}"), 3);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        WORLD(bad_requests),
-        WORLD(attachments_are_bounded),
-        WORLD(mentions_are_bounded),
-        WORLD(good_at_the_limits),
-        WORLD(text_is_counted_in_code_points),
-        WORLD(members_are_bounded),
-        WORLD(frames_of_a_message_are_bounded),
-        WORLD(a_burst_and_then_the_rate),
-        WORLD(a_flood_is_closed),
-        WORLD(a_steady_flood_is_closed),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,7 +2,7 @@
 #include "tests/fixtures/capture.h"
 #include "tests/fixtures/edge/edge.h"
 
-static void open_requests_are_bounded(void **state)
+EDGE_TEST(open_requests_are_bounded)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -20,7 +20,7 @@ static void open_requests_are_bounded(void **state)
     edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS);
 }
 
-static void it_is_counted_how_long_answers_take(void **state)
+EDGE_TEST(it_is_counted_how_long_answers_take)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -35,7 +35,7 @@ static void it_is_counted_how_long_answers_take(void **state)
     assert_int_equal(edge_metric(w, "parley_edge_answer_ms_count"), 1);
 }
 
-static void no_answer_in_time(void **state)
+EDGE_TEST(no_answer_in_time)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -55,7 +55,7 @@ static void no_answer_in_time(void **state)
     assert_int_equal(edge_metric(w, "parley_edge_requests_waiting"), 0);
 }
 
-static void a_lost_router_answers_at_once(void **state)
+EDGE_TEST(a_lost_router_answers_at_once)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -78,7 +78,7 @@ static void a_lost_router_answers_at_once(void **state)
     quiet(w);
 }
 
-static void a_router_that_leaves_the_ring(void **state)
+EDGE_TEST(a_router_that_leaves_the_ring)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -94,7 +94,7 @@ static void a_router_that_leaves_the_ring(void **state)
     assert_int_equal(w->sent[0].to, ROUTER2);
 }
 
-static void a_closed_session_hears_no_answers(void **state)
+EDGE_TEST(a_closed_session_hears_no_answers)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -110,7 +110,7 @@ static void a_closed_session_hears_no_answers(void **state)
     quiet(w);
 }
 
-static void an_answer_of_another_kind(void **state)
+EDGE_TEST(an_answer_of_another_kind)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -125,7 +125,7 @@ static void an_answer_of_another_kind(void **state)
     assert_error(w, id, 1, FAULT_NOT_FOUND);
 }
 
-static void a_trace_can_be_followed(void **state)
+EDGE_TEST(a_trace_can_be_followed)
 {
     world *w = *state;
     static char log[60000];
@@ -159,19 +159,4 @@ static void a_trace_can_be_followed(void **state)
              (unsigned long long)id);
     assert_non_null(strstr(log, line));
     assert_null(strstr(log, w->token));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        WORLD(a_trace_can_be_followed),
-        WORLD(open_requests_are_bounded),
-        WORLD(it_is_counted_how_long_answers_take),
-        WORLD(no_answer_in_time),
-        WORLD(a_lost_router_answers_at_once),
-        WORLD(a_router_that_leaves_the_ring),
-        WORLD(a_closed_session_hears_no_answers),
-        WORLD(an_answer_of_another_kind),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

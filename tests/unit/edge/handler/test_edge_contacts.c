@@ -21,7 +21,7 @@ static const Mesh__StateSet *asked(world *w, edge_session_id id, const char *fra
     return msg->state_set;
 }
 
-static void contacts_go_to_the_users_store(void **state)
+EDGE_TEST(contacts_go_to_the_users_store)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -35,7 +35,7 @@ static void contacts_go_to_the_users_store(void **state)
     assert_int_equal(set->number, 0);
 }
 
-static void contacts_are_listed(void **state)
+EDGE_TEST(contacts_are_listed)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -60,7 +60,7 @@ static void contacts_are_listed(void **state)
                         "{\"user\":\"eve\"}],\"has_more\":true}\n");
 }
 
-static void audience_and_status_go_there_too(void **state)
+EDGE_TEST(audience_and_status_go_there_too)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -97,7 +97,7 @@ static void news(world *w, edge_session_id id, uint64_t state_seq, Mesh__StateIt
     mesh_says(w, ROUTER1, &msg);
 }
 
-static void all_devices_are_told(void **state)
+EDGE_TEST(all_devices_are_told)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
@@ -138,7 +138,7 @@ static void all_devices_are_told(void **state)
 }
 
 /* Also of a client that does not want the state. */
-static void the_edge_knows_who_hides_when_they_were_seen(void **state)
+EDGE_TEST(the_edge_knows_who_hides_when_they_were_seen)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -169,7 +169,7 @@ static void refused(world *w, edge_session_id id, const char *frame)
     quiet(w);
 }
 
-static void bad_contacts(void **state)
+EDGE_TEST(bad_contacts)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -185,7 +185,7 @@ static void bad_contacts(void **state)
     refused(w, id, "\"contacts\",\"limit\":201");
 }
 
-static void bad_audiences(void **state)
+EDGE_TEST(bad_audiences)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -203,7 +203,7 @@ static void bad_audiences(void **state)
     quiet(w);
 }
 
-static void bad_statuses(void **state)
+EDGE_TEST(bad_statuses)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -214,19 +214,4 @@ static void bad_statuses(void **state)
     says(w, id, "{\"id\":5,\"type\":\"status\",\"show\":\"asleep\"}");
     assert_error(w, id, 5, FAULT_INVALID);
     quiet(w);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        WORLD(contacts_go_to_the_users_store),
-        WORLD(contacts_are_listed),
-        WORLD(audience_and_status_go_there_too),
-        WORLD(all_devices_are_told),
-        WORLD(the_edge_knows_who_hides_when_they_were_seen),
-        WORLD(bad_contacts),
-        WORLD(bad_audiences),
-        WORLD(bad_statuses),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

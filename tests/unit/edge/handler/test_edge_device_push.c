@@ -32,7 +32,7 @@ static void configure(world *w)
     assert_int_equal(mesh_conf_set(w->conf, "push.web_key_file", "web.keys"), MESH_OK);
 }
 
-static void a_device_registers(void **state)
+EDGE_TEST(a_device_registers)
 {
     world *w = *state;
     configure(w);
@@ -54,7 +54,7 @@ static void a_device_registers(void **state)
     assert_null(registers(w, id, "")->push_set->target); /* no more */
 }
 
-static void pages_learn_the_key_to_subscribe_with(void **state)
+EDGE_TEST(pages_learn_the_key_to_subscribe_with)
 {
     world *w = *state;
     assert_int_equal(mesh_conf_set(w->conf, "push.web_public_key", POINT), MESH_OK);
@@ -64,7 +64,7 @@ static void pages_learn_the_key_to_subscribe_with(void **state)
     assert_non_null(strstr(hears(w, id), "\"push_key\":\"" POINT "\""));
 }
 
-static void users_ask_what_became_of_notifications(void **state)
+EDGE_TEST(users_ask_what_became_of_notifications)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -100,7 +100,7 @@ static void users_ask_what_became_of_notifications(void **state)
                         "\"verdict\":\"sent\",\"reason\":\"200\"}],\"why\":\"lines\"}\n");
 }
 
-static void half_a_question_about_notifications(void **state)
+EDGE_TEST(half_a_question_about_notifications)
 {
     static const char *const bad[] = { ",\"seq\":7", ",\"chat\":\"g:1\"", ",\"chat\":\"a b\",\"seq\":7" };
     world *w = *state;
@@ -111,7 +111,7 @@ static void half_a_question_about_notifications(void **state)
     }
 }
 
-static void a_platform_without_a_key(void **state)
+EDGE_TEST(a_platform_without_a_key)
 {
     world *w = *state;
     configure(w);
@@ -120,7 +120,7 @@ static void a_platform_without_a_key(void **state)
     assert_error(w, id, 5, FAULT_UNSUPPORTED);
 }
 
-static void what_no_service_ever_has(void **state)
+EDGE_TEST(what_no_service_ever_has)
 {
     world *w = *state;
     configure(w);
@@ -153,7 +153,7 @@ static void what_no_service_ever_has(void **state)
     }
 }
 
-static void keys_that_are_none(void **state)
+EDGE_TEST(keys_that_are_none)
 {
     world *w = *state;
     configure(w);
@@ -178,7 +178,7 @@ static void keys_that_are_none(void **state)
             ",\"endpoint\":\"https://push.example/x\",\"p256dh\":\"" POINT "\",\"auth\":\"" AUTH "\",\"key\":\"x\"");
 }
 
-static void a_key_that_is_padded(void **state)
+EDGE_TEST(a_key_that_is_padded)
 {
     world *w = *state;
     configure(w);
@@ -190,7 +190,7 @@ static void a_key_that_is_padded(void **state)
 
 #define SETTINGS "{\"id\":7,\"type\":\"settings\",\"push\":{%s}}"
 
-static void when_and_how(void **state)
+EDGE_TEST(when_and_how)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -211,7 +211,7 @@ static void when_and_how(void **state)
     assert_null(edge_only(w, ROUTER1, MESH__MSG__BODY_STATE_SET)->state_set->settings->wishes); /* they stay */
 }
 
-static void wishes_that_cannot_be(void **state)
+EDGE_TEST(wishes_that_cannot_be)
 {
     world *w = *state;
     edge_timezones zones;
@@ -243,21 +243,4 @@ static void wishes_that_cannot_be(void **state)
     }
     w->core->zones = NULL;
     edge_timezones_close(&zones);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        WORLD(a_device_registers),
-        WORLD(pages_learn_the_key_to_subscribe_with),
-        WORLD(a_platform_without_a_key),
-        WORLD(what_no_service_ever_has),
-        WORLD(keys_that_are_none),
-        WORLD(a_key_that_is_padded),
-        WORLD(when_and_how),
-        WORLD(users_ask_what_became_of_notifications),
-        WORLD(half_a_question_about_notifications),
-        WORLD(wishes_that_cannot_be),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

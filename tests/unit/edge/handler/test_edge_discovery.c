@@ -100,7 +100,7 @@ static net *make(bool urls)
         n->edges[i] = edge_core_new(&(edge_core_conf){ n->conf, i, i + 1u, keys, NULL }, n->now);
         connect_edge(n, i);
     }
-    rig_keep(n, end);
+    fixture_keep(n, end);
     turn(n);
     return n;
 }
@@ -131,9 +131,8 @@ static void fill(net *n, mesh_peer edge, int sockets)
     turn(n);
 }
 
-static void the_emptiest_of_the_region_comes_first(void **state)
+TEST(the_emptiest_of_the_region_comes_first)
 {
-    (void)state;
     net *n = make(true);
     fill(n, EU1, 5);
     assert_string_equal(ask(n, EU1, "", 200), ANSWER(EDGE("eu2", "eu") "," EDGE("eu1", "eu") "," EDGE("us1", "us")));
@@ -143,9 +142,8 @@ static void the_emptiest_of_the_region_comes_first(void **state)
     assert_string_equal(ask(n, US1, "", 200), ANSWER(EDGE("us1", "us") "," EDGE("eu1", "eu") "," EDGE("eu2", "eu")));
 }
 
-static void who_takes_no_clients_is_not_named(void **state)
+TEST(who_takes_no_clients_is_not_named)
 {
-    (void)state;
     net *n = make(true);
     fill(n, EU2, 10);
     assert_null(strstr(ask(n, EU1, "", 200), "eu2"));
@@ -154,9 +152,8 @@ static void who_takes_no_clients_is_not_named(void **state)
     assert_string_equal(ask(n, EU1, "", 200), ANSWER(EDGE("eu1", "eu")));
 }
 
-static void who_is_gone_is_not_named(void **state)
+TEST(who_is_gone_is_not_named)
 {
-    (void)state;
     net *n = make(true);
     assert_non_null(strstr(ask(n, EU1, "", 200), "us1"));
     router_core_down(n->router, US1, n->now, n->out[ROUTER]);
@@ -169,9 +166,8 @@ static void who_is_gone_is_not_named(void **state)
     assert_string_equal(ask(n, EU1, "", 200), ANSWER(EDGE("eu1", "eu")));
 }
 
-static void edges_alike_take_turns(void **state)
+TEST(edges_alike_take_turns)
 {
-    (void)state;
     net *n = make(true);
     int first = 0;
     for (int i = 0; i < 100; i++) {
@@ -180,29 +176,14 @@ static void edges_alike_take_turns(void **state)
     assert_in_range(first, 20, 80);
 }
 
-static void without_urls_it_is_the_address_that_was_asked(void **state)
+TEST(without_urls_it_is_the_address_that_was_asked)
 {
-    (void)state;
     net *n = make(false);
     assert_string_equal(ask(n, US1, "", 200), ANSWER("{\"url\":\"/\",\"region\":\"us\"}"));
 }
 
-static void a_region_is_a_short_word(void **state)
+TEST(a_region_is_a_short_word)
 {
-    (void)state;
     net *n = make(true);
     assert_non_null(strstr(ask(n, EU1, "region=0123456789abcdef0123456789abcdef0", 400), "\"invalid\""));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(the_emptiest_of_the_region_comes_first),
-        RIG_TEST(who_takes_no_clients_is_not_named),
-        RIG_TEST(who_is_gone_is_not_named),
-        RIG_TEST(edges_alike_take_turns),
-        RIG_TEST(without_urls_it_is_the_address_that_was_asked),
-        RIG_TEST(a_region_is_a_short_word),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -18,7 +18,7 @@ static edge_session_id login_new(world *w, const char *user)
     return id;
 }
 
-static void changes_become_messages_of_the_mesh(void **state)
+EDGE_TEST(changes_become_messages_of_the_mesh)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -96,7 +96,7 @@ static Mesh__Entry entry_of(Mesh__EntryKind kind, uint64_t seq)
 }
 
 /* An old client gets an entry with nothing to show, and its cursor has no hole. */
-static void old_clients_get_changes_without_a_kind(void **state)
+EDGE_TEST(old_clients_get_changes_without_a_kind)
 {
     world *w = *state;
     edge_session_id ids[2] = { login_at(w, EDGE_JSON, "phone", 0), login_new(w, "bob") };
@@ -127,11 +127,4 @@ static void old_clients_get_changes_without_a_kind(void **state)
     users[0] = (char *)(uintptr_t) "default/bob";
     push(w, &hidden, ids + 1, 1, 4);
     assert_non_null(strstr(hears(w, ids[1]), "\"kind\":\"deleted\""));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = { WORLD(changes_become_messages_of_the_mesh),
-                                        WORLD(old_clients_get_changes_without_a_kind) };
-    return cmocka_run_group_tests_name("edge changes", tests, NULL, NULL);
 }

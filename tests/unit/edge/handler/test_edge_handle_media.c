@@ -29,7 +29,7 @@ static void begin(world *w)
     assert_int_equal(mesh_conf_set(w->conf, "media.dir", p->path), MESH_OK);
     assert_int_equal(mesh_conf_set(w->conf, "media.types", "image/* application/pdf"), MESH_OK);
     assert_int_equal(edge_media_new(w->conf, &p->media), MESH_OK);
-    rig_keep(p, end);
+    fixture_keep(p, end);
     edge_handle_media_open(w->core, p->media);
 }
 
@@ -72,7 +72,7 @@ static void send_file(world *w, edge_session_id id, const char *chat, const char
          chat, ref, size);
 }
 
-static void members_get_a_link_to_send_a_file_to(void **state)
+EDGE_TEST(members_get_a_link_to_send_a_file_to)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
@@ -88,7 +88,7 @@ static void members_get_a_link_to_send_a_file_to(void **state)
     quiet(w);
 }
 
-static void uploads_that_make_no_sense_are_refused(void **state)
+EDGE_TEST(uploads_that_make_no_sense_are_refused)
 {
     world *w = *state;
     begin(w);
@@ -110,7 +110,7 @@ static void uploads_that_make_no_sense_are_refused(void **state)
     quiet(w);
 }
 
-static void a_message_names_only_its_own_files(void **state)
+EDGE_TEST(a_message_names_only_its_own_files)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
@@ -142,7 +142,7 @@ static void set_picture(world *w, edge_session_id id, const char *fields)
     says(w, id, "{\"id\":7,\"type\":\"chat.update\",\"chat\":\"c1\",\"client_msg_id\":\"p\",%s}", fields);
 }
 
-static void the_picture_of_a_group_is_a_file_of_its_own(void **state)
+EDGE_TEST(the_picture_of_a_group_is_a_file_of_its_own)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
@@ -190,7 +190,7 @@ static void assert_use(const edge_media_use *use, const char *ref)
     assert_int_equal(use->seq, 0);
 }
 
-static void a_message_leaves_when_its_file_is_marked(void **state)
+EDGE_TEST(a_message_leaves_when_its_file_is_marked)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
@@ -211,7 +211,7 @@ static void a_message_leaves_when_its_file_is_marked(void **state)
 }
 
 /* Nothing would keep its file: if the client gives up now, the message would be without it after a day. */
-static void a_message_stays_here_when_its_file_cannot_be_marked(void **state)
+EDGE_TEST(a_message_stays_here_when_its_file_cannot_be_marked)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
@@ -233,7 +233,7 @@ static void say(world *w, edge_session_id id, const char *text)
 }
 
 /* "Look:", a picture, "nice, isn't it?" */
-static void what_follows_a_file_does_not_overtake_it(void **state)
+EDGE_TEST(what_follows_a_file_does_not_overtake_it)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
@@ -255,7 +255,7 @@ static void what_follows_a_file_does_not_overtake_it(void **state)
 }
 
 /* The disk hangs. What waits for it has a limit, and no message above it leaves. */
-static void too_many_marks_wait_for_no_memory(void **state)
+EDGE_TEST(too_many_marks_wait_for_no_memory)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
@@ -276,7 +276,7 @@ static void too_many_marks_wait_for_no_memory(void **state)
     quiet(w);
 }
 
-static void files_of_old_messages_are_marked(void **state)
+EDGE_TEST(files_of_old_messages_are_marked)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
@@ -324,7 +324,7 @@ static void store_says_copied(world *w, char *ref)
 }
 
 /* Else its edge could die, its client never come back, and the file go with the message that was copied. */
-static void a_message_that_is_sent_on_leaves_when_its_files_are_marked(void **state)
+EDGE_TEST(a_message_that_is_sent_on_leaves_when_its_files_are_marked)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
@@ -344,7 +344,7 @@ static void a_message_that_is_sent_on_leaves_when_its_files_are_marked(void **st
 }
 
 /* Its store knows best, and may have stored it when the other message was still there. */
-static void without_the_message_it_is_sent_on_all_the_same(void **state)
+EDGE_TEST(without_the_message_it_is_sent_on_all_the_same)
 {
     world *w = *state;
     begin(w);
@@ -362,7 +362,7 @@ static void without_the_message_it_is_sent_on_all_the_same(void **state)
     assert_error(w, id, 6, FAULT_UNAVAILABLE);
 }
 
-static void the_store_knows_whether_a_message_names_a_file(void **state)
+EDGE_TEST(the_store_knows_whether_a_message_names_a_file)
 {
     world *w = *state;
     edge_media_told told;
@@ -414,7 +414,7 @@ static void download(world *w, edge_session_id id, const char *ref, uint64_t seq
     answer(w, ROUTER1, ask->corr, &msg);
 }
 
-static void who_may_read_the_message_may_fetch_its_file(void **state)
+EDGE_TEST(who_may_read_the_message_may_fetch_its_file)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
@@ -437,7 +437,7 @@ static void who_may_read_the_message_may_fetch_its_file(void **state)
     assert_error(w, id, 7, FAULT_INVALID);
 }
 
-static void without_a_place_there_are_no_files(void **state)
+EDGE_TEST(without_a_place_there_are_no_files)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -447,25 +447,4 @@ static void without_a_place_there_are_no_files(void **state)
     assert_error(w, id, 5, FAULT_UNSUPPORTED);
     send_file(w, id, "c1", "parley:x", 9);
     assert_error(w, id, 6, FAULT_INVALID);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        WORLD(members_get_a_link_to_send_a_file_to),
-        WORLD(uploads_that_make_no_sense_are_refused),
-        WORLD(a_message_names_only_its_own_files),
-        WORLD(a_message_leaves_when_its_file_is_marked),
-        WORLD(a_message_stays_here_when_its_file_cannot_be_marked),
-        WORLD(what_follows_a_file_does_not_overtake_it),
-        WORLD(a_message_that_is_sent_on_leaves_when_its_files_are_marked),
-        WORLD(without_the_message_it_is_sent_on_all_the_same),
-        WORLD(the_store_knows_whether_a_message_names_a_file),
-        WORLD(who_may_read_the_message_may_fetch_its_file),
-        WORLD(without_a_place_there_are_no_files),
-        WORLD(files_of_old_messages_are_marked),
-        WORLD(the_picture_of_a_group_is_a_file_of_its_own),
-        WORLD(too_many_marks_wait_for_no_memory),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

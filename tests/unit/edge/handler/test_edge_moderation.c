@@ -17,7 +17,6 @@ static int setup(void **state)
     w->core->before.hook = mesh_conf_before(w->conf);
     return failed;
 }
-#define ASKED(test) cmocka_unit_test_setup_teardown(test, setup, world_teardown)
 
 /* The config says so instead of allow. */
 static void refuse_by_default(world *w)
@@ -57,7 +56,7 @@ static void say(world *w, uint64_t ticket, edge_verdict_kind kind, const char *t
     edge_moderation_answered(w->core, ticket, &verdict, w->now, w->out);
 }
 
-static void a_message_waits_and_goes_on(void **state)
+TEST_WITH(a_message_waits_and_goes_on, setup, world_teardown)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -70,7 +69,7 @@ static void a_message_waits_and_goes_on(void **state)
     assert_string_equal(hears(w, id), "");
 }
 
-static void a_session_keeps_its_order_and_holds_up_nobody(void **state)
+TEST_WITH(a_session_keeps_its_order_and_holds_up_nobody, setup, world_teardown)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -92,7 +91,7 @@ static void a_session_keeps_its_order_and_holds_up_nobody(void **state)
 }
 
 /* What the client sent goes along as a hash, by which the store knows the message when it comes again. */
-static void it_may_change_the_text(void **state)
+TEST_WITH(it_may_change_the_text, setup, world_teardown)
 {
     world *w = *state;
     mesh_buf scratch = { 0 };
@@ -109,7 +108,7 @@ static void it_may_change_the_text(void **state)
     mesh_buf_fini(&scratch);
 }
 
-static void it_may_refuse_and_say_why(void **state)
+TEST_WITH(it_may_refuse_and_say_why, setup, world_teardown)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -126,7 +125,7 @@ static void it_may_refuse_and_say_why(void **state)
     assert_error(w, id, 2, FAULT_REFUSED);
 }
 
-static void edits_are_asked_about_and_reactions_are_not(void **state)
+TEST_WITH(edits_are_asked_about_and_reactions_are_not, setup, world_teardown)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -144,7 +143,7 @@ static void edits_are_asked_about_and_reactions_are_not(void **state)
     assert_false(is_asked(w));
 }
 
-static void without_an_answer_the_default_decides(void **state)
+TEST_WITH(without_an_answer_the_default_decides, setup, world_teardown)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -169,7 +168,7 @@ static void without_an_answer_the_default_decides(void **state)
     assert_error(w, id, 3, FAULT_UNAVAILABLE);
 }
 
-static void unusable_replacement_texts_do_not_pause_the_hook(void **state)
+TEST_WITH(unusable_replacement_texts_do_not_pause_the_hook, setup, world_teardown)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -182,7 +181,7 @@ static void unusable_replacement_texts_do_not_pause_the_hook(void **state)
 }
 
 /* Nobody waits for a dead hook, but one message after each pause. */
-static void a_dead_hook_is_not_waited_for(void **state)
+TEST_WITH(a_dead_hook_is_not_waited_for, setup, world_teardown)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -220,7 +219,7 @@ static void a_dead_hook_is_not_waited_for(void **state)
     (void)next_call(w, "hi");
 }
 
-static void who_leaves_leaves_nothing(void **state)
+TEST_WITH(who_leaves_leaves_nothing, setup, world_teardown)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -236,7 +235,7 @@ static void who_leaves_leaves_nothing(void **state)
 }
 
 /* With an API key the backend would be asked about what it has just written. */
-static void the_backend_is_not_asked_about_its_own(void **state)
+TEST_WITH(the_backend_is_not_asked_about_its_own, setup, world_teardown)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -247,7 +246,7 @@ static void the_backend_is_not_asked_about_its_own(void **state)
 }
 
 /* For `parley hooks`. A reason goes into a label, which ends with a quote. */
-static void it_tells_since_when_it_fails_and_why(void **state)
+TEST_WITH(it_tells_since_when_it_fails_and_why, setup, world_teardown)
 {
     world *w = *state;
     mesh_buf out = { 0 };
@@ -277,7 +276,7 @@ static void it_tells_since_when_it_fails_and_why(void **state)
     mesh_buf_fini(&out);
 }
 
-static void more_than_the_limit_is_busy(void **state)
+TEST_WITH(more_than_the_limit_is_busy, setup, world_teardown)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -313,7 +312,7 @@ static void assert_refused(world *w, Mesh__Msg__BodyCase kind, const void *said)
     fault(w, ROUTER1, msg->corr, FAULT_REFUSED);
 }
 
-static void names_and_pictures_of_groups_are_asked_about_if_the_hook_wants_them(void **state)
+TEST_WITH(names_and_pictures_of_groups_are_asked_about_if_the_hook_wants_them, setup, world_teardown)
 {
     world *w = *state;
     uint64_t ticket;
@@ -356,24 +355,4 @@ static void names_and_pictures_of_groups_are_asked_about_if_the_hook_wants_them(
     says(w, id, "{\"id\":8,\"type\":\"chat.create\",\"client_msg_id\":\"d\",\"members\":[\"bob\"]}");
     assert_int_equal(edge_collect(w), 2);
     assert_false(is_asked(w));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        ASKED(a_message_waits_and_goes_on),
-        ASKED(a_session_keeps_its_order_and_holds_up_nobody),
-        ASKED(it_may_change_the_text),
-        ASKED(it_may_refuse_and_say_why),
-        ASKED(edits_are_asked_about_and_reactions_are_not),
-        ASKED(without_an_answer_the_default_decides),
-        ASKED(unusable_replacement_texts_do_not_pause_the_hook),
-        ASKED(a_dead_hook_is_not_waited_for),
-        ASKED(who_leaves_leaves_nothing),
-        ASKED(the_backend_is_not_asked_about_its_own),
-        ASKED(it_tells_since_when_it_fails_and_why),
-        ASKED(more_than_the_limit_is_busy),
-        ASKED(names_and_pictures_of_groups_are_asked_about_if_the_hook_wants_them),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

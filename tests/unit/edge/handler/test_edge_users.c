@@ -13,7 +13,7 @@ static edge_session_id login_with(world *w, const char *features)
     return id;
 }
 
-static void blocks_go_to_the_users_store(void **state)
+EDGE_TEST(blocks_go_to_the_users_store)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -29,7 +29,7 @@ static void blocks_go_to_the_users_store(void **state)
     assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_STATE_SET)->state_set->number, 0);
 }
 
-static void blocks_are_listed(void **state)
+EDGE_TEST(blocks_are_listed)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -48,7 +48,7 @@ static void blocks_are_listed(void **state)
     assert_string_equal(hears(w, id), "{\"type\":\"blocks\",\"id\":5,\"users\":[\"bob\",\"eve\"],\"has_more\":true}\n");
 }
 
-static void who_blocks_somebody_is_told_why_nothing_goes_there(void **state)
+EDGE_TEST(who_blocks_somebody_is_told_why_nothing_goes_there)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -62,7 +62,7 @@ static void who_blocks_somebody_is_told_why_nothing_goes_there(void **state)
                                       "\"message\":\"You have blocked this person.\"}\n");
 }
 
-static void a_request_is_accepted_or_left(void **state)
+EDGE_TEST(a_request_is_accepted_or_left)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -84,7 +84,7 @@ static void a_request_is_accepted_or_left(void **state)
 }
 
 /* Another device of alice's has blocked bob. */
-static void a_block_closes_the_chat(void **state)
+EDGE_TEST(a_block_closes_the_chat)
 {
     world *w = *state;
     mesh_qid chat;
@@ -137,7 +137,7 @@ static const char *list_for(world *w, edge_session_id id)
     return hears(w, id);
 }
 
-static void requests_and_names_are_for_those_who_know_them(void **state)
+EDGE_TEST(requests_and_names_are_for_those_who_know_them)
 {
     world *w = *state;
     assert_string_equal(
@@ -161,7 +161,7 @@ static void refused(world *w, edge_session_id id, const char *frame)
     quiet(w);
 }
 
-static void a_card_is_shown_to_who_knows_the_id(void **state)
+EDGE_TEST(a_card_is_shown_to_who_knows_the_id)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -177,7 +177,7 @@ static void a_card_is_shown_to_who_knows_the_id(void **state)
     assert_error(w, id, 6, FAULT_UNKNOWN_TYPE);
 }
 
-static void bad_requests_about_people(void **state)
+EDGE_TEST(bad_requests_about_people)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -196,19 +196,4 @@ static void bad_requests_about_people(void **state)
     refused(w, id, "\"report\",\"seq\":1");
     says(w, id, "{\"id\":5,\"type\":\"chat.answer\",\"chat\":\"c\",\"verdict\":\"maybe\"}");
     assert_error(w, id, 5, FAULT_INVALID);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        WORLD(blocks_go_to_the_users_store),
-        WORLD(blocks_are_listed),
-        WORLD(who_blocks_somebody_is_told_why_nothing_goes_there),
-        WORLD(a_request_is_accepted_or_left),
-        WORLD(a_block_closes_the_chat),
-        WORLD(requests_and_names_are_for_those_who_know_them),
-        WORLD(a_card_is_shown_to_who_knows_the_id),
-        WORLD(bad_requests_about_people),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -33,9 +33,8 @@ static void malformed(const char *request, size_t n)
     assert_int_equal(edge_http_head_parse(bytes, &head, &size), MESH_MALFORMED);
 }
 
-static void test_head_is_read(void **state)
+TEST(test_head_is_read)
 {
-    (void)state;
     static const char request[] = UPGRADE "Origin: https://chat.example\r\n"
                                           "Sec-WebSocket-Protocol: x, parley.v1.protobuf , token.a.b.c\r\n"
                                           "Sec-WebSocket-Protocol: parley.v1.json\r\n\r\nmore";
@@ -52,9 +51,8 @@ static void test_head_is_read(void **state)
     assert_int_equal(head.method, EDGE_GET);
 }
 
-static void test_head_comes_in_any_pieces(void **state)
+TEST(test_head_comes_in_any_pieces)
 {
-    (void)state;
     static const char request[] = UPGRADE JSON "\r\n";
     edge_http_head head;
     size_t size;
@@ -65,9 +63,8 @@ static void test_head_comes_in_any_pieces(void **state)
     assert_int_equal(edge_http_head_parse(text(request), &head, &size), MESH_OK);
 }
 
-static void test_head_has_a_limit(void **state)
+TEST(test_head_has_a_limit)
 {
-    (void)state;
     char *big = malloc(EDGE_HTTP_HEAD_MAX + 64);
     assert_non_null(big);
     int at = snprintf(big, 64, "GET / HTTP/1.1\r\nHost: a\r\nX: ");
@@ -83,9 +80,8 @@ static void test_head_has_a_limit(void **state)
     free(big);
 }
 
-static void test_tokens_have_a_limit(void **state)
+TEST(test_tokens_have_a_limit)
 {
-    (void)state;
     static char request[EDGE_HTTP_HEAD_MAX];
     int at = snprintf(request, sizeof request, UPGRADE "Sec-WebSocket-Protocol: parley.v1.json, token.");
     memset(request + at, 't', EDGE_HTTP_HEAD_TOKEN_MAX + 1);
@@ -98,9 +94,8 @@ static void test_tokens_have_a_limit(void **state)
     malformed(request, strlen(request));
 }
 
-static void test_head_is_strict(void **state)
+TEST(test_head_is_strict)
 {
-    (void)state;
     static const char nul[] = "GET / HTTP/1.1\r\nHost: a\0b\r\n\r\n";
     malformed(nul, sizeof nul - 1);
     static const char *const bad[] = {
@@ -139,9 +134,8 @@ static void test_head_is_strict(void **state)
     }
 }
 
-static void test_every_line_of_a_head_must_end_with_crlf(void **state)
+TEST(test_every_line_of_a_head_must_end_with_crlf)
 {
-    (void)state;
     static const char good[] = "\r\nPOST /v1/send HTTP/1.1\r\nHost: x\r\nEmpty:\r\nContent-Length: 2\r\n\r\n{}";
     edge_http_head head;
     size_t size;
@@ -157,9 +151,8 @@ static void test_every_line_of_a_head_must_end_with_crlf(void **state)
     }
 }
 
-static void test_folded_lines_are_rejected(void **state)
+TEST(test_folded_lines_are_rejected)
 {
-    (void)state;
     static const char *const bad[] = {
         "POST / HTTP/1.1\r\nContent-Length:\r\n 5\r\n\r\n",
         "POST / HTTP/1.1\r\nTransfer-Encoding:\r\n\tchunked\r\n\r\n",
@@ -170,9 +163,8 @@ static void test_folded_lines_are_rejected(void **state)
     }
 }
 
-static void test_chunked_http10_request_ends_the_connection(void **state)
+TEST(test_chunked_http10_request_ends_the_connection)
 {
-    (void)state;
     static const char request[] = "POST / HTTP/1.0\r\nConnection: keep-alive\r\nTransfer-Encoding: chunked\r\n\r\n";
     edge_http_head head;
     size_t size;
@@ -180,9 +172,8 @@ static void test_chunked_http10_request_ends_the_connection(void **state)
     assert_false(head.keep_alive);
 }
 
-static void test_upgrades_are_judged(void **state)
+TEST(test_upgrades_are_judged)
 {
-    (void)state;
     assert_int_equal(judge(UPGRADE JSON "\r\n", ""), 101);
     assert_int_equal(judge(UPGRADE "\r\n", ""), 400);
     assert_int_equal(judge(UPGRADE "Sec-WebSocket-Protocol: token.a\r\n\r\n", ""), 400);
@@ -199,9 +190,8 @@ static void test_upgrades_are_judged(void **state)
     assert_int_equal(judge("HEAD / HTTP/1.0\r\nHost: a\r\n\r\n", ""), 200);
 }
 
-static void test_origins(void **state)
+TEST(test_origins)
 {
-    (void)state;
     static const struct {
         const char *origin;
         const char *allowed;
@@ -235,9 +225,8 @@ static void test_origins(void **state)
 }
 
 /* What nginx, HAProxy and others make of a page's request when they pass it on. */
-static void test_origins_behind_proxies(void **state)
+TEST(test_origins_behind_proxies)
 {
-    (void)state;
     static const struct {
         const char *lines;
         unsigned status;
@@ -264,9 +253,8 @@ static void test_origins_behind_proxies(void **state)
 }
 
 /* Health checks of balancers: HTTP/1.0 without Host, an absolute URL, OPTIONS. */
-static void test_old_and_odd_requests_are_understood(void **state)
+TEST(test_old_and_odd_requests_are_understood)
 {
-    (void)state;
     assert_int_equal(judge("GET /healthz HTTP/1.0\r\n\r\n", ""), 200);
     assert_int_equal(judge("OPTIONS / HTTP/1.0\r\n\r\n", ""), 200);
     assert_int_equal(judge("OPTIONS * HTTP/1.1\r\nHost: a\r\n\r\n", ""), 200);
@@ -295,9 +283,8 @@ static void refused(const char *request, unsigned status, const char *why)
     edge_http_static_destroy(&http);
 }
 
-static void test_refusals_say_why(void **state)
+TEST(test_refusals_say_why)
 {
-    (void)state;
     refused(UPGRADE "\r\n", 400, "no subprotocol: ask for parley.v1.json or parley.v1.protobuf");
     refused("GET /v1/ws?token=a.b.c HTTP/1.1\r\nHost: a\r\n\r\n", 400,
             "a token in the URL ends up in logs: send it in hello");
@@ -307,9 +294,8 @@ static void test_refusals_say_why(void **state)
     refused("GET / HTTP/1.1\r\n\r\n", 400, "no Host header");
 }
 
-static void test_the_token_stays_here(void **state)
+TEST(test_the_token_stays_here)
 {
-    (void)state;
     edge_http_head head;
     size_t size;
     mesh_buf out = { 0 };
@@ -322,26 +308,4 @@ static void test_the_token_stays_here(void **state)
     assert_int_equal(edge_http_head_judge(&head, ""), 101);
     assert_true(same(head.ws_key, "dGhlIHNhbXBsZSBub25jZQ=="));
     mesh_buf_fini(&out);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(test_head_is_read),
-        RIG_TEST(test_head_comes_in_any_pieces),
-        RIG_TEST(test_head_has_a_limit),
-        RIG_TEST(test_tokens_have_a_limit),
-        RIG_TEST(test_head_is_strict),
-        RIG_TEST(test_every_line_of_a_head_must_end_with_crlf),
-        RIG_TEST(test_folded_lines_are_rejected),
-        RIG_TEST(test_chunked_http10_request_ends_the_connection),
-        RIG_TEST(test_upgrades_are_judged),
-        RIG_TEST(test_origins),
-        RIG_TEST(test_origins_behind_proxies),
-        RIG_TEST(test_old_and_odd_requests_are_understood),
-        RIG_TEST(test_refusals_say_why),
-        RIG_TEST(test_the_token_stays_here),
-
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

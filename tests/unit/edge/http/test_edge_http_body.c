@@ -33,9 +33,8 @@ static size_t expect_body(const char *head, const char *wire, size_t n, const ch
     return strlen(wire) - before - used;
 }
 
-static void a_body_comes_in_any_pieces(void **state)
+TEST(a_body_comes_in_any_pieces)
 {
-    (void)state;
     static const char plain[] = "helloGET /";
     static const char chunked[] = "3\r\nhel\r\n2;x=y\r\nlo\r\n0\r\nTrailer: 1\r\n\r\nGET /";
     for (size_t n = 0; n < sizeof plain; n++) {
@@ -56,27 +55,24 @@ static mesh_err take(const char *head, const char *wire, size_t max)
     return err;
 }
 
-static void a_body_has_a_limit(void **state)
+TEST(a_body_has_a_limit)
 {
-    (void)state;
     assert_int_equal(take(PLAIN, "hello", 5), MESH_OK);
     assert_int_equal(take(PLAIN, "hello", 4), MESH_TOO_BIG);
     assert_int_equal(take(CHUNKED, "3\r\nhel\r\n2\r\nlo\r\n0\r\n\r\n", 5), MESH_OK);
     assert_int_equal(take(CHUNKED, "3\r\nhel\r\n2\r\nlo\r\n0\r\n\r\n", 4), MESH_TOO_BIG);
 }
 
-static void broken_chunks_are_refused(void **state)
+TEST(broken_chunks_are_refused)
 {
-    (void)state;
     static const char *const bad[] = { "x\r\n", "-1\r\n", "3\r\nhello\r\n", "fffffffffffffffff\r\n", "3\nhel\r\n" };
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
         assert_int_equal(take(CHUNKED, bad[i], 64), MESH_MALFORMED);
     }
 }
 
-static void bare_line_endings_in_framing_are_rejected_at_any_split(void **state)
+TEST(bare_line_endings_in_framing_are_rejected_at_any_split)
 {
-    (void)state;
     static const char *const bad[] = {
         "1\na\r\n0\r\n\r\n",
         "1\ra\r\n0\r\n\r\n",
@@ -107,20 +103,10 @@ static void bare_line_endings_in_framing_are_rejected_at_any_split(void **state)
     }
 }
 
-static void chunk_data_may_contain_bare_line_endings(void **state)
+TEST(chunk_data_may_contain_bare_line_endings)
 {
-    (void)state;
     static const char wire[] = "3\r\n\na\r\r\n2\r\n\r\r\r\n0\r\n\r\n";
     for (size_t n = 0; n < sizeof wire; n++) {
         assert_int_equal(expect_body(CHUNKED, wire, n, "\na\r\r\r"), 0);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = { RIG_TEST(a_body_comes_in_any_pieces), RIG_TEST(a_body_has_a_limit),
-                                        RIG_TEST(broken_chunks_are_refused),
-                                        RIG_TEST(bare_line_endings_in_framing_are_rejected_at_any_split),
-                                        RIG_TEST(chunk_data_may_contain_bare_line_endings) };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,10 +1,7 @@
 /* edge/http/http_conn.c over pairs of sockets: who is not a WebSocket yet has little time and little room. */
-#include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
-
-#include <cmocka.h>
 
 #include <netinet/in.h>
 #include <stdio.h>
@@ -17,6 +14,7 @@
 
 #include "edge/http/http_conn.h"
 #include "mesh/alloc.h"
+#include "tests/fixtures/test.h"
 
 static const mesh_allow NO_PROXIES = { .n = 0 };
 
@@ -149,7 +147,7 @@ static void look_at(fixture *f, mesh_ms ms)
     (void)edge_http_conns_tick(f->callers, mesh_clock_now().mono + ms);
 }
 
-static void a_head_has_its_time(void **state)
+TEST_WITH(a_head_has_its_time, setup, teardown)
 {
     fixture *f = *state;
     int fd = call(f, "GET / HT", 8);
@@ -164,7 +162,7 @@ static void a_head_has_its_time(void **state)
 }
 
 /* Deadlines are looked at only so often. */
-static void looking_is_paced(void **state)
+TEST_WITH(looking_is_paced, setup, teardown)
 {
     fixture *f = *state;
     mesh_ms now = mesh_clock_now().mono;
@@ -178,7 +176,7 @@ static void looking_is_paced(void **state)
     assert_int_equal(f->open, 0);
 }
 
-static void an_answer_has_its_time(void **state)
+TEST_WITH(an_answer_has_its_time, setup, teardown)
 {
     fixture *f = *state;
     static const char request[] = "GET / HTTP/1.1\r\nHost: a\r\n\r\n";
@@ -192,7 +190,7 @@ static void an_answer_has_its_time(void **state)
 }
 
 /* A phone on a bad network takes the page, slowly. */
-static void an_answer_that_is_taken_slowly_arrives(void **state)
+TEST_WITH(an_answer_that_is_taken_slowly_arrives, setup, teardown)
 {
     fixture *f = *state;
     static const char request[] = "GET / HTTP/1.1\r\nHost: a\r\n\r\n";
@@ -217,7 +215,7 @@ static void an_answer_that_is_taken_slowly_arrives(void **state)
     turn(f);
 }
 
-static void who_has_its_answer_lingers_a_little(void **state)
+TEST_WITH(who_has_its_answer_lingers_a_little, setup, teardown)
 {
     fixture *f = *state;
     static const char request[] = "GET /none HTTP/1.1\r\nHost: a\r\n\r\n";
@@ -234,7 +232,7 @@ static void who_has_its_answer_lingers_a_little(void **state)
     close(fd);
 }
 
-static void incomplete_heads_are_bounded(void **state)
+TEST_WITH(incomplete_heads_are_bounded, setup, teardown)
 {
     fixture *f = *state;
     enum { EACH = EDGE_HTTP_HEAD_MAX - 1, FITS = EDGE_HTTP_CONN_HELD_MAX / EACH };
@@ -285,7 +283,7 @@ static void expect_answer(int fd, const char *text)
 }
 
 /* The second request came with the first one's last bytes, and waits for its turn. */
-static void requests_are_answered_one_after_the_other(void **state)
+TEST_WITH(requests_are_answered_one_after_the_other, setup, teardown)
 {
     fixture *f = *state;
     static const char both[] = POST "Content-Length: 3\r\n\r\none" POST "Content-Length: 5\r\n\r\nt";
@@ -310,7 +308,7 @@ static void requests_are_answered_one_after_the_other(void **state)
     close(fd);
 }
 
-static void bare_line_feed_is_answered_with_400(void **state)
+TEST_WITH(bare_line_feed_is_answered_with_400, setup, teardown)
 {
     fixture *f = *state;
     static const char *const bad[] = {
@@ -330,7 +328,7 @@ static void bare_line_feed_is_answered_with_400(void **state)
     assert_int_equal(f->n_asked, 0);
 }
 
-static void bare_line_feed_in_a_pipelined_request_is_answered_with_400(void **state)
+TEST_WITH(bare_line_feed_in_a_pipelined_request_is_answered_with_400, setup, teardown)
 {
     fixture *f = *state;
     static const char both[] = POST "Content-Length: 1\r\n\r\n\n" POST "Content-Length: 2\r\n\n{}\r\n\r\n";
@@ -342,7 +340,7 @@ static void bare_line_feed_in_a_pipelined_request_is_answered_with_400(void **st
     close(fd);
 }
 
-static void status_without_a_reason_phrase_is_sent(void **state)
+TEST_WITH(status_without_a_reason_phrase_is_sent, setup, teardown)
 {
     fixture *f = *state;
     int fd = call(f, POST "\r\n", sizeof POST + 1);
@@ -351,7 +349,7 @@ static void status_without_a_reason_phrase_is_sent(void **state)
     close(fd);
 }
 
-static void who_waits_may_leave(void **state)
+TEST_WITH(who_waits_may_leave, setup, teardown)
 {
     fixture *f = *state;
     static const char poll[] = "POST /v1/poll HTTP/1.1\r\nHost: a\r\n\r\n";
@@ -366,7 +364,7 @@ static void who_waits_may_leave(void **state)
 }
 
 /* `nc -N` does so: it has sent all, and still reads. */
-static void who_has_asked_may_close_its_half(void **state)
+TEST_WITH(who_has_asked_may_close_its_half, setup, teardown)
 {
     fixture *f = *state;
     int fd = call(f, POST "\r\n", sizeof POST + 1);
@@ -380,7 +378,7 @@ static void who_has_asked_may_close_its_half(void **state)
     assert_int_equal(f->open, 0);
 }
 
-static void whose_address_is_full_is_told_when_to_come_back(void **state)
+TEST_WITH(whose_address_is_full_is_told_when_to_come_back, setup, teardown)
 {
     fixture *f = *state;
     static const char page[] = "GET / HTTP/1.1\r\nHost: a\r\n\r\n";
@@ -397,7 +395,7 @@ static void whose_address_is_full_is_told_when_to_come_back(void **state)
     turn(f);
 }
 
-static void a_body_has_its_time(void **state)
+TEST_WITH(a_body_has_its_time, setup, teardown)
 {
     fixture *f = *state;
     static const char half[] = POST "Content-Length: 3\r\n\r\no";
@@ -411,7 +409,7 @@ static void a_body_has_its_time(void **state)
     close(fd);
 }
 
-static void who_waits_is_answered_while_the_edge_goes_down(void **state)
+TEST_WITH(who_waits_is_answered_while_the_edge_goes_down, setup, teardown)
 {
     fixture *f = *state;
     int fd = call(f, POST "\r\n", sizeof POST + 1);
@@ -425,28 +423,4 @@ static void who_waits_is_answered_while_the_edge_goes_down(void **state)
     assert_int_equal(f->n_asked, 1);
     close(fd);
     turn(f);
-}
-
-#define STORY(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        STORY(a_head_has_its_time),
-        STORY(looking_is_paced),
-        STORY(an_answer_has_its_time),
-        STORY(an_answer_that_is_taken_slowly_arrives),
-        STORY(who_has_its_answer_lingers_a_little),
-        STORY(incomplete_heads_are_bounded),
-        STORY(requests_are_answered_one_after_the_other),
-        STORY(bare_line_feed_is_answered_with_400),
-        STORY(bare_line_feed_in_a_pipelined_request_is_answered_with_400),
-        STORY(status_without_a_reason_phrase_is_sent),
-        STORY(who_waits_may_leave),
-        STORY(who_has_asked_may_close_its_half),
-        STORY(whose_address_is_full_is_told_when_to_come_back),
-        STORY(a_body_has_its_time),
-        STORY(who_waits_is_answered_while_the_edge_goes_down),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

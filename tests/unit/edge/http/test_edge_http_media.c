@@ -59,7 +59,7 @@ static fixture *begin(void)
     f->addresses = edge_conn_limit_new(100, &NO_PROXIES);
     edge_media_conns_conf conf = { .uv = &f->uv, .media = f->media, .release = release, .release_arg = f };
     f->conns = edge_media_conns_new(&conf);
-    rig_keep(f, end);
+    fixture_keep(f, end);
     return f;
 }
 
@@ -117,9 +117,8 @@ static uint8_t *make_bytes(void)
     return bytes;
 }
 
-static void a_file_comes_and_goes(void **state)
+TEST(a_file_comes_and_goes)
 {
-    (void)state;
     fixture *f = begin();
     mesh_ms wall = mesh_clock_now().wall;
     mesh_buf up = { 0 };
@@ -176,9 +175,8 @@ static int begin_half(fixture *f)
     return fd;
 }
 
-static void nothing_is_left_of_half_an_upload(void **state)
+TEST(nothing_is_left_of_half_an_upload)
 {
-    (void)state;
     fixture *f = begin();
     close(begin_half(f)); /* the client is gone */
     while (f->open > 0) {
@@ -203,9 +201,8 @@ static void nothing_is_left_of_half_an_upload(void **state)
 }
 
 /* For each the disk keeps room for the whole file. */
-static void one_link_is_for_a_few_uploads_at_a_time(void **state)
+TEST(one_link_is_for_a_few_uploads_at_a_time)
 {
-    (void)state;
     fixture *f = begin();
     mesh_buf up = { 0 };
     mesh_buf answer = { 0 };
@@ -231,14 +228,4 @@ static void one_link_is_for_a_few_uploads_at_a_time(void **state)
     talk(f, request(f, "PUT", &up, "Content-Length: 4\r\n", "full"), NULL, 0, &answer);
     expect(&answer, "HTTP/1.1 200 OK\r\n");
     mesh_buf_fini(&up);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(a_file_comes_and_goes),
-        RIG_TEST(nothing_is_left_of_half_an_upload),
-        RIG_TEST(one_link_is_for_a_few_uploads_at_a_time),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -109,7 +109,7 @@ static void expect(const web *w, const char *lines, const char *start, const cha
     free(answer);
 }
 
-static void test_files_are_answered(void **state)
+TEST_WITH(test_files_are_answered, web_setup, web_teardown)
 {
     web *w = *state;
     assert_int_equal(edge_http_static_files(w->http), 2);
@@ -130,7 +130,7 @@ static void test_files_are_answered(void **state)
 }
 
 /* Files that people send are in a bucket: the page may go there, to no other place, and only for files. */
-static void test_page_may_use_the_bucket(void **state)
+TEST_WITH(test_page_may_use_the_bucket, web_setup, web_teardown)
 {
     const web *w = *state;
     edge_http_static_allow(w->http, "https://s3.example:9000/bucket");
@@ -140,7 +140,7 @@ static void test_page_may_use_the_bucket(void **state)
     expect(w, "GET /none HTTP/1.1", "HTTP/1.1 404 ", "connect-src 'self' ws: wss:; ");
 }
 
-static void test_head_and_etag(void **state)
+TEST_WITH(test_head_and_etag, web_setup, web_teardown)
 {
     web *w = *state;
     char *answer = ask_as(w, "HEAD / HTTP/1.1", true, true);
@@ -155,9 +155,8 @@ static void test_head_and_etag(void **state)
 }
 
 /* By gzip for those who read it, and only if that is smaller. */
-static void test_files_are_packed(void **state)
+TEST_WITH(test_files_are_packed, web_setup, web_teardown)
 {
-    (void)state;
     char dir[] = "/tmp/parley-web-XXXXXX", path[64], text_of[4001];
     assert_non_null(mkdtemp(dir));
     snprintf(path, sizeof path, "%s/long.js", dir);
@@ -212,7 +211,7 @@ static void test_files_are_packed(void **state)
     rmdir(dir);
 }
 
-static void test_health_and_metrics(void **state)
+TEST_WITH(test_health_and_metrics, web_setup, web_teardown)
 {
     web *w = *state;
     expect(w, "GET /healthz HTTP/1.1", "HTTP/1.1 200 ", "\r\n\r\nok\n");
@@ -227,7 +226,7 @@ static void test_health_and_metrics(void **state)
     free(answer);
 }
 
-static void test_web_dir_has_limits(void **state)
+TEST_WITH(test_web_dir_has_limits, web_setup, web_teardown)
 {
     web *w = *state;
     edge_http_static *http = NULL;
@@ -244,7 +243,7 @@ static void test_web_dir_has_limits(void **state)
     edge_http_static_destroy(&http);
 }
 
-static void test_web_dir_has_so_many_bytes(void **state)
+TEST_WITH(test_web_dir_has_so_many_bytes, web_setup, web_teardown)
 {
     web *w = *state;
     edge_http_static *http = NULL;
@@ -264,7 +263,7 @@ static void test_web_dir_has_so_many_bytes(void **state)
 }
 
 /* Directories below the last one that is looked into, and paths that are too long, are left out. */
-static void test_web_dir_has_so_many_levels(void **state)
+TEST_WITH(test_web_dir_has_so_many_levels, web_setup, web_teardown)
 {
     web *w = *state;
     edge_http_static *http = NULL;
@@ -284,20 +283,4 @@ static void test_web_dir_has_so_many_levels(void **state)
     assert_int_equal(edge_http_static_new(w->dir, &http), MESH_OK);
     assert_int_equal(edge_http_static_files(http), 3);
     edge_http_static_destroy(&http);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-
-        cmocka_unit_test_setup_teardown(test_files_are_answered, web_setup, web_teardown),
-        cmocka_unit_test_setup_teardown(test_page_may_use_the_bucket, web_setup, web_teardown),
-        cmocka_unit_test_setup_teardown(test_head_and_etag, web_setup, web_teardown),
-        cmocka_unit_test_setup_teardown(test_files_are_packed, web_setup, web_teardown),
-        cmocka_unit_test_setup_teardown(test_health_and_metrics, web_setup, web_teardown),
-        cmocka_unit_test_setup_teardown(test_web_dir_has_limits, web_setup, web_teardown),
-        cmocka_unit_test_setup_teardown(test_web_dir_has_so_many_bytes, web_setup, web_teardown),
-        cmocka_unit_test_setup_teardown(test_web_dir_has_so_many_levels, web_setup, web_teardown),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

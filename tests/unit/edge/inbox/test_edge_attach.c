@@ -2,7 +2,7 @@
 /* The edge core's sessions: hello, attach, and what time does to them. */
 #include "tests/fixtures/edge/edge.h"
 
-static void attach_is_tried_until_it_works(void **state)
+EDGE_TEST(attach_is_tried_until_it_works)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
@@ -43,7 +43,7 @@ static void attach_is_tried_until_it_works(void **state)
     assert_non_null(strstr(hears(w, id), "\"welcome\""));
 }
 
-static void attach_waits_for_a_router(void **state)
+EDGE_TEST(attach_waits_for_a_router)
 {
     world *w = *state;
     edge_core_down(w->core, ROUTER1, w->now, w->out);
@@ -57,7 +57,7 @@ static void attach_waits_for_a_router(void **state)
     assert_non_null(strstr(hears(w, id), "\"welcome\""));
 }
 
-static void a_new_ring_moves_the_session(void **state)
+EDGE_TEST(a_new_ring_moves_the_session)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -105,7 +105,7 @@ static void a_new_ring_moves_the_session(void **state)
     quiet(w);
 }
 
-static void a_lost_router_is_attached_again(void **state)
+EDGE_TEST(a_lost_router_is_attached_again)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -127,7 +127,7 @@ static void a_lost_router_is_attached_again(void **state)
     assert_non_null(strstr(hears(w, id), "\"inbox_seq\":11"));
 }
 
-static void attaches_are_paced(void **state)
+EDGE_TEST(attaches_are_paced)
 {
     world *w = *state;
     for (int i = 0; i < 600; i++) {
@@ -146,7 +146,7 @@ static void attaches_are_paced(void **state)
     }
 }
 
-static void a_resync_in_between(void **state)
+EDGE_TEST(a_resync_in_between)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -159,7 +159,7 @@ static void a_resync_in_between(void **state)
     assert_non_null(strstr(hears(w, id), "\"inbox_seq\":4"));
 }
 
-static void replaced_closes(void **state)
+EDGE_TEST(replaced_closes)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -191,7 +191,7 @@ static void replaced_closes(void **state)
     assert_string_equal(hears(w, id), "");
 }
 
-static void silence_closes(void **state)
+EDGE_TEST(silence_closes)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -227,7 +227,7 @@ static void silence_closes(void **state)
 
 /* Whoever speaks once in two heartbeats, as a hidden browser tab does, stays; before it is given up the shell is told
  * to look for life. */
-static void the_silent_are_asked_first(void **state)
+EDGE_TEST(the_silent_are_asked_first)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -258,7 +258,7 @@ static void the_silent_are_asked_first(void **state)
     assert_int_equal(w->close_code, 0);
 }
 
-static void the_turn_says_when_to_come_back(void **state)
+EDGE_TEST(the_turn_says_when_to_come_back)
 {
     world *w = *state;
     assert_true(edge_turn(w) == MESH_NEVER);
@@ -273,7 +273,7 @@ static void the_turn_says_when_to_come_back(void **state)
     assert_true(wakes < 30);
 }
 
-static void nobody_is_forgotten_over_a_long_sleep(void **state)
+EDGE_TEST(nobody_is_forgotten_over_a_long_sleep)
 {
     world *w = *state;
     edge_session_id ids[200];
@@ -287,24 +287,4 @@ static void nobody_is_forgotten_over_a_long_sleep(void **state)
     for (size_t i = 0; i < 200; i++) {
         assert_closed(w, ids[i], 4100);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-
-        WORLD(attach_is_tried_until_it_works),
-        WORLD(attach_waits_for_a_router),
-        WORLD(a_new_ring_moves_the_session),
-        WORLD(a_lost_router_is_attached_again),
-        WORLD(attaches_are_paced),
-        WORLD(a_resync_in_between),
-        WORLD(replaced_closes),
-        WORLD(silence_closes),
-        WORLD(the_silent_are_asked_first),
-        WORLD(the_turn_says_when_to_come_back),
-        WORLD(nobody_is_forgotten_over_a_long_sleep),
-
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

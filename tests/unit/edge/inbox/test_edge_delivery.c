@@ -5,7 +5,7 @@
 
 /* ---- entries ---- */
 
-static void lower_is_dropped_and_higher_attaches_again(void **state)
+EDGE_TEST(lower_is_dropped_and_higher_attaches_again)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -34,7 +34,7 @@ static void lower_is_dropped_and_higher_attaches_again(void **state)
 }
 
 /* A browser closes at the first byte that is no text, and gets the same entry again. */
-static void only_text_reaches_a_client(void **state)
+EDGE_TEST(only_text_reaches_a_client)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -44,7 +44,7 @@ static void only_text_reaches_a_client(void **state)
     assert_string_equal(hears(w, id), want);
 }
 
-static void another_era_is_a_stray(void **state)
+EDGE_TEST(another_era_is_a_stray)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -67,7 +67,7 @@ static void another_era_is_a_stray(void **state)
     assert_int_equal(edge_metric(w, "parley_edge_mesh_malformed_total"), 1);
 }
 
-static void one_live_for_many(void **state)
+EDGE_TEST(one_live_for_many)
 {
     world *w = *state;
     edge_session_id ids[4];
@@ -93,7 +93,7 @@ static void one_live_for_many(void **state)
     assert_int_equal(edge_metric(w, "parley_edge_strays_total"), 1);
 }
 
-static void a_lost_last_entry_shows_in_the_heads(void **state)
+EDGE_TEST(a_lost_last_entry_shows_in_the_heads)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -117,7 +117,7 @@ static void a_lost_last_entry_shows_in_the_heads(void **state)
     assert_int_equal(edge_metric(w, "parley_edge_stuck_total"), 1);
 }
 
-static void without_credit_nothing_is_stuck(void **state)
+EDGE_TEST(without_credit_nothing_is_stuck)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -140,7 +140,7 @@ static void without_credit_nothing_is_stuck(void **state)
 }
 
 /* The router that gave a session up may have said so in vain. */
-static void a_session_that_its_router_names_no_more_attaches_again(void **state)
+EDGE_TEST(a_session_that_its_router_names_no_more_attaches_again)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -169,7 +169,7 @@ static void a_session_that_its_router_names_no_more_attaches_again(void **state)
 
 /* ---- acks ---- */
 
-static void acks_are_cumulative_and_coalesced(void **state)
+EDGE_TEST(acks_are_cumulative_and_coalesced)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -200,7 +200,7 @@ static void acks_are_cumulative_and_coalesced(void **state)
     assert_true(edge_only(w, ROUTER1, MESH__MSG__BODY_INBOX_ACK)->inbox_ack->inbox_seq == 20);
 }
 
-static void acks_while_attaching_are_not_lost(void **state)
+EDGE_TEST(acks_while_attaching_are_not_lost)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -233,7 +233,7 @@ static char *long_body(size_t n)
     return body;
 }
 
-static void a_full_queue_starves_and_comes_back(void **state)
+EDGE_TEST(a_full_queue_starves_and_comes_back)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -269,7 +269,7 @@ static void a_full_queue_starves_and_comes_back(void **state)
     free(body);
 }
 
-static void reads_wait_for_a_full_queue(void **state)
+EDGE_TEST(reads_wait_for_a_full_queue)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -294,7 +294,7 @@ static void reads_wait_for_a_full_queue(void **state)
     assert_int_equal(edge_metric(w, "parley_edge_reads_postponed_total"), 2);
 }
 
-static void a_reader_that_stops_is_closed(void **state)
+EDGE_TEST(a_reader_that_stops_is_closed)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -320,7 +320,7 @@ static void a_reader_that_stops_is_closed(void **state)
     assert_string_equal(reason, "reading too slowly");
 }
 
-static void ready_goes_around(void **state)
+EDGE_TEST(ready_goes_around)
 {
     world *w = *state;
     edge_session_id ids[3];
@@ -349,24 +349,4 @@ static void ready_goes_around(void **state)
     live(w, ROUTER1, ids, 3, 13, "z"); /* the others are with the shell already */
     assert_true(edge_core_next_ready(w->core, &got) && got == ids[1]);
     assert_false(edge_core_next_ready(w->core, &got));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        WORLD(lower_is_dropped_and_higher_attaches_again),
-        WORLD(only_text_reaches_a_client),
-        WORLD(another_era_is_a_stray),
-        WORLD(one_live_for_many),
-        WORLD(a_lost_last_entry_shows_in_the_heads),
-        WORLD(without_credit_nothing_is_stuck),
-        WORLD(a_session_that_its_router_names_no_more_attaches_again),
-        WORLD(acks_are_cumulative_and_coalesced),
-        WORLD(acks_while_attaching_are_not_lost),
-        WORLD(a_full_queue_starves_and_comes_back),
-        WORLD(reads_wait_for_a_full_queue),
-        WORLD(a_reader_that_stops_is_closed),
-        WORLD(ready_goes_around),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -99,7 +99,7 @@ static const char *state_text(uint64_t state_seq, const char *rest)
     return line;
 }
 
-static void news_without_a_gap_are_forwarded(void **state)
+EDGE_TEST(news_without_a_gap_are_forwarded)
 {
     world *w = *state;
     edge_session_id id = login_with_state(w, 4, 4);
@@ -113,7 +113,7 @@ static void news_without_a_gap_are_forwarded(void **state)
     assert_int_equal(edge_metric(w, "parley_edge_state_old_total"), 1);
 }
 
-static void after_a_gap_it_reads_on(void **state)
+EDGE_TEST(after_a_gap_it_reads_on)
 {
     world *w = *state;
     edge_session_id id = login_with_state(w, 4, 4);
@@ -134,7 +134,7 @@ static void after_a_gap_it_reads_on(void **state)
     quiet(w);
 }
 
-static void a_login_brings_what_is_missing(void **state)
+EDGE_TEST(a_login_brings_what_is_missing)
 {
     world *w = *state;
     edge_session_id id = login_with_state(w, 4, 5);
@@ -145,7 +145,7 @@ static void a_login_brings_what_is_missing(void **state)
 }
 
 /* Such a cursor is of no use: the client gets everything. */
-static void a_cursor_beyond_the_head_begins_anew(void **state)
+EDGE_TEST(a_cursor_beyond_the_head_begins_anew)
 {
     world *w = *state;
     login_with_state(w, 9, 5);
@@ -153,7 +153,7 @@ static void a_cursor_beyond_the_head_begins_anew(void **state)
 }
 
 /* `resync` tells the client to forget everything, also while a page is on its way that goes on from its old place. */
-static void after_a_resync_everything_comes(void **state)
+EDGE_TEST(after_a_resync_everything_comes)
 {
     world *w = *state;
     edge_session_id id = login_with_state(w, 4, 5);
@@ -170,7 +170,7 @@ static void after_a_resync_everything_comes(void **state)
                         state_text(5, ",\"chats\":[{\"chat\":\"b\",\"read_seq\":1},{\"chat\":\"a\",\"read_seq\":1}]"));
 }
 
-static void heads_show_what_was_lost(void **state)
+EDGE_TEST(heads_show_what_was_lost)
 {
     world *w = *state;
     edge_session_id id = login_with_state(w, 4, 4);
@@ -196,7 +196,7 @@ static void heads_show_what_was_lost(void **state)
 }
 
 /* State waits in the store like entries do, and comes when the client has taken half of its queue. */
-static void a_full_queue_delays_it(void **state)
+EDGE_TEST(a_full_queue_delays_it)
 {
     world *w = *state;
     edge_session_id id = login_with_state(w, 4, 4);
@@ -215,7 +215,7 @@ static void a_full_queue_delays_it(void **state)
 }
 
 /* The frames of a whole session as they were before there were features. */
-static void a_client_without_features_sees_what_it_always_saw(void **state)
+EDGE_TEST(a_client_without_features_sees_what_it_always_saw)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
@@ -241,7 +241,7 @@ static void a_client_without_features_sees_what_it_always_saw(void **state)
     assert_string_equal(hears(w, id), want);
 }
 
-static void settings_and_people_are_told(void **state)
+EDGE_TEST(settings_and_people_are_told)
 {
     world *w = *state;
     edge_session_id id = login_with_state(w, 4, 7);
@@ -272,7 +272,7 @@ static void settings_and_people_are_told(void **state)
 
 /* ---- requests ---- */
 
-static void each_change_goes_to_the_users_store(void **state)
+EDGE_TEST(each_change_goes_to_the_users_store)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -312,7 +312,7 @@ static void each_change_goes_to_the_users_store(void **state)
     assert_true(set->op == MESH__STATE_OP__STATE_SETTINGS && set->settings->hide_read && !set->settings->requests);
 }
 
-static void who_has_read_it(void **state)
+EDGE_TEST(who_has_read_it)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -344,7 +344,7 @@ static void refused(world *w, edge_session_id id, const char *frame)
     quiet(w);
 }
 
-static void bad_state_requests(void **state)
+EDGE_TEST(bad_state_requests)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -363,7 +363,7 @@ static void bad_state_requests(void **state)
     assert_error(w, id, 5, FAULT_MALFORMED);
 }
 
-static void drafts_are_bounded(void **state)
+EDGE_TEST(drafts_are_bounded)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -378,7 +378,7 @@ static void drafts_are_bounded(void **state)
 }
 
 /* Whether others may see marks is the operator's setting edge.receipts. */
-static void acks_and_reads_say_whether_others_may_see_them(void **state)
+EDGE_TEST(acks_and_reads_say_whether_others_may_see_them)
 {
     world *w = *state;
     for (int on = 1; on >= 0; on--) {
@@ -395,25 +395,4 @@ static void acks_and_reads_say_whether_others_may_see_them(void **state)
         edge_turn(w);
         assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_INBOX_ACK)->inbox_ack->receipts, on);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        WORLD(news_without_a_gap_are_forwarded),
-        WORLD(after_a_gap_it_reads_on),
-        WORLD(a_login_brings_what_is_missing),
-        WORLD(a_cursor_beyond_the_head_begins_anew),
-        WORLD(after_a_resync_everything_comes),
-        WORLD(heads_show_what_was_lost),
-        WORLD(a_full_queue_delays_it),
-        WORLD(a_client_without_features_sees_what_it_always_saw),
-        WORLD(settings_and_people_are_told),
-        WORLD(each_change_goes_to_the_users_store),
-        WORLD(who_has_read_it),
-        WORLD(bad_state_requests),
-        WORLD(drafts_are_bounded),
-        WORLD(acks_and_reads_say_whether_others_may_see_them),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

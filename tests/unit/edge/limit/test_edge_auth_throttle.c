@@ -27,7 +27,7 @@ static const char *hello(world *w, uint64_t address, const char *token)
     return hears(w, id);
 }
 
-static void a_bad_token_is_refused_until_there_were_too_many(void **state)
+EDGE_TEST(a_bad_token_is_refused_until_there_were_too_many)
 {
     world *w = *state;
     set_limits(w, "0", "1", "0");
@@ -46,7 +46,7 @@ static void a_bad_token_is_refused_until_there_were_too_many(void **state)
     assert_non_null(strstr(hello(w, OFFICE, "bad"), "\"unauthorized\""));
 }
 
-static void who_was_here_before_comes_in_all_the_same(void **state)
+EDGE_TEST(who_was_here_before_comes_in_all_the_same)
 {
     world *w = *state;
     set_limits(w, "0", "1", "0");
@@ -66,7 +66,7 @@ static void who_was_here_before_comes_in_all_the_same(void **state)
     free(fresh);
 }
 
-static void logins_of_an_address_are_bounded(void **state)
+EDGE_TEST(logins_of_an_address_are_bounded)
 {
     world *w = *state;
     set_limits(w, "1", "0", "0");
@@ -92,7 +92,7 @@ static unsigned status_of(world *w, const edge_api_request *call, uint32_t *afte
     return reply.status;
 }
 
-static void requests_without_a_good_token_are_bounded(void **state)
+EDGE_TEST(requests_without_a_good_token_are_bounded)
 {
     world *w = *state;
     uint32_t after_ms;
@@ -110,7 +110,7 @@ static void requests_without_a_good_token_are_bounded(void **state)
     assert_true(edge_api_request_knows(w->core, text(w->token), HOME, w->now));
 }
 
-static void passwords_of_an_address_are_bounded(void **state)
+EDGE_TEST(passwords_of_an_address_are_bounded)
 {
     world *w = *state;
     uint32_t after_ms;
@@ -128,16 +128,4 @@ static void passwords_of_an_address_are_bounded(void **state)
     assert_int_equal(status, 429);
     assert_int_equal(n - 1, EDGE_ADDRESS_BURST_S / EDGE_AUTH_THROTTLE_SIGNUP);
     edge_collect(w);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        WORLD(a_bad_token_is_refused_until_there_were_too_many),
-        WORLD(who_was_here_before_comes_in_all_the_same),
-        WORLD(logins_of_an_address_are_bounded),
-        WORLD(requests_without_a_good_token_are_bounded),
-        WORLD(passwords_of_an_address_are_bounded),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -22,7 +22,7 @@ static void restart(world *w, const char *chats, const char *people)
     edge_core_set_limits(w->core, w->conf);
 }
 
-static void a_client_that_names_features_learns_the_rates(void **state)
+EDGE_TEST(a_client_that_names_features_learns_the_rates)
 {
     world *w = *state;
     restart(w, "70", "0");
@@ -50,7 +50,7 @@ static void end(void *arg)
     free(p);
 }
 
-static void a_client_learns_how_much_it_may_upload(void **state)
+EDGE_TEST(a_client_learns_how_much_it_may_upload)
 {
     world *w = *state;
     place *p = mesh_alloc(sizeof *p);
@@ -59,7 +59,7 @@ static void a_client_learns_how_much_it_may_upload(void **state)
     assert_int_equal(mesh_conf_set(w->conf, "media.dir", p->path), MESH_OK);
     assert_int_equal(mesh_conf_set(w->conf, "media.user_mib", "30"), MESH_OK);
     assert_int_equal(edge_media_new(w->conf, &p->media), MESH_OK);
-    rig_keep(p, end);
+    fixture_keep(p, end);
     restart(w, "70", "0");
     assert_null(strstr(hears(w, login_named(w)), "upload_mib")); /* this edge takes no files */
     edge_handle_media_open(w->core, p->media);
@@ -75,7 +75,7 @@ static void expect_begin(world *w, edge_session_id id, const char *request, uint
     assert_int_equal(begin != NULL ? begin->people : 0, people);
 }
 
-static void what_may_begin_a_chat_is_to_be_counted(void **state)
+EDGE_TEST(what_may_begin_a_chat_is_to_be_counted)
 {
     world *w = *state;
     restart(w, "7", "8");
@@ -105,7 +105,7 @@ static void expect_apps(world *w, edge_session_id id, const char *request, const
     assert_string_equal(named, apps);
 }
 
-static void stores_learn_who_is_an_app(void **state)
+EDGE_TEST(stores_learn_who_is_an_app)
 {
     world *w = *state;
     edge_api_keys keys = { .n = 2 };
@@ -129,7 +129,7 @@ static void stores_learn_who_is_an_app(void **state)
     expect_apps(w, id, "\"type\":\"send\",\"chat\":\"g:1\",\"body\":\"hi\"", "default/alice");
 }
 
-static void who_is_refused_learns_why_and_for_how_long(void **state)
+EDGE_TEST(who_is_refused_learns_why_and_for_how_long)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -159,7 +159,7 @@ static uint64_t look_up(world *w, edge_session_id id, const char *what)
     return request;
 }
 
-static void who_looks_for_the_same_people_again_pays_once(void **state)
+EDGE_TEST(who_looks_for_the_same_people_again_pays_once)
 {
     world *w = *state;
     assert_int_equal(mesh_conf_set(w->conf, "cluster.users", "known"), MESH_OK);
@@ -176,14 +176,4 @@ static void who_looks_for_the_same_people_again_pays_once(void **state)
         }
         first[i % 4] = request;
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        WORLD(a_client_that_names_features_learns_the_rates), WORLD(a_client_learns_how_much_it_may_upload),
-        WORLD(what_may_begin_a_chat_is_to_be_counted),        WORLD(stores_learn_who_is_an_app),
-        WORLD(who_is_refused_learns_why_and_for_how_long),    WORLD(who_looks_for_the_same_people_again_pays_once),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,12 +1,11 @@
 /* How many requests an edge lets a shard have. */
 #include "edge/limit/load_shed.h"
 
-#include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#include <cmocka.h>
+#include "tests/fixtures/test.h"
 
 #define BURST 10000
 
@@ -28,9 +27,8 @@ static void serve(edge_load_shed *w, uint32_t shard, unsigned n, mesh_ms asked, 
     }
 }
 
-static void a_burst_is_no_overload(void **state)
+TEST(a_burst_is_no_overload)
 {
-    (void)state;
     edge_load_shed *w = edge_load_shed_new(2);
     assert_int_equal(fill(w, 0, 100000), BURST);
     serve(w, 0, BURST, 100000, 100000 + EDGE_LOAD_SHED_SLOW);
@@ -38,9 +36,8 @@ static void a_burst_is_no_overload(void **state)
     edge_load_shed_destroy(&w);
 }
 
-static void a_slow_shard_gets_what_it_answers(void **state)
+TEST(a_slow_shard_gets_what_it_answers)
 {
-    (void)state;
     edge_load_shed *w = edge_load_shed_new(2);
     mesh_ms now = 100000;
     assert_int_equal(fill(w, 0, now), BURST);
@@ -59,9 +56,8 @@ static void a_slow_shard_gets_what_it_answers(void **state)
     edge_load_shed_destroy(&w);
 }
 
-static void a_silent_shard_gets_what_it_answered_before(void **state)
+TEST(a_silent_shard_gets_what_it_answered_before)
 {
-    (void)state;
     edge_load_shed *w = edge_load_shed_new(1);
     mesh_ms now = 100000;
     assert_int_equal(fill(w, 0, now), BURST);
@@ -80,14 +76,4 @@ static void a_silent_shard_gets_what_it_answered_before(void **state)
     edge_load_shed_close(w, 0);
     assert_int_equal(fill(w, 0, now), 1);
     edge_load_shed_destroy(&w);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_burst_is_no_overload),
-        cmocka_unit_test(a_slow_shard_gets_what_it_answers),
-        cmocka_unit_test(a_silent_shard_gets_what_it_answered_before),
-    };
-    return cmocka_run_group_tests_name("edge window", tests, NULL, NULL);
 }

@@ -25,9 +25,8 @@ static unsigned spend(edge_address_rates *rates, uint64_t address, edge_address_
     return n;
 }
 
-static void an_office_comes_at_once(void **state)
+TEST(an_office_comes_at_once)
 {
-    (void)state;
     edge_address_rates *rates = make();
     uint32_t after_ms = 0;
     assert_int_equal(spend(rates, 7, EDGE_ADDRESS_HELLO, START), HELLOS * EDGE_ADDRESS_BURST_S);
@@ -40,18 +39,16 @@ static void an_office_comes_at_once(void **state)
     edge_address_rates_destroy(&rates);
 }
 
-static void some_have_no_limit(void **state)
+TEST(some_have_no_limit)
 {
-    (void)state;
     edge_address_rates *rates = make();
     assert_int_equal(spend(rates, 0, EDGE_ADDRESS_HELLO, START), 100000);
     assert_int_equal(spend(rates, 7, EDGE_ADDRESS_PASSWORD, START), 100000); /* its rate is 0 */
     edge_address_rates_destroy(&rates);
 }
 
-static void ten_million_addresses_do_not_hide_one(void **state)
+TEST(ten_million_addresses_do_not_hide_one)
 {
-    (void)state;
     edge_address_rates *rates = make();
     const uint64_t loud = UINT64_C(0x123456789abcdef);
     (void)spend(rates, loud, EDGE_ADDRESS_REFUSED, START);
@@ -63,14 +60,4 @@ static void ten_million_addresses_do_not_hide_one(void **state)
     uint32_t after_ms;
     assert_false(edge_address_rates_has(rates, loud, EDGE_ADDRESS_REFUSED, 100, START + 1000, &after_ms));
     edge_address_rates_destroy(&rates);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_office_comes_at_once),
-        cmocka_unit_test(some_have_no_limit),
-        cmocka_unit_test(ten_million_addresses_do_not_hide_one),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

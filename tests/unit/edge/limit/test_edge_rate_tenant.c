@@ -30,7 +30,7 @@ static const char *enter(world *w, const char *tenant, int user, edge_session_id
     return hears(w, *id);
 }
 
-static void a_tenant_leaves_places_to_others(void **state)
+EDGE_TEST(a_tenant_leaves_places_to_others)
 {
     world *w = *state;
     edge_session_id id, last = 0;
@@ -51,7 +51,7 @@ static void a_tenant_leaves_places_to_others(void **state)
 }
 
 /* The process has descriptors for fewer sockets than the config allows. */
-static void the_share_is_of_the_sockets_that_there_are(void **state)
+EDGE_TEST(the_share_is_of_the_sockets_that_there_are)
 {
     world *w = *state;
     edge_session_id id;
@@ -65,7 +65,7 @@ static void the_share_is_of_the_sockets_that_there_are(void **state)
     edge_collect(w);
 }
 
-static void the_only_tenant_may_have_all(void **state)
+EDGE_TEST(the_only_tenant_may_have_all)
 {
     world *w = *state;
     edge_session_id id;
@@ -96,7 +96,7 @@ static unsigned ask(world *w, const char *tenant, int user)
     return answered ? reply.status : 0;
 }
 
-static void a_tenant_has_a_rate(void **state)
+EDGE_TEST(a_tenant_has_a_rate)
 {
     world *w = *state;
     restart(w, "100", "2");
@@ -121,7 +121,7 @@ static mesh_conf *own_limits(const char *sockets, const char *rate)
     return conf;
 }
 
-static void a_tenant_has_limits_of_its_own_and_others_from_now_on(void **state)
+EDGE_TEST(a_tenant_has_limits_of_its_own_and_others_from_now_on)
 {
     world *w = *state;
     edge_session_id id;
@@ -143,7 +143,7 @@ static void a_tenant_has_limits_of_its_own_and_others_from_now_on(void **state)
     mesh_conf_destroy(&more);
 }
 
-static void one_tenant_at_its_rate_slows_no_other(void **state)
+EDGE_TEST(one_tenant_at_its_rate_slows_no_other)
 {
     world *w = *state;
     restart(w, "100", "0");
@@ -159,17 +159,4 @@ static void one_tenant_at_its_rate_slows_no_other(void **state)
     edge_core_set_limits(w->core, w->conf);
     assert_int_equal(ask(w, "acme", 0), 0);
     mesh_conf_destroy(&own);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        WORLD(a_tenant_leaves_places_to_others),
-        WORLD(the_share_is_of_the_sockets_that_there_are),
-        WORLD(the_only_tenant_may_have_all),
-        WORLD(a_tenant_has_a_rate),
-        WORLD(a_tenant_has_limits_of_its_own_and_others_from_now_on),
-        WORLD(one_tenant_at_its_rate_slows_no_other),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

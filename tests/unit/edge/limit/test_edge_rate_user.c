@@ -43,7 +43,7 @@ static unsigned say_all(world *w, edge_session_id id, uint32_t members)
     return n;
 }
 
-static void a_message_costs_one(void **state)
+EDGE_TEST(a_message_costs_one)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -67,7 +67,7 @@ static void say_both(world *w, const edge_session_id ids[2], unsigned seconds, u
     }
 }
 
-static void sessions_share_an_account(void **state)
+EDGE_TEST(sessions_share_an_account)
 {
     world *w = *state;
     edge_session_id ids[2] = { login_at(w, EDGE_JSON, "a", 10), login_at(w, EDGE_JSON, "b", 10) };
@@ -84,7 +84,7 @@ static void sessions_share_an_account(void **state)
     assert_true(n[0] > 20 * RATE / 3 && n[1] > 20 * RATE / 3);
 }
 
-static void edges_share_a_rate(void **state)
+EDGE_TEST(edges_share_a_rate)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -103,7 +103,7 @@ static void edges_share_a_rate(void **state)
     assert_in_range(say_all(w, id, 0), RATE / 4, RATE / 4 + 1);
 }
 
-static void who_reconnects_finds_the_account(void **state)
+EDGE_TEST(who_reconnects_finds_the_account)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -119,7 +119,7 @@ static void who_reconnects_finds_the_account(void **state)
     assert_true(say_all(w, id, 0) > BURST - 5);
 }
 
-static void members_cost(void **state)
+EDGE_TEST(members_cost)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -140,7 +140,7 @@ static void members_cost(void **state)
     assert_non_null(strstr(hears(w, id), "rate_limited"));
 }
 
-static void bytes_cost(void **state)
+EDGE_TEST(bytes_cost)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -171,7 +171,7 @@ static void answer_page(world *w, uint64_t corr)
     answer(w, ROUTER1, corr, &msg);
 }
 
-static void what_is_read_costs(void **state)
+EDGE_TEST(what_is_read_costs)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -235,7 +235,7 @@ static unsigned connect_all(world *w, uint64_t entries)
     return n;
 }
 
-static void ten_tabs_come_in_at_once(void **state)
+EDGE_TEST(ten_tabs_come_in_at_once)
 {
     world *w = *state;
     for (unsigned i = 0; i < 10; i++) {
@@ -247,7 +247,7 @@ static void ten_tabs_come_in_at_once(void **state)
     }
 }
 
-static void logins_cost(void **state)
+EDGE_TEST(logins_cost)
 {
     world *w = *state;
     edge_session_id id = login_at(w, EDGE_JSON, "laptop", 10);
@@ -255,15 +255,14 @@ static void logins_cost(void **state)
     assert_true(say_all(w, id, 0) > BURST / 2); /* messages are not refused for it */
 }
 
-static void what_waits_for_a_device_costs(void **state)
+EDGE_TEST(what_waits_for_a_device_costs)
 {
     assert_in_range(connect_all(*state, 5000), BURST / 120, BURST / 120 + 1);
 }
 
 /* The shell reads the clock once per turn, and again for input that arrives during the turn. */
-static void a_limit_accepts_an_earlier_time(void **state)
+TEST(a_limit_accepts_an_earlier_time)
 {
-    (void)state;
     edge_token_bucket limit;
     uint32_t after_ms;
     edge_token_bucket_init(&limit, 2, 1000);
@@ -272,22 +271,4 @@ static void a_limit_accepts_an_earlier_time(void **state)
     assert_false(edge_token_bucket_take(&limit, 1000, 2, EDGE_TOKEN_BUCKET_REQUEST, 1000,
                                         &after_ms)); /* no millisecond counts twice */
     assert_true(edge_token_bucket_take(&limit, 1000, 2, EDGE_TOKEN_BUCKET_REQUEST, 1001, &after_ms));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        WORLD(a_message_costs_one),
-        WORLD(sessions_share_an_account),
-        WORLD(edges_share_a_rate),
-        WORLD(who_reconnects_finds_the_account),
-        WORLD(members_cost),
-        WORLD(bytes_cost),
-        WORLD(what_is_read_costs),
-        WORLD(ten_tabs_come_in_at_once),
-        WORLD(logins_cost),
-        WORLD(what_waits_for_a_device_costs),
-        cmocka_unit_test(a_limit_accepts_an_earlier_time),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -28,9 +28,8 @@ static void expect_wrong(const edge_media_file *file, const char *ref, mesh_ms w
     assert_non_null(strstr(why, part));
 }
 
-static void a_file_is_named_only_as_what_it_is(void **state)
+TEST(a_file_is_named_only_as_what_it_is)
 {
-    (void)state;
     char ref[EDGE_MEDIA_REF_SIZE];
     char id[EDGE_MEDIA_ID + 1];
     edge_media_ref_make(key(), &cat, random_bits, false, NOW, ref);
@@ -52,9 +51,8 @@ static void a_file_is_named_only_as_what_it_is(void **state)
     expect_wrong(&cat, ref, NOW, "another user");
 }
 
-static void a_file_tells_whether_its_messages_are_noted(void **state)
+TEST(a_file_tells_whether_its_messages_are_noted)
 {
-    (void)state;
     for (int cleaned = 0; cleaned < 2; cleaned++) {
         char ref[EDGE_MEDIA_REF_SIZE], id[EDGE_MEDIA_ID + 1];
         edge_media_ref_make(key(), &cat, random_bits, cleaned == 1, NOW, ref);
@@ -66,9 +64,8 @@ static void a_file_tells_whether_its_messages_are_noted(void **state)
     }
 }
 
-static void other_references_are_the_applications(void **state)
+TEST(other_references_are_the_applications)
 {
-    (void)state;
     char id[EDGE_MEDIA_ID + 1];
     assert_false(edge_media_ref_is_one("https://files.example/1"));
     assert_false(edge_media_ref_is_one(""));
@@ -96,9 +93,8 @@ static const char *read_link(const char *url, bool upload, mesh_ms wall, edge_me
     return edge_media_signed_url_read(key(), upload, path, text(query), wall, link);
 }
 
-static void a_link_is_read_as_it_was_made(void **state)
+TEST(a_link_is_read_as_it_was_made)
 {
-    (void)state;
     mesh_buf url = { 0 };
     edge_media_signed_url got;
     edge_media_signed_url link = { .until = NOW + 1000,
@@ -113,9 +109,8 @@ static void a_link_is_read_as_it_was_made(void **state)
     mesh_buf_fini(&url);
 }
 
-static void a_changed_link_is_refused(void **state)
+TEST(a_changed_link_is_refused)
 {
-    (void)state;
     mesh_buf url = { 0 };
     edge_media_signed_url got = { .size = 7 };
     edge_media_signed_url link = {
@@ -141,9 +136,8 @@ static void a_changed_link_is_refused(void **state)
     mesh_buf_fini(&url);
 }
 
-static void links_stay_the_same_for_a_while(void **state)
+TEST(links_stay_the_same_for_a_while)
 {
-    (void)state;
     mesh_ms begin = edge_media_signed_url_begin(NOW);
     assert_true(begin <= NOW && NOW < begin + EDGE_MEDIA_SIGNED_URL_MS);
     assert_int_equal(edge_media_signed_url_begin(begin + EDGE_MEDIA_SIGNED_URL_MS - 1), begin);
@@ -154,9 +148,8 @@ static void links_stay_the_same_for_a_while(void **state)
 static const char *const AWS_KEY = "AKIAIOSFODNN7EXAMPLE\nwJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY\n";
 
 /* The example of "Authenticating Requests: Using Query Parameters" in the Amazon S3 API Reference. */
-static void the_documented_link_comes_out_byte_for_byte(void **state)
+TEST(the_documented_link_comes_out_byte_for_byte)
 {
-    (void)state;
     mesh_buf url = { 0 };
     edge_media_s3 s3 = { .url = "https://examplebucket.s3.amazonaws.com", .region = "us-east-1" };
     assert_int_equal(edge_media_s3_read_key(text(AWS_KEY), &s3), MESH_OK);
@@ -172,9 +165,8 @@ static void the_documented_link_comes_out_byte_for_byte(void **state)
     mesh_buf_fini(&url);
 }
 
-static void settings_of_a_bucket_are_checked(void **state)
+TEST(settings_of_a_bucket_are_checked)
 {
-    (void)state;
     edge_media_s3 s3;
     static const char *const keys[] = { "", "id", "id secret more", " \n", "id \x01" };
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
@@ -194,9 +186,8 @@ static void settings_of_a_bucket_are_checked(void **state)
 
 /* ---- what browsers are told ---- */
 
-static void only_pictures_sound_and_video_are_shown(void **state)
+TEST(only_pictures_sound_and_video_are_shown)
 {
-    (void)state;
     static const char *const shown[] = { "image/png", "IMAGE/JPEG", "audio/mpeg", "video/mp4", "audio/x-wav" };
     static const char *const saved[] = { "image/svg+xml", "image/svg", "text/html", "application/pdf",
                                          "image",         "",          "image/a;b", "application/xhtml+xml" };
@@ -216,9 +207,8 @@ static void expect_disposition(const char *type, const char *name, const char *w
     mesh_buf_fini(&out);
 }
 
-static void names_may_have_any_characters(void **state)
+TEST(names_may_have_any_characters)
 {
-    (void)state;
     expect_disposition("image/png", "a b.png", "inline; filename=\"a b.png\"; filename*=UTF-8''a%20b.png");
     expect_disposition("text/plain", "x\xe2\x80\xaegpj.exe\xef\xbb\xbf",
                        "attachment; filename=\"xgpj.exe\"; filename*=UTF-8''xgpj.exe");
@@ -243,9 +233,8 @@ static void expect_span(const char *headers, edge_media_part_of part, uint64_t f
     }
 }
 
-static void ranges_are_read(void **state)
+TEST(ranges_are_read)
 {
-    (void)state;
     expect_span("", EDGE_MEDIA_ALL, 0, 100);
     expect_span("Range: bytes=5-9\r\n", EDGE_MEDIA_SOME, 5, 10);
     expect_span("Range: bytes=5-\r\n", EDGE_MEDIA_SOME, 5, 100);
@@ -263,22 +252,4 @@ static void ranges_are_read(void **state)
     }
     expect_span("Range: bytes=5-9\r\nIf-Range: \"6b2c36af9098423e2de53e654019f91f\"\r\n", EDGE_MEDIA_SOME, 5, 10);
     expect_span("Range: bytes=5-9\r\nIf-Range: \"other\"\r\n", EDGE_MEDIA_ALL, 0, 100);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(a_file_is_named_only_as_what_it_is),
-        RIG_TEST(a_file_tells_whether_its_messages_are_noted),
-        RIG_TEST(other_references_are_the_applications),
-        RIG_TEST(a_link_is_read_as_it_was_made),
-        RIG_TEST(a_changed_link_is_refused),
-        RIG_TEST(links_stay_the_same_for_a_while),
-        RIG_TEST(the_documented_link_comes_out_byte_for_byte),
-        RIG_TEST(settings_of_a_bucket_are_checked),
-        RIG_TEST(only_pictures_sound_and_video_are_shown),
-        RIG_TEST(names_may_have_any_characters),
-        RIG_TEST(ranges_are_read),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -33,7 +33,7 @@ static place *begin(void)
     strcpy(p->path, "/tmp/parley-media-XXXXXX");
     assert_non_null(mkdtemp(p->path));
     assert_int_equal(edge_media_dir_open(p->path, &p->dir), MESH_OK);
-    rig_keep(p, end);
+    fixture_keep(p, end);
     return p;
 }
 
@@ -88,9 +88,8 @@ static size_t sweep(const place *p, mesh_ms wall)
     return n;
 }
 
-static void edges_share_one_key(void **state)
+TEST(edges_share_one_key)
 {
-    (void)state;
     edge_media_dir other;
     place *p = begin();
     assert_int_equal(edge_media_dir_open(p->path, &other), MESH_OK);
@@ -99,9 +98,8 @@ static void edges_share_one_key(void **state)
     assert_int_equal(edge_media_dir_open("/dev/null/x", &other), MESH_NOT_FOUND);
 }
 
-static void a_file_appears_whole_and_never_changes(void **state)
+TEST(a_file_appears_whole_and_never_changes)
 {
-    (void)state;
     int fd;
     uint64_t size;
     edge_media_part half;
@@ -115,9 +113,8 @@ static void a_file_appears_whole_and_never_changes(void **state)
     assert_false(is_there(p, half.name));
 }
 
-static void what_no_message_names_goes_after_a_day(void **state)
+TEST(what_no_message_names_goes_after_a_day)
 {
-    (void)state;
     place *p = begin();
     put(p, "cat");
     assert_int_equal(sweep(p, MADE + 25 * HOUR), 0);
@@ -130,9 +127,8 @@ static void what_no_message_names_goes_after_a_day(void **state)
 }
 
 /* "?": a message leaves; "-": it was refused; else its chat and its seq. */
-static void notes_of_earlier_releases_count(void **state)
+TEST(notes_of_earlier_releases_count)
 {
-    (void)state;
     edge_media_facts file;
     place *p = begin();
     put(p, "cat");
@@ -160,9 +156,8 @@ static void notes_of_earlier_releases_count(void **state)
 }
 
 /* Whatever a later release writes, or a disk that was full: it is not known who names the file. */
-static void lines_that_cannot_be_read_keep_the_file(void **state)
+TEST(lines_that_cannot_be_read_keep_the_file)
 {
-    (void)state;
     static const char *const broken[] = {
         "default/g", "g 7\n", "default/g x\n", "default/g 0\n", "default/g default/ann m 1\n", "default/g ann m\n"
     };
@@ -177,9 +172,8 @@ static void lines_that_cannot_be_read_keep_the_file(void **state)
     }
 }
 
-static void all_messages_are_read_a_part_at_a_time(void **state)
+TEST(all_messages_are_read_a_part_at_a_time)
 {
-    (void)state;
     enum { ALL = 3 * EDGE_MEDIA_USES + 5 };
     edge_media_facts file;
     place *p = begin();
@@ -201,9 +195,8 @@ static void all_messages_are_read_a_part_at_a_time(void **state)
     assert_int_equal(n, ALL);
 }
 
-static void old_files_go_with_their_marks(void **state)
+TEST(old_files_go_with_their_marks)
 {
-    (void)state;
     place *p = begin();
     p->dir.keep_ms = 48 * HOUR;
     put(p, "cat");
@@ -225,9 +218,8 @@ static size_t due(const place *p, mesh_ms wall, edge_media_use *uses, size_t max
     return n;
 }
 
-static void files_go_some_days_after_their_last_message(void **state)
+TEST(files_go_some_days_after_their_last_message)
 {
-    (void)state;
     edge_media_use uses[4];
     place *p = begin();
     mesh_ms now = mesh_clock_now().wall; /* marks have the disk's time */
@@ -257,9 +249,8 @@ static void files_go_some_days_after_their_last_message(void **state)
 }
 
 /* There are more than can be looked for at once. */
-static void every_file_has_its_turn(void **state)
+TEST(every_file_has_its_turn)
 {
-    (void)state;
     enum { FILES = 9, AT_ONCE = 2 };
     edge_media_use uses[AT_ONCE];
     unsigned seen = 0;
@@ -285,9 +276,8 @@ static void every_file_has_its_turn(void **state)
     assert_int_equal(seen, (1u << FILES) - 1);
 }
 
-static void uploads_of_dead_edges_go_after_an_hour(void **state)
+TEST(uploads_of_dead_edges_go_after_an_hour)
 {
-    (void)state;
     edge_media_part part;
     struct stat st;
     place *p = begin();
@@ -299,9 +289,8 @@ static void uploads_of_dead_edges_go_after_an_hour(void **state)
     edge_media_dir_drop(&p->dir, &part);
 }
 
-static void other_peoples_files_stay(void **state)
+TEST(other_peoples_files_stay)
 {
-    (void)state;
     place *p = begin();
     put(p, "cat");
     close(openat(p->dir.fd, "1f/notes.txt", O_CREAT | O_WRONLY, 0600));
@@ -309,9 +298,8 @@ static void other_peoples_files_stay(void **state)
     assert_true(is_there(p, "1f/notes.txt"));
 }
 
-static void a_disk_that_is_nearly_full_takes_nothing(void **state)
+TEST(a_disk_that_is_nearly_full_takes_nothing)
 {
-    (void)state;
     edge_media_part part;
     place *p = begin();
     p->dir.free_min = UINT64_C(1) << 60;
@@ -321,9 +309,8 @@ static void a_disk_that_is_nearly_full_takes_nothing(void **state)
 }
 
 /* One edge is a month off, and shares the directory with one whose clock is right. */
-static void one_wrong_clock_does_not_decide(void **state)
+TEST(one_wrong_clock_does_not_decide)
 {
-    (void)state;
     const mesh_ms month = 720 * HOUR;
     for (int sign = -1; sign <= 1; sign += 2) {
         const mesh_ms off = sign * month;
@@ -346,33 +333,11 @@ static void one_wrong_clock_does_not_decide(void **state)
 }
 
 /* What it dates must not be too old for the other edge. */
-static void a_clock_that_is_behind_by_hours_counts_for_nothing(void **state)
+TEST(a_clock_that_is_behind_by_hours_counts_for_nothing)
 {
-    (void)state;
     place *p = begin();
     for (mesh_ms now = MADE; now < MADE + 100 * HOUR; now += HOUR) {
         assert_int_equal(edge_media_clock_now(&p->dir, now == MADE ? 0 : now, now), now);
         assert_int_equal(edge_media_clock_now(&p->dir, 0, now - 20 * HOUR), now);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(edges_share_one_key),
-        RIG_TEST(a_file_appears_whole_and_never_changes),
-        RIG_TEST(what_no_message_names_goes_after_a_day),
-        RIG_TEST(notes_of_earlier_releases_count),
-        RIG_TEST(lines_that_cannot_be_read_keep_the_file),
-        RIG_TEST(all_messages_are_read_a_part_at_a_time),
-        RIG_TEST(old_files_go_with_their_marks),
-        RIG_TEST(files_go_some_days_after_their_last_message),
-        RIG_TEST(every_file_has_its_turn),
-        RIG_TEST(uploads_of_dead_edges_go_after_an_hour),
-        RIG_TEST(other_peoples_files_stay),
-        RIG_TEST(one_wrong_clock_does_not_decide),
-        RIG_TEST(a_clock_that_is_behind_by_hours_counts_for_nothing),
-        RIG_TEST(a_disk_that_is_nearly_full_takes_nothing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

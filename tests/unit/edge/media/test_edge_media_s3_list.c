@@ -5,9 +5,8 @@
 #define ID "6b2c36afm098423e2de53e654019f91f"
 #define OTHER "6b2c36afm098423e2de53e654019f920"
 
-static void names_are_taken_out_of_a_list(void **state)
+TEST(names_are_taken_out_of_a_list)
 {
-    (void)state;
     char name[EDGE_MEDIA_OBJECT_SIZE];
     mesh_slice xml =
         text("<?xml version=\"1.0\"?><ListBucketResult><IsTruncated>true</IsTruncated><Contents><Key>a.b</Key>"
@@ -31,9 +30,8 @@ static void names_are_taken_out_of_a_list(void **state)
 }
 
 /* The next list would begin somewhere else: before this one, and so for ever. */
-static void names_are_read_as_the_storage_has_them(void **state)
+TEST(names_are_read_as_the_storage_has_them)
 {
-    (void)state;
     static const char *const names[][2] = {
         { "cats&amp;dogs/1.png", "cats&dogs/1.png" },
         { "&lt;a b=&quot;&#39;&apos;&#x22;&gt;", "<a b=\"''\">" },
@@ -50,9 +48,8 @@ static void names_are_read_as_the_storage_has_them(void **state)
     }
 }
 
-static void a_message_is_read_as_it_was_noted(void **state)
+TEST(a_message_is_read_as_it_was_noted)
 {
-    (void)state;
     char name[EDGE_MEDIA_OBJECT_SIZE];
     edge_media_facts file = { 0 };
     const edge_media_use uses[] = {
@@ -85,9 +82,8 @@ static edge_media_facts read(const char *const *ends, size_t n)
     return file;
 }
 
-static void a_file_is_named_unless_all_messages_were_refused(void **state)
+TEST(a_file_is_named_unless_all_messages_were_refused)
 {
-    (void)state;
     static const char *const ends[] = { "", ".sent.1", ".refused.2", ".sent.3" };
     static const bool named[] = { false, true, false, true };
     for (size_t i = 0; i < 4; i++) {
@@ -98,9 +94,8 @@ static void a_file_is_named_unless_all_messages_were_refused(void **state)
 }
 
 /* Of such a file it is not known who uses it, so nothing asks for its messages, and it stays. */
-static void marks_that_cannot_be_read_keep_the_file(void **state)
+TEST(marks_that_cannot_be_read_keep_the_file)
 {
-    (void)state;
     static const char *const broken[] = { ".named.",
                                           ".named.0.default~c",
                                           ".named.x.default~c",
@@ -118,9 +113,8 @@ static void marks_that_cannot_be_read_keep_the_file(void **state)
     }
 }
 
-static void names_of_others_are_left_alone(void **state)
+TEST(names_of_others_are_left_alone)
 {
-    (void)state;
     static const char *const others[] = {
         "",      "parley.sweep", "photos/1.png", OTHER,      ID "x",
         ID "/x", "6b2c36af",     ID ".png",      ID ".sent", "d41d8cd98f00b204e9800998ecf8427e.png"
@@ -132,14 +126,4 @@ static void names_of_others_are_left_alone(void **state)
         edge_media_facts none = { 0 };
         assert_int_equal(edge_media_s3_list_add(&none, others[i]), strcmp(others[i], OTHER) == 0);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(names_are_taken_out_of_a_list),           RIG_TEST(names_are_read_as_the_storage_has_them),
-        RIG_TEST(a_message_is_read_as_it_was_noted),       RIG_TEST(a_file_is_named_unless_all_messages_were_refused),
-        RIG_TEST(marks_that_cannot_be_read_keep_the_file), RIG_TEST(names_of_others_are_left_alone),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -27,9 +27,8 @@ static mesh_err hold(edge_conn_limit_table *table, const char *s, edge_conn_limi
     return edge_conn_limit_hold(table, (struct sockaddr *)&peer, out);
 }
 
-static void test_addresses_are_counted(void **state)
+TEST(test_addresses_are_counted)
 {
-    (void)state;
     edge_conn_limit_table *table = edge_conn_limit_new(2, &NO_PROXIES);
     edge_conn_limit *a[5];
     assert_int_equal(hold(table, "10.0.0.1", &a[0]), MESH_OK);
@@ -60,9 +59,8 @@ static void test_addresses_are_counted(void **state)
 }
 
 /* All clients of a proxy on the edge's host. */
-static void test_loopback_has_no_limit(void **state)
+TEST(test_loopback_has_no_limit)
 {
-    (void)state;
     edge_conn_limit_table *table = edge_conn_limit_new(1, &NO_PROXIES);
     edge_conn_limit *a;
     for (int i = 0; i < 3; i++) {
@@ -74,9 +72,8 @@ static void test_loopback_has_no_limit(void **state)
     edge_conn_limit_destroy(&table);
 }
 
-static void test_loopback(void **state)
+TEST(test_loopback)
 {
-    (void)state;
     static const struct {
         const char *address;
         bool loopback;
@@ -100,9 +97,8 @@ static mesh_err forward(edge_conn_limit **address, const char *client)
 }
 
 /* A proxy has no limit, and those whom it names have theirs. Its neighbours are not trusted with it. */
-static void test_trusted_proxies(void **state)
+TEST(test_trusted_proxies)
 {
-    (void)state;
     mesh_allow proxies;
     assert_int_equal(mesh_ip_filter_allow("10.0.0.1 2001:db8::", &proxies), MESH_OK);
     edge_conn_limit_table *table = edge_conn_limit_new(1, &proxies);
@@ -127,15 +123,4 @@ static void test_trusted_proxies(void **state)
         edge_conn_limit_drop(table, a[i]);
     }
     edge_conn_limit_destroy(&table);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(test_addresses_are_counted),
-        RIG_TEST(test_loopback),
-        RIG_TEST(test_loopback_has_no_limit),
-        RIG_TEST(test_trusted_proxies),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

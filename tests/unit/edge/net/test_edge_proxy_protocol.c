@@ -53,9 +53,8 @@ static const header_row good[] = {
 };
 
 /* Each header is found in front of what follows it, and incomplete as long as its last byte lacks. */
-static void headers_are_read(void **state)
+TEST(headers_are_read)
 {
-    (void)state;
     for (size_t i = 0; i < sizeof good / sizeof *good; i++) {
         uint8_t bytes[256] = "";
         struct sockaddr_storage client;
@@ -71,9 +70,8 @@ static void headers_are_read(void **state)
     }
 }
 
-static void other_headers_are_refused(void **state)
+TEST(other_headers_are_refused)
 {
-    (void)state;
     static const header_row rows[] = {
         ROW("GET / HTTP/1.1\r\n", ""),
         ROW("\x16\3\1", ""), /* TLS at once */
@@ -113,9 +111,8 @@ static void other_headers_are_refused(void **state)
     }
 }
 
-static void the_last_one_who_is_no_proxy_has_asked(void **state)
+TEST(the_last_one_who_is_no_proxy_has_asked)
 {
-    (void)state;
     static const struct {
         const char *lines[3];
         const char *client;
@@ -151,14 +148,4 @@ static void the_last_one_who_is_no_proxy_has_asked(void **state)
         bool found = edge_proxy_protocol_find(&trusted, lines, n, &client);
         assert_string_equal(name_of(found ? MESH_OK : MESH_NOT_FOUND, &client), rows[i].client);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(headers_are_read),
-        RIG_TEST(other_headers_are_refused),
-        RIG_TEST(the_last_one_who_is_no_proxy_has_asked),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

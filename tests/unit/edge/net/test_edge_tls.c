@@ -20,12 +20,12 @@
 #define WAIT_S 20 /* a bound, never a delay */
 #define MUCH (4u << 20)
 
-typedef struct pair_rig {
+typedef struct two_shards_fixture {
     edge_tls *tls;
     SSL_CTX *context;
     SSL *client;
     int outside, inside; /* the client's socket, the edge's */
-} pair_rig;
+} two_shards_fixture;
 
 static char cert_path[] = "/tmp/parley-tls-XXXXXX";
 
@@ -63,7 +63,7 @@ static int remove_certificate(void **state)
 
 static void end(void *object)
 {
-    pair_rig *rig = object;
+    two_shards_fixture *rig = object;
     SSL_free(rig->client);
     SSL_CTX_free(rig->context);
     if (rig->outside >= 0) {
@@ -77,13 +77,13 @@ static void end(void *object)
 }
 
 /* A client whose socket the edge has accepted. */
-static pair_rig *open_pair(unsigned how)
+static two_shards_fixture *open_pair(unsigned how)
 {
     struct timeval patience = { .tv_sec = WAIT_S };
     int ends[2];
-    pair_rig *rig = mesh_alloc(sizeof *rig);
+    two_shards_fixture *rig = mesh_alloc(sizeof *rig);
     rig->outside = rig->inside = -1;
-    rig_keep(rig, end);
+    fixture_keep(rig, end);
     assert_int_equal(edge_tls_new(cert_path, "", &rig->tls), MESH_OK);
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends), 0);
     rig->outside = ends[0];
@@ -99,7 +99,7 @@ static pair_rig *open_pair(unsigned how)
 }
 
 /* What has come to the edge by now, waiting for it; 0: the end. */
-static size_t take(const pair_rig *rig, uint8_t *to, size_t size)
+static size_t take(const two_shards_fixture *rig, uint8_t *to, size_t size)
 {
     struct pollfd ready = { .fd = rig->inside, .events = POLLIN };
     assert_int_equal(poll(&ready, 1, WAIT_S * 1000), 1);
@@ -119,17 +119,16 @@ static uint8_t *make_much(void)
     for (size_t i = 0; i < MUCH; i++) {
         bytes[i] = byte_at(i);
     }
-    rig_keep(bytes, free);
+    fixture_keep(bytes, free);
     return bytes;
 }
 
 /* ---- tests ---- */
 
 /* The edge reads nothing until the client can write no more, and gets everything all the same. */
-static void an_edge_that_reads_late_gets_everything(void **state)
+TEST(an_edge_that_reads_late_gets_everything)
 {
-    (void)state;
-    pair_rig *rig = open_pair(0);
+    two_shards_fixture *rig = open_pair(0);
     uint8_t *much = make_much();
     assert_int_equal(SSL_connect(rig->client), 1);
     SSL_set_mode(rig->client, SSL_MODE_ENABLE_PARTIAL_WRITE);
@@ -158,10 +157,9 @@ static void an_edge_that_reads_late_gets_everything(void **state)
 }
 
 /* The edge writes much and closes at once. The client reads late, and learns of the end after all that. */
-static void a_client_gets_what_was_written_before_the_end(void **state)
+TEST(a_client_gets_what_was_written_before_the_end)
 {
-    (void)state;
-    pair_rig *rig = open_pair(0);
+    two_shards_fixture *rig = open_pair(0);
     uint8_t *much = make_much();
     uint8_t piece[5000];
     assert_int_equal(SSL_connect(rig->client), 1);
@@ -187,12 +185,11 @@ static void a_client_gets_what_was_written_before_the_end(void **state)
     assert_int_equal(SSL_get_error(rig->client, 0), SSL_ERROR_ZERO_RETURN); /* not cut off */
 }
 
-static void the_edge_learns_that_a_client_is_gone(void **state)
+TEST(the_edge_learns_that_a_client_is_gone)
 {
-    (void)state;
     uint8_t piece[10];
     for (int polite = 0; polite < 2; polite++) {
-        pair_rig *rig = open_pair(0);
+        two_shards_fixture *rig = open_pair(0);
         assert_int_equal(SSL_connect(rig->client), 1);
         assert_int_equal(SSL_write(rig->client, "last", 4), 4);
         if (polite) {
@@ -205,12 +202,11 @@ static void the_edge_learns_that_a_client_is_gone(void **state)
     }
 }
 
-static void plain_http_is_for_clients_of_this_machine(void **state)
+TEST(plain_http_is_for_clients_of_this_machine)
 {
-    (void)state;
     static const char request[] = "GET / HTTP/1.1\r\nHost: a\r\n\r\n";
     char got[512] = "";
-    pair_rig *rig = open_pair(0);
+    two_shards_fixture *rig = open_pair(0);
     assert_int_equal(send(rig->outside, request, sizeof request - 1, 0), sizeof request - 1);
     assert_int_equal(take(rig, (uint8_t *)got, sizeof got), 0);
     assert_true(recv(rig->outside, got, sizeof got - 1, MSG_WAITALL) > 0);
@@ -230,10 +226,9 @@ static void plain_http_is_for_clients_of_this_machine(void **state)
 }
 
 /* An edge that ends waits a moment for clients that do not read, and no longer. */
-static void the_end_does_not_wait_for_ever(void **state)
+TEST(the_end_does_not_wait_for_ever)
 {
-    (void)state;
-    pair_rig *rig = open_pair(0);
+    two_shards_fixture *rig = open_pair(0);
     uint8_t *much = make_much();
     assert_int_equal(SSL_connect(rig->client), 1);
     struct pollfd room = { .fd = rig->inside, .events = POLLOUT };
@@ -250,30 +245,30 @@ static void the_end_does_not_wait_for_ever(void **state)
 
 /* ---- clients that are slow to take the rest ---- */
 
-typedef struct slow_rig {
+typedef struct slow_fixture {
     SSL_CTX *context;
     edge_tls_relay *relay;
-} slow_rig;
+} slow_fixture;
 
 static void end_slow(void *object)
 {
-    slow_rig *rig = object;
+    slow_fixture *rig = object;
     edge_tls_relay_destroy(&rig->relay);
     SSL_CTX_free(rig->context);
     free(rig);
 }
 
-static slow_rig *open_slow(mesh_ms flush_ms)
+static slow_fixture *open_slow(mesh_ms flush_ms)
 {
-    slow_rig *rig = mesh_alloc(sizeof *rig);
+    slow_fixture *rig = mesh_alloc(sizeof *rig);
     rig->context = SSL_CTX_new(TLS_server_method());
     rig->relay = edge_tls_relay_new(flush_ms);
-    rig_keep(rig, end_slow);
+    fixture_keep(rig, end_slow);
     return rig;
 }
 
 /* A client whose socket takes little at once. The edge has written all that it could, and closed. */
-static int leave_rest(const slow_rig *rig, size_t *size)
+static int leave_rest(const slow_fixture *rig, size_t *size)
 {
     static const uint8_t much[16384];
     int outside[2], pair[2], least = 1;
@@ -297,11 +292,10 @@ static int leave_rest(const slow_rig *rig, size_t *size)
     return outside[0];
 }
 
-static void a_client_may_take_the_rest_slowly(void **state)
+TEST(a_client_may_take_the_rest_slowly)
 {
-    (void)state;
     enum { FLUSH_MS = 2000, PAUSES = 12 };
-    const slow_rig *rig = open_slow(FLUSH_MS);
+    const slow_fixture *rig = open_slow(FLUSH_MS);
     uint8_t piece[1024];
     size_t size, got = 0;
     int fd = leave_rest(rig, &size);
@@ -317,11 +311,10 @@ static void a_client_may_take_the_rest_slowly(void **state)
 }
 
 /* Such clients hold descriptors that the edge does not count any more. */
-static void few_clients_may_be_so_slow(void **state)
+TEST(few_clients_may_be_so_slow)
 {
-    (void)state;
     enum { MORE = 5 };
-    const slow_rig *rig = open_slow(EDGE_TLS_FLUSH_MS);
+    const slow_fixture *rig = open_slow(EDGE_TLS_FLUSH_MS);
     int fds[EDGE_TLS_ENDING_MAX + MORE];
     struct rlimit files;
     size_t size;
@@ -369,10 +362,9 @@ static long shown(edge_tls *tls)
     return number;
 }
 
-static void a_certificate_that_is_not_good_now_replaces_none_that_is(void **state)
+TEST(a_certificate_that_is_not_good_now_replaces_none_that_is)
 {
-    (void)state;
-    pair_rig *rig = open_pair(0);
+    two_shards_fixture *rig = open_pair(0);
     renew(2, -86400, -60);
     edge_tls_reload(rig->tls);
     assert_int_equal(shown(rig->tls), 1);
@@ -385,10 +377,9 @@ static void a_certificate_that_is_not_good_now_replaces_none_that_is(void **stat
 }
 
 /* The edge had no descriptor to open the file with. Nobody touches the file again for months. */
-static void a_certificate_that_could_not_be_read_is_tried_again(void **state)
+TEST(a_certificate_that_could_not_be_read_is_tried_again)
 {
-    (void)state;
-    pair_rig *rig = open_pair(0);
+    two_shards_fixture *rig = open_pair(0);
     struct rlimit files;
     assert_int_equal(getrlimit(RLIMIT_NOFILE, &files), 0);
     const struct rlimit none = { .rlim_cur = 3, .rlim_max = files.rlim_max };
@@ -407,16 +398,5 @@ static void a_certificate_that_could_not_be_read_is_tried_again(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(an_edge_that_reads_late_gets_everything),
-        RIG_TEST(a_client_gets_what_was_written_before_the_end),
-        RIG_TEST(the_edge_learns_that_a_client_is_gone),
-        RIG_TEST(plain_http_is_for_clients_of_this_machine),
-        RIG_TEST(the_end_does_not_wait_for_ever),
-        RIG_TEST(a_client_may_take_the_rest_slowly),
-        RIG_TEST(few_clients_may_be_so_slow),
-        RIG_TEST(a_certificate_that_is_not_good_now_replaces_none_that_is),
-        RIG_TEST(a_certificate_that_could_not_be_read_is_tried_again),
-    };
-    return cmocka_run_group_tests(tests, write_certificate, remove_certificate);
+    return test_run(write_certificate, remove_certificate);
 }

@@ -59,7 +59,7 @@ static edge_session_id looks(world *w)
     return id;
 }
 
-static void typing_goes_to_the_router_and_back(void **state)
+EDGE_TEST(typing_goes_to_the_router_and_back)
 {
     world *w = *state;
     edge_session_id id = looks(w);
@@ -84,7 +84,7 @@ static void typing_goes_to_the_router_and_back(void **state)
     quiet(w);
 }
 
-static void bad_input(void **state)
+EDGE_TEST(bad_input)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -101,7 +101,7 @@ static void bad_input(void **state)
     quiet(w);
 }
 
-static void at_most_8_are_open(void **state)
+EDGE_TEST(at_most_8_are_open)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -117,7 +117,7 @@ static void at_most_8_are_open(void **state)
     assert_int_equal(edge_collect(w), 1 + EDGE_FOCUS_MAX); /* detach, and each chat */
 }
 
-static void missing_frame_is_asked_for(void **state)
+EDGE_TEST(missing_frame_is_asked_for)
 {
     world *w = *state;
     edge_session_id id = looks(w);
@@ -152,7 +152,7 @@ static void missing_frame_is_asked_for(void **state)
     edge_only(w, ROUTER1, MESH__MSG__BODY_FOCUS);
 }
 
-static void silent_router_ends_typing(void **state)
+EDGE_TEST(silent_router_ends_typing)
 {
     world *w = *state;
     edge_session_id id = looks(w);
@@ -171,7 +171,7 @@ static void silent_router_ends_typing(void **state)
     assert_int_equal(focuses_to(w, ROUTER1), 1);
 }
 
-static void another_owner_is_told(void **state)
+EDGE_TEST(another_owner_is_told)
 {
     world *w = *state;
     edge_session_id id = looks(w);
@@ -188,7 +188,7 @@ static void another_owner_is_told(void **state)
     assert_int_equal(focuses_to(w, ROUTER2), 1);
 }
 
-static void many_are_told_bit_by_bit(void **state)
+EDGE_TEST(many_are_told_bit_by_bit)
 {
     world *w = *state;
     enum { SESSIONS = 60 };
@@ -219,7 +219,7 @@ static void many_are_told_bit_by_bit(void **state)
     assert_int_equal(told, SESSIONS * EDGE_FOCUS_MAX);
 }
 
-static void slow_reader_gets_none(void **state)
+EDGE_TEST(slow_reader_gets_none)
 {
     world *w = *state;
     edge_session_id id = looks(w);
@@ -233,7 +233,7 @@ static void slow_reader_gets_none(void **state)
     assert_int_equal(edge_metric(w, "parley_edge_hints_dropped_total"), 1);
 }
 
-static void many_clients_are_told_in_turns(void **state)
+EDGE_TEST(many_clients_are_told_in_turns)
 {
     world *w = *state;
     enum { SESSIONS = EDGE_PACER + 5 };
@@ -258,7 +258,7 @@ static void many_clients_are_told_in_turns(void **state)
     }
 }
 
-static void who_did_not_open_it_gets_none(void **state)
+EDGE_TEST(who_did_not_open_it_gets_none)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -266,21 +266,4 @@ static void who_did_not_open_it_gets_none(void **state)
     frame_of frame = { BOOT, 1, 1, w->epoch };
     hint(w, ROUTER1, frame, to, 2, "default/bob", 77);
     assert_string_equal(hears(w, id), "");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        WORLD(typing_goes_to_the_router_and_back),
-        WORLD(bad_input),
-        WORLD(at_most_8_are_open),
-        WORLD(missing_frame_is_asked_for),
-        WORLD(silent_router_ends_typing),
-        WORLD(another_owner_is_told),
-        WORLD(many_are_told_bit_by_bit),
-        WORLD(slow_reader_gets_none),
-        WORLD(many_clients_are_told_in_turns),
-        WORLD(who_did_not_open_it_gets_none),
-    };
-    return cmocka_run_group_tests_name("edge_hints", tests, NULL, NULL);
 }

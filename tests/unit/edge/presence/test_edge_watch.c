@@ -83,7 +83,7 @@ static void assert_left(world *w, const char *user, uint8_t may)
     assert_int_equal(watch->left.data[0], may);
 }
 
-static void a_router_is_asked_and_the_client_told(void **state)
+EDGE_TEST(a_router_is_asked_and_the_client_told)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -109,7 +109,7 @@ static void a_router_is_asked_and_the_client_told(void **state)
     assert_left(w, "default/cyd", 0); /* but nobody does */
 }
 
-static void one_list_replaces_another(void **state)
+EDGE_TEST(one_list_replaces_another)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -135,7 +135,7 @@ static void one_list_replaces_another(void **state)
     assert_int_equal(edge_metric(w, "parley_edge_watched"), 0);
 }
 
-static void bad_lists_change_nothing(void **state)
+EDGE_TEST(bad_lists_change_nothing)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -156,7 +156,7 @@ static void bad_lists_change_nothing(void **state)
     assert_string_equal(hears(w, id), "{\"type\":\"presence\",\"users\":[{\"user\":\"bob\",\"state\":\"online\"}]}\n");
 }
 
-static void too_many_lists_must_wait(void **state)
+EDGE_TEST(too_many_lists_must_wait)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -171,7 +171,7 @@ static void too_many_lists_must_wait(void **state)
     assert_string_equal(hears(w, id), EMPTY);
 }
 
-static void many_clients_look_at_one_person(void **state)
+EDGE_TEST(many_clients_look_at_one_person)
 {
     world *w = *state;
     edge_session_id ids[3];
@@ -200,7 +200,7 @@ static void many_clients_look_at_one_person(void **state)
 }
 
 /* Of two clients one is answered again first: what the router then says is not for the other. */
-static void nobody_is_told_before_the_router_has_answered_again(void **state)
+EDGE_TEST(nobody_is_told_before_the_router_has_answered_again)
 {
     world *w = *state;
     edge_session_id ids[2];
@@ -234,7 +234,7 @@ static void nobody_is_told_before_the_router_has_answered_again(void **state)
 }
 
 /* Who may know it changes twice in a moment: the first answer is void before the client has been told. */
-static void an_answer_that_was_not_told_is_told_with_the_next(void **state)
+EDGE_TEST(an_answer_that_was_not_told_is_told_with_the_next)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -248,7 +248,7 @@ static void an_answer_that_was_not_told_is_told_with_the_next(void **state)
     assert_non_null(strstr(hears(w, id), "\"offline\""));
 }
 
-static void frames_late_or_doubled_or_of_others_count_for_nothing(void **state)
+EDGE_TEST(frames_late_or_doubled_or_of_others_count_for_nothing)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -268,7 +268,7 @@ static void frames_late_or_doubled_or_of_others_count_for_nothing(void **state)
 }
 
 /* 1,000 changes a second cost the mesh one every 2 s. */
-static void activity_is_told_in_its_own_time(void **state)
+EDGE_TEST(activity_is_told_in_its_own_time)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -302,7 +302,7 @@ static void activity_is_told_in_its_own_time(void **state)
     }
 }
 
-static void a_connect_in_the_background_does_not_flash(void **state)
+EDGE_TEST(a_connect_in_the_background_does_not_flash)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
@@ -313,7 +313,7 @@ static void a_connect_in_the_background_does_not_flash(void **state)
 }
 
 /* The user hides when they were last seen, and so is not told it of others. */
-static void who_hides_last_seen_sees_nobodys(void **state)
+EDGE_TEST(who_hides_last_seen_sees_nobodys)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -379,7 +379,7 @@ static const edge_session_id *login_all(world *w)
     return ids;
 }
 
-static void a_person_on_a_screen_takes_64_bytes(void **state)
+EDGE_TEST(a_person_on_a_screen_takes_64_bytes)
 {
     world *w = *state;
     if (!heap_is_known()) {
@@ -401,7 +401,7 @@ static void a_person_on_a_screen_takes_64_bytes(void **state)
 }
 
 /* After a lost frame everybody is asked about again: by few clients at a time, and soon. */
-static void a_lost_frame_makes_no_storm(void **state)
+EDGE_TEST(a_lost_frame_makes_no_storm)
 {
     world *w = *state;
     const edge_session_id *ids = login_all(w);
@@ -422,7 +422,7 @@ static void a_lost_frame_makes_no_storm(void **state)
     assert_int_equal(asked, CLIENTS);
 }
 
-static void without_presence_nobody_can_ask(void **state)
+EDGE_TEST(without_presence_nobody_can_ask)
 {
     world *w = *state;
     edge_core_destroy(&w->core);
@@ -437,25 +437,4 @@ static void without_presence_nobody_can_ask(void **state)
     set_ring(w, false, true);
     edge_core_down(w->core, ROUTER1, w->now, w->out);
     assert_string_equal(hears(w, id), "");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        WORLD(a_router_is_asked_and_the_client_told),
-        WORLD(one_list_replaces_another),
-        WORLD(bad_lists_change_nothing),
-        WORLD(too_many_lists_must_wait),
-        WORLD(many_clients_look_at_one_person),
-        WORLD(nobody_is_told_before_the_router_has_answered_again),
-        WORLD(an_answer_that_was_not_told_is_told_with_the_next),
-        WORLD(frames_late_or_doubled_or_of_others_count_for_nothing),
-        WORLD(activity_is_told_in_its_own_time),
-        WORLD(a_connect_in_the_background_does_not_flash),
-        WORLD(who_hides_last_seen_sees_nobodys),
-        WORLD(a_person_on_a_screen_takes_64_bytes),
-        WORLD(a_lost_frame_makes_no_storm),
-        WORLD(without_presence_nobody_can_ask),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

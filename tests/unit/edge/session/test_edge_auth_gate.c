@@ -17,7 +17,7 @@ static void refresh_then(world *w, edge_session_id id, const char *frames)
     free(token);
 }
 
-static void requests_behind_hello_run_in_order_after_welcome(void **state)
+EDGE_TEST(requests_behind_hello_run_in_order_after_welcome)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
@@ -33,7 +33,7 @@ static void requests_behind_hello_run_in_order_after_welcome(void **state)
     assert_int_equal(w->core->held_bytes, 0);
 }
 
-static void requests_behind_a_revoked_hello_never_run(void **state)
+EDGE_TEST(requests_behind_a_revoked_hello_never_run)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
@@ -45,7 +45,7 @@ static void requests_behind_a_revoked_hello_never_run(void **state)
     assert_int_equal(w->core->held_bytes, 0);
 }
 
-static void refresh_is_answered_after_the_store_accepts_the_token(void **state)
+EDGE_TEST(refresh_is_answered_after_the_store_accepts_the_token)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -57,7 +57,7 @@ static void refresh_is_answered_after_the_store_accepts_the_token(void **state)
     assert_string_equal(hears(w, id), "{\"type\":\"done\",\"id\":9}\n");
 }
 
-static void requests_behind_a_revoked_refresh_never_run(void **state)
+EDGE_TEST(requests_behind_a_revoked_refresh_never_run)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -69,7 +69,7 @@ static void requests_behind_a_revoked_refresh_never_run(void **state)
     quiet(w);
 }
 
-static void a_held_refresh_holds_the_requests_behind_it(void **state)
+EDGE_TEST(a_held_refresh_holds_the_requests_behind_it)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
@@ -84,7 +84,7 @@ static void a_held_refresh_holds_the_requests_behind_it(void **state)
 }
 
 /* The router answers a repeated attach with the result of the first one, which carried the previous token. */
-static void a_repeated_attach_does_not_verify_a_new_token(void **state)
+EDGE_TEST(a_repeated_attach_does_not_verify_a_new_token)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -101,7 +101,7 @@ static void a_repeated_attach_does_not_verify_a_new_token(void **state)
     edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS);
 }
 
-static void a_revocation_holds_requests_until_the_token_is_checked_again(void **state)
+EDGE_TEST(a_revocation_holds_requests_until_the_token_is_checked_again)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -117,7 +117,7 @@ static void a_revocation_holds_requests_until_the_token_is_checked_again(void **
     edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS);
 }
 
-static void a_starved_session_attaches_to_a_restarted_router(void **state)
+EDGE_TEST(a_starved_session_attaches_to_a_restarted_router)
 {
     world *w = *state;
     edge_attach_starve(w->core, edge_session_find(w->core, login(w)));
@@ -125,7 +125,7 @@ static void a_starved_session_attaches_to_a_restarted_router(void **state)
     assert_int_equal(TAILQ_FIRST(&w->core->all)->attach_state, EDGE_ATTACH_QUEUED);
 }
 
-static void held_requests_time_out_but_acks_are_kept(void **state)
+EDGE_TEST(held_requests_time_out_but_acks_are_kept)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -142,7 +142,7 @@ static void held_requests_time_out_but_acks_are_kept(void **state)
     assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_INBOX_ACK)->inbox_ack->inbox_seq, 11);
 }
 
-static void the_number_of_held_requests_is_limited(void **state)
+EDGE_TEST(the_number_of_held_requests_is_limited)
 {
     world *w = *state;
     w->core->burst = 2 * EDGE_AUTH_GATE_REQUESTS_MAX;
@@ -156,7 +156,7 @@ static void the_number_of_held_requests_is_limited(void **state)
     assert_error(w, id, 2, FAULT_BUSY);
 }
 
-static void the_size_of_held_requests_is_limited(void **state)
+EDGE_TEST(the_size_of_held_requests_is_limited)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
@@ -171,22 +171,4 @@ static void the_size_of_held_requests_is_limited(void **state)
     }
     assert_error(w, id, 2, FAULT_BUSY);
     free(frame);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        WORLD(requests_behind_hello_run_in_order_after_welcome),
-        WORLD(requests_behind_a_revoked_hello_never_run),
-        WORLD(refresh_is_answered_after_the_store_accepts_the_token),
-        WORLD(requests_behind_a_revoked_refresh_never_run),
-        WORLD(a_held_refresh_holds_the_requests_behind_it),
-        WORLD(a_repeated_attach_does_not_verify_a_new_token),
-        WORLD(a_revocation_holds_requests_until_the_token_is_checked_again),
-        WORLD(a_starved_session_attaches_to_a_restarted_router),
-        WORLD(held_requests_time_out_but_acks_are_kept),
-        WORLD(the_number_of_held_requests_is_limited),
-        WORLD(the_size_of_held_requests_is_limited),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

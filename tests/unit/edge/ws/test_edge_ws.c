@@ -21,9 +21,8 @@ static mesh_err put(edge_ws_reassembly_pool *pool, edge_ws_reassembly *p, size_t
     return edge_ws_reassembly_put(pool, p, (mesh_slice){ bytes, size }, declared, max);
 }
 
-static void a_message_grows_up_to_its_limit(void **state)
+TEST(a_message_grows_up_to_its_limit)
 {
-    (void)state;
     edge_ws_reassembly_pool pool = { .max = EDGE_WS_REASSEMBLY_MAX };
     edge_ws_reassembly p = { 0 };
     assert_int_equal(put(&pool, &p, EDGE_FRAME_MAX + 1, 0, EDGE_FRAME_MAX), MESH_TOO_BIG);
@@ -50,9 +49,8 @@ static void a_message_grows_up_to_its_limit(void **state)
 
 /* Strangers that say hello with nothing but beginnings fill their 8 KiB each; who would go beyond the sum is refused,
  * and there is room again when one is gone. */
-static void all_messages_together_are_bounded(void **state)
+TEST(all_messages_together_are_bounded)
 {
-    (void)state;
     enum { N = EDGE_WS_REASSEMBLY_MAX / EDGE_HELLO_FRAME_MAX };
     edge_ws_reassembly_pool pool = { .max = EDGE_WS_REASSEMBLY_MAX };
     edge_ws_reassembly *all = mesh_alloc((N + 1) * sizeof *all);
@@ -201,7 +199,7 @@ static void turns(shell *h, int n)
     }
 }
 
-static void a_stranger_holds_little(void **state)
+TEST_WITH(a_stranger_holds_little, shell_setup, shell_teardown)
 {
     shell *h = *state;
     static char spaces[EDGE_HELLO_FRAME_MAX];
@@ -224,7 +222,7 @@ static void a_stranger_holds_little(void **state)
     assert_int_equal(h->released, 1);
 }
 
-static void a_declared_length_is_cut_before_its_bytes(void **state)
+TEST_WITH(a_declared_length_is_cut_before_its_bytes, shell_setup, shell_teardown)
 {
     shell *h = *state;
     edge_session_id id;
@@ -234,7 +232,7 @@ static void a_declared_length_is_cut_before_its_bytes(void **state)
     close(fd);
 }
 
-static void who_is_known_may_send_more(void **state)
+TEST_WITH(who_is_known_may_send_more, shell_setup, shell_teardown)
 {
     shell *h = *state;
     static const char hello[] = "{\"type\":\"hello\",\"device\":\"phone\"}";
@@ -259,7 +257,7 @@ static void who_is_known_may_send_more(void **state)
     close(fd);
 }
 
-static void metrics_name_each_family_once(void **state)
+TEST_WITH(metrics_name_each_family_once, shell_setup, shell_teardown)
 {
     shell *h = *state;
     mesh_buf page = { 0 };
@@ -288,7 +286,7 @@ static void metrics_name_each_family_once(void **state)
     mesh_buf_fini(&page);
 }
 
-static void an_upgrade_logs_nothing(void **state)
+TEST_WITH(an_upgrade_logs_nothing, shell_setup, shell_teardown)
 {
     shell *h = *state;
     capture c;
@@ -302,20 +300,4 @@ static void an_upgrade_logs_nothing(void **state)
     mesh_log_level(MESH_WARN);
     assert_string_equal(log, "");
     close(fd);
-}
-
-#define SHELL(test) cmocka_unit_test_setup_teardown(test, shell_setup, shell_teardown)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(a_message_grows_up_to_its_limit),
-        RIG_TEST(all_messages_together_are_bounded),
-        SHELL(a_stranger_holds_little),
-        SHELL(a_declared_length_is_cut_before_its_bytes),
-        SHELL(who_is_known_may_send_more),
-        SHELL(metrics_name_each_family_once),
-        SHELL(an_upgrade_logs_nothing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

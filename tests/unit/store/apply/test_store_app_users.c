@@ -12,15 +12,15 @@ enum { MANY = STORE_RECENT_LIST_MAX + 3000 };
 /* The edge has said that this request is of the app, or to it. */
 static Mesh__Msg *send_with_app(rig *r, const char *from, const char *to)
 {
-    char *app = rig_q(r, "app");
+    char *app = fixture_q(r, "app");
     Mesh__Begin begin = MESH__BEGIN__INIT;
     begin.n_apps = 1;
     begin.apps = &app;
-    Mesh__Send send = rig_send_body(r, from, rig_direct(r, from, to), to, rig_id(r), "hi");
+    Mesh__Send send = fixture_send_body(r, from, fixture_direct(r, from, to), to, fixture_id(r), "hi");
     MESH_MSG(msg, SEND, send, &send);
     msg.key = send.chat;
     msg.begin = &begin;
-    return rig_ask(r, &msg);
+    return fixture_ask(r, &msg);
 }
 
 /* The chats c0 to cN come into the app's inbox: it has made the first STORE_USER_CHATS_MAX of them. */
@@ -29,9 +29,9 @@ static void fill(rig *r, unsigned chats)
     for (unsigned i = 0; i < chats; i++) {
         char chat[16];
         (void)snprintf(chat, sizeof chat, "c%u", i);
-        Mesh__Entry entry = rig_entry(r, rig_q(r, chat), 1, i < STORE_USER_CHATS_MAX ? "app" : "ann", "text");
-        ASSERT_KIND(rig_append(r, &entry, 0, "app"), APPENDED);
-        rig_forget(r);
+        Mesh__Entry entry = fixture_entry(r, fixture_q(r, chat), 1, i < STORE_USER_CHATS_MAX ? "app" : "ann", "text");
+        ASSERT_KIND(fixture_append(r, &entry, 0, "app"), APPENDED);
+        fixture_forget(r);
     }
 }
 
@@ -43,11 +43,11 @@ static uint64_t rows_read(rig *r)
 static Mesh__UserChatPage *page_of(rig *r, uint64_t before)
 {
     Mesh__UserChats ask = MESH__USER_CHATS__INIT;
-    ask.user = rig_q(r, "app");
+    ask.user = fixture_q(r, "app");
     ask.before = before;
     MESH_MSG(msg, USER_CHATS, user_chats, &ask);
     msg.key = ask.user;
-    return rig_ask(r, &msg)->user_chat_page;
+    return fixture_ask(r, &msg)->user_chat_page;
 }
 
 static store_user *app_of(rig *r)
@@ -69,44 +69,35 @@ static void assert_newest_first(rig *r, uint64_t head)
             assert_int_equal(page->chats[i]->inbox_seq, head - n - i);
         }
         before = page->chats[49]->inbox_seq;
-        rig_forget(r);
+        fixture_forget(r);
     }
 }
 
-static void an_app_has_any_number_of_chats(void **state)
+TEST(an_app_has_any_number_of_chats)
 {
-    (void)state;
-    rig *r = rig_ready();
-    ASSERT_KIND(rig_hello(r, "ann", "phone", 0, UINT64_MAX), ATTACHED);
+    rig *r = fixture_ready();
+    ASSERT_KIND(fixture_hello(r, "ann", "phone", 0, UINT64_MAX), ATTACHED);
     assert_int_equal(r->core->fsm->level, STORE_GROUP_LEVEL);
     fill(r, MANY);
     assert_false(app_of(r)->asleep); /* to load it would take all its chats */
-    ASSERT_FAULT(rig_send(r, "app", rig_direct(r, "app", "bob"), "bob", "m", "hi"), FAULT_TOO_MANY_CHATS);
-    ASSERT_FAULT(rig_send(r, "bob", rig_direct(r, "app", "bob"), "app", "m", "hi"), FAULT_TOO_MANY_CHATS);
+    ASSERT_FAULT(fixture_send(r, "app", fixture_direct(r, "app", "bob"), "bob", "m", "hi"), FAULT_TOO_MANY_CHATS);
+    ASSERT_FAULT(fixture_send(r, "bob", fixture_direct(r, "app", "bob"), "app", "m", "hi"), FAULT_TOO_MANY_CHATS);
     ASSERT_KIND(send_with_app(r, "app", "bob"), SENT);
     ASSERT_KIND(send_with_app(r, "cat", "app"), SENT);
     assert_newest_first(r, MANY + 2);
     assert_in_range(rows_read(r), 1, MANY);
 
-    char *before = rig_q(r, "c9999"); /* it is not in the list: it comes in with its next message */
+    char *before = fixture_q(r, "c9999"); /* it is not in the list: it comes in with its next message */
     uint64_t rows = rows_read(r);
-    Mesh__Entry entry = rig_entry(r, before, 2, "ann", "again");
-    ASSERT_KIND(rig_append(r, &entry, 1, "app"), APPENDED);
+    Mesh__Entry entry = fixture_entry(r, before, 2, "ann", "again");
+    ASSERT_KIND(fixture_append(r, &entry, 1, "app"), APPENDED);
     assert_string_equal(page_of(r, 0)->chats[0]->chat, before);
     assert_newest_first(r, MANY + 3);
     assert_int_equal(rows_read(r), rows);
-    rig_close(r);
-    rig_open(r);
-    rig_run(r);
+    fixture_close(r);
+    fixture_open(r);
+    fixture_run(r);
     ASSERT_KIND(send_with_app(r, "dan", "app"), SENT);
     assert_newest_first(r, MANY + 4);
-    rig_destroy(r);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(an_app_has_any_number_of_chats),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    fixture_destroy(r);
 }

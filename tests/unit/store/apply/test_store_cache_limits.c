@@ -17,7 +17,7 @@ typedef struct cache {
 
 static cache cache_new(void)
 {
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     const mesh_hash_key *key = mesh_conf_hash_key(r->conf);
     return (cache){ r, store_rows_new(r->kv, key, 0), store_chats_new(r->kv, key), store_users_new(r->kv, key) };
 }
@@ -27,7 +27,7 @@ static void cache_destroy(cache *c)
     store_users_destroy(&c->users);
     store_chats_destroy(&c->chats);
     store_rows_destroy(&c->rows);
-    rig_destroy(c->r);
+    fixture_destroy(c->r);
 }
 
 static char *numbered(char id[32], const char *prefix, unsigned n)
@@ -102,9 +102,8 @@ static void assert_read_back(cache *c, unsigned n, unsigned members)
     }
 }
 
-static void so_many_chats_are_kept(void **state)
+TEST(so_many_chats_are_kept)
 {
-    (void)state;
     cache c = cache_new();
     for (unsigned i = 0; i < STORE_CHATS_MAX; i++) {
         add_chat(&c, i, i < 2 ? 3 : 0);
@@ -137,9 +136,8 @@ static void so_many_chats_are_kept(void **state)
     cache_destroy(&c);
 }
 
-static void so_many_members_are_kept(void **state)
+TEST(so_many_members_are_kept)
 {
-    (void)state;
     enum { EACH = 1000, CHATS = STORE_CHATS_MEMBERS_MAX / EACH };
     cache c = cache_new();
     for (unsigned i = 0; i < CHATS; i++) { /* each counts two more than it has: together the limit exactly */
@@ -203,9 +201,8 @@ static void save_user(cache *c, unsigned n)
     store_user_rename(user, CHANGED);
 }
 
-static void so_many_users_are_kept(void **state)
+TEST(so_many_users_are_kept)
 {
-    (void)state;
     cache c = cache_new();
     save_user(&c, 0);
     for (unsigned i = 1; i < STORE_USERS_MAX; i++) {
@@ -274,10 +271,9 @@ static bool is_hot(store_rows *rows, unsigned n, bool keep)
 }
 
 /* The state machine's own rows: it is the one that names the limit. */
-static void so_many_rows_are_hot(void **state)
+TEST(so_many_rows_are_hot)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     char why[256] = "";
     store_fsm *fsm;
     mesh_stats *stats = store_metrics_new();
@@ -311,16 +307,5 @@ static void so_many_rows_are_hot(void **state)
     assert_true(is_hot(fsm->rows, STORE_ROWS_HOT, false));
     store_fsm_destroy(&fsm);
     mesh_stats_destroy(&stats);
-    rig_destroy(r);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(so_many_chats_are_kept),
-        RIG_TEST(so_many_members_are_kept),
-        RIG_TEST(so_many_users_are_kept),
-        RIG_TEST(so_many_rows_are_hot),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    fixture_destroy(r);
 }

@@ -172,9 +172,8 @@ static void put_map_set(twins *ts, uint32_t slot, uint32_t shard, uint64_t move)
     mesh_frame_put(&ts->entry, &msg);
 }
 
-static void the_ring_and_its_map(void **state)
+TEST(the_ring_and_its_map)
 {
-    (void)state;
     twins ts;
     twins_open(&ts, 0);
     put_ring_set(&ts, 3, true);
@@ -205,9 +204,8 @@ static void the_ring_and_its_map(void **state)
     twins_close(&ts);
 }
 
-static void a_ring_that_was_heard(void **state)
+TEST(a_ring_that_was_heard)
 {
-    (void)state;
     twins ts;
     twins_open(&ts, 1);
     Mesh__RingNode node = MESH__RING_NODE__INIT;
@@ -233,13 +231,4 @@ static void a_ring_that_was_heard(void **state)
         expect_ring(&ts, 9, 1, 20, 1);
     }
     twins_close(&ts);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(the_ring_and_its_map),
-        RIG_TEST(a_ring_that_was_heard),
-    };
-    return cmocka_run_group_tests_name("store twins", tests, NULL, NULL);
 }

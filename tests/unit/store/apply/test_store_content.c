@@ -27,55 +27,53 @@ static Mesh__Msg *send_this(rig *r, Mesh__Send *send)
 {
     MESH_MSG(msg, SEND, send, send);
     msg.key = send->chat;
-    send->client_msg_id = rig_id(r);
-    return rig_ask(r, &msg);
+    send->client_msg_id = fixture_id(r);
+    return fixture_ask(r, &msg);
 }
 
-static void texts_are_checked_before_they_are_committed(void **state)
+TEST(texts_are_checked_before_they_are_committed)
 {
-    (void)state;
-    rig *r = rig_ready();
-    char *chat = rig_direct(r, "ann", "bob");
-    Mesh__Send send = rig_send_body(r, "ann", chat, "bob", "m", repeated(r, SMILE, MESH_TEXT_MAX));
+    rig *r = fixture_ready();
+    char *chat = fixture_direct(r, "ann", "bob");
+    Mesh__Send send = fixture_send_body(r, "ann", chat, "bob", "m", repeated(r, SMILE, MESH_TEXT_MAX));
     ASSERT_KIND(send_this(r, &send), SENT);
-    send = rig_send_body(r, "ann", chat, "bob", "m", repeated(r, "x", MESH_TEXT_MAX + 1));
+    send = fixture_send_body(r, "ann", chat, "bob", "m", repeated(r, "x", MESH_TEXT_MAX + 1));
     ASSERT_FAULT(send_this(r, &send), FAULT_TEXT_TOO_LONG);
-    send = rig_send_body(r, "ann", chat, "bob", "m", repeated(r, "x", 900 * 1024));
+    send = fixture_send_body(r, "ann", chat, "bob", "m", repeated(r, "x", 900 * 1024));
     ASSERT_FAULT(send_this(r, &send), FAULT_TEXT_TOO_LONG);
-    send = rig_send_body(r, "ann", chat, "bob", "m", "caf\xe9");
+    send = fixture_send_body(r, "ann", chat, "bob", "m", "caf\xe9");
     ASSERT_FAULT(send_this(r, &send), FAULT_INVALID);
-    send = rig_send_body(r, "ann", chat, "bob", "m", "a");
+    send = fixture_send_body(r, "ann", chat, "bob", "m", "a");
     send.body = (ProtobufCBinaryData){ 3, (uint8_t *)(uintptr_t) "a\0b" };
     ASSERT_FAULT(send_this(r, &send), FAULT_INVALID);
-    ASSERT_KIND(rig_send(r, "ann", chat, "bob", "n", "goes on"), SENT);
-    assert_int_equal(rig_inbox(r, "bob", 0, 10)->head, 2);
-    rig_destroy(r);
+    ASSERT_KIND(fixture_send(r, "ann", chat, "bob", "n", "goes on"), SENT);
+    assert_int_equal(fixture_inbox(r, "bob", 0, 10)->head, 2);
+    fixture_destroy(r);
 }
 
-static void names_are_checked_too(void **state)
+TEST(names_are_checked_too)
 {
-    (void)state;
-    rig *r = rig_ready();
-    ASSERT_KIND(rig_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
-    ASSERT_KIND(rig_edit(r, "ann", "g", "0", MESH__EDIT_OP__EDIT_RENAME, repeated(r, SMILE, MESH_CHAT_NAME_MAX)), SENT);
-    ASSERT_FAULT(rig_edit(r, "ann", "g", "1", MESH__EDIT_OP__EDIT_RENAME, "a\tb"), FAULT_INVALID);
-    ASSERT_FAULT(rig_edit(r, "ann", "g", "2", MESH__EDIT_OP__EDIT_RENAME, repeated(r, "n", MESH_CHAT_NAME_MAX + 1)),
+    rig *r = fixture_ready();
+    ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    ASSERT_KIND(fixture_edit(r, "ann", "g", "0", MESH__EDIT_OP__EDIT_RENAME, repeated(r, SMILE, MESH_CHAT_NAME_MAX)),
+                SENT);
+    ASSERT_FAULT(fixture_edit(r, "ann", "g", "1", MESH__EDIT_OP__EDIT_RENAME, "a\tb"), FAULT_INVALID);
+    ASSERT_FAULT(fixture_edit(r, "ann", "g", "2", MESH__EDIT_OP__EDIT_RENAME, repeated(r, "n", MESH_CHAT_NAME_MAX + 1)),
                  FAULT_INVALID);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* An epoch that no ring can have reached would lock the user out: only a router of that epoch could serve them. */
-static void an_epoch_from_nowhere_is_refused(void **state)
+TEST(an_epoch_from_nowhere_is_refused)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     r->epoch = UINT64_MAX;
-    ASSERT_FAULT(rig_hello(r, "bob", "phone", 0, UINT64_MAX), FAULT_MALFORMED);
+    ASSERT_FAULT(fixture_hello(r, "bob", "phone", 0, UINT64_MAX), FAULT_MALFORMED);
     r->epoch = 1;
-    ASSERT_KIND(rig_hello(r, "bob", "phone", 0, UINT64_MAX), ATTACHED);
+    ASSERT_KIND(fixture_hello(r, "bob", "phone", 0, UINT64_MAX), ATTACHED);
     r->epoch = 1 + MESH_RING_LEAP; /* after salvages of shard 0 */
-    ASSERT_KIND(rig_hello(r, "bob", "phone", 0, UINT64_MAX), ATTACHED);
-    rig_destroy(r);
+    ASSERT_KIND(fixture_hello(r, "bob", "phone", 0, UINT64_MAX), ATTACHED);
+    fixture_destroy(r);
 }
 
 /* ---- what is in the log already ---- */
@@ -95,13 +93,13 @@ static void commit_unchecked(rig *r, const Mesh__Msg *msg)
     assert_int_equal(store_consensus_submit(r->core->cons, mesh_buf_slice(&entry), r->now, &index), MESH_OK);
     mesh_buf_fini(&frame);
     mesh_buf_fini(&entry);
-    rig_run(r);
+    fixture_run(r);
     assert_int_equal(store_core_error(r->core), MESH_OK);
 }
 
 static void commit_text(rig *r, const char *user, const char *chat, const char *text)
 {
-    Mesh__Send send = rig_send_body(r, user, rig_q(r, chat), NULL, rig_id(r), text);
+    Mesh__Send send = fixture_send_body(r, user, fixture_q(r, chat), NULL, fixture_id(r), text);
     MESH_MSG(msg, SEND, send, &send);
     msg.key = send.chat;
     commit_unchecked(r, &msg);
@@ -109,14 +107,14 @@ static void commit_text(rig *r, const char *user, const char *chat, const char *
 
 static void restart(rig *r)
 {
-    rig_close(r);
-    rig_open(r);
-    rig_forget(r);
-    rig_run(r);
-    store_core_up(r->core, RIG_R1, 11, r->now, r->out);
-    rig_sleep(r, 3000);
-    rig_lease(r, RIG_R1, 11, false);
-    rig_run(r);
+    fixture_close(r);
+    fixture_open(r);
+    fixture_forget(r);
+    fixture_run(r);
+    store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
+    fixture_sleep(r, 3000);
+    fixture_lease(r, FIXTURE_R1, 11, false);
+    fixture_run(r);
     assert_int_equal(store_core_error(r->core), MESH_OK);
 }
 
@@ -149,31 +147,29 @@ static char *longest_names(rig *r)
     return names;
 }
 
-static void a_text_that_is_too_large_is_delivered_cut(void **state)
+TEST(a_text_that_is_too_large_is_delivered_cut)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     char *cut = repeated(r, "x", MESH_TEXT_MAX);
-    ASSERT_KIND(rig_create(r, "ann", "g", "c", longest_names(r), MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    ASSERT_KIND(fixture_create(r, "ann", "g", "c", longest_names(r), MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     commit_text(r, "ann", "g", repeated(r, "x", 990 * 1024));
     restart(r); /* a start is enough: the outbox sends what the rows owe */
     assert_body(delivered(r, 2), cut);
     commit_text(r, "ann", "g", repeated(r, SMILE, 240 * 1024));
     restart(r);
     assert_body(delivered(r, 3), repeated(r, SMILE, MESH_TEXT_MAX));
-    const Mesh__Msg *page = rig_history(r, "ann", rig_q(r, "g"), (Mesh__History)MESH__HISTORY__INIT);
+    const Mesh__Msg *page = fixture_history(r, "ann", fixture_q(r, "g"), (Mesh__History)MESH__HISTORY__INIT);
     ASSERT_KIND(page, PAGE);
     assert_body(page->page->entries[page->page->n_entries - 1], repeated(r, SMILE, MESH_TEXT_MAX));
-    assert_body(rig_inbox(r, "ann", 1, 10)->entries[0]->entry, cut);
-    rig_destroy(r);
+    assert_body(fixture_inbox(r, "ann", 1, 10)->entries[0]->entry, cut);
+    fixture_destroy(r);
 }
 
 /* Another replica could never be built, or the slot never leave, if one row were too large. */
-static void a_text_that_is_too_large_is_copied_and_moves(void **state)
+TEST(a_text_that_is_too_large_is_copied_and_moves)
 {
-    (void)state;
-    rig *r = rig_ready();
-    ASSERT_KIND(rig_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    rig *r = fixture_ready();
+    ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     commit_text(r, "ann", "g", repeated(r, "x", 990 * 1024));
     commit_text(r, "ann", "g", "after it");
     restart(r);
@@ -183,7 +179,7 @@ static void a_text_that_is_too_large_is_copied_and_moves(void **state)
         assert_in_range(size, 1, STORE_TRANSFER_ROWS_MAX);
     }
     store_kv_iter_destroy(&it);
-    mesh_slot slot = mesh_id_slot(mesh_conf_hash_key(r->conf), rig_q(r, "g"));
+    mesh_slot slot = mesh_id_slot(mesh_conf_hash_key(r->conf), fixture_q(r, "g"));
     mesh_buf rows = { 0 }, after = { 0 };
     unsigned parts = 0;
     for (bool last = false; !last; parts++) {
@@ -199,13 +195,12 @@ static void a_text_that_is_too_large_is_copied_and_moves(void **state)
     assert_in_range(parts, 1, 3);
     mesh_buf_fini(&rows);
     mesh_buf_fini(&after);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* Copies, backups and moving slots bring rows from elsewhere; keys are kept in a store_key. */
-static void no_row_has_a_key_longer_than_a_key(void **state)
+TEST(no_row_has_a_key_longer_than_a_key)
 {
-    (void)state;
     static const uint8_t key[STORE_KEY_MAX + 1] = "m";
     mesh_buf rows = { 0 };
     store_kv_rows_put(&rows, (mesh_slice){ key, STORE_KEY_MAX }, (mesh_slice){ 0 });
@@ -215,39 +210,38 @@ static void no_row_has_a_key_longer_than_a_key(void **state)
     mesh_buf_fini(&rows);
 }
 
-static void bytes_that_are_no_text_are_replaced(void **state)
+TEST(bytes_that_are_no_text_are_replaced)
 {
-    (void)state;
-    rig *r = rig_ready();
-    ASSERT_KIND(rig_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    rig *r = fixture_ready();
+    ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     commit_text(r, "ann", "g", "caf\xe9 \xed\xa0\x80!");
     restart(r);
     static const char mended[] = "caf" GONE " " GONE GONE GONE "!";
     assert_body(delivered(r, 2), mended);
-    assert_body(rig_inbox(r, "bob", 1, 10)->entries[0]->entry, mended);
-    const Mesh__Msg *page = rig_history(r, "bob", rig_q(r, "g"), (Mesh__History)MESH__HISTORY__INIT);
+    assert_body(fixture_inbox(r, "bob", 1, 10)->entries[0]->entry, mended);
+    const Mesh__Msg *page = fixture_history(r, "bob", fixture_q(r, "g"), (Mesh__History)MESH__HISTORY__INIT);
     assert_body(page->page->entries[1], mended);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* No leader writes such messages. A broken one may, and then all replicas have them. */
-static void messages_that_make_no_sense_are_passed_over(void **state)
+TEST(messages_that_make_no_sense_are_passed_over)
 {
-    (void)state;
-    rig *r = rig_ready();
-    ASSERT_KIND(rig_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
-    Mesh__Send send = rig_send_body(r, "ann", rig_q(r, "g"), NULL, repeated(r, "i", 500), "hi"); /* longer than a key */
+    rig *r = fixture_ready();
+    ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    Mesh__Send send =
+        fixture_send_body(r, "ann", fixture_q(r, "g"), NULL, repeated(r, "i", 500), "hi"); /* longer than a key */
     MESH_MSG(msg, SEND, send, &send);
     msg.key = send.chat;
     commit_unchecked(r, &msg);
-    send.client_msg_id = rig_id(r);
+    send.client_msg_id = fixture_id(r);
     send.user = repeated(r, "u", 500); /* no tenant either */
     commit_unchecked(r, &msg);
-    char *twice[] = { rig_q(r, "cat"), rig_q(r, "cat") };
+    char *twice[] = { fixture_q(r, "cat"), fixture_q(r, "cat") };
     Mesh__ChatEdit edit = MESH__CHAT_EDIT__INIT;
-    edit.user = rig_q(r, "ann");
-    edit.chat = rig_q(r, "g");
-    edit.client_msg_id = rig_id(r);
+    edit.user = fixture_q(r, "ann");
+    edit.chat = fixture_q(r, "g");
+    edit.client_msg_id = fixture_id(r);
     edit.op = MESH__EDIT_OP__EDIT_ADD;
     edit.members = twice;
     edit.n_members = 2;
@@ -267,15 +261,14 @@ static void messages_that_make_no_sense_are_passed_over(void **state)
     MESH_MSG(ring, RING_SET, ring_set, &set);
     commit_unchecked(r, &ring);
     restart(r);
-    assert_int_equal(rig_post_text(r, "bob", "g", "all is well")->sent->seq, 2);
-    rig_destroy(r);
+    assert_int_equal(fixture_post_text(r, "bob", "g", "all is well")->sent->seq, 2);
+    fixture_destroy(r);
 }
 
 /* ---- mending ---- */
 
-static void files_beyond_the_limits_are_left_out(void **state)
+TEST(files_beyond_the_limits_are_left_out)
 {
-    (void)state;
     enum { N = MESH_ATTACHMENTS_MAX + 3 };
     static char longer[MESH_ATTACHMENT_REF + 2];
     Mesh__Attachment files[N];
@@ -300,9 +293,8 @@ static void files_beyond_the_limits_are_left_out(void **state)
     mesh_arena_destroy(&arena);
 }
 
-static void mended_text_is_text(void **state)
+TEST(mended_text_is_text)
 {
-    (void)state;
     uint8_t bytes[300];
     uint8_t out[MESH_UTF8_MENDED(sizeof bytes)];
     mesh_rand rand = { 5 };
@@ -315,21 +307,4 @@ static void mended_text_is_text(void **state)
         assert_true(mesh_utf8_valid(out, n, &count) && memchr(out, 0, n) == NULL);
         assert_int_equal(count, 100);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(texts_are_checked_before_they_are_committed),
-        RIG_TEST(names_are_checked_too),
-        RIG_TEST(an_epoch_from_nowhere_is_refused),
-        RIG_TEST(a_text_that_is_too_large_is_delivered_cut),
-        RIG_TEST(a_text_that_is_too_large_is_copied_and_moves),
-        cmocka_unit_test(no_row_has_a_key_longer_than_a_key),
-        RIG_TEST(bytes_that_are_no_text_are_replaced),
-        RIG_TEST(messages_that_make_no_sense_are_passed_over),
-        cmocka_unit_test(files_beyond_the_limits_are_left_out),
-        cmocka_unit_test(mended_text_is_text),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

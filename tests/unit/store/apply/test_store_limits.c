@@ -16,7 +16,7 @@ static char *many(rig *r, const char *prefix, unsigned n)
 static Mesh__ChatList *heads(rig *r, const char *user, char **chats, size_t n)
 {
     Mesh__Heads ask = MESH__HEADS__INIT;
-    ask.user = rig_q(r, user);
+    ask.user = fixture_q(r, user);
     ask.chats = mesh_arena_alloc(r->arena, n * sizeof *ask.chats);
     for (size_t i = 0; i < n; i++) {
         ask.chats[i] = mesh_arena_alloc(r->arena, sizeof *ask.chats[i]);
@@ -26,7 +26,7 @@ static Mesh__ChatList *heads(rig *r, const char *user, char **chats, size_t n)
     ask.n_chats = n;
     MESH_MSG(msg, HEADS, heads, &ask);
     msg.key = chats[0];
-    Mesh__Msg *answer = rig_ask(r, &msg);
+    Mesh__Msg *answer = fixture_ask(r, &msg);
     ASSERT_KIND(answer, CHAT_LIST);
     return answer->chat_list;
 }
@@ -51,55 +51,53 @@ static Mesh__History after(uint64_t seq)
 static void crowd(rig *r)
 {
     char *names = many(r, "u", 900);
-    ASSERT_KIND(rig_create(r, "ann", "g1", "c", names, MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    ASSERT_KIND(fixture_create(r, "ann", "g1", "c", names, MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     for (int i = 0; i < 10; i++) {
-        ASSERT_KIND(rig_edit(r, "ann", "g1", rig_id(r), MESH__EDIT_OP__EDIT_REMOVE, names), SENT);
-        ASSERT_KIND(rig_edit(r, "ann", "g1", rig_id(r), MESH__EDIT_OP__EDIT_ADD, names), SENT);
+        ASSERT_KIND(fixture_edit(r, "ann", "g1", fixture_id(r), MESH__EDIT_OP__EDIT_REMOVE, names), SENT);
+        ASSERT_KIND(fixture_edit(r, "ann", "g1", fixture_id(r), MESH__EDIT_OP__EDIT_ADD, names), SENT);
     }
 }
 
-static void pages_of_crowds_are_cut(void **state)
+TEST(pages_of_crowds_are_cut)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     crowd(r);
     uint64_t at = 0;
     while (at < 21) {
-        Mesh__Page *page = rig_history(r, "ann", "g1", after(at))->page;
+        Mesh__Page *page = fixture_history(r, "ann", "g1", after(at))->page;
         assert_in_range(page->n_entries, 1, 4);
         assert_int_equal(page->has_more, at + page->n_entries < 21);
         for (size_t i = 0; i < page->n_entries; i++) {
             assert_int_equal(page->entries[i]->seq, ++at);
             assert_in_range(page->entries[i]->n_users, 900, 901);
-            ASSERT_KIND(rig_append(r, page->entries[i], at - 1, "ann"), APPENDED);
+            ASSERT_KIND(fixture_append(r, page->entries[i], at - 1, "ann"), APPENDED);
         }
     }
     Mesh__History last = MESH__HISTORY__INIT;
     last.limit = 200;
-    assert_string_equal(rig_seqs(r, rig_history(r, "ann", "g1", last)->page), "18 19 20 21");
+    assert_string_equal(fixture_seqs(r, fixture_history(r, "ann", "g1", last)->page), "18 19 20 21");
     for (at = 0; at < 21;) {
-        Mesh__InboxPage *page = rig_inbox(r, "ann", at, 200);
+        Mesh__InboxPage *page = fixture_inbox(r, "ann", at, 200);
         assert_in_range(page->n_entries, 1, 4);
         for (size_t i = 0; i < page->n_entries; i++) {
             assert_int_equal(page->entries[i]->inbox_seq, ++at);
             assert_in_range(page->entries[i]->entry->n_users, 900, 901);
         }
     }
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void a_list_of_crowds_leaves_users_out(void **state)
+TEST(a_list_of_crowds_leaves_users_out)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     char *names = many(r, "u", 999);
     char *chats[60];
     for (int i = 0; i < 60; i++) {
         char chat[16];
         snprintf(chat, sizeof chat, "g%d", i);
-        chats[i] = rig_q(r, chat);
-        ASSERT_KIND(rig_create(r, "ann", chat, chat, names, MESH__HISTORY_RULE__HISTORY_ALL), SENT);
-        rig_forget(r);
+        chats[i] = fixture_q(r, chat);
+        ASSERT_KIND(fixture_create(r, "ann", chat, chat, names, MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+        fixture_forget(r);
     }
     Mesh__ChatList *list = heads(r, "ann", chats, 60);
     assert_int_equal(list->n_chats, 60);
@@ -109,29 +107,28 @@ static void a_list_of_crowds_leaves_users_out(void **state)
         assert_int_equal(list->chats[i]->member_count, 1000);
     }
     assert_in_range(users, 1000, STORE_PAGE_ELEMENTS);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* Pins and mentions alone add up to 10,000 elements, which is more than a receiver unpacks. */
-static void a_list_with_many_pins_and_mentions_fits_into_a_message(void **state)
+TEST(a_list_with_many_pins_and_mentions_fits_into_a_message)
 {
-    (void)state;
     enum { CHATS = 100 };
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     char *names = many(r, "u", MESH_MENTIONS_MAX);
     char *chats[CHATS];
     for (int i = 0; i < CHATS; i++) {
         char chat[16];
         snprintf(chat, sizeof chat, "g%d", i);
-        chats[i] = rig_q(r, chat);
-        ASSERT_KIND(rig_create(r, "ann", chat, chat, names, MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+        chats[i] = fixture_q(r, chat);
+        ASSERT_KIND(fixture_create(r, "ann", chat, chat, names, MESH__HISTORY_RULE__HISTORY_ALL), SENT);
         for (int pin = 0; pin < STORE_PINNED_MAX; pin++) {
-            uint64_t seq = rig_post_text(r, "ann", chat, "text")->sent->seq;
+            uint64_t seq = fixture_post_text(r, "ann", chat, "text")->sent->seq;
             ASSERT_KIND(change_do(r, "ann", chat, MESH__CHANGE_OP__CHANGE_PIN, seq), SENT);
-            rig_forget(r);
+            fixture_forget(r);
         }
-        Mesh__Send send = rig_send_body(r, "ann", chats[i], NULL, rig_id(r), "last");
-        send.mentions = rig_list(r, names, &send.n_mentions);
+        Mesh__Send send = fixture_send_body(r, "ann", chats[i], NULL, fixture_id(r), "last");
+        send.mentions = fixture_list(r, names, &send.n_mentions);
         ASSERT_KIND(change_send_more(r, &send), SENT);
     }
     assert_int_equal(head(r, "u0000", chats[0])->last->n_mentions, MESH_MENTIONS_MAX);
@@ -142,47 +139,45 @@ static void a_list_with_many_pins_and_mentions_fits_into_a_message(void **state)
         assert_int_equal(list->chats[i]->n_pinned, STORE_PINNED_MAX);
         assert_string_equal(change_text(r, list->chats[i]->last), "last");
     }
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void numbers_beyond_the_head_are_beyond(void **state)
+TEST(numbers_beyond_the_head_are_beyond)
 {
-    (void)state;
-    rig *r = rig_ready();
-    char *chat = rig_direct(r, "ann", "bob");
+    rig *r = fixture_ready();
+    char *chat = fixture_direct(r, "ann", "bob");
     for (int i = 0; i < 5; i++) {
-        rig_say(r, "ann", "bob", "text");
+        fixture_say(r, "ann", "bob", "text");
     }
     static const uint64_t far[] = { 6, UINT64_MAX - 1, UINT64_MAX };
     for (size_t i = 0; i < 3; i++) {
-        Mesh__Page *page = rig_history(r, "bob", chat, after(far[i]))->page;
-        assert_string_equal(rig_seqs(r, page), "");
+        Mesh__Page *page = fixture_history(r, "bob", chat, after(far[i]))->page;
+        assert_string_equal(fixture_seqs(r, page), "");
         assert_false(page->has_more);
         Mesh__History h = MESH__HISTORY__INIT;
         h.limit = 2;
         h.before = far[i];
-        page = rig_history(r, "bob", chat, h)->page;
-        assert_string_equal(rig_seqs(r, page), "4 5");
+        page = fixture_history(r, "bob", chat, h)->page;
+        assert_string_equal(fixture_seqs(r, page), "4 5");
         assert_true(page->has_more);
         h.before = 0;
         h.around = far[i];
-        page = rig_history(r, "bob", chat, h)->page;
-        assert_string_equal(rig_seqs(r, page), "5");
+        page = fixture_history(r, "bob", chat, h)->page;
+        assert_string_equal(fixture_seqs(r, page), "5");
         assert_true(page->has_more);
         assert_false(page->has_more_after);
         h.limit = 1;
-        assert_false(rig_history(r, "bob", chat, h)->page->has_more_after);
-        assert_int_equal(rig_inbox(r, "bob", far[i], 5)->n_entries, 0);
+        assert_false(fixture_history(r, "bob", chat, h)->page->has_more_after);
+        assert_int_equal(fixture_inbox(r, "bob", far[i], 5)->n_entries, 0);
     }
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void members_go_on_after_anybody(void **state)
+TEST(members_go_on_after_anybody)
 {
-    (void)state;
-    rig *r = rig_ready();
-    rig_create(r, "ann", "g1", "c", "bob cat dan eve", MESH__HISTORY_RULE__HISTORY_ALL);
-    rig_edit(r, "ann", "g1", "r", MESH__EDIT_OP__EDIT_REMOVE, "cat");
+    rig *r = fixture_ready();
+    fixture_create(r, "ann", "g1", "c", "bob cat dan eve", MESH__HISTORY_RULE__HISTORY_ALL);
+    fixture_edit(r, "ann", "g1", "r", MESH__EDIT_OP__EDIT_REMOVE, "cat");
     static const struct {
         const char *after;
         const char *first;
@@ -191,29 +186,28 @@ static void members_go_on_after_anybody(void **state)
                   { "cat", "default/dan", 2 }, { "eve", NULL, 0 },          { "zoe", NULL, 0 } };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         Mesh__Members ask = MESH__MEMBERS__INIT;
-        ask.user = rig_q(r, "ann");
-        ask.chat = rig_q(r, "g1");
-        ask.after = rig_q(r, cases[i].after);
+        ask.user = fixture_q(r, "ann");
+        ask.chat = fixture_q(r, "g1");
+        ask.after = fixture_q(r, cases[i].after);
         MESH_MSG(msg, MEMBERS, members, &ask);
         msg.key = ask.chat;
-        Mesh__MemberList *list = rig_ask(r, &msg)->member_list;
+        Mesh__MemberList *list = fixture_ask(r, &msg)->member_list;
         assert_int_equal(list->n_members, cases[i].n);
         assert_true(cases[i].n == 0 || strcmp(list->members[0]->user, cases[i].first) == 0);
     }
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* ---- what is whose to know ---- */
 
-static void who_was_removed_sees_the_chat_as_it_was(void **state)
+TEST(who_was_removed_sees_the_chat_as_it_was)
 {
-    (void)state;
-    rig *r = rig_ready();
-    char *chat = rig_q(r, "g1");
-    rig_create(r, "ann", "g1", "c", "bob cat dan", MESH__HISTORY_RULE__HISTORY_ALL);
-    rig_edit(r, "ann", "g1", "r", MESH__EDIT_OP__EDIT_REMOVE, "cat");
-    rig_edit(r, "dan", "g1", "l", MESH__EDIT_OP__EDIT_LEAVE, "");
-    rig_edit(r, "ann", "g1", "n", MESH__EDIT_OP__EDIT_RENAME, "without cat");
+    rig *r = fixture_ready();
+    char *chat = fixture_q(r, "g1");
+    fixture_create(r, "ann", "g1", "c", "bob cat dan", MESH__HISTORY_RULE__HISTORY_ALL);
+    fixture_edit(r, "ann", "g1", "r", MESH__EDIT_OP__EDIT_REMOVE, "cat");
+    fixture_edit(r, "dan", "g1", "l", MESH__EDIT_OP__EDIT_LEAVE, "");
+    fixture_edit(r, "ann", "g1", "n", MESH__EDIT_OP__EDIT_RENAME, "without cat");
     static const char *const gone[] = { "cat", "dan" };
     for (size_t i = 0; i < 2; i++) {
         Mesh__Summary *s = head(r, gone[i], chat);
@@ -224,72 +218,68 @@ static void who_was_removed_sees_the_chat_as_it_was(void **state)
     }
     assert_string_equal(head(r, "bob", chat)->name, "without cat");
     assert_int_equal(head(r, "bob", chat)->member_count, 2);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void nothing_is_unread_after_ones_own_message(void **state)
+TEST(nothing_is_unread_after_ones_own_message)
 {
-    (void)state;
-    rig *r = rig_ready();
-    char *chat = rig_direct(r, "ann", "bob");
-    rig_say(r, "ann", "bob", "one");
-    rig_say(r, "ann", "bob", "two");
+    rig *r = fixture_ready();
+    char *chat = fixture_direct(r, "ann", "bob");
+    fixture_say(r, "ann", "bob", "one");
+    fixture_say(r, "ann", "bob", "two");
     assert_int_equal(head(r, "bob", chat)->unread, 2);
-    rig_say(r, "bob", "ann", "three"); /* not in bob's inbox yet: his own_count is still 0 */
+    fixture_say(r, "bob", "ann", "three"); /* not in bob's inbox yet: his own_count is still 0 */
     assert_int_equal(head(r, "bob", chat)->unread, 0);
     assert_int_equal(head(r, "ann", chat)->unread, 3); /* what she has sent is known from her inbox, empty here */
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* ---- said again ---- */
 
-static void a_direct_send_is_the_same_by_user_and_by_chat(void **state)
+TEST(a_direct_send_is_the_same_by_user_and_by_chat)
 {
-    (void)state;
-    rig *r = rig_ready();
-    char *chat = rig_direct(r, "ann", "bob");
-    assert_int_equal(rig_send(r, "ann", chat, "bob", "a", "hi")->sent->seq, 1);
-    Mesh__Msg *again = rig_send(r, "ann", chat, NULL, "a", "hi");
+    rig *r = fixture_ready();
+    char *chat = fixture_direct(r, "ann", "bob");
+    assert_int_equal(fixture_send(r, "ann", chat, "bob", "a", "hi")->sent->seq, 1);
+    Mesh__Msg *again = fixture_send(r, "ann", chat, NULL, "a", "hi");
     ASSERT_KIND(again, SENT);
     assert_true(again->sent->dup);
     assert_int_equal(again->sent->seq, 1);
-    ASSERT_FAULT(rig_send(r, "ann", chat, NULL, "a", "ho"), FAULT_CONFLICT);
-    rig_destroy(r);
+    ASSERT_FAULT(fixture_send(r, "ann", chat, NULL, "a", "ho"), FAULT_CONFLICT);
+    fixture_destroy(r);
 }
 
-static void an_edit_without_effect_stays_without(void **state)
+TEST(an_edit_without_effect_stays_without)
 {
-    (void)state;
-    rig *r = rig_ready();
-    rig_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
-    Mesh__Sent *first = rig_edit(r, "ann", "g1", "a", MESH__EDIT_OP__EDIT_ADD, "bob")->sent;
+    rig *r = fixture_ready();
+    fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
+    Mesh__Sent *first = fixture_edit(r, "ann", "g1", "a", MESH__EDIT_OP__EDIT_ADD, "bob")->sent;
     assert_true(first->dup);
     assert_int_equal(first->seq, 1);
-    rig_edit(r, "ann", "g1", "r", MESH__EDIT_OP__EDIT_REMOVE, "bob");
-    Mesh__Msg *again = rig_edit(r, "ann", "g1", "a", MESH__EDIT_OP__EDIT_ADD, "bob");
+    fixture_edit(r, "ann", "g1", "r", MESH__EDIT_OP__EDIT_REMOVE, "bob");
+    Mesh__Msg *again = fixture_edit(r, "ann", "g1", "a", MESH__EDIT_OP__EDIT_ADD, "bob");
     ASSERT_KIND(again, SENT);
     assert_true(again->sent->dup);
     assert_int_equal(again->sent->seq, 1);
     assert_int_equal(again->sent->id, first->id);
-    ASSERT_FAULT(rig_post_text(r, "bob", "g1", "x"), FAULT_DENIED); /* still out */
-    ASSERT_FAULT(rig_edit(r, "ann", "g1", "a", MESH__EDIT_OP__EDIT_ADD, "cat"), FAULT_CONFLICT);
-    rig_destroy(r);
+    ASSERT_FAULT(fixture_post_text(r, "bob", "g1", "x"), FAULT_DENIED); /* still out */
+    ASSERT_FAULT(fixture_edit(r, "ann", "g1", "a", MESH__EDIT_OP__EDIT_ADD, "cat"), FAULT_CONFLICT);
+    fixture_destroy(r);
 }
 
-static void members_come_sorted_and_once(void **state)
+TEST(members_come_sorted_and_once)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     static const char *const wrong[] = { "cat bob", "bob bob", "bob dan cat" };
     for (size_t i = 0; i < 3; i++) {
         Mesh__ChatCreate create = MESH__CHAT_CREATE__INIT;
-        create.user = rig_q(r, "ann");
-        create.chat = rig_q(r, "g1");
-        create.client_msg_id = rig_id(r);
-        create.members = rig_list(r, wrong[i], &create.n_members);
+        create.user = fixture_q(r, "ann");
+        create.chat = fixture_q(r, "g1");
+        create.client_msg_id = fixture_id(r);
+        create.members = fixture_list(r, wrong[i], &create.n_members);
         MESH_MSG(msg, CHAT_CREATE, chat_create, &create);
         msg.key = create.chat;
-        ASSERT_FAULT(rig_ask(r, &msg), FAULT_MALFORMED);
+        ASSERT_FAULT(fixture_ask(r, &msg), FAULT_MALFORMED);
         Mesh__ChatEdit edit = MESH__CHAT_EDIT__INIT;
         edit.user = create.user;
         edit.chat = create.chat;
@@ -299,124 +289,101 @@ static void members_come_sorted_and_once(void **state)
         edit.n_members = create.n_members;
         MESH_MSG(second, CHAT_EDIT, chat_edit, &edit);
         second.key = edit.chat;
-        ASSERT_FAULT(rig_ask(r, &second), FAULT_MALFORMED);
+        ASSERT_FAULT(fixture_ask(r, &second), FAULT_MALFORMED);
     }
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* ---- inboxes ---- */
 
 static void append(rig *r, const char *chat, uint64_t seq, const char *user)
 {
-    Mesh__Entry entry = rig_entry(r, rig_q(r, chat), seq, "zoe", "text");
-    Mesh__Msg *answer = rig_append(r, &entry, seq - 1, user);
+    Mesh__Entry entry = fixture_entry(r, fixture_q(r, chat), seq, "zoe", "text");
+    Mesh__Msg *answer = fixture_append(r, &entry, seq - 1, user);
     ASSERT_KIND(answer, APPENDED);
     assert_int_equal(answer->appended->results[0]->state, MESH__APPEND_STATE__APPEND_DONE);
-    rig_forget(r);
+    fixture_forget(r);
 }
 
-static void old_entries_go_even_if_nobody_acks(void **state)
+TEST(old_entries_go_even_if_nobody_acks)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     uint64_t seq = 0;
     while (seq < 600) {
         append(r, "g1", ++seq, "bob");
     }
-    assert_int_equal(rig_rows(r, "i"), 600);
+    assert_int_equal(fixture_rows(r, "i"), 600);
     r->now.wall += STORE_INBOX_KEEP_MS + 1000;
     while (seq < 600 + 3 * 128) {
         append(r, "g1", ++seq, "bob");
     }
-    assert_in_range(rig_rows(r, "i"), 3 * 128, 3 * 128 + 128); /* the old ones went, no young one did */
-    assert_true(rig_inbox(r, "bob", 599, 5)->trimmed);
-    assert_false(rig_inbox(r, "bob", 600, 5)->trimmed);
-    assert_int_equal(rig_inbox(r, "bob", 600, 5)->entries[0]->inbox_seq, 601);
-    rig_close(r);
-    rig_open(r);
-    rig_run(r);
-    assert_true(rig_inbox(r, "bob", 599, 5)->trimmed);
-    assert_int_equal(rig_inbox(r, "bob", 600, 5)->head, seq);
-    rig_destroy(r);
+    assert_in_range(fixture_rows(r, "i"), 3 * 128, 3 * 128 + 128); /* the old ones went, no young one did */
+    assert_true(fixture_inbox(r, "bob", 599, 5)->trimmed);
+    assert_false(fixture_inbox(r, "bob", 600, 5)->trimmed);
+    assert_int_equal(fixture_inbox(r, "bob", 600, 5)->entries[0]->inbox_seq, 601);
+    fixture_close(r);
+    fixture_open(r);
+    fixture_run(r);
+    assert_true(fixture_inbox(r, "bob", 599, 5)->trimmed);
+    assert_int_equal(fixture_inbox(r, "bob", 600, 5)->head, seq);
+    fixture_destroy(r);
 }
 
-static void a_user_has_so_many_chats(void **state)
+TEST(a_user_has_so_many_chats)
 {
-    (void)state;
-    rig *r = rig_ready();
-    rig_create(r, "ann", "old", "c", "cat", MESH__HISTORY_RULE__HISTORY_ALL);
-    rig_create(r, "bob", "bobs", "c", "cat", MESH__HISTORY_RULE__HISTORY_ALL);
+    rig *r = fixture_ready();
+    fixture_create(r, "ann", "old", "c", "cat", MESH__HISTORY_RULE__HISTORY_ALL);
+    fixture_create(r, "bob", "bobs", "c", "cat", MESH__HISTORY_RULE__HISTORY_ALL);
     for (unsigned i = 0; i + 2 < STORE_USER_CHATS_MAX; i++) { /* "bobs" is there, and g1 will be */
         char chat[16];
         snprintf(chat, sizeof chat, "x%u", i);
         append(r, chat, 1, "bob");
     }
     append(r, "x7", 2, "bob"); /* no new chat */
-    ASSERT_KIND(rig_create(r, "bob", "g1", "c", "", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
-    rig_close(r);
-    rig_open(r);
-    rig_run(r);
-    ASSERT_FAULT(rig_create(r, "bob", "g2", "d", "", MESH__HISTORY_RULE__HISTORY_ALL), FAULT_TOO_MANY_CHATS);
-    ASSERT_FAULT(rig_create(r, "ann", "g3", "d", "bob cat", MESH__HISTORY_RULE__HISTORY_ALL), FAULT_TOO_MANY_CHATS);
-    ASSERT_FAULT(rig_edit(r, "ann", "old", "a", MESH__EDIT_OP__EDIT_ADD, "bob dan"), FAULT_TOO_MANY_CHATS);
-    ASSERT_FAULT(rig_send(r, "ann", rig_direct(r, "ann", "bob"), "bob", "m", "hi"), FAULT_TOO_MANY_CHATS);
-    ASSERT_FAULT(rig_send(r, "bob", rig_direct(r, "ann", "bob"), "ann", "m", "hi"), FAULT_TOO_MANY_CHATS);
-    ASSERT_KIND(rig_post_text(r, "bob", "bobs", "what is there goes on"), SENT);
-    ASSERT_KIND(rig_edit(r, "bob", "bobs", "e", MESH__EDIT_OP__EDIT_ADD, "dan"), SENT);
-    ASSERT_KIND(rig_edit(r, "ann", "old", "b", MESH__EDIT_OP__EDIT_ADD, "dan"), SENT);
+    ASSERT_KIND(fixture_create(r, "bob", "g1", "c", "", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    fixture_close(r);
+    fixture_open(r);
+    fixture_run(r);
+    ASSERT_FAULT(fixture_create(r, "bob", "g2", "d", "", MESH__HISTORY_RULE__HISTORY_ALL), FAULT_TOO_MANY_CHATS);
+    ASSERT_FAULT(fixture_create(r, "ann", "g3", "d", "bob cat", MESH__HISTORY_RULE__HISTORY_ALL), FAULT_TOO_MANY_CHATS);
+    ASSERT_FAULT(fixture_edit(r, "ann", "old", "a", MESH__EDIT_OP__EDIT_ADD, "bob dan"), FAULT_TOO_MANY_CHATS);
+    ASSERT_FAULT(fixture_send(r, "ann", fixture_direct(r, "ann", "bob"), "bob", "m", "hi"), FAULT_TOO_MANY_CHATS);
+    ASSERT_FAULT(fixture_send(r, "bob", fixture_direct(r, "ann", "bob"), "ann", "m", "hi"), FAULT_TOO_MANY_CHATS);
+    ASSERT_KIND(fixture_post_text(r, "bob", "bobs", "what is there goes on"), SENT);
+    ASSERT_KIND(fixture_edit(r, "bob", "bobs", "e", MESH__EDIT_OP__EDIT_ADD, "dan"), SENT);
+    ASSERT_KIND(fixture_edit(r, "ann", "old", "b", MESH__EDIT_OP__EDIT_ADD, "dan"), SENT);
     append(r, "late", 1, "bob"); /* a message is never refused */
 
     Mesh__UserChats ask = MESH__USER_CHATS__INIT;
-    ask.user = rig_q(r, "bob");
+    ask.user = fixture_q(r, "bob");
     ask.limit = 3;
     MESH_MSG(msg, USER_CHATS, user_chats, &ask);
     msg.key = ask.user;
-    Mesh__UserChatPage *page = rig_ask(r, &msg)->user_chat_page;
+    Mesh__UserChatPage *page = fixture_ask(r, &msg)->user_chat_page;
     assert_int_equal(page->n_chats, 3);
     assert_string_equal(page->chats[0]->chat, "default/late");
     assert_string_equal(page->chats[1]->chat, "default/bobs");
     assert_string_equal(page->chats[2]->chat, "default/g1");
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void a_new_era_voids_every_cursor(void **state)
+TEST(a_new_era_voids_every_cursor)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     for (uint64_t seq = 1; seq <= 5; seq++) {
         append(r, "g1", seq, "bob");
     }
-    uint64_t era = rig_hello(r, "bob", "phone", 0, UINT64_MAX)->attached->era;
-    assert_false(rig_hello(r, "bob", "phone", era, 3)->attached->resync);
+    uint64_t era = fixture_hello(r, "bob", "phone", 0, UINT64_MAX)->attached->era;
+    assert_false(fixture_hello(r, "bob", "phone", era, 3)->attached->resync);
     store_core_destroy(&r->core);
     assert_int_equal(store_salvage_put_era(r->kv, 4711), MESH_OK);
     store_kv_close(&r->kv);
-    rig_open(r);
-    rig_run(r);
-    Mesh__Attached *attached = rig_hello(r, "bob", "phone", era, 3)->attached;
+    fixture_open(r);
+    fixture_run(r);
+    Mesh__Attached *attached = fixture_hello(r, "bob", "phone", era, 3)->attached;
     assert_true(attached->resync);
     assert_int_equal(attached->era, 4711);
     assert_int_equal(attached->head, 5);
-    assert_false(rig_hello(r, "bob", "phone", 4711, 3)->attached->resync);
-    rig_destroy(r);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(pages_of_crowds_are_cut),
-        RIG_TEST(a_list_of_crowds_leaves_users_out),
-        RIG_TEST(a_list_with_many_pins_and_mentions_fits_into_a_message),
-        RIG_TEST(numbers_beyond_the_head_are_beyond),
-        RIG_TEST(members_go_on_after_anybody),
-        RIG_TEST(who_was_removed_sees_the_chat_as_it_was),
-        RIG_TEST(nothing_is_unread_after_ones_own_message),
-        RIG_TEST(a_direct_send_is_the_same_by_user_and_by_chat),
-        RIG_TEST(an_edit_without_effect_stays_without),
-        RIG_TEST(members_come_sorted_and_once),
-        RIG_TEST(old_entries_go_even_if_nobody_acks),
-        RIG_TEST(a_user_has_so_many_chats),
-        RIG_TEST(a_new_era_voids_every_cursor),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    assert_false(fixture_hello(r, "bob", "phone", 4711, 3)->attached->resync);
+    fixture_destroy(r);
 }

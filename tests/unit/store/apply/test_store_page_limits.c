@@ -25,7 +25,7 @@ static Mesh__History asked(uint64_t after, uint64_t before, uint64_t around)
 
 static Mesh__Page *page_of(rig *r, Mesh__History ask)
 {
-    Mesh__Msg *answer = rig_history(r, "ann", GROUP, ask);
+    Mesh__Msg *answer = fixture_history(r, "ann", GROUP, ask);
     ASSERT_KIND(answer, PAGE);
     assert_true(answer->page->n_entries > 0);
     return answer->page;
@@ -55,19 +55,18 @@ enum { ENTRIES = 40 };
 /* A group of ann's with entries of many sizes; sizes[seq] is the size of an entry's body. */
 static void story(rig *r, size_t sizes[ENTRIES + 2])
 {
-    ASSERT_KIND(rig_create(r, "ann", GROUP, "c", "", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    ASSERT_KIND(fixture_create(r, "ann", GROUP, "c", "", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     sizes[1] = 0;
     for (uint64_t seq = 2; seq <= ENTRIES; seq++) {
         sizes[seq] = seq % 10 == 5 ? STORE_PAGE_BYTES + 1000 : seq % 7 * 20000 + 10;
-        ASSERT_KIND(rig_post_text(r, "ann", GROUP, rig_body(r, sizes[seq])), SENT);
+        ASSERT_KIND(fixture_post_text(r, "ann", GROUP, fixture_body(r, sizes[seq])), SENT);
     }
 }
 
-static void history_is_cut_by_bytes(void **state)
+TEST(history_is_cut_by_bytes)
 {
-    (void)state;
     size_t sizes[ENTRIES + 2];
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     story(r, sizes);
     for (uint64_t at = 0; at < ENTRIES;) { /* onwards */
         Mesh__Page *page = page_of(r, asked(at, 0, 0));
@@ -86,14 +85,13 @@ static void history_is_cut_by_bytes(void **state)
         assert_int_equal(page->has_more, at > 1);
         assert_fits(page, sizes, at - 1);
     }
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void what_is_around_is_cut_by_bytes(void **state)
+TEST(what_is_around_is_cut_by_bytes)
 {
-    (void)state;
     size_t sizes[ENTRIES + 2];
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     story(r, sizes);
     for (uint64_t seq = 1; seq <= ENTRIES; seq++) {
         Mesh__Page *page = page_of(r, asked(0, 0, seq));
@@ -105,25 +103,24 @@ static void what_is_around_is_cut_by_bytes(void **state)
         assert_int_equal(page->has_more, first > 1);
         assert_int_equal(page->has_more_after, last < ENTRIES);
     }
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void inbox_pages_are_cut_by_bytes(void **state)
+TEST(inbox_pages_are_cut_by_bytes)
 {
-    (void)state;
     size_t sizes[ENTRIES + 2];
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     story(r, sizes);
     for (uint64_t at = 0; at < ENTRIES;) {
         Mesh__Page *page = page_of(r, asked(at, 0, 0));
         for (size_t i = 0; i < page->n_entries; i++, at++) {
-            Mesh__Msg *answer = rig_append(r, page->entries[i], at, "zoe");
+            Mesh__Msg *answer = fixture_append(r, page->entries[i], at, "zoe");
             ASSERT_KIND(answer, APPENDED);
             assert_int_equal(answer->appended->results[0]->state, MESH__APPEND_STATE__APPEND_DONE);
         }
     }
     for (uint64_t at = 0; at < ENTRIES;) {
-        Mesh__InboxPage *page = rig_inbox(r, "zoe", at, 2 * STORE_PAGE_ROWS);
+        Mesh__InboxPage *page = fixture_inbox(r, "zoe", at, 2 * STORE_PAGE_ROWS);
         assert_int_equal(page->head, ENTRIES);
         assert_true(page->n_entries > 0);
         size_t bytes = 0;
@@ -136,19 +133,18 @@ static void inbox_pages_are_cut_by_bytes(void **state)
         assert_true(page->n_entries == 1 || bytes <= STORE_PAGE_BYTES);
         assert_true(at == ENTRIES || bytes + sizes[at + 1] + 200 * (page->n_entries + 1) > STORE_PAGE_BYTES);
     }
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* ---- pages by rows ---- */
 
-static void pages_have_so_many_rows(void **state)
+TEST(pages_have_so_many_rows)
 {
-    (void)state;
     enum { N = 2 * STORE_PAGE_ROWS + 1 };
-    rig *r = rig_ready();
-    ASSERT_KIND(rig_create(r, "ann", GROUP, "c", "", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    rig *r = fixture_ready();
+    ASSERT_KIND(fixture_create(r, "ann", GROUP, "c", "", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     for (unsigned i = 1; i < N; i++) {
-        ASSERT_KIND(rig_post_text(r, "ann", GROUP, "x"), SENT);
+        ASSERT_KIND(fixture_post_text(r, "ann", GROUP, "x"), SENT);
     }
     static const size_t wanted[] = { STORE_PAGE_ROWS, STORE_PAGE_ROWS, 1 };
     uint64_t at = 0;
@@ -158,47 +154,46 @@ static void pages_have_so_many_rows(void **state)
         assert_int_equal(page->has_more, p < 2);
         for (size_t i = 0; i < page->n_entries; i++, at++) {
             assert_int_equal(page->entries[i]->seq, at + 1);
-            ASSERT_KIND(rig_append(r, page->entries[i], at, "zoe"), APPENDED);
+            ASSERT_KIND(fixture_append(r, page->entries[i], at, "zoe"), APPENDED);
         }
     }
     at = 0;
     for (size_t p = 0; p < 3; p++) {
-        Mesh__InboxPage *page = rig_inbox(r, "zoe", at, p == 0 ? STORE_PAGE_ROWS + 1 : UINT32_MAX);
+        Mesh__InboxPage *page = fixture_inbox(r, "zoe", at, p == 0 ? STORE_PAGE_ROWS + 1 : UINT32_MAX);
         assert_int_equal(page->n_entries, wanted[p]);
         at += page->n_entries;
         assert_int_equal(page->entries[page->n_entries - 1]->inbox_seq, at);
     }
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void lists_of_members_have_so_many_rows(void **state)
+TEST(lists_of_members_have_so_many_rows)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     char names[(2 * STORE_PAGE_ROWS + 1) * 8] = "";
     size_t at = 0;
     for (unsigned i = 0; i < 2 * STORE_PAGE_ROWS; i++) {
         at += (size_t)snprintf(names + at, sizeof names - at, "u%04u ", i);
     }
-    ASSERT_KIND(rig_create(r, "ann", GROUP, "c", names, MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    ASSERT_KIND(fixture_create(r, "ann", GROUP, "c", names, MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     static const size_t wanted[] = { STORE_PAGE_ROWS, STORE_PAGE_ROWS, 1 };
     char *last = mesh_arena_strdup(r->arena, "");
     for (size_t p = 0; p < 3; p++) {
         Mesh__Members ask = MESH__MEMBERS__INIT;
-        ask.user = rig_q(r, "ann");
-        ask.chat = rig_q(r, GROUP);
+        ask.user = fixture_q(r, "ann");
+        ask.chat = fixture_q(r, GROUP);
         ask.limit = p == 0 ? STORE_PAGE_ROWS + 1 : UINT32_MAX;
         ask.after = last;
         MESH_MSG(msg, MEMBERS, members, &ask);
         msg.key = ask.chat;
-        Mesh__MemberList *list = rig_ask(r, &msg)->member_list;
+        Mesh__MemberList *list = fixture_ask(r, &msg)->member_list;
         assert_int_equal(list->n_members, wanted[p]);
         assert_int_equal(list->has_more, p < 2);
         assert_true(strcmp(list->members[0]->user, last) > 0);
         last = list->members[list->n_members - 1]->user;
     }
     assert_string_equal(last, "default/u0399");
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* ---- lists of chats ---- */
@@ -208,25 +203,24 @@ enum { CHATS_LIMIT = 100, PREVIEW_BYTES = 256 }; /* of store/apply/read/read.c *
 static Mesh__UserChatPage *user_chats(rig *r, uint64_t before)
 {
     Mesh__UserChats ask = MESH__USER_CHATS__INIT;
-    ask.user = rig_q(r, "zoe");
+    ask.user = fixture_q(r, "zoe");
     ask.limit = before == 0 ? CHATS_LIMIT + 1 : UINT32_MAX;
     ask.before = before;
     MESH_MSG(msg, USER_CHATS, user_chats, &ask);
     msg.key = ask.user;
-    Mesh__Msg *answer = rig_ask(r, &msg);
+    Mesh__Msg *answer = fixture_ask(r, &msg);
     ASSERT_KIND(answer, USER_CHAT_PAGE);
     return answer->user_chat_page;
 }
 
-static void lists_of_chats_have_so_many_rows(void **state)
+TEST(lists_of_chats_have_so_many_rows)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     for (unsigned i = 1; i <= 2 * CHATS_LIMIT + 1; i++) {
         char chat[16];
         snprintf(chat, sizeof chat, "c%u", i);
-        Mesh__Entry entry = rig_entry(r, rig_q(r, chat), 1, "ann", "text");
-        ASSERT_KIND(rig_append(r, &entry, 0, "zoe"), APPENDED);
+        Mesh__Entry entry = fixture_entry(r, fixture_q(r, chat), 1, "ann", "text");
+        ASSERT_KIND(fixture_append(r, &entry, 0, "zoe"), APPENDED);
     }
     static const size_t wanted[] = { CHATS_LIMIT, CHATS_LIMIT, 1 };
     uint64_t before = 0;
@@ -240,13 +234,13 @@ static void lists_of_chats_have_so_many_rows(void **state)
         }
         before = next + 1;
     }
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 static Mesh__Msg *heads(rig *r, char **chats, size_t n)
 {
     Mesh__Heads ask = MESH__HEADS__INIT;
-    ask.user = rig_q(r, "ann");
+    ask.user = fixture_q(r, "ann");
     ask.chats = mesh_arena_alloc(r->arena, n * sizeof *ask.chats);
     ask.n_chats = n;
     for (size_t i = 0; i < n; i++) {
@@ -256,24 +250,23 @@ static Mesh__Msg *heads(rig *r, char **chats, size_t n)
     }
     MESH_MSG(msg, HEADS, heads, &ask);
     msg.key = chats[0];
-    return rig_ask(r, &msg);
+    return fixture_ask(r, &msg);
 }
 
 /* Whole last entries as far as a page's bytes go; of the others their beginnings, not cut within a character. */
-static void lists_of_chats_end_in_previews(void **state)
+TEST(lists_of_chats_end_in_previews)
 {
-    (void)state;
     enum { SIZE = 120000, N = 6, WHOLE = STORE_PAGE_BYTES / SIZE };
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     char *chats[N];
     for (int i = 0; i < N; i++) {
         char chat[16];
         snprintf(chat, sizeof chat, "g%d", i);
-        chats[i] = rig_q(r, chat);
-        char *text = rig_body(r, SIZE);
+        chats[i] = fixture_q(r, chat);
+        char *text = fixture_body(r, SIZE);
         memcpy(text + PREVIEW_BYTES - 1, "\xe2\x82\xac", 3); /* begins as the last byte of a preview */
-        ASSERT_KIND(rig_create(r, "ann", chat, chat, "", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
-        ASSERT_KIND(rig_post_text(r, "ann", chat, text), SENT);
+        ASSERT_KIND(fixture_create(r, "ann", chat, chat, "", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+        ASSERT_KIND(fixture_post_text(r, "ann", chat, text), SENT);
     }
     Mesh__Msg *answer = heads(r, chats, N);
     ASSERT_KIND(answer, CHAT_LIST);
@@ -281,21 +274,20 @@ static void lists_of_chats_end_in_previews(void **state)
     for (size_t i = 0; i < N; i++) {
         assert_int_equal(answer->chat_list->chats[i]->last->body.len, i < WHOLE ? SIZE : PREVIEW_BYTES - 1);
     }
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void so_many_heads_are_asked_for(void **state)
+TEST(so_many_heads_are_asked_for)
 {
-    (void)state;
-    rig *r = rig_ready();
-    ASSERT_KIND(rig_create(r, "ann", GROUP, "c", "", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    rig *r = fixture_ready();
+    ASSERT_KIND(fixture_create(r, "ann", GROUP, "c", "", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     char *chats[STORE_PAGE_ROWS + 1];
     for (size_t i = 0; i < STORE_PAGE_ROWS + 1; i++) {
-        chats[i] = rig_q(r, GROUP);
+        chats[i] = fixture_q(r, GROUP);
     }
     assert_int_equal(heads(r, chats, STORE_PAGE_ROWS)->chat_list->n_chats, STORE_PAGE_ROWS);
     ASSERT_FAULT(heads(r, chats, STORE_PAGE_ROWS + 1), FAULT_MALFORMED);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* ---- fields ---- */
@@ -306,7 +298,7 @@ typedef struct fields {
 
 static Mesh__Msg *send_with(rig *r, fields f)
 {
-    Mesh__Send send = rig_send_body(r, "ann", rig_direct(r, "ann", "bob"), "bob", rig_id(r), "text");
+    Mesh__Send send = fixture_send_body(r, "ann", fixture_direct(r, "ann", "bob"), "bob", fixture_id(r), "text");
     Mesh__Attachment a = MESH__ATTACHMENT__INIT;
     a.ref = filled(r, f.ref);
     a.name = filled(r, f.file_name);
@@ -320,14 +312,13 @@ static Mesh__Msg *send_with(rig *r, fields f)
     }
     MESH_MSG(msg, SEND, send, &send);
     msg.key = send.chat;
-    return rig_ask(r, &msg);
+    return fixture_ask(r, &msg);
 }
 
 /* The limits of mesh/msg/content_check.h, each with one beyond it. */
-static void fields_of_a_send_are_bounded(void **state)
+TEST(fields_of_a_send_are_bounded)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     ASSERT_KIND(send_with(r, (fields){ 64, 64, 1, 1024, 255, 64 }), SENT);
     ASSERT_KIND(send_with(r, (fields){ 5, 5, 10, 5, 5, 5 }), SENT);
     static const fields beyond[] = { { 65, 5, 1, 5, 5, 5 },   { 5, 65, 1, 5, 5, 5 },  { 5, 5, 11, 5, 5, 5 },
@@ -335,42 +326,24 @@ static void fields_of_a_send_are_bounded(void **state)
     for (size_t i = 0; i < sizeof beyond / sizeof *beyond; i++) {
         ASSERT_FAULT(send_with(r, beyond[i]), FAULT_INVALID);
     }
-    ASSERT_FAULT(rig_edit(r, "ann", GROUP, "e", MESH__EDIT_OP__EDIT_RENAME, filled(r, 1025)), FAULT_MALFORMED);
-    rig_destroy(r);
+    ASSERT_FAULT(fixture_edit(r, "ann", GROUP, "e", MESH__EDIT_OP__EDIT_RENAME, filled(r, 1025)), FAULT_MALFORMED);
+    fixture_destroy(r);
 }
 
 /* Members of one request, and inboxes of one append. */
-static void lists_of_users_are_bounded(void **state)
+TEST(lists_of_users_are_bounded)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     char *names = mesh_arena_alloc(r->arena, (MESH_GROUP_MAX + 2) * 8);
     size_t at = 0;
     for (unsigned i = 0; i < MESH_GROUP_MAX + 1; i++) {
         at += (size_t)sprintf(names + at, "u%04u ", i);
     }
-    Mesh__Entry entry = rig_entry(r, rig_q(r, GROUP), 1, "ann", "text");
-    ASSERT_KIND(rig_append(r, &entry, 0, names), APPENDED);
-    ASSERT_FAULT(rig_create(r, "ann", GROUP, "c", names, MESH__HISTORY_RULE__HISTORY_ALL), FAULT_TOO_MANY_MEMBERS);
+    Mesh__Entry entry = fixture_entry(r, fixture_q(r, GROUP), 1, "ann", "text");
+    ASSERT_KIND(fixture_append(r, &entry, 0, names), APPENDED);
+    ASSERT_FAULT(fixture_create(r, "ann", GROUP, "c", names, MESH__HISTORY_RULE__HISTORY_ALL), FAULT_TOO_MANY_MEMBERS);
     strcpy(names + at, "zoe ");
-    ASSERT_FAULT(rig_append(r, &entry, 0, names), FAULT_MALFORMED);
-    ASSERT_FAULT(rig_create(r, "ann", GROUP, "c", names, MESH__HISTORY_RULE__HISTORY_ALL), FAULT_MALFORMED);
-    rig_destroy(r);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(history_is_cut_by_bytes),
-        RIG_TEST(what_is_around_is_cut_by_bytes),
-        RIG_TEST(inbox_pages_are_cut_by_bytes),
-        RIG_TEST(pages_have_so_many_rows),
-        RIG_TEST(lists_of_members_have_so_many_rows),
-        RIG_TEST(lists_of_chats_have_so_many_rows),
-        RIG_TEST(lists_of_chats_end_in_previews),
-        RIG_TEST(so_many_heads_are_asked_for),
-        RIG_TEST(fields_of_a_send_are_bounded),
-        RIG_TEST(lists_of_users_are_bounded),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    ASSERT_FAULT(fixture_append(r, &entry, 0, names), FAULT_MALFORMED);
+    ASSERT_FAULT(fixture_create(r, "ann", GROUP, "c", names, MESH__HISTORY_RULE__HISTORY_ALL), FAULT_MALFORMED);
+    fixture_destroy(r);
 }

@@ -14,7 +14,7 @@ static char *filled(rig *r, size_t n)
 
 static uint64_t owed(rig *r)
 {
-    rig_turn(r);
+    fixture_turn(r);
     return mesh_stats_get(store_core_stats(r->core), STORE_M_OUTBOX_ITEMS);
 }
 
@@ -44,10 +44,10 @@ static void write_row(rig *r, const store_key *key, const void *message)
 
 static uint64_t post_send(rig *r, const char *user, const char *peer, const char *text)
 {
-    Mesh__Send send = rig_send_body(r, user, rig_direct(r, user, peer), peer, rig_id(r), text);
+    Mesh__Send send = fixture_send_body(r, user, fixture_direct(r, user, peer), peer, fixture_id(r), text);
     MESH_MSG(msg, SEND, send, &send);
     msg.key = send.chat;
-    return rig_post(r, RIG_R1, &msg);
+    return fixture_post(r, FIXTURE_R1, &msg);
 }
 
 /* ---- what is owed ---- */
@@ -85,55 +85,53 @@ static void confirm_one(rig *r)
             delivered.parcel = seen->deliver->parcel;
             seen->deliver->item = 0;
             MESH_MSG(msg, DELIVERED, delivered, &delivered);
-            rig_give(r, r->seen[i].to, &msg);
-            rig_run(r);
+            fixture_give(r, r->seen[i].to, &msg);
+            fixture_run(r);
             return;
         }
     }
     fail_msg("nothing was sent");
 }
 
-static void sends_wait_while_too_much_is_owed(void **state)
+TEST(sends_wait_while_too_much_is_owed)
 {
-    (void)state;
-    rig *r = rig_ready_apart();     /* whose inbox is here is known to have it */
-    rig_say(r, "ann", "bob", "hi"); /* the first item owed */
-    rig_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
+    rig *r = fixture_ready_apart();     /* whose inbox is here is known to have it */
+    fixture_say(r, "ann", "bob", "hi"); /* the first item owed */
+    fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     assert_int_equal(owed(r), 2);
-    rig_close(r);
-    rig_open(r);
-    rig_forget(r); /* what an earlier leader sent is not what is confirmed to this one */
-    seed_outbox(r, rig_direct(r, "ann", "bob"), STORE_OUTBOX_BACKLOG_MAX - 3);
-    rig_run(r);
+    fixture_close(r);
+    fixture_open(r);
+    fixture_forget(r); /* what an earlier leader sent is not what is confirmed to this one */
+    seed_outbox(r, fixture_direct(r, "ann", "bob"), STORE_OUTBOX_BACKLOG_MAX - 3);
+    fixture_run(r);
     assert_int_equal(owed(r), STORE_OUTBOX_BACKLOG_MAX - 1);
-    rig_say(r, "ann", "bob", "the last one");
+    fixture_say(r, "ann", "bob", "the last one");
     assert_int_equal(owed(r), STORE_OUTBOX_BACKLOG_MAX);
-    char *direct = rig_direct(r, "ann", "bob");
-    ASSERT_FAULT(rig_send(r, "ann", direct, "bob", "m", "one more"), FAULT_BUSY);
-    ASSERT_FAULT(rig_create(r, "ann", "g2", "d", "bob", MESH__HISTORY_RULE__HISTORY_ALL), FAULT_BUSY);
-    ASSERT_FAULT(rig_edit(r, "ann", "g1", "e", MESH__EDIT_OP__EDIT_ADD, "cat"), FAULT_BUSY);
+    char *direct = fixture_direct(r, "ann", "bob");
+    ASSERT_FAULT(fixture_send(r, "ann", direct, "bob", "m", "one more"), FAULT_BUSY);
+    ASSERT_FAULT(fixture_create(r, "ann", "g2", "d", "bob", MESH__HISTORY_RULE__HISTORY_ALL), FAULT_BUSY);
+    ASSERT_FAULT(fixture_edit(r, "ann", "g1", "e", MESH__EDIT_OP__EDIT_ADD, "cat"), FAULT_BUSY);
     /* what owes nobody anything goes on */
-    ASSERT_KIND(rig_hello(r, "bob", "phone", 0, UINT64_MAX), ATTACHED);
-    ASSERT_KIND(rig_history(r, "bob", direct, (Mesh__History)MESH__HISTORY__INIT), PAGE);
+    ASSERT_KIND(fixture_hello(r, "bob", "phone", 0, UINT64_MAX), ATTACHED);
+    ASSERT_KIND(fixture_history(r, "bob", direct, (Mesh__History)MESH__HISTORY__INIT), PAGE);
     assert_int_equal(owed(r), STORE_OUTBOX_BACKLOG_MAX);
-    store_core_up(r->core, RIG_R1, 11, r->now, r->out);
-    rig_lease(r, RIG_R1, 11, false);
-    rig_run(r);
+    store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
+    fixture_lease(r, FIXTURE_R1, 11, false);
+    fixture_run(r);
     confirm_one(r);
     assert_int_equal(owed(r), STORE_OUTBOX_BACKLOG_MAX - 1);
-    ASSERT_KIND(rig_send(r, "ann", direct, "bob", "m", "one more"), SENT);
-    ASSERT_FAULT(rig_send(r, "ann", direct, "bob", "n", "and one"), FAULT_BUSY);
-    rig_destroy(r);
+    ASSERT_KIND(fixture_send(r, "ann", direct, "bob", "m", "one more"), SENT);
+    ASSERT_FAULT(fixture_send(r, "ann", direct, "bob", "n", "and one"), FAULT_BUSY);
+    fixture_destroy(r);
 }
 
 /* What a router lacks is sent at once up to a page's bytes, and the next time from there. */
-static void a_gap_is_filled_a_page_at_a_time(void **state)
+TEST(a_gap_is_filled_a_page_at_a_time)
 {
-    (void)state;
     enum { SIZE = 60000, N = 12 };
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     for (unsigned i = 0; i < N; i++) {
-        rig_say(r, "ann", "bob", rig_body(r, SIZE));
+        fixture_say(r, "ann", "bob", fixture_body(r, SIZE));
     }
     const Mesh__Deliver *last = NULL;
     for (size_t i = 0; i < r->n_seen; i++) {
@@ -151,7 +149,7 @@ static void a_gap_is_filled_a_page_at_a_time(void **state)
         assert_true(round < N);
         Mesh__Gap gap = MESH__GAP__INIT;
         Mesh__Gap *gaps[] = { &gap };
-        gap.user = rig_q(r, "bob");
+        gap.user = fixture_q(r, "bob");
         gap.expected = next - 1;
         Mesh__Delivered delivered = MESH__DELIVERED__INIT;
         delivered.item = last->item;
@@ -159,8 +157,8 @@ static void a_gap_is_filled_a_page_at_a_time(void **state)
         delivered.n_gaps = 1;
         delivered.gaps = gaps;
         MESH_MSG(msg, DELIVERED, delivered, &delivered);
-        rig_forget(r);
-        rig_give(r, RIG_R1, &msg);
+        fixture_forget(r);
+        fixture_give(r, FIXTURE_R1, &msg);
         size_t bytes = 0;
         for (size_t i = 0; i < r->n_seen; i++) {
             ASSERT_KIND(r->seen[i].msg, DELIVER);
@@ -171,7 +169,7 @@ static void a_gap_is_filled_a_page_at_a_time(void **state)
         assert_true(next > N || bytes >= STORE_PAGE_BYTES - SIZE); /* the last page ends with the delivery itself */
         assert_true(r->n_seen > 0);
     }
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* ---- what a chat remembers ---- */
@@ -195,30 +193,29 @@ static void seed_former_members(rig *r, const char *chat, size_t n)
     }
 }
 
-static void a_chat_remembers_so_many_members(void **state)
+TEST(a_chat_remembers_so_many_members)
 {
-    (void)state;
-    rig *r = rig_ready();
-    rig_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
-    rig_close(r);
-    rig_open(r);
-    seed_former_members(r, rig_q(r, "g1"), STORE_MEMBER_ROWS_MAX - 4);
-    rig_run(r);
-    ASSERT_KIND(rig_edit(r, "ann", "g1", "1", MESH__EDIT_OP__EDIT_ADD, "cat"), SENT);
-    ASSERT_FAULT(rig_edit(r, "ann", "g1", "2", MESH__EDIT_OP__EDIT_ADD, "dan eve"), FAULT_TOO_MANY_MEMBERS);
-    ASSERT_KIND(rig_edit(r, "ann", "g1", "3", MESH__EDIT_OP__EDIT_ADD, "dan"), SENT); /* the limit exactly */
-    ASSERT_FAULT(rig_edit(r, "ann", "g1", "4", MESH__EDIT_OP__EDIT_ADD, "eve"), FAULT_TOO_MANY_MEMBERS);
-    ASSERT_KIND(rig_edit(r, "ann", "g1", "5", MESH__EDIT_OP__EDIT_REMOVE, "dan"), SENT);
-    ASSERT_FAULT(rig_edit(r, "ann", "g1", "6", MESH__EDIT_OP__EDIT_ADD, "eve"), FAULT_TOO_MANY_MEMBERS);
-    ASSERT_KIND(rig_edit(r, "ann", "g1", "7", MESH__EDIT_OP__EDIT_ADD, "dan f00007"), SENT); /* no new rows */
-    ASSERT_KIND(rig_post_text(r, "f00007", "g1", "here again"), SENT);
-    rig_close(r); /* and it loads with that many */
-    rig_open(r);
-    rig_run(r);
-    ASSERT_KIND(rig_post_text(r, "dan", "g1", "here too"), SENT);
-    ASSERT_FAULT(rig_edit(r, "ann", "g1", "8", MESH__EDIT_OP__EDIT_ADD, "eve"), FAULT_TOO_MANY_MEMBERS);
+    rig *r = fixture_ready();
+    fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
+    fixture_close(r);
+    fixture_open(r);
+    seed_former_members(r, fixture_q(r, "g1"), STORE_MEMBER_ROWS_MAX - 4);
+    fixture_run(r);
+    ASSERT_KIND(fixture_edit(r, "ann", "g1", "1", MESH__EDIT_OP__EDIT_ADD, "cat"), SENT);
+    ASSERT_FAULT(fixture_edit(r, "ann", "g1", "2", MESH__EDIT_OP__EDIT_ADD, "dan eve"), FAULT_TOO_MANY_MEMBERS);
+    ASSERT_KIND(fixture_edit(r, "ann", "g1", "3", MESH__EDIT_OP__EDIT_ADD, "dan"), SENT); /* the limit exactly */
+    ASSERT_FAULT(fixture_edit(r, "ann", "g1", "4", MESH__EDIT_OP__EDIT_ADD, "eve"), FAULT_TOO_MANY_MEMBERS);
+    ASSERT_KIND(fixture_edit(r, "ann", "g1", "5", MESH__EDIT_OP__EDIT_REMOVE, "dan"), SENT);
+    ASSERT_FAULT(fixture_edit(r, "ann", "g1", "6", MESH__EDIT_OP__EDIT_ADD, "eve"), FAULT_TOO_MANY_MEMBERS);
+    ASSERT_KIND(fixture_edit(r, "ann", "g1", "7", MESH__EDIT_OP__EDIT_ADD, "dan f00007"), SENT); /* no new rows */
+    ASSERT_KIND(fixture_post_text(r, "f00007", "g1", "here again"), SENT);
+    fixture_close(r); /* and it loads with that many */
+    fixture_open(r);
+    fixture_run(r);
+    ASSERT_KIND(fixture_post_text(r, "dan", "g1", "here too"), SENT);
+    ASSERT_FAULT(fixture_edit(r, "ann", "g1", "8", MESH__EDIT_OP__EDIT_ADD, "eve"), FAULT_TOO_MANY_MEMBERS);
     assert_int_equal(store_core_error(r->core), MESH_OK);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* ---- log entries ---- */
@@ -226,7 +223,7 @@ static void a_chat_remembers_so_many_members(void **state)
 /* Submit the oldest entry that gathers. Returns its size. */
 static size_t submit_one(store_batch *gather, size_t *n_p)
 {
-    mesh_slice payload = store_batch_submit(gather, RIG_WALL);
+    mesh_slice payload = store_batch_submit(gather, FIXTURE_WALL);
     store_batch_entry *entry = store_batch_committed(gather);
     assert_int_equal(entry->payload.size, payload.size);
     *n_p = entry->n;
@@ -234,14 +231,13 @@ static size_t submit_one(store_batch *gather, size_t *n_p)
     return payload.size;
 }
 
-static void a_log_entry_is_closed_at_its_size(void **state)
+TEST(a_log_entry_is_closed_at_its_size)
 {
-    (void)state;
     enum { SIZE = 1000, N = 2000, BIG = 300000 };
     static const uint8_t bytes[BIG];
     store_batch *gather = store_batch_new();
     for (unsigned i = 0; i < N; i++) {
-        store_batch_put(gather, (store_waiter){ RIG_R1, i, MESH_NEVER, 0 }, (mesh_slice){ bytes, SIZE });
+        store_batch_put(gather, (store_waiter){ FIXTURE_R1, i, MESH_NEVER, 0 }, (mesh_slice){ bytes, SIZE });
     }
     size_t total = 0, n;
     assert_true(store_batch_bytes(gather) > N * SIZE);
@@ -254,10 +250,10 @@ static void a_log_entry_is_closed_at_its_size(void **state)
     assert_int_equal(total, N);
     assert_int_equal(store_batch_bytes(gather), 0);
     /* one that is larger stands alone */
-    store_batch_put(gather, (store_waiter){ RIG_R1, 1, MESH_NEVER, 0 }, (mesh_slice){ bytes, SIZE });
-    store_batch_put(gather, (store_waiter){ RIG_R1, 2, MESH_NEVER, 0 }, (mesh_slice){ bytes, BIG });
-    store_batch_put(gather, (store_waiter){ RIG_R1, 3, MESH_NEVER, 0 }, (mesh_slice){ bytes, SIZE });
-    store_batch_put(gather, (store_waiter){ RIG_R1, 4, MESH_NEVER, 0 }, (mesh_slice){ bytes, SIZE });
+    store_batch_put(gather, (store_waiter){ FIXTURE_R1, 1, MESH_NEVER, 0 }, (mesh_slice){ bytes, SIZE });
+    store_batch_put(gather, (store_waiter){ FIXTURE_R1, 2, MESH_NEVER, 0 }, (mesh_slice){ bytes, BIG });
+    store_batch_put(gather, (store_waiter){ FIXTURE_R1, 3, MESH_NEVER, 0 }, (mesh_slice){ bytes, SIZE });
+    store_batch_put(gather, (store_waiter){ FIXTURE_R1, 4, MESH_NEVER, 0 }, (mesh_slice){ bytes, SIZE });
     assert_true(submit_one(gather, &n) < 2 * SIZE);
     assert_int_equal(n, 1);
     assert_true(submit_one(gather, &n) > BIG);
@@ -266,7 +262,7 @@ static void a_log_entry_is_closed_at_its_size(void **state)
     assert_int_equal(n, 2);
     /* and so many small ones are the most in one */
     for (unsigned i = 0; i < STORE_ENTRY_OPS + 1; i++) {
-        store_batch_put(gather, (store_waiter){ RIG_R1, i, MESH_NEVER, 0 }, (mesh_slice){ bytes, 20 });
+        store_batch_put(gather, (store_waiter){ FIXTURE_R1, i, MESH_NEVER, 0 }, (mesh_slice){ bytes, 20 });
     }
     assert_true(submit_one(gather, &n) < STORE_ENTRY_SOFT_MAX / 2);
     assert_int_equal(n, STORE_ENTRY_OPS);
@@ -277,62 +273,59 @@ static void a_log_entry_is_closed_at_its_size(void **state)
 }
 
 /* A replica that applied all of them at once would not be heard of meanwhile. */
-static void a_turn_applies_one_large_entry(void **state)
+TEST(a_turn_applies_one_large_entry)
 {
-    (void)state;
     enum { SIZE = 200000, N = 4 };
-    rig *r = rig_ready();
-    const char *text = rig_body(r, SIZE);
+    rig *r = fixture_ready();
+    const char *text = fixture_body(r, SIZE);
     for (unsigned i = 0; i < N; i++) {
-        Mesh__Send send = rig_send_body(r, "ann", rig_direct(r, "ann", "bob"), "bob", rig_id(r), text);
+        Mesh__Send send = fixture_send_body(r, "ann", fixture_direct(r, "ann", "bob"), "bob", fixture_id(r), text);
         MESH_MSG(msg, SEND, send, &send);
         msg.key = send.chat;
-        (void)rig_post(r, RIG_R1, &msg);
+        (void)fixture_post(r, FIXTURE_R1, &msg);
     }
-    rig_turn(r);
+    fixture_turn(r);
     assert_true(sim_disk_flush(r->disk));
     for (unsigned i = 1; i <= N; i++) {
-        rig_turn(r);
-        assert_int_equal(rig_rows(r, "m"), i);
+        fixture_turn(r);
+        assert_int_equal(fixture_rows(r, "m"), i);
         assert_true(i == N || r->next <= r->now.mono);
     }
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void what_comes_together_becomes_several_log_entries(void **state)
+TEST(what_comes_together_becomes_several_log_entries)
 {
-    (void)state;
     enum { SIZE = 100000, N = 20 };
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     uint64_t corr[N];
     uint64_t before = applied(r);
     for (unsigned i = 0; i < N; i++) {
-        corr[i] = post_send(r, "ann", "bob", rig_body(r, SIZE));
+        corr[i] = post_send(r, "ann", "bob", fixture_body(r, SIZE));
     }
-    rig_run(r);
+    fixture_run(r);
     assert_int_equal(applied(r), before + N / (STORE_ENTRY_SOFT_MAX / SIZE));
     for (unsigned i = 0; i < N; i++) {
-        ASSERT_KIND(rig_answer(r, corr[i]), SENT);
-        assert_int_equal(rig_answer(r, corr[i])->sent->seq, i + 1);
+        ASSERT_KIND(fixture_answer(r, corr[i]), SENT);
+        assert_int_equal(fixture_answer(r, corr[i])->sent->seq, i + 1);
     }
     before = applied(r);
-    uint64_t big = post_send(r, "ann", "bob", rig_body(r, STORE_ENTRY_SOFT_MAX + 1));
+    uint64_t big = post_send(r, "ann", "bob", fixture_body(r, STORE_ENTRY_SOFT_MAX + 1));
     uint64_t small = post_send(r, "ann", "bob", "small");
-    rig_run(r);
+    fixture_run(r);
     assert_int_equal(applied(r), before + 2);
-    assert_int_equal(rig_answer(r, big)->sent->seq, N + 1);
-    assert_int_equal(rig_answer(r, small)->sent->seq, N + 2);
-    rig_destroy(r);
+    assert_int_equal(fixture_answer(r, big)->sent->seq, N + 1);
+    assert_int_equal(fixture_answer(r, small)->sent->seq, N + 2);
+    fixture_destroy(r);
 }
 
 /* ---- the disk's queue ---- */
 
-static void nothing_is_written_while_the_disk_is_behind(void **state)
+TEST(nothing_is_written_while_the_disk_is_behind)
 {
-    (void)state;
-    rig *r = rig_ready();
-    char *direct = rig_direct(r, "ann", "bob");
-    rig_say(r, "ann", "bob", "hi");
+    rig *r = fixture_ready();
+    char *direct = fixture_direct(r, "ann", "bob");
+    fixture_say(r, "ann", "bob", "hi");
     mesh_slice value = { (const uint8_t *)filled(r, 1 << 20), 1 << 20 };
     store_kv_batch *batch = store_kv_batch_new();
     while (!store_kv_full(r->kv)) {
@@ -343,21 +336,21 @@ static void nothing_is_written_while_the_disk_is_behind(void **state)
     assert_true(store_kv_counted(r->kv).queued_bytes > STORE_KV_QUEUE_MAX);
     store_kv_batch_destroy(&batch);
     uint64_t corr = post_send(r, "ann", "bob", "no");
-    ASSERT_FAULT(rig_answer(r, corr), FAULT_BUSY);
+    ASSERT_FAULT(fixture_answer(r, corr), FAULT_BUSY);
     Mesh__InboxAck ack = MESH__INBOX_ACK__INIT;
-    ack.user = rig_q(r, "bob");
+    ack.user = fixture_q(r, "bob");
     ack.device = mesh_arena_strdup(r->arena, "phone");
     MESH_MSG(msg, INBOX_ACK, inbox_ack, &ack);
     msg.key = ack.user;
-    corr = rig_post(r, RIG_R1, &msg);
-    ASSERT_FAULT(rig_answer(r, corr), FAULT_BUSY);
+    corr = fixture_post(r, FIXTURE_R1, &msg);
+    ASSERT_FAULT(fixture_answer(r, corr), FAULT_BUSY);
     Mesh__History history = MESH__HISTORY__INIT;
-    assert_string_equal(rig_seqs(r, rig_history(r, "bob", direct, history)->page), "1"); /* reads go on */
+    assert_string_equal(fixture_seqs(r, fixture_history(r, "bob", direct, history)->page), "1"); /* reads go on */
     while (sim_disk_flush(r->disk)) {
     }
     assert_false(store_kv_full(r->kv));
-    ASSERT_KIND(rig_send(r, "ann", direct, "bob", "m", "yes"), SENT);
-    rig_destroy(r);
+    ASSERT_KIND(fixture_send(r, "ann", direct, "bob", "m", "yes"), SENT);
+    fixture_destroy(r);
 }
 
 /* ---- what is missing ---- */
@@ -385,32 +378,16 @@ static unsigned report_of(rig *r, uint64_t n, uint64_t *missing)
     return lines;
 }
 
-static void a_hole_is_reported_in_so_many_lines(void **state)
+TEST(a_hole_is_reported_in_so_many_lines)
 {
-    (void)state;
     enum { LINES = 10000 }; /* MISSING_PER_GAP_MAX of store/recovery/salvage_check.c */
     uint64_t missing;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     assert_int_equal(report_of(r, LINES, &missing), LINES);
     assert_int_equal(missing, LINES);
     assert_int_equal(report_of(r, LINES + 1, &missing), LINES + 1); /* the last one says how far it goes */
     assert_int_equal(missing, LINES + 1);
     assert_int_equal(report_of(r, UINT64_C(1) << 60, &missing), LINES + 1);
     assert_int_equal(missing, UINT64_C(1) << 60);
-    rig_destroy(r);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(sends_wait_while_too_much_is_owed),
-        RIG_TEST(a_gap_is_filled_a_page_at_a_time),
-        RIG_TEST(a_chat_remembers_so_many_members),
-        RIG_TEST(a_log_entry_is_closed_at_its_size),
-        RIG_TEST(a_turn_applies_one_large_entry),
-        RIG_TEST(what_comes_together_becomes_several_log_entries),
-        RIG_TEST(nothing_is_written_while_the_disk_is_behind),
-        RIG_TEST(a_hole_is_reported_in_so_many_lines),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    fixture_destroy(r);
 }

@@ -44,38 +44,38 @@ static void seed(owing *o, size_t n, size_t row_items)
 static owing *owing_new(size_t n, size_t row_items)
 {
     owing *o = mesh_alloc(sizeof *o);
-    rig *r = rig_new();
+    rig *r = fixture_new();
     mesh_node_conf other = { .role = MESH_STORE, .shard = 1 };
     snprintf(other.name, sizeof other.name, "store2");
     snprintf(other.endpoint, sizeof other.endpoint, "inproc://store2");
-    rig_close(r);
+    fixture_close(r);
     assert_int_equal(mesh_conf_add_node(r->conf, &other), MESH_OK);
     mesh_out_destroy(&r->out);
     r->out = mesh_out_new(mesh_conf_nodes(r->conf));
-    rig_open(r);
-    rig_with_router(r);
+    fixture_open(r);
+    fixture_with_router(r);
     o->r = r;
     o->slot = MESH_SLOTS;
     for (unsigned i = 0; o->slot >= MESH_SLOTS / 2; i++) {
         char name[16];
         snprintf(name, sizeof name, "t%u", i);
-        o->chat = rig_direct(r, name, name);
+        o->chat = fixture_direct(r, name, name);
         o->slot = mesh_id_slot(mesh_conf_hash_key(r->conf), o->chat);
         if (o->slot < MESH_SLOTS / 2) {
-            rig_say(r, name, name, "hi");
+            fixture_say(r, name, name, "hi");
         }
     }
-    rig_close(r);
-    rig_open(r);
+    fixture_close(r);
+    fixture_open(r);
     seed(o, n - 1, row_items);
-    rig_run(r);
+    fixture_run(r);
     assert_int_equal(mesh_stats_get(store_core_stats(r->core), STORE_M_OUTBOX_ITEMS), n);
     return o;
 }
 
 static void owing_destroy(owing *o)
 {
-    rig_destroy(o->r);
+    fixture_destroy(o->r);
     free(o);
 }
 
@@ -85,7 +85,7 @@ static Mesh__Msg *ask_move(owing *o)
     move.slot = o->slot;
     move.shard = 1;
     MESH_MSG(msg, SLOT_MOVE, slot_move, &move);
-    return rig_ask(o->r, &msg);
+    return fixture_ask(o->r, &msg);
 }
 
 static double seconds(void)
@@ -95,18 +95,16 @@ static double seconds(void)
     return (double)t.tv_sec + (double)t.tv_nsec / 1e9;
 }
 
-static void a_slot_waits_while_too_much_is_owed(void **state)
+TEST(a_slot_waits_while_too_much_is_owed)
 {
-    (void)state;
     owing *o = owing_new(STORE_SLOT_MOVE_OWED_MAX, 100);
     ASSERT_FAULT(ask_move(o), FAULT_BUSY);
-    assert_int_equal(rig_rows(o->r, "w"), 0);
+    assert_int_equal(fixture_rows(o->r, "w"), 0);
     owing_destroy(o);
 }
 
-static void a_slot_takes_along_what_is_owed(void **state)
+TEST(a_slot_takes_along_what_is_owed)
 {
-    (void)state;
     static const size_t row_items[] = { 1, 100 }; /* of a quiet store and of a busy one */
     for (size_t i = 0; i < sizeof row_items / sizeof *row_items; i++) {
         owing *o = owing_new(STORE_SLOT_MOVE_OWED_MAX - 1, row_items[i]);
@@ -114,16 +112,7 @@ static void a_slot_takes_along_what_is_owed(void **state)
         ASSERT_KIND(ask_move(o), DONE);
         print_message("%d items in rows of %zu: %.1f ms\n", STORE_SLOT_MOVE_OWED_MAX - 1, row_items[i],
                       1000 * (seconds() - begun));
-        assert_int_equal(rig_rows(o->r, "w"), (STORE_SLOT_MOVE_OWED_MAX - 2) / STORE_SLOT_OWED + 1);
+        assert_int_equal(fixture_rows(o->r, "w"), (STORE_SLOT_MOVE_OWED_MAX - 2) / STORE_SLOT_OWED + 1);
         owing_destroy(o);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(a_slot_waits_while_too_much_is_owed),
-        RIG_TEST(a_slot_takes_along_what_is_owed),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

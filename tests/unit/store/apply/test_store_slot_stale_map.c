@@ -34,76 +34,68 @@ static void give_ring(rig *r, uint64_t epoch, uint32_t shard)
     ring.map = map;
     MESH_MSG(msg, RING, ring, &ring);
     r->epoch = epoch;
-    rig_give(r, RIG_R1, &msg);
+    fixture_give(r, FIXTURE_R1, &msg);
 }
 
 static void say_ring(rig *r, uint64_t epoch, uint32_t shard)
 {
     give_ring(r, epoch, shard);
-    rig_run(r);
+    fixture_run(r);
 }
 
-static rig *rig_of_shard_1(void)
+static rig *fixture_of_shard_1(void)
 {
     rig *r = mesh_alloc(sizeof *r);
     r->conf = mesh_conf_new();
     store_node(r, "store1", 1);
-    rig_node(r, "router1", MESH_ROUTER);
-    rig_node(r, "router2", MESH_ROUTER);
-    rig_node(r, "edge1", MESH_EDGE);
+    fixture_node(r, "router1", MESH_ROUTER);
+    fixture_node(r, "router2", MESH_ROUTER);
+    fixture_node(r, "edge1", MESH_EDGE);
     store_node(r, "store0", 0);
     store_node(r, "store2", 2);
     r->disk = sim_disk_new("/rig", 3);
     r->arena = mesh_arena_new();
-    r->now = (mesh_time){ 1000000, RIG_WALL };
+    r->now = (mesh_time){ 1000000, FIXTURE_WALL };
     r->out = mesh_out_new(mesh_conf_nodes(r->conf));
     r->epoch = 1;
     r->corr = 1000;
-    rig_open(r);
-    rig_run(r);
-    store_core_up(r->core, RIG_R1, 11, r->now, r->out);
-    rig_run(r);
+    fixture_open(r);
+    fixture_run(r);
+    store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
+    fixture_run(r);
     return r;
 }
 
 /* Every router sends it. */
-static void a_ring_is_logged_once(void **state)
+TEST(a_ring_is_logged_once)
 {
-    (void)state;
-    rig *r = rig_of_shard_1();
+    rig *r = fixture_of_shard_1();
     uint64_t before = store_consensus_last_index(r->core->cons);
     for (int i = 0; i < 3; i++) { /* none of them is applied yet */
         give_ring(r, 7, 1);
-        rig_turn(r);
+        fixture_turn(r);
     }
-    rig_run(r);
+    fixture_run(r);
     assert_int_equal(store_consensus_last_index(r->core->cons), before + 1);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void rows_that_nobody_has_taken_stay(void **state)
+TEST(rows_that_nobody_has_taken_stay)
 {
-    (void)state;
-    rig *r = rig_of_shard_1();
+    rig *r = fixture_of_shard_1();
     say_ring(r, 7, 1);
-    Mesh__Msg *m = rig_hello(r, "ann", "phone", 0, UINT64_MAX);
+    Mesh__Msg *m = fixture_hello(r, "ann", "phone", 0, UINT64_MAX);
     ASSERT_KIND(m, ATTACHED);
-    assert_int_equal(rig_rows(r, "v"), 1);
+    assert_int_equal(fixture_rows(r, "v"), 1);
     Mesh__SlotMove move = MESH__SLOT_MOVE__INIT;
-    move.slot = mesh_id_slot(mesh_conf_hash_key(r->conf), rig_q(r, "ann"));
+    move.slot = mesh_id_slot(mesh_conf_hash_key(r->conf), fixture_q(r, "ann"));
     move.shard = 2;
     MESH_MSG(msg, SLOT_MOVE, slot_move, &move);
-    ASSERT_KIND(rig_ask(r, &msg), DONE);
-    rig_run(r);
-    assert_int_equal(rig_rows(r, "v"), 1); /* nobody has taken anything yet */
+    ASSERT_KIND(fixture_ask(r, &msg), DONE);
+    fixture_run(r);
+    assert_int_equal(fixture_rows(r, "v"), 1); /* nobody has taken anything yet */
     say_ring(r, 7 + STORE_SALVAGE_EPOCHS, 0);
-    rig_sleep(r, 1000);
-    assert_int_equal(rig_rows(r, "v"), 1);
-    rig_destroy(r);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = { RIG_TEST(a_ring_is_logged_once), RIG_TEST(rows_that_nobody_has_taken_stay) };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    fixture_sleep(r, 1000);
+    assert_int_equal(fixture_rows(r, "v"), 1);
+    fixture_destroy(r);
 }

@@ -1,10 +1,7 @@
 /* The ordered map against a sorted array, over random calls. */
-#include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
-
-#include <cmocka.h>
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,6 +9,7 @@
 
 #include "mesh/rand.h"
 #include "store/kv/omap.h"
+#include "tests/fixtures/test.h"
 
 #define KEYS 300
 
@@ -29,9 +27,8 @@ static void make_names(void)
     }
 }
 
-static void compares_like_memcmp(void **state)
+TEST(compares_like_memcmp)
 {
-    (void)state;
     mesh_slice a = { (const uint8_t *)"a\xff", 2 }, b = { (const uint8_t *)"b", 1 }, none = { NULL, 0 };
     assert_true(store_omap_compare(a, b) < 0);
     assert_true(store_omap_compare(b, a) > 0);
@@ -66,9 +63,8 @@ static void check_all(const store_omap *map, const bool *in)
     assert_null(n);
 }
 
-static void same_as_an_array(void **state)
+TEST(same_as_an_array)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 20; seed++) {
         mesh_rand r = { seed };
         bool in[KEYS] = { false };
@@ -106,9 +102,8 @@ static void same_as_an_array(void **state)
     }
 }
 
-static void nodes_stay_where_they_are(void **state)
+TEST(nodes_stay_where_they_are)
 {
-    (void)state;
     store_omap *map = store_omap_new(7);
     bool added;
     store_omap_node *n = store_omap_put(map, key_of(100), &added);
@@ -129,10 +124,5 @@ static void nodes_stay_where_they_are(void **state)
 int main(void)
 {
     make_names();
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(compares_like_memcmp),
-        cmocka_unit_test(same_as_an_array),
-        cmocka_unit_test(nodes_stay_where_they_are),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return test_run(NULL, NULL);
 }

@@ -4,67 +4,64 @@
 #include "tests/fixtures/store/delivery.h"
 #include "tests/fixtures/store/store.h"
 
-static void an_entry_reaches_everybodys_inbox(void **state)
+TEST(an_entry_reaches_everybodys_inbox)
 {
-    (void)state;
-    rig *r = rig_ready_apart();
+    rig *r = fixture_ready_apart();
     relay y = { 0 };
-    rig_say(r, "ann", "bob", "hi");
+    fixture_say(r, "ann", "bob", "hi");
     assert_int_equal(owed_delivers_seen(r), 1);
     const Mesh__Deliver *deliver = owed_deliver_at(r, 0);
     assert_int_not_equal(deliver->item, 0);
     assert_int_equal(deliver->n_users, 2);
     assert_string_equal(deliver->users[0]->user, "default/ann");
     assert_int_equal(deliver->users[0]->prev, 0);
-    assert_string_equal(deliver->entry->chat, rig_direct(r, "ann", "bob"));
-    assert_int_equal(rig_rows(r, "o"), 1);
+    assert_string_equal(deliver->entry->chat, fixture_direct(r, "ann", "bob"));
+    assert_int_equal(fixture_rows(r, "o"), 1);
     assert_int_equal(owed_owed(r), 1);
     owed_relay_all(r, &y);
     assert_int_equal(owed_owed(r), 0);
     owed_relay_for(r, &y, 300);
-    assert_int_equal(rig_rows(r, "o"), 0);
-    rig_say(r, "bob", "ann", "ho");
+    assert_int_equal(fixture_rows(r, "o"), 0);
+    fixture_say(r, "bob", "ann", "ho");
     owed_relay_for(r, &y, 300);
     assert_int_equal(owed_deliver_at(r, 1)->users[1]->prev, 1);
     owed_assert_whole(r, "ann", 2);
     owed_assert_whole(r, "bob", 2);
     owed_relay_for(r, &y, 10000);
     assert_int_equal(y.delivers, 2); /* nothing is sent again */
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* To delete the row of what was delivered costs no commit of its own while others come; else one, after 200 ms. */
-static void a_done_row_goes_with_the_next_entry(void **state)
+TEST(a_done_row_goes_with_the_next_entry)
 {
-    (void)state;
-    rig *r = rig_ready_apart();
+    rig *r = fixture_ready_apart();
     relay y = { 0 };
-    rig_say(r, "ann", "bob", "one");
+    fixture_say(r, "ann", "bob", "one");
     owed_relay_all(r, &y);
-    rig_sleep(r, 150);
-    assert_int_equal(rig_rows(r, "o"), 1);
-    rig_say(r, "ann", "bob", "two");
-    assert_int_equal(rig_rows(r, "o"), 1); /* that of the second */
+    fixture_sleep(r, 150);
+    assert_int_equal(fixture_rows(r, "o"), 1);
+    fixture_say(r, "ann", "bob", "two");
+    assert_int_equal(fixture_rows(r, "o"), 1); /* that of the second */
     owed_relay_all(r, &y);
-    rig_sleep(r, 150);
-    assert_int_equal(rig_rows(r, "o"), 1);
-    rig_sleep(r, 60);
-    assert_int_equal(rig_rows(r, "o"), 0);
-    rig_destroy(r);
+    fixture_sleep(r, 150);
+    assert_int_equal(fixture_rows(r, "o"), 1);
+    fixture_sleep(r, 60);
+    assert_int_equal(fixture_rows(r, "o"), 0);
+    fixture_destroy(r);
 }
 
-static void prev_leads_over_the_time_away(void **state)
+TEST(prev_leads_over_the_time_away)
 {
-    (void)state;
-    rig *r = rig_ready_apart();
+    rig *r = fixture_ready_apart();
     relay y = { 0 };
-    rig_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
-    rig_edit(r, "ann", "g1", "a", MESH__EDIT_OP__EDIT_ADD, "cat"); /* 2 */
-    rig_post_text(r, "ann", "g1", "3");
-    rig_edit(r, "ann", "g1", "r", MESH__EDIT_OP__EDIT_REMOVE, "cat"); /* 4 */
-    rig_post_text(r, "ann", "g1", "5");
-    rig_edit(r, "ann", "g1", "b", MESH__EDIT_OP__EDIT_ADD, "cat"); /* 6 */
-    rig_post_text(r, "ann", "g1", "7");
+    fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
+    fixture_edit(r, "ann", "g1", "a", MESH__EDIT_OP__EDIT_ADD, "cat"); /* 2 */
+    fixture_post_text(r, "ann", "g1", "3");
+    fixture_edit(r, "ann", "g1", "r", MESH__EDIT_OP__EDIT_REMOVE, "cat"); /* 4 */
+    fixture_post_text(r, "ann", "g1", "5");
+    fixture_edit(r, "ann", "g1", "b", MESH__EDIT_OP__EDIT_ADD, "cat"); /* 6 */
+    fixture_post_text(r, "ann", "g1", "7");
     owed_relay_for(r, &y, 500);
     static const struct {
         uint64_t seq, prev;
@@ -81,20 +78,19 @@ static void prev_leads_over_the_time_away(void **state)
         }
     }
     assert_int_equal(n, 5);
-    Mesh__InboxPage *page = rig_inbox(r, "cat", 0, 50);
+    Mesh__InboxPage *page = fixture_inbox(r, "cat", 0, 50);
     assert_int_equal(page->n_entries, 5);
     assert_int_equal(page->entries[3]->entry->seq, 6);
     owed_assert_whole(r, "bob", 7);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void a_lost_delivery_is_sent_again_and_again(void **state)
+TEST(a_lost_delivery_is_sent_again_and_again)
 {
-    (void)state;
-    rig *r = rig_ready_apart();
-    relay y = { .deaf = { [RIG_R1] = true } };
-    (void)rig_hello(r, "bob", "phone", 0, UINT64_MAX); /* else he gets no rows in his inbox */
-    rig_say(r, "ann", "bob", "hi");
+    rig *r = fixture_ready_apart();
+    relay y = { .deaf = { [FIXTURE_R1] = true } };
+    (void)fixture_hello(r, "bob", "phone", 0, UINT64_MAX); /* else he gets no rows in his inbox */
+    fixture_say(r, "ann", "bob", "hi");
     assert_int_equal(owed_delivers_seen(r), 1);
     owed_relay_for(r, &y, 950);
     assert_int_equal(owed_delivers_seen(r), 1);
@@ -107,20 +103,19 @@ static void a_lost_delivery_is_sent_again_and_again(void **state)
     owed_relay_for(r, &y, 60000);
     size_t n = owed_delivers_seen(r);
     assert_in_range(n, 9, 12); /* 4 s, then every 8 s */
-    y.deaf[RIG_R1] = false;
+    y.deaf[FIXTURE_R1] = false;
     owed_relay_for(r, &y, 9000);
     assert_int_equal(owed_owed(r), 0);
     owed_assert_whole(r, "bob", 1);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void a_lost_answer_doubles_nothing(void **state)
+TEST(a_lost_answer_doubles_nothing)
 {
-    (void)state;
-    rig *r = rig_ready_apart();
+    rig *r = fixture_ready_apart();
     relay y = { .mute = true };
     for (int i = 0; i < 10; i++) {
-        rig_say(r, "ann", "bob", "hi");
+        fixture_say(r, "ann", "bob", "hi");
         owed_relay_all(r, &y);
     }
     assert_int_equal(owed_owed(r), 10);
@@ -129,7 +124,7 @@ static void a_lost_answer_doubles_nothing(void **state)
     owed_relay_for(r, &y, 3000);
     assert_int_equal(owed_owed(r), 0);
     owed_assert_whole(r, "bob", 10);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 static uint64_t gap_entries(rig *r)
@@ -141,28 +136,27 @@ static uint64_t gap_entries(rig *r)
 static void pretend(rig *r, relay *y)
 {
     for (; y->at < r->n_seen; y->at++) {
-        const rig_seen *seen = &r->seen[y->at];
+        const fixture_seen *seen = &r->seen[y->at];
         if (seen->msg->body_case == MESH__MSG__BODY_DELIVER) {
             Mesh__Delivered delivered = MESH__DELIVERED__INIT;
             delivered.item = seen->msg->deliver->item;
             delivered.parcel = seen->msg->deliver->parcel;
             MESH_MSG(msg, DELIVERED, delivered, &delivered);
-            rig_give(r, seen->to, &msg);
+            fixture_give(r, seen->to, &msg);
         }
     }
 }
 
-static void a_gap_is_filled_before_the_delivery_comes_again(void **state)
+TEST(a_gap_is_filled_before_the_delivery_comes_again)
 {
-    (void)state;
-    rig *r = rig_ready_apart();
+    rig *r = fixture_ready_apart();
     relay y = { 0 };
     for (int i = 0; i < 300; i++) { /* more than fills gaps at once */
-        rig_say(r, "ann", "bob", "hi");
+        fixture_say(r, "ann", "bob", "hi");
     }
     pretend(r, &y);
     assert_int_equal(owed_owed(r), 0);
-    rig_say(r, "ann", "bob", "last");
+    fixture_say(r, "ann", "bob", "last");
     owed_relay_all(r, &y);
     assert_true(mesh_stats_get(store_core_stats(r->core), STORE_M_APPEND_GAPS) > 0);
     owed_relay_for(r, &y, 300);
@@ -172,45 +166,43 @@ static void a_gap_is_filled_before_the_delivery_comes_again(void **state)
     owed_relay_for(r, &y, 2000);
     assert_int_equal(owed_owed(r), 0);
     assert_int_equal(gap_entries(r), 300);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void each_gets_what_is_missing(void **state)
+TEST(each_gets_what_is_missing)
 {
-    (void)state;
-    rig *r = rig_ready_apart();
+    rig *r = fixture_ready_apart();
     relay y = { 0 };
-    rig_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
-    rig_post_text(r, "ann", "g1", "2");
+    fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
+    fixture_post_text(r, "ann", "g1", "2");
     owed_relay_for(r, &y, 100);
-    rig_edit(r, "ann", "g1", "a", MESH__EDIT_OP__EDIT_ADD, "cat"); /* 3 */
-    rig_post_text(r, "ann", "g1", "4");
+    fixture_edit(r, "ann", "g1", "a", MESH__EDIT_OP__EDIT_ADD, "cat"); /* 3 */
+    fixture_post_text(r, "ann", "g1", "4");
     pretend(r, &y);
-    rig_post_text(r, "ann", "g1", "5");
+    fixture_post_text(r, "ann", "g1", "5");
     owed_relay_for(r, &y, 300);
     owed_assert_whole(r, "ann", 5);
     owed_assert_whole(r, "bob", 5);
-    Mesh__InboxPage *page = rig_inbox(r, "cat", 0, 50);
+    Mesh__InboxPage *page = fixture_inbox(r, "cat", 0, 50);
     assert_int_equal(page->n_entries, 3);
     assert_int_equal(page->entries[0]->entry->seq, 3);
     assert_int_equal(page->entries[2]->entry->seq, 5);
     assert_int_equal(gap_entries(r), 2);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void what_is_owed_anyway_fills_no_gap(void **state)
+TEST(what_is_owed_anyway_fills_no_gap)
 {
-    (void)state;
-    rig *r = rig_ready_apart();
-    relay y = { .deaf = { [RIG_R1] = true } };
+    rig *r = fixture_ready_apart();
+    relay y = { .deaf = { [FIXTURE_R1] = true } };
     for (int i = 0; i < 300; i++) {
-        rig_say(r, "ann", "bob", "hi");
+        fixture_say(r, "ann", "bob", "hi");
     }
     owed_relay_all(r, &y);
-    y.deaf[RIG_R1] = false;
+    y.deaf[FIXTURE_R1] = false;
     y.at = r->n_seen; /* the first 300 are lost; the next ones come through */
     for (int i = 0; i < 20; i++) {
-        rig_say(r, "ann", "bob", "late");
+        fixture_say(r, "ann", "bob", "late");
     }
     owed_relay_all(r, &y);
     assert_true(mesh_stats_get(store_core_stats(r->core), STORE_M_APPEND_GAPS) > 0);
@@ -222,45 +214,43 @@ static void what_is_owed_anyway_fills_no_gap(void **state)
     owed_assert_whole(r, "bob", 320);
     owed_assert_whole(r, "ann", 320);
     assert_int_equal(gap_entries(r), 0);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void a_retry_is_honoured(void **state)
+TEST(a_retry_is_honoured)
 {
-    (void)state;
-    rig *r = rig_ready_apart();
-    relay y = { .deaf = { [RIG_R1] = true } };
-    rig_say(r, "ann", "bob", "hi");
+    rig *r = fixture_ready_apart();
+    relay y = { .deaf = { [FIXTURE_R1] = true } };
+    fixture_say(r, "ann", "bob", "hi");
     const Mesh__Deliver *deliver = owed_deliver_at(r, 0);
     Mesh__Delivered again = MESH__DELIVERED__INIT;
     again.item = deliver->item;
     again.parcel = deliver->parcel;
     again.retry = true;
     MESH_MSG(msg, DELIVERED, delivered, &again);
-    rig_give(r, RIG_R1, &msg);
+    fixture_give(r, FIXTURE_R1, &msg);
     assert_int_equal(owed_delivers_seen(r), 1);
     owed_relay_for(r, &y, 100);
     assert_int_equal(owed_delivers_seen(r), 2);
     again.retry = false;
     again.parcel += 7;
-    rig_give(r, RIG_R1, &msg); /* no such number */
+    fixture_give(r, FIXTURE_R1, &msg); /* no such number */
     again.parcel -= 7;
     again.item += 1;
-    rig_give(r, RIG_R1, &msg); /* no such item */
+    fixture_give(r, FIXTURE_R1, &msg); /* no such item */
     again.item -= 1;
-    rig_give(r, RIG_R2, &msg); /* not this router's */
+    fixture_give(r, FIXTURE_R2, &msg); /* not this router's */
     assert_int_equal(owed_owed(r), 1);
-    rig_give(r, RIG_R1, &msg);
+    fixture_give(r, FIXTURE_R1, &msg);
     assert_int_equal(owed_owed(r), 0);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void retries_come_later_and_later(void **state)
+TEST(retries_come_later_and_later)
 {
-    (void)state;
-    rig *r = rig_ready_apart();
+    rig *r = fixture_ready_apart();
     size_t at = 0;
-    rig_say(r, "ann", "bob", "hi");
+    fixture_say(r, "ann", "bob", "hi");
     for (int i = 0; i < 60 * 20; i++) { /* a minute */
         for (; at < r->n_seen; at++) {
             if (r->seen[at].msg->body_case == MESH__MSG__BODY_DELIVER) {
@@ -269,122 +259,97 @@ static void retries_come_later_and_later(void **state)
                 again.parcel = r->seen[at].msg->deliver->parcel;
                 again.retry = true;
                 MESH_MSG(msg, DELIVERED, delivered, &again);
-                rig_give(r, RIG_R1, &msg);
+                fixture_give(r, FIXTURE_R1, &msg);
             }
         }
-        rig_lease(r, RIG_R1, 11, false);
-        rig_sleep(r, 50);
+        fixture_lease(r, FIXTURE_R1, 11, false);
+        fixture_sleep(r, 50);
     }
     assert_in_range(owed_delivers_seen(r), 10, 20); /* 50, 100 ... 6400 ms, then every 8 s */
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void nobody_is_up_then_somebody_is(void **state)
+TEST(nobody_is_up_then_somebody_is)
 {
-    (void)state;
-    rig *r = rig_ready_apart();
+    rig *r = fixture_ready_apart();
     relay y = { 0 };
-    store_core_down(r->core, RIG_R1, r->now, r->out);
+    store_core_down(r->core, FIXTURE_R1, r->now, r->out);
     for (int i = 0; i < 5; i++) {
-        rig_say(r, "ann", "bob", "hi");
+        fixture_say(r, "ann", "bob", "hi");
     }
     assert_int_equal(owed_delivers_seen(r), 0);
-    store_core_up(r->core, RIG_R1, 11, r->now, r->out);
-    rig_drain(r);
+    store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
+    fixture_drain(r);
     assert_int_equal(owed_delivers_seen(r), 5); /* at once, in order */
     for (size_t i = 0; i < 5; i++) {
         assert_int_equal(owed_deliver_at(r, i)->entry->seq, i + 1);
     }
     owed_relay_for(r, &y, 500);
     assert_int_equal(owed_owed(r), 0);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void a_ring_change_splits_anew(void **state)
+TEST(a_ring_change_splits_anew)
 {
-    (void)state;
-    rig *r = rig_ready_apart();
-    relay y = { .two = true, .deaf = { [RIG_R2] = true } };
-    store_core_up(r->core, RIG_R2, 22, r->now, r->out);
-    rig_lease(r, RIG_R2, 22, false);
-    rig_run(r);
+    rig *r = fixture_ready_apart();
+    relay y = { .two = true, .deaf = { [FIXTURE_R2] = true } };
+    store_core_up(r->core, FIXTURE_R2, 22, r->now, r->out);
+    fixture_lease(r, FIXTURE_R2, 22, false);
+    fixture_run(r);
     char names[200 * 6] = "";
     for (int i = 0; i < 200; i++) {
         sprintf(names + strlen(names), "u%03d ", i);
     }
-    rig_create(r, "ann", "g1", "c", names, MESH__HISTORY_RULE__HISTORY_ALL);
+    fixture_create(r, "ann", "g1", "c", names, MESH__HISTORY_RULE__HISTORY_ALL);
     assert_int_equal(owed_delivers_seen(r), 2);
     assert_int_equal(owed_deliver_at(r, 0)->n_users + owed_deliver_at(r, 1)->n_users, 201);
     assert_in_range(owed_deliver_at(r, 0)->n_users, 50, 150);
     owed_relay_all(r, &y);
     assert_int_equal(owed_owed(r), 1);
     owed_relay_for(r, &y, 2700); /* router2 says nothing and does not renew: it is out, its users are router1's */
-    assert_int_equal(ring_rig_last_ring(r, RIG_R1)->n_routers, 1);
+    assert_int_equal(ring_fixture_last_ring(r, FIXTURE_R1)->n_routers, 1);
     assert_int_equal(owed_owed(r), 0);
     owed_assert_whole(r, "ann", 1);
     owed_assert_whole(r, "u000", 1);
     owed_assert_whole(r, "u199", 1);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void what_stays_with_its_router_is_not_sent_again(void **state)
+TEST(what_stays_with_its_router_is_not_sent_again)
 {
-    (void)state;
-    rig *r = rig_ready_apart();
-    relay y = { .two = true, .deaf = { [RIG_R1] = true } };
+    rig *r = fixture_ready_apart();
+    relay y = { .two = true, .deaf = { [FIXTURE_R1] = true } };
     char names[200 * 6] = "";
     for (int i = 0; i < 200; i++) {
         sprintf(names + strlen(names), "u%03d ", i);
     }
-    rig_create(r, "ann", "g1", "c", names, MESH__HISTORY_RULE__HISTORY_ALL);
-    rig_say(r, "ann", "ann", "a note"); /* one user: a delivery that moves whole or not at all */
-    rig_say(r, "u000", "u000", "another");
-    rig_say(r, "u001", "u001", "another");
-    rig_say(r, "u002", "u002", "another");
+    fixture_create(r, "ann", "g1", "c", names, MESH__HISTORY_RULE__HISTORY_ALL);
+    fixture_say(r, "ann", "ann", "a note"); /* one user: a delivery that moves whole or not at all */
+    fixture_say(r, "u000", "u000", "another");
+    fixture_say(r, "u001", "u001", "another");
+    fixture_say(r, "u002", "u002", "another");
     assert_int_equal(owed_delivers_seen(r), 5);
-    store_core_up(r->core, RIG_R2, 22, r->now, r->out);
-    rig_lease(r, RIG_R2, 22, false);
-    rig_run(r);
-    assert_int_equal(ring_rig_last_ring(r, RIG_R2)->n_routers, 2);
+    store_core_up(r->core, FIXTURE_R2, 22, r->now, r->out);
+    fixture_lease(r, FIXTURE_R2, 22, false);
+    fixture_run(r);
+    assert_int_equal(ring_fixture_last_ring(r, FIXTURE_R2)->n_routers, 2);
     size_t again = 0, moved = 0, group = 0;
     for (size_t i = 0, n = 0; i < r->n_seen; i++) {
         const Mesh__Msg *msg = r->seen[i].msg;
         if (msg->body_case != MESH__MSG__BODY_DELIVER || n++ < 5) {
             continue;
         }
-        moved += r->seen[i].to == RIG_R2 ? msg->deliver->n_users : 0;
-        again += r->seen[i].to == RIG_R1 && msg->deliver->n_users == 1 ? 1 : 0;
-        group += r->seen[i].to == RIG_R1 ? 1 : 0;
+        moved += r->seen[i].to == FIXTURE_R2 ? msg->deliver->n_users : 0;
+        again += r->seen[i].to == FIXTURE_R1 && msg->deliver->n_users == 1 ? 1 : 0;
+        group += r->seen[i].to == FIXTURE_R1 ? 1 : 0;
     }
     assert_true(moved > 0);
     assert_int_equal(again, 0); /* those notes were on their way already */
     assert_int_equal(group, 0); /* nor what some of its users are owed by router2 now */
-    y.deaf[RIG_R1] = false;
+    y.deaf[FIXTURE_R1] = false;
     y.at = 0;
     owed_relay_for(r, &y, 200); /* the answers to what was sent before count for what was kept */
     assert_int_equal(owed_owed(r), 0);
     owed_assert_whole(r, "u199", 1);
-    rig_destroy(r);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-
-        cmocka_unit_test(an_entry_reaches_everybodys_inbox),
-        cmocka_unit_test(a_done_row_goes_with_the_next_entry),
-        cmocka_unit_test(prev_leads_over_the_time_away),
-        cmocka_unit_test(a_lost_delivery_is_sent_again_and_again),
-        cmocka_unit_test(a_lost_answer_doubles_nothing),
-        cmocka_unit_test(a_gap_is_filled_before_the_delivery_comes_again),
-        cmocka_unit_test(each_gets_what_is_missing),
-        cmocka_unit_test(what_is_owed_anyway_fills_no_gap),
-        cmocka_unit_test(a_retry_is_honoured),
-        cmocka_unit_test(retries_come_later_and_later),
-        cmocka_unit_test(nobody_is_up_then_somebody_is),
-        cmocka_unit_test(a_ring_change_splits_anew),
-        cmocka_unit_test(what_stays_with_its_router_is_not_sent_again),
-
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    fixture_destroy(r);
 }

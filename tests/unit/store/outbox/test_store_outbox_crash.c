@@ -4,36 +4,35 @@
 #include "tests/fixtures/store/delivery.h"
 #include "tests/fixtures/store/store.h"
 
-static size_t packed_size(const rig_seen *seen)
+static size_t packed_size(const fixture_seen *seen)
 {
     return seen->msg->body_case == MESH__MSG__BODY_DELIVER ? mesh_wire_size(seen->msg) : 0;
 }
 
-static void what_a_router_has_not_confirmed_is_bounded(void **state)
+TEST(what_a_router_has_not_confirmed_is_bounded)
 {
-    (void)state;
-    rig *r = rig_ready_apart();
+    rig *r = fixture_ready_apart();
     enum { MANY = 4096 };
     relay y = { 0 };
     char *text = mesh_alloc(8001);
     memset(text, 'x', 8000);
-    store_core_down(r->core, RIG_R1, r->now, r->out);
+    store_core_down(r->core, FIXTURE_R1, r->now, r->out);
     for (unsigned i = 0; i < MANY; i++) {
-        Mesh__Send send = rig_send_body(r, "ann", rig_direct(r, "ann", "bob"), "bob", rig_id(r), text);
+        Mesh__Send send = fixture_send_body(r, "ann", fixture_direct(r, "ann", "bob"), "bob", fixture_id(r), text);
         MESH_MSG(msg, SEND, send, &send);
         msg.key = send.chat;
-        rig_post(r, RIG_R2, &msg);
+        fixture_post(r, FIXTURE_R2, &msg);
         if (i % 64 == 63) {
-            rig_run(r);
-            rig_forget(r);
+            fixture_run(r);
+            fixture_forget(r);
         }
     }
-    rig_run(r);
-    rig_forget(r);
+    fixture_run(r);
+    fixture_forget(r);
     assert_int_equal(owed_owed(r), MANY);
-    store_core_up(r->core, RIG_R1, 11, r->now, r->out);
+    store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
     assert_in_range(mesh_out_bytes(r->out), STORE_OUTBOX_START * 8000, STORE_OUTBOX_START * 9000);
-    rig_drain(r);
+    fixture_drain(r);
     size_t open = 0; /* bytes seen and not answered */
     size_t most = 0;
     size_t counted = 0;
@@ -43,12 +42,12 @@ static void what_a_router_has_not_confirmed_is_bounded(void **state)
             open += packed_size(&r->seen[counted]);
         }
         most = open > most ? open : most;
-        rig_seen seen = r->seen[y.at++];
+        fixture_seen seen = r->seen[y.at++];
         if (seen.msg->body_case == MESH__MSG__BODY_DELIVER) {
             assert_int_equal(seen.msg->deliver->entry->seq, ++last); /* in order, each once */
             open -= packed_size(&seen);
-            rig_relay(r, seen.to, seen.msg->deliver, false);
-            rig_run(r);
+            fixture_relay(r, seen.to, seen.msg->deliver, false);
+            fixture_run(r);
         }
     }
     assert_in_range(most, STORE_OUTBOX_FLIGHT_MAX, STORE_OUTBOX_FLIGHT_MAX + 20000);
@@ -56,19 +55,18 @@ static void what_a_router_has_not_confirmed_is_bounded(void **state)
     assert_int_equal(owed_owed(r), 0);
     owed_assert_whole(r, "bob", MANY);
     free(text);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* The answers get lost with the link: what was on its way does not count for the next one. */
-static void a_lost_link_frees_its_room(void **state)
+TEST(a_lost_link_frees_its_room)
 {
-    (void)state;
-    rig *r = rig_ready_apart();
-    relay y = { .deaf = { [RIG_R1] = true } };
+    rig *r = fixture_ready_apart();
+    relay y = { .deaf = { [FIXTURE_R1] = true } };
     char *text = mesh_alloc(100001);
     memset(text, 'x', 100000);
     for (int i = 0; i < 200; i++) {
-        rig_say(r, "ann", "bob", text);
+        fixture_say(r, "ann", "bob", text);
     }
     size_t sent = owed_delivers_seen(r);
     assert_in_range(sent, 80, 90);
@@ -76,78 +74,76 @@ static void a_lost_link_frees_its_room(void **state)
     assert_int_equal(owed_delivers_seen(r), sent);
     owed_relay_for(r, &y, 1500); /* late answers: sent again, nothing else */
     assert_in_range(owed_delivers_seen(r), sent + 80, 2 * sent);
-    store_core_down(r->core, RIG_R1, r->now, r->out);
+    store_core_down(r->core, FIXTURE_R1, r->now, r->out);
     sent = owed_delivers_seen(r);
-    store_core_up(r->core, RIG_R1, 12, r->now, r->out);
-    rig_drain(r);
+    store_core_up(r->core, FIXTURE_R1, 12, r->now, r->out);
+    fixture_drain(r);
     assert_in_range(owed_delivers_seen(r), sent + 80, sent + 90);
     assert_int_equal(owed_deliver_at(r, sent)->entry->seq, 1);
-    y.deaf[RIG_R1] = false;
+    y.deaf[FIXTURE_R1] = false;
     y.at = r->n_seen - (owed_delivers_seen(r) - sent);
     owed_relay_for(r, &y, 1000);
     assert_int_equal(owed_owed(r), 0);
     owed_assert_whole(r, "bob", 200);
     free(text);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void a_restart_delivers_what_is_owed(void **state)
+TEST(a_restart_delivers_what_is_owed)
 {
-    (void)state;
-    rig *r = rig_ready_apart();
-    relay y = { .deaf = { [RIG_R1] = true } };
+    rig *r = fixture_ready_apart();
+    relay y = { .deaf = { [FIXTURE_R1] = true } };
     for (int i = 0; i < 20; i++) {
-        rig_say(r, "ann", "bob", "hi");
+        fixture_say(r, "ann", "bob", "hi");
     }
-    rig_close(r);
-    rig_open(r);
-    rig_run(r);
+    fixture_close(r);
+    fixture_open(r);
+    fixture_run(r);
     assert_int_equal(owed_owed(r), 20);
     y.at = r->n_seen;
-    y.deaf[RIG_R1] = false;
-    store_core_up(r->core, RIG_R1, 11, r->now, r->out);
-    rig_drain(r);
+    y.deaf[FIXTURE_R1] = false;
+    store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
+    fixture_drain(r);
     owed_relay_for(r, &y, 500);
     assert_int_equal(owed_owed(r), 0);
-    assert_int_equal(rig_rows(r, "o"), 0);
+    assert_int_equal(fixture_rows(r, "o"), 0);
     owed_assert_whole(r, "bob", 20);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void what_waits_is_read_from_rows(void **state)
+TEST(what_waits_is_read_from_rows)
 {
-    (void)state;
-    rig *r = rig_ready_apart();
+    rig *r = fixture_ready_apart();
     relay y = { 0 };
-    store_core_down(r->core, RIG_R1, r->now, r->out);
+    store_core_down(r->core, FIXTURE_R1, r->now, r->out);
     const unsigned n = STORE_OUTBOX_START + 4000;
     for (unsigned i = 0; i < n; i++) {
-        Mesh__Send send = rig_send_body(r, "ann", rig_direct(r, "ann", "bob"), "bob", rig_id(r), "hi");
+        Mesh__Send send = fixture_send_body(r, "ann", fixture_direct(r, "ann", "bob"), "bob", fixture_id(r), "hi");
         MESH_MSG(msg, SEND, send, &send);
         msg.key = send.chat;
-        rig_post(r, RIG_R2, &msg);
+        fixture_post(r, FIXTURE_R2, &msg);
         if (i % 100 == 99) {
-            rig_run(r);
-            rig_forget(r);
+            fixture_run(r);
+            fixture_forget(r);
         }
     }
-    rig_run(r);
+    fixture_run(r);
     assert_int_equal(owed_owed(r), n);
     assert_true(mesh_stats_get(store_core_stats(r->core), STORE_M_OUTBOX_WINDOW) == 0);
-    rig_forget(r);
-    store_core_up(r->core, RIG_R1, 11, r->now, r->out);
+    fixture_forget(r);
+    store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
     for (unsigned i = 0; i < 40 && owed_owed(r) > 0; i++) {
         owed_relay_for(r, &y, 50);
         if (y.at == r->n_seen) {
-            rig_forget(r);
+            fixture_forget(r);
             y.at = 0;
         }
     }
     assert_int_equal(owed_owed(r), 0);
     owed_assert_whole(r, "bob", n);
     owed_relay_for(r, &y, 500);
-    assert_int_equal(rig_rows(r, "o"), 0);
-    rig_destroy(r);
+    assert_int_equal(fixture_rows(r, "o"), 0);
+    fixture_destroy(r);
 }
 
 /* Hash of all rows but Raft's own and the applied index. */
@@ -181,52 +177,51 @@ static void random_request(rig *r, mesh_rand *rand)
     snprintf(group, sizeof group, "g%u", (unsigned)mesh_rand_below(rand, 3));
     switch (mesh_rand_below(rand, 10)) {
     case 0:
-        rig_create(r, user, group, id, other, (Mesh__HistoryRule)mesh_rand_below(rand, 2));
+        fixture_create(r, user, group, id, other, (Mesh__HistoryRule)mesh_rand_below(rand, 2));
         break;
     case 1:
-        rig_edit(r, user, group, id, MESH__EDIT_OP__EDIT_ADD, other);
+        fixture_edit(r, user, group, id, MESH__EDIT_OP__EDIT_ADD, other);
         break;
     case 2:
-        rig_edit(r, user, group, id, mesh_rand_below(rand, 2) ? MESH__EDIT_OP__EDIT_REMOVE : MESH__EDIT_OP__EDIT_LEAVE,
-                 other);
+        fixture_edit(r, user, group, id,
+                     mesh_rand_below(rand, 2) ? MESH__EDIT_OP__EDIT_REMOVE : MESH__EDIT_OP__EDIT_LEAVE, other);
         break;
     case 3:
-        rig_hello(r, user, other, 0, mesh_rand_below(rand, 2) ? UINT64_MAX : 3);
+        fixture_hello(r, user, other, 0, mesh_rand_below(rand, 2) ? UINT64_MAX : 3);
         break;
     case 4:
-        rig_ack(r, user, other, mesh_rand_below(rand, 200));
+        fixture_ack(r, user, other, mesh_rand_below(rand, 200));
         break;
     case 5:
     case 6:
-        rig_send(r, user, rig_q(r, group), NULL, id, other);
+        fixture_send(r, user, fixture_q(r, group), NULL, id, other);
         break;
     default:
-        rig_send(r, user, rig_direct(r, user, other), other, id, "hi");
+        fixture_send(r, user, fixture_direct(r, user, other), other, id, "hi");
         break;
     }
 }
 
-static void replaying_the_log_gives_the_same_rows(void **state)
+TEST(replaying_the_log_gives_the_same_rows)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     relay y = { 0 };
     mesh_rand rand = { 42 };
     for (int i = 0; i < 2000; i++) {
         random_request(r, &rand);
         r->now.mono += (mesh_ms)mesh_rand_below(&rand, 30);
         r->now.wall += (mesh_ms)mesh_rand_below(&rand, 30);
-        rig_lease(r, RIG_R1, 11, false);
+        fixture_lease(r, FIXTURE_R1, 11, false);
         owed_relay_all(r, &y);
-        if (r->n_seen > RIG_SEEN / 2) {
-            rig_forget(r);
+        if (r->n_seen > FIXTURE_SEEN / 2) {
+            fixture_forget(r);
             y.at = 0;
         }
     }
     owed_relay_for(r, &y, 500);
     uint64_t hash = state_hash(r);
-    assert_true(rig_rows(r, "m") > 300);
-    assert_true(rig_rows(r, "i") > 500);
+    assert_true(fixture_rows(r, "m") > 300);
+    assert_true(fixture_rows(r, "i") > 500);
 
     /* Take away everything but the log: the applied index and every row of the state. */
     store_kv_batch *batch = store_kv_batch_new();
@@ -241,21 +236,20 @@ static void replaying_the_log_gives_the_same_rows(void **state)
     store_core_destroy(&r->core);
     store_kv_write(r->kv, batch, true);
     sim_disk_flush(r->disk);
-    assert_int_equal(rig_rows(r, "m"), 0);
+    assert_int_equal(fixture_rows(r, "m"), 0);
     store_kv_batch_destroy(&batch);
     store_kv_close(&r->kv);
-    rig_open(r);
-    rig_run(r);
+    fixture_open(r);
+    fixture_run(r);
     assert_true(state_hash(r) == hash);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* What is acked is there after any crash, with the same seq, once; seqs have no holes. */
-static void a_crash_loses_nothing_that_was_acked(void **state)
+TEST(a_crash_loses_nothing_that_was_acked)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 60; seed++) {
-        rig *r = seed % 2 == 0 ? rig_ready() : rig_ready_apart();
+        rig *r = seed % 2 == 0 ? fixture_ready() : fixture_ready_apart();
         mesh_rand rand = { seed };
         relay y = { 0 };
         uint64_t acked[400] = { 0 };
@@ -266,12 +260,12 @@ static void a_crash_loses_nothing_that_was_acked(void **state)
             for (unsigned i = 0; i < steps && n < 400; i++) {
                 char id[16];
                 snprintf(id, sizeof id, "m%u", n);
-                Mesh__Send send = rig_send_body(r, "ann", rig_direct(r, "ann", "bob"), "bob", id, "hi");
+                Mesh__Send send = fixture_send_body(r, "ann", fixture_direct(r, "ann", "bob"), "bob", id, "hi");
                 MESH_MSG(msg, SEND, send, &send);
                 msg.key = send.chat;
-                corrs[n++] = rig_post(r, RIG_R1, &msg);
+                corrs[n++] = fixture_post(r, FIXTURE_R1, &msg);
                 if (mesh_rand_below(&rand, 2)) {
-                    rig_turn(r);
+                    fixture_turn(r);
                 }
                 if (mesh_rand_below(&rand, 4) == 0) {
                     sim_disk_flush(r->disk);
@@ -281,24 +275,24 @@ static void a_crash_loses_nothing_that_was_acked(void **state)
                 }
             }
             for (unsigned i = 0; i < n; i++) {
-                const Mesh__Msg *answer = corrs[i] != 0 ? rig_answer(r, corrs[i]) : NULL;
+                const Mesh__Msg *answer = corrs[i] != 0 ? fixture_answer(r, corrs[i]) : NULL;
                 if (answer != NULL) {
                     ASSERT_KIND(answer, SENT);
                     acked[i] = answer->sent->seq;
                 }
             }
             sim_disk_crash(r->disk, &rand);
-            rig_close(r);
-            rig_open(r);
-            rig_run(r);
-            store_core_up(r->core, RIG_R1, 11, r->now, r->out);
-            rig_drain(r);
+            fixture_close(r);
+            fixture_open(r);
+            fixture_run(r);
+            store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
+            fixture_drain(r);
         }
         bool used[401] = { false };
         for (unsigned i = 0; i < n; i++) { /* ask again for all: the outcome is known now */
             char id[16];
             snprintf(id, sizeof id, "m%u", i);
-            Mesh__Sent *sent = rig_send(r, "ann", rig_direct(r, "ann", "bob"), "bob", id, "hi")->sent;
+            Mesh__Sent *sent = fixture_send(r, "ann", fixture_direct(r, "ann", "bob"), "bob", id, "hi")->sent;
             assert_true(acked[i] == 0 || (sent->dup && sent->seq == acked[i]));
             assert_in_range(sent->seq, 1, n);
             assert_false(used[sent->seq]);
@@ -312,20 +306,6 @@ static void a_crash_loses_nothing_that_was_acked(void **state)
         assert_int_equal(owed_owed(r), 0);
         owed_assert_whole(r, "bob", n);
         owed_assert_whole(r, "ann", n);
-        rig_destroy(r);
+        fixture_destroy(r);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-
-        cmocka_unit_test(what_a_router_has_not_confirmed_is_bounded),
-        cmocka_unit_test(a_lost_link_frees_its_room),
-        cmocka_unit_test(a_restart_delivers_what_is_owed),
-        cmocka_unit_test(what_waits_is_read_from_rows),
-        cmocka_unit_test(replaying_the_log_gives_the_same_rows),
-        cmocka_unit_test(a_crash_loses_nothing_that_was_acked),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -38,22 +38,19 @@ static void hurt_only_itself(manner m)
     post_destroy(p);
 }
 
-static void a_silent_shard_hurts_only_itself(void **state)
+TEST(a_silent_shard_hurts_only_itself)
 {
-    (void)state;
     hurt_only_itself(SILENT);
 }
 
-static void a_refusing_shard_hurts_only_itself(void **state)
+TEST(a_refusing_shard_hurts_only_itself)
 {
-    (void)state;
     hurt_only_itself(REFUSES);
 }
 
 /* So much at once that its router has no room before the shard can be known to be sick. */
-static void a_full_router_is_a_reason_to_look_sooner(void **state)
+TEST(a_full_router_is_a_reason_to_look_sooner)
 {
-    (void)state;
     static char text[8001];
     memset(text, 'x', sizeof text - 1);
     post *p = post_new(false);
@@ -63,7 +60,7 @@ static void a_full_router_is_a_reason_to_look_sooner(void **state)
     for (unsigned i = 0; i < STORE_OUTBOX_FLIGHT_MAX / 8000 + 100; i++) {
         post_say_text(p, true, i % USERS, text);
         if (i % 100 == 99) {
-            rig_run(p->r);
+            fixture_run(p->r);
         }
     }
     post_say(p, false, 0);
@@ -79,9 +76,8 @@ static void a_full_router_is_a_reason_to_look_sooner(void **state)
     post_destroy(p);
 }
 
-static void open_deliveries_are_bounded(void **state)
+TEST(open_deliveries_are_bounded)
 {
-    (void)state;
     post *p = post_new(false);
     post_say(p, true, 0);
     post_work(p);
@@ -90,7 +86,7 @@ static void open_deliveries_are_bounded(void **state)
         post_say(p, true, i % USERS);
         if (i % 100 == 99) {
             post_work(p);
-            rig_forget(p->r);
+            fixture_forget(p->r);
             p->at = 0;
         }
     }
@@ -101,9 +97,8 @@ static void open_deliveries_are_bounded(void **state)
 }
 
 /* Each step is a round trip here. A route that stayed at its probes would need hundreds. */
-static void who_recovered_has_full_speed_again(void **state)
+TEST(who_recovered_has_full_speed_again)
 {
-    (void)state;
     const unsigned n = 3000;
     post *p = post_new(false);
     p->by_shard[1] = SILENT;
@@ -115,7 +110,7 @@ static void who_recovered_has_full_speed_again(void **state)
     for (mesh_ms end = p->r->now.mono + 9000; p->confirmed[1] < n && p->r->now.mono < end;) {
         p->r->now.mono += STEP_MS;
         p->r->now.wall += STEP_MS;
-        rig_lease(p->r, RIG_R1, 11, false);
+        fixture_lease(p->r, FIXTURE_R1, 11, false);
         post_round_trip(p);
         trips += p->confirmed[1] > 0 ? 1 : 0;
     }
@@ -134,9 +129,8 @@ static void who_recovered_has_full_speed_again(void **state)
 }
 
 /* Its members of shard 0 are served by the delivery that is theirs; the other one is deferred alone. */
-static void a_group_is_served_in_part(void **state)
+TEST(a_group_is_served_in_part)
 {
-    (void)state;
     post *p = post_new(false);
     rig *r = p->r;
     char members[200] = "";
@@ -144,10 +138,10 @@ static void a_group_is_served_in_part(void **state)
         snprintf(members + strlen(members), sizeof members - strlen(members), "%s %s ", p->here[i], p->there[i]);
     }
     p->by_shard[1] = REFUSES;
-    rig_create(r, p->here[0], "g1", "c", members, MESH__HISTORY_RULE__HISTORY_ALL);
+    fixture_create(r, p->here[0], "g1", "c", members, MESH__HISTORY_RULE__HISTORY_ALL);
     post_work(p);
     for (unsigned i = 1; i < 200; i++) {
-        rig_post_text(r, p->here[i % USERS], "g1", "hi");
+        fixture_post_text(r, p->here[i % USERS], "g1", "hi");
         post_step(p);
         assert_int_equal(p->confirmed[0], i + 1);
     }
@@ -166,9 +160,8 @@ static void a_group_is_served_in_part(void **state)
 }
 
 /* It confirms, and stops again in the middle of what comes back, over and over. */
-static void a_shard_that_is_well_and_sick_again(void **state)
+TEST(a_shard_that_is_well_and_sick_again)
 {
-    (void)state;
     post *p = post_new(false);
     p->by_shard[1] = SILENT;
     for (unsigned i = 0; i < 3000; i++) {
@@ -193,12 +186,11 @@ static void a_shard_that_is_well_and_sick_again(void **state)
 }
 
 /* What waited for a router comes when its link does, not with the next probe. */
-static void a_router_that_comes_up_gets_what_waited(void **state)
+TEST(a_router_that_comes_up_gets_what_waited)
 {
-    (void)state;
     post *p = post_new(false);
     rig *r = p->r;
-    store_core_down(r->core, RIG_R1, r->now, r->out);
+    store_core_down(r->core, FIXTURE_R1, r->now, r->out);
     for (unsigned i = 0; i < 3000; i++) {
         post_say(p, i % 2 != 0, i / 2 % USERS);
         if (i % 50 == 49) {
@@ -207,7 +199,7 @@ static void a_router_that_comes_up_gets_what_waited(void **state)
     }
     assert_int_equal(p->sent[0] + p->sent[1], 0);
     assert_true(post_metric(p, STORE_M_OUTBOX_ASIDE) > 2900);
-    store_core_up(r->core, RIG_R1, 11, r->now, r->out);
+    store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
     post_pass(p, 500);
     assert_int_equal(p->sent[1], 1500);
     assert_int_equal(p->sent[0], USERS); /* in their inboxes it is: the last entry of each says so */
@@ -216,17 +208,16 @@ static void a_router_that_comes_up_gets_what_waited(void **state)
 }
 
 /* It has the benefit of the doubt, but does not take all the room of its router. */
-static void a_route_begins_slowly_after_its_link(void **state)
+TEST(a_route_begins_slowly_after_its_link)
 {
-    (void)state;
     post *p = post_new(false);
     rig *r = p->r;
     p->by_shard[1] = SILENT;
     post_say_there(p, 2000);
     post_pass(p, 2 * STORE_OUTBOX_SICK_MS);
     assert_true(post_metric(p, STORE_M_OUTBOX_ASIDE) > 1900);
-    store_core_down(r->core, RIG_R1, r->now, r->out);
-    store_core_up(r->core, RIG_R1, 11, r->now, r->out);
+    store_core_down(r->core, FIXTURE_R1, r->now, r->out);
+    store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
     post_pass(p, 500);
     assert_int_equal(post_metric(p, STORE_M_OUTBOX_WINDOW), STORE_OUTBOX_START);
     p->by_shard[1] = WORKS;
@@ -235,9 +226,8 @@ static void a_route_begins_slowly_after_its_link(void **state)
     post_destroy(p);
 }
 
-static void what_is_deferred_survives_a_restart(void **state)
+TEST(what_is_deferred_survives_a_restart)
 {
-    (void)state;
     post *p = post_new(false);
     rig *r = p->r;
     p->by_shard[1] = SILENT;
@@ -250,12 +240,12 @@ static void what_is_deferred_survives_a_restart(void **state)
         }
     }
     post_pass(p, 500);
-    rig_close(r);
-    rig_open(r);
-    rig_run(r);
-    rig_forget(r);
+    fixture_close(r);
+    fixture_open(r);
+    fixture_run(r);
+    fixture_forget(r);
     p->at = 0;
-    store_core_up(r->core, RIG_R1, 11, r->now, r->out);
+    store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
     post_pass(p, 3000); /* all rows are read again: only the last entry of each inbox here is delivered again */
     assert_int_equal(post_metric(p, STORE_M_OUTBOX_ASIDE), n - STORE_OUTBOX_PROBES);
     assert_in_range(p->confirmed[0], n, n + USERS);
@@ -270,9 +260,8 @@ static void what_is_deferred_survives_a_restart(void **state)
 }
 
 /* A row of as many items as a log entry may owe is more than one turn reads. */
-static void a_long_row_comes_in_pieces(void **state)
+TEST(a_long_row_comes_in_pieces)
 {
-    (void)state;
     static Store__OutboxItem items[STORE_ENTRY_OWED];
     static Store__OutboxItem *list[STORE_ENTRY_OWED];
     post *p = post_new(false);
@@ -280,11 +269,11 @@ static void a_long_row_comes_in_pieces(void **state)
     post_say(p, true, 0);
     post_work(p);
     post_pass(p, 500);
-    rig_close(r);
-    rig_open(r);
+    fixture_close(r);
+    fixture_open(r);
     for (size_t i = 0; i < STORE_ENTRY_OWED; i++) {
         store__outbox_item__init(&items[i]);
-        items[i].chat = rig_direct(r, p->there[0], p->there[0]);
+        items[i].chat = fixture_direct(r, p->there[0], p->there[0]);
         items[i].seq = 1;
         list[i] = &items[i];
     }
@@ -300,11 +289,11 @@ static void a_long_row_comes_in_pieces(void **state)
     store_kv_write(r->kv, batch, true);
     store_kv_batch_destroy(&batch);
     mesh_buf_fini(&value);
-    rig_run(r);
-    rig_forget(r);
+    fixture_run(r);
+    fixture_forget(r);
     p->at = 0;
     p->by_shard[1] = SILENT;
-    store_core_up(r->core, RIG_R1, 11, r->now, r->out);
+    store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
     post_work(p);
     assert_int_equal(post_metric(p, STORE_M_OUTBOX_WINDOW), STORE_OUTBOX_START);
     assert_int_equal(post_metric(p, STORE_M_OUTBOX_ITEMS), STORE_ENTRY_OWED);
@@ -315,9 +304,8 @@ static void a_long_row_comes_in_pieces(void **state)
 }
 
 /* So that a turn has an end. */
-static void rows_are_read_in_turns(void **state)
+TEST(rows_are_read_in_turns)
 {
-    (void)state;
     enum { LOAD_ITEMS = 1024, N = 3000 };
     post *p = post_new(false);
     rig *r = p->r;
@@ -326,12 +314,12 @@ static void rows_are_read_in_turns(void **state)
         post_say(p, true, i % USERS);
     }
     post_work(p);
-    rig_close(r);
-    rig_open(r);
+    fixture_close(r);
+    fixture_open(r);
     uint64_t was = 0;
     uint64_t most = 0;
     do {
-        rig_turn(r);
+        fixture_turn(r);
         uint64_t n = mesh_stats_get(store_core_stats(r->core), STORE_M_OUTBOX_ASIDE);
         most = n - was > most ? n - was : most;
         was = n;
@@ -342,9 +330,8 @@ static void rows_are_read_in_turns(void **state)
 }
 
 /* The rows are the place where it all waits; ids of it are in memory. */
-static void no_rows_are_read_while_too_much_waits(void **state)
+TEST(no_rows_are_read_while_too_much_waits)
 {
-    (void)state;
     post *p = post_new(false);
     rig *r = p->r;
     p->by_shard[1] = SILENT;
@@ -352,11 +339,11 @@ static void no_rows_are_read_while_too_much_waits(void **state)
         post_say(p, true, i % USERS);
     }
     post_work(p);
-    rig_close(r);
-    rig_open(r);
+    fixture_close(r);
+    fixture_open(r);
     while (!r->core->ready) { /* it leads, and has not read a row yet */
         r->core->outbox->n_waiting = STORE_OUTBOX_BACKLOG_MAX;
-        rig_turn(r);
+        fixture_turn(r);
         (void)sim_disk_flush(r->disk);
     }
     r->core->outbox->n_waiting = STORE_OUTBOX_BACKLOG_MAX;
@@ -367,24 +354,4 @@ static void no_rows_are_read_while_too_much_waits(void **state)
     assert_int_equal(post_metric(p, STORE_M_OUTBOX_ASIDE), STORE_OUTBOX_BACKLOG_MAX - 1 + 100);
     r->core->outbox->n_waiting = 100;
     post_destroy(p);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_silent_shard_hurts_only_itself),
-        cmocka_unit_test(a_refusing_shard_hurts_only_itself),
-        cmocka_unit_test(a_full_router_is_a_reason_to_look_sooner),
-        cmocka_unit_test(open_deliveries_are_bounded),
-        cmocka_unit_test(who_recovered_has_full_speed_again),
-        cmocka_unit_test(a_group_is_served_in_part),
-        cmocka_unit_test(a_shard_that_is_well_and_sick_again),
-        cmocka_unit_test(a_router_that_comes_up_gets_what_waited),
-        cmocka_unit_test(a_route_begins_slowly_after_its_link),
-        cmocka_unit_test(what_is_deferred_survives_a_restart),
-        cmocka_unit_test(a_long_row_comes_in_pieces),
-        cmocka_unit_test(rows_are_read_in_turns),
-        cmocka_unit_test(no_rows_are_read_while_too_much_waits),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -16,12 +16,11 @@ static size_t owed_to(const post *p, size_t shard)
 
 /* Router2 takes everything and says nothing, but renews its lease: users that are router1's do not notice. When its
  * lease ends, what it was owed goes by router1. */
-static void a_silent_router_hurts_only_its_users(void **state)
+TEST(a_silent_router_hurts_only_its_users)
 {
-    (void)state;
     post *p = post_new(true);
     rig *r = p->r;
-    p->by_router[RIG_R2] = SILENT;
+    p->by_router[FIXTURE_R2] = SILENT;
     for (unsigned i = 0; i < 6000; i++) {
         post_say(p, i % 2 != 0, i / 2 % USERS);
         if (i % 40 == 39) {
@@ -36,8 +35,8 @@ static void a_silent_router_hurts_only_its_users(void **state)
     unsigned before[2] = { p->sent[0], p->sent[1] };
     unsigned owed = 3000 - p->confirmed[1];
     p->two = false;
-    store_core_down(r->core, RIG_R2, r->now, r->out);
-    post_pass(p, RIG_LEASE_MS - STEP_MS);
+    store_core_down(r->core, FIXTURE_R2, r->now, r->out);
+    post_pass(p, FIXTURE_LEASE_MS - STEP_MS);
     assert_true(post_metric(p, STORE_M_OUTBOX_ASIDE) >= aside);
     post_pass(p, 2000);
     assert_int_equal(p->sent[1] - before[1], owed);
@@ -47,9 +46,8 @@ static void a_silent_router_hurts_only_its_users(void **state)
 }
 
 /* The same with users who move from router to router while their shard is dead. */
-static void the_ring_changes_while_a_shard_is_dead(void **state)
+TEST(the_ring_changes_while_a_shard_is_dead)
 {
-    (void)state;
     post *p = post_new(true);
     rig *r = p->r;
     p->by_shard[1] = REFUSES;
@@ -61,12 +59,12 @@ static void the_ring_changes_while_a_shard_is_dead(void **state)
         }
         if (i % 1000 == 400) { /* leaves at once; and comes again */
             p->two = false;
-            rig_lease(r, RIG_R2, 22, true);
-            store_core_down(r->core, RIG_R2, r->now, r->out);
+            fixture_lease(r, FIXTURE_R2, 22, true);
+            store_core_down(r->core, FIXTURE_R2, r->now, r->out);
         } else if (i % 1000 == 800) {
             p->two = true;
-            store_core_up(r->core, RIG_R2, 22, r->now, r->out);
-            rig_lease(r, RIG_R2, 22, false);
+            store_core_up(r->core, FIXTURE_R2, 22, r->now, r->out);
+            fixture_lease(r, FIXTURE_R2, 22, false);
         }
     }
     post_pass(p, 2000);
@@ -83,9 +81,9 @@ static void the_ring_changes_while_a_shard_is_dead(void **state)
 static void router2_leaves(post *p)
 {
     p->two = false;
-    rig_lease(p->r, RIG_R2, 22, true);
-    store_core_down(p->r->core, RIG_R2, p->r->now, p->r->out);
-    rig_run(p->r);
+    fixture_lease(p->r, FIXTURE_R2, 22, true);
+    store_core_down(p->r->core, FIXTURE_R2, p->r->now, p->r->out);
+    fixture_run(p->r);
 }
 
 static unsigned user_of_router2(post *p)
@@ -107,13 +105,12 @@ static void move(post *p, unsigned who)
     set.slot = p->moved;
     set.move = 1;
     MESH_MSG(msg, MAP_SET, map_set, &set);
-    ASSERT_KIND(rig_ask(p->r, &msg), DONE);
+    ASSERT_KIND(fixture_ask(p->r, &msg), DONE);
 }
 
 /* Somebody of the dead shard is stored by another one from now on, and had another router before. */
-static void a_slot_changes_shard_while_its_own_is_dead(void **state)
+TEST(a_slot_changes_shard_while_its_own_is_dead)
 {
-    (void)state;
     post *p = post_new(true);
     p->by_shard[1] = SILENT;
     post_say_there(p, 2000);
@@ -150,9 +147,8 @@ static void say_to(post *p, const unsigned *users, size_t n_users, unsigned n)
 
 /* What users are owed when they get another router joins what their new route has, in its place, so that no entry finds
  * a gap; and it is not touched while the route gets nothing through. */
-static void what_a_user_was_owed_first_comes_first(void **state)
+TEST(what_a_user_was_owed_first_comes_first)
 {
-    (void)state;
     unsigned users[USERS];
     size_t n = 0;
     post *p = post_new(true);
@@ -180,9 +176,8 @@ static void what_a_user_was_owed_first_comes_first(void **state)
 }
 
 /* It was deferred for the users of each router, and comes back for all of them at once. */
-static void an_entry_that_was_deferred_twice_comes_back_once(void **state)
+TEST(an_entry_that_was_deferred_twice_comes_back_once)
 {
-    (void)state;
     const unsigned n = 300;
     post *p = post_new(true);
     rig *r = p->r;
@@ -191,11 +186,11 @@ static void an_entry_that_was_deferred_twice_comes_back_once(void **state)
         snprintf(members + strlen(members), sizeof members - strlen(members), "%s ", p->there[i]);
     }
     p->by_shard[1] = SILENT;
-    rig_create(r, p->here[0], "g1", "c", members, MESH__HISTORY_RULE__HISTORY_ALL);
+    fixture_create(r, p->here[0], "g1", "c", members, MESH__HISTORY_RULE__HISTORY_ALL);
     post_work(p);
     unsigned who = user_of_router2(p);
     for (unsigned i = 1; i < n; i++) {
-        rig_post_text(r, p->here[0], "g1", "hi");
+        fixture_post_text(r, p->here[0], "g1", "hi");
         post_step(p);
     }
     assert_int_equal(p->confirmed[0], n);
@@ -216,26 +211,24 @@ static void an_entry_that_was_deferred_twice_comes_back_once(void **state)
 }
 
 /* Its router left the ring for a moment, when nobody owned the users, and comes back well. */
-static void a_route_with_nothing_in_it_is_well(void **state)
+TEST(a_route_with_nothing_in_it_is_well)
 {
-    (void)state;
     post *p = post_new(false);
-    p->by_router[RIG_R1] = SILENT;
+    p->by_router[FIXTURE_R1] = SILENT;
     post_say_there(p, 200);
     post_pass(p, 2000);
     assert_true(post_metric(p, STORE_M_OUTBOX_ASIDE) > 190);
-    rig_lease(p->r, RIG_R1, 11, true);
-    rig_run(p->r);
-    p->by_router[RIG_R1] = WORKS;
+    fixture_lease(p->r, FIXTURE_R1, 11, true);
+    fixture_run(p->r);
+    p->by_router[FIXTURE_R1] = WORKS;
     post_pass(p, 2000);
     post_assert_all_there(p);
     post_destroy(p);
 }
 
 /* One of its two probes goes to another shard. */
-static void a_route_with_a_probe_stays_sick(void **state)
+TEST(a_route_with_a_probe_stays_sick)
 {
-    (void)state;
     post *p = post_new(false);
     p->by_shard[1] = SILENT;
     post_say(p, true, 0);
@@ -254,18 +247,4 @@ static void a_route_with_a_probe_stays_sick(void **state)
     post_pass(p, 9000);
     post_assert_all_there(p);
     post_destroy(p);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_silent_router_hurts_only_its_users),
-        cmocka_unit_test(the_ring_changes_while_a_shard_is_dead),
-        cmocka_unit_test(a_slot_changes_shard_while_its_own_is_dead),
-        cmocka_unit_test(what_a_user_was_owed_first_comes_first),
-        cmocka_unit_test(an_entry_that_was_deferred_twice_comes_back_once),
-        cmocka_unit_test(a_route_with_nothing_in_it_is_well),
-        cmocka_unit_test(a_route_with_a_probe_stays_sick),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -91,9 +91,8 @@ static void step(owner *o)
     store_consensus_step(o->cons, o->now);
 }
 
-static void new_group_leads_at_once(void **state)
+TEST(new_group_leads_at_once)
 {
-    (void)state;
     sim_disk *disk = sim_disk_new("disk", 1);
     owner o = { 0 };
     owner_open(&o);
@@ -108,9 +107,8 @@ static void new_group_leads_at_once(void **state)
     sim_disk_destroy(&disk);
 }
 
-static void committed_only_when_durable(void **state)
+TEST(committed_only_when_durable)
 {
-    (void)state;
     sim_disk *disk = sim_disk_new("disk", 1);
     owner o = { 0 };
     owner_open(&o);
@@ -137,9 +135,8 @@ static void committed_only_when_durable(void **state)
     sim_disk_destroy(&disk);
 }
 
-static void restart_hands_over_what_was_not_applied(void **state)
+TEST(restart_hands_over_what_was_not_applied)
 {
-    (void)state;
     sim_disk *disk = sim_disk_new("disk", 1);
     owner o = { 0 };
     owner_open(&o);
@@ -183,9 +180,8 @@ static void check_rows(owner *o, const uint64_t *sent, uint64_t acked)
     mesh_buf_fini(&value);
 }
 
-static void random_crashes_lose_nothing(void **state)
+TEST(random_crashes_lose_nothing)
 {
-    (void)state;
     uint64_t trims = 0;
     for (uint64_t seed = 1; seed <= 60; seed++) {
         sim_disk *disk = sim_disk_new("disk", seed);
@@ -231,9 +227,8 @@ static void random_crashes_lose_nothing(void **state)
     assert_true(trims > 100);
 }
 
-static void trim_keeps_the_trail(void **state)
+TEST(trim_keeps_the_trail)
 {
-    (void)state;
     sim_disk *disk = sim_disk_new("disk", 9);
     owner o = { .trail = 2u << 20 };
     owner_open(&o);
@@ -264,9 +259,8 @@ static void trim_keeps_the_trail(void **state)
 }
 
 /* A log that was held for long goes in portions. */
-static void trim_deletes_a_portion_at_a_time(void **state)
+TEST(trim_deletes_a_portion_at_a_time)
 {
-    (void)state;
     enum { ENTRIES = 40000, AT_ONCE = 16384, BYTES = 119 };
     sim_disk *disk = sim_disk_new("disk", 9);
     owner o = { .trail = 64u << 10, .quiet = true };
@@ -332,9 +326,8 @@ static mesh_slice bytes(const char *s, size_t n)
     return (mesh_slice){ (const uint8_t *)s, n };
 }
 
-static void damaged_rows_are_refused(void **state)
+TEST(damaged_rows_are_refused)
 {
-    (void)state;
     expect_refused(bytes("\0L\0\0\0\0\0\0\0\4", 10), NULL, MESH_CORRUPT, "a hole after index 3");
     expect_refused(bytes("\0L\0\0\0\0\0\0\0\1", 10), NULL, MESH_CORRUPT, "the first entry is missing");
     expect_refused(bytes("\0L\0\0\0\0\0\0\0\6", 10), NULL, MESH_CORRUPT, "applied index 6 does not fit the log 1..5");
@@ -345,9 +338,8 @@ static void damaged_rows_are_refused(void **state)
     expect_refused(bytes("\0S", 2), "\xff\xff", MESH_CORRUPT, "the snapshot's row cannot be read");
 }
 
-static void other_cluster_and_id(void **state)
+TEST(other_cluster_and_id)
 {
-    (void)state;
     sim_disk *disk = sim_disk_new("disk", 9);
     owner o = { 0 };
     owner_open(&o);
@@ -364,9 +356,8 @@ static void other_cluster_and_id(void **state)
     sim_disk_destroy(&disk);
 }
 
-static void nothing_commits_after_a_disk_error(void **state)
+TEST(nothing_commits_after_a_disk_error)
 {
-    (void)state;
     sim_disk *disk = sim_disk_new("disk", 9);
     owner o = { 0 };
     owner_open(&o);
@@ -399,20 +390,4 @@ static void nothing_commits_after_a_disk_error(void **state)
     assert_int_equal(owner_open_as(&o, "c1", 77, why), MESH_NO_SPACE);
     owner_close(&o);
     sim_disk_destroy(&disk);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(new_group_leads_at_once),
-        RIG_TEST(committed_only_when_durable),
-        RIG_TEST(restart_hands_over_what_was_not_applied),
-        RIG_TEST(random_crashes_lose_nothing),
-        RIG_TEST(trim_keeps_the_trail),
-        RIG_TEST(trim_deletes_a_portion_at_a_time),
-        RIG_TEST(damaged_rows_are_refused),
-        RIG_TEST(other_cluster_and_id),
-        RIG_TEST(nothing_commits_after_a_disk_error),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,9 +9,8 @@
 
 #include "tests/fixtures/replica/group.h"
 
-static void three_and_five_elect_and_commit(void **state)
+TEST(three_and_five_elect_and_commit)
 {
-    (void)state;
     for (size_t n = 1; n <= 5; n += 2) {
         group *g = group_new(n, 40 + n);
         (void)elect(g, 2000);
@@ -151,9 +150,8 @@ static void one_seed(uint64_t seed, totals *t)
     group_destroy(g);
 }
 
-static void whatever_happens(void **state)
+TEST(whatever_happens)
 {
-    (void)state;
     totals t = { 0 };
     const char *only = getenv("GROUP_SEED"), *many = getenv("GROUP_SEEDS");
     uint64_t first = only != NULL ? strtoull(only, NULL, 10) : 1;
@@ -167,13 +165,4 @@ static void whatever_happens(void **state)
     print_message("%llu acked, %llu lost, %llu copies, %llu crashes, %llu terms, %llu changes\n",
                   (unsigned long long)t.acked, (unsigned long long)t.lost, (unsigned long long)t.installs,
                   (unsigned long long)t.crashes, (unsigned long long)t.terms, (unsigned long long)t.changes);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(three_and_five_elect_and_commit),
-        RIG_TEST(whatever_happens),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

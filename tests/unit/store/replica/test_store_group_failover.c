@@ -15,9 +15,8 @@ static void cut_off(group *g, const replica *r, bool cut)
     }
 }
 
-static void a_dead_leader_is_replaced(void **state)
+TEST(a_dead_leader_is_replaced)
 {
-    (void)state;
     mesh_ms worst = 0;
     for (uint64_t seed = 1; seed <= 20; seed++) {
         group *g = group_new(3, seed);
@@ -38,9 +37,8 @@ static void a_dead_leader_is_replaced(void **state)
     assert_true(worst <= 2500);
 }
 
-static void a_leader_without_a_majority_steps_down(void **state)
+TEST(a_leader_without_a_majority_steps_down)
 {
-    (void)state;
     group *g = group_new(3, 5);
     (void)elect(g, 2000);
     put(g, 10);
@@ -59,9 +57,8 @@ static void a_leader_without_a_majority_steps_down(void **state)
 }
 
 /* A leader that is cut off writes what nobody else gets; others decide otherwise, and its tail goes. */
-static void an_uncommitted_tail_is_replaced(void **state)
+TEST(an_uncommitted_tail_is_replaced)
 {
-    (void)state;
     group *g = group_new(3, 7);
     (void)elect(g, 2000);
     put(g, 10);
@@ -92,9 +89,8 @@ static void an_uncommitted_tail_is_replaced(void **state)
 }
 
 /* Sent, the leader lost, committed by the next one: not its own any more. */
-static void a_disowned_entry_is_somebody_elses(void **state)
+TEST(a_disowned_entry_is_somebody_elses)
 {
-    (void)state;
     group *g = group_new(3, 8);
     (void)elect(g, 2000);
     put(g, 10);
@@ -117,9 +113,8 @@ static void a_disowned_entry_is_somebody_elses(void **state)
     group_destroy(g);
 }
 
-static void a_laggard_within_the_trail_reads_the_log(void **state)
+TEST(a_laggard_within_the_trail_reads_the_log)
 {
-    (void)state;
     group *g = group_new(3, 9);
     g->trail = 0; /* the default: all of this fits */
     (void)elect(g, 2000);
@@ -151,9 +146,8 @@ static bool measure(group *g, size_t to, Mesh__Raft *msg)
     return true;
 }
 
-static void entries_travel_in_bounded_messages(void **state)
+TEST(entries_travel_in_bounded_messages)
 {
-    (void)state;
     group *g = group_new(3, 10);
     (void)elect(g, 2000);
     replica *late = not_leading(g);
@@ -184,9 +178,8 @@ static void entries_travel_in_bounded_messages(void **state)
     group_destroy(g);
 }
 
-static void a_laggard_beyond_the_trail_copies_the_state(void **state)
+TEST(a_laggard_beyond_the_trail_copies_the_state)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 10; seed++) {
         group *g = group_new(3, seed);
         (void)elect(g, 2000);
@@ -218,9 +211,8 @@ static void a_laggard_beyond_the_trail_copies_the_state(void **state)
 }
 
 /* The owner gave up: the old database forgets that a copy was wanted, and asks again. */
-static void a_failed_copy_is_wanted_again(void **state)
+TEST(a_failed_copy_is_wanted_again)
 {
-    (void)state;
     group *g = group_new(3, 3);
     g->trail = 16 * 1024;
     for (size_t i = 0; i < 3; i++) {
@@ -257,9 +249,8 @@ static void a_failed_copy_is_wanted_again(void **state)
 /* A replica may come to a later term than the others and have less than they (it was elected to by word of a leader
  * that hands over, and nobody heard it). The core's answer to a pre-vote of an earlier term does not name the later
  * one, so the one that could be elected would not hear of it. */
-static void the_one_with_less_is_of_a_later_term(void **state)
+TEST(the_one_with_less_is_of_a_later_term)
 {
-    (void)state;
     group *g = group_new(3, 21);
     (void)elect(g, 5000);
     replica *old = leader(g), *less = not_leading(g), *more = g->r;
@@ -290,20 +281,4 @@ static void the_one_with_less_is_of_a_later_term(void **state)
     assert_true(store_consensus_leader(more->cons));
     heal(g);
     group_destroy(g);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(a_dead_leader_is_replaced),
-        RIG_TEST(a_leader_without_a_majority_steps_down),
-        RIG_TEST(an_uncommitted_tail_is_replaced),
-        RIG_TEST(a_disowned_entry_is_somebody_elses),
-        RIG_TEST(a_laggard_within_the_trail_reads_the_log),
-        RIG_TEST(entries_travel_in_bounded_messages),
-        RIG_TEST(a_laggard_beyond_the_trail_copies_the_state),
-        RIG_TEST(a_failed_copy_is_wanted_again),
-        RIG_TEST(the_one_with_less_is_of_a_later_term),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

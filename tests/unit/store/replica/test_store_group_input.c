@@ -102,9 +102,8 @@ static Mesh__Raft append_of(const scene *s, Mesh__RaftEntry **entries, size_t n)
     return m;
 }
 
-static void headers_that_do_not_fit(void **unused)
+TEST(headers_that_do_not_fit)
 {
-    (void)unused;
     scene s = scene_new();
     Mesh__Raft ok = append_of(&s, NULL, 0), m = ok;
     m.shard++;
@@ -163,9 +162,8 @@ static void headers_that_do_not_fit(void **unused)
     group_destroy(s.g);
 }
 
-static void entries_that_make_no_sense(void **unused)
+TEST(entries_that_make_no_sense)
 {
-    (void)unused;
     scene s = scene_new();
     uint8_t conf[256];
     Mesh__RaftEntry a = MESH__RAFT_ENTRY__INIT, b = a, *two[STORE_APPEND_ENTRIES + 1] = { &a, &b };
@@ -230,9 +228,8 @@ static void entries_that_make_no_sense(void **unused)
     group_destroy(s.g);
 }
 
-static void what_contradicts_what_is_known(void **unused)
+TEST(what_contradicts_what_is_known)
 {
-    (void)unused;
     scene s = scene_new();
     Mesh__RaftEntry e = MESH__RAFT_ENTRY__INIT, *one = &e;
     e.term = s.from_lead.term + 1;
@@ -300,9 +297,8 @@ static void what_contradicts_what_is_known(void **unused)
 }
 
 /* An append that was on its way while its entries were committed and trimmed here. */
-static void late_appends_do_no_harm(void **unused)
+TEST(late_appends_do_no_harm)
 {
-    (void)unused;
     scene s = scene_new();
     Mesh__RaftEntry e = MESH__RAFT_ENTRY__INIT, *many[8];
     e.term = s.from_lead.term;
@@ -322,9 +318,8 @@ static void late_appends_do_no_harm(void **unused)
 
 /* Entries are being written when the next leader replaces them by fewer: what is reported as written is what is left.
  */
-static void entries_replaced_while_written(void **unused)
+TEST(entries_replaced_while_written)
 {
-    (void)unused;
     scene s = scene_new();
     Mesh__RaftEntry e = MESH__RAFT_ENTRY__INIT, *many[3] = { &e, &e, &e };
     uint64_t last = store_consensus_last_index(s.follower->cons);
@@ -420,9 +415,8 @@ static bool change_something(group *g, size_t to, Mesh__Raft *msg)
     return true;
 }
 
-static void lies_make_nobody_fall(void **unused)
+TEST(lies_make_nobody_fall)
 {
-    (void)unused;
     uint64_t taken = 0, malformed = 0;
     const char *many = getenv("GROUP_SEEDS");
     uint64_t last = many != NULL ? strtoull(many, NULL, 10) : 150;
@@ -452,14 +446,4 @@ static void lies_make_nobody_fall(void **unused)
     }
     print_message("%llu taken, %llu malformed\n", (unsigned long long)taken, (unsigned long long)malformed);
     assert_true(taken > 10000 && malformed > 1000);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(headers_that_do_not_fit),        RIG_TEST(entries_that_make_no_sense),
-        RIG_TEST(what_contradicts_what_is_known), RIG_TEST(late_appends_do_no_harm),
-        RIG_TEST(entries_replaced_while_written), RIG_TEST(lies_make_nobody_fall),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

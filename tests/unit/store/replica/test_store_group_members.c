@@ -75,9 +75,8 @@ static void remove_voter(group *g, uint64_t id)
     change(g, list, n - 1);
 }
 
-static void one_grows_to_three_and_shrinks(void **state)
+TEST(one_grows_to_three_and_shrinks)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 10; seed++) {
         group *g = group_new(1, seed);
         (void)elect(g, 10);
@@ -120,9 +119,8 @@ static void one_grows_to_three_and_shrinks(void **state)
     }
 }
 
-static void a_lost_replica_is_replaced(void **state)
+TEST(a_lost_replica_is_replaced)
 {
-    (void)state;
     group *g = group_new(3, 12);
     (void)elect(g, 2000);
     g->trail = 16 * 1024;
@@ -168,9 +166,8 @@ static mesh_err try_change(group *g, const store_replica_role *list, size_t n)
     return store_consensus_change(leader(g)->cons, list, n, g->now);
 }
 
-static void changes_that_are_no_step(void **state)
+TEST(changes_that_are_no_step)
 {
-    (void)state;
     group *g = group_new(3, 4);
     (void)elect(g, 2000);
     put(g, 10);
@@ -223,9 +220,8 @@ static void changes_that_are_no_step(void **state)
     group_destroy(g);
 }
 
-static void leadership_is_handed_over(void **state)
+TEST(leadership_is_handed_over)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 10; seed++) {
         group *g = group_new(3, seed);
         (void)elect(g, 2000);
@@ -251,15 +247,4 @@ static void leadership_is_handed_over(void **state)
     group *g = group_new(1, 1);
     assert_int_equal(store_consensus_transfer(leader(g)->cons, 0, g->now), MESH_NOT_FOUND);
     group_destroy(g);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(one_grows_to_three_and_shrinks),
-        RIG_TEST(a_lost_replica_is_replaced),
-        RIG_TEST(changes_that_are_no_step),
-        RIG_TEST(leadership_is_handed_over),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

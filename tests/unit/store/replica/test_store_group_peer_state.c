@@ -7,9 +7,8 @@
 
 /* ---- what is known, and for how long ---- */
 
-static void what_is_known_is_kept(void **state)
+TEST(what_is_known_is_kept)
 {
-    (void)state;
     scene s = scene_new(5);
     group *g = s.f->g;
     for (size_t i = 0; i < FITS; i++) {
@@ -41,9 +40,8 @@ static void what_is_known_is_kept(void **state)
 }
 
 /* Two quicker followers commit what the leader's own disk does not have yet, and then never gets. */
-static void a_leader_confirms_what_is_on_its_own_disk(void **state)
+TEST(a_leader_confirms_what_is_on_its_own_disk)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 6; seed++) {
         fits *f = fits_new(seed);
         (void)fits_elect(f, 3000);
@@ -67,9 +65,8 @@ static void a_leader_confirms_what_is_on_its_own_disk(void **state)
 }
 
 /* The end of its log went, and the row did not. */
-static void a_log_that_ends_too_early_is_refused(void **state)
+TEST(a_log_that_ends_too_early_is_refused)
 {
-    (void)state;
     scene s = scene_new(6);
     replica *r = &s.f->g->r[s.old];
     char why[256] = "", key[10] = { 0, 'L' };
@@ -89,9 +86,8 @@ static void a_log_that_ends_too_early_is_refused(void **state)
 }
 
 /* Nobody wrote such a row: there would be no room for all who come. */
-static void a_row_that_names_a_replica_twice_is_refused(void **state)
+TEST(a_row_that_names_a_replica_twice_is_refused)
 {
-    (void)state;
     uint64_t other = 4711, wrong[] = { other, 0 }, indexes[] = { 1, 1 };
     for (size_t i = 0; i < 2; i++) {
         scene s = scene_new(7);
@@ -119,9 +115,8 @@ static void a_row_that_names_a_replica_twice_is_refused(void **state)
     }
 }
 
-static void no_more_than_members(void **state)
+TEST(no_more_than_members)
 {
-    (void)state;
     fits *f = fits_new(1);
     Mesh__Confirmed item = MESH__CONFIRMED__INIT, *items[STORE_MEMBERS_MAX + 1];
     Mesh__Replica word = MESH__REPLICA__INIT;
@@ -146,9 +141,8 @@ static void no_more_than_members(void **state)
 }
 
 /* A configuration as large as may be, many times over: who is gone makes room for who comes. */
-static void who_is_gone_makes_room(void **state)
+TEST(who_is_gone_makes_room)
 {
-    (void)state;
     fits *f = fits_new(2);
     (void)fits_elect(f, 3000);
     fits_put(f, 2);
@@ -183,9 +177,8 @@ static void who_is_gone_makes_room(void **state)
 
 /* ---- quiet ---- */
 
-static void a_spare_asks_for_no_votes(void **state)
+TEST(a_spare_asks_for_no_votes)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 4; seed++) {
         fits *f = fits_new(seed);
         (void)fits_elect(f, 3000);
@@ -236,9 +229,8 @@ static size_t log_of_tells(store_group *told, mesh_ms from, mesh_ms to, mesh_out
     return capture_stop(&c, text, size);
 }
 
-static void the_one_without_data_says_whom_it_waits_for(void **state)
+TEST(the_one_without_data_says_whom_it_waits_for)
 {
-    (void)state;
     fits *f = fits_new(1); /* for its configuration */
     store_group *told = store_group_new(f->conf, 0, false);
     Mesh__Replica word = MESH__REPLICA__INIT;
@@ -265,19 +257,4 @@ static void the_one_without_data_says_whom_it_waits_for(void **state)
     assert_non_null(strstr(text, "no store has data"));
     store_group_destroy(&told);
     fits_destroy(f);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(what_is_known_is_kept),
-        RIG_TEST(a_leader_confirms_what_is_on_its_own_disk),
-        RIG_TEST(a_log_that_ends_too_early_is_refused),
-        RIG_TEST(a_row_that_names_a_replica_twice_is_refused),
-        RIG_TEST(no_more_than_members),
-        RIG_TEST(who_is_gone_makes_room),
-        RIG_TEST(a_spare_asks_for_no_votes),
-        RIG_TEST(the_one_without_data_says_whom_it_waits_for),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

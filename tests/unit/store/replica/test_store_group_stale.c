@@ -21,9 +21,8 @@ static void is_found(const scene *s, mesh_ms within)
     }
 }
 
-static void an_old_copy_under_another_leader(void **state)
+TEST(an_old_copy_under_another_leader)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 12; seed++) {
         scene s = scene_new(seed);
         fits_stop(s.f, s.old); /* whoever leads from now on has never had a confirmation of it */
@@ -45,9 +44,8 @@ static void an_old_copy_under_another_leader(void **state)
     }
 }
 
-static void an_old_copy_when_all_begin_again(void **state)
+TEST(an_old_copy_when_all_begin_again)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 12; seed++) {
         scene s = scene_new(seed);
         for (size_t i = 0; i < FITS; i++) {
@@ -64,9 +62,8 @@ static void an_old_copy_when_all_begin_again(void **state)
 }
 
 /* The one that knew it best is down; the other was told. Better no leader than one without what was acked. */
-static void an_old_copy_while_the_leader_is_down(void **state)
+TEST(an_old_copy_while_the_leader_is_down)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 6; seed++) {
         scene s = scene_new(seed);
         fits_stop(s.f, s.lead);
@@ -86,9 +83,8 @@ static void an_old_copy_while_the_leader_is_down(void **state)
 }
 
 /* The old leader's own disk. */
-static void an_old_copy_of_a_leader(void **state)
+TEST(an_old_copy_of_a_leader)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 6; seed++) {
         scene s = scene_new(seed);
         sim_disk_keep(s.f->g->r[s.lead].disk);
@@ -109,9 +105,8 @@ static void an_old_copy_of_a_leader(void **state)
 
 /* A replica that was cut off lacks what was acked, and so does the old copy: together they would be a majority. The
  * leader that has it hears both a little later than they hear each other. */
-static void two_that_lack_it_do_not_elect_each_other(void **state)
+TEST(two_that_lack_it_do_not_elect_each_other)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 12; seed++) {
         scene s = scene_begin(seed);
         fits *f = s.f;
@@ -139,9 +134,8 @@ static void two_that_lack_it_do_not_elect_each_other(void **state)
 }
 
 /* A link that comes up late carries no vote before both have said what they know. */
-static void no_vote_before_a_word(void **state)
+TEST(no_vote_before_a_word)
 {
-    (void)state;
     fits *f = fits_new(3);
     fits_run(f, 1);
     Mesh__Raft vote = MESH__RAFT__INIT, beat = MESH__RAFT__INIT;
@@ -178,9 +172,8 @@ static void no_vote_before_a_word(void **state)
     fits_destroy(f);
 }
 
-static void all_begin_again_and_nobody_waits_long(void **state)
+TEST(all_begin_again_and_nobody_waits_long)
 {
-    (void)state;
     mesh_ms worst = 0, worst_two = 0, worst_kill = 0;
     for (uint64_t seed = 1; seed <= 40; seed++) {
         fits *f = fits_new(seed);
@@ -218,9 +211,8 @@ static void all_begin_again_and_nobody_waits_long(void **state)
 }
 
 /* Crashes that lose what was not synced, cuts, changes of leaders, copies: no reason to put anything aside. */
-static void nobody_is_unfit_for_nothing(void **state)
+TEST(nobody_is_unfit_for_nothing)
 {
-    (void)state;
     uint64_t acked = 0, installs = 0;
     for (uint64_t seed = 1; seed <= 60; seed++) {
         fits *f = fits_new(seed);
@@ -275,15 +267,4 @@ static void nobody_is_unfit_for_nothing(void **state)
         fits_destroy(f);
     }
     assert_true(acked > 1000 && installs > 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(an_old_copy_under_another_leader),         RIG_TEST(an_old_copy_when_all_begin_again),
-        RIG_TEST(an_old_copy_while_the_leader_is_down),     RIG_TEST(an_old_copy_of_a_leader),
-        RIG_TEST(two_that_lack_it_do_not_elect_each_other), RIG_TEST(no_vote_before_a_word),
-        RIG_TEST(all_begin_again_and_nobody_waits_long),    RIG_TEST(nobody_is_unfit_for_nothing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -83,9 +83,8 @@ static unsigned told(world *w, uint64_t index)
     return peers;
 }
 
-static void said_again_and_again_until_it_follows(void **state)
+TEST(said_again_and_again_until_it_follows)
 {
-    (void)state;
     const unsigned all = 1u << S2 | 1u << S3;
     world *w = world_new();
     assert_int_equal(store_retain_send(w->hold, 0, false, w->up, w->now, w->out), MESH_NEVER);
@@ -131,9 +130,8 @@ static uint64_t lowest(world *w, uint64_t first)
     return least;
 }
 
-static void counts_for_a_while(void **state)
+TEST(counts_for_a_while)
 {
-    (void)state;
     world *w = world_new();
     assert_int_equal(lowest(w, 0), STORE_RETAIN_NONE);
     assert_int_equal(hear(w, S2, SHARD, 50, 10), MESH_OK);
@@ -149,9 +147,8 @@ static void counts_for_a_while(void **state)
     world_destroy(w);
 }
 
-static void what_is_gone_is_not_held(void **state)
+TEST(what_is_gone_is_not_held)
 {
-    (void)state;
     world *w = world_new();
     assert_int_equal(hear(w, S2, SHARD, 100, 100), MESH_OK);
     assert_int_equal(lowest(w, 100), 100);
@@ -163,9 +160,8 @@ static void what_is_gone_is_not_held(void **state)
     world_destroy(w);
 }
 
-static void nonsense(void **state)
+TEST(nonsense)
 {
-    (void)state;
     world *w = world_new();
     assert_int_equal(hear(w, ELSEWHERE, 0, 50, 0), MESH_MALFORMED);
     assert_int_equal(hear(w, ELSEWHERE, SHARD, 50, 0), MESH_MALFORMED);
@@ -178,9 +174,8 @@ static void nonsense(void **state)
     world_destroy(w);
 }
 
-static void limits(void **state)
+TEST(limits)
 {
-    (void)state;
     assert_true(store_retain_fits(1000, STORE_RETAIN_ENTRIES, 1000));
     assert_false(store_retain_fits(1001, STORE_RETAIN_ENTRIES, 1000));
     assert_false(store_retain_fits(1000, STORE_RETAIN_ENTRIES + 1, 1000));
@@ -188,9 +183,8 @@ static void limits(void **state)
 }
 
 /* The same through a core: counted, and nothing else. */
-static void a_core_counts_nonsense(void **state)
+TEST(a_core_counts_nonsense)
 {
-    (void)state;
     char why[256];
     world *w = world_new();
     sim_disk *disk = sim_disk_new("hold", 1);
@@ -225,9 +219,8 @@ static void a_core_counts_nonsense(void **state)
 }
 
 /* Counters of one core go on in the next; gauges begin anew. */
-static void counters_outlive_a_core(void **state)
+TEST(counters_outlive_a_core)
 {
-    (void)state;
     char why[256];
     world *w = world_new();
     mesh_stats *stats = store_metrics_new();
@@ -257,18 +250,4 @@ static void counters_outlive_a_core(void **state)
     mesh_stats_destroy(&stats);
     sim_disk_destroy(&disk);
     world_destroy(w);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(said_again_and_again_until_it_follows),
-        RIG_TEST(counts_for_a_while),
-        RIG_TEST(what_is_gone_is_not_held),
-        RIG_TEST(nonsense),
-        RIG_TEST(limits),
-        RIG_TEST(a_core_counts_nonsense),
-        RIG_TEST(counters_outlive_a_core),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -13,9 +13,8 @@
 #include "tests/fixtures/replica/snapshot.h"
 #include "tests/sim/kv_mem.h"
 
-static void whole_copy(void **state)
+TEST(whole_copy)
 {
-    (void)state;
     net *w = copy_net_new(1, 1);
     node *server = &w->nodes[0];
     mesh_peer peers[] = { 0 };
@@ -47,9 +46,8 @@ static void whole_copy(void **state)
 }
 
 /* A view begins with what is queued. */
-static void queued_rows_are_given_too(void **state)
+TEST(queued_rows_are_given_too)
 {
-    (void)state;
     net *w = copy_net_new(2, 1);
     mesh_peer peers[] = { 0 };
     copy_write_entry(&w->nodes[0]); /* not on disk yet */
@@ -60,9 +58,8 @@ static void queued_rows_are_given_too(void **state)
     copy_net_destroy(w);
 }
 
-static void bad_network(void **state)
+TEST(bad_network)
 {
-    (void)state;
     uint64_t begun = 0, bad = 0, again = 0;
     for (uint64_t seed = 1; seed <= 40; seed++) {
         net *w = copy_net_new(seed, 3);
@@ -87,9 +84,8 @@ static void bad_network(void **state)
     assert_true(begun > 45 && bad > 5 && again > 20); /* it did happen */
 }
 
-static void server_restarted(void **state)
+TEST(server_restarted)
 {
-    (void)state;
     net *w = copy_net_new(3, 1);
     mesh_peer peers[] = { 0 };
     copy_fetch_begin(w, 1, peers, 1);
@@ -106,9 +102,8 @@ static void server_restarted(void **state)
     copy_net_destroy(w);
 }
 
-static void server_gone(void **state)
+TEST(server_gone)
 {
-    (void)state;
     net *w = copy_net_new(4, 2);
     mesh_peer peers[] = { 0, 1 };
     copy_fetch_begin(w, 2, peers, 2);
@@ -123,9 +118,8 @@ static void server_gone(void **state)
 }
 
 /* How the receiver goes down: in order, by a crash, or after the last chunk. */
-static void receiver_restarted(void **state)
+TEST(receiver_restarted)
 {
-    (void)state;
     for (int how = 0; how < 3; how++) {
         net *w = copy_net_new(5, 2);
         node *n = &w->nodes[2];
@@ -163,9 +157,8 @@ static void receiver_restarted(void **state)
     }
 }
 
-static void session_gone_when_the_receiver_returns(void **state)
+TEST(session_gone_when_the_receiver_returns)
 {
-    (void)state;
     net *w = copy_net_new(6, 1);
     node *n = &w->nodes[1];
     mesh_peer peers[] = { 0 };
@@ -184,9 +177,8 @@ static void session_gone_when_the_receiver_returns(void **state)
     copy_net_destroy(w);
 }
 
-static void more_receivers_than_sessions(void **state)
+TEST(more_receivers_than_sessions)
 {
-    (void)state;
     net *w = copy_net_new(7, 1);
     mesh_peer peers[] = { 0 };
     for (size_t i = 1; i <= 3; i++) {
@@ -202,19 +194,4 @@ static void more_receivers_than_sessions(void **state)
         copy_finish_and_check(w, i);
     }
     copy_net_destroy(w);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(whole_copy),
-        RIG_TEST(queued_rows_are_given_too),
-        RIG_TEST(bad_network),
-        RIG_TEST(server_restarted),
-        RIG_TEST(server_gone),
-        RIG_TEST(receiver_restarted),
-        RIG_TEST(session_gone_when_the_receiver_returns),
-        RIG_TEST(more_receivers_than_sessions),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -13,9 +13,8 @@
 #include "tests/fixtures/replica/snapshot.h"
 #include "tests/sim/kv_mem.h"
 
-static void rate_is_kept(void **state)
+TEST(rate_is_kept)
 {
-    (void)state;
     net *w = copy_net_new(8, 1);
     mesh_peer peers[] = { 0 };
     w->rate = 1000000;
@@ -35,9 +34,8 @@ static void rate_is_kept(void **state)
     copy_net_destroy(w);
 }
 
-static void lowest_rate_ends(void **state)
+TEST(lowest_rate_ends)
 {
-    (void)state;
     net *w = copy_net_new(9, 1);
     mesh_peer peers[] = { 0 };
     w->rate = 1;
@@ -52,9 +50,8 @@ static void lowest_rate_ends(void **state)
     copy_net_destroy(w);
 }
 
-static void peers_that_cannot(void **state)
+TEST(peers_that_cannot)
 {
-    (void)state;
     net *w = copy_net_new(10, 4);
     mesh_peer peers[] = { 0, 1, 2, 3 };
     store_kv_batch *batch = store_kv_batch_new();
@@ -76,9 +73,8 @@ static void peers_that_cannot(void **state)
     copy_net_destroy(w);
 }
 
-static void waits_for_a_peer_to_catch_up(void **state)
+TEST(waits_for_a_peer_to_catch_up)
 {
-    (void)state;
     net *w = copy_net_new(11, 1);
     mesh_peer peers[] = { 0 };
     store_kv_batch *batch = store_kv_batch_new();
@@ -97,9 +93,8 @@ static void waits_for_a_peer_to_catch_up(void **state)
     copy_net_destroy(w);
 }
 
-static void full_disk(void **state)
+TEST(full_disk)
 {
-    (void)state;
     net *w = copy_net_new(12, 1);
     node *n = &w->nodes[1];
     mesh_peer peers[] = { 0 };
@@ -163,9 +158,8 @@ static int answer(net *w, uint64_t *session)
     return what;
 }
 
-static void odd_asks(void **state)
+TEST(odd_asks)
 {
-    (void)state;
     net *w = copy_net_new(13, 1);
     const char *cluster = mesh_conf_str(w->conf, "cluster.name");
     uint64_t s = 0, other = 0;
@@ -277,9 +271,8 @@ static void give_chunk(const bad_chunk *bad, mesh_slice applied, bool good)
     copy_net_destroy(w);
 }
 
-static void rows_that_must_not_come(void **state)
+TEST(rows_that_must_not_come)
 {
-    (void)state;
     static const bad_chunk good = { .what = "good", .first = "m1", .second = "m2", .lead = true };
     static const bad_chunk bad[] = {
         { .what = "no applied row", .first = "m1", .second = "m2" },
@@ -308,9 +301,8 @@ static void rows_that_must_not_come(void **state)
 }
 
 /* The switch is killed after each of its steps; the next open settles it, one way or the other. */
-static void killed_in_the_switch(void **state)
+TEST(killed_in_the_switch)
 {
-    (void)state;
     for (unsigned steps = 0; steps <= 3; steps++) {
         net *w = copy_net_new(15, 1);
         node *n = &w->nodes[1];
@@ -340,19 +332,4 @@ static void killed_in_the_switch(void **state)
         copy_node_open(w, 1);
         copy_net_destroy(w);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(rate_is_kept),
-        RIG_TEST(lowest_rate_ends),
-        RIG_TEST(peers_that_cannot),
-        RIG_TEST(waits_for_a_peer_to_catch_up),
-        RIG_TEST(full_disk),
-        RIG_TEST(odd_asks),
-        RIG_TEST(rows_that_must_not_come),
-        RIG_TEST(killed_in_the_switch),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -20,63 +20,60 @@ static const Mesh__HookState *ask_state(rig *r)
 {
     Mesh__HooksRead read = MESH__HOOKS_READ__INIT;
     MESH_MSG(msg, HOOKS_READ, hooks_read, &read);
-    Mesh__Msg *told = rig_ask_from(r, RIG_OPERATOR, &msg);
+    Mesh__Msg *told = fixture_ask_from(r, FIXTURE_OPERATOR, &msg);
     ASSERT_KIND(told, HOOK_LIST);
     assert_int_equal(told->hook_list->n_hooks, 1);
     return told->hook_list->hooks[0];
 }
 
-static void without_hooks_there_is_no_row(void **state)
+TEST(without_hooks_there_is_no_row)
 {
-    (void)state;
-    rig *r = rig_ready();
-    rig_push_up(r, RIG_P1, 21);
-    rig_say(r, "ann", "bob", "hi");
-    rig_sleep(r, 5000);
-    assert_int_equal(rig_rows(r, "H") + rig_rows(r, "G"), 0);
-    assert_null(rig_find_hook_job(r));
-    rig_destroy(r);
+    rig *r = fixture_ready();
+    fixture_push_up(r, FIXTURE_P1, 21);
+    fixture_say(r, "ann", "bob", "hi");
+    fixture_sleep(r, 5000);
+    assert_int_equal(fixture_rows(r, "H") + fixture_rows(r, "G"), 0);
+    assert_null(fixture_find_hook_job(r));
+    fixture_destroy(r);
 }
 
-static void it_gets_what_it_asked_for(void **state)
+TEST(it_gets_what_it_asked_for)
 {
-    (void)state;
-    rig *r = rig_with_hook("message left");
-    rig_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL); /* 1 */
-    rig_run(r);
-    assert_int_equal(rig_rows(r, "H"), 0);
-    rig_post_text(r, "ann", "g1", "hi"); /* 2 */
-    const Mesh__Msg *job = rig_wait_hook_job(r, 1000);
+    rig *r = fixture_with_hook("message left");
+    fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL); /* 1 */
+    fixture_run(r);
+    assert_int_equal(fixture_rows(r, "H"), 0);
+    fixture_post_text(r, "ann", "g1", "hi"); /* 2 */
+    const Mesh__Msg *job = fixture_wait_hook_job(r, 1000);
     assert_string_equal(job->hook_job->hook, "app");
     assert_string_equal(job->hook_job->chat, "default/g1");
     assert_string_equal(seqs(r, job), "2");
     assert_memory_equal(job->hook_job->entries[0]->body.data, "hi", 2);
-    rig_edit(r, "ann", "g1", "e1", MESH__EDIT_OP__EDIT_RENAME, "other"); /* 3 */
-    rig_edit(r, "bob", "g1", "e2", MESH__EDIT_OP__EDIT_LEAVE, "");       /* 4 */
-    rig_run(r);
-    assert_null(rig_find_hook_job(r)); /* one at a time */
-    rig_answer_hook(r, job, true, "");
-    job = rig_wait_hook_job(r, 1000);
+    fixture_edit(r, "ann", "g1", "e1", MESH__EDIT_OP__EDIT_RENAME, "other"); /* 3 */
+    fixture_edit(r, "bob", "g1", "e2", MESH__EDIT_OP__EDIT_LEAVE, "");       /* 4 */
+    fixture_run(r);
+    assert_null(fixture_find_hook_job(r)); /* one at a time */
+    fixture_answer_hook(r, job, true, "");
+    job = fixture_wait_hook_job(r, 1000);
     assert_string_equal(seqs(r, job), "4");
-    rig_answer_hook(r, job, true, "");
-    rig_sleep(r, 1000);
-    assert_null(rig_find_hook_job(r));
-    assert_int_equal(rig_rows(r, "H"), 0);
+    fixture_answer_hook(r, job, true, "");
+    fixture_sleep(r, 1000);
+    assert_null(fixture_find_hook_job(r));
+    assert_int_equal(fixture_rows(r, "H"), 0);
     assert_int_equal(ask_state(r)->chats, 0);
     assert_int_equal(ask_state(r)->failing_ms, 0);
-    assert_true(ask_state(r)->ok_ms >= RIG_WALL);
-    rig_destroy(r);
+    assert_true(ask_state(r)->ok_ms >= FIXTURE_WALL);
+    fixture_destroy(r);
 }
 
 /* So that the backend need not ask back. */
-static void it_is_told_who_is_there_and_what_a_reaction_is_about(void **state)
+TEST(it_is_told_who_is_there_and_what_a_reaction_is_about)
 {
-    (void)state;
-    rig *r = rig_with_hook("changed reported");
-    rig_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
-    rig_post_text(r, "ann", "g1", "at 8?");
+    rig *r = fixture_with_hook("changed reported");
+    fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
+    fixture_post_text(r, "ann", "g1", "at 8?");
     ASSERT_KIND(change_react(r, "bob", "default/g1", 2, "+1", false), SENT);
-    const Mesh__HookJob *job = rig_wait_hook_job(r, 1000)->hook_job;
+    const Mesh__HookJob *job = fixture_wait_hook_job(r, 1000)->hook_job;
     assert_int_equal(job->member_count, 2);
     assert_int_equal(job->n_members, 2);
     assert_string_equal(job->members[0]->user, "default/ann");
@@ -87,299 +84,284 @@ static void it_is_told_who_is_there_and_what_a_reaction_is_about(void **state)
     assert_memory_equal(job->about[0]->body.data, "at 8?", 5);
     assert_int_equal(job->entries[0]->n_reactions, 1);
     assert_int_equal(job->entries[0]->reactions[0]->count, 1);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* A list of a thousand would be in every call. */
-static void of_large_groups_it_gets_the_number_alone(void **state)
+TEST(of_large_groups_it_gets_the_number_alone)
 {
-    (void)state;
-    rig *r = rig_with_hook("message");
-    rig_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
+    rig *r = fixture_with_hook("message");
+    fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     for (unsigned i = 0; i < STORE_WEBHOOK_QUEUE_MEMBERS - 1; i++) {
         char id[16], user[16];
         (void)snprintf(id, sizeof id, "a%u", i);
         (void)snprintf(user, sizeof user, "user%u", i);
-        ASSERT_KIND(rig_edit(r, "ann", "g1", id, MESH__EDIT_OP__EDIT_ADD, user), SENT);
+        ASSERT_KIND(fixture_edit(r, "ann", "g1", id, MESH__EDIT_OP__EDIT_ADD, user), SENT);
     }
-    rig_post_text(r, "ann", "g1", "hi");
-    const Mesh__HookJob *job = rig_wait_hook_job(r, 1000)->hook_job;
+    fixture_post_text(r, "ann", "g1", "hi");
+    const Mesh__HookJob *job = fixture_wait_hook_job(r, 1000)->hook_job;
     assert_int_equal(job->member_count, STORE_WEBHOOK_QUEUE_MEMBERS + 1);
     assert_int_equal(job->n_members, 0);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void a_long_backlog_comes_in_parts(void **state)
+TEST(a_long_backlog_comes_in_parts)
 {
-    (void)state;
-    rig *r = rig_with_hook("message");
-    rig_push_down(r, RIG_P1);
-    rig_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
+    rig *r = fixture_with_hook("message");
+    fixture_push_down(r, FIXTURE_P1);
+    fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     for (unsigned i = 0; i < STORE_WEBHOOK_QUEUE_EVENTS + 5; i++) {
-        rig_post_text(r, "ann", "g1", "hi");
-        rig_forget(r);
+        fixture_post_text(r, "ann", "g1", "hi");
+        fixture_forget(r);
     }
-    assert_int_equal(rig_rows(r, "H"), 1);
-    rig_push_up(r, RIG_P1, 22);
-    const Mesh__Msg *job = rig_wait_hook_job(r, 1000);
+    assert_int_equal(fixture_rows(r, "H"), 1);
+    fixture_push_up(r, FIXTURE_P1, 22);
+    const Mesh__Msg *job = fixture_wait_hook_job(r, 1000);
     assert_int_equal(job->hook_job->n_entries, STORE_WEBHOOK_QUEUE_EVENTS);
     assert_int_equal(job->hook_job->entries[0]->seq, 2);
-    rig_answer_hook(r, job, true, "");
-    job = rig_wait_hook_job(r, 1000);
+    fixture_answer_hook(r, job, true, "");
+    job = fixture_wait_hook_job(r, 1000);
     assert_string_equal(seqs(r, job), "102 103 104 105 106");
-    rig_answer_hook(r, job, true, "");
-    assert_int_equal(rig_rows(r, "H"), 0);
-    rig_destroy(r);
+    fixture_answer_hook(r, job, true, "");
+    assert_int_equal(fixture_rows(r, "H"), 0);
+    fixture_destroy(r);
 }
 
-static void of_a_reader_only_the_last_place_counts(void **state)
+TEST(of_a_reader_only_the_last_place_counts)
 {
-    (void)state;
-    rig *r = rig_with_hook("read");
-    rig_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
-    rig_post_text(r, "ann", "g1", "one");
-    rig_post_text(r, "ann", "g1", "two");
-    rig_push_down(r, RIG_P1);
-    ASSERT_KIND(rig_read(r, "bob", "default/g1", 2), DONE);
-    ASSERT_KIND(rig_read(r, "bob", "default/g1", 3), DONE);
-    rig_push_up(r, RIG_P1, 22);
-    const Mesh__Msg *job = rig_wait_hook_job(r, 1000);
+    rig *r = fixture_with_hook("read");
+    fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
+    fixture_post_text(r, "ann", "g1", "one");
+    fixture_post_text(r, "ann", "g1", "two");
+    fixture_push_down(r, FIXTURE_P1);
+    ASSERT_KIND(fixture_read(r, "bob", "default/g1", 2), DONE);
+    ASSERT_KIND(fixture_read(r, "bob", "default/g1", 3), DONE);
+    fixture_push_up(r, FIXTURE_P1, 22);
+    const Mesh__Msg *job = fixture_wait_hook_job(r, 1000);
     assert_int_equal(job->hook_job->n_entries, 0);
     assert_int_equal(job->hook_job->n_news, 1);
     assert_int_equal(job->hook_job->news[0]->seq, 3);
     assert_string_equal(job->hook_job->news[0]->user, "default/bob");
-    rig_answer_hook(r, job, true, "");
-    assert_int_equal(rig_rows(r, "H"), 0);
-    rig_destroy(r);
+    fixture_answer_hook(r, job, true, "");
+    assert_int_equal(fixture_rows(r, "H"), 0);
+    fixture_destroy(r);
 }
 
 /* The job that is under way says less than the row by then. */
-static void who_reads_on_meanwhile_is_told_of_again(void **state)
+TEST(who_reads_on_meanwhile_is_told_of_again)
 {
-    (void)state;
-    rig *r = rig_with_hook("read");
-    rig_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
-    rig_post_text(r, "ann", "g1", "one");
-    rig_post_text(r, "ann", "g1", "two");
-    ASSERT_KIND(rig_read(r, "bob", "default/g1", 2), DONE);
-    const Mesh__Msg *job = rig_wait_hook_job(r, 1000);
-    ASSERT_KIND(rig_read(r, "bob", "default/g1", 3), DONE);
-    rig_answer_hook(r, job, true, "");
-    job = rig_wait_hook_job(r, 1000);
+    rig *r = fixture_with_hook("read");
+    fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
+    fixture_post_text(r, "ann", "g1", "one");
+    fixture_post_text(r, "ann", "g1", "two");
+    ASSERT_KIND(fixture_read(r, "bob", "default/g1", 2), DONE);
+    const Mesh__Msg *job = fixture_wait_hook_job(r, 1000);
+    ASSERT_KIND(fixture_read(r, "bob", "default/g1", 3), DONE);
+    fixture_answer_hook(r, job, true, "");
+    job = fixture_wait_hook_job(r, 1000);
     assert_int_equal(job->hook_job->news[0]->seq, 3);
-    rig_answer_hook(r, job, true, "");
-    assert_int_equal(rig_rows(r, "H"), 0);
-    rig_destroy(r);
+    fixture_answer_hook(r, job, true, "");
+    assert_int_equal(fixture_rows(r, "H"), 0);
+    fixture_destroy(r);
 }
 
-static void of_who_hides_it_nobody_is_told(void **state)
+TEST(of_who_hides_it_nobody_is_told)
 {
-    (void)state;
-    rig *r = rig_with_hook("read");
-    rig_hello(r, "bob", "phone", 0, UINT64_MAX);
-    ASSERT_KIND(rig_settings(r, "bob", true), DONE);
-    rig_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
-    rig_post_text(r, "ann", "g1", "one");
-    rig_sleep(r, 1000);
-    ASSERT_KIND(rig_read(r, "bob", "default/g1", 2), DONE);
-    rig_sleep(r, 1000);
-    assert_null(rig_find_hook_job(r));
-    assert_int_equal(rig_rows(r, "H"), 0);
-    rig_destroy(r);
+    rig *r = fixture_with_hook("read");
+    fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
+    ASSERT_KIND(fixture_settings(r, "bob", true), DONE);
+    fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
+    fixture_post_text(r, "ann", "g1", "one");
+    fixture_sleep(r, 1000);
+    ASSERT_KIND(fixture_read(r, "bob", "default/g1", 2), DONE);
+    fixture_sleep(r, 1000);
+    assert_null(fixture_find_hook_job(r));
+    assert_int_equal(fixture_rows(r, "H"), 0);
+    fixture_destroy(r);
 }
 
-static void long_messages_come_one_by_one(void **state)
+TEST(long_messages_come_one_by_one)
 {
-    (void)state;
-    rig *r = rig_with_hook("message");
-    rig_push_down(r, RIG_P1);
-    rig_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
-    rig_post_text(r, "ann", "g1", rig_body(r, STORE_WEBHOOK_QUEUE_BYTES / 2 + 1));
-    rig_post_text(r, "ann", "g1", rig_body(r, STORE_WEBHOOK_QUEUE_BYTES / 2 + 1));
-    rig_push_up(r, RIG_P1, 22);
-    const Mesh__Msg *job = rig_wait_hook_job(r, 1000);
+    rig *r = fixture_with_hook("message");
+    fixture_push_down(r, FIXTURE_P1);
+    fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
+    fixture_post_text(r, "ann", "g1", fixture_body(r, STORE_WEBHOOK_QUEUE_BYTES / 2 + 1));
+    fixture_post_text(r, "ann", "g1", fixture_body(r, STORE_WEBHOOK_QUEUE_BYTES / 2 + 1));
+    fixture_push_up(r, FIXTURE_P1, 22);
+    const Mesh__Msg *job = fixture_wait_hook_job(r, 1000);
     assert_string_equal(seqs(r, job), "2");
-    rig_answer_hook(r, job, true, "");
-    assert_string_equal(seqs(r, rig_wait_hook_job(r, 1000)), "3");
-    rig_destroy(r);
+    fixture_answer_hook(r, job, true, "");
+    assert_string_equal(seqs(r, fixture_wait_hook_job(r, 1000)), "3");
+    fixture_destroy(r);
 }
 
 /* A push node that is up, and says nothing. */
-static void without_an_answer_it_goes_out_again(void **state)
+TEST(without_an_answer_it_goes_out_again)
 {
-    (void)state;
-    rig *r = rig_with_hook("message");
-    rig_say(r, "ann", "bob", "hi");
-    (void)rig_wait_hook_job(r, 1000);
-    rig_sleep(r, STORE_WEBHOOKS_ANSWER_MS - 1000);
-    assert_null(rig_find_hook_job(r));
-    rig_answer_hook(r, rig_wait_hook_job(r, 5000), true, "");
-    rig_destroy(r);
+    rig *r = fixture_with_hook("message");
+    fixture_say(r, "ann", "bob", "hi");
+    (void)fixture_wait_hook_job(r, 1000);
+    fixture_sleep(r, STORE_WEBHOOKS_ANSWER_MS - 1000);
+    assert_null(fixture_find_hook_job(r));
+    fixture_answer_hook(r, fixture_wait_hook_job(r, 5000), true, "");
+    fixture_destroy(r);
 }
 
 /* The next job, however late it comes. */
 static const Mesh__Msg *wait_long(rig *r)
 {
-    while (rig_find_hook_job(r) == NULL) {
+    while (fixture_find_hook_job(r) == NULL) {
         r->now.mono += 1000;
         r->now.wall += 1000;
-        rig_run(r);
+        fixture_run(r);
     }
-    return rig_wait_hook_job(r, 0);
+    return fixture_wait_hook_job(r, 0);
 }
 
 /* Each chat's own pause is as long as the hook's by now. It ends when the backend takes something. */
-static void when_it_is_back_nobody_waits_longer(void **state)
+TEST(when_it_is_back_nobody_waits_longer)
 {
-    (void)state;
-    rig *r = rig_with_hook("message");
+    rig *r = fixture_with_hook("message");
     const char *people[] = { "bob", "cat", "dan", "eve" };
     for (unsigned i = 0; i < 4; i++) {
-        rig_say(r, "ann", people[i], "hi");
+        fixture_say(r, "ann", people[i], "hi");
     }
     for (unsigned i = 0; i < 60; i++) {
-        rig_answer_hook(r, wait_long(r), false, "answered 500");
+        fixture_answer_hook(r, wait_long(r), false, "answered 500");
     }
-    rig_answer_hook(r, wait_long(r), true, "");
-    assert_int_equal(rig_count(r, MESH__MSG__BODY_HOOK_JOB), 3);
-    rig_destroy(r);
+    fixture_answer_hook(r, wait_long(r), true, "");
+    assert_int_equal(fixture_count(r, MESH__MSG__BODY_HOOK_JOB), 3);
+    fixture_destroy(r);
 }
 
-static void pauses_grow_and_other_chats_go_on(void **state)
+TEST(pauses_grow_and_other_chats_go_on)
 {
-    (void)state;
-    rig *r = rig_with_hook("message");
-    rig_say(r, "ann", "bob", "hi");
+    rig *r = fixture_with_hook("message");
+    fixture_say(r, "ann", "bob", "hi");
     mesh_ms before = 0;
     for (unsigned i = 0; i < 5; i++) {
-        const Mesh__Msg *job = rig_wait_hook_job(r, STORE_WEBHOOKS_PAUSE_MAX_MS);
+        const Mesh__Msg *job = fixture_wait_hook_job(r, STORE_WEBHOOKS_PAUSE_MAX_MS);
         mesh_ms at = r->now.mono;
-        rig_answer_hook(r, job, false, "answered 500");
-        assert_null(rig_find_hook_job(r));
+        fixture_answer_hook(r, job, false, "answered 500");
+        assert_null(fixture_find_hook_job(r));
         assert_string_equal(ask_state(r)->error, "answered 500");
-        rig_say(r, "cat", "dan", "hi"); /* one chat that is refused says nothing of the others */
-        rig_answer_hook(r, rig_wait_hook_job(r, 500), true, "");
+        fixture_say(r, "cat", "dan", "hi"); /* one chat that is refused says nothing of the others */
+        fixture_answer_hook(r, fixture_wait_hook_job(r, 500), true, "");
         assert_true(i == 0 || at - before >= (mesh_ms)STORE_WEBHOOKS_PAUSE_MS << (i - 1));
         before = at;
     }
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* It takes all else, so the hook is well; but somebody should know of this chat. */
-static void it_tells_which_chat_is_refused_since_when(void **state)
+TEST(it_tells_which_chat_is_refused_since_when)
 {
-    (void)state;
-    rig *r = rig_with_hook("message");
-    rig_say(r, "ann", "bob", "hi");
-    const Mesh__Msg *job = rig_wait_hook_job(r, 1000);
+    rig *r = fixture_with_hook("message");
+    fixture_say(r, "ann", "bob", "hi");
+    const Mesh__Msg *job = fixture_wait_hook_job(r, 1000);
     uint64_t since = (uint64_t)r->now.wall;
-    rig_answer_hook(r, job, false, "answered 500");
-    rig_answer_hook(r, rig_wait_hook_job(r, 5000), false, "answered 500");
-    rig_say(r, "cat", "dan", "hi");
-    rig_answer_hook(r, rig_wait_hook_job(r, 500), true, "");
+    fixture_answer_hook(r, job, false, "answered 500");
+    fixture_answer_hook(r, fixture_wait_hook_job(r, 5000), false, "answered 500");
+    fixture_say(r, "cat", "dan", "hi");
+    fixture_answer_hook(r, fixture_wait_hook_job(r, 500), true, "");
     const Mesh__HookState *now = ask_state(r);
     assert_int_equal(now->failing_ms, 0);
     assert_int_equal(now->refused, 1);
     assert_int_equal(now->refused_ms, since);
-    assert_string_equal(now->refused_chat, rig_direct(r, "ann", "bob"));
-    rig_answer_hook(r, rig_wait_hook_job(r, 10000), true, "");
+    assert_string_equal(now->refused_chat, fixture_direct(r, "ann", "bob"));
+    fixture_answer_hook(r, fixture_wait_hook_job(r, 10000), true, "");
     assert_int_equal(ask_state(r)->refused, 0);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* What `parley wait` says to itself. */
-static void of_the_probe_nobody_is_told(void **state)
+TEST(of_the_probe_nobody_is_told)
 {
-    (void)state;
-    rig *r = rig_with_hook("message");
-    rig_say(r, MESH_PROBE_USER, MESH_PROBE_USER, "hi");
-    rig_sleep(r, 1000);
-    assert_null(rig_find_hook_job(r));
-    assert_int_equal(rig_rows(r, "H"), 0);
-    rig_say(r, MESH_PROBE_USER, "bob", "hi"); /* somebody else reads this */
-    (void)rig_wait_hook_job(r, 1000);
-    rig_destroy(r);
+    rig *r = fixture_with_hook("message");
+    fixture_say(r, MESH_PROBE_USER, MESH_PROBE_USER, "hi");
+    fixture_sleep(r, 1000);
+    assert_null(fixture_find_hook_job(r));
+    assert_int_equal(fixture_rows(r, "H"), 0);
+    fixture_say(r, MESH_PROBE_USER, "bob", "hi"); /* somebody else reads this */
+    (void)fixture_wait_hook_job(r, 1000);
+    fixture_destroy(r);
 }
 
-static void a_new_leader_finds_what_is_owed(void **state)
+TEST(a_new_leader_finds_what_is_owed)
 {
-    (void)state;
-    rig *r = rig_with_hook("message");
-    rig_say(r, "ann", "bob", "hi");
-    rig_wait_hook_job(r, 1000);
-    rig_close(r);
-    rig_open(r);
-    rig_with_router(r);
-    rig_push_up(r, RIG_P1, 21);
-    rig_answer_hook(r, rig_wait_hook_job(r, 5000), true, "");
-    assert_int_equal(rig_rows(r, "H"), 0);
+    rig *r = fixture_with_hook("message");
+    fixture_say(r, "ann", "bob", "hi");
+    fixture_wait_hook_job(r, 1000);
+    fixture_close(r);
+    fixture_open(r);
+    fixture_with_router(r);
+    fixture_push_up(r, FIXTURE_P1, 21);
+    fixture_answer_hook(r, fixture_wait_hook_job(r, 5000), true, "");
+    assert_int_equal(fixture_rows(r, "H"), 0);
     uint64_t ok_ms = ask_state(r)->ok_ms;
-    rig_close(r);
-    rig_open(r);
-    rig_with_router(r);
+    fixture_close(r);
+    fixture_open(r);
+    fixture_with_router(r);
     assert_true(ask_state(r)->ok_ms + STORE_WEBHOOK_QUEUE_OK_MS >
                 ok_ms); /* when it last took something, to the minute */
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* It is not in the config any more. */
-static void a_hook_that_is_gone_is_forgotten(void **state)
+TEST(a_hook_that_is_gone_is_forgotten)
 {
-    (void)state;
-    rig *r = rig_with_hook("message read");
-    rig_push_down(r, RIG_P1);
-    rig_say(r, "ann", "bob", "hi");
-    rig_say(r, "ann", "cat", "hi");
-    assert_int_equal(rig_rows(r, "H"), 2);
-    rig_close(r);
+    rig *r = fixture_with_hook("message read");
+    fixture_push_down(r, FIXTURE_P1);
+    fixture_say(r, "ann", "bob", "hi");
+    fixture_say(r, "ann", "cat", "hi");
+    assert_int_equal(fixture_rows(r, "H"), 2);
+    fixture_close(r);
     r->conf->n_hooks = 0;
-    rig_open(r);
-    rig_with_router(r);
-    rig_sleep(r, 2000);
-    assert_int_equal(rig_rows(r, "H"), 0);
-    rig_say(r, "ann", "bob", "hi");
-    assert_int_equal(rig_rows(r, "H"), 0);
-    rig_destroy(r);
+    fixture_open(r);
+    fixture_with_router(r);
+    fixture_sleep(r, 2000);
+    assert_int_equal(fixture_rows(r, "H"), 0);
+    fixture_say(r, "ann", "bob", "hi");
+    assert_int_equal(fixture_rows(r, "H"), 0);
+    fixture_destroy(r);
 }
 
 /* Jobs go out while the backend restarts. All of them fail, and that is one outage, not many. */
-static void a_short_outage_costs_a_short_pause(void **state)
+TEST(a_short_outage_costs_a_short_pause)
 {
-    (void)state;
-    rig *r = rig_with_hook("message");
+    rig *r = fixture_with_hook("message");
     const Mesh__Msg *jobs[STORE_WEBHOOKS_OUT];
     size_t n = 0;
     for (size_t i = 0; i < STORE_WEBHOOKS_OUT + 3; i++) { /* no more go out than may */
         char name[16];
         (void)snprintf(name, sizeof name, "user%zu", i);
-        rig_say(r, "ann", name, "hi");
-        rig_run(r);
+        fixture_say(r, "ann", name, "hi");
+        fixture_run(r);
     }
-    rig_sleep(r, 500);
+    fixture_sleep(r, 500);
     for (size_t i = 0; i < r->n_seen && n < STORE_WEBHOOKS_OUT; i++) {
         if (r->seen[i].msg->body_case == MESH__MSG__BODY_HOOK_JOB) {
             jobs[n++] = r->seen[i].msg;
         }
     }
     assert_int_equal(n, STORE_WEBHOOKS_OUT);
-    assert_int_equal(rig_count(r, MESH__MSG__BODY_HOOK_JOB), STORE_WEBHOOKS_OUT);
-    rig_forget(r);
+    assert_int_equal(fixture_count(r, MESH__MSG__BODY_HOOK_JOB), STORE_WEBHOOKS_OUT);
+    fixture_forget(r);
     for (size_t i = 0; i < n; i++) {
-        rig_answer_hook(r, jobs[i], false, "answered 503");
+        fixture_answer_hook(r, jobs[i], false, "answered 503");
     }
-    (void)rig_wait_hook_job(r, 3000);
-    rig_destroy(r);
+    (void)fixture_wait_hook_job(r, 3000);
+    fixture_destroy(r);
 }
 
 /* Days later, one call an hour finds out whether it is back, however many chats wait. */
-static void a_dead_hook_is_set_aside(void **state)
+TEST(a_dead_hook_is_set_aside)
 {
-    (void)state;
-    rig *r = rig_with_hook("message");
+    rig *r = fixture_with_hook("message");
     const char *people[] = { "bob", "cat", "dan", "eve", "fay" };
     for (size_t i = 0; i < 5; i++) {
-        rig_say(r, "ann", people[i], "hi");
-        rig_answer_hook(r, rig_wait_hook_job(r, 10000), false, "answered 500");
+        fixture_say(r, "ann", people[i], "hi");
+        fixture_answer_hook(r, fixture_wait_hook_job(r, 10000), false, "answered 500");
     }
     r->now.mono += STORE_WEBHOOKS_DEAD_MS;
     r->now.wall += STORE_WEBHOOKS_DEAD_MS;
@@ -387,16 +369,16 @@ static void a_dead_hook_is_set_aside(void **state)
     for (mesh_ms end = r->now.mono + 6 * STORE_WEBHOOKS_DEAD_PAUSE_MS; r->now.mono < end;) {
         r->now.mono += 10000;
         r->now.wall += 10000;
-        rig_run(r);
-        const Mesh__Msg *job = rig_find_hook_job(r);
-        rig_forget(r);
+        fixture_run(r);
+        const Mesh__Msg *job = fixture_find_hook_job(r);
+        fixture_forget(r);
         if (job != NULL) {
             calls++;
-            rig_answer_hook(r, job, false, "answered 500");
+            fixture_answer_hook(r, job, false, "answered 500");
         }
     }
     assert_in_range(calls, 4, 7);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 static mesh_slot slot_of(rig *r, const char *qid)
@@ -405,13 +387,12 @@ static mesh_slot slot_of(rig *r, const char *qid)
 }
 
 /* A salvaged chat may have lost its last entries, of which the hook was told. The next ones have the same numbers. */
-static void a_row_beyond_the_chat_holds_up_nothing(void **state)
+TEST(a_row_beyond_the_chat_holds_up_nothing)
 {
-    (void)state;
-    rig *r = rig_with_hook("message");
-    rig_say(r, "ann", "bob", "hi");
-    rig_answer_hook(r, rig_wait_hook_job(r, 1000), true, "");
-    char *chat = rig_direct(r, "ann", "bob");
+    rig *r = fixture_with_hook("message");
+    fixture_say(r, "ann", "bob", "hi");
+    fixture_answer_hook(r, fixture_wait_hook_job(r, 1000), true, "");
+    char *chat = fixture_direct(r, "ann", "bob");
     Mesh__HookNews row = MESH__HOOK_NEWS__INIT;
     mesh_buf value = { 0 };
     store_key key;
@@ -423,22 +404,21 @@ static void a_row_beyond_the_chat_holds_up_nothing(void **state)
     assert_int_equal(store_kv_wait(r->kv, store_kv_write(r->kv, batch, true)), MESH_OK);
     store_kv_batch_destroy(&batch);
     mesh_buf_fini(&value);
-    rig_say(r, "ann", "bob", "again");
-    const Mesh__Msg *job = rig_wait_hook_job(r, 1000);
+    fixture_say(r, "ann", "bob", "again");
+    const Mesh__Msg *job = fixture_wait_hook_job(r, 1000);
     assert_string_equal(seqs(r, job), "2");
-    rig_answer_hook(r, job, true, "");
-    assert_int_equal(rig_rows(r, "H"), 0);
-    rig_destroy(r);
+    fixture_answer_hook(r, job, true, "");
+    assert_int_equal(fixture_rows(r, "H"), 0);
+    fixture_destroy(r);
 }
 
 /* More than one log entry deletes. */
-static void nothing_stays_of_a_hook_that_is_gone(void **state)
+TEST(nothing_stays_of_a_hook_that_is_gone)
 {
-    (void)state;
-    rig *r = rig_with_hook("read");
-    rig_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
+    rig *r = fixture_with_hook("read");
+    fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     store_kv_batch *batch = store_kv_batch_new();
-    rig_push_down(r, RIG_P1);
+    fixture_push_down(r, FIXTURE_P1);
     for (unsigned i = 0; i < STORE_WEBHOOK_QUEUE_GONE + 500; i++) {
         char user[32];
         store_key key;
@@ -448,38 +428,11 @@ static void nothing_stays_of_a_hook_that_is_gone(void **state)
     }
     assert_int_equal(store_kv_wait(r->kv, store_kv_write(r->kv, batch, true)), MESH_OK);
     store_kv_batch_destroy(&batch);
-    rig_close(r);
+    fixture_close(r);
     r->conf->n_hooks = 0;
-    rig_open(r);
-    rig_with_router(r);
-    rig_sleep(r, 2000);
-    assert_int_equal(rig_rows(r, "H"), 0);
-    rig_destroy(r);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(without_hooks_there_is_no_row),
-        RIG_TEST(it_gets_what_it_asked_for),
-        RIG_TEST(it_is_told_who_is_there_and_what_a_reaction_is_about),
-        RIG_TEST(of_large_groups_it_gets_the_number_alone),
-        RIG_TEST(it_tells_which_chat_is_refused_since_when),
-        RIG_TEST(of_the_probe_nobody_is_told),
-        RIG_TEST(a_long_backlog_comes_in_parts),
-        RIG_TEST(of_a_reader_only_the_last_place_counts),
-        RIG_TEST(pauses_grow_and_other_chats_go_on),
-        RIG_TEST(a_new_leader_finds_what_is_owed),
-        RIG_TEST(a_hook_that_is_gone_is_forgotten),
-        RIG_TEST(a_short_outage_costs_a_short_pause),
-        RIG_TEST(who_reads_on_meanwhile_is_told_of_again),
-        RIG_TEST(of_who_hides_it_nobody_is_told),
-        RIG_TEST(long_messages_come_one_by_one),
-        RIG_TEST(without_an_answer_it_goes_out_again),
-        RIG_TEST(when_it_is_back_nobody_waits_longer),
-        RIG_TEST(a_dead_hook_is_set_aside),
-        RIG_TEST(a_row_beyond_the_chat_holds_up_nothing),
-        RIG_TEST(nothing_stays_of_a_hook_that_is_gone),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    fixture_open(r);
+    fixture_with_router(r);
+    fixture_sleep(r, 2000);
+    assert_int_equal(fixture_rows(r, "H"), 0);
+    fixture_destroy(r);
 }

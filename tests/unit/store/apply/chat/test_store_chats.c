@@ -3,19 +3,18 @@
 
 /* ---- chats ---- */
 
-static void a_group_is_made_once(void **state)
+TEST(a_group_is_made_once)
 {
-    (void)state;
-    rig *r = rig_ready();
-    Mesh__Msg *answer = rig_create(r, "ann", "g1", "c", "bob cat bob ann", MESH__HISTORY_RULE__HISTORY_ALL);
+    rig *r = fixture_ready();
+    Mesh__Msg *answer = fixture_create(r, "ann", "g1", "c", "bob cat bob ann", MESH__HISTORY_RULE__HISTORY_ALL);
     ASSERT_KIND(answer, SENT);
     assert_int_equal(answer->sent->seq, 1);
-    assert_true(rig_create(r, "ann", "g1", "c", "bob cat bob ann", MESH__HISTORY_RULE__HISTORY_ALL)->sent->dup);
-    ASSERT_FAULT(rig_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), FAULT_CONFLICT);
-    ASSERT_FAULT(rig_create(r, "eve", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), FAULT_CONFLICT);
-    ASSERT_FAULT(rig_create(r, "ann", "d:x", "e", "bob", MESH__HISTORY_RULE__HISTORY_ALL), FAULT_INVALID);
+    assert_true(fixture_create(r, "ann", "g1", "c", "bob cat bob ann", MESH__HISTORY_RULE__HISTORY_ALL)->sent->dup);
+    ASSERT_FAULT(fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), FAULT_CONFLICT);
+    ASSERT_FAULT(fixture_create(r, "eve", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), FAULT_CONFLICT);
+    ASSERT_FAULT(fixture_create(r, "ann", "d:x", "e", "bob", MESH__HISTORY_RULE__HISTORY_ALL), FAULT_INVALID);
 
-    Mesh__Page *page = rig_history(r, "cat", "g1", (Mesh__History)MESH__HISTORY__INIT)->page;
+    Mesh__Page *page = fixture_history(r, "cat", "g1", (Mesh__History)MESH__HISTORY__INIT)->page;
     assert_int_equal(page->n_entries, 1);
     Mesh__Entry *created = page->entries[0];
     assert_int_equal(created->kind, MESH__ENTRY_KIND__ENTRY_CREATED);
@@ -26,35 +25,34 @@ static void a_group_is_made_once(void **state)
     assert_string_equal(created->users[2], "default/cat");
 
     Mesh__Members ask = MESH__MEMBERS__INIT;
-    ask.user = rig_q(r, "bob");
-    ask.chat = rig_q(r, "g1");
+    ask.user = fixture_q(r, "bob");
+    ask.chat = fixture_q(r, "g1");
     ask.limit = 2;
     MESH_MSG(msg, MEMBERS, members, &ask);
     msg.key = ask.chat;
-    Mesh__MemberList *list = rig_ask(r, &msg)->member_list;
+    Mesh__MemberList *list = fixture_ask(r, &msg)->member_list;
     assert_int_equal(list->n_members, 2);
     assert_true(list->has_more);
     assert_int_equal(list->members[0]->role, MESH__ROLE__ROLE_OWNER);
     ask.after = list->members[1]->user;
-    list = rig_ask(r, &msg)->member_list;
+    list = fixture_ask(r, &msg)->member_list;
     assert_int_equal(list->n_members, 1);
     assert_false(list->has_more);
     assert_string_equal(list->members[0]->user, "default/cat");
-    ask.user = rig_q(r, "eve");
-    ASSERT_FAULT(rig_ask(r, &msg), FAULT_NOT_FOUND);
-    rig_destroy(r);
+    ask.user = fixture_q(r, "eve");
+    ASSERT_FAULT(fixture_ask(r, &msg), FAULT_NOT_FOUND);
+    fixture_destroy(r);
 }
 
-static void its_name_is_known_without_its_members(void **state)
+TEST(its_name_is_known_without_its_members)
 {
-    (void)state;
-    rig *r = rig_ready();
-    ASSERT_KIND(rig_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    rig *r = fixture_ready();
+    ASSERT_KIND(fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     store_chats *fresh = store_chats_new(r->kv, mesh_conf_hash_key(r->conf)); /* it has read nothing yet */
     assert_string_equal(store_chats_name(fresh, "default/g1", r->arena), "the group");
     assert_null(store_chats_name(fresh, "default/g2", r->arena));
     store_chats_destroy(&fresh);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 static char *many(rig *r, const char *prefix, unsigned n)
@@ -66,45 +64,43 @@ static char *many(rig *r, const char *prefix, unsigned n)
     return names;
 }
 
-static void a_group_has_room_for_a_thousand(void **state)
+TEST(a_group_has_room_for_a_thousand)
 {
-    (void)state;
-    rig *r = rig_ready();
-    ASSERT_FAULT(rig_create(r, "ann", "g1", "c", many(r, "u", MESH_GROUP_MAX), MESH__HISTORY_RULE__HISTORY_ALL),
+    rig *r = fixture_ready();
+    ASSERT_FAULT(fixture_create(r, "ann", "g1", "c", many(r, "u", MESH_GROUP_MAX), MESH__HISTORY_RULE__HISTORY_ALL),
                  FAULT_TOO_MANY_MEMBERS);
-    ASSERT_KIND(rig_create(r, "ann", "g1", "d", many(r, "u", MESH_GROUP_MAX - 1), MESH__HISTORY_RULE__HISTORY_ALL),
+    ASSERT_KIND(fixture_create(r, "ann", "g1", "d", many(r, "u", MESH_GROUP_MAX - 1), MESH__HISTORY_RULE__HISTORY_ALL),
                 SENT);
-    ASSERT_FAULT(rig_edit(r, "ann", "g1", "e", MESH__EDIT_OP__EDIT_ADD, "bob"), FAULT_TOO_MANY_MEMBERS);
-    assert_int_equal(rig_edit(r, "ann", "g1", "f", MESH__EDIT_OP__EDIT_REMOVE, "u0000")->sent->seq, 2);
-    assert_int_equal(rig_edit(r, "ann", "g1", "g", MESH__EDIT_OP__EDIT_ADD, "bob")->sent->seq, 3);
+    ASSERT_FAULT(fixture_edit(r, "ann", "g1", "e", MESH__EDIT_OP__EDIT_ADD, "bob"), FAULT_TOO_MANY_MEMBERS);
+    assert_int_equal(fixture_edit(r, "ann", "g1", "f", MESH__EDIT_OP__EDIT_REMOVE, "u0000")->sent->seq, 2);
+    assert_int_equal(fixture_edit(r, "ann", "g1", "g", MESH__EDIT_OP__EDIT_ADD, "bob")->sent->seq, 3);
     /* a long list of users does not make a thousand long inbox rows */
-    Mesh__Page *page = rig_history(r, "ann", "g1", (Mesh__History)MESH__HISTORY__INIT)->page;
+    Mesh__Page *page = fixture_history(r, "ann", "g1", (Mesh__History)MESH__HISTORY__INIT)->page;
     Mesh__Entry *created = page->entries[0];
-    ASSERT_KIND(rig_append(r, created, 0, "ann"), APPENDED);
-    Mesh__InboxPage *inbox = rig_inbox(r, "ann", 0, 10);
+    ASSERT_KIND(fixture_append(r, created, 0, "ann"), APPENDED);
+    Mesh__InboxPage *inbox = fixture_inbox(r, "ann", 0, 10);
     assert_int_equal(inbox->entries[0]->entry->n_users, MESH_GROUP_MAX);
     assert_true(store_kv_counted(r->kv).row_bytes > 0);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 static Mesh__Msg *create_direct(rig *r, const char *user, const char *other, const char *chat, const char *id)
 {
     Mesh__ChatCreate create = MESH__CHAT_CREATE__INIT;
-    create.user = rig_q(r, user);
+    create.user = fixture_q(r, user);
     create.chat = (char *)(uintptr_t)chat;
     create.kind = MESH__CHAT_KIND__CHAT_DIRECT;
     create.client_msg_id = (char *)(uintptr_t)id;
-    create.members = rig_list(r, other, &create.n_members);
+    create.members = fixture_list(r, other, &create.n_members);
     MESH_MSG(msg, CHAT_CREATE, chat_create, &create);
     msg.key = create.chat;
-    return rig_ask(r, &msg);
+    return fixture_ask(r, &msg);
 }
 
-static void a_direct_chat_is_the_same_from_both_sides(void **state)
+TEST(a_direct_chat_is_the_same_from_both_sides)
 {
-    (void)state;
-    rig *r = rig_ready();
-    char *chat = rig_direct(r, "ann", "bob");
+    rig *r = fixture_ready();
+    char *chat = fixture_direct(r, "ann", "bob");
     ASSERT_FAULT(create_direct(r, "ann", "cat", chat, "c"), FAULT_INVALID);
     ASSERT_FAULT(create_direct(r, "ann", "bob cat", chat, "c"), FAULT_INVALID);
     Mesh__Sent *first = create_direct(r, "ann", "bob", chat, "c")->sent;
@@ -114,94 +110,92 @@ static void a_direct_chat_is_the_same_from_both_sides(void **state)
     assert_true(other->dup);
     assert_int_equal(other->seq, 1);
     assert_int_equal(other->id, first->id);
-    assert_int_equal(rig_say(r, "bob", "ann", "hi")->seq, 2);
+    assert_int_equal(fixture_say(r, "bob", "ann", "hi")->seq, 2);
     for (int op = MESH__EDIT_OP__EDIT_RENAME; op <= MESH__EDIT_OP__EDIT_LEAVE; op++) {
-        ASSERT_FAULT(rig_edit(r, "ann", chat, rig_id(r), (Mesh__EditOp)op, "cat"), FAULT_DENIED);
+        ASSERT_FAULT(fixture_edit(r, "ann", chat, fixture_id(r), (Mesh__EditOp)op, "cat"), FAULT_DENIED);
     }
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void only_the_owner_edits_a_group(void **state)
+TEST(only_the_owner_edits_a_group)
 {
-    (void)state;
-    rig *r = rig_ready();
-    rig_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
-    ASSERT_FAULT(rig_edit(r, "bob", "g1", "e1", MESH__EDIT_OP__EDIT_RENAME, "x"), FAULT_DENIED);
-    ASSERT_FAULT(rig_edit(r, "bob", "g1", "e2", MESH__EDIT_OP__EDIT_ADD, "cat"), FAULT_DENIED);
-    ASSERT_FAULT(rig_edit(r, "bob", "g1", "e3", MESH__EDIT_OP__EDIT_REMOVE, "ann"), FAULT_DENIED);
-    ASSERT_FAULT(rig_edit(r, "eve", "g1", "e4", MESH__EDIT_OP__EDIT_RENAME, "x"), FAULT_NOT_FOUND);
-    ASSERT_FAULT(rig_edit(r, "ann", "g1", "e5", MESH__EDIT_OP__EDIT_REMOVE, "bob ann"), FAULT_DENIED);
-    ASSERT_FAULT(rig_edit(r, "ann", "g1", "e6", MESH__EDIT_OP__EDIT_NONE, ""), FAULT_INVALID);
-    assert_int_equal(rig_edit(r, "ann", "g1", "n", MESH__EDIT_OP__EDIT_RENAME, "new")->sent->seq, 2);
-    Mesh__Sent *again = rig_edit(r, "ann", "g1", "n", MESH__EDIT_OP__EDIT_RENAME, "new")->sent;
+    rig *r = fixture_ready();
+    fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
+    ASSERT_FAULT(fixture_edit(r, "bob", "g1", "e1", MESH__EDIT_OP__EDIT_RENAME, "x"), FAULT_DENIED);
+    ASSERT_FAULT(fixture_edit(r, "bob", "g1", "e2", MESH__EDIT_OP__EDIT_ADD, "cat"), FAULT_DENIED);
+    ASSERT_FAULT(fixture_edit(r, "bob", "g1", "e3", MESH__EDIT_OP__EDIT_REMOVE, "ann"), FAULT_DENIED);
+    ASSERT_FAULT(fixture_edit(r, "eve", "g1", "e4", MESH__EDIT_OP__EDIT_RENAME, "x"), FAULT_NOT_FOUND);
+    ASSERT_FAULT(fixture_edit(r, "ann", "g1", "e5", MESH__EDIT_OP__EDIT_REMOVE, "bob ann"), FAULT_DENIED);
+    ASSERT_FAULT(fixture_edit(r, "ann", "g1", "e6", MESH__EDIT_OP__EDIT_NONE, ""), FAULT_INVALID);
+    assert_int_equal(fixture_edit(r, "ann", "g1", "n", MESH__EDIT_OP__EDIT_RENAME, "new")->sent->seq, 2);
+    Mesh__Sent *again = fixture_edit(r, "ann", "g1", "n", MESH__EDIT_OP__EDIT_RENAME, "new")->sent;
     assert_true(again->dup);
     assert_int_equal(again->seq, 2);
-    ASSERT_FAULT(rig_edit(r, "ann", "g1", "n", MESH__EDIT_OP__EDIT_RENAME, "newer"), FAULT_CONFLICT);
+    ASSERT_FAULT(fixture_edit(r, "ann", "g1", "n", MESH__EDIT_OP__EDIT_RENAME, "newer"), FAULT_CONFLICT);
 
-    Mesh__Sent *added = rig_edit(r, "ann", "g1", "a", MESH__EDIT_OP__EDIT_ADD, "cat bob cat dan")->sent;
+    Mesh__Sent *added = fixture_edit(r, "ann", "g1", "a", MESH__EDIT_OP__EDIT_ADD, "cat bob cat dan")->sent;
     assert_int_equal(added->seq, 3);
-    Mesh__Entry *entry = rig_history(r, "cat", "g1", (Mesh__History)MESH__HISTORY__INIT)->page->entries[2];
+    Mesh__Entry *entry = fixture_history(r, "cat", "g1", (Mesh__History)MESH__HISTORY__INIT)->page->entries[2];
     assert_int_equal(entry->kind, MESH__ENTRY_KIND__ENTRY_ADDED);
     assert_int_equal(entry->n_users, 2);
-    Mesh__Sent *nothing = rig_edit(r, "ann", "g1", "b", MESH__EDIT_OP__EDIT_ADD, "cat bob")->sent;
+    Mesh__Sent *nothing = fixture_edit(r, "ann", "g1", "b", MESH__EDIT_OP__EDIT_ADD, "cat bob")->sent;
     assert_true(nothing->dup);
     assert_int_equal(nothing->seq, 3);
     assert_int_equal(nothing->id, added->id);
-    nothing = rig_edit(r, "ann", "g1", "b2", MESH__EDIT_OP__EDIT_REMOVE, "eve")->sent;
+    nothing = fixture_edit(r, "ann", "g1", "b2", MESH__EDIT_OP__EDIT_REMOVE, "eve")->sent;
     assert_true(nothing->dup);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 static Mesh__Role role_of(rig *r, const char *asker, const char *user)
 {
     Mesh__Members ask = MESH__MEMBERS__INIT;
-    ask.user = rig_q(r, asker);
-    ask.chat = rig_q(r, "g1");
+    ask.user = fixture_q(r, asker);
+    ask.chat = fixture_q(r, "g1");
     MESH_MSG(msg, MEMBERS, members, &ask);
     msg.key = ask.chat;
-    Mesh__MemberList *list = rig_ask(r, &msg)->member_list;
+    Mesh__MemberList *list = fixture_ask(r, &msg)->member_list;
     for (size_t i = 0; i < list->n_members; i++) {
-        if (strcmp(list->members[i]->user, rig_q(r, user)) == 0) {
+        if (strcmp(list->members[i]->user, fixture_q(r, user)) == 0) {
             return list->members[i]->role;
         }
     }
     return MESH__ROLE__ROLE_NONE;
 }
 
-static void an_owner_who_leaves_passes_it_on(void **state)
+TEST(an_owner_who_leaves_passes_it_on)
 {
-    (void)state;
-    rig *r = rig_ready();
-    rig_create(r, "ann", "g1", "c", "zoe", MESH__HISTORY_RULE__HISTORY_ALL);
-    rig_edit(r, "ann", "g1", "a", MESH__EDIT_OP__EDIT_ADD, "bob"); /* later than zoe */
-    Mesh__Sent *left = rig_edit(r, "ann", "g1", "l", MESH__EDIT_OP__EDIT_LEAVE, "")->sent;
+    rig *r = fixture_ready();
+    fixture_create(r, "ann", "g1", "c", "zoe", MESH__HISTORY_RULE__HISTORY_ALL);
+    fixture_edit(r, "ann", "g1", "a", MESH__EDIT_OP__EDIT_ADD, "bob"); /* later than zoe */
+    Mesh__Sent *left = fixture_edit(r, "ann", "g1", "l", MESH__EDIT_OP__EDIT_LEAVE, "")->sent;
     assert_int_equal(left->seq, 3);
     assert_int_equal(role_of(r, "bob", "zoe"), MESH__ROLE__ROLE_OWNER);
     assert_int_equal(role_of(r, "bob", "bob"), MESH__ROLE__ROLE_MEMBER);
-    ASSERT_FAULT(rig_post_text(r, "ann", "g1", "x"), FAULT_DENIED);
-    ASSERT_FAULT(rig_edit(r, "ann", "g1", "l2", MESH__EDIT_OP__EDIT_LEAVE, ""), FAULT_DENIED);
-    assert_true(rig_edit(r, "ann", "g1", "l", MESH__EDIT_OP__EDIT_LEAVE, "")->sent->dup); /* dedupe before membership */
-    rig_edit(r, "zoe", "g1", "l", MESH__EDIT_OP__EDIT_LEAVE, "");
-    rig_edit(r, "bob", "g1", "l", MESH__EDIT_OP__EDIT_LEAVE, ""); /* the last one: nobody is left */
-    ASSERT_FAULT(rig_post_text(r, "bob", "g1", "x"), FAULT_DENIED);
-    rig_destroy(r);
+    ASSERT_FAULT(fixture_post_text(r, "ann", "g1", "x"), FAULT_DENIED);
+    ASSERT_FAULT(fixture_edit(r, "ann", "g1", "l2", MESH__EDIT_OP__EDIT_LEAVE, ""), FAULT_DENIED);
+    assert_true(
+        fixture_edit(r, "ann", "g1", "l", MESH__EDIT_OP__EDIT_LEAVE, "")->sent->dup); /* dedupe before membership */
+    fixture_edit(r, "zoe", "g1", "l", MESH__EDIT_OP__EDIT_LEAVE, "");
+    fixture_edit(r, "bob", "g1", "l", MESH__EDIT_OP__EDIT_LEAVE, ""); /* the last one: nobody is left */
+    ASSERT_FAULT(fixture_post_text(r, "bob", "g1", "x"), FAULT_DENIED);
+    fixture_destroy(r);
 }
 
-static void being_added_again_has_a_limit(void **state)
+TEST(being_added_again_has_a_limit)
 {
-    (void)state;
-    rig *r = rig_ready();
-    rig_create(r, "ann", "g1", "c", "", MESH__HISTORY_RULE__HISTORY_ALL);
+    rig *r = fixture_ready();
+    fixture_create(r, "ann", "g1", "c", "", MESH__HISTORY_RULE__HISTORY_ALL);
     for (unsigned i = 0; i < STORE_SPANS_MAX; i++) {
-        ASSERT_KIND(rig_edit(r, "ann", "g1", rig_id(r), MESH__EDIT_OP__EDIT_ADD, "bob"), SENT);
-        ASSERT_KIND(rig_edit(r, "ann", "g1", rig_id(r), MESH__EDIT_OP__EDIT_REMOVE, "bob"), SENT);
+        ASSERT_KIND(fixture_edit(r, "ann", "g1", fixture_id(r), MESH__EDIT_OP__EDIT_ADD, "bob"), SENT);
+        ASSERT_KIND(fixture_edit(r, "ann", "g1", fixture_id(r), MESH__EDIT_OP__EDIT_REMOVE, "bob"), SENT);
     }
-    ASSERT_FAULT(rig_edit(r, "ann", "g1", rig_id(r), MESH__EDIT_OP__EDIT_ADD, "bob"), FAULT_INVALID);
-    rig_close(r);
-    rig_open(r);
-    rig_run(r);
-    ASSERT_KIND(rig_history(r, "bob", "g1", (Mesh__History)MESH__HISTORY__INIT), PAGE);
-    rig_destroy(r);
+    ASSERT_FAULT(fixture_edit(r, "ann", "g1", fixture_id(r), MESH__EDIT_OP__EDIT_ADD, "bob"), FAULT_INVALID);
+    fixture_close(r);
+    fixture_open(r);
+    fixture_run(r);
+    ASSERT_KIND(fixture_history(r, "bob", "g1", (Mesh__History)MESH__HISTORY__INIT), PAGE);
+    fixture_destroy(r);
 }
 
 /* ---- history ---- */
@@ -230,13 +224,12 @@ static Mesh__History around(uint64_t seq, uint32_t limit)
     return h;
 }
 
-static void history_pages_both_ways(void **state)
+TEST(history_pages_both_ways)
 {
-    (void)state;
-    rig *r = rig_ready();
-    char *chat = rig_direct(r, "ann", "bob");
+    rig *r = fixture_ready();
+    char *chat = fixture_direct(r, "ann", "bob");
     for (int i = 0; i < 20; i++) {
-        rig_say(r, "ann", "bob", "text");
+        fixture_say(r, "ann", "bob", "text");
     }
     struct {
         Mesh__History ask;
@@ -251,8 +244,8 @@ static void history_pages_both_ways(void **state)
         { around(20, 4), "19 20", true, false },       { around(10, 1), "10", true, true },
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        Mesh__Page *page = rig_history(r, "bob", chat, cases[i].ask)->page;
-        assert_string_equal(rig_seqs(r, page), cases[i].seqs);
+        Mesh__Page *page = fixture_history(r, "bob", chat, cases[i].ask)->page;
+        assert_string_equal(fixture_seqs(r, page), cases[i].seqs);
         assert_int_equal(page->has_more, cases[i].more);
         assert_int_equal(page->has_more_after, cases[i].more_after);
         assert_int_equal(page->oldest_available, 1);
@@ -261,81 +254,78 @@ static void history_pages_both_ways(void **state)
     Mesh__History start = MESH__HISTORY__INIT;
     start.from_start = true;
     start.limit = 2;
-    Mesh__Page *page = rig_history(r, "bob", chat, start)->page;
-    assert_string_equal(rig_seqs(r, page), "1 2");
+    Mesh__Page *page = fixture_history(r, "bob", chat, start)->page;
+    assert_string_equal(fixture_seqs(r, page), "1 2");
     assert_true(page->has_more);
     assert_string_equal(page->entries[0]->chat, chat);
     assert_int_equal(page->entries[1]->count, 2);
-    ASSERT_FAULT(rig_history(r, "eve", chat, start), FAULT_NOT_FOUND);
-    ASSERT_FAULT(rig_history(r, "eve", "g9", start), FAULT_NOT_FOUND);
-    rig_destroy(r);
+    ASSERT_FAULT(fixture_history(r, "eve", chat, start), FAULT_NOT_FOUND);
+    ASSERT_FAULT(fixture_history(r, "eve", "g9", start), FAULT_NOT_FOUND);
+    fixture_destroy(r);
 }
 
-static void a_page_is_cut_by_bytes(void **state)
+TEST(a_page_is_cut_by_bytes)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     char *text = mesh_alloc(100001);
     memset(text, 'x', 100000);
     for (int i = 0; i < 5; i++) {
-        rig_say(r, "ann", "bob", text);
+        fixture_say(r, "ann", "bob", text);
     }
-    Mesh__Page *page = rig_history(r, "ann", rig_direct(r, "ann", "bob"), before(0, 50))->page;
-    assert_string_equal(rig_seqs(r, page), "4 5");
+    Mesh__Page *page = fixture_history(r, "ann", fixture_direct(r, "ann", "bob"), before(0, 50))->page;
+    assert_string_equal(fixture_seqs(r, page), "4 5");
     assert_true(page->has_more);
-    rig_say(r, "ann", "bob", rig_body(r, STORE_PAGE_BYTES + 1));
-    page = rig_history(r, "ann", rig_direct(r, "ann", "bob"), before(0, 50))->page;
-    assert_string_equal(rig_seqs(r, page), "6"); /* one larger than a page goes alone */
+    fixture_say(r, "ann", "bob", fixture_body(r, STORE_PAGE_BYTES + 1));
+    page = fixture_history(r, "ann", fixture_direct(r, "ann", "bob"), before(0, 50))->page;
+    assert_string_equal(fixture_seqs(r, page), "6"); /* one larger than a page goes alone */
     assert_true(page->has_more);
     free(text);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* seq 1 created, 2..3 texts, 4 cat added, 5 text, 6 cat removed, 7 text, 8 cat added, 9 text */
 static void story(rig *r, Mesh__HistoryRule rule)
 {
-    rig_create(r, "ann", "g1", "c", "bob", rule);
-    rig_post_text(r, "ann", "g1", "2");
-    rig_post_text(r, "ann", "g1", "3");
-    rig_edit(r, "ann", "g1", "a1", MESH__EDIT_OP__EDIT_ADD, "cat");
-    rig_post_text(r, "ann", "g1", "5");
-    rig_edit(r, "ann", "g1", "r1", MESH__EDIT_OP__EDIT_REMOVE, "cat");
-    rig_post_text(r, "ann", "g1", "7");
+    fixture_create(r, "ann", "g1", "c", "bob", rule);
+    fixture_post_text(r, "ann", "g1", "2");
+    fixture_post_text(r, "ann", "g1", "3");
+    fixture_edit(r, "ann", "g1", "a1", MESH__EDIT_OP__EDIT_ADD, "cat");
+    fixture_post_text(r, "ann", "g1", "5");
+    fixture_edit(r, "ann", "g1", "r1", MESH__EDIT_OP__EDIT_REMOVE, "cat");
+    fixture_post_text(r, "ann", "g1", "7");
 }
 
-static void a_removed_member_sees_up_to_the_removal(void **state)
+TEST(a_removed_member_sees_up_to_the_removal)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     story(r, MESH__HISTORY_RULE__HISTORY_ALL);
-    Mesh__Page *page = rig_history(r, "cat", "g1", before(0, 50))->page;
-    assert_string_equal(rig_seqs(r, page), "1 2 3 4 5 6");
+    Mesh__Page *page = fixture_history(r, "cat", "g1", before(0, 50))->page;
+    assert_string_equal(fixture_seqs(r, page), "1 2 3 4 5 6");
     assert_int_equal(page->last_seq, 6);
-    assert_string_equal(rig_seqs(r, rig_history(r, "cat", "g1", after(5, 50))->page), "6");
-    assert_string_equal(rig_seqs(r, rig_history(r, "cat", "g1", around(7, 50))->page), "1 2 3 4 5 6");
-    rig_edit(r, "ann", "g1", "a2", MESH__EDIT_OP__EDIT_ADD, "cat");
-    assert_string_equal(rig_seqs(r, rig_history(r, "cat", "g1", before(0, 50))->page), "1 2 3 4 5 6 7 8");
-    rig_destroy(r);
+    assert_string_equal(fixture_seqs(r, fixture_history(r, "cat", "g1", after(5, 50))->page), "6");
+    assert_string_equal(fixture_seqs(r, fixture_history(r, "cat", "g1", around(7, 50))->page), "1 2 3 4 5 6");
+    fixture_edit(r, "ann", "g1", "a2", MESH__EDIT_OP__EDIT_ADD, "cat");
+    assert_string_equal(fixture_seqs(r, fixture_history(r, "cat", "g1", before(0, 50))->page), "1 2 3 4 5 6 7 8");
+    fixture_destroy(r);
 }
 
-static void from_join_hides_what_was_before_and_between(void **state)
+TEST(from_join_hides_what_was_before_and_between)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     story(r, MESH__HISTORY_RULE__HISTORY_FROM_JOIN);
-    Mesh__Page *page = rig_history(r, "cat", "g1", before(0, 50))->page;
-    assert_string_equal(rig_seqs(r, page), "4 5 6");
+    Mesh__Page *page = fixture_history(r, "cat", "g1", before(0, 50))->page;
+    assert_string_equal(fixture_seqs(r, page), "4 5 6");
     assert_int_equal(page->oldest_available, 4);
-    rig_edit(r, "ann", "g1", "a2", MESH__EDIT_OP__EDIT_ADD, "cat");
-    rig_post_text(r, "ann", "g1", "9");
-    page = rig_history(r, "cat", "g1", before(0, 50))->page;
-    assert_string_equal(rig_seqs(r, page), "4 5 6 8 9");
+    fixture_edit(r, "ann", "g1", "a2", MESH__EDIT_OP__EDIT_ADD, "cat");
+    fixture_post_text(r, "ann", "g1", "9");
+    page = fixture_history(r, "cat", "g1", before(0, 50))->page;
+    assert_string_equal(fixture_seqs(r, page), "4 5 6 8 9");
     assert_false(page->has_more);
-    assert_string_equal(rig_seqs(r, rig_history(r, "cat", "g1", before(8, 2))->page), "5 6");
-    assert_string_equal(rig_seqs(r, rig_history(r, "cat", "g1", after(5, 2))->page), "6 8");
-    assert_string_equal(rig_seqs(r, rig_history(r, "cat", "g1", around(7, 2))->page), "6 8");
-    assert_string_equal(rig_seqs(r, rig_history(r, "bob", "g1", before(0, 50))->page), "1 2 3 4 5 6 7 8 9");
-    rig_destroy(r);
+    assert_string_equal(fixture_seqs(r, fixture_history(r, "cat", "g1", before(8, 2))->page), "5 6");
+    assert_string_equal(fixture_seqs(r, fixture_history(r, "cat", "g1", after(5, 2))->page), "6 8");
+    assert_string_equal(fixture_seqs(r, fixture_history(r, "cat", "g1", around(7, 2))->page), "6 8");
+    assert_string_equal(fixture_seqs(r, fixture_history(r, "bob", "g1", before(0, 50))->page), "1 2 3 4 5 6 7 8 9");
+    fixture_destroy(r);
 }
 
 /* ---- markers and heads ---- */
@@ -343,18 +333,18 @@ static void from_join_hides_what_was_before_and_between(void **state)
 static Mesh__Msg *mark_read(rig *r, const char *user, const char *chat, uint64_t seq)
 {
     Mesh__Read read = MESH__READ__INIT;
-    read.user = rig_q(r, user);
-    read.chat = strchr(chat, '/') != NULL ? (char *)(uintptr_t)chat : rig_q(r, chat);
+    read.user = fixture_q(r, user);
+    read.chat = strchr(chat, '/') != NULL ? (char *)(uintptr_t)chat : fixture_q(r, chat);
     read.seq = seq;
     MESH_MSG(msg, READ, read, &read);
     msg.key = read.chat;
-    return rig_ask(r, &msg);
+    return fixture_ask(r, &msg);
 }
 
 static Mesh__ChatList *heads(rig *r, const char *user, char **chats, size_t n, uint64_t own_count)
 {
     Mesh__Heads ask = MESH__HEADS__INIT;
-    ask.user = rig_q(r, user);
+    ask.user = fixture_q(r, user);
     ask.chats = mesh_arena_alloc(r->arena, n * sizeof *ask.chats);
     for (size_t i = 0; i < n; i++) {
         ask.chats[i] = mesh_arena_alloc(r->arena, sizeof *ask.chats[i]);
@@ -366,18 +356,17 @@ static Mesh__ChatList *heads(rig *r, const char *user, char **chats, size_t n, u
     ask.n_chats = n;
     MESH_MSG(msg, HEADS, heads, &ask);
     msg.key = chats[0];
-    Mesh__Msg *answer = rig_ask(r, &msg);
+    Mesh__Msg *answer = fixture_ask(r, &msg);
     ASSERT_KIND(answer, CHAT_LIST);
     return answer->chat_list;
 }
 
-static void unread_counts_messages_after_the_marker(void **state)
+TEST(unread_counts_messages_after_the_marker)
 {
-    (void)state;
-    rig *r = rig_ready();
-    char *chat = rig_direct(r, "ann", "bob");
+    rig *r = fixture_ready();
+    char *chat = fixture_direct(r, "ann", "bob");
     for (int i = 0; i < 5; i++) {
-        rig_say(r, "ann", "bob", "text");
+        fixture_say(r, "ann", "bob", "text");
     }
     Mesh__Summary *s = heads(r, "bob", &chat, 1, 0)->chats[0];
     assert_int_equal(s->unread, 5);
@@ -397,20 +386,19 @@ static void unread_counts_messages_after_the_marker(void **state)
     ASSERT_FAULT(mark_read(r, "bob", chat, 6), FAULT_INVALID);
     ASSERT_FAULT(mark_read(r, "eve", chat, 1), FAULT_NOT_FOUND);
     ASSERT_FAULT(mark_read(r, "eve", "g9", 1), FAULT_NOT_FOUND);
-    rig_close(r);
-    rig_open(r);
-    rig_run(r);
+    fixture_close(r);
+    fixture_open(r);
+    fixture_run(r);
     assert_int_equal(heads(r, "bob", &chat, 1, 0)->chats[0]->unread, 2);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void heads_show_only_ones_own_chats(void **state)
+TEST(heads_show_only_ones_own_chats)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     story(r, MESH__HISTORY_RULE__HISTORY_ALL);
-    rig_say(r, "ann", "bob", "secret");
-    char *chats[3] = { rig_direct(r, "ann", "bob"), rig_q(r, "g9"), rig_q(r, "g1") };
+    fixture_say(r, "ann", "bob", "secret");
+    char *chats[3] = { fixture_direct(r, "ann", "bob"), fixture_q(r, "g9"), fixture_q(r, "g1") };
     Mesh__ChatList *list = heads(r, "cat", chats, 3, 0);
     assert_int_equal(list->n_chats, 1);
     Mesh__Summary *s = list->chats[0];
@@ -422,31 +410,30 @@ static void heads_show_only_ones_own_chats(void **state)
     assert_int_equal(s->inbox_seq, 72);
     assert_string_equal(s->name, "the group");
     assert_string_equal(s->peer, "");
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 static Mesh__UserChatPage *user_chats(rig *r, const char *user, uint64_t before_seq, uint32_t limit)
 {
     Mesh__UserChats ask = MESH__USER_CHATS__INIT;
-    ask.user = rig_q(r, user);
+    ask.user = fixture_q(r, user);
     ask.before = before_seq;
     ask.limit = limit;
     MESH_MSG(msg, USER_CHATS, user_chats, &ask);
     msg.key = ask.user;
-    Mesh__Msg *answer = rig_ask(r, &msg);
+    Mesh__Msg *answer = fixture_ask(r, &msg);
     ASSERT_KIND(answer, USER_CHAT_PAGE);
     return answer->user_chat_page;
 }
 
-static void chats_come_newest_first(void **state)
+TEST(chats_come_newest_first)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     for (int i = 0; i < 7; i++) {
         char chat[8];
         snprintf(chat, sizeof chat, "g%d", (i * 3) % 7);
-        Mesh__Entry entry = rig_entry(r, rig_q(r, chat), 1, i == 6 ? "bob" : "ann", "text");
-        rig_append(r, &entry, 0, "bob");
+        Mesh__Entry entry = fixture_entry(r, fixture_q(r, chat), 1, i == 6 ? "bob" : "ann", "text");
+        fixture_append(r, &entry, 0, "bob");
     }
     Mesh__UserChatPage *page = user_chats(r, "bob", 0, 3);
     assert_int_equal(page->n_chats, 3);
@@ -462,26 +449,5 @@ static void chats_come_newest_first(void **state)
     assert_int_equal(page->chats[3]->inbox_seq, 1);
     assert_int_equal(user_chats(r, "bob", 0, 7)->has_more, false);
     assert_int_equal(user_chats(r, "nobody", 0, 0)->n_chats, 0);
-    rig_destroy(r);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(a_group_is_made_once),
-        RIG_TEST(its_name_is_known_without_its_members),
-        RIG_TEST(a_group_has_room_for_a_thousand),
-        RIG_TEST(a_direct_chat_is_the_same_from_both_sides),
-        RIG_TEST(only_the_owner_edits_a_group),
-        RIG_TEST(an_owner_who_leaves_passes_it_on),
-        RIG_TEST(being_added_again_has_a_limit),
-        RIG_TEST(history_pages_both_ways),
-        RIG_TEST(a_page_is_cut_by_bytes),
-        RIG_TEST(a_removed_member_sees_up_to_the_removal),
-        RIG_TEST(from_join_hides_what_was_before_and_between),
-        RIG_TEST(unread_counts_messages_after_the_marker),
-        RIG_TEST(heads_show_only_ones_own_chats),
-        RIG_TEST(chats_come_newest_first),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    fixture_destroy(r);
 }

@@ -6,12 +6,11 @@
 #define DELETE MESH__CHANGE_OP__CHANGE_DELETE
 #define HIDE MESH__CHANGE_OP__CHANGE_HIDE
 
-static void an_edit_is_an_entry_and_history_has_the_new_text(void **state)
+TEST(an_edit_is_an_entry_and_history_has_the_new_text)
 {
-    (void)state;
-    rig *r = rig_ready();
-    char *chat = rig_direct(r, "ann", "bob");
-    rig_say(r, "ann", "bob", "helo");
+    rig *r = fixture_ready();
+    char *chat = fixture_direct(r, "ann", "bob");
+    fixture_say(r, "ann", "bob", "helo");
     Mesh__Change edit = change_of(r, "ann", chat, MESH__CHANGE_OP__CHANGE_EDIT, 1);
     edit.body = (ProtobufCBinaryData){ 5, (uint8_t *)(uintptr_t) "hello" };
     Mesh__Msg *answer = change_ask(r, &edit);
@@ -34,12 +33,11 @@ static void an_edit_is_an_entry_and_history_has_the_new_text(void **state)
     ASSERT_FAULT(change_ask(r, &edit), FAULT_CONFLICT);
 }
 
-static void only_the_author_edits_and_only_in_time(void **state)
+TEST(only_the_author_edits_and_only_in_time)
 {
-    (void)state;
-    rig *r = rig_ready();
-    ASSERT_KIND(rig_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
-    rig_post_text(r, "bob", "g", "mine");
+    rig *r = fixture_ready();
+    ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    fixture_post_text(r, "bob", "g", "mine");
     ASSERT_FAULT(change_edit(r, "ann", "g", 2, "yours"), FAULT_DENIED);
     ASSERT_FAULT(change_edit(r, "eve", "g", 2, "whose"), FAULT_NOT_FOUND);
     ASSERT_FAULT(change_edit(r, "bob", "g", 1, "not a message"), FAULT_NOT_FOUND);
@@ -47,12 +45,12 @@ static void only_the_author_edits_and_only_in_time(void **state)
     ASSERT_FAULT(change_edit(r, "bob", "g", 2, ""), FAULT_INVALID);
     Mesh__Change late = change_of(r, "bob", "g", DELETE, 2);
     late.limit_ms = 60000;
-    rig_sleep(r, 61000);
+    fixture_sleep(r, 61000);
     const Mesh__Msg *refused = change_ask(r, &late);
     ASSERT_FAULT(refused, FAULT_DENIED);
     assert_string_equal(refused->fault->detail, FAULT_DETAIL_LATE); /* not the role */
     late.op = HIDE;                                                 /* for oneself it is never too late */
-    late.client_msg_id = rig_id(r);
+    late.client_msg_id = fixture_id(r);
     ASSERT_KIND(change_ask(r, &late), SENT);
     assert_string_equal(change_text(r, change_see(r, "ann", "g", 2)), "mine");
     late = change_of(r, "ann", "g", DELETE, 2); /* an admin may always */
@@ -63,16 +61,15 @@ static void only_the_author_edits_and_only_in_time(void **state)
 }
 
 /* What was not fetched yet comes as it is now. */
-static void a_device_that_was_away_gets_the_new_text(void **state)
+TEST(a_device_that_was_away_gets_the_new_text)
 {
-    (void)state;
-    rig *r = rig_ready();
-    char *chat = rig_direct(r, "ann", "bob");
-    rig_hello(r, "bob", "phone", 0, UINT64_MAX);
-    rig_say(r, "ann", "bob", "first");
-    rig_say(r, "ann", "bob", "second");
+    rig *r = fixture_ready();
+    char *chat = fixture_direct(r, "ann", "bob");
+    fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
+    fixture_say(r, "ann", "bob", "first");
+    fixture_say(r, "ann", "bob", "second");
     ASSERT_KIND(change_edit(r, "ann", chat, 1, "FIRST"), SENT);
-    Mesh__InboxPage *page = rig_inbox(r, "bob", 0, 10);
+    Mesh__InboxPage *page = fixture_inbox(r, "bob", 0, 10);
     assert_int_equal(page->n_entries, 3);
     assert_string_equal(change_text(r, page->entries[0]->entry), "FIRST");
     assert_int_equal(page->entries[0]->entry->edited_ms, r->now.wall);
@@ -82,83 +79,81 @@ static void a_device_that_was_away_gets_the_new_text(void **state)
 }
 
 /* Two people, or so many that inbox rows only name the message. */
-static void a_deleted_text_is_in_no_row(void **state)
+TEST(a_deleted_text_is_in_no_row)
 {
-    (void)state;
     static const char *const members[] = { "bob", "bob cat dan eve fay gus hal ida" };
     for (unsigned i = 0; i < 2; i++) {
-        rig *r = rig_ready();
-        rig_hello(r, "bob", "phone", 0, UINT64_MAX);
-        rig_hello(r, "ann", "phone", 0, UINT64_MAX);
-        ASSERT_KIND(rig_create(r, "ann", "g", "c", members[i], MESH__HISTORY_RULE__HISTORY_ALL), SENT);
-        ASSERT_KIND(rig_post_text(r, "ann", "g", CANARY), SENT);
+        rig *r = fixture_ready();
+        fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
+        fixture_hello(r, "ann", "phone", 0, UINT64_MAX);
+        ASSERT_KIND(fixture_create(r, "ann", "g", "c", members[i], MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+        ASSERT_KIND(fixture_post_text(r, "ann", "g", CANARY), SENT);
         ASSERT_KIND(change_reply(r, "bob", "g", 2, "what canary?"), SENT);
         assert_string_equal(change_text(r, change_see(r, "bob", "g", 2)), CANARY);
         ASSERT_KIND(change_edit(r, "ann", "g", 2, CANARY ", edited"), SENT);
         assert_true(change_find(r, CANARY) > 0);
-        ASSERT_KIND(rig_edit(r, "ann", "g", "out", MESH__EDIT_OP__EDIT_REMOVE, "bob"), SENT);
+        ASSERT_KIND(fixture_edit(r, "ann", "g", "out", MESH__EDIT_OP__EDIT_REMOVE, "bob"), SENT);
         ASSERT_KIND(change_do(r, "ann", "g", DELETE, 2), SENT);
-        rig_run(r);
+        fixture_run(r);
         assert_int_equal(change_find(r, CANARY), 0);
-        Mesh__InboxPage *page = rig_inbox(r, "bob", 0, 10); /* removed, and still to get what came before */
+        Mesh__InboxPage *page = fixture_inbox(r, "bob", 0, 10); /* removed, and still to get what came before */
         assert_int_equal(page->n_entries, 5);
         assert_true(page->entries[1]->entry->deleted);
         assert_true(page->entries[2]->entry->quote->deleted);
         assert_int_equal(page->entries[2]->entry->quote->body.len, 0);
         assert_true(page->entries[3]->entry->deleted); /* the edit */
-        rig_destroy(r);
+        fixture_destroy(r);
     }
 }
 
 /* All in one log entry: the message is in no inbox yet when it is deleted. */
-static void deleted_in_the_moment_it_was_sent(void **state)
+TEST(deleted_in_the_moment_it_was_sent)
 {
-    (void)state;
-    rig *r = rig_ready();
-    char *chat = rig_direct(r, "ann", "bob");
-    rig_hello(r, "bob", "phone", 0, UINT64_MAX);
-    rig_say(r, "ann", "bob", "before");
-    Mesh__Send send = rig_send_body(r, "ann", chat, "bob", "canary", CANARY);
+    rig *r = fixture_ready();
+    char *chat = fixture_direct(r, "ann", "bob");
+    fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
+    fixture_say(r, "ann", "bob", "before");
+    Mesh__Send send = fixture_send_body(r, "ann", chat, "bob", "canary", CANARY);
     MESH_MSG(say, SEND, send, &send);
     say.key = chat;
     Mesh__Change drop = change_of(r, "ann", chat, DELETE, 2);
-    drop.client_msg_id = rig_id(r);
+    drop.client_msg_id = fixture_id(r);
     MESH_MSG(gone, CHANGE, change, &drop);
     gone.key = chat;
-    rig_post(r, RIG_R1, &say);
-    uint64_t corr = rig_post(r, RIG_R1, &gone);
-    rig_run(r);
-    ASSERT_KIND(rig_answer(r, corr), SENT);
+    fixture_post(r, FIXTURE_R1, &say);
+    uint64_t corr = fixture_post(r, FIXTURE_R1, &gone);
+    fixture_run(r);
+    ASSERT_KIND(fixture_answer(r, corr), SENT);
     assert_int_equal(change_find(r, CANARY), 0);
-    assert_true(rig_inbox(r, "bob", 1, 1)->entries[0]->entry->deleted);
+    assert_true(fixture_inbox(r, "bob", 1, 1)->entries[0]->entry->deleted);
 }
 
 /* The chat is in another shard: its deletion comes like every other entry. */
-static void copies_in_another_shard_follow(void **state)
+TEST(copies_in_another_shard_follow)
 {
-    (void)state;
-    rig *r = rig_ready();
-    rig_hello(r, "bob", "phone", 0, UINT64_MAX);
-    char *chat = rig_q(r, "far");
-    rig_set_apart(r, 0);
+    rig *r = fixture_ready();
+    fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
+    char *chat = fixture_q(r, "far");
+    fixture_set_apart(r, 0);
     for (unsigned of = 1; of <= 2; of++) {
         const char *users = of == 1 ? "bob" : "b1 b2 b3 b4 b5 b6 b7 b8 b9";
-        char *text = of == 1 ? mesh_arena_strdup(r->arena, CANARY) : rig_body(r, 3000);
+        char *text = of == 1 ? mesh_arena_strdup(r->arena, CANARY) : fixture_body(r, 3000);
         for (unsigned i = 1; i < 10 && of == 2; i++) {
-            rig_hello(r, mesh_arena_strdup(r->arena, (char[3]){ 'b', (char)('0' + i), '\0' }), "phone", 0, UINT64_MAX);
+            fixture_hello(r, mesh_arena_strdup(r->arena, (char[3]){ 'b', (char)('0' + i), '\0' }), "phone", 0,
+                          UINT64_MAX);
         }
-        Mesh__Entry entry = rig_entry(r, chat, 1, "ann", text);
-        ASSERT_KIND(rig_append(r, &entry, 0, users), APPENDED);
-        Mesh__Entry other = rig_entry(r, chat, 2, "ann", "another one");
-        ASSERT_KIND(rig_append(r, &other, 1, users), APPENDED);
+        Mesh__Entry entry = fixture_entry(r, chat, 1, "ann", text);
+        ASSERT_KIND(fixture_append(r, &entry, 0, users), APPENDED);
+        Mesh__Entry other = fixture_entry(r, chat, 2, "ann", "another one");
+        ASSERT_KIND(fixture_append(r, &other, 1, users), APPENDED);
         assert_true(change_find(r, text) > 0);
-        Mesh__Entry gone = rig_entry(r, chat, 3, "ann", "");
+        Mesh__Entry gone = fixture_entry(r, chat, 3, "ann", "");
         gone.kind = MESH__ENTRY_KIND__ENTRY_DELETED;
         gone.ref_seq = 1;
-        ASSERT_KIND(rig_append(r, &gone, 2, users), APPENDED);
-        rig_run(r);
+        ASSERT_KIND(fixture_append(r, &gone, 2, users), APPENDED);
+        fixture_run(r);
         assert_int_equal(change_find(r, text), 0);
-        Mesh__InboxPage *page = rig_inbox(r, of == 1 ? "bob" : "b7", 0, 10);
+        Mesh__InboxPage *page = fixture_inbox(r, of == 1 ? "bob" : "b7", 0, 10);
         assert_int_equal(page->n_entries, 3);
         assert_true(page->entries[0]->entry->deleted);
         assert_string_equal(change_text(r, page->entries[1]->entry), "another one");
@@ -167,40 +162,38 @@ static void copies_in_another_shard_follow(void **state)
 
 /* Bob has not fetched the message when he is removed. What it says later is not for him: not in his inbox, not in
  * history, not in his list of chats, and not in a quote. */
-static void who_left_gets_no_later_text(void **state)
+TEST(who_left_gets_no_later_text)
 {
-    (void)state;
     static const char *const members[] = { "bob cat", "bob cat dan eve fay gus hal ida" };
     for (unsigned i = 0; i < 2; i++) {
-        rig *r = rig_ready();
-        rig_hello(r, "bob", "phone", 0, UINT64_MAX);
-        ASSERT_KIND(rig_create(r, "ann", "g", "c", members[i], MESH__HISTORY_RULE__HISTORY_ALL), SENT);
-        ASSERT_KIND(rig_post_text(r, "ann", "g", "we like bob"), SENT);
+        rig *r = fixture_ready();
+        fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
+        ASSERT_KIND(fixture_create(r, "ann", "g", "c", members[i], MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+        ASSERT_KIND(fixture_post_text(r, "ann", "g", "we like bob"), SENT);
         ASSERT_KIND(change_reply(r, "cat", "g", 2, "so do I"), SENT);
-        ASSERT_KIND(rig_edit(r, "ann", "g", "out", MESH__EDIT_OP__EDIT_REMOVE, "bob"), SENT);
+        ASSERT_KIND(fixture_edit(r, "ann", "g", "out", MESH__EDIT_OP__EDIT_REMOVE, "bob"), SENT);
         ASSERT_KIND(change_edit(r, "ann", "g", 2, CANARY), SENT);
         ASSERT_KIND(change_react(r, "cat", "g", 2, "+1", false), SENT);
         assert_string_equal(change_text(r, change_see(r, "cat", "g", 2)), CANARY);
         assert_string_equal(change_text(r, change_see(r, "bob", "g", 2)), "");
         assert_int_equal(change_see(r, "bob", "g", 2)->n_reactions, 0);
         assert_int_equal(change_see(r, "bob", "g", 3)->quote->body.len, 0);
-        Mesh__InboxPage *page = rig_inbox(r, "bob", 0, 10);
+        Mesh__InboxPage *page = fixture_inbox(r, "bob", 0, 10);
         assert_int_equal(page->n_entries, 4);
         for (size_t e = 0; e < page->n_entries; e++) {
             const Mesh__Entry *entry = page->entries[e]->entry;
             assert_null(strstr(change_text(r, entry), CANARY));
             assert_true(entry->quote == NULL || entry->quote->body.len < strlen(CANARY));
         }
-        rig_destroy(r);
+        fixture_destroy(r);
     }
 }
 
-static void for_me_alone(void **state)
+TEST(for_me_alone)
 {
-    (void)state;
-    rig *r = rig_ready();
-    char *chat = rig_direct(r, "ann", "bob");
-    rig_say(r, "ann", "bob", "not for bob");
+    rig *r = fixture_ready();
+    char *chat = fixture_direct(r, "ann", "bob");
+    fixture_say(r, "ann", "bob", "not for bob");
     ASSERT_KIND(change_do(r, "bob", chat, HIDE, 1), SENT);
     Mesh__Msg *again = change_do(r, "bob", chat, HIDE, 1);
     ASSERT_KIND(again, SENT);
@@ -213,46 +206,43 @@ static void for_me_alone(void **state)
     assert_false(change_see(r, "ann", chat, 1)->deleted);
 }
 
-static void for_me_also_after_i_have_left(void **state)
+TEST(for_me_also_after_i_have_left)
 {
-    (void)state;
-    rig *r = rig_ready();
-    ASSERT_KIND(rig_create(r, "ann", "g", "c", "bob cat", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
-    ASSERT_KIND(rig_post_text(r, "ann", "g", "not for bob"), SENT);
-    ASSERT_KIND(rig_edit(r, "bob", "g", "l", MESH__EDIT_OP__EDIT_LEAVE, ""), SENT);
+    rig *r = fixture_ready();
+    ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob cat", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    ASSERT_KIND(fixture_post_text(r, "ann", "g", "not for bob"), SENT);
+    ASSERT_KIND(fixture_edit(r, "bob", "g", "l", MESH__EDIT_OP__EDIT_LEAVE, ""), SENT);
     Mesh__Msg *done = change_do(r, "bob", "g", HIDE, 2);
     ASSERT_KIND(done, SENT);
     assert_int_equal(done->sent->seq, 3); /* the members get no entry of it */
     assert_true(change_see(r, "bob", "g", 2)->deleted);
     assert_false(change_see(r, "cat", "g", 2)->deleted);
     ASSERT_FAULT(change_react(r, "bob", "g", 2, "+1", false), FAULT_DENIED);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void who_may_not_post_may_not_edit(void **state)
+TEST(who_may_not_post_may_not_edit)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     Mesh__Rules rules = MESH__RULES__INIT;
-    ASSERT_KIND(rig_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
-    ASSERT_KIND(rig_post_text(r, "bob", "g", "hello"), SENT);
+    ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    ASSERT_KIND(fixture_post_text(r, "bob", "g", "hello"), SENT);
     rules.post = MESH__ROLE__ROLE_ADMIN;
     ASSERT_KIND(change_rules(r, "ann", "g", rules), SENT);
     ASSERT_FAULT(change_edit(r, "bob", "g", 2, "buy this"), FAULT_DENIED);
     ASSERT_KIND(change_do(r, "bob", "g", DELETE, 2), SENT);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* Whoever joined later may not see the message, and so neither its new text nor a quote of it. */
-static void an_edit_tells_nobody_what_was_before_their_time(void **state)
+TEST(an_edit_tells_nobody_what_was_before_their_time)
 {
-    (void)state;
-    rig *r = rig_ready();
-    ASSERT_KIND(rig_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_FROM_JOIN), SENT);
-    rig_post_text(r, "ann", "g", "among us");
+    rig *r = fixture_ready();
+    ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_FROM_JOIN), SENT);
+    fixture_post_text(r, "ann", "g", "among us");
     ASSERT_KIND(change_reply(r, "bob", "g", 2, "yes"), SENT);
     assert_int_equal(change_see(r, "ann", "g", 3)->quote->body.len, 8);
-    ASSERT_KIND(rig_edit(r, "ann", "g", "add", MESH__EDIT_OP__EDIT_ADD, "eve"), SENT);
+    ASSERT_KIND(fixture_edit(r, "ann", "g", "add", MESH__EDIT_OP__EDIT_ADD, "eve"), SENT);
     ASSERT_KIND(change_edit(r, "ann", "g", 2, "among us two"), SENT);
     assert_true(change_see(r, "eve", "g", 5)->off); /* the edge leaves out the text */
     ASSERT_KIND(change_reply(r, "bob", "g", 2, "still"), SENT);
@@ -263,13 +253,12 @@ static void an_edit_tells_nobody_what_was_before_their_time(void **state)
 }
 
 /* The list of chats shows the last message, and not that somebody has reacted to one. */
-static void the_list_shows_messages(void **state)
+TEST(the_list_shows_messages)
 {
-    (void)state;
-    rig *r = rig_ready();
-    char *chat = rig_direct(r, "ann", "bob");
-    rig_say(r, "ann", "bob", "one");
-    rig_say(r, "ann", "bob", "two");
+    rig *r = fixture_ready();
+    char *chat = fixture_direct(r, "ann", "bob");
+    fixture_say(r, "ann", "bob", "one");
+    fixture_say(r, "ann", "bob", "two");
     ASSERT_KIND(change_react(r, "bob", chat, 1, "+", false), SENT);
     ASSERT_KIND(change_edit(r, "ann", chat, 2, "three"), SENT);
     for (unsigned i = 0; i < 2; i++) {
@@ -277,36 +266,17 @@ static void the_list_shows_messages(void **state)
         Mesh__HeadAsk *asks[1] = { &ask };
         Mesh__Heads heads = MESH__HEADS__INIT;
         ask.chat = chat;
-        heads.user = rig_q(r, "bob");
+        heads.user = fixture_q(r, "bob");
         heads.n_chats = 1;
         heads.chats = asks;
         MESH_MSG(msg, HEADS, heads, &heads);
-        Mesh__Msg *answer = rig_ask(r, &msg);
+        Mesh__Msg *answer = fixture_ask(r, &msg);
         ASSERT_KIND(answer, CHAT_LIST);
         assert_int_equal(answer->chat_list->chats[0]->last->seq, 2);
         assert_string_equal(change_text(r, answer->chat_list->chats[0]->last), "three");
         assert_int_equal(answer->chat_list->chats[0]->unread, 2);
-        rig_close(r); /* and the same from the rows */
-        rig_open(r);
-        rig_with_router(r);
+        fixture_close(r); /* and the same from the rows */
+        fixture_open(r);
+        fixture_with_router(r);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(an_edit_is_an_entry_and_history_has_the_new_text),
-        RIG_TEST(only_the_author_edits_and_only_in_time),
-        RIG_TEST(a_device_that_was_away_gets_the_new_text),
-        RIG_TEST(a_deleted_text_is_in_no_row),
-        RIG_TEST(deleted_in_the_moment_it_was_sent),
-        RIG_TEST(copies_in_another_shard_follow),
-        RIG_TEST(who_left_gets_no_later_text),
-        RIG_TEST(for_me_alone),
-        RIG_TEST(for_me_also_after_i_have_left),
-        RIG_TEST(who_may_not_post_may_not_edit),
-        RIG_TEST(an_edit_tells_nobody_what_was_before_their_time),
-        RIG_TEST(the_list_shows_messages),
-    };
-    return cmocka_run_group_tests_name("store changes", tests, NULL, NULL);
 }

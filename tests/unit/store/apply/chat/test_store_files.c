@@ -8,25 +8,25 @@ static Mesh__Msg *post_file(rig *r, const char *id, const char *ref)
 {
     Mesh__Attachment file = MESH__ATTACHMENT__INIT;
     Mesh__Attachment *files[] = { &file, &file };
-    Mesh__Send send = rig_send_body(r, "ann", rig_q(r, "g"), NULL, id, "look");
+    Mesh__Send send = fixture_send_body(r, "ann", fixture_q(r, "g"), NULL, id, "look");
     file.ref = (char *)(uintptr_t)ref;
     file.name = file.content_type = (char *)"x";
     send.attachments = files;
     send.n_attachments = 1;
     MESH_MSG(msg, SEND, send, &send);
     msg.key = send.chat;
-    return rig_ask(r, &msg);
+    return fixture_ask(r, &msg);
 }
 
 static bool is_named(rig *r, const char *chat, uint64_t seq, const char *id)
 {
     Mesh__FileAsk ask = MESH__FILE_ASK__INIT;
-    ask.chat = rig_q(r, chat);
+    ask.chat = fixture_q(r, chat);
     ask.seq = seq;
     ask.file = (char *)(uintptr_t)id;
     MESH_MSG(msg, FILE_ASK, file_ask, &ask);
     msg.key = ask.chat;
-    Mesh__Msg *answer = rig_ask(r, &msg);
+    Mesh__Msg *answer = fixture_ask(r, &msg);
     ASSERT_KIND(answer, FILE_NAMED);
     assert_string_equal(answer->file_named->file, id);
     assert_int_equal(answer->file_named->seq, seq);
@@ -37,22 +37,21 @@ static bool is_named(rig *r, const char *chat, uint64_t seq, const char *id)
 static bool is_sent(rig *r, const char *chat, const char *sender, const char *client_msg_id, const char *id)
 {
     Mesh__FileAsk ask = MESH__FILE_ASK__INIT;
-    ask.chat = rig_q(r, chat);
-    ask.sender = rig_q(r, sender);
+    ask.chat = fixture_q(r, chat);
+    ask.sender = fixture_q(r, sender);
     ask.client_msg_id = (char *)(uintptr_t)client_msg_id;
     ask.file = (char *)(uintptr_t)id;
     MESH_MSG(msg, FILE_ASK_SENT, file_ask, &ask);
     msg.key = ask.chat;
-    Mesh__Msg *answer = rig_ask(r, &msg);
+    Mesh__Msg *answer = fixture_ask(r, &msg);
     ASSERT_KIND(answer, FILE_NAMED);
     return answer->file_named->named;
 }
 
-static void a_file_is_named_until_its_message_is_deleted(void **state)
+TEST(a_file_is_named_until_its_message_is_deleted)
 {
-    (void)state;
-    rig *r = rig_ready();
-    ASSERT_KIND(rig_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    rig *r = fixture_ready();
+    ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     for (int i = 0; i < 2; i++) { /* also when the client repeats it */
         Mesh__Msg *answer = post_file(r, "m1", "parley:" FILE_1 ".46893943c1857c268e64dbdc95e5d0ee");
         assert_int_equal(answer->sent->dup, i);
@@ -71,30 +70,20 @@ static void a_file_is_named_until_its_message_is_deleted(void **state)
     ASSERT_KIND(change_do(r, "ann", "g", MESH__CHANGE_OP__CHANGE_DELETE, 2), SENT);
     assert_false(is_named(r, "g", 2, FILE_1));
     assert_false(is_sent(r, "g", "ann", "m1", FILE_1));
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* Its entry is older than messages may be, and its client_msg_id is forgotten. */
-static void a_picture_is_named_while_the_group_shows_it(void **state)
+TEST(a_picture_is_named_while_the_group_shows_it)
 {
-    (void)state;
-    rig *r = rig_ready();
-    rig_keep_days(r, "2");
-    ASSERT_KIND(rig_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    rig *r = fixture_ready();
+    fixture_keep_days(r, "2");
+    ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     ASSERT_KIND(change_picture(r, "ann", "g", "parley:one"), SENT);
-    ASSERT_KIND(rig_post_text(r, "ann", "g", "hello"), SENT);
-    rig_pass_days(r, 4);
+    ASSERT_KIND(fixture_post_text(r, "ann", "g", "hello"), SENT);
+    fixture_pass_days(r, 4);
     assert_true(is_sent(r, "g", "ann", "old", "one"));
     ASSERT_KIND(change_picture(r, "ann", "g", "parley:two"), SENT);
     assert_false(is_sent(r, "g", "ann", "old", "one"));
-    rig_destroy(r);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_file_is_named_until_its_message_is_deleted),
-        cmocka_unit_test(a_picture_is_named_while_the_group_shows_it),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    fixture_destroy(r);
 }

@@ -25,101 +25,84 @@ static void assert_ack(const Mesh__Msg *answer, position expected)
 /* Entry 2 is a message, 3 removes bob, and 4 is a later message. Returns the position of the removal. */
 static position remove_bob(rig *r, const char *members)
 {
-    ASSERT_KIND(rig_create(r, "ann", "g", "c", members, MESH__HISTORY_RULE__HISTORY_ALL), SENT);
-    ASSERT_KIND(rig_post_text(r, "ann", "g", "before"), SENT);
-    position removal = position_of(rig_edit(r, "ann", "g", "out", MESH__EDIT_OP__EDIT_REMOVE, "bob"));
-    rig_sleep(r, 1000);
-    ASSERT_KIND(rig_post_text(r, "ann", "g", "after"), SENT);
+    ASSERT_KIND(fixture_create(r, "ann", "g", "c", members, MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    ASSERT_KIND(fixture_post_text(r, "ann", "g", "before"), SENT);
+    position removal = position_of(fixture_edit(r, "ann", "g", "out", MESH__EDIT_OP__EDIT_REMOVE, "bob"));
+    fixture_sleep(r, 1000);
+    ASSERT_KIND(fixture_post_text(r, "ann", "g", "after"), SENT);
     return removal;
 }
 
-static void delete_for_me_and_its_retry_name_the_removal(void **state)
+TEST(delete_for_me_and_its_retry_name_the_removal)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     position removal = remove_bob(r, "bob cat");
     Mesh__Change hide = change_of(r, "bob", "g", HIDE, 2);
-    hide.client_msg_id = rig_id(r);
+    hide.client_msg_id = fixture_id(r);
     assert_ack(change_ask(r, &hide), removal);
     assert_ack(change_ask(r, &hide), removal);
     assert_true(change_see(r, "bob", "g", 2)->deleted);
-    ASSERT_KIND(rig_edit(r, "ann", "g", "in", MESH__EDIT_OP__EDIT_ADD, "bob"), SENT);
+    ASSERT_KIND(fixture_edit(r, "ann", "g", "in", MESH__EDIT_OP__EDIT_ADD, "bob"), SENT);
     assert_ack(change_ask(r, &hide), removal);
 }
 
-static void delete_for_me_does_not_reveal_which_later_messages_exist(void **state)
+TEST(delete_for_me_does_not_reveal_which_later_messages_exist)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     remove_bob(r, "bob cat");
     for (uint64_t seq = 4; seq <= 5; seq++) { /* 4 exists, 5 does not */
         Mesh__Change hide = change_of(r, "bob", "g", HIDE, seq);
-        hide.client_msg_id = rig_id(r);
+        hide.client_msg_id = fixture_id(r);
         ASSERT_FAULT(change_ask(r, &hide), FAULT_NOT_FOUND);
         hide.op = MESH__CHANGE_OP__CHANGE_PIN; /* a dedupe row would make this a conflict */
         ASSERT_FAULT(change_ask(r, &hide), FAULT_DENIED);
     }
 }
 
-static void declining_a_group_names_the_removal(void **state)
+TEST(declining_a_group_names_the_removal)
 {
-    (void)state;
-    rig *r = rig_with_people("ann bob cat", NULL);
+    rig *r = fixture_with_people("ann bob cat", NULL);
     position removal = remove_bob(r, "bob cat");
     Mesh__ChatEdit edit = MESH__CHAT_EDIT__INIT;
-    edit.user = rig_q(r, "bob");
-    edit.chat = rig_q(r, "g");
-    edit.client_msg_id = rig_id(r);
+    edit.user = fixture_q(r, "bob");
+    edit.chat = fixture_q(r, "g");
+    edit.client_msg_id = fixture_id(r);
     edit.op = MESH__EDIT_OP__EDIT_DECLINE;
     MESH_MSG(msg, CHAT_EDIT_MORE, chat_edit_more, &edit);
     msg.key = edit.chat;
-    assert_ack(rig_ask(r, &msg), removal);
+    assert_ack(fixture_ask(r, &msg), removal);
 }
 
-static void leaving_a_direct_chat_again_names_the_last_received_message(void **state)
+TEST(leaving_a_direct_chat_again_names_the_last_received_message)
 {
-    (void)state;
-    rig *r = rig_with_people("ann bob", NULL);
+    rig *r = fixture_with_people("ann bob", NULL);
     Mesh__ChatEdit edit = MESH__CHAT_EDIT__INIT;
-    edit.user = rig_q(r, "bob");
-    edit.chat = rig_direct(r, "ann", "bob");
+    edit.user = fixture_q(r, "bob");
+    edit.chat = fixture_direct(r, "ann", "bob");
     edit.op = MESH__EDIT_OP__EDIT_LEAVE;
     MESH_MSG(msg, CHAT_EDIT, chat_edit, &edit);
     msg.key = edit.chat;
-    rig_say(r, "ann", "bob", "before");
+    fixture_say(r, "ann", "bob", "before");
     const Mesh__Entry *seen = change_see(r, "bob", edit.chat, 1);
     position last = { 1, seen->id, seen->ts_ms };
     for (unsigned i = 0; i < 2; i++) {
-        edit.client_msg_id = rig_id(r);
-        assert_ack(rig_ask(r, &msg), last);
-        assert_ack(rig_ask(r, &msg), last);
-        rig_say(r, "ann", "bob", "after");
+        edit.client_msg_id = fixture_id(r);
+        assert_ack(fixture_ask(r, &msg), last);
+        assert_ack(fixture_ask(r, &msg), last);
+        fixture_say(r, "ann", "bob", "after");
     }
 }
 
 /* In a large group, inbox rows refer to the message instead of copying it. */
-static void the_time_of_a_later_edit_is_withheld(void **state)
+TEST(the_time_of_a_later_edit_is_withheld)
 {
-    (void)state;
-    rig *r = rig_ready();
-    rig_hello(r, "bob", "phone", 0, UINT64_MAX);
+    rig *r = fixture_ready();
+    fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
     remove_bob(r, "bob cat dan eve fay gus hal ida");
     ASSERT_KIND(change_edit(r, "ann", "g", 2, "edited"), SENT);
     assert_int_equal(change_see(r, "cat", "g", 2)->edited_ms, r->now.wall);
     const Mesh__Entry *message = change_see(r, "bob", "g", 2);
     assert_int_equal(message->edited_ms, message->ts_ms);
-    message = rig_inbox(r, "bob", 0, 10)->entries[1]->entry;
+    message = fixture_inbox(r, "bob", 0, 10)->entries[1]->entry;
     assert_int_equal(message->edited_ms, message->ts_ms);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(delete_for_me_and_its_retry_name_the_removal),
-        RIG_TEST(delete_for_me_does_not_reveal_which_later_messages_exist),
-        RIG_TEST(declining_a_group_names_the_removal),
-        RIG_TEST(leaving_a_direct_chat_again_names_the_last_received_message),
-        RIG_TEST(the_time_of_a_later_edit_is_withheld),
-    };
-    return cmocka_run_group_tests_name("store former members", tests, NULL, NULL);
 }

@@ -16,7 +16,7 @@ static uint64_t stat(rig *r, unsigned metric)
 
 static const Mesh__Page *page_of(rig *r, const char *user, const char *chat, Mesh__History ask)
 {
-    const Mesh__Msg *answer = rig_history(r, user, chat, ask);
+    const Mesh__Msg *answer = fixture_history(r, user, chat, ask);
     ASSERT_KIND(answer, PAGE);
     return answer->page;
 }
@@ -27,12 +27,12 @@ static const Mesh__Summary *summary(rig *r, const char *user, const char *chat, 
     Mesh__HeadAsk ask = MESH__HEAD_ASK__INIT, *list[] = { &ask };
     ask.chat = (char *)(uintptr_t)chat;
     ask.own_count = own_count;
-    heads.user = rig_q(r, user);
+    heads.user = fixture_q(r, user);
     heads.n_chats = 1;
     heads.chats = list;
     MESH_MSG(msg, HEADS, heads, &heads);
     msg.key = ask.chat;
-    const Mesh__Msg *answer = rig_ask(r, &msg);
+    const Mesh__Msg *answer = fixture_ask(r, &msg);
     ASSERT_KIND(answer, CHAT_LIST);
     return answer->chat_list->n_chats == 1 ? answer->chat_list->chats[0] : NULL;
 }
@@ -40,12 +40,12 @@ static const Mesh__Summary *summary(rig *r, const char *user, const char *chat, 
 static void report(rig *r, const char *user, const char *chat, uint64_t seq)
 {
     Mesh__Report ask = MESH__REPORT__INIT;
-    ask.user = rig_q(r, user);
+    ask.user = fixture_q(r, user);
     ask.chat = (char *)(uintptr_t)chat;
     ask.seq = seq;
     MESH_MSG(msg, REPORT, report, &ask);
     msg.key = ask.chat;
-    ASSERT_KIND(rig_ask(r, &msg), DONE);
+    ASSERT_KIND(fixture_ask(r, &msg), DONE);
 }
 
 static void deal_with(rig *r, const char *chat, uint64_t seq)
@@ -55,155 +55,151 @@ static void deal_with(rig *r, const char *chat, uint64_t seq)
     done.seq = seq;
     MESH_MSG(msg, REPORT_DONE, report_done, &done);
     msg.key = done.chat;
-    ASSERT_KIND(rig_ask(r, &msg), DONE);
+    ASSERT_KIND(fixture_ask(r, &msg), DONE);
 }
 
 /* Everything that can belong to a message. */
 static void talk(rig *r, const char *chat)
 {
-    (void)rig_say(r, "ann", "bob", CANARY);
-    (void)rig_say(r, "bob", "ann", CANARY);
+    (void)fixture_say(r, "ann", "bob", CANARY);
+    (void)fixture_say(r, "bob", "ann", CANARY);
     ASSERT_KIND(change_reply(r, "bob", chat, 1, CANARY), SENT);
     ASSERT_KIND(change_react(r, "ann", chat, 2, "+1", false), SENT);
     ASSERT_KIND(change_do(r, "ann", chat, MESH__CHANGE_OP__CHANGE_PIN, 2), SENT);
     ASSERT_KIND(change_edit(r, "ann", chat, 1, CANARY " again"), SENT);
     report(r, "bob", chat, 1);
-    assert_int_equal(rig_rows(r, "m"), 6);
+    assert_int_equal(fixture_rows(r, "m"), 6);
 }
 
-static void what_is_too_old_leaves_the_rows(void **state)
+TEST(what_is_too_old_leaves_the_rows)
 {
-    (void)state;
     const Mesh__History newest = MESH__HISTORY__INIT;
-    rig *r = rig_ready();
-    rig_keep_days(r, "2");
-    const char *chat = rig_direct(r, "ann", "bob");
-    (void)rig_hello(r, "bob", "phone", 0, UINT64_MAX);
+    rig *r = fixture_ready();
+    fixture_keep_days(r, "2");
+    const char *chat = fixture_direct(r, "ann", "bob");
+    (void)fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
     talk(r, chat);
-    rig_pass_days(r, 1);
-    assert_int_equal(rig_rows(r, "m"), 6);
-    (void)rig_say(r, "ann", "bob", "young");
-    rig_pass_days(r, 1);
+    fixture_pass_days(r, 1);
+    assert_int_equal(fixture_rows(r, "m"), 6);
+    (void)fixture_say(r, "ann", "bob", "young");
+    fixture_pass_days(r, 1);
     assert_int_equal(stat(r, STORE_M_EXPIRED), 6);
     assert_int_equal(change_find(r, CANARY), 1); /* in the report, which the operator has not dealt with */
     deal_with(r, chat, 1);
     assert_int_equal(change_find(r, CANARY), 0);
-    assert_int_equal(rig_rows(r, "m"), 1);
-    assert_int_equal(rig_rows(r, "d"), 1);
-    assert_int_equal(rig_rows(r, "n") + rig_rows(r, "r") + rig_rows(r, "t"), 0);
+    assert_int_equal(fixture_rows(r, "m"), 1);
+    assert_int_equal(fixture_rows(r, "d"), 1);
+    assert_int_equal(fixture_rows(r, "n") + fixture_rows(r, "r") + fixture_rows(r, "t"), 0);
     const Mesh__Page *page = page_of(r, "bob", chat, newest);
-    assert_string_equal(rig_seqs(r, page), "7");
+    assert_string_equal(fixture_seqs(r, page), "7");
     assert_true(page->oldest_available == 7 && page->last_seq == 7 && !page->has_more);
     assert_int_equal(summary(r, "bob", chat, 0)->unread, 1);
     assert_int_equal(summary(r, "bob", chat, 0)->n_pinned, 0);
     assert_int_equal(stat(r, STORE_M_ABSENT), 0);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* The list of chats, the state feed and the badge of a sleeping phone count the same. */
-static void what_is_gone_is_not_unread(void **state)
+TEST(what_is_gone_is_not_unread)
 {
-    (void)state;
-    rig *r = rig_with_phone();
-    rig_keep_days(r, "2");
-    rig_push_up(r, RIG_P1, 22);
-    Mesh__Send send = rig_send_body(r, "ann", rig_q(r, "room"), NULL, "m", CANARY);
-    char *mentions[] = { rig_q(r, "bob") };
+    rig *r = fixture_with_phone();
+    fixture_keep_days(r, "2");
+    fixture_push_up(r, FIXTURE_P1, 22);
+    Mesh__Send send = fixture_send_body(r, "ann", fixture_q(r, "room"), NULL, "m", CANARY);
+    char *mentions[] = { fixture_q(r, "bob") };
     send.mentions = mentions;
     send.n_mentions = 1;
-    ASSERT_KIND(rig_create(r, "ann", "room", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    ASSERT_KIND(fixture_create(r, "ann", "room", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     ASSERT_KIND(change_send_more(r, &send), SENT);
-    ASSERT_KIND(rig_post_text(r, "ann", "room", CANARY), SENT);
-    assert_int_equal(rig_chat_state(r, "bob", rig_q(r, "room"))->mentions, 1);
-    rig_pass_days(r, 1);
-    ASSERT_KIND(rig_post_text(r, "ann", "room", "young"), SENT);
-    rig_pass_days(r, 1);
-    const Mesh__Summary *sum = summary(r, "bob", rig_q(r, "room"), 0);
-    const Mesh__ChatState *is = rig_chat_state(r, "bob", rig_q(r, "room"));
+    ASSERT_KIND(fixture_post_text(r, "ann", "room", CANARY), SENT);
+    assert_int_equal(fixture_chat_state(r, "bob", fixture_q(r, "room"))->mentions, 1);
+    fixture_pass_days(r, 1);
+    ASSERT_KIND(fixture_post_text(r, "ann", "room", "young"), SENT);
+    fixture_pass_days(r, 1);
+    const Mesh__Summary *sum = summary(r, "bob", fixture_q(r, "room"), 0);
+    const Mesh__ChatState *is = fixture_chat_state(r, "bob", fixture_q(r, "room"));
     assert_int_equal(sum->unread, 1);
     assert_int_equal(sum->last->count - is->read_count, 1);
     assert_int_equal(is->mentions, 0);
-    ASSERT_KIND(rig_post_text(r, "ann", "room", "younger"), SENT);
-    assert_int_equal(rig_wait_job(r, 60000, NULL)->push_job->badge, 2);
-    rig_destroy(r);
+    ASSERT_KIND(fixture_post_text(r, "ann", "room", "younger"), SENT);
+    assert_int_equal(fixture_wait_job(r, 60000, NULL)->push_job->badge, 2);
+    fixture_destroy(r);
 }
 
-static void who_asks_for_it_is_told_that_it_is_not_there(void **state)
+TEST(who_asks_for_it_is_told_that_it_is_not_there)
 {
-    (void)state;
-    rig *r = rig_ready();
-    rig_keep_days(r, "2");
-    const char *chat = rig_direct(r, "ann", "bob");
+    rig *r = fixture_ready();
+    fixture_keep_days(r, "2");
+    const char *chat = fixture_direct(r, "ann", "bob");
     talk(r, chat);
-    ASSERT_KIND(rig_send(r, "ann", chat, "bob", "again", "once"), SENT);
-    rig_pass_days(r, 3);
-    (void)rig_say(r, "ann", "bob", "young");
-    rig_pass_days(r, 1);
+    ASSERT_KIND(fixture_send(r, "ann", chat, "bob", "again", "once"), SENT);
+    fixture_pass_days(r, 3);
+    (void)fixture_say(r, "ann", "bob", "young");
+    fixture_pass_days(r, 1);
     Mesh__History ask = MESH__HISTORY__INIT;
     ask.before = 4;
     assert_int_equal(page_of(r, "bob", chat, ask)->n_entries, 0);
     assert_false(page_of(r, "bob", chat, ask)->has_more);
     ask = (Mesh__History)MESH__HISTORY__INIT;
     ask.after = 2;
-    assert_string_equal(rig_seqs(r, page_of(r, "bob", chat, ask)), "8");
+    assert_string_equal(fixture_seqs(r, page_of(r, "bob", chat, ask)), "8");
     ask = (Mesh__History)MESH__HISTORY__INIT;
     ask.around = 3;
-    assert_string_equal(rig_seqs(r, page_of(r, "bob", chat, ask)), "8");
+    assert_string_equal(fixture_seqs(r, page_of(r, "bob", chat, ask)), "8");
     ask = (Mesh__History)MESH__HISTORY__INIT;
     ask.thread = 1;
     assert_int_equal(page_of(r, "bob", chat, ask)->n_entries, 0);
     ASSERT_FAULT(change_reply(r, "bob", chat, 1, "to what?"), FAULT_NOT_FOUND);
     ASSERT_FAULT(change_edit(r, "ann", chat, 1, "what?"), FAULT_NOT_FOUND);
-    ASSERT_KIND(rig_send(r, "ann", chat, "bob", "again", "something else"), SENT); /* nobody remembers the first one */
-    assert_int_equal(rig_say(r, "bob", "ann", "on it goes")->seq, 10);
+    ASSERT_KIND(fixture_send(r, "ann", chat, "bob", "again", "something else"),
+                SENT); /* nobody remembers the first one */
+    assert_int_equal(fixture_say(r, "bob", "ann", "on it goes")->seq, 10);
     assert_int_equal(stat(r, STORE_M_ABSENT), 0);
     assert_int_equal(store_core_error(r->core), MESH_OK);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* Its row is the chat's head, and the head of an inbox is its last row. */
-static void the_last_message_stays_without_its_text(void **state)
+TEST(the_last_message_stays_without_its_text)
 {
-    (void)state;
-    rig *r = rig_ready();
-    rig_keep_days(r, "2");
-    const char *chat = rig_direct(r, "ann", "bob");
-    (void)rig_hello(r, "bob", "phone", 0, UINT64_MAX);
+    rig *r = fixture_ready();
+    fixture_keep_days(r, "2");
+    const char *chat = fixture_direct(r, "ann", "bob");
+    (void)fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
     talk(r, chat);
     deal_with(r, chat, 1);
     ASSERT_KIND(change_reply(r, "bob", chat, 1, CANARY), SENT);
-    rig_pass_days(r, 3);
+    fixture_pass_days(r, 3);
     assert_int_equal(change_find(r, CANARY), 0);
-    assert_int_equal(rig_rows(r, "m"), 1);
-    assert_int_equal(rig_rows(r, "t"), 0);
-    assert_int_equal(rig_rows(r, "i"), 1);
+    assert_int_equal(fixture_rows(r, "m"), 1);
+    assert_int_equal(fixture_rows(r, "t"), 0);
+    assert_int_equal(fixture_rows(r, "i"), 1);
     uint64_t log = stat(r, STORE_M_ENTRIES);
-    rig_pass_days(r, 1);
+    fixture_pass_days(r, 1);
     assert_true(stat(r, STORE_M_ENTRIES) <= log + 3); /* there is nothing left to do */
-    rig_close(r);
-    rig_open(r);
-    rig_with_router(r);
-    rig_run(r);
+    fixture_close(r);
+    fixture_open(r);
+    fixture_with_router(r);
+    fixture_run(r);
     const Mesh__Summary *sum = summary(r, "bob", chat, 0);
     assert_true(sum->last->deleted && sum->last->kind == MESH__ENTRY_KIND__ENTRY_TEXT && sum->last->seq == 7);
     assert_int_equal(sum->unread, 0);
-    assert_int_equal(rig_say(r, "ann", "bob", "young")->seq, 8);
+    assert_int_equal(fixture_say(r, "ann", "bob", "young")->seq, 8);
     assert_int_equal(summary(r, "bob", chat, 0)->unread, 1);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void more_than_one_portion(void **state)
+TEST(more_than_one_portion)
 {
-    (void)state;
-    rig *r = rig_ready();
-    rig_keep_days(r, "1");
+    rig *r = fixture_ready();
+    fixture_keep_days(r, "1");
     for (unsigned i = 0; i < 2 * STORE_MESSAGE_RETENTION_ROWS + 10; i++) {
-        (void)rig_say(r, "ann", "bob", CANARY);
+        (void)fixture_say(r, "ann", "bob", CANARY);
     }
-    rig_pass_days(r, 2);
-    assert_int_equal(rig_rows(r, "m"), 1);
+    fixture_pass_days(r, 2);
+    assert_int_equal(fixture_rows(r, "m"), 1);
     assert_int_equal(change_find(r, CANARY), 0);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* As if so many members had reacted to the message. */
@@ -221,115 +217,110 @@ static void put_reactions(rig *r, const char *chat, uint64_t seq, unsigned n)
     store_kv_batch_destroy(&batch);
 }
 
-static void more_reactions_than_one_portion(void **state)
+TEST(more_reactions_than_one_portion)
 {
-    (void)state;
-    rig *r = rig_ready();
-    rig_keep_days(r, "1");
-    const char *chat = rig_direct(r, "ann", "bob");
+    rig *r = fixture_ready();
+    fixture_keep_days(r, "1");
+    const char *chat = fixture_direct(r, "ann", "bob");
     for (unsigned i = 0; i < 4; i++) {
-        (void)rig_say(r, "ann", "bob", CANARY);
+        (void)fixture_say(r, "ann", "bob", CANARY);
     }
     put_reactions(r, chat, 1, STORE_MESSAGE_RETENTION_NOTES + 10);
     put_reactions(r, chat, 2, 10);
     put_reactions(r, chat, 3, 10);
-    rig_pass_days(r, 2);
-    assert_int_equal(rig_rows(r, "m"), 1);
-    assert_int_equal(rig_rows(r, "r"), 0);
-    rig_destroy(r);
+    fixture_pass_days(r, 2);
+    assert_int_equal(fixture_rows(r, "m"), 1);
+    assert_int_equal(fixture_rows(r, "r"), 0);
+    fixture_destroy(r);
 }
 
-static void a_group_has_a_rule_of_its_own(void **state)
+TEST(a_group_has_a_rule_of_its_own)
 {
-    (void)state;
     Mesh__Rules rules = MESH__RULES__INIT;
-    rig *r = rig_ready();
-    uint64_t era = rig_hello(r, "bob", "phone", 0, UINT64_MAX)->attached->era;
-    ASSERT_KIND(rig_create(r, "ann", "g", "c", "bob cyd", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    rig *r = fixture_ready();
+    uint64_t era = fixture_hello(r, "bob", "phone", 0, UINT64_MAX)->attached->era;
+    ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob cyd", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     ASSERT_KIND(change_role(r, "ann", "g", "bob", MESH__ROLE__ROLE_ADMIN), SENT);
     rules.keep_days = 4;
     ASSERT_FAULT(change_rules(r, "bob", "g", rules), FAULT_DENIED);
     ASSERT_KIND(change_rules(r, "ann", "g", rules), SENT);
-    assert_int_equal(summary(r, "cyd", rig_q(r, "g"), 0)->rules->keep_days, 4);
-    (void)rig_say(r, "ann", "bob", "of a chat without a rule");
-    ASSERT_KIND(rig_post_text(r, "ann", "g", CANARY), SENT);
-    rig_pass_days(r, 3);
-    ASSERT_KIND(rig_post_text(r, "ann", "g", "young"), SENT);
+    assert_int_equal(summary(r, "cyd", fixture_q(r, "g"), 0)->rules->keep_days, 4);
+    (void)fixture_say(r, "ann", "bob", "of a chat without a rule");
+    ASSERT_KIND(fixture_post_text(r, "ann", "g", CANARY), SENT);
+    fixture_pass_days(r, 3);
+    ASSERT_KIND(fixture_post_text(r, "ann", "g", "young"), SENT);
     assert_true(change_find(r, CANARY) > 0);
-    rig_pass_days(r, 1);
+    fixture_pass_days(r, 1);
     assert_int_equal(change_find(r, CANARY), 0);
-    assert_int_equal(rig_rows(r, "m"), 2);
-    assert_true(rig_hello(r, "bob", "phone", era, 1)->attached->resync); /* the inbox has lost its first rows */
+    assert_int_equal(fixture_rows(r, "m"), 2);
+    assert_true(fixture_hello(r, "bob", "phone", era, 1)->attached->resync); /* the inbox has lost its first rows */
     rules = (Mesh__Rules)MESH__RULES__INIT;
     rules.keep_days = STORE_KEEP_DAYS_MAX;
     ASSERT_KIND(change_rules(r, "ann", "g", rules), SENT);
-    assert_int_equal(summary(r, "cyd", rig_q(r, "g"), 0)->rules->keep_days, 0);
-    rig_pass_days(r, 9);
-    assert_int_equal(rig_rows(r, "m"), 3);
-    rig_destroy(r);
+    assert_int_equal(summary(r, "cyd", fixture_q(r, "g"), 0)->rules->keep_days, 0);
+    fixture_pass_days(r, 9);
+    assert_int_equal(fixture_rows(r, "m"), 3);
+    fixture_destroy(r);
 }
 
 /* Whoever puts others into a group with a strict rule shortens their inboxes only as long as they are in it. */
-static void the_rule_of_a_group_ends_with_its_messages(void **state)
+TEST(the_rule_of_a_group_ends_with_its_messages)
 {
-    (void)state;
     Mesh__Rules rules = MESH__RULES__INIT;
-    rig *r = rig_ready();
-    uint64_t era = rig_hello(r, "bob", "phone", 0, UINT64_MAX)->attached->era;
-    ASSERT_KIND(rig_create(r, "eve", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    rig *r = fixture_ready();
+    uint64_t era = fixture_hello(r, "bob", "phone", 0, UINT64_MAX)->attached->era;
+    ASSERT_KIND(fixture_create(r, "eve", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     rules.keep_days = 1;
     ASSERT_KIND(change_rules(r, "eve", "g", rules), SENT);
-    ASSERT_KIND(rig_post_text(r, "eve", "g", CANARY), SENT);
-    (void)rig_say(r, "ann", "bob", "meanwhile");
-    ASSERT_KIND(rig_edit(r, "bob", "g", "l", MESH__EDIT_OP__EDIT_LEAVE, ""), SENT);
-    rig_pass_days(r, 2);
-    (void)rig_say(r, "ann", "bob", "one");
-    rig_pass_days(r, 2);
+    ASSERT_KIND(fixture_post_text(r, "eve", "g", CANARY), SENT);
+    (void)fixture_say(r, "ann", "bob", "meanwhile");
+    ASSERT_KIND(fixture_edit(r, "bob", "g", "l", MESH__EDIT_OP__EDIT_LEAVE, ""), SENT);
+    fixture_pass_days(r, 2);
+    (void)fixture_say(r, "ann", "bob", "one");
+    fixture_pass_days(r, 2);
     assert_int_equal(change_find(r, CANARY), 0);
-    (void)rig_say(r, "ann", "bob", "two");
-    uint64_t head = rig_hello(r, "bob", "phone", era, 0)->attached->head;
-    rig_pass_days(r, 20);
-    assert_false(rig_hello(r, "bob", "phone", era, head - 2)->attached->resync);
-    rig_destroy(r);
+    (void)fixture_say(r, "ann", "bob", "two");
+    uint64_t head = fixture_hello(r, "bob", "phone", era, 0)->attached->head;
+    fixture_pass_days(r, 20);
+    assert_false(fixture_hello(r, "bob", "phone", era, head - 2)->attached->resync);
+    fixture_destroy(r);
 }
 
 static void post_with_rule(rig *r, const char *group, uint32_t days, const char *text)
 {
     Mesh__Rules rules = MESH__RULES__INIT;
-    ASSERT_KIND(rig_create(r, "eve", group, group, "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    ASSERT_KIND(fixture_create(r, "eve", group, group, "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     rules.keep_days = days;
     ASSERT_KIND(change_rules(r, "eve", group, rules), SENT);
-    ASSERT_KIND(rig_post_text(r, "eve", group, text), SENT);
+    ASSERT_KIND(fixture_post_text(r, "eve", group, text), SENT);
 }
 
-static void there_may_be_more_rules_than_an_inbox_remembers(void **state)
+TEST(there_may_be_more_rules_than_an_inbox_remembers)
 {
-    (void)state;
     const char *const groups[] = { "a", "b", "c", "d", "e", "f" };
-    rig *r = rig_ready();
-    uint64_t era = rig_hello(r, "bob", "phone", 0, UINT64_MAX)->attached->era;
+    rig *r = fixture_ready();
+    uint64_t era = fixture_hello(r, "bob", "phone", 0, UINT64_MAX)->attached->era;
     for (uint32_t i = 0; i < 6; i++) {
         post_with_rule(r, groups[i], 7 - i, CANARY);
     }
-    (void)rig_say(r, "ann", "bob", "meanwhile");
-    rig_pass_days(r, 8);
+    (void)fixture_say(r, "ann", "bob", "meanwhile");
+    fixture_pass_days(r, 8);
     assert_int_equal(change_find(r, CANARY), 0);
     post_with_rule(r, "g", 20, "one");
-    (void)rig_say(r, "ann", "bob", "two");
-    uint64_t head = rig_hello(r, "bob", "phone", era, 0)->attached->head;
-    rig_pass_days(r, 15);
-    assert_false(rig_hello(r, "bob", "phone", era, head - 2)->attached->resync);
-    rig_pass_days(r, 15);
-    assert_true(rig_hello(r, "bob", "phone", era, head - 2)->attached->resync);
-    rig_destroy(r);
+    (void)fixture_say(r, "ann", "bob", "two");
+    uint64_t head = fixture_hello(r, "bob", "phone", era, 0)->attached->head;
+    fixture_pass_days(r, 15);
+    assert_false(fixture_hello(r, "bob", "phone", era, head - 2)->attached->resync);
+    fixture_pass_days(r, 15);
+    assert_true(fixture_hello(r, "bob", "phone", era, head - 2)->attached->resync);
+    fixture_destroy(r);
 }
 
 /* The same request after its first answer is too old to be there. */
 /* Their rows do not say from when on a rule counts. */
-static void rules_in_rows_of_earlier_builds_count(void **state)
+TEST(rules_in_rows_of_earlier_builds_count)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     const mesh_hash_key *hash = mesh_conf_hash_key(r->conf);
     store_rows *rows = store_rows_new(r->kv, hash, 0);
     store_users *users = store_users_new(r->kv, hash);
@@ -344,28 +335,27 @@ static void rules_in_rows_of_earlier_builds_count(void **state)
     store_key_user(&key, mesh_id_slot(hash, "default/old"), "default/old");
     store_rows_pack(rows, &key, &row, STORE_ROW_ONLY);
     assert_true(store_rows_commit(rows) > 0);
-    rig_pass_days(r, 1); /* the leader looks at all inboxes */
+    fixture_pass_days(r, 1); /* the leader looks at all inboxes */
     assert_int_equal(store_users_get(users, "default/old", &user), MESH_OK);
     assert_int_equal(user->rule_days[0], 3);
     assert_int_equal(user->rule_from_ms[0], 0);
     store_users_destroy(&users);
     store_rows_destroy(&rows);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void a_chat_is_not_made_twice(void **state)
+TEST(a_chat_is_not_made_twice)
 {
-    (void)state;
-    rig *r = rig_ready();
-    rig_keep_days(r, "1");
-    ASSERT_KIND(rig_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
-    ASSERT_KIND(rig_post_text(r, "ann", "g", CANARY), SENT);
-    rig_pass_days(r, 2);
-    const Mesh__Msg *again = rig_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
+    rig *r = fixture_ready();
+    fixture_keep_days(r, "1");
+    ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    ASSERT_KIND(fixture_post_text(r, "ann", "g", CANARY), SENT);
+    fixture_pass_days(r, 2);
+    const Mesh__Msg *again = fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     ASSERT_KIND(again, SENT);
     assert_true(again->sent->dup && again->sent->seq == 2);
-    ASSERT_FAULT(rig_create(r, "bob", "g", "c", "ann", MESH__HISTORY_RULE__HISTORY_ALL), FAULT_CONFLICT);
-    rig_destroy(r);
+    ASSERT_FAULT(fixture_create(r, "bob", "g", "c", "ann", MESH__HISTORY_RULE__HISTORY_ALL), FAULT_CONFLICT);
+    fixture_destroy(r);
 }
 
 /* ---- two shards ---- */
@@ -381,15 +371,14 @@ static void keep_both(pair *p, const char *days)
 static void pass_both(pair *p, unsigned days)
 {
     pair_settle(p);
-    rig_pass_days(p->shards[0], days);
-    rig_pass_days(p->shards[1], days);
+    fixture_pass_days(p->shards[0], days);
+    fixture_pass_days(p->shards[1], days);
     pair_settle(p);
 }
 
 /* A long text of another shard's group is a row here; an inbox has the short one. */
-static void copies_in_other_shards_go_too(void **state)
+TEST(copies_in_other_shards_go_too)
 {
-    (void)state;
     pair *p = pair_new();
     char names[256] = "", text[2 * STORE_INBOX_INLINE + 32];
     keep_both(p, "2");
@@ -398,43 +387,24 @@ static void copies_in_other_shards_go_too(void **state)
         snprintf(like, sizeof like, "u%c", 'a' + (char)i);
         const char *user = pair_somebody(p, like, 1);
         snprintf(names + strlen(names), sizeof names - strlen(names), "%s%s", i > 0 ? " " : "", user);
-        (void)rig_hello(p->shards[1], user, "phone", 0, UINT64_MAX);
+        (void)fixture_hello(p->shards[1], user, "phone", 0, UINT64_MAX);
     }
     const char *ann = pair_somebody(p, "ann", 0), *group = pair_somebody(p, "g", 0);
-    ASSERT_KIND(rig_create(p->shards[0], ann, group, "c", names, MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    ASSERT_KIND(fixture_create(p->shards[0], ann, group, "c", names, MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     memset(text, '.', sizeof text);
     memcpy(text, CANARY, strlen(CANARY));
     text[sizeof text - 1] = '\0';
-    ASSERT_KIND(rig_post_text(p->shards[0], ann, group, text), SENT);
-    ASSERT_KIND(rig_post_text(p->shards[0], ann, group, CANARY), SENT);
+    ASSERT_KIND(fixture_post_text(p->shards[0], ann, group, text), SENT);
+    ASSERT_KIND(fixture_post_text(p->shards[0], ann, group, CANARY), SENT);
     pair_settle(p);
-    assert_true(rig_rows(p->shards[1], "x") > 0);
+    assert_true(fixture_rows(p->shards[1], "x") > 0);
     pass_both(p, 2);
-    assert_true(rig_rows(p->shards[1], "x") > 0); /* a day later than what names it */
+    assert_true(fixture_rows(p->shards[1], "x") > 0); /* a day later than what names it */
     pass_both(p, 2);
-    assert_int_equal(rig_rows(p->shards[1], "x"), 0);
+    assert_int_equal(fixture_rows(p->shards[1], "x"), 0);
     uint64_t entries = mesh_stats_get(store_core_stats(p->shards[1]->core), STORE_M_ENTRIES);
-    rig_sleep(p->shards[1], 60000); /* the last row of the table is gone, and nothing more is logged for it */
+    fixture_sleep(p->shards[1], 60000); /* the last row of the table is gone, and nothing more is logged for it */
     assert_int_equal(mesh_stats_get(store_core_stats(p->shards[1]->core), STORE_M_ENTRIES), entries);
     assert_int_equal(change_find(p->shards[0], CANARY) + change_find(p->shards[1], CANARY), 0);
     pair_destroy(p);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(what_is_too_old_leaves_the_rows),
-        RIG_TEST(what_is_gone_is_not_unread),
-        RIG_TEST(who_asks_for_it_is_told_that_it_is_not_there),
-        RIG_TEST(the_last_message_stays_without_its_text),
-        RIG_TEST(more_than_one_portion),
-        RIG_TEST(a_group_has_a_rule_of_its_own),
-        RIG_TEST(rules_in_rows_of_earlier_builds_count),
-        RIG_TEST(a_chat_is_not_made_twice),
-        RIG_TEST(copies_in_other_shards_go_too),
-        RIG_TEST(the_rule_of_a_group_ends_with_its_messages),
-        RIG_TEST(more_reactions_than_one_portion),
-        RIG_TEST(there_may_be_more_rules_than_an_inbox_remembers),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -14,15 +14,15 @@ static uint64_t said(rig *r, Mesh__Msg *msg)
 /* Ann writes `text` to bob, and the hook makes `body` of it; NULL: it refuses it. */
 static Mesh__Msg *judged(rig *r, const char *id, const char *text, const char *body)
 {
-    char *chat = rig_direct(r, "ann", "bob");
-    Mesh__Send plain = rig_send_body(r, "ann", chat, "bob", id, text);
+    char *chat = fixture_direct(r, "ann", "bob");
+    Mesh__Send plain = fixture_send_body(r, "ann", chat, "bob", id, text);
     MESH_MSG(original, SEND, send, &plain);
-    Mesh__Send send = rig_send_body(r, "ann", chat, "bob", id, body != NULL ? body : "");
+    Mesh__Send send = fixture_send_body(r, "ann", chat, "bob", id, body != NULL ? body : "");
     send.said = said(r, &original);
     send.refused = body == NULL;
     MESH_MSG(msg, SEND_JUDGED, send_judged, &send);
     msg.key = chat;
-    return rig_ask(r, &msg);
+    return fixture_ask(r, &msg);
 }
 
 static const Mesh__Sent *sent(const Mesh__Msg *answer, uint64_t seq, bool dup)
@@ -33,43 +33,41 @@ static const Mesh__Sent *sent(const Mesh__Msg *answer, uint64_t seq, bool dup)
     return answer->sent;
 }
 
-static void what_was_changed_stays_so(void **state)
+TEST(what_was_changed_stays_so)
 {
-    (void)state;
-    rig *r = rig_ready();
-    char *chat = rig_direct(r, "ann", "bob");
+    rig *r = fixture_ready();
+    char *chat = fixture_direct(r, "ann", "bob");
     sent(judged(r, "m1", "damn", "d1"), 1, false);
     sent(judged(r, "m1", "damn", "d2"), 1, true);
-    sent(rig_send(r, "ann", chat, "bob", "m1", "damn"), 1, true); /* the hook is dead by now */
-    sent(judged(r, "m1", "damn", NULL), 1, true);                 /* or refuses it */
+    sent(fixture_send(r, "ann", chat, "bob", "m1", "damn"), 1, true); /* the hook is dead by now */
+    sent(judged(r, "m1", "damn", NULL), 1, true);                     /* or refuses it */
     ASSERT_FAULT(judged(r, "m1", "other", "d1"), FAULT_CONFLICT);
-    ASSERT_FAULT(rig_send(r, "ann", chat, "bob", "m1", "d1"), FAULT_CONFLICT);
+    ASSERT_FAULT(fixture_send(r, "ann", chat, "bob", "m1", "d1"), FAULT_CONFLICT);
     Mesh__History all = MESH__HISTORY__INIT;
     all.from_start = true;
     all.limit = 10;
-    const Mesh__Msg *page = rig_history(r, "ann", chat, all);
+    const Mesh__Msg *page = fixture_history(r, "ann", chat, all);
     assert_int_equal(page->page->n_entries, 1);
     assert_memory_equal(page->page->entries[0]->body.data, "d1", 2);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void what_was_let_through_is_not_refused_later(void **state)
+TEST(what_was_let_through_is_not_refused_later)
 {
-    (void)state;
-    rig *r = rig_ready();
-    char *chat = rig_direct(r, "ann", "bob");
+    rig *r = fixture_ready();
+    char *chat = fixture_direct(r, "ann", "bob");
     ASSERT_FAULT(judged(r, "m1", "spam", NULL), FAULT_REFUSED);
-    assert_int_equal(rig_rows(r, "m"), 0);
-    sent(rig_send(r, "ann", chat, "bob", "m1", "spam"), 1, false);
+    assert_int_equal(fixture_rows(r, "m"), 0);
+    sent(fixture_send(r, "ann", chat, "bob", "m1", "spam"), 1, false);
     sent(judged(r, "m1", "spam", NULL), 1, true);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 static Mesh__Msg *judged_edit(rig *r, const char *text, const char *body)
 {
-    char *chat = rig_direct(r, "ann", "bob");
+    char *chat = fixture_direct(r, "ann", "bob");
     Mesh__Change change = MESH__CHANGE__INIT;
-    change.user = rig_q(r, "ann");
+    change.user = fixture_q(r, "ann");
     change.chat = chat;
     change.client_msg_id = (char *)"e1";
     change.op = MESH__CHANGE_OP__CHANGE_EDIT;
@@ -82,74 +80,62 @@ static Mesh__Msg *judged_edit(rig *r, const char *text, const char *body)
     change.body = (ProtobufCBinaryData){ body != NULL ? strlen(body) : 0, (uint8_t *)(uintptr_t)body };
     MESH_MSG(msg, CHANGE_JUDGED, change_judged, &change);
     msg.key = chat;
-    return rig_ask(r, &msg);
+    return fixture_ask(r, &msg);
 }
 
-static void edits_too(void **state)
+TEST(edits_too)
 {
-    (void)state;
-    rig *r = rig_ready();
-    rig_say(r, "ann", "bob", "hi");
+    rig *r = fixture_ready();
+    fixture_say(r, "ann", "bob", "hi");
     ASSERT_FAULT(judged_edit(r, "damn", NULL), FAULT_REFUSED);
     sent(judged_edit(r, "damn", "d1"), 2, false);
     sent(judged_edit(r, "damn", "d2"), 2, true);
     sent(judged_edit(r, "damn", NULL), 2, true);
     ASSERT_FAULT(judged_edit(r, "other", "d1"), FAULT_CONFLICT);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* A hook refuses the name of a group. Its edge asks with the hash that the store has made of the request. */
 static Mesh__Msg *refused_name(rig *r, Mesh__Msg__BodyCase kind, const void *request, const char *id)
 {
     mesh_buf scratch = { 0 };
-    Mesh__Send send = rig_send_body(r, "ann", rig_q(r, "g"), NULL, id, "");
+    Mesh__Send send = fixture_send_body(r, "ann", fixture_q(r, "g"), NULL, id, "");
     send.said = mesh_dedupe_hash_all(mesh_conf_hash_key(r->conf), kind, request, &scratch);
     send.refused = true;
     mesh_buf_fini(&scratch);
     MESH_MSG(msg, SEND_JUDGED, send_judged, &send);
     msg.key = send.chat;
-    return rig_ask(r, &msg);
+    return fixture_ask(r, &msg);
 }
 
-static void names_of_groups_too(void **state)
+TEST(names_of_groups_too)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     Mesh__ChatEdit edit = MESH__CHAT_EDIT__INIT;
-    edit.user = rig_q(r, "ann");
-    edit.chat = rig_q(r, "g");
+    edit.user = fixture_q(r, "ann");
+    edit.chat = fixture_q(r, "g");
     edit.client_msg_id = (char *)"n";
     edit.op = MESH__EDIT_OP__EDIT_RENAME;
     edit.name = (char *)"new";
     ASSERT_FAULT(refused_name(r, MESH__MSG__BODY_CHAT_EDIT, &edit, "n"), FAULT_REFUSED); /* there is no such group */
-    ASSERT_KIND(rig_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     ASSERT_FAULT(refused_name(r, MESH__MSG__BODY_CHAT_EDIT, &edit, "n"), FAULT_REFUSED);
-    sent(rig_edit(r, "ann", "g", "n", MESH__EDIT_OP__EDIT_RENAME, "new"), 2, false);
+    sent(fixture_edit(r, "ann", "g", "n", MESH__EDIT_OP__EDIT_RENAME, "new"), 2, false);
     sent(refused_name(r, MESH__MSG__BODY_CHAT_EDIT, &edit, "n"), 2, true);
     edit.name = (char *)"other";
     ASSERT_FAULT(refused_name(r, MESH__MSG__BODY_CHAT_EDIT, &edit, "n"), FAULT_CONFLICT);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* A replica of an earlier release would not obey these fields. */
-static void only_judged_messages_have_a_verdict(void **state)
+TEST(only_judged_messages_have_a_verdict)
 {
-    (void)state;
-    rig *r = rig_ready();
-    char *chat = rig_direct(r, "ann", "bob");
-    Mesh__Send send = rig_send_body(r, "ann", chat, "bob", "m1", "hi");
+    rig *r = fixture_ready();
+    char *chat = fixture_direct(r, "ann", "bob");
+    Mesh__Send send = fixture_send_body(r, "ann", chat, "bob", "m1", "hi");
     send.said = 1;
     MESH_MSG(msg, SEND, send, &send);
     msg.key = chat;
-    ASSERT_FAULT(rig_ask(r, &msg), FAULT_INVALID);
-    rig_destroy(r);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(what_was_changed_stays_so), RIG_TEST(what_was_let_through_is_not_refused_later), RIG_TEST(edits_too),
-        RIG_TEST(names_of_groups_too),       RIG_TEST(only_judged_messages_have_a_verdict),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    ASSERT_FAULT(fixture_ask(r, &msg), FAULT_INVALID);
+    fixture_destroy(r);
 }

@@ -6,15 +6,14 @@
 
 static rig *group(const char *members)
 {
-    rig *r = rig_ready();
-    ASSERT_KIND(rig_create(r, "ann", "g", "c", members, MESH__HISTORY_RULE__HISTORY_ALL), SENT);
-    ASSERT_KIND(rig_post_text(r, "ann", "g", "hello"), SENT);
+    rig *r = fixture_ready();
+    ASSERT_KIND(fixture_create(r, "ann", "g", "c", members, MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    ASSERT_KIND(fixture_post_text(r, "ann", "g", "hello"), SENT);
     return r;
 }
 
-static void reactions_are_counted_and_bounded(void **state)
+TEST(reactions_are_counted_and_bounded)
 {
-    (void)state;
     rig *r = group("bob cat");
     ASSERT_KIND(change_react(r, "ann", "g", 2, "+1", false), SENT);
     ASSERT_KIND(change_react(r, "bob", "g", 2, "+1", false), SENT);
@@ -40,13 +39,12 @@ static void reactions_are_counted_and_bounded(void **state)
     ASSERT_FAULT(change_react(r, "bob", "g", 2, "0123456789012345678901234567890123", false), FAULT_MALFORMED);
     ASSERT_KIND(change_do(r, "ann", "g", MESH__CHANGE_OP__CHANGE_DELETE, 2), SENT);
     assert_int_equal(change_see(r, "bob", "g", 2)->n_reactions, 0);
-    assert_int_equal(rig_rows(r, "r"), 0);
+    assert_int_equal(fixture_rows(r, "r"), 0);
     ASSERT_FAULT(change_react(r, "bob", "g", 2, "+1", false), FAULT_NOT_FOUND);
 }
 
-static void a_message_has_so_many_different_reactions(void **state)
+TEST(a_message_has_so_many_different_reactions)
 {
-    (void)state;
     rig *r = group("b0 b1 b2 b3 b4 b5 b6");
     for (unsigned i = 0; i <= STORE_REACTIONS_MAX; i++) {
         char user[3] = { 'b', (char)('0' + i / 3), '\0' };
@@ -66,31 +64,30 @@ static Mesh__Summary *summary(rig *r, const char *user)
     Mesh__HeadAsk *ask = mesh_arena_alloc(r->arena, sizeof *ask);
     Mesh__Heads heads = MESH__HEADS__INIT;
     mesh__head_ask__init(ask);
-    ask->chat = rig_q(r, "g");
-    heads.user = rig_q(r, user);
+    ask->chat = fixture_q(r, "g");
+    heads.user = fixture_q(r, user);
     heads.n_chats = 1;
     heads.chats = &ask;
     MESH_MSG(msg, HEADS, heads, &heads);
-    Mesh__Msg *answer = rig_ask(r, &msg);
+    Mesh__Msg *answer = fixture_ask(r, &msg);
     ASSERT_KIND(answer, CHAT_LIST);
     return answer->chat_list->chats[0];
 }
 
-static void pinned_messages_are_in_the_summary(void **state)
+TEST(pinned_messages_are_in_the_summary)
 {
-    (void)state;
     rig *r = group("bob");
     ASSERT_FAULT(change_do(r, "bob", "g", PIN, 2), FAULT_DENIED);
     for (uint64_t i = 0; i <= STORE_PINNED_MAX; i++) {
-        ASSERT_KIND(rig_post_text(r, "ann", "g", "more"), SENT);
+        ASSERT_KIND(fixture_post_text(r, "ann", "g", "more"), SENT);
     }
     for (uint64_t i = 0; i < STORE_PINNED_MAX; i++) {
         ASSERT_KIND(change_do(r, "ann", "g", PIN, 2 + i), SENT);
     }
     ASSERT_FAULT(change_do(r, "ann", "g", PIN, 2 + STORE_PINNED_MAX), FAULT_INVALID);
-    rig_close(r);
-    rig_open(r);
-    rig_with_router(r);
+    fixture_close(r);
+    fixture_open(r);
+    fixture_with_router(r);
     assert_int_equal(summary(r, "bob")->n_pinned, STORE_PINNED_MAX);
     Mesh__Change off = change_of(r, "ann", "g", PIN, 2);
     off.off = true;
@@ -100,9 +97,8 @@ static void pinned_messages_are_in_the_summary(void **state)
     assert_int_equal(summary(r, "bob")->pinned[0], 4);
 }
 
-static void a_group_has_the_picture_that_was_set_last(void **state)
+TEST(a_group_has_the_picture_that_was_set_last)
 {
-    (void)state;
     rig *r = group("bob");
     assert_null(summary(r, "bob")->picture);
     ASSERT_FAULT(change_picture(r, "bob", "g", "parley:1"), FAULT_DENIED);
@@ -113,9 +109,9 @@ static void a_group_has_the_picture_that_was_set_last(void **state)
     assert_string_equal(answer->sent->files[0], "parley:2");
     uint64_t seq = answer->sent->seq;
     assert_string_equal(change_see(r, "bob", "g", seq)->attachments[0]->ref, "parley:2");
-    rig_close(r);
-    rig_open(r);
-    rig_with_router(r);
+    fixture_close(r);
+    fixture_open(r);
+    fixture_with_router(r);
     assert_int_equal(summary(r, "bob")->picture->seq, seq);
     assert_string_equal(summary(r, "bob")->picture->ref, "parley:2");
     ASSERT_KIND(change_picture(r, "ann", "g", NULL), SENT);
@@ -131,9 +127,8 @@ static const char *picture_ref(rig *r, const char *user)
     return picture != NULL ? picture->ref : "";
 }
 
-static void a_picture_can_be_deleted(void **state)
+TEST(a_picture_can_be_deleted)
 {
-    (void)state;
     rig *r = group("bob");
     uint64_t old = change_picture(r, "ann", "g", "parley:old")->sent->seq;
     uint64_t now = change_picture(r, "ann", "g", "parley:now")->sent->seq;
@@ -155,17 +150,16 @@ static void a_picture_can_be_deleted(void **state)
 static const char *thread_page(rig *r, const char *user, uint64_t thread, Mesh__History ask)
 {
     ask.thread = thread;
-    Mesh__Msg *answer = rig_history(r, user, "g", ask);
+    Mesh__Msg *answer = fixture_history(r, user, "g", ask);
     ASSERT_KIND(answer, PAGE);
-    return rig_seqs(r, answer->page);
+    return fixture_seqs(r, answer->page);
 }
 
-static void replies_make_a_thread(void **state)
+TEST(replies_make_a_thread)
 {
-    (void)state;
     rig *r = group("bob");
     ASSERT_KIND(change_reply(r, "bob", "g", 2, "one"), SENT);
-    ASSERT_KIND(rig_post_text(r, "ann", "g", "something else"), SENT);
+    ASSERT_KIND(fixture_post_text(r, "ann", "g", "something else"), SENT);
     ASSERT_KIND(change_reply(r, "ann", "g", 3, "two"), SENT); /* a reply to a reply is in the same thread */
     ASSERT_KIND(change_reply(r, "ann", "g", 4, "another thread"), SENT);
     ASSERT_KIND(change_reply(r, "bob", "g", 2, "three"), SENT);
@@ -189,15 +183,14 @@ static void replies_make_a_thread(void **state)
     ASSERT_FAULT(change_reply(r, "bob", "g", 99, "to nothing"), FAULT_NOT_FOUND);
 }
 
-static void a_quote_follows_its_message(void **state)
+TEST(a_quote_follows_its_message)
 {
-    (void)state;
     rig *r = group("bob");
     ASSERT_KIND(change_reply(r, "bob", "g", 2, "one"), SENT);
     const Mesh__Quote *quote = change_see(r, "bob", "g", 3)->quote;
-    assert_string_equal(quote->sender, rig_q(r, "ann"));
+    assert_string_equal(quote->sender, fixture_q(r, "ann"));
     assert_int_equal(quote->body.len, 5);
-    ASSERT_KIND(change_edit(r, "ann", "g", 2, rig_body(r, 1000)), SENT);
+    ASSERT_KIND(change_edit(r, "ann", "g", 2, fixture_body(r, 1000)), SENT);
     assert_int_equal(change_see(r, "bob", "g", 3)->quote->body.len, 200);
     ASSERT_KIND(change_do(r, "ann", "g", MESH__CHANGE_OP__CHANGE_DELETE, 2), SENT);
     quote = change_see(r, "bob", "g", 3)->quote;
@@ -205,91 +198,87 @@ static void a_quote_follows_its_message(void **state)
     assert_true(quote->deleted);
 }
 
-static void only_members_are_mentioned(void **state)
+TEST(only_members_are_mentioned)
 {
-    (void)state;
     rig *r = group("bob cat");
-    Mesh__Send send = rig_send_body(r, "bob", rig_q(r, "g"), NULL, "m1", "you two and eve");
-    send.mentions = rig_list(r, "ann cat eve", &send.n_mentions);
+    Mesh__Send send = fixture_send_body(r, "bob", fixture_q(r, "g"), NULL, "m1", "you two and eve");
+    send.mentions = fixture_list(r, "ann cat eve", &send.n_mentions);
     ASSERT_KIND(change_send_more(r, &send), SENT);
     const Mesh__Entry *seen = change_see(r, "cat", "g", 3);
     assert_int_equal(seen->n_mentions, 2);
-    assert_string_equal(seen->mentions[1], rig_q(r, "cat"));
-    send.client_msg_id = rig_id(r);
+    assert_string_equal(seen->mentions[1], fixture_q(r, "cat"));
+    send.client_msg_id = fixture_id(r);
     send.mention_all = true;
     ASSERT_FAULT(change_send_more(r, &send), FAULT_DENIED);
-    send.user = rig_q(r, "ann");
+    send.user = fixture_q(r, "ann");
     ASSERT_KIND(change_send_more(r, &send), SENT);
     assert_true(change_see(r, "cat", "g", 4)->mention_all);
 }
 
-static void a_forwarded_message_names_its_author(void **state)
+TEST(a_forwarded_message_names_its_author)
 {
-    (void)state;
     rig *r = group("bob");
     Mesh__Forwarded from = MESH__FORWARDED__INIT;
-    Mesh__Send send = rig_send_body(r, "bob", rig_q(r, "g"), NULL, "f1", "not mine");
-    from.chat = rig_q(r, "secret");
+    Mesh__Send send = fixture_send_body(r, "bob", fixture_q(r, "g"), NULL, "f1", "not mine");
+    from.chat = fixture_q(r, "secret");
     from.seq = 7;
-    from.sender = rig_q(r, "eve");
+    from.sender = fixture_q(r, "eve");
     send.forwarded = &from;
     ASSERT_KIND(change_send_more(r, &send), SENT);
     const Mesh__Entry *seen = change_see(r, "ann", "g", 3);
-    assert_string_equal(seen->forwarded->sender, rig_q(r, "eve"));
+    assert_string_equal(seen->forwarded->sender, fixture_q(r, "eve"));
     assert_string_equal(seen->forwarded->chat, "");
     ASSERT_FAULT(change_edit(r, "bob", "g", 3, "words of eve"), FAULT_DENIED);
     /* sent again when the message cannot be read any more */
-    send = rig_send_body(r, "bob", rig_q(r, "g"), NULL, "f1", "");
-    from.sender = rig_send_body(r, "bob", "", NULL, "", "").peer;
+    send = fixture_send_body(r, "bob", fixture_q(r, "g"), NULL, "f1", "");
+    from.sender = fixture_send_body(r, "bob", "", NULL, "", "").peer;
     send.forwarded = &from;
     Mesh__Msg *again = change_send_more(r, &send);
     ASSERT_KIND(again, SENT);
     assert_true(again->sent->dup);
-    send.client_msg_id = rig_id(r);
+    send.client_msg_id = fixture_id(r);
     ASSERT_FAULT(change_send_more(r, &send), FAULT_NOT_FOUND);
 }
 
-static void the_owner_gives_roles(void **state)
+TEST(the_owner_gives_roles)
 {
-    (void)state;
     rig *r = group("bob cat");
     ASSERT_FAULT(change_role(r, "bob", "g", "bob", MESH__ROLE__ROLE_ADMIN), FAULT_DENIED);
     ASSERT_FAULT(change_role(r, "ann", "g", "eve", MESH__ROLE__ROLE_ADMIN), FAULT_NOT_FOUND);
     ASSERT_KIND(change_role(r, "ann", "g", "bob", MESH__ROLE__ROLE_ADMIN), SENT);
     assert_int_equal(change_see(r, "cat", "g", 3)->role, MESH__ROLE__ROLE_ADMIN);
-    ASSERT_KIND(rig_edit(r, "bob", "g", "e1", MESH__EDIT_OP__EDIT_ADD, "dan"), SENT);
+    ASSERT_KIND(fixture_edit(r, "bob", "g", "e1", MESH__EDIT_OP__EDIT_ADD, "dan"), SENT);
     ASSERT_FAULT(change_role(r, "bob", "g", "cat", MESH__ROLE__ROLE_ADMIN), FAULT_DENIED);
     ASSERT_KIND(change_role(r, "ann", "g", "cat", MESH__ROLE__ROLE_ADMIN), SENT);
-    ASSERT_FAULT(rig_edit(r, "bob", "g", "e2", MESH__EDIT_OP__EDIT_REMOVE, "cat"), FAULT_DENIED);
+    ASSERT_FAULT(fixture_edit(r, "bob", "g", "e2", MESH__EDIT_OP__EDIT_REMOVE, "cat"), FAULT_DENIED);
     ASSERT_KIND(change_role(r, "cat", "g", "cat", MESH__ROLE__ROLE_MEMBER), SENT); /* resigns */
     ASSERT_FAULT(change_role(r, "ann", "g", "ann", MESH__ROLE__ROLE_MEMBER), FAULT_DENIED);
     ASSERT_KIND(change_role(r, "ann", "g", "bob", MESH__ROLE__ROLE_OWNER), SENT);
-    rig_close(r);
-    rig_open(r);
-    rig_with_router(r);
+    fixture_close(r);
+    fixture_open(r);
+    fixture_with_router(r);
     assert_int_equal(summary(r, "bob")->role, MESH__ROLE__ROLE_OWNER);
     assert_int_equal(summary(r, "ann")->role, MESH__ROLE__ROLE_ADMIN);
     assert_int_equal(summary(r, "cat")->role, MESH__ROLE__ROLE_MEMBER);
 }
 
-static void rules_say_who_may(void **state)
+TEST(rules_say_who_may)
 {
-    (void)state;
     rig *r = group("bob cat");
     Mesh__Rules rules = MESH__RULES__INIT;
-    ASSERT_FAULT(rig_edit(r, "bob", "g", "e1", MESH__EDIT_OP__EDIT_ADD, "dan"), FAULT_DENIED);
+    ASSERT_FAULT(fixture_edit(r, "bob", "g", "e1", MESH__EDIT_OP__EDIT_ADD, "dan"), FAULT_DENIED);
     ASSERT_FAULT(change_rules(r, "bob", "g", rules), FAULT_DENIED);
     rules.add = MESH__ROLE__ROLE_MEMBER;
     rules.post = MESH__ROLE__ROLE_ADMIN;
     ASSERT_KIND(change_rules(r, "ann", "g", rules), SENT);
     assert_int_equal(change_see(r, "bob", "g", 3)->rules->rename, MESH__ROLE__ROLE_ADMIN); /* as it was */
-    rig_close(r);
-    rig_open(r);
-    rig_with_router(r);
-    ASSERT_KIND(rig_edit(r, "bob", "g", "e2", MESH__EDIT_OP__EDIT_ADD, "dan"), SENT);
-    ASSERT_FAULT(rig_edit(r, "bob", "g", "e3", MESH__EDIT_OP__EDIT_RENAME, "ours"), FAULT_DENIED);
-    ASSERT_FAULT(rig_post_text(r, "bob", "g", "may I?"), FAULT_DENIED);
-    ASSERT_KIND(rig_post_text(r, "ann", "g", "no"), SENT);
+    fixture_close(r);
+    fixture_open(r);
+    fixture_with_router(r);
+    ASSERT_KIND(fixture_edit(r, "bob", "g", "e2", MESH__EDIT_OP__EDIT_ADD, "dan"), SENT);
+    ASSERT_FAULT(fixture_edit(r, "bob", "g", "e3", MESH__EDIT_OP__EDIT_RENAME, "ours"), FAULT_DENIED);
+    ASSERT_FAULT(fixture_post_text(r, "bob", "g", "may I?"), FAULT_DENIED);
+    ASSERT_KIND(fixture_post_text(r, "ann", "g", "no"), SENT);
     /* an admin does not take a right from the owner, nor one that the owner has kept */
     ASSERT_KIND(change_role(r, "ann", "g", "bob", MESH__ROLE__ROLE_ADMIN), SENT);
     rules = (Mesh__Rules)MESH__RULES__INIT;
@@ -301,23 +290,5 @@ static void rules_say_who_may(void **state)
     rules = (Mesh__Rules)MESH__RULES__INIT;
     rules.post = MESH__ROLE__ROLE_MEMBER;
     ASSERT_KIND(change_rules(r, "bob", "g", rules), SENT);
-    ASSERT_KIND(rig_post_text(r, "cat", "g", "thanks"), SENT);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(reactions_are_counted_and_bounded),
-        RIG_TEST(a_message_has_so_many_different_reactions),
-        RIG_TEST(pinned_messages_are_in_the_summary),
-        RIG_TEST(a_group_has_the_picture_that_was_set_last),
-        RIG_TEST(a_picture_can_be_deleted),
-        RIG_TEST(replies_make_a_thread),
-        RIG_TEST(a_quote_follows_its_message),
-        RIG_TEST(only_members_are_mentioned),
-        RIG_TEST(a_forwarded_message_names_its_author),
-        RIG_TEST(the_owner_gives_roles),
-        RIG_TEST(rules_say_who_may),
-    };
-    return cmocka_run_group_tests_name("store reactions", tests, NULL, NULL);
+    ASSERT_KIND(fixture_post_text(r, "cat", "g", "thanks"), SENT);
 }

@@ -52,7 +52,7 @@ static void check(model *m)
 {
     uint64_t got[PEOPLE], read[PEOPLE];
     for (int i = 0; i < PEOPLE; i++) {
-        const Mesh__ChatState *s = rig_chat_state(m->r, names[i], m->room);
+        const Mesh__ChatState *s = fixture_chat_state(m->r, names[i], m->room);
         got[i] = s->others_delivered_seq;
         read[i] = s->others_read_seq;
         assert_true(!m->people[i].present || s->read_seq == m->people[i].read);
@@ -85,7 +85,7 @@ static void come_or_go(model *m, unsigned i)
     person *p = &m->people[i];
     snprintf(id, sizeof id, "e%u", ++m->edits);
     Mesh__EditOp op = p->present ? MESH__EDIT_OP__EDIT_REMOVE : MESH__EDIT_OP__EDIT_ADD;
-    ASSERT_KIND(rig_edit(m->r, "ann", "room", id, op, names[i]), SENT);
+    ASSERT_KIND(fixture_edit(m->r, "ann", "room", id, op, names[i]), SENT);
     add_entry(m, -1);
     p->present = !p->present;
     p->from = m->head;
@@ -101,16 +101,16 @@ static void step(model *m)
         return;
     } else if (what < 4) {
         p->hides = !p->hides;
-        ASSERT_KIND(rig_settings(m->r, names[i], p->hides), DONE);
+        ASSERT_KIND(fixture_settings(m->r, names[i], p->hides), DONE);
     } else if (what < 60) {
-        ASSERT_KIND(rig_post_text(m->r, names[i], "room", "hello"), SENT);
+        ASSERT_KIND(fixture_post_text(m->r, names[i], "room", "hello"), SENT);
         add_entry(m, (int)i);
     } else if (what < 80) {
         uint64_t seq = p->from + below(m, (unsigned)(m->head - p->from) + 1);
-        ASSERT_KIND(rig_read(m->r, names[i], m->room, seq), DONE);
+        ASSERT_KIND(fixture_read(m->r, names[i], m->room, seq), DONE);
         p->read = seq > p->read ? seq : p->read;
     } else {
-        ASSERT_KIND(rig_got(m->r, names[i], "phone", rig_inbox(m->r, names[i], 0, 1)->head), DONE);
+        ASSERT_KIND(fixture_got(m->r, names[i], "phone", fixture_inbox(m->r, names[i], 0, 1)->head), DONE);
         for (uint64_t seq = p->from; seq <= m->head; seq++) {
             p->delivered = m->author[seq] >= 0 && m->author[seq] != (int)i ? seq : p->delivered;
         }
@@ -140,14 +140,14 @@ static uint64_t rows_of_marks(rig *r)
 static uint64_t play(uint64_t seed, bool slow, bool forgetful)
 {
     model *m = mesh_alloc(sizeof *m);
-    m->r = rig_ready();
-    m->room = rig_q(m->r, "room");
+    m->r = fixture_ready();
+    m->room = fixture_q(m->r, "room");
     m->rand.state = seed;
     for (int i = 0; i < PEOPLE; i++) {
-        rig_hello(m->r, names[i], "phone", 0, UINT64_MAX);
+        fixture_hello(m->r, names[i], "phone", 0, UINT64_MAX);
         m->people[i] = (person){ .present = true, .from = 1 };
     }
-    rig_create(m->r, "ann", "room", "c1", "bob cat dan eve fay", MESH__HISTORY_RULE__HISTORY_ALL);
+    fixture_create(m->r, "ann", "room", "c1", "bob cat dan eve fay", MESH__HISTORY_RULE__HISTORY_ALL);
     add_entry(m, -1);
     while (m->head < (slow ? MESSAGES : 150)) {
         person before = m->people[5];
@@ -156,7 +156,7 @@ static uint64_t play(uint64_t seed, bool slow, bool forgetful)
         } else if (below(m, 3) > 0) {
             unsigned by = below(m, 5);
             if (m->people[by].present) {
-                ASSERT_KIND(rig_post_text(m->r, names[by], "room", "hello"), SENT);
+                ASSERT_KIND(fixture_post_text(m->r, names[by], "room", "hello"), SENT);
                 add_entry(m, (int)by);
             }
         }
@@ -164,40 +164,29 @@ static uint64_t play(uint64_t seed, bool slow, bool forgetful)
             check(m);
         }
         if (below(m, 60) == 0 && forgetful) {
-            rig_close(m->r);
-            rig_open(m->r);
-            rig_run(m->r);
+            fixture_close(m->r);
+            fixture_open(m->r);
+            fixture_run(m->r);
         }
-        rig_forget(m->r);
+        fixture_forget(m->r);
     }
     check(m);
     uint64_t rows = rows_of_marks(m->r);
-    rig_destroy(m->r);
+    fixture_destroy(m->r);
     free(m);
     return rows;
 }
 
-static void authors_know_what_is_true(void **state)
+TEST(authors_know_what_is_true)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 12; seed++) {
         assert_true(play(seed, false, true) == play(seed, false, false)); /* replicas agree, whatever they remember */
     }
 }
 
-static void authors_know_it_after_a_long_silence(void **state)
+TEST(authors_know_it_after_a_long_silence)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 3; seed++) {
         (void)play(seed, true, true);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(authors_know_what_is_true),
-        RIG_TEST(authors_know_it_after_a_long_silence),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

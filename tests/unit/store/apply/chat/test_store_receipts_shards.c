@@ -18,97 +18,93 @@ static cast cast_new(void)
         char like[16];
         snprintf(like, sizeof like, "bob%u-", i);
         c.bob = pair_somebody(c.p, like, 1);
-        c.chat = rig_direct(c.p->shards[0], c.ann, c.bob);
+        c.chat = fixture_direct(c.p->shards[0], c.ann, c.bob);
         if (pair_of(c.p, c.chat) == c.p->shards[0]) {
             break;
         }
     }
     c.anns = c.chats = c.p->shards[0];
     c.bobs = c.p->shards[1];
-    rig_hello(c.anns, c.ann, "phone", 0, UINT64_MAX);
-    rig_hello(c.bobs, c.bob, "phone", 0, UINT64_MAX);
+    fixture_hello(c.anns, c.ann, "phone", 0, UINT64_MAX);
+    fixture_hello(c.bobs, c.bob, "phone", 0, UINT64_MAX);
     return c;
 }
 
-static void marks_travel_like_messages(void **state)
+TEST(marks_travel_like_messages)
 {
-    (void)state;
     cast c = cast_new();
-    rig_say(c.chats, c.ann, c.bob, "one");
+    fixture_say(c.chats, c.ann, c.bob, "one");
     pair_settle(c.p);
-    ASSERT_KIND(rig_got(c.bobs, c.bob, "phone", 1), DONE);
-    assert_int_equal(rig_chat_state(c.anns, c.ann, c.chat)->others_delivered_seq, 0);
+    ASSERT_KIND(fixture_got(c.bobs, c.bob, "phone", 1), DONE);
+    assert_int_equal(fixture_chat_state(c.anns, c.ann, c.chat)->others_delivered_seq, 0);
     pair_settle(c.p);
-    assert_int_equal(rig_chat_state(c.anns, c.ann, c.chat)->others_delivered_seq, 1);
-    ASSERT_KIND(rig_read(c.chats, c.bob, c.chat, 1), DONE);
-    assert_int_equal(rig_chat_state(c.anns, c.ann, c.chat)->others_read_seq, 1);
+    assert_int_equal(fixture_chat_state(c.anns, c.ann, c.chat)->others_delivered_seq, 1);
+    ASSERT_KIND(fixture_read(c.chats, c.bob, c.chat, 1), DONE);
+    assert_int_equal(fixture_chat_state(c.anns, c.ann, c.chat)->others_read_seq, 1);
     pair_settle(c.p);
-    assert_int_equal(rig_chat_state(c.bobs, c.bob, c.chat)->read_seq, 1);
-    assert_int_equal(rig_chat_state(c.bobs, c.bob, c.chat)->read_count, 1);
-    assert_int_equal(rig_inbox(c.bobs, c.bob, 0, 10)->head, 1); /* none of it went into an inbox */
+    assert_int_equal(fixture_chat_state(c.bobs, c.bob, c.chat)->read_seq, 1);
+    assert_int_equal(fixture_chat_state(c.bobs, c.bob, c.chat)->read_count, 1);
+    assert_int_equal(fixture_inbox(c.bobs, c.bob, 0, 10)->head, 1); /* none of it went into an inbox */
     pair_destroy(c.p);
 }
 
-static void no_crash_loses_a_mark(void **state)
+TEST(no_crash_loses_a_mark)
 {
-    (void)state;
     cast c = cast_new();
-    rig_say(c.chats, c.ann, c.bob, "one");
+    fixture_say(c.chats, c.ann, c.bob, "one");
     pair_settle(c.p);
     c.p->deaf = true;
-    ASSERT_KIND(rig_got(c.bobs, c.bob, "phone", 1), DONE);
-    ASSERT_KIND(rig_read(c.chats, c.bob, c.chat, 1), DONE);
+    ASSERT_KIND(fixture_got(c.bobs, c.bob, "phone", 1), DONE);
+    ASSERT_KIND(fixture_read(c.chats, c.bob, c.chat, 1), DONE);
     pair_restart(c.p, 0);
     pair_restart(c.p, 1);
     c.p->deaf = false;
     c.p->lost = 2; /* and two answers: the marks come twice */
     pair_settle(c.p);
-    assert_int_equal(rig_chat_state(c.anns, c.ann, c.chat)->others_delivered_seq, 1);
-    assert_int_equal(rig_chat_state(c.anns, c.ann, c.chat)->others_read_seq, 1);
-    assert_int_equal(rig_chat_state(c.bobs, c.bob, c.chat)->read_seq, 1);
+    assert_int_equal(fixture_chat_state(c.anns, c.ann, c.chat)->others_delivered_seq, 1);
+    assert_int_equal(fixture_chat_state(c.anns, c.ann, c.chat)->others_read_seq, 1);
+    assert_int_equal(fixture_chat_state(c.bobs, c.bob, c.chat)->read_seq, 1);
     pair_destroy(c.p);
 }
 
 /* A mark that comes late does not end what the user has marked since. */
-static void an_old_mark_does_not_undo_marked_as_unread(void **state)
+TEST(an_old_mark_does_not_undo_marked_as_unread)
 {
-    (void)state;
     cast c = cast_new();
-    rig_say(c.chats, c.ann, c.bob, "one");
+    fixture_say(c.chats, c.ann, c.bob, "one");
     pair_settle(c.p);
-    ASSERT_KIND(rig_read(c.chats, c.bob, c.chat, 1), DONE);
+    ASSERT_KIND(fixture_read(c.chats, c.bob, c.chat, 1), DONE);
     c.bobs->now.wall += 5000; /* the clock of this store */
-    ASSERT_KIND(rig_set(c.bobs, c.bob, MESH__STATE_OP__STATE_UNREAD, c.chat, 1), DONE);
+    ASSERT_KIND(fixture_set(c.bobs, c.bob, MESH__STATE_OP__STATE_UNREAD, c.chat, 1), DONE);
     pair_settle(c.p);
-    assert_int_equal(rig_chat_state(c.bobs, c.bob, c.chat)->read_seq, 1);
-    assert_true(rig_chat_state(c.bobs, c.bob, c.chat)->marked_unread);
+    assert_int_equal(fixture_chat_state(c.bobs, c.bob, c.chat)->read_seq, 1);
+    assert_true(fixture_chat_state(c.bobs, c.bob, c.chat)->marked_unread);
     c.chats->now.wall += 60000;
-    ASSERT_KIND(rig_read(c.chats, c.bob, c.chat, 1), DONE);
+    ASSERT_KIND(fixture_read(c.chats, c.bob, c.chat, 1), DONE);
     pair_settle(c.p);
-    assert_false(rig_chat_state(c.bobs, c.bob, c.chat)->marked_unread);
+    assert_false(fixture_chat_state(c.bobs, c.bob, c.chat)->marked_unread);
     pair_destroy(c.p);
 }
 
 /* More chats than one log entry takes, in both shards, while stores die. */
-static void read_all_goes_on_after_a_crash(void **state)
+TEST(read_all_goes_on_after_a_crash)
 {
-    (void)state;
     cast c = cast_new();
     const unsigned n = STORE_SWEEP_CHATS * 5 / 2;
     for (unsigned i = 0; i < n; i++) {
         char name[16];
         snprintf(name, sizeof name, "u%u", i);
-        char *chat = rig_direct(c.anns, name, c.bob);
-        rig_say(pair_of(c.p, chat), name, c.bob, "hello");
+        char *chat = fixture_direct(c.anns, name, c.bob);
+        fixture_say(pair_of(c.p, chat), name, c.bob, "hello");
     }
     pair_settle(c.p);
-    ASSERT_KIND(rig_set(c.bobs, c.bob, MESH__STATE_OP__STATE_READ_ALL, "", 0), DONE);
+    ASSERT_KIND(fixture_set(c.bobs, c.bob, MESH__STATE_OP__STATE_READ_ALL, "", 0), DONE);
     pair_restart(c.p, 1);
     pair_settle(c.p);
     unsigned read = 0;
     uint64_t after = 0;
     for (bool more = true; more;) {
-        Mesh__StatePage *page = rig_state(c.bobs, c.bob, after);
+        Mesh__StatePage *page = fixture_state(c.bobs, c.bob, after);
         for (size_t i = 0; i < page->n_items; i++) {
             read += page->items[i]->chat->read_seq == 1 && page->items[i]->chat->read_count == 1 ? 1 : 0;
             after = page->items[i]->state_seq;
@@ -119,69 +115,66 @@ static void read_all_goes_on_after_a_crash(void **state)
     pair_destroy(c.p);
 }
 
-static void hiding_reaches_chats_elsewhere(void **state)
+TEST(hiding_reaches_chats_elsewhere)
 {
-    (void)state;
     cast c = cast_new();
-    rig_say(c.chats, c.ann, c.bob, "one");
+    fixture_say(c.chats, c.ann, c.bob, "one");
     pair_settle(c.p);
-    ASSERT_KIND(rig_settings(c.bobs, c.bob, true), DONE);
+    ASSERT_KIND(fixture_settings(c.bobs, c.bob, true), DONE);
     pair_settle(c.p);
-    ASSERT_KIND(rig_read(c.chats, c.bob, c.chat, 1), DONE);
+    ASSERT_KIND(fixture_read(c.chats, c.bob, c.chat, 1), DONE);
     pair_settle(c.p);
-    assert_int_equal(rig_chat_state(c.anns, c.ann, c.chat)->others_read_seq, 0);
-    assert_int_equal(rig_chat_state(c.bobs, c.bob, c.chat)->read_seq, 1);
-    assert_string_equal(strchr(rig_who(c.chats, c.ann, c.chat, 1), ':'), ":got");
+    assert_int_equal(fixture_chat_state(c.anns, c.ann, c.chat)->others_read_seq, 0);
+    assert_int_equal(fixture_chat_state(c.bobs, c.bob, c.chat)->read_seq, 1);
+    assert_string_equal(strchr(fixture_who(c.chats, c.ann, c.chat, 1), ':'), ":got");
     pair_destroy(c.p);
 }
 
 /* The feed, the marks and what is owed go along when slots move, under the same numbers. */
-static void slots_take_the_feed_along(void **state)
+TEST(slots_take_the_feed_along)
 {
-    (void)state;
     cast c = cast_new();
-    rig_say(c.chats, c.ann, c.bob, "one");
+    fixture_say(c.chats, c.ann, c.bob, "one");
     pair_settle(c.p);
-    ASSERT_KIND(rig_got(c.bobs, c.bob, "phone", 1), DONE);
-    ASSERT_KIND(rig_draft(c.bobs, c.bob, c.chat, "well", 0), DONE);
+    ASSERT_KIND(fixture_got(c.bobs, c.bob, "phone", 1), DONE);
+    ASSERT_KIND(fixture_draft(c.bobs, c.bob, c.chat, "well", 0), DONE);
     pair_settle(c.p);
-    uint64_t head = rig_state(c.bobs, c.bob, 0)->head;
-    pair_move(c.p, rig_q(c.bobs, c.bob), 0);
-    c.bobs = pair_of(c.p, rig_q(c.bobs, c.bob));
+    uint64_t head = fixture_state(c.bobs, c.bob, 0)->head;
+    pair_move(c.p, fixture_q(c.bobs, c.bob), 0);
+    c.bobs = pair_of(c.p, fixture_q(c.bobs, c.bob));
     assert_ptr_equal(c.bobs, c.p->shards[0]);
-    assert_int_equal(rig_state(c.bobs, c.bob, 0)->head, head);
-    assert_int_equal(rig_chat_state(c.bobs, c.bob, c.chat)->draft.len, 4);
+    assert_int_equal(fixture_state(c.bobs, c.bob, 0)->head, head);
+    assert_int_equal(fixture_chat_state(c.bobs, c.bob, c.chat)->draft.len, 4);
 
     pair_move(c.p, c.chat, 1);
     c.chats = pair_of(c.p, c.chat);
     assert_ptr_equal(c.chats, c.p->shards[1]);
-    assert_string_equal(strchr(rig_who(c.chats, c.ann, c.chat, 1), ':'), ":got");
-    ASSERT_KIND(rig_read(c.chats, c.bob, c.chat, 1), DONE);
+    assert_string_equal(strchr(fixture_who(c.chats, c.ann, c.chat, 1), ':'), ":got");
+    ASSERT_KIND(fixture_read(c.chats, c.bob, c.chat, 1), DONE);
     pair_settle(c.p);
-    assert_int_equal(rig_chat_state(c.bobs, c.bob, c.chat)->read_seq, 1);
-    assert_int_equal(rig_chat_state(c.anns, c.ann, c.chat)->others_read_seq, 1);
+    assert_int_equal(fixture_chat_state(c.bobs, c.bob, c.chat)->read_seq, 1);
+    assert_int_equal(fixture_chat_state(c.anns, c.ann, c.chat)->others_read_seq, 1);
     pair_destroy(c.p);
 }
 
 /* That the chat is a request may be told later than that the message has come. Then it must not look answered. */
-static void a_late_request_shows_nothing(void **state)
+TEST(a_late_request_shows_nothing)
 {
-    (void)state;
     cast c = cast_new();
     Mesh__Settings settings = MESH__SETTINGS__INIT;
     Mesh__StateSet set = MESH__STATE_SET__INIT;
     settings.requests = true;
-    set.user = rig_q(c.bobs, c.bob);
+    set.user = fixture_q(c.bobs, c.bob);
     set.op = MESH__STATE_OP__STATE_SETTINGS;
     set.settings = &settings;
     MESH_MSG(msg, STATE_SET, state_set, &set);
     msg.key = set.user;
-    ASSERT_KIND(rig_ask(c.bobs, &msg), DONE);
-    rig_say(c.chats, c.ann, c.bob, "do you know me?");
+    ASSERT_KIND(fixture_ask(c.bobs, &msg), DONE);
+    fixture_say(c.chats, c.ann, c.bob, "do you know me?");
     pair_settle(c.p);
-    rig_forget(c.bobs);
+    fixture_forget(c.bobs);
     c.p->seen[1] = 0;
-    ASSERT_KIND(rig_got(c.bobs, c.bob, "phone", 1), DONE);
+    ASSERT_KIND(fixture_got(c.bobs, c.bob, "phone", 1), DONE);
     const Mesh__Marks *marks = NULL;
     for (size_t i = 0; i < c.bobs->n_seen; i++) {
         const Mesh__Msg *seen = c.bobs->seen[i].msg;
@@ -191,20 +184,19 @@ static void a_late_request_shows_nothing(void **state)
     assert_int_equal(marks->delivered_seq, 1);
     assert_int_equal(marks->request, 1);
     pair_settle(c.p);
-    assert_int_equal(rig_chat_state(c.anns, c.ann, c.chat)->others_delivered_seq, 0);
+    assert_int_equal(fixture_chat_state(c.anns, c.ann, c.chat)->others_delivered_seq, 0);
     pair_destroy(c.p);
 }
 
 /* A router that answers with gaps, or an entry that is no mark's, does no harm. */
-static void nonsense_changes_nothing(void **state)
+TEST(nonsense_changes_nothing)
 {
-    (void)state;
     cast c = cast_new();
-    rig_say(c.chats, c.ann, c.bob, "one");
+    fixture_say(c.chats, c.ann, c.bob, "one");
     pair_settle(c.p);
-    rig_forget(c.bobs);
+    fixture_forget(c.bobs);
     c.p->seen[1] = 0;
-    ASSERT_KIND(rig_got(c.bobs, c.bob, "phone", 1), DONE);
+    ASSERT_KIND(fixture_got(c.bobs, c.bob, "phone", 1), DONE);
     const Mesh__Deliver *deliver = NULL;
     for (size_t i = 0; i < c.bobs->n_seen; i++) {
         deliver = c.bobs->seen[i].msg->body_case == MESH__MSG__BODY_DELIVER ? c.bobs->seen[i].msg->deliver : deliver;
@@ -221,29 +213,18 @@ static void nonsense_changes_nothing(void **state)
     delivered.n_gaps = 1;
     delivered.gaps = gaps;
     MESH_MSG(msg, DELIVERED, delivered, &delivered);
-    rig_give(c.bobs, RIG_R1, &msg);
+    fixture_give(c.bobs, FIXTURE_R1, &msg);
     assert_int_equal(store_core_error(c.bobs->core), MESH_OK);
 
     Mesh__Append append = MESH__APPEND__INIT;
     append.entry = deliver->entry;
     append.n_users = deliver->n_users;
     append.users = deliver->users;
-    deliver->entry->marks[0]->to = rig_q(c.bobs, "somebody-else");
+    deliver->entry->marks[0]->to = fixture_q(c.bobs, "somebody-else");
     MESH_MSG(wrong, APPEND, append, &append);
     wrong.key = c.chat;
-    ASSERT_FAULT(rig_ask(c.chats, &wrong), FAULT_MALFORMED);
+    ASSERT_FAULT(fixture_ask(c.chats, &wrong), FAULT_MALFORMED);
     pair_settle(c.p);
-    assert_int_equal(rig_chat_state(c.anns, c.ann, c.chat)->others_delivered_seq, 1);
+    assert_int_equal(fixture_chat_state(c.anns, c.ann, c.chat)->others_delivered_seq, 1);
     pair_destroy(c.p);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(marks_travel_like_messages),     RIG_TEST(a_late_request_shows_nothing),
-        RIG_TEST(no_crash_loses_a_mark),          RIG_TEST(an_old_mark_does_not_undo_marked_as_unread),
-        RIG_TEST(read_all_goes_on_after_a_crash), RIG_TEST(hiding_reaches_chats_elsewhere),
-        RIG_TEST(slots_take_the_feed_along),      RIG_TEST(nonsense_changes_nothing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

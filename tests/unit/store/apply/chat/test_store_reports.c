@@ -6,13 +6,13 @@
 static Mesh__Msg *report(rig *r, const char *user, const char *chat, uint64_t seq, const char *reason)
 {
     Mesh__Report ask = MESH__REPORT__INIT;
-    ask.user = rig_q(r, user);
-    ask.chat = rig_q(r, chat);
+    ask.user = fixture_q(r, user);
+    ask.chat = fixture_q(r, chat);
     ask.seq = seq;
     ask.reason = (char *)(uintptr_t)reason;
     MESH_MSG(msg, REPORT, report, &ask);
     msg.key = ask.chat;
-    return rig_ask(r, &msg);
+    return fixture_ask(r, &msg);
 }
 
 static const Mesh__ReportPage *list(rig *r, uint32_t limit, ProtobufCBinaryData after)
@@ -35,19 +35,18 @@ static const Mesh__ReportPage *all(rig *r)
 static Mesh__Msg *take_off(rig *r, const char *chat, uint64_t seq)
 {
     Mesh__ReportDone done = MESH__REPORT_DONE__INIT;
-    done.chat = rig_q(r, chat);
+    done.chat = fixture_q(r, chat);
     done.seq = seq;
     MESH_MSG(msg, REPORT_DONE, report_done, &done);
     msg.key = done.chat;
-    return rig_ask(r, &msg);
+    return fixture_ask(r, &msg);
 }
 
-static void a_report_keeps_the_message_and_the_words(void **state)
+TEST(a_report_keeps_the_message_and_the_words)
 {
-    (void)state;
-    rig *r = rig_ready();
-    rig_create(r, "ann", "g1", "c", "bob cat", MESH__HISTORY_RULE__HISTORY_ALL);
-    ASSERT_KIND(rig_post_text(r, "bob", "g1", "rude words"), SENT);
+    rig *r = fixture_ready();
+    fixture_create(r, "ann", "g1", "c", "bob cat", MESH__HISTORY_RULE__HISTORY_ALL);
+    ASSERT_KIND(fixture_post_text(r, "bob", "g1", "rude words"), SENT);
     ASSERT_KIND(report(r, "ann", "g1", 2, "insults"), DONE);
     ASSERT_KIND(report(r, "cat", "g1", 2, "rude"), DONE);
     ASSERT_KIND(report(r, "ann", "g1", 2, "insults me"), DONE); /* replaces the first words */
@@ -58,29 +57,27 @@ static void a_report_keeps_the_message_and_the_words(void **state)
     assert_int_equal(page->items[0]->n_complaints, 2);
     assert_string_equal(page->items[0]->complaints[0]->reason, "insults me");
     assert_string_equal(page->items[0]->complaints[1]->user, "default/cat");
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void who_may_not_read_it_cannot_report_it(void **state)
+TEST(who_may_not_read_it_cannot_report_it)
 {
-    (void)state;
-    rig *r = rig_ready();
-    rig_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
+    rig *r = fixture_ready();
+    fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     ASSERT_FAULT(report(r, "eve", "g1", 1, ""), FAULT_NOT_FOUND);
     ASSERT_FAULT(report(r, "ann", "g2", 1, ""), FAULT_NOT_FOUND);
     ASSERT_FAULT(report(r, "ann", "g1", 2, ""), FAULT_NOT_FOUND);
     ASSERT_FAULT(report(r, "ann", "g1", 0, ""), FAULT_NOT_FOUND);
     assert_int_equal(all(r)->n_items, 0);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void the_list_is_paged_bounded_and_gets_shorter(void **state)
+TEST(the_list_is_paged_bounded_and_gets_shorter)
 {
-    (void)state;
-    rig *r = rig_ready();
-    rig_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
+    rig *r = fixture_ready();
+    fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     for (unsigned i = 0; i < STORE_REPORTS_CHAT + 2; i++) {
-        ASSERT_KIND(rig_post_text(r, "bob", "g1", "spam"), SENT);
+        ASSERT_KIND(fixture_post_text(r, "bob", "g1", "spam"), SENT);
         ASSERT_KIND(report(r, "ann", "g1", i + 2, "spam"), DONE);
     }
     const Mesh__ReportPage *first = list(r, 60, (ProtobufCBinaryData){ 0 });
@@ -95,15 +92,5 @@ static void the_list_is_paged_bounded_and_gets_shorter(void **state)
     assert_int_equal(all(r)->n_items, STORE_REPORTS_CHAT - 1);
     ASSERT_KIND(report(r, "ann", "g1", STORE_REPORTS_CHAT + 3, "spam"), DONE); /* there is room again */
     assert_int_equal(all(r)->n_items, STORE_REPORTS_CHAT);
-    rig_destroy(r);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_report_keeps_the_message_and_the_words),
-        cmocka_unit_test(who_may_not_read_it_cannot_report_it),
-        cmocka_unit_test(the_list_is_paged_bounded_and_gets_shorter),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    fixture_destroy(r);
 }

@@ -25,232 +25,205 @@ static Mesh__Msg *keep(rig *r, const char *user, const char *chat, uint32_t days
 
 static rig *with_messages(const char *days)
 {
-    rig *r = rig_ready();
-    rig_keep_days(r, days);
-    (void)rig_say(r, "ann", "bob", CANARY);
-    (void)rig_say(r, "ann", "bob", "and so on");
-    rig_pass_days(r, 1);
+    rig *r = fixture_ready();
+    fixture_keep_days(r, days);
+    (void)fixture_say(r, "ann", "bob", CANARY);
+    (void)fixture_say(r, "ann", "bob", "and so on");
+    fixture_pass_days(r, 1);
     return r;
 }
 
-static void a_clock_that_leaps_is_not_believed(void **state)
+TEST(a_clock_that_leaps_is_not_believed)
 {
-    (void)state;
     rig *r = with_messages("7");
     r->now.wall += MONTH_MS;
-    rig_pass_hours(r, 24);
+    fixture_pass_hours(r, 24);
     assert_true(ahead(r) > 29 * DAY_MS);
-    (void)rig_say(r, "ann", "bob", "what year is it?");
-    rig_keep_days(r, "7"); /* the next leader does not believe it either */
-    rig_pass_hours(r, 24);
+    (void)fixture_say(r, "ann", "bob", "what year is it?");
+    fixture_keep_days(r, "7"); /* the next leader does not believe it either */
+    fixture_pass_hours(r, 24);
     assert_true(ahead(r) > 29 * DAY_MS);
-    assert_int_equal(rig_rows(r, "m"), 3);
+    assert_int_equal(fixture_rows(r, "m"), 3);
     r->now.wall -= MONTH_MS;
-    rig_pass_hours(r, 2);
+    fixture_pass_hours(r, 2);
     assert_int_equal(ahead(r), 0);
-    assert_int_equal(rig_rows(r, "m"), 3);
-    rig_pass_days(r, 5); /* the days since the first message count, the leap does not */
+    assert_int_equal(fixture_rows(r, "m"), 3);
+    fixture_pass_days(r, 5); /* the days since the first message count, the leap does not */
     assert_int_equal(change_find(r, CANARY), 0);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void a_clock_that_stays_ahead_is_right(void **state)
+TEST(a_clock_that_stays_ahead_is_right)
 {
-    (void)state;
     rig *r = with_messages("7");
     r->now.wall += MONTH_MS; /* the host was off */
-    rig_pass_hours(r, 71);
-    assert_int_equal(rig_rows(r, "m"), 2);
-    rig_pass_hours(r, 3);
+    fixture_pass_hours(r, 71);
+    assert_int_equal(fixture_rows(r, "m"), 2);
+    fixture_pass_hours(r, 3);
     assert_int_equal(ahead(r), 0);
     assert_int_equal(change_find(r, CANARY), 0);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* What is too old by the time that has really passed goes meanwhile. */
-static void time_goes_on_while_the_clock_is_wrong(void **state)
+TEST(time_goes_on_while_the_clock_is_wrong)
 {
-    (void)state;
     rig *r = with_messages("2");
     r->now.wall += MONTH_MS;
-    rig_pass_hours(r, 20);
-    assert_int_equal(rig_rows(r, "m"), 2);
-    rig_pass_hours(r, 6);
+    fixture_pass_hours(r, 20);
+    assert_int_equal(fixture_rows(r, "m"), 2);
+    fixture_pass_hours(r, 6);
     assert_true(ahead(r) > 0);
     assert_int_equal(change_find(r, CANARY), 0);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* The database is of a release that had no calendar: its last message tells the time. */
-static void the_first_clock_is_not_believed_blindly(void **state)
+TEST(the_first_clock_is_not_believed_blindly)
 {
-    (void)state;
-    rig *r = rig_ready();
-    (void)rig_say(r, "ann", "bob", CANARY);
-    (void)rig_say(r, "ann", "bob", "and so on");
+    rig *r = fixture_ready();
+    (void)fixture_say(r, "ann", "bob", CANARY);
+    (void)fixture_say(r, "ann", "bob", "and so on");
     r->now.wall += MONTH_MS;
-    rig_keep_days(r, "7");
-    rig_pass_hours(r, 24);
+    fixture_keep_days(r, "7");
+    fixture_pass_hours(r, 24);
     assert_true(ahead(r) > 0);
-    assert_int_equal(rig_rows(r, "m"), 2);
-    rig_destroy(r);
+    assert_int_equal(fixture_rows(r, "m"), 2);
+    fixture_destroy(r);
 }
 
 /* ---- the rule of a chat ---- */
 
-static void a_rule_can_be_taken_back(void **state)
+TEST(a_rule_can_be_taken_back)
 {
-    (void)state;
-    rig *r = rig_ready();
-    ASSERT_KIND(rig_create(r, "ann", "g", "c", "bob cyd", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
-    ASSERT_KIND(rig_post_text(r, "ann", "g", CANARY), SENT);
-    rig_pass_days(r, 20);
+    rig *r = fixture_ready();
+    ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob cyd", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    ASSERT_KIND(fixture_post_text(r, "ann", "g", CANARY), SENT);
+    fixture_pass_days(r, 20);
     ASSERT_KIND(keep(r, "ann", "g", 1), SENT);
-    rig_pass_days(r, 2);
+    fixture_pass_days(r, 2);
     ASSERT_KIND(keep(r, "ann", "g", STORE_KEEP_DAYS_MAX), SENT);
-    rig_pass_days(r, 5);
-    assert_int_equal(rig_rows(r, "m"), 4);
+    fixture_pass_days(r, 5);
+    assert_int_equal(fixture_rows(r, "m"), 4);
     ASSERT_KIND(keep(r, "ann", "g", 9), SENT);
-    rig_pass_days(r, 4);
-    assert_int_equal(rig_rows(r, "m"), 1); /* the others are older than 9 days */
-    rig_destroy(r);
+    fixture_pass_days(r, 4);
+    assert_int_equal(fixture_rows(r, "m"), 1); /* the others are older than 9 days */
+    fixture_destroy(r);
 }
 
-static void until_a_shorter_rule_counts_the_one_before_does(void **state)
+TEST(until_a_shorter_rule_counts_the_one_before_does)
 {
-    (void)state;
-    rig *r = rig_ready();
-    ASSERT_KIND(rig_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    rig *r = fixture_ready();
+    ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     ASSERT_KIND(keep(r, "ann", "g", 10), SENT);
-    ASSERT_KIND(rig_post_text(r, "ann", "g", CANARY), SENT);
-    rig_pass_days(r, 8);
-    ASSERT_KIND(rig_post_text(r, "ann", "g", "young"), SENT);
+    ASSERT_KIND(fixture_post_text(r, "ann", "g", CANARY), SENT);
+    fixture_pass_days(r, 8);
+    ASSERT_KIND(fixture_post_text(r, "ann", "g", "young"), SENT);
     ASSERT_KIND(keep(r, "ann", "g", 1), SENT);
-    rig_pass_days(r, 1);
+    fixture_pass_days(r, 1);
     assert_true(change_find(r, CANARY) > 0);
-    rig_pass_days(r, 1);
+    fixture_pass_days(r, 1);
     assert_int_equal(change_find(r, CANARY), 0);
-    assert_int_equal(rig_rows(r, "m"), 2);
-    rig_pass_days(r, 2);
-    assert_int_equal(rig_rows(r, "m"), 1);
-    rig_destroy(r);
+    assert_int_equal(fixture_rows(r, "m"), 2);
+    fixture_pass_days(r, 2);
+    assert_int_equal(fixture_rows(r, "m"), 1);
+    fixture_destroy(r);
 }
 
 /* An inbox loses its first rows, of all chats, so a device that was away must begin anew. */
-static void a_shorter_rule_spares_inboxes_as_long(void **state)
+TEST(a_shorter_rule_spares_inboxes_as_long)
 {
-    (void)state;
-    rig *r = rig_with_people("ann bob", NULL);
-    const char *chat = rig_direct(r, "ann", "bob");
-    uint64_t era = rig_hello(r, "bob", "phone", 0, UINT64_MAX)->attached->era;
-    (void)rig_say(r, "ann", "bob", CANARY);
-    (void)rig_say(r, "ann", "bob", "and so on");
-    rig_pass_days(r, 5);
+    rig *r = fixture_with_people("ann bob", NULL);
+    const char *chat = fixture_direct(r, "ann", "bob");
+    uint64_t era = fixture_hello(r, "bob", "phone", 0, UINT64_MAX)->attached->era;
+    (void)fixture_say(r, "ann", "bob", CANARY);
+    (void)fixture_say(r, "ann", "bob", "and so on");
+    fixture_pass_days(r, 5);
     ASSERT_KIND(keep(r, "ann", chat, 1), SENT);
-    rig_pass_days(r, 2);
-    (void)rig_say(r, "ann", "bob", "before it counts");
-    assert_false(rig_hello(r, "bob", "phone", era, 1)->attached->resync);
-    rig_pass_days(r, 2);
+    fixture_pass_days(r, 2);
+    (void)fixture_say(r, "ann", "bob", "before it counts");
+    assert_false(fixture_hello(r, "bob", "phone", era, 1)->attached->resync);
+    fixture_pass_days(r, 2);
     assert_int_equal(change_find(r, CANARY), 0);
-    assert_true(rig_hello(r, "bob", "phone", era, 1)->attached->resync);
-    rig_destroy(r);
+    assert_true(fixture_hello(r, "bob", "phone", era, 1)->attached->resync);
+    fixture_destroy(r);
 }
 
-static void the_picture_of_a_group_outlives_its_messages(void **state)
+TEST(the_picture_of_a_group_outlives_its_messages)
 {
-    (void)state;
-    rig *r = rig_ready();
-    rig_keep_days(r, "2");
-    ASSERT_KIND(rig_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
-    ASSERT_KIND(rig_post_text(r, "ann", "g", CANARY), SENT);
+    rig *r = fixture_ready();
+    fixture_keep_days(r, "2");
+    ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    ASSERT_KIND(fixture_post_text(r, "ann", "g", CANARY), SENT);
     ASSERT_KIND(change_picture(r, "ann", "g", "parley:one"), SENT);
-    ASSERT_KIND(rig_post_text(r, "ann", "g", CANARY), SENT);
-    ASSERT_KIND(rig_post_text(r, "ann", "g", "the last one"), SENT);
-    rig_pass_days(r, 4);
+    ASSERT_KIND(fixture_post_text(r, "ann", "g", CANARY), SENT);
+    ASSERT_KIND(fixture_post_text(r, "ann", "g", "the last one"), SENT);
+    fixture_pass_days(r, 4);
     assert_int_equal(change_find(r, CANARY), 0);
-    assert_string_equal(rig_summary(r, "bob", rig_q(r, "g"))->picture->ref, "parley:one");
+    assert_string_equal(fixture_summary(r, "bob", fixture_q(r, "g"))->picture->ref, "parley:one");
     assert_string_equal(change_see(r, "bob", "g", 3)->attachments[0]->ref, "parley:one"); /* as a download finds it */
     ASSERT_KIND(change_picture(r, "ann", "g", "parley:two"), SENT);
-    rig_pass_days(r, 4);
+    fixture_pass_days(r, 4);
     assert_int_equal(change_find(r, "parley:one"), 0);
-    ASSERT_KIND(rig_post_text(r, "ann", "g", "and on"), SENT);
-    rig_pass_days(r, 4);
-    assert_string_equal(rig_summary(r, "bob", rig_q(r, "g"))->picture->ref, "parley:two");
-    uint64_t seq = rig_summary(r, "bob", rig_q(r, "g"))->picture->seq;
+    ASSERT_KIND(fixture_post_text(r, "ann", "g", "and on"), SENT);
+    fixture_pass_days(r, 4);
+    assert_string_equal(fixture_summary(r, "bob", fixture_q(r, "g"))->picture->ref, "parley:two");
+    uint64_t seq = fixture_summary(r, "bob", fixture_q(r, "g"))->picture->seq;
     ASSERT_KIND(change_do(r, "ann", "g", MESH__CHANGE_OP__CHANGE_DELETE, seq), SENT);
     assert_int_equal(change_find(r, "parley:two"), 0);
-    assert_null(rig_summary(r, "bob", rig_q(r, "g"))->picture);
-    rig_destroy(r);
+    assert_null(fixture_summary(r, "bob", fixture_q(r, "g"))->picture);
+    fixture_destroy(r);
 }
 
 /* ---- a direct chat ---- */
 
-static void both_people_of_a_direct_chat_set_its_rule(void **state)
+TEST(both_people_of_a_direct_chat_set_its_rule)
 {
-    (void)state;
     Mesh__Rules more = MESH__RULES__INIT;
-    rig *r = rig_with_people("ann bob", NULL);
-    const char *chat = rig_direct(r, "ann", "bob");
-    (void)rig_say(r, "ann", "bob", CANARY);
+    rig *r = fixture_with_people("ann bob", NULL);
+    const char *chat = fixture_direct(r, "ann", "bob");
+    (void)fixture_say(r, "ann", "bob", CANARY);
     ASSERT_FAULT(keep(r, "cyd", chat, 4), FAULT_NOT_FOUND);
     more.pin = MESH__ROLE__ROLE_ADMIN;
     ASSERT_FAULT(change_rules(r, "ann", chat, more), FAULT_DENIED);
-    assert_null(rig_summary(r, "ann", chat)->rules);
+    assert_null(fixture_summary(r, "ann", chat)->rules);
     ASSERT_KIND(keep(r, "ann", chat, 4), SENT);
     ASSERT_KIND(keep(r, "bob", chat, 5), SENT);
     ASSERT_KIND(keep(r, "ann", chat, 5), SENT); /* it is so already */
-    assert_int_equal(rig_summary(r, "ann", chat)->rules->keep_days, 5);
+    assert_int_equal(fixture_summary(r, "ann", chat)->rules->keep_days, 5);
     const Mesh__Entry *told = change_see(r, "ann", chat, 3);
     assert_int_equal(told->kind, MESH__ENTRY_KIND__ENTRY_RULES);
-    assert_string_equal(told->sender, rig_q(r, "bob"));
+    assert_string_equal(told->sender, fixture_q(r, "bob"));
     assert_true(told->rules->keep_days == 5 && told->rules->post == MESH__ROLE__ROLE_NONE);
-    rig_pass_days(r, 4);
-    assert_int_equal(rig_rows(r, "m"), 3);
-    rig_pass_days(r, 1);
+    fixture_pass_days(r, 4);
+    assert_int_equal(fixture_rows(r, "m"), 3);
+    fixture_pass_days(r, 1);
     assert_int_equal(change_find(r, CANARY), 0);
-    assert_int_equal(rig_rows(r, "m"), 1);
-    rig_destroy(r);
+    assert_int_equal(fixture_rows(r, "m"), 1);
+    fixture_destroy(r);
 }
 
 /* What eve wrote may be all that bob has to show. */
-static void who_is_blocked_deletes_nothing(void **state)
+TEST(who_is_blocked_deletes_nothing)
 {
-    (void)state;
-    rig *r = rig_with_people("eve bob", NULL);
-    const char *chat = rig_direct(r, "eve", "bob");
-    (void)rig_say(r, "eve", "bob", CANARY);
-    (void)rig_say(r, "eve", "bob", "and more of it");
+    rig *r = fixture_with_people("eve bob", NULL);
+    const char *chat = fixture_direct(r, "eve", "bob");
+    (void)fixture_say(r, "eve", "bob", CANARY);
+    (void)fixture_say(r, "eve", "bob", "and more of it");
     ASSERT_KIND(keep(r, "eve", chat, 1), SENT);
-    ASSERT_KIND(rig_block(r, "bob", "eve", true), DONE);
-    rig_run(r);
-    rig_pass_days(r, 5);
+    ASSERT_KIND(fixture_block(r, "bob", "eve", true), DONE);
+    fixture_run(r);
+    fixture_pass_days(r, 5);
     assert_true(change_find(r, CANARY) > 0);
     ASSERT_KIND(keep(r, "eve", chat, 2), SENT); /* eve notices nothing */
     ASSERT_FAULT(keep(r, "bob", chat, 3), FAULT_DENIED);
-    rig_pass_days(r, 5);
+    fixture_pass_days(r, 5);
     assert_true(change_find(r, CANARY) > 0);
-    ASSERT_KIND(rig_block(r, "bob", "eve", false), DONE);
-    rig_run(r);
-    rig_pass_days(r, 3);
+    ASSERT_KIND(fixture_block(r, "bob", "eve", false), DONE);
+    fixture_run(r);
+    fixture_pass_days(r, 3);
     assert_true(change_find(r, CANARY) > 0);
-    rig_pass_days(r, 1);
+    fixture_pass_days(r, 1);
     assert_int_equal(change_find(r, CANARY), 0);
-    rig_destroy(r);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(a_clock_that_leaps_is_not_believed),
-        RIG_TEST(a_clock_that_stays_ahead_is_right),
-        RIG_TEST(time_goes_on_while_the_clock_is_wrong),
-        RIG_TEST(the_first_clock_is_not_believed_blindly),
-        RIG_TEST(a_rule_can_be_taken_back),
-        RIG_TEST(until_a_shorter_rule_counts_the_one_before_does),
-        RIG_TEST(a_shorter_rule_spares_inboxes_as_long),
-        RIG_TEST(the_picture_of_a_group_outlives_its_messages),
-        RIG_TEST(both_people_of_a_direct_chat_set_its_rule),
-        RIG_TEST(who_is_blocked_deletes_nothing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    fixture_destroy(r);
 }

@@ -6,32 +6,32 @@
 static Mesh__Msg *make(rig *r, const char *user, const char *hash)
 {
     Mesh__UserAdd add = MESH__USER_ADD__INIT;
-    add.user = rig_q(r, user);
+    add.user = fixture_q(r, user);
     add.password = (char *)(uintptr_t)hash;
     MESH_MSG(msg, USER_ADD, user_add, &add);
     msg.key = add.user;
-    return rig_ask(r, &msg);
+    return fixture_ask(r, &msg);
 }
 
 static const Mesh__Account *account(rig *r, const char *user, const char *device)
 {
     Mesh__AccountAsk ask = MESH__ACCOUNT_ASK__INIT;
-    ask.user = rig_q(r, user);
+    ask.user = fixture_q(r, user);
     ask.device = (char *)(uintptr_t)device;
     MESH_MSG(msg, ACCOUNT_ASK, account_ask, &ask);
     msg.key = ask.user;
-    const Mesh__Msg *answer = rig_ask(r, &msg);
+    const Mesh__Msg *answer = fixture_ask(r, &msg);
     ASSERT_KIND(answer, ACCOUNT);
     return answer->account;
 }
 
 static Mesh__Msg *revoke(rig *r, const char *user, Mesh__Revoke with)
 {
-    with.user = rig_q(r, user);
+    with.user = fixture_q(r, user);
     MESH_MSG(msg, REVOKE, revoke, &with);
     msg.key = with.user;
     msg.epoch = 9;
-    return rig_ask(r, &msg);
+    return fixture_ask(r, &msg);
 }
 
 static Mesh__Revoke change(const char *was, const char *password)
@@ -45,15 +45,14 @@ static Mesh__Revoke change(const char *was, const char *password)
 
 static void restart(rig *r)
 {
-    rig_close(r);
-    rig_open(r);
-    rig_run(r);
+    fixture_close(r);
+    fixture_open(r);
+    fixture_run(r);
 }
 
-static void an_id_has_one_account(void **state)
+TEST(an_id_has_one_account)
 {
-    (void)state;
-    rig *r = rig_with_people("ann", NULL);
+    rig *r = fixture_with_people("ann", NULL);
     ASSERT_FAULT(make(r, "ann", "hash"), FAULT_CONFLICT); /* she came with a token */
     ASSERT_KIND(make(r, "bob", "hash"), DONE);
     ASSERT_KIND(make(r, "bob", "hash"), DONE); /* the answer was lost */
@@ -62,13 +61,12 @@ static void an_id_has_one_account(void **state)
     assert_string_equal(account(r, "bob", "")->password, "hash");
     assert_string_equal(account(r, "ann", "")->password, "");
     assert_string_equal(account(r, "zeo", "")->password, "");
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void a_new_password_ends_all_tokens(void **state)
+TEST(a_new_password_ends_all_tokens)
 {
-    (void)state;
-    rig *r = rig_with_people("ann", NULL);
+    rig *r = fixture_with_people("ann", NULL);
     ASSERT_KIND(make(r, "bob", "one"), DONE);
     ASSERT_FAULT(revoke(r, "ann", change("", "two")), FAULT_NOT_FOUND);
     ASSERT_FAULT(revoke(r, "bob", change("else", "two")), FAULT_CONFLICT);
@@ -78,46 +76,44 @@ static void a_new_password_ends_all_tokens(void **state)
     restart(r);
     assert_string_equal(account(r, "bob", "")->password, "two");
     uint64_t voided = account(r, "bob", "phone")->voided_ms;
-    assert_true(voided >= RIG_WALL);
-    rig_sleep(r, 1000);
+    assert_true(voided >= FIXTURE_WALL);
+    fixture_sleep(r, 1000);
     Mesh__Revoke phone = MESH__REVOKE__INIT;
     phone.device = mesh_arena_strdup(r->arena, "phone");
     ASSERT_KIND(revoke(r, "bob", phone), DONE);
     assert_true(account(r, "bob", "phone")->voided_ms > voided);
     assert_int_equal(account(r, "bob", "laptop")->voided_ms, voided);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* It holds: a token may have been stolen before anybody used it. */
-static void a_revocation_says_that_nobody_has_come(void **state)
+TEST(a_revocation_says_that_nobody_has_come)
 {
-    (void)state;
     const Mesh__Revoke all = MESH__REVOKE__INIT;
-    rig *r = rig_with_people("ann", NULL);
+    rig *r = fixture_with_people("ann", NULL);
     ASSERT_KIND(make(r, "bob", "one"), DONE);
     assert_true(revoke(r, "zeo", all)->done->never_came);
     assert_true(revoke(r, "zeo", all)->done->never_came); /* the first answer was lost */
     assert_true(account(r, "zeo", "")->voided_ms > 0);
     assert_false(revoke(r, "ann", all)->done->never_came);
     assert_false(revoke(r, "bob", all)->done->never_came);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 static Mesh__Msg *put(rig *r, const char *user, const char *hash)
 {
     Mesh__UserAdd add = MESH__USER_ADD__INIT;
-    add.user = rig_q(r, user);
+    add.user = fixture_q(r, user);
     add.password = (char *)(uintptr_t)hash;
     MESH_MSG(msg, USER_PUT, user_put, &add);
     msg.key = add.user;
-    return rig_ask(r, &msg);
+    return fixture_ask(r, &msg);
 }
 
 /* Also to who came with a token, or was deleted: the app's backend says who that is. */
-static void the_app_gives_a_first_password(void **state)
+TEST(the_app_gives_a_first_password)
 {
-    (void)state;
-    rig *r = rig_with_people("ann", NULL);
+    rig *r = fixture_with_people("ann", NULL);
     ASSERT_FAULT(make(r, "ann", "own"), FAULT_CONFLICT);
     ASSERT_KIND(put(r, "ann", "first"), DONE);
     ASSERT_KIND(put(r, "ann", "first"), DONE); /* the answer was lost */
@@ -127,68 +123,65 @@ static void the_app_gives_a_first_password(void **state)
     ASSERT_KIND(revoke(r, "ann", change("first", "")), DONE);
     ASSERT_KIND(put(r, "ann", "second"), DONE);
     assert_string_equal(account(r, "ann", "")->password, "second");
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void nobody_gets_the_id_of_a_deleted_account(void **state)
+TEST(nobody_gets_the_id_of_a_deleted_account)
 {
-    (void)state;
-    rig *r = rig_with_people("ann", NULL);
+    rig *r = fixture_with_people("ann", NULL);
     ASSERT_KIND(make(r, "bob", "one"), DONE);
     ASSERT_KIND(revoke(r, "bob", change("one", "")), DONE);
     ASSERT_KIND(revoke(r, "bob", change("one", "")), DONE);
     restart(r);
     assert_string_equal(account(r, "bob", "")->password, "");
     ASSERT_FAULT(make(r, "bob", "two"), FAULT_CONFLICT);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 static Mesh__Msg *write_to(rig *r, const char *user, const char *peer)
 {
-    Mesh__Send send = rig_send_body(r, user, rig_direct(r, user, peer), peer, rig_id(r), "hi");
+    Mesh__Send send = fixture_send_body(r, user, fixture_direct(r, user, peer), peer, fixture_id(r), "hi");
     MESH_MSG(msg, SEND, send, &send);
     msg.key = send.chat;
-    return rig_ask(r, &msg);
+    return fixture_ask(r, &msg);
 }
 
 /* An app writes with its API key, and people use HTTP: they have no device. */
-static void nobody_gets_the_id_of_who_acted_without_a_device(void **state)
+TEST(nobody_gets_the_id_of_who_acted_without_a_device)
 {
-    (void)state;
-    rig *r = rig_with_people("ann", NULL);
+    rig *r = fixture_with_people("ann", NULL);
     ASSERT_KIND(write_to(r, "app", "ann"), SENT);
     ASSERT_KIND(write_to(r, "ann", "bob"), SENT);
     Mesh__Revoke phone = MESH__REVOKE__INIT;
     phone.device = mesh_arena_strdup(r->arena, "phone");
     ASSERT_KIND(revoke(r, "cyd", phone), DONE);
-    rig_run(r);
+    fixture_run(r);
     restart(r);
     ASSERT_FAULT(make(r, "app", "hash"), FAULT_CONFLICT);
     ASSERT_FAULT(make(r, "cyd", "hash"), FAULT_CONFLICT);
     ASSERT_KIND(make(r, "bob", "hash"), DONE); /* others wrote to this id, and nobody used it */
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* issued: ms after the start; by: the request. */
 static Mesh__Msg *use(rig *r, const char *jti, uint64_t issued, const char *by)
 {
     Mesh__Token token = MESH__TOKEN__INIT;
-    token.issued_ms = RIG_WALL + issued;
+    token.issued_ms = FIXTURE_WALL + issued;
     token.jti = (char *)(uintptr_t)jti;
     Mesh__CodeUse code = MESH__CODE_USE__INIT;
-    code.user = rig_q(r, "bob");
+    code.user = fixture_q(r, "bob");
     code.token = &token;
     code.by = (char *)(uintptr_t)by;
     code.until_ms = token.issued_ms + 100000;
     MESH_MSG(msg, CODE_USE, code_use, &code);
     msg.key = code.user;
-    return rig_ask(r, &msg);
+    return fixture_ask(r, &msg);
 }
 
-static void a_code_is_good_once(void **state)
+TEST(a_code_is_good_once)
 {
-    (void)state;
-    rig *r = rig_with_people("ann", NULL);
+    rig *r = fixture_with_people("ann", NULL);
     ASSERT_KIND(use(r, "one", 0, "first"), DONE);
     ASSERT_KIND(use(r, "one", 0, "first"), DONE); /* the answer was lost */
     ASSERT_FAULT(use(r, "one", 0, "second"), FAULT_CONFLICT);
@@ -196,22 +189,21 @@ static void a_code_is_good_once(void **state)
     ASSERT_FAULT(use(r, "one", 0, "second"), FAULT_CONFLICT);
     ASSERT_KIND(use(r, "one", 0, "first"), DONE);
     ASSERT_KIND(use(r, "two", 0, "second"), DONE);
-    rig_sleep(r, 1000);
+    fixture_sleep(r, 1000);
     ASSERT_KIND(revoke(r, "bob", (Mesh__Revoke)MESH__REVOKE__INIT), DONE); /* all that bob has */
     ASSERT_FAULT(use(r, "one", 0, "first"), FAULT_UNAUTHORIZED);
     ASSERT_FAULT(use(r, "three", 0, "third"), FAULT_UNAUTHORIZED);
     ASSERT_KIND(use(r, "four", 5000, "third"), DONE);
     ASSERT_FAULT(use(r, "", 5000, "third"), FAULT_MALFORMED);
     ASSERT_FAULT(use(r, "five", 5000, ""), FAULT_MALFORMED);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* Codes that have ended are forgotten, so that there is room for others. */
-static void codes_make_room(void **state)
+TEST(codes_make_room)
 {
-    (void)state;
     char jti[16];
-    rig *r = rig_with_people("ann", NULL);
+    rig *r = fixture_with_people("ann", NULL);
     for (unsigned i = 0; i < STORE_REVOKED_TOKENS_MAX; i++) {
         (void)snprintf(jti, sizeof jti, "code%u", i);
         ASSERT_KIND(use(r, jti, 0, "ann"), DONE);
@@ -220,36 +212,35 @@ static void codes_make_room(void **state)
     Mesh__Revoke phone = MESH__REVOKE__INIT;
     phone.device = mesh_arena_strdup(r->arena, "phone");
     ASSERT_KIND(revoke(r, "bob", phone), DONE); /* that always goes */
-    rig_sleep(r, 200000);
+    fixture_sleep(r, 200000);
     ASSERT_KIND(use(r, "more", 200000, "ann"), DONE);
     ASSERT_FAULT(use(r, "more", 200000, "bob"), FAULT_CONFLICT);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 static Mesh__Msg *card(rig *r, const char *user, bool known)
 {
     Mesh__CardAsk ask = MESH__CARD_ASK__INIT;
-    ask.user = rig_q(r, user);
+    ask.user = fixture_q(r, user);
     ask.known = known;
     MESH_MSG(msg, CARD_ASK, card_ask, &ask);
     msg.key = ask.user;
-    return rig_ask(r, &msg);
+    return fixture_ask(r, &msg);
 }
 
-static void a_card_stays_until_the_account_is_deleted(void **state)
+TEST(a_card_stays_until_the_account_is_deleted)
 {
-    (void)state;
-    rig *r = rig_with_people("ann", NULL);
+    rig *r = fixture_with_people("ann", NULL);
     Mesh__Card fields = MESH__CARD__INIT;
     fields.avatar = mesh_arena_strdup(r->arena, "avatars/bob");
     Mesh__CardSet set = MESH__CARD_SET__INIT;
-    set.user = rig_q(r, "bob");
+    set.user = fixture_q(r, "bob");
     set.card = &fields;
     MESH_MSG(msg, CARD_SET, card_set, &set);
     msg.key = set.user;
     ASSERT_KIND(make(r, "bob", "one"), DONE);
-    ASSERT_KIND(rig_ask(r, &msg), DONE);
-    ASSERT_KIND(rig_rename(r, "bob", "Bob"), DONE);
+    ASSERT_KIND(fixture_ask(r, &msg), DONE);
+    ASSERT_KIND(fixture_rename(r, "bob", "Bob"), DONE);
     restart(r);
     const Mesh__Msg *bob = card(r, "bob", true);
     ASSERT_KIND(bob, CARD);
@@ -261,7 +252,7 @@ static void a_card_stays_until_the_account_is_deleted(void **state)
     ASSERT_FAULT(card(r, "bob", true), FAULT_NO_SUCH_USER);
     ASSERT_FAULT(card(r, "zeo", true), FAULT_NO_SUCH_USER);
     ASSERT_KIND(card(r, "zeo", false), CARD);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 static void set(rig *r, const char *user, const char *name, const char *avatar)
@@ -269,51 +260,48 @@ static void set(rig *r, const char *user, const char *name, const char *avatar)
     Mesh__Card fields = MESH__CARD__INIT;
     fields.avatar = (char *)(uintptr_t)avatar;
     Mesh__UserAdd add = MESH__USER_ADD__INIT;
-    add.user = rig_q(r, user);
+    add.user = fixture_q(r, user);
     add.name = (char *)(uintptr_t)name;
     add.card = &fields;
     MESH_MSG(msg, USER_ADD, user_add, &add);
     msg.key = add.user;
-    ASSERT_KIND(rig_ask(r, &msg), DONE);
+    ASSERT_KIND(fixture_ask(r, &msg), DONE);
 }
 
-static void a_device_of_before_brings_nobody_back(void **state)
+TEST(a_device_of_before_brings_nobody_back)
 {
-    (void)state;
-    rig *r = rig_with_people("ann", NULL);
+    rig *r = fixture_with_people("ann", NULL);
     ASSERT_KIND(make(r, "bob", "one"), DONE);
-    rig_hello(r, "bob", "phone", 0, UINT64_MAX);
-    rig_sleep(r, 1000);
+    fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
+    fixture_sleep(r, 1000);
     ASSERT_KIND(revoke(r, "bob", change("one", "")), DONE);
     ASSERT_FAULT(card(r, "bob", true), FAULT_NO_SUCH_USER);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void the_app_takes_a_picture_away(void **state)
+TEST(the_app_takes_a_picture_away)
 {
-    (void)state;
-    rig *r = rig_with_people("ann", NULL);
+    rig *r = fixture_with_people("ann", NULL);
     Mesh__Card fields = MESH__CARD__INIT;
     fields.locale = mesh_arena_strdup(r->arena, "de");
     Mesh__UserAdd to = MESH__USER_ADD__INIT;
-    to.user = rig_q(r, "bob");
+    to.user = fixture_q(r, "bob");
     to.card = &fields;
     to.no_avatar = true;
     MESH_MSG(msg, USER_PUT, user_put, &to);
     msg.key = to.user;
     set(r, "bob", "Bob", "a/1");
-    ASSERT_KIND(rig_ask(r, &msg), DONE);
+    ASSERT_KIND(fixture_ask(r, &msg), DONE);
     restart(r);
     assert_string_equal(card(r, "bob", true)->card->avatar, "");
     assert_string_equal(card(r, "bob", true)->card->locale, "de");
     assert_string_equal(card(r, "bob", true)->card->name, "Bob");
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void the_app_says_who_somebody_is(void **state)
+TEST(the_app_says_who_somebody_is)
 {
-    (void)state;
-    rig *r = rig_with_people("ann", NULL);
+    rig *r = fixture_with_people("ann", NULL);
     set(r, "bob", "Bob", "a/1");
     set(r, "bob", "", "a/2");
     restart(r);
@@ -323,30 +311,30 @@ static void the_app_says_who_somebody_is(void **state)
     assert_string_equal(card(r, "bob", true)->card->name, "Robert");
     assert_string_equal(card(r, "bob", true)->card->avatar, "a/2");
     Mesh__Cards ask = MESH__CARDS__INIT;
-    char *users[] = { rig_q(r, "zeo"), rig_q(r, "bob"), rig_q(r, "ann") };
+    char *users[] = { fixture_q(r, "zeo"), fixture_q(r, "bob"), fixture_q(r, "ann") };
     ask.users = users;
     ask.n_users = 3;
     MESH_MSG(msg, CARDS, cards, &ask);
     msg.key = users[0];
-    const Mesh__Msg *answer = rig_ask(r, &msg);
+    const Mesh__Msg *answer = fixture_ask(r, &msg);
     ASSERT_KIND(answer, CARDS);
     assert_int_equal(answer->cards->n_found, 2);
     assert_int_equal(answer->cards->n_rest, 0);
     assert_string_equal(answer->cards->found[0]->name, "Robert");
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 static Mesh__Msg *spend_once(rig *r, Mesh__SpendKind kind, uint64_t amount, uint64_t request)
 {
     Mesh__Spend spend = MESH__SPEND__INIT;
-    spend.user = rig_q(r, "ann");
+    spend.user = fixture_q(r, "ann");
     spend.kind = kind;
     spend.amount = amount;
     spend.limit = 100;
     spend.request = request;
     MESH_MSG(msg, SPEND, spend, &spend);
     msg.key = spend.user;
-    return rig_ask(r, &msg);
+    return fixture_ask(r, &msg);
 }
 
 static Mesh__Msg *spend(rig *r, Mesh__SpendKind kind, uint64_t amount)
@@ -354,41 +342,38 @@ static Mesh__Msg *spend(rig *r, Mesh__SpendKind kind, uint64_t amount)
     return spend_once(r, kind, amount, 0);
 }
 
-static void a_repeated_request_counts_once(void **state)
+TEST(a_repeated_request_counts_once)
 {
-    (void)state;
-    rig *r = rig_with_people("ann", NULL);
+    rig *r = fixture_with_people("ann", NULL);
     ASSERT_KIND(spend_once(r, MESH__SPEND_KIND__SPEND_PEOPLE, 60, 7), DONE);
     restart(r);
     ASSERT_KIND(spend_once(r, MESH__SPEND_KIND__SPEND_PEOPLE, 60, 7), DONE);
     ASSERT_FAULT(spend_once(r, MESH__SPEND_KIND__SPEND_PEOPLE, 60, 8), FAULT_RATE_LIMITED);
     ASSERT_KIND(spend_once(r, MESH__SPEND_KIND__SPEND_PEOPLE, 40, 9), DONE);
     ASSERT_KIND(spend_once(r, MESH__SPEND_KIND__SPEND_PEOPLE, 60, 7), DONE); /* it was counted while there was room */
-    rig_sleep(r, STORE_SPEND_MS);
+    fixture_sleep(r, STORE_SPEND_MS);
     ASSERT_KIND(spend_once(r, MESH__SPEND_KIND__SPEND_PEOPLE, 60, 7), DONE); /* another day: it counts again */
     ASSERT_FAULT(spend_once(r, MESH__SPEND_KIND__SPEND_PEOPLE, 41, 9), FAULT_RATE_LIMITED);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void only_the_last_requests_are_remembered(void **state)
+TEST(only_the_last_requests_are_remembered)
 {
-    (void)state;
-    rig *r = rig_with_people("ann", NULL);
+    rig *r = fixture_with_people("ann", NULL);
     for (uint64_t i = 1; i <= STORE_SPEND_REQUESTS + 1; i++) {
         ASSERT_KIND(spend_once(r, MESH__SPEND_KIND__SPEND_CHATS, 0, i), DONE);
     }
     ASSERT_KIND(spend_once(r, MESH__SPEND_KIND__SPEND_CHATS, 101, STORE_SPEND_REQUESTS + 1), DONE);
     ASSERT_KIND(spend_once(r, MESH__SPEND_KIND__SPEND_CHATS, 101, 2), DONE);
     ASSERT_FAULT(spend_once(r, MESH__SPEND_KIND__SPEND_CHATS, 101, 1), FAULT_RATE_LIMITED);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void a_day_has_its_limits(void **state)
+TEST(a_day_has_its_limits)
 {
-    (void)state;
-    rig *r = rig_with_people("ann", NULL);
+    rig *r = fixture_with_people("ann", NULL);
     ASSERT_KIND(spend(r, MESH__SPEND_KIND__SPEND_LOOKUPS, 60), DONE);
-    rig_sleep(r, 3600000);
+    fixture_sleep(r, 3600000);
     restart(r);
     ASSERT_KIND(spend(r, MESH__SPEND_KIND__SPEND_UPLOADS, 100), DONE);
     const Mesh__Msg *late = spend(r, MESH__SPEND_KIND__SPEND_LOOKUPS, 41);
@@ -397,45 +382,21 @@ static void a_day_has_its_limits(void **state)
     assert_int_equal(late->fault->day, MESH__SPEND_KIND__SPEND_LOOKUPS);
     ASSERT_KIND(spend(r, MESH__SPEND_KIND__SPEND_LOOKUPS, 40), DONE);
     ASSERT_FAULT(spend(r, MESH__SPEND_KIND__SPEND_LOOKUPS, UINT64_MAX), FAULT_RATE_LIMITED);
-    rig_sleep(r, STORE_SPEND_MS - 3600000);
+    fixture_sleep(r, STORE_SPEND_MS - 3600000);
     ASSERT_KIND(spend(r, MESH__SPEND_KIND__SPEND_LOOKUPS, 100), DONE);
     ASSERT_FAULT(spend(r, MESH__SPEND_KIND__SPEND_UPLOADS, 1), FAULT_RATE_LIMITED); /* its day began later */
     ASSERT_FAULT(spend(r, MESH__SPEND_KIND__SPEND_NONE, 1), FAULT_MALFORMED);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void bad_fields_are_refused(void **state)
+TEST(bad_fields_are_refused)
 {
-    (void)state;
     static char hash[200];
-    rig *r = rig_with_people("ann", NULL);
+    rig *r = fixture_with_people("ann", NULL);
     memset(hash, 'h', sizeof hash - 1);
     ASSERT_FAULT(make(r, "bob", hash), FAULT_MALFORMED);
     Mesh__Revoke one_device = change("a", "b");
     one_device.device = mesh_arena_strdup(r->arena, "phone");
     ASSERT_FAULT(revoke(r, "bob", one_device), FAULT_MALFORMED);
-    rig_destroy(r);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(a_repeated_request_counts_once),
-        RIG_TEST(only_the_last_requests_are_remembered),
-        RIG_TEST(an_id_has_one_account),
-        RIG_TEST(a_new_password_ends_all_tokens),
-        RIG_TEST(a_revocation_says_that_nobody_has_come),
-        RIG_TEST(the_app_gives_a_first_password),
-        RIG_TEST(nobody_gets_the_id_of_a_deleted_account),
-        RIG_TEST(nobody_gets_the_id_of_who_acted_without_a_device),
-        RIG_TEST(a_card_stays_until_the_account_is_deleted),
-        RIG_TEST(a_device_of_before_brings_nobody_back),
-        RIG_TEST(the_app_says_who_somebody_is),
-        RIG_TEST(the_app_takes_a_picture_away),
-        RIG_TEST(a_day_has_its_limits),
-        RIG_TEST(a_code_is_good_once),
-        RIG_TEST(codes_make_room),
-        RIG_TEST(bad_fields_are_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    fixture_destroy(r);
 }

@@ -9,7 +9,7 @@ static Mesh__Msg *hello(rig *r, uint64_t session, uint64_t attempt)
     attach.session = session;
     attach.attempt = attempt;
     attach.fresh = true;
-    return rig_attach(r, &attach, "bob", "phone");
+    return fixture_attach(r, &attach, "bob", "phone");
 }
 
 static Mesh__Msg *again(rig *r, uint64_t session, uint64_t generation)
@@ -17,7 +17,7 @@ static Mesh__Msg *again(rig *r, uint64_t session, uint64_t generation)
     Mesh__Attach attach = MESH__ATTACH__INIT;
     attach.session = session;
     attach.generation = generation;
-    return rig_attach(r, &attach, "bob", "phone");
+    return fixture_attach(r, &attach, "bob", "phone");
 }
 
 #define ASSERT_GENERATION(answer, number)                                                                              \
@@ -27,62 +27,59 @@ static Mesh__Msg *again(rig *r, uint64_t session, uint64_t generation)
         assert_int_equal(attached_->attached->generation, (number));                                                   \
     } while (0)
 
-static void a_hello_that_is_repeated_keeps_its_generation(void **state)
+TEST(a_hello_that_is_repeated_keeps_its_generation)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     ASSERT_GENERATION(hello(r, 11, 0), 1);
     ASSERT_GENERATION(hello(r, 11, 0), 1);
-    (void)rig_say(r, "ann", "bob", "hi");
-    ASSERT_KIND(rig_ack(r, "bob", "phone", 1), DONE);
-    rig_close(r);
-    rig_open(r);
-    rig_with_router(r);
-    rig_sleep(r, 100);
+    (void)fixture_say(r, "ann", "bob", "hi");
+    ASSERT_KIND(fixture_ack(r, "bob", "phone", 1), DONE);
+    fixture_close(r);
+    fixture_open(r);
+    fixture_with_router(r);
+    fixture_sleep(r, 100);
     ASSERT_GENERATION(hello(r, 11, 0), 1); /* the row has it */
     ASSERT_GENERATION(hello(r, 12, 0), 2);
     ASSERT_FAULT(again(r, 11, 1), FAULT_REPLACED);
     ASSERT_GENERATION(again(r, 12, 2), 2);
     ASSERT_GENERATION(hello(r, 12, 0), 2);
     ASSERT_GENERATION(hello(r, 11, 0), 3); /* no attempts to tell by: whoever comes later */
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void two_of_one_entry(void **state)
+TEST(two_of_one_entry)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     uint64_t corr[2];
     for (int i = 0; i < 2; i++) {
         Mesh__Attach attach = MESH__ATTACH__INIT;
-        attach.user = rig_q(r, "bob");
+        attach.user = fixture_q(r, "bob");
         attach.device = (char[]){ "phone" };
         attach.session = 11;
         attach.fresh = true;
         MESH_MSG(msg, ATTACH, attach, &attach);
         msg.key = attach.user;
-        corr[i] = rig_post(r, RIG_R1, &msg);
+        corr[i] = fixture_post(r, FIXTURE_R1, &msg);
     }
-    rig_run(r);
-    ASSERT_GENERATION(rig_answer(r, corr[0]), 1);
-    ASSERT_GENERATION(rig_answer(r, corr[1]), 1);
-    rig_destroy(r);
+    fixture_run(r);
+    ASSERT_GENERATION(fixture_answer(r, corr[0]), 1);
+    ASSERT_GENERATION(fixture_answer(r, corr[1]), 1);
+    fixture_destroy(r);
 }
 
-static void the_later_hello_wins(void **state)
+TEST(the_later_hello_wins)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     ASSERT_GENERATION(hello(r, 11, 5), 1);
     ASSERT_GENERATION(hello(r, 12, 6), 2);
     ASSERT_FAULT(hello(r, 11, 5), FAULT_REPLACED);
     ASSERT_GENERATION(hello(r, 12, 6), 2);
-    rig_sleep(r, 61000);
-    rig_lease(r, RIG_R1, 11, false);
-    rig_run(r);
+    fixture_sleep(r, 61000);
+    fixture_lease(r, FIXTURE_R1, 11, false);
+    fixture_run(r);
     ASSERT_GENERATION(hello(r, 11, 5), 3); /* nobody was heard of for a minute */
     ASSERT_GENERATION(hello(r, 12, 6), 4); /* it does not hold the row any more */
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 static void on_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *answer)
@@ -102,7 +99,7 @@ static uint64_t apply(rig *r, uint64_t session, bool once)
     mesh_buf payload = { 0 }, frame = { 0 };
     uint64_t generation = 0;
     Mesh__Attach attach = MESH__ATTACH__INIT;
-    attach.user = rig_q(r, "bob");
+    attach.user = fixture_q(r, "bob");
     attach.device = (char[]){ "phone" };
     attach.session = session;
     attach.fresh = true;
@@ -127,7 +124,7 @@ static const Store__DeviceRow *device_row(rig *r)
     store_key key;
     mesh_buf value = { 0 };
     ProtobufCMessage *stored;
-    const char *bob = rig_q(r, "bob");
+    const char *bob = fixture_q(r, "bob");
     store_key_device(&key, mesh_id_slot(mesh_conf_hash_key(r->conf), bob), bob, "phone");
     assert_int_equal(store_kv_get(r->kv, store_key_slice(&key), &value), MESH_OK);
     assert_int_equal(mesh_wire_unpack(&store__device_row__descriptor, mesh_buf_slice(&value), r->arena, &stored),
@@ -141,10 +138,9 @@ static uint64_t session_in_row(rig *r)
     return device_row(r)->session;
 }
 
-static void an_attach_of_an_older_log_means_what_it_meant(void **state)
+TEST(an_attach_of_an_older_log_means_what_it_meant)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     assert_int_equal(apply(r, 11, false), 1);
     assert_int_equal(session_in_row(r), 0);
     assert_int_equal(apply(r, 11, false), 2);
@@ -153,15 +149,14 @@ static void an_attach_of_an_older_log_means_what_it_meant(void **state)
     assert_int_equal(apply(r, 11, true), 3);
     assert_int_equal(apply(r, 11, false), 4);
     assert_int_equal(session_in_row(r), 0);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* The leader's own version writes nothing for them, and all replicas must have the same rows. */
-static void what_an_older_leader_did_not_know_changes_no_row(void **state)
+TEST(what_an_older_leader_did_not_know_changes_no_row)
 {
-    (void)state;
-    rig *r = rig_ready();
-    char *bob = rig_q(r, "bob");
+    rig *r = fixture_ready();
+    char *bob = fixture_q(r, "bob");
     store_user *user;
     for (int once = 0; once < 2; once++) {
         assert_int_equal(apply(r, 11, once == 1), 1 + once);
@@ -169,7 +164,7 @@ static void what_an_older_leader_did_not_know_changes_no_row(void **state)
         assert_int_equal(store_users_get(r->core->fsm->users, bob, &user), MESH_OK);
         assert_string_equal(user->name, "");
     }
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 static Store__AppliedRow applied_row(rig *r)
@@ -204,11 +199,10 @@ static mesh_err open_at_level(rig *r, uint32_t level, char *why, size_t why_size
     return err;
 }
 
-static void the_rows_say_which_version_can_read_them(void **state)
+TEST(the_rows_say_which_version_can_read_them)
 {
-    (void)state;
     char why[256] = "";
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     (void)apply(r, 11, false);
     assert_int_equal(applied_row(r).level, 0);
     (void)apply(r, 11, true);
@@ -218,49 +212,32 @@ static void the_rows_say_which_version_can_read_them(void **state)
     assert_int_equal(open_at_level(r, STORE_GROUP_LEVEL, why, sizeof why), MESH_OK);
     assert_int_equal(open_at_level(r, STORE_GROUP_LEVEL + 1, why, sizeof why), MESH_UNSUPPORTED);
     assert_non_null(strstr(why, "a later version"));
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* A slot may bring a row with a session to a shard that has a voter of the version before, which drops the field. */
-static void below_the_level_a_session_is_not_kept(void **state)
+TEST(below_the_level_a_session_is_not_kept)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     ASSERT_GENERATION(hello(r, 11, 0), 1);
-    (void)rig_say(r, "ann", "bob", "hi");
-    (void)rig_say(r, "ann", "bob", "and");
-    ASSERT_KIND(rig_ack(r, "bob", "phone", 1), DONE);
+    (void)fixture_say(r, "ann", "bob", "hi");
+    (void)fixture_say(r, "ann", "bob", "and");
+    ASSERT_KIND(fixture_ack(r, "bob", "phone", 1), DONE);
     assert_int_equal(session_in_row(r), 11);
     r->core->fsm->level = 0;
-    ASSERT_KIND(rig_ack(r, "bob", "phone", 2), DONE);
+    ASSERT_KIND(fixture_ack(r, "bob", "phone", 2), DONE);
     assert_int_equal(session_in_row(r), 0);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void from_outside_it_is_nothing(void **state)
+TEST(from_outside_it_is_nothing)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     Mesh__Attach attach = MESH__ATTACH__INIT;
     MESH_MSG(msg, ATTACH_ONCE, attach_once, &attach);
-    attach.user = rig_q(r, "bob");
+    attach.user = fixture_q(r, "bob");
     attach.device = (char[]){ "phone" };
     msg.key = attach.user;
-    ASSERT_FAULT(rig_ask(r, &msg), FAULT_MALFORMED);
-    rig_destroy(r);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(a_hello_that_is_repeated_keeps_its_generation),
-        RIG_TEST(two_of_one_entry),
-        RIG_TEST(the_later_hello_wins),
-        RIG_TEST(an_attach_of_an_older_log_means_what_it_meant),
-        RIG_TEST(what_an_older_leader_did_not_know_changes_no_row),
-        RIG_TEST(the_rows_say_which_version_can_read_them),
-        RIG_TEST(below_the_level_a_session_is_not_kept),
-        RIG_TEST(from_outside_it_is_nothing),
-    };
-    return cmocka_run_group_tests_name("store attach", tests, NULL, NULL);
+    ASSERT_FAULT(fixture_ask(r, &msg), FAULT_MALFORMED);
+    fixture_destroy(r);
 }

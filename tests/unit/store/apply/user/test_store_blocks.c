@@ -1,236 +1,214 @@
 /* People at a store core: whom they block, which chats they leave, and how they are called. */
 #include "tests/fixtures/store/blocks.h"
 
-static void what_the_blocked_one_writes_reaches_only_them(void **state)
+TEST(what_the_blocked_one_writes_reaches_only_them)
 {
-    (void)state;
-    rig *r = rig_with_people("ann bob", NULL);
-    char *chat = rig_direct(r, "ann", "bob");
-    rig_say(r, "ann", "bob", "one");
-    rig_say(r, "bob", "ann", "two");
-    ASSERT_KIND(rig_block(r, "ann", "bob", true), DONE);
-    assert_int_equal(rig_say(r, "bob", "ann", "three")->seq, 3);
-    assert_int_equal(rig_inbox(r, "ann", 0, 9)->head, 2);
-    assert_int_equal(rig_inbox(r, "bob", 0, 9)->head, 3);
-    Mesh__Msg *refused = rig_send(r, "ann", chat, "bob", "m", "four");
+    rig *r = fixture_with_people("ann bob", NULL);
+    char *chat = fixture_direct(r, "ann", "bob");
+    fixture_say(r, "ann", "bob", "one");
+    fixture_say(r, "bob", "ann", "two");
+    ASSERT_KIND(fixture_block(r, "ann", "bob", true), DONE);
+    assert_int_equal(fixture_say(r, "bob", "ann", "three")->seq, 3);
+    assert_int_equal(fixture_inbox(r, "ann", 0, 9)->head, 2);
+    assert_int_equal(fixture_inbox(r, "bob", 0, 9)->head, 3);
+    Mesh__Msg *refused = fixture_send(r, "ann", chat, "bob", "m", "four");
     ASSERT_FAULT(refused, FAULT_DENIED);
     assert_string_equal(refused->fault->detail, FAULT_DETAIL_BLOCKED);
-    assert_string_equal(rig_blocked(r, "ann", ""), "bob");
-    assert_string_equal(rig_blocked(r, "bob", ""), "");
+    assert_string_equal(fixture_blocked(r, "ann", ""), "bob");
+    assert_string_equal(fixture_blocked(r, "bob", ""), "");
 
-    ASSERT_KIND(rig_block(r, "ann", "bob", false), DONE);
-    assert_string_equal(rig_blocked(r, "ann", ""), "");
-    rig_say(r, "bob", "ann", "four");
-    rig_say(r, "ann", "bob", "five");
-    assert_int_equal(rig_inbox(r, "ann", 0, 9)->head, 4);
-    assert_string_equal(rig_seen_seqs(r, "ann", chat), "1 2 4 5");
-    assert_string_equal(rig_seen_seqs(r, "bob", chat), "1 2 3 4 5");
-    rig_destroy(r);
+    ASSERT_KIND(fixture_block(r, "ann", "bob", false), DONE);
+    assert_string_equal(fixture_blocked(r, "ann", ""), "");
+    fixture_say(r, "bob", "ann", "four");
+    fixture_say(r, "ann", "bob", "five");
+    assert_int_equal(fixture_inbox(r, "ann", 0, 9)->head, 4);
+    assert_string_equal(fixture_seen_seqs(r, "ann", chat), "1 2 4 5");
+    assert_string_equal(fixture_seen_seqs(r, "bob", chat), "1 2 3 4 5");
+    fixture_destroy(r);
 }
 
 /* All that bob can ask for is as it was. */
-static void the_blocked_one_notices_nothing(void **state)
+TEST(the_blocked_one_notices_nothing)
 {
-    (void)state;
-    rig *r = rig_with_people("ann bob", NULL);
-    char *chat = rig_direct(r, "ann", "bob");
-    rig_say(r, "bob", "ann", "one");
-    rig_say(r, "bob", "ann", "two");
-    ASSERT_KIND(rig_read(r, "ann", chat, 1), DONE);
-    const Mesh__Summary before = *rig_summary(r, "bob", chat);
-    const char *who = rig_who(r, "bob", chat, 1);
-    assert_int_equal(rig_member_list(r, "bob", chat)->read_by->count, 0);
-    uint64_t head = rig_state(r, "bob", 0)->head;
-    ASSERT_KIND(rig_block(r, "ann", "bob", true), DONE);
-    ASSERT_KIND(rig_read(r, "ann", chat, 2), DONE); /* she may still read what she has */
-    ASSERT_KIND(rig_got(r, "ann", "phone", 2), DONE);
-    const Mesh__Summary *after = rig_summary(r, "bob", chat);
+    rig *r = fixture_with_people("ann bob", NULL);
+    char *chat = fixture_direct(r, "ann", "bob");
+    fixture_say(r, "bob", "ann", "one");
+    fixture_say(r, "bob", "ann", "two");
+    ASSERT_KIND(fixture_read(r, "ann", chat, 1), DONE);
+    const Mesh__Summary before = *fixture_summary(r, "bob", chat);
+    const char *who = fixture_who(r, "bob", chat, 1);
+    assert_int_equal(fixture_member_list(r, "bob", chat)->read_by->count, 0);
+    uint64_t head = fixture_state(r, "bob", 0)->head;
+    ASSERT_KIND(fixture_block(r, "ann", "bob", true), DONE);
+    ASSERT_KIND(fixture_read(r, "ann", chat, 2), DONE); /* she may still read what she has */
+    ASSERT_KIND(fixture_got(r, "ann", "phone", 2), DONE);
+    const Mesh__Summary *after = fixture_summary(r, "bob", chat);
     assert_int_equal(after->member_count, before.member_count);
     assert_int_equal(after->member_count, 2);
     assert_int_equal(after->role, before.role);
     assert_string_equal(after->peer, "default/ann");
-    assert_string_equal(rig_who(r, "bob", chat, 1), who);
-    assert_string_equal(rig_who(r, "bob", chat, 2), "ann:-");
-    assert_int_equal(rig_member_list(r, "bob", chat)->read_by->count, 0);
-    assert_string_equal(rig_members_of(r, "bob", chat), "ann:3:1 bob:3:0");
-    assert_int_equal(rig_state(r, "bob", 0)->head, head);
-    assert_int_equal(rig_summary(r, "ann", chat)->unread, 0);
-    assert_int_equal(rig_chat_state(r, "ann", chat)->read_seq, 2);
+    assert_string_equal(fixture_who(r, "bob", chat, 1), who);
+    assert_string_equal(fixture_who(r, "bob", chat, 2), "ann:-");
+    assert_int_equal(fixture_member_list(r, "bob", chat)->read_by->count, 0);
+    assert_string_equal(fixture_members_of(r, "bob", chat), "ann:3:1 bob:3:0");
+    assert_int_equal(fixture_state(r, "bob", 0)->head, head);
+    assert_int_equal(fixture_summary(r, "ann", chat)->unread, 0);
+    assert_int_equal(fixture_chat_state(r, "ann", chat)->read_seq, 2);
 
-    rig_say(r, "bob", "ann", "three");
-    ASSERT_KIND(rig_block(r, "ann", "bob", false), DONE);
-    assert_int_equal(rig_state(r, "bob", 0)->head, head);
-    assert_int_equal(rig_summary(r, "ann", chat)->unread, 0); /* what was missed is not unread */
-    rig_say(r, "bob", "ann", "four");
-    assert_int_equal(rig_summary(r, "ann", chat)->unread, 1);
-    rig_destroy(r);
+    fixture_say(r, "bob", "ann", "three");
+    ASSERT_KIND(fixture_block(r, "ann", "bob", false), DONE);
+    assert_int_equal(fixture_state(r, "bob", 0)->head, head);
+    assert_int_equal(fixture_summary(r, "ann", chat)->unread, 0); /* what was missed is not unread */
+    fixture_say(r, "bob", "ann", "four");
+    assert_int_equal(fixture_summary(r, "ann", chat)->unread, 1);
+    fixture_destroy(r);
 }
 
-static void a_block_is_there_before_the_chat(void **state)
+TEST(a_block_is_there_before_the_chat)
 {
-    (void)state;
-    rig *r = rig_with_people("ann eve", NULL);
-    char *chat = rig_direct(r, "ann", "eve");
-    ASSERT_KIND(rig_block(r, "ann", "eve", true), DONE);
-    ASSERT_FAULT(rig_send(r, "ann", chat, "eve", "m", "hi"), FAULT_DENIED);
-    rig_close(r);
-    rig_open(r);
-    rig_run(r);
-    assert_int_equal(rig_say(r, "eve", "ann", "one")->seq, 1);
-    assert_int_equal(rig_inbox(r, "ann", 0, 9)->head, 0);
-    assert_int_equal(rig_summary(r, "eve", chat)->member_count, 2);
-    ASSERT_FAULT(rig_send(r, "ann", chat, "eve", "m", "hi"), FAULT_DENIED);
-    ASSERT_FAULT(rig_history(r, "ann", chat, (Mesh__History)MESH__HISTORY__INIT), FAULT_NOT_FOUND);
-    ASSERT_KIND(rig_block(r, "ann", "eve", false), DONE);
-    rig_close(r);
-    rig_open(r);
-    rig_run(r);
-    rig_say(r, "eve", "ann", "two");
-    assert_string_equal(rig_seen_seqs(r, "ann", chat), "2");
-    assert_int_equal(rig_inbox(r, "ann", 0, 9)->head, 1);
-    rig_destroy(r);
+    rig *r = fixture_with_people("ann eve", NULL);
+    char *chat = fixture_direct(r, "ann", "eve");
+    ASSERT_KIND(fixture_block(r, "ann", "eve", true), DONE);
+    ASSERT_FAULT(fixture_send(r, "ann", chat, "eve", "m", "hi"), FAULT_DENIED);
+    fixture_close(r);
+    fixture_open(r);
+    fixture_run(r);
+    assert_int_equal(fixture_say(r, "eve", "ann", "one")->seq, 1);
+    assert_int_equal(fixture_inbox(r, "ann", 0, 9)->head, 0);
+    assert_int_equal(fixture_summary(r, "eve", chat)->member_count, 2);
+    ASSERT_FAULT(fixture_send(r, "ann", chat, "eve", "m", "hi"), FAULT_DENIED);
+    ASSERT_FAULT(fixture_history(r, "ann", chat, (Mesh__History)MESH__HISTORY__INIT), FAULT_NOT_FOUND);
+    ASSERT_KIND(fixture_block(r, "ann", "eve", false), DONE);
+    fixture_close(r);
+    fixture_open(r);
+    fixture_run(r);
+    fixture_say(r, "eve", "ann", "two");
+    assert_string_equal(fixture_seen_seqs(r, "ann", chat), "2");
+    assert_int_equal(fixture_inbox(r, "ann", 0, 9)->head, 1);
+    fixture_destroy(r);
 }
 
-static void minds_may_change_as_often_as_they_like(void **state)
+TEST(minds_may_change_as_often_as_they_like)
 {
-    (void)state;
-    rig *r = rig_with_people("ann bob", NULL);
-    char *chat = rig_direct(r, "ann", "bob");
+    rig *r = fixture_with_people("ann bob", NULL);
+    char *chat = fixture_direct(r, "ann", "bob");
     uint64_t got = 0;
     for (unsigned i = 0; i < 2 * STORE_SPANS_MAX; i++) {
-        rig_say(r, "bob", "ann", "heard");
+        fixture_say(r, "bob", "ann", "heard");
         got++;
-        ASSERT_KIND(rig_block(r, "ann", "bob", true), DONE);
-        rig_say(r, "bob", "ann", "not heard");
-        ASSERT_KIND(rig_block(r, "ann", "bob", false), DONE);
-        ASSERT_KIND(rig_block(r, "ann", "bob", true), DONE); /* nothing came in between */
-        ASSERT_KIND(rig_block(r, "ann", "bob", false), DONE);
-        assert_int_equal(rig_inbox(r, "ann", 0, 1)->head, got);
+        ASSERT_KIND(fixture_block(r, "ann", "bob", true), DONE);
+        fixture_say(r, "bob", "ann", "not heard");
+        ASSERT_KIND(fixture_block(r, "ann", "bob", false), DONE);
+        ASSERT_KIND(fixture_block(r, "ann", "bob", true), DONE); /* nothing came in between */
+        ASSERT_KIND(fixture_block(r, "ann", "bob", false), DONE);
+        assert_int_equal(fixture_inbox(r, "ann", 0, 1)->head, got);
     }
-    rig_close(r);
-    rig_open(r);
-    rig_run(r);
-    rig_say(r, "ann", "bob", "last");
-    assert_int_equal(rig_inbox(r, "ann", 0, 1)->head, got + 1);
-    assert_string_equal(rig_summary(r, "bob", chat)->last->sender, "default/ann");
-    rig_destroy(r);
+    fixture_close(r);
+    fixture_open(r);
+    fixture_run(r);
+    fixture_say(r, "ann", "bob", "last");
+    assert_int_equal(fixture_inbox(r, "ann", 0, 1)->head, got + 1);
+    assert_string_equal(fixture_summary(r, "bob", chat)->last->sender, "default/ann");
+    fixture_destroy(r);
 }
 
-static void blocks_are_listed_in_pages(void **state)
+TEST(blocks_are_listed_in_pages)
 {
-    (void)state;
-    rig *r = rig_with_people("ann", NULL);
-    ASSERT_KIND(rig_block(r, "ann", "dan", true), DONE);
-    ASSERT_KIND(rig_block(r, "ann", "bob", true), DONE);
-    ASSERT_KIND(rig_block(r, "ann", "cat", true), DONE);
-    ASSERT_KIND(rig_block(r, "ann", "cat", false), DONE);
-    ASSERT_KIND(rig_block(r, "ann", "eve", true), DONE);
-    assert_string_equal(rig_blocked(r, "ann", ""), "bob dan more");
-    assert_string_equal(rig_blocked(r, "ann", "dan"), "eve");
-    assert_string_equal(rig_blocked(r, "ann", "cat"), "dan eve");
-    ASSERT_FAULT(rig_block(r, "ann", "ann", true), FAULT_INVALID);
-    const Mesh__StatePage *page = rig_state(r, "ann", 0);
+    rig *r = fixture_with_people("ann", NULL);
+    ASSERT_KIND(fixture_block(r, "ann", "dan", true), DONE);
+    ASSERT_KIND(fixture_block(r, "ann", "bob", true), DONE);
+    ASSERT_KIND(fixture_block(r, "ann", "cat", true), DONE);
+    ASSERT_KIND(fixture_block(r, "ann", "cat", false), DONE);
+    ASSERT_KIND(fixture_block(r, "ann", "eve", true), DONE);
+    assert_string_equal(fixture_blocked(r, "ann", ""), "bob dan more");
+    assert_string_equal(fixture_blocked(r, "ann", "dan"), "eve");
+    assert_string_equal(fixture_blocked(r, "ann", "cat"), "dan eve");
+    ASSERT_FAULT(fixture_block(r, "ann", "ann", true), FAULT_INVALID);
+    const Mesh__StatePage *page = fixture_state(r, "ann", 0);
     assert_int_equal(page->n_items, 4);
     assert_string_equal(page->items[2]->person->user, "default/cat");
     assert_false(page->items[2]->person->blocked);
     assert_int_equal(page->items[2]->person->block, 0); /* the number is the store's own business */
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void whoever_leaves_a_direct_chat_comes_back_by_writing(void **state)
+TEST(whoever_leaves_a_direct_chat_comes_back_by_writing)
 {
-    (void)state;
-    rig *r = rig_with_people("ann bob", NULL);
-    char *chat = rig_direct(r, "ann", "bob");
-    rig_say(r, "ann", "bob", "one");
-    rig_say(r, "bob", "ann", "two");
-    ASSERT_KIND(rig_edit(r, "ann", chat, "l", MESH__EDIT_OP__EDIT_LEAVE, ""), SENT);
-    assert_true(rig_chat_state(r, "ann", chat)->left);
-    rig_say(r, "bob", "ann", "three");
-    assert_int_equal(rig_inbox(r, "ann", 0, 9)->head, 2);
-    assert_int_equal(rig_summary(r, "ann", chat)->role, MESH__ROLE__ROLE_NONE);
-    assert_int_equal(rig_summary(r, "bob", chat)->member_count, 2);
-    rig_say(r, "ann", "bob", "four");
-    assert_false(rig_chat_state(r, "ann", chat)->left);
-    assert_string_equal(rig_seen_seqs(r, "ann", chat), "1 2 4");
-    assert_int_equal(rig_inbox(r, "ann", 0, 9)->head, 3);
-    ASSERT_FAULT(rig_edit(r, "eve", chat, "l", MESH__EDIT_OP__EDIT_LEAVE, ""), FAULT_NOT_FOUND);
-    rig_destroy(r);
+    rig *r = fixture_with_people("ann bob", NULL);
+    char *chat = fixture_direct(r, "ann", "bob");
+    fixture_say(r, "ann", "bob", "one");
+    fixture_say(r, "bob", "ann", "two");
+    ASSERT_KIND(fixture_edit(r, "ann", chat, "l", MESH__EDIT_OP__EDIT_LEAVE, ""), SENT);
+    assert_true(fixture_chat_state(r, "ann", chat)->left);
+    fixture_say(r, "bob", "ann", "three");
+    assert_int_equal(fixture_inbox(r, "ann", 0, 9)->head, 2);
+    assert_int_equal(fixture_summary(r, "ann", chat)->role, MESH__ROLE__ROLE_NONE);
+    assert_int_equal(fixture_summary(r, "bob", chat)->member_count, 2);
+    fixture_say(r, "ann", "bob", "four");
+    assert_false(fixture_chat_state(r, "ann", chat)->left);
+    assert_string_equal(fixture_seen_seqs(r, "ann", chat), "1 2 4");
+    assert_int_equal(fixture_inbox(r, "ann", 0, 9)->head, 3);
+    ASSERT_FAULT(fixture_edit(r, "eve", chat, "l", MESH__EDIT_OP__EDIT_LEAVE, ""), FAULT_NOT_FOUND);
+    fixture_destroy(r);
 }
 
-static void names_are_current_everywhere(void **state)
+TEST(names_are_current_everywhere)
 {
-    (void)state;
-    rig *r = rig_with_people("ann bob", NULL);
-    char *chat = rig_direct(r, "ann", "bob");
-    char *room = rig_q(r, "room");
-    ASSERT_KIND(rig_rename(r, "bob", "Bob"), DONE);
-    rig_say(r, "ann", "bob", "one");
-    rig_create(r, "ann", "room", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
-    assert_string_equal(rig_summary(r, "ann", chat)->peer_name, "Bob");
-    assert_string_equal(rig_named(r, "ann", room, "bob"), "Bob");
-    assert_string_equal(rig_named(r, "bob", chat, "ann"), "ann"); /* as her token says, which came with the message */
-    ASSERT_KIND(rig_rename(r, "bob", "Robert"), DONE);
-    assert_string_equal(rig_summary(r, "ann", chat)->peer_name, "Robert");
-    assert_string_equal(rig_named(r, "ann", room, "bob"), "Robert");
-    Mesh__Send old = rig_send_body(r, "bob", room, NULL, "m", "from a device that still has the old name");
+    rig *r = fixture_with_people("ann bob", NULL);
+    char *chat = fixture_direct(r, "ann", "bob");
+    char *room = fixture_q(r, "room");
+    ASSERT_KIND(fixture_rename(r, "bob", "Bob"), DONE);
+    fixture_say(r, "ann", "bob", "one");
+    fixture_create(r, "ann", "room", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
+    assert_string_equal(fixture_summary(r, "ann", chat)->peer_name, "Bob");
+    assert_string_equal(fixture_named(r, "ann", room, "bob"), "Bob");
+    assert_string_equal(fixture_named(r, "bob", chat, "ann"),
+                        "ann"); /* as her token says, which came with the message */
+    ASSERT_KIND(fixture_rename(r, "bob", "Robert"), DONE);
+    assert_string_equal(fixture_summary(r, "ann", chat)->peer_name, "Robert");
+    assert_string_equal(fixture_named(r, "ann", room, "bob"), "Robert");
+    Mesh__Send old = fixture_send_body(r, "bob", room, NULL, "m", "from a device that still has the old name");
     old.user_name = mesh_arena_strdup(r->arena, "Bob");
     MESH_MSG(msg, SEND, send, &old);
     msg.key = old.chat;
-    ASSERT_KIND(rig_ask(r, &msg), SENT);
-    assert_string_equal(rig_named(r, "ann", room, "bob"), "Robert");
-    Mesh__Send first = rig_send_body(r, "ann", room, NULL, "m", "with a new token");
+    ASSERT_KIND(fixture_ask(r, &msg), SENT);
+    assert_string_equal(fixture_named(r, "ann", room, "bob"), "Robert");
+    Mesh__Send first = fixture_send_body(r, "ann", room, NULL, "m", "with a new token");
     first.user_name = mesh_arena_strdup(r->arena, "Ann");
     msg.send = &first;
-    ASSERT_KIND(rig_ask(r, &msg), SENT);
-    rig_close(r);
-    rig_open(r);
-    rig_run(r);
-    assert_string_equal(rig_named(r, "bob", room, "ann"), "Ann");
-    rig_destroy(r);
+    ASSERT_KIND(fixture_ask(r, &msg), SENT);
+    fixture_close(r);
+    fixture_open(r);
+    fixture_run(r);
+    assert_string_equal(fixture_named(r, "bob", room, "ann"), "Ann");
+    fixture_destroy(r);
 }
 
 /* Bob logs in with a token that calls him so. */
 static void hello_as(rig *r, const char *name)
 {
     Mesh__Attach attach = MESH__ATTACH__INIT;
-    attach.user = rig_q(r, "bob");
+    attach.user = fixture_q(r, "bob");
     attach.device = (char[]){ "phone" };
     attach.session = ++r->corr;
     attach.fresh = true;
     attach.user_name = mesh_arena_strdup(r->arena, name);
     MESH_MSG(msg, ATTACH, attach, &attach);
     msg.key = attach.user;
-    ASSERT_KIND(rig_ask(r, &msg), ATTACHED);
+    ASSERT_KIND(fixture_ask(r, &msg), ATTACHED);
 }
 
-static void a_token_names_who_has_not_said_anything(void **state)
+TEST(a_token_names_who_has_not_said_anything)
 {
-    (void)state;
-    rig *r = rig_with_people("ann", NULL);
-    char *chat = rig_direct(r, "ann", "bob");
+    rig *r = fixture_with_people("ann", NULL);
+    char *chat = fixture_direct(r, "ann", "bob");
     hello_as(r, "Bob");
-    rig_say(r, "ann", "bob", "one");
-    assert_string_equal(rig_summary(r, "ann", chat)->peer_name, "Bob");
+    fixture_say(r, "ann", "bob", "one");
+    assert_string_equal(fixture_summary(r, "ann", chat)->peer_name, "Bob");
     hello_as(r, "Bobby");
-    assert_string_equal(rig_summary(r, "ann", chat)->peer_name, "Bobby");
-    ASSERT_KIND(rig_rename(r, "bob", "Bobby"), DONE);
+    assert_string_equal(fixture_summary(r, "ann", chat)->peer_name, "Bobby");
+    ASSERT_KIND(fixture_rename(r, "bob", "Bobby"), DONE);
     hello_as(r, "Bob");
-    assert_string_equal(rig_summary(r, "ann", chat)->peer_name, "Bobby");
-    rig_destroy(r);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(what_the_blocked_one_writes_reaches_only_them),
-        RIG_TEST(the_blocked_one_notices_nothing),
-        RIG_TEST(a_block_is_there_before_the_chat),
-        RIG_TEST(minds_may_change_as_often_as_they_like),
-        RIG_TEST(blocks_are_listed_in_pages),
-        RIG_TEST(whoever_leaves_a_direct_chat_comes_back_by_writing),
-        RIG_TEST(names_are_current_everywhere),
-        RIG_TEST(a_token_names_who_has_not_said_anything),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    assert_string_equal(fixture_summary(r, "ann", chat)->peer_name, "Bobby");
+    fixture_destroy(r);
 }

@@ -18,78 +18,65 @@ static cast cast_new(void)
         char like[16];
         snprintf(like, sizeof like, "ann%u-", i);
         c.ann = pair_somebody(c.p, like, 1);
-        c.chat = rig_direct(c.p->shards[0], c.ann, c.bob);
+        c.chat = fixture_direct(c.p->shards[0], c.ann, c.bob);
         if (pair_of(c.p, c.chat) == c.p->shards[0]) {
             break;
         }
     }
     c.bobs = c.p->shards[0];
     c.anns = c.p->shards[1];
-    rig_hello(c.anns, c.ann, "phone", 0, UINT64_MAX);
-    rig_hello(c.bobs, c.bob, "phone", 0, UINT64_MAX);
+    fixture_hello(c.anns, c.ann, "phone", 0, UINT64_MAX);
+    fixture_hello(c.bobs, c.bob, "phone", 0, UINT64_MAX);
     return c;
 }
 
-static void a_block_reaches_the_chat(void **state)
+TEST(a_block_reaches_the_chat)
 {
-    (void)state;
     cast c = cast_new();
-    ASSERT_KIND(rig_block(c.anns, c.ann, c.bob, true), DONE); /* before there is a chat */
+    ASSERT_KIND(fixture_block(c.anns, c.ann, c.bob, true), DONE); /* before there is a chat */
     pair_restart(c.p, 1);
     pair_settle(c.p);
-    rig_say(c.bobs, c.bob, c.ann, "one");
+    fixture_say(c.bobs, c.bob, c.ann, "one");
     pair_settle(c.p);
-    assert_int_equal(rig_inbox(c.anns, c.ann, 0, 9)->head, 0);
-    ASSERT_FAULT(rig_send(c.bobs, c.ann, c.chat, c.bob, "m", "hi"), FAULT_DENIED);
-    ASSERT_KIND(rig_block(c.anns, c.ann, c.bob, false), DONE);
+    assert_int_equal(fixture_inbox(c.anns, c.ann, 0, 9)->head, 0);
+    ASSERT_FAULT(fixture_send(c.bobs, c.ann, c.chat, c.bob, "m", "hi"), FAULT_DENIED);
+    ASSERT_KIND(fixture_block(c.anns, c.ann, c.bob, false), DONE);
     c.p->lost = 2; /* the news come twice */
     pair_settle(c.p);
-    rig_say(c.bobs, c.bob, c.ann, "two");
+    fixture_say(c.bobs, c.bob, c.ann, "two");
     pair_settle(c.p);
-    assert_int_equal(rig_inbox(c.anns, c.ann, 0, 9)->head, 1);
-    assert_string_equal(rig_seen_seqs(c.bobs, c.ann, c.chat), "2");
+    assert_int_equal(fixture_inbox(c.anns, c.ann, 0, 9)->head, 1);
+    assert_string_equal(fixture_seen_seqs(c.bobs, c.ann, c.chat), "2");
     pair_destroy(c.p);
 }
 
-static void a_name_reaches_the_chat(void **state)
+TEST(a_name_reaches_the_chat)
 {
-    (void)state;
     cast c = cast_new();
-    ASSERT_KIND(rig_rename(c.anns, c.ann, "Ann"), DONE);
-    rig_say(c.bobs, c.bob, c.ann, "one");
+    ASSERT_KIND(fixture_rename(c.anns, c.ann, "Ann"), DONE);
+    fixture_say(c.bobs, c.bob, c.ann, "one");
     pair_settle(c.p);
-    assert_string_equal(rig_named(c.bobs, c.bob, c.chat, c.ann), "Ann");
-    ASSERT_KIND(rig_rename(c.anns, c.ann, "Anna"), DONE);
+    assert_string_equal(fixture_named(c.bobs, c.bob, c.chat, c.ann), "Ann");
+    ASSERT_KIND(fixture_rename(c.anns, c.ann, "Anna"), DONE);
     pair_settle(c.p);
-    assert_string_equal(rig_named(c.bobs, c.bob, c.chat, c.ann), "Anna");
+    assert_string_equal(fixture_named(c.bobs, c.bob, c.chat, c.ann), "Anna");
     pair_destroy(c.p);
 }
 
-static void who_leaves_is_counted_where_they_are_stored(void **state)
+TEST(who_leaves_is_counted_where_they_are_stored)
 {
-    (void)state;
     cast c = cast_new();
-    rig_say(c.bobs, c.ann, c.bob, "one");
+    fixture_say(c.bobs, c.ann, c.bob, "one");
     pair_settle(c.p);
-    ASSERT_KIND(rig_edit(c.bobs, c.ann, c.chat, "l", MESH__EDIT_OP__EDIT_LEAVE, ""), SENT);
-    rig_say(c.bobs, c.bob, c.ann, "two");
+    ASSERT_KIND(fixture_edit(c.bobs, c.ann, c.chat, "l", MESH__EDIT_OP__EDIT_LEAVE, ""), SENT);
+    fixture_say(c.bobs, c.bob, c.ann, "two");
     pair_settle(c.p);
-    assert_true(rig_chat_state(c.anns, c.ann, c.chat)->left);
-    assert_int_equal(rig_inbox(c.anns, c.ann, 0, 9)->head, 1);
-    ASSERT_KIND(rig_edit(c.bobs, c.ann, c.chat, "m", MESH__EDIT_OP__EDIT_LEAVE, ""), SENT);
-    rig_say(c.bobs, c.ann, c.bob, "three"); /* before the news that she has left again */
+    assert_true(fixture_chat_state(c.anns, c.ann, c.chat)->left);
+    assert_int_equal(fixture_inbox(c.anns, c.ann, 0, 9)->head, 1);
+    ASSERT_KIND(fixture_edit(c.bobs, c.ann, c.chat, "m", MESH__EDIT_OP__EDIT_LEAVE, ""), SENT);
+    fixture_say(c.bobs, c.ann, c.bob, "three"); /* before the news that she has left again */
     pair_settle(c.p);
-    assert_false(rig_chat_state(c.anns, c.ann, c.chat)->left);
-    assert_string_equal(rig_seen_seqs(c.bobs, c.ann, c.chat), "1 3");
+    assert_false(fixture_chat_state(c.anns, c.ann, c.chat)->left);
+    assert_string_equal(fixture_seen_seqs(c.bobs, c.ann, c.chat), "1 3");
     pair_destroy(c.p);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(a_block_reaches_the_chat),
-        RIG_TEST(a_name_reaches_the_chat),
-        RIG_TEST(who_leaves_is_counted_where_they_are_stored),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

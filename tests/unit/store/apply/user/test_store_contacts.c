@@ -5,42 +5,40 @@
 
 /* ---- contacts ---- */
 
-static void contacts_have_names_and_pages(void **state)
+TEST(contacts_have_names_and_pages)
 {
-    (void)state;
-    rig *r = rig_with_people("ann", NULL);
-    ASSERT_KIND(rig_contact(r, "ann", "dan", true), DONE);
-    ASSERT_KIND(rig_contact_named(r, "ann", "bob", "Bobby"), DONE);
-    ASSERT_KIND(rig_contact(r, "ann", "nobody-has-this-id", true), DONE);
-    ASSERT_KIND(rig_block(r, "ann", "cat", true), DONE);
-    assert_string_equal(rig_contacts(r, "ann", "", 0), "bob=Bobby dan nobody-has-this-id");
-    assert_string_equal(rig_contacts(r, "ann", "", 1), "bob=Bobby more");
-    assert_string_equal(rig_contacts(r, "ann", "bob", 2), "dan nobody-has-this-id");
-    assert_string_equal(rig_contacts(r, "ann", "c", 1), "dan more");
-    assert_string_equal(rig_blocked(r, "ann", ""), "cat");
+    rig *r = fixture_with_people("ann", NULL);
+    ASSERT_KIND(fixture_contact(r, "ann", "dan", true), DONE);
+    ASSERT_KIND(fixture_contact_named(r, "ann", "bob", "Bobby"), DONE);
+    ASSERT_KIND(fixture_contact(r, "ann", "nobody-has-this-id", true), DONE);
+    ASSERT_KIND(fixture_block(r, "ann", "cat", true), DONE);
+    assert_string_equal(fixture_contacts(r, "ann", "", 0), "bob=Bobby dan nobody-has-this-id");
+    assert_string_equal(fixture_contacts(r, "ann", "", 1), "bob=Bobby more");
+    assert_string_equal(fixture_contacts(r, "ann", "bob", 2), "dan nobody-has-this-id");
+    assert_string_equal(fixture_contacts(r, "ann", "c", 1), "dan more");
+    assert_string_equal(fixture_blocked(r, "ann", ""), "cat");
 
-    uint64_t head = rig_state(r, "ann", 0)->head;
-    ASSERT_KIND(rig_contact_named(r, "ann", "bob", "Bobby"), DONE); /* as it was */
-    ASSERT_KIND(rig_contact(r, "ann", "eve", false), DONE);         /* never was one */
-    assert_int_equal(rig_state(r, "ann", 0)->head, head);
-    ASSERT_KIND(rig_contact(r, "ann", "bob", false), DONE);
-    const Mesh__StatePage *page = rig_state(r, "ann", head);
+    uint64_t head = fixture_state(r, "ann", 0)->head;
+    ASSERT_KIND(fixture_contact_named(r, "ann", "bob", "Bobby"), DONE); /* as it was */
+    ASSERT_KIND(fixture_contact(r, "ann", "eve", false), DONE);         /* never was one */
+    assert_int_equal(fixture_state(r, "ann", 0)->head, head);
+    ASSERT_KIND(fixture_contact(r, "ann", "bob", false), DONE);
+    const Mesh__StatePage *page = fixture_state(r, "ann", head);
     assert_int_equal(page->n_items, 1);
     assert_string_equal(page->items[0]->contact->user, "default/bob");
     assert_true(page->items[0]->contact->off);
     assert_string_equal(page->items[0]->contact->name, "");
-    assert_string_equal(rig_contacts(r, "ann", "", 0), "dan nobody-has-this-id");
-    rig_destroy(r);
+    assert_string_equal(fixture_contacts(r, "ann", "", 0), "dan nobody-has-this-id");
+    fixture_destroy(r);
 }
 
-static void bad_contacts_are_refused(void **state)
+TEST(bad_contacts_are_refused)
 {
-    (void)state;
-    rig *r = rig_with_people("ann", NULL);
-    ASSERT_FAULT(rig_contact(r, "ann", "ann", true), FAULT_INVALID);
-    ASSERT_FAULT(rig_contact_named(r, "ann", "bob", "a\nb"), FAULT_INVALID);
-    assert_string_equal(rig_contacts(r, "ann", "", 0), "");
-    rig_destroy(r);
+    rig *r = fixture_with_people("ann", NULL);
+    ASSERT_FAULT(fixture_contact(r, "ann", "ann", true), FAULT_INVALID);
+    ASSERT_FAULT(fixture_contact_named(r, "ann", "bob", "a\nb"), FAULT_INVALID);
+    assert_string_equal(fixture_contacts(r, "ann", "", 0), "");
+    fixture_destroy(r);
 }
 
 static const char *person(rig *r, unsigned i)
@@ -50,85 +48,81 @@ static const char *person(rig *r, unsigned i)
     return mesh_arena_strdup(r->arena, name);
 }
 
-static void there_are_at_most_so_many_contacts(void **state)
+TEST(there_are_at_most_so_many_contacts)
 {
-    (void)state;
-    rig *r = rig_with_people("ann", NULL);
+    rig *r = fixture_with_people("ann", NULL);
     for (unsigned i = 0; i < STORE_USER_CONTACTS_MAX; i++) {
-        ASSERT_KIND(rig_contact(r, "ann", person(r, i), true), DONE);
-        rig_forget(r);
+        ASSERT_KIND(fixture_contact(r, "ann", person(r, i), true), DONE);
+        fixture_forget(r);
     }
-    ASSERT_FAULT(rig_contact(r, "ann", "more", true), FAULT_INVALID);
-    ASSERT_KIND(rig_contact_named(r, "ann", person(r, 7), "Seven"), DONE); /* who is one can get a name */
-    assert_string_equal(rig_may(r, "ann", "more"), "0");
-    ASSERT_KIND(rig_contact(r, "ann", person(r, 0), false), DONE);
-    ASSERT_KIND(rig_contact(r, "ann", "more", true), DONE);
-    ASSERT_FAULT(rig_contact(r, "ann", person(r, 0), true), FAULT_INVALID);
-    rig_destroy(r);
+    ASSERT_FAULT(fixture_contact(r, "ann", "more", true), FAULT_INVALID);
+    ASSERT_KIND(fixture_contact_named(r, "ann", person(r, 7), "Seven"), DONE); /* who is one can get a name */
+    assert_string_equal(fixture_may(r, "ann", "more"), "0");
+    ASSERT_KIND(fixture_contact(r, "ann", person(r, 0), false), DONE);
+    ASSERT_KIND(fixture_contact(r, "ann", "more", true), DONE);
+    ASSERT_FAULT(fixture_contact(r, "ann", person(r, 0), true), FAULT_INVALID);
+    fixture_destroy(r);
 }
 
 /* Devices must learn who is no contact any more, so rows stay. */
-static void rows_of_former_contacts_are_bounded(void **state)
+TEST(rows_of_former_contacts_are_bounded)
 {
-    (void)state;
-    rig *r = rig_with_people("ann", NULL);
+    rig *r = fixture_with_people("ann", NULL);
     for (unsigned i = 0; i < STORE_USER_CONTACTS_EVER; i++) {
-        ASSERT_KIND(rig_contact(r, "ann", person(r, i), true), DONE);
-        ASSERT_KIND(rig_contact(r, "ann", person(r, i), false), DONE);
-        rig_forget(r);
+        ASSERT_KIND(fixture_contact(r, "ann", person(r, i), true), DONE);
+        ASSERT_KIND(fixture_contact(r, "ann", person(r, i), false), DONE);
+        fixture_forget(r);
     }
-    ASSERT_FAULT(rig_contact(r, "ann", "more", true), FAULT_INVALID);
-    ASSERT_KIND(rig_contact(r, "ann", person(r, 3), true), DONE);
-    rig_destroy(r);
+    ASSERT_FAULT(fixture_contact(r, "ann", "more", true), FAULT_INVALID);
+    ASSERT_KIND(fixture_contact(r, "ann", person(r, 3), true), DONE);
+    fixture_destroy(r);
 }
 
 /* ---- status ---- */
 
 static const Mesh__Status *status_for_eve(rig *r, const char *user)
 {
-    return rig_permits(r, user, "eve")->status;
+    return fixture_permits(r, user, "eve")->status;
 }
 
-static void a_status_is_set_and_ends(void **state)
+TEST(a_status_is_set_and_ends)
 {
-    (void)state;
-    rig *r = rig_with_people("ann", NULL);
-    ASSERT_KIND(rig_contact(r, "ann", "eve", true), DONE);
+    rig *r = fixture_with_people("ann", NULL);
+    ASSERT_KIND(fixture_contact(r, "ann", "eve", true), DONE);
     assert_null(status_for_eve(r, "ann"));
     uint64_t since = (uint64_t)r->now.wall;
-    ASSERT_KIND(rig_status(r, "ann", MESH__STATUS_SHOW__STATUS_BUSY, "lunch", since + MINUTE), DONE);
+    ASSERT_KIND(fixture_status(r, "ann", MESH__STATUS_SHOW__STATUS_BUSY, "lunch", since + MINUTE), DONE);
     const Mesh__Status *is = status_for_eve(r, "ann");
     assert_int_equal(is->show, MESH__STATUS_SHOW__STATUS_BUSY);
     assert_string_equal(is->text, "lunch");
     assert_int_equal(is->until_ms, since + MINUTE);
     assert_int_equal(is->since_ms, since);
-    rig_sleep(r, 1000); /* the lease of the router that gets the news goes on */
-    ASSERT_KIND(rig_status(r, "ann", MESH__STATUS_SHOW__STATUS_BUSY, "still", since + 2 * MINUTE), DONE);
+    fixture_sleep(r, 1000); /* the lease of the router that gets the news goes on */
+    ASSERT_KIND(fixture_status(r, "ann", MESH__STATUS_SHOW__STATUS_BUSY, "still", since + 2 * MINUTE), DONE);
     assert_int_equal(status_for_eve(r, "ann")->since_ms, since);
 
     /* `until` in the past ends it at once, on all devices */
-    ASSERT_KIND(rig_status(r, "ann", MESH__STATUS_SHOW__STATUS_AWAY, "gone", since), DONE);
+    ASSERT_KIND(fixture_status(r, "ann", MESH__STATUS_SHOW__STATUS_AWAY, "gone", since), DONE);
     is = status_for_eve(r, "ann");
     assert_int_equal(is->show, MESH__STATUS_SHOW__STATUS_AUTO);
     assert_string_equal(is->text, "");
-    const Mesh__StateNews *news = rig_news(r, "ann");
+    const Mesh__StateNews *news = fixture_news(r, "ann");
     assert_int_equal(news->items[0]->status->show, MESH__STATUS_SHOW__STATUS_AUTO);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void bad_statuses_are_refused(void **state)
+TEST(bad_statuses_are_refused)
 {
-    (void)state;
     char longest[4 * MESH_STATUS_MAX + 5] = "";
-    rig *r = rig_with_people("ann", NULL);
+    rig *r = fixture_with_people("ann", NULL);
     for (unsigned i = 0; i < MESH_STATUS_MAX; i++) {
         strcat(longest, "\xf0\x9f\x98\x80");
     }
-    ASSERT_KIND(rig_status(r, "ann", MESH__STATUS_SHOW__STATUS_AUTO, longest, 0), DONE);
+    ASSERT_KIND(fixture_status(r, "ann", MESH__STATUS_SHOW__STATUS_AUTO, longest, 0), DONE);
     strcat(longest, "a");
-    ASSERT_FAULT(rig_status(r, "ann", MESH__STATUS_SHOW__STATUS_AUTO, longest, 0), FAULT_INVALID);
-    ASSERT_FAULT(rig_status(r, "ann", MESH__STATUS_SHOW__STATUS_AUTO, "a\tb", 0), FAULT_INVALID);
-    rig_destroy(r);
+    ASSERT_FAULT(fixture_status(r, "ann", MESH__STATUS_SHOW__STATUS_AUTO, longest, 0), FAULT_INVALID);
+    ASSERT_FAULT(fixture_status(r, "ann", MESH__STATUS_SHOW__STATUS_AUTO, "a\tb", 0), FAULT_INVALID);
+    fixture_destroy(r);
 }
 
 /* ---- last seen ---- */
@@ -138,32 +132,31 @@ static uint64_t minute(const rig *r)
     return (uint64_t)r->now.wall - (uint64_t)r->now.wall % MINUTE;
 }
 
-static void last_seen_rides_on_rows(void **state)
+TEST(last_seen_rides_on_rows)
 {
-    (void)state;
-    rig *r = rig_with_people("ann eve", NULL);
-    char *chat = rig_direct(r, "ann", "eve");
-    ASSERT_KIND(rig_contact(r, "ann", "eve", true), DONE);
-    assert_int_equal(rig_last_seen(r, "ann"), 0); /* only inactive sessions yet */
-    rig_active(r, "ann", "laptop");
+    rig *r = fixture_with_people("ann eve", NULL);
+    char *chat = fixture_direct(r, "ann", "eve");
+    ASSERT_KIND(fixture_contact(r, "ann", "eve", true), DONE);
+    assert_int_equal(fixture_last_seen(r, "ann"), 0); /* only inactive sessions yet */
+    fixture_active(r, "ann", "laptop");
     uint64_t came = minute(r);
-    assert_int_equal(rig_last_seen(r, "ann"), came);
-    rig_sleep(r, 3 * MINUTE);
-    rig_say(r, "eve", "ann", "one");
-    ASSERT_KIND(rig_got(r, "ann", "phone", 1), DONE); /* by an inactive session */
-    assert_int_equal(rig_last_seen(r, "ann"), came);
+    assert_int_equal(fixture_last_seen(r, "ann"), came);
+    fixture_sleep(r, 3 * MINUTE);
+    fixture_say(r, "eve", "ann", "one");
+    ASSERT_KIND(fixture_got(r, "ann", "phone", 1), DONE); /* by an inactive session */
+    assert_int_equal(fixture_last_seen(r, "ann"), came);
 
     Mesh__Read read = MESH__READ__INIT;
-    read.user = rig_q(r, "ann");
+    read.user = fixture_q(r, "ann");
     read.chat = chat;
     read.seq = 1;
     read.receipts = read.active = true;
     MESH_MSG(msg, READ, read, &read);
     msg.key = read.chat;
-    ASSERT_KIND(rig_ask(r, &msg), DONE);
-    assert_int_equal(rig_last_seen(r, "ann"), came + 3 * MINUTE);
+    ASSERT_KIND(fixture_ask(r, &msg), DONE);
+    assert_int_equal(fixture_last_seen(r, "ann"), came + 3 * MINUTE);
 
-    rig_sleep(r, 2 * MINUTE);
+    fixture_sleep(r, 2 * MINUTE);
     Mesh__InboxAck ack = MESH__INBOX_ACK__INIT;
     ack.user = read.user;
     ack.device = (char *)(uintptr_t) "laptop";
@@ -171,76 +164,58 @@ static void last_seen_rides_on_rows(void **state)
     ack.online = true;
     MESH_MSG(more, INBOX_ACK, inbox_ack, &ack);
     more.key = ack.user;
-    ASSERT_KIND(rig_ask(r, &more), DONE);
-    assert_int_equal(rig_last_seen(r, "ann"), came + 5 * MINUTE);
-    rig_close(r);
-    rig_open(r);
-    rig_run(r);
-    assert_int_equal(rig_last_seen(r, "ann"), came + 5 * MINUTE);
-    rig_destroy(r);
+    ASSERT_KIND(fixture_ask(r, &more), DONE);
+    assert_int_equal(fixture_last_seen(r, "ann"), came + 5 * MINUTE);
+    fixture_close(r);
+    fixture_open(r);
+    fixture_run(r);
+    assert_int_equal(fixture_last_seen(r, "ann"), came + 5 * MINUTE);
+    fixture_destroy(r);
 }
 
-static void routers_say_when_somebody_left(void **state)
+TEST(routers_say_when_somebody_left)
 {
-    (void)state;
-    rig *r = rig_with_people("ann", NULL);
-    ASSERT_KIND(rig_contact(r, "ann", "eve", true), DONE);
-    rig_active(r, "ann", "phone");
+    rig *r = fixture_with_people("ann", NULL);
+    ASSERT_KIND(fixture_contact(r, "ann", "eve", true), DONE);
+    fixture_active(r, "ann", "phone");
     uint64_t came = minute(r);
-    rig_sleep(r, 10 * MINUTE);
-    rig_went_offline(r, "ann", came + 7 * MINUTE + 5);
-    assert_int_equal(rig_last_seen(r, "ann"), came + 7 * MINUTE);
-    rig_went_offline(r, "ann", came + 2 * MINUTE); /* late */
-    assert_int_equal(rig_last_seen(r, "ann"), came + 7 * MINUTE);
-    rig_went_offline(r, "ann", (uint64_t)r->now.wall + 99 * MINUTE); /* by a wrong clock */
-    assert_int_equal(rig_last_seen(r, "ann"), minute(r));
-    rig_destroy(r);
+    fixture_sleep(r, 10 * MINUTE);
+    fixture_went_offline(r, "ann", came + 7 * MINUTE + 5);
+    assert_int_equal(fixture_last_seen(r, "ann"), came + 7 * MINUTE);
+    fixture_went_offline(r, "ann", came + 2 * MINUTE); /* late */
+    assert_int_equal(fixture_last_seen(r, "ann"), came + 7 * MINUTE);
+    fixture_went_offline(r, "ann", (uint64_t)r->now.wall + 99 * MINUTE); /* by a wrong clock */
+    assert_int_equal(fixture_last_seen(r, "ann"), minute(r));
+    fixture_destroy(r);
 }
 
 /* Others see the moment at which it began, also when it is over and the user is offline again. */
-static void invisible_people_were_not_seen(void **state)
+TEST(invisible_people_were_not_seen)
 {
-    (void)state;
-    rig *r = rig_with_people("ann", NULL);
-    ASSERT_KIND(rig_contact(r, "ann", "eve", true), DONE);
-    rig_active(r, "ann", "phone");
-    rig_sleep(r, 5 * MINUTE);
+    rig *r = fixture_with_people("ann", NULL);
+    ASSERT_KIND(fixture_contact(r, "ann", "eve", true), DONE);
+    fixture_active(r, "ann", "phone");
+    fixture_sleep(r, 5 * MINUTE);
     uint64_t began = minute(r);
     uint64_t until = (uint64_t)r->now.wall + 20 * MINUTE;
-    ASSERT_KIND(rig_status(r, "ann", MESH__STATUS_SHOW__STATUS_INVISIBLE, "", until), DONE);
-    rig_sleep(r, 5 * MINUTE);
-    rig_active(r, "ann", "phone");
+    ASSERT_KIND(fixture_status(r, "ann", MESH__STATUS_SHOW__STATUS_INVISIBLE, "", until), DONE);
+    fixture_sleep(r, 5 * MINUTE);
+    fixture_active(r, "ann", "phone");
     uint64_t active = (uint64_t)r->now.wall;
-    ASSERT_KIND(rig_status(r, "ann", MESH__STATUS_SHOW__STATUS_INVISIBLE, "again", until), DONE);
-    assert_int_equal(rig_last_seen(r, "ann"), began);
-    rig_sleep(r, 20 * MINUTE); /* it is over */
-    rig_went_offline(r, "ann", active);
-    assert_int_equal(rig_last_seen(r, "ann"), began);
-    rig_active(r, "ann", "phone");
-    assert_int_equal(rig_last_seen(r, "ann"), minute(r));
+    ASSERT_KIND(fixture_status(r, "ann", MESH__STATUS_SHOW__STATUS_INVISIBLE, "again", until), DONE);
+    assert_int_equal(fixture_last_seen(r, "ann"), began);
+    fixture_sleep(r, 20 * MINUTE); /* it is over */
+    fixture_went_offline(r, "ann", active);
+    assert_int_equal(fixture_last_seen(r, "ann"), began);
+    fixture_active(r, "ann", "phone");
+    assert_int_equal(fixture_last_seen(r, "ann"), minute(r));
 
-    ASSERT_KIND(rig_status(r, "ann", MESH__STATUS_SHOW__STATUS_INVISIBLE, "", 0), DONE);
-    rig_sleep(r, 5 * MINUTE);
+    ASSERT_KIND(fixture_status(r, "ann", MESH__STATUS_SHOW__STATUS_INVISIBLE, "", 0), DONE);
+    fixture_sleep(r, 5 * MINUTE);
     active = (uint64_t)r->now.wall;
-    rig_sleep(r, 5 * MINUTE);
-    ASSERT_KIND(rig_status(r, "ann", MESH__STATUS_SHOW__STATUS_AUTO, "", 0), DONE);
-    rig_went_offline(r, "ann", active);
-    assert_int_equal(rig_last_seen(r, "ann"), began + 25 * MINUTE);
-    rig_destroy(r);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(contacts_have_names_and_pages),
-        RIG_TEST(bad_contacts_are_refused),
-        RIG_TEST(there_are_at_most_so_many_contacts),
-        RIG_TEST(rows_of_former_contacts_are_bounded),
-        RIG_TEST(a_status_is_set_and_ends),
-        RIG_TEST(bad_statuses_are_refused),
-        RIG_TEST(last_seen_rides_on_rows),
-        RIG_TEST(routers_say_when_somebody_left),
-        RIG_TEST(invisible_people_were_not_seen),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    fixture_sleep(r, 5 * MINUTE);
+    ASSERT_KIND(fixture_status(r, "ann", MESH__STATUS_SHOW__STATUS_AUTO, "", 0), DONE);
+    fixture_went_offline(r, "ann", active);
+    assert_int_equal(fixture_last_seen(r, "ann"), began + 25 * MINUTE);
+    fixture_destroy(r);
 }

@@ -13,17 +13,16 @@ static Mesh__History before(uint64_t seq, uint32_t limit)
 
 static Mesh__AppendResult *append(rig *r, uint64_t seq, uint64_t prev, const char *user)
 {
-    Mesh__Entry entry = rig_entry(r, rig_q(r, "g1"), seq, "ann", "text");
-    Mesh__Msg *answer = rig_append(r, &entry, prev, user);
+    Mesh__Entry entry = fixture_entry(r, fixture_q(r, "g1"), seq, "ann", "text");
+    Mesh__Msg *answer = fixture_append(r, &entry, prev, user);
     ASSERT_KIND(answer, APPENDED);
     assert_int_not_equal(answer->appended->era, 0);
     return answer->appended->results[0];
 }
 
-static void an_inbox_takes_each_entry_once_in_order(void **state)
+TEST(an_inbox_takes_each_entry_once_in_order)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     Mesh__AppendResult *result = append(r, 3, 0, "bob"); /* joined at 3 */
     assert_int_equal(result->state, MESH__APPEND_STATE__APPEND_DONE);
     assert_int_equal(result->inbox_seq, 1);
@@ -42,122 +41,117 @@ static void an_inbox_takes_each_entry_once_in_order(void **state)
     assert_int_equal(result->state, MESH__APPEND_STATE__APPEND_DUP);
     assert_int_equal(result->inbox_seq, 3);
 
-    rig_close(r);
-    rig_open(r);
-    rig_run(r);
+    fixture_close(r);
+    fixture_open(r);
+    fixture_run(r);
     assert_int_equal(append(r, 10, 9, "bob")->inbox_seq, 4);
-    Mesh__InboxPage *page = rig_inbox(r, "bob", 1, 2);
+    Mesh__InboxPage *page = fixture_inbox(r, "bob", 1, 2);
     assert_int_equal(page->n_entries, 2);
     assert_int_equal(page->head, 4);
     assert_int_equal(page->entries[0]->inbox_seq, 2);
     assert_int_equal(page->entries[0]->entry->seq, 4);
     assert_string_equal(page->entries[0]->entry->chat, "default/g1");
     assert_int_equal(page->entries[1]->entry->seq, 9);
-    assert_int_equal(rig_inbox(r, "bob", 4, 2)->n_entries, 0);
-    assert_int_equal(rig_inbox(r, "nobody", 0, 2)->head, 0);
-    rig_destroy(r);
+    assert_int_equal(fixture_inbox(r, "bob", 4, 2)->n_entries, 0);
+    assert_int_equal(fixture_inbox(r, "nobody", 0, 2)->head, 0);
+    fixture_destroy(r);
 }
 
-static void many_users_are_answered_in_order(void **state)
+TEST(many_users_are_answered_in_order)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     append(r, 1, 0, "bob");
-    Mesh__Entry entry = rig_entry(r, rig_q(r, "g1"), 2, "ann", "text");
-    Mesh__Appended *appended = rig_append(r, &entry, 1, "ann bob ann")->appended;
+    Mesh__Entry entry = fixture_entry(r, fixture_q(r, "g1"), 2, "ann", "text");
+    Mesh__Appended *appended = fixture_append(r, &entry, 1, "ann bob ann")->appended;
     assert_int_equal(appended->n_results, 3);
     assert_int_equal(appended->results[0]->state, MESH__APPEND_STATE__APPEND_GAP);
     assert_int_equal(appended->results[1]->state, MESH__APPEND_STATE__APPEND_DONE);
     assert_int_equal(appended->results[2]->state, MESH__APPEND_STATE__APPEND_GAP);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void long_bodies_are_read_from_the_chat(void **state)
+TEST(long_bodies_are_read_from_the_chat)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     char text[2000];
     memset(text, 'x', sizeof text - 1);
     text[sizeof text - 1] = '\0';
-    rig_say(r, "ann", "bob", text);
-    Mesh__Entry *stored = rig_history(r, "bob", rig_direct(r, "ann", "bob"), before(0, 5))->page->entries[0];
-    rig_append(r, stored, 0, "bob ann");
+    fixture_say(r, "ann", "bob", text);
+    Mesh__Entry *stored = fixture_history(r, "bob", fixture_direct(r, "ann", "bob"), before(0, 5))->page->entries[0];
+    fixture_append(r, stored, 0, "bob ann");
     store_key key;
     mesh_buf value = { 0 };
     store_key_inbox(&key, mesh_id_slot(mesh_conf_hash_key(r->conf), "default/bob"), "default/bob", 1);
     assert_int_equal(store_kv_get(r->kv, store_key_slice(&key), &value), MESH_OK);
     assert_true(value.size < 300);
     mesh_buf_fini(&value);
-    Mesh__Entry *read = rig_inbox(r, "bob", 0, 5)->entries[0]->entry;
+    Mesh__Entry *read = fixture_inbox(r, "bob", 0, 5)->entries[0]->entry;
     assert_int_equal(read->body.len, sizeof text - 1);
     assert_false(read->body_elsewhere);
     assert_string_equal(read->chat, stored->chat);
     assert_int_equal(read->id, stored->id);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void a_deposed_router_is_refused(void **state)
+TEST(a_deposed_router_is_refused)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     append(r, 1, 0, "bob");
     r->epoch = 5;
-    ASSERT_KIND(rig_hello(r, "bob", "phone", 0, UINT64_MAX), ATTACHED);
+    ASSERT_KIND(fixture_hello(r, "bob", "phone", 0, UINT64_MAX), ATTACHED);
     r->epoch = 4;
     Mesh__AppendResult *result = append(r, 2, 1, "bob");
     assert_int_equal(result->state, MESH__APPEND_STATE__APPEND_REFUSED);
-    Mesh__Msg *answer = rig_hello(r, "bob", "phone", 0, UINT64_MAX);
+    Mesh__Msg *answer = fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
     ASSERT_FAULT(answer, FAULT_NOT_OWNER);
     assert_int_equal(answer->fault->expected, 5);
-    rig_close(r);
-    rig_open(r);
-    rig_run(r);
-    ASSERT_FAULT(rig_hello(r, "bob", "phone", 0, UINT64_MAX), FAULT_NOT_OWNER);
+    fixture_close(r);
+    fixture_open(r);
+    fixture_run(r);
+    ASSERT_FAULT(fixture_hello(r, "bob", "phone", 0, UINT64_MAX), FAULT_NOT_OWNER);
     r->epoch = 5;
     assert_int_equal(append(r, 2, 1, "bob")->state, MESH__APPEND_STATE__APPEND_DONE);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void a_cursor_that_cannot_be_served_gets_resync(void **state)
+TEST(a_cursor_that_cannot_be_served_gets_resync)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     for (uint64_t seq = 1; seq <= 5; seq++) {
         append(r, seq, seq - 1, "bob");
     }
-    Mesh__Attached *a = rig_hello(r, "bob", "phone", 0, UINT64_MAX)->attached;
+    Mesh__Attached *a = fixture_hello(r, "bob", "phone", 0, UINT64_MAX)->attached;
     assert_true(a->resync);
     assert_int_equal(a->head, 5);
     assert_int_equal(a->after, 5);
     uint64_t era = a->era;
-    a = rig_hello(r, "bob", "phone", era, 2)->attached;
+    a = fixture_hello(r, "bob", "phone", era, 2)->attached;
     assert_false(a->resync);
     assert_int_equal(a->after, 2);
-    assert_true(rig_hello(r, "bob", "phone", era + 1, 2)->attached->resync);
-    assert_true(rig_hello(r, "bob", "phone", era, 6)->attached->resync);
-    assert_false(rig_hello(r, "bob", "phone", era, 5)->attached->resync);
-    assert_false(rig_hello(r, "new", "phone", era, 0)->attached->resync);
-    rig_destroy(r);
+    assert_true(fixture_hello(r, "bob", "phone", era + 1, 2)->attached->resync);
+    assert_true(fixture_hello(r, "bob", "phone", era, 6)->attached->resync);
+    assert_false(fixture_hello(r, "bob", "phone", era, 5)->attached->resync);
+    assert_false(fixture_hello(r, "new", "phone", era, 0)->attached->resync);
+    fixture_destroy(r);
 }
 
-static void the_later_hello_wins(void **state)
+TEST(the_later_hello_wins)
 {
-    (void)state;
-    rig *r = rig_ready();
-    Mesh__Attached *first = rig_hello(r, "bob", "phone", 0, UINT64_MAX)->attached;
+    rig *r = fixture_ready();
+    Mesh__Attached *first = fixture_hello(r, "bob", "phone", 0, UINT64_MAX)->attached;
     assert_int_equal(first->generation, 1);
     Mesh__Attach again = MESH__ATTACH__INIT;
     again.session = 1;
     again.has_cursor = true;
     again.era = first->era;
     again.generation = 1;
-    Mesh__Msg *answer = rig_attach(r, &again, "bob", "phone");
+    Mesh__Msg *answer = fixture_attach(r, &again, "bob", "phone");
     ASSERT_KIND(answer, ATTACHED);
     assert_int_equal(answer->attached->generation, 1);
-    assert_int_equal(rig_hello(r, "bob", "phone", 0, UINT64_MAX)->attached->generation, 2);
-    ASSERT_FAULT(rig_attach(r, &again, "bob", "phone"), FAULT_REPLACED);
-    ASSERT_KIND(rig_attach(r, &again, "bob", "tablet"), ATTACHED);
-    rig_destroy(r);
+    assert_int_equal(fixture_hello(r, "bob", "phone", 0, UINT64_MAX)->attached->generation, 2);
+    ASSERT_FAULT(fixture_attach(r, &again, "bob", "phone"), FAULT_REPLACED);
+    ASSERT_KIND(fixture_attach(r, &again, "bob", "tablet"), ATTACHED);
+    fixture_destroy(r);
 }
 
 /* generation 0: a fresh hello */
@@ -168,7 +162,7 @@ static Mesh__Msg *attach_of(rig *r, uint64_t attempt, uint64_t generation)
     attach.fresh = generation == 0;
     attach.generation = generation;
     attach.attempt = attempt;
-    return rig_attach(r, &attach, "bob", "phone");
+    return fixture_attach(r, &attach, "bob", "phone");
 }
 
 static uint64_t generation_of(rig *r, uint64_t attempt, uint64_t generation)
@@ -178,181 +172,152 @@ static uint64_t generation_of(rig *r, uint64_t attempt, uint64_t generation)
     return answer->attached->generation;
 }
 
-static void an_older_attempt_does_not_raise_the_generation(void **state)
+TEST(an_older_attempt_does_not_raise_the_generation)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     assert_int_equal(generation_of(r, 7, 0), 1);
     assert_int_equal(generation_of(r, 7, 0), 1); /* asked again: its answer was lost */
-    rig_sleep(r, 50000);
+    fixture_sleep(r, 50000);
     ASSERT_FAULT(attach_of(r, 6, 0), FAULT_REPLACED);
     assert_int_equal(generation_of(r, 7, 1), 1); /* nothing has changed; heard of again */
-    rig_sleep(r, 50000);
+    fixture_sleep(r, 50000);
     ASSERT_FAULT(attach_of(r, 6, 0), FAULT_REPLACED);
     assert_int_equal(generation_of(r, 8, 0), 2);
     ASSERT_FAULT(attach_of(r, 7, 1), FAULT_REPLACED);
-    rig_close(r);
-    rig_open(r);
-    rig_run(r);
+    fixture_close(r);
+    fixture_open(r);
+    fixture_run(r);
     ASSERT_FAULT(attach_of(r, 7, 0), FAULT_REPLACED);
     assert_int_equal(generation_of(r, 8, 2), 2);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void a_device_that_stops_counting_gets_in(void **state)
+TEST(a_device_that_stops_counting_gets_in)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     ASSERT_KIND(attach_of(r, 7, 0), ATTACHED);
     assert_int_equal(generation_of(r, 0, 0), 2);
     ASSERT_FAULT(attach_of(r, 7, 1), FAULT_REPLACED); /* by the generation: the row has no number any more */
     assert_int_equal(generation_of(r, 3, 0), 3);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* Its clock was set back, and it kept nothing: it is let in when the device was not heard of for a minute. */
-static void a_lower_attempt_gets_in_after_a_minute(void **state)
+TEST(a_lower_attempt_gets_in_after_a_minute)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     ASSERT_KIND(attach_of(r, 1000, 0), ATTACHED);
-    rig_sleep(r, 59000);
+    fixture_sleep(r, 59000);
     ASSERT_FAULT(attach_of(r, 5, 0), FAULT_REPLACED); /* which does not count as heard of */
-    rig_sleep(r, 1100);
+    fixture_sleep(r, 1100);
     assert_int_equal(generation_of(r, 5, 0), 2);
     ASSERT_FAULT(attach_of(r, 4, 0), FAULT_REPLACED);
     r->now.wall -= 61000; /* the store's own clock */
     assert_int_equal(generation_of(r, 3, 0), 3);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* What an older hello got in that minute's absence is taken back by the session that is still there. */
-static void a_higher_attempt_takes_the_row_back(void **state)
+TEST(a_higher_attempt_takes_the_row_back)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     ASSERT_KIND(attach_of(r, 7, 0), ATTACHED);
-    rig_sleep(r, 61000);
+    fixture_sleep(r, 61000);
     assert_int_equal(generation_of(r, 6, 0), 2);
     assert_int_equal(generation_of(r, 7, 1), 3);
     ASSERT_FAULT(attach_of(r, 6, 2), FAULT_REPLACED);
     assert_int_equal(generation_of(r, 7, 9), 9);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void the_longest_unused_device_is_dropped(void **state)
+TEST(the_longest_unused_device_is_dropped)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     for (unsigned i = 0; i <= STORE_DEVICES_MAX; i++) {
         char device[16];
         snprintf(device, sizeof device, "dev%02u", (i + 5) % 40);
         r->now.wall += 1000;
-        ASSERT_KIND(rig_hello(r, "bob", device, 0, UINT64_MAX), ATTACHED);
+        ASSERT_KIND(fixture_hello(r, "bob", device, 0, UINT64_MAX), ATTACHED);
     }
-    assert_int_equal(rig_rows(r, "v"), STORE_DEVICES_MAX);
-    ASSERT_FAULT(rig_ack(r, "bob", "dev05", 0), FAULT_NOT_FOUND); /* the first one */
-    ASSERT_KIND(rig_ack(r, "bob", "dev06", 0), DONE);
-    rig_destroy(r);
+    assert_int_equal(fixture_rows(r, "v"), STORE_DEVICES_MAX);
+    ASSERT_FAULT(fixture_ack(r, "bob", "dev05", 0), FAULT_NOT_FOUND); /* the first one */
+    ASSERT_KIND(fixture_ack(r, "bob", "dev06", 0), DONE);
+    fixture_destroy(r);
 }
 
-static void cursors_only_move_forward(void **state)
+TEST(cursors_only_move_forward)
 {
-    (void)state;
-    rig *r = rig_ready();
-    uint64_t era = rig_hello(r, "bob", "phone", 0, UINT64_MAX)->attached->era;
+    rig *r = fixture_ready();
+    uint64_t era = fixture_hello(r, "bob", "phone", 0, UINT64_MAX)->attached->era;
     for (uint64_t seq = 1; seq <= 300; seq++) {
         append(r, seq, seq - 1, "bob");
     }
-    ASSERT_FAULT(rig_ack(r, "bob", "phone", 301), FAULT_ACK_BEYOND);
-    ASSERT_KIND(rig_ack(r, "bob", "phone", 100), DONE);
-    ASSERT_KIND(rig_ack(r, "bob", "phone", 50), DONE);
-    assert_int_equal(rig_rows(r, "i"), 300);
-    ASSERT_KIND(rig_ack(r, "bob", "phone", 200), DONE); /* passes 128 */
-    assert_int_equal(rig_rows(r, "i"), 100);
-    assert_true(rig_inbox(r, "bob", 199, 5)->trimmed);
-    assert_false(rig_inbox(r, "bob", 200, 5)->trimmed);
-    assert_int_equal(rig_inbox(r, "bob", 200, 5)->entries[0]->inbox_seq, 201);
-    ASSERT_KIND(rig_ack(r, "bob", "phone", 300), DONE); /* the last row stays: it is the head */
-    assert_int_equal(rig_rows(r, "i"), 1);
-    assert_false(rig_hello(r, "bob", "phone", era, 299)->attached->resync);
-    assert_true(rig_hello(r, "bob", "phone", era, 298)->attached->resync);
-    rig_close(r);
-    rig_open(r);
-    rig_run(r);
+    ASSERT_FAULT(fixture_ack(r, "bob", "phone", 301), FAULT_ACK_BEYOND);
+    ASSERT_KIND(fixture_ack(r, "bob", "phone", 100), DONE);
+    ASSERT_KIND(fixture_ack(r, "bob", "phone", 50), DONE);
+    assert_int_equal(fixture_rows(r, "i"), 300);
+    ASSERT_KIND(fixture_ack(r, "bob", "phone", 200), DONE); /* passes 128 */
+    assert_int_equal(fixture_rows(r, "i"), 100);
+    assert_true(fixture_inbox(r, "bob", 199, 5)->trimmed);
+    assert_false(fixture_inbox(r, "bob", 200, 5)->trimmed);
+    assert_int_equal(fixture_inbox(r, "bob", 200, 5)->entries[0]->inbox_seq, 201);
+    ASSERT_KIND(fixture_ack(r, "bob", "phone", 300), DONE); /* the last row stays: it is the head */
+    assert_int_equal(fixture_rows(r, "i"), 1);
+    assert_false(fixture_hello(r, "bob", "phone", era, 299)->attached->resync);
+    assert_true(fixture_hello(r, "bob", "phone", era, 298)->attached->resync);
+    fixture_close(r);
+    fixture_open(r);
+    fixture_run(r);
     assert_int_equal(append(r, 301, 300, "bob")->inbox_seq, 301);
-    assert_true(rig_inbox(r, "bob", 298, 5)->trimmed);
-    rig_destroy(r);
+    assert_true(fixture_inbox(r, "bob", 298, 5)->trimmed);
+    fixture_destroy(r);
 }
 
-static void the_slowest_device_holds_its_rows_for_a_month(void **state)
+TEST(the_slowest_device_holds_its_rows_for_a_month)
 {
-    (void)state;
-    rig *r = rig_ready();
-    uint64_t era = rig_hello(r, "bob", "phone", 0, UINT64_MAX)->attached->era;
-    rig_hello(r, "bob", "tablet", 0, UINT64_MAX);
+    rig *r = fixture_ready();
+    uint64_t era = fixture_hello(r, "bob", "phone", 0, UINT64_MAX)->attached->era;
+    fixture_hello(r, "bob", "tablet", 0, UINT64_MAX);
     for (uint64_t seq = 1; seq <= 600; seq++) {
         append(r, seq, seq - 1, "bob");
     }
-    rig_ack(r, "bob", "phone", 500);
-    assert_int_equal(rig_rows(r, "i"), 600);
+    fixture_ack(r, "bob", "phone", 500);
+    assert_int_equal(fixture_rows(r, "i"), 600);
     Mesh__Attach again = MESH__ATTACH__INIT; /* forwarded 400, acked 130: the tablet keeps 130 */
     again.has_cursor = true;
     again.era = era;
     again.generation = 1;
     again.after = 400;
     again.acked = 130;
-    ASSERT_KIND(rig_attach(r, &again, "bob", "tablet"), ATTACHED);
-    rig_ack(r, "bob", "phone", 520);
-    assert_int_equal(rig_rows(r, "i"), 470);
+    ASSERT_KIND(fixture_attach(r, &again, "bob", "tablet"), ATTACHED);
+    fixture_ack(r, "bob", "phone", 520);
+    assert_int_equal(fixture_rows(r, "i"), 470);
     r->now.wall += STORE_INBOX_KEEP_MS + 1000;
     append(r, 601, 600, "bob");
-    rig_ack(r, "bob", "phone", 601);
-    rig_ack(r, "bob", "phone", 601);
-    assert_int_equal(rig_rows(r, "i"), 470 + 1); /* no multiple of 128 was passed */
+    fixture_ack(r, "bob", "phone", 601);
+    fixture_ack(r, "bob", "phone", 601);
+    assert_int_equal(fixture_rows(r, "i"), 470 + 1); /* no multiple of 128 was passed */
     for (uint64_t seq = 602; seq <= 650; seq++) {
         append(r, seq, seq - 1, "bob");
     }
-    rig_ack(r, "bob", "phone", 650);
-    assert_int_equal(rig_rows(r, "i"), 50); /* old ones are gone, the young ones stay for the tablet */
-    assert_true(rig_hello(r, "bob", "tablet", era, 130)->attached->resync);
-    rig_destroy(r);
+    fixture_ack(r, "bob", "phone", 650);
+    assert_int_equal(fixture_rows(r, "i"), 50); /* old ones are gone, the young ones stay for the tablet */
+    assert_true(fixture_hello(r, "bob", "tablet", era, 130)->attached->resync);
+    fixture_destroy(r);
 }
 
-static void a_name_is_kept(void **state)
+TEST(a_name_is_kept)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     Mesh__Profile profile = MESH__PROFILE__INIT;
-    profile.user = rig_q(r, "bob");
+    profile.user = fixture_q(r, "bob");
     profile.name = mesh_arena_strdup(r->arena, "Bob");
     MESH_MSG(msg, PROFILE, profile, &profile);
     msg.key = profile.user;
-    ASSERT_KIND(rig_ask(r, &msg), DONE);
-    rig_close(r);
-    rig_open(r);
-    rig_run(r);
-    assert_string_equal(rig_hello(r, "bob", "phone", 0, UINT64_MAX)->attached->name, "Bob");
-    rig_destroy(r);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(an_inbox_takes_each_entry_once_in_order),
-        RIG_TEST(many_users_are_answered_in_order),
-        RIG_TEST(long_bodies_are_read_from_the_chat),
-        RIG_TEST(a_deposed_router_is_refused),
-        RIG_TEST(a_cursor_that_cannot_be_served_gets_resync),
-        RIG_TEST(the_later_hello_wins),
-        RIG_TEST(an_older_attempt_does_not_raise_the_generation),
-        RIG_TEST(a_device_that_stops_counting_gets_in),
-        RIG_TEST(a_lower_attempt_gets_in_after_a_minute),
-        RIG_TEST(a_higher_attempt_takes_the_row_back),
-        RIG_TEST(the_longest_unused_device_is_dropped),
-        RIG_TEST(cursors_only_move_forward),
-        RIG_TEST(the_slowest_device_holds_its_rows_for_a_month),
-        RIG_TEST(a_name_is_kept),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    ASSERT_KIND(fixture_ask(r, &msg), DONE);
+    fixture_close(r);
+    fixture_open(r);
+    fixture_run(r);
+    assert_string_equal(fixture_hello(r, "bob", "phone", 0, UINT64_MAX)->attached->name, "Bob");
+    fixture_destroy(r);
 }

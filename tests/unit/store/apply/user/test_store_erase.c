@@ -10,11 +10,11 @@
 static const Mesh__EraseTold *erase(rig *r, const char *user, bool look)
 {
     Mesh__Erase ask = MESH__ERASE__INIT;
-    ask.user = rig_q(r, user);
+    ask.user = fixture_q(r, user);
     ask.look = look;
     MESH_MSG(msg, ERASE, erase, &ask);
     msg.key = ask.user;
-    Mesh__Msg *answer = rig_ask(r, &msg);
+    Mesh__Msg *answer = fixture_ask(r, &msg);
     ASSERT_KIND(answer, ERASE_TOLD);
     return answer->erase_told;
 }
@@ -28,7 +28,7 @@ typedef struct cast {
 
 static rig *home(const cast *c, const char *id)
 {
-    return pair_of(c->p, rig_q(c->p->shards[0], id));
+    return pair_of(c->p, fixture_q(c->p->shards[0], id));
 }
 
 static cast cast_new(void)
@@ -36,13 +36,14 @@ static cast cast_new(void)
     cast c = { .p = pair_new() };
     c.ann = pair_somebody(c.p, "ann", 0);
     c.bob = pair_somebody(c.p, "bob", 1);
-    c.chat = rig_direct(c.p->shards[0], c.ann, c.bob);
-    rig_hello(c.p->shards[0], c.ann, "phone", 0, UINT64_MAX);
-    rig_hello(c.p->shards[1], c.bob, "phone", 0, UINT64_MAX);
-    ASSERT_KIND(rig_rename(c.p->shards[0], c.ann, NAME), DONE);
+    c.chat = fixture_direct(c.p->shards[0], c.ann, c.bob);
+    fixture_hello(c.p->shards[0], c.ann, "phone", 0, UINT64_MAX);
+    fixture_hello(c.p->shards[1], c.bob, "phone", 0, UINT64_MAX);
+    ASSERT_KIND(fixture_rename(c.p->shards[0], c.ann, NAME), DONE);
     for (unsigned i = 0; i < 2; i++) {
         c.group[i] = pair_somebody(c.p, "g", i);
-        ASSERT_KIND(rig_create(c.p->shards[i], c.ann, c.group[i], "c", c.bob, MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+        ASSERT_KIND(fixture_create(c.p->shards[i], c.ann, c.group[i], "c", c.bob, MESH__HISTORY_RULE__HISTORY_ALL),
+                    SENT);
     }
     return c;
 }
@@ -51,23 +52,23 @@ static cast cast_new(void)
 static void talk(cast *c, unsigned n)
 {
     for (unsigned i = 0; i < n; i++) {
-        ASSERT_KIND(rig_post_text(home(c, c->group[0]), c->ann, c->group[0], CANARY), SENT);
-        ASSERT_KIND(rig_post_text(home(c, c->group[1]), c->ann, c->group[1], CANARY), SENT);
-        rig_say(pair_of(c->p, c->chat), c->ann, c->bob, CANARY);
+        ASSERT_KIND(fixture_post_text(home(c, c->group[0]), c->ann, c->group[0], CANARY), SENT);
+        ASSERT_KIND(fixture_post_text(home(c, c->group[1]), c->ann, c->group[1], CANARY), SENT);
+        fixture_say(pair_of(c->p, c->chat), c->ann, c->bob, CANARY);
     }
     ASSERT_KIND(change_reply(home(c, c->group[1]), c->bob, c->group[1], 2, "what canary?"), SENT);
     ASSERT_KIND(change_react(home(c, c->group[0]), c->ann, c->group[0], 2, "+1", false), SENT);
     pair_settle(c->p);
-    ASSERT_KIND(rig_draft(c->p->shards[0], c->ann, c->chat, CANARY " again", 0), DONE);
+    ASSERT_KIND(fixture_draft(c->p->shards[0], c->ann, c->chat, CANARY " again", 0), DONE);
     Mesh__StateSet contact = MESH__STATE_SET__INIT;
     contact.op = MESH__STATE_OP__STATE_CONTACT;
-    contact.user = rig_q(c->p->shards[0], c->ann);
-    contact.person = rig_q(c->p->shards[0], c->bob);
+    contact.user = fixture_q(c->p->shards[0], c->ann);
+    contact.person = fixture_q(c->p->shards[0], c->bob);
     contact.name = (char *)(uintptr_t)CANARY;
     contact.number = 1;
     MESH_MSG(msg, STATE_SET, state_set, &contact);
     msg.key = contact.user;
-    ASSERT_KIND(rig_ask(c->p->shards[0], &msg), DONE);
+    ASSERT_KIND(fixture_ask(c->p->shards[0], &msg), DONE);
 }
 
 static size_t find(const cast *c, const char *text)
@@ -83,9 +84,8 @@ static void assert_erased(const cast *c)
     assert_int_equal(find(c, NAME), 0);
 }
 
-static void nothing_that_they_wrote_is_left(void **state)
+TEST(nothing_that_they_wrote_is_left)
 {
-    (void)state;
     cast c = cast_new();
     talk(&c, 3);
     ASSERT_KIND(change_picture(home(&c, c.group[1]), c.ann, c.group[1], "parley:face"), SENT);
@@ -104,25 +104,24 @@ static void nothing_that_they_wrote_is_left(void **state)
         Mesh__Entry *gone = change_see(r, c.bob, c.group[i], 2);
         assert_true(gone->deleted);
         assert_string_equal(gone->sender_name, "");
-        assert_int_equal(rig_member_list(r, c.bob, rig_q(r, c.group[i]))->n_members, 1); /* she has left */
+        assert_int_equal(fixture_member_list(r, c.bob, fixture_q(r, c.group[i]))->n_members, 1); /* she has left */
     }
     assert_string_equal(change_text(home(&c, c.group[1]), change_see(home(&c, c.group[1]), c.bob, c.group[1], 5)),
                         "what canary?");
-    ASSERT_FAULT(rig_hello(c.p->shards[0], c.ann, "phone", 0, UINT64_MAX), FAULT_UNAUTHORIZED);
+    ASSERT_FAULT(fixture_hello(c.p->shards[0], c.ann, "phone", 0, UINT64_MAX), FAULT_UNAUTHORIZED);
     pair_destroy(c.p);
 }
 
 /* More than one portion, in the last of which there is something of hers; others' texts stay. */
-static void it_is_done_in_portions(void **state)
+TEST(it_is_done_in_portions)
 {
-    (void)state;
     cast c = cast_new();
     talk(&c, 2 * STORE_ERASE_TEXTS + 3);
     rig *r = home(&c, c.group[0]);
     for (unsigned i = 0; i < STORE_ERASE_ROWS + 10; i++) {
-        ASSERT_KIND(rig_post_text(r, c.bob, c.group[0], i % 100 == 0 ? "of bob's" : "x"), SENT);
+        ASSERT_KIND(fixture_post_text(r, c.bob, c.group[0], i % 100 == 0 ? "of bob's" : "x"), SENT);
     }
-    ASSERT_KIND(rig_post_text(r, c.ann, c.group[0], CANARY), SENT);
+    ASSERT_KIND(fixture_post_text(r, c.ann, c.group[0], CANARY), SENT);
     pair_settle(c.p);
     assert_int_equal(change_find(r, "of bob's"), 22); /* in the chat, and in ann's inbox */
     (void)erase(c.p->shards[0], c.ann, false);
@@ -133,9 +132,8 @@ static void it_is_done_in_portions(void **state)
     pair_destroy(c.p);
 }
 
-static void it_goes_on_whatever_dies(void **state)
+TEST(it_goes_on_whatever_dies)
 {
-    (void)state;
     cast c = cast_new();
     talk(&c, STORE_ERASE_TEXTS + 3);
     c.p->deaf = true;
@@ -150,30 +148,28 @@ static void it_goes_on_whatever_dies(void **state)
     pair_destroy(c.p);
 }
 
-static void it_follows_slots_that_move(void **state)
+TEST(it_follows_slots_that_move)
 {
-    (void)state;
     cast c = cast_new();
     talk(&c, STORE_ERASE_TEXTS + 3);
     c.p->deaf = true;
     (void)erase(c.p->shards[0], c.ann, false);
     c.p->deaf = false;
-    pair_move(c.p, rig_q(c.p->shards[0], c.group[0]), 1);
+    pair_move(c.p, fixture_q(c.p->shards[0], c.group[0]), 1);
     pair_settle(c.p);
     assert_erased(&c);
     pair_destroy(c.p);
 }
 
 /* With a new token the same id is somebody new; a second erasing takes what was written since. */
-static void who_comes_again_can_be_erased_again(void **state)
+TEST(who_comes_again_can_be_erased_again)
 {
-    (void)state;
     cast c = cast_new();
     talk(&c, 1);
     (void)erase(c.p->shards[0], c.ann, false);
     pair_settle(c.p);
     uint64_t first = erase(c.p->shards[0], c.ann, true)->number;
-    rig_say(pair_of(c.p, c.chat), c.ann, c.bob, CANARY);
+    fixture_say(pair_of(c.p, c.chat), c.ann, c.bob, CANARY);
     pair_settle(c.p);
     assert_true(find(&c, CANARY) > 0);
     assert_true(erase(c.p->shards[0], c.ann, false)->number > first);
@@ -183,17 +179,16 @@ static void who_comes_again_can_be_erased_again(void **state)
 }
 
 /* The router says some seconds after the last session when it ended. Who was hidden then is not to be seen now. */
-static void nobody_sees_when_they_left(void **state)
+TEST(nobody_sees_when_they_left)
 {
-    (void)state;
     cast c = cast_new();
     rig *r = c.p->shards[0];
     talk(&c, 1);
-    ASSERT_KIND(rig_audience(r, c.ann, MESH__CIRCLE__CIRCLE_NOBODY, "", MESH__CIRCLE__CIRCLE_NOBODY, ""), DONE);
-    assert_string_equal(rig_may(r, c.ann, c.bob), "0");
+    ASSERT_KIND(fixture_audience(r, c.ann, MESH__CIRCLE__CIRCLE_NOBODY, "", MESH__CIRCLE__CIRCLE_NOBODY, ""), DONE);
+    assert_string_equal(fixture_may(r, c.ann, c.bob), "0");
     (void)erase(r, c.ann, false);
-    rig_went_offline(r, c.ann, (uint64_t)r->now.wall);
-    assert_string_equal(rig_may(r, c.ann, c.bob), "0");
+    fixture_went_offline(r, c.ann, (uint64_t)r->now.wall);
+    assert_string_equal(fixture_may(r, c.ann, c.bob), "0");
     pair_settle(c.p);
     Mesh__Attach attach = MESH__ATTACH__INIT; /* somebody new, with the audience of those who have set none */
     Mesh__Token token = MESH__TOKEN__INIT;
@@ -201,34 +196,19 @@ static void nobody_sees_when_they_left(void **state)
     attach.token = &token;
     attach.fresh = true;
     attach.activity = MESH__ACTIVITY_STATE__ACTIVITY_ACTIVE;
-    ASSERT_KIND(rig_attach(r, &attach, c.ann, "phone"), ATTACHED);
-    rig_say(pair_of(c.p, c.chat), c.ann, c.bob, "here I am");
+    ASSERT_KIND(fixture_attach(r, &attach, c.ann, "phone"), ATTACHED);
+    fixture_say(pair_of(c.p, c.chat), c.ann, c.bob, "here I am");
     pair_settle(c.p);
-    assert_string_equal(rig_may(r, c.ann, c.bob), "3");
-    assert_true(rig_permits(r, c.ann, c.bob)->last_seen_ms > 0);
+    assert_string_equal(fixture_may(r, c.ann, c.bob), "3");
+    assert_true(fixture_permits(r, c.ann, c.bob)->last_seen_ms > 0);
     pair_destroy(c.p);
 }
 
-static void somebody_without_chats(void **state)
+TEST(somebody_without_chats)
 {
-    (void)state;
     cast c = cast_new();
     assert_false(erase(c.p->shards[0], pair_somebody(c.p, "zoe", 0), false)->done);
     pair_settle(c.p);
     assert_true(erase(c.p->shards[0], pair_somebody(c.p, "zoe", 0), true)->done);
     pair_destroy(c.p);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(nothing_that_they_wrote_is_left),
-        RIG_TEST(it_is_done_in_portions),
-        RIG_TEST(it_goes_on_whatever_dies),
-        RIG_TEST(it_follows_slots_that_move),
-        RIG_TEST(who_comes_again_can_be_erased_again),
-        RIG_TEST(nobody_sees_when_they_left),
-        RIG_TEST(somebody_without_chats),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,8 +9,8 @@
 /* A store whose voters are known to know everything: somebody has attached. */
 static rig *ready(void)
 {
-    rig *r = rig_ready();
-    ASSERT_KIND(rig_hello(r, "ann", "phone", 0, UINT64_MAX), ATTACHED);
+    rig *r = fixture_ready();
+    ASSERT_KIND(fixture_hello(r, "ann", "phone", 0, UINT64_MAX), ATTACHED);
     assert_int_equal(r->core->fsm->level, STORE_GROUP_LEVEL);
     return r;
 }
@@ -18,15 +18,14 @@ static rig *ready(void)
 static Mesh__UserChatPage *chats_of(rig *r, const char *user)
 {
     Mesh__UserChats ask = MESH__USER_CHATS__INIT;
-    ask.user = rig_q(r, user);
+    ask.user = fixture_q(r, user);
     MESH_MSG(msg, USER_CHATS, user_chats, &ask);
     msg.key = ask.user;
-    return rig_ask(r, &msg)->user_chat_page;
+    return fixture_ask(r, &msg)->user_chat_page;
 }
 
-static void a_group_of_strangers_costs_little(void **state)
+TEST(a_group_of_strangers_costs_little)
 {
-    (void)state;
     enum { STRANGERS = 999, TEXTS = 20 };
     rig *r = ready();
     mesh_buf names = { 0 };
@@ -34,32 +33,31 @@ static void a_group_of_strangers_costs_little(void **state)
         mesh_buf_printf(&names, "%su%03u", i == 0 ? "" : " ", i);
     }
     mesh_buf_put(&names, "", 1);
-    ASSERT_KIND(rig_create(r, "ann", "g", "c", (char *)names.data, MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    ASSERT_KIND(fixture_create(r, "ann", "g", "c", (char *)names.data, MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     mesh_buf_fini(&names);
     for (unsigned i = 0; i < TEXTS; i++) {
-        ASSERT_KIND(rig_post_text(r, "ann", "g", "is anybody there?"), SENT);
+        ASSERT_KIND(fixture_post_text(r, "ann", "g", "is anybody there?"), SENT);
     }
-    assert_int_equal(rig_rows(r, "i"), 1 + TEXTS); /* ann's */
-    assert_int_equal(rig_rows(r, "h"), 1);
-    assert_int_equal(rig_rows(r, "u"), 1 + STRANGERS);
-    rig_destroy(r);
+    assert_int_equal(fixture_rows(r, "i"), 1 + TEXTS); /* ann's */
+    assert_int_equal(fixture_rows(r, "h"), 1);
+    assert_int_equal(fixture_rows(r, "u"), 1 + STRANGERS);
+    fixture_destroy(r);
 }
 
-static void who_comes_later_finds_everything(void **state)
+TEST(who_comes_later_finds_everything)
 {
-    (void)state;
     for (int again = 0; again < 2; again++) {
         rig *r = ready();
-        rig_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
-        rig_post_text(r, "ann", "g", "one");
-        rig_say(r, "ann", "bob", "two");
-        rig_post_text(r, "ann", "g", "three");
+        fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
+        fixture_post_text(r, "ann", "g", "one");
+        fixture_say(r, "ann", "bob", "two");
+        fixture_post_text(r, "ann", "g", "three");
         if (again) {
-            rig_close(r);
-            rig_open(r);
-            rig_with_router(r);
+            fixture_close(r);
+            fixture_open(r);
+            fixture_with_router(r);
         }
-        const Mesh__Attached *attached = rig_hello(r, "bob", "phone", 0, UINT64_MAX)->attached;
+        const Mesh__Attached *attached = fixture_hello(r, "bob", "phone", 0, UINT64_MAX)->attached;
         assert_true(attached->resync);
         assert_int_equal(attached->head, 4);
         uint64_t era = attached->era;
@@ -68,34 +66,33 @@ static void who_comes_later_finds_everything(void **state)
         assert_string_equal(page->chats[0]->chat, "default/g");
         assert_int_equal(page->chats[0]->inbox_seq, 4);
         assert_int_equal(page->chats[1]->inbox_seq, 3);
-        const Mesh__Msg *history = rig_history(r, "bob", "g", (Mesh__History)MESH__HISTORY__INIT);
-        assert_string_equal(rig_seqs(r, history->page), "1 2 3");
-        rig_post_text(r, "ann", "g", "four"); /* the inbox goes on where it was */
-        const Mesh__InboxPage *inbox = rig_inbox(r, "bob", 4, 10);
+        const Mesh__Msg *history = fixture_history(r, "bob", "g", (Mesh__History)MESH__HISTORY__INIT);
+        assert_string_equal(fixture_seqs(r, history->page), "1 2 3");
+        fixture_post_text(r, "ann", "g", "four"); /* the inbox goes on where it was */
+        const Mesh__InboxPage *inbox = fixture_inbox(r, "bob", 4, 10);
         assert_int_equal(inbox->n_entries, 1);
         assert_int_equal(inbox->entries[0]->inbox_seq, 5);
         assert_int_equal(inbox->entries[0]->entry->seq, 4);
-        assert_true(rig_inbox(r, "bob", 3, 10)->trimmed);
-        attached = rig_hello(r, "bob", "tablet", era, 0)->attached;
+        assert_true(fixture_inbox(r, "bob", 3, 10)->trimmed);
+        attached = fixture_hello(r, "bob", "tablet", era, 0)->attached;
         assert_true(attached->resync && attached->head == 5); /* there is no silent hole */
-        rig_destroy(r);
+        fixture_destroy(r);
     }
 }
 
-static void below_the_level_all_rows_are_written(void **state)
+TEST(below_the_level_all_rows_are_written)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     assert_int_equal(r->core->fsm->level, 0);
-    rig_say(r, "ann", "bob", "one");
-    assert_int_equal(rig_rows(r, "i"), 2);
-    ASSERT_KIND(rig_hello(r, "ann", "phone", 0, UINT64_MAX), ATTACHED);
-    rig_say(r, "ann", "bob", "two"); /* bob has an inbox, and keeps it */
-    assert_int_equal(rig_rows(r, "i"), 4);
-    rig_say(r, "ann", "cat", "one");
-    assert_int_equal(rig_rows(r, "i"), 5);
-    assert_int_equal(rig_inbox(r, "bob", 0, 10)->n_entries, 2);
-    rig_destroy(r);
+    fixture_say(r, "ann", "bob", "one");
+    assert_int_equal(fixture_rows(r, "i"), 2);
+    ASSERT_KIND(fixture_hello(r, "ann", "phone", 0, UINT64_MAX), ATTACHED);
+    fixture_say(r, "ann", "bob", "two"); /* bob has an inbox, and keeps it */
+    assert_int_equal(fixture_rows(r, "i"), 4);
+    fixture_say(r, "ann", "cat", "one");
+    assert_int_equal(fixture_rows(r, "i"), 5);
+    assert_int_equal(fixture_inbox(r, "bob", 0, 10)->n_entries, 2);
+    fixture_destroy(r);
 }
 
 /* All rows of users, but for times. */
@@ -130,29 +127,28 @@ static void live(bool forgetful, uint64_t *hashes, unsigned steps)
         char group[16];
         snprintf(group, sizeof group, "g%u", (unsigned)mesh_rand_below(&rand, 5));
         if (what == 0) {
-            rig_hello(r, user, "phone", 0, UINT64_MAX);
+            fixture_hello(r, user, "phone", 0, UINT64_MAX);
         } else if (what < 4) {
-            rig_create(r, user, group, "c", other, MESH__HISTORY_RULE__HISTORY_ALL);
+            fixture_create(r, user, group, "c", other, MESH__HISTORY_RULE__HISTORY_ALL);
         } else if (what < 20) {
-            rig_post_text(r, user, group, "hi");
+            fixture_post_text(r, user, group, "hi");
         } else if (what < 38) {
-            rig_say(r, user, other, "hi");
+            fixture_say(r, user, other, "hi");
         } else {
-            rig_edit(r, user, group, rig_id(r), MESH__EDIT_OP__EDIT_ADD, other);
+            fixture_edit(r, user, group, fixture_id(r), MESH__EDIT_OP__EDIT_ADD, other);
         }
-        rig_forget(r);
+        fixture_forget(r);
         for (size_t u = 0; forgetful && u < sizeof users / sizeof *users; u++) {
-            store_users_forget(r->core->fsm->users, mesh_id_slot(r->core->fsm->hash_key, rig_q(r, users[u])));
+            store_users_forget(r->core->fsm->users, mesh_id_slot(r->core->fsm->hash_key, fixture_q(r, users[u])));
         }
         hashes[i] = rows_of_users(r);
     }
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* One replica has everybody in memory, the other reads everybody from the rows each time: they write the same. */
-static void replicas_agree(void **state)
+TEST(replicas_agree)
 {
-    (void)state;
     enum { STEPS = 400 };
     uint64_t one[STEPS], other[STEPS];
     live(false, one, STEPS);
@@ -161,41 +157,30 @@ static void replicas_agree(void **state)
 }
 
 /* Of a chat in another shard. */
-static void a_long_entry_is_stored_once(void **state)
+TEST(a_long_entry_is_stored_once)
 {
-    (void)state;
     enum { USERS = 100, SIZE = 100000 };
     rig *r = ready();
     mesh_buf names = { 0 };
     for (unsigned i = 0; i < USERS; i++) {
         char name[8];
         snprintf(name, sizeof name, "u%03u", i);
-        ASSERT_KIND(rig_hello(r, name, "phone", 0, UINT64_MAX), ATTACHED);
+        ASSERT_KIND(fixture_hello(r, name, "phone", 0, UINT64_MAX), ATTACHED);
         mesh_buf_printf(&names, "%s%s", i == 0 ? "" : " ", name);
     }
     mesh_buf_put(&names, "", 1);
     char *text = mesh_alloc(SIZE + 1);
     memset(text, 'x', SIZE);
-    Mesh__Entry entry = rig_entry(r, rig_q(r, "far"), 1, "ann", text);
+    Mesh__Entry entry = fixture_entry(r, fixture_q(r, "far"), 1, "ann", text);
     uint64_t before = store_kv_counted(r->kv).row_bytes;
-    ASSERT_KIND(rig_append(r, &entry, 0, (char *)names.data), APPENDED);
+    ASSERT_KIND(fixture_append(r, &entry, 0, (char *)names.data), APPENDED);
     uint64_t bytes = store_kv_counted(r->kv).row_bytes - before;
     assert_true(bytes < 3 * SIZE); /* in the log, and once for all */
-    const Mesh__InboxPage *inbox = rig_inbox(r, "u042", 0, 10);
+    const Mesh__InboxPage *inbox = fixture_inbox(r, "u042", 0, 10);
     assert_int_equal(inbox->n_entries, 1);
     assert_int_equal(inbox->entries[0]->entry->body.len, SIZE);
     assert_string_equal(inbox->entries[0]->entry->chat, "default/far");
     mesh_buf_fini(&names);
     free(text);
-    rig_destroy(r);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(a_group_of_strangers_costs_little),    RIG_TEST(who_comes_later_finds_everything),
-        RIG_TEST(below_the_level_all_rows_are_written), RIG_TEST(replicas_agree),
-        RIG_TEST(a_long_entry_is_stored_once),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    fixture_destroy(r);
 }

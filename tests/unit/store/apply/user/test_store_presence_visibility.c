@@ -11,64 +11,61 @@
 /* The store dies and comes back with what is on its disk, and its router finds it again. */
 static void restart(rig *r)
 {
-    rig_close(r);
-    rig_open(r);
-    store_core_up(r->core, RIG_R1, 11, r->now, r->out);
-    rig_run(r);
+    fixture_close(r);
+    fixture_open(r);
+    store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
+    fixture_run(r);
 }
 
-static void contacts_and_those_written_to_may_know(void **state)
+TEST(contacts_and_those_written_to_may_know)
 {
-    (void)state;
-    rig *r = rig_with_people("ann bob cat dan", NULL);
-    assert_string_equal(rig_may(r, "ann", "bob cat dan ann"), "0 0 0 3");
-    ASSERT_KIND(rig_contact(r, "ann", "bob", true), DONE);
-    rig_say(r, "ann", "cat", "hi");
-    rig_say(r, "dan", "ann", "hi"); /* that shows dan, not ann */
-    assert_string_equal(rig_may(r, "ann", "bob cat dan"), "3 3 0");
-    assert_string_equal(rig_may(r, "dan", "ann"), "3");
-    assert_string_equal(rig_may(r, "bob", "ann"), "0");
-    ASSERT_KIND(rig_contact(r, "ann", "bob", false), DONE);
+    rig *r = fixture_with_people("ann bob cat dan", NULL);
+    assert_string_equal(fixture_may(r, "ann", "bob cat dan ann"), "0 0 0 3");
+    ASSERT_KIND(fixture_contact(r, "ann", "bob", true), DONE);
+    fixture_say(r, "ann", "cat", "hi");
+    fixture_say(r, "dan", "ann", "hi"); /* that shows dan, not ann */
+    assert_string_equal(fixture_may(r, "ann", "bob cat dan"), "3 3 0");
+    assert_string_equal(fixture_may(r, "dan", "ann"), "3");
+    assert_string_equal(fixture_may(r, "bob", "ann"), "0");
+    ASSERT_KIND(fixture_contact(r, "ann", "bob", false), DONE);
     restart(r);
-    assert_string_equal(rig_may(r, "ann", "bob cat dan"), "0 3 0");
-    rig_destroy(r);
+    assert_string_equal(fixture_may(r, "ann", "bob cat dan"), "0 3 0");
+    fixture_destroy(r);
 }
 
 /* Whoever is written to by a stranger can look at it, react, and even delete it, and stays unseen. */
-static void only_a_message_shows_oneself(void **state)
+TEST(only_a_message_shows_oneself)
 {
-    (void)state;
-    rig *r = rig_with_people("ann eve", "ann");
-    char *chat = rig_direct(r, "ann", "eve");
-    rig_say(r, "eve", "ann", "hello");
-    ASSERT_KIND(rig_read(r, "ann", chat, 1), DONE);
+    rig *r = fixture_with_people("ann eve", "ann");
+    char *chat = fixture_direct(r, "ann", "eve");
+    fixture_say(r, "eve", "ann", "hello");
+    ASSERT_KIND(fixture_read(r, "ann", chat, 1), DONE);
     ASSERT_KIND(change_react(r, "ann", chat, 1, "+1", false), SENT);
     ASSERT_KIND(change_do(r, "ann", chat, MESH__CHANGE_OP__CHANGE_HIDE, 1), SENT);
-    ASSERT_KIND(rig_set(r, "ann", MESH__STATE_OP__STATE_ANSWER, chat, 0), DONE);
-    assert_string_equal(rig_may(r, "ann", "eve"), "0");
-    rig_say(r, "ann", "eve", "who are you?");
-    assert_string_equal(rig_may(r, "ann", "eve"), "3");
-    ASSERT_KIND(rig_edit(r, "ann", chat, "l", MESH__EDIT_OP__EDIT_LEAVE, ""), SENT);
-    assert_string_equal(rig_may(r, "ann", "eve"), "3"); /* who left the chat is not told apart */
-    rig_destroy(r);
+    ASSERT_KIND(fixture_set(r, "ann", MESH__STATE_OP__STATE_ANSWER, chat, 0), DONE);
+    assert_string_equal(fixture_may(r, "ann", "eve"), "0");
+    fixture_say(r, "ann", "eve", "who are you?");
+    assert_string_equal(fixture_may(r, "ann", "eve"), "3");
+    ASSERT_KIND(fixture_edit(r, "ann", chat, "l", MESH__EDIT_OP__EDIT_LEAVE, ""), SENT);
+    assert_string_equal(fixture_may(r, "ann", "eve"), "3"); /* who left the chat is not told apart */
+    fixture_destroy(r);
 }
 
-static void a_block_hides_both(void **state)
+TEST(a_block_hides_both)
 {
-    (void)state;
-    rig *r = rig_with_people("ann bob", NULL);
-    ASSERT_KIND(rig_contact(r, "ann", "bob", true), DONE);
-    ASSERT_KIND(rig_contact(r, "bob", "ann", true), DONE);
-    uint64_t head = rig_state(r, "bob", 0)->head;
-    rig_forget(r);
-    ASSERT_KIND(rig_hide(r, "ann", "bob", true), DONE);
-    assert_string_equal(rig_may(r, "ann", "bob"), "0");
-    assert_string_equal(rig_may(r, "bob", "ann"), "0");
-    assert_int_equal(rig_state(r, "bob", 0)->head, head); /* and bob's devices notice nothing */
-    ASSERT_KIND(rig_hide(r, "ann", "bob", false), DONE);
-    assert_string_equal(rig_may(r, "ann", "bob"), "3");
-    assert_string_equal(rig_may(r, "bob", "ann"), "3");
-    rig_destroy(r);
+    rig *r = fixture_with_people("ann bob", NULL);
+    ASSERT_KIND(fixture_contact(r, "ann", "bob", true), DONE);
+    ASSERT_KIND(fixture_contact(r, "bob", "ann", true), DONE);
+    uint64_t head = fixture_state(r, "bob", 0)->head;
+    fixture_forget(r);
+    ASSERT_KIND(fixture_hide(r, "ann", "bob", true), DONE);
+    assert_string_equal(fixture_may(r, "ann", "bob"), "0");
+    assert_string_equal(fixture_may(r, "bob", "ann"), "0");
+    assert_int_equal(fixture_state(r, "bob", 0)->head, head); /* and bob's devices notice nothing */
+    ASSERT_KIND(fixture_hide(r, "ann", "bob", false), DONE);
+    assert_string_equal(fixture_may(r, "ann", "bob"), "3");
+    assert_string_equal(fixture_may(r, "bob", "ann"), "3");
+    fixture_destroy(r);
 }
 
 /* How often the router was told that the answer about the user may have changed; each time before its answer. */
@@ -79,8 +76,8 @@ static unsigned told_of(rig *r, const char *user)
     for (size_t i = 0; i < r->n_seen; i++) {
         const Mesh__Msg *msg = r->seen[i].msg;
         if (msg->body_case == MESH__MSG__BODY_PERMIT) {
-            assert_int_equal(r->seen[i].to, RIG_R1);
-            assert_string_equal(msg->permit->user, rig_q(r, user));
+            assert_int_equal(r->seen[i].to, FIXTURE_R1);
+            assert_string_equal(msg->permit->user, fixture_q(r, user));
             last = true;
             n++;
         } else if (msg->body_case == MESH__MSG__BODY_APPENDED) {
@@ -93,83 +90,79 @@ static unsigned told_of(rig *r, const char *user)
 }
 
 /* The router of who is blocked has not seen the request. Until it has confirmed the block, it is told again. */
-static void their_router_cannot_miss_a_block(void **state)
+TEST(their_router_cannot_miss_a_block)
 {
-    (void)state;
-    rig *r = rig_with_people("ann bob", NULL);
+    rig *r = fixture_with_people("ann bob", NULL);
     relay router = { .mute = true };
-    rig_forget(r);
-    ASSERT_KIND(rig_block(r, "ann", "bob", true), DONE);
+    fixture_forget(r);
+    ASSERT_KIND(fixture_block(r, "ann", "bob", true), DONE);
     owed_relay_for(r, &router, 3000);
     unsigned n = told_of(r, "bob");
     assert_true(n > 1);
-    rig_forget(r);
+    fixture_forget(r);
     router = (relay){ 0 };
     restart(r); /* and the store still owes it */
     owed_relay_for(r, &router, 10000);
     assert_int_equal(told_of(r, "bob"), 1);
     assert_int_equal(owed_owed(r), 0);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void a_block_reaches_the_other_shard(void **state)
+TEST(a_block_reaches_the_other_shard)
 {
-    (void)state;
     pair *p = pair_new();
     rig *anns = p->shards[0], *bobs = p->shards[1];
     const char *ann = pair_somebody(p, "ann", 0), *bob = pair_somebody(p, "bob", 1);
-    rig_hello(anns, ann, "phone", 0, UINT64_MAX);
-    rig_hello(bobs, bob, "phone", 0, UINT64_MAX);
-    ASSERT_KIND(rig_contact(bobs, bob, ann, true), DONE);
-    ASSERT_KIND(rig_block(anns, ann, bob, true), DONE);
+    fixture_hello(anns, ann, "phone", 0, UINT64_MAX);
+    fixture_hello(bobs, bob, "phone", 0, UINT64_MAX);
+    ASSERT_KIND(fixture_contact(bobs, bob, ann, true), DONE);
+    ASSERT_KIND(fixture_block(anns, ann, bob, true), DONE);
     p->lost = 2; /* the news come twice */
     pair_settle(p);
-    assert_string_equal(rig_may(bobs, bob, ann), "0");
-    pair_move(p, rig_q(bobs, bob), 0);
-    assert_string_equal(rig_may(anns, bob, ann), "0");
-    ASSERT_KIND(rig_block(anns, ann, bob, false), DONE);
+    assert_string_equal(fixture_may(bobs, bob, ann), "0");
+    pair_move(p, fixture_q(bobs, bob), 0);
+    assert_string_equal(fixture_may(anns, bob, ann), "0");
+    ASSERT_KIND(fixture_block(anns, ann, bob, false), DONE);
     pair_settle(p);
-    assert_string_equal(rig_may(anns, bob, ann), "3");
+    assert_string_equal(fixture_may(anns, bob, ann), "3");
     pair_destroy(p);
 }
 
-static void the_user_chooses_who(void **state)
+TEST(the_user_chooses_who)
 {
-    (void)state;
-    rig *r = rig_with_people("ann", NULL);
-    ASSERT_KIND(rig_contact(r, "ann", "bob", true), DONE);
-    rig_say(r, "ann", "cat", "hi");
-    ASSERT_KIND(rig_audience(r, "ann", CONTACTS, "", NOBODY, ""), DONE);
-    assert_string_equal(rig_may(r, "ann", "bob cat dan"), "1 0 0");
-    ASSERT_KIND(rig_audience(r, "ann", KNOWN, "bob", CONTACTS, ""), DONE);
-    assert_string_equal(rig_may(r, "ann", "bob cat dan"), "2 1 0");
+    rig *r = fixture_with_people("ann", NULL);
+    ASSERT_KIND(fixture_contact(r, "ann", "bob", true), DONE);
+    fixture_say(r, "ann", "cat", "hi");
+    ASSERT_KIND(fixture_audience(r, "ann", CONTACTS, "", NOBODY, ""), DONE);
+    assert_string_equal(fixture_may(r, "ann", "bob cat dan"), "1 0 0");
+    ASSERT_KIND(fixture_audience(r, "ann", KNOWN, "bob", CONTACTS, ""), DONE);
+    assert_string_equal(fixture_may(r, "ann", "bob cat dan"), "2 1 0");
     /* nobody but dan; and an exception from `known` lets no stranger in */
-    ASSERT_KIND(rig_audience(r, "ann", NOBODY, "dan", KNOWN, "bob dan"), DONE);
-    assert_string_equal(rig_may(r, "ann", "bob cat dan"), "0 2 1");
-    ASSERT_KIND(rig_hide(r, "ann", "dan", true), DONE);
-    assert_string_equal(rig_may(r, "ann", "bob cat dan"), "0 2 0");
-    ASSERT_KIND(rig_audience(r, "ann", KNOWN, "", KNOWN, ""), DONE);
-    assert_string_equal(rig_may(r, "ann", "bob cat dan"), "3 3 0");
-    rig_destroy(r);
+    ASSERT_KIND(fixture_audience(r, "ann", NOBODY, "dan", KNOWN, "bob dan"), DONE);
+    assert_string_equal(fixture_may(r, "ann", "bob cat dan"), "0 2 1");
+    ASSERT_KIND(fixture_hide(r, "ann", "dan", true), DONE);
+    assert_string_equal(fixture_may(r, "ann", "bob cat dan"), "0 2 0");
+    ASSERT_KIND(fixture_audience(r, "ann", KNOWN, "", KNOWN, ""), DONE);
+    assert_string_equal(fixture_may(r, "ann", "bob cat dan"), "3 3 0");
+    fixture_destroy(r);
 }
 
 /* Their own edges must know it: nobody else's last seen is shown to them. */
-static void who_hides_it_is_known_at_attach(void **state)
+TEST(who_hides_it_is_known_at_attach)
 {
-    (void)state;
-    rig *r = rig_with_people("ann", NULL);
-    assert_false(rig_hello(r, "ann", "phone", 0, UINT64_MAX)->attached->hides_last_seen);
-    ASSERT_KIND(rig_audience(r, "ann", KNOWN, "", NOBODY, ""), DONE);
-    assert_true(rig_hello(r, "ann", "phone", 0, UINT64_MAX)->attached->hides_last_seen);
-    assert_int_equal(rig_news(r, "ann")->items[0]->audience->last_seen->to, NOBODY);
-    ASSERT_KIND(rig_audience(r, "ann", NOBODY, "", CONTACTS, ""), DONE);
-    assert_false(rig_hello(r, "ann", "phone", 0, UINT64_MAX)->attached->hides_last_seen);
-    rig_destroy(r);
+    rig *r = fixture_with_people("ann", NULL);
+    assert_false(fixture_hello(r, "ann", "phone", 0, UINT64_MAX)->attached->hides_last_seen);
+    ASSERT_KIND(fixture_audience(r, "ann", KNOWN, "", NOBODY, ""), DONE);
+    assert_true(fixture_hello(r, "ann", "phone", 0, UINT64_MAX)->attached->hides_last_seen);
+    assert_int_equal(fixture_news(r, "ann")->items[0]->audience->last_seen->to, NOBODY);
+    ASSERT_KIND(fixture_audience(r, "ann", NOBODY, "", CONTACTS, ""), DONE);
+    assert_false(fixture_hello(r, "ann", "phone", 0, UINT64_MAX)->attached->hides_last_seen);
+    fixture_destroy(r);
 }
 
 static const char *bytes_for(rig *r, const char *user)
 {
-    Mesh__Permits permits = *rig_permits(r, user, "eve");
+    Mesh__Permits permits = *fixture_permits(r, user, "eve");
     mesh_buf packed = { 0 };
     permits.user = (char *)(uintptr_t) "";
     mesh_wire_pack(&permits, &packed);
@@ -182,51 +175,49 @@ static const char *bytes_for(rig *r, const char *user)
     return hex;
 }
 
-static void all_who_are_not_shown_look_alike(void **state)
+TEST(all_who_are_not_shown_look_alike)
 {
-    (void)state;
-    rig *r = rig_with_people("eve stranger blocked blocker hidden", NULL);
+    rig *r = fixture_with_people("eve stranger blocked blocker hidden", NULL);
     static const char *const users[] = { "stranger", "blocked", "blocker", "hidden" };
     const char *none = bytes_for(r, "nonexistent");
     for (size_t i = 0; i < 4; i++) {
-        rig_active(r, users[i], "phone");
-        ASSERT_KIND(rig_status(r, users[i], MESH__STATUS_SHOW__STATUS_BUSY, "in a meeting", 0), DONE);
+        fixture_active(r, users[i], "phone");
+        ASSERT_KIND(fixture_status(r, users[i], MESH__STATUS_SHOW__STATUS_BUSY, "in a meeting", 0), DONE);
         if (i > 0) {
-            ASSERT_KIND(rig_contact(r, users[i], "eve", true), DONE);
+            ASSERT_KIND(fixture_contact(r, users[i], "eve", true), DONE);
             assert_string_not_equal(bytes_for(r, users[i]), none);
         }
     }
-    ASSERT_KIND(rig_hide(r, "eve", "blocked", true), DONE);
-    ASSERT_KIND(rig_hide(r, "blocker", "eve", true), DONE);
-    ASSERT_KIND(rig_audience(r, "hidden", NOBODY, "", NOBODY, ""), DONE);
+    ASSERT_KIND(fixture_hide(r, "eve", "blocked", true), DONE);
+    ASSERT_KIND(fixture_hide(r, "blocker", "eve", true), DONE);
+    ASSERT_KIND(fixture_audience(r, "hidden", NOBODY, "", NOBODY, ""), DONE);
     for (size_t i = 0; i < 4; i++) {
         assert_string_equal(bytes_for(r, users[i]), none);
     }
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* So the time that an answer takes says nothing of who may know. */
-static void they_cost_the_same_reads(void **state)
+TEST(they_cost_the_same_reads)
 {
-    (void)state;
-    rig *r = rig_with_people("eve stranger blocker hidden", NULL);
+    rig *r = fixture_with_people("eve stranger blocker hidden", NULL);
     static const char *const users[] = { "nonexistent", "stranger", "blocker", "hidden" };
-    rig_active(r, "stranger", "phone");
-    ASSERT_KIND(rig_status(r, "stranger", MESH__STATUS_SHOW__STATUS_BUSY, "in a meeting", 0), DONE);
-    ASSERT_KIND(rig_contact(r, "hidden", "eve", true), DONE);
-    ASSERT_KIND(rig_audience(r, "hidden", NOBODY, "", NOBODY, ""), DONE);
-    ASSERT_KIND(rig_hide(r, "blocker", "eve", true), DONE);
+    fixture_active(r, "stranger", "phone");
+    ASSERT_KIND(fixture_status(r, "stranger", MESH__STATUS_SHOW__STATUS_BUSY, "in a meeting", 0), DONE);
+    ASSERT_KIND(fixture_contact(r, "hidden", "eve", true), DONE);
+    ASSERT_KIND(fixture_audience(r, "hidden", NOBODY, "", NOBODY, ""), DONE);
+    ASSERT_KIND(fixture_hide(r, "blocker", "eve", true), DONE);
     unsigned first = 0;
     for (size_t i = 0; i < 4; i++) {
-        assert_string_equal(rig_may(r, users[i], "eve"), "0"); /* now all of them are in memory */
+        assert_string_equal(fixture_may(r, users[i], "eve"), "0"); /* now all of them are in memory */
         unsigned before = sim_disk_reads(r->disk);
-        assert_string_equal(rig_may(r, users[i], "eve"), "0");
+        assert_string_equal(fixture_may(r, users[i], "eve"), "0");
         unsigned reads = sim_disk_reads(r->disk) - before;
         first = i == 0 ? reads : first;
         assert_int_equal(reads, first);
     }
     assert_true(first > 0);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* ---- against a plain model ---- */
@@ -270,16 +261,16 @@ static void some_change(rig *r, model *m, unsigned dice)
     }
     switch (dice / 128 % 4) {
     case 0:
-        ASSERT_KIND(rig_contact(r, names[by], names[to], on), DONE);
+        ASSERT_KIND(fixture_contact(r, names[by], names[to], on), DONE);
         m->contact[by][to] = on;
         break;
     case 1:
-        ASSERT_KIND(rig_hide(r, names[by], names[to], on), DONE);
+        ASSERT_KIND(fixture_hide(r, names[by], names[to], on), DONE);
         m->blocks[by][to] = on;
         break;
     case 2:
         if (!m->blocks[by][to]) {
-            rig_say(r, names[by], names[to], "hi");
+            fixture_say(r, names[by], names[to], "hi");
             m->wrote[by][to] = true;
         }
         break;
@@ -288,16 +279,15 @@ static void some_change(rig *r, model *m, unsigned dice)
         m->circle[by][1] = (Mesh__Circle)(dice / 2048 % 3);
         m->except[by][0] = on ? (int)to : -1;
         m->except[by][1] = on ? -1 : (int)to;
-        ASSERT_KIND(
-            rig_audience(r, names[by], m->circle[by][0], on ? names[to] : "", m->circle[by][1], on ? "" : names[to]),
-            DONE);
+        ASSERT_KIND(fixture_audience(r, names[by], m->circle[by][0], on ? names[to] : "", m->circle[by][1],
+                                     on ? "" : names[to]),
+                    DONE);
     }
 }
 
-static void it_is_what_a_plain_model_says(void **state)
+TEST(it_is_what_a_plain_model_says)
 {
-    (void)state;
-    rig *r = rig_with_people("ann bob cat dan eve", NULL);
+    rig *r = fixture_with_people("ann bob cat dan eve", NULL);
     model m = { 0 };
     uint32_t dice = 12345;
     memset(m.except, -1, sizeof m.except);
@@ -305,31 +295,14 @@ static void it_is_what_a_plain_model_says(void **state)
         dice = dice * 1103515245u + 12345u;
         some_change(r, &m, dice >> 8);
         int user = step % PEOPLE;
-        const Mesh__Permits *permits = rig_permits(r, names[user], "ann bob cat dan eve");
+        const Mesh__Permits *permits = fixture_permits(r, names[user], "ann bob cat dan eve");
         for (int watcher = 0; watcher < PEOPLE; watcher++) {
             assert_int_equal(permits->may[watcher], expected(&m, user, watcher));
         }
         if (step % 50 == 49) {
             restart(r);
         }
-        rig_forget(r);
+        fixture_forget(r);
     }
-    rig_destroy(r);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(contacts_and_those_written_to_may_know),
-        RIG_TEST(only_a_message_shows_oneself),
-        RIG_TEST(a_block_hides_both),
-        RIG_TEST(their_router_cannot_miss_a_block),
-        RIG_TEST(a_block_reaches_the_other_shard),
-        RIG_TEST(the_user_chooses_who),
-        RIG_TEST(who_hides_it_is_known_at_attach),
-        RIG_TEST(all_who_are_not_shown_look_alike),
-        RIG_TEST(they_cost_the_same_reads),
-        RIG_TEST(it_is_what_a_plain_model_says),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    fixture_destroy(r);
 }

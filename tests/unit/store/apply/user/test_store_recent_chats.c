@@ -7,12 +7,12 @@
 static Mesh__UserChatPage *page_of(rig *r, const char *user, uint64_t before, uint32_t limit)
 {
     Mesh__UserChats ask = MESH__USER_CHATS__INIT;
-    ask.user = rig_q(r, user);
+    ask.user = fixture_q(r, user);
     ask.before = before;
     ask.limit = limit;
     MESH_MSG(msg, USER_CHATS, user_chats, &ask);
     msg.key = ask.user;
-    Mesh__Msg *answer = rig_ask(r, &msg);
+    Mesh__Msg *answer = fixture_ask(r, &msg);
     ASSERT_KIND(answer, USER_CHAT_PAGE);
     return answer->user_chat_page;
 }
@@ -27,19 +27,18 @@ static void append(rig *r, unsigned n, uint64_t seq, const char *sender)
 {
     char chat[16];
     snprintf(chat, sizeof chat, "c%u", n);
-    Mesh__Entry entry = rig_entry(r, rig_q(r, chat), seq, sender, "text");
+    Mesh__Entry entry = fixture_entry(r, fixture_q(r, chat), seq, sender, "text");
     entry.count = seq;
-    Mesh__Msg *answer = rig_append(r, &entry, seq - 1, "zoe");
+    Mesh__Msg *answer = fixture_append(r, &entry, seq - 1, "zoe");
     ASSERT_KIND(answer, APPENDED);
     assert_int_equal(answer->appended->results[0]->state, MESH__APPEND_STATE__APPEND_DONE);
-    rig_forget(r);
+    fixture_forget(r);
 }
 
-static void a_page_costs_its_own_length(void **state)
+TEST(a_page_costs_its_own_length)
 {
-    (void)state;
     enum { CHATS = 3000 };
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     for (unsigned i = 0; i < CHATS; i++) {
         append(r, i, 1, "ann");
     }
@@ -53,7 +52,7 @@ static void a_page_costs_its_own_length(void **state)
         before = page->chats[49]->inbox_seq;
     }
     assert_int_equal(rows_read(r), CHATS);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 enum { MANY = 150 };
@@ -76,13 +75,12 @@ static void assert_list(rig *r, const uint64_t last[MANY], const uint64_t own[MA
         more = page->has_more;
     }
     assert_int_equal(n, MANY);
-    rig_forget(r);
+    fixture_forget(r);
 }
 
-static void the_order_holds(void **state)
+TEST(the_order_holds)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     mesh_rand rand = { .state = 7 };
     uint64_t last[MANY] = { 0 }, seq[MANY] = { 0 }, own[MANY] = { 0 };
     uint64_t head = 0;
@@ -97,16 +95,15 @@ static void the_order_holds(void **state)
         }
     }
     assert_int_equal(rows_read(r), MANY);
-    rig_close(r);
-    rig_open(r);
-    rig_run(r);
+    fixture_close(r);
+    fixture_open(r);
+    fixture_run(r);
     assert_list(r, last, own); /* the rows say the same */
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void lists_in_memory_are_bounded(void **state)
+TEST(lists_in_memory_are_bounded)
 {
-    (void)state;
     enum { EACH = STORE_USER_CHATS_MAX, LISTS = STORE_RECENT_CHATS_MAX / EACH };
     store_recents *all = store_recents_new();
     store_recent *lists[LISTS + 1];
@@ -135,14 +132,4 @@ static void lists_in_memory_are_bounded(void **state)
     assert_null(lists[0]); /* too short to be worth it */
     assert_int_equal(store_recents_chats(all), 0);
     store_recents_destroy(&all);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(a_page_costs_its_own_length),
-        RIG_TEST(the_order_holds),
-        cmocka_unit_test(lists_in_memory_are_bounded),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

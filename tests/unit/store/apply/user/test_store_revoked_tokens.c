@@ -12,18 +12,18 @@ static Mesh__Msg *hello(rig *r, const char *device, uint64_t issued_ms, const ch
     attach.session = ++r->corr;
     attach.fresh = true;
     attach.token = &token;
-    return rig_attach(r, &attach, "bob", device);
+    return fixture_attach(r, &attach, "bob", device);
 }
 
 static Mesh__Msg *revoke(rig *r, const char *device, const char *jti)
 {
     Mesh__Revoke body = MESH__REVOKE__INIT;
-    body.user = rig_q(r, "bob");
+    body.user = fixture_q(r, "bob");
     body.device = (char *)(uintptr_t)device;
     body.jti = (char *)(uintptr_t)jti;
     MESH_MSG(msg, REVOKE, revoke, &body);
     msg.key = body.user;
-    return rig_ask(r, &msg);
+    return fixture_ask(r, &msg);
 }
 
 static Mesh__Msg *ask_http(rig *r, uint64_t issued_ms, const char *jti)
@@ -32,18 +32,17 @@ static Mesh__Msg *ask_http(rig *r, uint64_t issued_ms, const char *jti)
     token.issued_ms = issued_ms;
     token.jti = (char *)(uintptr_t)jti;
     Mesh__Blocks body = MESH__BLOCKS__INIT;
-    body.user = rig_q(r, "bob");
+    body.user = fixture_q(r, "bob");
     body.limit = 1;
     body.token = &token;
     MESH_MSG(msg, BLOCKS, blocks, &body);
     msg.key = body.user;
-    return rig_ask(r, &msg);
+    return fixture_ask(r, &msg);
 }
 
-static void all_tokens_of_a_user(void **state)
+TEST(all_tokens_of_a_user)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     ASSERT_KIND(hello(r, "phone", 0, ""), ATTACHED);
     ASSERT_KIND(revoke(r, "", ""), DONE);
     uint64_t now = r->core->fsm->stamp;
@@ -53,18 +52,17 @@ static void all_tokens_of_a_user(void **state)
         ASSERT_FAULT(ask_http(r, now, "x"), FAULT_UNAUTHORIZED);
         ASSERT_KIND(hello(r, "phone", now + 1, ""), ATTACHED);
         ASSERT_KIND(ask_http(r, now + 1, ""), BLOCK_LIST);
-        rig_close(r); /* the row has it */
-        rig_open(r);
-        rig_with_router(r);
-        rig_sleep(r, 100);
+        fixture_close(r); /* the row has it */
+        fixture_open(r);
+        fixture_with_router(r);
+        fixture_sleep(r, 100);
     }
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void one_device_or_one_token(void **state)
+TEST(one_device_or_one_token)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     ASSERT_KIND(revoke(r, "phone", ""), DONE);
     uint64_t now = r->core->fsm->stamp;
     ASSERT_KIND(revoke(r, "", "t-1"), DONE);
@@ -76,27 +74,26 @@ static void one_device_or_one_token(void **state)
         ASSERT_KIND(hello(r, "tab", 0, "t-2"), ATTACHED);
         ASSERT_FAULT(ask_http(r, now + 1000000, "t-1"), FAULT_UNAUTHORIZED);
         ASSERT_KIND(ask_http(r, 0, ""), BLOCK_LIST);
-        rig_close(r);
-        rig_open(r);
-        rig_with_router(r);
-        rig_sleep(r, 100);
+        fixture_close(r);
+        fixture_open(r);
+        fixture_with_router(r);
+        fixture_sleep(r, 100);
     }
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
 /* More devices than there are rows: all of them get out, and what is younger than the oldest log-out stays. */
-static void every_device_gets_out(void **state)
+TEST(every_device_gets_out)
 {
-    (void)state;
     enum { MORE = STORE_REVOKED_TOKENS_MAX + 8 };
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     char device[16];
     uint64_t out[MORE];
     for (int i = 0; i < MORE; i++) {
         (void)snprintf(device, sizeof device, "d-%d", i);
         ASSERT_KIND(revoke(r, device, ""), DONE);
         out[i] = r->core->fsm->stamp;
-        rig_sleep(r, 1000);
+        fixture_sleep(r, 1000);
     }
     for (int turn = 0; turn < 2; turn++) {
         for (int i = 0; i < MORE; i++) {
@@ -105,20 +102,19 @@ static void every_device_gets_out(void **state)
         }
         ASSERT_FAULT(hello(r, "tab", out[0], ""), FAULT_UNAUTHORIZED);
         ASSERT_KIND(hello(r, "tab", out[10], ""), ATTACHED);
-        rig_close(r);
-        rig_open(r);
-        rig_with_router(r);
-        rig_sleep(r, 100);
+        fixture_close(r);
+        fixture_open(r);
+        fixture_with_router(r);
+        fixture_sleep(r, 100);
     }
     ASSERT_KIND(revoke(r, "", ""), DONE); /* replaces them */
     ASSERT_FAULT(hello(r, "tab", r->core->fsm->stamp, ""), FAULT_UNAUTHORIZED);
-    rig_destroy(r);
+    fixture_destroy(r);
 }
 
-static void nonsense_changes_nothing(void **state)
+TEST(nonsense_changes_nothing)
 {
-    (void)state;
-    rig *r = rig_ready();
+    rig *r = fixture_ready();
     char jti[MESH_JTI_MAX + 2];
     memset(jti, 'j', sizeof jti - 1);
     jti[sizeof jti - 1] = '\0';
@@ -128,16 +124,5 @@ static void nonsense_changes_nothing(void **state)
     ASSERT_FAULT(revoke(r, "phone", "t-1"), FAULT_MALFORMED);
     ASSERT_FAULT(hello(r, "phone", 0, jti), FAULT_MALFORMED);
     ASSERT_KIND(hello(r, "phone", 0, ""), ATTACHED);
-    rig_destroy(r);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        RIG_TEST(all_tokens_of_a_user),
-        RIG_TEST(one_device_or_one_token),
-        RIG_TEST(every_device_gets_out),
-        RIG_TEST(nonsense_changes_nothing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    fixture_destroy(r);
 }
