@@ -87,11 +87,15 @@ await new Promise((done) => server.listen(port, '127.0.0.1', done));
 // ---- a day in the shop ----
 
 const chat = await openOrder(17, { user: 'ann', name: 'Ann' }, { user: 'bob', name: 'Bob the baker' });
-const old = [['ann', 'Is the bread still warm?'], ['bob', 'It is.']]; // from the chat that the shop had before
+const old = [
+  ['ann', 'Is the bread still warm?'],
+  ['bob', 'It is.'],
+]; // from the chat that the shop had before
 const messages = old.map(([as, body], i) => ({ as, client_msg_id: `old-${i}`, body, ts_ms: 1546300800000 + i }));
 await ask('chat.import', { chat, messages });
-await ask('send', { chat, client_msg_id: 'ann-1', body: 'Call 0171 555123' }, makeToken('ann'))
-  .catch((error) => console.log(error.message));
+await ask('send', { chat, client_msg_id: 'ann-1', body: 'Call 0171 555123' }, makeToken('ann')).catch((error) =>
+  console.log(error.message),
+);
 await ask('send', { chat, client_msg_id: 'paid-17', body: 'Order 17 is paid.', as_name: 'The shop' });
 await mail; // neither of them is connected
 await erase('ann');

@@ -2,7 +2,10 @@
 import { randomBytes } from 'node:crypto';
 import { request } from 'node:http';
 
-const TEXT = 1, CLOSE = 8, PING = 9, PONG = 10;
+const TEXT = 1,
+  CLOSE = 8,
+  PING = 9,
+  PONG = 10;
 
 export class WebSocket {
   constructor(url, protocols) {

@@ -14,9 +14,11 @@ const bytes = readFileSync(file);
 new TextDecoder('utf-8', { fatal: true }).decode(bytes); // throws when it is not UTF-8
 
 // latin1: one character per byte, so that regular expressions see bytes
-const lines = bytes.toString('latin1').replace(/^\xef\xbb\xbf/, '').split(/\r*\n/);
-const escape = (nick) =>
-  nick.replace(/[^A-Za-z0-9_-]/g, (c) => '.' + c.charCodeAt(0).toString(16).padStart(2, '0'));
+const lines = bytes
+  .toString('latin1')
+  .replace(/^\xef\xbb\xbf/, '')
+  .split(/\r*\n/);
+const escape = (nick) => nick.replace(/[^A-Za-z0-9_-]/g, (c) => '.' + c.charCodeAt(0).toString(16).padStart(2, '0'));
 
 const known = new Set(); // first nicks: each is a person, and their escaped form the id
 const person = new Map(); // nick in use -> first nick of who uses it

@@ -16,8 +16,15 @@ const problems = [];
 
 // ---- each page ----
 
-const anchor = (heading) => heading.toLowerCase().replace(/[^\p{L}\p{N} _-]/gu, '').replace(/ /g, '-');
-const anchors = (page) => read(page).match(/(?<=^#+ ).+$/gm)?.map(anchor) ?? [];
+const anchor = (heading) =>
+  heading
+    .toLowerCase()
+    .replace(/[^\p{L}\p{N} _-]/gu, '')
+    .replace(/ /g, '-');
+const anchors = (page) =>
+  read(page)
+    .match(/(?<=^#+ ).+$/gm)
+    ?.map(anchor) ?? [];
 
 function checkLink(page, target) {
   const [path, fragment] = target.split('#');
@@ -36,17 +43,22 @@ function checkPath(name) {
 
 function checkName(name) {
   if (/^[\w.*-]+\/[\w./*-]*$/.test(name)) return checkPath(name);
-  if (/^(EDGE|ROUTER|STORE|LINK|MESH)_[A-Z_]+$/.test(name) && !code.includes(`#define ${name} `)) return `there is no ${name} in the source`;
-  if (/^(cluster|edge|router|store|log)\.(?!proto$)[a-z_]{2,}$/.test(name) && !code.includes(`"${name}"`)) return `there is no setting ${name}`;
+  if (/^(EDGE|ROUTER|STORE|LINK|MESH)_[A-Z_]+$/.test(name) && !code.includes(`#define ${name} `))
+    return `there is no ${name} in the source`;
+  if (/^(cluster|edge|router|store|log)\.(?!proto$)[a-z_]{2,}$/.test(name) && !code.includes(`"${name}"`))
+    return `there is no setting ${name}`;
 }
 
 for (const page of pages) {
-  read(page).split('\n').forEach((line, i) => {
-    const say = (what) => what && problems.push(`${page}:${i + 1}: ${what}`);
-    if ([...line].length > LINE_MAX && !line.trimStart().startsWith('|')) say(`longer than ${LINE_MAX} characters`);
-    for (const [, target] of line.matchAll(/\]\(([^)\s]+)\)/g)) if (!/^https?:/.test(target)) say(checkLink(page, target));
-    for (const [, name] of line.matchAll(/`([^`]+)`/g)) say(checkName(name));
-  });
+  read(page)
+    .split('\n')
+    .forEach((line, i) => {
+      const say = (what) => what && problems.push(`${page}:${i + 1}: ${what}`);
+      if ([...line].length > LINE_MAX && !line.trimStart().startsWith('|')) say(`longer than ${LINE_MAX} characters`);
+      for (const [, target] of line.matchAll(/\]\(([^)\s]+)\)/g))
+        if (!/^https?:/.test(target)) say(checkLink(page, target));
+      for (const [, name] of line.matchAll(/`([^`]+)`/g)) say(checkName(name));
+    });
 }
 
 // ---- tests that pages name: `file`: `name`, `another name` ----
@@ -63,38 +75,54 @@ for (const page of pages) {
     }
   }
 }
-read('docs/security.md').split('\n').forEach((row, i, rows) => {
-  const inTable = /^\| what \| parley \| test \|$/.test(rows.slice(0, i).findLast((line) => /^\| (what|who) \|/.test(line)) ?? '');
-  if (inTable && /^\| (?!what|who|---)/.test(row) && !/`[\w.]+\.(c|mjs)`: `|\| no test/.test(row)) problems.push(`docs/security.md:${i + 1}: neither a test nor why there is none`);
-});
+read('docs/security.md')
+  .split('\n')
+  .forEach((row, i, rows) => {
+    const inTable = /^\| what \| parley \| test \|$/.test(
+      rows.slice(0, i).findLast((line) => /^\| (what|who) \|/.test(line)) ?? '',
+    );
+    if (inTable && /^\| (?!what|who|---)/.test(row) && !/`[\w.]+\.(c|mjs)`: `|\| no test/.test(row))
+      problems.push(`docs/security.md:${i + 1}: neither a test nor why there is none`);
+  });
 
 // ---- limits.md: each limit stands in the header that its row names ----
 
-for (const row of read('docs/limits.md').split('\n').filter((line) => line.startsWith('| `'))) {
+for (const row of read('docs/limits.md')
+  .split('\n')
+  .filter((line) => line.startsWith('| `'))) {
   const cells = row.split('|');
   if (cells.length !== 6) continue; // a table of something else
-  const headers = [...cells[4].matchAll(/`([^`]+\.h)`/g)].filter(([, name]) => existsSync(name)).map(([, name]) => read(name)).join('\n');
+  const headers = [...cells[4].matchAll(/`([^`]+\.h)`/g)]
+    .filter(([, name]) => existsSync(name))
+    .map(([, name]) => read(name))
+    .join('\n');
   for (const [, name] of cells[1].matchAll(/`([A-Z_]+)`/g)) {
-    if (!headers.includes(`#define ${name} `)) problems.push(`docs/limits.md: the row of ${name} does not name its header`);
+    if (!headers.includes(`#define ${name} `))
+      problems.push(`docs/limits.md: the row of ${name} does not name its header`);
   }
 }
 
 // ---- files that comments and scripts name ----
 
 for (const file of files.filter((name) => /\.(c|h|mjs|js|sh|py|proto|mk)$|^Makefile$/.test(name))) {
-  read(file).split('\n').forEach((line, i) => {
-    for (const [, name] of line.matchAll(/(?<![\w./*$}-])((?:\w+|\*)\/[\w./*-]*\.(?:c|h|md|mjs|js|sh|py|proto))(?![\w*{])/g)) {
-      const problem = /\.pb-c\.[ch]$/.test(name) ? undefined : checkPath(name);
-      if (problem) problems.push(`${file}:${i + 1}: ${problem}`);
-    }
-  });
+  read(file)
+    .split('\n')
+    .forEach((line, i) => {
+      for (const [, name] of line.matchAll(
+        /(?<![\w./*$}-])((?:\w+|\*)\/[\w./*-]*\.(?:c|h|md|mjs|js|sh|py|proto))(?![\w*{])/g,
+      )) {
+        const problem = /\.pb-c\.[ch]$/.test(name) ? undefined : checkPath(name);
+        if (problem) problems.push(`${file}:${i + 1}: ${problem}`);
+      }
+    });
 }
 
 // ---- what an operator can meet ----
 
 function explained(page, what, names, least) {
   const text = read(page);
-  for (const name of names) if (!text.includes(`\`${name}\``)) problems.push(`${page}: does not explain the ${what} ${name}`);
+  for (const name of names)
+    if (!text.includes(`\`${name}\``)) problems.push(`${page}: does not explain the ${what} ${name}`);
   if (names.size < least) problems.push(`scripts/lint-docs.mjs: only ${names.size} of the source's ${what}s are found`);
 }
 
@@ -117,7 +145,8 @@ explained('docs/metrics.md', 'metric', metrics, 120);
 // ---- alerts and boards ask for metrics that exist ----
 
 for (const file of files.filter((name) => name.startsWith('monitoring/'))) {
-  for (const name of new Set(read(file).match(/\bparley_[a-z_]+/g))) if (!metrics.has(name)) problems.push(`${file}: there is no metric ${name}`);
+  for (const name of new Set(read(file).match(/\bparley_[a-z_]+/g)))
+    if (!metrics.has(name)) problems.push(`${file}: there is no metric ${name}`);
 }
 
 for (const problem of problems) console.error(problem);

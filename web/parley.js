@@ -47,9 +47,22 @@ export function change(messages, entry, me) {
   if (entry.kind === 'edited' || entry.kind === 'deleted') changeQuotes(messages, entry);
   if (!message || message.deleted || (entry.off && entry.kind === 'edited')) return null;
   if (entry.kind === 'deleted' || entry.deleted) {
-    Object.assign(message, { deleted: true, body: '', attachments: [], reactions: [], mentions: [], quote: undefined, forwarded: undefined });
+    Object.assign(message, {
+      deleted: true,
+      body: '',
+      attachments: [],
+      reactions: [],
+      mentions: [],
+      quote: undefined,
+      forwarded: undefined,
+    });
   } else if (entry.kind === 'edited') {
-    Object.assign(message, { body: entry.body || '', edited_ms: entry.edited_ms, mentions: entry.mentions, mention_all: entry.mention_all });
+    Object.assign(message, {
+      body: entry.body || '',
+      edited_ms: entry.edited_ms,
+      mentions: entry.mentions,
+      mention_all: entry.mention_all,
+    });
   } else if (entry.kind === 'reacted') {
     message.reactions = changeReactions(message.reactions || [], entry, entry.sender === me);
   } else {
@@ -62,7 +75,8 @@ function changeQuotes(messages, entry) {
   const deleted = entry.kind === 'deleted' || Boolean(entry.deleted);
   if (entry.users?.length) return; // for this user alone: what others quote stays
   for (const { quote } of messages.values()) {
-    if (quote?.seq === entry.ref_seq && quote.sender) Object.assign(quote, { deleted, body: deleted ? '' : (entry.body || '').slice(0, 200) });
+    if (quote?.seq === entry.ref_seq && quote.sender)
+      Object.assign(quote, { deleted, body: deleted ? '' : (entry.body || '').slice(0, 200) });
   }
 }
 
@@ -107,9 +121,20 @@ export class Parley extends EventTarget {
     this.#device = device;
     this.#token = token;
     const attempt = Number(quietly(() => storage?.getItem(this.#helloKey()))) || 0;
-    const clock = { now: () => performance.now(), wall: () => Date.now(), set: (call, ms) => setTimeout(call, ms), clear: (timer) => clearTimeout(timer) };
+    const clock = {
+      now: () => performance.now(),
+      wall: () => Date.now(),
+      set: (call, ms) => setTimeout(call, ms),
+      clear: (timer) => clearTimeout(timer),
+    };
     const session = new Session({ device, attempt, features: features ?? [], random: Math.random, wall: clock.wall });
-    this.#line = new Line(session, { url, open: openSocket, clock, token: () => this.#giveToken(), act: (action) => this.#act(action) });
+    this.#line = new Line(session, {
+      url,
+      open: openSocket,
+      clock,
+      token: () => this.#giveToken(),
+      act: (action) => this.#act(action),
+    });
     addEventListener('online', () => this.#line.tell((it, now) => it.hurry(now)));
     addEventListener('offline', () => this.#line.tell((it, now) => it.lost(now)));
   }
@@ -131,10 +156,26 @@ export class Parley extends EventTarget {
   // replyTo: a seq of the same chat. mentions: ids of members. forward: {chat, seq} of a message to send on, instead of a body.
   send({ chat, to, body, clientMsgId = newId(), replyTo, mentions, mentionAll, forward }) {
     this.#typed.delete(chat);
-    return this.#text(body, { type: 'send', chat, to, client_msg_id: clientMsgId, reply_to: replyTo, mentions, mention_all: mentionAll, forward });
+    return this.#text(body, {
+      type: 'send',
+      chat,
+      to,
+      client_msg_id: clientMsgId,
+      reply_to: replyTo,
+      mentions,
+      mention_all: mentionAll,
+      forward,
+    });
   }
   edit(chat, seq, body, { mentions, mentionAll } = {}) {
-    return this.#text(body, { type: 'message.edit', chat, seq, client_msg_id: newId(), mentions, mention_all: mentionAll });
+    return this.#text(body, {
+      type: 'message.edit',
+      chat,
+      seq,
+      client_msg_id: newId(),
+      mentions,
+      mention_all: mentionAll,
+    });
   }
   // For everyone, or with forMe for this user alone.
   remove(chat, seq, { forMe } = {}) {
@@ -213,7 +254,12 @@ export class Parley extends EventTarget {
   // The user types in a chat that is in focus: call it at each key. A sent message ends it, and so do 5 s without a call.
   typing(chat, on = true) {
     const now = Date.now();
-    if (!this.#ready() || !this.#focused.has(chat) || (on ? now - (this.#typed.get(chat) ?? 0) < TYPING_MS : !this.#typed.has(chat))) return;
+    if (
+      !this.#ready() ||
+      !this.#focused.has(chat) ||
+      (on ? now - (this.#typed.get(chat) ?? 0) < TYPING_MS : !this.#typed.has(chat))
+    )
+      return;
     if (on) this.#typed.set(chat, now);
     else this.#typed.delete(chat);
     this.#write({ type: 'typing', chat, off: !on });
@@ -332,7 +378,10 @@ export class Parley extends EventTarget {
       this.#isTokenUsed = true;
       return this.#token;
     }
-    if (this.#line.phase === 'token') this.#line.tell((session) => session.disconnect({ name: 'unauthorized', message: this.#reason || 'the token has ended', code: 200 }));
+    if (this.#line.phase === 'token')
+      this.#line.tell((session) =>
+        session.disconnect({ name: 'unauthorized', message: this.#reason || 'the token has ended', code: 200 }),
+      );
     throw new Error('there is no other token');
   }
 

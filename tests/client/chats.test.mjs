@@ -1,11 +1,28 @@
 // What entries, lists and the user's own doing make of a chat, and the order in which requests leave.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { changeMessage, newChat, present, takeDraft, takeEntry, takeOwn, takeState, takeSummary } from '../../web/client/chats.js';
+import {
+  changeMessage,
+  newChat,
+  present,
+  takeDraft,
+  takeEntry,
+  takeOwn,
+  takeState,
+  takeSummary,
+} from '../../web/client/chats.js';
 import { Outbox } from '../../web/client/outbox.js';
 
 let seq;
-const entry = (fields) => ({ chat: 'g', seq: ++seq, kind: 'text', sender: 'bob', count: seq, inboxSeq: seq, ...fields });
+const entry = (fields) => ({
+  chat: 'g',
+  seq: ++seq,
+  kind: 'text',
+  sender: 'bob',
+  count: seq,
+  inboxSeq: seq,
+  ...fields,
+});
 function chatAfter(...entries) {
   seq = 0;
   const chat = newChat('g');
@@ -38,15 +55,25 @@ test('what the server tells late of a draft does not take the place of the next 
     return look(chat).draft;
   };
   for (const body of ['one', '', 'two']) save(body);
-  assert.deepEqual([undefined, 'one', 'one', undefined, 'two', undefined].map((draft) => after(draft)), ['two', 'two', 'two', 'two', 'two', '']);
+  assert.deepEqual(
+    [undefined, 'one', 'one', undefined, 'two', undefined].map((draft) => after(draft)),
+    ['two', 'two', 'two', 'two', 'two', ''],
+  );
   save('three');
-  assert.deepEqual([after('from the phone'), after('three'), after('three and four')], ['from the phone', 'three', 'three and four']);
+  assert.deepEqual(
+    [after('from the phone'), after('three'), after('three and four')],
+    ['from the phone', 'three', 'three and four'],
+  );
   save('five');
   assert.equal(after('three and four', 100000), 'three and four', 'so late it is news');
 });
 
 test('who comes, goes and may do what', () => {
-  const chat = chatAfter({ kind: 'created', sender: 'ann', users: ['ann', 'bob', 'cat'], name: 'lunch' }, { kind: 'removed', users: ['cat'] }, { kind: 'renamed', name: 'dinner' });
+  const chat = chatAfter(
+    { kind: 'created', sender: 'ann', users: ['ann', 'bob', 'cat'], name: 'lunch' },
+    { kind: 'removed', users: ['cat'] },
+    { kind: 'renamed', name: 'dinner' },
+  );
   assert.deepEqual([chat.role, chat.memberCount, look(chat).title], ['owner', 2, 'dinner']);
   takeEntry(chat, entry({ kind: 'role', sender: 'ann', users: ['bob'], role: 'owner' }), 'ann');
   assert.equal(chat.role, 'admin');
@@ -81,7 +108,19 @@ test('an entry that comes again after a crash changes nothing', () => {
 
 test('a list that was made before the newest entries does not undo them', () => {
   const chat = chatAfter({ body: 'old' }, { body: 'new' });
-  takeSummary(chat, { chat: 'g', kind: 'group', name: 'lunch', inboxSeq: 1, last: { seq: 1, count: 1, body: 'old' }, unread: 1, role: 'member' }, 'ann');
+  takeSummary(
+    chat,
+    {
+      chat: 'g',
+      kind: 'group',
+      name: 'lunch',
+      inboxSeq: 1,
+      last: { seq: 1, count: 1, body: 'old' },
+      unread: 1,
+      role: 'member',
+    },
+    'ann',
+  );
   assert.deepEqual([chat.last.body, look(chat).unread], ['new', 2]);
   takeSummary(chat, { chat: 'g', kind: 'group', unavailable: true, inboxSeq: 9 }, 'ann');
   assert.deepEqual([chat.last.body, look(chat).unavailable], ['new', true]);
@@ -90,10 +129,14 @@ test('a list that was made before the newest entries does not undo them', () => 
 test('reactions are counted once, and a deleted message keeps nothing', () => {
   const react = (n, sender, off) => ({ chat: 'g', seq: n, kind: 'reacted', refSeq: 1, reaction: '+', sender, off });
   let message = { chat: 'g', seq: 1, inboxSeq: 7, kind: 'text', sender: 'bob', body: 'hi', asOf: 1 };
-  for (const change of [react(2, 'ann'), react(3, 'bob'), react(3, 'bob'), react(4, 'ann', true)]) message = changeMessage(message, change, 'ann');
+  for (const change of [react(2, 'ann'), react(3, 'bob'), react(3, 'bob'), react(4, 'ann', true)])
+    message = changeMessage(message, change, 'ann');
   assert.deepEqual(message.reactions, [{ reaction: '+', count: 1, mine: false }]);
   message = changeMessage(message, { chat: 'g', seq: 5, kind: 'deleted', refSeq: 1, sender: 'bob' }, 'ann');
-  assert.deepEqual([message.deleted, message.body, message.reactions, message.inboxSeq], [true, undefined, undefined, 7]); // its chat keeps its place in the list
+  assert.deepEqual(
+    [message.deleted, message.body, message.reactions, message.inboxSeq],
+    [true, undefined, undefined, 7],
+  ); // its chat keeps its place in the list
 });
 
 test('one after the other in a chat, side by side in several; of values the last one counts', () => {
@@ -101,7 +144,10 @@ test('one after the other in a chat, side by side in several; of values the last
   let n = 0;
   const put = (type, fields) => {
     const item = { id: `${++n}`, n, type, fields, atMs: 0 };
-    return outbox.put(item).map(({ id }) => id).join();
+    return outbox
+      .put(item)
+      .map(({ id }) => id)
+      .join();
   };
   put('send', { to: 'bob', body: 'a' });
   put('send', { chat: 'd:bob', body: 'b' }); // the same chat
@@ -109,7 +155,11 @@ test('one after the other in a chat, side by side in several; of values the last
   put('read', { chat: 'g', seq: 5 });
   assert.equal(put('read', { chat: 'g', seq: 3 }), '4');
   put('chat.unread', { chat: 'g' }); // must not pass `read`
-  const next = () => outbox.next().map(({ id }) => id).join();
+  const next = () =>
+    outbox
+      .next()
+      .map(({ id }) => id)
+      .join();
   assert.equal(next(), '1,3,5');
   assert.equal(outbox.find('5').fields.seq, 5);
   assert.equal(next(), '');

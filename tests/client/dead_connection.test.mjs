@@ -12,7 +12,11 @@ test('a line that is cut without a word is noticed within 10 s of somebody looki
   const proxy = createServer((near) => {
     const far = connect(real.port, '127.0.0.1');
     pairs.push(near, far);
-    for (const [from, to] of [[near, far], [far, near]]) from.on('data', (bytes) => isCut || to.write(bytes)).on('error', () => {});
+    for (const [from, to] of [
+      [near, far],
+      [far, near],
+    ])
+      from.on('data', (bytes) => isCut || to.write(bytes)).on('error', () => {});
   }).listen(0, '127.0.0.1');
   await until('the proxy is there', () => proxy.address());
   const client = real.client('ann', { url: `ws://127.0.0.1:${proxy.address().port}/v1/ws` });

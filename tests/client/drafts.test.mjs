@@ -33,7 +33,8 @@ class StateServer extends Server {
     const { world } = this;
     this.toldAt = Math.max(this.toldAt, world.time + world.random() * this.lateMs);
     const tell = () => {
-      for (const wire of this.wires) if (wire.user === 'ann' && wire.stateSeq < state_seq) this.tell(wire, now, state_seq);
+      for (const wire of this.wires)
+        if (wire.user === 'ann' && wire.stateSeq < state_seq) this.tell(wire, now, state_seq);
     };
     world.set(tell, this.toldAt - world.time);
   }
@@ -68,7 +69,10 @@ class Page extends Device {
     const draft = this.drafts.save(CHAT);
     if (!draft) return;
     const end = (isTaken) => this.drafts.saved(CHAT, isTaken);
-    this.engine.write('draft', { chat: CHAT, body: draft.text }, `${this.name}-d${++this.writes}`).then(() => end(true), () => end(false));
+    this.engine.write('draft', { chat: CHAT, body: draft.text }, `${this.name}-d${++this.writes}`).then(
+      () => end(true),
+      () => end(false),
+    );
   }
   writes = 0;
   type(key) {
@@ -83,7 +87,9 @@ class Page extends Device {
     this.engine.write('send', { chat: CHAT, body: text }, `${this.name}-${++this.writes}`).catch(() => {});
   }
   read() {
-    this.engine.write('read', { chat: CHAT, seq: this.chat.last.seq }, `${this.name}-r${++this.writes}`).catch(() => {});
+    this.engine
+      .write('read', { chat: CHAT, seq: this.chat.last.seq }, `${this.name}-r${++this.writes}`)
+      .catch(() => {});
   }
 }
 
@@ -126,9 +132,16 @@ async function play(seed) {
     }
     await world.run(90000);
     look('at rest');
-    assert.deepEqual(pages.map(({ box }) => box), [expected, expected], 'both devices');
+    assert.deepEqual(
+      pages.map(({ box }) => box),
+      [expected, expected],
+      'both devices',
+    );
   }
-  const stored = server.chats.get(CHAT).entries.filter(({ sender }) => sender === 'ann').map(({ body }) => body);
+  const stored = server.chats
+    .get(CHAT)
+    .entries.filter(({ sender }) => sender === 'ann')
+    .map(({ body }) => body);
   assert.deepEqual(stored, sent);
 }
 

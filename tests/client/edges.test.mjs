@@ -6,7 +6,9 @@ import { test } from 'node:test';
 import { until } from '../lib/cluster.mjs';
 import { Real } from './lib/real.mjs';
 
-test('the client goes to the edge that it is sent to, and finds it again when nobody answers', { timeout: 120000 }, async () => {
+test('the client goes to the edge that it is sent to, and finds it again when nobody answers', {
+  timeout: 120000,
+}, async () => {
   const real = await Real.up();
   const asked = [];
   const first = createServer((request, response) => {

@@ -9,16 +9,19 @@ import { SlowRows, World } from './lib/world.mjs';
 async function begin(more = () => {}) {
   const world = new World(1);
   const server = new Server(world);
-  for (let i = 1; i <= 20; i++) server.store('ann', { type: 'send', to: 'bob', client_msg_id: `m${i}`, body: `text ${i}` });
+  for (let i = 1; i <= 20; i++)
+    server.store('ann', { type: 'send', to: 'bob', client_msg_id: `m${i}`, body: `text ${i}` });
   more(server);
   await world.run(1000);
   const bob = new Device(world, server, 'bob', 'bob1');
   const engine = await bob.start();
   await world.run(1000);
-  const page = async (options) => (await world.during(engine.history('d:ann.bob', options))).messages.map(({ seq, body }) => `${seq} ${body}`);
+  const page = async (options) =>
+    (await world.during(engine.history('d:ann.bob', options))).messages.map(({ seq, body }) => `${seq} ${body}`);
   return { world, server, bob, engine, page };
 }
-const edit = (server, seq, body) => server.store('ann', { type: 'message.edit', chat: 'd:ann.bob', seq, client_msg_id: `${seq}${body}`, body });
+const edit = (server, seq, body) =>
+  server.store('ann', { type: 'message.edit', chat: 'd:ann.bob', seq, client_msg_id: `${seq}${body}`, body });
 
 test('an edit that overtakes the page with its message is not undone by it', async () => {
   const { world, server, page } = await begin();
@@ -70,7 +73,14 @@ test('a conversation can be read from its beginning', async () => {
 
 test('a page that would have only changes goes on to the next messages, up and down', async () => {
   const { world, engine, page } = await begin((server) => {
-    for (let i = 0; i < 70; i++) server.store('ann', { type: 'message.react', chat: 'd:ann.bob', seq: 1, client_msg_id: `r${i}`, reaction: `${i}` });
+    for (let i = 0; i < 70; i++)
+      server.store('ann', {
+        type: 'message.react',
+        chat: 'd:ann.bob',
+        seq: 1,
+        client_msg_id: `r${i}`,
+        reaction: `${i}`,
+      });
     server.store('ann', { type: 'send', to: 'bob', client_msg_id: 'last', body: 'last' });
   });
   assert.deepEqual(await page({ after: 20, limit: 5 }), ['91 last']);
@@ -106,11 +116,15 @@ test('a chat of which nothing is left has no more', async () => {
 test('a list of chats that comes in pages, or without some of them, is completed, also after a crash', async () => {
   const world = new World(2);
   const server = new Server(world);
-  for (let i = 1; i <= 30; i++) server.store(`user${i}`, { type: 'send', to: 'bob', client_msg_id: `m${i}`, body: 'hi' });
+  for (let i = 1; i <= 30; i++)
+    server.store(`user${i}`, { type: 'send', to: 'bob', client_msg_id: `m${i}`, body: 'hi' });
   await world.run(1000);
   const whole = server.summaries.bind(server);
   let isBack = false;
-  server.summaries = (user) => whole(user).map((chat, i) => (i % 7 || isBack ? chat : { chat: chat.chat, kind: chat.kind, inbox_seq: chat.inbox_seq, unavailable: true }));
+  server.summaries = (user) =>
+    whole(user).map((chat, i) =>
+      i % 7 || isBack ? chat : { chat: chat.chat, kind: chat.kind, inbox_seq: chat.inbox_seq, unavailable: true },
+    );
   server.pageOfChats = 8;
   const bob = new Device(world, server, 'bob', 'bob1');
   await bob.start();
@@ -149,9 +163,11 @@ test('a message listener that returns a promise holds up the next message and th
 test('after a crash only the message whose listener had not ended comes again', async () => {
   const { world, server, bob } = await begin();
   bob.crash();
-  for (let i = 21; i <= 60; i++) server.store('ann', { type: 'send', to: 'bob', client_msg_id: `m${i}`, body: `text ${i}` });
+  for (let i = 21; i <= 60; i++)
+    server.store('ann', { type: 'send', to: 'bob', client_msg_id: `m${i}`, body: `text ${i}` });
   const told = [];
-  bob.hear = (event, detail) => (event === 'message' ? (told.push(detail.seq), new Promise((done) => world.set(done, 50))) : undefined);
+  bob.hear = (event, detail) =>
+    event === 'message' ? (told.push(detail.seq), new Promise((done) => world.set(done, 50))) : undefined;
   await bob.start();
   while (told.length < 10) await world.run(10);
   await world.run(20); // the disk has the cursor
@@ -167,17 +183,23 @@ test('who closes hears of no more messages, and the listener that is at work may
   const told = [];
   const answers = [];
   const answer = async ({ seq }) => {
-    for (const part of ['a', 'b']) answers.push((await bob.engine.write('send', { chat: 'd:ann.bob', body: `${part}${seq}` }, `${part}${seq}`)).seq);
+    for (const part of ['a', 'b'])
+      answers.push((await bob.engine.write('send', { chat: 'd:ann.bob', body: `${part}${seq}` }, `${part}${seq}`)).seq);
   };
-  bob.hear = (event, detail) => (event === 'message' && detail.sender === 'ann' ? (told.push(detail.seq), answer(detail)) : undefined);
-  for (let i = 21; i <= 40; i++) server.store('ann', { type: 'send', to: 'bob', client_msg_id: `m${i}`, body: `text ${i}` });
+  bob.hear = (event, detail) =>
+    event === 'message' && detail.sender === 'ann' ? (told.push(detail.seq), answer(detail)) : undefined;
+  for (let i = 21; i <= 40; i++)
+    server.store('ann', { type: 'send', to: 'bob', client_msg_id: `m${i}`, body: `text ${i}` });
   while (told.length < 5) await world.run(10);
   await world.during(engine.finish());
   assert.deepEqual([told.length, answers.length], [5, 10]);
   await engine.close();
   await bob.start();
   await world.run(20000);
-  assert.deepEqual(told, Array.from({ length: 20 }, (_, i) => i + 21));
+  assert.deepEqual(
+    told,
+    Array.from({ length: 20 }, (_, i) => i + 21),
+  );
 });
 
 test('a listener that closes does not wait for itself for long', async () => {
@@ -194,7 +216,8 @@ test('a chat keeps its newest entries, and the server has the others', async () 
   bob.crash();
   bob.keep = 40;
   const engine = await bob.start();
-  for (let i = 21; i <= 200; i++) server.store('ann', { type: 'send', to: 'bob', client_msg_id: `m${i}`, body: `text ${i}` });
+  for (let i = 21; i <= 200; i++)
+    server.store('ann', { type: 'send', to: 'bob', client_msg_id: `m${i}`, body: `text ${i}` });
   await world.run(5000);
   const rows = await bob.rows.range('m/', 'm0');
   assert.ok(rows.length >= 40 && rows.length <= 50, `${rows.length} rows`);
@@ -206,7 +229,10 @@ test('what is done to messages without a connection shows at once, and is taken 
   const { world, server, bob, engine } = await begin();
   const shown = new Map();
   bob.hear = (event, detail) => void (event === 'changed' && shown.set(detail.seq, detail));
-  const look = async () => (await world.during(engine.history('d:ann.bob', { limit: 3 }))).messages.map(({ body, deleted, reactions = [] }) => body ?? (deleted ? 'deleted' : '') + reactions.length);
+  const look = async () =>
+    (await world.during(engine.history('d:ann.bob', { limit: 3 }))).messages.map(
+      ({ body, deleted, reactions = [] }) => body ?? (deleted ? 'deleted' : '') + reactions.length,
+    );
   await look();
   server.isDown = true;
   for (const wire of [...server.wires]) server.cut(wire, 1006);
@@ -221,7 +247,8 @@ test('what is done to messages without a connection shows at once, and is taken 
   assert.deepEqual(await look(), ['never', 'deleted0', 'text 20']);
   server.isDown = false;
   const seen = new Set();
-  bob.hear = (event, detail) => void (event === 'changed' && detail.seq === 20 && seen.add(JSON.stringify(detail.reactions)));
+  bob.hear = (event, detail) =>
+    void (event === 'changed' && detail.seq === 20 && seen.add(JSON.stringify(detail.reactions)));
   await world.run(70000);
   assert.deepEqual(await look(), ['text 18', 'deleted0', 'text 20']);
   assert.deepEqual([...seen], [JSON.stringify(reactions)], 'it does not go away between the answer and the entry');
@@ -231,10 +258,14 @@ test('whoever is online has their chats, at the first login too', async () => {
   const { world, server } = await begin();
   const phone = new Device(world, server, 'bob', 'bob2');
   const told = [];
-  phone.hear = (event, detail) => void (event === 'chats' ? told.push('chats') : event === 'connection' && told.push(detail.state));
+  phone.hear = (event, detail) =>
+    void (event === 'chats' ? told.push('chats') : event === 'connection' && told.push(detail.state));
   await phone.start();
   await world.run(1000);
-  assert.deepEqual(told.filter((one, i) => one !== told[i - 1]), ['connecting', 'chats', 'online']);
+  assert.deepEqual(
+    told.filter((one, i) => one !== told[i - 1]),
+    ['connecting', 'chats', 'online'],
+  );
 });
 
 test('what is written at once is told at once, not one by one', async () => {
@@ -252,7 +283,13 @@ test('what is written at once is told at once, not one by one', async () => {
   assert.ok(times < 10, `${times} times`);
   server.isDown = false;
   await world.run(60000);
-  assert.deepEqual(server.chats.get('d:ann.bob').entries.slice(20).map(({ body }) => Number(body)), Array.from({ length: 100 }, (_, i) => i));
+  assert.deepEqual(
+    server.chats
+      .get('d:ann.bob')
+      .entries.slice(20)
+      .map(({ body }) => Number(body)),
+    Array.from({ length: 100 }, (_, i) => i),
+  );
 });
 
 test('what is left of much is told now and then, and its end at once', async () => {
@@ -272,7 +309,10 @@ test('a message that is stored and has not come back says so', async () => {
   const { deliver } = server;
   server.deliver = () => {};
   assert.equal((await world.during(engine.write('send', { chat: 'd:ann.bob', body: 'hello' }, 'm'))).seq, 21);
-  assert.deepEqual(engine.snapshot().pending.map(({ id, sent }) => [id, sent.seq]), [['m', 21]]);
+  assert.deepEqual(
+    engine.snapshot().pending.map(({ id, sent }) => [id, sent.seq]),
+    [['m', 21]],
+  );
   server.deliver = deliver;
   server.deliver('bob', server.chats.get('d:ann.bob'));
   await world.run(1000);
@@ -282,22 +322,32 @@ test('a message that is stored and has not come back says so', async () => {
 test('refused messages leave room for others, also those that an earlier version has kept', async () => {
   const { world, server, bob, engine } = await begin();
   const keep = (what) => {
-    const row = (n) => [`o/${String(n).padStart(16, '0')}`, { id: `r${n}`, n, type: 'send', fields: { chat: 'd:ann.bob', body: 'x' }, atMs: 0, ...what }];
+    const row = (n) => [
+      `o/${String(n).padStart(16, '0')}`,
+      { id: `r${n}`, n, type: 'send', fields: { chat: 'd:ann.bob', body: 'x' }, atMs: 0, ...what },
+    ];
     return world.during(bob.rows.write({ put: Array.from({ length: 10000 }, (_, i) => row(i + 1)) }));
   };
   await keep({ error: { name: 'denied', message: 'no', code: 203 } });
   await engine.close();
   const again = await bob.start();
   assert.equal((await world.during(again.write('send', { chat: 'd:ann.bob', body: 'good' }, 'good'))).seq, 21);
-  await assert.rejects(world.during(again.write('send', { chat: 'd:ann.bob', body: 'never' }, 'bad')), { name: 'invalid' });
+  await assert.rejects(world.during(again.write('send', { chat: 'd:ann.bob', body: 'never' }, 'bad')), {
+    name: 'invalid',
+  });
   await world.run(1000);
   const kept = (await bob.rows.range('o/', 'o0')).map(({ id }) => id);
   assert.deepEqual([kept.length, kept[0], kept.at(-1)], [1000, 'r9002', 'bad']);
-  assert.deepEqual(again.snapshot().pending.map(({ id }) => id), kept);
+  assert.deepEqual(
+    again.snapshot().pending.map(({ id }) => id),
+    kept,
+  );
   await again.close();
   server.isDown = true;
   await keep({});
-  await assert.rejects((await bob.start()).write('send', { chat: 'd:ann.bob', body: 'one too many' }, 'full'), { name: 'outbox_full' });
+  await assert.rejects((await bob.start()).write('send', { chat: 'd:ann.bob', body: 'one too many' }, 'full'), {
+    name: 'outbox_full',
+  });
 });
 
 test('why the server does not take a message yet is told until it does', async () => {
@@ -308,7 +358,10 @@ test('why the server does not take a message yet is told until it does', async (
   server.answer = () => ({ type: 'error', name: 'disk_full', code: 403, retry: 'later' });
   const sent = engine.write('send', { chat: 'd:ann.bob', body: 'hello' }, 'm');
   await world.run(5000);
-  assert.deepEqual(pending.map(({ id, delay, error }) => [id, delay?.name, error]), [['m', 'disk_full', undefined]]);
+  assert.deepEqual(
+    pending.map(({ id, delay, error }) => [id, delay?.name, error]),
+    [['m', 'disk_full', undefined]],
+  );
   server.answer = answer;
   await world.run(60000);
   assert.equal((await sent).seq, 21);
@@ -319,13 +372,28 @@ test('a day that has no more of something: a question is answered at once, and w
   const { world, server, bob, engine, page } = await begin();
   let pending = [];
   bob.hear = (event, detail) => void (event === 'pending' && (pending = detail));
-  server.answer = () => ({ type: 'error', name: 'rate_limited', code: 400, message: 'no more today', retry: 'same', after_ms: 3600000 });
+  server.answer = () => ({
+    type: 'error',
+    name: 'rate_limited',
+    code: 400,
+    message: 'no more today',
+    retry: 'same',
+    after_ms: 3600000,
+  });
   const begun = world.time;
-  await assert.rejects(world.during(engine.ask('card', { user: 'zoe' })), { name: 'rate_limited', code: 400, message: 'no more today', afterMs: 3600000 });
+  await assert.rejects(world.during(engine.ask('card', { user: 'zoe' })), {
+    name: 'rate_limited',
+    code: 400,
+    message: 'no more today',
+    afterMs: 3600000,
+  });
   assert.deepEqual(await page({ limit: 5 }), [], 'and the device has to do');
   engine.write('chat.create', { kind: 'group', name: 'lunch', members: ['zoe'] }, 'g');
   await world.run(500);
-  assert.deepEqual(pending.map(({ type, delay }) => [type, delay.name, delay.afterMs]), [['chat.create', 'rate_limited', 3600000]]);
+  assert.deepEqual(
+    pending.map(({ type, delay }) => [type, delay.name, delay.afterMs]),
+    [['chat.create', 'rate_limited', 3600000]],
+  );
   await world.during(engine.finish());
   assert.ok(world.time - begun < 2000, 'who closes does not wait for it either');
 });
@@ -364,7 +432,8 @@ test('who has the chat open is told of a gap', async () => {
 
 test('the first search after a start finds all texts read, if there was time for it', async () => {
   const { world, server, bob } = await begin();
-  for (let i = 21; i <= 1200; i++) server.store('ann', { type: 'send', to: 'bob', client_msg_id: `m${i}`, body: `text ${i}` });
+  for (let i = 21; i <= 1200; i++)
+    server.store('ann', { type: 'send', to: 'bob', client_msg_id: `m${i}`, body: `text ${i}` });
   await world.run(20000);
   bob.crash();
   let pieces = 0;
@@ -377,14 +446,25 @@ test('the first search after a start finds all texts read, if there was time for
   await world.run(5000);
   assert.ok(pieces > 2);
   const { range } = bob.rows;
-  bob.rows.range = (from, ...rest) => (assert.ok(!from.startsWith('m/'), 'it reads now'), range.call(bob.rows, from, ...rest));
+  bob.rows.range = (from, ...rest) => (
+    assert.ok(!from.startsWith('m/'), 'it reads now'), range.call(bob.rows, from, ...rest)
+  );
   const find = async (words) => (await world.during(engine.search(words))).map(({ seq }) => seq);
-  assert.deepEqual([await find('new'), await find('text 300'), await find('text 1190'), await find('text 1200')], [[1190, 300], [], [], [1200]]);
+  assert.deepEqual(
+    [await find('new'), await find('text 300'), await find('text 1190'), await find('text 1200')],
+    [[1190, 300], [], [], [1200]],
+  );
 });
 
 test('the server is searched page by page for what the device does not have', async () => {
   const { world, server, bob } = await begin();
-  for (let i = 21; i <= 900; i++) server.store('ann', { type: 'send', to: 'bob', client_msg_id: `m${i}`, body: i % 300 ? `text ${i}` : `found ${i}` });
+  for (let i = 21; i <= 900; i++)
+    server.store('ann', {
+      type: 'send',
+      to: 'bob',
+      client_msg_id: `m${i}`,
+      body: i % 300 ? `text ${i}` : `found ${i}`,
+    });
   await world.run(1000);
   bob.crash();
   bob.rows = new SlowRows(world);

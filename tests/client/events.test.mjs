@@ -84,7 +84,12 @@ test('each state of the connection is told once, `online` with what the server s
   await kim.connect();
   await kim.live();
   await kim.close();
-  assert.deepEqual(states, ['connecting false undefined', 'online false kim', 'online true kim', 'closed false undefined']);
+  assert.deepEqual(states, [
+    'connecting false undefined',
+    'online false kim',
+    'online true kim',
+    'closed false undefined',
+  ]);
 });
 
 test('an own edit is told as it is made, and as it comes back', async () => {
@@ -157,32 +162,58 @@ test('one message that a program cannot take ends it twice, and then no more', a
   };
   const ivy = await enter('ivy');
   let bot = start();
-  await until('the bot is there', () => bot.out.includes('live'), 60000, () => bot.out);
+  await until(
+    'the bot is there',
+    () => bot.out.includes('live'),
+    60000,
+    () => bot.out,
+  );
   bot.kill('SIGSTOP'); // so that it hears all at once
   for (const body of ['one', 'two']) await ivy.send({ to: 'hal', body });
   await ivy.createGroup('friends', ['hal']); // this line has no body
   await ivy.send({ to: 'hal', body: 'still there?' });
   bot.kill('SIGCONT');
   for (let times = 1; times <= 2; times++) {
-    await until('it has ended', () => bot.exitCode !== null, 60000, () => bot.out);
+    await until(
+      'it has ended',
+      () => bot.exitCode !== null,
+      60000,
+      () => bot.out,
+    );
     await bot.over;
     assert.match(bot.out, /TypeError: Cannot read properties of undefined \(reading 'toUpperCase'\)/, `${times}`);
     bot = start();
   }
-  await until('it answers what came after', () => ivy.told.includes('STILL THERE?'), 60000, () => bot.out);
-  assert.deepEqual(ivy.told.filter((body) => /^[A-Z?! ]+$/.test(body)).sort(), ['ONE', 'STILL THERE?', 'TWO'], 'each is answered once');
+  await until(
+    'it answers what came after',
+    () => ivy.told.includes('STILL THERE?'),
+    60000,
+    () => bot.out,
+  );
+  assert.deepEqual(
+    ivy.told.filter((body) => /^[A-Z?! ]+$/.test(body)).sort(),
+    ['ONE', 'STILL THERE?', 'TWO'],
+    'each is answered once',
+  );
   bot.kill();
   await bot.over;
   await ivy.close();
 });
 
 test('the small bot of the README answers, also after a message without a text', async () => {
-  const [, program] = /## Bots\n\s*```js\n([\s\S]*?)```/.exec(readFileSync(new URL('../../web/client/README.md', import.meta.url), 'utf8'));
+  const [, program] = /## Bots\n\s*```js\n([\s\S]*?)```/.exec(
+    readFileSync(new URL('../../web/client/README.md', import.meta.url), 'utf8'),
+  );
   writeFileSync(join(folder, 'echo.mjs'), program.replace('@parley/client', library));
   const lea = await enter('lea');
-  const bot = spawn(process.execPath, ['echo.mjs', real.url, 'max', real.token('max')], { cwd: folder, stdio: 'inherit' });
+  const bot = spawn(process.execPath, ['echo.mjs', real.url, 'max', real.token('max')], {
+    cwd: folder,
+    stdio: 'inherit',
+  });
   try {
-    await until('the bot is there', () => lea.send({ to: 'max', body: 'there?' }).then(() => lea.told.includes('You wrote: there?')));
+    await until('the bot is there', () =>
+      lea.send({ to: 'max', body: 'there?' }).then(() => lea.told.includes('You wrote: there?')),
+    );
     await lea.createGroup('friends', ['max']);
     await lea.send({ to: 'max', body: 'hi' });
     await until('it answers', () => lea.told.includes('You wrote: hi'));
@@ -194,12 +225,17 @@ test('the small bot of the README answers, also after a message without a text',
 });
 
 test('a client without a user is none', () => {
-  for (const user of [undefined, '', 'ann smith']) assert.throws(() => real.client('ann', { user }), /user: 1 to 64 of/);
+  for (const user of [undefined, '', 'ann smith'])
+    assert.throws(() => real.client('ann', { user }), /user: 1 to 64 of/);
 });
 
 test('an error names the line that asked', async () => {
   const joe = await enter('joe');
-  for (const ask of [() => joe.send({ to: 'no id', body: 'x' }), () => joe.history('nobodys'), () => joe.createGroup('friends', 'kim')]) {
+  for (const ask of [
+    () => joe.send({ to: 'no id', body: 'x' }),
+    () => joe.history('nobodys'),
+    () => joe.createGroup('friends', 'kim'),
+  ]) {
     const error = await ask().catch((reason) => reason);
     assert.match(error.stack, new RegExp(`^${error.name}: ${error.message}\n[^]*events\\.test\\.mjs`));
   }

@@ -2,7 +2,17 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync, truncateSync, utimesSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
@@ -16,8 +26,20 @@ after(() => rmSync(folder, { recursive: true }));
 
 test('rows come back in order, also after a write that a crash cut off', async () => {
   let rows = await FileRows.open(path);
-  await rows.write({ put: [['b', 2], ['a', 1], ['c', { text: 'läuft\n' }]] });
-  await rows.write({ clear: [['a', 'b']], put: [['c', undefined], ['d', 4]] });
+  await rows.write({
+    put: [
+      ['b', 2],
+      ['a', 1],
+      ['c', { text: 'läuft\n' }],
+    ],
+  });
+  await rows.write({
+    clear: [['a', 'b']],
+    put: [
+      ['c', undefined],
+      ['d', 4],
+    ],
+  });
   await rows.close();
   const { size } = statSync(path);
   appendFileSync(path, '{"put":[["e",5],["f"');
@@ -63,7 +85,10 @@ test('a file is for one process at a time: the next one waits for its end, and g
     console.log('ready');
     process.stdin.once('data', () => rows.write({ put: [['b', 2]] }).then(() => rows.close())).once("end", () => process.exit());`;
   const run = async () => {
-    const child = spawn(process.execPath, ['--input-type=module', '-e', program], { cwd: new URL('../..', import.meta.url), stdio: ['pipe', 'pipe', 'inherit'] });
+    const child = spawn(process.execPath, ['--input-type=module', '-e', program], {
+      cwd: new URL('../..', import.meta.url),
+      stdio: ['pipe', 'pipe', 'inherit'],
+    });
     await once(child.stdout, 'data');
     return child;
   };
@@ -80,7 +105,8 @@ test('a file is for one process at a time: the next one waits for its end, and g
   await once(child, 'exit');
   rows = await FileRows.open(path, 0);
   await rows.close();
-  for (const left of ['', '1 0', 'x']) { // a crash before there was a name; another process that has the number now; something else
+  for (const left of ['', '1 0', 'x']) {
+    // a crash before there was a name; another process that has the number now; something else
     writeFileSync(`${path}.lock`, left);
     await (await FileRows.open(path, 60000)).close();
   }

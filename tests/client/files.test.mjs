@@ -11,7 +11,11 @@ import { Real } from './lib/real.mjs';
 
 let real;
 before(async () => {
-  real = await Real.up((data) => ({ PARLEY_MEDIA_DIR: join(data, 'media'), PARLEY_MEDIA_FREE_MIN_MIB: '1', PARLEY_MEDIA_TYPES: 'image/* application/pdf' }));
+  real = await Real.up((data) => ({
+    PARLEY_MEDIA_DIR: join(data, 'media'),
+    PARLEY_MEDIA_FREE_MIN_MIB: '1',
+    PARLEY_MEDIA_TYPES: 'image/* application/pdf',
+  }));
 });
 after(() => real.stop());
 
@@ -35,14 +39,19 @@ test('a file goes with a message, and whoever gets the message gets the file', a
 
   await until('both come', () => bob.told.includes('and'));
   const [first, second] = (await bob.history(chat)).messages;
-  assert.deepEqual(first.attachments, [{ ref: attachment.ref, name: 'cat.png', contentType: 'image/png', size: 3000000, width: 40, height: 30 }]);
+  assert.deepEqual(first.attachments, [
+    { ref: attachment.ref, name: 'cat.png', contentType: 'image/png', size: 3000000, width: 40, height: 30 },
+  ]);
   const url = await bob.fileUrl(chat, seq, first.attachments[0].ref);
   assert.deepEqual(Buffer.from(await (await fetch(url)).arrayBuffer()), bytes);
   assert.equal(await bob.fileUrl(chat, seq, first.attachments[0].ref), url);
   assert.equal((await (await fetch(await bob.fileUrl(chat, second.seq, small.ref))).arrayBuffer()).byteLength, 100);
   await assert.rejects(bob.fileUrl(chat, second.seq, attachment.ref), { name: 'not_found' });
 
-  await assert.rejects(ann.upload({ chat }, new Blob(['x'], { type: 'text/html' })), { name: 'invalid', message: /type/ });
+  await assert.rejects(ann.upload({ chat }, new Blob(['x'], { type: 'text/html' })), {
+    name: 'invalid',
+    message: /type/,
+  });
   await assert.rejects(ann.upload({ chat: 'none' }, new Blob(['x'], { type: 'image/png' })), { name: 'not_found' });
   const control = new AbortController();
   const stopped = ann.upload({ chat }, file, { signal: control.signal, onProgress: () => control.abort() });
@@ -65,7 +74,13 @@ test('a server that is killed meanwhile gets the file when it is back', async ()
 });
 
 test('what the place for files answers', async () => {
-  const answers = [[503, ''], [403, ''], [200, ''], [400, '<Error/>'], [503, '{"type":"error","name":"disk_full","code":1}']];
+  const answers = [
+    [503, ''],
+    [403, ''],
+    [200, ''],
+    [400, '<Error/>'],
+    [503, '{"type":"error","name":"disk_full","code":1}'],
+  ];
   const got = [];
   const server = createServer(async (request, response) => {
     let size = 0;
@@ -82,7 +97,13 @@ test('what the place for files answers', async () => {
   assert.equal((await send()).ref, 'ref 2');
   await assert.rejects(send(), { name: 'refused', message: /400/ });
   await assert.rejects(send(), { name: 'disk_full' });
-  assert.deepEqual(got, ['PUT /1 a/b 5 503', 'PUT /1 a/b 5 403', 'PUT /2 a/b 5 200', 'PUT /3 a/b 5 400', 'PUT /4 a/b 5 503']);
+  assert.deepEqual(got, [
+    'PUT /1 a/b 5 503',
+    'PUT /1 a/b 5 403',
+    'PUT /2 a/b 5 200',
+    'PUT /3 a/b 5 400',
+    'PUT /4 a/b 5 503',
+  ]);
   server.close();
 });
 
@@ -96,8 +117,12 @@ test('a place for files that never answers is given up after a quarter of an hou
     throw Object.assign(new Error(what), { name });
   };
   const link = async () => ({ url: '/1', ref: 'one' });
-  const upload = (ask, send) => new Files('ws://localhost/v1/ws', ask, send).upload({ chat: 'c' }, new Uint8Array(5), {});
-  await assert.rejects(upload(link, later('put', 'TypeError')), { name: 'unavailable', message: 'the place for files does not answer' });
+  const upload = (ask, send) =>
+    new Files('ws://localhost/v1/ws', ask, send).upload({ chat: 'c' }, new Uint8Array(5), {});
+  await assert.rejects(upload(link, later('put', 'TypeError')), {
+    name: 'unavailable',
+    message: 'the place for files does not answer',
+  });
   assert.deepEqual(tried.splice(0), ['put', 'put']);
   await assert.rejects(upload(later('link', 'offline')), { name: 'offline' });
   assert.deepEqual(tried, ['link', 'link']);

@@ -10,7 +10,10 @@ const locks = {
   request(name, _, hold) {
     if (isStolen) return hold();
     const result = (held.get(name) ?? Promise.resolve()).then(hold);
-    held.set(name, result.catch(() => {}));
+    held.set(
+      name,
+      result.catch(() => {}),
+    );
     return result;
   },
 };
@@ -23,7 +26,15 @@ test('a tab that gets the engine hears what the one before it still told', async
   const open = (name) => {
     const tab = { heard: [] };
     const start = async (emit, broken) => {
-      const engine = { tab: name, emit, snapshot: () => ({}), screen() {}, tick() {}, finish: async () => {}, close: async () => {} };
+      const engine = {
+        tab: name,
+        emit,
+        snapshot: () => ({}),
+        screen() {},
+        tick() {},
+        finish: async () => {},
+        close: async () => {},
+      };
       engine.check = async () => void (engine !== engines.at(-1) && broken(new Error('replaced')));
       engines.push(engine);
       return engine;
@@ -43,15 +54,26 @@ test('a tab that gets the engine hears what the one before it still told', async
   isStolen = true;
   await three.shared.start();
   isStolen = false;
-  assert.deepEqual(engines.map(({ tab }) => tab), ['one', 'three']);
+  assert.deepEqual(
+    engines.map(({ tab }) => tab),
+    ['one', 'three'],
+  );
   const told = Array.from({ length: 50 }, (_, i) => `message ${i}`);
   for (const [i] of told.entries()) {
     engines[1].emit('message', i);
     if (i % 10 === 0) await new Promise((done) => setTimeout(done));
   }
   for (const tab of [one, two, three]) {
-    await until('the tab has all', () => tab.heard.at(-1) === 'message 49', 5000, () => tab.heard.join());
-    assert.deepEqual(tab.heard.filter((text) => text !== 'message by one'), told);
+    await until(
+      'the tab has all',
+      () => tab.heard.at(-1) === 'message 49',
+      5000,
+      () => tab.heard.join(),
+    );
+    assert.deepEqual(
+      tab.heard.filter((text) => text !== 'message by one'),
+      told,
+    );
   }
   await until('one of them goes on', () => engines.length === 3);
   for (const tab of [one, two, three]) await tab.shared.stop(false);

@@ -13,7 +13,18 @@ import { Real } from './lib/real.mjs';
 const root = resolve(dirname(fileURLToPath(import.meta.url)), '../..');
 const folder = mkdtempSync(join(tmpdir(), 'parley-install-'));
 const run = async (cwd, command, ...args) => (await promisify(execFile)(command, args, { cwd })).stdout.trim();
-const npm = (cwd, ...args) => run(cwd, 'npm', ...args, '--offline', '--no-audit', '--no-fund', '--no-update-notifier', '--cache', join(folder, 'cache'));
+const npm = (cwd, ...args) =>
+  run(
+    cwd,
+    'npm',
+    ...args,
+    '--offline',
+    '--no-audit',
+    '--no-fund',
+    '--no-update-notifier',
+    '--cache',
+    join(folder, 'cache'),
+  );
 const json = (...path) => JSON.parse(readFileSync(join(root, ...path), 'utf8'));
 
 let real;
@@ -34,22 +45,36 @@ async function install(name, source) {
 
 // The program of the README's quick start, word for word, as USER who writes to TO. Ends when it has shown `wanted`.
 async function quickStart(project, user, to, wanted, token = real.token(user)) {
-  const [, program] = /## Quick start\n\n```js\n([\s\S]*?)```/.exec(readFileSync(join(root, 'web/client/README.md'), 'utf8'));
+  const [, program] = /## Quick start\n\n```js\n([\s\S]*?)```/.exec(
+    readFileSync(join(root, 'web/client/README.md'), 'utf8'),
+  );
   assert.ok(program.trim().split('\n').length <= 10);
   writeFileSync(join(project, 'talk.mjs'), program);
-  const child = spawn(process.execPath, ['talk.mjs', real.url, user, token, to, `hello from ${user}`], { cwd: project });
+  const child = spawn(process.execPath, ['talk.mjs', real.url, user, token, to, `hello from ${user}`], {
+    cwd: project,
+  });
   let out = '';
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (bytes) => (out += bytes));
-  await until(`"${wanted}" is shown`, () => out.includes(wanted), 60000, () => out).finally(() => child.kill());
+  await until(
+    `"${wanted}" is shown`,
+    () => out.includes(wanted),
+    60000,
+    () => out,
+  ).finally(() => child.kill());
 }
 
 test('npm pack gives a package that works in an empty project', async () => {
   const packed = await npm(join(root, 'web/client'), 'pack', '--pack-destination', folder);
   const project = await install('packed', join(folder, packed.split('\n').at(-1)));
   const files = readdirSync(join(project, 'node_modules/@parley/client'));
-  for (const file of ['README.md', 'index.d.ts', 'index.js', 'node.js', 'storage', 'transport']) assert.ok(files.includes(file), file);
+  for (const file of ['README.md', 'index.d.ts', 'index.js', 'node.js', 'storage', 'transport'])
+    assert.ok(files.includes(file), file);
   const readme = readFileSync(join(project, 'node_modules/@parley/client/README.md'), 'utf8');
-  assert.deepEqual([...readme.matchAll(/\]\((?!#|https?:)([^)]*)\)/g)].map(([, link]) => link).filter((link) => !files.includes(link)), [], 'links that lead nowhere');
+  assert.deepEqual(
+    [...readme.matchAll(/\]\((?!#|https?:)([^)]*)\)/g)].map(([, link]) => link).filter((link) => !files.includes(link)),
+    [],
+    'links that lead nowhere',
+  );
   await quickStart(project, 'ann', 'bob', 'ann: hello from ann');
   await quickStart(project, 'cat', 'bob', 'token: not a JWT', 'rubbish');
 });
@@ -57,7 +82,8 @@ test('npm pack gives a package that works in an empty project', async () => {
 test('so does a git URL of the repository', async () => {
   const repository = join(folder, 'parley');
   mkdirSync(repository);
-  for (const file of ['package.json', 'README.md', 'web/client']) cpSync(join(root, file), join(repository, file), { recursive: true });
+  for (const file of ['package.json', 'README.md', 'web/client'])
+    cpSync(join(root, file), join(repository, file), { recursive: true });
   await run(repository, 'git', 'init', '-q');
   await run(repository, 'git', 'add', '.');
   await run(repository, 'git', '-c', 'user.name=test', '-c', 'user.email=test@localhost', 'commit', '-qm', 'all');
@@ -67,6 +93,7 @@ test('so does a git URL of the repository', async () => {
 
 test('both are the same package', () => {
   const [inner, outer] = [json('web/client/package.json'), json('package.json')];
-  for (const field of ['name', 'version', 'license', 'type', 'engines', 'sideEffects']) assert.deepEqual(outer[field], inner[field], field);
+  for (const field of ['name', 'version', 'license', 'type', 'engines', 'sideEffects'])
+    assert.deepEqual(outer[field], inner[field], field);
   assert.equal(JSON.stringify(outer.exports).replaceAll('./web/client/', './'), JSON.stringify(inner.exports));
 });

@@ -33,7 +33,10 @@ test('two people talk: chats, unread, receipts, changes, typing, presence', asyn
   await bob.read(chat);
   assert.equal(bob.unread, 0);
   await until('ann knows', () => ann.chat(chat).othersReadSeq === 1);
-  assert.deepEqual((await ann.who(chat, 1)).users, [{ user: 'bob', name: 'bob', delivered: true, read: true }].map(({ name, ...rest }) => rest));
+  assert.deepEqual(
+    (await ann.who(chat, 1)).users,
+    [{ user: 'bob', name: 'bob', delivered: true, read: true }].map(({ name, ...rest }) => rest),
+  );
 
   await bob.react(chat, 1, '👍');
   await ann.edit(chat, 1, 'hello!');
@@ -41,11 +44,20 @@ test('two people talk: chats, unread, receipts, changes, typing, presence', asyn
   await until('the answer comes', () => ann.told.includes('hi'));
   const { messages, from } = await ann.history(chat);
   assert.equal(from, 'device');
-  assert.deepEqual(messages.map(({ body, reactions, quote }) => [body, reactions?.[0].reaction, quote?.body]), [['hello!', '👍', undefined], ['hi', undefined, 'hello!']]);
+  assert.deepEqual(
+    messages.map(({ body, reactions, quote }) => [body, reactions?.[0].reaction, quote?.body]),
+    [
+      ['hello!', '👍', undefined],
+      ['hi', undefined, 'hello!'],
+    ],
+  );
   await ann.remove(chat, 1);
   await until('the quote goes, too', async () => (await bob.history(chat)).messages.at(-1).quote.deleted);
   assert.deepEqual(await bob.search('hello'), []);
-  assert.deepEqual((await bob.search('h')).map(({ body }) => body), ['hi']);
+  assert.deepEqual(
+    (await bob.search('h')).map(({ body }) => body),
+    ['hi'],
+  );
 
   const typing = [];
   ann.on('typing', ({ users }) => typing.push(users.join()));
@@ -91,14 +103,20 @@ test('every other request of the protocol', async () => {
   await until('all of it has come', () => cat.chat(chat).pinnedMessages[0] === 2);
   assert.equal(cat.chat(chat).title, 'dinner');
   assert.equal(cat.chat(chat).memberCount, 3);
-  assert.deepEqual((await cat.members(chat)).members.map(({ user, role }) => `${user} ${role}`), ['cat owner', 'dan admin', 'gil member']);
+  assert.deepEqual(
+    (await cat.members(chat)).members.map(({ user, role }) => `${user} ${role}`),
+    ['cat owner', 'dan admin', 'gil member'],
+  );
 
   await cat.pinChat(chat);
   await cat.muteChat(chat, 4102444800000);
   await cat.saveDraft(chat, 'or pas');
   await cat.markUnread(chat);
   const { pinned, mutedUntilMs, draft, markedUnread } = cat.chat(chat);
-  assert.deepEqual({ pinned, mutedUntilMs, draft, markedUnread }, { pinned: true, mutedUntilMs: 4102444800000, draft: 'or pas', markedUnread: true });
+  assert.deepEqual(
+    { pinned, mutedUntilMs, draft, markedUnread },
+    { pinned: true, mutedUntilMs: 4102444800000, draft: 'or pas', markedUnread: true },
+  );
   await cat.readAll();
   await cat.archiveChat(chat);
   assert.equal(cat.chat(chat).archived, true);
@@ -138,24 +156,43 @@ test('a text that is refused for good goes back to its writer and stops nothing'
   const hal = await enter('hal');
   const refused = [];
   hal.on('refused', (item) => refused.push(item));
-  const sizes = [[100001, 'text_too_long'], [100000, '']];
-  const results = sizes.map(([length]) => hal.send({ to: 'ivy', body: 'é'.repeat(length) }).then(() => '', (error) => error.name));
+  const sizes = [
+    [100001, 'text_too_long'],
+    [100000, ''],
+  ];
+  const results = sizes.map(([length]) =>
+    hal.send({ to: 'ivy', body: 'é'.repeat(length) }).then(
+      () => '',
+      (error) => error.name,
+    ),
+  );
   const last = hal.send({ to: 'ivy', body: 'short' });
-  assert.deepEqual(await Promise.all(results), sizes.map(([, name]) => name));
+  assert.deepEqual(
+    await Promise.all(results),
+    sizes.map(([, name]) => name),
+  );
   await last;
   await assert.rejects(hal.send({ to: 'no id', body: 'kept' }), { name: 'invalid' });
-  assert.deepEqual(refused.map((item) => item.fields.body), ['kept']);
+  assert.deepEqual(
+    refused.map((item) => item.fields.body),
+    ['kept'],
+  );
   await hal.close();
 });
 
 test('a full disk: what is sent then has its answer, and goes once', async (t) => {
   const nia = await enter('nia', { file: join(folder, 'nia.log') });
   const { chat } = await nia.send({ to: 'ora', body: '0' });
-  t.mock.method(FileRows.prototype, 'write', () => Promise.reject(Object.assign(new Error('no space left'), { code: 'ENOSPC' })));
+  t.mock.method(FileRows.prototype, 'write', () =>
+    Promise.reject(Object.assign(new Error('no space left'), { code: 'ENOSPC' })),
+  );
   const sent = await Promise.all(['1', '2', '3'].map((body) => nia.send({ chat, body })));
   assert.ok((await nia.send({ chat, body: '4' })).seq > Math.max(...sent.map(({ seq }) => seq)));
   const ora = await enter('ora');
-  assert.deepEqual((await ora.history(chat)).messages.map(({ body }) => body), ['0', '1', '2', '3', '4']);
+  assert.deepEqual(
+    (await ora.history(chat)).messages.map(({ body }) => body),
+    ['0', '1', '2', '3', '4'],
+  );
   await Promise.all([nia.close(), ora.close()]);
 });
 
@@ -191,21 +228,37 @@ test('a bot that is closed among many questions, and started anew, answers each 
   }
   assert.deepEqual(told, questions);
   await until('all answers come', () => uma.told.includes('59b'));
-  assert.deepEqual(uma.told.filter((body) => /[ab]$/.test(body)), questions.flatMap((body) => [`${body}a`, `${body}b`]));
+  assert.deepEqual(
+    uma.told.filter((body) => /[ab]$/.test(body)),
+    questions.flatMap((body) => [`${body}a`, `${body}b`]),
+  );
   await uma.close();
 });
 
 test('the bot of the README answers each message once: those before its first start, and those around crashes, also of its file', async () => {
-  const [, program] = /```js\n(\/\/ Answers each message once[\s\S]*?)```/.exec(readFileSync(new URL('../../web/client/README.md', import.meta.url), 'utf8'));
-  writeFileSync(join(folder, 'bot.mjs'), program.replace('@parley/client', new URL('../../web/client/node.js', import.meta.url).href));
+  const [, program] = /```js\n(\/\/ Answers each message once[\s\S]*?)```/.exec(
+    readFileSync(new URL('../../web/client/README.md', import.meta.url), 'utf8'),
+  );
+  writeFileSync(
+    join(folder, 'bot.mjs'),
+    program.replace('@parley/client', new URL('../../web/client/node.js', import.meta.url).href),
+  );
   const kim = await enter('kim');
   const answers = () => kim.told.filter((body) => body.startsWith('You wrote: '));
   let n = 0;
   const write = (count) => Promise.all(Array.from({ length: count }, () => kim.send({ to: 'otto', body: `${++n}` })));
   const run = async (seen) => {
-    const bot = spawn(process.execPath, ['bot.mjs', real.url, 'otto', real.token('otto')], { cwd: folder, stdio: 'inherit' });
+    const bot = spawn(process.execPath, ['bot.mjs', real.url, 'otto', real.token('otto')], {
+      cwd: folder,
+      stdio: 'inherit',
+    });
     try {
-      await until(`${seen} answers`, () => answers().length >= seen, 60000, () => `${answers().length}`);
+      await until(
+        `${seen} answers`,
+        () => answers().length >= seen,
+        60000,
+        () => `${answers().length}`,
+      );
     } finally {
       bot.kill('SIGKILL');
       await once(bot, 'exit');
@@ -218,7 +271,10 @@ test('the bot of the README answers each message once: those before its first st
     await write(20);
   }
   await run(n);
-  assert.deepEqual(answers(), Array.from({ length: n }, (_, i) => `You wrote: ${i + 1}`));
+  assert.deepEqual(
+    answers(),
+    Array.from({ length: n }, (_, i) => `You wrote: ${i + 1}`),
+  );
   await kim.close();
 });
 
@@ -233,7 +289,9 @@ test('without a server close() does not wait for one, and why there is none is t
   for (const reason of reasons) assert.match(reason, /ECONNREFUSED/);
 });
 
-test('who waits is told that the token is for somebody else, and what was written goes out with the right one', { timeout: 60000 }, async () => {
+test('who waits is told that the token is for somebody else, and what was written goes out with the right one', {
+  timeout: 60000,
+}, async () => {
   const file = join(folder, 'vic.log');
   const vic = real.client('vic', { file, token: () => real.token('wes') });
   const written = vic.connect().then(() => vic.send({ to: 'wes', body: 'early' }));
@@ -244,7 +302,10 @@ test('who waits is told that the token is for somebody else, and what was writte
   await assert.rejects(vic.live(), { name: 'closed' });
   const again = await enter('vic', { file });
   await until('all is sent', () => again.pending.length === 0 && again.directWith('wes'));
-  assert.deepEqual((await again.history(again.directWith('wes').id)).messages.map(({ body }) => body), ['early', 'late']);
+  assert.deepEqual(
+    (await again.history(again.directWith('wes').id)).messages.map(({ body }) => body),
+    ['early', 'late'],
+  );
   await again.close();
 });
 
@@ -261,14 +322,18 @@ test('a listener that connects again when the connection is closed for good keep
 
 test('who forgot connect() is told, also without waiting for send()', () => {
   const program = `import { Client } from './web/client/node.js'; new Client({ url: 'ws://host', user: 'tom', token: () => '' }).send({ to: 'quy', body: 'lost' });`;
-  const { status, stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', program], { cwd: new URL('../..', import.meta.url), encoding: 'utf8' });
+  const { status, stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', program], {
+    cwd: new URL('../..', import.meta.url),
+    encoding: 'utf8',
+  });
   assert.equal(status, 1);
   assert.match(stderr, /call connect\(\) first/);
 });
 
 test('an address as people know it', async () => {
   const host = `127.0.0.1:${real.port}`;
-  for (const url of [`http://${host}`, `ws://${host}/`, `WS://${host}/v1/ws/`, ` ws://${host}/v1/ws\n`]) await (await enter('sam', { url })).close();
+  for (const url of [`http://${host}`, `ws://${host}/`, `WS://${host}/v1/ws/`, ` ws://${host}/v1/ws\n`])
+    await (await enter('sam', { url })).close();
   for (const url of [host, '', undefined]) assert.throws(() => real.client('sam', { url }), /wss:\/\/HOST/);
 });
 
@@ -281,7 +346,10 @@ test('what was written offline is sent in its order after a restart of the progr
   for (let i = 1; i <= 20; i++) joe.send({ chat, body: `${i}` });
   joe.read(chat);
   await until('all are kept', () => joe.pending.length >= 20);
-  assert.deepEqual((await joe.history(chat)).messages.map(({ body }) => body), ['0']);
+  assert.deepEqual(
+    (await joe.history(chat)).messages.map(({ body }) => body),
+    ['0'],
+  );
   await joe.close();
   joe = real.client('joe', { file });
   await joe.connect();
@@ -290,7 +358,10 @@ test('what was written offline is sent in its order after a restart of the progr
   await real.start();
   const kim = await enter('kim');
   await until('all have come', async () => (await kim.history(chat)).messages.length === 21);
-  assert.deepEqual((await kim.history(chat)).messages.map(({ body }) => Number(body)), Array.from({ length: 21 }, (_, i) => i));
+  assert.deepEqual(
+    (await kim.history(chat)).messages.map(({ body }) => Number(body)),
+    Array.from({ length: 21 }, (_, i) => i),
+  );
   await until('nothing is left', () => joe.pending.length === 0);
   await Promise.all([joe.close(), kim.close()]);
 });
@@ -313,7 +384,8 @@ test('nothing is lost, doubled or reordered while the server is killed and progr
   }
   let isOver = false;
   const talks = users.map(async (user, i) => {
-    for (; !isOver; await sleep(15)) if (clients[user]) clients[user].send({ to: users[1 - i], body: `${user} ${++written[user]}` });
+    for (; !isOver; await sleep(15))
+      if (clients[user]) clients[user].send({ to: users[1 - i], body: `${user} ${++written[user]}` });
   });
   for (let round = 0; round < 3; round++) {
     await sleep(700);
@@ -330,7 +402,19 @@ test('nothing is lost, doubled or reordered while the server is killed and progr
   await sleep(500);
   isOver = true;
   await Promise.all(talks);
-  const tell = () => users.map((user) => JSON.stringify([user, written[user], told[user].length, clients[user].pending.length, clients[user].connection, clients[user].pending[0]])).join('\n');
+  const tell = () =>
+    users
+      .map((user) =>
+        JSON.stringify([
+          user,
+          written[user],
+          told[user].length,
+          clients[user].pending.length,
+          clients[user].connection,
+          clients[user].pending[0],
+        ]),
+      )
+      .join('\n');
   await until('all is sent', () => users.every((user) => clients[user].pending.length === 0), 60000, tell);
   const chat = clients.lea.directWith('max').id;
   const all = [];
@@ -341,9 +425,17 @@ test('nothing is lost, doubled or reordered while the server is killed and progr
   }
   for (const user of users) {
     const own = all.filter(({ sender }) => sender === user).map(({ body }) => Number(body.split(' ')[1]));
-    assert.deepEqual(own, Array.from({ length: written[user] }, (_, i) => i + 1), `${user}: stored`);
+    assert.deepEqual(
+      own,
+      Array.from({ length: written[user] }, (_, i) => i + 1),
+      `${user}: stored`,
+    );
     const heard = told[user].map(({ seq }) => seq);
-    assert.deepEqual(heard, all.map(({ seq }) => seq), `${user}: told`);
+    assert.deepEqual(
+      heard,
+      all.map(({ seq }) => seq),
+      `${user}: told`,
+    );
   }
   console.log(`${all.length} messages`);
   await Promise.all(users.map((user) => clients[user].close()));

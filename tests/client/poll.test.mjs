@@ -42,10 +42,18 @@ test('people who poll and people who do not talk to each other, also while the s
       await sleep(20);
       if (i === 15) await real.start();
     }
-    await until('all have come', () => told.length === sent.length && bob.told.length === sent.length, 60000, () => JSON.stringify([told, bob.told]));
+    await until(
+      'all have come',
+      () => told.length === sent.length && bob.told.length === sent.length,
+      60000,
+      () => JSON.stringify([told, bob.told]),
+    );
     assert.deepEqual(told, bob.told);
     assert.deepEqual([...told].sort(), [...sent].sort());
-    assert.deepEqual(told.filter((body) => body.startsWith('a')), sent.filter((body) => body.startsWith('a')));
+    assert.deepEqual(
+      told.filter((body) => body.startsWith('a')),
+      sent.filter((body) => body.startsWith('a')),
+    );
     let typing = false;
     ann.on('typing', ({ users }) => (typing ||= users.includes('bob')));
     await until('she sees him type', () => (bob.typing(chat), typing));
@@ -73,13 +81,23 @@ test('polls take over after two WebSockets that brought nothing, and give way wh
     return name;
   };
   assert.deepEqual([next(true), next(true), next(true)], ['socket', 'socket', 'socket']);
-  assert.deepEqual([next(false), next(false), next(true), next(true), next(false)], ['socket', 'socket', 'poll', 'poll', 'poll']);
-  assert.deepEqual([next(false), next(false), next(false), next(true), next(true)], ['socket', 'poll', 'socket', 'poll', 'poll']);
+  assert.deepEqual(
+    [next(false), next(false), next(true), next(true), next(false)],
+    ['socket', 'socket', 'poll', 'poll', 'poll'],
+  );
+  assert.deepEqual(
+    [next(false), next(false), next(false), next(true), next(true)],
+    ['socket', 'poll', 'socket', 'poll', 'poll'],
+  );
 });
 
 test('what a proxy answers in the place of the server is told', async () => {
   const closed = await new Promise((done) => {
-    const wire = openPoll('ws://host/v1/ws', { opened: () => wire.send('{"type":"hello","attempt":1}'), text() {}, closed: (...why) => done(why) }, async () => new Response('<h1>Bad gateway</h1>', { status: 502 }));
+    const wire = openPoll(
+      'ws://host/v1/ws',
+      { opened: () => wire.send('{"type":"hello","attempt":1}'), text() {}, closed: (...why) => done(why) },
+      async () => new Response('<h1>Bad gateway</h1>', { status: 502 }),
+    );
   });
   assert.deepEqual(closed, [4101, 'the server answered 502']);
 });
@@ -111,7 +129,8 @@ test('a server that was away for a moment leaves nobody with polls: a WebSocket 
     return socket;
   };
   const open = withFallback(openSocket, () => ({ send() {}, close: () => told.push('no more polls'), buffered: 0 }));
-  const begin = () => open('', { opened: () => told.push('opened'), text: (text) => told.push(text), closed: (code) => told.push(code) });
+  const begin = () =>
+    open('', { opened: () => told.push('opened'), text: (text) => told.push(text), closed: (code) => told.push(code) });
   for (let i = 0; i < 2; i++) {
     begin();
     sockets[i].events.closed(1006, ''); // nobody listens

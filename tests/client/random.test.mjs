@@ -23,7 +23,8 @@ class Talker extends Device {
     if (event === 'pending') for (const { id } of detail) this.kept.add(id); // from now on it must not be lost
     if (event === 'reset') this.resets++;
     if (event === 'refused') this.refused.push(detail.id);
-    if ((event === 'message' || event === 'changed') && !server.isCalm && world.random() < 0.03) queueMicrotask(() => this.engine === engine && this.crash());
+    if ((event === 'message' || event === 'changed') && !server.isCalm && world.random() < 0.03)
+      queueMicrotask(() => this.engine === engine && this.crash());
   }
   // Again only after a crash, and then as if nothing had come in between.
   take({ chat, seq, body }) {
@@ -48,7 +49,11 @@ class Talker extends Device {
 async function play(seed) {
   const world = new World(seed);
   const server = new Server(world);
-  const devices = [['ann', 'ann1'], ['ann', 'ann2'], ['bob', 'bob1']].map(([user, name]) => new Talker(world, server, user, name));
+  const devices = [
+    ['ann', 'ann1'],
+    ['ann', 'ann2'],
+    ['bob', 'bob1'],
+  ].map(([user, name]) => new Talker(world, server, user, name));
   for (const device of devices) await device.start();
   server.trouble = world.pick([0, 0.1, 0.3]);
   for (let step = 0; step < 120; step++) {
@@ -65,12 +70,31 @@ async function play(seed) {
     if (what < 0.12) server.isDown = !server.isDown;
     else if (what < 0.2 && wire) server.cut(wire, world.pick([1006, 4101, 4200]));
     else if (what < 0.25 && wire) wire.isDead = true;
-    else if (what < 0.27) server.inbox(device.user).from = server.inbox(device.user).entries.length; // older cursors get a resync
+    else if (what < 0.27)
+      server.inbox(device.user).from = server.inbox(device.user).entries.length; // older cursors get a resync
     else if (what < 0.3) device.change();
-    else if (what < 0.37 && chat) device.engine.write('message.edit', { chat: 'd:ann.bob', seq: 1 + Math.floor(world.random() * chat.entries.length), body: `edit ${step}` }, `${device.name}-e${step}`).catch(() => {});
-    else if (what < 0.42 && chat) device.engine.write('message.react', { chat: 'd:ann.bob', seq: 1, reaction: world.pick(['+', '-']), off: false }, `${device.name}-r${step}`).catch(() => {});
+    else if (what < 0.37 && chat)
+      device.engine
+        .write(
+          'message.edit',
+          { chat: 'd:ann.bob', seq: 1 + Math.floor(world.random() * chat.entries.length), body: `edit ${step}` },
+          `${device.name}-e${step}`,
+        )
+        .catch(() => {});
+    else if (what < 0.42 && chat)
+      device.engine
+        .write(
+          'message.react',
+          { chat: 'd:ann.bob', seq: 1, reaction: world.pick(['+', '-']), off: false },
+          `${device.name}-r${step}`,
+        )
+        .catch(() => {});
     else if (what < 0.5 && chat) device.engine.history('d:ann.bob', { limit: world.pick([3, 10]) }).catch(() => {});
-    else device.write(device.user === 'ann' ? 'bob' : 'ann', what > 0.98 ? 'never' : `${device.name} ${device.written + 1}`);
+    else
+      device.write(
+        device.user === 'ann' ? 'bob' : 'ann',
+        what > 0.98 ? 'never' : `${device.name} ${device.written + 1}`,
+      );
   }
   server.isDown = false;
   server.trouble = 0;
@@ -84,19 +108,42 @@ async function check(server, devices) {
   const chat = server.chats.get('d:ann.bob');
   const stored = chat.entries.filter((entry) => entry.kind === 'text');
   for (const device of devices) {
-    const own = stored.filter((entry) => entry.client_msg_id.startsWith(`${device.name}-`)).map((entry) => entry.client_msg_id);
+    const own = stored
+      .filter((entry) => entry.client_msg_id.startsWith(`${device.name}-`))
+      .map((entry) => entry.client_msg_id);
     const kept = [...device.kept].filter((id) => /-\d/.test(id) && !device.refused.includes(id));
-    assert.deepEqual(own, [...own].sort((a, b) => a.split('-')[1] - b.split('-')[1]), `${device.name}: stored in another order`);
-    assert.deepEqual(kept.filter((id) => !own.includes(id)), [], `${device.name}: lost`);
+    assert.deepEqual(
+      own,
+      [...own].sort((a, b) => a.split('-')[1] - b.split('-')[1]),
+      `${device.name}: stored in another order`,
+    );
+    assert.deepEqual(
+      kept.filter((id) => !own.includes(id)),
+      [],
+      `${device.name}: lost`,
+    );
     assert.equal(new Set(own).size, own.length, `${device.name}: stored twice`);
     const { connection, chats, pending } = device.engine.snapshot();
     assert.ok(connection.live, `${device.name} is not live`);
-    assert.deepEqual(pending.filter((item) => !item.error), [], `${device.name}: still pending`);
-    if (device.resets === 1) assert.deepEqual(device.told.map((one) => one.seq), stored.filter((one) => one.seq >= device.told[0]?.seq).map((one) => one.seq), `${device.name}: told`);
+    assert.deepEqual(
+      pending.filter((item) => !item.error),
+      [],
+      `${device.name}: still pending`,
+    );
+    if (device.resets === 1)
+      assert.deepEqual(
+        device.told.map((one) => one.seq),
+        stored.filter((one) => one.seq >= device.told[0]?.seq).map((one) => one.seq),
+        `${device.name}: told`,
+      );
     assert.equal(chats[0].last.seq, stored.at(-1).seq);
     const { messages } = await server.world.during(device.engine.history('d:ann.bob', { limit: 200 }));
     const expected = chat.entries.filter((entry) => entry.kind === 'text').map((entry) => server.now(chat, entry));
-    const look = ({ seq, body, reactions = [] }) => ({ seq, body, reactions: reactions.map(({ reaction, count }) => `${reaction}${count}`).sort() });
+    const look = ({ seq, body, reactions = [] }) => ({
+      seq,
+      body,
+      reactions: reactions.map(({ reaction, count }) => `${reaction}${count}`).sort(),
+    });
     assert.deepEqual(messages.map(look), expected.map(look), `${device.name}: history`);
   }
 }

@@ -30,7 +30,15 @@ test('case, accents and width make no difference', () => {
 });
 
 test('scripts without spaces between words are found anywhere', () => {
-  const find = searchIn('明日は東京へ行きます', 'วันนี้อากาศดี', '오늘점심먹자', 'नमस्ते दुनिया', 'مرحبا بالعالم', 'שלום עולם', 'party 🎉🎉 tonight');
+  const find = searchIn(
+    '明日は東京へ行きます',
+    'วันนี้อากาศดี',
+    '오늘점심먹자',
+    'नमस्ते दुनिया',
+    'مرحبا بالعالم',
+    'שלום עולם',
+    'party 🎉🎉 tonight',
+  );
   assert.deepEqual(find('東京'), [1]);
   assert.deepEqual(find('行き 明日'), [1]);
   assert.deepEqual(find('อากาศ'), [2]);
@@ -55,15 +63,27 @@ test('an edited text is found as it is now, a deleted one not at all', () => {
 // 50 ms are promised for 100,000 messages; slow machines may take longer.
 test('100,000 messages are searched in a moment', () => {
   const random = randomFrom(1);
-  const word = () => Array.from({ length: 2 + random() * 8 }, () => String.fromCharCode(97 + random() ** 2 * 26)).join('');
+  const word = () =>
+    Array.from({ length: 2 + random() * 8 }, () => String.fromCharCode(97 + random() ** 2 * 26)).join('');
   const words = Array.from({ length: 20000 }, word);
   const search = new Search();
   for (let i = 0; i < 100000; i++) {
-    const body = Array.from({ length: 3 + random() * 15 }, () => words[Math.floor(random() ** 3 * words.length)]).join(' ');
+    const body = Array.from({ length: 3 + random() * 15 }, () => words[Math.floor(random() ** 3 * words.length)]).join(
+      ' ',
+    );
     search.put({ chat: `c${i % 50}`, seq: i, tsMs: i, body: i % 10 === 0 ? `${body} été 東京` : body });
   }
   search.find('warm up');
-  const times = ['a', words[0], words[15000], `${words[0]} ${words[15000]}`, 'a b c d', 'nothingatall', '東', 'zzz a'].map((query) => {
+  const times = [
+    'a',
+    words[0],
+    words[15000],
+    `${words[0]} ${words[15000]}`,
+    'a b c d',
+    'nothingatall',
+    '東',
+    'zzz a',
+  ].map((query) => {
     const took = Array.from({ length: 3 }, () => {
       const begin = process.cpuUsage(); // other programs on the machine do not count
       search.find(query);

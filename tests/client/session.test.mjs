@@ -10,7 +10,8 @@ const WALL = 1.8e12;
 function start({ activity = 'active', cursor = null, random = () => 0.5, ends = WALL / 1000 + 86400 } = {}) {
   const rig = { at: 0, session: new Session({ user: 'ann', device: 'd', random, wall: () => WALL + rig.at, cursor }) };
   const { session } = rig;
-  const word = (action) => (action.do === 'write' ? `write ${action.frame.type}` : action.do === 'connection' ? action.state : action.do);
+  const word = (action) =>
+    action.do === 'write' ? `write ${action.frame.type}` : action.do === 'connection' ? action.state : action.do;
   rig.take = () => session.take().map(word);
   rig.frame = (frame) => session.received(frame, rig.at);
   rig.online = (limits) => {
@@ -52,7 +53,11 @@ test('the way in: a token, hello, welcome', () => {
 });
 
 test('a dead connection is noticed within 10 s of somebody looking, and within 30 s otherwise', () => {
-  for (const [activity, most] of [['active', 10000], ['away', 30000], ['inactive', 30000]]) {
+  for (const [activity, most] of [
+    ['active', 10000],
+    ['away', 30000],
+    ['inactive', 30000],
+  ]) {
     const rig = start({ activity });
     rig.online();
     const drop = rig.pass(60000).find((line) => line.endsWith(' drop'));
@@ -105,7 +110,10 @@ test('where nobody says why there is no connection, the error says where to look
   session.tokenGiven('t', 0);
   session.take();
   session.closed(1006, '', 0); // as browsers do
-  assert.match(session.take().find((action) => action.state === 'offline').error.message, /no connection to the server; the console/);
+  assert.match(
+    session.take().find((action) => action.state === 'offline').error.message,
+    /no connection to the server; the console/,
+  );
 });
 
 test('close codes say what to do', () => {
@@ -127,7 +135,10 @@ test('a token is renewed before it ends, and asked for again when there was none
   const rig = start({ ends: WALL / 1000 + 600, activity: 'away' });
   rig.online();
   const pong = (action) => action.frame?.type === 'ping' && rig.frame({ type: 'pong' });
-  assert.deepEqual(rig.pass(545000, pong).filter((line) => !line.endsWith('ping')), ['540000 token']);
+  assert.deepEqual(
+    rig.pass(545000, pong).filter((line) => !line.endsWith('ping')),
+    ['540000 token'],
+  );
   rig.session.tokenFailed('no network', rig.at);
   assert.ok(rig.pass(11000, pong).some((line) => line.endsWith(' token')));
   rig.session.tokenGiven(token(WALL / 1000 + 1200), rig.at);
@@ -152,11 +163,20 @@ test('a message that cuts the connection by its size is given back, and the othe
   rig.take();
   rig.session.closed(1009, '', 0);
   const answers = rig.session.take().filter((action) => action.do === 'answer');
-  assert.deepEqual(answers.map(({ key, frame }) => [key, frame.name]), [[large, 'too_big']]);
+  assert.deepEqual(
+    answers.map(({ key, frame }) => [key, frame.name]),
+    [[large, 'too_big']],
+  );
   rig.pass(300);
   rig.session.opened(rig.at);
   rig.frame({ type: 'welcome', user: 'ann' });
-  assert.deepEqual(rig.session.take().filter((action) => action.frame?.type === 'send').map((action) => action.frame.id), [small]);
+  assert.deepEqual(
+    rig.session
+      .take()
+      .filter((action) => action.frame?.type === 'send')
+      .map((action) => action.frame.id),
+    [small],
+  );
 });
 
 test('a message that is larger than a frame may be never leaves', () => {

@@ -20,17 +20,23 @@ after(async () => {
 // Texts of JSON in `rows`; slower now and then, and only good for one call at a time.
 function slowStorage(rows, log = []) {
   let isBusy = false;
-  const alone = (what, work) => async (...args) => {
-    assert.equal(isBusy, false, `${what} while another call is at work`);
-    isBusy = true;
-    await sleep(log.push(what) % 3);
-    isBusy = false;
-    return work(...args);
-  };
+  const alone =
+    (what, work) =>
+    async (...args) => {
+      assert.equal(isBusy, false, `${what} while another call is at work`);
+      isBusy = true;
+      await sleep(log.push(what) % 3);
+      isBusy = false;
+      return work(...args);
+    };
   const has = (from, to) => [...rows.keys()].sort().filter((key) => key >= from && key < to);
   return {
     get: alone('get', (keys) => keys.map((key) => JSON.parse(rows.get(key) ?? 'null'))),
-    range: alone('range', (from, to, limit) => has(from, to).slice(0, limit).map((key) => JSON.parse(rows.get(key)))),
+    range: alone('range', (from, to, limit) =>
+      has(from, to)
+        .slice(0, limit)
+        .map((key) => JSON.parse(rows.get(key))),
+    ),
     write: alone('write', ({ clear, put }) => {
       for (const [from, to] of clear) for (const key of has(from, to)) rows.delete(key);
       for (const [key, value] of put) rows.set(key, JSON.stringify(value));
@@ -52,7 +58,10 @@ async function useIt(user, storage) {
   await client.connect();
   client.send({ chat, body: '2' }).catch(() => {});
   await until('it waits', () => client.pending.length === 1);
-  assert.deepEqual((await client.history(chat)).messages.map(({ body }) => body), ['1']);
+  assert.deepEqual(
+    (await client.history(chat)).messages.map(({ body }) => body),
+    ['1'],
+  );
   await client.close();
 
   client = real.client(user, { storage });
@@ -64,7 +73,7 @@ async function useIt(user, storage) {
   await other.close();
 }
 
-test('a storage of one\'s own', async () => {
+test("a storage of one's own", async () => {
   const rows = new Map();
   await useIt('ann', () => slowStorage(rows));
 });
@@ -72,7 +81,9 @@ test('a storage of one\'s own', async () => {
 test('the one of the README, in SQLite', async (t) => {
   const sqlite = await import('node:sqlite').catch(() => undefined);
   if (!sqlite) return t.skip('this Node has no SQLite');
-  const [, program] = /```js\n(\/\/ In SQLite[\s\S]*?)```/.exec(readFileSync(new URL('../../web/client/README.md', import.meta.url), 'utf8'));
+  const [, program] = /```js\n(\/\/ In SQLite[\s\S]*?)```/.exec(
+    readFileSync(new URL('../../web/client/README.md', import.meta.url), 'utf8'),
+  );
   writeFileSync(join(folder, 'storage.mjs'), program);
   const { openStorage } = await import(join(folder, 'storage.mjs'));
   await useIt('cat', () => openStorage(join(folder, 'cat.db')));
@@ -82,8 +93,18 @@ test('each user needs their own, a tab that slept writes no more, and what is no
   const rows = new Map();
   const open = () => slowStorage(rows);
   const first = await OwnRows.open(open, 'ann', 'first tab');
-  await first.write({ put: [['a', 1], ['b', 2]] });
-  await first.write({ put: [['b', 3], ['b', undefined]] });
+  await first.write({
+    put: [
+      ['a', 1],
+      ['b', 2],
+    ],
+  });
+  await first.write({
+    put: [
+      ['b', 3],
+      ['b', undefined],
+    ],
+  });
   assert.deepEqual(await first.get(['a', 'b']), [1, undefined]);
   const second = await OwnRows.open(open, 'ann', 'second tab');
   await assert.rejects(first.write({ put: [['a', 0]] }), { name: 'replaced' });

@@ -12,12 +12,23 @@ import { Real } from './lib/real.mjs';
 const PLAIN = 'chat.test'; // for the browser alone
 const launch = {
   executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium',
-  args: [`--host-resolver-rules=MAP ${PLAIN} 127.0.0.1`, '--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking', '--disable-component-update', '--disable-sync'],
+  args: [
+    `--host-resolver-rules=MAP ${PLAIN} 127.0.0.1`,
+    '--disable-gpu',
+    '--disable-quic',
+    '--no-first-run',
+    '--disable-background-networking',
+    '--disable-component-update',
+    '--disable-sync',
+  ],
 };
 let real, browser, bob, host;
 
 function both(name, run) {
-  for (const [where, address] of [['localhost', '127.0.0.1'], ['plain http', PLAIN]]) {
+  for (const [where, address] of [
+    ['localhost', '127.0.0.1'],
+    ['plain http', PLAIN],
+  ]) {
     test(`${name} (${where})`, () => {
       host = address;
       bob.told = [];
@@ -40,7 +51,10 @@ after(async () => {
 
 // A storage as an application may bring it, in localStorage, which all tabs have.
 function openOwn() {
-  const has = (from, to) => Object.keys(localStorage).filter((key) => key >= from && key < to).sort();
+  const has = (from, to) =>
+    Object.keys(localStorage)
+      .filter((key) => key >= from && key < to)
+      .sort();
   const read = (key) => JSON.parse(localStorage.getItem(key));
   return {
     get: (keys) => keys.map(read),
@@ -63,13 +77,16 @@ async function openTab(context, storage = 'undefined') {
   await page.goto(`http://${host}:${real.port}/icon.svg`);
   assert.equal(await page.evaluate(() => isSecureContext && 'locks' in navigator), host !== PLAIN);
   await page.evaluate(`void (globalThis.openStorage = ${storage})`);
-  await page.evaluate(async ([url, text]) => {
-    const { Client } = await import('/client/index.js');
-    globalThis.told = [];
-    globalThis.client = new Client({ url, user: 'ann', token: () => text, storage: openStorage });
-    client.on('message', ({ body }) => void told.push(body));
-    await client.connect();
-  }, [`ws://${host}:${real.port}`, real.token('ann')]);
+  await page.evaluate(
+    async ([url, text]) => {
+      const { Client } = await import('/client/index.js');
+      globalThis.told = [];
+      globalThis.client = new Client({ url, user: 'ann', token: () => text, storage: openStorage });
+      client.on('message', ({ body }) => void told.push(body));
+      await client.connect();
+    },
+    [`ws://${host}:${real.port}`, real.token('ann')],
+  );
   await until('the tab is live', () => page.evaluate(() => client.connection.live));
   return page;
 }
@@ -93,14 +110,19 @@ both('two tabs share a connection, hear the same and may both write; closing the
   await two.evaluate(() => client.read(client.chats[0].id));
   await until('the badge of the other tab goes, too', () => one.evaluate(() => client.unread === 0));
 
-  const waiting = two.evaluate(() => Promise.all([1, 2, 3].map((n) => client.send({ to: 'bob', body: `moving ${n}` }))));
+  const waiting = two.evaluate(() =>
+    Promise.all([1, 2, 3].map((n) => client.send({ to: 'bob', body: `moving ${n}` }))),
+  );
   await one.close();
   await waiting;
   await until('the other tab has a connection', () => two.sockets === 1); // the first one may have sent all
   await bob.send({ to: 'ann', body: 'still there?' });
   await until('the other tab goes on', async () => (await told(two)).includes('still there?'));
   assert.deepEqual(await told(two), [...all, 'moving 1', 'moving 2', 'moving 3', 'still there?']);
-  assert.deepEqual(bob.told.filter((body) => body.startsWith('moving')), ['moving 1', 'moving 2', 'moving 3']);
+  assert.deepEqual(
+    bob.told.filter((body) => body.startsWith('moving')),
+    ['moving 1', 'moving 2', 'moving 3'],
+  );
   assert.deepEqual(two.problems, []);
   await context.close();
 });
@@ -118,15 +140,26 @@ both('what a page gives may be a proxy, in the first tab and in the others', asy
     assert.deepEqual(page.problems, []);
   }
   await until('bob has both', () => bob.told.includes('by proxy 0') && bob.told.includes('by proxy 1'));
-  assert.deepEqual(tabs.map((page) => page.sockets), [1, 0], 'the first tab goes on as it was');
+  assert.deepEqual(
+    tabs.map((page) => page.sockets),
+    [1, 0],
+    'the first tab goes on as it was',
+  );
   await context.close();
 });
 
 both('close() sends what was written before, in the only tab and beside another one', async () => {
   const context = await browser.newContext();
   const page = await openTab(context);
-  const write = (body) => client.send({ to: 'bob', body }).then(() => 'sent', (error) => error.name);
-  const close = (body) => page.evaluate(`(${write})('${body}').then((name) => (globalThis.result = name)); client.close().then(() => result)`);
+  const write = (body) =>
+    client.send({ to: 'bob', body }).then(
+      () => 'sent',
+      (error) => error.name,
+    );
+  const close = (body) =>
+    page.evaluate(
+      `(${write})('${body}').then((name) => (globalThis.result = name)); client.close().then(() => result)`,
+    );
   assert.equal(await close('last'), 'sent');
   assert.equal(bob.told.at(-1), 'last');
   await page.evaluate(() => void client.connect());
@@ -145,18 +178,21 @@ both('close() sends what was written before, in the only tab and beside another 
 both('a page that makes a client, closes it at once and makes another one, as React does', async () => {
   const context = await browser.newContext();
   const page = await openTab(context);
-  const ready = await page.evaluate(async ([url, token]) => {
-    const { Client } = await import('/client/index.js');
-    const make = () => new Client({ url, user: 'cat', token: () => token });
-    const first = make();
-    const isReady = first.connect().then(() => 'ready');
-    first.close();
-    const second = make();
-    await second.connect();
-    await second.live();
-    await second.close();
-    return isReady;
-  }, [`ws://${host}:${real.port}`, real.token('cat')]);
+  const ready = await page.evaluate(
+    async ([url, token]) => {
+      const { Client } = await import('/client/index.js');
+      const make = () => new Client({ url, user: 'cat', token: () => token });
+      const first = make();
+      const isReady = first.connect().then(() => 'ready');
+      first.close();
+      const second = make();
+      await second.connect();
+      await second.live();
+      await second.close();
+      return isReady;
+    },
+    [`ws://${host}:${real.port}`, real.token('cat')],
+  );
   assert.equal(ready, 'ready');
   assert.deepEqual(page.problems, []);
   await context.close();
@@ -180,9 +216,16 @@ both('to log out in one tab erases everything, in all tabs', async () => {
     });
   }
   await two.evaluate(() => client.erase());
-  for (const page of [one, two]) await until('it is closed', () => page.evaluate(() => client.connection.state === 'closed'));
-  assert.deepEqual(await one.evaluate(() => heard), ['erased', 'closed'], 'who loads the page again at once leaves nothing');
-  await until('no name of a database is left', () => one.evaluate(async () => (await indexedDB.databases()).length === 0));
+  for (const page of [one, two])
+    await until('it is closed', () => page.evaluate(() => client.connection.state === 'closed'));
+  assert.deepEqual(
+    await one.evaluate(() => heard),
+    ['erased', 'closed'],
+    'who loads the page again at once leaves nothing',
+  );
+  await until('no name of a database is left', () =>
+    one.evaluate(async () => (await indexedDB.databases()).length === 0),
+  );
   await one.evaluate(() => client.connect());
   await until('one can log in again', () => one.evaluate(() => client.connection.live));
   await context.close();
@@ -207,14 +250,22 @@ both('what was written offline survives a reload, and history and search need no
     await client.connect();
     const chat = client.directWith('bob').id;
     const { messages, from } = await client.history(chat);
-    return { bodies: messages.map(({ body }) => body), from, pending: client.pending.length, search: (await client.search('bef')).length };
+    return {
+      bodies: messages.map(({ body }) => body),
+      from,
+      pending: client.pending.length,
+      search: (await client.search('bef')).length,
+    };
   }, `ws://${host}:${real.port}`);
   assert.deepEqual(found, { bodies: ['before'], from: 'device', pending: 3, search: 1 });
   await again.close();
 
   const online = await openTab(context);
   await until('all are sent', () => online.evaluate(() => client.pending.length === 0));
-  await until('in their order', () => bob.told.filter((body) => body.startsWith('offline')).join() === 'offline 1,offline 2,offline 3');
+  await until(
+    'in their order',
+    () => bob.told.filter((body) => body.startsWith('offline')).join() === 'offline 1,offline 2,offline 3',
+  );
   await context.close();
 });
 
@@ -225,7 +276,12 @@ both('a browser that forbids the site to keep anything: each tab works on its ow
   const context = await chromium.launchPersistentContext(profile, launch);
   const one = await openTab(context);
   const two = await openTab(context);
-  assert.equal(await one.evaluate(() => new Promise((done) => (indexedDB.open('any').onerror = ({ target }) => done(target.error.name)))), 'UnknownError');
+  assert.equal(
+    await one.evaluate(
+      () => new Promise((done) => (indexedDB.open('any').onerror = ({ target }) => done(target.error.name))),
+    ),
+    'UnknownError',
+  );
   await send(one, 'kept nowhere');
   await until('the other tab hears it', async () => (await told(two)).includes('kept nowhere'));
   await send(two, 'neither');
@@ -237,31 +293,39 @@ both('a browser that forbids the site to keep anything: each tab works on its ow
 });
 
 const kept = { 'in IndexedDB': 'undefined', 'in a storage of the app': `(${openOwn})` };
-for (const [where, storage] of Object.entries(kept)) both(`a tab that the browser has put to sleep loses the connection to the one that somebody looks at, kept ${where}`, async () => {
-  const context = await browser.newContext();
-  const one = await openTab(context, storage);
-  const two = await openTab(context, storage);
-  const session = await context.newCDPSession(one);
-  await session.send('Debugger.enable');
-  await session.send('Debugger.pause'); // as a phone does to a tab behind others: nothing in it runs
-  await two.bringToFront();
-  const sent = two.evaluate(() => client.send({ to: 'bob', body: 'awake' }).then(() => true));
-  await until('the other tab takes over', () => Promise.race([sent, sleep(100)]));
-  assert.equal(two.sockets, 1);
-  await session.send('Debugger.disable');
-  await bob.send({ to: 'ann', body: 'good morning' });
-  for (const page of [one, two]) await until('both tabs hear it', async () => (await told(page)).includes('good morning'));
-  for (const page of [one, two]) assert.equal(new Set(await told(page)).size, (await told(page)).length);
-  assert.deepEqual([...one.problems, ...two.problems], []);
-  await context.close();
-});
+for (const [where, storage] of Object.entries(kept))
+  both(
+    `a tab that the browser has put to sleep loses the connection to the one that somebody looks at, kept ${where}`,
+    async () => {
+      const context = await browser.newContext();
+      const one = await openTab(context, storage);
+      const two = await openTab(context, storage);
+      const session = await context.newCDPSession(one);
+      await session.send('Debugger.enable');
+      await session.send('Debugger.pause'); // as a phone does to a tab behind others: nothing in it runs
+      await two.bringToFront();
+      const sent = two.evaluate(() => client.send({ to: 'bob', body: 'awake' }).then(() => true));
+      await until('the other tab takes over', () => Promise.race([sent, sleep(100)]));
+      assert.equal(two.sockets, 1);
+      await session.send('Debugger.disable');
+      await bob.send({ to: 'ann', body: 'good morning' });
+      for (const page of [one, two])
+        await until('both tabs hear it', async () => (await told(page)).includes('good morning'));
+      for (const page of [one, two]) assert.equal(new Set(await told(page)).size, (await told(page)).length);
+      assert.deepEqual([...one.problems, ...two.problems], []);
+      await context.close();
+    },
+  );
 
 both('a tab that crashes hands over the connection, and what it had not sent', async () => {
   const context = await browser.newContext();
   const tabs = [];
   for (let i = 0; i < 3; i++) tabs.push(await openTab(context));
   const [one, two, three] = tabs;
-  assert.deepEqual(tabs.map((page) => page.sockets), [1, 0, 0]);
+  assert.deepEqual(
+    tabs.map((page) => page.sockets),
+    [1, 0, 0],
+  );
   await real.kill();
   await one.evaluate(() => void client.send({ to: 'bob', body: 'from the one that crashes' }));
   await two.evaluate(() => void client.send({ to: 'bob', body: 'from another one' }));
@@ -284,7 +348,9 @@ both('a tab that crashes hands over the connection, and what it had not sent', a
 test('the page of the README shows a chat, old messages and new ones, and sends', async () => {
   host = '127.0.0.1';
   const context = await browser.newContext();
-  const [, program] = /```js\n(\/\/ Shows the chat[\s\S]*?)```/.exec(readFileSync(new URL('../../web/client/README.md', import.meta.url), 'utf8'));
+  const [, program] = /```js\n(\/\/ Shows the chat[\s\S]*?)```/.exec(
+    readFileSync(new URL('../../web/client/README.md', import.meta.url), 'utf8'),
+  );
   await context.route('**/example.js', (route) => route.fulfill({ contentType: 'text/javascript', body: program }));
   const cat = real.client('cat');
   await cat.connect();
@@ -293,19 +359,29 @@ test('the page of the README shows a chat, old messages and new ones, and sends'
   const problems = [];
   page.on('pageerror', (error) => problems.push(String(error)));
   await page.goto(`http://${host}:${real.port}/icon.svg`);
-  await page.evaluate(async ([url, token]) => {
-    const make = (name) => document.createElementNS('http://www.w3.org/1999/xhtml', name);
-    const [list, form, text] = ['ul', 'form', 'input'].map(make);
-    text.name = 'text';
-    form.append(text);
-    document.documentElement.append(list, form);
-    const { showChat } = await import('/example.js');
-    Object.assign(globalThis, { list, form }, await showChat({ url, user: 'dan', token: () => token, peer: 'cat', list, form }));
-  }, [`ws://${host}:${real.port}`, real.token('dan')]);
+  await page.evaluate(
+    async ([url, token]) => {
+      const make = (name) => document.createElementNS('http://www.w3.org/1999/xhtml', name);
+      const [list, form, text] = ['ul', 'form', 'input'].map(make);
+      text.name = 'text';
+      form.append(text);
+      document.documentElement.append(list, form);
+      const { showChat } = await import('/example.js');
+      Object.assign(
+        globalThis,
+        { list, form },
+        await showChat({ url, user: 'dan', token: () => token, peer: 'cat', list, form }),
+      );
+    },
+    [`ws://${host}:${real.port}`, real.token('dan')],
+  );
   const lines = () => page.evaluate(() => [...list.children].map((line) => line.textContent));
   await until('the newest are there', async () => (await lines()).length === 50);
   await page.evaluate(() => loadOlder());
-  assert.deepEqual(await lines(), Array.from({ length: 60 }, (_, i) => `cat: ${i + 1}`));
+  assert.deepEqual(
+    await lines(),
+    Array.from({ length: 60 }, (_, i) => `cat: ${i + 1}`),
+  );
   await page.evaluate(() => {
     form.text.value = 'hello';
     form.dispatchEvent(new Event('submit', { cancelable: true }));
@@ -330,9 +406,15 @@ test('what a tab had kept by itself, as before on plain http, is sent', async ()
   host = PLAIN;
   bob.told = [];
   const context = await browser.newContext();
-  const items = [1, 2].map((n) => [`o/${n}`, { n, id: `left-${n}`, type: 'send', fields: { to: 'bob', body: `left ${n}` }, atMs: 1 }]);
+  const items = [1, 2].map((n) => [
+    `o/${n}`,
+    { n, id: `left-${n}`, type: 'send', fields: { to: 'bob', body: `left ${n}` }, atMs: 1 },
+  ]);
   const name = `parley ann ws://${PLAIN}:${real.port}/v1/ws`;
-  await context.addInitScript((given) => sessionStorage.setItem(...given), [name, JSON.stringify([['k/device', 'old'], ...items])]);
+  await context.addInitScript(
+    (given) => sessionStorage.setItem(...given),
+    [name, JSON.stringify([['k/device', 'old'], ...items])],
+  );
   const page = await openTab(context);
   await until('it is forgotten', () => page.evaluate((key) => sessionStorage.getItem(key) === null, name));
   await until('bob has it', () => bob.told.length === 2);

@@ -18,26 +18,48 @@ test('TypeScript has no complaints', async () => {
 test('protocol.d.ts has every field that the server sends', () => {
   const camel = (name) => name.replace(/_([a-z])/g, (_, letter) => letter.toUpperCase());
   const plain = (text) => text.replace(/\/\*[\s\S]*?\*\/|\/\/.*/g, '');
-  const types = new Map([...plain(read('web/client/protocol.d.ts')).matchAll(/interface (\w+) \{([^}]*)\}/g)].map(([, name, body]) => [name, [...body.matchAll(/(\w+)\??:/g)].map(([, field]) => field)]));
+  const types = new Map(
+    [...plain(read('web/client/protocol.d.ts')).matchAll(/interface (\w+) \{([^}]*)\}/g)].map(([, name, body]) => [
+      name,
+      [...body.matchAll(/(\w+)\??:/g)].map(([, field]) => field),
+    ]),
+  );
   const ofRequest = { ChatRules: ['chat', 'clientMsgId'] }; // it is a part of messages, too
   let n = 0;
   for (const [, name, body] of plain(read('proto/client.proto')).matchAll(/^message (\w+) \{([^}]*)\}/gm)) {
     const fields = types.get(name);
     if (!fields) continue; // requests: the methods have their fields
-    const sent = [...body.matchAll(/(\w+) = \d+;/g)].map(([, field]) => camel(field)).filter((field) => !ofRequest[name]?.includes(field));
-    assert.deepEqual(sent.filter((field) => !fields.includes(field)), [], `${name} in protocol.d.ts lacks`);
+    const sent = [...body.matchAll(/(\w+) = \d+;/g)]
+      .map(([, field]) => camel(field))
+      .filter((field) => !ofRequest[name]?.includes(field));
+    assert.deepEqual(
+      sent.filter((field) => !fields.includes(field)),
+      [],
+      `${name} in protocol.d.ts lacks`,
+    );
     n++;
   }
   assert.ok(n >= 30, `${n} types`);
 });
 
 test('the errors of the README are those of the protocol and of index.d.ts', () => {
-  const rows = (text) => new Map([...text.matchAll(/^\| `?(\w+)`? \| `?(\w+)`? \|/gm)].map(([, one, other]) => (/^\d/.test(one) ? [other, one] : [one, other])).filter(([, code]) => /^\d+$/.test(code)));
+  const rows = (text) =>
+    new Map(
+      [...text.matchAll(/^\| `?(\w+)`? \| `?(\w+)`? \|/gm)]
+        .map(([, one, other]) => (/^\d/.test(one) ? [other, one] : [one, other]))
+        .filter(([, code]) => /^\d+$/.test(code)),
+    );
   const [, table] = /### Errors\n([\s\S]*?)\n## /.exec(read('web/client/README.md'));
   const [, ofServer] = /\n## Errors\n([\s\S]*?)\n## /.exec(read('docs/protocol.md'));
   const [, type] = /type ErrorName =([^;]*);/.exec(read('web/client/index.d.ts'));
   const unseen = ['hello_first', 'hello_twice', 'ack_beyond', 'resync']; // what a client would do wrong, or takes care of
   const told = rows(table);
-  assert.deepEqual([...told.keys()], [...type.matchAll(/'(\w+)'/g)].map(([, name]) => name));
-  assert.deepEqual([...told].filter(([, code]) => code !== '0'), [...rows(ofServer)].filter(([name]) => !unseen.includes(name)));
+  assert.deepEqual(
+    [...told.keys()],
+    [...type.matchAll(/'(\w+)'/g)].map(([, name]) => name),
+  );
+  assert.deepEqual(
+    [...told].filter(([, code]) => code !== '0'),
+    [...rows(ofServer)].filter(([name]) => !unseen.includes(name)),
+  );
 });

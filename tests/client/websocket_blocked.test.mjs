@@ -36,7 +36,11 @@ async function run(user, bodies, { to = 'bob', ...options } = {}) {
   const client = real.client(user, { url, ...options });
   const answers = [];
   client.connect();
-  for (const body of bodies) client.send({ to, body }).then(() => answers.push(body), () => {});
+  for (const body of bodies)
+    client.send({ to, body }).then(
+      () => answers.push(body),
+      () => {},
+    );
   await client.close();
   return answers;
 }
@@ -49,12 +53,19 @@ test('a program that waits for nothing but close() has sent what it wrote, by po
 
 test('a listener that waits for its answer to be sent hears the next message', { timeout: 60000 }, async () => {
   const dan = real.client('dan', { url });
-  dan.on('message', ({ sender, chat, body }) => (sender === 'bob' ? dan.send({ chat, body: `re ${body}` }) : undefined));
+  dan.on('message', ({ sender, chat, body }) =>
+    sender === 'bob' ? dan.send({ chat, body: `re ${body}` }) : undefined,
+  );
   await dan.connect();
   await dan.live();
   bob.told = [];
   for (const body of ['a', 'b', 'c']) await bob.send({ to: 'dan', body });
-  await until('all are answered', () => bob.told.includes('re c'), 20000, () => bob.told.join());
+  await until(
+    'all are answered',
+    () => bob.told.includes('re c'),
+    20000,
+    () => bob.told.join(),
+  );
   await dan.close();
   bob.told = [];
 });
@@ -72,7 +83,9 @@ test('close() also sends what an earlier run has left in the file', async () => 
   await again.close();
 });
 
-test('nobody hears of it when a WebSocket takes the place of the polls, and no message is lost, doubled or late', { timeout: 60000 }, async () => {
+test('nobody hears of it when a WebSocket takes the place of the polls, and no message is lost, doubled or late', {
+  timeout: 60000,
+}, async () => {
   const dan = real.client('dan', { url });
   await dan.connect();
   await until('dan is online by polls', () => dan.connection.live && gateway.polls > 0);
@@ -88,7 +101,8 @@ test('nobody hears of it when a WebSocket takes the place of the polls, and no m
   }
   const from = (client, isBob) => client.told.filter((body) => body.startsWith('b') === isBob);
   await until('all have come', () => [dan, bob].every((client) => client.told.length === 2 * sent.length));
-  for (const client of [dan, bob]) assert.deepEqual([from(client, false), from(client, true)], [sent, sent.map((body) => `b${body}`)]);
+  for (const client of [dan, bob])
+    assert.deepEqual([from(client, false), from(client, true)], [sent, sent.map((body) => `b${body}`)]);
   await until('another welcome has come', () => states.size > 0);
   assert.deepEqual([...states], ['online true']);
   await dan.close();

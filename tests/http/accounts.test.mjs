@@ -16,7 +16,12 @@ before(async () => {
   url = `http://127.0.0.1:${port}`;
   const env = { ...process.env, PARLEY_CLUSTER_ACCOUNTS: 'on', PARLEY_CLUSTER_USERS: 'known' };
   server = run(parley, ['serve', '--data', data, '--port', port], { env, stdio: 'ignore' });
-  await until('parley serve answers', () => fetch(`${url}/healthz`).then((r) => r.ok, () => false));
+  await until('parley serve answers', () =>
+    fetch(`${url}/healthz`).then(
+      (r) => r.ok,
+      () => false,
+    ),
+  );
 });
 
 after(async () => {
@@ -56,7 +61,10 @@ test('sign up, log in, and be found', async () => {
 });
 
 test('the code of a link is good once, for whoever asks first', async () => {
-  const make = (...more) => execFileSync(parley, ['token', 'dov', '--name', 'Dov', '--once', '--data', data, ...more], { encoding: 'utf8' }).trim();
+  const make = (...more) =>
+    execFileSync(parley, ['token', 'dov', '--name', 'Dov', '--once', '--data', data, ...more], {
+      encoding: 'utf8',
+    }).trim();
   const enter = (code, id) => post('account.code', { code, client_msg_id: id });
   const code = make();
   const first = await enter(code, 'a');
@@ -78,9 +86,19 @@ test('the code of a link is good once, for whoever asks first', async () => {
 test('the directory', async () => {
   const { token } = await login('ann', 'correct horse');
   const other = await login('bob', 'battery staple');
-  assert.equal((await post('card.set', { avatar: 'avatars/ann', locale: 'de', zone: 'Europe/Berlin' }, token)).type, 'done');
+  assert.equal(
+    (await post('card.set', { avatar: 'avatars/ann', locale: 'de', zone: 'Europe/Berlin' }, token)).type,
+    'done',
+  );
   const { status, ...card } = await post('card', { user: 'ann' }, other.token);
-  assert.deepEqual(card, { type: 'card', user: 'ann', name: 'Ann', avatar: 'avatars/ann', locale: 'de', zone: 'Europe/Berlin' });
+  assert.deepEqual(card, {
+    type: 'card',
+    user: 'ann',
+    name: 'Ann',
+    avatar: 'avatars/ann',
+    locale: 'de',
+    zone: 'Europe/Berlin',
+  });
   assert.equal((await post('card', { user: 'zeo' }, other.token)).name, 'no_such_user');
   for (const wrong of [{ avatar: 'a'.repeat(1025) }, { locale: 'a language' }, { zone: 'Berlin, perhaps' }]) {
     assert.equal((await post('card.set', wrong, token)).name, 'invalid');
@@ -109,8 +127,14 @@ test('a new password, and log out, end what was before', async () => {
   assert.equal((await post('chats', {}, phone.token)).status, 200);
   const back = await login('cat', 'first password', 'laptop');
   assert.equal((await post('chats', {}, back.token)).status, 200, 'at once');
-  assert.equal((await post('account.password', { password: 'no password', new_password: 'next password' }, phone.token)).name, 'denied');
-  assert.equal((await post('account.password', { password: 'first password', new_password: 'next password' }, phone.token)).type, 'done');
+  assert.equal(
+    (await post('account.password', { password: 'no password', new_password: 'next password' }, phone.token)).name,
+    'denied',
+  );
+  assert.equal(
+    (await post('account.password', { password: 'first password', new_password: 'next password' }, phone.token)).type,
+    'done',
+  );
   assert.equal((await login('cat', 'first password')).status, 401);
   const next = await login('cat', 'next password');
   assert.equal((await post('chats', {}, next.token)).status, 200);
@@ -130,7 +154,8 @@ test('a deleted account', async () => {
 
 test('nobody signs up as somebody who acts by HTTP, or as the app; a key needs a right to log people out', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'parley-taken-'));
-  const command = (...args) => execFileSync(parley, [...args, '--data', dir], { encoding: 'utf8', stdio: 'pipe' }).trim();
+  const command = (...args) =>
+    execFileSync(parley, [...args, '--data', dir], { encoding: 'utf8', stdio: 'pipe' }).trim();
   const port = await freePort(0);
   const at = `http://127.0.0.1:${port}`;
   // With `users = any`, where nobody else says who is known.
@@ -139,19 +164,41 @@ test('nobody signs up as somebody who acts by HTTP, or as the app; a key needs a
   const own = run(parley, ['serve', '--data', dir, '--port', port], { env, stdio: ['ignore', 'ignore', 'pipe'] });
   own.stderr.setEncoding('utf8').on('data', (text) => (log += text));
   try {
-    await until('parley serve answers', () => fetch(`${at}/healthz`).then((r) => r.ok, () => false), 60000, () => log);
+    await until(
+      'parley serve answers',
+      () =>
+        fetch(`${at}/healthz`).then(
+          (r) => r.ok,
+          () => false,
+        ),
+      60000,
+      () => log,
+    );
     const key = command('key', 'make', 'backend', '--rights', 'read,as');
-    const [manager, admin] = ['manage,as', 'users,as'].map((rights, i) => command('key', 'make', `k${i}`, '--rights', rights));
+    const [manager, admin] = ['manage,as', 'users,as'].map((rights, i) =>
+      command('key', 'make', `k${i}`, '--rights', rights),
+    );
     own.kill('SIGHUP');
-    await until('keys are read', () => log.includes('event=api_keys_read'), 60000, () => log);
-    const signUp = async (user) => (await post('account.create', { user, password: 'long enough' }, undefined, at)).status;
+    await until(
+      'keys are read',
+      () => log.includes('event=api_keys_read'),
+      60000,
+      () => log,
+    );
+    const signUp = async (user) =>
+      (await post('account.create', { user, password: 'long enough' }, undefined, at)).status;
     assert.equal(await signUp('app'), 409, 'before the first request of the key');
     assert.equal((await post('chats', { as: 'ann' }, key, at)).status, 200);
     assert.equal((await post('chats', {}, command('token', 'bob'), at)).status, 200);
     assert.deepEqual([await signUp('ann'), await signUp('bob'), await signUp('cyd')], [409, 409, 200]);
 
     const ann = command('token', 'ann');
-    for (const [type, fields] of [['logout', { all: true }], ['logout', { device: 'phone' }], ['password', {}], ['delete', {}]]) {
+    for (const [type, fields] of [
+      ['logout', { all: true }],
+      ['logout', { device: 'phone' }],
+      ['password', {}],
+      ['delete', {}],
+    ]) {
       const refused = await post(`account.${type}`, { as: 'ann', ...fields }, manager, at);
       assert.deepEqual([refused.status, refused.message], [403, 'this API key lacks the right `users`'], type);
     }
@@ -162,15 +209,23 @@ test('nobody signs up as somebody who acts by HTTP, or as the app; a key needs a
       const { status, user: id } = await post('account.login', { user, password }, undefined, at);
       return [status, id];
     };
-    const set = async (as, password) => (await post('account.password', { as, new_password: password }, admin, at)).status;
+    const set = async (as, password) =>
+      (await post('account.password', { as, new_password: password }, admin, at)).status;
     assert.deepEqual([await set('ann', 'her first one'), await enter('Ann', 'her first one')], [200, [200, 'ann']]);
     assert.deepEqual([await set('ann', 'a forgotten one'), (await enter('ann', 'her first one'))[0]], [200, 401]);
     assert.equal((await enter('ann', 'a forgotten one'))[0], 200);
     assert.deepEqual([await set('Ina', 'with a capital'), await enter('Ina', 'with a capital')], [200, [200, 'Ina']]); // as accounts of before
     assert.equal(await set('app', 'not for the app'), 400);
     assert.equal((await post('account.delete', { as: 'ann' }, admin, at)).type, 'done');
-    assert.deepEqual([await post('account.delete', { as: 'ann' }, admin, at).then((r) => r.status), await enter('ann', 'a forgotten one')], [404, [401, undefined]]);
-    for (const line of ['password', 'delete']) assert.match(log, new RegExp(` event=audit by=key:k1 as=default/ann action=account.${line} on=\\S* result=200`));
+    assert.deepEqual(
+      [
+        await post('account.delete', { as: 'ann' }, admin, at).then((r) => r.status),
+        await enter('ann', 'a forgotten one'),
+      ],
+      [404, [401, undefined]],
+    );
+    for (const line of ['password', 'delete'])
+      assert.match(log, new RegExp(` event=audit by=key:k1 as=default/ann action=account.${line} on=\\S* result=200`));
   } finally {
     own.kill('SIGTERM');
     await own.ended;
@@ -192,7 +247,9 @@ test('bad requests', async () => {
     [await post('account.password', {}), 'unauthorized'],
   ];
   rows.forEach(([answer, name], i) => assert.equal(answer.name, name, `row ${i}`));
-  const inUrl = execFileSync('curl', ['-s', `${url}/v1/account.login?user=bob&password=battery+staple&device=x`], { encoding: 'utf8' });
+  const inUrl = execFileSync('curl', ['-s', `${url}/v1/account.login?user=bob&password=battery+staple&device=x`], {
+    encoding: 'utf8',
+  });
   assert.equal(JSON.parse(inUrl).name, 'unauthorized', 'no password in a URL');
 });
 

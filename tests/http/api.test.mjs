@@ -24,11 +24,24 @@ before(async () => {
   url = `http://127.0.0.1:${port}`;
   const env = { ...process.env, PARLEY_EDGE_ORIGINS: 'https://app.example', PARLEY_MEDIA_DIR: join(data, 'media') };
   server = run(parley, ['serve', '--data', data, '--port', port], { env, stdio: 'ignore' });
-  await until('parley serve answers', () => fetch(`${url}/healthz`).then((r) => r.ok, () => false));
-  key = execFileSync(parley, ['key', 'make', 'backend', '--rights', 'read,send,manage,import,as,users,export,erase', '--data', data], { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] }).trim();
+  await until('parley serve answers', () =>
+    fetch(`${url}/healthz`).then(
+      (r) => r.ok,
+      () => false,
+    ),
+  );
+  key = execFileSync(
+    parley,
+    ['key', 'make', 'backend', '--rights', 'read,send,manage,import,as,users,export,erase', '--data', data],
+    { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] },
+  ).trim();
   server.kill('SIGHUP');
-  await until('the key is known', async () => (await request(port, '/v1/ping', { headers: { Authorization: `Bearer ${key}` } })).status === 200);
-  for (const user of ['ann', 'bob', 'cyd']) tokens[user] = execFileSync(parley, ['token', user, '--data', data], { encoding: 'utf8' }).trim();
+  await until(
+    'the key is known',
+    async () => (await request(port, '/v1/ping', { headers: { Authorization: `Bearer ${key}` } })).status === 200,
+  );
+  for (const user of ['ann', 'bob', 'cyd'])
+    tokens[user] = execFileSync(parley, ['token', user, '--data', data], { encoding: 'utf8' }).trim();
 });
 
 after(async () => {
@@ -39,22 +52,36 @@ after(async () => {
 
 const as = (user) => ({ Authorization: `Bearer ${tokens[user]}` });
 const post = (user, type, fields, headers = {}) =>
-  request(port, `/v1/${type}`, { method: 'POST', headers: { ...as(user), ...headers }, body: typeof fields === 'string' ? fields : JSON.stringify(fields) });
+  request(port, `/v1/${type}`, {
+    method: 'POST',
+    headers: { ...as(user), ...headers },
+    body: typeof fields === 'string' ? fields : JSON.stringify(fields),
+  });
 const get = (user, path, headers = {}) => request(port, `/v1/${path}`, { headers: { ...as(user), ...headers } });
 const frame = (answer) => JSON.parse(answer.text);
 
 // Does a line look as the page says? … stands for anything.
-const pattern = (shown) => new RegExp(`^${shown.split('…').map((part) => part.replace(/[^\w]/g, '\\$&')).join('.*')}$`);
+const pattern = (shown) =>
+  new RegExp(
+    `^${shown
+      .split('…')
+      .map((part) => part.replace(/[^\w]/g, '\\$&'))
+      .join('.*')}$`,
+  );
 
 test('the examples of the page', () => {
-  const lines = readFileSync('docs/http-api.md', 'utf8').split('\n').map((line) => line.trim());
+  const lines = readFileSync('docs/http-api.md', 'utf8')
+    .split('\n')
+    .map((line) => line.trim());
   const env = { ...process.env, URL: url, TOKEN: tokens.ann, KEY: key };
   let ran = 0;
   lines.forEach((line, i) => {
     if (!line.startsWith('curl ')) return;
     const end = lines.findIndex((shown, j) => j > i && !/^(\{|data: |retry: |id: )/.test(shown));
     const shown = lines.slice(i + 1, end);
-    const came = execFileSync('sh', ['-c', line.replace('curl', 'curl -s')], { env, encoding: 'utf8' }).split('\n').filter(Boolean);
+    const came = execFileSync('sh', ['-c', line.replace('curl', 'curl -s')], { env, encoding: 'utf8' })
+      .split('\n')
+      .filter(Boolean);
     assert.equal(came.length, shown.length, `${line}\n${came.join('\n')}`);
     came.forEach((text, j) => assert.match(text, pattern(shown[j])));
     ran++;
@@ -94,20 +121,39 @@ test('bad requests have one kind of answer', async () => {
     [await get('ann', 'history?chat=c&limit=201'), 400, 'invalid'],
     [await request(port, '/v1/chats', { method: 'DELETE', headers: as('ann') }), 405, 'invalid'],
   ];
-  for (const [answer, status, name] of rows) assert.deepEqual([answer.status, frame(answer).name], [status, name], answer.text);
+  for (const [answer, status, name] of rows)
+    assert.deepEqual([answer.status, frame(answer).name], [status, name], answer.text);
   assert.equal((await post('ann', 'send', { to: 'bob', client_msg_id: 'other', body: 'one' })).status, 200);
   assert.equal((await post('ann', 'send', { to: 'bob', client_msg_id: 'other', body: 'two' })).status, 409);
 });
 
 test('bodies are bounded', async () => {
-  const big = JSON.stringify({ to: 'bob', client_msg_id: 'big', body: '\\ud83d\\ude00'.repeat(90000) }).replaceAll('\\\\', '\\');
+  const big = JSON.stringify({ to: 'bob', client_msg_id: 'big', body: '\\ud83d\\ude00'.repeat(90000) }).replaceAll(
+    '\\\\',
+    '\\',
+  );
   assert.ok(big.length > 1e6);
   assert.equal((await post('ann', 'send', big)).status, 200);
   assert.equal((await post('ann', 'send', ' '.repeat(1280 * 1024 + 1))).status, 413);
   const stranger = await request(port, '/v1/send', { method: 'POST', body: ' '.repeat(8193) });
   assert.equal(stranger.status, 413);
   assert.equal(stranger.headers.connection, 'close'); // else the rest of the body would be taken for a request
-  const curl = execFileSync('curl', ['-s', '-H', `Authorization: Bearer ${tokens.ann}`, '-H', 'Transfer-Encoding: chunked', '-H', 'Expect: 100-continue', '-d', '@-', `${url}/v1/send`], { input: big, encoding: 'utf8' });
+  const curl = execFileSync(
+    'curl',
+    [
+      '-s',
+      '-H',
+      `Authorization: Bearer ${tokens.ann}`,
+      '-H',
+      'Transfer-Encoding: chunked',
+      '-H',
+      'Expect: 100-continue',
+      '-d',
+      '@-',
+      `${url}/v1/send`,
+    ],
+    { input: big, encoding: 'utf8' },
+  );
   assert.equal(JSON.parse(curl).dup, true); // in chunks, after 100 Continue
 });
 
@@ -126,15 +172,26 @@ test('one connection takes many requests', async () => {
 
 test('pages of listed origins may ask', async () => {
   const Origin = 'https://app.example';
-  const asked = await request(port, '/v1/send', { method: 'OPTIONS', headers: { Origin, 'Access-Control-Request-Method': 'POST', 'Access-Control-Request-Headers': 'authorization,content-type' } });
+  const asked = await request(port, '/v1/send', {
+    method: 'OPTIONS',
+    headers: {
+      Origin,
+      'Access-Control-Request-Method': 'POST',
+      'Access-Control-Request-Headers': 'authorization,content-type',
+    },
+  });
   assert.equal(asked.status, 204);
   assert.equal(asked.headers['access-control-allow-origin'], Origin);
-  for (const name of ['Authorization', 'Last-Event-ID']) assert.ok(asked.headers['access-control-allow-headers'].split(', ').includes(name), name);
+  for (const name of ['Authorization', 'Last-Event-ID'])
+    assert.ok(asked.headers['access-control-allow-headers'].split(', ').includes(name), name);
   assert.equal((await get('ann', 'chats', { Origin })).headers['access-control-allow-origin'], Origin);
   assert.equal((await get('ann', 'chats')).headers['access-control-allow-origin'], undefined);
   assert.equal((await get('ann', 'chats', { Origin: url })).status, 200);
   for (const method of ['GET', 'OPTIONS']) {
-    const refused = await request(port, '/v1/chats', { method, headers: { ...as('ann'), Origin: 'https://evil.example' } });
+    const refused = await request(port, '/v1/chats', {
+      method,
+      headers: { ...as('ann'), Origin: 'https://evil.example' },
+    });
     assert.equal(refused.status, 403);
     assert.equal(refused.headers['access-control-allow-origin'], undefined);
   }
@@ -155,7 +212,13 @@ test('requests and answers are as /v1/openapi.json says', async () => {
   const checked = await new Validator().validate(structuredClone(document));
   assert.ok(checked.valid, JSON.stringify(checked.errors));
   const fits = checker(document);
-  const resolve = (node) => (node.$ref ? node.$ref.slice(2).split('/').reduce((at, key) => at[key], document) : node);
+  const resolve = (node) =>
+    node.$ref
+      ? node.$ref
+          .slice(2)
+          .split('/')
+          .reduce((at, key) => at[key], document)
+      : node;
   const used = new Set();
   const good = new Map(); // type -> a request that was answered with 200
   const call = async (type, fields, status = 200, headers = {}) => {
@@ -175,7 +238,13 @@ test('requests and answers are as /v1/openapi.json says', async () => {
   await call('chat.rules', { chat, client_msg_id: 'o-4', rename: 'member' });
   await call('chat.remove', { chat, client_msg_id: 'o-5', members: ['bob'] });
   await call('chat.add', { chat, client_msg_id: 'o-6', members: ['bob'] });
-  const { seq } = await call('send', { chat, client_msg_id: 'o-7', body: 'hi', mentions: ['ann'], attachments: [{ ref: 'r', name: 'n', size: 3 }] });
+  const { seq } = await call('send', {
+    chat,
+    client_msg_id: 'o-7',
+    body: 'hi',
+    mentions: ['ann'],
+    attachments: [{ ref: 'r', name: 'n', size: 3 }],
+  });
   await call('message.edit', { chat, client_msg_id: 'o-8', seq, body: 'hi all' });
   await call('message.react', { chat, client_msg_id: 'o-9', seq, reaction: '+1' });
   await call('message.pin', { chat, client_msg_id: 'o-10', seq });
@@ -200,33 +269,62 @@ test('requests and answers are as /v1/openapi.json says', async () => {
   await call('blocks', {});
   await call('report', { chat, seq, reason: 'a test' });
   const { ref } = await call('upload', { chat, content_type: 'image/png', size: 3 });
-  const cat = await call('send', { chat, client_msg_id: 'o-file', attachments: [{ ref, content_type: 'image/png', size: 3 }] });
+  const cat = await call('send', {
+    chat,
+    client_msg_id: 'o-file',
+    attachments: [{ ref, content_type: 'image/png', size: 3 }],
+  });
   await call('download', { chat, seq: cat.seq, ref });
   await call('message.delete', { chat, client_msg_id: 'o-12', seq });
   await call('chat.answer', { chat, verdict: 'accept' });
   await call('chat.leave', { chat, client_msg_id: 'o-13' });
   await call('history', { chat: 'nobodys' }, 404);
   const password = 'a long word';
-  const account = { create: { user: 'dov', password }, login: { user: 'dov', password }, password: { password, new_password: 'a longer word' }, logout: { all: true }, delete: { password } };
+  const account = {
+    create: { user: 'dov', password },
+    login: { user: 'dov', password },
+    password: { password, new_password: 'a longer word' },
+    logout: { all: true },
+    delete: { password },
+  };
   for (const [what, fields] of Object.entries(account)) await call(`account.${what}`, fields, NO_ACCOUNTS);
   await call('cards', { users: ['ann'] }, 501);
   const backend = { Authorization: `Bearer ${key}` };
   const old = await call('chat.create', { as: 'dov', client_msg_id: 'o-14', members: ['eve'] }, 200, backend);
-  await call('chat.import', { chat: old.chat, messages: [{ as: 'eve', client_msg_id: 'old', body: 'hi', ts_ms: 1546300800000 }] }, 200, backend);
+  await call(
+    'chat.import',
+    { chat: old.chat, messages: [{ as: 'eve', client_msg_id: 'old', body: 'hi', ts_ms: 1546300800000 }] },
+    200,
+    backend,
+  );
   await call('user.set', { user: 'dov', name: 'Dov', locale: 'de' }, 200, backend);
   await call('user.revoke', { user: 'dov', device: 'phone' }, 200, backend);
   for (const type of ['user.export', 'user.erase', 'user.erased']) await call(type, { user: 'dov' }, 200, backend);
   await call('about', {});
   await call('account.code', { code: 'none', client_msg_id: 'o-14' }, 401);
-  const all = Object.keys(document.paths).map((path) => path.slice(4)).filter((type) => type !== 'poll' && type !== 'events');
-  assert.deepEqual(all.filter((type) => !used.has(type)), []);
-  const ofStrangers = { connect: 200, about: 200, 'account.code': 400, 'account.create': NO_ACCOUNTS, 'account.login': NO_ACCOUNTS };
+  const all = Object.keys(document.paths)
+    .map((path) => path.slice(4))
+    .filter((type) => type !== 'poll' && type !== 'events');
+  assert.deepEqual(
+    all.filter((type) => !used.has(type)),
+    [],
+  );
+  const ofStrangers = {
+    connect: 200,
+    about: 200,
+    'account.code': 400,
+    'account.create': NO_ACCOUNTS,
+    'account.login': NO_ACCOUNTS,
+  };
   for (const type of all) assert.equal((await post('cyd', type, { as: 'ann' })).status, ofStrangers[type] ?? 403, type); // who needs a token acts only for its user
 
   const schemaOf = (type) => document.paths[`/v1/${type}`].post.requestBody.content['application/json'].schema;
   const needs = (type) => schemaOf(type).allOf.flatMap(({ required }) => required ?? []);
   assert.deepEqual(needs('send'), ['client_msg_id']);
-  assert.deepEqual(all.filter((type) => !document.paths[`/v1/${type}`].post.summary), []);
+  assert.deepEqual(
+    all.filter((type) => !document.paths[`/v1/${type}`].post.summary),
+    [],
+  );
   for (const [type, [fields, headers]] of good) {
     for (const name of needs(type)) {
       const answer = await post('cyd', type, { ...fields, [name]: undefined }, headers);
@@ -234,13 +332,18 @@ test('requests and answers are as /v1/openapi.json says', async () => {
     }
   }
   assert.throws(() => fits(schemaOf('send'), { to: 'ann', body: 'hi' }, 'send'), /client_msg_id/);
-  assert.throws(() => fits(schemaOf('send'), { to: 'ann@example.org', client_msg_id: 'm', body: 'hi' }, 'send'), /pattern/);
+  assert.throws(
+    () => fits(schemaOf('send'), { to: 'ann@example.org', client_msg_id: 'm', body: 'hi' }, 'send'),
+    /pattern/,
+  );
   assert.throws(() => fits(schemaOf('profile'), { name: 'x'.repeat(65) }, 'profile'), /64/);
 });
 
 // A request that is new in the schema gets its path by itself; the test before wants a call of it.
 test('all that frames can do has a path, or goes into a poll', async () => {
-  const members = /^message Request \{.*?oneof body \{\n(.*?)^ {2}\}/ms.exec(readFileSync('proto/client.proto', 'utf8'))[1];
+  const members = /^message Request \{.*?oneof body \{\n(.*?)^ {2}\}/ms.exec(
+    readFileSync('proto/client.proto', 'utf8'),
+  )[1];
   const types = [...members.matchAll(/^ +\w+ (\w+) = \d+;/gm)].map(([, name]) => name.replace('_', '.'));
   assert.ok(types.length > 60);
   const { paths } = JSON.parse((await request(port, '/v1/openapi.json')).text);
@@ -249,10 +352,27 @@ test('all that frames can do has a path, or goes into a poll', async () => {
   assert.deepEqual(types.filter((type) => !paths[`/v1/${type}`]).sort(), ofConnection.sort());
 
   const { chat } = frame(await post('bob', 'send', { to: 'cyd', client_msg_id: 'poll', body: 'hi' }));
-  const fields = { ack: { inbox_seq: 0 }, focus: { chat }, typing: { chat }, watch: { users: ['cyd'] }, refresh: { token: tokens.bob } };
-  const asked = [...ofConnection.filter((type) => !['hello', 'typing'].includes(type)), 'typing'].map((type, i) => ({ type, id: i + 2, ...fields[type] }));
-  const answer = await post('bob', 'poll', [{ type: 'hello', device: 'all' }, ...asked].map((said) => JSON.stringify(said)).join('\n'));
-  const answers = answer.text.trim().split('\n').map((line) => JSON.parse(line));
+  const fields = {
+    ack: { inbox_seq: 0 },
+    focus: { chat },
+    typing: { chat },
+    watch: { users: ['cyd'] },
+    refresh: { token: tokens.bob },
+  };
+  const asked = [...ofConnection.filter((type) => !['hello', 'typing'].includes(type)), 'typing'].map((type, i) => ({
+    type,
+    id: i + 2,
+    ...fields[type],
+  }));
+  const answer = await post(
+    'bob',
+    'poll',
+    [{ type: 'hello', device: 'all' }, ...asked].map((said) => JSON.stringify(said)).join('\n'),
+  );
+  const answers = answer.text
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line));
   for (const { type, id } of asked) {
     const got = answers.find((one) => one.id === id);
     if (got?.type === 'error') assert.equal(`${type}: ${got.message}`, 'nothing is refused');
@@ -261,7 +381,9 @@ test('all that frames can do has a path, or goes into a poll', async () => {
 
 test('frames are as /v1/asyncapi.json says', async () => {
   const document = JSON.parse((await request(port, '/v1/asyncapi.json')).text);
-  const rules = new Draft7({ strict: false, validateFormats: false, meta: false, validateSchema: false }).compile(asyncapi.schemas['3.0.0']);
+  const rules = new Draft7({ strict: false, validateFormats: false, meta: false, validateSchema: false }).compile(
+    asyncapi.schemas['3.0.0'],
+  );
   assert.ok(rules(document), JSON.stringify(rules.errors?.slice(0, 5)));
   assert.ok(!rules({ ...document, channels: { socket: 1 } }));
   const fits = checker(document);
@@ -269,7 +391,13 @@ test('frames are as /v1/asyncapi.json says', async () => {
   const { WebSocket } = await import('../../examples/websocket.mjs');
   const socket = new WebSocket(`ws://127.0.0.1:${port}/v1/ws`, ['parley.v1.json']);
   const came = [];
-  socket.onmessage = ({ data: text }) => came.push(...text.split('\n').filter(Boolean).map((line) => JSON.parse(line)));
+  socket.onmessage = ({ data: text }) =>
+    came.push(
+      ...text
+        .split('\n')
+        .filter(Boolean)
+        .map((line) => JSON.parse(line)),
+    );
   await new Promise((done) => (socket.onopen = done));
   const say = async (said, answers) => {
     fits(payload('client', said), said, 'said');
@@ -277,7 +405,11 @@ test('frames are as /v1/asyncapi.json says', async () => {
     await until(`${answers} after ${said.type}`, () => answers.every((type) => came.some((got) => got.type === type)));
     for (const got of came.splice(0)) fits(payload('server', got), got, 'came');
   };
-  await say({ type: 'hello', id: 1, device: 'd', token: tokens.bob, features: ['state', 'edits'] }, ['welcome', 'resync', 'live']);
+  await say({ type: 'hello', id: 1, device: 'd', token: tokens.bob, features: ['state', 'edits'] }, [
+    'welcome',
+    'resync',
+    'live',
+  ]);
   await say({ type: 'send', id: 2, to: 'ann', client_msg_id: 'w-1', body: 'hi' }, ['ack', 'message']);
   await say({ type: 'watch', id: 3, users: ['ann'] }, ['presence']);
   await say({ type: 'history', id: 4, chat: 'nobodys' }, ['error']);
@@ -301,7 +433,12 @@ test('a stock client of server-sent events reads everything once', async () => {
       assert.equal((await post('ann', 'send', { to: 'cyd', client_msg_id: body, body })).status, 200);
       if (Number(body.slice(2)) % 10 === 9) await sleep(200);
     }
-    await until('all has come', () => bodies.length >= sent.length, 60000, () => bodies.join());
+    await until(
+      'all has come',
+      () => bodies.length >= sent.length,
+      60000,
+      () => bodies.join(),
+    );
     await sleep(200);
     assert.deepEqual(bodies, sent);
     assert.equal(types.filter((type) => type === 'welcome').length, 1); // one session, though every answer ends

@@ -13,20 +13,40 @@ import { request } from '../lib/poller.mjs';
 const data = mkdtempSync(join(tmpdir(), 'parley-keys-'));
 const file = join(data, 'api.keys');
 const keys = {};
-let port, server, log = '';
+let port,
+  server,
+  log = '';
 
-const command = (...args) => execFileSync(parley, ['key', ...args, '--data', data], { encoding: 'utf8', stdio: 'pipe' });
+const command = (...args) =>
+  execFileSync(parley, ['key', ...args, '--data', data], { encoding: 'utf8', stdio: 'pipe' });
 async function reload(event = 'api_keys_read') {
   const from = log.length;
   server.kill('SIGHUP');
-  await until(event, () => log.slice(from).includes(`event=${event}`) && / by=SIGHUP action=reload on=keys .*\n/.test(log.slice(from)), 60000, () => log.slice(-2000));
+  await until(
+    event,
+    () => log.slice(from).includes(`event=${event}`) && / by=SIGHUP action=reload on=keys .*\n/.test(log.slice(from)),
+    60000,
+    () => log.slice(-2000),
+  );
 }
 
 before(async () => {
   port = await freePort(0);
-  server = run(parley, ['serve', '--data', data, '--port', port], { env: { ...process.env, PARLEY_LOG_LEVEL: 'debug' }, stdio: ['ignore', 'ignore', 'pipe'] });
+  server = run(parley, ['serve', '--data', data, '--port', port], {
+    env: { ...process.env, PARLEY_LOG_LEVEL: 'debug' },
+    stdio: ['ignore', 'ignore', 'pipe'],
+  });
   server.stderr.setEncoding('utf8').on('data', (text) => (log += text));
-  await until('parley serve answers', () => fetch(`http://127.0.0.1:${port}/healthz`).then((r) => r.ok, () => false), 60000, () => log);
+  await until(
+    'parley serve answers',
+    () =>
+      fetch(`http://127.0.0.1:${port}/healthz`).then(
+        (r) => r.ok,
+        () => false,
+      ),
+    60000,
+    () => log,
+  );
   keys.all = command('make', 'backend', '--rights', 'read,send,manage,as').trim();
   keys.bot = command('make', 'bot', '--rights', 'send', '--user', 'shop').trim();
   keys.reader = command('make', 'reader', '--rights', 'read,as').trim();
@@ -41,7 +61,11 @@ after(async () => {
 });
 
 const ask = async (key, type, fields, query = '') => {
-  const answer = await request(port, `/v1/${type}${query}`, { method: fields ? 'POST' : 'GET', headers: { Authorization: `Bearer ${key}` }, body: fields && JSON.stringify(fields) });
+  const answer = await request(port, `/v1/${type}${query}`, {
+    method: fields ? 'POST' : 'GET',
+    headers: { Authorization: `Bearer ${key}` },
+    body: fields && JSON.stringify(fields),
+  });
   return { status: answer.status, ...JSON.parse(answer.text) };
 };
 const good = async (...args) => {
@@ -57,22 +81,45 @@ test('a backend sends and reads for its users', async () => {
   assert.equal((await ask(keys.all, 'send', { ...message, body: 'ho' })).name, 'conflict');
   await good(keys.all, 'send', { as: 'bob', chat, client_msg_id: 'k-1', body: 'hi, too' });
   const { messages } = await good(keys.reader, 'history', undefined, `?as=bob&chat=${encodeURIComponent(chat)}`);
-  assert.deepEqual(messages.map(({ sender, sender_name, body }) => [sender, sender_name, body]), [['ann', 'Ann', 'hi'], ['bob', undefined, 'hi, too']]);
+  assert.deepEqual(
+    messages.map(({ sender, sender_name, body }) => [sender, sender_name, body]),
+    [
+      ['ann', 'Ann', 'hi'],
+      ['bob', undefined, 'hi, too'],
+    ],
+  );
   await good(keys.all, 'read', { as: 'bob', chat, seq });
   assert.equal((await good(keys.reader, 'chats', undefined, '?as=ann')).chats[0].peer, 'bob');
   assert.equal((await ask(keys.reader, 'history', undefined, `?as=cyd&chat=${encodeURIComponent(chat)}`)).status, 404); // the stores check cyd, not the key
 });
 
 test('without `as` the app itself acts: it makes chats, adds and removes people, and writes', async () => {
-  const { chat } = await good(keys.all, 'chat.create', { client_msg_id: 'g-1', name: 'Order 17', members: ['ann', 'bob'] });
-  assert.equal((await good(keys.all, 'chat.create', { client_msg_id: 'g-1', name: 'Order 17', members: ['ann', 'bob'] })).chat, chat);
+  const { chat } = await good(keys.all, 'chat.create', {
+    client_msg_id: 'g-1',
+    name: 'Order 17',
+    members: ['ann', 'bob'],
+  });
+  assert.equal(
+    (await good(keys.all, 'chat.create', { client_msg_id: 'g-1', name: 'Order 17', members: ['ann', 'bob'] })).chat,
+    chat,
+  );
   await good(keys.all, 'send', { chat, client_msg_id: 'g-2', as_name: 'The shop', body: 'It is on its way.' });
   await good(keys.all, 'chat.add', { chat, client_msg_id: 'g-3', members: ['cyd'] });
   await good(keys.all, 'chat.remove', { chat, client_msg_id: 'g-4', members: ['bob'] });
   const { members } = await good(keys.all, 'members', undefined, `?chat=${encodeURIComponent(chat)}`);
-  assert.deepEqual(members.map(({ user, role }) => [user, role]), [['ann', 'member'], ['app', 'owner'], ['cyd', 'member']]);
+  assert.deepEqual(
+    members.map(({ user, role }) => [user, role]),
+    [
+      ['ann', 'member'],
+      ['app', 'owner'],
+      ['cyd', 'member'],
+    ],
+  );
   const { messages } = await good(keys.all, 'history', undefined, `?as=cyd&chat=${encodeURIComponent(chat)}`);
-  assert.deepEqual(messages.filter(({ body }) => body).map(({ sender, sender_name }) => [sender, sender_name]), [['app', 'The shop']]);
+  assert.deepEqual(
+    messages.filter(({ body }) => body).map(({ sender, sender_name }) => [sender, sender_name]),
+    [['app', 'The shop']],
+  );
   await good(keys.bot, 'send', { to: 'ann', client_msg_id: 'b-1', body: 'Welcome!' });
   assert.ok((await good(keys.reader, 'chats', undefined, '?as=ann')).chats.some(({ peer }) => peer === 'shop'));
 });
@@ -80,12 +127,27 @@ test('without `as` the app itself acts: it makes chats, adds and removes people,
 test('history of an older system comes with its own times and people, and is no news', async () => {
   const old = Date.UTC(2019, 0, 1);
   const { chat } = await good(keys.all, 'chat.create', { client_msg_id: 'i-1', as: 'ann', members: ['bob'] });
-  const message = (i) => ({ as: i % 2 ? 'bob' : 'ann', chat, client_msg_id: `old-${i}`, body: `old ${i}`, ts_ms: old + i * 1000 });
+  const message = (i) => ({
+    as: i % 2 ? 'bob' : 'ann',
+    chat,
+    client_msg_id: `old-${i}`,
+    body: `old ${i}`,
+    ts_ms: old + i * 1000,
+  });
   for (let i = 0; i < 6; i++) await good(keys.import, 'send', message(i));
   assert.equal((await good(keys.import, 'send', message(5))).dup, true); // an import may be repeated
-  const { messages } = await good(keys.import, 'history', undefined, `?as=bob&chat=${encodeURIComponent(chat)}&after=1`);
-  assert.deepEqual(messages.map(({ sender, body, ts_ms }) => [sender, body, ts_ms]), [0, 1, 2, 3, 4, 5].map((i) => [i % 2 ? 'bob' : 'ann', `old ${i}`, old + i * 1000]));
-  const unread = async () => (await good(keys.import, 'chats', undefined, '?as=ann')).chats.find((one) => one.chat === chat).unread;
+  const { messages } = await good(
+    keys.import,
+    'history',
+    undefined,
+    `?as=bob&chat=${encodeURIComponent(chat)}&after=1`,
+  );
+  assert.deepEqual(
+    messages.map(({ sender, body, ts_ms }) => [sender, body, ts_ms]),
+    [0, 1, 2, 3, 4, 5].map((i) => [i % 2 ? 'bob' : 'ann', `old ${i}`, old + i * 1000]),
+  );
+  const unread = async () =>
+    (await good(keys.import, 'chats', undefined, '?as=ann')).chats.find((one) => one.chat === chat).unread;
   assert.equal(await unread(), 0);
   const refuse = async (key, fields, status, reason) => {
     const answer = await ask(key, 'send', { ...message(9), ...fields });
@@ -93,7 +155,12 @@ test('history of an older system comes with its own times and people, and is no 
     assert.match(answer.message, reason);
   };
   await refuse(keys.all, {}, 403, /lacks the right `import`/);
-  await refuse(execFileSync(parley, ['token', 'bob', '--data', data], { encoding: 'utf8' }).trim(), {}, 403, /only with an API key/);
+  await refuse(
+    execFileSync(parley, ['token', 'bob', '--data', data], { encoding: 'utf8' }).trim(),
+    {},
+    403,
+    /only with an API key/,
+  );
   await refuse(keys.import, { ts_ms: undefined }, 403, /lacks the right `send`/);
   await refuse(keys.import, { ts_ms: Date.now() + 3600000 }, 400, /./);
   await refuse(keys.import, { mentions: ['ann'] }, 400, /not with mentions/);
@@ -108,16 +175,31 @@ test('a key does what its rights say, and nothing else', async () => {
     [await ask(keys.bot, 'send', { as: 'ann', to: 'bob', client_msg_id: 'r', body: 'x' }), 403, /lacks the right `as`/],
     [await ask(keys.bot, 'chats'), 403, /lacks the right `read`/],
     [await ask(keys.bot, 'chat.create', { client_msg_id: 'r', members: ['ann'] }), 403, /lacks the right `manage`/],
-    [await ask(keys.reader, 'send', { as: 'ann', to: 'bob', client_msg_id: 'r', body: 'x' }), 403, /lacks the right `send`/],
+    [
+      await ask(keys.reader, 'send', { as: 'ann', to: 'bob', client_msg_id: 'r', body: 'x' }),
+      403,
+      /lacks the right `send`/,
+    ],
     [await ask(keys.reader, 'read.all', { as: 'ann' }), 403, /lacks the right `manage`/],
     [await ask(keys.all, 'send', { as: 'a b', to: 'bob', client_msg_id: 'r', body: 'x' }), 400, /as: must be an id/],
     [await ask(keys.all, 'send', { as: '', to: 'bob', client_msg_id: 'r', body: 'x' }), 400, /as: must be an id/],
     [await ask(keys.all, 'send', { as: 7, to: 'bob', client_msg_id: 'r', body: 'x' }), 400, /as must be a string/],
-    [await ask(keys.all, 'send', { as_name: 'x'.repeat(65), to: 'bob', client_msg_id: 'r', body: 'x' }), 400, /as_name: 1 to 64/],
+    [
+      await ask(keys.all, 'send', { as_name: 'x'.repeat(65), to: 'bob', client_msg_id: 'r', body: 'x' }),
+      400,
+      /as_name: 1 to 64/,
+    ],
     [await ask(keys.all, 'send', { to: 'bob', client_msg_id: 'r', body: 'x' }, '?as=ann'), 400, /fields in the body/],
     [await ask(keys.all, 'poll', { type: 'hello', device: 'd' }), 401, /connections need a user's token/],
     [await ask(`${keys.all}0`, 'chats'), 401, /not known here, or was revoked/],
-    [await ask(keys.all.replace(/.$/, (last) => (last === '0' ? '1' : '0')), 'chats'), 401, /not known here/],
+    [
+      await ask(
+        keys.all.replace(/.$/, (last) => (last === '0' ? '1' : '0')),
+        'chats',
+      ),
+      401,
+      /not known here/,
+    ],
     [await ask(keys.all.replace('backend', 'nobody'), 'chats'), 401, /not known here/],
     [await ask('parley_', 'chats'), 401, /not a JWT/],
   ];
@@ -128,7 +210,12 @@ test('a key does what its rights say, and nothing else', async () => {
 });
 
 test('forwarding needs the right to read as well as the right to send', async () => {
-  const { chat, seq } = await good(keys.all, 'send', { as: 'ann', to: 'shop', client_msg_id: 'f-1', body: 'my address' });
+  const { chat, seq } = await good(keys.all, 'send', {
+    as: 'ann',
+    to: 'shop',
+    client_msg_id: 'f-1',
+    body: 'my address',
+  });
   const forward = { to: 'eve', client_msg_id: 'f-2', forward: { chat, seq } };
   for (const [key, fields, right] of [
     [keys.bot, forward, 'read'],
@@ -142,7 +229,10 @@ test('forwarding needs the right to read as well as the right to send', async ()
   const ack = await good(keys.all, 'send', { ...forward, as: 'shop' });
   const { messages } = await good(keys.reader, 'history', undefined, `?as=eve&chat=${encodeURIComponent(ack.chat)}`);
   assert.ok(!ack.dup);
-  assert.deepEqual(messages.map(({ sender_name, body }) => [sender_name, body]), [['The shop', 'my address']]);
+  assert.deepEqual(
+    messages.map(({ sender_name, body }) => [sender_name, body]),
+    [['The shop', 'my address']],
+  );
 });
 
 test('the key itself stands in no file and no log', () => {
@@ -177,7 +267,11 @@ test('a revoked key is refused after SIGHUP; a broken file changes nothing', asy
   await reload();
   assert.equal((await ask(old, 'chats')).status, 401);
   const text = readFileSync(file, 'utf8');
-  for (const [broken, reason] of [[`${text}nonsense\n`, /line 6 is not as/], [text + text, /line 7 is not as/], ['x'.repeat(65537), /more than 100 keys/]]) {
+  for (const [broken, reason] of [
+    [`${text}nonsense\n`, /line 6 is not as/],
+    [text + text, /line 7 is not as/],
+    ['x'.repeat(65537), /more than 100 keys/],
+  ]) {
     writeFileSync(file, broken);
     await reload('token_keys_kept');
     assert.match(log, reason);
@@ -199,18 +293,33 @@ test('what `parley key` cannot do it says', () => {
     [['revoke', 'nobody'], /there is no key 'nobody'/, 1],
     [['list', 'bot'], /list takes no name/],
     [['steal', 'bot'], /make, list or revoke/],
-  ]) assert.throws(() => command(...args), (error) => error.status === status && why.test(error.stderr), String(args));
+  ])
+    assert.throws(
+      () => command(...args),
+      (error) => error.status === status && why.test(error.stderr),
+      String(args),
+    );
 });
 
 test('who has a token that says read_only changes nothing that others see', async () => {
   const secret = Buffer.from(readFileSync(join(data, 'token.key'), 'utf8').trim());
-  const mint = (rights) => new SignJWT({ sub: 'ann', rights }).setProtectedHeader({ alg: 'HS256' }).setIssuedAt().setExpirationTime('1h').sign(secret);
+  const mint = (rights) =>
+    new SignJWT({ sub: 'ann', rights })
+      .setProtectedHeader({ alg: 'HS256' })
+      .setIssuedAt()
+      .setExpirationTime('1h')
+      .sign(secret);
   const message = { to: 'bob', client_msg_id: 'read-only', body: 'x' };
   for (const rights of ['read_only', 'openid read_only', ['other', 'read_only']]) {
     const token = await mint(rights);
     const { chats } = await good(token, 'chats');
     await good(token, 'read', { chat: chats[0].chat, seq: 1 });
-    for (const [type, fields] of [['send', message], ['chat.create', { client_msg_id: 'r', members: ['bob'] }], ['profile', { name: 'x' }], ['card.set', { locale: 'de' }]]) {
+    for (const [type, fields] of [
+      ['send', message],
+      ['chat.create', { client_msg_id: 'r', members: ['bob'] }],
+      ['profile', { name: 'x' }],
+      ['card.set', { locale: 'de' }],
+    ]) {
       const refused = await ask(token, type, fields);
       assert.equal(refused.status, 403);
       assert.match(refused.message, /read_only/);
@@ -227,12 +336,29 @@ test('who has a token that says read_only changes nothing that others see', asyn
 
 test('the audit log has what keys change, and what they read for others, but no text', async () => {
   const from = log.length;
-  const { chat } = await good(keys.all, 'send', { as: 'ann', as_name: 'Ann Canary', to: 'bob', client_msg_id: 'a-1', body: 'a canary' });
+  const { chat } = await good(keys.all, 'send', {
+    as: 'ann',
+    as_name: 'Ann Canary',
+    to: 'bob',
+    client_msg_id: 'a-1',
+    body: 'a canary',
+  });
   await good(keys.reader, 'history', undefined, `?as=bob&chat=${encodeURIComponent(chat)}`);
-  assert.equal((await ask(keys.reader, 'send', { as: 'bob', chat, client_msg_id: 'a-2', body: 'a canary' })).status, 403);
+  assert.equal(
+    (await ask(keys.reader, 'send', { as: 'bob', chat, client_msg_id: 'a-2', body: 'a canary' })).status,
+    403,
+  );
   await good(keys.bot, 'send', { to: 'ann', client_msg_id: 'a-3', body: 'as itself' }); // ordinary: no line
-  assert.equal((await ask(keys.bot, 'send', { as: 'bob', to: 'ann', client_msg_id: 'a-4', body: 'as another' })).status, 403);
-  await until('the last line', () => / event=audit by=key:bot .* result=403/.test(log.slice(from)), 60000, () => log.slice(from));
+  assert.equal(
+    (await ask(keys.bot, 'send', { as: 'bob', to: 'ann', client_msg_id: 'a-4', body: 'as another' })).status,
+    403,
+  );
+  await until(
+    'the last line',
+    () => / event=audit by=key:bot .* result=403/.test(log.slice(from)),
+    60000,
+    () => log.slice(from),
+  );
   const lines = [...log.slice(from).matchAll(/ event=audit by=key:(.*)$/gm)].map(([, line]) => line);
   assert.deepEqual(lines, [
     'backend as=default/ann action=send on=bob result=200',

@@ -14,12 +14,20 @@ import { Server } from './authorization/server.mjs';
 import { AUTH_ID, transports } from './authorization/transports.mjs';
 
 const BATCH = 30; // requests in one message; a message with `hello` has at most 8 KiB
-const STATUS = { invalid: [400, 405], unauthorized: [401], token_expired: [401], denied: [403], not_found: [404], unknown_type: [404] };
+const STATUS = {
+  invalid: [400, 405],
+  unauthorized: [401],
+  token_expired: [401],
+  denied: [403],
+  not_found: [404],
+  unknown_type: [404],
+};
 
 const server = new Server();
 const acceptedReports = new Set();
 const brief = (value) => JSON.stringify(value)?.slice(0, 300);
-const batches = (list) => Array.from({ length: Math.ceil(list.length / BATCH) }, (_, i) => list.slice(i * BATCH, (i + 1) * BATCH));
+const batches = (list) =>
+  Array.from({ length: Math.ceil(list.length / BATCH) }, (_, i) => list.slice(i * BATCH, (i + 1) * BATCH));
 const changedParts = (a, b) => Object.keys(a).filter((name) => !isDeepStrictEqual(a[name], b[name]));
 
 // Whether the value mentions an entry of the chat with a seq above `limit`.
@@ -27,7 +35,10 @@ function hasLaterSeq(value, chat, limit, inChat = false) {
   if (typeof value !== 'object') return false;
   const inside = value.chat ? value.chat === chat : inChat;
   return Object.entries(value).some(([name, field]) =>
-    /(^|_)seq$/.test(name) && !/^(inbox|state)_/.test(name) ? inside && field > limit : hasLaterSeq(field, chat, limit, inside));
+    /(^|_)seq$/.test(name) && !/^(inbox|state)_/.test(name)
+      ? inside && field > limit
+      : hasLaterSeq(field, chat, limit, inside),
+  );
 }
 
 // All cells of one credential on one transport. Failures are collected, so one run reports every wrong cell.
@@ -66,17 +77,20 @@ class Column {
   #checkLeaks(where, frame) {
     const { chat, late, removal, relation } = this.fixture;
     const isStranger = this.effective.foreign || authenticationError(this.effective, this.transport);
-    const forbidden = isStranger || relation !== 'owner' || frame.type === 'error' ? [SECRET, late.message_id, late.ref] : [];
+    const forbidden =
+      isStranger || relation !== 'owner' || frame.type === 'error' ? [SECRET, late.message_id, late.ref] : [];
     if (isStranger) forbidden.push(TENANT_SECRET);
     const text = JSON.stringify(frame);
     for (const secret of forbidden) if (text.includes(secret)) this.#fail(where, `reveals ${secret}: ${brief(frame)}`);
-    if (removal && hasLaterSeq(frame, chat, removal.seq)) this.#fail(where, `reveals a seq after the removal: ${brief(frame)}`);
+    if (removal && hasLaterSeq(frame, chat, removal.seq))
+      this.#fail(where, `reveals a seq after the removal: ${brief(frame)}`);
   }
 
   #checkResponse(row, request, frame) {
     const errors = this.#errors(row);
     if (errors.length > 0) {
-      if (frame?.type !== 'error' || !errors.includes(frame.name)) this.#fail(row.name, `expected ${errors.join(' or ')}, got ${brief(frame)}`);
+      if (frame?.type !== 'error' || !errors.includes(frame.name))
+        this.#fail(row.name, `expected ${errors.join(' or ')}, got ${brief(frame)}`);
     } else if (frame?.type !== row.response) {
       this.#fail(row.name, `expected ${row.response}, got ${brief(frame)}`);
     } else if (row.reveals && this.fixture.relation === 'owner' && !JSON.stringify(frame).includes(SECRET)) {
@@ -91,7 +105,8 @@ class Column {
     const request = this.#request(row, token);
     const { status, frame } = await this.transport.call(server, token, request);
     this.#checkResponse(row, request, frame);
-    if (!(frame.type === 'error' ? STATUS[frame.name] : [200])?.includes(status)) this.#fail(row.name, `status ${status} for ${brief(frame)}`);
+    if (!(frame.type === 'error' ? STATUS[frame.name] : [200])?.includes(status))
+      this.#fail(row.name, `status ${status} for ${brief(frame)}`);
     // The export of another user is not limited by the membership of this one.
     if (frame.type !== 'user.export' || this.credential.foreign) this.#checkLeaks(row.name, frame);
   }
@@ -111,7 +126,8 @@ class Column {
     if (closed !== expectedClose) this.#fail('session', `expected close ${expectedClose}, got ${closed}`);
     const expected = authError ?? (transport.refresh ? 'done' : 'welcome');
     const reply = frames.find(({ id, type }) => id === AUTH_ID || (!id && type === 'error')) ?? frames[0];
-    if ((reply?.type === 'error' ? reply.name : reply?.type) !== expected) this.#fail('session', `expected ${expected}, got ${brief(reply)}`);
+    if ((reply?.type === 'error' ? reply.name : reply?.type) !== expected)
+      this.#fail('session', `expected ${expected}, got ${brief(reply)}`);
 
     batch.forEach((row, i) => {
       const response = frames.find(({ id }) => id === requests[i].id);
@@ -128,7 +144,8 @@ class Column {
 
   async #checkUnchanged(what) {
     const [old, now] = [this.fixture.stored, await this.fixture.snapshot()];
-    for (const name of changedParts(old, now)) this.#fail(what, `changed ${name} from ${brief(old[name])} to ${brief(now[name])}`);
+    for (const name of changedParts(old, now))
+      this.#fail(what, `changed ${name} from ${brief(old[name])} to ${brief(now[name])}`);
     this.fixture.stored = now;
   }
 
@@ -144,7 +161,8 @@ class Column {
       await this.#send([row]);
       if (!row.stores) continue;
       const now = await this.fixture.snapshot();
-      if (changedParts(this.fixture.stored, now).length === 0) this.#fail(row.name, 'succeeded, but the snapshot did not change');
+      if (changedParts(this.fixture.stored, now).length === 0)
+        this.#fail(row.name, 'succeeded, but the snapshot did not change');
       this.fixture.stored = now;
     }
   }
@@ -152,7 +170,8 @@ class Column {
   async #receive() {
     const frames = await this.#exchange([]);
     const isMember = !this.authError && !this.credential.foreign && this.fixture.relation === 'owner';
-    if (isMember && !frames.some(({ type, body }) => type === 'message' && body === SECRET)) this.#fail('inbox', 'the messages are missing');
+    if (isMember && !frames.some(({ type, body }) => type === 'message' && body === SECRET))
+      this.#fail('inbox', 'the messages are missing');
   }
 
   // Resolves with true if the fixture is unchanged, so that the next transport can use it.
@@ -166,7 +185,10 @@ class Column {
 
     const all = rows.filter((row) => !(row.slow && isPost) || credential.slow);
     const allowed = all.filter((row) => this.#errors(row).length === 0);
-    await this.#send(all.filter((row) => !allowed.includes(row)), { parallel: true });
+    await this.#send(
+      all.filter((row) => !allowed.includes(row)),
+      { parallel: true },
+    );
     await this.#checkUnchanged('denied requests');
 
     if (credential.audited && isPost) await this.#sendAudited(allowed);
@@ -187,7 +209,10 @@ test('every request type in client.proto has a row', () => {
 describe('authorization', () => {
   before(async () => {
     await server.start();
-    await server.createKeys(credentials.filter(({ permissions }) => permissions), PERMISSIONS);
+    await server.createKeys(
+      credentials.filter(({ permissions }) => permissions),
+      PERMISSIONS,
+    );
   });
   after(() => server.stop());
 

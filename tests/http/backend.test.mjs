@@ -10,21 +10,44 @@ import { freePort, parley, run, until } from '../lib/cluster.mjs';
 
 const data = mkdtempSync(join(tmpdir(), 'parley-backend-'));
 const keys = {};
-let port, server, log = '';
+let port,
+  server,
+  log = '';
 
-const command = (...args) => execFileSync(parley, [...args, '--data', data], { encoding: 'utf8', stdio: 'pipe' }).trim();
+const command = (...args) =>
+  execFileSync(parley, [...args, '--data', data], { encoding: 'utf8', stdio: 'pipe' }).trim();
 const token = (user) => command('token', user);
 
 before(async () => {
   port = await freePort(0);
-  const env = { ...process.env, PARLEY_CLUSTER_USERS: 'known', PARLEY_EDGE_LOOKUPS: 250, PARLEY_MEDIA_DIR: join(data, 'media'), PARLEY_MEDIA_USER_MIB: 2 };
+  const env = {
+    ...process.env,
+    PARLEY_CLUSTER_USERS: 'known',
+    PARLEY_EDGE_LOOKUPS: 250,
+    PARLEY_MEDIA_DIR: join(data, 'media'),
+    PARLEY_MEDIA_USER_MIB: 2,
+  };
   server = run(parley, ['serve', '--data', data, '--port', port], { env, stdio: ['ignore', 'ignore', 'pipe'] });
   server.stderr.setEncoding('utf8').on('data', (text) => (log += text));
-  await until('parley serve answers', () => fetch(`http://127.0.0.1:${port}/healthz`).then((r) => r.ok, () => false), 60000, () => log);
+  await until(
+    'parley serve answers',
+    () =>
+      fetch(`http://127.0.0.1:${port}/healthz`).then(
+        (r) => r.ok,
+        () => false,
+      ),
+    60000,
+    () => log,
+  );
   keys.all = command('key', 'make', 'backend', '--rights', 'read,send,manage,import,as,users,export,erase');
   keys.weak = command('key', 'make', 'weak', '--rights', 'read,send,manage,import');
   server.kill('SIGHUP');
-  await until('keys are read', () => log.includes('event=api_keys_read'), 60000, () => log);
+  await until(
+    'keys are read',
+    () => log.includes('event=api_keys_read'),
+    60000,
+    () => log,
+  );
 });
 
 after(async () => {
@@ -35,7 +58,11 @@ after(async () => {
 
 // By GET without fields.
 async function ask(key, type, fields) {
-  const answer = await fetch(`http://127.0.0.1:${port}/v1/${type}`, { method: fields ? 'POST' : 'GET', headers: { Authorization: `Bearer ${key}` }, body: fields && JSON.stringify(fields) });
+  const answer = await fetch(`http://127.0.0.1:${port}/v1/${type}`, {
+    method: fields ? 'POST' : 'GET',
+    headers: { Authorization: `Bearer ${key}` },
+    body: fields && JSON.stringify(fields),
+  });
   return { status: answer.status, after: answer.headers.get('retry-after'), ...(await answer.json()) };
 }
 async function good(...args) {
@@ -73,8 +100,18 @@ test('one request makes a user', async () => {
 });
 
 test('who is mistyped is nobody', async () => {
-  await refused(404, /There is no such user: zeo/, keys.all, 'send', { as: 'zeo', to: 'ann', client_msg_id: 'z', body: 'hi' });
-  await refused(404, /There is no such user: zeo/, keys.all, 'send', { as: 'ann', to: 'zeo', client_msg_id: 'z', body: 'hi' });
+  await refused(404, /There is no such user: zeo/, keys.all, 'send', {
+    as: 'zeo',
+    to: 'ann',
+    client_msg_id: 'z',
+    body: 'hi',
+  });
+  await refused(404, /There is no such user: zeo/, keys.all, 'send', {
+    as: 'ann',
+    to: 'zeo',
+    client_msg_id: 'z',
+    body: 'hi',
+  });
 });
 
 test('tokens are revoked: one device, or all', async () => {
@@ -91,16 +128,27 @@ test('tokens are revoked: one device, or all', async () => {
 test('old messages come in one request, in their order', async () => {
   const { chat } = await good(keys.all, 'chat.create', { as: 'ann', client_msg_id: 'i', members: ['bob'] });
   const old = Date.UTC(2019, 0, 1);
-  const messages = Array.from({ length: 200 }, (_, i) => ({ as: i % 2 ? 'bob' : 'ann', client_msg_id: `o-${i}`, body: `old ${i}`, ts_ms: old + i }));
+  const messages = Array.from({ length: 200 }, (_, i) => ({
+    as: i % 2 ? 'bob' : 'ann',
+    client_msg_id: `o-${i}`,
+    body: `old ${i}`,
+    ts_ms: old + i,
+  }));
   const first = await good(keys.all, 'chat.import', { chat, messages: messages.slice(0, 50) });
-  assert.deepEqual(first.messages.map(({ seq }) => seq), Array.from({ length: 50 }, (_, i) => i + 2));
+  assert.deepEqual(
+    first.messages.map(({ seq }) => seq),
+    Array.from({ length: 50 }, (_, i) => i + 2),
+  );
   // Somebody who is no member, in the middle: what comes after it waits.
   const wrong = messages.with(60, { ...messages[60], as: 'cyd' });
   await refused(404, /^messages\[60\]: /, keys.all, 'chat.import', { chat, messages: wrong });
   const all = await good(keys.all, 'chat.import', { chat, messages });
   assert.equal(all.messages.filter(({ dup }) => dup).length, 60);
   const page = await good(keys.all, `history?as=bob&chat=${encodeURIComponent(chat)}&limit=200`);
-  assert.deepEqual(page.messages.map(({ body, sender, ts_ms }) => [body, sender, ts_ms]), messages.map(({ body, as, ts_ms }) => [body, as, ts_ms]));
+  assert.deepEqual(
+    page.messages.map(({ body, sender, ts_ms }) => [body, sender, ts_ms]),
+    messages.map(({ body, as, ts_ms }) => [body, as, ts_ms]),
+  );
   await until('each bears the name that its author has', async () => {
     const { messages: now } = await good(keys.all, `history?as=bob&chat=${encodeURIComponent(chat)}&limit=200`);
     return now.every(({ sender, sender_name }) => sender_name === { ann: 'Ann' }[sender]);
@@ -108,18 +156,29 @@ test('old messages come in one request, in their order', async () => {
   assert.equal((await good(keys.all, 'chats?as=ann')).chats.find((one) => one.chat === chat).unread, 0);
   const one = (fields) => ({ chat, messages: [messages[0], { ...messages[1], client_msg_id: 'new', ...fields }] });
   await refused(404, /^messages\[1\]: .*`reply_to`/, keys.all, 'chat.import', one({ reply_to: 999 }));
-  const { messages: [, reply] } = await good(keys.all, 'chat.import', one({ client_msg_id: 'reply', reply_to: 2 }));
+  const {
+    messages: [, reply],
+  } = await good(keys.all, 'chat.import', one({ client_msg_id: 'reply', reply_to: 2 }));
   assert.equal(reply.seq, 202);
   await refused(400, /messages: 1 to 200/, keys.all, 'chat.import', { chat });
   await refused(400, /messages: 1 to 200/, keys.all, 'chat.import', { chat, messages: [...messages, messages[0]] });
   await refused(400, /^messages\[1\]: as: must be an id/, keys.all, 'chat.import', one({ as: 'b b' }));
   await refused(400, /^messages\[1\]: as_name: /, keys.all, 'chat.import', one({ as_name: '\u0007' }));
   await refused(400, /^messages\[1\]: ts_ms: /, keys.all, 'chat.import', one({ ts_ms: 0 }));
-  await refused(400, /^messages\[1\]: ts_ms: must be milliseconds/, keys.all, 'chat.import', one({ ts_ms: 1546300800 }));
+  await refused(
+    400,
+    /^messages\[1\]: ts_ms: must be milliseconds/,
+    keys.all,
+    'chat.import',
+    one({ ts_ms: 1546300800 }),
+  );
   await refused(400, /^messages\[1\]: body: /, keys.all, 'chat.import', one({ body: '' }));
   await refused(413, /^messages\[1\]: The text is longer/, keys.all, 'chat.import', one({ body: 'x'.repeat(100001) }));
   await refused(400, /^messages\[1\]: /, keys.all, 'chat.import', one({ ts_ms: Date.now() + 3600000 }));
-  await refused(413, /at most 900 KiB/, keys.all, 'chat.import', { chat, messages: messages.slice(0, 12).map((m) => ({ ...m, body: 'x'.repeat(90000) })) });
+  await refused(413, /at most 900 KiB/, keys.all, 'chat.import', {
+    chat,
+    messages: messages.slice(0, 12).map((m) => ({ ...m, body: 'x'.repeat(90000) })),
+  });
   await refused(403, /^messages\[0\]: this API key lacks the right `as`/, keys.weak, 'chat.import', { chat, messages });
   await good(keys.all, 'send', { as: 'bob', chat, client_msg_id: 'now', body: 'now' });
   await refused(403, /^messages\[1\]: ts_ms: people have written/, keys.all, 'chat.import', one({}));
@@ -129,16 +188,31 @@ test('an old conversation of two begins with its first message', async () => {
   for (const name of ['Eva', 'Ivo']) await good(keys.all, 'user.set', { user: name.toLowerCase(), name });
   const first = { as: 'eva', to: 'ivo', client_msg_id: 'o-1', body: 'old', ts_ms: Date.UTC(2019, 0, 1) };
   const { chat } = await good(keys.all, 'send', first);
-  await good(keys.all, 'chat.import', { chat, messages: [{ ...first, to: undefined }, { as: 'ivo', client_msg_id: 'o-2', body: 'older?', ts_ms: first.ts_ms + 1 }] });
+  await good(keys.all, 'chat.import', {
+    chat,
+    messages: [
+      { ...first, to: undefined },
+      { as: 'ivo', client_msg_id: 'o-2', body: 'older?', ts_ms: first.ts_ms + 1 },
+    ],
+  });
   const { messages } = await good(keys.all, `history?as=ivo&chat=${encodeURIComponent(chat)}`);
-  assert.deepEqual(messages.map(({ sender, body }) => [sender, body]), [['eva', 'old'], ['ivo', 'older?']]);
+  assert.deepEqual(
+    messages.map(({ sender, body }) => [sender, body]),
+    [
+      ['eva', 'old'],
+      ['ivo', 'older?'],
+    ],
+  );
 });
 
 test('who of an address book is here', async () => {
   const mine = token('bob');
   const found = await good(mine, 'cards', { users: ['zeo', 'cyd', 'ann'] });
   assert.deepEqual(found.cards.map(({ user }) => user).sort(), ['ann', 'cyd']);
-  assert.deepEqual(found.cards.find(({ user }) => user === 'ann'), await card('ann'));
+  assert.deepEqual(
+    found.cards.find(({ user }) => user === 'ann'),
+    await card('ann'),
+  );
   const many = Array.from({ length: 200 }, (_, i) => `n${i}`);
   assert.equal((await good(mine, 'cards', { users: many })).cards, undefined);
   await good(mine, 'cards', { users: many }); // the same again counts once
@@ -167,7 +241,9 @@ test('a user uploads so much in a day', async () => {
 
 async function exported(user) {
   const lines = [];
-  let state = 0, pages = 0, next = '';
+  let state = 0,
+    pages = 0,
+    next = '';
   do {
     const page = await good(keys.all, `user.export?user=${user}&after=${encodeURIComponent(next)}`);
     lines.push(...(page.messages ?? []));
@@ -181,13 +257,17 @@ async function exported(user) {
 test('export has all that a user wrote; erase leaves none of it', async () => {
   for (let i = 0; i < 5; i++) {
     const { chat } = await good(keys.all, 'chat.create', { as: 'cyd', client_msg_id: `e-${i}`, members: ['ann'] });
-    for (const as of ['ann', 'cyd']) await good(keys.all, 'send', { as, chat, client_msg_id: `said-${i}`, body: `from ${as} ${i}` });
+    for (const as of ['ann', 'cyd'])
+      await good(keys.all, 'send', { as, chat, client_msg_id: `said-${i}`, body: `from ${as} ${i}` });
   }
   const { lines, state, pages } = await exported('ann');
   assert.ok(state >= 1);
   assert.ok(pages <= 3, `${pages} pages for a few short chats`);
   assert.ok(lines.every(({ sender, body }) => sender === 'ann' || !body));
-  assert.equal(lines.filter(({ sender, kind, users }) => sender === 'cyd' && kind === 'created' && users[0] === 'ann').length, 5);
+  assert.equal(
+    lines.filter(({ sender, kind, users }) => sender === 'cyd' && kind === 'created' && users[0] === 'ann').length,
+    5,
+  );
   const bodies = lines.map(({ body }) => body).filter(Boolean);
   assert.equal(bodies.filter((body) => body.startsWith('from ann')).length, 5);
   assert.equal(bodies.filter((body) => body.startsWith('old')).length, 100);
@@ -198,25 +278,39 @@ test('export has all that a user wrote; erase leaves none of it', async () => {
   assert.equal(told.type, 'user.erased');
   assert.ok(told.began_ms > 0);
   await until('all is erased', async () => (await good(keys.all, 'user.erased?user=ann')).done);
-  assert.deepEqual((await exported('ann')).lines.filter(({ body }) => body), []);
+  assert.deepEqual(
+    (await exported('ann')).lines.filter(({ body }) => body),
+    [],
+  );
   await refused(404, /no such user/, keys.all, 'card?user=ann');
   await until('her token is void', async () => (await ask(mine, 'ping')).status === 401);
   await good(keys.all, 'user.erase', { user: 'ann' }); // again: nothing is left to do
-  for (const type of ['user.export', 'user.erase']) assert.match(log, new RegExp(`event=audit by=key:backend as=default/app action=${type} on=ann result=200`));
+  for (const type of ['user.export', 'user.erase'])
+    assert.match(log, new RegExp(`event=audit by=key:backend as=default/app action=${type} on=ann result=200`));
 });
 
 test('each needs its right, a body or a query, and good fields', async () => {
-  const types = { 'user.set': 'users', 'user.revoke': 'users', 'user.erase': 'erase', 'user.erased': 'erase', 'user.export': 'export' };
+  const types = {
+    'user.set': 'users',
+    'user.revoke': 'users',
+    'user.erase': 'erase',
+    'user.erased': 'erase',
+    'user.export': 'export',
+  };
   for (const [type, right] of Object.entries(types)) {
     await refused(403, new RegExp(`lacks the right \`${right}\``), keys.weak, type, { user: 'bob' });
-    await refused(403, new RegExp(`only with an API key that has the right \`${right}\``), token('bob'), type, { user: 'bob' });
+    await refused(403, new RegExp(`only with an API key that has the right \`${right}\``), token('bob'), type, {
+      user: 'bob',
+    });
     await refused(400, /user: must be an id/, keys.all, type, { user: 'b b' });
   }
   await refused(403, /only with an API key that has the right `import`/, token('bob'), 'chat.import', { chat: 'c' });
-  for (const type of ['user.set', 'user.revoke', 'user.erase']) await refused(405, /POST/, keys.all, `${type}?user=bob`);
+  for (const type of ['user.set', 'user.revoke', 'user.erase'])
+    await refused(405, /POST/, keys.all, `${type}?user=bob`);
   await refused(400, /name: /, keys.all, 'user.set', { user: 'bob', name: 'x'.repeat(65) });
   await refused(400, /zone: /, keys.all, 'user.set', { user: 'bob', zone: 'Berlin, perhaps' });
   await refused(400, /device, jti/, keys.all, 'user.revoke', { user: 'bob', device: 'd', jti: 'j' });
   await refused(400, /device: /, keys.all, 'user.revoke', { user: 'bob', device: 'd d' });
-  for (const after of ['x', 'm.0.1.', 'c.0.0.a b', 's.1.x.', 'q.0.0.']) await refused(400, /after: /, keys.all, 'user.export', { user: 'bob', after });
+  for (const after of ['x', 'm.0.1.', 'c.0.0.a b', 's.1.x.', 'q.0.0.'])
+    await refused(400, /after: /, keys.all, 'user.export', { user: 'bob', after });
 });

@@ -11,17 +11,48 @@ import { freePort, parley, run, until } from '../lib/cluster.mjs';
 
 const dir = mkdtempSync(join(tmpdir(), 'parley-jwks-'));
 const keys = {};
-let answer, asked = 0, provider, port, server, log = '';
+let answer,
+  asked = 0,
+  provider,
+  port,
+  server,
+  log = '';
 
-const set = (...kids) => (_, response) => response.end(JSON.stringify({ keys: kids.map((kid) => keys[kid].jwk) }));
-const mint = (kid) => new SignJWT({ sub: 'ann', aud: 'parley' }).setProtectedHeader({ alg: 'ES256', kid }).setExpirationTime('1h').sign(keys[kid].privateKey);
-const ask = async (kid) => (await fetch(`http://127.0.0.1:${port}/v1/chats`, { headers: { Authorization: `Bearer ${await mint(kid)}` } })).status;
+const set =
+  (...kids) =>
+  (_, response) =>
+    response.end(JSON.stringify({ keys: kids.map((kid) => keys[kid].jwk) }));
+const mint = (kid) =>
+  new SignJWT({ sub: 'ann', aud: 'parley' })
+    .setProtectedHeader({ alg: 'ES256', kid })
+    .setExpirationTime('1h')
+    .sign(keys[kid].privateKey);
+const ask = async (kid) =>
+  (await fetch(`http://127.0.0.1:${port}/v1/chats`, { headers: { Authorization: `Bearer ${await mint(kid)}` } }))
+    .status;
 
 function start(settings) {
-  const env = { ...process.env, PARLEY_EDGE_TOKEN_JWKS_URL: `https://localhost:${provider.address().port}/jwks`, PARLEY_EDGE_TOKEN_JWKS_CA_FILE: join(dir, 'cert.pem'), ...settings };
-  server = run(parley, ['serve', '--data', join(dir, 'data'), '--port', port], { env, stdio: ['ignore', 'ignore', 'pipe'] });
+  const env = {
+    ...process.env,
+    PARLEY_EDGE_TOKEN_JWKS_URL: `https://localhost:${provider.address().port}/jwks`,
+    PARLEY_EDGE_TOKEN_JWKS_CA_FILE: join(dir, 'cert.pem'),
+    ...settings,
+  };
+  server = run(parley, ['serve', '--data', join(dir, 'data'), '--port', port], {
+    env,
+    stdio: ['ignore', 'ignore', 'pipe'],
+  });
   server.stderr.setEncoding('utf8').on('data', (text) => (log += text));
-  return until('parley serve answers', () => fetch(`http://127.0.0.1:${port}/healthz`).then((r) => r.ok, () => false), 60000, () => log);
+  return until(
+    'parley serve answers',
+    () =>
+      fetch(`http://127.0.0.1:${port}/healthz`).then(
+        (r) => r.ok,
+        () => false,
+      ),
+    60000,
+    () => log,
+  );
 }
 
 async function stop() {
@@ -30,17 +61,41 @@ async function stop() {
 }
 
 before(async () => {
-  execFileSync('openssl', ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-keyout', 'key.pem', '-out', 'cert.pem', '-subj',
-    '/CN=localhost', '-addext', 'subjectAltName=DNS:localhost', '-days', '2'], { cwd: dir, stdio: 'pipe' });
+  execFileSync(
+    'openssl',
+    [
+      'req',
+      '-x509',
+      '-newkey',
+      'ec',
+      '-pkeyopt',
+      'ec_paramgen_curve:P-256',
+      '-nodes',
+      '-keyout',
+      'key.pem',
+      '-out',
+      'cert.pem',
+      '-subj',
+      '/CN=localhost',
+      '-addext',
+      'subjectAltName=DNS:localhost',
+      '-days',
+      '2',
+    ],
+    { cwd: dir, stdio: 'pipe' },
+  );
   for (const kid of ['one', 'two']) {
     const pair = await generateKeyPair('ES256', { extractable: true });
     keys[kid] = { ...pair, jwk: { ...(await exportJWK(pair.publicKey)), kid } };
   }
   answer = set('one');
-  provider = https.createServer({ key: readFileSync(join(dir, 'key.pem')), cert: readFileSync(join(dir, 'cert.pem')) }, (request, response) => {
-    asked++;
-    answer(request, response);
-  });
+  provider = https.createServer(
+    { key: readFileSync(join(dir, 'key.pem')), cert: readFileSync(join(dir, 'cert.pem')) },
+    (request, response) => {
+      asked++;
+      answer(request, response);
+    },
+  );
   await new Promise((done) => provider.listen(0, '127.0.0.1', done));
   port = await freePort(0);
 });
@@ -54,7 +109,12 @@ after(async () => {
 
 test('an address that is not public is not asked, unless it is allowed', async () => {
   await start({});
-  await until('it says so', () => /token_keys_not_fetched.*not public/.test(log), 60000, () => log.slice(-2000));
+  await until(
+    'it says so',
+    () => /token_keys_not_fetched.*not public/.test(log),
+    60000,
+    () => log.slice(-2000),
+  );
   assert.equal(asked, 0);
   assert.equal(await ask('one'), 401);
   await stop();
@@ -62,7 +122,12 @@ test('an address that is not public is not asked, unless it is allowed', async (
 
 test('the last good keys stay in force, whatever the provider answers', async () => {
   await start({ PARLEY_EDGE_TOKEN_JWKS_ALLOW: '127.0.0.1' });
-  await until('the keys are there', async () => (await ask('one')) === 200, 60000, () => log.slice(-2000));
+  await until(
+    'the keys are there',
+    async () => (await ask('one')) === 200,
+    60000,
+    () => log.slice(-2000),
+  );
   const bad = [
     [(_, response) => response.writeHead(302, { Location: '/elsewhere' }).end(), /the answer is 302/],
     [(_, response) => response.writeHead(500).end(), /the answer is 500/],
@@ -75,12 +140,22 @@ test('the last good keys stay in force, whatever the provider answers', async ()
     const [from, before] = [log.length, asked];
     answer = how;
     server.kill('SIGHUP');
-    await until(String(why), () => why.test(log.slice(from)), 60000, () => log.slice(from));
+    await until(
+      String(why),
+      () => why.test(log.slice(from)),
+      60000,
+      () => log.slice(from),
+    );
     assert.equal(asked, before + 1);
     assert.equal(await ask('one'), 200);
   }
   answer = set('two');
   server.kill('SIGHUP');
-  await until('the new keys are there', async () => (await ask('two')) === 200, 60000, () => log.slice(-2000));
+  await until(
+    'the new keys are there',
+    async () => (await ask('two')) === 200,
+    60000,
+    () => log.slice(-2000),
+  );
   assert.equal(await ask('one'), 401);
 });

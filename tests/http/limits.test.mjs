@@ -16,7 +16,12 @@ before(async () => {
   port = await freePort(0);
   const env = { ...process.env, PARLEY_EDGE_TRUSTED_PROXIES: '127.0.0.2', PARLEY_EDGE_ADDRESS_REFUSED: 1 };
   server = run(parley, ['serve', '--data', dir, '--port', port], { env, stdio: 'ignore' });
-  await until('parley serve answers', () => fetch(`http://127.0.0.1:${port}/healthz`).then((r) => r.ok, () => false));
+  await until('parley serve answers', () =>
+    fetch(`http://127.0.0.1:${port}/healthz`).then(
+      (r) => r.ok,
+      () => false,
+    ),
+  );
   token = execFileSync(parley, ['token', 'ann', '--data', dir], { encoding: 'utf8' }).trim();
 });
 
@@ -30,7 +35,11 @@ after(async () => {
 function curl(address, bearer, n = 1) {
   const path = `http://127.0.0.1:${port}/v1/chats?limit=[1-${n}]`;
   const headers = ['-H', `X-Forwarded-For: ${address}`, '-H', `Authorization: Bearer ${bearer}`];
-  const text = execFileSync('curl', ['-sS', '--interface', '127.0.0.2', ...headers, '-w', '\n%{http_code} %header{retry-after}\n', path], { encoding: 'utf8' });
+  const text = execFileSync(
+    'curl',
+    ['-sS', '--interface', '127.0.0.2', ...headers, '-w', '\n%{http_code} %header{retry-after}\n', path],
+    { encoding: 'utf8' },
+  );
   const lines = text.split('\n').filter(Boolean);
   return Array.from({ length: n }, (_, i) => {
     const [status, wait] = lines[2 * i + 1].split(' ');
@@ -56,16 +65,36 @@ test('the share of a tenant is one of the sockets that the process can have', as
   const at = await freePort(0);
   const env = { ...process.env, PARLEY_CLUSTER_TENANTS: 'default acme', PARLEY_EDGE_TENANT_SHARE: 50 };
   let log = '';
-  const own = run('sh', ['-c', 'ulimit -n 120 && exec "$0" "$@"', parley, 'serve', '--data', data, '--port', at], { env, stdio: ['ignore', 'ignore', 'pipe'] });
+  const own = run('sh', ['-c', 'ulimit -n 120 && exec "$0" "$@"', parley, 'serve', '--data', data, '--port', at], {
+    env,
+    stdio: ['ignore', 'ignore', 'pipe'],
+  });
   own.stderr.setEncoding('utf8').on('data', (text) => (log += text));
   try {
-    await until('parley serve answers', () => fetch(`http://127.0.0.1:${at}/healthz`).then((r) => r.ok, () => false), 60000, () => log);
+    await until(
+      'parley serve answers',
+      () =>
+        fetch(`http://127.0.0.1:${at}/healthz`).then(
+          (r) => r.ok,
+          () => false,
+        ),
+      60000,
+      () => log,
+    );
     const half = Math.ceil(Number(log.match(/max_sockets=(\d+)/)[1]) / 2);
     assert.ok(half < 60, log);
-    const tokens = ['ann', 'bob', 'cyd', 'dan', 'eve', 'fay'].map((user) => execFileSync(parley, ['token', user, '--data', data], { encoding: 'utf8' }).trim());
+    const tokens = ['ann', 'bob', 'cyd', 'dan', 'eve', 'fay'].map((user) =>
+      execFileSync(parley, ['token', user, '--data', data], { encoding: 'utf8' }).trim(),
+    );
     const enter = async (i) => {
       const headers = { Authorization: `Bearer ${tokens[i % tokens.length]}` };
-      return (await request(at, '/v1/poll', { method: 'POST', headers, body: JSON.stringify({ type: 'hello', device: `d${i}` }) })).status;
+      return (
+        await request(at, '/v1/poll', {
+          method: 'POST',
+          headers,
+          body: JSON.stringify({ type: 'hello', device: `d${i}` }),
+        })
+      ).status;
     };
     for (let i = 0; i < half; i++) assert.equal(await enter(i), 200, `device ${i}`);
     assert.equal(await enter(half), 429);
@@ -80,11 +109,19 @@ test('a tenant at its limits, read again on SIGHUP, slows no other', async () =>
   const data = mkdtempSync(join(tmpdir(), 'parley-tenants-'));
   const conf = join(data, 'cluster.conf');
   const at = await freePort(0);
-  const own = run(parley, ['serve', '--data', data, '--port', at], { env: { ...process.env, PARLEY_CLUSTER_TENANTS: 'default acme' }, stdio: 'ignore' });
-  const tokenOf = (user, tenant) => execFileSync(parley, ['token', user, '--tenant', tenant, '--data', data], { encoding: 'utf8' }).trim();
+  const own = run(parley, ['serve', '--data', data, '--port', at], {
+    env: { ...process.env, PARLEY_CLUSTER_TENANTS: 'default acme' },
+    stdio: 'ignore',
+  });
+  const tokenOf = (user, tenant) =>
+    execFileSync(parley, ['token', user, '--tenant', tenant, '--data', data], { encoding: 'utf8' }).trim();
   let n = 0;
   const send = async (token, to) => {
-    const answer = await request(at, '/v1/send', { method: 'POST', headers: { Authorization: `Bearer ${token}` }, body: JSON.stringify({ to, client_msg_id: `m${++n}`, body: 'hi' }) });
+    const answer = await request(at, '/v1/send', {
+      method: 'POST',
+      headers: { Authorization: `Bearer ${token}` },
+      body: JSON.stringify({ to, client_msg_id: `m${++n}`, body: 'hi' }),
+    });
     return { status: answer.status, ...JSON.parse(answer.text) };
   };
   const limit = (lines) => {
@@ -93,7 +130,15 @@ test('a tenant at its limits, read again on SIGHUP, slows no other', async () =>
   };
   let plain = '';
   try {
-    await until('parley serve answers', () => fetch(`http://127.0.0.1:${at}/healthz`).then((r) => r.ok, () => false), 60000);
+    await until(
+      'parley serve answers',
+      () =>
+        fetch(`http://127.0.0.1:${at}/healthz`).then(
+          (r) => r.ok,
+          () => false,
+        ),
+      60000,
+    );
     plain = readFileSync(conf, 'utf8');
     const ann = tokenOf('ann', 'acme');
     const bob = tokenOf('bob', 'default');
@@ -101,7 +146,9 @@ test('a tenant at its limits, read again on SIGHUP, slows no other', async () =>
 
     limit(['rate = 1']);
     await until('acme is at its rate', async () => (await send(ann, 'zoe')).status === 429);
-    const both = await Promise.all(Array.from({ length: 60 }, async (_, i) => [i % 2, await send(i % 2 ? ann : bob, 'zoe')]));
+    const both = await Promise.all(
+      Array.from({ length: 60 }, async (_, i) => [i % 2, await send(i % 2 ? ann : bob, 'zoe')]),
+    );
     const limited = both.filter(([, { status }]) => status !== 200);
     assert.ok(limited.length > 0);
     for (const [isAnn, { status, name, retry, after_ms }] of limited) {
@@ -113,7 +160,10 @@ test('a tenant at its limits, read again on SIGHUP, slows no other', async () =>
     await until('acme has no rate any more', async () => (await send(ann, 'zoe')).status === 200);
     const answers = [];
     for (const to of ['cat', 'dan', 'eve', 'zoe']) answers.push(await send(ann, to));
-    assert.deepEqual(answers.map(({ status }) => status), [200, 200, 429, 200]);
+    assert.deepEqual(
+      answers.map(({ status }) => status),
+      [200, 200, 429, 200],
+    );
     assert.ok(answers[2].after_ms > 23 * 3600 * 1000, JSON.stringify(answers[2]));
     for (const to of ['cat', 'dan', 'eve', 'fay']) assert.equal((await send(bob, to)).status, 200);
 

@@ -30,22 +30,37 @@ async function start(data, env) {
   const server = { data, port, url, env, process: process_, log: '', tokens: {} };
   process_.stderr.setEncoding('utf8').on('data', (text) => (server.log += text));
   servers.push(server);
-  await until('parley serve answers', () => fetch(`${url}/healthz`).then((r) => r.ok, () => false));
-  for (const user of ['ann', 'bob', 'cyd']) server.tokens[user] = execFileSync(parley, ['token', user, '--data', data], { encoding: 'utf8' }).trim();
+  await until('parley serve answers', () =>
+    fetch(`${url}/healthz`).then(
+      (r) => r.ok,
+      () => false,
+    ),
+  );
+  for (const user of ['ann', 'bob', 'cyd'])
+    server.tokens[user] = execFileSync(parley, ['token', user, '--data', data], { encoding: 'utf8' }).trim();
   return server;
 }
 
 const ask = async (server, user, type, fields) => {
-  const answer = await fetch(`${server.url}/v1/${type}`, { method: 'POST', headers: { Authorization: `Bearer ${server.tokens[user]}` }, body: JSON.stringify(fields) });
+  const answer = await fetch(`${server.url}/v1/${type}`, {
+    method: 'POST',
+    headers: { Authorization: `Bearer ${server.tokens[user]}` },
+    body: JSON.stringify(fields),
+  });
   return { status: answer.status, ...(await answer.json()) };
 };
-const curl = (...words) => execFileSync('curl', ['-s', '-S', '--max-time', '60', ...words], { encoding: 'buffer', maxBuffer: 1 << 28 });
+const curl = (...words) =>
+  execFileSync('curl', ['-s', '-S', '--max-time', '60', ...words], { encoding: 'buffer', maxBuffer: 1 << 28 });
 
 let disk;
 let weed; // begins long before its test
 before(async () => {
   if (!noSeaweed) weed = seaweed().catch((error) => ({ error }));
-  disk = await serve((data) => ({ PARLEY_MEDIA_DIR: join(data, 'media'), PARLEY_MEDIA_MAX_MIB: '300', PARLEY_MEDIA_FREE_MIN_MIB: '100' }));
+  disk = await serve((data) => ({
+    PARLEY_MEDIA_DIR: join(data, 'media'),
+    PARLEY_MEDIA_MAX_MIB: '300',
+    PARLEY_MEDIA_FREE_MIN_MIB: '100',
+  }));
 });
 
 after(async () => {
@@ -58,17 +73,30 @@ after(async () => {
 });
 
 // A file of ann's in a message to bob.
-async function share(server, bytes, { name = 'cat.png', type = 'image/png', id = randomBytes(8).toString('hex') } = {}) {
+async function share(
+  server,
+  bytes,
+  { name = 'cat.png', type = 'image/png', id = randomBytes(8).toString('hex') } = {},
+) {
   const link = await ask(server, 'ann', 'upload', { to: 'bob', content_type: type, size: bytes.length });
   assert.equal(link.type, 'link', JSON.stringify(link));
-  const put = await fetch(new URL(link.url, server.url), { method: 'PUT', body: bytes, headers: { 'Content-Type': type } });
+  const put = await fetch(new URL(link.url, server.url), {
+    method: 'PUT',
+    body: bytes,
+    headers: { 'Content-Type': type },
+  });
   assert.equal(put.status, 200, await put.text());
-  const sent = await ask(server, 'ann', 'send', { to: 'bob', client_msg_id: id, attachments: [{ ref: link.ref, name, content_type: type, size: bytes.length }] });
+  const sent = await ask(server, 'ann', 'send', {
+    to: 'bob',
+    client_msg_id: id,
+    attachments: [{ ref: link.ref, name, content_type: type, size: bytes.length }],
+  });
   assert.equal(sent.type, 'ack', JSON.stringify(sent));
   return { chat: sent.chat, seq: sent.seq, ref: link.ref };
 }
 const link = async (server, user, file) => new URL((await ask(server, user, 'download', file)).url, server.url).href;
-const files = (server) => readdirSync(join(server.data, 'media'), { recursive: true }).filter((name) => /[0-9a-f]{32}/.test(name));
+const files = (server) =>
+  readdirSync(join(server.data, 'media'), { recursive: true }).filter((name) => /[0-9a-f]{32}/.test(name));
 
 test('the examples of the page', () => {
   const page = readFileSync('docs/files.md', 'utf8').replaceAll(/\[\n\s+/g, '['); // a long line of the page goes on in the next one
@@ -79,9 +107,21 @@ test('the examples of the page', () => {
   const examples = lines.map((line, i) => [line, lines[i + 1]]).filter(([line]) => line.startsWith('curl '));
   assert.equal(examples.length, 5);
   for (const [line, shown] of examples) {
-    const came = execFileSync('sh', ['-c', line.replace('curl', 'curl -s')], { env, cwd: dir, encoding: 'utf8' }).trim();
+    const came = execFileSync('sh', ['-c', line.replace('curl', 'curl -s')], {
+      env,
+      cwd: dir,
+      encoding: 'utf8',
+    }).trim();
     if (shown === '') continue;
-    assert.match(came, new RegExp(`^${shown.split('…').map((part) => part.replace(/[^\w]/g, '\\$&')).join('.*')}$`));
+    assert.match(
+      came,
+      new RegExp(
+        `^${shown
+          .split('…')
+          .map((part) => part.replace(/[^\w]/g, '\\$&'))
+          .join('.*')}$`,
+      ),
+    );
     const frame = JSON.parse(came);
     if (frame.type === 'link') Object.assign(env, { LINK: frame.url, REF: frame.ref });
     if (frame.chat) env.CHAT = frame.chat;
@@ -96,10 +136,18 @@ test('who may read the message gets its file, and nobody else', async () => {
   for (const user of ['ann', 'bob']) assert.deepEqual(curl(await link(disk, user, file)), bytes);
   assert.equal((await ask(disk, 'cyd', 'download', file)).status, 404);
   // cyd has seen the ref somewhere, and names it in a message of their own
-  const stolen = await ask(disk, 'cyd', 'send', { to: 'ann', client_msg_id: 'stolen', attachments: [{ ref: file.ref, name: 'x', content_type: 'image/png', size: 300000 }] });
+  const stolen = await ask(disk, 'cyd', 'send', {
+    to: 'ann',
+    client_msg_id: 'stolen',
+    attachments: [{ ref: file.ref, name: 'x', content_type: 'image/png', size: 300000 }],
+  });
   assert.equal(stolen.status, 400);
   // but ann may forward it
-  const forward = await ask(disk, 'ann', 'send', { to: 'cyd', client_msg_id: 'forward', forward: { chat: file.chat, seq: file.seq } });
+  const forward = await ask(disk, 'ann', 'send', {
+    to: 'cyd',
+    client_msg_id: 'forward',
+    forward: { chat: file.chat, seq: file.seq },
+  });
   assert.deepEqual(curl(await link(disk, 'cyd', { ...file, chat: forward.chat, seq: forward.seq })), bytes);
   await ask(disk, 'ann', 'message.delete', { chat: file.chat, seq: file.seq, client_msg_id: 'deleted' });
   assert.equal((await ask(disk, 'bob', 'download', file)).status, 404);
@@ -119,8 +167,14 @@ test('browsers show pictures, sound and video, and run nothing', async () => {
   assert.equal(shown.headers.get('content-type'), 'image/png');
   assert.match(shown.headers.get('content-disposition'), /^inline; /);
   assert.equal(shown.headers.get('access-control-allow-origin'), 'https://app.example');
-  assert.equal((await fetch(await link(disk, 'bob', picture), { headers: { Origin: 'https://evil.example' } })).status, 403);
-  const asked = await request(disk.port, '/v1/media/x', { method: 'OPTIONS', headers: { Origin: 'https://app.example', 'Access-Control-Request-Method': 'PUT' } });
+  assert.equal(
+    (await fetch(await link(disk, 'bob', picture), { headers: { Origin: 'https://evil.example' } })).status,
+    403,
+  );
+  const asked = await request(disk.port, '/v1/media/x', {
+    method: 'OPTIONS',
+    headers: { Origin: 'https://app.example', 'Access-Control-Request-Method': 'PUT' },
+  });
   assert.match(asked.headers['access-control-allow-methods'], /PUT/);
 });
 
@@ -156,7 +210,8 @@ test('requests for files that make no sense', async () => {
     [await request(disk.port, url, { method: 'POST', body: 'x'.repeat(10) }), 405],
     [await request(disk.port, url, { method: 'DELETE' }), 405],
   ];
-  for (const [answer, status] of rows) assert.deepEqual([answer.status, JSON.parse(answer.text).type], [status, 'error'], answer.text);
+  for (const [answer, status] of rows)
+    assert.deepEqual([answer.status, JSON.parse(answer.text).type], [status, 'error'], answer.text);
   assert.match(rows.at(-2)[0].text, /sent by PUT/); // a form sends it by POST
   assert.equal(files(disk).length, before);
   assert.equal((await put(url, 'x'.repeat(10))).status, 200);
@@ -166,7 +221,11 @@ test('requests for files that make no sense', async () => {
 
 test('a message may name a file that did not come yet', async () => {
   const up = await ask(disk, 'ann', 'upload', { to: 'bob', content_type: 'image/png', size: 10 });
-  const sent = await ask(disk, 'ann', 'send', { to: 'bob', client_msg_id: 'early', attachments: [{ ref: up.ref, content_type: 'image/png', size: 10 }] });
+  const sent = await ask(disk, 'ann', 'send', {
+    to: 'bob',
+    client_msg_id: 'early',
+    attachments: [{ ref: up.ref, content_type: 'image/png', size: 10 }],
+  });
   const url = await link(disk, 'bob', { chat: sent.chat, seq: sent.seq, ref: up.ref });
   assert.equal((await fetch(url)).status, 404);
   assert.equal((await request(disk.port, up.url, { method: 'PUT', body: 'x'.repeat(10) })).status, 200);
@@ -186,7 +245,8 @@ test('half an upload leaves nothing', async () => {
 
 test('large files hold up no message, and are not in memory', async () => {
   const size = 256 << 20;
-  const memory = () => Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${disk.process.pid}/status`, 'utf8'))[1]) / 1024;
+  const memory = () =>
+    Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${disk.process.pid}/status`, 'utf8'))[1]) / 1024;
   const path = join(disk.data, 'large');
   writeFileSync(path, Buffer.alloc(size, 7));
   const up = await ask(disk, 'ann', 'upload', { to: 'bob', content_type: 'video/mp4', size });
@@ -203,11 +263,17 @@ test('large files hold up no message, and are not in memory', async () => {
     most = Math.max(most, memory());
     over = await Promise.race([upload.ended.then(() => true), sleep(5).then(() => false)]);
   }
-  assert.ok(files(disk).some((name) => up.ref.includes(name.slice(-32)) && statSync(join(disk.data, 'media', name)).size === size));
+  assert.ok(
+    files(disk).some(
+      (name) => up.ref.includes(name.slice(-32)) && statSync(join(disk.data, 'media', name)).size === size,
+    ),
+  );
   assert.ok(most - start < 64, `${most - start} MiB more`);
   const all = performance.now() - beginning;
   assert.ok(slowest < Math.max(1000, all / 2), `a ping took ${slowest} of ${all} ms`); // and did not wait for the file
-  console.log(`# 256 MiB during ${pings} pings, the slowest ${slowest.toFixed(0)} ms; ${(most - start).toFixed(0)} MiB more memory`);
+  console.log(
+    `# 256 MiB during ${pings} pings, the slowest ${slowest.toFixed(0)} ms; ${(most - start).toFixed(0)} MiB more memory`,
+  );
 });
 
 test('a full disk is told', async () => {
@@ -220,7 +286,13 @@ test('a full disk is told', async () => {
 async function serveBucket(bucket, settings = {}) {
   return serve((data) => {
     writeFileSync(join(data, 's3.key'), `${bucket.key.accessKeyId}\n${bucket.key.secretAccessKey}\n`);
-    return { PARLEY_MEDIA_S3_URL: bucket.url, PARLEY_MEDIA_S3_REGION: bucket.region, PARLEY_MEDIA_S3_KEY_FILE: join(data, 's3.key'), PARLEY_LOG_LEVEL: 'debug', ...settings };
+    return {
+      PARLEY_MEDIA_S3_URL: bucket.url,
+      PARLEY_MEDIA_S3_REGION: bucket.region,
+      PARLEY_MEDIA_S3_KEY_FILE: join(data, 's3.key'),
+      PARLEY_LOG_LEVEL: 'debug',
+      ...settings,
+    };
   });
 }
 
@@ -237,32 +309,94 @@ test('files in a bucket', async (t) => {
   assert.deepEqual(Buffer.from(await answer.arrayBuffer()), bytes);
   assert.equal((await fetch(url.replace('image', 'text'))).status, 403);
   const up = await ask(server, 'ann', 'upload', { to: 'bob', content_type: 'image/png', size: 10 });
-  assert.equal((await fetch(up.url, { method: 'PUT', body: 'x'.repeat(11), headers: { 'Content-Type': 'image/png' } })).status, 403);
-  assert.equal((await fetch(up.url, { method: 'PUT', body: 'x'.repeat(10), headers: { 'Content-Type': 'text/html' } })).status, 403);
+  assert.equal(
+    (await fetch(up.url, { method: 'PUT', body: 'x'.repeat(11), headers: { 'Content-Type': 'image/png' } })).status,
+    403,
+  );
+  assert.equal(
+    (await fetch(up.url, { method: 'PUT', body: 'x'.repeat(10), headers: { 'Content-Type': 'text/html' } })).status,
+    403,
+  );
   assert.match(server.log, /media_overwritable/);
   assert.ok(server.log.length > 0 && !server.log.includes(bucket.key.secretAccessKey));
   assert.deepEqual(await bucket.names(), [/\w{32}/.exec(file.ref)[0]]); // without media.s3_clean parley writes nothing there
 });
 
 // The id of a file that was uploaded so many days ago. before: by a release that did not note who names a file.
-const idOf = (days, before) => Math.floor(Date.now() / 1000 - days * 86400).toString(16) + (before ? '0' : 'm') + randomBytes(12).toString('hex').slice(1);
+const idOf = (days, before) =>
+  Math.floor(Date.now() / 1000 - days * 86400).toString(16) +
+  (before ? '0' : 'm') +
+  randomBytes(12).toString('hex').slice(1);
 
 // What is in the bucket when the edge begins to clean it: names of objects, and whether they stay.
 async function fill(bucket, server) {
-  const about = async (id, deleted, before) => { // a message that names the file, as it is noted, or was by a release of before
-    const sent = await ask(server, 'ann', 'send', { to: 'bob', client_msg_id: id, attachments: [{ ref: `app:${id}`, content_type: 'image/png', size: 1 }] });
-    if (deleted) await ask(server, 'ann', 'message.delete', { chat: sent.chat, seq: sent.seq, client_msg_id: `${id}-deleted` });
-    return before ? `${id}.named.${sent.seq}.default~${sent.chat}` : `${id}.named.0.default~${sent.chat}~default~ann~${id}`;
+  const about = async (id, deleted, before) => {
+    // a message that names the file, as it is noted, or was by a release of before
+    const sent = await ask(server, 'ann', 'send', {
+      to: 'bob',
+      client_msg_id: id,
+      attachments: [{ ref: `app:${id}`, content_type: 'image/png', size: 1 }],
+    });
+    if (deleted)
+      await ask(server, 'ann', 'message.delete', { chat: sent.chat, seq: sent.seq, client_msg_id: `${id}-deleted` });
+    return before
+      ? `${id}.named.${sent.seq}.default~${sent.chat}`
+      : `${id}.named.0.default~${sent.chat}~default~ann~${id}`;
   };
   // Messages that never were stored: more than are looked for at once, and than a list of the stand-in has.
   const lost70 = (id) => Array.from({ length: 70 }, (_, i) => `${id}.named.0.default~a~default~ann~${i}`);
   const gone = (id, days) => `${id}.gone.${Math.floor(Date.now() / 1000 - days * 86400)}`;
-  const [unnamed, refused, young, underWay, named, deleted, longDeleted, before, old, oldBefore, restored, lost, many, manyGone] =
-    [2, 2, 1, 2, 2, 2, 9, 2, 40, 40, 9, 2, 9, 9].map((days, i) => idOf(days, i === 7 || i === 9));
-  const stay = [young, underWay, `${underWay}.sent.0123456789abcdef`, named, await about(named), deleted, await about(deleted, true), before, restored, await about(restored, false, true), many, ...lost70(many), await about(many), 'photos.of.the.app', 'parley.sweep',
-    ...Array.from({ length: 9 }, (_, i) => `1.cats&dogs.${i}`)]; // more than a list of the stand-in has
-  const go = [unnamed, refused, `${refused}.sent.0000000000000001`, `${refused}.refused.0000000000000002`, longDeleted, await about(longDeleted, true), gone(longDeleted, 4),
-    old, await about(old, false, true), oldBefore, manyGone, ...lost70(manyGone), gone(manyGone, 4), gone(restored, 4), `${lost}.sent.0000000000000003`];
+  const [
+    unnamed,
+    refused,
+    young,
+    underWay,
+    named,
+    deleted,
+    longDeleted,
+    before,
+    old,
+    oldBefore,
+    restored,
+    lost,
+    many,
+    manyGone,
+  ] = [2, 2, 1, 2, 2, 2, 9, 2, 40, 40, 9, 2, 9, 9].map((days, i) => idOf(days, i === 7 || i === 9));
+  const stay = [
+    young,
+    underWay,
+    `${underWay}.sent.0123456789abcdef`,
+    named,
+    await about(named),
+    deleted,
+    await about(deleted, true),
+    before,
+    restored,
+    await about(restored, false, true),
+    many,
+    ...lost70(many),
+    await about(many),
+    'photos.of.the.app',
+    'parley.sweep',
+    ...Array.from({ length: 9 }, (_, i) => `1.cats&dogs.${i}`),
+  ]; // more than a list of the stand-in has
+  const go = [
+    unnamed,
+    refused,
+    `${refused}.sent.0000000000000001`,
+    `${refused}.refused.0000000000000002`,
+    longDeleted,
+    await about(longDeleted, true),
+    gone(longDeleted, 4),
+    old,
+    await about(old, false, true),
+    oldBefore,
+    manyGone,
+    ...lost70(manyGone),
+    gone(manyGone, 4),
+    gone(restored, 4),
+    `${lost}.sent.0000000000000003`,
+  ];
   for (const name of [...stay, ...go]) if (name !== 'parley.sweep') await bucket.put(name, 'x');
   return { stay, deleted };
 }
@@ -272,9 +406,17 @@ async function isCleaned(bucket, { stay, deleted }, log = () => '') {
   const noted = `${deleted}.gone.`;
   const isDone = async () => {
     names = await bucket.names();
-    return names.some((name) => name.startsWith(noted)) && names.filter((name) => !name.startsWith(noted)).join() === [...stay].sort().join();
+    return (
+      names.some((name) => name.startsWith(noted)) &&
+      names.filter((name) => !name.startsWith(noted)).join() === [...stay].sort().join()
+    );
   };
-  await until('the bucket is clean', isDone, 60000, () => `there: ${names.join('\n')}\nwanted: ${[...stay].sort().join('\n')}\n${log()}`);
+  await until(
+    'the bucket is clean',
+    isDone,
+    60000,
+    () => `there: ${names.join('\n')}\nwanted: ${[...stay].sort().join('\n')}\n${log()}`,
+  );
 }
 
 async function cleans(bucket) {
@@ -287,10 +429,18 @@ async function cleans(bucket) {
 
   // what comes now is noted before its sender has an ack, and so is a message that sends it on
   const file = await share(server, Buffer.from('cat'), { id: 'sent' });
-  const forward = await ask(server, 'ann', 'send', { to: 'cyd', client_msg_id: 'on', forward: { chat: file.chat, seq: file.seq } });
+  const forward = await ask(server, 'ann', 'send', {
+    to: 'cyd',
+    client_msg_id: 'on',
+    forward: { chat: file.chat, seq: file.seq },
+  });
   const id = /\w{32}/.exec(file.ref)[0];
   const marks = (await bucket.names(id)).join();
-  for (const [chat, message] of [[file.chat, 'sent'], [forward.chat, 'on']]) assert.ok(marks.includes(`${id}.named.0.default~${chat}~default~ann~${message}`), marks);
+  for (const [chat, message] of [
+    [file.chat, 'sent'],
+    [forward.chat, 'on'],
+  ])
+    assert.ok(marks.includes(`${id}.named.0.default~${chat}~default~ann~${message}`), marks);
   const sentOn = await fetch(await link(server, 'cyd', { ...file, chat: forward.chat, seq: forward.seq }));
   assert.equal(await sentOn.text(), 'cat');
   assert.doesNotMatch(server.log, /media_not_/);
@@ -305,7 +455,9 @@ test('a bucket is cleaned', async (t) => {
 test('two edges clean one bucket at the same time', async (t) => {
   const bucket = await standIn();
   t.after(() => bucket.stop());
-  const cluster = await Cluster.make({ env: { edge: { MEDIA_S3_URL: bucket.url, MEDIA_S3_REGION: bucket.region, MEDIA_KEEP_DAYS: 30 } } });
+  const cluster = await Cluster.make({
+    env: { edge: { MEDIA_S3_URL: bucket.url, MEDIA_S3_REGION: bucket.region, MEDIA_KEEP_DAYS: 30 } },
+  });
   cluster.env.edge.MEDIA_S3_KEY_FILE = join(cluster.data, 's3.key');
   writeFileSync(cluster.env.edge.MEDIA_S3_KEY_FILE, `${bucket.key.accessKeyId}\n${bucket.key.secretAccessKey}\n`);
   for (const name of cluster.names()) cluster.start(name);
@@ -325,9 +477,16 @@ test('without the storage no message with a file of it is acked, and nothing is 
   const server = await serveBucket(bucket, { PARLEY_MEDIA_S3_CLEAN: '1' });
   await until('the edge has told it', () => server.log.includes('media_not_cleaned status=503'));
   const up = await ask(server, 'ann', 'upload', { to: 'bob', content_type: 'image/png', size: 3 });
-  const message = { to: 'bob', client_msg_id: 'again', attachments: [{ ref: up.ref, content_type: 'image/png', size: 3 }] };
+  const message = {
+    to: 'bob',
+    client_msg_id: 'again',
+    attachments: [{ ref: up.ref, content_type: 'image/png', size: 3 }],
+  };
   assert.equal((await ask(server, 'ann', 'send', message)).name, 'unavailable');
-  assert.equal((await ask(server, 'ann', 'send', { to: 'bob', client_msg_id: 'text', body: 'without a file' })).type, 'ack');
+  assert.equal(
+    (await ask(server, 'ann', 'send', { to: 'bob', client_msg_id: 'text', body: 'without a file' })).type,
+    'ack',
+  );
   bucket.down = false;
   const sent = await ask(server, 'ann', 'send', message);
   assert.equal(sent.type, 'ack');
@@ -338,7 +497,8 @@ async function rejectsOverwrite(bucket) {
   const server = await serveBucket(bucket, { PARLEY_MEDIA_S3_WRITE_ONCE: '1' });
   const up = await ask(server, 'ann', 'upload', { to: 'bob', content_type: 'image/png', size: 5 });
   assert.equal(up.write_once, true);
-  const put = async (body, headers) => (await fetch(up.url, { method: 'PUT', body, headers: { 'Content-Type': 'image/png', ...headers } })).status;
+  const put = async (body, headers) =>
+    (await fetch(up.url, { method: 'PUT', body, headers: { 'Content-Type': 'image/png', ...headers } })).status;
   assert.equal(await put('first', { 'If-None-Match': '*' }), 200);
   assert.equal(await put('other', { 'If-None-Match': '*' }), 412);
   assert.equal(await put('other', {}), 403);
@@ -391,7 +551,15 @@ test('settings that cannot be are refused at the start', async () => {
   ];
   for (const [settings, why] of rows) {
     const env = { ...process.env, ...settings };
-    assert.throws(() => execFileSync(parley, ['serve', '--data', join(data, 'd'), '--port', port], { env, stdio: 'pipe', timeout: 20000 }), (e) => why.test(String(e.stderr) + e.stdout));
+    assert.throws(
+      () =>
+        execFileSync(parley, ['serve', '--data', join(data, 'd'), '--port', port], {
+          env,
+          stdio: 'pipe',
+          timeout: 20000,
+        }),
+      (e) => why.test(String(e.stderr) + e.stdout),
+    );
   }
   rmSync(data, { recursive: true, force: true });
 });

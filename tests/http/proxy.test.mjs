@@ -21,7 +21,12 @@ async function edge(name, settings) {
   ports[name] = await freePort(0);
   const env = { ...process.env, PARLEY_EDGE_MAX_SOCKETS_PER_ADDRESS: SOCKETS, ...settings };
   children.push(run(parley, ['serve', '--data', join(dir, name), '--port', ports[name]], { env, stdio: 'ignore' }));
-  await until(`${name} answers`, () => fetch(`http://127.0.0.1:${ports[name]}/healthz`).then((r) => r.ok, () => false));
+  await until(`${name} answers`, () =>
+    fetch(`http://127.0.0.1:${ports[name]}/healthz`).then(
+      (r) => r.ok,
+      () => false,
+    ),
+  );
 }
 
 async function haproxy(name, config) {
@@ -30,15 +35,35 @@ async function haproxy(name, config) {
 }
 
 before(async () => {
-  const key = ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-subj', '/CN=localhost', '-addext', 'subjectAltName=DNS:localhost', '-days', '2'];
-  execFileSync('openssl', [...key, '-keyout', join(dir, 'key.pem'), '-out', join(dir, 'cert.pem')], { stdio: 'ignore' });
+  const key = [
+    'req',
+    '-x509',
+    '-newkey',
+    'ec',
+    '-pkeyopt',
+    'ec_paramgen_curve:P-256',
+    '-nodes',
+    '-subj',
+    '/CN=localhost',
+    '-addext',
+    'subjectAltName=DNS:localhost',
+    '-days',
+    '2',
+  ];
+  execFileSync('openssl', [...key, '-keyout', join(dir, 'key.pem'), '-out', join(dir, 'cert.pem')], {
+    stdio: 'ignore',
+  });
   await edge('headers', { PARLEY_EDGE_TRUSTED_PROXIES: '127.0.0.2' });
   await edge('announced', {
-    PARLEY_EDGE_TRUSTED_PROXIES: '127.0.0.2', PARLEY_EDGE_PROXY_PROTOCOL: 'on',
-    PARLEY_EDGE_TLS_CERT: join(dir, 'cert.pem'), PARLEY_EDGE_TLS_KEY: join(dir, 'key.pem'),
+    PARLEY_EDGE_TRUSTED_PROXIES: '127.0.0.2',
+    PARLEY_EDGE_PROXY_PROTOCOL: 'on',
+    PARLEY_EDGE_TLS_CERT: join(dir, 'cert.pem'),
+    PARLEY_EDGE_TLS_KEY: join(dir, 'key.pem'),
   });
   ports.proxy = await freePort(0);
-  await haproxy('headers', `defaults
+  await haproxy(
+    'headers',
+    `defaults
     mode http
     timeout connect 5s
     timeout client 120s
@@ -50,7 +75,8 @@ frontend clients
 backend edges
     option forwardfor
     server edge1 127.0.0.1:${ports.headers} source 127.0.0.2
-`);
+`,
+  );
   // the page's config, with one frontend for each of two clients
   let config = page.split('```haproxy-tcp\n')[1].split('```')[0];
   [ports.one, ports.other] = [await freePort(0), await freePort(0)];
@@ -58,8 +84,14 @@ backend edges
     assert.ok(config.includes(from), `docs/run.md: no ${from}`);
     config = config.replace(from, to);
   };
-  change('bind :443', `bind 127.0.0.1:${ports.one}\n    bind 127.0.0.1:${ports.other}\n    tcp-request connection set-src str(203.0.113.7) if { dst_port ${ports.one} }\n    tcp-request connection set-src str(2001:db8::7) if { dst_port ${ports.other} }`);
-  change('server edge1 10.0.0.1:8080 check', `server edge1 127.0.0.1:${ports.announced} source 127.0.0.2 check inter 100`);
+  change(
+    'bind :443',
+    `bind 127.0.0.1:${ports.one}\n    bind 127.0.0.1:${ports.other}\n    tcp-request connection set-src str(203.0.113.7) if { dst_port ${ports.one} }\n    tcp-request connection set-src str(2001:db8::7) if { dst_port ${ports.other} }`,
+  );
+  change(
+    'server edge1 10.0.0.1:8080 check',
+    `server edge1 127.0.0.1:${ports.announced} source 127.0.0.2 check inter 100`,
+  );
   change('    server edge2 10.0.0.2:8080 check check-send-proxy send-proxy-v2\n', '');
   await haproxy('announced', config);
 });
@@ -88,12 +120,17 @@ async function fills(connect) {
 
 test('X-Forwarded-For counts when it comes from a trusted proxy', async () => {
   const from = (address) => () => open(`ws://127.0.0.1:${ports.proxy}`, { headers: { 'X-From': address } });
-  await until('the proxy answers', async () => (await request(ports.proxy, '/healthz').catch(() => ({}))).status === 200);
+  await until(
+    'the proxy answers',
+    async () => (await request(ports.proxy, '/healthz').catch(() => ({}))).status === 200,
+  );
   const sockets = await fills(from('203.0.113.7'));
   assert.equal(await from('203.0.113.7')(), 429);
   const refused = await request(ports.proxy, '/v1/chats', { headers: { 'X-From': '203.0.113.7' } });
   assert.deepEqual([refused.status, JSON.parse(refused.text).name], [429, 'rate_limited']);
-  const said = await request(ports.proxy, '/v1/chats', { headers: { 'X-From': '203.0.113.7', 'X-Forwarded-For': '198.51.100.1' } });
+  const said = await request(ports.proxy, '/v1/chats', {
+    headers: { 'X-From': '203.0.113.7', 'X-Forwarded-For': '198.51.100.1' },
+  });
   assert.equal(said.status, 429); // what the client writes itself does not count
   const others = await fills(from('2001:db8::1')); // a /64 is one address
   assert.equal(await from('2001:db8::2')(), 429);
@@ -105,7 +142,8 @@ test('X-Forwarded-For counts when it comes from a trusted proxy', async () => {
 
 test('from others it does not', async () => {
   const sockets = [];
-  for (let i = 0; i < SOCKETS + 2; i++) sockets.push(await open(`ws://127.0.0.1:${ports.headers}`, { headers: { 'X-Forwarded-For': '198.51.100.7' } }));
+  for (let i = 0; i < SOCKETS + 2; i++)
+    sockets.push(await open(`ws://127.0.0.1:${ports.headers}`, { headers: { 'X-Forwarded-For': '198.51.100.7' } }));
   for (const socket of sockets) assert.ok(socket instanceof WebSocket, `${socket}`);
   for (const socket of sockets) socket.terminate();
 });
@@ -120,7 +158,10 @@ test('the PROXY protocol before TLS', async () => {
   let sockets;
   await until('all that was before is closed', async () => {
     sockets = await Promise.all(Array.from({ length: SOCKETS }, by('one')));
-    return sockets.every((socket) => socket instanceof WebSocket) || (sockets.forEach((socket) => socket.terminate?.()), false);
+    return (
+      sockets.every((socket) => socket instanceof WebSocket) ||
+      (sockets.forEach((socket) => socket.terminate?.()), false)
+    );
   });
   assert.equal(await by('one')(), 429);
   for (const socket of await fills(by('other'))) socket.terminate();
@@ -132,12 +173,18 @@ test('a trusted proxy that does not keep to the protocol is closed, and others s
     new Promise((done) => {
       let got = '';
       const socket = net.connect({ port: ports.announced, host: '127.0.0.1', localAddress }, () => socket.write(bytes));
-      socket.on('data', (data) => (got += data)).on('error', () => {}).on('close', () => done(got));
+      socket
+        .on('data', (data) => (got += data))
+        .on('error', () => {})
+        .on('close', () => done(got));
     });
   const asked = 'GET /healthz HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n';
   assert.equal(await answer('127.0.0.2', asked), '');
   assert.equal(await answer('127.0.0.2', `PROXY TCP4 nobody 10.0.0.1 1 2\r\n${asked}`), '');
-  assert.match(await answer('127.0.0.2', `PROXY TCP4 203.0.113.9 10.0.0.1 1 2\r\n${asked}`), /^HTTP\/1.1 400 [^]*use https/); // it is not of this machine
+  assert.match(
+    await answer('127.0.0.2', `PROXY TCP4 203.0.113.9 10.0.0.1 1 2\r\n${asked}`),
+    /^HTTP\/1.1 400 [^]*use https/,
+  ); // it is not of this machine
   assert.match(await answer('127.0.0.2', `PROXY UNKNOWN\r\n${asked}`), /^HTTP\/1.1 200 /);
   assert.match(await answer('127.0.0.1', asked), /^HTTP\/1.1 200 /);
   assert.match(await answer('127.0.0.1', `PROXY TCP4 203.0.113.9 10.0.0.1 1 2\r\n${asked}`), /^HTTP\/1.1 400 /);

@@ -13,7 +13,12 @@ let server;
 
 async function serve(port) {
   server = run(parley, ['serve', '--data', data, '--port', port], { stdio: 'ignore' });
-  await until('parley serve answers', () => fetch(`http://127.0.0.1:${port}/healthz`).then((r) => r.ok, () => false));
+  await until('parley serve answers', () =>
+    fetch(`http://127.0.0.1:${port}/healthz`).then(
+      (r) => r.ok,
+      () => false,
+    ),
+  );
 }
 
 async function end() {
@@ -31,18 +36,36 @@ test('the shop of the quick start has its day', async () => {
   await serve(port);
   await end();
   const [, rights] = /--rights (\S+)/.exec(page);
-  writeFileSync(join(data, 'shop.key'), execFileSync(parley, ['key', 'make', 'shop', '--rights', rights, '--data', data], { stdio: ['ignore', 'pipe', 'ignore'] }));
+  writeFileSync(
+    join(data, 'shop.key'),
+    execFileSync(parley, ['key', 'make', 'shop', '--rights', rights, '--data', data], {
+      stdio: ['ignore', 'pipe', 'ignore'],
+    }),
+  );
   writeFileSync(join(data, 'hook.key'), execFileSync('openssl', ['rand', '-base64', '32']), { mode: 0o600 });
   const [settings] = /^ {7}push\n.*?\n(?=\n)/ms.exec(page);
-  appendFileSync(join(data, 'cluster.conf'), settings.replace(/^ {7}/gm, '').replaceAll('127.0.0.1:8000', `127.0.0.1:${hookPort}`));
+  appendFileSync(
+    join(data, 'cluster.conf'),
+    settings.replace(/^ {7}/gm, '').replaceAll('127.0.0.1:8000', `127.0.0.1:${hookPort}`),
+  );
   execFileSync(parley, ['config', 'check', join(data, 'cluster.conf')]);
   await serve(port);
   let printed = '';
-  const shop = run(process.execPath, ['examples/shop.mjs', `http://127.0.0.1:${port}`, data, hookPort], { stdio: ['ignore', 'pipe', 'pipe'] });
+  const shop = run(process.execPath, ['examples/shop.mjs', `http://127.0.0.1:${port}`, data, hookPort], {
+    stdio: ['ignore', 'pipe', 'pipe'],
+  });
   for (const stream of [shop.stdout, shop.stderr]) stream.setEncoding('utf8').on('data', (text) => (printed += text));
   const hooks = () => execFileSync(parley, ['hooks', '--data', data], { encoding: 'utf8' });
-  await until('the mail is sent', () => printed.includes('mail to'), 60000, () => printed + hooks());
+  await until(
+    'the mail is sent',
+    () => printed.includes('mail to'),
+    60000,
+    () => printed + hooks(),
+  );
   await shop.ended;
-  const shown = /It prints what it is told:\n\n(.*?)\n\n/s.exec(page)[1].split('\n').map((line) => line.trim());
+  const shown = /It prints what it is told:\n\n(.*?)\n\n/s
+    .exec(page)[1]
+    .split('\n')
+    .map((line) => line.trim());
   assert.deepEqual(printed.trim().split('\n').sort(), shown.sort()); // an answer and a hook may cross
 });

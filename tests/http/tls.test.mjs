@@ -13,32 +13,101 @@ import { freePort, now, parley, run, sleep, until } from '../lib/cluster.mjs';
 const dir = mkdtempSync(join(tmpdir(), 'parley-tls-'));
 const at = (name) => join(dir, name);
 const openssl = (...args) => execFileSync('openssl', args, { stdio: ['ignore', 'pipe', 'ignore'], encoding: 'utf8' });
-let port, server, token, ca, log = '';
+let port,
+  server,
+  token,
+  ca,
+  log = '';
 let unfinished; // handshakes that end after 10 s: begun first, looked at later
 
 // A certificate for localhost of an authority in between, as the public ones do it: NAME.pem with both, NAME.key.
 function makeCertificate(name) {
-  openssl('req', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-subj', `/CN=${name}`, '-keyout', at(`${name}.key`), '-out', at('request'));
+  openssl(
+    'req',
+    '-newkey',
+    'ec',
+    '-pkeyopt',
+    'ec_paramgen_curve:P-256',
+    '-nodes',
+    '-subj',
+    `/CN=${name}`,
+    '-keyout',
+    at(`${name}.key`),
+    '-out',
+    at('request'),
+  );
   writeFileSync(at('extensions'), 'subjectAltName=DNS:localhost,IP:127.0.0.1');
-  openssl('x509', '-req', '-in', at('request'), '-CA', at('between.pem'), '-CAkey', at('between.key'), '-days', '20', '-extfile', at('extensions'), '-out', at('leaf'));
+  openssl(
+    'x509',
+    '-req',
+    '-in',
+    at('request'),
+    '-CA',
+    at('between.pem'),
+    '-CAkey',
+    at('between.key'),
+    '-days',
+    '20',
+    '-extfile',
+    at('extensions'),
+    '-out',
+    at('leaf'),
+  );
   writeFileSync(at(`${name}.pem`), readFileSync(at('leaf'), 'utf8') + readFileSync(at('between.pem'), 'utf8'));
 }
 
 before(async () => {
   const key = ['-newkey', 'rsa:2048', '-nodes'];
-  openssl('req', '-x509', ...key, '-subj', '/CN=root', '-days', '20', '-keyout', at('root.key'), '-out', at('root.pem'));
+  openssl(
+    'req',
+    '-x509',
+    ...key,
+    '-subj',
+    '/CN=root',
+    '-days',
+    '20',
+    '-keyout',
+    at('root.key'),
+    '-out',
+    at('root.pem'),
+  );
   openssl('req', ...key, '-subj', '/CN=between', '-keyout', at('between.key'), '-out', at('request'));
   writeFileSync(at('extensions'), 'basicConstraints=critical,CA:TRUE');
-  openssl('x509', '-req', '-in', at('request'), '-CA', at('root.pem'), '-CAkey', at('root.key'), '-days', '20', '-extfile', at('extensions'), '-out', at('between.pem'));
+  openssl(
+    'x509',
+    '-req',
+    '-in',
+    at('request'),
+    '-CA',
+    at('root.pem'),
+    '-CAkey',
+    at('root.key'),
+    '-days',
+    '20',
+    '-extfile',
+    at('extensions'),
+    '-out',
+    at('between.pem'),
+  );
   for (const name of ['first', 'second', 'third']) makeCertificate(name);
   copyFileSync(at('first.pem'), at('cert.pem'));
   copyFileSync(at('first.key'), at('key.pem'));
   ca = readFileSync(at('root.pem'));
   port = await freePort(0);
-  const env = { ...process.env, PARLEY_EDGE_TLS_CERT: at('cert.pem'), PARLEY_EDGE_TLS_KEY: at('key.pem'), PARLEY_EDGE_DRAIN_MS: 2000 };
+  const env = {
+    ...process.env,
+    PARLEY_EDGE_TLS_CERT: at('cert.pem'),
+    PARLEY_EDGE_TLS_KEY: at('key.pem'),
+    PARLEY_EDGE_DRAIN_MS: 2000,
+  };
   server = run(parley, ['serve', '--data', at('data'), '--port', port], { env, stdio: ['ignore', 'ignore', 'pipe'] });
   server.stderr.setEncoding('utf8').on('data', (text) => (log += text));
-  await until('parley serve answers', () => spawnSync('curl', ['-sf', '--cacert', at('root.pem'), `https://localhost:${port}/healthz`]).status === 0, 60000, () => log);
+  await until(
+    'parley serve answers',
+    () => spawnSync('curl', ['-sf', '--cacert', at('root.pem'), `https://localhost:${port}/healthz`]).status === 0,
+    60000,
+    () => log,
+  );
   token = execFileSync(parley, ['token', 'ann', '--data', at('data')], { encoding: 'utf8' }).trim();
   const hello = Buffer.from('160301020001', 'hex'); // a record of 512 bytes that never come
   unfinished = Promise.all([ended(''), ended(hello)]);
@@ -50,12 +119,35 @@ after(async () => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-const curl = (path, ...args) => execFileSync('curl', ['-sS', '--cacert', at('root.pem'), '-H', `Authorization: Bearer ${token}`, ...args, `https://localhost:${port}${path}`], { encoding: 'utf8' });
+const curl = (path, ...args) =>
+  execFileSync(
+    'curl',
+    [
+      '-sS',
+      '--cacert',
+      at('root.pem'),
+      '-H',
+      `Authorization: Bearer ${token}`,
+      ...args,
+      `https://localhost:${port}${path}`,
+    ],
+    { encoding: 'utf8' },
+  );
 
 // What s_client says about the connection, and what the edge answers to a request.
 function sClient(...args) {
   const input = 'GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n';
-  const words = ['s_client', '-connect', `localhost:${port}`, '-servername', 'localhost', '-CAfile', at('root.pem'), '-ign_eof', ...args];
+  const words = [
+    's_client',
+    '-connect',
+    `localhost:${port}`,
+    '-servername',
+    'localhost',
+    '-CAfile',
+    at('root.pem'),
+    '-ign_eof',
+    ...args,
+  ];
   const { status, stdout, stderr } = spawnSync('openssl', words, { input, encoding: 'utf8', timeout: 20000 });
   return { status, text: stdout + stderr };
 }
@@ -63,17 +155,26 @@ function sClient(...args) {
 // The name in the certificate that a new client gets.
 const shown = () =>
   new Promise((done, fail) => {
-    const socket = tls.connect({ host: 'localhost', port, ca }, () => {
-      done(socket.getPeerCertificate().subject.CN);
-      socket.destroy();
-    }).on('error', fail);
+    const socket = tls
+      .connect({ host: 'localhost', port, ca }, () => {
+        done(socket.getPeerCertificate().subject.CN);
+        socket.destroy();
+      })
+      .on('error', fail);
   });
 
 // A session over a stock WebSocket.
 async function connect(device) {
   const socket = new WebSocket(`wss://localhost:${port}/v1/ws`, ['parley.v1.json'], { ca });
   const session = { socket, frames: [], closed: null, say: (frame) => socket.send(JSON.stringify(frame)) };
-  socket.on('message', (data) => session.frames.push(...String(data).split('\n').filter(Boolean).map((line) => JSON.parse(line))));
+  socket.on('message', (data) =>
+    session.frames.push(
+      ...String(data)
+        .split('\n')
+        .filter(Boolean)
+        .map((line) => JSON.parse(line)),
+    ),
+  );
   socket.on('close', (code) => (session.closed = code));
   await new Promise((done, fail) => socket.on('open', done).on('error', fail));
   session.heard = (id) => until(`an answer to ${id}`, () => session.frames.find((frame) => frame.id === id));
@@ -87,11 +188,17 @@ const ended = (bytes) =>
   new Promise((done) => {
     const start = now();
     const socket = net.connect(port, '127.0.0.1', () => socket.write(bytes));
-    socket.on('data', () => {}).on('error', () => {}).on('close', () => done(now() - start));
+    socket
+      .on('data', () => {})
+      .on('error', () => {})
+      .on('close', () => done(now() - start));
   });
 
 test('TLS 1.2 and 1.3 with the whole chain, and nothing older', () => {
-  for (const [version, name] of [['-tls1_2', 'TLSv1.2'], ['-tls1_3', 'TLSv1.3']]) {
+  for (const [version, name] of [
+    ['-tls1_2', 'TLSv1.2'],
+    ['-tls1_3', 'TLSv1.3'],
+  ]) {
     const { status, text } = sClient(version, '-alpn', 'h2,http/1.1');
     assert.equal(status, 0, text);
     assert.match(text, /Verify return code: 0 \(ok\)/);
@@ -99,7 +206,12 @@ test('TLS 1.2 and 1.3 with the whole chain, and nothing older', () => {
     assert.match(text, /ALPN protocol: http\/1\.1/);
     assert.match(text, /HTTP\/1\.1 200 OK[^]*\r\n\r\nok/);
   }
-  for (const args of [['-tls1_1', '-cipher', 'ALL:@SECLEVEL=0'], ['-tls1_2', '-cipher', 'AES128-SHA'], ['-tls1_2', '-cipher', 'ECDHE-ECDSA-AES128-SHA'], ['-alpn', 'h2']]) {
+  for (const args of [
+    ['-tls1_1', '-cipher', 'ALL:@SECLEVEL=0'],
+    ['-tls1_2', '-cipher', 'AES128-SHA'],
+    ['-tls1_2', '-cipher', 'ECDHE-ECDSA-AES128-SHA'],
+    ['-alpn', 'h2'],
+  ]) {
     const { status, text } = sClient(...args);
     assert.notEqual(status, 0, args.join(' '));
     assert.match(text, /alert (protocol version|handshake failure|no application protocol)/, args.join(' '));
@@ -117,7 +229,22 @@ test('the API with curl: many requests on a connection, long bodies both ways, a
   const pages = curl(`/v1/history?limit=50&chat=${chats[0].chat}`, '-w', '%{num_connects}\n', url, url);
   assert.match(pages, /\}\s*1\n[^]*\}\s*0\n[^]*\}\s*0\n$/); // one connection for three requests
   assert.ok(pages.length > 3 * 180000, `${pages.length}`);
-  const big = spawnSync('curl', ['-sS', '--cacert', at('root.pem'), '-w', '%{http_code}', '-H', 'Expect:', '-d', '@-', `https://localhost:${port}/v1/send`], { input: 'x'.repeat(3e6), encoding: 'utf8' });
+  const big = spawnSync(
+    'curl',
+    [
+      '-sS',
+      '--cacert',
+      at('root.pem'),
+      '-w',
+      '%{http_code}',
+      '-H',
+      'Expect:',
+      '-d',
+      '@-',
+      `https://localhost:${port}/v1/send`,
+    ],
+    { input: 'x'.repeat(3e6), encoding: 'utf8' },
+  );
   assert.match(big.stdout, /"too_big".*413$/s, big.stderr);
 });
 
@@ -141,7 +268,12 @@ test('a new certificate is taken, and nobody is dropped', async () => {
   const reload = async (event) => {
     const from = log.length;
     server.kill('SIGHUP');
-    await until(event, () => log.slice(from).includes(`event=${event}`), 60000, () => log.slice(-2000));
+    await until(
+      event,
+      () => log.slice(from).includes(`event=${event}`),
+      60000,
+      () => log.slice(-2000),
+    );
   };
   assert.equal(await shown(), 'first');
   copyFileSync(at('second.pem'), at('cert.pem')); // the key is still the first one's
@@ -150,7 +282,8 @@ test('a new certificate is taken, and nobody is dropped', async () => {
   copyFileSync(at('second.key'), at('key.pem'));
   await reload('tls_certificate');
   assert.equal(await shown(), 'second');
-  for (const what of ['key', 'pem']) { // as certificate managers do it; the edge sees it by itself
+  for (const what of ['key', 'pem']) {
+    // as certificate managers do it; the edge sees it by itself
     copyFileSync(at(`third.${what}`), at('new'));
     renameSync(at('new'), at(what === 'key' ? 'key.pem' : 'cert.pem'));
   }
@@ -167,7 +300,12 @@ test('clients of this machine may speak plain HTTP, and are not taken for the op
   assert.match(metrics, /^metrics are at http:/);
   const [door] = /http:\S+/.exec(metrics);
   const text = await (await fetch(door)).text();
-  for (const name of ['handshakes_total{node="edge1",result="ok"}', 'handshakes_total{node="edge1",result="failed"}', 'plain_total{node="edge1"}', 'certificate_ends_seconds{node="edge1"}']) {
+  for (const name of [
+    'handshakes_total{node="edge1",result="ok"}',
+    'handshakes_total{node="edge1",result="failed"}',
+    'plain_total{node="edge1"}',
+    'certificate_ends_seconds{node="edge1"}',
+  ]) {
     assert.match(text, new RegExp(`^parley_edge_tls_${name.replace(/[{}]/g, '\\$&')} [1-9]`, 'm'));
   }
 });
@@ -182,14 +320,21 @@ test('an edge without a usable certificate does not start, and says why', async 
   const nobodys = await freePort(0);
   const fails = (cert, key) => {
     const env = { ...process.env, PARLEY_EDGE_TLS_CERT: cert, PARLEY_EDGE_TLS_KEY: key };
-    const { status, stdout, stderr } = spawnSync(parley, ['serve', '--data', at('other'), '--port', nobodys], { env, encoding: 'utf8', timeout: 20000 });
+    const { status, stdout, stderr } = spawnSync(parley, ['serve', '--data', at('other'), '--port', nobodys], {
+      env,
+      encoding: 'utf8',
+      timeout: 20000,
+    });
     assert.equal(status, 1, stderr);
     return stdout + stderr;
   };
   openssl('ec', '-in', at('first.key'), '-aes128', '-passout', 'pass:secret', '-out', at('locked.key'));
   assert.match(fails(at('none.pem'), ''), /tls_certificate_refused file=\S*none\.pem reason="No such file/);
   assert.match(fails(at('first.key'), ''), /tls_certificate_refused file=\S*first\.key reason="no start line"/);
-  assert.match(fails(at('first.pem'), at('second.key')), /tls_certificate_refused file=\S*second\.key reason="key values mismatch"/);
+  assert.match(
+    fails(at('first.pem'), at('second.key')),
+    /tls_certificate_refused file=\S*second\.key reason="key values mismatch"/,
+  );
   assert.match(fails(at('first.pem'), at('locked.key')), /tls_certificate_refused file=\S*locked\.key reason=/);
 });
 

@@ -15,7 +15,9 @@ const data = join(dir, 'data');
 const set = join(dir, 'jwks.json');
 const ALGORITHMS = ['RS256', 'ES256', 'EdDSA'];
 const keys = {}; // kid -> { alg, privateKey, publicKey, jwk }
-let port, server, log = '';
+let port,
+  server,
+  log = '';
 
 async function makeKey(kid, alg) {
   const pair = await generateKeyPair(alg, { extractable: true });
@@ -36,14 +38,28 @@ async function ask(token) {
 
 // A session that stays; closed: what ended it.
 async function connect(token, device = 'd') {
-  const session = { events: [], closed: null, say: (request) => socket.send(JSON.stringify(request)), close: () => socket.close() };
+  const session = {
+    events: [],
+    closed: null,
+    say: (request) => socket.send(JSON.stringify(request)),
+    close: () => socket.close(),
+  };
   let opened;
   const open = new Promise((done) => (opened = done));
-  const socket = new Connection({ host: '127.0.0.1', port }, {
-    open: opened,
-    text: (text) => session.events.push(...text.split('\n').filter(Boolean).map((line) => JSON.parse(line))),
-    close: (code) => (session.closed = code ?? 0),
-  });
+  const socket = new Connection(
+    { host: '127.0.0.1', port },
+    {
+      open: opened,
+      text: (text) =>
+        session.events.push(
+          ...text
+            .split('\n')
+            .filter(Boolean)
+            .map((line) => JSON.parse(line)),
+        ),
+      close: (code) => (session.closed = code ?? 0),
+    },
+  );
   await open;
   session.say({ type: 'hello', id: 1, token, device });
   session.heard = (id) => until(`an answer to ${id}`, () => session.events.find((event) => event.id === id));
@@ -53,7 +69,12 @@ async function connect(token, device = 'd') {
 async function reload(event) {
   const from = log.length;
   server.kill('SIGHUP');
-  await until(event, () => log.slice(from).includes(`event=${event}`), 60000, () => log.slice(-2000));
+  await until(
+    event,
+    () => log.slice(from).includes(`event=${event}`),
+    60000,
+    () => log.slice(-2000),
+  );
 }
 
 before(async () => {
@@ -61,10 +82,23 @@ before(async () => {
   await makeKey('next', 'ES256');
   writeSet(...ALGORITHMS.map((alg) => `${alg}-1`));
   port = await freePort(0);
-  const env = { ...process.env, PARLEY_EDGE_TOKEN_JWKS_FILE: set, PARLEY_EDGE_TOKEN_ISSUER: 'https://id.example parley-test' };
+  const env = {
+    ...process.env,
+    PARLEY_EDGE_TOKEN_JWKS_FILE: set,
+    PARLEY_EDGE_TOKEN_ISSUER: 'https://id.example parley-test',
+  };
   server = run(parley, ['serve', '--data', data, '--port', port], { env, stdio: ['ignore', 'ignore', 'pipe'] });
   server.stderr.setEncoding('utf8').on('data', (text) => (log += text));
-  await until('parley serve answers', () => fetch(`http://127.0.0.1:${port}/healthz`).then((r) => r.ok, () => false), 60000, () => log);
+  await until(
+    'parley serve answers',
+    () =>
+      fetch(`http://127.0.0.1:${port}/healthz`).then(
+        (r) => r.ok,
+        () => false,
+      ),
+    60000,
+    () => log,
+  );
 });
 
 after(async () => {
@@ -77,7 +111,7 @@ test('a token of each algorithm lets its user in', async () => {
   for (const alg of ALGORITHMS) assert.equal(await ask(await mint(`${alg}-1`)), 'good', alg);
 });
 
-test('the server\'s own tokens stay good beside those of the set', async () => {
+test("the server's own tokens stay good beside those of the set", async () => {
   assert.equal(await ask(execFileSync(parley, ['token', 'ann', '--data', data], { encoding: 'utf8' }).trim()), 'good');
 });
 
@@ -102,8 +136,20 @@ test('what must not let anybody in is refused, with the reason', async () => {
     [await mint('RS256-1', {}, { kid: 'gone' }), /no key with its kid/],
     [await mint('ES256-1', {}, { kid: 'RS256-1' }), /no key with its kid/],
     [await mint('RS256-1', {}, { typ: 'logout+jwt' }), /typ/],
-    [await new SignJWT({ sub: 'ann', iss: 'https://id.example' }).setProtectedHeader({ alg: 'RS256', kid: 'RS256-1' }).setExpirationTime('1h').sign(stranger), /signed with another key/],
-    [await new SignJWT({ sub: 'ann' }).setProtectedHeader({ alg: 'HS512' }).setExpirationTime('1h').sign(randomBytes(64)), /alg must be/],
+    [
+      await new SignJWT({ sub: 'ann', iss: 'https://id.example' })
+        .setProtectedHeader({ alg: 'RS256', kid: 'RS256-1' })
+        .setExpirationTime('1h')
+        .sign(stranger),
+      /signed with another key/,
+    ],
+    [
+      await new SignJWT({ sub: 'ann' })
+        .setProtectedHeader({ alg: 'HS512' })
+        .setExpirationTime('1h')
+        .sign(randomBytes(64)),
+      /alg must be/,
+    ],
     [`${head}.${base64({ sub: 'bob', exp: 9e9, iss: 'https://id.example' })}.${signature}`, /signed with another key/],
   ];
   for (const [token, reason] of rows) assert.match(await ask(token), reason, token);
@@ -138,7 +184,8 @@ test('no token and no key is in the log', () => {
   for (const word of [secret, ...Object.values(keys).map(({ jwk }) => jwk.x ?? jwk.n)]) assert.ok(!log.includes(word));
 });
 
-const revoke = (...args) => execFileSync(parley, ['revoke', '--data', data, ...args], { encoding: 'utf8', stdio: 'pipe' });
+const revoke = (...args) =>
+  execFileSync(parley, ['revoke', '--data', data, ...args], { encoding: 'utf8', stdio: 'pipe' });
 const SOON_MS = 15000; // 5 s, and what a busy machine adds; test_edge_api_request.c has a clock of its own
 const closed = (session) => until('the session is closed', () => session.closed !== null, SOON_MS);
 const nextSecond = () => new Promise((done) => setTimeout(done, 1100)); // iat has whole seconds
@@ -191,5 +238,10 @@ test('what `parley revoke` cannot do it says', () => {
     [['--user', 'ann', '--device', 'a b'], /no device id/],
     [['--user', 'ann', '--device', 'd', '--token', 't'], /do not go together/],
     [['--user', 'ann', '--token', 'x'.repeat(256)], /up to 255 bytes/],
-  ]) assert.throws(() => revoke(...args), ({ stderr, status }) => status === 2 && why.test(stderr), String(args));
+  ])
+    assert.throws(
+      () => revoke(...args),
+      ({ stderr, status }) => status === 2 && why.test(stderr),
+      String(args),
+    );
 });

@@ -25,7 +25,8 @@ class Backend {
   answer = async () => 200;
   asked = []; // all calls before messages
   questions = []; // of these, the messages
-  verdict = ({ body }) => (body === 'damn' ? { body: `d${this.questions.length}` } : body === 'spam' ? { refuse: 'Be kind.' } : null);
+  verdict = ({ body }) =>
+    body === 'damn' ? { body: `d${this.questions.length}` } : body === 'spam' ? { refuse: 'Be kind.' } : null;
 
   async listen(port = 0) {
     this.server = createServer((request, response) => this.#take(request, response));
@@ -50,7 +51,9 @@ class Backend {
       this.questions.push(call.before);
       if (this.broken) return response.writeHead(500).end();
       const verdict = this.verdict(call.before);
-      response.writeHead(verdict ? 200 : 204, { 'content-type': 'application/json' }).end(verdict && JSON.stringify(verdict));
+      response
+        .writeHead(verdict ? 200 : 204, { 'content-type': 'application/json' })
+        .end(verdict && JSON.stringify(verdict));
       return;
     }
     const status = await this.answer(call);
@@ -77,8 +80,13 @@ class Backend {
   }
 }
 
-const told = (chat, texts) => until(`the backend has ${texts}`, () => backend.texts(chat).length >= texts.length, 60000, () => cluster.tails())
-  .then(() => assert.deepEqual(backend.texts(chat), texts));
+const told = (chat, texts) =>
+  until(
+    `the backend has ${texts}`,
+    () => backend.texts(chat).length >= texts.length,
+    60000,
+    () => cluster.tails(),
+  ).then(() => assert.deepEqual(backend.texts(chat), texts));
 const hooks = () => execFileSync(cluster.binary, ['hooks', '--data', cluster.data], { encoding: 'utf8' });
 const says = (line) => until(`parley hooks says ${line}`, () => line.test(hooks()), 60000, hooks); // the store may know it a little later than the backend
 
@@ -89,7 +97,9 @@ before(async () => {
   examplePort = await freePort(1);
   sealed = await tlsServer(cluster.data, backend.port); // by an authority that nobody knows
   writeFileSync(join(cluster.data, 'hook.key'), `${first}\n`, { mode: 0o600 });
-  appendFileSync(join(cluster.data, 'cluster.conf'), `
+  appendFileSync(
+    join(cluster.data, 'cluster.conf'),
+    `
 hook
     app
         url = "http://127.0.0.1:${backend.port}/parley"
@@ -109,7 +119,8 @@ hook
         url = "https://127.0.0.1:${sealed.address().port}/"
         secret_file = hook.key
         events = reported
-`);
+`,
+  );
   for (const name of cluster.names()) cluster.start(name);
   await cluster.wait();
   ann = new Client(cluster, 'ann');
@@ -134,7 +145,12 @@ test('the backend is told who wrote what, who joined, who read and who complaine
   await bob.request('chat.leave', { chat, client_msg_id: 'l1' });
   const find = (type, kind) => backend.events(chat).find((event) => event.type === type && event.kind === kind);
   const all = [['message', 'created'], ['message', 'text'], ['message', 'left'], ['read'], ['reported']];
-  await until('all events', () => all.every((one) => find(...one)), 60000, () => JSON.stringify(backend.calls));
+  await until(
+    'all events',
+    () => all.every((one) => find(...one)),
+    60000,
+    () => JSON.stringify(backend.calls),
+  );
   assert.deepEqual(find('message', 'created').users.sort(), ['ann', 'bob']);
   assert.equal(find('message', 'text').body, 'hello 🙂');
   assert.equal(find('message', 'text').sender, 'ann');
@@ -152,8 +168,16 @@ test('it is told enough to notify people without asking back', async () => {
   await ann.request('message.react', { chat, client_msg_id: 'r1', seq, reaction: '👍' });
   await ann.request('send', { chat, client_msg_id: 'r2', body: 'or 9?', reply_to: seq });
   await bob.request('report', { chat, seq, reason: 'a test' });
-  const find = () => [({ kind }) => kind === 'reacted', ({ reply_to }) => reply_to, ({ type }) => type === 'reported'].map((fits) => backend.events(chat).find(fits));
-  await until('all events', () => find().every(Boolean), 60000, () => JSON.stringify(backend.events(chat)));
+  const find = () =>
+    [({ kind }) => kind === 'reacted', ({ reply_to }) => reply_to, ({ type }) => type === 'reported'].map((fits) =>
+      backend.events(chat).find(fits),
+    );
+  await until(
+    'all events',
+    () => find().every(Boolean),
+    60000,
+    () => JSON.stringify(backend.events(chat)),
+  );
   const { kind, member_count, members } = backend.calls.find((call) => call.chat === chat);
   assert.deepEqual([kind, member_count, members.map(({ user }) => user)], ['direct', 2, ['ann', 'bob']]);
   for (const { quote } of find()) assert.deepEqual([quote.seq, quote.sender, quote.body], [seq, 'ann', 'at 8?']);
@@ -179,7 +203,12 @@ test('parley hooks names a chat that the backend refuses, and what a status may 
   await told(chat, ['one']);
   backend.answer = async (call) => (call.chat === chat ? 401 : 200);
   await ann.send({ chat }, 'two');
-  await says(new RegExp(`^app .* refuses ${chat} for \\d+ \\w+; last error .* ago: answered 401: does it know the hook's secret\\?$`, 'm'));
+  await says(
+    new RegExp(
+      `^app .* refuses ${chat} for \\d+ \\w+; last error .* ago: answered 401: does it know the hook's secret\\?$`,
+      'm',
+    ),
+  );
   const other = await ann.send({ to: 'dan' }, 'again');
   await until('all others go on', () => backend.texts(other.chat).includes('again'), 60000, hooks);
   backend.answer = async () => 200;
@@ -206,9 +235,20 @@ test('of a backend that is slow it says how slow', async () => {
 test('it is told of who has not got a message', async () => {
   const { chat, seq } = await ann.send({ to: 'nob' }, 'are you there?');
   const missed = () => backend.events(chat).filter(({ type }) => type === 'undelivered');
-  await until('it is told', () => missed().length > 0, 60000, () => JSON.stringify(backend.events(chat)));
-  assert.deepEqual(missed().map(({ user, seq }) => [user, seq]), [['nob', seq]]);
-  assert.equal(backend.events(chat).some(({ user }) => user === 'ann'), false);
+  await until(
+    'it is told',
+    () => missed().length > 0,
+    60000,
+    () => JSON.stringify(backend.events(chat)),
+  );
+  assert.deepEqual(
+    missed().map(({ user, seq }) => [user, seq]),
+    [['nob', seq]],
+  );
+  assert.equal(
+    backend.events(chat).some(({ user }) => user === 'ann'),
+    false,
+  );
 });
 
 test('it is asked before a message, and may change or refuse it', async () => {
@@ -231,10 +271,13 @@ test('it is asked before a message, and may change or refuse it', async () => {
 test('when it does not answer, parley hooks says since when, and why', async () => {
   backend.broken = true;
   for (let i = 0; i < 5; i++) await ann.send({ to: 'kim' }, `unseen ${i}`);
-  await says(/^moderation .* asked before messages; fails for \d+ \w+: 1 of 1 edges let messages through; last error .* ago: answered 500$/m);
+  await says(
+    /^moderation .* asked before messages; fails for \d+ \w+: 1 of 1 edges let messages through; last error .* ago: answered 500$/m,
+  );
   backend.broken = false;
   const { length } = backend.questions;
-  for (let i = 0; backend.questions.length < length + 2; i++) { // one message after each pause finds out whether it is back
+  for (let i = 0; backend.questions.length < length + 2; i++) {
+    // one message after each pause finds out whether it is back
     assert.ok(i < 300, hooks());
     await ann.send({ to: 'kim' }, `seen ${i}`);
     await sleep(200);
@@ -243,11 +286,12 @@ test('when it does not answer, parley hooks says since when, and why', async () 
 });
 
 test('also by the HTTP API', async () => {
-  const call = (body) => fetch(`http://127.0.0.1:${cluster.port}/v1/send`, {
-    method: 'POST',
-    headers: { authorization: `Bearer ${cluster.token('ann')}` },
-    body: JSON.stringify({ to: 'kim', client_msg_id: `http-${body}`, body }),
-  });
+  const call = (body) =>
+    fetch(`http://127.0.0.1:${cluster.port}/v1/send`, {
+      method: 'POST',
+      headers: { authorization: `Bearer ${cluster.token('ann')}` },
+      body: JSON.stringify({ to: 'kim', client_msg_id: `http-${body}`, body }),
+    });
   assert.equal((await call('damn')).status, 200);
   const refused = await call('spam');
   assert.equal(refused.status, 403);
@@ -282,18 +326,33 @@ test('the example of docs/hooks.md works, and gets what it has missed', async ()
   const child = run(process.execPath, ['example.mjs'], { cwd: dir, stdio: ['ignore', 'pipe', 'inherit'] });
   let printed = '';
   child.stdout.on('data', (text) => (printed += text));
-  await until('it has all', () => ['ann hello 🙂', 'ann one', 'ann two', 'ann meanwhile'].every((text) => printed.includes(`text ${text}\n`)), 60000, () => printed + hooks());
+  await until(
+    'it has all',
+    () => ['ann hello 🙂', 'ann one', 'ann two', 'ann meanwhile'].every((text) => printed.includes(`text ${text}\n`)),
+    60000,
+    () => printed + hooks(),
+  );
   child.kill();
   await child.ended;
 });
 
 test('the bot of docs/hooks.md answers once, though it is told twice', async () => {
-  const key = execFileSync(cluster.binary, ['key', 'make', 'bot', '--rights', 'send', '--data', cluster.data], { encoding: 'utf8', stdio: 'pipe' }).trim();
-  const post = (type, fields) => fetch(`http://127.0.0.1:${cluster.port}/v1/${type}`, { method: 'POST', headers: { authorization: `Bearer ${key}` }, body: JSON.stringify(fields) });
+  const key = execFileSync(cluster.binary, ['key', 'make', 'bot', '--rights', 'send', '--data', cluster.data], {
+    encoding: 'utf8',
+    stdio: 'pipe',
+  }).trim();
+  const post = (type, fields) =>
+    fetch(`http://127.0.0.1:${cluster.port}/v1/${type}`, {
+      method: 'POST',
+      headers: { authorization: `Bearer ${key}` },
+      body: JSON.stringify(fields),
+    });
   await until('the edge knows the key', async () => (await post('ping', {})).ok);
   const sent = [];
   const ask = async (type, fields) => {
-    const response = await until('it is taken', async () => [await post(type, fields)].find(({ status }) => ![429, 503].includes(status)));
+    const response = await until('it is taken', async () =>
+      [await post(type, fields)].find(({ status }) => ![429, 503].includes(status)),
+    );
     sent.push(await response.json());
   };
   const [code] = /^async function answer.*?^}/ms.exec(readFileSync('docs/hooks.md', 'utf8'));
@@ -305,9 +364,20 @@ test('the bot of docs/hooks.md answers once, though it is told twice', async () 
   };
   try {
     const { chat } = await ann.request('send', { to: 'app', client_msg_id: 'q', body: 'Where is my order?' });
-    await until('the backend is told of the answer', () => backend.texts(chat).length === 2, 60000, () => JSON.stringify(sent));
+    await until(
+      'the backend is told of the answer',
+      () => backend.texts(chat).length === 2,
+      60000,
+      () => JSON.stringify(sent),
+    );
     assert.deepEqual(backend.texts(chat), ['Where is my order?', 'We are looking into it.']);
-    assert.deepEqual(sent.map(({ seq, dup }) => [seq, dup]), [[2, undefined], [2, true]]);
+    assert.deepEqual(
+      sent.map(({ seq, dup }) => [seq, dup]),
+      [
+        [2, undefined],
+        [2, true],
+      ],
+    );
   } finally {
     backend.answer = async () => 200;
   }
@@ -318,7 +388,8 @@ test('a new secret needs no restart, and for a while both count', async () => {
   writeFileSync(join(cluster.data, 'hook.key'), `${second}\n${first}\n`);
   const { chat } = await ann.send({ to: 'eve' }, '0');
   const texts = ['0'];
-  for (; backend.signatures.events < 2 || backend.signatures.before < 2; await sleep(200)) { // the file is read again after 5 s
+  for (; backend.signatures.events < 2 || backend.signatures.before < 2; await sleep(200)) {
+    // the file is read again after 5 s
     texts.push(String(texts.length));
     await ann.send({ chat }, texts.at(-1));
     await told(chat, texts);

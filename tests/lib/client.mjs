@@ -50,7 +50,10 @@ export class Client {
   ready(ms = 60000) {
     if (this.state === 'ready') return Promise.resolve();
     return new Promise((resolve, reject) => {
-      const fail = () => (clearTimeout(timer), reject(new Error(`${this.user}/${this.device} is not logged in: ${JSON.stringify(this.seen)}`)));
+      const fail = () => (
+        clearTimeout(timer),
+        reject(new Error(`${this.user}/${this.device} is not logged in: ${JSON.stringify(this.seen)}`))
+      );
       const timer = setTimeout(fail, ms);
       this.waiters.push({ done: () => (clearTimeout(timer), resolve()), fail });
     });
@@ -119,7 +122,16 @@ export class Client {
       open: () => {
         const cursor = this.cursor && { cursor: this.cursor };
         this.attempt = Math.max(Date.now(), (this.attempt ?? 0) + 1);
-        connection.send(JSON.stringify({ type: 'hello', id: this.nextId++, token: this.token, device: this.device, attempt: this.attempt, ...cursor }));
+        connection.send(
+          JSON.stringify({
+            type: 'hello',
+            id: this.nextId++,
+            token: this.token,
+            device: this.device,
+            attempt: this.attempt,
+            ...cursor,
+          }),
+        );
       },
       text: (text) => {
         for (const line of text.split('\n')) if (line && this.connection === connection) this.event(JSON.parse(line));
@@ -155,7 +167,8 @@ export class Client {
   ack() {
     this.ackTimer ??= setTimeout(() => {
       this.ackTimer = null;
-      if (this.state === 'ready') this.connection.send(JSON.stringify({ type: 'ack', inbox_seq: this.cursor.inbox_seq }));
+      if (this.state === 'ready')
+        this.connection.send(JSON.stringify({ type: 'ack', inbox_seq: this.cursor.inbox_seq }));
     }, ACK_MS);
   }
 
@@ -168,7 +181,8 @@ export class Client {
     if (event.type === 'message') return this.message(event);
     if (event.type === 'resync') return this.resync(event);
     if (event.type === 'pong') return this.pong(event);
-    for (const person of event.type === 'presence' ? (event.users ?? []) : []) this.people[person.user] = { ...person, at: now() };
+    for (const person of event.type === 'presence' ? (event.users ?? []) : [])
+      this.people[person.user] = { ...person, at: now() };
     if (event.type === 'typing' || event.type === 'read.by') return this.hints.push(event);
     if (event.type === 'reconnect') {
       this.seen.reconnects++;
@@ -227,7 +241,11 @@ export class Client {
     const all = [];
     let page;
     do {
-      page = await this.request('history', { chat, limit: 200, ...(all.length > 0 ? { after: all.at(-1).seq } : { from_start: true }) });
+      page = await this.request('history', {
+        chat,
+        limit: 200,
+        ...(all.length > 0 ? { after: all.at(-1).seq } : { from_start: true }),
+      });
       all.push(...(page.messages ?? []));
     } while (page.has_more);
     return { messages: all, last: page.last_seq };

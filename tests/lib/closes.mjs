@@ -3,10 +3,26 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 
 // Arguments for strace, to be followed by the command. LeakSanitizer does not work under ptrace.
-export const traceCloses = (file) => ['-f', '-q', '--seccomp-bpf', '-o', file, '-e', 'trace=close', '-E', 'LSAN_OPTIONS=detect_leaks=0'];
+export const traceCloses = (file) => [
+  '-f',
+  '-q',
+  '--seccomp-bpf',
+  '-o',
+  file,
+  '-e',
+  'trace=close',
+  '-E',
+  'LSAN_OPTIONS=detect_leaks=0',
+];
 
 export function assertNoDoubleClose(file) {
   const lines = readFileSync(file, 'utf8').split('\n');
-  assert.ok(lines.some((line) => /close\(\d+\) += 0/.test(line)), 'strace recorded no close()');
-  assert.deepEqual(lines.filter((line) => line.includes('EBADF')), []);
+  assert.ok(
+    lines.some((line) => /close\(\d+\) += 0/.test(line)),
+    'strace recorded no close()',
+  );
+  assert.deepEqual(
+    lines.filter((line) => line.includes('EBADF')),
+    [],
+  );
 }

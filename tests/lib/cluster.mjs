@@ -104,11 +104,29 @@ export class Cluster {
     c.nodes = {}; // name -> { role, child }
     c.wrap = {}; // name -> command before the binary
     c.exits = []; // of nodes that ended when nobody killed them
-    execFileSync(binary, ['init', '--data', c.data, '--edges', edges, '--routers', routers, '--shards', shards, '--replicas', replicas, ...(push ? ['--push', push] : []), '--port', c.port]);
+    execFileSync(binary, [
+      'init',
+      '--data',
+      c.data,
+      '--edges',
+      edges,
+      '--routers',
+      routers,
+      '--shards',
+      shards,
+      '--replicas',
+      replicas,
+      ...(push ? ['--push', push] : []),
+      '--port',
+      c.port,
+    ]);
     mkdirSync(join(c.data, 'log'));
-    for (const line of execFileSync(binary, ['config', 'nodes', join(c.data, 'cluster.conf')], { encoding: 'utf8' }).split('\n')) {
+    for (const line of execFileSync(binary, ['config', 'nodes', join(c.data, 'cluster.conf')], {
+      encoding: 'utf8',
+    }).split('\n')) {
       const [name, role, , shard] = line.trim().split(/\s+/);
-      if (['store', 'router', 'push', 'edge'].includes(role)) c.nodes[name] = { role, child: null, ...(role === 'store' && { shard: Number(shard) }) };
+      if (['store', 'router', 'push', 'edge'].includes(role))
+        c.nodes[name] = { role, child: null, ...(role === 'store' && { shard: Number(shard) }) };
     }
     return c;
   }
@@ -126,7 +144,8 @@ export class Cluster {
     return c;
   }
 
-  names(role) { // in the order they start
+  names(role) {
+    // in the order they start
     const order = ['store', 'router', 'push', 'edge'];
     return Object.keys(this.nodes)
       .filter((name) => !role || this.nodes[name].role === role)
@@ -139,9 +158,21 @@ export class Cluster {
     assert.ok(!node.child, `${name} runs already`);
     const settings = { ...this.env.all, ...this.env[name], ...this.env[node.role], ...extra.env };
     const env = { ...process.env };
-    for (const [key, value] of Object.entries(settings)) env[key.includes('OPTIONS') ? key : `PARLEY_${key}`] = String(value);
-    const words = [...(this.wrap[name] ?? []), this.binaries[name] ?? this.binary, node.role, '--conf', join(this.data, 'cluster.conf'), '--keys',
-      extra.keys ?? join(this.data, 'keys'), '--node', name, '--data', this.data];
+    for (const [key, value] of Object.entries(settings))
+      env[key.includes('OPTIONS') ? key : `PARLEY_${key}`] = String(value);
+    const words = [
+      ...(this.wrap[name] ?? []),
+      this.binaries[name] ?? this.binary,
+      node.role,
+      '--conf',
+      join(this.data, 'cluster.conf'),
+      '--keys',
+      extra.keys ?? join(this.data, 'keys'),
+      '--node',
+      name,
+      '--data',
+      this.data,
+    ];
     const log = openSync(this.logFile(name), 'a');
     const child = run(words[0], words.slice(1), { env, stdio: ['ignore', log, log] });
     closeSync(log);
@@ -162,7 +193,11 @@ export class Cluster {
   // One message from and to a user of its own.
   async wait() {
     const { host, port } = this.address();
-    const child = run(this.binary, ['wait', '--data', this.data, '--url', `ws://${host}:${port}/v1/ws`, '--limit', 60], { stdio: ['ignore', 'ignore', 'inherit'] });
+    const child = run(
+      this.binary,
+      ['wait', '--data', this.data, '--url', `ws://${host}:${port}/v1/ws`, '--limit', 60],
+      { stdio: ['ignore', 'ignore', 'inherit'] },
+    );
     const { code } = await child.ended;
     if (code !== 0) throw new Error(`no message went through the cluster\n${this.tails()}`);
   }
@@ -207,8 +242,11 @@ export class Cluster {
   leads(name) {
     const { shard } = this.nodes[name];
     if (shard === undefined) return false;
-    const term = (store) => Number([...this.log(store).matchAll(/ event=leading shard=\d+ term=(\d+)/g)].at(-1)?.[1] ?? 0);
-    const terms = this.names('store').filter((store) => this.nodes[store].shard === shard).map(term);
+    const term = (store) =>
+      Number([...this.log(store).matchAll(/ event=leading shard=\d+ term=(\d+)/g)].at(-1)?.[1] ?? 0);
+    const terms = this.names('store')
+      .filter((store) => this.nodes[store].shard === shard)
+      .map(term);
     return term(name) > 0 && term(name) === Math.max(...terms);
   }
 
@@ -225,7 +263,9 @@ export class Cluster {
   }
 
   tails() {
-    return this.names().map((name) => this.tail(name)).join('');
+    return this.names()
+      .map((name) => this.tail(name))
+      .join('');
   }
 
   // Made here, not by the binary: a second hand at the same signature.
@@ -247,17 +287,27 @@ export class Cluster {
   async stop({ quiet = false, keep = false } = {}) {
     const bad = [];
     for (const role of ['edge', 'router', 'push', 'store']) {
-      await Promise.all(this.names(role).filter((name) => this.nodes[name].child).map(async (name) => {
-        const how = await (quiet ? this.kill(name) : this.term(name));
-        if (!quiet && how.code !== 0) bad.push(`${name} ended with ${how.code ?? how.signal}`);
-      }));
+      await Promise.all(
+        this.names(role)
+          .filter((name) => this.nodes[name].child)
+          .map(async (name) => {
+            const how = await (quiet ? this.kill(name) : this.term(name));
+            if (!quiet && how.code !== 0) bad.push(`${name} ended with ${how.code ?? how.signal}`);
+          }),
+      );
     }
-    for (const { name, code, signal, error } of this.exits) bad.push(`${name} ended by itself: ${error ?? code ?? signal}`);
+    for (const { name, code, signal, error } of this.exits)
+      bad.push(`${name} ended by itself: ${error ?? code ?? signal}`);
     for (const name of this.names()) {
       const found = /^.*(AddressSanitizer|LeakSanitizer|runtime error|Assertion).*$/m.exec(this.log(name));
       if (found) bad.push(`${name}: ${found[0]}`);
     }
-    const tails = bad.length > 0 ? this.names().map((name) => this.tail(name, 60)).join('') : '';
+    const tails =
+      bad.length > 0
+        ? this.names()
+            .map((name) => this.tail(name, 60))
+            .join('')
+        : '';
     if (!keep) {
       rmSync(this.data, { recursive: true, force: true });
       directories.delete(this.data);
@@ -270,7 +320,9 @@ export class Cluster {
 export function get(port, path) {
   return new Promise((done, fail) => {
     let text = '';
-    const socket = connect(port, '127.0.0.1', () => socket.write(`GET ${path} HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\n\r\n`));
+    const socket = connect(port, '127.0.0.1', () =>
+      socket.write(`GET ${path} HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\n\r\n`),
+    );
     socket.setEncoding('utf8');
     socket.on('data', (chunk) => (text += chunk));
     socket.on('error', fail);

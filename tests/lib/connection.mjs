@@ -26,7 +26,8 @@ export class Connection {
     this.drop();
   }
 
-  drop() { // without a word
+  drop() {
+    // without a word
     this.closed = true;
     this.socket.destroy();
   }

@@ -7,7 +7,10 @@ const DISK_WAIT_MS = 20000; // until a store has met its failing sync
 
 // May this machine trace processes? strace faults need it.
 export function canTrace() {
-  return spawnSync('strace', ['-q', '-o', '/dev/null', '-e', 'inject=fdatasync:error=EIO', 'true'], { stdio: 'ignore' }).status === 0;
+  return (
+    spawnSync('strace', ['-q', '-o', '/dev/null', '-e', 'inject=fdatasync:error=EIO', 'true'], { stdio: 'ignore' })
+      .status === 0
+  );
 }
 
 export class Faults {
@@ -33,7 +36,12 @@ export class Faults {
       ['cut-one-way', 5, () => this.cut(false)],
       ['cut-leader', 4, () => this.cutLeader()],
       ...(clients.length > 0 ? [['drop', 6, () => this.drop()]] : []),
-      ...(traces ? [['disk-eio', 3, () => this.diskFails()], ['disk-full', 2, () => this.diskFull()]] : []),
+      ...(traces
+        ? [
+            ['disk-eio', 3, () => this.diskFails()],
+            ['disk-full', 2, () => this.diskFull()],
+          ]
+        : []),
     ].filter(([kind]) => !only || only.includes(kind));
     this.pairs = this.pairsOf();
   }
@@ -58,7 +66,9 @@ export class Faults {
     const { cluster } = this;
     const [stores, routers, edges] = ['store', 'router', 'edge'].map((role) => cluster.names(role));
     return [
-      ...stores.flatMap((a) => stores.filter((b) => a < b && cluster.nodes[a].shard === cluster.nodes[b].shard).map((b) => [a, b])),
+      ...stores.flatMap((a) =>
+        stores.filter((b) => a < b && cluster.nodes[a].shard === cluster.nodes[b].shard).map((b) => [a, b]),
+      ),
       ...routers.flatMap((a) => stores.map((b) => [a, b])),
       ...edges.flatMap((a) => routers.map((b) => [a, b])),
     ];
@@ -80,7 +90,7 @@ export class Faults {
 
   // Faults for ms; resolves when all are healed.
   async run(ms) {
-    for (const end = now() + ms; now() < end;) {
+    for (const end = now() + ms; now() < end; ) {
       await sleep(this.ms(200, 2200));
       if (this.running.size < this.atOnce) this.begin();
     }
@@ -93,11 +103,14 @@ export class Faults {
     this.beginning = fault; // what it says before it waits for anything is its text
     const begun = run();
     this.beginning = null;
-    const promise = begun.then((what) => {
-      if (!what) return; // nobody was free for it
-      fault.until = now();
-      this.done.push(fault);
-    }).catch((error) => this.bad.push(`${kind}: ${error.stack}`)).finally(() => this.running.delete(promise));
+    const promise = begun
+      .then((what) => {
+        if (!what) return; // nobody was free for it
+        fault.until = now();
+        this.done.push(fault);
+      })
+      .catch((error) => this.bad.push(`${kind}: ${error.stack}`))
+      .finally(() => this.running.delete(promise));
     this.running.add(promise);
   }
 
@@ -130,17 +143,23 @@ export class Faults {
     return this.hold(names, async () => {
       this.say(`${what} ${names.join(' ')}`);
       await Promise.all(names.map((name) => this.cluster.kill(name)));
-      await Promise.all(names.map(async (name) => {
-        await sleep(this.ms(0, longest));
-        this.cluster.start(name);
-      }));
+      await Promise.all(
+        names.map(async (name) => {
+          await sleep(this.ms(0, longest));
+          this.cluster.start(name);
+        }),
+      );
     });
   }
 
   killShard() {
     const stores = this.cluster.names('store');
     const shard = this.cluster.nodes[this.any(stores)].shard;
-    return this.killMany('kill-shard', stores.filter((name) => this.cluster.nodes[name].shard === shard), 2500);
+    return this.killMany(
+      'kill-shard',
+      stores.filter((name) => this.cluster.nodes[name].shard === shard),
+      2500,
+    );
   }
 
   killAll() {
@@ -178,7 +197,15 @@ export class Faults {
 
   cut(both) {
     const [a, b] = this.random() < 0.5 ? this.any(this.pairs) : [...this.any(this.pairs)].reverse();
-    return this.cutFor(both ? [[a, b], [b, a]] : [[a, b]], this.ms(1000, 10000));
+    return this.cutFor(
+      both
+        ? [
+            [a, b],
+            [b, a],
+          ]
+        : [[a, b]],
+      this.ms(1000, 10000),
+    );
   }
 
   // Devices lose their connection, as in a tunnel.
@@ -194,17 +221,37 @@ export class Faults {
     const leaders = this.cluster.names('store').filter((name) => this.cluster.leads(name));
     if (leaders.length === 0) return false;
     const leader = this.any(leaders);
-    const peers = this.pairs.filter((pair) => pair.includes(leader)).map((pair) => pair.find((name) => name !== leader))
+    const peers = this.pairs
+      .filter((pair) => pair.includes(leader))
+      .map((pair) => pair.find((name) => name !== leader))
       .filter((name) => this.cluster.nodes[name].role === 'store');
     const way = Math.floor(this.random() * 3); // out, in, both
-    return this.cutFor(peers.flatMap((peer) => [...(way !== 1 ? [[leader, peer]] : []), ...(way !== 0 ? [[peer, leader]] : [])]), this.ms(1000, 10000));
+    return this.cutFor(
+      peers.flatMap((peer) => [...(way !== 1 ? [[leader, peer]] : []), ...(way !== 0 ? [[peer, leader]] : [])]),
+      this.ms(1000, 10000),
+    );
   }
 
   // ---- disks ----
 
   // The n-th sync of a running store and all after it fail, until strace is told to go.
   trace(name, inject) {
-    const child = spawn('strace', ['-f', '-q', '-o', '/dev/null', '-e', 'trace=fdatasync', '-e', `inject=fdatasync:${inject}`, '-p', this.cluster.nodes[name].child.pid], { stdio: 'ignore' });
+    const child = spawn(
+      'strace',
+      [
+        '-f',
+        '-q',
+        '-o',
+        '/dev/null',
+        '-e',
+        'trace=fdatasync',
+        '-e',
+        `inject=fdatasync:${inject}`,
+        '-p',
+        this.cluster.nodes[name].child.pid,
+      ],
+      { stdio: 'ignore' },
+    );
     const gone = new Promise((done) => child.once('exit', done));
     return { gone, end: () => (child.kill('SIGTERM'), gone) };
   }

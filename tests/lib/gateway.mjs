@@ -34,12 +34,15 @@ export class Gateway {
 
   #pass(request, answer) {
     const { method, url, headers } = request;
-    const further = http.request({ host: '127.0.0.1', port: this.edgePort, agent: this.agent, method, path: url, headers }, (back) => {
-      this.polls += back.statusCode === 200 && url === '/v1/poll';
-      answer.writeHead(back.statusCode, back.headers);
-      back.on('error', () => answer.destroy()); // the edge died before its end
-      back.pipe(answer);
-    });
+    const further = http.request(
+      { host: '127.0.0.1', port: this.edgePort, agent: this.agent, method, path: url, headers },
+      (back) => {
+        this.polls += back.statusCode === 200 && url === '/v1/poll';
+        answer.writeHead(back.statusCode, back.headers);
+        back.on('error', () => answer.destroy()); // the edge died before its end
+        back.pipe(answer);
+      },
+    );
     further.on('error', () => (answer.headersSent ? answer.destroy() : answer.writeHead(502).end('the edge is away')));
     request.on('error', () => {});
     answer.on('close', () => answer.writableFinished || further.destroy());
@@ -57,7 +60,8 @@ export class Gateway {
     }
     const edge = net.connect(this.edgePort, '127.0.0.1');
     edge.write(`${request.method} ${request.url} HTTP/1.1\r\n`);
-    for (let i = 0; i < request.rawHeaders.length; i += 2) edge.write(`${request.rawHeaders[i]}: ${request.rawHeaders[i + 1]}\r\n`);
+    for (let i = 0; i < request.rawHeaders.length; i += 2)
+      edge.write(`${request.rawHeaders[i]}: ${request.rawHeaders[i + 1]}\r\n`);
     edge.write('\r\n');
     edge.write(head);
     this.sockets.add(socket);

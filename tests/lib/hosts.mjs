@@ -18,7 +18,8 @@ function ip(...words) {
   return execFileSync('ip', words, { encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] });
 }
 
-function quietly(...words) { // to take away what may be gone
+function quietly(...words) {
+  // to take away what may be gone
   try {
     return ip(...words);
   } catch {
@@ -35,7 +36,10 @@ function alive(number) {
 }
 
 function namespaces() {
-  return quietly('netns', 'list').split('\n').map((line) => line.split(' ')[0]).filter((name) => /^p\.\d+\./.test(name));
+  return quietly('netns', 'list')
+    .split('\n')
+    .map((line) => line.split(' ')[0])
+    .filter((name) => /^p\.\d+\./.test(name));
 }
 
 function bridges() {
@@ -68,7 +72,11 @@ export function whyNoHosts() {
     ip('link', 'add', bridge, 'type', 'bridge');
     return null;
   } catch (error) {
-    return `no network namespaces here: ${String(error.stderr || error.message).trim().split('\n')[0]}`;
+    return `no network namespaces here: ${
+      String(error.stderr || error.message)
+        .trim()
+        .split('\n')[0]
+    }`;
   } finally {
     quietly('netns', 'del', name);
     quietly('link', 'del', bridge);
@@ -91,7 +99,8 @@ export class Hosts extends Cluster {
   lay() {
     const taken = ip('-4', '-o', 'addr');
     let net;
-    do net = `10.77.${1 + Math.floor(Math.random() * 250)}`; while (taken.includes(`${net}.`));
+    do net = `10.77.${1 + Math.floor(Math.random() * 250)}`;
+    while (taken.includes(`${net}.`));
     ip('link', 'add', bridge, 'type', 'bridge', 'forward_delay', '0', 'stp_state', '0');
     ip('addr', 'add', `${net}.${HERE}/24`, 'dev', bridge);
     ip('link', 'set', bridge, 'up');
@@ -108,7 +117,10 @@ export class Hosts extends Cluster {
       ip('-n', ns, 'link', 'set', 'lo', 'up');
       ip('-n', ns, 'link', 'set', 'eth0', 'up');
       this.wrap[name] = ['ip', 'netns', 'exec', ns];
-      conf = conf.replace(new RegExp(`(\\n    ${name}\\n(?:        .*\\n)*?        endpoint = )"[^"]*"`), `$1"tcp://${node.address}:${PORT}"`);
+      conf = conf.replace(
+        new RegExp(`(\\n    ${name}\\n(?:        .*\\n)*?        endpoint = )"[^"]*"`),
+        `$1"tcp://${node.address}:${PORT}"`,
+      );
     });
     writeFileSync(file, conf);
   }
@@ -132,7 +144,8 @@ export class Hosts extends Cluster {
     const key = `${from}>${to}`;
     const before = this.cuts.get(key) ?? 0;
     this.cuts.set(key, before + by);
-    if (before + Math.max(by, 0) === 1) ip('-n', namespace(from), 'route', verb, 'blackhole', `${this.nodes[to].address}/32`);
+    if (before + Math.max(by, 0) === 1)
+      ip('-n', namespace(from), 'route', verb, 'blackhole', `${this.nodes[to].address}/32`);
   }
 
   takeAway() {

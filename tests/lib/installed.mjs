@@ -8,13 +8,33 @@ const sanitize = { asan: ['-fsanitize=address,undefined'], tsan: ['-fsanitize=th
 
 export function install(dir) {
   const prefix = join(dir, 'usr');
-  const env = { ...process.env, PKG_CONFIG_PATH: join(prefix, 'lib/pkgconfig'), LD_LIBRARY_PATH: join(prefix, 'lib'),
-    ASAN_OPTIONS: 'detect_stack_use_after_return=0' };
-  execFileSync('make', ['-s', `MODE=${mode}`, 'install-lib', `PREFIX=${prefix}`], { stdio: ['ignore', 'ignore', 'inherit'] });
-  const config = (...words) => execFileSync('pkg-config', [...words, 'libparley'], { env, encoding: 'utf8' }).trim().split(/\s+/);
+  const env = {
+    ...process.env,
+    PKG_CONFIG_PATH: join(prefix, 'lib/pkgconfig'),
+    LD_LIBRARY_PATH: join(prefix, 'lib'),
+    ASAN_OPTIONS: 'detect_stack_use_after_return=0',
+  };
+  execFileSync('make', ['-s', `MODE=${mode}`, 'install-lib', `PREFIX=${prefix}`], {
+    stdio: ['ignore', 'ignore', 'inherit'],
+  });
+  const config = (...words) =>
+    execFileSync('pkg-config', [...words, 'libparley'], { env, encoding: 'utf8' })
+      .trim()
+      .split(/\s+/);
   // Make the program DIR/NAME of a source; words: with what to link it, if not with the shared library.
   const compile = (source, name, ...words) => {
-    const flags = ['-std=gnu11', '-Wall', '-Wextra', '-Werror', '-g', ...sanitize, ...config('--cflags'), resolve(source), '-o', join(dir, name)];
+    const flags = [
+      '-std=gnu11',
+      '-Wall',
+      '-Wextra',
+      '-Werror',
+      '-g',
+      ...sanitize,
+      ...config('--cflags'),
+      resolve(source),
+      '-o',
+      join(dir, name),
+    ];
     execFileSync('gcc', [...flags, ...(words.length ? words : config('--libs'))], { cwd: dir, env });
   };
   return { prefix, env, config, compile };

@@ -2,7 +2,8 @@
 // no --test-timeout.
 const seconds = Number(process.env.FILE_SECONDS ?? 480);
 
-if (process.env.NODE_TEST_CONTEXT) { // not the runner itself, nor what tests start
+if (process.env.NODE_TEST_CONTEXT) {
+  // not the runner itself, nor what tests start
   delete process.env.NODE_OPTIONS;
   setTimeout(() => {
     process.stderr.write(`error: it still ran after ${seconds} s\n`);

@@ -6,7 +6,10 @@ import assert from 'node:assert/strict';
 
 export class Load {
   // users: how many people; devices: devices of each, the n-th of people[i] for i < devices.length is devices[i] (default 1).
-  static async start(cluster, { users = 4, devices = [], seed = 1, pause = 40, patient = false, recorder = new Recorder(cluster.data) } = {}) {
+  static async start(
+    cluster,
+    { users = 4, devices = [], seed = 1, pause = 40, patient = false, recorder = new Recorder(cluster.data) } = {},
+  ) {
     const load = new Load();
     load.cluster = cluster;
     load.recorder = recorder;
@@ -19,10 +22,16 @@ export class Load {
     const also = recorder.delivered?.bind(recorder);
     recorder.delivered = (event, client) => (also?.(event, client), load.delivered(event));
     load.clients = load.people.flatMap((user, i) =>
-      Array.from({ length: devices[i] ?? 1 }, (_, d) => new Client(cluster, user, { device: `d${d}`, recorder: load.recorder, patient })));
+      Array.from(
+        { length: devices[i] ?? 1 },
+        (_, d) => new Client(cluster, user, { device: `d${d}`, recorder: load.recorder, patient }),
+      ),
+    );
     await Promise.all(load.clients.map((client) => client.start()));
     const [first, ...others] = load.people;
-    const made = await load.of(first).request('chat.create', { client_msg_id: 'make-the-group', kind: 'group', name: 'all', members: others });
+    const made = await load
+      .of(first)
+      .request('chat.create', { client_msg_id: 'make-the-group', kind: 'group', name: 'all', members: others });
     load.group = made.chat;
     load.members[made.chat] = load.people;
     return load;
@@ -35,7 +44,9 @@ export class Load {
   // Everybody starts to talk; resolves when talking is over.
   talk() {
     this.talking = true;
-    this.running = Promise.all(this.clients.map((client) => this.chatter(client))).catch((error) => (this.failed ??= error));
+    this.running = Promise.all(this.clients.map((client) => this.chatter(client))).catch(
+      (error) => (this.failed ??= error),
+    );
   }
 
   async chatter(client) {
@@ -45,12 +56,18 @@ export class Load {
       const target = other === client.user || this.random() < 0.25 ? { chat: this.group } : { to: other };
       const client_msg_id = `${client.device}-${n}`;
       const begin = now();
-      const sending = client.send(target, `${begin} ${client.user} ${client_msg_id} ${'é'.repeat(Math.floor(this.random() * 40))}`, client_msg_id)
+      const sending = client
+        .send(
+          target,
+          `${begin} ${client.user} ${client_msg_id} ${'é'.repeat(Math.floor(this.random() * 40))}`,
+          client_msg_id,
+        )
         .then((ack) => {
           this.slow.push({ what: 'acked', from: begin, took: now() - begin });
           this.members[ack.chat] ??= [client.user, other];
         });
-      if (i % 4 === 3) await sending; // up to four on their way
+      if (i % 4 === 3)
+        await sending; // up to four on their way
       else sending.catch((error) => (this.failed ??= error));
       await sleep(this.random() * 2 * this.pause);
     }
@@ -59,7 +76,12 @@ export class Load {
   // Resolves when n more sends were acked.
   async acked(n, ms = 120000) {
     const { acks } = this.recorder;
-    await until(`${n} more acks`, () => this.failed || this.recorder.acks >= acks + n, ms, () => this.describe());
+    await until(
+      `${n} more acks`,
+      () => this.failed || this.recorder.acks >= acks + n,
+      ms,
+      () => this.describe(),
+    );
     if (this.failed) throw this.failed;
   }
 
@@ -70,7 +92,12 @@ export class Load {
 
   // The longest time a message took that was on its way at some time within [from, to].
   longest(what, from, to) {
-    return Math.round(Math.max(0, ...this.slow.filter((s) => s.what === what && s.from < to && s.from + s.took > from).map((s) => s.took)));
+    return Math.round(
+      Math.max(
+        0,
+        ...this.slow.filter((s) => s.what === what && s.from < to && s.from + s.took > from).map((s) => s.took),
+      ),
+    );
   }
 
   // No new messages; every one on its way gets its ack, every device everything. Gives the ms both took.
@@ -78,19 +105,31 @@ export class Load {
     this.talking = false;
     const begin = now();
     const tell = () => this.describe();
-    await until('every send is answered', () => this.failed || this.clients.every((c) => c.pending.size === 0), ms, tell);
+    await until(
+      'every send is answered',
+      () => this.failed || this.clients.every((c) => c.pending.size === 0),
+      ms,
+      tell,
+    );
     if (this.failed) throw this.failed;
     await this.running;
     const answered = Math.round(now() - begin);
     const heads = new Map();
     for (const { chat, seq } of this.recorder.rows()) heads.set(chat, Math.max(heads.get(chat) ?? 0, seq));
-    const missing = () => this.clients.flatMap((client) => {
-      const got = new Map();
-      for (const { chat } of client.entries) got.set(chat, (got.get(chat) ?? 0) + 1);
-      return [...heads].filter(([chat, head]) => this.members[chat].includes(client.user) && (got.get(chat) ?? 0) < head)
-        .map(([chat, head]) => `${client.user}/${client.device} ${chat}: ${got.get(chat) ?? 0} of ${head}`);
-    });
-    await until('every device has everything', () => missing().length === 0, ms, () => `${missing().join('\n')}\n${tell()}`);
+    const missing = () =>
+      this.clients.flatMap((client) => {
+        const got = new Map();
+        for (const { chat } of client.entries) got.set(chat, (got.get(chat) ?? 0) + 1);
+        return [...heads]
+          .filter(([chat, head]) => this.members[chat].includes(client.user) && (got.get(chat) ?? 0) < head)
+          .map(([chat, head]) => `${client.user}/${client.device} ${chat}: ${got.get(chat) ?? 0} of ${head}`);
+      });
+    await until(
+      'every device has everything',
+      () => missing().length === 0,
+      ms,
+      () => `${missing().join('\n')}\n${tell()}`,
+    );
     const complete = Math.round(now() - begin);
     await sleep(300); // what comes twice would come now
     return { answered, complete };
@@ -98,9 +137,17 @@ export class Load {
 
   // History against the acks, devices against history.
   async check() {
-    const chats = await checkHistory(this.cluster, this.recorder.rows(), Object.fromEntries(Object.entries(this.members).map(([chat, users]) => [chat, users[0]])));
+    const chats = await checkHistory(
+      this.cluster,
+      this.recorder.rows(),
+      Object.fromEntries(Object.entries(this.members).map(([chat, users]) => [chat, users[0]])),
+    );
     const bad = this.clients.flatMap((client) =>
-      compareDevice(client, Object.fromEntries(Object.entries(chats).filter(([chat]) => this.members[chat].includes(client.user)))));
+      compareDevice(
+        client,
+        Object.fromEntries(Object.entries(chats).filter(([chat]) => this.members[chat].includes(client.user))),
+      ),
+    );
     assert.ok(bad.length === 0, `${bad.slice(0, 20).join('\n')}\n${this.describe()}`);
     return Object.values(chats).reduce((n, messages) => n + messages.length, 0);
   }
@@ -112,7 +159,10 @@ export class Load {
   }
 
   describe() {
-    const seen = this.clients.map((c) => `${c.user}/${c.device} ${c.state} on ${c.node}: ${c.entries.length} entries, ${c.pending.size} waiting, ${JSON.stringify(summary(c.seen))}`);
+    const seen = this.clients.map(
+      (c) =>
+        `${c.user}/${c.device} ${c.state} on ${c.node}: ${c.entries.length} entries, ${c.pending.size} waiting, ${JSON.stringify(summary(c.seen))}`,
+    );
     return `${seen.join('\n')}\n${this.cluster.tails()}`;
   }
 }

@@ -38,10 +38,16 @@ export class Poller {
     this.seen.polls++;
     const body = [this.hello(), ...frames].map((frame) => JSON.stringify(frame)).join('\n');
     const { status, text } = await request(this.cluster.port, '/v1/poll', {
-      method: 'POST', body, agent: this.agent, headers: { Authorization: `Bearer ${this.token}`, 'Content-Type': 'application/json' },
+      method: 'POST',
+      body,
+      agent: this.agent,
+      headers: { Authorization: `Bearer ${this.token}`, 'Content-Type': 'application/json' },
     });
     this.seen.statuses[status] = (this.seen.statuses[status] ?? 0) + 1;
-    const came = text.split('\n').filter(Boolean).map((line) => JSON.parse(line));
+    const came = text
+      .split('\n')
+      .filter(Boolean)
+      .map((line) => JSON.parse(line));
     for (const frame of came) this.take(frame);
     return Object.assign(came, { status });
   }

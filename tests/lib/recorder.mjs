@@ -22,15 +22,24 @@ export class Recorder {
   }
 
   rows() {
-    return readFileSync(this.file, 'utf8').trimEnd().split('\n').filter(Boolean).map((line) => {
-      const [chat, seq, message_id, client_msg_id, user] = line.split(' ');
-      return { chat, seq: Number(seq), message_id, client_msg_id, user };
-    });
+    return readFileSync(this.file, 'utf8')
+      .trimEnd()
+      .split('\n')
+      .filter(Boolean)
+      .map((line) => {
+        const [chat, seq, message_id, client_msg_id, user] = line.split(' ');
+        return { chat, seq: Number(seq), message_id, client_msg_id, user };
+      });
   }
 
   // The same as `parley store salvage --acks` reads it.
   plain(file) {
-    writeFileSync(file, this.rows().map(({ chat, seq }) => `${chat} ${seq}\n`).join(''));
+    writeFileSync(
+      file,
+      this.rows()
+        .map(({ chat, seq }) => `${chat} ${seq}\n`)
+        .join(''),
+    );
     return file;
   }
 
@@ -58,7 +67,9 @@ export function compareChat(chat, messages, last, rows) {
     const m = bySender.get(`${row.user} ${row.client_msg_id}`);
     if (!m) bad.push(`${chat}: acked seq ${row.seq} (${row.user} ${row.client_msg_id}) is missing`);
     else if (m.seq !== row.seq || m.message_id !== row.message_id) {
-      bad.push(`${chat}: ${row.client_msg_id} was acked as ${row.seq}/${row.message_id}, history says ${m.seq}/${m.message_id}`);
+      bad.push(
+        `${chat}: ${row.client_msg_id} was acked as ${row.seq}/${row.message_id}, history says ${m.seq}/${m.message_id}`,
+      );
     }
   }
   return bad.slice(0, 10);
@@ -78,14 +89,22 @@ export function compareDevice(client, chats) {
   for (const [chat, got] of per) {
     const want = chats[chat];
     for (let i = 0; i < Math.max(got.length, want.length); i++) {
-      const same = got[i] && want[i] && got[i].seq === want[i].seq && got[i].message_id === want[i].message_id && got[i].body === want[i].body;
+      const same =
+        got[i] &&
+        want[i] &&
+        got[i].seq === want[i].seq &&
+        got[i].message_id === want[i].message_id &&
+        got[i].body === want[i].body;
       if (!same) {
-        bad.push(`${who}: ${chat}: entry ${i + 1} is seq ${got[i]?.seq}, history has ${want[i]?.seq} (${got.length} of ${want.length})`);
+        bad.push(
+          `${who}: ${chat}: entry ${i + 1} is seq ${got[i]?.seq}, history has ${want[i]?.seq} (${got.length} of ${want.length})`,
+        );
         break;
       }
     }
   }
-  for (const fault of ['holes', 'repeats', 'resyncs']) if (client.seen[fault] > 0) bad.push(`${who}: ${client.seen[fault]} ${fault}`);
+  for (const fault of ['holes', 'repeats', 'resyncs'])
+    if (client.seen[fault] > 0) bad.push(`${who}: ${client.seen[fault]} ${fault}`);
   return bad.slice(0, 10);
 }
 
@@ -105,7 +124,14 @@ export async function checkHistory(cluster, rows, members) {
     }
     const { messages, last } = await readers.get(user).history(chat);
     chats[chat] = messages;
-    bad.push(...compareChat(chat, messages, last, rows.filter((row) => row.chat === chat)));
+    bad.push(
+      ...compareChat(
+        chat,
+        messages,
+        last,
+        rows.filter((row) => row.chat === chat),
+      ),
+    );
   }
   for (const reader of readers.values()) reader.stop();
   assert.ok(bad.length === 0, `${bad.slice(0, 20).join('\n')}\n${cluster.tails()}`);

@@ -5,7 +5,8 @@ const { writeFileSync } = require('node:fs');
 
 const marker = process.env.SPAWN_MARKER;
 
-if (marker && process.env.NODE_TEST_CONTEXT) { // the test file's process, not the parent `node --test`
+if (marker && process.env.NODE_TEST_CONTEXT) {
+  // the test file's process, not the parent `node --test`
   module.exports = channel('child_process'); // Node 18 drops a channel that is not referenced
   module.exports.subscribe(() => writeFileSync(marker, ''));
 }

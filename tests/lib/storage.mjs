@@ -20,7 +20,10 @@ class Bucket {
   }
 
   ask(method, path, body) {
-    const signed = aws4.sign({ service: 's3', region, method, host: `127.0.0.1:${this.port}`, path: `/files${path}`, body }, key);
+    const signed = aws4.sign(
+      { service: 's3', region, method, host: `127.0.0.1:${this.port}`, path: `/files${path}`, body },
+      key,
+    );
     return fetch(`http://127.0.0.1:${this.port}${signed.path}`, { method, body, headers: signed.headers });
   }
 
@@ -32,8 +35,11 @@ class Bucket {
   // All names that begin so.
   async names(prefix = '') {
     const names = [];
-    for (let goesOn = true; goesOn;) {
-      const answer = await this.ask('GET', `/?list-type=2&prefix=${prefix}&start-after=${encodeURIComponent(names.at(-1) ?? '')}`);
+    for (let goesOn = true; goesOn; ) {
+      const answer = await this.ask(
+        'GET',
+        `/?list-type=2&prefix=${prefix}&start-after=${encodeURIComponent(names.at(-1) ?? '')}`,
+      );
       const text = await answer.text();
       if (!answer.ok) throw new Error(`list: ${answer.status} ${text}`);
       names.push(...[...text.matchAll(/<Key>([^<]*)<\/Key>/g)].map(([, name]) => unescape(name)));
@@ -46,12 +52,17 @@ class Bucket {
 // Does the signature of the request fit? In a header, as the tests make it, or in the URL, as parley does.
 function isSigned(asked, url) {
   const header = /SignedHeaders=([^,]+), Signature=(\w+)/.exec(asked.headers.authorization);
-  const [names, signature] = header ? [header[1].split(';'), header[2]] : [url.searchParams.get('X-Amz-SignedHeaders')?.split(';') ?? [], url.searchParams.get('X-Amz-Signature')];
-  for (const name of ['X-Amz-Signature', 'X-Amz-Algorithm', 'X-Amz-Credential', 'X-Amz-SignedHeaders']) url.searchParams.delete(name);
+  const [names, signature] = header
+    ? [header[1].split(';'), header[2]]
+    : [url.searchParams.get('X-Amz-SignedHeaders')?.split(';') ?? [], url.searchParams.get('X-Amz-Signature')];
+  for (const name of ['X-Amz-Signature', 'X-Amz-Algorithm', 'X-Amz-Credential', 'X-Amz-SignedHeaders'])
+    url.searchParams.delete(name);
   const headers = Object.fromEntries(names.map((name) => [name, asked.headers[name]]));
   const path = url.pathname + url.search.replaceAll('+', '%20');
   const signed = aws4.sign({ service: 's3', region, method: asked.method, signQuery: !header, headers, path }, key);
-  const good = header ? /Signature=(\w+)/.exec(signed.headers.Authorization)[1] : new URL(signed.path, 'http://x').searchParams.get('X-Amz-Signature');
+  const good = header
+    ? /Signature=(\w+)/.exec(signed.headers.Authorization)[1]
+    : new URL(signed.path, 'http://x').searchParams.get('X-Amz-Signature');
   return good === signature;
 }
 
@@ -60,7 +71,9 @@ const PAGE = 7; // names in one list: the tests have several lists
 function list(objects, query) {
   const after = query.get('start-after') ?? '';
   const names = [...objects.keys()].filter((name) => name.startsWith(query.get('prefix') ?? '') && name > after).sort();
-  const contents = names.slice(0, PAGE).map((name) => `<Contents><Key>${escape(name)}</Key><Size>${objects.get(name).length}</Size></Contents>`);
+  const contents = names
+    .slice(0, PAGE)
+    .map((name) => `<Contents><Key>${escape(name)}</Key><Size>${objects.get(name).length}</Size></Contents>`);
   return `<ListBucketResult><IsTruncated>${names.length > PAGE}</IsTruncated>${contents.join('')}</ListBucketResult>`;
 }
 
@@ -68,30 +81,40 @@ function list(objects, query) {
 export async function standIn() {
   const objects = new Map();
   let bucket;
-  const server = http.createServer({ keepAliveTimeout: 0 }, async (asked, answer) => { // else it may close a connection just when it is used again
-    const pieces = [];
-    for await (const piece of asked) pieces.push(piece);
-    const url = new URL(asked.url, 'http://x');
-    const { searchParams: query } = new URL(asked.url, 'http://x');
-    const name = decodeURIComponent(url.pathname.slice('/files/'.length));
-    if (bucket.down) return answer.writeHead(503).end();
-    if (!isSigned(asked, url)) return answer.writeHead(403).end();
-    if (asked.method === 'PUT' && asked.headers['if-none-match'] === '*' && objects.has(name)) return answer.writeHead(412).end();
-    if (asked.method === 'PUT') objects.set(name, Buffer.concat(pieces));
-    if (asked.method === 'DELETE') return answer.writeHead(objects.delete(name) ? 204 : 404).end();
-    if (asked.method === 'PUT') return answer.end();
-    if (query.has('list-type')) return answer.end(list(objects, query));
-    const type = query.get('response-content-type');
-    answer.writeHead(objects.has(name) ? 200 : 404, type ? { 'Content-Type': type, 'Content-Disposition': query.get('response-content-disposition') } : {});
-    return answer.end(objects.get(name));
-  }).listen(0, '127.0.0.1');
+  const server = http
+    .createServer({ keepAliveTimeout: 0 }, async (asked, answer) => {
+      // else it may close a connection just when it is used again
+      const pieces = [];
+      for await (const piece of asked) pieces.push(piece);
+      const url = new URL(asked.url, 'http://x');
+      const { searchParams: query } = new URL(asked.url, 'http://x');
+      const name = decodeURIComponent(url.pathname.slice('/files/'.length));
+      if (bucket.down) return answer.writeHead(503).end();
+      if (!isSigned(asked, url)) return answer.writeHead(403).end();
+      if (asked.method === 'PUT' && asked.headers['if-none-match'] === '*' && objects.has(name))
+        return answer.writeHead(412).end();
+      if (asked.method === 'PUT') objects.set(name, Buffer.concat(pieces));
+      if (asked.method === 'DELETE') return answer.writeHead(objects.delete(name) ? 204 : 404).end();
+      if (asked.method === 'PUT') return answer.end();
+      if (query.has('list-type')) return answer.end(list(objects, query));
+      const type = query.get('response-content-type');
+      answer.writeHead(
+        objects.has(name) ? 200 : 404,
+        type ? { 'Content-Type': type, 'Content-Disposition': query.get('response-content-disposition') } : {},
+      );
+      return answer.end(objects.get(name));
+    })
+    .listen(0, '127.0.0.1');
   await new Promise((done) => server.once('listening', done));
   bucket = new Bucket(server.address().port, () => (server.closeAllConnections?.(), server.close()));
   return bucket;
 }
 
 // scripts/deps.sh puts it there.
-const places = [...(process.env.PATH ?? '').split(':'), join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'parley/seaweedfs/bin')];
+const places = [
+  ...(process.env.PATH ?? '').split(':'),
+  join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'parley/seaweedfs/bin'),
+];
 const sockets = '/tmp'; // it has some there, named seaweedfs-…-PORT.sock
 const weed = places.map((dir) => join(dir, 'weed')).find(existsSync);
 export const noSeaweed = weed ? false : 'SeaweedFS is not installed: scripts/deps.sh gets it where there is micromamba';
@@ -99,19 +122,57 @@ export const noSeaweed = weed ? false : 'SeaweedFS is not installed: scripts/dep
 export async function seaweed() {
   const dir = mkdtempSync(join(tmpdir(), 'parley-weed-'));
   const port = await freePort(3);
-  const ports = { 's3.port': port, 's3.port.grpc': port + 1000, 'master.port': port + 1001, 'master.port.grpc': port + 1002,
-    'volume.port': port + 2000, 'volume.port.grpc': port + 2001, 'filer.port': port + 2002, 'filer.port.grpc': port + 2003, 's3.port.iceberg': 0 };
-  writeFileSync(join(dir, 's3.json'), JSON.stringify({ identities: [{ name: 'parley', actions: ['Admin'], credentials: [{ accessKey: key.accessKeyId, secretKey: key.secretAccessKey }] }] }));
-  const words = ['server', `-dir=${dir}`, '-ip=127.0.0.1', '-ip.bind=127.0.0.1', '-s3', '-s3.iam=false', `-s3.config=${join(dir, 's3.json')}`,
-    '-filer.saveToFilerLimit=1048576', ...Object.entries(ports).map(([name, value]) => `-${name}=${value}`)];
+  const ports = {
+    's3.port': port,
+    's3.port.grpc': port + 1000,
+    'master.port': port + 1001,
+    'master.port.grpc': port + 1002,
+    'volume.port': port + 2000,
+    'volume.port.grpc': port + 2001,
+    'filer.port': port + 2002,
+    'filer.port.grpc': port + 2003,
+    's3.port.iceberg': 0,
+  };
+  writeFileSync(
+    join(dir, 's3.json'),
+    JSON.stringify({
+      identities: [
+        {
+          name: 'parley',
+          actions: ['Admin'],
+          credentials: [{ accessKey: key.accessKeyId, secretKey: key.secretAccessKey }],
+        },
+      ],
+    }),
+  );
+  const words = [
+    'server',
+    `-dir=${dir}`,
+    '-ip=127.0.0.1',
+    '-ip.bind=127.0.0.1',
+    '-s3',
+    '-s3.iam=false',
+    `-s3.config=${join(dir, 's3.json')}`,
+    '-filer.saveToFilerLimit=1048576',
+    ...Object.entries(ports).map(([name, value]) => `-${name}=${value}`),
+  ];
   const server = run(weed, words, { stdio: 'ignore', cwd: dir, env: { ...process.env, HOME: dir } });
   const bucket = new Bucket(port, async () => {
     server.kill('SIGKILL'); // asked politely it takes half a minute
     await server.ended;
     rmSync(dir, { recursive: true, force: true });
-    for (const name of readdirSync(sockets)) if (Object.values(ports).some((own) => own > 0 && name.endsWith(`-${own}.sock`))) rmSync(join(sockets, name));
+    for (const name of readdirSync(sockets))
+      if (Object.values(ports).some((own) => own > 0 && name.endsWith(`-${own}.sock`))) rmSync(join(sockets, name));
   });
-  await until('SeaweedFS has a bucket', () => bucket.ask('PUT', '').then((answer) => answer.ok, () => false), 60000);
+  await until(
+    'SeaweedFS has a bucket',
+    () =>
+      bucket.ask('PUT', '').then(
+        (answer) => answer.ok,
+        () => false,
+      ),
+    60000,
+  );
   for (const size of [1, 2]) await bucket.put('first', 'x'.repeat(size)); // it takes 20 s until it has room for more than one
   await bucket.ask('DELETE', '/first');
   return bucket;

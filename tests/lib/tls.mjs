@@ -12,18 +12,52 @@ const newKey = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes'
 export function certificate(dir, host) {
   openssl(dir, 'req', ...newKey, '-subj', `/CN=${host}`, '-keyout', 'key.pem', '-out', 'request.pem');
   writeFileSync(join(dir, 'names'), `subjectAltName=DNS:${host}`);
-  openssl(dir, 'x509', '-req', '-in', 'request.pem', '-CA', 'ca.pem', '-CAkey', 'ca.key', '-CAcreateserial', '-days', '2', '-extfile', 'names', '-out', 'cert.pem');
+  openssl(
+    dir,
+    'x509',
+    '-req',
+    '-in',
+    'request.pem',
+    '-CA',
+    'ca.pem',
+    '-CAkey',
+    'ca.key',
+    '-CAcreateserial',
+    '-days',
+    '2',
+    '-extfile',
+    'names',
+    '-out',
+    'cert.pem',
+  );
   return { key: readFileSync(join(dir, 'key.pem')), cert: readFileSync(join(dir, 'cert.pem')) };
 }
 
 // An edge behind TLS, with a certificate for localhost by an authority of the test's own, whose certificate is DIR/ca.pem.
 export async function tlsServer(dir, edgePort) {
-  openssl(dir, 'req', '-x509', ...newKey, '-days', '2', '-subj', '/CN=authority', '-keyout', 'ca.key', '-out', 'ca.pem');
+  openssl(
+    dir,
+    'req',
+    '-x509',
+    ...newKey,
+    '-days',
+    '2',
+    '-subj',
+    '/CN=authority',
+    '-keyout',
+    'ca.key',
+    '-out',
+    'ca.pem',
+  );
   const server = tls.createServer(certificate(dir, 'localhost'), (client) => {
     server.clients++;
     const edge = net.connect(edgePort, '127.0.0.1');
     client.pipe(edge).pipe(client);
-    for (const [one, other] of [[client, edge], [edge, client]]) one.on('error', () => other.destroy());
+    for (const [one, other] of [
+      [client, edge],
+      [edge, client],
+    ])
+      one.on('error', () => other.destroy());
   });
   server.clients = 0;
   server.on('tlsClientError', () => {});

@@ -18,22 +18,36 @@ export function version(name) {
 
 // The commit of the previous version; null when this clone does not have it.
 export function previousCommit() {
-  const name = process.env.PREVIOUS || readFileSync('tests/live/previous', 'utf8').split('\n').find((line) => line && !line.startsWith('#')).split(/\s/)[0];
-  const { status, stdout } = spawnSync('git', ['rev-parse', '-q', '--verify', `${name}^{commit}`], { encoding: 'utf8' });
+  const name =
+    process.env.PREVIOUS ||
+    readFileSync('tests/live/previous', 'utf8')
+      .split('\n')
+      .find((line) => line && !line.startsWith('#'))
+      .split(/\s/)[0];
+  const { status, stdout } = spawnSync('git', ['rev-parse', '-q', '--verify', `${name}^{commit}`], {
+    encoding: 'utf8',
+  });
   return status === 0 ? stdout.trim() : null;
 }
 
 // A source file as it was then, or is now.
-const source = (path, commit) => (commit ? execFileSync('git', ['show', `${commit}:${path}`], { encoding: 'utf8' }) : readFileSync(path, 'utf8'));
+const source = (path, commit) =>
+  commit ? execFileSync('git', ['show', `${commit}:${path}`], { encoding: 'utf8' }) : readFileSync(path, 'utf8');
 
 // The file of the source, then or now, that has a line with this.
 const fileWith = (pattern, commit) =>
-  execFileSync('git', ['grep', '-lE', pattern, ...(commit ? [commit] : []), '--', '*.c', '*.h'], { encoding: 'utf8' }).trim().split(':').at(-1);
+  execFileSync('git', ['grep', '-lE', pattern, ...(commit ? [commit] : []), '--', '*.c', '*.h'], { encoding: 'utf8' })
+    .trim()
+    .split(':')
+    .at(-1);
 
 // What a version says of itself: { link_min, link, level, format, format_min: only now, kinds: of log entries }.
 export function numbers(commit) {
-  const define = (name) => Number(new RegExp(`^#define ${name} (\\d+)`, 'm').exec(source(fileWith(`^#define ${name} `, commit), commit))[1]);
-  const handlers = /^static store_fsm_handler \*handler_of[^]*?^}/m.exec(source(fileWith('^static store_fsm_handler .handler_of', commit), commit))[0];
+  const define = (name) =>
+    Number(new RegExp(`^#define ${name} (\\d+)`, 'm').exec(source(fileWith(`^#define ${name} `, commit), commit))[1]);
+  const handlers = /^static store_fsm_handler \*handler_of[^]*?^}/m.exec(
+    source(fileWith('^static store_fsm_handler .handler_of', commit), commit),
+  )[0];
   return {
     link_min: define('LINK_VERSION_MIN'),
     link: define('LINK_VERSION'),
@@ -49,7 +63,9 @@ export function schema(file, commit) {
   const found = new Map();
   const text = source(`proto/${file}.proto`, commit).replace(/\/\/.*$/gm, '');
   const scopes = [];
-  for (const [, kind, scope, open, statement, close] of text.matchAll(/(?:\b(message|enum|oneof)\s+(\w+)\s*(\{))|([^;{}]+);|(\})/g)) {
+  for (const [, kind, scope, open, statement, close] of text.matchAll(
+    /(?:\b(message|enum|oneof)\s+(\w+)\s*(\{))|([^;{}]+);|(\})/g,
+  )) {
     if (open) scopes.push(kind === 'oneof' ? scopes.at(-1) : scope);
     else if (close) scopes.pop();
     else {

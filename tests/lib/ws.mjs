@@ -136,7 +136,12 @@ export class Raw {
       if (!m.fin) continue;
       const parts = this.parts;
       this.parts = undefined;
-      return { opcode: parts[0].opcode, fin: true, payload: Buffer.concat(parts.map((p) => p.payload)), fragments: parts.length };
+      return {
+        opcode: parts[0].opcode,
+        fin: true,
+        payload: Buffer.concat(parts.map((p) => p.payload)),
+        fragments: parts.length,
+      };
     }
   }
 
@@ -171,7 +176,9 @@ export class Raw {
 }
 
 export function acceptOf(key) {
-  return createHash('sha1').update(key + '258EAFA5-E914-47DA-95CA-C5AB0DC85B11').digest('base64');
+  return createHash('sha1')
+    .update(key + '258EAFA5-E914-47DA-95CA-C5AB0DC85B11')
+    .digest('base64');
 }
 
 // The handshake's request. headers: added or, with null, left out.
@@ -185,6 +192,8 @@ export function handshake(host, headers = {}, path = '/v1/ws', method = 'GET') {
     'Sec-WebSocket-Protocol': 'parley.v1.json',
     ...headers,
   };
-  const lines = Object.entries(all).filter(([, value]) => value !== null).map(([name, value]) => `${name}: ${value}`);
+  const lines = Object.entries(all)
+    .filter(([, value]) => value !== null)
+    .map(([name, value]) => `${name}: ${value}`);
   return `${method} ${path} HTTP/1.1\r\n${lines.join('\r\n')}\r\n\r\n`;
 }

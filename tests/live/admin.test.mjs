@@ -11,7 +11,9 @@ let cluster;
 const doors = {}; // node -> http://127.0.0.1:PORT
 
 function curl(url, ...options) {
-  const { status, stdout } = spawnSync('curl', ['-s', '-m', '10', '-w', '\n%{http_code}', ...options, url], { encoding: 'utf8' });
+  const { status, stdout } = spawnSync('curl', ['-s', '-m', '10', '-w', '\n%{http_code}', ...options, url], {
+    encoding: 'utf8',
+  });
   const cut = stdout.lastIndexOf('\n');
   return { exit: status, code: Number(stdout.slice(cut + 1)), body: stdout.slice(0, cut) };
 }
@@ -30,19 +32,28 @@ function checkPage(text, nodes) {
   assert.deepEqual(new Set([...text.matchAll(/node="([^"]+)"/g)].map((m) => m[1])), new Set(nodes));
 }
 
-const ready = (node) => until(`${node} is ready`, () => curl(`${doors[node]}/health/ready`).code === 200, 60000, () => cluster.tails());
+const ready = (node) =>
+  until(
+    `${node} is ready`,
+    () => curl(`${doors[node]}/health/ready`).code === 200,
+    60000,
+    () => cluster.tails(),
+  );
 
 before(async () => {
   cluster = await Cluster.make({ edges: 2, routers: 1 });
   const file = join(cluster.data, 'cluster.conf');
   const first = await freePort(4);
   let port = first;
-  const text = readFileSync(file, 'utf8').replace(/^ {4}(\S+)\n( {8}role = (?:edge|router|store)\n)/gm, (_, name, role) => {
-    doors[name] = `http://127.0.0.1:${port === first ? port : port + 1000}`;
-    const at = port === first ? `"127.0.0.1:${port}"` : port + 1000;
-    port++;
-    return `    ${name}\n${role}        admin = ${at}\n`;
-  });
+  const text = readFileSync(file, 'utf8').replace(
+    /^ {4}(\S+)\n( {8}role = (?:edge|router|store)\n)/gm,
+    (_, name, role) => {
+      doors[name] = `http://127.0.0.1:${port === first ? port : port + 1000}`;
+      const at = port === first ? `"127.0.0.1:${port}"` : port + 1000;
+      port++;
+      return `    ${name}\n${role}        admin = ${at}\n`;
+    },
+  );
   writeFileSync(file, text);
 });
 
@@ -51,7 +62,12 @@ after(async () => cluster?.stop({ quiet: true }));
 test('each node has a door of its own, though edges share their port', async () => {
   assert.deepEqual(Object.keys(doors).sort(), ['edge1', 'edge2', 'router1', 'store1']);
   cluster.start('edge1');
-  await until('the door is open', () => curl(`${doors.edge1}/health/live`).code === 200, 60000, () => cluster.tails());
+  await until(
+    'the door is open',
+    () => curl(`${doors.edge1}/health/live`).code === 200,
+    60000,
+    () => cluster.tails(),
+  );
   await until('the edge listens', () => curl(`http://127.0.0.1:${cluster.port}/healthz`).code !== 0);
   const alone = curl(`${doors.edge1}/health/ready`);
   assert.equal(alone.code, 503);
@@ -80,7 +96,9 @@ test('status names the doors', () => {
   for (const door of Object.values(doors)) assert.ok(stdout.includes(door.slice(7)), stdout);
 });
 
-test('/metrics of the public port is for the same user only; others are sent to the door', { skip: process.getuid() !== 0 }, () => {
+test('/metrics of the public port is for the same user only; others are sent to the door', {
+  skip: process.getuid() !== 0,
+}, () => {
   const url = `http://127.0.0.1:${cluster.port}/metrics`;
   assert.equal(curl(url).code, 200);
   const other = (...options) => {

@@ -61,7 +61,10 @@ test('a backup while it serves, read back; a second one does not go over it', as
   await load.acked(100);
   await load.settle();
   await load.check();
-  assert.ok(acked.length > 50 && load.recorder.rows().length > acked.length + 50, `${acked.length} acks before, ${load.recorder.rows().length} in all`);
+  assert.ok(
+    acked.length > 50 && load.recorder.rows().length > acked.length + 50,
+    `${acked.length} acks before, ${load.recorder.rows().length} in all`,
+  );
   cursors = new Map(load.clients.map((client) => [client, { ...client.cursor }]));
   load.stop();
 });
@@ -87,10 +90,18 @@ let restored; // chat -> its messages
 
 test('all that was acked before the backup is there, in its place', async () => {
   const { checkHistory } = await import('../lib/recorder.mjs');
-  const made = Object.fromEntries(Object.entries(load.members).filter(([chat]) => acked.some((row) => row.chat === chat) || chat === load.group));
-  restored = await checkHistory(fresh, acked, Object.fromEntries(Object.entries(made).map(([chat, users]) => [chat, users[0]])));
+  const made = Object.fromEntries(
+    Object.entries(load.members).filter(([chat]) => acked.some((row) => row.chat === chat) || chat === load.group),
+  );
+  restored = await checkHistory(
+    fresh,
+    acked,
+    Object.fromEntries(Object.entries(made).map(([chat, users]) => [chat, users[0]])),
+  );
   const kept = Object.values(restored).flat().length;
-  console.log(`# ${acked.length} acked before the backup, ${load.recorder.rows().length} before the end, ${kept} entries restored`);
+  console.log(
+    `# ${acked.length} acked before the backup, ${load.recorder.rows().length} before the end, ${kept} entries restored`,
+  );
 });
 
 test('devices with later cursors are told to resync, and their lists are those of the chats', async () => {
@@ -98,20 +109,34 @@ test('devices with later cursors are told to resync, and their lists are those o
     const client = new Client(fresh, was.user, { device: was.device, cursor });
     clients.push(client);
     await client.start();
-    await until('a resync', () => client.seen.resyncs === 1, 60000, () => JSON.stringify(client.seen));
+    await until(
+      'a resync',
+      () => client.seen.resyncs === 1,
+      60000,
+      () => JSON.stringify(client.seen),
+    );
     assert.notEqual(client.cursor.era, cursor.era);
   }
   for (const client of clients) {
     await until(`the list of ${client.user}`, async () => {
       const { chats = [] } = await client.request('chats', { limit: 100 });
-      return Object.entries(restored).every(([chat, messages]) => !load.members[chat].includes(client.user) ||
-        chats.some((one) => one.chat === chat && one.last?.seq === messages.at(-1).seq));
+      return Object.entries(restored).every(
+        ([chat, messages]) =>
+          !load.members[chat].includes(client.user) ||
+          chats.some((one) => one.chat === chat && one.last?.seq === messages.at(-1).seq),
+      );
     });
   }
 });
 
 test('seqs go on; a request from before is known, one that was lost is new', async () => {
-  const lost = load.recorder.rows().find((row) => restored[row.chat] && !restored[row.chat].some((m) => m.sender === row.user && m.client_msg_id === row.client_msg_id));
+  const lost = load.recorder
+    .rows()
+    .find(
+      (row) =>
+        restored[row.chat] &&
+        !restored[row.chat].some((m) => m.sender === row.user && m.client_msg_id === row.client_msg_id),
+    );
   const heads = Object.fromEntries(Object.entries(restored).map(([chat, messages]) => [chat, messages.at(-1).seq]));
   const of = (user) => clients.find((client) => client.user === user);
   for (const chat of Object.keys(restored)) {
@@ -125,19 +150,33 @@ test('seqs go on; a request from before is known, one that was lost is new', asy
   const ack = await of(lost.user).send({ chat: lost.chat }, 'said again', lost.client_msg_id);
   assert.ok(!ack.dup);
   assert.equal(ack.seq, ++heads[lost.chat]);
-  const bodies = (client, chat) => client.entries.filter((e) => e.chat === chat && (e.body?.startsWith('after ') || e.body === 'said again'));
+  const bodies = (client, chat) =>
+    client.entries.filter((e) => e.chat === chat && (e.body?.startsWith('after ') || e.body === 'said again'));
   for (const client of clients) {
     for (const chat of Object.keys(restored).filter((one) => load.members[one].includes(client.user))) {
       const want = load.members[chat].length + (chat === lost.chat ? 1 : 0);
-      await until(`${client.user}/${client.device} gets what is new in ${chat}`, () => bodies(client, chat).length >= want, 60000, () => fresh.tails());
-      assert.deepEqual(bodies(client, chat).map((e) => e.seq), Array.from({ length: want }, (_, i) => heads[chat] - want + 1 + i));
+      await until(
+        `${client.user}/${client.device} gets what is new in ${chat}`,
+        () => bodies(client, chat).length >= want,
+        60000,
+        () => fresh.tails(),
+      );
+      assert.deepEqual(
+        bodies(client, chat).map((e) => e.seq),
+        Array.from({ length: want }, (_, i) => heads[chat] - want + 1 + i),
+      );
     }
     assert.deepEqual([client.seen.holes, client.seen.repeats], [0, 0]);
   }
 });
 
 test('the other replicas joined by themselves, and a backup of the new cluster is good', async () => {
-  await until('six stores vote', () => (fresh.metrics().match(/^parley_store_votes\{[^}]*\} 1$/gm) ?? []).length === 6, 60000, () => fresh.tails());
+  await until(
+    'six stores vote',
+    () => (fresh.metrics().match(/^parley_store_votes\{[^}]*\} 1$/gm) ?? []).length === 6,
+    60000,
+    () => fresh.tails(),
+  );
   const to = join(fresh.data, 'backup');
   execFileSync(parley, ['backup', '--data', fresh.data, '--to', to], { encoding: 'utf8' });
   execFileSync(parley, ['backup', '--check', to]);

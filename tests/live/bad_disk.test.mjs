@@ -1,7 +1,17 @@
 // One replica of three gets a bad disk, in every way a disk goes bad: it puts its data aside, gets it back from the others by
 // itself, and from outside nothing is missing and nothing is there twice.
 import assert from 'node:assert/strict';
-import { closeSync, cpSync, openSync, readFileSync, readdirSync, rmSync, statSync, truncateSync, writeSync } from 'node:fs';
+import {
+  closeSync,
+  cpSync,
+  openSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Cluster, sleep, until } from '../lib/cluster.mjs';
@@ -24,13 +34,19 @@ after(async () => {
 });
 
 const dirOf = (name) => join(cluster.data, name);
-const files = (name, suffix) => readdirSync(dirOf(name)).filter((file) => file.endsWith(suffix) && statSync(join(dirOf(name), file)).size > 0)
-  .sort().map((file) => join(dirOf(name), file));
+const files = (name, suffix) =>
+  readdirSync(dirOf(name))
+    .filter((file) => file.endsWith(suffix) && statSync(join(dirOf(name), file)).size > 0)
+    .sort()
+    .map((file) => join(dirOf(name), file));
 const kept = (name) => readdirSync(dirOf(name)).filter((file) => file.startsWith('quarantine-'));
 const leader = () => cluster.names('store').find((name) => cluster.leads(name));
 const followers = () => cluster.names('store').filter((name) => name !== leader());
 
-const applied = (name) => Number(new RegExp(`^parley_store_applied_index\\{node="${name}"[^}]*\\} (\\d+)`, 'm').exec(cluster.metrics())?.[1] ?? 0);
+const applied = (name) =>
+  Number(
+    new RegExp(`^parley_store_applied_index\\{node="${name}"[^}]*\\} (\\d+)`, 'm').exec(cluster.metrics())?.[1] ?? 0,
+  );
 
 // n sends are acked, and this store has them all.
 async function talk(n, name = leader()) {
@@ -38,15 +54,20 @@ async function talk(n, name = leader()) {
   await load.acked(n);
   await load.settle();
   const all = applied(leader());
-  await until(`${name} has all`, () => applied(name) >= all, 60000, () => cluster.tails());
+  await until(
+    `${name} has all`,
+    () => applied(name) >= all,
+    60000,
+    () => cluster.tails(),
+  );
 }
 
 // Where each record of a LevelDB log file begins and ends. Its pieces stand in blocks of 32 KiB, behind 7 bytes with length and kind.
 function records(file) {
   const bytes = readFileSync(file);
   const found = [];
-  for (let at = 0, begin = 0; at + 7 < bytes.length;) {
-    const room = 32768 - at % 32768;
+  for (let at = 0, begin = 0; at + 7 < bytes.length; ) {
+    const room = 32768 - (at % 32768);
     const kind = room < 7 ? 0 : bytes[at + 6];
     if (kind === 1 || kind === 2) begin = at; // whole, or the first piece
     at += kind === 0 ? room : 7 + bytes.readUInt16LE(at + 4);
@@ -66,7 +87,12 @@ function flipRecord(name, part) {
 // People talk until there are enough records: each has the rows of a second.
 async function fill(name) {
   load.talk();
-  await until('enough records', () => records(files(name, '.log').at(-1)).length >= RECORDS, 60000, () => cluster.tails());
+  await until(
+    'enough records',
+    () => records(files(name, '.log').at(-1)).length >= RECORDS,
+    60000,
+    () => cluster.tails(),
+  );
   await talk(50, name);
 }
 
@@ -93,15 +119,30 @@ async function spoiled(name, spoil, found) {
   await cluster.kill(name);
   await spoil(dirOf(name));
   cluster.start(name);
-  await until('it puts its data aside', () => says(/level=error .*event=data_quarantined /), REBUILT_MS, () => cluster.tails());
-  await until('it has all again', () => says(/ event=data_rebuilt /), REBUILT_MS, () => cluster.tails());
+  await until(
+    'it puts its data aside',
+    () => says(/level=error .*event=data_quarantined /),
+    REBUILT_MS,
+    () => cluster.tails(),
+  );
+  await until(
+    'it has all again',
+    () => says(/ event=data_rebuilt /),
+    REBUILT_MS,
+    () => cluster.tails(),
+  );
   await load.settle();
   assert.match(said(), found);
-  const line = said().split('\n').find((l) => l.includes('event=data_quarantined'));
+  const line = said()
+    .split('\n')
+    .find((l) => l.includes('event=data_quarantined'));
   const [dir, ...more] = kept(name);
   assert.equal(more.length, 0);
   assert.ok(line.includes(dir), line);
-  assert.ok(readdirSync(join(dirOf(name), dir)).some((file) => file.startsWith('MANIFEST') || file.endsWith('.ldb')), 'what was there is kept');
+  assert.ok(
+    readdirSync(join(dirOf(name), dir)).some((file) => file.startsWith('MANIFEST') || file.endsWith('.ldb')),
+    'what was there is kept',
+  );
   assert.ok(!readdirSync(cluster.data).includes(`${name}.lost`) && !readdirSync(dirOf(name)).includes('LOST'));
   rmSync(join(dirOf(name), dir), { recursive: true });
   await load.check();
@@ -116,8 +157,11 @@ test('a flipped byte in its newest log file', async () => {
 test('a flipped byte in its Raft log', async () => {
   const name = followers()[0];
   await talk(100, name);
-  await spoiled(name, () => flip(files(name, '.raft').at(-1), (size) => [Math.floor(size / 2)]),
-    /event=data_quarantined .*\.raft: a damaged frame at offset \d+ of \d+, good records follow/);
+  await spoiled(
+    name,
+    () => flip(files(name, '.raft').at(-1), (size) => [Math.floor(size / 2)]),
+    /event=data_quarantined .*\.raft: a damaged frame at offset \d+ of \d+, good records follow/,
+  );
 });
 
 test('a file of its Raft log that is gone', async () => {
@@ -131,8 +175,14 @@ test('flipped bytes in its newest table file', async () => {
   await cluster.kill(name);
   cluster.start(name); // what the log files hold goes into a table file
   await talk(100, name);
-  await spoiled(name, () => flip(files(name, '.ldb').at(-1), (size) => Array.from({ length: Math.ceil(size / 4096) }, (_, i) => Math.min(size - 1, i * 4096 + 700))),
-    /event=data_quarantined .*reason="?[^=]*(does not read back|\.ldb|corrupt|checksum)/i);
+  await spoiled(
+    name,
+    () =>
+      flip(files(name, '.ldb').at(-1), (size) =>
+        Array.from({ length: Math.ceil(size / 4096) }, (_, i) => Math.min(size - 1, i * 4096 + 700)),
+      ),
+    /event=data_quarantined .*reason="?[^=]*(does not read back|\.ldb|corrupt|checksum)/i,
+  );
 });
 
 test('a table file that is cut short', async () => {
@@ -140,10 +190,14 @@ test('a table file that is cut short', async () => {
   await cluster.kill(name);
   cluster.start(name);
   await talk(100, name);
-  await spoiled(name, () => {
-    const file = files(name, '.ldb').at(-1);
-    truncateSync(file, Math.floor(statSync(file).size / 2));
-  }, /event=data_quarantined .*\.ldb: only \d+ of \d+ bytes/);
+  await spoiled(
+    name,
+    () => {
+      const file = files(name, '.ldb').at(-1);
+      truncateSync(file, Math.floor(statSync(file).size / 2));
+    },
+    /event=data_quarantined .*\.ldb: only \d+ of \d+ bytes/,
+  );
 });
 
 test('a file that is gone', async () => {
@@ -157,10 +211,14 @@ test('a file that is gone', async () => {
 test('a Raft log cut short, which looks like the torn end that a crash leaves', async () => {
   const name = followers()[0];
   await talk(100, name);
-  await spoiled(name, () => {
-    const file = files(name, '.raft').at(-1);
-    truncateSync(file, Math.floor(statSync(file).size / 2));
-  }, /event=data_is_stale |event=data_quarantined /);
+  await spoiled(
+    name,
+    () => {
+      const file = files(name, '.raft').at(-1);
+      truncateSync(file, Math.floor(statSync(file).size / 2));
+    },
+    /event=data_is_stale |event=data_quarantined /,
+  );
 });
 
 test('an old copy of its directory', async () => {
@@ -170,10 +228,14 @@ test('an old copy of its directory', async () => {
   cpSync(dirOf(name), copy, { recursive: true });
   cluster.start(name);
   await talk(150, name);
-  await spoiled(name, (dir) => {
-    rmSync(dir, { recursive: true });
-    cpSync(copy, dir, { recursive: true });
-  }, /event=data_is_stale .*last_index=\d+/);
+  await spoiled(
+    name,
+    (dir) => {
+      rmSync(dir, { recursive: true });
+      cpSync(copy, dir, { recursive: true });
+    },
+    /event=data_is_stale .*last_index=\d+/,
+  );
 });
 
 test('an old copy of its directory, when nobody who had its confirmations has run since', async () => {
@@ -185,12 +247,16 @@ test('an old copy of its directory, when nobody who had its confirmations has ru
   cluster.start(name);
   await talk(150, name);
   await sleep(CONFIRMED_MS);
-  await spoiled(name, async (dir) => {
-    await cluster.kill(old);
-    cluster.start(old);
-    rmSync(dir, { recursive: true });
-    cpSync(copy, dir, { recursive: true });
-  }, /event=data_is_stale .*last_index=\d+/);
+  await spoiled(
+    name,
+    async (dir) => {
+      await cluster.kill(old);
+      cluster.start(old);
+      rmSync(dir, { recursive: true });
+      cpSync(copy, dir, { recursive: true });
+    },
+    /event=data_is_stale .*last_index=\d+/,
+  );
 });
 
 test('the disk of the leader', async () => {

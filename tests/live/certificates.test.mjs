@@ -11,11 +11,22 @@ import { Cluster, freePort, parley, until } from '../lib/cluster.mjs';
 
 const dir = mkdtempSync(join(tmpdir(), 'parley-certificates-'));
 const at = (name) => join(dir, name);
-const openssl = (args, input) => execFileSync('openssl', args, { input, stdio: ['pipe', 'pipe', 'ignore'], encoding: 'utf8' });
+const openssl = (args, input) =>
+  execFileSync('openssl', args, { input, stdio: ['pipe', 'pipe', 'ignore'], encoding: 'utf8' });
 const half = (text) => text.slice(0, text.length / 2);
 
 function selfSigned(name, ...newKey) {
-  const cert = openssl(['req', '-x509', '-newkey', ...newKey, '-nodes', '-subj', `/CN=${name}`, '-keyout', at('new.key')]);
+  const cert = openssl([
+    'req',
+    '-x509',
+    '-newkey',
+    ...newKey,
+    '-nodes',
+    '-subj',
+    `/CN=${name}`,
+    '-keyout',
+    at('new.key'),
+  ]);
   return { cert, key: readFileSync(at('new.key'), 'utf8') };
 }
 
@@ -30,7 +41,10 @@ function damaged(key) {
   const parsed = createPrivateKey(key);
   const der = parsed.export({ type: 'pkcs8', format: 'der' });
   der[der.indexOf(Buffer.from(parsed.export({ format: 'jwk' }).d, 'base64url')) + 20] ^= 1;
-  return `-----BEGIN PRIVATE KEY-----\n${der.toString('base64').match(/.{1,64}/g).join('\n')}\n-----END PRIVATE KEY-----\n`;
+  return `-----BEGIN PRIVATE KEY-----\n${der
+    .toString('base64')
+    .match(/.{1,64}/g)
+    .join('\n')}\n-----END PRIVATE KEY-----\n`;
 }
 
 const MISMATCH = ['key', 'the private key does not match the certificate'];
@@ -60,7 +74,8 @@ function install({ cert, key }) {
   writeFileSync(at('key.pem'), key);
 }
 
-const command = (env, ...args) => spawnSync(parley, args, { env: { ...process.env, ...env }, encoding: 'utf8', timeout: 60000 });
+const command = (env, ...args) =>
+  spawnSync(parley, args, { env: { ...process.env, ...env }, encoding: 'utf8', timeout: 60000 });
 const configCheck = (env) => command(env, 'config', 'check', join(cluster.data, 'cluster.conf'));
 
 // The common name of the certificate that a new client receives.
@@ -76,12 +91,21 @@ const served = () =>
 async function reload(expected) {
   const from = cluster.log('edge1').length;
   cluster.nodes.edge1.child.kill('SIGHUP');
-  await until(`the log has ${expected}`, () => expected.test(cluster.log('edge1').slice(from)), 60000, () => cluster.tails());
+  await until(
+    `the log has ${expected}`,
+    () => expected.test(cluster.log('edge1').slice(from)),
+    60000,
+    () => cluster.tails(),
+  );
 }
 
 before(async () => {
   install(rsa);
-  cluster = await Cluster.up({ edges: 1, routers: 1, env: { edge1: { EDGE_TLS_CERT: at('cert.pem'), EDGE_TLS_KEY: at('key.pem') } } });
+  cluster = await Cluster.up({
+    edges: 1,
+    routers: 1,
+    env: { edge1: { EDGE_TLS_CERT: at('cert.pem'), EDGE_TLS_KEY: at('key.pem') } },
+  });
 });
 
 after(async () => {
@@ -116,10 +140,20 @@ test('a matching pair of any type is accepted and replaces the old certificate',
 });
 
 test('config check validates CA files and push keys', () => {
-  const settings = { PARLEY_PUSH_APNS_KEY_ID: 'ABC123DEFG', PARLEY_PUSH_APNS_TEAM: 'DEF123GHIJ', PARLEY_PUSH_APNS_APPS: 'com.example.chat',
-    PARLEY_PUSH_WEB_CONTACT: 'mailto:admin@example.com' };
-  const account = (key) => JSON.stringify({ type: 'service_account', project_id: 'chat', client_email: 'push@example.com', private_key: key,
-    token_uri: 'https://localhost/token' });
+  const settings = {
+    PARLEY_PUSH_APNS_KEY_ID: 'ABC123DEFG',
+    PARLEY_PUSH_APNS_TEAM: 'DEF123GHIJ',
+    PARLEY_PUSH_APNS_APPS: 'com.example.chat',
+    PARLEY_PUSH_WEB_CONTACT: 'mailto:admin@example.com',
+  };
+  const account = (key) =>
+    JSON.stringify({
+      type: 'service_account',
+      project_id: 'chat',
+      client_email: 'push@example.com',
+      private_key: key,
+      token_uri: 'https://localhost/token',
+    });
   const compressed = openssl(['pkey'], openssl(['ec', '-conv_form', 'compressed'], ec.key));
   const p384 = generateKeyPairSync('ec', { namedCurve: 'P-384' }).privateKey.export({ type: 'pkcs8', format: 'pem' });
   const badP256 = ['', half(ec.key), rsa.key, p384, damaged(ec.key), encrypted(ec.key)];
@@ -128,7 +162,11 @@ test('config check validates CA files and push keys', () => {
     ['edge.token_jwks_ca_file', [ec.cert], [half(ec.cert)]],
     ['push.apns_key_file', [ec.key], badP256],
     ['push.web_key_file', [ec.key, compressed], badP256],
-    ['push.fcm_account_file', [account(rsa.key)], [half(rsa.key), ec.key, damaged(rsa.key), encrypted(rsa.key)].map(account)],
+    [
+      'push.fcm_account_file',
+      [account(rsa.key)],
+      [half(rsa.key), ec.key, damaged(rsa.key), encrypted(rsa.key)].map(account),
+    ],
   ];
   for (const [setting, good, bad] of cases) {
     const env = { ...settings, [`PARLEY_${setting.replace('.', '_').toUpperCase()}`]: at('file') };
@@ -137,7 +175,11 @@ test('config check validates CA files and push keys', () => {
     for (const [i, text] of [...good, ...bad].entries()) {
       writeFileSync(at('file'), text);
       const { status, stderr } = configCheck(env);
-      assert.deepEqual([status, stderr.includes(setting)], i < good.length ? [0, false] : [1, true], `${setting}, case ${i}: ${stderr}`);
+      assert.deepEqual(
+        [status, stderr.includes(setting)],
+        i < good.length ? [0, false] : [1, true],
+        `${setting}, case ${i}: ${stderr}`,
+      );
     }
   }
 });
@@ -147,7 +189,12 @@ test('a push node reports an unusable CA file at startup', async () => {
   const other = await Cluster.make({ edges: 1, routers: 1, push: 1, env: { all: { PUSH_CA_FILE: at('ca.pem') } } });
   try {
     other.start('push1');
-    await until('it is logged', () => /event=ca_file_unusable file=\S*ca\.pem/.test(other.log('push1')), 60000, () => other.tails());
+    await until(
+      'it is logged',
+      () => /event=ca_file_unusable file=\S*ca\.pem/.test(other.log('push1')),
+      60000,
+      () => other.tails(),
+    );
   } finally {
     await other.stop({ quiet: true });
   }

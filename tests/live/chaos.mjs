@@ -50,7 +50,10 @@ class Witness extends Recorder {
 
   delivered(event, client) {
     if (this.got === null) return;
-    writeSync(this.got, `${[client.user, client.device, event.inbox_seq, event.chat, event.seq, event.message_id, hash(event.body)].join(' ')}\n`);
+    writeSync(
+      this.got,
+      `${[client.user, client.device, event.inbox_seq, event.chat, event.seq, event.message_id, hash(event.body)].join(' ')}\n`,
+    );
   }
 
   // user/device -> its entries, as the file has them.
@@ -121,7 +124,11 @@ export function judge({ rows, devices, clients, members, chats }) {
   }
   for (const client of clients) {
     const entries = devices.get(`${client.user}/${client.device}`) ?? [];
-    const theirs = Object.fromEntries(Object.entries(chats).filter(([chat]) => members[chat].includes(client.user)).map(([chat, { messages }]) => [chat, messages]));
+    const theirs = Object.fromEntries(
+      Object.entries(chats)
+        .filter(([chat]) => members[chat].includes(client.user))
+        .map(([chat, { messages }]) => [chat, messages]),
+    );
     found.bad.push(...compareDevice({ user: client.user, device: client.device, seen: client.seen, entries }, theirs));
     const seen = new Map(); // chat -> { seqs, top }
     for (const { chat, seq } of entries) {
@@ -142,14 +149,17 @@ export function judge({ rows, devices, clients, members, chats }) {
 // Samples of a metric: node -> number.
 function metric(text, name) {
   const all = {};
-  for (const [, node, value] of text.matchAll(new RegExp(`^${name}\\{node="([^"]*)"[^}]*\\} (\\d+)`, 'gm'))) all[node] = Number(value);
+  for (const [, node, value] of text.matchAll(new RegExp(`^${name}\\{node="([^"]*)"[^}]*\\} (\\d+)`, 'gm')))
+    all[node] = Number(value);
   return all;
 }
 
 // What the replicas say of themselves when all is quiet: a list of complaints.
 function disagreements(cluster) {
   const text = cluster.metrics();
-  const [applied, leader, owed] = ['applied_index', 'leader', 'outbox_items'].map((name) => metric(text, `parley_store_${name}`));
+  const [applied, leader, owed] = ['applied_index', 'leader', 'outbox_items'].map((name) =>
+    metric(text, `parley_store_${name}`),
+  );
   const bad = [];
   const shards = new Map();
   for (const name of cluster.names('store')) {
@@ -157,9 +167,15 @@ function disagreements(cluster) {
     shards.set(shard, [...(shards.get(shard) ?? []), name]);
   }
   for (const [shard, names] of shards) {
-    const told = names.map((name) => `${name} ${applied[name]}${leader[name] ? ' leads' : ''} owes ${owed[name]}`).join(', ');
+    const told = names
+      .map((name) => `${name} ${applied[name]}${leader[name] ? ' leads' : ''} owes ${owed[name]}`)
+      .join(', ');
     const same = names.every((name) => applied[name] !== undefined && applied[name] === applied[names[0]]);
-    if (!same || names.filter((name) => leader[name] === 1).length !== 1 || names.some((name) => leader[name] && owed[name] > 0)) {
+    if (
+      !same ||
+      names.filter((name) => leader[name] === 1).length !== 1 ||
+      names.some((name) => leader[name] && owed[name] > 0)
+    ) {
       bad.push(`shard ${shard}: ${told}`);
     }
   }
@@ -181,9 +197,15 @@ async function askEveryReplica(cluster, members, chats, tell) {
       const name = await until(`another than ${old} leads`, leader, AGREE_MS);
       const again = await histories(cluster, members);
       asked.add(name);
-      if (JSON.stringify(again) !== JSON.stringify(chats)) bad.push(`${name} tells another history than the leader before it`);
+      if (JSON.stringify(again) !== JSON.stringify(chats))
+        bad.push(`${name} tells another history than the leader before it`);
       cluster.start(old);
-      await until('the replicas agree', () => disagreements(cluster).length === 0, AGREE_MS, () => disagreements(cluster).join('\n'));
+      await until(
+        'the replicas agree',
+        () => disagreements(cluster).length === 0,
+        AGREE_MS,
+        () => disagreements(cluster).join('\n'),
+      );
     }
     tell(`shard ${shard}: ${[...asked].join(', ')} were asked for every history`);
   }
@@ -197,7 +219,15 @@ async function failover(cluster, load, name) {
   await cluster.kill(name);
   await sleep(6000);
   cluster.start(name);
-  return () => Math.round(Math.max(0, ...load.slow.filter((s) => s.what === 'acked' && s.from < at + 200 && s.from + s.took > at).map((s) => s.from + s.took - at)));
+  return () =>
+    Math.round(
+      Math.max(
+        0,
+        ...load.slow
+          .filter((s) => s.what === 'acked' && s.from < at + 200 && s.from + s.took > at)
+          .map((s) => s.from + s.took - at),
+      ),
+    );
 }
 
 // A line per kind of fault. Faults overlap: what is slow around one need not be its doing.
@@ -213,29 +243,54 @@ function byKind(done, load) {
 async function prove(cluster, load, witness, tell) {
   const { answered, complete } = await load.settle(HEAL_MS);
   tell(`after the last fault every send was answered in ${answered} ms, every device had everything in ${complete} ms`);
-  await until('the replicas agree', () => disagreements(cluster).length === 0, AGREE_MS, () => disagreements(cluster).join('\n'));
+  await until(
+    'the replicas agree',
+    () => disagreements(cluster).length === 0,
+    AGREE_MS,
+    () => disagreements(cluster).join('\n'),
+  );
   const chats = await histories(cluster, load.members);
   const rows = witness.rows();
   const devices = witness.devices();
   const found = judge({ rows, devices, clients: load.clients, members: load.members, chats });
-  return { ...found, chats, acked: rows.length, delivered: [...devices.values()].reduce((n, list) => n + list.length, 0) };
+  return {
+    ...found,
+    chats,
+    acked: rows.length,
+    delivered: [...devices.values()].reduce((n, list) => n + list.length, 0),
+  };
 }
 
 function counted(list) {
   const counts = {};
   for (const each of list) counts[each] = (counts[each] ?? 0) + 1;
-  return Object.entries(counts).map(([what, n]) => `${what} ${n}`).join(', ') || 'nothing';
+  return (
+    Object.entries(counts)
+      .map(([what, n]) => `${what} ${n}`)
+      .join(', ') || 'nothing'
+  );
 }
 
 // How it went, as far as nothing has to be proved.
 function report({ load, witness, faults, figures, each }, tell) {
-  if (each) for (const { text, at, until: end } of faults.done) tell(`${text}: the slowest send was acked after ${load.longest('acked', at, end)} ms, delivered after ${load.longest('delivered', at, end)} ms`);
+  if (each)
+    for (const { text, at, until: end } of faults.done)
+      tell(
+        `${text}: the slowest send was acked after ${load.longest('acked', at, end)} ms, delivered after ${load.longest('delivered', at, end)} ms`,
+      );
   for (const line of byKind(faults.done, load)) tell(line);
-  for (const { name, took } of figures) tell(`kill -9 of ${name}, alone: the last send under way then was acked after ${took()} ms`);
-  tell(`the longest time without any ack was ${Math.round(witness.pause.ms)} ms, ${Math.round(witness.pause.at / 1000)} s after talking began`);
-  const slow = load.clients.map((c) => ({ who: `${c.user}/${c.device}`, ...c.slowest })).sort((a, b) => b.took - a.took)[0];
+  for (const { name, took } of figures)
+    tell(`kill -9 of ${name}, alone: the last send under way then was acked after ${took()} ms`);
+  tell(
+    `the longest time without any ack was ${Math.round(witness.pause.ms)} ms, ${Math.round(witness.pause.at / 1000)} s after talking began`,
+  );
+  const slow = load.clients
+    .map((c) => ({ who: `${c.user}/${c.device}`, ...c.slowest }))
+    .sort((a, b) => b.took - a.took)[0];
   tell(`the slowest answer took ${Math.round(slow.took)} ms, at ${slow.who}: ${slow.story.join(', ')}`);
-  tell(`${load.clients.reduce((n, c) => n + c.seen.connects, 0)} connections of ${load.clients.length} devices; told: ${counted(load.clients.flatMap((c) => c.seen.errors))}; lost: ${counted(load.clients.flatMap((c) => c.seen.closes))}`);
+  tell(
+    `${load.clients.reduce((n, c) => n + c.seen.connects, 0)} connections of ${load.clients.length} devices; told: ${counted(load.clients.flatMap((c) => c.seen.errors))}; lost: ${counted(load.clients.flatMap((c) => c.seen.closes))}`,
+  );
 }
 
 // Kills, one after the other, the leader of each shard in turn and every third time a router. Gives { name, took }.
@@ -244,7 +299,9 @@ async function failovers(cluster, load, n) {
   const shards = new Set(cluster.names('store').map((name) => cluster.nodes[name].shard)).size;
   const routers = cluster.names('router');
   for (let i = 0; i < n; i++) {
-    const leader = cluster.names('store').find((name) => cluster.leads(name) && cluster.nodes[name].shard === (i % 3) % shards);
+    const leader = cluster
+      .names('store')
+      .find((name) => cluster.leads(name) && cluster.nodes[name].shard === (i % 3) % shards);
     const name = i % 3 === 2 ? routers[Math.floor(i / 3) % routers.length] : leader;
     if (name) all.push({ name, took: await failover(cluster, load, name) });
   }
@@ -252,10 +309,27 @@ async function failovers(cluster, load, n) {
 }
 
 // One run. Gives { bad: what is wrong, in words; summary }.
-export async function chaos({ seconds, seed, shards = 2, replicas = 3, routers = 3, edges = 2, users = 6, pause = 60, kills = 3, everyReplica = true, only, atOnce, traces = canTrace(), say = console.log }) {
+export async function chaos({
+  seconds,
+  seed,
+  shards = 2,
+  replicas = 3,
+  routers = 3,
+  edges = 2,
+  users = 6,
+  pause = 60,
+  kills = 3,
+  everyReplica = true,
+  only,
+  atOnce,
+  traces = canTrace(),
+  say = console.log,
+}) {
   const begin = now();
   const tell = (line) => say(`# ${((now() - begin) / 1000).toFixed(1).padStart(6)} ${line}`);
-  tell(`seed ${seed}: ${shards} x ${replicas} stores, ${routers} routers, ${edges} edges, ${users} people, faults for ${seconds} s${traces ? '' : ', none of disks: this machine does not let processes be traced'}`);
+  tell(
+    `seed ${seed}: ${shards} x ${replicas} stores, ${routers} routers, ${edges} edges, ${users} people, faults for ${seconds} s${traces ? '' : ', none of disks: this machine does not let processes be traced'}`,
+  );
   const options = `${process.env.ASAN_OPTIONS ? `${process.env.ASAN_OPTIONS}:` : ''}detect_leaks=0`; // leaks cannot be looked for under strace
   const cluster = await Hosts.up({ shards, replicas, routers, edges, env: { store: { ASAN_OPTIONS: options } } });
   const bad = [];
@@ -265,7 +339,14 @@ export async function chaos({ seconds, seed, shards = 2, replicas = 3, routers =
     load = await Load.start(cluster, { users, devices: [2, 2], seed, pause, patient: true, recorder: witness });
     load.talk();
     const figures = await failovers(cluster, load, kills);
-    const faults = new Faults(cluster, { random: random(seed), traces, only, atOnce, clients: load.clients, say: tell });
+    const faults = new Faults(cluster, {
+      random: random(seed),
+      traces,
+      only,
+      atOnce,
+      clients: load.clients,
+      say: tell,
+    });
     await faults.run(seconds * 1000);
     bad.push(...faults.bad);
     tell('healed');
@@ -274,10 +355,13 @@ export async function chaos({ seconds, seed, shards = 2, replicas = 3, routers =
     report({ load, witness, faults, figures, each: atOnce === 1 }, tell);
     if (found.acked < seconds * 5) bad.push(`only ${found.acked} acks in ${seconds} s`);
     load.stop();
-    if (everyReplica && replicas > 1) bad.push(...await askEveryReplica(cluster, load.members, found.chats, tell));
+    if (everyReplica && replicas > 1) bad.push(...(await askEveryReplica(cluster, load.members, found.chats, tell)));
     await cluster.stop({ keep: true }).catch((error) => bad.push(error.message));
     const { acked, delivered, missing, doubled, reordered } = found;
-    return { bad, summary: `chaos: ${acked} acked, ${delivered} delivered, ${faults.done.length} faults, ${missing} missing, ${doubled} doubled, ${reordered} reordered` };
+    return {
+      bad,
+      summary: `chaos: ${acked} acked, ${delivered} delivered, ${faults.done.length} faults, ${missing} missing, ${doubled} doubled, ${reordered} reordered`,
+    };
   } catch (error) {
     bad.push(error.stack);
     return { bad, summary: `chaos: seed ${seed} did not come to its end` };

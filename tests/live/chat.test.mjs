@@ -21,10 +21,27 @@ after(async () => {
 // `parley chat` with its input in our hand.
 function sit(user, name) {
   const person = { name, out: '' };
-  person.child = run(parley, ['chat', '--user', user, '--name', name, '--port', cluster.port, '--data', cluster.data, '--state', join(cluster.data, `${user}.state`)], {
-    stdio: ['pipe', 'pipe', 'pipe'],
-  });
-  for (const stream of [person.child.stdout, person.child.stderr]) stream.setEncoding('utf8').on('data', (text) => (person.out += text));
+  person.child = run(
+    parley,
+    [
+      'chat',
+      '--user',
+      user,
+      '--name',
+      name,
+      '--port',
+      cluster.port,
+      '--data',
+      cluster.data,
+      '--state',
+      join(cluster.data, `${user}.state`),
+    ],
+    {
+      stdio: ['pipe', 'pipe', 'pipe'],
+    },
+  );
+  for (const stream of [person.child.stdout, person.child.stderr])
+    stream.setEncoding('utf8').on('data', (text) => (person.out += text));
   person.say = (line) => person.child.stdin.write(`${line}\n`);
   person.shows = (text) => person.out.split('\n').filter((line) => line.includes(text)).length;
   people.push(person);
@@ -64,14 +81,28 @@ test('every line is shown once at each, though both edges are killed', async () 
   await talk();
   cluster.start('edge1');
   cluster.start('edge2');
-  await until('both have every line', () => lines.every((line) => ann.shows(line) > 0 && bob.shows(line) > 0), 60000, tell);
+  await until(
+    'both have every line',
+    () => lines.every((line) => ann.shows(line) > 0 && bob.shows(line) > 0),
+    60000,
+    tell,
+  );
   await sleep(500); // what is shown twice would be shown now
   for (const person of people) {
-    for (const line of lines) assert.equal(person.shows(line), 1, `${person.name} shows ${line} ${person.shows(line)} times\n${tell()}`);
+    for (const line of lines)
+      assert.equal(person.shows(line), 1, `${person.name} shows ${line} ${person.shows(line)} times\n${tell()}`);
     const shown = (who) => [...person.out.matchAll(new RegExp(`<${who}-(\\d+)>`, 'g'))].map((m) => Number(m[1]));
-    for (const who of ['Ann', 'Bob']) assert.deepEqual(shown(who), [...shown(who)].sort((a, b) => a - b), `${person.name} shows the lines of ${who} out of order\n${tell()}`);
+    for (const who of ['Ann', 'Bob'])
+      assert.deepEqual(
+        shown(who),
+        [...shown(who)].sort((a, b) => a - b),
+        `${person.name} shows the lines of ${who} out of order\n${tell()}`,
+      );
   }
-  assert.ok(people.some((p) => p.out.includes('online again')), tell());
+  assert.ok(
+    people.some((p) => p.out.includes('online again')),
+    tell(),
+  );
   for (const person of people) person.child.stdin.end();
   for (const person of people) assert.equal((await person.child.ended).code, 0, tell());
 });
@@ -111,7 +142,12 @@ test('messages are answered, edited and deleted, and one sees who has read them'
   dan.say('/open @cat');
   dan.say('/reply <fine>');
   dan.say('/react +1');
-  await until('cat has the answer', () => cat.shows('Dan: <fine>') === 1 && cat.shows('Dan: +1 to #') === 1, 60000, tell);
+  await until(
+    'cat has the answer',
+    () => cat.shows('Dan: <fine>') === 1 && cat.shows('Dan: +1 to #') === 1,
+    60000,
+    tell,
+  );
   cat.say('/edit <at nine>');
   await until('dan has the new text', () => dan.shows('<at nine>') === 1, 60000, tell);
   await until('it is read', () => cat.say('/seen') && cat.shows('@dan  read') > 0, 60000, tell);
@@ -145,7 +181,12 @@ test('a stranger asks first, a group has roles, and messages are sent on', async
   eva.say('/new plans @fin');
   eva.say('/role @fin admin');
   eva.say('@fin <your turn>');
-  await until('fin knows', () => fin.shows('Eva made fin an admin') === 1 && fin.shows('<your turn>') === 1, 60000, tell);
+  await until(
+    'fin knows',
+    () => fin.shows('Eva made fin an admin') === 1 && fin.shows('<your turn>') === 1,
+    60000,
+    tell,
+  );
   fin.say('/list');
   await until('fin is mentioned', () => fin.shows('plans (1 new, you are mentioned)') === 1, 60000, tell);
   assert.equal(fin.shows('<hello from Fin>'), 3, tell()); // as it was sent, sent on, and in the list
@@ -167,10 +208,15 @@ test('a half-typed line survives what others write, and they see that one types'
   const [hal, ivy] = ['hal', 'ivy'].map((user) => {
     const command = [parley, 'chat', '--user', user, '--port', cluster.port, '--data', cluster.data].join(' ');
     const env = { ...process.env, TERM: 'xterm', LANG: 'C', LC_ALL: 'C' };
-    const person = { name: user, out: '', child: run('script', ['-qfec', command, '/dev/null'], { stdio: ['pipe', 'pipe', 'pipe'], env }) };
+    const person = {
+      name: user,
+      out: '',
+      child: run('script', ['-qfec', command, '/dev/null'], { stdio: ['pipe', 'pipe', 'pipe'], env }),
+    };
     person.child.stdout.setEncoding('utf8').on('data', (text) => (person.out += text));
     person.type = (keys) => person.child.stdin.write(keys);
-    person.sees = (text, after = 0) => until(`${user} sees ${text}`, () => person.out.slice(after).includes(text), 60000, tell);
+    person.sees = (text, after = 0) =>
+      until(`${user} sees ${text}`, () => person.out.slice(after).includes(text), 60000, tell);
     people.push(person);
     return person;
   });

@@ -10,11 +10,15 @@ import { Cluster, get, parley, until } from '../lib/cluster.mjs';
 let cluster; // its directory, port and tokens; the script runs the nodes
 
 function script(...words) {
-  const { status, stdout, stderr } = spawnSync('scripts/cluster.sh', [...words, '--data', cluster.data, '--port', String(cluster.port), '--no-build'], {
-    encoding: 'utf8',
-    env: { ...process.env, PARLEY: parley },
-    timeout: 60000,
-  });
+  const { status, stdout, stderr } = spawnSync(
+    'scripts/cluster.sh',
+    [...words, '--data', cluster.data, '--port', String(cluster.port), '--no-build'],
+    {
+      encoding: 'utf8',
+      env: { ...process.env, PARLEY: parley },
+      timeout: 60000,
+    },
+  );
   return { status, out: stdout + stderr };
 }
 
@@ -41,7 +45,11 @@ test('up says where it is, with links that let in once; a killed edge comes back
   assert.ok(up.out.includes(`http://127.0.0.1:${cluster.port}/`), up.out);
   const code = /^ *ann +http\S+#code=(\S+)$/m.exec(up.out)?.[1];
   assert.ok(code, up.out);
-  const enter = (id) => fetch(`http://127.0.0.1:${cluster.port}/v1/account.code`, { method: 'POST', body: JSON.stringify({ code, client_msg_id: id }) }).then((answer) => answer.json());
+  const enter = (id) =>
+    fetch(`http://127.0.0.1:${cluster.port}/v1/account.code`, {
+      method: 'POST',
+      body: JSON.stringify({ code, client_msg_id: id }),
+    }).then((answer) => answer.json());
   const { token } = await enter('first');
   assert.equal((await enter('second')).name, 'conflict');
   assert.equal((await get(cluster.port, '/healthz')).status, 200);
@@ -59,7 +67,12 @@ test('up says where it is, with links that let in once; a killed edge comes back
   assert.notEqual(down1.status, 0);
   assert.match(down1.out, new RegExp(`^${name} +edge +down`, 'm'));
   assert.equal(script('start', name).status, 0);
-  await until('all are up', () => script('status').status === 0, 60000, () => cluster.tails());
+  await until(
+    'all are up',
+    () => script('status').status === 0,
+    60000,
+    () => cluster.tails(),
+  );
   ann.stop();
 
   const down = script('down');
@@ -74,7 +87,8 @@ test('a mistake in the config is told once, and is no success', () => {
   const conf = join(cluster.data, 'cluster.conf');
   const text = readFileSync(conf, 'utf8');
   writeFileSync(conf, text.replace(/port = /, 'prot = '));
-  for (const word of ['up', 'down', 'status']) assert.deepEqual(script(word), { status: 1, out: `parley: ${conf}: edge.prot: unknown setting\n` });
+  for (const word of ['up', 'down', 'status'])
+    assert.deepEqual(script(word), { status: 1, out: `parley: ${conf}: edge.prot: unknown setting\n` });
   writeFileSync(conf, text);
 });
 
@@ -82,6 +96,10 @@ test('it is found by a link from another folder, also with CDPATH, and takes --d
   const link = join(cluster.data, 'cluster');
   const real = realpathSync('scripts/cluster.sh');
   symlinkSync(real, link);
-  const { status, stderr } = spawnSync('./cluster', ['status', '--data=none'], { cwd: cluster.data, encoding: 'utf8', env: { ...process.env, PARLEY: parley, CDPATH: `.:${cluster.data}` } });
+  const { status, stderr } = spawnSync('./cluster', ['status', '--data=none'], {
+    cwd: cluster.data,
+    encoding: 'utf8',
+    env: { ...process.env, PARLEY: parley, CDPATH: `.:${cluster.data}` },
+  });
   assert.deepEqual([status, stderr], [1, `cluster.sh: no cluster in none (${real} up --data none)\n`]);
 });

@@ -28,12 +28,21 @@ test('nodes, shards and metrics of the whole cluster', async () => {
   assert.deepEqual(nodes.map((n) => n.name).sort(), ['edge1', 'edge2', 'router1', 'router2', 'store1']);
   assert.equal(shards[0].leader, 'store1');
   const metrics = await (await get('/metrics')).text();
-  for (const name of ['parley_edge_sessions{node="edge2"}', 'parley_router_sessions{node="router1"}', 'parley_edge_answer_ms_count{node="edge1"}']) assert.ok(metrics.includes(name), name);
+  for (const name of [
+    'parley_edge_sessions{node="edge2"}',
+    'parley_router_sessions{node="router1"}',
+    'parley_edge_answer_ms_count{node="edge1"}',
+  ])
+    assert.ok(metrics.includes(name), name);
   assert.match(await (await get('/')).text(), /<title>parley console<\/title>/);
 });
 
 test('a console that stays open sees a whole cluster each time, and cuts no links', async () => {
-  const downs = async () => [...(await (await get('/metrics')).text()).matchAll(/^parley_link_downs_total\{.*\} (\d+)$/gm)].reduce((all, [, n]) => all + Number(n), 0);
+  const downs = async () =>
+    [...(await (await get('/metrics')).text()).matchAll(/^parley_link_downs_total\{.*\} (\d+)$/gm)].reduce(
+      (all, [, n]) => all + Number(n),
+      0,
+    );
   await get('/cluster');
   const before = await downs();
   for (let i = 0; i < 4; i++) {

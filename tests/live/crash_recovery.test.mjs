@@ -21,7 +21,10 @@ function report(kills) {
     const worst = (what) => Math.max(0, ...of.map((k) => load.longest(what, k.at, k.until)));
     return { role, kills: of.length, acked: worst('acked'), delivered: worst('delivered') };
   });
-  for (const r of rows) console.log(`# ${r.role}: ${r.kills} kills; the slowest message around them was acked after ${r.acked} ms, delivered after ${r.delivered} ms`);
+  for (const r of rows)
+    console.log(
+      `# ${r.role}: ${r.kills} kills; the slowest message around them was acked after ${r.acked} ms, delivered after ${r.delivered} ms`,
+    );
   return Math.max(...rows.map((r) => Math.max(r.acked, r.delivered)));
 }
 
@@ -32,9 +35,12 @@ test(`nothing is lost, doubled or reordered by kill -9 of any node for ${seconds
   const names = cluster.names();
   const kills = [];
   load.talk();
-  for (const end = now() + seconds * 1000; now() < end;) {
+  for (const end = now() + seconds * 1000; now() < end; ) {
     await sleep(600 + choose() * 1200);
-    const name = kills.length < names.length ? names[(kills.length + seed) % names.length] : names[Math.floor(choose() * names.length)];
+    const name =
+      kills.length < names.length
+        ? names[(kills.length + seed) % names.length]
+        : names[Math.floor(choose() * names.length)];
     const kill = { name, role: cluster.nodes[name].role, at: now() };
     await cluster.kill(name);
     await sleep(choose() < 0.3 ? 0 : choose() * 1000);
@@ -45,7 +51,9 @@ test(`nothing is lost, doubled or reordered by kill -9 of any node for ${seconds
   await load.settle();
   console.log(`# SEED=${seed}: ${kills.length} kills: ${kills.map((k) => k.name).join(' ')}`);
   const messages = await load.check();
-  console.log(`# ${load.recorder.acks} acks, ${messages} messages, ${load.clients.reduce((n, c) => n + c.seen.connects, 0)} connections of ${load.clients.length} devices`);
+  console.log(
+    `# ${load.recorder.acks} acks, ${messages} messages, ${load.clients.reduce((n, c) => n + c.seen.connects, 0)} connections of ${load.clients.length} devices`,
+  );
   assert.ok(load.recorder.acks > seconds * 5, `only ${load.recorder.acks} acks in ${seconds} s`);
   const slowest = report(kills);
   assert.ok(slowest < PAUSE_MAX_MS, `${slowest} ms`);

@@ -1,7 +1,18 @@
 // The store's disk: a watermark that refuses writes in time, a disk that is really full, and one that fails.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { closeSync, mkdtempSync, openSync, readFileSync, readdirSync, rmSync, statSync, statfsSync, truncateSync, writeSync } from 'node:fs';
+import {
+  closeSync,
+  mkdtempSync,
+  openSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  statfsSync,
+  truncateSync,
+  writeSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
@@ -63,7 +74,9 @@ class Talk {
   // Resolves with the chat, or fails with the error's frame in `event`.
   say(size = 100) {
     const n = this.n++;
-    return this.ann.send({ to: 'bob' }, `${n} ${'x'.repeat(size)}`, `ann-${n}`).then((ack) => ((this.chat = ack.chat), ack));
+    return this.ann
+      .send({ to: 'bob' }, `${n} ${'x'.repeat(size)}`, `ann-${n}`)
+      .then((ack) => ((this.chat = ack.chat), ack));
   }
 
   async says(n, size) {
@@ -73,12 +86,30 @@ class Talk {
   // What a send is told when the disk has no room. It may take a while until the store knows.
   async refusal() {
     let told;
-    await until('a send is refused', () => this.say(2000).then(() => false, (error) => ((told = error.event), true)), 60000, () => this.cluster.tail('store1'));
+    await until(
+      'a send is refused',
+      () =>
+        this.say(2000).then(
+          () => false,
+          (error) => ((told = error.event), true),
+        ),
+      60000,
+      () => this.cluster.tail('store1'),
+    );
     return told;
   }
 
   async goesOn() {
-    await until('a send is taken', () => this.say().then(() => true, (error) => (assert.ok(error.event, error), false)), 60000, () => this.cluster.tail('store1'));
+    await until(
+      'a send is taken',
+      () =>
+        this.say().then(
+          () => true,
+          (error) => (assert.ok(error.event, error), false),
+        ),
+      60000,
+      () => this.cluster.tail('store1'),
+    );
     await this.says(20);
     await this.allThere();
   }
@@ -86,8 +117,13 @@ class Talk {
   async allThere() {
     const rows = this.recorder.rows();
     await checkHistory(this.cluster, rows, { [this.chat]: 'bob' });
-    await until('bob has every ack', () => rows.every(({ seq }) => this.bob.entries.some((e) => e.seq === seq)), 60000, () => this.cluster.tails());
-    this.bob.entries.forEach((e, i) => assert.equal(e.seq, i + 1, 'bob\'s entries'));
+    await until(
+      'bob has every ack',
+      () => rows.every(({ seq }) => this.bob.entries.some((e) => e.seq === seq)),
+      60000,
+      () => this.cluster.tails(),
+    );
+    this.bob.entries.forEach((e, i) => assert.equal(e.seq, i + 1, "bob's entries"));
   }
 
   stop() {
@@ -102,7 +138,12 @@ async function toldFull(cluster) {
   const begin = now();
   const late = new Client(cluster, 'carl');
   late.start().catch(() => {});
-  await until('hello is answered', () => late.seen.errors.includes('disk_full'), 60000, () => JSON.stringify(late.seen));
+  await until(
+    'hello is answered',
+    () => late.seen.errors.includes('disk_full'),
+    60000,
+    () => JSON.stringify(late.seen),
+  );
   late.stop();
   assert.ok(now() - begin < 5000, `${now() - begin} ms`);
 }
@@ -111,7 +152,11 @@ function scene(env) {
   const s = {};
   before(async () => {
     s.disk = mount();
-    s.cluster = await Cluster.up({ edges: 1, routers: 1, env: { store: { STORE_PATH: s.disk, STORE_WRITE_BUFFER_MIB: 2, ...env } } });
+    s.cluster = await Cluster.up({
+      edges: 1,
+      routers: 1,
+      env: { store: { STORE_PATH: s.disk, STORE_WRITE_BUFFER_MIB: 2, ...env } },
+    });
     s.talk = await Talk.start(s.cluster);
     await s.talk.says(20);
   });
@@ -161,7 +206,12 @@ describe('without one', () => {
     const told = await talk.refusal();
     console.log(`# ${talk.recorder.acks} acks before the disk was full`);
     assert.ok(['disk_full', 'unavailable'].includes(told.name), JSON.stringify(told));
-    await until('the log says so', () => /event=disk_full /.test(cluster.log('store1')), 60000, () => cluster.tail('store1'));
+    await until(
+      'the log says so',
+      () => /event=disk_full /.test(cluster.log('store1')),
+      60000,
+      () => cluster.tail('store1'),
+    );
     const acks = talk.recorder.acks;
     await assert.rejects(talk.say(), (error) => error.event.name === 'disk_full');
     await toldFull(cluster);
@@ -188,12 +238,26 @@ describe('three replicas without one', () => {
   test('when all disks are full, who logs in is told; with space back they come in', async () => {
     const disks = [mount(), mount(), mount()];
     const env = Object.fromEntries(disks.map((disk, i) => [`store${i + 1}`, { STORE_PATH: disk }]));
-    cluster = await Cluster.up({ edges: 1, routers: 1, replicas: 3, env: { ...env, all: { STORE_FREE_MIN_MIB: 0, STORE_WRITE_BUFFER_MIB: 2 } } });
+    cluster = await Cluster.up({
+      edges: 1,
+      routers: 1,
+      replicas: 3,
+      env: { ...env, all: { STORE_FREE_MIN_MIB: 0, STORE_WRITE_BUFFER_MIB: 2 } },
+    });
     const talk = await Talk.start(cluster);
     await talk.says(5);
     disks.forEach((disk) => fill(disk, 0));
     await talk.refusal();
-    await until('a send hears it', () => talk.say().then(() => false, (error) => error.event?.name === 'disk_full'), 60000, () => cluster.tails());
+    await until(
+      'a send hears it',
+      () =>
+        talk.say().then(
+          () => false,
+          (error) => error.event?.name === 'disk_full',
+        ),
+      60000,
+      () => cluster.tails(),
+    );
     await toldFull(cluster);
     disks.forEach(empty);
     await talk.goesOn();
@@ -206,7 +270,17 @@ describe('three replicas without one', () => {
 async function traced(inject) {
   const cluster = await Cluster.make({ edges: 1, routers: 1 });
   cluster.env.store = { ASAN_OPTIONS: `${process.env.ASAN_OPTIONS ?? ''}:detect_leaks=0` };
-  cluster.wrap.store1 = ['strace', '-f', '-q', '-o', '/dev/null', '-e', 'trace=fdatasync', '-e', `inject=fdatasync:${inject}`];
+  cluster.wrap.store1 = [
+    'strace',
+    '-f',
+    '-q',
+    '-o',
+    '/dev/null',
+    '-e',
+    'trace=fdatasync',
+    '-e',
+    `inject=fdatasync:${inject}`,
+  ];
   for (const name of cluster.names()) cluster.start(name);
   return cluster;
 }
@@ -284,9 +358,17 @@ test('the only store refuses a table that is cut short, and names it', async () 
   const dir = join(cluster.data, 'store1');
   await cluster.kill('store1');
   cluster.start('store1'); // what the log holds goes into a table
-  await until('it is open again', () => cluster.log('store1').split(' event=store_started ').length === 3, 60000, () => cluster.tails());
+  await until(
+    'it is open again',
+    () => cluster.log('store1').split(' event=store_started ').length === 3,
+    60000,
+    () => cluster.tails(),
+  );
   await cluster.kill('store1');
-  const table = join(dir, readdirSync(dir).find((file) => file.endsWith('.ldb')));
+  const table = join(
+    dir,
+    readdirSync(dir).find((file) => file.endsWith('.ldb')),
+  );
   truncateSync(table, statSync(table).size - 1);
   const was = readdirSync(dir).sort();
   cluster.start('store1');

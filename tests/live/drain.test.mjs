@@ -28,7 +28,8 @@ test('an edge tells its clients to go, and goes', async () => {
   const told = new Map(there.map((client) => [client, client.seen.reconnects]));
   const going = cluster.term('edge1');
   await until('it says so', () => /edge_draining/.test(cluster.log('edge1')), 60000, tell);
-  for (let i = 0; i < 8; i++) { // no new sockets
+  for (let i = 0; i < 8; i++) {
+    // no new sockets
     const guest = new Client(cluster, 'guest', { device: `g${i}` });
     await guest.start();
     assert.equal(guest.node, 'edge2');
@@ -38,7 +39,8 @@ test('an edge tells its clients to go, and goes', async () => {
   assert.equal(code, 0, tell());
   assert.ok(ms < DRAIN_MS + 10000, `${ms} ms`);
   console.log(`# ${there.length} clients drained from an edge in ${ms} ms`);
-  for (const client of there) assert.ok(client.seen.reconnects > told.get(client), `${client.user}/${client.device} was not told\n${tell()}`);
+  for (const client of there)
+    assert.ok(client.seen.reconnects > told.get(client), `${client.user}/${client.device} was not told\n${tell()}`);
   await Promise.all(there.map((client) => client.ready())); // at the other one, before this one is there again
   cluster.start('edge1');
   await load.settle();

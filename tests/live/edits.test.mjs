@@ -16,7 +16,12 @@ let server, port;
 before(async () => {
   port = await freePort(0);
   server = run(parley, ['serve', '--data', join(data, 'node'), '--port', port], { stdio: 'ignore' });
-  await until('parley serve answers', () => fetch(`http://127.0.0.1:${port}/healthz`).then((r) => r.ok, () => false));
+  await until('parley serve answers', () =>
+    fetch(`http://127.0.0.1:${port}/healthz`).then(
+      (r) => r.ok,
+      () => false,
+    ),
+  );
 });
 
 after(async () => {
@@ -29,13 +34,24 @@ async function connect(user) {
   const token = execFileSync(parley, ['token', user, '--data', join(data, 'node')], { encoding: 'utf8' }).trim();
   const socket = new WebSocket(`ws://127.0.0.1:${port}/v1/ws`, ['parley.v1.json']);
   const frames = [];
-  socket.onmessage = (event) => frames.push(...event.data.split('\n').filter(Boolean).map((line) => JSON.parse(line)));
+  socket.onmessage = (event) =>
+    frames.push(
+      ...event.data
+        .split('\n')
+        .filter(Boolean)
+        .map((line) => JSON.parse(line)),
+    );
   await new Promise((done) => (socket.onopen = done));
   let id = 0;
   const ask = async (frame) => {
     const mine = ++id;
     socket.send(JSON.stringify({ ...frame, id: mine }));
-    await until(`an answer to ${frame.type}`, () => frames.some((f) => f.id === mine), 60000, () => JSON.stringify(frames));
+    await until(
+      `an answer to ${frame.type}`,
+      () => frames.some((f) => f.id === mine),
+      60000,
+      () => JSON.stringify(frames),
+    );
     return frames.find((f) => f.id === mine);
   };
   await ask({ type: 'hello', token, device: 'd', features: ['edits'] });
@@ -45,8 +61,9 @@ async function connect(user) {
 function backup(name) {
   const dir = join(data, name);
   execFileSync(parley, ['backup', '--data', join(data, 'node'), '--to', dir], { encoding: 'utf8' });
-  return readdirSync(dir, { recursive: true, withFileTypes: true }).filter((file) => file.isFile() &&
-    readFileSync(join(file.path ?? file.parentPath, file.name)).includes(CANARY)).length;
+  return readdirSync(dir, { recursive: true, withFileTypes: true }).filter(
+    (file) => file.isFile() && readFileSync(join(file.path ?? file.parentPath, file.name)).includes(CANARY),
+  ).length;
 }
 
 test('a backup made after the deletion does not have the text', async () => {
@@ -73,7 +90,13 @@ test('the browser client keeps a chat as history has it', async () => {
   const clients = [];
   const come = async (user) => {
     const token = execFileSync(parley, ['token', user, '--data', join(data, 'node')], { encoding: 'utf8' }).trim();
-    const client = new Parley({ url: `ws://127.0.0.1:${port}/v1/ws`, token, device: user, storage: null, features: ['edits'] });
+    const client = new Parley({
+      url: `ws://127.0.0.1:${port}/v1/ws`,
+      token,
+      device: user,
+      storage: null,
+      features: ['edits'],
+    });
     const messages = new Map();
     client.addEventListener('message', ({ detail: entry }) => {
       if (entry.kind === 'text') messages.set(entry.seq, entry);
@@ -99,10 +122,20 @@ test('the browser client keeps a chat as history has it', async () => {
   for (const { client, messages } of [cat, dan]) {
     const page = await client.history(chat);
     const shown = page.messages.filter((m) => m.kind === 'text');
-    const what = (m) => [m.seq, m.body || '', Boolean(m.deleted), m.edited_ms, m.quote?.body, (m.reactions || []).map((r) => [r.reaction, r.count, Boolean(r.mine)])];
+    const what = (m) => [
+      m.seq,
+      m.body || '',
+      Boolean(m.deleted),
+      m.edited_ms,
+      m.quote?.body,
+      (m.reactions || []).map((r) => [r.reaction, r.count, Boolean(r.mine)]),
+    ];
     const same = () => JSON.stringify([...messages.values()].map(what)) === JSON.stringify(shown.map(what));
     await until('the same chat', same, 60000, () => JSON.stringify([...messages.values(), '---', ...shown], null, 1));
-    assert.deepEqual(shown.map((m) => m.body || ''), ['hello', 'yes?', '']);
+    assert.deepEqual(
+      shown.map((m) => m.body || ''),
+      ['hello', 'yes?', ''],
+    );
     assert.equal((await client.history(chat, { thread: seq })).messages.length, 2);
   }
   for (const client of clients) client.close();

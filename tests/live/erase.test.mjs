@@ -17,14 +17,19 @@ before(async () => (cluster = await Cluster.up({ edges: 1, routers: 1, shards: 2
 after(() => cluster.stop({ quiet: true }));
 
 const command = (...words) =>
-  new Promise((done) => execFile(parley, [...words, '--data', cluster.data], { encoding: 'utf8' }, (error, out, err) => done({ code: error?.code ?? 0, out, err })));
+  new Promise((done) =>
+    execFile(parley, [...words, '--data', cluster.data], { encoding: 'utf8' }, (error, out, err) =>
+      done({ code: error?.code ?? 0, out, err }),
+    ),
+  );
 
 async function inBackup(name, text) {
   const dir = join(cluster.data, name);
   const { code, err } = await command('backup', '--to', dir);
   assert.equal(code, 0, err);
-  return readdirSync(dir, { recursive: true, withFileTypes: true }).filter((file) => file.isFile() &&
-    readFileSync(join(file.path ?? file.parentPath, file.name)).includes(text)).length;
+  return readdirSync(dir, { recursive: true, withFileTypes: true }).filter(
+    (file) => file.isFile() && readFileSync(join(file.path ?? file.parentPath, file.name)).includes(text),
+  ).length;
 }
 
 test('what a person wrote is exported, and then gone for everyone', async () => {
@@ -39,36 +44,72 @@ test('what a person wrote is exported, and then gone for everyone', async () => 
     }
     await friend.send({ to: 'ann' }, 'an answer');
   }
-  const { chat: group } = await friends[0].request('chat.create', { name: 'Club', members: ['ann', 'cat'], client_msg_id: 'club' });
-  const naming = { // what others do that names ann, by the kind and ref_seq that the export tells
+  const { chat: group } = await friends[0].request('chat.create', {
+    name: 'Club',
+    members: ['ann', 'cat'],
+    client_msg_id: 'club',
+  });
+  const naming = {
+    // what others do that names ann, by the kind and ref_seq that the export tells
     mentioned: await friends[0].send({ chat: group, mentions: ['ann', 'cat'] }, `${SECRET} ask ann and cat`),
     own: await ann.send({ chat: group }, 'ask me'),
     other: await friends[1].send({ chat: group }, `${SECRET} not about her`),
   };
   naming.reply = await friends[1].send({ chat: group, reply_to: naming.own.seq }, `${SECRET} a reply`);
-  naming.reaction = await friends[0].request('message.react', { chat: group, seq: naming.own.seq, reaction: '+1', client_msg_id: 'r1' });
-  naming.elsewhere = await friends[0].request('message.react', { chat: group, seq: naming.other.seq, reaction: '+1', client_msg_id: 'r2' });
-  naming.forward = await friends[0].request('send', { chat: group, forward: { chat: group, seq: naming.own.seq }, client_msg_id: 'f1' });
-  naming.role = await friends[0].request('chat.role', { chat: group, user: 'ann', role: 'admin', client_msg_id: 'role' });
+  naming.reaction = await friends[0].request('message.react', {
+    chat: group,
+    seq: naming.own.seq,
+    reaction: '+1',
+    client_msg_id: 'r1',
+  });
+  naming.elsewhere = await friends[0].request('message.react', {
+    chat: group,
+    seq: naming.other.seq,
+    reaction: '+1',
+    client_msg_id: 'r2',
+  });
+  naming.forward = await friends[0].request('send', {
+    chat: group,
+    forward: { chat: group, seq: naming.own.seq },
+    client_msg_id: 'f1',
+  });
+  naming.role = await friends[0].request('chat.role', {
+    chat: group,
+    user: 'ann',
+    role: 'admin',
+    client_msg_id: 'role',
+  });
   const file = join(cluster.data, 'ann.jsonl');
   const written = await command('user', 'export', '--user', 'ann', '--to', file);
   assert.equal(written.code, 0, written.err);
-  const lines = readFileSync(file, 'utf8').trimEnd().split('\n').map((line) => JSON.parse(line));
+  const lines = readFileSync(file, 'utf8')
+    .trimEnd()
+    .split('\n')
+    .map((line) => JSON.parse(line));
   assert.equal(lines.filter((line) => line.type === 'message' && line.body?.startsWith(CANARY)).length, TEXTS);
   const others = lines.filter((line) => line.type === 'message' && line.sender !== 'ann');
   assert.ok(!JSON.stringify(others).includes(SECRET)); // what they wrote is theirs
-  assert.deepEqual(others.filter(({ body }) => body).map(({ seq, body }) => [seq, body]), [[naming.forward.seq, 'ask me']]); // her own text
+  assert.deepEqual(
+    others.filter(({ body }) => body).map(({ seq, body }) => [seq, body]),
+    [[naming.forward.seq, 'ask me']],
+  ); // her own text
   const inGroup = new Map(others.filter(({ chat }) => chat === group).map((line) => [line.seq, line]));
-  assert.deepEqual([...inGroup.keys()], [1, naming.mentioned.seq, naming.reply.seq, naming.reaction.seq, naming.forward.seq, naming.role.seq]);
+  assert.deepEqual(
+    [...inGroup.keys()],
+    [1, naming.mentioned.seq, naming.reply.seq, naming.reaction.seq, naming.forward.seq, naming.role.seq],
+  );
   assert.deepEqual([inGroup.get(1).kind, inGroup.get(1).users], ['created', ['ann']]);
   assert.deepEqual(inGroup.get(naming.mentioned.seq).mentions, ['ann']);
   assert.equal(inGroup.get(naming.reply.seq).quote.body, 'ask me');
-  assert.deepEqual([inGroup.get(naming.reaction.seq).reaction, inGroup.get(naming.reaction.seq).ref_seq], ['+1', naming.own.seq]);
+  assert.deepEqual(
+    [inGroup.get(naming.reaction.seq).reaction, inGroup.get(naming.reaction.seq).ref_seq],
+    ['+1', naming.own.seq],
+  );
   assert.deepEqual([inGroup.get(naming.role.seq).role, inGroup.get(naming.role.seq).users], ['admin', ['ann']]);
   assert.ok(lines.some((line) => line.type === 'state'));
   assert.equal((await command('user', 'export', '--user', 'ann', '--to', file)).code, 1); // it writes over no file
-  assert.ok(await inBackup('before', CANARY) > 0);
-  assert.ok(await inBackup('before-name', NAME) > 0);
+  assert.ok((await inBackup('before', CANARY)) > 0);
+  assert.ok((await inBackup('before-name', NAME)) > 0);
 
   const erased = command('user', 'erase', '--user', 'ann');
   await sleep(2200); // it has just begun
@@ -83,14 +124,22 @@ test('what a person wrote is exported, and then gone for everyone', async () => 
   for (const [i, friend] of friends.entries()) {
     const page = await friend.request('history', { chat: chats[i], limit: 200 });
     const texts = page.messages.filter((m) => m.kind === 'text');
-    assert.ok(texts.every((m) => (m.sender === 'ann') === !m.body), JSON.stringify(texts.slice(-3)));
+    assert.ok(
+      texts.every((m) => (m.sender === 'ann') === !m.body),
+      JSON.stringify(texts.slice(-3)),
+    );
     assert.ok(texts.some((m) => m.body === 'an answer'));
   }
   for (const client of [ann, ...friends]) client.stop();
 });
 
 test('bad input is refused', async () => {
-  for (const words of [['erase'], ['export', '--user', 'ann'], ['erase', '--user', 'no/user'], ['forget', '--user', 'ann']]) {
+  for (const words of [
+    ['erase'],
+    ['export', '--user', 'ann'],
+    ['erase', '--user', 'no/user'],
+    ['forget', '--user', 'ann'],
+  ]) {
     assert.equal((await command('user', ...words)).code, 2, words.join(' '));
   }
 });

@@ -32,7 +32,12 @@ before(async () => {
   const port = await freePort(0);
   url = `ws://127.0.0.1:${port}/v1/ws`;
   server = run(parley, ['serve', '--data', data, '--port', port], { stdio: 'ignore' });
-  await until('parley serve answers', () => fetch(`http://127.0.0.1:${port}/healthz`).then((r) => r.ok, () => false));
+  await until('parley serve answers', () =>
+    fetch(`http://127.0.0.1:${port}/healthz`).then(
+      (r) => r.ok,
+      () => false,
+    ),
+  );
 });
 
 after(async () => {
@@ -52,13 +57,21 @@ test('the page shows every example word for word', () => {
 });
 
 // Does a frame look as the page says? … stands for anything.
-const pattern = (shown) => new RegExp(`^${shown.split('…').map((part) => part.replace(/[^\w]/g, '\\$&')).join('.*')}$`);
+const pattern = (shown) =>
+  new RegExp(
+    `^${shown
+      .split('…')
+      .map((part) => part.replace(/[^\w]/g, '\\$&'))
+      .join('.*')}$`,
+  );
 
 // The page's frames: what → says is sent, with the token and the chat's id put in; then as many frames come as ← says, in
 // any order. Resolves with the chat's id.
 async function play(title, user, name, least = 10) {
   const { WebSocket } = await import('../../examples/websocket.mjs');
-  const text = readFileSync('docs/protocol.md', 'utf8').split(`### ${title}\n`)[1].split(/\n##+ /)[0];
+  const text = readFileSync('docs/protocol.md', 'utf8')
+    .split(`### ${title}\n`)[1]
+    .split(/\n##+ /)[0];
   const token = (await example('make_token.mjs', key, user, name)).trim();
   const socket = new WebSocket(url, ['parley.v1.json']);
   const came = [];
@@ -70,7 +83,12 @@ async function play(title, user, name, least = 10) {
   for (const exchange of exchanges) {
     const [request, ...answers] = exchange.trim().split(/\n    ← /);
     socket.send(request.replace('"token":"…"', `"token":"${token}"`).replaceAll('g:…', chat));
-    await until(`answers to ${request}`, () => came.length >= answers.length, 60000, () => came.join('\n'));
+    await until(
+      `answers to ${request}`,
+      () => came.length >= answers.length,
+      60000,
+      () => came.join('\n'),
+    );
     const frames = came.splice(0);
     for (const answer of answers) {
       const at = frames.findIndex((frame) => pattern(answer).test(frame));
@@ -113,7 +131,12 @@ async function playTogether(heading, ...users) {
     if (way === '→') socket.send(frame.replace('g:…', lunch).replace('d:…', direct));
     else {
       const find = () => came.findIndex((one) => pattern(frame).test(one)); // an ack and its entry come in any order
-      await until(`${user} gets ${frame}`, () => find() >= 0, 60000, () => came.join('\n'));
+      await until(
+        `${user} gets ${frame}`,
+        () => find() >= 0,
+        60000,
+        () => came.join('\n'),
+      );
       direct = came.splice(find(), 1)[0].match(/"chat":"(d:[^"]+)"/)?.[1] ?? direct;
     }
   }
@@ -125,9 +148,11 @@ async function playTogether(heading, ...users) {
 
 test('docs/protocol.md: typing, frame by frame', () => playTogether('Typing, frame by frame', 'ann', 'bob'));
 test('docs/protocol.md: strangers, frame by frame', () => playTogether('Strangers, frame by frame', 'kim', 'lou'));
-test('docs/protocol.md: who is online, frame by frame', () => playTogether('Who is online, frame by frame', 'ivy', 'joe'));
+test('docs/protocol.md: who is online, frame by frame', () =>
+  playTogether('Who is online, frame by frame', 'ivy', 'joe'));
 
-test('docs/protocol.md: contacts and status, frame by frame', () => play('Contacts and status, frame by frame', 'hal', 'Hal'));
+test('docs/protocol.md: contacts and status, frame by frame', () =>
+  play('Contacts and status, frame by frame', 'hal', 'Hal'));
 
 test('docs/protocol.md: notifications, frame by frame', () => play('Notifications, frame by frame', 'ida', 'Ida', 4));
 
@@ -135,8 +160,14 @@ test('docs/protocol.md: state, frame by frame', () => play('State, frame by fram
 
 test('four lines make a token', async () => {
   const page = readFileSync('docs/quick-start.md', 'utf8');
-  const lines = page.split('Four lines of Node')[1].match(/(?<=^ {4}).+$/gm).slice(0, 4).join('\n');
-  const made = execFileSync('node', ['--input-type=commonjs', '-e', lines.replace('data/token.key', key)], { encoding: 'utf8' });
+  const lines = page
+    .split('Four lines of Node')[1]
+    .match(/(?<=^ {4}).+$/gm)
+    .slice(0, 4)
+    .join('\n');
+  const made = execFileSync('node', ['--input-type=commonjs', '-e', lines.replace('data/token.key', key)], {
+    encoding: 'utf8',
+  });
   const said = await example('talk.mjs', url, made.trim(), join(data, 'four.json'), 'dan', 'made by hand');
   assert.match(said, /^1\. ann: made by hand$/m);
 });
@@ -150,7 +181,10 @@ test('two people talk, each in another language, with tokens of all three', asyn
   assert.match(await talk('talk.py', 'make_token.py', 'bob', 'ann', 'hi ann'), /^1\. ann: hello$/m);
   const third = await talk('talk.mjs', 'make_token.sh', 'ann', 'bob', 'how are you?');
   const page = readFileSync('docs/quick-start.md', 'utf8');
-  const shown = page.split('The third command prints\n')[1].match(/(?<=^ {4}).+$/gm).slice(0, 6);
+  const shown = page
+    .split('The third command prints\n')[1]
+    .match(/(?<=^ {4}).+$/gm)
+    .slice(0, 6);
   assert.deepEqual(third.trim().split('\n').sort(), shown.sort()); // the ack and the entry come in any order
   assert.match(await talk('talk.py', 'make_token.py', 'bob', 'ann', 'é\u2028€'), /^new: ann: how are you\?$/m);
 });

@@ -1,7 +1,16 @@
 // Who on a host gets at what: files that parley makes, files that were there before, and the systemd units.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { chmodSync, copyFileSync, mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  copyFileSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
@@ -12,10 +21,11 @@ const ROLES = ['edge', 'router', 'push', 'store'];
 after(() => rmSync(dir, { recursive: true, force: true }));
 
 const mode = (path) => statSync(path).mode & 0o777;
-const below = (path) => readdirSync(path, { withFileTypes: true }).flatMap((entry) => {
-  const one = join(path, entry.name);
-  return entry.isDirectory() ? [one, ...below(one)] : [one];
-});
+const below = (path) =>
+  readdirSync(path, { withFileTypes: true }).flatMap((entry) => {
+    const one = join(path, entry.name);
+    return entry.isDirectory() ? [one, ...below(one)] : [one];
+  });
 
 test('data, config and keys are for the owner alone, whatever the umask is', async () => {
   const before = process.umask(0o022);
@@ -23,9 +33,18 @@ test('data, config and keys are for the owner alone, whatever the umask is', asy
   try {
     const backup = join(cluster.data, 'backup');
     execFileSync(parley, ['backup', '--data', cluster.data, '--to', backup]);
-    const made = [join(cluster.data, 'cluster.conf'), join(cluster.data, 'store1'), backup, ...below(join(cluster.data, 'store1')), ...below(backup)];
+    const made = [
+      join(cluster.data, 'cluster.conf'),
+      join(cluster.data, 'store1'),
+      backup,
+      ...below(join(cluster.data, 'store1')),
+      ...below(backup),
+    ];
     assert.ok(made.length > 8, made.join(' '));
-    assert.deepEqual(made.filter((path) => mode(path) & 0o077), []);
+    assert.deepEqual(
+      made.filter((path) => mode(path) & 0o077),
+      [],
+    );
   } finally {
     process.umask(before);
     await cluster.stop({ quiet: true });
@@ -34,14 +53,33 @@ test('data, config and keys are for the owner alone, whatever the umask is', asy
 
 test('what is open to everybody is named, and left as it is', async () => {
   const data = join(dir, 'data');
-  execFileSync(parley, ['init', '--data', data, '--edges', 1, '--routers', 1, '--shards', 1, '--replicas', 1, '--port', await freePort(2)]);
+  execFileSync(parley, [
+    'init',
+    '--data',
+    data,
+    '--edges',
+    1,
+    '--routers',
+    1,
+    '--shards',
+    1,
+    '--replicas',
+    1,
+    '--port',
+    await freePort(2),
+  ]);
   const conf = join(data, 'cluster.conf');
   for (const path of [dir, data]) chmodSync(path, 0o755);
   chmodSync(conf, 0o644);
   const store = run(parley, ['store', '--node', 'store1', '--data', data], { stdio: ['ignore', 'ignore', 'pipe'] });
   let text = '';
   store.stderr.setEncoding('utf8').on('data', (part) => (text += part));
-  await until('it runs', () => text.includes('event=store_started'), 60000, () => text);
+  await until(
+    'it runs',
+    () => text.includes('event=store_started'),
+    60000,
+    () => text,
+  );
   store.kill('SIGTERM');
   await store.ended;
   assert.match(text, new RegExp(`warning: ${conf} is open to every account of this host \\(mode 0644\\)`));
@@ -63,7 +101,13 @@ test('each role has a user of its own, and a sandbox', () => {
   const known = readFileSync('scripts/systemd/parley.sysusers', 'utf8');
   for (const user of users) assert.match(known, new RegExp(`^u ${user} `, 'm'));
   for (const role of ROLES) {
-    for (const line of ['UMask=0077', 'NoNewPrivileges=yes', 'CapabilityBoundingSet=', 'ProtectSystem=strict', 'SystemCallFilter=@system-service']) {
+    for (const line of [
+      'UMask=0077',
+      'NoNewPrivileges=yes',
+      'CapabilityBoundingSet=',
+      'ProtectSystem=strict',
+      'SystemCallFilter=@system-service',
+    ]) {
       assert.ok(unit(role).split('\n').includes(line), `${role}: ${line}`);
     }
     assert.doesNotMatch(unit(role), /^SystemCallFilter=~.*@resources/m); // ZeroMQ would abort
@@ -71,7 +115,9 @@ test('each role has a user of its own, and a sandbox', () => {
   assert.match(unit('store'), /^StateDirectory=parley$/m); // another directory would be an empty store after an upgrade
 });
 
-test('systemd takes the units, and finds little exposed', { skip: spawnSync('systemd-analyze', ['--version']).status !== 0 }, () => {
+test('systemd takes the units, and finds little exposed', {
+  skip: spawnSync('systemd-analyze', ['--version']).status !== 0,
+}, () => {
   copyFileSync('/bin/true', join(dir, 'parley'));
   const units = Object.fromEntries(ROLES.map((role) => [`parley-${role}@x.service`, unit(role)]));
   units['parley.service'] = readFileSync('scripts/systemd/parley.service', 'utf8');
@@ -81,7 +127,9 @@ test('systemd takes the units, and finds little exposed', { skip: spawnSync('sys
     const verify = spawnSync('systemd-analyze', ['verify', path], { encoding: 'utf8' });
     assert.equal(verify.status, 0, verify.stderr);
     assert.ok(!verify.stderr.includes(path), verify.stderr);
-    const security = spawnSync('systemd-analyze', ['security', '--offline=yes', '--threshold=20', '--no-pager', path], { encoding: 'utf8' });
+    const security = spawnSync('systemd-analyze', ['security', '--offline=yes', '--threshold=20', '--no-pager', path], {
+      encoding: 'utf8',
+    });
     assert.equal(security.status, 0, security.stdout + security.stderr);
   }
 });

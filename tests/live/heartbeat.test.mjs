@@ -17,7 +17,12 @@ before(async () => {
   port = await freePort(0);
   const env = { ...process.env, PARLEY_EDGE_HEARTBEAT_MS: BEAT };
   server = run(parley, ['serve', '--data', data, '--port', port], { stdio: 'ignore', env });
-  await until('parley serve answers', () => fetch(`http://127.0.0.1:${port}/healthz`).then((r) => r.ok, () => false));
+  await until('parley serve answers', () =>
+    fetch(`http://127.0.0.1:${port}/healthz`).then(
+      (r) => r.ok,
+      () => false,
+    ),
+  );
 });
 
 after(async () => {

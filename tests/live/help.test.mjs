@@ -8,7 +8,10 @@ import { test } from 'node:test';
 import { parley } from '../lib/cluster.mjs';
 
 const said = (...words) => spawnSync(parley, words, { encoding: 'utf8' });
-const commands = () => said('help').stdout.match(/^ {2}\w+/gm).map((line) => line.trim());
+const commands = () =>
+  said('help')
+    .stdout.match(/^ {2}\w+/gm)
+    .map((line) => line.trim());
 
 // What Tab offers after these words; the last one is half typed.
 function offered(...words) {
@@ -26,7 +29,10 @@ test('help COMMAND is COMMAND --help, for every command', () => {
   }
   assert.equal(said('help', 'store', 'salvage').stdout, said('store', 'salvage', '--help').stdout);
   assert.equal(said('help', 'help').stdout, said('help').stdout);
-  assert.deepEqual([said('help', 'nonsense').status, said('help', 'nonsense').stderr], [2, "parley: unknown command 'nonsense' (parley help lists them)\n"]);
+  assert.deepEqual(
+    [said('help', 'nonsense').status, said('help', 'nonsense').stderr],
+    [2, "parley: unknown command 'nonsense' (parley help lists them)\n"],
+  );
 });
 
 test('Tab completes commands, their words, options and nodes', () => {

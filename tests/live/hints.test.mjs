@@ -18,7 +18,8 @@ async function deviceAt(edge, user) {
   throw new Error(`no connection reached ${edge}`);
 }
 
-const typists = (client) => client.hints.filter((hint) => hint.type === 'typing').map((hint) => (hint.users ?? []).join());
+const typists = (client) =>
+  client.hints.filter((hint) => hint.type === 'typing').map((hint) => (hint.users ?? []).join());
 const say = (client, frame) => client.connection.send(JSON.stringify({ chat, ...frame }));
 
 before(async () => {
@@ -46,7 +47,9 @@ test('typing is seen at the other edges, and ends by itself', async () => {
 test('how many have read the last message', async () => {
   const { seq } = await ann.send({ chat }, 'read this');
   for (const client of [bob, cat]) await client.request('read', { chat, seq });
-  await until('ann knows', () => ann.hints.some((hint) => hint.type === 'read.by' && hint.seq === seq && hint.count === 2));
+  await until('ann knows', () =>
+    ann.hints.some((hint) => hint.type === 'read.by' && hint.seq === seq && hint.count === 2),
+  );
 });
 
 // What web/parley.js needs of a browser.
@@ -67,7 +70,12 @@ globalThis.CustomEvent ??= class extends Event {
 test('web/parley.js shows both', async () => {
   const { Parley } = await import('../../web/parley.js');
   const open = (user) => {
-    const parley = new Parley({ url: `ws://127.0.0.1:${cluster.port}/v1/ws`, token: cluster.token(user), device: 'web', storage: null });
+    const parley = new Parley({
+      url: `ws://127.0.0.1:${cluster.port}/v1/ws`,
+      token: cluster.token(user),
+      device: 'web',
+      storage: null,
+    });
     const [typing, read] = [[], []];
     parley.addEventListener('typing', ({ detail }) => typing.push(detail.users.join()));
     parley.addEventListener('read_by', ({ detail }) => read.push(`${detail.seq} ${detail.count}`));
@@ -106,7 +114,8 @@ test('an edge that is stopped costs the others nothing', async () => {
 });
 
 test('a router that dies takes nobody along', async () => {
-  const seen = async () => { // said again, as clients do: hints may be lost
+  const seen = async () => {
+    // said again, as clients do: hints may be lost
     say(ann, { type: 'typing' });
     await sleep(200);
     return typists(bob).at(-1) === 'ann';

@@ -13,17 +13,23 @@ import { tlsServer } from '../lib/tls.mjs';
 
 const dir = mkdtempSync(join(tmpdir(), 'parley-library-'));
 const { prefix, env, config, compile } = install(dir);
-const token = (user, ...more) => execFileSync(parley, ['token', user, '--data', cluster.data, ...more], { encoding: 'utf8' }).trim();
+const token = (user, ...more) =>
+  execFileSync(parley, ['token', user, '--data', cluster.data, ...more], { encoding: 'utf8' }).trim();
 let cluster, url;
 
 // One program of lib/library.c to its end: its output, or an error with what it complained of.
 function use(what, ...words) {
   return new Promise((done, fail) => {
     const more = typeof words.at(-1) === 'object' ? words.pop() : {};
-    execFile(join(dir, 'library'), [what, ...words], { env: { ...env, ...more }, timeout: 60000 }, (error, out, complaint) => {
-      if (error) fail(Object.assign(error, { complaint, out }));
-      else done(out.trim());
-    });
+    execFile(
+      join(dir, 'library'),
+      [what, ...words],
+      { env: { ...env, ...more }, timeout: 60000 },
+      (error, out, complaint) => {
+        if (error) fail(Object.assign(error, { complaint, out }));
+        else done(out.trim());
+      },
+    );
   });
 }
 
@@ -41,18 +47,48 @@ after(async () => {
 test('nothing of the tree is in the header, and nothing but parley.h in the libraries', () => {
   const header = readFileSync(join(prefix, 'include/parley.h'), 'utf8');
   assert.deepEqual(readdirSync(join(prefix, 'include')), ['parley.h']);
-  assert.deepEqual(header.match(/^#include .*/gm), ['<stdbool.h>', '<stddef.h>', '<stdint.h>'].map((file) => `#include ${file}`));
+  assert.deepEqual(
+    header.match(/^#include .*/gm),
+    ['<stdbool.h>', '<stddef.h>', '<stdint.h>'].map((file) => `#include ${file}`),
+  );
   const declared = [...new Set(header.replace(/\/\*[\s\S]*?\*\//g, '').match(/\bparley_\w+(?=\()/g))].sort();
   for (const [file, ...options] of [['libparley.so.0', '-D'], ['libparley.a']]) {
-    const names = execFileSync('nm', [...options, '--defined-only', '--extern-only', '--format=just-symbols', join(prefix, 'lib', file)], { encoding: 'utf8' });
-    assert.deepEqual(names.split('\n').map((name) => name.split('@')[0]).filter((name) => /^[a-z_]\w*$/.test(name)).sort(), declared, file);
+    const names = execFileSync(
+      'nm',
+      [...options, '--defined-only', '--extern-only', '--format=just-symbols', join(prefix, 'lib', file)],
+      { encoding: 'utf8' },
+    );
+    assert.deepEqual(
+      names
+        .split('\n')
+        .map((name) => name.split('@')[0])
+        .filter((name) => /^[a-z_]\w*$/.test(name))
+        .sort(),
+      declared,
+      file,
+    );
   }
-  assert.match(execFileSync('readelf', ['-d', join(prefix, 'lib/libparley.so')], { encoding: 'utf8' }), /soname: \[libparley\.so\.0\]/);
-  assert.match(readFileSync(join(prefix, 'share/man/man3/libparley.3'), 'utf8'), new RegExp(declared.map((name) => `(?=[^]*\\b${name}\\b)`).join('')));
+  assert.match(
+    execFileSync('readelf', ['-d', join(prefix, 'lib/libparley.so')], { encoding: 'utf8' }),
+    /soname: \[libparley\.so\.0\]/,
+  );
+  assert.match(
+    readFileSync(join(prefix, 'share/man/man3/libparley.3'), 'utf8'),
+    new RegExp(declared.map((name) => `(?=[^]*\\b${name}\\b)`).join('')),
+  );
 });
 
 test('the header is good for C++, and for the strictest C', () => {
-  const check = (...words) => execFileSync('gcc', [...words, '-Wall', '-Wextra', '-Wpedantic', '-Werror', '-fsyntax-only', join(prefix, 'include/parley.h')]);
+  const check = (...words) =>
+    execFileSync('gcc', [
+      ...words,
+      '-Wall',
+      '-Wextra',
+      '-Wpedantic',
+      '-Werror',
+      '-fsyntax-only',
+      join(prefix, 'include/parley.h'),
+    ]);
   check('-x', 'c++', '-std=c++11');
   check('-x', 'c', '-std=c99');
 });
@@ -85,9 +121,15 @@ test('a request without a function of its own, as the page makes it', async () =
   const source = readFileSync('examples/group.c', 'utf8');
   assert.ok(page.includes(`\`\`\`c\n${source}\`\`\``), 'docs/c-library.md does not show examples/group.c as it is');
   execFileSync('protoc-c', [`--c_out=${dir}`, '-I', config('--variable=protodir')[0], 'client.proto']);
-  const flags = execFileSync('pkg-config', ['--cflags', '--libs', 'libprotobuf-c'], { encoding: 'utf8' }).trim().split(/\s+/);
+  const flags = execFileSync('pkg-config', ['--cflags', '--libs', 'libprotobuf-c'], { encoding: 'utf8' })
+    .trim()
+    .split(/\s+/);
   compile('examples/group.c', 'group', `-I${dir}`, join(dir, 'client.pb-c.c'), ...config('--libs'), ...flags);
-  const make = () => execFileSync(join(dir, 'group'), [url, 'Ops', 'ann', 'bob'], { env: { ...env, TOKEN: token('gil') }, encoding: 'utf8' });
+  const make = () =>
+    execFileSync(join(dir, 'group'), [url, 'Ops', 'ann', 'bob'], {
+      env: { ...env, TOKEN: token('gil') },
+      encoding: 'utf8',
+    });
   const chat = make();
   assert.match(chat, /^g:/);
   assert.equal(make(), chat);
@@ -96,10 +138,14 @@ test('a request without a function of its own, as the page makes it', async () =
 test('a bot that is ended in the middle answers every message, and none twice', async () => {
   const N = 120;
   compile('examples/bot.c', 'busy');
-  const start = () => run(join(dir, 'busy'), [url], { cwd: dir, env: { ...env, TOKEN: token('busy') }, stdio: 'ignore' });
+  const start = () =>
+    run(join(dir, 'busy'), [url], { cwd: dir, env: { ...env, TOKEN: token('busy') }, stdio: 'ignore' });
   rmSync(join(dir, 'bot.state'), { force: true });
   let bot = start();
-  await until('it has a place', () => existsSync(join(dir, 'bot.state')) && /^(?!0{16})\w/.test(readFileSync(join(dir, 'bot.state'), 'utf8')));
+  await until(
+    'it has a place',
+    () => existsSync(join(dir, 'bot.state')) && /^(?!0{16})\w/.test(readFileSync(join(dir, 'bot.state'), 'utf8')),
+  );
   for (const signal of ['SIGTERM', 'SIGKILL']) {
     bot.kill(signal);
     await bot.ended;
@@ -144,7 +190,10 @@ test('open and close cycles in several threads leak nothing and close no descrip
   try {
     for (const target of [url, `wss://localhost:${proxy.address().port}`]) {
       const command = [join(dir, 'library'), 'cycles', target, token('cyd')];
-      assert.equal((await promisify(execFile)('strace', [...traceCloses(trace), ...command], options)).stdout, 'done\n');
+      assert.equal(
+        (await promisify(execFile)('strace', [...traceCloses(trace), ...command], options)).stdout,
+        'done\n',
+      );
       assertNoDoubleClose(trace);
       assert.equal(await use(...command.slice(1), options.env), 'done'); // without strace, so that LeakSanitizer runs
     }
@@ -168,13 +217,20 @@ test('invalid UTF-8 in an error message is replaced', async () => {
 });
 
 test('a place that the program keeps itself: each message once', async () => {
-  const follow = async (from, last) => (await use('follow', url, token('fred'), from, last)).split('\n').map((line) => line.split('|'));
+  const follow = async (from, last) =>
+    (await use('follow', url, token('fred'), from, last)).split('\n').map((line) => line.split('|'));
   const [[first, start]] = await follow('', 'resync');
   assert.equal(first, 'resync');
   for (const text of ['a', 'b', 'c']) await use('say', url, token('gus'), 'fred', text);
   const all = await follow(start, 'c');
-  assert.deepEqual(all.map(([text]) => text), ['a', 'b', 'c']);
-  assert.deepEqual((await follow(all[0][1], 'c')).map(([text]) => text), ['b', 'c']);
+  assert.deepEqual(
+    all.map(([text]) => text),
+    ['a', 'b', 'c'],
+  );
+  assert.deepEqual(
+    (await follow(all[0][1], 'c')).map(([text]) => text),
+    ['b', 'c'],
+  );
 });
 
 test('wss:// speaks TLS, and only with the server that it means', async () => {
@@ -182,14 +238,23 @@ test('wss:// speaks TLS, and only with the server that it means', async () => {
   const at = (host) => `wss://${host}:${proxy.address().port}`;
   const trust = { SSL_CERT_FILE: join(dir, 'ca.pem') };
   assert.equal(await use('say', at('localhost'), token('tim'), 'bob', 'by TLS', trust), 'done');
-  assert.match(await use('end', at('localhost'), 'x', { SSL_CERT_FILE: '/dev/null' }), /^2 0 the certificate of localhost is refused: /);
-  assert.match(await use('end', at('127.0.0.1'), 'x', trust), /^2 0 the certificate of 127\.0\.0\.1 is refused: IP address mismatch/);
+  assert.match(
+    await use('end', at('localhost'), 'x', { SSL_CERT_FILE: '/dev/null' }),
+    /^2 0 the certificate of localhost is refused: /,
+  );
+  assert.match(
+    await use('end', at('127.0.0.1'), 'x', trust),
+    /^2 0 the certificate of 127\.0\.0\.1 is refused: IP address mismatch/,
+  );
   proxy.close();
 });
 
 test('the static library needs no libparley.so', async () => {
   const libs = config('--static', '--libs').filter((word) => !word.startsWith('-L') && word !== '-lparley');
   compile('tests/lib/library.c', 'library-static', join(prefix, 'lib/libparley.a'), ...libs);
-  const out = execFileSync(join(dir, 'library-static'), ['say', url, token('stan'), 'bob', 'static'], { env: { ...env, LD_LIBRARY_PATH: '' }, encoding: 'utf8' });
+  const out = execFileSync(join(dir, 'library-static'), ['say', url, token('stan'), 'bob', 'static'], {
+    env: { ...env, LD_LIBRARY_PATH: '' },
+    encoding: 'utf8',
+  });
   assert.equal(out, 'done\n');
 });

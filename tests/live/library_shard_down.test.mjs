@@ -39,9 +39,17 @@ async function cast() {
   const names = Array.from({ length: 20 }, (_, i) => `user${i}`);
   const hub = await Promise.any(names.map(connect));
   const reached = new Set();
-  for (const to of names) hub.send({ to }, 'are you there?').then(() => reached.add(to)).catch(() => {});
-  const friend = await until('a friend is there', () => clients.find((client) => client !== hub && client.state === 'ready' && reached.has(client.user)));
-  const refused = await until('somebody is not', () => [...hub.pending.values()].find(({ story }) => story.some((what) => what.includes('unavailable'))));
+  for (const to of names)
+    hub
+      .send({ to }, 'are you there?')
+      .then(() => reached.add(to))
+      .catch(() => {});
+  const friend = await until('a friend is there', () =>
+    clients.find((client) => client !== hub && client.state === 'ready' && reached.has(client.user)),
+  );
+  const refused = await until('somebody is not', () =>
+    [...hub.pending.values()].find(({ story }) => story.some((what) => what.includes('unavailable'))),
+  );
   for (const client of clients) if (client !== friend) client.stop();
   return { hub: hub.user, friend, gone: JSON.parse(refused.text).to };
 }
@@ -51,7 +59,11 @@ const texts = (client, from) => client.entries.filter(({ sender }) => sender ===
 test('a shard that is down silences a bot for its own chats alone, and what is owed to them is done later, once', async () => {
   await cluster.kill('store2');
   const { hub, friend, gone } = await cast();
-  const start = () => run(join(dir, 'library'), ['tell', `ws://127.0.0.1:${cluster.port}`, cluster.token(hub), state, gone], { env, stdio: 'inherit' });
+  const start = () =>
+    run(join(dir, 'library'), ['tell', `ws://127.0.0.1:${cluster.port}`, cluster.token(hub), state, gone], {
+      env,
+      stdio: 'inherit',
+    });
   const answers = () => texts(friend, hub).filter((text) => text === 'yes').length;
   bot = start();
   await until('the bot has a place', () => existsSync(state) && /^(?!0{16})\w/.test(readFileSync(state, 'utf8')));

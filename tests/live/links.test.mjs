@@ -33,15 +33,20 @@ function stranger(name, edit, keyFiles) {
   copyFileSync(join(cluster.data, 'token.key'), join(dir, 'token.key')); // the config names it as its neighbour
   writeFileSync(join(dir, 'cluster.conf'), edit(readFileSync(join(cluster.data, 'cluster.conf'), 'utf8')));
   const log = openSync(join(cluster.data, 'log', `stranger-${name}.log`), 'w');
-  const child = run(parley, [role, '--conf', join(dir, 'cluster.conf'), '--keys', join(dir, 'keys'), '--node', name, '--data', dir], {
-    env: { ...process.env, PARLEY_EDGE_DRAIN_MS: '0' },
-    stdio: ['ignore', log, log],
-  });
+  const child = run(
+    parley,
+    [role, '--conf', join(dir, 'cluster.conf'), '--keys', join(dir, 'keys'), '--node', name, '--data', dir],
+    {
+      env: { ...process.env, PARLEY_EDGE_DRAIN_MS: '0' },
+      stdio: ['ignore', log, log],
+    },
+  );
   child.log = () => readFileSync(join(cluster.data, 'log', `stranger-${name}.log`), 'utf8');
   return child;
 }
 
-const keyOf = (conf, name) => new RegExp(`^    ${name}\\n(?:        .*\\n)*?        public_key = "(.*)"$`, 'm').exec(conf)[1];
+const keyOf = (conf, name) =>
+  new RegExp(`^    ${name}\\n(?:        .*\\n)*?        public_key = "(.*)"$`, 'm').exec(conf)[1];
 
 // The config with the keys of two nodes exchanged.
 const swapped = (conf, a, b) => {
@@ -64,7 +69,12 @@ async function goesOn(text) {
   const bob = new Client(cluster, 'bob');
   await Promise.all([ann.start(), bob.start()]);
   await ann.send({ to: 'bob' }, text);
-  await until('bob has it', () => bob.entries.some((e) => e.body === text), 60000, () => cluster.tails());
+  await until(
+    'bob has it',
+    () => bob.entries.some((e) => e.body === text),
+    60000,
+    () => cluster.tails(),
+  );
   ann.stop();
   bob.stop();
 }
@@ -79,7 +89,7 @@ test('a router with a key nobody knows is refused by the store', async () => {
   await goesOn('after the wrong key');
 });
 
-test('a router with a right key under another node\'s name is refused by the store', async () => {
+test("a router with a right key under another node's name is refused by the store", async () => {
   const child = stranger('router3', (conf) => swapped(conf, 'router3', 'router1'), {
     [join(cluster.data, 'keys', 'router1.key')]: 'router3.key',
   });
@@ -87,10 +97,15 @@ test('a router with a right key under another node\'s name is refused by the sto
   await goesOn('after the wrong name');
 });
 
-test('an edge with another edge\'s key is refused by the routers', async () => {
+test("an edge with another edge's key is refused by the routers", async () => {
   const edit = (conf) => swapped(conf, 'edge2', 'edge1').replace(/port = \d+/, 'port = 0');
   const child = stranger('edge2', edit, { [join(cluster.data, 'keys', 'edge1.key')]: 'edge2.key' });
-  await refused(child, ['router1', 'router2'], /hello_refused.*claimed=edge2 key_of=edge1/, 'node="router[12]",reason="name"');
+  await refused(
+    child,
+    ['router1', 'router2'],
+    /hello_refused.*claimed=edge2 key_of=edge1/,
+    'node="router[12]",reason="name"',
+  );
   await goesOn('after the wrong edge');
 });
 
@@ -116,7 +131,9 @@ test('/metrics is Prometheus text', async () => {
       type[comment[2]] = comment[3];
     }
     if (comment) continue;
-    const sample = /^([a-z_:][a-z0-9_:]*)\{([a-z_]+="[^"\\\n]*"(?:,[a-z_]+="[^"\\\n]*")*)\} (-?\d+(?:\.\d+)?)$/.exec(line);
+    const sample = /^([a-z_:][a-z0-9_:]*)\{([a-z_]+="[^"\\\n]*"(?:,[a-z_]+="[^"\\\n]*")*)\} (-?\d+(?:\.\d+)?)$/.exec(
+      line,
+    );
     assert.ok(sample, `no sample: ${line}`);
     const name = type[sample[1]] ? sample[1] : sample[1].replace(/_(bucket|sum|count)$/, '');
     assert.ok(type[name], `without a type before it: ${line}`);

@@ -32,9 +32,18 @@ async function startPrometheus(targets) {
   mkdirSync(dir);
   copyFileSync('monitoring/alerts.yml', join(dir, 'alerts.yml'));
   const shown = readFileSync('monitoring/prometheus.yml', 'utf8');
-  const ours = shown.replace('scrape_interval: 10s', 'scrape_interval: 1s\n  evaluation_interval: 1s').replace('127.0.0.1:7901', targets.join('\n          - '));
+  const ours = shown
+    .replace('scrape_interval: 10s', 'scrape_interval: 1s\n  evaluation_interval: 1s')
+    .replace('127.0.0.1:7901', targets.join('\n          - '));
   writeFileSync(join(dir, 'prometheus.yml'), ours);
-  const words = ['--config.file', join(dir, 'prometheus.yml'), '--storage.tsdb.path', join(dir, 'data'), '--web.listen-address', `127.0.0.1:${port}`];
+  const words = [
+    '--config.file',
+    join(dir, 'prometheus.yml'),
+    '--storage.tsdb.path',
+    join(dir, 'data'),
+    '--web.listen-address',
+    `127.0.0.1:${port}`,
+  ];
   prometheus = run(program, words, { stdio: 'ignore' });
   url = `http://127.0.0.1:${port}/api/v1`;
 }
@@ -53,10 +62,19 @@ before(async () => {
   for (const name of cluster.names()) cluster.start(name);
   await cluster.wait();
   await startPrometheus(targets);
-  await until('Prometheus reads every node', async () => {
-    const all = await fetch(`${url}/targets`).then((answer) => answer.json()).catch(() => null); // while it starts it answers in words
-    return all?.data.activeTargets.length === targets.length && all.data.activeTargets.every(({ health }) => health === 'up');
-  }, 60000);
+  await until(
+    'Prometheus reads every node',
+    async () => {
+      const all = await fetch(`${url}/targets`)
+        .then((answer) => answer.json())
+        .catch(() => null); // while it starts it answers in words
+      return (
+        all?.data.activeTargets.length === targets.length &&
+        all.data.activeTargets.every(({ health }) => health === 'up')
+      );
+    },
+    60000,
+  );
   for (const user of ['ann', 'bob', 'cyd']) people.push(new Client(cluster, user));
   await Promise.all(people.map((person) => person.start()));
   people.pop().stop();
@@ -72,10 +90,14 @@ after(async () => {
 // Ask until there is an answer: a rate needs two looks at something that happens.
 async function answered(queries) {
   for (const [what, text] of queries) {
-    await until(`${what}: ${text}`, async () => {
-      await people[0].send({ to: 'bob' }, 'hello');
-      return (await query(text)).some(({ value }) => value[1] !== 'NaN');
-    }, 60000);
+    await until(
+      `${what}: ${text}`,
+      async () => {
+        await people[0].send({ to: 'bob' }, 'hello');
+        return (await query(text)).some(({ value }) => value[1] !== 'NaN');
+      },
+      60000,
+    );
   }
 }
 
@@ -93,14 +115,24 @@ test('each alert looks at something, and none goes off while all is well', { ski
   for (const { name, health, lastError } of rules) assert.notEqual(health, 'err', `${name}: ${lastError}`);
   // With `bool` a comparison gives 0 or 1 instead of nothing.
   await answered(rules.map((rule) => [rule.name, rule.query.replace(/ (==|>|<) /g, ' $1 bool ')]));
-  assert.deepEqual((await ask('alerts')).alerts.map(({ labels }) => labels), []);
+  assert.deepEqual(
+    (await ask('alerts')).alerts.map(({ labels }) => labels),
+    [],
+  );
 });
 
 test('a node that is down is told', { skip }, async () => {
   await cluster.kill('router2');
-  const [alert] = await until('an alert', async () => {
-    const { alerts } = await ask('alerts');
-    return alerts.some(({ labels }) => labels.alertname === 'ParleyNodeDown') && alerts.filter(({ labels }) => labels.alertname === 'ParleyNodeDown');
-  }, 60000);
+  const [alert] = await until(
+    'an alert',
+    async () => {
+      const { alerts } = await ask('alerts');
+      return (
+        alerts.some(({ labels }) => labels.alertname === 'ParleyNodeDown') &&
+        alerts.filter(({ labels }) => labels.alertname === 'ParleyNodeDown')
+      );
+    },
+    60000,
+  );
   assert.match(alert.annotations.summary, /^127\.0\.0\.1:\d+ answers no operator$/);
 });

@@ -38,19 +38,31 @@ async function rebuilt(name) {
   await cluster.kill(name);
   rmSync(join(dir, 'CURRENT'));
   cluster.start(name);
-  await until('it has all again', () => / event=data_rebuilt /.test(said()), REBUILT_MS, () => cluster.tails());
+  await until(
+    'it has all again',
+    () => / event=data_rebuilt /.test(said()),
+    REBUILT_MS,
+    () => cluster.tails(),
+  );
   await load.settle();
   assert.match(said(), / event=data_quarantined .*CURRENT is missing/);
   assert.match(said(), / event=database_replaced .*copy=1 error=ok/);
   assert.equal(said().match(/ event=copy_begun /g).length, 1, 'one copy is enough');
   const [kept] = readdirSync(dir).filter((file) => file.startsWith('quarantine-'));
   assert.equal(statSync(join(dir, kept)).dev, statSync(dir).dev);
-  assert.ok(existsSync(join(dir, 'CURRENT')) && !existsSync(join(dir, 'incoming')) && !existsSync(join(dir, 'outgoing')));
+  assert.ok(
+    existsSync(join(dir, 'CURRENT')) && !existsSync(join(dir, 'incoming')) && !existsSync(join(dir, 'outgoing')),
+  );
   await load.check();
 }
 
 test('a store on a disk of its own, and one behind a link', async (t) => {
-  cluster = await Cluster.make({ edges: 1, routers: 1, replicas: 3, env: { store: { STORE_FREE_MIN_MIB: 0, STORE_LOG_TRAIL_KIB: 16, STORE_LOG_HOLD_MIB: 0 } } });
+  cluster = await Cluster.make({
+    edges: 1,
+    routers: 1,
+    replicas: 3,
+    env: { store: { STORE_FREE_MIN_MIB: 0, STORE_LOG_TRAIL_KIB: 16, STORE_LOG_HOLD_MIB: 0 } },
+  });
   const mount = join(cluster.data, 'store2');
   const link = join(cluster.data, 'store3');
   mkdirSync(mount);

@@ -16,7 +16,11 @@ before(async () => {
 after(() => cluster.stop());
 
 const command = (...words) =>
-  new Promise((done) => execFile(parley, [...words, '--data', cluster.data], { encoding: 'utf8' }, (error, out, err) => done({ code: error?.code ?? 0, out, err })));
+  new Promise((done) =>
+    execFile(parley, [...words, '--data', cluster.data], { encoding: 'utf8' }, (error, out, err) =>
+      done({ code: error?.code ?? 0, out, err }),
+    ),
+  );
 
 test('a backup and a change of the group go through while others look at the cluster', async () => {
   const looks = [];
@@ -26,7 +30,11 @@ test('a backup and a change of the group go through while others look at the clu
   });
   const begin = now();
   const done = [];
-  for (let i = 0; i < 3; i++) done.push(await command('backup', '--to', join(cluster.data, `backup-${i}`)), await command('cluster', 'add-store', 'store1'));
+  for (let i = 0; i < 3; i++)
+    done.push(
+      await command('backup', '--to', join(cluster.data, `backup-${i}`)),
+      await command('cluster', 'add-store', 'store1'),
+    );
   ended = true;
   await Promise.all(lookers);
   console.log(`# ${looks.length} looks, ${Math.round(now() - begin)} ms`);
@@ -46,7 +54,9 @@ test('a reload signal ends no node', async () => {
 
 test('a backup waits for a shard that has no leader yet', async () => {
   await cluster.kill('store1');
-  const backup = run(parley, ['backup', '--to', join(cluster.data, 'backup-late'), '--data', cluster.data], { stdio: ['ignore', 'ignore', 'pipe'] });
+  const backup = run(parley, ['backup', '--to', join(cluster.data, 'backup-late'), '--data', cluster.data], {
+    stdio: ['ignore', 'ignore', 'pipe'],
+  });
   let said = '';
   backup.stderr.setEncoding('utf8').on('data', (text) => (said += text));
   await until('it waits', () => said.includes('no leader now'));
@@ -74,12 +84,26 @@ test('the audit log says who has done what, and with what result', async () => {
   assert.notEqual((await command('cluster', 'transfer-leader', '0', 'store1')).code, 2);
   await command('revoke', '--user', 'eve');
   await command('cluster', 'remove-store', 'store1'); // the last one: refused
-  const audit = (name) => [...cluster.log(name).matchAll(/ event=audit by=\S+@\S+ action=(\S+) on=(\S+) result=(\S+)$/gm)].map(([, ...what]) => what.join(' '));
+  const audit = (name) =>
+    [...cluster.log(name).matchAll(/ event=audit by=\S+@\S+ action=(\S+) on=(\S+) result=(\S+)$/gm)].map(
+      ([, ...what]) => what.join(' '),
+    );
   const [store, router] = [audit('store1'), audit('router1')];
-  for (const line of [/^backup \S+ done$/, /^reports \S+ done$/, /^report-done default\/d:\w+#\d+ done$/, /^transfer-leader "" (denied|not_found)$/]) {
-    assert.ok(store.some((what) => line.test(what)), `${line}\n${store.join('\n')}`);
+  for (const line of [
+    /^backup \S+ done$/,
+    /^reports \S+ done$/,
+    /^report-done default\/d:\w+#\d+ done$/,
+    /^transfer-leader "" (denied|not_found)$/,
+  ]) {
+    assert.ok(
+      store.some((what) => line.test(what)),
+      `${line}\n${store.join('\n')}`,
+    );
   }
-  assert.deepEqual(router.filter((what) => what.startsWith('revoke')), ['revoke default/eve asked', 'revoke default/eve done']);
+  assert.deepEqual(
+    router.filter((what) => what.startsWith('revoke')),
+    ['revoke default/eve asked', 'revoke default/eve done'],
+  );
 });
 
 test('what no node sees is in audit.log, or is not done', async () => {
@@ -87,7 +111,16 @@ test('what no node sees is in audit.log, or is not done', async () => {
   assert.equal(code, 0, err);
   await command('cluster', 'add-edge', 'edge1'); // is there already
   const file = join(cluster.data, 'audit.log');
-  const found = [...readFileSync(file, 'utf8').matchAll(/^ts=\S+ level=info node=\S+ event=audit by=\S+@\S+ action=(\S+) on=(\S+) result=(\S+)$/gm)].map(([, ...what]) => what.join(' '));
-  assert.deepEqual(found, ['key-make backend asked', 'key-make backend done', 'add-edge edge1 asked', 'add-edge edge1 failed']);
+  const found = [
+    ...readFileSync(file, 'utf8').matchAll(
+      /^ts=\S+ level=info node=\S+ event=audit by=\S+@\S+ action=(\S+) on=(\S+) result=(\S+)$/gm,
+    ),
+  ].map(([, ...what]) => what.join(' '));
+  assert.deepEqual(found, [
+    'key-make backend asked',
+    'key-make backend done',
+    'add-edge edge1 asked',
+    'add-edge edge1 failed',
+  ]);
   assert.equal(statSync(file).mode & 0o777, 0o600);
 });

@@ -69,9 +69,18 @@ test('with --json a line is a frame, in and out', async () => {
   const dan = new Client(cluster, 'dan');
   await dan.start();
   const bot = start([...as('bot'), '--json', '--state', join(dir, 'bot.state')]);
-  const frames = () => bot.out.split('\n').slice(0, -1).map((line) => JSON.parse(line));
+  const frames = () =>
+    bot.out
+      .split('\n')
+      .slice(0, -1)
+      .map((line) => JSON.parse(line));
   const gets = async (what, check) => {
-    await until(what, () => frames().some(check), 60000, () => bot.out + bot.err);
+    await until(
+      what,
+      () => frames().some(check),
+      60000,
+      () => bot.out + bot.err,
+    );
     return frames().find(check);
   };
   const say = (frame) => bot.stdin.write(`${JSON.stringify(frame)}\n`);
@@ -93,9 +102,20 @@ test('with --json a line is a frame, in and out', async () => {
   for (const id of [6, 7, 8]) assert.equal(frames().find((f) => f.id === id).type, 'done');
   bot.stdin.end();
   assert.equal((await bot.ended).code, 0, bot.err);
-  const again = await pipe('\ufeff{"type":"send","id":1,"to":"dan"}\n{"type":"ping","id":2}\nhello\n{"type":"watch","id":3,"users":["a b"]}\n', [...as('bot'), '--json', '--state', join(dir, 'bot.state')]);
-  const errors = again.out.split('\n').filter((line) => line.includes('"error"')).map((line) => JSON.parse(line));
-  assert.deepEqual(errors.map((e) => [e.id ?? 0, e.name]).sort(), [[0, 'malformed'], [1, 'invalid'], [2, 'invalid'], [3, 'invalid']]);
+  const again = await pipe(
+    '\ufeff{"type":"send","id":1,"to":"dan"}\n{"type":"ping","id":2}\nhello\n{"type":"watch","id":3,"users":["a b"]}\n',
+    [...as('bot'), '--json', '--state', join(dir, 'bot.state')],
+  );
+  const errors = again.out
+    .split('\n')
+    .filter((line) => line.includes('"error"'))
+    .map((line) => JSON.parse(line));
+  assert.deepEqual(errors.map((e) => [e.id ?? 0, e.name]).sort(), [
+    [0, 'malformed'],
+    [1, 'invalid'],
+    [2, 'invalid'],
+    [3, 'invalid'],
+  ]);
   assert.equal(again.code, 1);
   assert.ok(!again.out.includes('"ping"'), again.out); // it goes on where it was
   dan.stop();
@@ -112,13 +132,22 @@ test('wss:// speaks TLS, and only with the server that it means', async () => {
   assert.ok(good.out.includes('ann: by TLS ✓') && good.out.includes(`${long} ✓`));
   const before = server.clients;
   const wrong = [
-    [at('localhost'), { env: { SSL_CERT_FILE: '/dev/null' } }, /certificate of localhost is refused: unable to get local issuer certificate/],
+    [
+      at('localhost'),
+      { env: { SSL_CERT_FILE: '/dev/null' } },
+      /certificate of localhost is refused: unable to get local issuer certificate/,
+    ],
     [at('127.0.0.1'), trust, /certificate of 127\.0\.0\.1 is refused: IP address mismatch/],
   ];
   for (const [words, options, why] of wrong) {
     const chat = start(words, options);
     chat.stdin.write('/open @bob\nunheard\n');
-    await until('it is refused', () => why.test(chat.out), 60000, () => chat.out + chat.err);
+    await until(
+      'it is refused',
+      () => why.test(chat.out),
+      60000,
+      () => chat.out + chat.err,
+    );
     chat.kill('SIGTERM');
     assert.equal((await chat.ended).code, 1); // two lines were not sent
     assert.match(chat.err, /2 lines were not sent/);

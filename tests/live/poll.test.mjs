@@ -18,7 +18,10 @@ after(async () => {
 
 const post = (user, type, fields, options = {}) =>
   request(cluster.port, `/v1/${type}`, {
-    method: 'POST', body: JSON.stringify(fields), headers: { Authorization: `Bearer ${cluster.token(user)}` }, ...options,
+    method: 'POST',
+    body: JSON.stringify(fields),
+    headers: { Authorization: `Bearer ${cluster.token(user)}` },
+    ...options,
   });
 
 test('a session goes on from answer to answer, and an answer that was lost is given again', async () => {
@@ -30,9 +33,15 @@ test('a session goes on from answer to answer, and an answer that was lost is gi
   await sleep(300);
   await post('dan', 'send', { to: 'eve', client_msg_id: 'e-1', body: 'one' });
   await waits;
-  assert.deepEqual(eve.entries.map((entry) => entry.body), ['one']);
+  assert.deepEqual(
+    eve.entries.map((entry) => entry.body),
+    ['one'],
+  );
   const pong = await eve.poll({ type: 'ping', id: 7 });
-  assert.deepEqual(pong.map((frame) => frame.type), ['pong', 'polled']);
+  assert.deepEqual(
+    pong.map((frame) => frame.type),
+    ['pong', 'polled'],
+  );
   assert.equal(eve.seen.welcomes, 1, 'all of this was one session');
 
   const { cursor, last } = eve;
@@ -41,7 +50,10 @@ test('a session goes on from answer to answer, and an answer that was lost is gi
   Object.assign(eve, { cursor, last }); // as if that answer had never come
   eve.entries.pop();
   await eve.poll();
-  assert.deepEqual(eve.entries.map((entry) => entry.body), ['one', 'two']);
+  assert.deepEqual(
+    eve.entries.map((entry) => entry.body),
+    ['one', 'two'],
+  );
   assert.equal(eve.seen.welcomes, 1);
 
   eve.last = undefined; // as if the page had been loaded again: the cursor alone is enough
@@ -87,11 +99,14 @@ test('nothing is lost and nothing comes twice, though edges, routers and the sto
       await sleep(10);
     }
   })();
-  const answer = (async () => { // ann writes by plain requests, each again until its answer is final
+  const answer = (async () => {
+    // ann writes by plain requests, each again until its answer is final
     for (let i = 0; talking; i++) {
       const client_msg_id = `a-${i}`;
       for (;;) {
-        const { status } = await post('ann', 'send', { to: 'bob', client_msg_id, body: client_msg_id }).catch(() => ({ status: 0 }));
+        const { status } = await post('ann', 'send', { to: 'bob', client_msg_id, body: client_msg_id }).catch(() => ({
+          status: 0,
+        }));
         if (status === 200) break;
         assert.ok([0, 409, 429, 503].includes(status), `status ${status}`);
         await sleep(50);
@@ -102,14 +117,24 @@ test('nothing is lost and nothing comes twice, though edges, routers and the sto
   })();
   for (const name of ['edge1', 'router1', 'edge2', 'store1', 'router2']) {
     const before = sent.length;
-    await until('they talk', () => sent.length > before + 20, 60000, () => cluster.tails());
+    await until(
+      'they talk',
+      () => sent.length > before + 20,
+      60000,
+      () => cluster.tails(),
+    );
     await cluster.kill(name);
     cluster.start(name);
   }
   await sleep(1000);
   talking = false;
   await Promise.all([talk, answer]);
-  await until('all has come', () => ann.entries.length >= sent.length, 60000, () => JSON.stringify([ann.entries.length, sent.length, ann.seen]));
+  await until(
+    'all has come',
+    () => ann.entries.length >= sent.length,
+    60000,
+    () => JSON.stringify([ann.entries.length, sent.length, ann.seen]),
+  );
   ann.stop();
   await post('bob', 'send', { to: 'ann', client_msg_id: 'last', body: 'last' }); // ends the wait
   await polling;

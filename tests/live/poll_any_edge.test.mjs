@@ -30,11 +30,16 @@ after(async () => {
 
 async function write(to, n) {
   const headers = { Authorization: `Bearer ${cluster.token('ann')}` };
-  const { status, text } = await request(port, '/v1/send', { method: 'POST', headers, body: JSON.stringify({ to, client_msg_id: `${to}-${n}`, body: `n${n}.` }) });
+  const { status, text } = await request(port, '/v1/send', {
+    method: 'POST',
+    headers,
+    body: JSON.stringify({ to, client_msg_id: `${to}-${n}`, body: `n${n}.` }),
+  });
   assert.equal(status, 200, text);
 }
 
-const attaches = () => [...cluster.metrics().matchAll(/^parley_edge_attaches_total\S* (\d+)/gm)].reduce((sum, [, n]) => sum + Number(n), 0);
+const attaches = () =>
+  [...cluster.metrics().matchAll(/^parley_edge_attaches_total\S* (\d+)/gm)].reduce((sum, [, n]) => sum + Number(n), 0);
 
 // came: the numbers that `to` has got.
 async function check(to, came) {
@@ -43,7 +48,10 @@ async function check(to, came) {
   await sleep(10000);
   const seconds = (now() - begun) / 1000;
   const idle = { polls: gateway.polls - before.polls, attaches: attaches() - before.attaches };
-  assert.ok(idle.polls <= 1 + seconds / 5 && idle.attaches <= 2 + seconds / 5, `without news, in ${seconds} s: ${JSON.stringify(idle)}`);
+  assert.ok(
+    idle.polls <= 1 + seconds / 5 && idle.attaches <= 2 + seconds / 5,
+    `without news, in ${seconds} s: ${JSON.stringify(idle)}`,
+  );
 
   before = { polls: gateway.polls, attaches: attaches() };
   const took = [];
@@ -58,9 +66,14 @@ async function check(to, came) {
   const each = { polls: gateway.polls - before.polls, attaches: attaches() - before.attaches };
   for (let n = 10; n < 60; n++) await write(to, n);
   await until(`${to} has all`, () => came.length >= 60, 60000, tell);
-  assert.deepEqual(came, Array.from({ length: 60 }, (_, n) => n));
+  assert.deepEqual(
+    came,
+    Array.from({ length: 60 }, (_, n) => n),
+  );
   took.sort((a, b) => a - b);
-  console.log(`# ${to}: without news ${idle.polls} polls and ${idle.attaches} attaches in ${seconds.toFixed(0)} s; a message after ${took[5]} ms (${took[9]} at most); 10 messages cost ${each.polls} polls, ${each.attaches} attaches`);
+  console.log(
+    `# ${to}: without news ${idle.polls} polls and ${idle.attaches} attaches in ${seconds.toFixed(0)} s; a message after ${took[5]} ms (${took[9]} at most); 10 messages cost ${each.polls} polls, ${each.attaches} attaches`,
+  );
   assert.ok(took[5] < 1000, tell()); // an edge that answers at once makes clients pause for seconds
 }
 
@@ -71,7 +84,12 @@ test('the JavaScript client', async () => {
   client.on('connection', (now) => (state = now));
   client.on('message', ({ sender, body }) => sender === 'ann' && came.push(Number(body.slice(1, -1))));
   await client.connect();
-  await until('bob is there', () => state.live, 60000, () => JSON.stringify(state));
+  await until(
+    'bob is there',
+    () => state.live,
+    60000,
+    () => JSON.stringify(state),
+  );
   await check('bob', came);
   await client.close();
 });
@@ -79,13 +97,20 @@ test('the JavaScript client', async () => {
 test('the C client', async () => {
   const came = [];
   let out = '';
-  const chat = run(parley, ['chat', '--url', `ws://127.0.0.1:${gateway.port}`, '--token', cluster.token('cyd')], { stdio: ['pipe', 'pipe', 'inherit'] });
+  const chat = run(parley, ['chat', '--url', `ws://127.0.0.1:${gateway.port}`, '--token', cluster.token('cyd')], {
+    stdio: ['pipe', 'pipe', 'inherit'],
+  });
   chat.stdout.setEncoding('utf8').on('data', (text) => {
     out += text;
     came.splice(0, came.length, ...[...out.matchAll(/(?:^| )n(\d+)\.$/gm)].map(([, n]) => Number(n)));
   });
   chat.stdin.write('/open @ann\n');
-  await until('cyd is there', () => out.includes('-- @ann --'), 60000, () => out);
+  await until(
+    'cyd is there',
+    () => out.includes('-- @ann --'),
+    60000,
+    () => out,
+  );
   await check('cyd', came);
   chat.stdin.write('/quit\n');
   assert.equal((await chat.ended).code, 0, out);

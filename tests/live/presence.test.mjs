@@ -30,10 +30,14 @@ async function comesTo(edge, user = 'ann') {
 
 async function goneIn(ms, user = 'ann') {
   const begin = now();
-  await until(`bob sees that ${user} has gone`, () => {
-    assert.equal(bob.people.cyd.state, 'online', 'cyd has not gone');
-    return isShown(user, 'offline');
-  }, ms + SLOW_MS);
+  await until(
+    `bob sees that ${user} has gone`,
+    () => {
+      assert.equal(bob.people.cyd.state, 'online', 'cyd has not gone');
+      return isShown(user, 'offline');
+    },
+    ms + SLOW_MS,
+  );
   return now() - begin;
 }
 
@@ -44,7 +48,11 @@ before(async () => {
   const [ann, eve] = [await deviceAt('edge1', 'ann'), await deviceAt('edge1', 'eve')];
   for (const one of [ann, cyd, eve]) await one.send({ to: 'bob' }, 'hi'); // so he may know how they are
   await bob.request('watch', { users: ['ann', 'cyd', 'eve', 'nobody'] });
-  await until('bob sees all', () => ['ann', 'cyd', 'eve'].every((user) => isShown(user, 'online')) && isShown('nobody', 'offline'), 5000 + SLOW_MS);
+  await until(
+    'bob sees all',
+    () => ['ann', 'cyd', 'eve'].every((user) => isShown(user, 'online')) && isShown('nobody', 'offline'),
+    5000 + SLOW_MS,
+  );
   for (const one of [ann, eve]) one.stop();
   await Promise.all([goneIn(17000), goneIn(17000, 'eve')]);
 });

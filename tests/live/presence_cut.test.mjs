@@ -12,11 +12,21 @@ if (skip) console.log(`# presence between hosts is skipped: ${skip}`);
 test('an edge that is heard no more takes its people with it, and brings them back', { skip }, async () => {
   const cluster = await Hosts.up({ edges: 2, routers: 2, replicas: 1 });
   const comesTo = async (edge, user) => {
-    const client = new Client({ address: () => ({ host: cluster.nodes[edge].address, port: cluster.port }), token: (who) => cluster.token(who) }, user);
+    const client = new Client(
+      {
+        address: () => ({ host: cluster.nodes[edge].address, port: cluster.port }),
+        token: (who) => cluster.token(who),
+      },
+      user,
+    );
     await client.start();
     return client;
   };
-  const [ann, bob, cyd] = await Promise.all([comesTo('edge1', 'ann'), comesTo('edge2', 'bob'), comesTo('edge2', 'cyd')]);
+  const [ann, bob, cyd] = await Promise.all([
+    comesTo('edge1', 'ann'),
+    comesTo('edge2', 'bob'),
+    comesTo('edge2', 'cyd'),
+  ]);
   try {
     for (const one of [ann, cyd]) await one.send({ to: 'bob' }, 'hi');
     await bob.request('watch', { users: ['ann', 'cyd'] });
@@ -25,10 +35,14 @@ test('an edge that is heard no more takes its people with it, and brings them ba
 
     const routers = cluster.names('router');
     for (const router of routers) cluster.cut('edge1', router);
-    await until('ann is gone', () => {
-      assert.ok(is('cyd', 'online'), 'cyd has not gone');
-      return is('ann', 'offline');
-    }, 22000);
+    await until(
+      'ann is gone',
+      () => {
+        assert.ok(is('cyd', 'online'), 'cyd has not gone');
+        return is('ann', 'offline');
+      },
+      22000,
+    );
     await cyd.send({ to: 'bob' }, 'still here');
     for (const router of routers) cluster.mend('edge1', router);
     await until('ann is back', () => is('ann', 'online'), 30000);

@@ -22,12 +22,20 @@ let server, port, nobody;
 before(async () => {
   port = await freePort(0);
   nobody = await freePort(0);
-  server = run(parley, ['serve', '--data', join(dir, 'data'), '--port', port], { stdio: 'ignore', env: { ...process.env, PARLEY_MEDIA_DIR: join(dir, 'media') } });
+  server = run(parley, ['serve', '--data', join(dir, 'data'), '--port', port], {
+    stdio: 'ignore',
+    env: { ...process.env, PARLEY_MEDIA_DIR: join(dir, 'media') },
+  });
   writeFileSync(picture, randomBytes(30 * MIB));
   const key = ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-subj', '/CN=chat.example', '-days', '2'];
   execFileSync('openssl', [...key, '-keyout', join(dir, 'key.pem'), '-out', cert], { stdio: 'ignore' });
   writeFileSync(join(dir, 'both.pem'), readFileSync(cert, 'utf8') + readFileSync(join(dir, 'key.pem'), 'utf8'));
-  await until('parley serve answers', () => fetch(`http://127.0.0.1:${port}/healthz`).then((r) => r.ok, () => false));
+  await until('parley serve answers', () =>
+    fetch(`http://127.0.0.1:${port}/healthz`).then(
+      (r) => r.ok,
+      () => false,
+    ),
+  );
 });
 
 after(async () => {
@@ -39,7 +47,11 @@ after(async () => {
 // The page's config, with the first of its edges down and the second ours.
 function shown(language, changes) {
   let text = page.split(`\`\`\`${language}\n`)[1].split('```')[0];
-  for (const [from, to] of [['10.0.0.1:8080', `127.0.0.1:${nobody}`], ['10.0.0.2:8080', `127.0.0.1:${port}`], ...changes]) {
+  for (const [from, to] of [
+    ['10.0.0.1:8080', `127.0.0.1:${nobody}`],
+    ['10.0.0.2:8080', `127.0.0.1:${port}`],
+    ...changes,
+  ]) {
     assert.ok(text.includes(from), `docs/run.md: no ${from} for ${language}`);
     text = text.replace(from, to);
   }
@@ -54,7 +66,10 @@ function talk(to, bytes, wanted, then) {
     const end = () => (socket.destroy(), done(got));
     socket.setTimeout(5000, end);
     if (then) socket.once('data', () => socket.write(then));
-    socket.on('data', (data) => (got += data.toString('latin1')).includes(wanted) && end()).on('end', end).on('error', end);
+    socket
+      .on('data', (data) => (got += data.toString('latin1')).includes(wanted) && end())
+      .on('end', end)
+      .on('error', end);
   });
 }
 
@@ -65,7 +80,8 @@ async function chatsBehind(proxy, to) {
   const token = execFileSync(parley, ['token', 'ann', '--data', join(dir, 'data')], { encoding: 'utf8' }).trim();
   const hello = frame(OP.text, JSON.stringify({ type: 'hello', id: 1, device: proxy, token }));
   const from = (origin) => handshake(host, { Origin: origin });
-  for (let i = 0; i < 4; i++) assert.match(await talk(to, from(`https://${host}`), '"welcome"', hello), /"type":"welcome"/);
+  for (let i = 0; i < 4; i++)
+    assert.match(await talk(to, from(`https://${host}`), '"welcome"', hello), /"type":"welcome"/);
   assert.match(await talk(to, from('https://evil.example'), 'edge.origins'), /^HTTP\/1.1 403 /);
   await pollsBehind(to, host, token);
   await filesBehind(to, host, token);
@@ -77,7 +93,11 @@ async function chatsBehind(proxy, to) {
 async function pollsBehind(to, host, token) {
   const post = (type, fields, wanted) => {
     const body = JSON.stringify(fields);
-    return talk(to, `POST /v1/${type} HTTP/1.1\r\nHost: ${host}\r\nAuthorization: Bearer ${token}\r\nContent-Length: ${body.length}\r\nConnection: close\r\n\r\n${body}`, wanted);
+    return talk(
+      to,
+      `POST /v1/${type} HTTP/1.1\r\nHost: ${host}\r\nAuthorization: Bearer ${token}\r\nContent-Length: ${body.length}\r\nConnection: close\r\n\r\n${body}`,
+      wanted,
+    );
   };
   const hello = { type: 'hello', device: `polls-${to}` };
   const first = await post('poll', hello, '"answer":1'); // its last field
@@ -86,13 +106,28 @@ async function pollsBehind(to, host, token) {
   const [, last] = /"polled",("session":"\w+","answer":1)/.exec(first);
   const waits = post('poll', { ...hello, cursor, last: JSON.parse(`{${last}}`) }, '"polled"');
   await sleep(500);
-  assert.match(await post('send', { to: 'ann', client_msg_id: `p-${to}`, body: 'x'.repeat(90000) }, '"ack"'), /^HTTP\/1.1 200 /);
+  assert.match(
+    await post('send', { to: 'ann', client_msg_id: `p-${to}`, body: 'x'.repeat(90000) }, '"ack"'),
+    /^HTTP\/1.1 200 /,
+  );
   assert.match(await waits, new RegExp(`"client_msg_id":"p-${to}"`));
 }
 
 // curl goes through TLS to the proxy. Returns the status and, without -o, what came.
 async function curl(to, host, path, ...words) {
-  const all = ['-s', '-S', '-k', '--max-time', '60', '--resolve', `chat.example:${to}:127.0.0.1`, '-w', '%{stderr}%{http_code}', ...words, `https://${host}${path}`];
+  const all = [
+    '-s',
+    '-S',
+    '-k',
+    '--max-time',
+    '60',
+    '--resolve',
+    `chat.example:${to}:127.0.0.1`,
+    '-w',
+    '%{stderr}%{http_code}',
+    ...words,
+    `https://${host}${path}`,
+  ];
   const { stdout, stderr } = await promisify(execFile)('curl', all, { maxBuffer: 64 * MIB, encoding: 'buffer' });
   return { status: Number(stderr.toString()), body: stdout };
 }
@@ -100,7 +135,15 @@ async function curl(to, host, path, ...words) {
 // A file of 30 MiB goes up, after a first try was cut, and comes back, also in parts. What is too big is refused in words.
 async function filesBehind(to, host, token) {
   const ask = async (type, fields) => {
-    const { body } = await curl(to, host, `/v1/${type}`, '-H', `Authorization: Bearer ${token}`, '-d', JSON.stringify(fields));
+    const { body } = await curl(
+      to,
+      host,
+      `/v1/${type}`,
+      '-H',
+      `Authorization: Bearer ${token}`,
+      '-d',
+      JSON.stringify(fields),
+    );
     return JSON.parse(body.toString());
   };
   const type = 'video/mp4';
@@ -111,11 +154,19 @@ async function filesBehind(to, host, token) {
   const up = await ask('upload', { to: 'ann', content_type: type, size });
   assert.equal(up.type, 'link', JSON.stringify(up));
   const bytes = readFileSync(picture);
-  await cut(to, `PUT ${up.url} HTTP/1.1\r\nHost: ${host}\r\nContent-Type: ${type}\r\nContent-Length: ${size}\r\n\r\n`, bytes.subarray(0, 5 * MIB));
+  await cut(
+    to,
+    `PUT ${up.url} HTTP/1.1\r\nHost: ${host}\r\nContent-Type: ${type}\r\nContent-Length: ${size}\r\n\r\n`,
+    bytes.subarray(0, 5 * MIB),
+  );
   const put = (url, file) => curl(to, host, url, '-H', `Content-Type: ${type}`, '-T', file);
   const whole = await put(up.url, picture);
   assert.deepEqual([whole.status, JSON.parse(whole.body.toString()).type], [200, 'done']);
-  const sent = await ask('send', { to: 'ann', client_msg_id: `f-${to}`, attachments: [{ ref: up.ref, content_type: type, size }] });
+  const sent = await ask('send', {
+    to: 'ann',
+    client_msg_id: `f-${to}`,
+    attachments: [{ ref: up.ref, content_type: type, size }],
+  });
   const { url } = await ask('download', { chat: sent.chat, seq: sent.seq, ref: up.ref });
   const hash = (data) => createHash('sha256').update(data).digest('hex');
   assert.equal(hash((await curl(to, host, url)).body), hash(bytes));
@@ -127,7 +178,9 @@ async function filesBehind(to, host, token) {
 // Send the begin of a request, and end the connection in its middle.
 function cut(to, head, bytes) {
   return new Promise((done) => {
-    const socket = connect({ host: '127.0.0.1', port: to, rejectUnauthorized: false }, () => socket.write(head, () => socket.write(bytes, () => socket.destroy())));
+    const socket = connect({ host: '127.0.0.1', port: to, rejectUnauthorized: false }, () =>
+      socket.write(head, () => socket.write(bytes, () => socket.destroy())),
+    );
     socket.on('close', done).on('error', () => {});
   });
 }
@@ -144,9 +197,15 @@ async function withProxy(command, args, check, env = process.env) {
 
 test('nginx', async () => {
   const to = await freePort(0);
-  const own = [['listen 443', `listen 127.0.0.1:${to}`], ['/etc/ssl/chat.example.pem', cert], ['/etc/ssl/chat.example.key', join(dir, 'key.pem')]];
+  const own = [
+    ['listen 443', `listen 127.0.0.1:${to}`],
+    ['/etc/ssl/chat.example.pem', cert],
+    ['/etc/ssl/chat.example.key', join(dir, 'key.pem')],
+  ];
   const conf = join(dir, 'nginx.conf');
-  const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((name) => `${name}_temp_path ${dir}/${name};`).join('\n');
+  const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']
+    .map((name) => `${name}_temp_path ${dir}/${name};`)
+    .join('\n');
   const around = `daemon off; master_process off; pid ${dir}/nginx.pid; error_log ${dir}/error.log;\nevents {}\n`;
   writeFileSync(conf, `${around}http {\naccess_log off;\n${temporary}\n${shown('nginx', own)}}\n`);
   const check = async () => {
@@ -160,7 +219,13 @@ test('nginx', async () => {
 test('haproxy', async () => {
   const to = await freePort(0);
   const conf = join(dir, 'haproxy.cfg');
-  writeFileSync(conf, shown('haproxy', [['bind :443', `bind 127.0.0.1:${to}`], ['/etc/haproxy/chat.example.pem', join(dir, 'both.pem')]]));
+  writeFileSync(
+    conf,
+    shown('haproxy', [
+      ['bind :443', `bind 127.0.0.1:${to}`],
+      ['/etc/haproxy/chat.example.pem', join(dir, 'both.pem')],
+    ]),
+  );
   await withProxy('/usr/sbin/haproxy', ['-f', conf], () => chatsBehind('haproxy', to));
 });
 
@@ -170,5 +235,10 @@ test('caddy', async () => {
   const site = `{\n  admin off\n  auto_https off\n}\nhttps://:${to} {\n  tls ${cert} ${join(dir, 'key.pem')}`; // with a certificate of ours it asks nobody
   writeFileSync(conf, shown('caddy', [['chat.example {', site]]));
   const env = { ...process.env, HOME: dir, XDG_DATA_HOME: dir, XDG_CONFIG_HOME: dir };
-  await withProxy('/usr/bin/caddy', ['run', '--config', conf, '--adapter', 'caddyfile'], () => chatsBehind('caddy', to), env);
+  await withProxy(
+    '/usr/bin/caddy',
+    ['run', '--config', conf, '--adapter', 'caddyfile'],
+    () => chatsBehind('caddy', to),
+    env,
+  );
 });

@@ -32,17 +32,27 @@ after(async () => {
 
 // Files under a data directory that have the text. One may be deleted while it is read.
 function files(text, data = cluster.data) {
-  return readdirSync(data, { recursive: true, withFileTypes: true }).filter((file) => file.isFile()).map((file) => join(file.parentPath ?? file.path, file.name)).filter((file) => {
-    try {
-      return readFileSync(file).includes(text);
-    } catch (error) {
-      if (error.code !== 'ENOENT') throw error;
-      return false;
-    }
-  }).map((file) => file.slice(data.length + 1));
+  return readdirSync(data, { recursive: true, withFileTypes: true })
+    .filter((file) => file.isFile())
+    .map((file) => join(file.parentPath ?? file.path, file.name))
+    .filter((file) => {
+      try {
+        return readFileSync(file).includes(text);
+      } catch (error) {
+        if (error.code !== 'ENOENT') throw error;
+        return false;
+      }
+    })
+    .map((file) => file.slice(data.length + 1));
 }
 const of = (store, text) => files(text).filter((file) => file.includes(`${store}/`));
-const gone = (text, data) => until(`"${text}" is in no file`, () => files(text, data).length === 0, 120000, () => files(text, data).join('\n'));
+const gone = (text, data) =>
+  until(
+    `"${text}" is in no file`,
+    () => files(text, data).length === 0,
+    120000,
+    () => files(text, data).join('\n'),
+  );
 
 test('a deleted message leaves the disks, one that stays does not', async () => {
   const { chat, seq } = await ann.send({ to: 'bob' }, `${CANARY} 1`);
@@ -58,14 +68,25 @@ test('so does what an erased person wrote, also at a store that was down, and at
   const down = cluster.names('store').find((name) => !cluster.leads(name));
   await until('the follower has it', () => of(down, CANARY).length > 0);
   await cluster.kill(down);
-  const { code, out } = await new Promise((done) => execFile(parley, ['user', 'erase', '--user', 'ann', '--data', cluster.data], { encoding: 'utf8' },
-    (error, text, err) => done({ code: error?.code ?? 0, out: text + err })));
+  const { code, out } = await new Promise((done) =>
+    execFile(
+      parley,
+      ['user', 'erase', '--user', 'ann', '--data', cluster.data],
+      { encoding: 'utf8' },
+      (error, text, err) => done({ code: error?.code ?? 0, out: text + err }),
+    ),
+  );
   assert.equal(code, 0, out);
   ann.stop(); // it tries again and again, and each time the log has the name
   const other = cluster.names('store').find((name) => name !== down && !cluster.leads(name));
   await cluster.kill(other);
   cluster.start(other);
-  await until('the stores that are up have nothing of it', () => files(CANARY).every((file) => file.includes(`${down}/`)), 120000, () => files(CANARY).join('\n'));
+  await until(
+    'the stores that are up have nothing of it',
+    () => files(CANARY).every((file) => file.includes(`${down}/`)),
+    120000,
+    () => files(CANARY).join('\n'),
+  );
   assert.ok(of(down, CANARY).length > 0);
   cluster.start(down);
   await gone(CANARY);
@@ -76,7 +97,10 @@ test('`parley serve` alone does the same', async () => {
   const data = join(top, 'data');
   const port = await freePort(0);
   let text = '';
-  server = run(parley, ['serve', '--data', data, '--port', port], { env: { ...process.env, PARLEY_STORE_FORGET_S: FORGET_S }, stdio: ['ignore', 'pipe', 'ignore'] });
+  server = run(parley, ['serve', '--data', data, '--port', port], {
+    env: { ...process.env, PARLEY_STORE_FORGET_S: FORGET_S },
+    stdio: ['ignore', 'pipe', 'ignore'],
+  });
   server.stdout.setEncoding('utf8').on('data', (part) => (text += part));
   await until('it is up', () => text.includes('cluster status'));
   const token = execFileSync(parley, ['token', 'ann', '--data', data], { encoding: 'utf8' }).trim();

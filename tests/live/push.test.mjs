@@ -47,7 +47,11 @@ test('a message rings a sleeping phone once, and says nothing of what is in it',
   assert.equal(headers['apns-topic'], 'com.example.chat');
   await sleep(4000);
   assert.equal(rings('b0b1').length, 1);
-  const all = [...gateway.requests.map((request) => JSON.stringify(request.headers) + request.body), cluster.log('push1'), cluster.log('store1')];
+  const all = [
+    ...gateway.requests.map((request) => JSON.stringify(request.headers) + request.body),
+    cluster.log('push1'),
+    cluster.log('store1'),
+  ];
   assert.ok(!all.join('\n').includes('canary'));
 });
 

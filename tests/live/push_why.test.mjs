@@ -9,7 +9,11 @@ import { Cluster, parley, run, until } from '../lib/cluster.mjs';
 let cluster, gateway, ann;
 let answering; // the gateway answers when this is done
 const push = (...words) =>
-  new Promise((done) => execFile(parley, ['push', ...words, '--data', cluster.data], { encoding: 'utf8' }, (error, out, err) => done({ code: error?.code ?? 0, out, err })));
+  new Promise((done) =>
+    execFile(parley, ['push', ...words, '--data', cluster.data], { encoding: 'utf8' }, (error, out, err) =>
+      done({ code: error?.code ?? 0, out, err }),
+    ),
+  );
 const says = async (expected, ...words) => assert.match((await push(...words)).out, expected);
 
 before(async () => {
@@ -40,12 +44,17 @@ test('push why says what became of a message, and why there was nothing', async 
   await until('it is owed', async () => /^it is owed/.test((await push(...about)).out)); // also while the push node has it
   answer();
   await until('it rings', () => gateway.requests.length === 1);
-  await until('the ledger has it', async () => / phone +accepted by the gateway: 200\n$/.test((await push(...about)).out));
+  await until('the ledger has it', async () =>
+    / phone +accepted by the gateway: 200\n$/.test((await push(...about)).out),
+  );
   await says(/^no device of this user is registered/, 'why', '--user', 'ann');
   const laptop = new Client(cluster, 'bob', { device: 'laptop' }); // and so does the user
   await laptop.start();
   const { devices, fates } = await laptop.request('pushes');
-  assert.deepEqual([devices.map((d) => [d.device, d.platform]), fates.map((f) => [f.device, f.verdict])], [[['phone', 'apns']], [['phone', 'sent']]]);
+  assert.deepEqual(
+    [devices.map((d) => [d.device, d.platform]), fates.map((f) => [f.device, f.verdict])],
+    [[['phone', 'apns']], [['phone', 'sent']]],
+  );
   laptop.stop();
   const words = ['chat', '--user', 'bob', '--port', cluster.port, '--data', cluster.data];
   const terminal = run(parley, words, { stdio: ['pipe', 'pipe', 'inherit'] });
@@ -68,7 +77,13 @@ test('push test rings all devices at once, and says what became of it', async ()
 });
 
 test('what is typed wrongly is explained', async () => {
-  for (const words of [['why'], ['why', '--user', 'a b'], ['why', '--user', 'bob', '--seq', 1], ['why', '--user', 'bob', '--chat', 'c', '--seq', 0], ['test']]) {
+  for (const words of [
+    ['why'],
+    ['why', '--user', 'a b'],
+    ['why', '--user', 'bob', '--seq', 1],
+    ['why', '--user', 'bob', '--chat', 'c', '--seq', 0],
+    ['test'],
+  ]) {
     assert.equal((await push(...words)).code, 2, words.join(' '));
   }
 });

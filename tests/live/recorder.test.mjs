@@ -3,10 +3,22 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compareChat, compareDevice } from '../lib/recorder.mjs';
 
-const message = (seq) => ({ chat: 'c', seq, message_id: `${100 + seq}`, sender: 'ann', client_msg_id: `m${seq}`, body: `b${seq}` });
+const message = (seq) => ({
+  chat: 'c',
+  seq,
+  message_id: `${100 + seq}`,
+  sender: 'ann',
+  client_msg_id: `m${seq}`,
+  body: `b${seq}`,
+});
 const ack = (seq) => ({ chat: 'c', seq, message_id: `${100 + seq}`, client_msg_id: `m${seq}`, user: 'ann' });
 const three = () => [message(1), message(2), message(3)];
-const device = (entries, seen = {}) => ({ user: 'bob', device: 'd', entries, seen: { holes: 0, repeats: 0, resyncs: 0, ...seen } });
+const device = (entries, seen = {}) => ({
+  user: 'bob',
+  device: 'd',
+  entries,
+  seen: { holes: 0, repeats: 0, resyncs: 0, ...seen },
+});
 const entry = (seq, inbox_seq) => ({ ...message(seq), inbox_seq });
 const list = () => [entry(1, 5), entry(2, 6), entry(3, 7)];
 
@@ -35,7 +47,7 @@ for (const [what, client, complaint] of [
   ['entries out of order', device([entry(2, 5), entry(1, 6), entry(3, 7)]), /entry 1 is seq 2, history has 1/],
   ['a hole in the inbox', device([entry(1, 5), entry(2, 7), entry(3, 8)]), /inbox_seq 7, expected 6/],
   ['another body', device([entry(1, 5), { ...entry(2, 6), body: 'x' }, entry(3, 7)]), /entry 2/],
-  ['an entry of a stranger\'s chat', device([...list(), { ...entry(1, 8), chat: 'other' }]), /not theirs/],
+  ["an entry of a stranger's chat", device([...list(), { ...entry(1, 8), chat: 'other' }]), /not theirs/],
   ['a repeat', device(list(), { repeats: 1 }), /1 repeats/],
 ]) {
   test(`a device with ${what}`, () => assert.match(compareDevice(client, { c: three() }).join('\n'), complaint));

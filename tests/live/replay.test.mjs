@@ -7,7 +7,12 @@ import { after, before, test } from 'node:test';
 import { Cluster, parley, run, sleep } from '../lib/cluster.mjs';
 
 const dir = 'tests/data/ubuntu-irc';
-const file = join(dir, readdirSync(dir).filter((name) => name.endsWith('.txt')).sort()[0]);
+const file = join(
+  dir,
+  readdirSync(dir)
+    .filter((name) => name.endsWith('.txt'))
+    .sort()[0],
+);
 let cluster;
 
 before(async () => {
@@ -20,9 +25,13 @@ after(async () => {
 
 // Plays the file; meanwhile(child) is what else happens. Gives the last line.
 async function replay(expect, meanwhile = async () => {}) {
-  const child = run(parley, ['replay', file, '--port', cluster.port, '--data', cluster.data, '--expect', expect, '--patience', '30'], {
-    stdio: ['ignore', 'pipe', 'pipe'],
-  });
+  const child = run(
+    parley,
+    ['replay', file, '--port', cluster.port, '--data', cluster.data, '--expect', expect, '--patience', '30'],
+    {
+      stdio: ['ignore', 'pipe', 'pipe'],
+    },
+  );
   let out = '';
   let err = '';
   child.stdout.setEncoding('utf8').on('data', (text) => (out += text));
@@ -49,12 +58,18 @@ test('every line of a log reaches every member once, in order, byte for byte, wh
     }
   });
   console.log(`# ${last}`);
-  assert.match(last, new RegExp(`^replayed ${lines} lines, [1-9]\\d* deliveries, 0 missing, 0 doubled, 0 reordered$`), `${err}${cluster.tails()}`);
+  assert.match(
+    last,
+    new RegExp(`^replayed ${lines} lines, [1-9]\\d* deliveries, 0 missing, 0 doubled, 0 reordered$`),
+    `${err}${cluster.tails()}`,
+  );
   assert.equal(code, 0);
 });
 
 test('a list that says something else makes it fail', async () => {
-  const list = execFileSync(process.execPath, ['scripts/irc-list.mjs', file], { encoding: 'utf8', maxBuffer: 1 << 26 }).trimEnd().split('\n');
+  const list = execFileSync(process.execPath, ['scripts/irc-list.mjs', file], { encoding: 'utf8', maxBuffer: 1 << 26 })
+    .trimEnd()
+    .split('\n');
   const expect = join(cluster.data, 'expect-less');
   writeFileSync(expect, `${list.slice(0, -1).join('\n')}\n`);
   const { code } = await replay(expect);

@@ -10,12 +10,18 @@ before(async () => (cluster = await Cluster.up({ edges: 2, routers: 2 })));
 after(() => cluster.stop({ quiet: true }));
 
 test('no edge takes a revoked token', async () => {
-  for (const user of ['ann', 'bob', 'cyd', 'dan']) { // they belong to either router
+  for (const user of ['ann', 'bob', 'cyd', 'dan']) {
+    // they belong to either router
     const clients = ['d1', 'd2', 'd3', 'd4'].map((device) => new Client(cluster, user, { device })); // at either edge
     const other = new Client(cluster, 'eve', { device: user });
     await Promise.all([...clients, other].map((client) => client.start()));
     execFileSync(cluster.binary, ['revoke', '--user', user, '--data', cluster.data]);
-    await until('all are closed', () => clients.every((client) => client.seen.closes.includes(4300)), 15000, () => JSON.stringify(clients.map((client) => client.seen)));
+    await until(
+      'all are closed',
+      () => clients.every((client) => client.seen.closes.includes(4300)),
+      15000,
+      () => JSON.stringify(clients.map((client) => client.seen)),
+    );
     for (const client of clients) client.stop();
     await sleep(100);
     assert.deepEqual(other.seen.closes, []);
@@ -24,7 +30,8 @@ test('no edge takes a revoked token', async () => {
 });
 
 test('who mistypes a user is told so', () => {
-  const revoke = (user) => spawnSync(cluster.binary, ['revoke', '--user', user, '--data', cluster.data], { encoding: 'utf8' });
+  const revoke = (user) =>
+    spawnSync(cluster.binary, ['revoke', '--user', user, '--data', cluster.data], { encoding: 'utf8' });
   const [typo, ann] = [revoke('nan'), revoke('ann')];
   assert.deepEqual([typo.status, ann.status], [0, 0]);
   assert.match(typo.stderr, /^nan has never been here: is that the right user\?$/m);

@@ -2,7 +2,19 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { appendFileSync, closeSync, cpSync, openSync, readFileSync, readdirSync, renameSync, rmSync, statSync, truncateSync, writeSync } from 'node:fs';
+import {
+  appendFileSync,
+  closeSync,
+  cpSync,
+  openSync,
+  readFileSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Cluster, parley, until } from '../lib/cluster.mjs';
@@ -39,8 +51,16 @@ function restore() {
 }
 
 function hashes(dir) {
-  return Object.fromEntries(readdirSync(dir).sort().map((name) =>
-    [name, `${statSync(join(dir, name)).mtimeMs} ${createHash('sha256').update(readFileSync(join(dir, name))).digest('hex')}`]));
+  return Object.fromEntries(
+    readdirSync(dir)
+      .sort()
+      .map((name) => [
+        name,
+        `${statSync(join(dir, name)).mtimeMs} ${createHash('sha256')
+          .update(readFileSync(join(dir, name)))
+          .digest('hex')}`,
+      ]),
+  );
 }
 
 // A record for the place `at` of a log file: whole, but its checksum is wrong. (One that ends behind the file's end would be
@@ -55,7 +75,14 @@ function badRecord(at) {
 }
 
 // LevelDB's log has few records, each with the rows of a second. The Raft log has one for each sync.
-const newest = (dir, kind) => join(dir, readdirSync(dir).filter((name) => name.endsWith(kind) && statSync(join(dir, name)).size > 0).sort().at(-1));
+const newest = (dir, kind) =>
+  join(
+    dir,
+    readdirSync(dir)
+      .filter((name) => name.endsWith(kind) && statSync(join(dir, name)).size > 0)
+      .sort()
+      .at(-1),
+  );
 
 const written = () => statSync(newest(store, '.log')).size;
 
@@ -76,7 +103,9 @@ async function refused() {
 
 function salvage(to) {
   const acks = load.recorder.plain(join(cluster.data, 'acks.plain'));
-  const { status, stdout, stderr } = spawnSync(parley, ['store', 'salvage', store, to, '--acks', acks], { encoding: 'utf8' });
+  const { status, stdout, stderr } = spawnSync(parley, ['store', 'salvage', store, to, '--acks', acks], {
+    encoding: 'utf8',
+  });
   return { status, stdout, stderr, last: stdout.trimEnd().split('\n').at(-1) };
 }
 
@@ -121,7 +150,8 @@ async function tornAway(kind, copy) {
   const last = new Map();
   for (const { chat, seq } of rows) last.set(chat, Math.max(last.get(chat) ?? 0, seq));
   for (const { chat, seq } of rows) {
-    if (missing.includes(`${chat} ${seq}`) || missing.includes(`default/${chat} ${seq}`)) assert.ok(seq > last.get(chat) - 4, `an old one is gone: ${chat} ${seq}`);
+    if (missing.includes(`${chat} ${seq}`) || missing.includes(`default/${chat} ${seq}`))
+      assert.ok(seq > last.get(chat) - 4, `an old one is gone: ${chat} ${seq}`);
   }
   await runsOn(copy);
   await cluster.kill('store1');

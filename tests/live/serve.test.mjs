@@ -35,7 +35,8 @@ async function stop() {
   assert.deepEqual(await server.ended, { code: 0, signal: null });
 }
 
-async function login(dir) { // with a token of that folder's key
+async function login(dir) {
+  // with a token of that folder's key
   const token = command('token', 'ann', '--data', dir).stdout.trim();
   const client = new Client({ address: () => ({ host: '127.0.0.1', port }), token: () => token }, 'ann');
   await client.start();
@@ -60,7 +61,10 @@ test('status and metrics tell of the router and the store too', async () => {
   const status = command('cluster', 'status', '--data', data);
   assert.deepEqual([status.status, status.stdout.trimEnd().split('\n').at(-1)], [0, 'green'], status.stderr);
   assert.match(command('status', '--data', data).stdout, /^store1 .* up .* messages [1-9]/m);
-  assert.match(command('status', '--metrics', '--data', data).stdout, /^parley_store_kv_syncs_total\{node="store1"\} [1-9]/m);
+  assert.match(
+    command('status', '--metrics', '--data', data).stdout,
+    /^parley_store_kv_syncs_total\{node="store1"\} [1-9]/m,
+  );
 });
 
 test('what is for several processes is refused, and changes nothing', () => {
@@ -82,7 +86,8 @@ test('a folder is only made when it can be used, and where one means it', () => 
   const taken = command('serve', '--data', 'new', '--port', String(port));
   assert.deepEqual([taken.status, existsSync(join(top, 'new'))], [1, false], taken.stderr); // or its config would name that port
   assert.match(taken.stderr, /taken by another process/);
-  for (const words of [['--data', ''], ['--data='], ['--data']]) { // a variable of the shell that is not set
+  for (const words of [['--data', ''], ['--data='], ['--data']]) {
+    // a variable of the shell that is not set
     const { status, stderr } = command('serve', ...words);
     assert.deepEqual([status, stderr], [2, 'parley: --data wants DIR\n']);
   }
@@ -92,7 +97,11 @@ test('a folder is only made when it can be used, and where one means it', () => 
 test('a backup while it serves becomes a new folder, which has the hash key of the old one', async () => {
   const backup = command('backup', '--data', data, '--to', 'backup');
   assert.equal(backup.status, 0, backup.stderr);
-  for (const dir of [data, '.']) assert.match(command('backup', '--data', data, '--to', dir).stderr, /holds other things, as .*: a backup wants a directory of its own/);
+  for (const dir of [data, '.'])
+    assert.match(
+      command('backup', '--data', data, '--to', dir).stderr,
+      /holds other things, as .*: a backup wants a directory of its own/,
+    );
   const made = command('restore', 'backup', '--data', 'from backup');
   assert.equal(made.status, 0, made.stderr);
   assert.match(made.stdout, /^restore done: /m);
@@ -109,7 +118,12 @@ test('a folder can be copied and moved, one with the absolute paths of earlier r
   const conf = join(top, data, 'cluster.conf');
   assert.ok(!readFileSync(conf, 'utf8').includes(top));
   cpSync(join(top, data), join(top, 'copy'), { recursive: true, filter: (from) => !from.endsWith('/operator') });
-  writeFileSync(conf, readFileSync(conf, 'utf8').replace('"token.key"', `"${join(top, data, 'token.key')}"`).replace(/web_dir = .*/, 'web_dir = "/gone/web"'));
+  writeFileSync(
+    conf,
+    readFileSync(conf, 'utf8')
+      .replace('"token.key"', `"${join(top, data, 'token.key')}"`)
+      .replace(/web_dir = .*/, 'web_dir = "/gone/web"'),
+  );
   renameSync(join(top, data), join(top, 'moved'));
   const copied = join(top, 'copy', 'cluster.conf');
   const withoutPage = join(top, 'sources'); // as the folder web/ of earlier releases, which had the page in it
@@ -139,7 +153,10 @@ test('an edge that listens on one address of the host: it starts, and what it pr
 test('no descriptor is closed twice by the startup probe or at shutdown', async () => {
   const trace = join(top, 'closes');
   const ownPort = await freePort(0);
-  const traced = run('strace', [...traceCloses(trace), parley, 'serve', '--data', 'traced', '--port', ownPort], { cwd: top, stdio: ['ignore', 'pipe', 'ignore'] });
+  const traced = run('strace', [...traceCloses(trace), parley, 'serve', '--data', 'traced', '--port', ownPort], {
+    cwd: top,
+    stdio: ['ignore', 'pipe', 'ignore'],
+  });
   let output = '';
   traced.stdout.setEncoding('utf8').on('data', (part) => (output += part));
   await until('it is up', () => output.includes('cluster status'));

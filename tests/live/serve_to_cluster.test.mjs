@@ -20,14 +20,22 @@ const hashKey = (dir) => readFileSync(join(dir, 'cluster.conf'), 'utf8').match(/
 test('what one process stored is there in a cluster of three replicas, and devices go on', async () => {
   const port = await freePort(0);
   const server = run(parley, ['serve', '--data', old, '--port', port], { stdio: 'ignore' });
-  await until('parley serve answers', () => fetch(`http://127.0.0.1:${port}/healthz`).then((r) => r.ok, () => false));
+  await until('parley serve answers', () =>
+    fetch(`http://127.0.0.1:${port}/healthz`).then(
+      (r) => r.ok,
+      () => false,
+    ),
+  );
 
   cluster = await Cluster.make({ replicas: 3 });
   const conf = join(cluster.data, 'cluster.conf');
   writeFileSync(conf, readFileSync(conf, 'utf8').replace(hashKey(cluster.data), hashKey(old)));
   cpSync(join(old, 'token.key'), join(cluster.data, 'token.key'));
 
-  const before = new Client({ address: () => ({ host: '127.0.0.1', port }), token: (...who) => cluster.token(...who) }, 'ann');
+  const before = new Client(
+    { address: () => ({ host: '127.0.0.1', port }), token: (...who) => cluster.token(...who) },
+    'ann',
+  );
   await before.start();
   const { chat } = await before.send({ to: 'bob' }, 'one process');
   await until('ann has it', () => before.entries.length === 1);

@@ -34,7 +34,14 @@ const tell = () => `${people.map((p) => `--- ${p.user}\n${p.rows().join('\n')}`)
 
 function sit(user) {
   const command = `stty cols ${COLUMNS} rows 30; exec ${parley} chat --user ${user} --port ${cluster.port} --data ${cluster.data}`;
-  const person = { user, out: '', child: run('script', ['-qfec', command, '/dev/null'], { stdio: ['pipe', 'pipe', 'pipe'], env: { ...process.env, TERM: 'xterm' } }) };
+  const person = {
+    user,
+    out: '',
+    child: run('script', ['-qfec', command, '/dev/null'], {
+      stdio: ['pipe', 'pipe', 'pipe'],
+      env: { ...process.env, TERM: 'xterm' },
+    }),
+  };
   person.child.stdout.setEncoding('utf8').on('data', (text) => (person.out += text));
   person.type = (keys) => person.child.stdin.write(keys);
   person.rows = () => screenOf(person.out);
@@ -148,7 +155,9 @@ test('Tab shows what there is, and Ctrl+C gives up the line but not the program'
 test('a second program of the same user leaves the first one alone', async () => {
   const [ann, bob] = people;
   ann.type('half a line');
-  const job = run(parley, ['chat', '--user', 'ann', '--port', String(cluster.port), '--data', cluster.data], { stdio: ['pipe', 'ignore', 'inherit'] });
+  const job = run(parley, ['chat', '--user', 'ann', '--port', String(cluster.port), '--data', cluster.data], {
+    stdio: ['pipe', 'ignore', 'inherit'],
+  });
   job.stdin.end('/open @bob\njob done\n');
   const again = sit('ann');
   await bob.sees('job done');

@@ -17,11 +17,13 @@ function jwt(header, claims, signer) {
   const text = `${encode(header)}.${encode({ sub: 'ann', iat: now, exp: now + 600, jti: randomUUID(), ...claims })}`;
   return `${text}.${signer(text).toString('base64url')}`;
 }
-const hs256 = (key, claims, header) => jwt({ alg: 'HS256', ...header }, claims, (text) => createHmac('sha256', key).update(text).digest());
+const hs256 = (key, claims, header) =>
+  jwt({ alg: 'HS256', ...header }, claims, (text) => createHmac('sha256', key).update(text).digest());
 
 const provider = generateKeyPairSync('ed25519');
 const providerKey = provider.publicKey.export({ format: 'jwk' });
-const providerToken = (claims) => jwt({ alg: 'EdDSA' }, claims, (text) => sign(null, Buffer.from(text), provider.privateKey));
+const providerToken = (claims) =>
+  jwt({ alg: 'EdDSA' }, claims, (text) => sign(null, Buffer.from(text), provider.privateKey));
 const secretKey = (text) => ({ kty: 'oct', k: Buffer.from(text).toString('base64url') });
 
 // A new installation of `parley serve` with accounts, two tenants and the provider's key.
@@ -44,15 +46,31 @@ class Server {
   token = (claims) => hs256(this.key(), claims);
   code = (claims) => hs256(this.key(), claims, { crit: ['once'], once: true });
   writeSet = (...keys) => writeFileSync(this.path('jwks.json'), JSON.stringify({ keys }), { mode: 0o600 });
-  checkConfig = () => spawnSync(parley, ['config', 'check', this.path('cluster.conf')], { env: this.env, encoding: 'utf8' });
+  checkConfig = () =>
+    spawnSync(parley, ['config', 'check', this.path('cluster.conf')], { env: this.env, encoding: 'utf8' });
 
   async start(settings = {}) {
-    const all = { CLUSTER_ACCOUNTS: 'on', CLUSTER_TENANTS: 'default acme', EDGE_TOKEN_JWKS_FILE: this.path('jwks.json'), ...settings };
-    this.env = { ...process.env, ...Object.fromEntries(Object.entries(all).map(([name, value]) => [`PARLEY_${name}`, value])) };
+    const all = {
+      CLUSTER_ACCOUNTS: 'on',
+      CLUSTER_TENANTS: 'default acme',
+      EDGE_TOKEN_JWKS_FILE: this.path('jwks.json'),
+      ...settings,
+    };
+    this.env = {
+      ...process.env,
+      ...Object.fromEntries(Object.entries(all).map(([name, value]) => [`PARLEY_${name}`, value])),
+    };
     this.log = '';
-    this.child = run(parley, ['serve', '--data', this.data, '--port', this.port], { env: this.env, stdio: ['ignore', 'ignore', 'pipe'] });
+    this.child = run(parley, ['serve', '--data', this.data, '--port', this.port], {
+      env: this.env,
+      stdio: ['ignore', 'ignore', 'pipe'],
+    });
     this.child.stderr.setEncoding('utf8').on('data', (text) => (this.log += text));
-    const healthy = () => fetch(`http://127.0.0.1:${this.port}/healthz`).then((response) => response.ok, () => false);
+    const healthy = () =>
+      fetch(`http://127.0.0.1:${this.port}/healthz`).then(
+        (response) => response.ok,
+        () => false,
+      );
     await until('the server is healthy', healthy, 60000, () => this.log);
   }
 
@@ -64,18 +82,30 @@ class Server {
   async reload() {
     const from = this.log.length;
     this.child.kill('SIGHUP');
-    await until('the keys are reloaded', () => this.log.includes('on=keys result=done', from), 60000, () => this.log);
+    await until(
+      'the keys are reloaded',
+      () => this.log.includes('on=keys result=done', from),
+      60000,
+      () => this.log,
+    );
   }
 
   command(...args) {
-    const { status, stdout, stderr } = spawnSync(parley, [...args, '--data', this.data], { env: this.env, encoding: 'utf8' });
+    const { status, stdout, stderr } = spawnSync(parley, [...args, '--data', this.data], {
+      env: this.env,
+      encoding: 'utf8',
+    });
     assert.equal(status, 0, stderr);
     return stdout.trim();
   }
 
   async post(type, fields, token) {
     const headers = token ? { Authorization: `Bearer ${token}` } : {};
-    const response = await fetch(`http://127.0.0.1:${this.port}/v1/${type}`, { method: 'POST', headers, body: JSON.stringify(fields) });
+    const response = await fetch(`http://127.0.0.1:${this.port}/v1/${type}`, {
+      method: 'POST',
+      headers,
+      body: JSON.stringify(fields),
+    });
     return { ...(await response.json()), status: response.status };
   }
 
@@ -86,11 +116,14 @@ class Server {
   async connect(token, device = 'phone') {
     const session = { closed: false };
     await new Promise((resolve) => {
-      session.socket = new Connection({ host: '127.0.0.1', port: this.port }, {
-        open: () => session.socket.send(JSON.stringify({ type: 'hello', id: 1, token, device })),
-        text: (text) => resolve((session.response ??= JSON.parse(text.split('\n')[0]))),
-        close: () => resolve((session.closed = true)),
-      });
+      session.socket = new Connection(
+        { host: '127.0.0.1', port: this.port },
+        {
+          open: () => session.socket.send(JSON.stringify({ type: 'hello', id: 1, token, device })),
+          text: (text) => resolve((session.response ??= JSON.parse(text.split('\n')[0]))),
+          close: () => resolve((session.closed = true)),
+        },
+      );
     });
     return session;
   }
@@ -121,12 +154,16 @@ test('a new installation', async (t) => {
       [{ azp: 'parley' }, /accepted/],
       [{ client_id: 'shop' }, /aud names/],
       [{ aud: 'shop', azp: 'parley' }, /aud names/],
-    ]) assert.match(await server.verdict(providerToken(claims)), expected, JSON.stringify(claims));
+    ])
+      assert.match(await server.verdict(providerToken(claims)), expected, JSON.stringify(claims));
     assert.equal(await server.verdict(server.token({ azp: 'shop' })), 'accepted');
   });
 
   await t.test('binds a key set to its tenant', async () => {
-    assert.match(await server.verdict(providerToken({ aud: 'parley', tenant: 'default' })), /not allowed .* this tenant/);
+    assert.match(
+      await server.verdict(providerToken({ aud: 'parley', tenant: 'default' })),
+      /not allowed .* this tenant/,
+    );
     const { chat } = await server.send(providerToken({ aud: 'parley', sub: 'bob' }));
     assert.equal((await server.post('history', { chat }, server.token({ tenant: 'acme' }))).messages.length, 1);
     assert.notEqual((await server.post('history', { chat }, server.token())).status, 200);
@@ -142,7 +179,8 @@ test('a new installation', async (t) => {
     await server.reload();
     await until('the earlier session is closed', () => session.closed, 15000);
     const others = [server.token({ sub: 'app', app: 'true' }), providerToken({ sub: 'app', aud: 'parley', app: true })];
-    for (const rejected of [token, server.command('token', 'app'), ...others]) assert.match(await server.verdict(rejected), /app's own/);
+    for (const rejected of [token, server.command('token', 'app'), ...others])
+      assert.match(await server.verdict(rejected), /app's own/);
     assert.equal((await server.post('chats', {}, token)).status, 401);
     assert.equal((await server.post('account.login', { ...account, user: 'App' })).status, 401);
     assert.equal((await server.post('account.create', account)).status, 409);
@@ -155,7 +193,11 @@ test('a new installation', async (t) => {
     const { token } = await server.exchange(server.command('token', 'app', '--app', '--once'));
     assert.equal(await server.verdict(token), 'accepted');
     const input = '{"type":"send","to":"ann","body":"hello"}\n';
-    const chat = (...args) => spawnSync(parley, ['chat', '--user', 'app', '--json', '--data', server.data, ...args], { input, encoding: 'utf8' });
+    const chat = (...args) =>
+      spawnSync(parley, ['chat', '--user', 'app', '--json', '--data', server.data, ...args], {
+        input,
+        encoding: 'utf8',
+      });
     assert.match(chat('--app').stdout, /"ack"/);
     assert.doesNotMatch(chat().stdout, /"ack"/);
   });
@@ -241,7 +283,11 @@ test('an existing installation', async (t) => {
   await server.start();
 
   await t.test('accepts the same tokens as before', async () => {
-    for (const token of [providerToken({ azp: 'shop' }), providerToken({ tenant: 'acme' }), server.token({ sub: 'app' })]) {
+    for (const token of [
+      providerToken({ azp: 'shop' }),
+      providerToken({ tenant: 'acme' }),
+      server.token({ sub: 'app' }),
+    ]) {
       assert.equal(await server.verdict(token), 'accepted');
     }
     assert.match(await server.verdict(providerToken({ aud: 'shop' })), /aud names/);
@@ -259,7 +305,11 @@ test('an existing installation', async (t) => {
 
   await t.test('requires an audience that is set explicitly, in the configured claim', async () => {
     await server.stop();
-    await server.start({ EDGE_JWT_AUDIENCE: 'parley', EDGE_TOKEN_AUDIENCE_CLAIMS: 'azp', EDGE_TOKEN_JWKS_FILE_TENANTS: 'default acme' });
+    await server.start({
+      EDGE_JWT_AUDIENCE: 'parley',
+      EDGE_TOKEN_AUDIENCE_CLAIMS: 'azp',
+      EDGE_TOKEN_JWKS_FILE_TENANTS: 'default acme',
+    });
     assert.match(await server.verdict(providerToken({ aud: 'parley' })), /aud is missing/);
     assert.equal(await server.verdict(providerToken({ aud: 'account', azp: 'parley' })), 'accepted');
     assert.equal(await server.verdict(providerToken({ azp: 'parley', tenant: 'acme' })), 'accepted');

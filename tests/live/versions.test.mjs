@@ -35,9 +35,11 @@ async function restart(name, binary) {
 
 const leader = () => cluster.names('store').find((name) => cluster.nodes[name].child && cluster.leads(name));
 const followers = () => cluster.names('store').filter((name) => name !== leader());
-const operate = (binary, ...words) => spawnSync(binary, ['cluster', ...words, '--data', cluster.data], { encoding: 'utf8' });
+const operate = (binary, ...words) =>
+  spawnSync(binary, ['cluster', ...words, '--data', cluster.data], { encoding: 'utf8' });
 const green = () => until('green', () => operate(parley, 'status').status === 0, 60000, tell);
-const metric = (text, node, name) => Number(new RegExp(`^parley_${name}\\{node="${node}"[^}]*\\} (\\d+)`, 'm').exec(text)?.[1]);
+const metric = (text, node, name) =>
+  Number(new RegExp(`^parley_${name}\\{node="${node}"[^}]*\\} (\\d+)`, 'm').exec(text)?.[1]);
 
 async function goesOn() {
   await load.acked(20);
@@ -57,8 +59,15 @@ test('data of a later format is refused with words, and stays as it was', async 
     old.binaries.store1 = parley;
     old.start('store1');
     assert.equal((await old.gone('store1')).code, 2, old.tails());
-    const line = old.log('store1').trimEnd().split('\n').findLast((text) => /event=data_refused/.test(text));
-    assert.match(line, /it was written by a later version \(format (\d+), this one knows up to \d+\); downgrade is not possible/);
+    const line = old
+      .log('store1')
+      .trimEnd()
+      .split('\n')
+      .findLast((text) => /event=data_refused/.test(text));
+    assert.match(
+      line,
+      /it was written by a later version \(format (\d+), this one knows up to \d+\); downgrade is not possible/,
+    );
     assert.match(line, /next="nothing was changed; run that version again, or restore a backup"/);
   }
   const restored = spawnSync(parley, ['restore', dir, '--data', old.data], { encoding: 'utf8' });
@@ -80,7 +89,10 @@ test('data of an earlier format is refused with words too', async () => {
   cluster.binaries[name] = apart;
   cluster.start(name);
   assert.equal((await cluster.gone(name)).code, 2, tell());
-  assert.match(cluster.tail(name), /event=data_refused .*it was written by an earlier version \(format \d+, this one knows \d+ to \d+\)/);
+  assert.match(
+    cluster.tail(name),
+    /event=data_refused .*it was written by an earlier version \(format \d+, this one knows \d+ to \d+\)/,
+  );
   await goesOn();
   await restart(name, parley);
   await green();
@@ -88,11 +100,21 @@ test('data of an earlier format is refused with words too', async () => {
 
 test('a router of another release is refused by all, both sides say which versions they speak, and the others carry on', async () => {
   await restart('router2', apart);
-  const words = /event=hello_refused .*reason="it speaks versions \d+ to \d+ of node links and this node \d+ to \d+; upgrade the older"/;
+  const words =
+    /event=hello_refused .*reason="it speaks versions \d+ to \d+ of node links and this node \d+ to \d+; upgrade the older"/;
   for (const name of cluster.names()) {
     if (name === 'router1') continue; // routers do not talk to each other
     const claimed = name === 'router2' ? 'store' : 'router2';
-    await until(`${name} says so`, () => cluster.log(name).split('\n').some((line) => words.test(line) && line.includes(`claimed=${claimed}`)), 60000, tell);
+    await until(
+      `${name} says so`,
+      () =>
+        cluster
+          .log(name)
+          .split('\n')
+          .some((line) => words.test(line) && line.includes(`claimed=${claimed}`)),
+      60000,
+      tell,
+    );
   }
   assert.match(operate(parley, 'status').stdout, /^! router2 is down$/m);
   assert.match(cluster.metrics(), /^parley_link_refused_total\{node="store1",reason="version"\} [1-9]/m);
@@ -112,7 +134,10 @@ test('an edge of another release takes nothing down', async () => {
 test('an operator of another release is told why nobody answers', () => {
   const { status, stderr } = operate(apart, 'status');
   assert.equal(status, 1);
-  assert.match(stderr, /^parley: nodes were heard that speak other versions of node links than parley apart: use the parley that they run/m);
+  assert.match(
+    stderr,
+    /^parley: nodes were heard that speak other versions of node links than parley apart: use the parley that they run/m,
+  );
   assert.equal(operate(parley, 'status').stderr, '');
 });
 
@@ -122,7 +147,10 @@ test('a store stops at a log entry of a kind it does not know, says so, and goes
   await green();
   await load.of('u0').request('profile', { name: 'A Name' });
   assert.equal((await cluster.gone(name)).code, 2, tell());
-  assert.match(cluster.tail(name), /event=entry_unknown .*a later version wrote it.*downgrade is not possible: run that version, or restore a backup/);
+  assert.match(
+    cluster.tail(name),
+    /event=entry_unknown .*a later version wrote it.*downgrade is not possible: run that version, or restore a backup/,
+  );
   cluster.start(name);
   assert.equal((await cluster.gone(name)).code, 2, tell());
   assert.match(cluster.tail(name), /event=data_refused .*run that version again, or restore a backup/);
@@ -142,7 +170,10 @@ test('the next release works together with this one, and writes nothing new befo
   assert.equal(operate(parley, 'transfer-leader', '0', one).status, 0);
   assert.equal(level(), now, 'one store is of the earlier release');
   await goesOn();
-  await restart(followers().find((name) => name !== other), later);
+  await restart(
+    followers().find((name) => name !== other),
+    later,
+  );
   await green();
   await until('the level rises', () => level() === now + 1, 60000, tell);
   await restart(other, parley); // nothing new was written: the way back is open

@@ -35,7 +35,8 @@ function begin(command, words, more = {}) {
   const program = run(command, words, { stdio: 'pipe', env: { ...env, ...more } });
   started.push(program);
   program.out = '';
-  for (const stream of [program.stdout, program.stderr]) stream.setEncoding('utf8').on('data', (text) => (program.out += text));
+  for (const stream of [program.stdout, program.stderr])
+    stream.setEncoding('utf8').on('data', (text) => (program.out += text));
   // The numbers of the messages that came from the other one.
   program.got = () => [...program.out.matchAll(/(?:^| )n(\d+)\.$/gm)].map((found) => Number(found[1]));
   return program;
@@ -53,7 +54,12 @@ function pair(name, url, more) {
   people.tell = () => people.map((one) => one.out.slice(-1500)).join('\n----\n');
   people.talk = async (upto) => {
     // What was there before is history, which only one of them prints.
-    await until('both are there', () => people[0].out.includes(`-- @${lib} --`) && people[1].out.includes('(from here)'), 60000, people.tell);
+    await until(
+      'both are there',
+      () => people[0].out.includes(`-- @${lib} --`) && people[1].out.includes('(from here)'),
+      60000,
+      people.tell,
+    );
     for (; people.sent < upto; people.sent++) for (const one of people) one.stdin.write(`n${people.sent}.\n`);
     await until(`both have ${upto}`, () => people.every((one) => one.got().length >= upto), 60000, people.tell);
   };
@@ -110,7 +116,12 @@ test('by TLS, too, and polls go only to the server that is meant', async () => {
     proxy.setSecureContext(certificate(dir, 'elsewhere'));
     gateway.server.closeAllConnections();
     const later = people.talk(25);
-    await until('both refuse the certificate', () => people.every((one) => one.out.includes('certificate of localhost is refused')), 30000, people.tell);
+    await until(
+      'both refuse the certificate',
+      () => people.every((one) => one.out.includes('certificate of localhost is refused')),
+      30000,
+      people.tell,
+    );
     proxy.setSecureContext(certificate(dir, 'localhost'));
     await later;
     await finish(people);

@@ -171,7 +171,13 @@ for (const [what, request, status] of [
 // ---- plain HTTP ----
 
 test('nothing outside of the web directory is served', async () => {
-  for (const path of ['/../../etc/passwd', '/%2e%2e/%2e%2e/etc/passwd', '//etc/passwd', '/.git/config', '/index.html/']) {
+  for (const path of [
+    '/../../etc/passwd',
+    '/%2e%2e/%2e%2e/etc/passwd',
+    '//etc/passwd',
+    '/.git/config',
+    '/index.html/',
+  ]) {
     assert.equal((await ask(`GET ${path} HTTP/1.1\r\nHost: ${host}\r\n\r\n`)).status, 404, path);
   }
 });
@@ -210,7 +216,11 @@ for (const [what, bytes, codes] of [
   ['an overlong NUL', frame(OP.text, Buffer.from([0x22, 0xc0, 0x80, 0x22])), 1007],
   ['a surrogate', frame(OP.text, Buffer.from([0x22, 0xed, 0xa0, 0x80, 0x22])), 1007],
   ['binary for JSON', frame(OP.binary, '{}'), 4000],
-  ['a length with its top bit set', Buffer.from([0x81, 0xff, 0x80, 0, 0, 0, 0, 0, 0, 0, 1, 2, 3, 4]), [1002, 1009, null]],
+  [
+    'a length with its top bit set',
+    Buffer.from([0x81, 0xff, 0x80, 0, 0, 0, 0, 0, 0, 0, 1, 2, 3, 4]),
+    [1002, 1009, null],
+  ],
 ]) {
   test(`${what} closes the socket`, async () => {
     await closesWith(bytes, codes);
@@ -360,10 +370,15 @@ test('a wrong token is refused and the socket closed', async () => {
 
 test('the log says why somebody was refused, and no secret', async () => {
   const log = cluster.log('edge1');
-  for (const reason of ['absent', 'malformed', 'signature']) assert.match(log, new RegExp(` event=token_refused .* reason=${reason}\\n`));
-  assert.match(log, / event=websocket_refused status=403 origin=https:\/\/evil.example host=127.0.0.1:\d+ .* reason=origin\n/);
+  for (const reason of ['absent', 'malformed', 'signature'])
+    assert.match(log, new RegExp(` event=token_refused .* reason=${reason}\\n`));
+  assert.match(
+    log,
+    / event=websocket_refused status=403 origin=https:\/\/evil.example host=127.0.0.1:\d+ .* reason=origin\n/,
+  );
   assert.match(log, / event=websocket_refused status=400 .* reason="no subprotocol/);
-  for (const secret of [token, token.split('.')[2], readFileSync(join(cluster.data, 'token.key'), 'utf8').trim()]) assert.ok(!log.includes(secret));
+  for (const secret of [token, token.split('.')[2], readFileSync(join(cluster.data, 'token.key'), 'utf8').trim()])
+    assert.ok(!log.includes(secret));
 });
 
 // ---- what was begun above ----

@@ -5,7 +5,9 @@ import { test } from 'node:test';
 import { jwtVerify } from 'jose';
 import { Gateway, Node, apns, apnsKey, chat } from './lib.mjs';
 
-const phone = (n, more) => ({ devices: [{ device: `phone${n}`, number: 1, platform: 'apns', token: 'ab12', ...more }] });
+const phone = (n, more) => ({
+  devices: [{ device: `phone${n}`, number: 1, platform: 'apns', token: 'ab12', ...more }],
+});
 const many = (node, n) => Promise.all(Array.from({ length: n }, (_, i) => node.ask(phone(i))));
 const sent = (answers) => answers.filter(({ fates }) => fates[0].verdict === 'sent').length;
 
@@ -21,50 +23,67 @@ async function withNode(answer, options, body) {
 }
 
 test('a request says all that Apple wants to know', async () => {
-  await withNode(() => ({ status: 200 }), {}, async (node, gateway) => {
-    const job = { badge: 9, chats: [chat({ messages: 3 }), chat({ chat: 'default/g:other', messages: 2 })] };
-    assert.equal((await node.ring({ platform: 'apns', token: 'ab12' }, job)).verdict, 'sent');
-    const [{ path, headers, body }] = gateway.requests;
-    assert.equal(path, '/3/device/ab12');
-    assert.equal(headers['apns-topic'], 'com.example.chat');
-    assert.equal(headers['apns-push-type'], 'alert');
-    assert.equal(headers['apns-priority'], '10');
-    assert.match(headers['apns-collapse-id'], /^[0-9a-f]{32}$/);
-    assert.ok(Math.abs(headers['apns-expiration'] - Date.now() / 1000 - 7 * 86400) < 60);
-    const { aps } = JSON.parse(body);
-    assert.deepEqual(aps.alert, { body: '5 new messages in 2 chats' });
-    assert.equal(aps.badge, 9);
-    assert.equal(aps['mutable-content'], 1);
-    const [, token] = headers.authorization.split(' ');
-    const { payload, protectedHeader } = await jwtVerify(token, apnsKey.publicKey, { algorithms: ['ES256'] });
-    assert.equal(protectedHeader.kid, 'ABC123DEFG');
-    assert.equal(payload.iss, 'DEF123GHIJ');
-    assert.ok(Math.abs(payload.iat - Date.now() / 1000) < 60);
-  });
+  await withNode(
+    () => ({ status: 200 }),
+    {},
+    async (node, gateway) => {
+      const job = { badge: 9, chats: [chat({ messages: 3 }), chat({ chat: 'default/g:other', messages: 2 })] };
+      assert.equal((await node.ring({ platform: 'apns', token: 'ab12' }, job)).verdict, 'sent');
+      const [{ path, headers, body }] = gateway.requests;
+      assert.equal(path, '/3/device/ab12');
+      assert.equal(headers['apns-topic'], 'com.example.chat');
+      assert.equal(headers['apns-push-type'], 'alert');
+      assert.equal(headers['apns-priority'], '10');
+      assert.match(headers['apns-collapse-id'], /^[0-9a-f]{32}$/);
+      assert.ok(Math.abs(headers['apns-expiration'] - Date.now() / 1000 - 7 * 86400) < 60);
+      const { aps } = JSON.parse(body);
+      assert.deepEqual(aps.alert, { body: '5 new messages in 2 chats' });
+      assert.equal(aps.badge, 9);
+      assert.equal(aps['mutable-content'], 1);
+      const [, token] = headers.authorization.split(' ');
+      const { payload, protectedHeader } = await jwtVerify(token, apnsKey.publicKey, { algorithms: ['ES256'] });
+      assert.equal(protectedHeader.kid, 'ABC123DEFG');
+      assert.equal(payload.iss, 'DEF123GHIJ');
+      assert.ok(Math.abs(payload.iat - Date.now() / 1000) < 60);
+    },
+  );
 });
 
 test('what is read elsewhere is told without a sound', async () => {
-  await withNode(() => ({ status: 200 }), {}, async (node, gateway) => {
-    const job = { badge: 2, chats: [], clear: true };
-    assert.equal((await node.ring({ platform: 'apns', token: 'ab12', rang_ms: Date.now() }, job)).verdict, 'sent');
-    const [{ headers, body }] = gateway.requests;
-    assert.equal(headers['apns-push-type'], 'background');
-    assert.equal(headers['apns-priority'], '5');
-    assert.deepEqual(JSON.parse(body), { aps: { 'content-available': 1 }, read: true, badge: 2 });
-  });
+  await withNode(
+    () => ({ status: 200 }),
+    {},
+    async (node, gateway) => {
+      const job = { badge: 2, chats: [], clear: true };
+      assert.equal((await node.ring({ platform: 'apns', token: 'ab12', rang_ms: Date.now() }, job)).verdict, 'sent');
+      const [{ headers, body }] = gateway.requests;
+      assert.equal(headers['apns-push-type'], 'background');
+      assert.equal(headers['apns-priority'], '5');
+      assert.deepEqual(JSON.parse(body), { aps: { 'content-available': 1 }, read: true, badge: 2 });
+    },
+  );
 });
 
 test('what cannot be a request rings nobody and is told', async () => {
-  await withNode(() => ({ status: 200 }), {}, async (node, gateway) => {
-    assert.equal((await node.ring({ platform: 'apns', token: '../x' })).reason, "its token is none of Apple's");
-    assert.equal((await node.ring({ platform: 'apns', token: 'ab', app: 'com.example.other' })).reason, 'its app is not in push.apns_apps');
-    assert.equal((await node.ring({ platform: 'fcm', token: 'ab' })).reason, 'no key for this platform');
-    assert.equal(gateway.requests.length, 0);
-  });
+  await withNode(
+    () => ({ status: 200 }),
+    {},
+    async (node, gateway) => {
+      assert.equal((await node.ring({ platform: 'apns', token: '../x' })).reason, "its token is none of Apple's");
+      assert.equal(
+        (await node.ring({ platform: 'apns', token: 'ab', app: 'com.example.other' })).reason,
+        'its app is not in push.apns_apps',
+      );
+      assert.equal((await node.ring({ platform: 'fcm', token: 'ab' })).reason, 'no key for this platform');
+      assert.equal(gateway.requests.length, 0);
+    },
+  );
 });
 
 test('one token and one connection serve many requests; a server that lets one stream in at first gets one', async () => {
-  let open = 0, most = 0, most_at_first = 0;
+  let open = 0,
+    most = 0,
+    most_at_first = 0;
   const answer = async ({ session }) => {
     most = Math.max(most, ++open);
     session.open = (session.open ?? 0) + 1;
@@ -93,7 +112,9 @@ test('a refused stream goes out again at once', async () => {
   };
   await withNode(answer, {}, async (node) => {
     const answers = await many(node, 30);
-    const again = answers.filter(({ fates, at_ms }) => fates[0].verdict === 'held' && fates[0].until_ms - at_ms <= 5000);
+    const again = answers.filter(
+      ({ fates, at_ms }) => fates[0].verdict === 'held' && fates[0].until_ms - at_ms <= 5000,
+    );
     assert.equal(sent(answers) + again.length, 30);
     assert.ok(sent(answers) >= 20, `${sent(answers)} sent`);
   });

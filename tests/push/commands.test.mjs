@@ -18,14 +18,18 @@ const badToken = {
 
 async function check(answer, more) {
   const gateway = await Gateway.open(answer);
-  const found = await run(['push', 'check', '--data', data], environment({ ...apns(gateway), ...fcm(gateway), ...web(), ...more }));
+  const found = await run(
+    ['push', 'check', '--data', data],
+    environment({ ...apns(gateway), ...fcm(gateway), ...web(), ...more }),
+  );
   gateway.close();
   return { ...found, requests: gateway.requests };
 }
 
 test('a new key comes first, and is the one whose public half is printed', () => {
   const file = join(dir, 'keys.pem');
-  const prints = () => execFileSync(parley, ['push', 'keys', file], { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] }).trim();
+  const prints = () =>
+    execFileSync(parley, ['push', 'keys', file], { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] }).trim();
   const [first, second] = [prints(), prints()];
   assert.equal(statSync(file).mode & 0o777, 0o600);
   const blocks = readFileSync(file, 'utf8').match(/-----BEGIN PRIVATE KEY-----[^]+?-----END PRIVATE KEY-----/g);
@@ -45,18 +49,31 @@ test('a new key comes first, and is the one whose public half is printed', () =>
 
 test('good keys are called good, and only made-up devices are tried', async () => {
   const answer = ({ path, body }) =>
-    path === '/token' ? access : path.startsWith('/v1/') ? (assert.equal(JSON.parse(body).validate_only, true), badToken) : badDevice;
+    path === '/token'
+      ? access
+      : path.startsWith('/v1/')
+        ? (assert.equal(JSON.parse(body).validate_only, true), badToken)
+        : badDevice;
   const { code, stdout, requests } = await check(answer, { apns_apps: 'com.example.chat com.example.chat.dev' });
   assert.equal(code, 0, stdout);
-  for (const line of ['Apple, com.example.chat: good', 'Apple, com.example.chat.dev: good', 'Firebase: good', 'web push: good'])
+  for (const line of [
+    'Apple, com.example.chat: good',
+    'Apple, com.example.chat.dev: good',
+    'Firebase: good',
+    'web push: good',
+  ])
     assert.ok(stdout.split('\n').includes(line), stdout);
   assert.equal(requests.length, 4);
 });
 
 test('the wrong key, account and contact are named', async () => {
   const { code, stdout } = await check(
-    ({ path }) => (path === '/token' ? { status: 400, body: { error: 'invalid_grant' } } : { status: 403, body: { reason: 'InvalidProviderToken' } }),
-    { web_contact: 'mailto:admin@localhost' });
+    ({ path }) =>
+      path === '/token'
+        ? { status: 400, body: { error: 'invalid_grant' } }
+        : { status: 403, body: { reason: 'InvalidProviderToken' } },
+    { web_contact: 'mailto:admin@localhost' },
+  );
   assert.equal(code, 1);
   assert.match(stdout, /^Apple, com.example.chat: 403 InvalidProviderToken$/m);
   assert.match(stdout, /^Firebase: 400 invalid_grant$/m);

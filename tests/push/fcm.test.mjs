@@ -10,18 +10,28 @@ test('one access token is fetched for all who wait, and requests say what to sho
   const gateway = await Gateway.open((request) =>
     request.path === '/token'
       ? { status: 200, body: { access_token: 'good', expires_in: 3599 } }
-      : { status: 200, body: { name: 'projects/demo/messages/1' } });
+      : { status: 200, body: { name: 'projects/demo/messages/1' } },
+  );
   const node = new Node(fcm(gateway));
-  const fates = await Promise.all(Array.from({ length: 20 }, () => node.ring({ platform: 'fcm', token }, { badge: 3 })));
+  const fates = await Promise.all(
+    Array.from({ length: 20 }, () => node.ring({ platform: 'fcm', token }, { badge: 3 })),
+  );
   assert.ok(fates.every(({ verdict }) => verdict === 'sent'));
   const [access, ...rings] = gateway.requests;
   assert.equal(rings.length, 20);
-  assert.ok(rings.every(({ path, headers }) => path === '/v1/projects/demo/messages:send' && headers.authorization === 'Bearer good'));
+  assert.ok(
+    rings.every(
+      ({ path, headers }) => path === '/v1/projects/demo/messages:send' && headers.authorization === 'Bearer good',
+    ),
+  );
 
   const form = new URLSearchParams(access.body.toString());
   assert.equal(access.headers['content-type'], 'application/x-www-form-urlencoded');
   assert.equal(form.get('grant_type'), 'urn:ietf:params:oauth:grant-type:jwt-bearer');
-  const { payload } = await jwtVerify(form.get('assertion'), fcmKey.publicKey, { algorithms: ['RS256'], audience: `${gateway.url}/token` });
+  const { payload } = await jwtVerify(form.get('assertion'), fcmKey.publicKey, {
+    algorithms: ['RS256'],
+    audience: `${gateway.url}/token`,
+  });
   assert.equal(payload.iss, 'push@demo.example.com');
   assert.equal(payload.scope, 'https://www.googleapis.com/auth/firebase.messaging');
   assert.equal(payload.exp - payload.iat, 3600);

@@ -9,7 +9,15 @@ test('loopback is refused in every notation before anything is sent, unless push
   const gateway = await Gateway.open(() => ({ status: 201 }));
   gateway.server.on('connection', () => touched++);
   const node = new Node({ ...web(), allow: '' });
-  for (const host of ['localhost', '127.0.0.1', '127.1', '0x7f.1', '2130706433', '017700000001', '[::ffff:127.0.0.1]']) {
+  for (const host of [
+    'localhost',
+    '127.0.0.1',
+    '127.1',
+    '0x7f.1',
+    '2130706433',
+    '017700000001',
+    '[::ffff:127.0.0.1]',
+  ]) {
     const fate = await node.ring(subscription({ url: `https://${host}:${gateway.port}` }));
     assert.deepEqual([fate.verdict, fate.reason], ['dropped', 'address'], host);
   }

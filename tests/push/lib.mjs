@@ -25,8 +25,23 @@ openssl('req', '-x509', ...curve, '-keyout', 'ca.key', '-out', 'ca.pem', '-subj'
 export function certificate(name, names) {
   openssl('req', ...curve, '-keyout', `${name}.key`, '-out', `${name}.csr`, '-subj', '/CN=gateway');
   writeFileSync(file(`${name}.ext`), `subjectAltName=${names}`);
-  openssl('x509', '-req', '-in', `${name}.csr`, '-CA', 'ca.pem', '-CAkey', 'ca.key', '-CAcreateserial', '-days', '2',
-    '-extfile', `${name}.ext`, '-out', `${name}.pem`);
+  openssl(
+    'x509',
+    '-req',
+    '-in',
+    `${name}.csr`,
+    '-CA',
+    'ca.pem',
+    '-CAkey',
+    'ca.key',
+    '-CAcreateserial',
+    '-days',
+    '2',
+    '-extfile',
+    `${name}.ext`,
+    '-out',
+    `${name}.pem`,
+  );
   return { key: readFileSync(file(`${name}.key`)), cert: readFileSync(file(`${name}.pem`)) };
 }
 export const localhost = certificate('localhost', 'DNS:localhost,IP:127.0.0.1');
@@ -76,7 +91,7 @@ export class Gateway {
     const answer = await this.answer(request, stream);
     if (!answer || stream.closed || stream.destroyed) return;
     stream.respond({ ':status': answer.status ?? 200, ...answer.headers });
-    stream.end(typeof answer.body === 'object' ? JSON.stringify(answer.body) : answer.body ?? '');
+    stream.end(typeof answer.body === 'object' ? JSON.stringify(answer.body) : (answer.body ?? ''));
   }
 
   close() {
@@ -98,7 +113,10 @@ export function environment(settings = {}) {
 export async function run(args, env) {
   const child = spawn(parley, args, { env, stdio: ['ignore', 'pipe', 'pipe'] });
   const [stdout, stderr, code] = await Promise.all([
-    child.stdout.toArray(), child.stderr.toArray(), new Promise((done) => child.on('close', done))]);
+    child.stdout.toArray(),
+    child.stderr.toArray(),
+    new Promise((done) => child.on('close', done)),
+  ]);
   return { code, stdout: Buffer.concat(stdout).toString(), stderr: Buffer.concat(stderr).toString() };
 }
 
@@ -137,7 +155,12 @@ export class Node {
   }
   // A line of the log may come after the answer that it is about: they have a pipe each.
   logs(line) {
-    return until(String(line), () => line.test(this.log), 60000, () => this.log);
+    return until(
+      String(line),
+      () => line.test(this.log),
+      60000,
+      () => this.log,
+    );
   }
   async stop() {
     this.process.stdin.end();
@@ -170,7 +193,11 @@ export function fcm(gateway, access = gateway) {
   return { fcm_account_file: name, fcm_url: gateway.url };
 }
 
-export const web = () => ({ web_key_file: file('web.pem'), web_contact: 'mailto:admin@example.com', allow: '127.0.0.0/8' });
+export const web = () => ({
+  web_key_file: file('web.pem'),
+  web_contact: 'mailto:admin@example.com',
+  allow: '127.0.0.0/8',
+});
 
 // ---- a browser's subscription ----
 

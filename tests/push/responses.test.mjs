@@ -10,7 +10,11 @@ const ok = { status: 200, body: {} };
 const access = { status: 200, body: { access_token: 'good', expires_in: 3599 } };
 
 const platform = (row) =>
-  row.provider === 'apns' || row.provider === 'fcm' ? row.provider : row.provider === 'google_oauth' ? undefined : 'web';
+  row.provider === 'apns' || row.provider === 'fcm'
+    ? row.provider
+    : row.provider === 'google_oauth'
+      ? undefined
+      : 'web';
 
 // What a gateway says for this row. A date must fit the present, and a redirect leads to the gateway itself.
 function answerOf(row, gateway) {
@@ -43,7 +47,8 @@ async function check(row) {
   const settings = { ...apns(gateway), ...fcm(gateway), ...web() };
   const node = new Node(settings);
   try {
-    if (given.accepted_lately !== false) assert.equal((await node.ring(device(row, gateway))).verdict, 'sent', node.log);
+    if (given.accepted_lately !== false)
+      assert.equal((await node.ring(device(row, gateway))).verdict, 'sent', node.log);
     next = answerOf(row, gateway);
     const asked = Date.now();
     const fate = await node.ring(device(row, gateway));

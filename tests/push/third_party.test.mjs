@@ -10,20 +10,55 @@ import { test } from 'node:test';
 import ece from 'http_ece';
 import * as webPush from 'web-push';
 import { freePort, until } from '../lib/cluster.mjs';
-import { Gateway, Node, apns, apnsKey, authority, dir, localhost, receiverKeys, subscription, web, webKey } from './lib.mjs';
+import {
+  Gateway,
+  Node,
+  apns,
+  apnsKey,
+  authority,
+  dir,
+  localhost,
+  receiverKeys,
+  subscription,
+  web,
+  webKey,
+} from './lib.mjs';
 
 const { Provider, Notification } = createRequire(import.meta.url)('@parse/node-apn');
-const names = ({ headers }) => Object.keys(headers).filter((name) => !/^(:|user-agent|accept|content-length|date)/.test(name)).sort();
+const names = ({ headers }) =>
+  Object.keys(headers)
+    .filter((name) => !/^(:|user-agent|accept|content-length|date)/.test(name))
+    .sort();
 
 test("Apple's gateway of these tests takes a stock client's requests, and ours look the same", async () => {
   const gateway = await Gateway.open(({ path }) =>
-    path.endsWith('dead') ? { status: 410, body: { reason: 'Unregistered', timestamp: 1 } } : { status: 200 });
+    path.endsWith('dead') ? { status: 410, body: { reason: 'Unregistered', timestamp: 1 } } : { status: 200 },
+  );
   const provider = new Provider({
-    token: { key: apnsKey.privateKey.export({ format: 'pem', type: 'pkcs8' }), keyId: 'ABC123DEFG', teamId: 'DEF123GHIJ' },
-    address: 'localhost', manageChannelsAddress: 'localhost', port: gateway.port, manageChannelsPort: gateway.port, ca: authority,
+    token: {
+      key: apnsKey.privateKey.export({ format: 'pem', type: 'pkcs8' }),
+      keyId: 'ABC123DEFG',
+      teamId: 'DEF123GHIJ',
+    },
+    address: 'localhost',
+    manageChannelsAddress: 'localhost',
+    port: gateway.port,
+    manageChannelsPort: gateway.port,
+    ca: authority,
   });
-  const note = new Notification({ alert: 'New message', badge: 1, sound: 'default', mutableContent: 1, topic: 'com.example.chat' });
-  Object.assign(note, { expiry: Math.floor(Date.now() / 1000) + 604800, priority: 10, collapseId: 'x', pushType: 'alert' });
+  const note = new Notification({
+    alert: 'New message',
+    badge: 1,
+    sound: 'default',
+    mutableContent: 1,
+    topic: 'com.example.chat',
+  });
+  Object.assign(note, {
+    expiry: Math.floor(Date.now() / 1000) + 604800,
+    priority: 10,
+    collapseId: 'x',
+    pushType: 'alert',
+  });
   const { sent, failed } = await provider.send(note, ['ab12', 'dead']);
   assert.deepEqual([sent.length, failed[0]?.response?.reason], [1, 'Unregistered'], JSON.stringify(failed));
   await provider.shutdown();
@@ -32,10 +67,15 @@ test("Apple's gateway of these tests takes a stock client's requests, and ours l
   assert.equal((await node.ring({ platform: 'apns', token: 'ab12' })).verdict, 'sent');
   assert.equal((await node.ring({ platform: 'apns', token: 'dead' })).verdict, 'removed');
   assert.equal(await node.stop(), 0, node.log);
-  const [theirs] = gateway.requests, ours = gateway.requests[2];
+  const [theirs] = gateway.requests,
+    ours = gateway.requests[2];
   assert.equal(ours.path, theirs.path);
-  assert.deepEqual(names(ours).filter((name) => name !== 'content-type'), names(theirs).filter((name) => name !== 'content-type'));
-  for (const name of ['apns-topic', 'apns-push-type', 'apns-priority']) assert.equal(ours.headers[name], theirs.headers[name]);
+  assert.deepEqual(
+    names(ours).filter((name) => name !== 'content-type'),
+    names(theirs).filter((name) => name !== 'content-type'),
+  );
+  for (const name of ['apns-topic', 'apns-push-type', 'apns-priority'])
+    assert.equal(ours.headers[name], theirs.headers[name]);
   const aps = ({ body }) => JSON.parse(body).aps;
   assert.deepEqual(Object.keys(aps(ours)).sort(), Object.keys(aps(theirs)).sort());
   gateway.close();
@@ -53,30 +93,62 @@ test('a stock client of web push sends what ours sends', async () => {
   const point = Buffer.concat([Buffer.from([4]), Buffer.from(jwk.x, 'base64url'), Buffer.from(jwk.y, 'base64url')]);
   await webPush.sendNotification({ endpoint: to.endpoint, keys: { p256dh: to.p256dh, auth: to.auth } }, 'hello', {
     vapidDetails: { subject: 'mailto:admin@example.com', publicKey: point.toString('base64url'), privateKey: jwk.d },
-    TTL: 60, urgency: 'high', topic: 'x', agent: new https.Agent({ ca: authority }),
+    TTL: 60,
+    urgency: 'high',
+    topic: 'x',
+    agent: new https.Agent({ ca: authority }),
   });
   const node = new Node(web());
   assert.equal((await node.ring(to)).verdict, 'sent');
   assert.equal(await node.stop(), 0, node.log);
   const [theirs, ours] = requests;
-  const open = ({ body }) => ece.decrypt(body, { version: 'aes128gcm', privateKey: receiverKeys.ecdh, authSecret: receiverKeys.auth });
+  const open = ({ body }) =>
+    ece.decrypt(body, { version: 'aes128gcm', privateKey: receiverKeys.ecdh, authSecret: receiverKeys.auth });
   assert.equal(open(theirs).toString(), 'hello');
   assert.equal(JSON.parse(open(ours)).body, 'New message');
   const own = (request) => names(request).filter((name) => !['connection', 'host'].includes(name));
   assert.deepEqual(own(ours), own(theirs));
-  assert.deepEqual(ours.headers.authorization.replace(/t=[^,]+/, ''), theirs.headers.authorization.replace(/t=[^,]+/, ''));
+  assert.deepEqual(
+    ours.headers.authorization.replace(/t=[^,]+/, ''),
+    theirs.headers.authorization.replace(/t=[^,]+/, ''),
+  );
   server.close();
 });
 
 test('nghttpd takes notifications, too', async () => {
   const port = await freePort(0);
-  const server = spawn('nghttpd', ['--echo-upload', '-v', '-a', '127.0.0.1', port, join(dir, 'localhost.key'), join(dir, 'localhost.pem')]);
+  const server = spawn('nghttpd', [
+    '--echo-upload',
+    '-v',
+    '-a',
+    '127.0.0.1',
+    port,
+    join(dir, 'localhost.key'),
+    join(dir, 'localhost.pem'),
+  ]);
   let log = '';
   server.stdout.on('data', (text) => (log += text));
-  await until('it listens', () => new Promise((done) => net.connect(port, '127.0.0.1').on('connect', function () { this.destroy(); done(true); }).on('error', () => done(false))));
+  await until(
+    'it listens',
+    () =>
+      new Promise((done) =>
+        net
+          .connect(port, '127.0.0.1')
+          .on('connect', function () {
+            this.destroy();
+            done(true);
+          })
+          .on('error', () => done(false)),
+      ),
+  );
   const node = new Node(apns({ url: `https://localhost:${port}` }));
-  const fates = await Promise.all(Array.from({ length: 50 }, (_, i) => node.ring({ device: `phone${i}`, platform: 'apns', token: 'ab12' })));
-  assert.ok(fates.every(({ verdict }) => verdict === 'sent'), node.log);
+  const fates = await Promise.all(
+    Array.from({ length: 50 }, (_, i) => node.ring({ device: `phone${i}`, platform: 'apns', token: 'ab12' })),
+  );
+  assert.ok(
+    fates.every(({ verdict }) => verdict === 'sent'),
+    node.log,
+  );
   assert.equal(await node.stop(), 0, node.log);
   await until('it has written of them', () => /:path: \/3\/device\/ab12/.test(log));
   server.kill();

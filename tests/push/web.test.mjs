@@ -10,8 +10,13 @@ import { Gateway, Node, chat, localhost, receiverKeys, subscription, web, webKey
 
 const require = createRequire(import.meta.url);
 const jwk = webKey.publicKey.export({ format: 'jwk' });
-const publicKey = Buffer.concat([Buffer.from([4]), Buffer.from(jwk.x, 'base64url'), Buffer.from(jwk.y, 'base64url')]).toString('base64url');
-const decrypt = ({ body }) => ece.decrypt(body, { version: 'aes128gcm', privateKey: receiverKeys.ecdh, authSecret: receiverKeys.auth });
+const publicKey = Buffer.concat([
+  Buffer.from([4]),
+  Buffer.from(jwk.x, 'base64url'),
+  Buffer.from(jwk.y, 'base64url'),
+]).toString('base64url');
+const decrypt = ({ body }) =>
+  ece.decrypt(body, { version: 'aes128gcm', privateKey: receiverKeys.ecdh, authSecret: receiverKeys.auth });
 
 // The service speaks HTTP only, so the gateway in front of it has TLS.
 async function openService() {
@@ -24,7 +29,13 @@ async function openService() {
   await new Promise((done) => server.on('listening', done));
   const gateway = await Gateway.open(async ({ path, headers, body }) => {
     const plain = Object.fromEntries(Object.entries(headers).filter(([name]) => !name.startsWith(':')));
-    const request = http.request({ host: '127.0.0.1', port: server.address().port, path, method: 'POST', headers: plain });
+    const request = http.request({
+      host: '127.0.0.1',
+      port: server.address().port,
+      path,
+      method: 'POST',
+      headers: plain,
+    });
     request.end(body);
     const answer = await new Promise((done, fail) => request.on('response', done).on('error', fail));
     return { status: answer.statusCode, body: Buffer.concat(await answer.toArray()).toString() };
@@ -37,10 +48,18 @@ async function openService() {
 test('a push service takes, checks and decrypts what is sent, and a subscription that ended is removed', async () => {
   const { model, close } = await openService();
   const node = new Node(web());
-  const { endpoint, keys, clientHash } = await model.subscribe({ userVisibleOnly: 'true', applicationServerKey: publicKey });
+  const { endpoint, keys, clientHash } = await model.subscribe({
+    userVisibleOnly: 'true',
+    applicationServerKey: publicKey,
+  });
   // its keys are base64 of base64: the service keeps the plain ones
-  const device = { platform: 'web', endpoint, auth: model.subscriptions[clientHash].auth, key: publicKey,
-    p256dh: Buffer.from(model.subscriptions[clientHash].publicKey, 'base64').toString('base64url') };
+  const device = {
+    platform: 'web',
+    endpoint,
+    auth: model.subscriptions[clientHash].auth,
+    key: publicKey,
+    p256dh: Buffer.from(model.subscriptions[clientHash].publicKey, 'base64').toString('base64url'),
+  };
   assert.ok(keys.auth);
   assert.equal((await node.ring(device, { badge: 4 })).verdict, 'sent', node.log);
   const [message] = model.getNotifications({ clientHash }).messages;
@@ -91,7 +110,10 @@ test('a push service with HTTP/1.1 will do', async () => {
   const node = new Node(web());
   const url = `https://localhost:${server.address().port}`;
   const fates = await Promise.all(Array.from({ length: 30 }, () => node.ring(subscription({ url }))));
-  assert.ok(fates.every(({ verdict }) => verdict === 'sent'), JSON.stringify(fates));
+  assert.ok(
+    fates.every(({ verdict }) => verdict === 'sent'),
+    JSON.stringify(fates),
+  );
   assert.equal(taken, 30);
   assert.equal(await node.stop(), 0, node.log);
   server.closeAllConnections();
@@ -102,7 +124,10 @@ test('without previews no text leaves the node, in no request, log line or metri
   const canary = 'canary7391';
   const gateway = await Gateway.open(() => ({ status: 400, body: { reason: 'BadTtl' } }));
   const node = new Node({ ...web(), previews: 0 });
-  const job = { wishes: { previews: true }, chats: [chat({ text: canary, name: canary, sender_name: canary, chat: `default/${canary}` })] };
+  const job = {
+    wishes: { previews: true },
+    chats: [chat({ text: canary, name: canary, sender_name: canary, chat: `default/${canary}` })],
+  };
   assert.equal((await node.ring(subscription(gateway), job)).verdict, 'dropped');
   const [request] = gateway.requests;
   await node.logs(/push_refused/);

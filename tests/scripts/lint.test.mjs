@@ -13,7 +13,8 @@ import { fileURLToPath } from 'node:url';
 const isFull = Boolean(process.env.LINT_TEST_FULL);
 const root = join(dirname(fileURLToPath(import.meta.url)), '../..');
 const read = (file) => readFileSync(join(root, file), 'utf8');
-const files = execFileSync('git', ['ls-files', '-z'], { cwd: root, encoding: 'utf8' }).split('\0')
+const files = execFileSync('git', ['ls-files', '-z'], { cwd: root, encoding: 'utf8' })
+  .split('\0')
   .filter((file) => file && !file.includes('/corpus/') && existsSync(join(root, file)));
 const matching = (pattern) => files.filter((file) => pattern.test(file));
 const foldersOf = (list) => [...new Set(list.map(dirname))];
@@ -24,7 +25,14 @@ const copy = mkdtempSync(join(tmpdir(), 'parley-lint-'));
 after(() => rmSync(copy, { recursive: true, force: true }));
 for (const file of files) cpSync(join(root, file), join(copy, file));
 
-const run = (command, args, input) => spawnSync(command, args, { cwd: copy, input, encoding: 'utf8', maxBuffer: 1 << 28, env: { PATH: process.env.PATH, LINT_JOBS: process.env.LINT_JOBS } });
+const run = (command, args, input) =>
+  spawnSync(command, args, {
+    cwd: copy,
+    input,
+    encoding: 'utf8',
+    maxBuffer: 1 << 28,
+    env: { PATH: process.env.PATH, LINT_JOBS: process.env.LINT_JOBS },
+  });
 
 // Runs lint.sh with only `tracked` in the index, which keeps it fast. All other files remain available as includes.
 function lint(tracked) {
@@ -50,7 +58,10 @@ const productFolders = cFolders.filter((folder) => !/^tests(\/|$)/.test(folder))
 const layeredFolders = productFolders.filter((folder) => !/^examples(\/|$)/.test(folder));
 
 // The source with the most project includes is the most likely one to contain something that cppcheck cannot parse.
-const sources = matching(/\.c$/).map((file) => [file, read(file).split('#include "').length]).sort((a, b) => b[1] - a[1]).map(([file]) => file);
+const sources = matching(/\.c$/)
+  .map((file) => [file, read(file).split('#include "').length])
+  .sort((a, b) => b[1] - a[1])
+  .map(([file]) => file);
 
 // Each row appends `bug` to its `targets`. lint.sh must print `report` for each target, and "lint: " followed by `failure`.
 const checks = [
@@ -84,7 +95,11 @@ const checks = [
   },
   {
     name: 'the check for include cycles',
-    targets: inEach(cFolders.filter((folder) => /^(edge|router)(\/|$)/.test(folder)), 'planted_a.h', 'planted_b.h'),
+    targets: inEach(
+      cFolders.filter((folder) => /^(edge|router)(\/|$)/.test(folder)),
+      'planted_a.h',
+      'planted_b.h',
+    ),
     bug: (file) => `#include "${dirname(file)}/planted_${file.endsWith('_a.h') ? 'b' : 'a'}.h"\n`,
     reportedAs: (file) => file.replace(/\.h$/, ''),
     report: '^FILE$',
@@ -92,7 +107,11 @@ const checks = [
   },
   {
     name: 'the check of schema includes',
-    targets: inEach(productFolders.filter((folder) => !/^store(\/|$)/.test(folder)), 'planted_schema.c', 'planted_schema.h'),
+    targets: inEach(
+      productFolders.filter((folder) => !/^store(\/|$)/.test(folder)),
+      'planted_schema.c',
+      'planted_schema.h',
+    ),
     bug: () => '#include "store.pb-c.h"\n',
     report: '^FILE:1:#include "store',
     failure: 'rooms: store.proto',
@@ -145,11 +164,18 @@ for (const { name, targets, reportedAs = (file) => file, report, failure } of ch
 }
 
 test('code that cppcheck cannot analyse fails lint', () => {
-  const configurations = Array.from({ length: 20 }, (_, i) => `#ifdef OPTION_${i + 10}\nint option${i};\n#endif\n`).join('');
+  const configurations = Array.from(
+    { length: 20 },
+    (_, i) => `#ifdef OPTION_${i + 10}\nint option${i};\n#endif\n`,
+  ).join('');
   const cases = [
     ['planted_syntax.c', 'void planted(void)\n{\n    if (;\n}\n', 'syntaxError'],
     ['planted_macro.c', 'void planted(void)\n{\n    RUN(int a; a++;);\n}\n', 'unknownMacro'],
-    ['planted_error.c', '#ifndef VERSION\n#error unsupported\n#endif\n#if VERSION != 7\n#error unsupported\n#endif\n', '(noValidConfiguration|preprocessorErrorDirective)'],
+    [
+      'planted_error.c',
+      '#ifndef VERSION\n#error unsupported\n#endif\n#if VERSION != 7\n#error unsupported\n#endif\n',
+      '(noValidConfiguration|preprocessorErrorDirective)',
+    ],
     ['planted_options.c', `${configurations}#ifdef OPTION_99\n${OUT_OF_BOUNDS}#endif\n`, 'arrayIndexOutOfBounds'],
   ];
   for (const [file, text] of cases) appendFileSync(join(copy, file), text);
@@ -168,10 +194,15 @@ test('cppcheck follows calls across files', () => {
   assertReported(lint(Object.keys(planted)).output, ['planted_callee.c'], '^FILE:.*ctunullpointer');
 });
 
-test('tsc reaches every source and declaration file of the JavaScript client', { skip: !isFull && 'runs in make check-long' }, () => {
+test('tsc reaches every source and declaration file of the JavaScript client', {
+  skip: !isFull && 'runs in make check-long',
+}, () => {
   const targets = matching(/^web\/client\/.*\.(js|ts)$/);
   for (const file of targets) {
-    appendFileSync(join(copy, file), file.endsWith('.ts') ? 'export type Planted = PlantedName;\n' : 'PlantedName();\n');
+    appendFileSync(
+      join(copy, file),
+      file.endsWith('.ts') ? 'export type Planted = PlantedName;\n' : 'PlantedName();\n',
+    );
   }
   symlinkSync(join(root, 'tests/client/node_modules'), join(copy, 'tests/client/node_modules'));
   const { stdout } = run(process.execPath, ['tests/client/node_modules/typescript/bin/tsc', '-p', 'tests/client']);

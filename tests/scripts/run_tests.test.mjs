@@ -32,14 +32,17 @@ class Tree {
 
   // A Node test file with one test that always passes and one that fails on the first `failures` runs.
   nodeFile(folder, name, { failures, spawns }) {
-    writeFileSync(this.path(`tests/${folder}/${name}.test.mjs`), `
+    writeFileSync(
+      this.path(`tests/${folder}/${name}.test.mjs`),
+      `
       import { spawn } from 'node:child_process';
       import { appendFileSync, readFileSync } from 'node:fs';
       import { test } from 'node:test';
       appendFileSync('${name}.runs', 'x');
       if (${spawns}) spawn('true');
       test('stable', () => {});
-      test('flaky', () => { if (readFileSync('${name}.runs').length <= ${failures}) throw new Error('planted'); });`);
+      test('flaky', () => { if (readFileSync('${name}.runs').length <= ${failures}) throw new Error('planted'); });`,
+    );
   }
 
   runs(name) {
@@ -47,7 +50,10 @@ class Tree {
   }
 
   run(...stages) {
-    const { status, stdout } = spawnSync(this.path('scripts/run-tests.sh'), ['build', ...stages], { encoding: 'utf8', env: { PATH: process.env.PATH } });
+    const { status, stdout } = spawnSync(this.path('scripts/run-tests.sh'), ['build', ...stages], {
+      encoding: 'utf8',
+      env: { PATH: process.env.PATH },
+    });
     return { status, stdout, summary: stdout.trimEnd().split('\n').at(-1) };
   }
 }
@@ -66,7 +72,10 @@ for (const stage of ['unit', 'simulation']) {
 test('a failed random run is not rerun', (t) => {
   const tree = new Tree(t);
   tree.program('random', 'random');
-  writeFileSync(tree.path('build/tests/random/random'), '#!/bin/sh\nprintf x >>random.runs\ncase "$*" in *--keep*) exit 1 ;; esac\n');
+  writeFileSync(
+    tree.path('build/tests/random/random'),
+    '#!/bin/sh\nprintf x >>random.runs\ncase "$*" in *--keep*) exit 1 ;; esac\n',
+  );
   const { status, summary } = tree.run('random');
   assert.deepEqual([status, summary, tree.runs('random')], [1, '1 passed, 1 failed', 2]); // the stage starts two processes
 });

@@ -5,11 +5,18 @@ import { test } from 'node:test';
 import { findings } from './axe.mjs';
 import { bubble, data, login, openChat, pick, say, startChat, until } from './lib.mjs';
 
-Object.assign(process.env, { PARLEY_MEDIA_DIR: join(data, 'media'), PARLEY_MEDIA_FREE_MIN_MIB: '1', PARLEY_MEDIA_TYPES: '*' });
+Object.assign(process.env, {
+  PARLEY_MEDIA_DIR: join(data, 'media'),
+  PARLEY_MEDIA_FREE_MIN_MIB: '1',
+  PARLEY_MEDIA_TYPES: '*',
+});
 
 const wide = { viewport: { width: 1200, height: 760 }, bypassCSP: true };
 const done = async (...people) => {
-  assert.deepEqual(people.flatMap(({ page }) => page.problems), []);
+  assert.deepEqual(
+    people.flatMap(({ page }) => page.problems),
+    [],
+  );
   for (const { context } of people) await context.close();
 };
 
@@ -19,7 +26,11 @@ async function photo(page) {
     const canvas = new OffscreenCanvas(900, 600);
     const context = canvas.getContext('2d');
     const sky = context.createLinearGradient(0, 0, 900, 600);
-    [['#fc9', 0], ['#48a', 0.5], ['#243', 1]].forEach(([colour, at]) => sky.addColorStop(at, colour));
+    [
+      ['#fc9', 0],
+      ['#48a', 0.5],
+      ['#243', 1],
+    ].forEach(([colour, at]) => sky.addColorStop(at, colour));
     context.fillStyle = sky;
     context.fillRect(0, 0, 900, 600);
     for (let i = 0; i < 300; i++) {
@@ -52,7 +63,8 @@ test('the owner gives a group a picture, all see it, and it goes again', async (
   await ann.locator('.event', { hasText: "You changed the group's picture" }).waitFor();
   await openChat(bob, 'Ann, Bob, Cat');
   await bob.click('#about-group');
-  for (const place of ['.chats', '#conversation .bar', '#panel']) await until(`Bob sees it in ${place}`, () => isShown(bob.locator(`${place} .avatar.group img`)));
+  for (const place of ['.chats', '#conversation .bar', '#panel'])
+    await until(`Bob sees it in ${place}`, () => isShown(bob.locator(`${place} .avatar.group img`)));
   assert.equal(await button(bob, 'Picture').isVisible(), false, 'a member may not change it');
   assert.deepEqual(await findings(bob), []);
   await cat.reload();
@@ -127,7 +139,10 @@ test('the name of a file hides neither its end nor its direction', async () => {
   await startChat(hal.page, 'ida');
   await hal.page.evaluate(async (called) => {
     const { model } = await import('/app/model.js');
-    const file = await model.client.upload({ chat: model.openId }, new Blob(['MZ']), { name: called, contentType: 'application/octet-stream' });
+    const file = await model.client.upload({ chat: model.openId }, new Blob(['MZ']), {
+      name: called,
+      contentType: 'application/octet-stream',
+    });
     await model.client.send({ chat: model.openId, body: 'see', attachments: [file] }); // not by this page, which sends a clean name
     await model.client.send({ chat: model.openId, body: '', attachments: [file] });
   }, name);

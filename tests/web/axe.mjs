@@ -6,5 +6,9 @@ const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.mi
 
 export async function findings(page) {
   await page.evaluate(`${axe};0`); // not as a <script>: the page allows none from elsewhere
-  return page.evaluate(async () => (await window.axe.run()).violations.map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html.slice(0, 150)).join(' | ')}`));
+  return page.evaluate(async () =>
+    (await window.axe.run()).violations.map(
+      ({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html.slice(0, 150)).join(' | ')}`,
+    ),
+  );
 }

@@ -34,15 +34,26 @@ test('a part of the page does not arrive: it is loaded again, and if that does n
 test('where the browser keeps nothing, the page works and says what is lost', async () => {
   const profile = mkdtempSync(join(tmpdir(), 'parley-poor-'));
   mkdirSync(join(profile, 'Default'));
-  writeFileSync(join(profile, 'Default/Preferences'), JSON.stringify({ profile: { default_content_setting_values: { cookies: 2 } } }));
-  const context = await chromium.launchPersistentContext(profile, { ...launching, args: [...launching.args, '--headless=new'], ignoreDefaultArgs: ['--headless'] });
+  writeFileSync(
+    join(profile, 'Default/Preferences'),
+    JSON.stringify({ profile: { default_content_setting_values: { cookies: 2 } } }),
+  );
+  const context = await chromium.launchPersistentContext(profile, {
+    ...launching,
+    args: [...launching.args, '--headless=new'],
+    ignoreDefaultArgs: ['--headless'],
+  });
   const bob = await login('bob', 'Bob');
   const page = await context.newPage();
   const problems = [];
   page.on('pageerror', (error) => problems.push(String(error)));
   await page.goto(`${base}/#token=${token('ann', 'Ann')}`);
   await online(page);
-  await assert.rejects(page.evaluate(() => localStorage.length), /denied/, 'this browser forbids it');
+  await assert.rejects(
+    page.evaluate(() => localStorage.length),
+    /denied/,
+    'this browser forbids it',
+  );
   await page.locator('#not-kept', { hasText: 'This browser keeps nothing for this page.' }).waitFor();
   await startChat(page, 'bob');
   await say(page, 'hello');

@@ -3,8 +3,17 @@
 // Desktop Notifications Specification.
 import { createServer } from 'node:net';
 
-const CALL = 1, RETURN = 2, ERROR = 3, SIGNAL = 4; // kinds of messages
-const PATH = 1, INTERFACE = 2, MEMBER = 3, ERROR_NAME = 4, REPLY_TO = 5, SENDER = 7, SIGNATURE = 8; // fields of a header
+const CALL = 1,
+  RETURN = 2,
+  ERROR = 3,
+  SIGNAL = 4; // kinds of messages
+const PATH = 1,
+  INTERFACE = 2,
+  MEMBER = 3,
+  ERROR_NAME = 4,
+  REPLY_TO = 5,
+  SENDER = 7,
+  SIGNATURE = 8; // fields of a header
 const OWNER = ':1.0'; // who has the service
 const NAME = 'org.freedesktop.Notifications';
 
@@ -14,12 +23,23 @@ const padded = (bytes, to) => Buffer.concat([bytes, Buffer.alloc(-bytes.length &
 const u32 = (n) => Buffer.from(Uint32Array.of(n).buffer);
 const text = (value) => Buffer.concat([u32(Buffer.byteLength(value)), Buffer.from(`${value}\0`)]);
 const signature = (value) => Buffer.concat([Buffer.of(value.length), Buffer.from(`${value}\0`)]);
-const WRITE = { s: text, o: text, g: signature, u: u32, b: (value) => u32(Number(value)), as: (list) => {
-  const items = list.reduce((all, one) => Buffer.concat([padded(all, 4), text(one)]), Buffer.alloc(0));
-  return Buffer.concat([u32(items.length), items]);
-} };
+const WRITE = {
+  s: text,
+  o: text,
+  g: signature,
+  u: u32,
+  b: (value) => u32(Number(value)),
+  as: (list) => {
+    const items = list.reduce((all, one) => Buffer.concat([padded(all, 4), text(one)]), Buffer.alloc(0));
+    return Buffer.concat([u32(items.length), items]);
+  },
+};
 // values: [type, value] …; all of these types stand at multiples of 4, and g anywhere
-const write = (values) => values.reduce((all, [type, value]) => Buffer.concat([padded(all, type === 'g' ? 1 : 4), WRITE[type](value)]), Buffer.alloc(0));
+const write = (values) =>
+  values.reduce(
+    (all, [type, value]) => Buffer.concat([padded(all, type === 'g' ? 1 : 4), WRITE[type](value)]),
+    Buffer.alloc(0),
+  );
 
 function message(kind, serial, fields, values) {
   const body = write(values);
@@ -29,7 +49,10 @@ function message(kind, serial, fields, values) {
     const start = Buffer.concat([padded(before, 8), Buffer.of(code), signature(type)]);
     return Buffer.concat([padded(start, type === 'g' ? 1 : 4), WRITE[type](value)]);
   }, Buffer.alloc(0));
-  return Buffer.concat([padded(Buffer.concat([Buffer.of(0x6c, kind, 0, 1), u32(body.length), u32(serial), u32(head.length), head]), 8), body]);
+  return Buffer.concat([
+    padded(Buffer.concat([Buffer.of(0x6c, kind, 0, 1), u32(body.length), u32(serial), u32(head.length), head]), 8),
+    body,
+  ]);
 }
 
 // The strings and numbers at the beginning of a body, or one after the other.
@@ -78,11 +101,19 @@ export class Desktop {
     this.server.close();
   }
   click(id) {
-    this.#signal('ActionInvoked', [['u', id], ['s', 'default']]);
+    this.#signal('ActionInvoked', [
+      ['u', id],
+      ['s', 'default'],
+    ]);
   }
 
   #signal(member, values) {
-    const fields = [[PATH, 'o', '/org/freedesktop/Notifications'], [INTERFACE, 's', NAME], [MEMBER, 's', member], [SENDER, 's', OWNER]];
+    const fields = [
+      [PATH, 'o', '/org/freedesktop/Notifications'],
+      [INTERFACE, 's', NAME],
+      [MEMBER, 's', member],
+      [SENDER, 's', OWNER],
+    ];
     for (const socket of this.#sockets) socket.write(message(SIGNAL, ++this.#serial, fields, values));
   }
 
@@ -103,7 +134,13 @@ export class Desktop {
         const body = (head + 7) & ~7;
         const end = body + rest.readUInt32LE(4);
         if (rest.length < end) break;
-        if (rest[1] === CALL) this.#answer(socket, rest.readUInt32LE(8), memberOf(rest.subarray(16, head)), reader(rest.subarray(body, end)));
+        if (rest[1] === CALL)
+          this.#answer(
+            socket,
+            rest.readUInt32LE(8),
+            memberOf(rest.subarray(16, head)),
+            reader(rest.subarray(body, end)),
+          );
         rest = rest.subarray(end);
       }
     });
@@ -111,24 +148,45 @@ export class Desktop {
 
   #answer(socket, serial, member, body) {
     const values = this.#call(member, body);
-    const fields = [[REPLY_TO, 'u', serial], [SENDER, 's', OWNER]];
+    const fields = [
+      [REPLY_TO, 'u', serial],
+      [SENDER, 's', OWNER],
+    ];
     if (!values) fields.push([ERROR_NAME, 's', 'org.freedesktop.DBus.Error.UnknownMethod']);
     socket.write(message(values ? RETURN : ERROR, ++this.#serial, fields, values ?? []));
   }
 
   #call(member, body) {
     switch (member) {
-      case 'Hello': return [['s', ':1.1']];
-      case 'AddMatch': case 'RemoveMatch': return [];
-      case 'NameHasOwner': return [['b', body.string() === NAME]];
-      case 'GetNameOwner': return body.string() === NAME ? [['s', OWNER]] : null;
-      case 'StartServiceByName': return body.string() === NAME ? [['u', 2]] : null;
-      case 'ListActivatableNames': case 'ListNames': return [['as', [NAME]]];
-      case 'GetCapabilities': return [['as', ['body', 'actions']]];
-      case 'GetServerInformation': return [['s', 'desktop'], ['s', 'parley'], ['s', '1'], ['s', '1.2']];
-      case 'Notify': return [['u', this.#notify(body)]];
-      case 'CloseNotification': return this.#closed(body.number());
-      default: return null;
+      case 'Hello':
+        return [['s', ':1.1']];
+      case 'AddMatch':
+      case 'RemoveMatch':
+        return [];
+      case 'NameHasOwner':
+        return [['b', body.string() === NAME]];
+      case 'GetNameOwner':
+        return body.string() === NAME ? [['s', OWNER]] : null;
+      case 'StartServiceByName':
+        return body.string() === NAME ? [['u', 2]] : null;
+      case 'ListActivatableNames':
+      case 'ListNames':
+        return [['as', [NAME]]];
+      case 'GetCapabilities':
+        return [['as', ['body', 'actions']]];
+      case 'GetServerInformation':
+        return [
+          ['s', 'desktop'],
+          ['s', 'parley'],
+          ['s', '1'],
+          ['s', '1.2'],
+        ];
+      case 'Notify':
+        return [['u', this.#notify(body)]];
+      case 'CloseNotification':
+        return this.#closed(body.number());
+      default:
+        return null;
     }
   }
 
@@ -141,7 +199,11 @@ export class Desktop {
   }
 
   #closed(id) {
-    if (this.shown.delete(id)) this.#signal('NotificationClosed', [['u', id], ['u', 3]]);
+    if (this.shown.delete(id))
+      this.#signal('NotificationClosed', [
+        ['u', id],
+        ['u', 3],
+      ]);
     return [];
   }
 }

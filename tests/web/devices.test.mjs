@@ -38,7 +38,10 @@ test('in a group, a message is read when all have read it', async () => {
   await openChat(nils, 'mona, nils');
   await mark(lars, 'hello both', 'read');
   await lars.locator('.read-by', { hasText: 'Read by 2' }).waitFor();
-  assert.deepEqual(people.flatMap(({ page }) => page.problems), []);
+  assert.deepEqual(
+    people.flatMap(({ page }) => page.problems),
+    [],
+  );
   for (const { context } of people) await context.close();
 });
 
@@ -77,19 +80,29 @@ test('what one device does, the other shows within a second', async () => {
   assert.equal(await laptop.locator('.chats button').count(), 0);
   await laptop.click('#archived');
   await laptop.locator('.chats button', { hasText: 'Pia' }).waitFor();
-  assert.deepEqual([phone, laptop, pia].flatMap((page) => page.problems), []);
+  assert.deepEqual(
+    [phone, laptop, pia].flatMap((page) => page.problems),
+    [],
+  );
   for (const page of [phone, laptop, pia]) await page.context().close();
 });
 
 test('a long press opens the menus of a phone', async () => {
-  const { context, page } = await login('rosa', 'Rosa', { viewport: { width: 360, height: 640 }, hasTouch: true, isMobile: true });
+  const { context, page } = await login('rosa', 'Rosa', {
+    viewport: { width: 360, height: 640 },
+    hasTouch: true,
+    isMobile: true,
+  });
   await startChat(page, 'sam');
   await say(page, 'short');
   await bubble(page, 'short').locator('.more').waitFor();
   const finger = await context.newCDPSession(page);
   const press = async (locator) => {
     const { x, y, width, height } = await locator.boundingBox();
-    await finger.send('Input.dispatchTouchEvent', { type: 'touchStart', touchPoints: [{ x: x + width / 2, y: y + height / 2 }] });
+    await finger.send('Input.dispatchTouchEvent', {
+      type: 'touchStart',
+      touchPoints: [{ x: x + width / 2, y: y + height / 2 }],
+    });
     await page.locator('#popup').waitFor();
     await finger.send('Input.dispatchTouchEvent', { type: 'touchEnd', touchPoints: [] });
   };

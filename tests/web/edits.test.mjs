@@ -22,7 +22,9 @@ async function pair(a, b) {
 
 // What the conversation shows of a message, without the time.
 const look = (page, text) =>
-  bubble(page, text).evaluate((node) => [...node.querySelectorAll('.quote, .body, .reaction, .forwarded')].map((part) => part.textContent).join(' | '));
+  bubble(page, text).evaluate((node) =>
+    [...node.querySelectorAll('.quote, .body, .reaction, .forwarded')].map((part) => part.textContent).join(' | '),
+  );
 
 test('a reply has the quote, an edit and reactions reach the other side, and all is there after a reload', async () => {
   const { one, two, close } = await pair('Abel', 'Beth');
@@ -83,7 +85,10 @@ test('a deleted message is gone for the one or for both', async () => {
   await choose(one, 'a secret', 'Delete…', 'Delete for everyone');
   await until('both are gone', async () => (await two.locator('.bubble.deleted').count()) === 2);
   assert.equal(await one.locator('.bubble.deleted').count(), 1);
-  for (const [page, texts] of [[one, ['at eight?', 'deleted message']], [two, ['deleted message', 'deleted message']]]) {
+  for (const [page, texts] of [
+    [one, ['at eight?', 'deleted message']],
+    [two, ['deleted message', 'deleted message']],
+  ]) {
     await page.reload();
     await page.locator('.chats button').first().click();
     await page.locator('.bubble').nth(1).waitFor();
@@ -131,10 +136,13 @@ test('a message goes to one of many chats, which is found by its name', async ()
   await startChat(page, 'jil');
   await say(page, 'for one of them');
   await bubble(page, 'for one of them').getByRole('img', { name: 'sent', exact: true }).waitFor();
-  await page.evaluate(async (names) => {
-    const { model } = await import('/app/model.js');
-    await Promise.all(names.map((name) => model.client.createGroup(name, ['kim'])));
-  }, numbered('Team', 20));
+  await page.evaluate(
+    async (names) => {
+      const { model } = await import('/app/model.js');
+      await Promise.all(names.map((name) => model.client.createGroup(name, ['kim'])));
+    },
+    numbered('Team', 20),
+  );
   await until('all are listed', async () => (await page.locator('.chats button').count()) === 21);
   await choose(page, 'for one of them', 'Forward…');
   await page.keyboard.type('7 te');

@@ -18,7 +18,8 @@ before(async () => {
 after(() => real?.stop());
 
 const ONLINE = '#state:not(.off)';
-const code = (user) => execFileSync(parley, ['token', user, '--name', user, '--once', '--data', real.data], { encoding: 'utf8' }).trim();
+const code = (user) =>
+  execFileSync(parley, ['token', user, '--name', user, '--once', '--data', real.data], { encoding: 'utf8' }).trim();
 const shoot = async (page, name) => writeFileSync(`${dir}/${name}.png`, await page.picture());
 
 // Runs in the page: what one sees of a chat.
@@ -27,14 +28,22 @@ const bodies = () => [...document.querySelectorAll('.bubble .body')].map(({ text
 // As Japanese words are typed: the text changes while it is composed, and Enter ends the word.
 function compose(word, endsBefore) {
   const box = document.getElementById('text');
-  const press = (init) => box.dispatchEvent(new KeyboardEvent('keydown', { key: 'Enter', bubbles: true, cancelable: true, ...init }));
+  const press = (init) =>
+    box.dispatchEvent(new KeyboardEvent('keydown', { key: 'Enter', bubbles: true, cancelable: true, ...init }));
   const say = (type, data) => box.dispatchEvent(new CompositionEvent(type, { data, bubbles: true }));
   box.focus();
   say('compositionstart', '');
   for (let i = 1; i <= word.length; i++) {
     say('compositionupdate', word.slice(0, i));
     box.value = word.slice(0, i);
-    box.dispatchEvent(new InputEvent('input', { inputType: 'insertCompositionText', data: word.slice(0, i), isComposing: true, bubbles: true }));
+    box.dispatchEvent(
+      new InputEvent('input', {
+        inputType: 'insertCompositionText',
+        data: word.slice(0, i),
+        isComposing: true,
+        bubbles: true,
+      }),
+    );
   }
   if (endsBefore) say('compositionend', word);
   press({ keyCode: 229, isComposing: !endsBefore });
@@ -51,7 +60,9 @@ async function drop() {
   const blob = await new Promise((done) => canvas.toBlob(done, 'image/png'));
   const dataTransfer = new DataTransfer();
   dataTransfer.items.add(new File([blob], 'teal.png', { type: 'image/png' }));
-  document.getElementById('text').dispatchEvent(new DragEvent('drop', { dataTransfer, bubbles: true, cancelable: true }));
+  document
+    .getElementById('text')
+    .dispatchEvent(new DragEvent('drop', { dataTransfer, bubbles: true, cancelable: true }));
 }
 
 for (const engine of ['Firefox', 'WebKit']) {
@@ -116,7 +127,16 @@ for (const engine of ['Firefox', 'WebKit']) {
     await real.start();
     await until('it is sent', () => bob.told.includes('written without a connection'), 40000);
     await page.see('.bubble .body', 'written without a connection');
-    const all = ['hello', 'hi, ann', 'にほん', '中文', 'a picture', 'مرحبا يا صديقي، كيف حالك؟', 'from the second tab', 'written without a connection'];
+    const all = [
+      'hello',
+      'hi, ann',
+      'にほん',
+      '中文',
+      'a picture',
+      'مرحبا يا صديقي، كيف حالك؟',
+      'from the second tab',
+      'written without a connection',
+    ];
     assert.deepEqual(await page.evaluate(bodies), all);
 
     await page.type('#new-who', 'bob cat\n');

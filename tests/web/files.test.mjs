@@ -6,44 +6,71 @@ import { test } from 'node:test';
 import { findings } from './axe.mjs';
 import { asksBeforeItGoes, data, login, openChat, say, startChat, until } from './lib.mjs';
 
-Object.assign(process.env, { PARLEY_MEDIA_DIR: join(data, 'media'), PARLEY_MEDIA_MAX_MIB: '3', PARLEY_MEDIA_FREE_MIN_MIB: '1', PARLEY_MEDIA_TYPES: 'image/* application/pdf text/html' });
+Object.assign(process.env, {
+  PARLEY_MEDIA_DIR: join(data, 'media'),
+  PARLEY_MEDIA_MAX_MIB: '3',
+  PARLEY_MEDIA_FREE_MIN_MIB: '1',
+  PARLEY_MEDIA_TYPES: 'image/* application/pdf text/html',
+});
 
 const dir = 'build/screens';
 mkdirSync(dir, { recursive: true });
 
 // A picture of so many pixels, made by the browser.
 const draw = async (page, width, height) =>
-  Buffer.from(await page.evaluate(async ([w, h]) => {
-    const canvas = new OffscreenCanvas(w, h);
-    const context = canvas.getContext('2d');
-    for (let i = 0; i < 400; i++) {
-      context.fillStyle = `hsl(${(i * 47) % 360} 60% ${30 + (i % 5) * 10}%)`;
-      context.fillRect((i % 20) * (w / 20), Math.floor(i / 20) * (h / 20), w / 20, h / 20);
-    }
-    const bytes = new Uint8Array(await (await canvas.convertToBlob({ type: 'image/png' })).arrayBuffer());
-    return [...bytes];
-  }, [width, height]));
-const noisy = (name, bytes) => ({ name, mimeType: 'image/png', buffer: Buffer.concat([bytes, Buffer.alloc(200000, 7)]) }); // bytes after the end of a PNG do not count
+  Buffer.from(
+    await page.evaluate(
+      async ([w, h]) => {
+        const canvas = new OffscreenCanvas(w, h);
+        const context = canvas.getContext('2d');
+        for (let i = 0; i < 400; i++) {
+          context.fillStyle = `hsl(${(i * 47) % 360} 60% ${30 + (i % 5) * 10}%)`;
+          context.fillRect((i % 20) * (w / 20), Math.floor(i / 20) * (h / 20), w / 20, h / 20);
+        }
+        const bytes = new Uint8Array(await (await canvas.convertToBlob({ type: 'image/png' })).arrayBuffer());
+        return [...bytes];
+      },
+      [width, height],
+    ),
+  );
+const noisy = (name, bytes) => ({
+  name,
+  mimeType: 'image/png',
+  buffer: Buffer.concat([bytes, Buffer.alloc(200000, 7)]),
+}); // bytes after the end of a PNG do not count
 const notice = (page, text) => page.locator('#notice', { hasText: text }).waitFor();
-const sizes = (page) => page.locator('.bubble img.picture').evaluateAll((all) => all.map((img) => `${img.clientWidth}x${img.clientHeight}`));
+const sizes = (page) =>
+  page.locator('.bubble img.picture').evaluateAll((all) => all.map((img) => `${img.clientWidth}x${img.clientHeight}`));
 
 // Files on the clipboard, or dragged from elsewhere.
 const give = (page, event, selector, files) =>
-  page.evaluate(([type, to, list]) => {
-    const transfer = new DataTransfer();
-    for (const { name, type: kind, bytes } of list) transfer.items.add(new File([Uint8Array.from(bytes)], name, { type: kind }));
-    const target = document.querySelector(to);
-    if (type === 'paste') target.dispatchEvent(new ClipboardEvent('paste', { clipboardData: transfer, bubbles: true, cancelable: true }));
-    else for (const one of ['dragover', 'drop']) target.dispatchEvent(new DragEvent(one, { dataTransfer: transfer, bubbles: true, cancelable: true }));
-  }, [event, selector, files]);
+  page.evaluate(
+    ([type, to, list]) => {
+      const transfer = new DataTransfer();
+      for (const { name, type: kind, bytes } of list)
+        transfer.items.add(new File([Uint8Array.from(bytes)], name, { type: kind }));
+      const target = document.querySelector(to);
+      if (type === 'paste')
+        target.dispatchEvent(new ClipboardEvent('paste', { clipboardData: transfer, bubbles: true, cancelable: true }));
+      else
+        for (const one of ['dragover', 'drop'])
+          target.dispatchEvent(new DragEvent(one, { dataTransfer: transfer, bubbles: true, cancelable: true }));
+    },
+    [event, selector, files],
+  );
 
 test('pictures and files go to somebody else, who sees them', async () => {
   const ann = (await login('ann', 'Ann', { bypassCSP: true, viewport: { width: 1200, height: 760 } })).page;
-  const bob = (await login('bob', 'Bob', { bypassCSP: true, colorScheme: 'dark', viewport: { width: 320, height: 600 } })).page;
+  const bob = (
+    await login('bob', 'Bob', { bypassCSP: true, colorScheme: 'dark', viewport: { width: 320, height: 600 } })
+  ).page;
   await startChat(ann, 'bob');
   await say(ann, 'look');
   const picture = await draw(ann, 1200, 800);
-  await ann.setInputFiles('#file', [noisy('hall.png', picture), { name: 'plan.pdf', mimeType: 'application/pdf', buffer: Buffer.alloc(5000, 1) }]);
+  await ann.setInputFiles('#file', [
+    noisy('hall.png', picture),
+    { name: 'plan.pdf', mimeType: 'application/pdf', buffer: Buffer.alloc(5000, 1) },
+  ]);
   await ann.locator('#chosen li').nth(1).waitFor();
   assert.deepEqual(await findings(ann), [], 'what was chosen');
   assert.ok(await asksBeforeItGoes(ann));
@@ -59,7 +86,10 @@ test('pictures and files go to somebody else, who sees them', async () => {
   const early = await sizes(bob);
   await until('it has loaded', () => shown.evaluate((img) => img.complete && img.src.includes('/v1/media/')));
   assert.deepEqual(await sizes(bob), early, 'nothing jumps');
-  assert.ok((await shown.evaluate(async (img) => (await (await fetch(img.src)).blob()).size)) < 150000, 'it is the small one');
+  assert.ok(
+    (await shown.evaluate(async (img) => (await (await fetch(img.src)).blob()).size)) < 150000,
+    'it is the small one',
+  );
   assert.deepEqual(await findings(bob), [], 'a picture and a file');
   await bob.screenshot({ path: `${dir}/files-phone.png` });
   await ann.screenshot({ path: `${dir}/files-sent.png` });
@@ -95,13 +125,28 @@ test('a picture that a browser cannot show is a file like others, and is not loa
   await eva.evaluate(async (small) => {
     const { model } = await import('/app/model.js');
     const [chat, type] = [model.openId, { contentType: 'image/png' }];
-    const file = await model.client.upload({ chat }, new Blob([new Uint8Array(6000)]), { name: 'IMG_2.heic', contentType: 'image/heic' });
-    const preview = await model.client.upload({ chat }, new Blob([Uint8Array.from(small)]), { name: 'IMG_2.png', ...type });
-    await model.client.send({ chat, attachments: [{ ...file, width: 4000, height: 3000 }, { ...preview, preview: true }] });
+    const file = await model.client.upload({ chat }, new Blob([new Uint8Array(6000)]), {
+      name: 'IMG_2.heic',
+      contentType: 'image/heic',
+    });
+    const preview = await model.client.upload({ chat }, new Blob([Uint8Array.from(small)]), {
+      name: 'IMG_2.png',
+      ...type,
+    });
+    await model.client.send({
+      chat,
+      attachments: [
+        { ...file, width: 4000, height: 3000 },
+        { ...preview, preview: true },
+      ],
+    });
   }, bytes);
   await fin.getByRole('button', { name: 'Open IMG_2.heic' }).click();
   await until('the small one is there', () => fin.locator('#viewer img').evaluate((img) => img.naturalWidth === 400));
-  assert.deepEqual(people.flatMap(({ page }) => page.problems), []);
+  assert.deepEqual(
+    people.flatMap(({ page }) => page.problems),
+    [],
+  );
   for (const { context } of people) await context.close();
 });
 
@@ -145,7 +190,9 @@ test('a message that failed keeps its files: before and after the server has the
   await startChat(page, 'eda');
   let puts = 0;
   let isRefused = true;
-  await page.route('**/v1/media/**', (route) => (route.request().method() === 'PUT' && ++puts && isRefused ? route.fulfill({ status: 400 }) : route.continue()));
+  await page.route('**/v1/media/**', (route) =>
+    route.request().method() === 'PUT' && ++puts && isRefused ? route.fulfill({ status: 400 }) : route.continue(),
+  );
   await page.setInputFiles('#file', noisy('hall.png', await draw(page, 1200, 800)));
   await page.locator('#chosen li').waitFor();
   await say(page, 'The hall');
@@ -167,7 +214,12 @@ test('a message that failed keeps its files: before and after the server has the
   assert.equal(puts, before, 'it is not uploaded again');
   await page.reload();
   await page.locator('.bubble img.picture').waitFor();
-  assert.ok(await page.locator('.bubble img.picture').evaluate(async (img) => (await (await fetch(img.src)).blob()).size < 150000), 'with its small picture');
+  assert.ok(
+    await page
+      .locator('.bubble img.picture')
+      .evaluate(async (img) => (await (await fetch(img.src)).blob()).size < 150000),
+    'with its small picture',
+  );
   await context.close();
 });
 
@@ -176,7 +228,11 @@ test('nothing of a file runs', async () => {
   await startChat(page, 'dan');
   const script = '<script>parent.document.title = "run"; document.title = "run"</script>';
   await page.setInputFiles('#file', [
-    { name: 'a.svg', mimeType: 'image/svg+xml', buffer: Buffer.from(`<svg xmlns="http://www.w3.org/2000/svg" width="9" height="9">${script}</svg>`) },
+    {
+      name: 'a.svg',
+      mimeType: 'image/svg+xml',
+      buffer: Buffer.from(`<svg xmlns="http://www.w3.org/2000/svg" width="9" height="9">${script}</svg>`),
+    },
     { name: 'a.html', mimeType: 'text/html', buffer: Buffer.from(script) },
   ]);
   await page.locator('#chosen li').nth(1).waitFor();

@@ -32,6 +32,9 @@ test('an id that nobody has: a message is refused in words, and goes to whom one
   await page.locator('#popup .doubt', { hasText: 'Nobody has the id gus.' }).waitFor();
   await page.press('#popup input', 'Enter');
   await page.locator('#new-error', { hasText: 'Nobody has the id gus.' }).waitFor();
-  assert.deepEqual(people.flatMap((one) => one.page.problems), []);
+  assert.deepEqual(
+    people.flatMap((one) => one.page.problems),
+    [],
+  );
   for (const { context } of people) await context.close();
 });

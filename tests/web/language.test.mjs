@@ -7,16 +7,24 @@ import { bubble, login, say, startChat, until } from './lib.mjs';
 const NAMES = /\b(Ann|ann|Bob|bob|parley|Hello|there|Yes|cat)\b/g; // what people are called, and have written
 
 /** Latin words that one sees or hears. */
-const foreign = (page) => page.evaluate(() => {
-  const labels = [...document.querySelectorAll('[aria-label], [title], [placeholder]')].flatMap((node) => ['aria-label', 'title', 'placeholder'].map((name) => node.getAttribute(name) ?? ''));
-  return [document.body.innerText, ...labels].join('\n');
-}).then((text) => text.replace(NAMES, '').match(/[A-Za-z]{2,}/g) ?? []);
+const foreign = (page) =>
+  page
+    .evaluate(() => {
+      const labels = [...document.querySelectorAll('[aria-label], [title], [placeholder]')].flatMap((node) =>
+        ['aria-label', 'title', 'placeholder'].map((name) => node.getAttribute(name) ?? ''),
+      );
+      return [document.body.innerText, ...labels].join('\n');
+    })
+    .then((text) => text.replace(NAMES, '').match(/[A-Za-z]{2,}/g) ?? []);
 
 test('a page in Arabic runs from right to left, and has no English word', async () => {
   const ann = await login('ann', 'Ann');
   const bob = await login('bob', 'Bob', { locale: 'ar', viewport: { width: 1200, height: 760 }, bypassCSP: true });
   const { page } = bob;
-  assert.deepEqual(await page.evaluate(() => [document.documentElement.lang, document.documentElement.dir]), ['ar', 'rtl']);
+  assert.deepEqual(await page.evaluate(() => [document.documentElement.lang, document.documentElement.dir]), [
+    'ar',
+    'rtl',
+  ]);
   await startChat(ann.page, 'bob');
   await say(ann.page, 'Hello there');
   await page.locator('.chats button').click();
@@ -25,18 +33,29 @@ test('a page in Arabic runs from right to left, and has no English word', async 
   await bubble(page, 'نعم').waitFor();
   const left = async (text) => (await bubble(page, text).boundingBox()).x;
   assert.ok((await left('نعم')) < (await left('Hello there')), 'what one wrote oneself is at the left');
-  assert.ok((await page.locator('.sidebar').boundingBox()).x > (await page.locator('#conversation').boundingBox()).x, 'the list is at the right');
-  const overlap = await page.evaluate(() => [...document.querySelectorAll('.bubble')].some((one) => {
-    const range = document.createRange();
-    range.selectNodeContents(one.querySelector('.body'));
-    const time = one.querySelector('.meta').getBoundingClientRect();
-    return [...range.getClientRects()].some((at) => at.left < time.right - 1 && time.left < at.right - 1 && at.top < time.bottom - 1 && time.top < at.bottom - 1);
-  }));
+  assert.ok(
+    (await page.locator('.sidebar').boundingBox()).x > (await page.locator('#conversation').boundingBox()).x,
+    'the list is at the right',
+  );
+  const overlap = await page.evaluate(() =>
+    [...document.querySelectorAll('.bubble')].some((one) => {
+      const range = document.createRange();
+      range.selectNodeContents(one.querySelector('.body'));
+      const time = one.querySelector('.meta').getBoundingClientRect();
+      return [...range.getClientRects()].some(
+        (at) =>
+          at.left < time.right - 1 && time.left < at.right - 1 && at.top < time.bottom - 1 && time.top < at.bottom - 1,
+      );
+    }),
+  );
   assert.equal(overlap, false, 'no time stands on a text');
   assert.deepEqual(await foreign(page), []);
   assert.deepEqual(await findings(page), []);
   for (const menu of ['#my-menu', '#chat-menu', '.bubble .more']) {
-    await page.locator(menu).first().evaluate((one) => one.click());
+    await page
+      .locator(menu)
+      .first()
+      .evaluate((one) => one.click());
     await until('the menu is open', () => page.locator('#popup [role=menu]').isVisible());
     assert.deepEqual(await foreign(page), [], menu);
     await page.keyboard.press('Escape');

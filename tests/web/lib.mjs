@@ -18,7 +18,14 @@ export let browser, base;
 const SHELL = '/usr/bin/chromium-headless-shell'; // opens pages in half the time, and has no notifications
 export const launching = {
   executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium',
-  args: ['--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking', '--disable-component-update', '--disable-sync'],
+  args: [
+    '--disable-gpu',
+    '--disable-quic',
+    '--no-first-run',
+    '--disable-background-networking',
+    '--disable-component-update',
+    '--disable-sync',
+  ],
 };
 
 /** The server takes connections, and says nothing. */
@@ -50,14 +57,19 @@ export async function login(user, name, options = {}, prepare = async () => {}) 
   });
   const state = page.locator('#state:not(.off)'); // online, in any language
   await page.goto(`${base}/#token=${token(user, name)}`);
-  await until(`${name} is online`, async () => {
-    if ((await state.count()) > 0) return true;
-    if (isCut) {
-      isCut = false;
-      await page.reload().catch((error) => seen.push(error.message)); // or again
-    }
-    return false;
-  }, 60000, () => [...page.problems, ...seen, 'without an answer:', ...open].join('\n'));
+  await until(
+    `${name} is online`,
+    async () => {
+      if ((await state.count()) > 0) return true;
+      if (isCut) {
+        isCut = false;
+        await page.reload().catch((error) => seen.push(error.message)); // or again
+      }
+      return false;
+    },
+    60000,
+    () => [...page.problems, ...seen, 'without an answer:', ...open].join('\n'),
+  );
   return { context, page };
 }
 
@@ -70,7 +82,8 @@ export async function startChat(page, who) {
 }
 export async function say(page, text) {
   await page.fill('#text', text);
-  if (await page.evaluate(() => matchMedia('(pointer: coarse)').matches)) await page.tap('#composer [type=submit]'); // Enter begins a line
+  if (await page.evaluate(() => matchMedia('(pointer: coarse)').matches))
+    await page.tap('#composer [type=submit]'); // Enter begins a line
   else await page.press('#text', 'Enter');
 }
 /** Many at once, as if they had been written one after the other; resolves when the server has them, and they have come back from it. */
@@ -79,17 +92,24 @@ export async function sayAll(page, texts) {
     const { model } = await import('/app/model.js');
     await Promise.all(all.map((body) => model.send(crypto.randomUUID(), { chat: model.openId, body })));
   }, texts);
-  await until('they are here', () => page.evaluate(async (last) => (await import('/app/model.js')).model.timeline.lines.at(-1)?.body === last, texts.at(-1)));
+  await until('they are here', () =>
+    page.evaluate(
+      async (last) => (await import('/app/model.js')).model.timeline.lines.at(-1)?.body === last,
+      texts.at(-1),
+    ),
+  );
 }
 /** Would closing or reloading the page lose something? Then the browser asks. */
-export const asksBeforeItGoes = (page) => page.evaluate(() => !dispatchEvent(new Event('beforeunload', { cancelable: true })));
+export const asksBeforeItGoes = (page) =>
+  page.evaluate(() => !dispatchEvent(new Event('beforeunload', { cancelable: true })));
 /** "line 1", "line 2" … */
 export const numbered = (word, count) => Array.from({ length: count }, (_, i) => `${word} ${i + 1}`);
 export const bodies = (page) => page.locator('.bubble .body').allTextContents();
 export const openChat = (page, title) => page.locator('.chats button', { hasText: title }).first().click();
 
 // By its text alone: in the early morning 'note 2' and its time are 'note 203:02'.
-export const bubble = (page, text) => page.locator('.bubble', { has: page.locator('.body', { hasText: text }) }).first();
+export const bubble = (page, text) =>
+  page.locator('.bubble', { has: page.locator('.body', { hasText: text }) }).first();
 // Open the menu of the message with this text, and choose these items one after the other.
 export async function choose(page, text, ...items) {
   await bubble(page, text).hover();
@@ -109,12 +129,20 @@ export async function pick(page, ...items) {
 before(async () => {
   const port = await freePort(0);
   base = `http://127.0.0.1:${port}`;
-  server = spawn('setpriv', ['--pdeathsig', 'TERM', parley, 'serve', '--data', data, '--port', String(port)], { stdio: ['ignore', 'ignore', 'inherit'] });
+  server = spawn('setpriv', ['--pdeathsig', 'TERM', parley, 'serve', '--data', data, '--port', String(port)], {
+    stdio: ['ignore', 'ignore', 'inherit'],
+  });
   await until('the page answers', async () => {
     assert.equal(server.exitCode, null, 'parley serve ended');
-    return fetch(base).then((r) => r.ok, () => false);
+    return fetch(base).then(
+      (r) => r.ok,
+      () => false,
+    );
   });
-  browser = await chromium.launch({ ...launching, executablePath: process.env.CHROMIUM ?? (existsSync(SHELL) ? SHELL : launching.executablePath) });
+  browser = await chromium.launch({
+    ...launching,
+    executablePath: process.env.CHROMIUM ?? (existsSync(SHELL) ? SHELL : launching.executablePath),
+  });
 });
 
 after(async () => {

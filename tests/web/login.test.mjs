@@ -10,8 +10,13 @@ process.env.PARLEY_CLUSTER_ACCOUNTS = 'on'; // of the server that lib.mjs starts
 
 const dir = 'build/screens';
 mkdirSync(dir, { recursive: true });
-const online = (page, name) => Promise.all([page.locator('#state', { hasText: 'online' }).waitFor(), page.locator('#me', { hasText: name }).waitFor()]);
-const link = (user, name) => `${base}/#code=${execFileSync(parley, ['token', user, '--name', name, '--once', '--data', data], { encoding: 'utf8' }).trim()}`;
+const online = (page, name) =>
+  Promise.all([
+    page.locator('#state', { hasText: 'online' }).waitFor(),
+    page.locator('#me', { hasText: name }).waitFor(),
+  ]);
+const link = (user, name) =>
+  `${base}/#code=${execFileSync(parley, ['token', user, '--name', name, '--once', '--data', data], { encoding: 'utf8' }).trim()}`;
 const problem = (page, text) => page.locator('#login-error', { hasText: text }).waitFor();
 
 test('a link lets in once', async () => {
@@ -46,7 +51,11 @@ test('a link lets in once', async () => {
 test('sign up, log out, log in, a new password, and the end', async () => {
   for (const colorScheme of ['light', 'dark']) {
     const user = `dora-${colorScheme}`;
-    const context = await browser.newContext({ colorScheme, bypassCSP: true, viewport: colorScheme === 'dark' ? { width: 320, height: 600 } : { width: 1200, height: 760 } });
+    const context = await browser.newContext({
+      colorScheme,
+      bypassCSP: true,
+      viewport: colorScheme === 'dark' ? { width: 320, height: 600 } : { width: 1200, height: 760 },
+    });
     const page = await context.newPage();
     await page.goto(base);
     await page.locator('#user').waitFor();
@@ -123,9 +132,15 @@ test('while the server has no time, it is asked again', async () => {
   const context = await browser.newContext();
   const page = await context.newPage();
   let n = 0;
-  await page.route('**/v1/account.create', (route) => (n++ === 0
-    ? route.fulfill({ status: 503, contentType: 'application/json', body: '{"type":"error","name":"busy","code":500,"message":"x","after_ms":2000}' })
-    : route.continue()));
+  await page.route('**/v1/account.create', (route) =>
+    n++ === 0
+      ? route.fulfill({
+          status: 503,
+          contentType: 'application/json',
+          body: '{"type":"error","name":"busy","code":500,"message":"x","after_ms":2000}',
+        })
+      : route.continue(),
+  );
   await page.goto(base);
   await page.click('#other-way');
   await page.fill('#user', 'eve');

@@ -10,7 +10,16 @@ const LINES_MAX = 400; // on the screen
 async function fill(count) {
   const { model } = await import('/app/model.js');
   const { client, openId: id } = model;
-  const message = (seq) => ({ chat: id, seq, kind: 'text', sender: seq % 3 ? 'bob' : client.user, clientMsgId: `m${seq}`, body: `message ${seq} ${'and more '.repeat(seq % 20)}`, count: seq, tsMs: 1.7e12 + seq * 60000 });
+  const message = (seq) => ({
+    chat: id,
+    seq,
+    kind: 'text',
+    sender: seq % 3 ? 'bob' : client.user,
+    clientMsgId: `m${seq}`,
+    body: `message ${seq} ${'and more '.repeat(seq % 20)}`,
+    count: seq,
+    tsMs: 1.7e12 + seq * 60000,
+  });
   const page = (from, to) => Array.from({ length: Math.max(0, to - from + 1) }, (_, i) => message(from + i));
   let chat = { ...client.chat(id), last: message(count), readSeq: count, unread: 0 };
   client.chat = () => chat;
@@ -38,30 +47,34 @@ async function fill(count) {
 }
 
 const median = (numbers) => numbers.sort((a, b) => a - b)[numbers.length >> 1];
-const costOf = async (page) => Math.min(...await page.evaluate(async () => {
-  const all = [];
-  for (let i = 0; i < 60; i++) all.push(await receive());
-  return all;
-}));
+const costOf = async (page) =>
+  Math.min(
+    ...(await page.evaluate(async () => {
+      const all = [];
+      for (let i = 0; i < 60; i++) all.push(await receive());
+      return all;
+    })),
+  );
 
 // Scroll up until so many older messages were on the screen; what the page was busy with at each step, in ms.
-const scrollUp = (page, count) => page.evaluate(async (wanted) => {
-  const { model } = await import('/app/model.js');
-  const box = document.querySelector('#messages');
-  const end = model.timeline.last;
-  const steps = [];
-  while (end - model.timeline.first < wanted && model.timeline.first > 1) {
-    const first = model.timeline.first;
-    const began = performance.now();
-    box.scrollTop -= 1500;
-    box.dispatchEvent(new Event('scroll'));
-    await new Promise((done) => setTimeout(done));
-    box.getBoundingClientRect();
-    steps.push(performance.now() - began);
-    if (first < model.timeline.first) throw new Error('it went back');
-  }
-  return steps;
-}, count);
+const scrollUp = (page, count) =>
+  page.evaluate(async (wanted) => {
+    const { model } = await import('/app/model.js');
+    const box = document.querySelector('#messages');
+    const end = model.timeline.last;
+    const steps = [];
+    while (end - model.timeline.first < wanted && model.timeline.first > 1) {
+      const first = model.timeline.first;
+      const began = performance.now();
+      box.scrollTop -= 1500;
+      box.dispatchEvent(new Event('scroll'));
+      await new Promise((done) => setTimeout(done));
+      box.getBoundingClientRect();
+      steps.push(performance.now() - began);
+      if (first < model.timeline.first) throw new Error('it went back');
+    }
+    return steps;
+  }, count);
 
 test('100,000 messages: scrolling and a new message cost what they cost in a short chat', async () => {
   const { context, page } = await login('ann', 'Ann');
@@ -74,7 +87,9 @@ test('100,000 messages: scrolling and a new message cost what they cost in a sho
   await page.locator('#newer').click();
   await page.locator('.bubble', { hasText: `message ${MESSAGES} ` }).waitFor();
   const long = await costOf(page); // the least of 60: a busy machine adds to the others
-  console.log(`a new message: ${short.toFixed(1)} ms with 50, ${long.toFixed(1)} ms after 5,000 were shown; a step of scrolling: ${median(steps).toFixed(1)} ms, at most ${Math.max(...steps).toFixed(1)} ms; ${lines} messages in the page`);
+  console.log(
+    `a new message: ${short.toFixed(1)} ms with 50, ${long.toFixed(1)} ms after 5,000 were shown; a step of scrolling: ${median(steps).toFixed(1)} ms, at most ${Math.max(...steps).toFixed(1)} ms; ${lines} messages in the page`,
+  );
   assert.ok(lines <= LINES_MAX, `${lines} messages in the page`);
   assert.ok(long < 3 * short + 2, `${long} ms instead of ${short} ms`);
   assert.deepEqual(page.problems, []);

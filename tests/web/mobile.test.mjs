@@ -4,17 +4,22 @@ import { test } from 'node:test';
 import { bodies, bubble, login, numbered, say, sayAll, startChat, until } from './lib.mjs';
 
 const PHONE = { viewport: { width: 360, height: 640 }, hasTouch: true, isMobile: true };
-const below = (page) => page.locator('#messages').evaluate((box) => Math.round(box.scrollHeight - box.scrollTop - box.clientHeight));
-const hides = (page, id) => page.locator(`#${id}`).evaluate((node) => {
-  const { x, y, width, height } = node.getBoundingClientRect();
-  return !node.contains(document.elementFromPoint(x + width / 2, y + height / 2));
-});
+const below = (page) =>
+  page.locator('#messages').evaluate((box) => Math.round(box.scrollHeight - box.scrollTop - box.clientHeight));
+const hides = (page, id) =>
+  page.locator(`#${id}`).evaluate((node) => {
+    const { x, y, width, height } = node.getBoundingClientRect();
+    return !node.contains(document.elementFromPoint(x + width / 2, y + height / 2));
+  });
 
 test('Back closes the menu or picture that lies over a chat, and then the chat', async () => {
   const { context, page } = await login('ann', 'Ann', PHONE);
   await startChat(page, 'bob');
   await say(page, 'one');
-  const covers = { popup: () => page.tap('#chat-menu'), viewer: () => page.evaluate(() => document.querySelector('#viewer').showModal()) };
+  const covers = {
+    popup: () => page.tap('#chat-menu'),
+    viewer: () => page.evaluate(() => document.querySelector('#viewer').showModal()),
+  };
   for (const [id, open] of Object.entries(covers)) {
     await open();
     await page.locator(`#${id}[open]`).waitFor();

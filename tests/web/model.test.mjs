@@ -10,7 +10,16 @@ import { MOST, PAGE, Timeline } from '../../web/app/timeline.js';
 import { Unread } from '../../web/app/unread.js';
 import { day, describe, longAgo } from '../../web/app/format.js';
 
-const text = (seq, more = {}) => ({ chat: 'g', seq, kind: 'text', sender: 'bob', body: `${seq}`, count: seq, tsMs: 1000, ...more });
+const text = (seq, more = {}) => ({
+  chat: 'g',
+  seq,
+  kind: 'text',
+  sender: 'bob',
+  body: `${seq}`,
+  count: seq,
+  tsMs: 1000,
+  ...more,
+});
 const texts = (from, to) => Array.from({ length: to - from + 1 }, (_, i) => text(from + i));
 const seqs = ({ lines }) => lines.map(({ seq }) => seq);
 
@@ -64,14 +73,24 @@ function modelWith(from, to) {
   const model = new Model();
   const chat = { id: 'g', kind: 'direct', peer: 'bob', title: 'Bob', last: text(1000), readSeq: 1000, unread: 0 };
   const on = {};
-  const client = { connection: { live: false }, user: 'ann', me: { contacts: {} }, on: (event, hear) => (on[event] = hear), chat: () => chat, open() {}, members: async () => null };
+  const client = {
+    connection: { live: false },
+    user: 'ann',
+    me: { contacts: {} },
+    on: (event, hear) => (on[event] = hear),
+    chat: () => chat,
+    open() {},
+    members: async () => null,
+  };
   client.history = async (_, { before = 1001, after, around, limit }) => {
     const { live } = client.connection;
     const [low, high] = live ? [1, 1000] : [from, to];
     const answer = (messages, hasMore) => ({ messages, hasMore, from: live ? 'server' : 'device' });
     if (around) return answer(texts(Math.max(1, around - limit / 2), Math.min(1000, around + limit / 2)), true); // was looked at before
-    if (after !== undefined && after >= low - 1) return answer(texts(after + 1, Math.min(high, after + limit)), after + limit < high);
-    if (after === undefined && before > low && before <= high + 1) return answer(texts(Math.max(low, before - limit), before - 1), Math.max(low, before - limit) > 1);
+    if (after !== undefined && after >= low - 1)
+      return answer(texts(after + 1, Math.min(high, after + limit)), after + limit < high);
+    if (after === undefined && before > low && before <= high + 1)
+      return answer(texts(Math.max(low, before - limit), before - 1), Math.max(low, before - limit) > 1);
     return answer([], after !== undefined || before > 1);
   };
   model.follow(client);
@@ -127,18 +146,45 @@ test('who opens another chat while the way to a message is still loading is not 
   const all = [model.loadOlder(), model.goTo(300), model.open('h')];
   arrive();
   await Promise.all(all);
-  assert.deepEqual([asked, model.isMoving, model.timeline.last], [[['g', undefined], ['h', undefined]], false, 1000]);
+  assert.deepEqual(
+    [asked, model.isMoving, model.timeline.last],
+    [
+      [
+        ['g', undefined],
+        ['h', undefined],
+      ],
+      false,
+      1000,
+    ],
+  );
 });
 
 test('lines: days, where new messages begin, own messages with the same key before and after they are stored', () => {
   const now = new Date(2026, 2, 9, 0, 5).getTime();
   const before = new Date(2026, 2, 8, 23, 55).getTime();
-  const messages = [text(1, { tsMs: before }), text(2, { tsMs: now }), text(3, { tsMs: now, sender: 'ann', clientMsgId: 'a' })];
-  const show = (more) => linesOf({ messages, atStart: true, atEnd: true, pending: [], seen: 1, me: 'ann', readBy: 0, ...more });
-  assert.deepEqual(show({}).map(({ type }) => type), ['day', 'message', 'day', 'new', 'message', 'message']);
-  assert.equal(show({ messages: messages.slice(1), atStart: false }).some(({ type }) => type === 'new'), false, 'it begins further up');
+  const messages = [
+    text(1, { tsMs: before }),
+    text(2, { tsMs: now }),
+    text(3, { tsMs: now, sender: 'ann', clientMsgId: 'a' }),
+  ];
+  const show = (more) =>
+    linesOf({ messages, atStart: true, atEnd: true, pending: [], seen: 1, me: 'ann', readBy: 0, ...more });
+  assert.deepEqual(
+    show({}).map(({ type }) => type),
+    ['day', 'message', 'day', 'new', 'message', 'message'],
+  );
+  assert.equal(
+    show({ messages: messages.slice(1), atStart: false }).some(({ type }) => type === 'new'),
+    false,
+    'it begins further up',
+  );
   const pending = [{ id: 'a' }, { id: 'b' }];
-  assert.deepEqual(show({ pending }).slice(-2).map(({ key }) => key), ['own a', 'own b']);
+  assert.deepEqual(
+    show({ pending })
+      .slice(-2)
+      .map(({ key }) => key),
+    ['own a', 'own b'],
+  );
   assert.equal(show({ messages: messages.slice(0, 2), pending }).at(-2).key, 'own a');
 });
 
@@ -200,7 +246,10 @@ test('a draft that is too long for the server, or that it does not take, stays o
   assert.equal(drafts.save('g'), undefined);
   const later = new Drafts();
   later.keepIn('ann', storage);
-  assert.deepEqual(later.takeFound(() => chat), []);
+  assert.deepEqual(
+    later.takeFound(() => chat),
+    [],
+  );
   assert.equal(later.get(chat).text.length, 4001);
   later.write(chat, { text: 'short' });
   assert.equal(later.save('g').text, 'short');
@@ -254,14 +303,24 @@ test('when somebody was last seen, in words, and what a day is called', () => {
 
 test('people are found by an id that is nearly theirs', () => {
   const names = new Names();
-  for (const [user, name] of [['zoe', 'Zoe Miller'], ['bob', 'Bob'], ['katharina', 'Kathi'], ['u1', 'Ann']]) names.learn(user, name);
+  for (const [user, name] of [
+    ['zoe', 'Zoe Miller'],
+    ['bob', 'Bob'],
+    ['katharina', 'Kathi'],
+    ['u1', 'Ann'],
+  ])
+    names.learn(user, name);
   const near = { zeo: ['zoe'], zo: ['zoe'], milelr: ['zoe'], catharina: ['katharina'], ahn: ['u1'], xyz: [], '': [] };
   for (const [typed, found] of Object.entries(near)) assert.deepEqual(nearPeople(names, typed), found, typed);
 });
 
 test('what others deleted before it was read is not unread, also after a reload', () => {
   const kept = new Map();
-  const storage = { getItem: (key) => kept.get(key) ?? null, setItem: (key, value) => kept.set(key, value), removeItem: (key) => kept.delete(key) };
+  const storage = {
+    getItem: (key) => kept.get(key) ?? null,
+    setItem: (key, value) => kept.set(key, value),
+    removeItem: (key) => kept.delete(key),
+  };
   const open = () => {
     const unread = new Unread();
     unread.keepIn('ann', storage);

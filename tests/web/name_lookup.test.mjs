@@ -6,7 +6,10 @@ import { bubble, choose, login, openChat, say, startChat, until } from './lib.mj
 process.env.PARLEY_EDGE_RATE = '1000'; // of the server that lib.mjs starts: a large group costs much
 
 const done = async (...people) => {
-  assert.deepEqual(people.flatMap(({ page }) => page.problems), []);
+  assert.deepEqual(
+    people.flatMap(({ page }) => page.problems),
+    [],
+  );
   for (const { context } of people) await context.close();
 };
 
@@ -16,7 +19,10 @@ test('"Bob" is written to, and bob is offered', async () => {
   await startChat(cyd, 'Bob');
   await cyd.fill('#text', 'hello');
   await cyd.locator('.doubt').getByRole('button', { name: 'Bob (bob)' }).click();
-  await until('the text went along', async () => (await cyd.locator('.doubt').count()) === 0 && (await cyd.inputValue('#text')) === 'hello');
+  await until(
+    'the text went along',
+    async () => (await cyd.locator('.doubt').count()) === 0 && (await cyd.inputValue('#text')) === 'hello',
+  );
   await cyd.press('#text', 'Enter');
   await openChat(bob, 'Cyd');
   await bubble(bob, 'hello').waitFor();
@@ -24,7 +30,12 @@ test('"Bob" is written to, and bob is offered', async () => {
 });
 
 test('people are told apart where two have one name, and a group is made of names', async () => {
-  const people = await Promise.all([login('ann', 'Ann Lee'), login('ben', 'Ben'), login('ben2', 'Ben'), login('dee', 'Dee')]);
+  const people = await Promise.all([
+    login('ann', 'Ann Lee'),
+    login('ben', 'Ben'),
+    login('ben2', 'Ben'),
+    login('dee', 'Dee'),
+  ]);
   const [ann, ben, ben2, dee] = people.map(({ page }) => page);
   for (const page of [ann, ben]) {
     await startChat(page, 'dee');
@@ -51,7 +62,10 @@ test('who is behind the first 200 members can be mentioned, too', async () => {
   const [{ page: eli }, { page: zoe }] = people;
   await eli.evaluate(async () => {
     const { model } = await import('/app/model.js');
-    const { chat } = await model.client.createGroup('Choir', [...Array.from({ length: 240 }, (_, i) => `m${i}`), 'zoe']);
+    const { chat } = await model.client.createGroup('Choir', [
+      ...Array.from({ length: 240 }, (_, i) => `m${i}`),
+      'zoe',
+    ]);
     (await import('/app/open.js')).openChat(chat);
   });
   await eli.locator('#text').pressSequentially('@zo');

@@ -1,13 +1,28 @@
 // How people find their way: into the page, to a chat and back, to what they have not read.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { base, browser, bubble, choose, chooseForChat, login, numbered, openChat, say, sayAll, startChat, token, until } from './lib.mjs';
+import {
+  base,
+  browser,
+  bubble,
+  choose,
+  chooseForChat,
+  login,
+  numbered,
+  openChat,
+  say,
+  sayAll,
+  startChat,
+  token,
+  until,
+} from './lib.mjs';
 
 const title = (page) => page.locator('#chat-title').textContent();
-const isInView = (locator) => locator.evaluate((node) => {
-  const [line, box] = [node, node.parentElement].map((one) => one.getBoundingClientRect());
-  return line.top >= box.top - 1 && line.bottom <= box.bottom + 1;
-});
+const isInView = (locator) =>
+  locator.evaluate((node) => {
+    const [line, box] = [node, node.parentElement].map((one) => one.getBoundingClientRect());
+    return line.top >= box.top - 1 && line.bottom <= box.bottom + 1;
+  });
 
 test('Enter logs in, and a link with another token asks first', async () => {
   const context = await browser.newContext();
@@ -18,11 +33,15 @@ test('Enter logs in, and a link with another token asks first', async () => {
   await page.locator('#state', { hasText: 'online' }).waitFor();
   await page.getByText('No chats yet.').waitFor();
   const asked = [];
-  const answer = (accept) => page.once('dialog', (dialog) => {
-    asked.push(dialog.message());
-    return accept ? dialog.accept() : dialog.dismiss();
-  });
-  for (const [accept, name] of [[false, 'Abi'], [true, 'Bea']]) {
+  const answer = (accept) =>
+    page.once('dialog', (dialog) => {
+      asked.push(dialog.message());
+      return accept ? dialog.accept() : dialog.dismiss();
+    });
+  for (const [accept, name] of [
+    [false, 'Abi'],
+    [true, 'Bea'],
+  ]) {
     answer(accept);
     await page.evaluate((hash) => (location.hash = hash), `token=${token('bea', 'Bea')}`);
     await until('it has asked', () => asked.length === (accept ? 2 : 1));
@@ -56,13 +75,25 @@ test('Back goes from a chat to the list, and a reload stays in the chat', async 
 
 test('who closes the search stays in the chat that it led to, and Back goes to the list', async () => {
   const { context, page } = await login('ela', 'Ela');
-  for (const [who, text] of [['flo', 'the blue one'], ['gus', 'the red one']]) {
+  for (const [who, text] of [
+    ['flo', 'the blue one'],
+    ['gus', 'the red one'],
+  ]) {
     await startChat(page, who);
     await say(page, text);
     await bubble(page, text).locator('.mark.sent').waitFor();
   }
-  const close = { click: () => page.click('#panel-close'), key: () => page.press('#find', 'Escape'), back: () => page.goBack() };
-  for (const [from, how] of [['gus', 'click'], ['gus', 'key'], ['gus', 'back'], ['', 'click']]) {
+  const close = {
+    click: () => page.click('#panel-close'),
+    key: () => page.press('#find', 'Escape'),
+    back: () => page.goBack(),
+  };
+  for (const [from, how] of [
+    ['gus', 'click'],
+    ['gus', 'key'],
+    ['gus', 'back'],
+    ['', 'click'],
+  ]) {
     if (from) await openChat(page, from);
     await page.click('#find-all');
     await page.fill('#find', 'blue');
@@ -117,7 +148,10 @@ test('a chat that the server makes later does not open under somebody who writes
   await context.setOffline(false);
   await page.locator('.chats button', { hasText: 'oto' }).waitFor();
   await page.locator('#notice', { hasText: 'oto is in the list' }).waitFor();
-  assert.deepEqual([await title(page), await page.inputValue('#text'), await page.inputValue('#new-who')], ['ned', 'for ned', '']);
+  assert.deepEqual(
+    [await title(page), await page.inputValue('#text'), await page.inputValue('#new-who')],
+    ['ned', 'for ned', ''],
+  );
   assert.deepEqual(page.problems, []);
   await context.close();
 });
@@ -130,7 +164,10 @@ test('a chat opens at its first unread message', async () => {
   await openChat(gia.page, 'Fil');
   await bubble(fil.page, 'old').locator('.mark.read').waitFor();
   await gia.page.goBack();
-  await sayAll(fil.page, numbered('line', 70).map((text) => `${text}.`)); // more than a page
+  await sayAll(
+    fil.page,
+    numbered('line', 70).map((text) => `${text}.`),
+  ); // more than a page
   await gia.page.locator('.badge', { hasText: '70' }).waitFor();
   await openChat(gia.page, 'Fil');
   const line = gia.page.locator('.first-new');
@@ -160,12 +197,19 @@ test('what comes while something covers the chat is not read yet', async () => {
     client.read = (chat) => (window.reads++, read(chat));
   });
   const viewer = (what) => max.page.evaluate((name) => document.querySelector('#viewer')[name](), what);
-  const covers = [['search', () => chooseForChat(max.page, 'Search'), () => max.page.click('#panel-close')], ['picture', () => viewer('showModal'), () => viewer('close')]];
+  const covers = [
+    ['search', () => chooseForChat(max.page, 'Search'), () => max.page.click('#panel-close')],
+    ['picture', () => viewer('showModal'), () => viewer('close')],
+  ];
   for (const [name, cover, uncover] of covers) {
     await cover();
     await say(lou.page, `behind the ${name}`);
     await bubble(max.page, `behind the ${name}`).waitFor({ state: 'attached' }); // what is drawn in view has been read by then
-    assert.equal(await max.page.evaluate(() => window.reads), covers.findIndex((one) => one[0] === name), name);
+    assert.equal(
+      await max.page.evaluate(() => window.reads),
+      covers.findIndex((one) => one[0] === name),
+      name,
+    );
     await uncover();
     await bubble(lou.page, `behind the ${name}`).locator('.mark.read').waitFor();
   }
@@ -176,7 +220,10 @@ test('what comes while something covers the chat is not read yet', async () => {
 test('web addresses are links, and the button sends without taking the keyboard away', async () => {
   const { context, page } = await login('hue', 'Hue');
   await startChat(page, 'hue');
-  await page.fill('#text', 'see https://example.org/a_(b). And (http://example.org/?q="x"), javascript:alert(1) or https://example.org! www.example.org, or ann@example.org.');
+  await page.fill(
+    '#text',
+    'see https://example.org/a_(b). And (http://example.org/?q="x"), javascript:alert(1) or https://example.org! www.example.org, or ann@example.org.',
+  );
   await page.click('#composer [type=submit]');
   const focused = () => page.evaluate(() => document.activeElement.id);
   assert.equal(await focused(), 'text');
@@ -184,19 +231,31 @@ test('web addresses are links, and the button sends without taking the keyboard 
   await page.click('#text');
   assert.equal(await focused(), 'text');
   const links = page.locator('.bubble a');
-  assert.deepEqual(await links.evaluateAll((all) => all.map((a) => a.getAttribute('href'))), ['https://example.org/a_(b)', 'http://example.org/?q=', 'https://example.org', 'https://www.example.org', 'mailto:ann@example.org']);
+  assert.deepEqual(await links.evaluateAll((all) => all.map((a) => a.getAttribute('href'))), [
+    'https://example.org/a_(b)',
+    'http://example.org/?q=',
+    'https://example.org',
+    'https://www.example.org',
+    'mailto:ann@example.org',
+  ]);
   assert.equal(await links.first().getAttribute('rel'), 'noopener noreferrer');
-  await page.evaluate(async (given) => {
-    const { model } = await import('/app/model.js');
-    const socket = new WebSocket(`ws://${location.host}/v1/ws`, ['parley.v1.json']);
-    await new Promise((done) => (socket.onopen = done));
-    const attachments = [{ ref: 'https://example.org/plan.pdf', name: 'plan.pdf', size: 12345 }, { ref: 'javascript:alert(1)', name: 'photo' }];
-    const frames = [
-      { type: 'hello', id: 1, token: given, device: 'camera', attempt: Date.now() },
-      { type: 'send', id: 2, chat: model.openId, client_msg_id: 'files', attachments },
-    ];
-    socket.send(frames.map((frame) => JSON.stringify(frame)).join('\n'));
-  }, token('hue', 'Hue'));
+  await page.evaluate(
+    async (given) => {
+      const { model } = await import('/app/model.js');
+      const socket = new WebSocket(`ws://${location.host}/v1/ws`, ['parley.v1.json']);
+      await new Promise((done) => (socket.onopen = done));
+      const attachments = [
+        { ref: 'https://example.org/plan.pdf', name: 'plan.pdf', size: 12345 },
+        { ref: 'javascript:alert(1)', name: 'photo' },
+      ];
+      const frames = [
+        { type: 'hello', id: 1, token: given, device: 'camera', attempt: Date.now() },
+        { type: 'send', id: 2, chat: model.openId, client_msg_id: 'files', attachments },
+      ];
+      socket.send(frames.map((frame) => JSON.stringify(frame)).join('\n'));
+    },
+    token('hue', 'Hue'),
+  );
   await page.locator('a.attachment', { hasText: /plan\.pdf\s*12 kB/ }).waitFor();
   assert.equal(await page.locator('a', { hasText: 'photo' }).count(), 0);
   await page.locator('.chats .preview', { hasText: 'You: plan.pdf, photo' }).waitFor();
@@ -208,13 +267,16 @@ test('the box grows with its text, and the last message stays in sight', async (
   await startChat(page, 'jon');
   await sayAll(page, numbered('line', 9));
   const [low, last] = [await page.locator('#text').boundingBox(), bubble(page, 'line 9')];
-  const draws = (does) => page.evaluate(async (yes) => {
-    const { model } = await import('/app/model.js');
-    if (yes) delete model.changed;
-    else model.changed = () => {};
-  }, does);
+  const draws = (does) =>
+    page.evaluate(async (yes) => {
+      const { model } = await import('/app/model.js');
+      if (yes) delete model.changed;
+      else model.changed = () => {};
+    }, does);
   await draws(false); // what is drawn anew is at the end in any case
-  await page.locator('#text').pressSequentially('A message without a line end that needs three lines in this window, or even four.');
+  await page
+    .locator('#text')
+    .pressSequentially('A message without a line end that needs three lines in this window, or even four.');
   await until('it has grown', async () => (await page.locator('#text').boundingBox()).height > 2 * low.height - 10);
   await until('the last message is in sight', () => isInView(last));
   await draws(true);

@@ -53,7 +53,10 @@ test('who logs out, or follows a link for somebody else, is asked about what was
   page.on('dialog', (dialog) => (asked.push(dialog.message()), dialog.dismiss()));
   await page.evaluate((hash) => (location.hash = hash), `token=${token('bela', 'Bela')}`);
   await until('it has asked', () => asked.length === 1);
-  assert.equal(asked[0], 'You are logged in as amal. A message is not sent yet, and would be lost. Log out, and log in as bela?');
+  assert.equal(
+    asked[0],
+    'You are logged in as amal. A message is not sent yet, and would be lost. Log out, and log in as bela?',
+  );
   await page.locator('#me', { hasText: 'Amal' }).waitFor();
   await online(page);
   assert.equal(await page.evaluate(async () => (await import('/app/model.js')).model.client.pending.length), 1);

@@ -1,22 +1,39 @@
 // What people do with the page in their first minutes: several tabs, half-written lines, long texts, reading while others write.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { asksBeforeItGoes, base, bodies, bubble, choose, login, numbered, openChat, say, sayAll, startChat, until } from './lib.mjs';
+import {
+  asksBeforeItGoes,
+  base,
+  bodies,
+  bubble,
+  choose,
+  login,
+  numbered,
+  openChat,
+  say,
+  sayAll,
+  startChat,
+  until,
+} from './lib.mjs';
 
 const online = (page) => page.locator('#state', { hasText: 'online' }).waitFor();
 
 // The devices that the tabs of this browser have logged in as.
 function devicesOf(context) {
   const devices = new Set();
-  const follow = (page) => page.on('websocket', (socket) => socket.on('framesent', ({ payload }) => {
-    for (const [, device] of String(payload).matchAll(/"type":"hello".*?"device":"([^"]+)"/g)) devices.add(device);
-  }));
+  const follow = (page) =>
+    page.on('websocket', (socket) =>
+      socket.on('framesent', ({ payload }) => {
+        for (const [, device] of String(payload).matchAll(/"type":"hello".*?"device":"([^"]+)"/g)) devices.add(device);
+      }),
+    );
   context.on('page', follow);
   context.pages().forEach(follow);
   return devices;
 }
 // window.open copies the session storage, as "Duplicate tab" does
-const duplicate = async (context, page) => (await Promise.all([context.waitForEvent('page'), page.evaluate(() => void window.open(location.href))]))[0];
+const duplicate = async (context, page) =>
+  (await Promise.all([context.waitForEvent('page'), page.evaluate(() => void window.open(location.href))]))[0];
 
 test('a duplicated tab harms nobody, and neither it nor a reload is a new device', async () => {
   let devices;
@@ -36,12 +53,13 @@ test('a duplicated tab harms nobody, and neither it nor a reload is a new device
 
 test('a page that is about to be loaded again does not say that it is online', async () => {
   const { context, page } = await login('ada', 'Ada');
-  const stateAfter = () => page.evaluate(async () => {
-    dispatchEvent(new Event('beforeunload', { cancelable: true }));
-    await null;
-    await null;
-    return document.querySelector('#state').textContent;
-  });
+  const stateAfter = () =>
+    page.evaluate(async () => {
+      dispatchEvent(new Event('beforeunload', { cancelable: true }));
+      await null;
+      await null;
+      return document.querySelector('#state').textContent;
+    });
   assert.equal(await stateAfter(), 'connecting');
   await page.locator('#state', { hasText: 'online' }).waitFor(); // somebody has stayed
   await context.close();
@@ -65,7 +83,10 @@ test('a long draft survives a reload, also one that the server does not keep', a
   await startChat(page, 'cem');
   await page.fill('#text', 'x'.repeat(5000));
   await page.reload();
-  await until('it is there again', async () => (await page.locator('#text').count()) === 1 && (await page.inputValue('#text')).length === 5000);
+  await until(
+    'it is there again',
+    async () => (await page.locator('#text').count()) === 1 && (await page.inputValue('#text')).length === 5000,
+  );
   const other = await context.newPage();
   await other.goto(base);
   await openChat(other, 'cem');
@@ -88,7 +109,10 @@ test('what was typed just before a reload is there after it, and then on other d
   await startChat(page, 'cem');
   await page.locator('#text').pressSequentially('see you');
   await page.reload();
-  await until('it is there again', async () => (await page.locator('#text').count()) === 1 && (await page.inputValue('#text')) === 'see you');
+  await until(
+    'it is there again',
+    async () => (await page.locator('#text').count()) === 1 && (await page.inputValue('#text')) === 'see you',
+  );
   await phone.page.locator('.preview', { hasText: 'Draft: see you' }).waitFor();
   await context.close();
   await phone.context.close();
@@ -110,7 +134,10 @@ test('what was refused goes back into the box with its reply, and a reload does 
   await page.getByRole('button', { name: 'Write again' }).click();
   await page.locator('.bubble.failed').waitFor({ state: 'detached' });
   await page.reload();
-  await until('it is there again', async () => (await page.locator('#text').count()) === 1 && (await page.inputValue('#text')) === 'an answer');
+  await until(
+    'it is there again',
+    async () => (await page.locator('#text').count()) === 1 && (await page.inputValue('#text')) === 'an answer',
+  );
   await page.locator('#about-text', { hasText: 'a question' }).waitFor();
   assert.ok(!(await asksBeforeItGoes(page)));
   await choose(page, 'a question', 'Edit');
@@ -171,13 +198,17 @@ test('news moves neither the selection nor what one reads', async () => {
   await sayAll(gus.page, numbered('line', 60));
   await openChat(hal.page, 'gus');
   await bubble(hal.page, 'line 60').waitFor();
-  const place = () => [...document.querySelectorAll('.bubble .body')].find((b) => b.textContent === 'line 30').getBoundingClientRect().top;
+  const place = () =>
+    [...document.querySelectorAll('.bubble .body')].find((b) => b.textContent === 'line 30').getBoundingClientRect()
+      .top;
   await hal.page.evaluate(() => {
     const line = [...document.querySelectorAll('.bubble .body')].find((b) => b.textContent === 'line 30');
     line.scrollIntoView({ block: 'center' });
     getSelection().selectAllChildren(line);
   });
-  await until('older lines are here', () => hal.page.evaluate(async () => !(await import('/app/model.js')).model.timeline.isLoading));
+  await until('older lines are here', () =>
+    hal.page.evaluate(async () => !(await import('/app/model.js')).model.timeline.isLoading),
+  );
   const was = await hal.page.evaluate(place);
   await say(gus.page, 'news');
   await hal.page.locator('.bubble', { hasText: 'news' }).waitFor({ state: 'attached' });
@@ -196,7 +227,8 @@ test('who looks at the page again learns soon that the connection is dead', asyn
       const server = socket.connectToServer();
       const isOld = ++connections === 1;
       server.onMessage((text) => (isOld && isDead) || socket.send(text));
-    }));
+    }),
+  );
   isDead = true;
   await page.evaluate(() => document.dispatchEvent(new Event('visibilitychange')));
   await until('there is a new connection', () => connections === 2);
@@ -211,10 +243,13 @@ test('after a resync older messages can be read', async () => {
       const server = socket.connectToServer();
       drop = () => socket.close({ code: 1012 });
       socket.onMessage((text) => server.send(text.replace(/"cursor":\{[^}]*\},?/, ''))); // the server always answers with resync
-    }));
+    }),
+  );
   await startChat(page, 'ina');
   await sayAll(page, numbered('note', 80));
-  await page.evaluate(async () => (await import('/app/model.js')).model.client.on('reset', () => (window.isReset = true)));
+  await page.evaluate(async () =>
+    (await import('/app/model.js')).model.client.on('reset', () => (window.isReset = true)),
+  );
   drop();
   await until('it begins anew', () => page.evaluate(() => window.isReset));
   await online(page);
@@ -229,7 +264,14 @@ test('Enter that ends a word of another script does not send', async () => {
   const { context, page } = await login('kei', 'Kei');
   await startChat(page, 'kei');
   await page.fill('#text', 'にほん');
-  const press = (init) => page.locator('#text').evaluate((box, i) => box.dispatchEvent(new KeyboardEvent('keydown', { key: 'Enter', bubbles: true, cancelable: true, ...i })), init);
+  const press = (init) =>
+    page
+      .locator('#text')
+      .evaluate(
+        (box, i) =>
+          box.dispatchEvent(new KeyboardEvent('keydown', { key: 'Enter', bubbles: true, cancelable: true, ...i })),
+        init,
+      );
   await press({ isComposing: true, keyCode: 229 }); // Chrome and Firefox
   await press({ isComposing: false, keyCode: 229 }); // Safari, where the composition has ended before
   assert.equal(await page.inputValue('#text'), 'にほん');

@@ -5,7 +5,10 @@ import { findings } from './axe.mjs';
 import { bodies, bubble, choose, login, numbered, openChat, pick, say, sayAll, startChat, until } from './lib.mjs';
 
 const close = async (...people) => {
-  assert.deepEqual(people.flatMap(({ page }) => page.problems), []);
+  assert.deepEqual(
+    people.flatMap(({ page }) => page.problems),
+    [],
+  );
   for (const { context } of people) await context.close();
 };
 const focused = (page) => page.evaluate(() => document.activeElement.id);
@@ -67,12 +70,16 @@ test('a pinned message that is further up is shown in the panel as it is now', a
   await bubble(page, 'note 150').waitFor();
   await page.click('#about-group');
   await page.locator('#panel .results', { hasText: 'the plan' }).waitFor();
-  const change = (what, ...more) => page.evaluate(async ([name, rest]) => {
-    const { model } = await import('/app/model.js');
-    const [seq] = model.chat.pinnedMessages;
-    if (model.timeline.find(seq)) throw new Error('it is on the screen');
-    await model.client[name](model.openId, seq, ...rest);
-  }, [what, more]);
+  const change = (what, ...more) =>
+    page.evaluate(
+      async ([name, rest]) => {
+        const { model } = await import('/app/model.js');
+        const [seq] = model.chat.pinnedMessages;
+        if (model.timeline.find(seq)) throw new Error('it is on the screen');
+        await model.client[name](model.openId, seq, ...rest);
+      },
+      [what, more],
+    );
   await change('edit', 'another idea');
   await page.locator('#panel .results', { hasText: 'another idea' }).waitFor();
   await change('remove');
@@ -93,7 +100,10 @@ test('who replies still sees how the members are: no two parts of the page have 
   await page.click('#about-group');
   await page.locator('#members li').nth(2).waitFor();
   const ids = await page.evaluate(() => [...document.querySelectorAll('[id]')].map(({ id }) => id));
-  assert.deepEqual(ids.filter((id, i) => ids.indexOf(id) !== i), []);
+  assert.deepEqual(
+    ids.filter((id, i) => ids.indexOf(id) !== i),
+    [],
+  );
   await until('they are watched', () => page.evaluate(() => window.watched?.includes('yve')));
   await close(xia);
 });
@@ -194,7 +204,10 @@ test('a message is found by its words, in all chats and in one, also far up and 
   await page.locator('#find-count', { hasText: '1 message' }).waitFor();
   await page.focus('#find');
   for (const key of ['Enter', 'Enter']) await page.press(':focus', key); // to the first one, and there
-  const isInView = () => bubble(page, 'Crème').evaluate((node) => node.getBoundingClientRect().top > 0 && node.getBoundingClientRect().bottom < innerHeight).catch(() => false);
+  const isInView = () =>
+    bubble(page, 'Crème')
+      .evaluate((node) => node.getBoundingClientRect().top > 0 && node.getBoundingClientRect().bottom < innerHeight)
+      .catch(() => false);
   await until('it is in view', isInView);
   await page.click('#find-older');
   await page.getByText('The whole chat was looked through.').waitFor();

@@ -7,7 +7,10 @@ const row = (page, title) => page.locator('.chats button', { hasText: title });
 const press = (page, name) => page.locator('#answer').getByRole('button', { name, exact: true }).click();
 const button = (page, name) => page.locator('#panel').getByRole('button', { name, exact: true });
 const done = async (...people) => {
-  assert.deepEqual(people.flatMap(({ page }) => page.problems), []);
+  assert.deepEqual(
+    people.flatMap(({ page }) => page.problems),
+    [],
+  );
   for (const { context } of people) await context.close();
 };
 
@@ -132,7 +135,10 @@ test('replies to a message stand together', async () => {
   await say(dee.page, 'I do');
   await bubble(dee.page, 'I do').getByRole('img', { name: 'sent', exact: true }).waitFor();
   await choose(dee.page, 'who comes?', 'All replies');
-  await until('both are listed', async () => (await dee.page.locator('#popup li').allTextContents()).join() === 'You: who comes?,You: I do');
+  await until(
+    'both are listed',
+    async () => (await dee.page.locator('#popup li').allTextContents()).join() === 'You: who comes?,You: I do',
+  );
   await dee.page.keyboard.press('Escape');
   await done(dee);
 });
@@ -147,7 +153,9 @@ test('a name turns no text around it: not of an action, nor where one sees who h
     const { model } = await import('/app/model.js');
     await model.client.send({ chat: model.openId, body: 'waves', contentType: 'text/x-irc-action' }); // as from IRC
   });
-  await until('he waves', async () => (await fay.page.locator('.bubble .body').allTextContents()).some((text) => text.trim() === 'Gil waves'));
+  await until('he waves', async () =>
+    (await fay.page.locator('.bubble .body').allTextContents()).some((text) => text.trim() === 'Gil waves'),
+  );
   await bubble(fay.page, 'hello').locator('.mark.read').waitFor();
   await choose(fay.page, 'hello', 'Who has read it');
   await fay.page.locator('#popup li', { hasText: 'read' }).waitFor();

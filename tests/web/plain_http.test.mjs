@@ -4,14 +4,33 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { chromium } from 'playwright-core';
 import { environment, web, webKey } from '../push/lib.mjs';
-import { base, bodies, bubble, choose, launching, login, openChat, pick, say, startChat, token, until } from './lib.mjs';
+import {
+  base,
+  bodies,
+  bubble,
+  choose,
+  launching,
+  login,
+  openChat,
+  pick,
+  say,
+  startChat,
+  token,
+  until,
+} from './lib.mjs';
 
 const key = webKey.publicKey.export({ format: 'der', type: 'spki' }).subarray(-65).toString('base64url');
 Object.assign(process.env, environment({ ...web(), web_public_key: key })); // the server that lib.mjs starts has notifications
 
 const NAME = 'chat.test'; // for this browser alone
 let browser;
-before(async () => (browser = await chromium.launch({ ...launching, args: [...launching.args, `--host-resolver-rules=MAP ${NAME} 127.0.0.1`] })));
+before(
+  async () =>
+    (browser = await chromium.launch({
+      ...launching,
+      args: [...launching.args, `--host-resolver-rules=MAP ${NAME} 127.0.0.1`],
+    })),
+);
 after(() => browser?.close());
 
 async function openTab(context, user = '') {
@@ -31,7 +50,10 @@ test('all tabs share a connection, which outlives the tab that has it: drafts st
   const context = await browser.newContext();
   const tabs = [await openTab(context, 'ann'), await openTab(context), await openTab(context)];
   const [one, two, three] = tabs;
-  assert.deepEqual(tabs.map((page) => page.sockets), [1, 0, 0]);
+  assert.deepEqual(
+    tabs.map((page) => page.sockets),
+    [1, 0, 0],
+  );
   await startChat(one, 'bob');
   await say(one, 'from one');
   await startChat(two, 'cem');

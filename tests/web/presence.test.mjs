@@ -8,18 +8,26 @@ const TICK_MS = 1000; // changes leave the router so often; the edge passes on a
 const SLOW_MS = 10000; // a machine with much to do, on top of each bound
 
 const row = (page, title) => page.locator('.chats button', { hasText: title });
-const isNow = (page, title, state, ms) => row(page, title).getByRole('img', { name: state, exact: true }).waitFor({ timeout: ms + SLOW_MS });
+const isNow = (page, title, state, ms) =>
+  row(page, title)
+    .getByRole('img', { name: state, exact: true })
+    .waitFor({ timeout: ms + SLOW_MS });
 const reads = (page, words, ms) => page.locator('#chat-detail', { hasText: words }).waitFor({ timeout: ms + SLOW_MS });
-const hide = (page, hidden) => page.evaluate((to) => {
-  Object.defineProperty(document, 'hidden', { value: to, configurable: true });
-  document.dispatchEvent(new Event('visibilitychange'));
-}, hidden);
+const hide = (page, hidden) =>
+  page.evaluate((to) => {
+    Object.defineProperty(document, 'hidden', { value: to, configurable: true });
+    document.dispatchEvent(new Event('visibilitychange'));
+  }, hidden);
 const done = async (...people) => {
-  assert.deepEqual(people.flatMap(({ page }) => page.problems), []);
+  assert.deepEqual(
+    people.flatMap(({ page }) => page.problems),
+    [],
+  );
   for (const { context } of people) await context.close();
 };
 
-const addContact = (page, user) => page.evaluate(async (id) => (await import('/app/model.js')).model.client.addContact(id), user);
+const addContact = (page, user) =>
+  page.evaluate(async (id) => (await import('/app/model.js')).model.client.addContact(id), user);
 
 // Two people who may know how the other is, each with the other's chat open.
 async function pair(one, two) {
@@ -76,7 +84,10 @@ describe('presence', { concurrency: 2 }, () => {
     await choose('Your status…', 'Ends…', 'In 1 hour');
     await until('it has an end', async () => {
       await choose('Your status…');
-      const ends = await dan.page.locator('#popup').getByRole('menuitem', { name: /^Ends (?!…)/ }).count();
+      const ends = await dan.page
+        .locator('#popup')
+        .getByRole('menuitem', { name: /^Ends (?!…)/ })
+        .count();
       await dan.page.keyboard.press('Escape');
       return ends === 1;
     });
@@ -130,7 +141,9 @@ describe('presence', { concurrency: 2 }, () => {
   test('who does not touch the page for long is away, until they do', async () => {
     const said = [];
     const { context, page } = await login('ivo', 'Ivo', {}, async (page) => {
-      page.on('websocket', (socket) => socket.on('framesent', ({ payload }) => said.push(...(String(payload).match(/"state":"\w+"/g) ?? []))));
+      page.on('websocket', (socket) =>
+        socket.on('framesent', ({ payload }) => said.push(...(String(payload).match(/"state":"\w+"/g) ?? []))),
+      );
       await page.clock.install();
     });
     await until('he is there', () => said.at(-1) === '"state":"active"');
@@ -144,9 +157,15 @@ describe('presence', { concurrency: 2 }, () => {
   test('only who is in view is watched, however fast somebody scrolls', async () => {
     const lists = [];
     const { context, page } = await login('hal', 'Hal', { viewport: { width: 900, height: 500 } }, (page) =>
-      page.on('websocket', (socket) => socket.on('framesent', ({ payload }) => {
-        for (const line of String(payload).split('\n').filter((text) => text.includes('"watch"'))) lists.push({ at: Date.now(), users: JSON.parse(line).users });
-      })));
+      page.on('websocket', (socket) =>
+        socket.on('framesent', ({ payload }) => {
+          for (const line of String(payload)
+            .split('\n')
+            .filter((text) => text.includes('"watch"')))
+            lists.push({ at: Date.now(), users: JSON.parse(line).users });
+        }),
+      ),
+    );
     await page.evaluate(async () => {
       const { model } = await import('/app/model.js');
       await Promise.all(Array.from({ length: 40 }, (_, i) => model.client.send({ to: `friend${i}`, body: 'hello' })));
@@ -162,11 +181,14 @@ describe('presence', { concurrency: 2 }, () => {
     });
     const inView = await page.locator('.chats button').evaluateAll((rows) => {
       const bottom = document.querySelector('#chats').getBoundingClientRect();
-      return rows.filter((one) => one.getBoundingClientRect().bottom > bottom.top).map((one) => one.querySelector('.title').textContent);
+      return rows
+        .filter((one) => one.getBoundingClientRect().bottom > bottom.top)
+        .map((one) => one.querySelector('.title').textContent);
     });
     await until('the last list has who is in view', () => lists.at(-1)?.users.join() === inView.join());
     assert.ok(inView.length < 12, `${inView.length} in view`);
-    for (const [i, { at }] of lists.entries()) assert.ok(i < 20 || at - lists[i - 20].at > 10000, 'more than 20 in 10 s');
+    for (const [i, { at }] of lists.entries())
+      assert.ok(i < 20 || at - lists[i - 20].at > 10000, 'more than 20 in 10 s');
     await done({ context, page });
   });
 });

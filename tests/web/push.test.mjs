@@ -10,7 +10,9 @@ import { Desktop } from './desktop.mjs';
 import { base, browser, bubble, launching, login, openChat, pick, say, startChat, token, until } from './lib.mjs';
 
 const { x, y } = webKey.publicKey.export({ format: 'jwk' });
-const publicKey = Buffer.concat([Buffer.of(4), Buffer.from(x, 'base64url'), Buffer.from(y, 'base64url')]).toString('base64url');
+const publicKey = Buffer.concat([Buffer.of(4), Buffer.from(x, 'base64url'), Buffer.from(y, 'base64url')]).toString(
+  'base64url',
+);
 Object.assign(process.env, environment({ ...web(), web_public_key: publicKey })); // for the server that lib.mjs starts
 
 let gateway, desktop, context, devtools, ann;
@@ -35,9 +37,12 @@ function imitate({ endpoint, p256dh, auth }) {
   const save = (change) => localStorage.setItem('subscribed', JSON.stringify({ ...state(), ...change }));
   const kept = () => {
     const { key, times } = state();
-    const bytes = key && Uint8Array.from(atob(key.replace(/-/g, '+').replace(/_/g, '/')), (c) => c.charCodeAt(0)).buffer;
+    const bytes =
+      key && Uint8Array.from(atob(key.replace(/-/g, '+').replace(/_/g, '/')), (c) => c.charCodeAt(0)).buffer;
     const toJSON = () => ({ endpoint: `${endpoint}${times}`, keys: { p256dh, auth } });
-    return key ? { options: { applicationServerKey: bytes }, toJSON, unsubscribe: async () => save({ key: '' }) } : null;
+    return key
+      ? { options: { applicationServerKey: bytes }, toJSON, unsubscribe: async () => save({ key: '' }) }
+      : null;
   };
   PushManager.prototype.getSubscription = async () => kept();
   PushManager.prototype.subscribe = async ({ applicationServerKey: key }) => {
@@ -57,7 +62,11 @@ async function deliver() {
   devtools.on('ServiceWorker.workerRegistrationUpdated', (e) => registrations.push(...e.registrations));
   await devtools.send('ServiceWorker.enable');
   await until('the worker is known', () => registrations.length > 0);
-  await devtools.send('ServiceWorker.deliverPushMessage', { origin: base, registrationId: registrations.at(-1).registrationId, data: message });
+  await devtools.send('ServiceWorker.deliverPushMessage', {
+    origin: base,
+    registrationId: registrations.at(-1).registrationId,
+    data: message,
+  });
   await devtools.send('ServiceWorker.disable');
   devtools.removeAllListeners('ServiceWorker.workerRegistrationUpdated');
   await until('it is shown', () => desktop.shown.size === 1);
@@ -65,10 +74,11 @@ async function deliver() {
 }
 
 const pages = () => context.pages().filter((page) => page.url().startsWith(base));
-const hide = (page) => page.evaluate(() => {
-  Object.defineProperty(document, 'hidden', { value: true, configurable: true });
-  document.dispatchEvent(new Event('visibilitychange'));
-});
+const hide = (page) =>
+  page.evaluate(() => {
+    Object.defineProperty(document, 'hidden', { value: true, configurable: true });
+    document.dispatchEvent(new Event('visibilitychange'));
+  });
 
 before(async () => {
   gateway = await Gateway.open(() => ({ status: 201 }));

@@ -6,7 +6,10 @@ import { bubble, choose, login, numbered, openChat, say, sayAll, startChat, unti
 const titles = (page) => page.locator('.chats .title').allTextContents();
 const badge = (page, title) => page.locator('.chats button', { hasText: title }).locator('.badge');
 const done = async (...people) => {
-  assert.deepEqual(people.flatMap(({ page }) => page.problems), []);
+  assert.deepEqual(
+    people.flatMap(({ page }) => page.problems),
+    [],
+  );
   for (const { context } of people) await context.close();
 };
 
@@ -18,10 +21,15 @@ test('what was taken back before it was read calls nobody, and moves no chat', a
   await startChat(ann, 'bob');
   for (const text of ['for somebody else', 'hello Bob', 'one more mistake']) await say(ann, text);
   await badge(bob, 'Ann').getByText('3', { exact: true }).waitFor();
-  for (const text of ['for somebody else', 'one more mistake']) await choose(ann, text, 'Delete…', 'Delete for everyone');
+  for (const text of ['for somebody else', 'one more mistake'])
+    await choose(ann, text, 'Delete…', 'Delete for everyone');
   const isRight = async () => {
     await badge(bob, 'Ann').getByText('1', { exact: true }).waitFor();
-    assert.deepEqual(await titles(bob), ['Ann', 'Cat'], 'the last message of Ann is gone, and is still later than that of Cat');
+    assert.deepEqual(
+      await titles(bob),
+      ['Ann', 'Cat'],
+      'the last message of Ann is gone, and is still later than that of Cat',
+    );
     assert.equal(await bob.title(), '(2) parley');
   };
   await isRight();
@@ -70,7 +78,12 @@ test('who looks into another chat finds the place again where they read', async 
   await openChat(page, 'hal');
   await line.waitFor({ state: 'detached' });
   await openChat(page, 'Gus');
-  await until('it is where it was', async () => (await line.count()) > 0 && (await top()) === was, 10000, async () => [was, await top()]);
+  await until(
+    'it is where it was',
+    async () => (await line.count()) > 0 && (await top()) === was,
+    10000,
+    async () => [was, await top()],
+  );
   await page.click('#newer');
   await bubble(page, 'note 90').waitFor();
   await until('the end is in view', () => page.locator('#newer').isHidden());
@@ -92,7 +105,9 @@ test('the day that stays above does not cover where the new messages begin', asy
   await sayAll(ida, numbered('news', 60));
   await openChat(jan, 'Ida');
   await jan.locator('#newer', { hasText: 'New messages' }).waitFor();
-  const [day, line] = await jan.evaluate(() => ['.day span', '.first-new'].map((one) => document.querySelector(one).getBoundingClientRect()));
+  const [day, line] = await jan.evaluate(() =>
+    ['.day span', '.first-new'].map((one) => document.querySelector(one).getBoundingClientRect()),
+  );
   assert.ok(line.top >= day.bottom, `${line.top} is below ${day.bottom}`);
   await done(...people);
 });
@@ -102,7 +117,8 @@ test('by keyboard, one step leads past the list of chats, and the cursor keys go
   const { page } = kit;
   for (const who of ['lou', 'max', 'ned']) await startChat(page, who);
   await page.locator('#chat-title', { hasText: 'ned' }).waitFor();
-  const focused = () => page.evaluate(() => document.activeElement.querySelector('.title')?.textContent ?? document.activeElement.id);
+  const focused = () =>
+    page.evaluate(() => document.activeElement.querySelector('.title')?.textContent ?? document.activeElement.id);
   await page.focus('#find-all');
   await page.keyboard.press('Tab');
   assert.equal(await focused(), 'ned');

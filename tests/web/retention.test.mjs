@@ -26,6 +26,9 @@ test('the owner of a group sets how long messages are kept, and in a direct chat
   await chooseForChat(bob, 'How long messages are kept…');
   await pick(bob, 'For 7 days');
   await bob.locator('.event', { hasText: 'messages are kept for 7 days' }).waitFor();
-  assert.deepEqual(people.flatMap((one) => one.page.problems), []);
+  assert.deepEqual(
+    people.flatMap((one) => one.page.problems),
+    [],
+  );
   for (const { context } of people) await context.close();
 });

@@ -16,7 +16,12 @@ test('pictures of the main states', async () => {
   await startChat(ann, 'zed');
   await shoot(ann, 'stranger');
   await startChat(ann, 'bob');
-  for (const text of ['Shall we go at eight?', 'It is at https://example.org/hall_(old)', 'مرحبا يا صديقي، كيف حالك اليوم؟']) await say(ann, text);
+  for (const text of [
+    'Shall we go at eight?',
+    'It is at https://example.org/hall_(old)',
+    'مرحبا يا صديقي، كيف حالك اليوم؟',
+  ])
+    await say(ann, text);
   await bob.locator('.badge', { hasText: '3' }).waitFor();
   await shoot(bob, 'phone-list');
   await openChat(bob, 'Ann Lee');

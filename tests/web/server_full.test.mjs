@@ -9,7 +9,10 @@ test('who finds a full server at the first load reads that, and comes in when th
   const page = await context.newPage();
   let isFull = true; // what an edge with `max_sockets` clients answers
   await page.routeWebSocket('**/v1/ws', (socket) => void (isFull ? socket.close() : socket.connectToServer()));
-  for (const path of ['about', 'poll']) await page.route(`**/v1/${path}`, (route) => (isFull ? route.fulfill({ status: 503, body: '' }) : route.continue()));
+  for (const path of ['about', 'poll'])
+    await page.route(`**/v1/${path}`, (route) =>
+      isFull ? route.fulfill({ status: 503, body: '' }) : route.continue(),
+    );
   await page.goto(`${base}/#token=${token('ann', 'Ann')}`);
   const why = page.locator('#why-offline');
   await why.getByText('Too many people are connected: the server takes nobody else now.').waitFor();

@@ -9,8 +9,12 @@ const app = new URL('../../web/app/', import.meta.url);
 const tables = readdirSync(new URL('texts/', app));
 
 /** "marks.sent string", "left function 1" … */
-const keysOf = (table, prefix = '') => Object.entries(table).flatMap(([key, text]) =>
-  typeof text === 'object' ? keysOf(text, `${prefix}${key}.`) : `${prefix}${key} ${typeof text}${typeof text === 'function' ? ` ${text.length}` : ''}`);
+const keysOf = (table, prefix = '') =>
+  Object.entries(table).flatMap(([key, text]) =>
+    typeof text === 'object'
+      ? keysOf(text, `${prefix}${key}.`)
+      : `${prefix}${key} ${typeof text}${typeof text === 'function' ? ` ${text.length}` : ''}`,
+  );
 
 test('every language has the same keys, and a text for each', async () => {
   assert.ok(tables.length > 1);
@@ -63,7 +67,8 @@ function literals(source) {
     const inside = open.at(-1);
     if (rest === '//') at = (source.indexOf('\n', at) + 1 || source.length + 1) - 1;
     else if (rest === '/*') at = source.indexOf('*/', at) + 2;
-    else if (source[at] === '/' && BEFORE_REGEX.test(source.slice(Math.max(0, at - 20), at))) at += source.slice(at).match(/^\/(\\.|\[(\\.|[^\]])*\]|[^/\\[\n])+\//)[0].length;
+    else if (source[at] === '/' && BEFORE_REGEX.test(source.slice(Math.max(0, at - 20), at)))
+      at += source.slice(at).match(/^\/(\\.|\[(\\.|[^\]])*\]|[^/\\[\n])+\//)[0].length;
     else if (source[at] === "'" || source[at] === '"') {
       const [all] = source.slice(at).match(/^(['"])(\\.|(?!\1).)*\1/);
       found.push(all.slice(1, -1));
@@ -92,16 +97,40 @@ const WORDS = /\p{L}{2}/u;
 /** The words that somebody would read in this literal. */
 function readable(literal) {
   const isMarkup = /<\/?\w/.test(literal);
-  if (!isMarkup) return /^[“\p{Lu}]\p{Ll}+($|[ ,.…?!:])/u.test(literal) || / \p{L}+ \p{L}+.*[.?!…]$/u.test(literal) ? [literal] : [];
+  if (!isMarkup)
+    return /^[“\p{Lu}]\p{Ll}+($|[ ,.…?!:])/u.test(literal) || / \p{L}+ \p{L}+.*[.?!…]$/u.test(literal) ? [literal] : [];
   const labels = [...literal.matchAll(/(?:aria-label|title|placeholder|alt)="([^"]*)"/g)].map(([, label]) => label);
-  return [...labels, ...literal.replace(/<[^>]*>/g, '\n').replace(/^[^<]*>|<[^>]*$/g, '\n').split('\n')].filter((text) => WORDS.test(text));
+  return [
+    ...labels,
+    ...literal
+      .replace(/<[^>]*>/g, '\n')
+      .replace(/^[^<]*>|<[^>]*$/g, '\n')
+      .split('\n'),
+  ].filter((text) => WORDS.test(text));
 }
 
 // boot.js speaks when no table may have arrived.
 test('no text is outside the tables', () => {
-  assert.deepEqual(literals("a = 'one'; b = `x ${c ? `<b>${d}</b>` : 'two'} y`; // 'no'").sort(), ['<b>\0</b>', 'one', 'two', 'x \0 y']);
-  assert.deepEqual(['<b>Hello</b>', '<i title="Close">', 'Save', 'It is gone.'].flatMap(readable), ['Hello', 'Close', 'Save', 'It is gone.']);
+  assert.deepEqual(literals("a = 'one'; b = `x ${c ? `<b>${d}</b>` : 'two'} y`; // 'no'").sort(), [
+    '<b>\0</b>',
+    'one',
+    'two',
+    'x \0 y',
+  ]);
+  assert.deepEqual(['<b>Hello</b>', '<i title="Close">', 'Save', 'It is gone.'].flatMap(readable), [
+    'Hello',
+    'Close',
+    'Save',
+    'It is gone.',
+  ]);
   const files = readdirSync(app).filter((file) => file.endsWith('.js') && !['worker.js', 'boot.js'].includes(file));
-  const outside = files.flatMap((file) => literals(readFileSync(new URL(file, app), 'utf8')).flatMap(readable).map((text) => `${file}: ${text.trim()}`));
-  assert.deepEqual(outside.filter((one) => !NAMES.test(one.replace(/^\S+: /, ''))), []);
+  const outside = files.flatMap((file) =>
+    literals(readFileSync(new URL(file, app), 'utf8'))
+      .flatMap(readable)
+      .map((text) => `${file}: ${text.trim()}`),
+  );
+  assert.deepEqual(
+    outside.filter((one) => !NAMES.test(one.replace(/^\S+: /, ''))),
+    [],
+  );
 });

@@ -40,7 +40,10 @@ test('one goes offline, comes back, and has everything once', async () => {
   assert.deepEqual((await bodies(bob.page)).sort(), want);
   assert.deepEqual((await bodies(ann.page)).sort(), want);
   const order = (await bodies(bob.page)).filter((b) => b.startsWith('while away'));
-  assert.deepEqual(order, Array.from({ length: 20 }, (_, i) => `while away ${i + 1}`));
+  assert.deepEqual(
+    order,
+    Array.from({ length: 20 }, (_, i) => `while away ${i + 1}`),
+  );
   await ann.context.close();
   await bob.context.close();
 });
@@ -76,14 +79,18 @@ test('a chat whose part of the server is silent is listed, and filled in later',
     page.routeWebSocket(/v1\/ws/, (socket) => {
       const server = socket.connectToServer();
       server.onMessage((text) => {
-        const frames = text.split('\n').filter(Boolean).map((line) => JSON.parse(line));
+        const frames = text
+          .split('\n')
+          .filter(Boolean)
+          .map((line) => JSON.parse(line));
         for (const frame of frames) {
           asked += frame.type === 'chats';
           if (silent && frame.chats) frame.chats = frame.chats.map(mute);
         }
         socket.send(frames.map((frame) => JSON.stringify(frame)).join('\n'));
       });
-    }));
+    }),
+  );
   const row = jo.page.locator('.chats button');
   await row.getByText('not available now').waitFor();
   await until('it asks again', () => asked > 0);
@@ -114,7 +121,10 @@ test('history loads on scroll, and a reload shows the same', async () => {
     await page.locator('#messages').evaluate((box) => (box.scrollTop = 0));
     return (await bodies(page)).length === 120;
   });
-  assert.deepEqual(await bodies(page), Array.from({ length: 120 }, (_, i) => `note ${i + 1}`));
+  assert.deepEqual(
+    await bodies(page),
+    Array.from({ length: 120 }, (_, i) => `note ${i + 1}`),
+  );
   assert.deepEqual(page.problems, []);
   await context.close();
 });
@@ -139,16 +149,23 @@ test('a letter with 10,000 accents stays in its bubble', async () => {
   await until('both are stored', async () => (await page.locator('.bubble .meta', { hasText: '✓' }).count()) === 2);
   const clip = await page.locator('.bubble').first().boundingBox();
   const withAccents = await page.screenshot({ clip });
-  await page.locator('.bubble .body').last().evaluate((body) => {
-    body.style.height = `${body.getBoundingClientRect().height}px`; // the message above stands on it
-    body.textContent = 'e';
-  });
+  await page
+    .locator('.bubble .body')
+    .last()
+    .evaluate((body) => {
+      body.style.height = `${body.getBoundingClientRect().height}px`; // the message above stands on it
+      body.textContent = 'e';
+    });
   assert.ok(withAccents.equals(await page.screenshot({ clip })), 'the message above looks the same without them');
   await context.close();
 });
 
 test('a phone shows one thing at a time, without sideways scrolling', async () => {
-  const { context, page } = await login('frank', 'Frank', { viewport: { width: 360, height: 640 }, hasTouch: true, isMobile: true });
+  const { context, page } = await login('frank', 'Frank', {
+    viewport: { width: 360, height: 640 },
+    hasTouch: true,
+    isMobile: true,
+  });
   await startChat(page, 'grace heidi');
   await say(page, 'a'.repeat(300));
   await page.locator('.bubble .meta', { hasText: '✓' }).waitFor();
@@ -164,15 +181,19 @@ test('a phone shows one thing at a time, without sideways scrolling', async () =
 test('examples/browser.mjs talks', async () => {
   const context = await browser.newContext();
   const page = await context.newPage();
-  const module = (route) => route.fulfill({ path: new URL(route.request().url()).pathname.slice(1), contentType: 'text/javascript' });
+  const module = (route) =>
+    route.fulfill({ path: new URL(route.request().url()).pathname.slice(1), contentType: 'text/javascript' });
   await page.route(`${base}/examples/*`, module); // the edge serves web/ only, and as its root
   await page.route(`${base}/web/**`, module);
   await page.goto(base);
-  await page.evaluate(async ([url, ivan]) => {
-    const { openChat } = await import('/examples/browser.mjs');
-    const parley = openChat(url, ivan, (line) => (document.title = line));
-    await parley.send({ to: 'judy', body: 'from a page' });
-  }, [`${base.replace('http', 'ws')}/v1/ws`, token('ivan', 'Ivan')]);
+  await page.evaluate(
+    async ([url, ivan]) => {
+      const { openChat } = await import('/examples/browser.mjs');
+      const parley = openChat(url, ivan, (line) => (document.title = line));
+      await parley.send({ to: 'judy', body: 'from a page' });
+    },
+    [`${base.replace('http', 'ws')}/v1/ws`, token('ivan', 'Ivan')],
+  );
   await until('the page shows it', async () => (await page.title()) === 'Ivan: from a page');
   await context.close();
 });

@@ -7,7 +7,12 @@ import { homedir, tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { freePort, until } from '../lib/cluster.mjs';
 
-const PLACES = [...process.env.PATH.split(delimiter), join(homedir(), '.cache/parley/geckodriver/bin'), '/usr/lib/x86_64-linux-gnu/webkit2gtk-4.1', '/usr/lib/aarch64-linux-gnu/webkit2gtk-4.1'];
+const PLACES = [
+  ...process.env.PATH.split(delimiter),
+  join(homedir(), '.cache/parley/geckodriver/bin'),
+  '/usr/lib/x86_64-linux-gnu/webkit2gtk-4.1',
+  '/usr/lib/aarch64-linux-gnu/webkit2gtk-4.1',
+];
 const find = (program) => PLACES.map((place) => join(place, program)).find(existsSync);
 const ELEMENT = 'element-6066-11e4-a52e-4f735466cecf'; // so the standard calls the reference of an element
 const ANSWER_MS = 60000;
@@ -19,7 +24,13 @@ const ENGINES = {
   Firefox: {
     programs: ['geckodriver', 'firefox-esr'],
     start: (port) => [find('geckodriver'), ['--port', port, '--websocket-port', 0]],
-    capabilities: (language) => ({ 'moz:firefoxOptions': { binary: find('firefox-esr'), args: ['-headless'], prefs: { 'intl.accept_languages': language } } }),
+    capabilities: (language) => ({
+      'moz:firefoxOptions': {
+        binary: find('firefox-esr'),
+        args: ['-headless'],
+        prefs: { 'intl.accept_languages': language },
+      },
+    }),
   },
   WebKit: {
     programs: ['WebKitWebDriver', 'MiniBrowser', 'Xvfb', 'localedef'],
@@ -36,10 +47,13 @@ async function openProxy(served) {
   const proxy = createServer((request, answer) => {
     const { port, pathname, search } = new URL(request.url);
     if (!isServed(port)) return void answer.writeHead(403).end();
-    const way = ask({ host: '127.0.0.1', port: served, path: pathname + search, method: request.method, headers: request.headers }, (got) => {
-      answer.writeHead(got.statusCode, got.headers);
-      got.pipe(answer);
-    });
+    const way = ask(
+      { host: '127.0.0.1', port: served, path: pathname + search, method: request.method, headers: request.headers },
+      (got) => {
+        answer.writeHead(got.statusCode, got.headers);
+        got.pipe(answer);
+      },
+    );
     way.on('error', () => answer.destroy());
     request.pipe(way);
   });
@@ -51,10 +65,17 @@ async function openProxy(served) {
       begin(way);
       way.pipe(socket).pipe(way);
     });
-    for (const [one, other] of [[way, socket], [socket, way]]) one.on('error', () => other.destroy()).on('close', () => other.destroy());
+    for (const [one, other] of [
+      [way, socket],
+      [socket, way],
+    ])
+      one.on('error', () => other.destroy()).on('close', () => other.destroy());
   };
-  proxy.on('connect', ({ url }, socket, head) => tie(url.split(':').at(-1), socket, (way) => (socket.write('HTTP/1.1 200 OK\r\n\r\n'), way.write(head)))); // Firefox
-  proxy.on('upgrade', ({ url, rawHeaders }, socket, head) => { // WebKit
+  proxy.on('connect', ({ url }, socket, head) =>
+    tie(url.split(':').at(-1), socket, (way) => (socket.write('HTTP/1.1 200 OK\r\n\r\n'), way.write(head))),
+  ); // Firefox
+  proxy.on('upgrade', ({ url, rawHeaders }, socket, head) => {
+    // WebKit
     const { port, pathname } = new URL(url);
     const lines = rawHeaders.map((word, i) => word + (i % 2 ? '\r\n' : ': ')).join('');
     tie(port, socket, (way) => (way.write(`GET ${pathname} HTTP/1.1\r\n${lines}\r\n`), way.write(head)));
@@ -65,8 +86,15 @@ async function openProxy(served) {
 
 /** A virtual screen, for programs that have no headless mode. */
 async function openScreen() {
-  const screen = spawn('Xvfb', ['-displayfd', '3', '-screen', '0', '1280x1000x24', '-nolisten', 'tcp'], { stdio: ['ignore', 'ignore', 'ignore', 'pipe'] });
-  const [number] = await new Promise((done, fail) => (screen.stdio[3].once('data', (data) => done(String(data).split('\n'))), screen.once('exit', () => fail(new Error('no Xvfb')))));
+  const screen = spawn('Xvfb', ['-displayfd', '3', '-screen', '0', '1280x1000x24', '-nolisten', 'tcp'], {
+    stdio: ['ignore', 'ignore', 'ignore', 'pipe'],
+  });
+  const [number] = await new Promise(
+    (done, fail) => (
+      screen.stdio[3].once('data', (data) => done(String(data).split('\n'))),
+      screen.once('exit', () => fail(new Error('no Xvfb')))
+    ),
+  );
   return { screen, display: `:${number}` };
 }
 
@@ -92,15 +120,41 @@ export class Browser {
     browser.home = mkdtempSync(join(tmpdir(), 'parley-browser-'));
     const [program, args] = start(port);
     const locale = language.replace('-', '_');
-    if (engine === 'WebKit' && locale !== 'en') execFileSync('localedef', ['-i', locale, '-f', 'UTF-8', join(browser.home, locale)], { stdio: 'ignore' }); // it speaks what the system speaks
-    const env = { ...process.env, HOME: browser.home, XDG_CACHE_HOME: browser.home, XDG_DATA_HOME: browser.home, XDG_CONFIG_HOME: browser.home, DISPLAY: display, MESA_SHADER_CACHE_DISABLE: 'true', ...(locale !== 'en' && { LOCPATH: browser.home, LC_ALL: locale }) };
-    browser.programs = [spawn('setpriv', ['--pdeathsig', 'TERM', program, ...args.map(String)], { env, stdio: ['ignore', 'ignore', process.env.DRIVER_LOG ? 'inherit' : 'ignore'] }), ...(screen ? [screen] : [])];
+    if (engine === 'WebKit' && locale !== 'en')
+      execFileSync('localedef', ['-i', locale, '-f', 'UTF-8', join(browser.home, locale)], { stdio: 'ignore' }); // it speaks what the system speaks
+    const env = {
+      ...process.env,
+      HOME: browser.home,
+      XDG_CACHE_HOME: browser.home,
+      XDG_DATA_HOME: browser.home,
+      XDG_CONFIG_HOME: browser.home,
+      DISPLAY: display,
+      MESA_SHADER_CACHE_DISABLE: 'true',
+      ...(locale !== 'en' && { LOCPATH: browser.home, LC_ALL: locale }),
+    };
+    browser.programs = [
+      spawn('setpriv', ['--pdeathsig', 'TERM', program, ...args.map(String)], {
+        env,
+        stdio: ['ignore', 'ignore', process.env.DRIVER_LOG ? 'inherit' : 'ignore'],
+      }),
+      ...(screen ? [screen] : []),
+    ];
     browser.url = `http://127.0.0.1:${port}`;
-    await until(`${engine} can be driven`, () => browser.ask('GET', '/status').then(({ ready }) => ready, () => false));
+    await until(`${engine} can be driven`, () =>
+      browser.ask('GET', '/status').then(
+        ({ ready }) => ready,
+        () => false,
+      ),
+    );
     browser.proxy = await openProxy(served);
     const way = `127.0.0.1:${browser.proxy.address().port}`;
     const proxy = { proxyType: 'manual', httpProxy: way, sslProxy: way, noProxy: ['127.0.0.1'] };
-    const { sessionId, capabilities: got } = await browser.ask('POST', '/session', { capabilities: { alwaysMatch: { ...capabilities(language), proxy } } }, START_MS);
+    const { sessionId, capabilities: got } = await browser.ask(
+      'POST',
+      '/session',
+      { capabilities: { alwaysMatch: { ...capabilities(language), proxy } } },
+      START_MS,
+    );
     browser.url += `/session/${sessionId}`;
     browser.version = `${got.browserName} ${got.browserVersion}`;
     await browser.ask('POST', '/timeouts', { script: 60000, implicit: 0 });
@@ -108,7 +162,11 @@ export class Browser {
   }
 
   async ask(method, path, body = {}, ms = ANSWER_MS) {
-    const answer = await fetch(this.url + path, { method, signal: AbortSignal.timeout(ms), ...(method === 'POST' && { headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) }) });
+    const answer = await fetch(this.url + path, {
+      method,
+      signal: AbortSignal.timeout(ms),
+      ...(method === 'POST' && { headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) }),
+    });
     const { value } = await answer.json();
     if (!answer.ok) throw Object.assign(new Error(`${path}: ${value.error}: ${value.message}`), { name: value.error });
     return value;
@@ -126,10 +184,22 @@ export class Browser {
   }
   // As soon as it is there and takes it.
   #act(selector, action, fields) {
-    return until(`${selector}: ${action}`, async () => {
-      const element = await this.ask('POST', '/element', { using: 'css selector', value: selector }).catch(() => null);
-      return element && this.ask('POST', `/element/${element[ELEMENT]}/${action}`, fields).then(() => true, () => false);
-    }, 30000);
+    return until(
+      `${selector}: ${action}`,
+      async () => {
+        const element = await this.ask('POST', '/element', { using: 'css selector', value: selector }).catch(
+          () => null,
+        );
+        return (
+          element &&
+          this.ask('POST', `/element/${element[ELEMENT]}/${action}`, fields).then(
+            () => true,
+            () => false,
+          )
+        );
+      },
+      30000,
+    );
   }
   click(selector) {
     return this.#act(selector, 'click');
@@ -140,7 +210,10 @@ export class Browser {
   }
   /** Wait for an element with this text. */
   see(selector, text = '') {
-    const isThere = (one, words) => [...document.querySelectorAll(one)].some((element) => element.textContent.includes(words) && element.getClientRects().length > 0);
+    const isThere = (one, words) =>
+      [...document.querySelectorAll(one)].some(
+        (element) => element.textContent.includes(words) && element.getClientRects().length > 0,
+      );
     return until(`${selector} says "${text}"`, () => this.evaluate(isThere, selector, text).catch(() => false), 30000);
   }
   texts(selector) {

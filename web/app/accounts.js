@@ -12,9 +12,11 @@ const LATER = new Set(['busy', 'rate_limited', 'unavailable']);
 /** @param {string} type @param {Record<string, unknown>} fields @param {string} [token] */
 async function once(type, fields, token) {
   const headers = { 'Content-Type': 'application/json', ...(token && { Authorization: `Bearer ${token}` }) };
-  const answer = await fetch(`/v1/${type}`, { method: 'POST', headers, body: JSON.stringify(fields) }).then((response) => response.json()).catch(() => {
-    throw { name: 'offline', message: t.unreachable };
-  });
+  const answer = await fetch(`/v1/${type}`, { method: 'POST', headers, body: JSON.stringify(fields) })
+    .then((response) => response.json())
+    .catch(() => {
+      throw { name: 'offline', message: t.unreachable };
+    });
   if (answer.type === 'error') throw answer;
   return answer;
 }

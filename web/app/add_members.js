@@ -16,9 +16,16 @@ let chosen = [];
 let problem = '';
 let isBusy = false;
 
-const isIn = (/** @type {string} */ user) => user === model.me || chosen.includes(user) || Boolean(model.members.get(chatId)?.has(user));
+const isIn = (/** @type {string} */ user) =>
+  user === model.me || chosen.includes(user) || Boolean(model.members.get(chatId)?.has(user));
 const box = new PeopleBox({
-  id: 'add-who', list: 'add-list', label: t.nameOrId, placeholder: t.nameOrId, title: t.nameOrIdHelp, take: (user) => take(user), isLeftOut: isIn,
+  id: 'add-who',
+  list: 'add-list',
+  label: t.nameOrId,
+  placeholder: t.nameOrId,
+  title: t.nameOrIdHelp,
+  take: (user) => take(user),
+  isLeftOut: isIn,
 });
 
 /** @param {{chosen?: string[], problem?: string, isBusy?: boolean}} change */
@@ -46,7 +53,9 @@ export function openAdder({ id }) {
 async function takeTyped() {
   const user = box.text.trim().replace(/^@/, '');
   if (!user) return;
-  const named = model.names.users.filter((one) => model.names.of(one).toLowerCase() === user.toLowerCase() && !isIn(one));
+  const named = model.names.users.filter(
+    (one) => model.names.of(one).toLowerCase() === user.toLowerCase() && !isIn(one),
+  );
   if (isIn(user)) return set({ problem: t.isInGroup(model.names.of(user)) });
   if (model.names.isKnown(user) || user in model.client.me.contacts) return take(user);
   if (named.length === 1) return take(named[0]);
@@ -89,7 +98,9 @@ function submit(e) {
 // ---- the form ----
 
 /** @param {string} user */
-const chip = (user) => html`<li>${avatar({ id: user, name: model.names.of(user) })}<span dir="auto">${model.names.of(user)}</span><button class="quiet" type="button"
+const chip = (
+  user,
+) => html`<li>${avatar({ id: user, name: model.names.of(user) })}<span dir="auto">${model.names.of(user)}</span><button class="quiet" type="button"
   aria-label=${t.leaveOut(model.names.of(user))} @click=${() => set({ chosen: chosen.filter((one) => one !== user) })}>✕</button></li>`;
 
 /** @param {Chat} chat */

@@ -21,14 +21,18 @@ const AGAIN_MAX_MS = 300000; // … up to this
 const unreadable = new Set();
 
 const isOwn = (/** @type {string} */ ref) => ref.startsWith('parley:'); // the server's, and not the application's
-const isPicture = (/** @type {Attachment} */ { contentType = '', ref }) => contentType.startsWith('image/') && contentType !== 'image/svg+xml' && !unreadable.has(ref);
+const isPicture = (/** @type {Attachment} */ { contentType = '', ref }) =>
+  contentType.startsWith('image/') && contentType !== 'image/svg+xml' && !unreadable.has(ref);
 const isShown = (/** @type {Attachment} */ file) => isPicture(file) || /^(video|audio)\//.test(file.contentType ?? '');
 
 /** @param {Attachment} file @returns {{width: number, height: number}} */
 function roomOf({ width, height }) {
   const given = width && height ? { width, height } : { width: UNKNOWN.width * SIDE, height: UNKNOWN.height * SIDE };
   const scale = Math.min(1, SIDE / Math.max(given.width, given.height));
-  return { width: Math.max(SIDE_MIN, Math.round(given.width * scale)), height: Math.max(SIDE_MIN, Math.round(given.height * scale)) };
+  return {
+    width: Math.max(SIDE_MIN, Math.round(given.width * scale)),
+    height: Math.max(SIDE_MIN, Math.round(given.height * scale)),
+  };
 }
 
 const EMPTY = 'data:image/gif;base64,R0lGODlhAQABAAAAACH5BAEKAAEALAAAAAABAAEAAAICTAEAOw=='; // until the real one has come
@@ -36,7 +40,8 @@ const EMPTY = 'data:image/gif;base64,R0lGODlhAQABAAAAACH5BAEKAAEALAAAAAABAAEAAAI
 // ---- in a message ----
 
 /** @param {Attachment} file */
-const row = (file) => html`<span class="sign file"></span><span class="name" dir="auto">${file.name || t.file}</span><span class="size">${file.size ? sizeOf(file.size) : ''}</span>`;
+const row = (file) =>
+  html`<span class="sign file"></span><span class="name" dir="auto">${file.name || t.file}</span><span class="size">${file.size ? sizeOf(file.size) : ''}</span>`;
 
 /** address: of a picture that was sent from here, and is on its way. @typedef {Attachment & {address?: string}} File */
 
@@ -62,7 +67,9 @@ function one(file, small, at) {
 /** @param {Attachment} file */
 function elsewhere(file) {
   const isHere = isPicture(file) && file.ref.startsWith(`${location.origin}/`);
-  const inside = isHere ? html`<img class="picture" src=${file.ref} alt=${file.name || t.picture} loading="lazy">` : row({ ...file, name: file.name || file.ref });
+  const inside = isHere
+    ? html`<img class="picture" src=${file.ref} alt=${file.name || t.picture} loading="lazy">`
+    : row({ ...file, name: file.name || file.ref });
   return html`<a class="attachment" href=${file.ref} target="_blank" rel="noopener noreferrer">${inside}</a>`;
 }
 
@@ -71,12 +78,20 @@ export const lookOfFiles = (files = []) => files.filter(({ ref }) => unreadable.
 
 /** @param {Attachment[]} files @param {{chat: string, seq: number}} [at] */
 export const attachments = (files, at) =>
-  files.map((file, i) => (file.preview && i > 0 ? nothing : one({ ...file, name: clean(file.name ?? '') }, files[i + 1]?.preview ? files[i + 1] : undefined, at)));
+  files.map((file, i) =>
+    file.preview && i > 0
+      ? nothing
+      : one({ ...file, name: clean(file.name ?? '') }, files[i + 1]?.preview ? files[i + 1] : undefined, at),
+  );
 
 // ---- pictures come when they are near ----
 
 /** Has it come, and only cannot be shown? @param {string} url */
-const hasCome = (url) => fetch(url).then(({ ok, body }) => body?.cancel().then(() => ok) ?? ok, () => false);
+const hasCome = (url) =>
+  fetch(url).then(
+    ({ ok, body }) => body?.cancel().then(() => ok) ?? ok,
+    () => false,
+  );
 
 /** @type {Map<string, number>} ref -> pause before it is asked for again */
 const pauses = new Map();
@@ -108,13 +123,16 @@ async function load(img) {
   }
 }
 
-const watcher = new IntersectionObserver((entries) => {
-  for (const { target, isIntersecting } of entries) {
-    if (!isIntersecting) continue;
-    watcher.unobserve(target);
-    load(/** @type {HTMLImageElement} */ (target));
-  }
-}, { rootMargin: NEAR });
+const watcher = new IntersectionObserver(
+  (entries) => {
+    for (const { target, isIntersecting } of entries) {
+      if (!isIntersecting) continue;
+      watcher.unobserve(target);
+      load(/** @type {HTMLImageElement} */ (target));
+    }
+  },
+  { rootMargin: NEAR },
+);
 
 /** Call it when the conversation has been drawn. */
 export function loadPictures() {
@@ -128,7 +146,12 @@ export function loadPictures() {
 
 /** @param {string} url @param {string} name */
 function save(url, name) {
-  const link = Object.assign(document.createElement('a'), { href: url, download: name, target: '_blank', rel: 'noopener' });
+  const link = Object.assign(document.createElement('a'), {
+    href: url,
+    download: name,
+    target: '_blank',
+    rel: 'noopener',
+  });
   link.click();
 }
 
@@ -143,13 +166,18 @@ async function open(file, { chat, seq }, small) {
     };
     const inside = isPicture(file)
       ? html`<img @error=${{ handleEvent: showSmall, once: true }} src=${url} alt=${name || t.picture} width=${file.width ?? nothing} height=${file.height ?? nothing}>`
-      : contentType.startsWith('video/') ? html`<video src=${url} controls autoplay></video>` : html`<audio src=${url} controls autoplay></audio>`;
+      : contentType.startsWith('video/')
+        ? html`<video src=${url} controls autoplay></video>`
+        : html`<audio src=${url} controls autoplay></audio>`;
     const viewer = $('viewer');
     const close = () => viewer.close();
-    render(html`<header><span class="name" dir="auto">${name}</span> <span class="size">${file.size ? sizeOf(file.size) : ''}</span>
+    render(
+      html`<header><span class="name" dir="auto">${name}</span> <span class="size">${file.size ? sizeOf(file.size) : ''}</span>
       <button class="plain" type="button" @click=${() => save(url, name)}>${t.save}</button>
       <button class="quiet" type="button" aria-label=${t.close} @click=${close}>✕</button></header>
-      <div class="file" @click=${(/** @type {Event} */ e) => e.target === e.currentTarget && close()}>${inside}</div>`, viewer);
+      <div class="file" @click=${(/** @type {Event} */ e) => e.target === e.currentTarget && close()}>${inside}</div>`,
+      viewer,
+    );
     viewer.setAttribute('aria-label', name || t.file);
     viewer.onclose = () => render(nothing, viewer); // sound ends
     viewer.showModal();

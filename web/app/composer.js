@@ -36,9 +36,13 @@ function save(chat) {
     model.drafts.saved(chat, isTaken);
     model.changed();
   };
-  model.client.saveDraft(chat, draft.text, draft.replyTo || undefined).then(() => end(true), () => end(false));
+  model.client.saveDraft(chat, draft.text, draft.replyTo || undefined).then(
+    () => end(true),
+    () => end(false),
+  );
 }
-const saveFound = () => void (model.client.connection.live && model.drafts.takeFound((id) => model.client.chat(id)).forEach(save));
+const saveFound = () =>
+  void (model.client.connection.live && model.drafts.takeFound((id) => model.client.chat(id)).forEach(save));
 
 // A page that ends has no time to save anything: its next one does.
 function keepDrafts() {
@@ -151,7 +155,8 @@ export function fitText() {
   const { scrollTop } = messages; // a low box leaves them more room for a moment, and moves them
   const isEnd = isNearEnd();
   box.style.height = '';
-  if (box.scrollHeight > box.clientHeight) box.style.height = `${box.scrollHeight + box.offsetHeight - box.clientHeight}px`;
+  if (box.scrollHeight > box.clientHeight)
+    box.style.height = `${box.scrollHeight + box.offsetHeight - box.clientHeight}px`;
   messages.scrollTop = isEnd ? messages.scrollHeight : scrollTop;
 }
 
@@ -187,7 +192,10 @@ function typed(chat) {
   model.client.typing(chat.id, text !== '');
 }
 
-const lastOwn = () => model.timeline.lines.findLast(({ kind, sender, deleted, forwarded }) => kind === 'text' && sender === model.me && !deleted && !forwarded);
+const lastOwn = () =>
+  model.timeline.lines.findLast(
+    ({ kind, sender, deleted, forwarded }) => kind === 'text' && sender === model.me && !deleted && !forwarded,
+  );
 
 // Its keyboard has no Shift+Enter: Enter begins a line, and the button sends.
 const isPhone = () => matchMedia('(pointer: coarse)').matches;
@@ -229,7 +237,9 @@ export function composer(chat) {
 export function bar(chat) {
   const { words, actions } = barOf(chat) ?? {};
   if (!words) return;
-  const buttons = Object.entries(actions ?? {}).map(([label, run]) => html`<button class=${label === t.accept || label === t.unblock ? '' : 'plain'} type="button"
-    @click=${() => run().catch(complain)}>${label}</button>`);
+  const buttons = Object.entries(actions ?? {}).map(
+    ([label, run]) => html`<button class=${label === t.accept || label === t.unblock ? '' : 'plain'} type="button"
+    @click=${() => run().catch(complain)}>${label}</button>`,
+  );
   return html`<div id="answer" class="answer"><p>${words}</p><div class="actions">${buttons}</div></div>`;
 }

@@ -17,7 +17,12 @@ let timer = 0; // while there is no connection: the seconds go by
 
 async function ask() {
   try {
-    const { status } = await fetch('/v1/about', { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: '{}', signal: AbortSignal.timeout(ANSWER_MS) });
+    const { status } = await fetch('/v1/about', {
+      method: 'POST',
+      headers: { 'Content-Type': 'application/json' },
+      body: '{}',
+      signal: AbortSignal.timeout(ANSWER_MS),
+    });
     why = status === FULL ? 'serverFull' : status === TOO_MANY ? 'tooMany' : '';
   } catch {
     why = navigator.onLine ? 'serverSilent' : 'noNetwork';

@@ -28,7 +28,16 @@ const isCovered = () => $('viewer').open || (model.panel !== '' && !isWide());
 
 function readNow() {
   const { chat, isActive, timeline } = model;
-  if (!chat?.last || !isActive || isCovered() || !document.hasFocus() || !timeline.isLoaded || model.place !== '' || !isAtEnd()) return;
+  if (
+    !chat?.last ||
+    !isActive ||
+    isCovered() ||
+    !document.hasFocus() ||
+    !timeline.isLoaded ||
+    model.place !== '' ||
+    !isAtEnd()
+  )
+    return;
   const isOpened = reader !== chat.id; // then what was marked as unread is read again
   reader = chat.id;
   const now = `${chat.id} ${chat.last.seq}`;
@@ -45,7 +54,8 @@ function detail(chat) {
   const names = model.typing.map((user) => model.names.of(user));
   if (names.length > TYPING_NAMES) return t.manyTyping(names.length);
   if (names.length > 0) return t.typing(names);
-  if (chat.kind === 'direct') return stateWords(model.personNow(chat.peer)) || (model.titleOf(chat) === chat.peer ? '' : chat.peer);
+  if (chat.kind === 'direct')
+    return stateWords(model.personNow(chat.peer)) || (model.titleOf(chat) === chat.peer ? '' : chat.peer);
   return t.groupOf(model.countOf(chat));
 }
 
@@ -57,8 +67,12 @@ function head(chat) {
   return html`<header class="bar">
     <button id="back" class="quiet back" type="button" aria-label=${t.back} @click=${() => openChat('')}>‹</button>
     ${avatarOf(chat, state)}
-    <div class="who"><h2 id="chat-title" dir="auto" title=${chat.peer}>${chat.kind === 'group' ? html`<button id="about-group" type="button" aria-expanded=${model.panel === 'group'}
-      @click=${() => openPanel(model.panel === 'group' ? '' : 'group')}>${name}</button>` : name}</h2><span id="chat-detail" class="state ${style}" role="status">${detail(chat)}</span></div>
+    <div class="who"><h2 id="chat-title" dir="auto" title=${chat.peer}>${
+      chat.kind === 'group'
+        ? html`<button id="about-group" type="button" aria-expanded=${model.panel === 'group'}
+      @click=${() => openPanel(model.panel === 'group' ? '' : 'group')}>${name}</button>`
+        : name
+    }</h2><span id="chat-detail" class="state ${style}" role="status">${detail(chat)}</span></div>
     <button id="find-here" class="quiet" type="button" title=${t.search} aria-label=${t.searchHere} @click=${() => openSearch(true)}><span class="sign search"></span></button>
     <button id="chat-menu" class="quiet" type="button" title=${t.options} aria-label=${t.chatOptions} aria-haspopup="menu"
       @click=${(/** @type {Event} */ e) => openChatMenu(chat, /** @type {Element} */ (e.currentTarget))}>⋮</button>
@@ -97,7 +111,8 @@ function onScroll() {
 async function onClick(e) {
   const target = /** @type {HTMLElement} */ (e.target);
   const writer = target.closest('.sender, .bubble > .avatar');
-  if (writer && model.chat) return openMember(model.chat, writer.parentElement?.querySelector('.sender')?.getAttribute('title') ?? '', writer);
+  if (writer && model.chat)
+    return openMember(model.chat, writer.parentElement?.querySelector('.sender')?.getAttribute('title') ?? '', writer);
   const seq = target.closest('[data-go]')?.getAttribute('data-go');
   if (seq && !(await model.goTo(Number(seq)).catch(complain))) notice(t.messageGone);
 }

@@ -43,12 +43,18 @@ export const filesFor = (chat) => chosen.get(chat) ?? [];
 // ---- choosing ----
 
 /** @param {string} type */
-const isTaken = (type) => limits.fileTypes.split(' ').some((one) => one === '*' || one === type || (one.endsWith('*') && type.startsWith(one.slice(0, -1))));
+const isTaken = (type) =>
+  limits.fileTypes
+    .split(' ')
+    .some((one) => one === '*' || one === type || (one.endsWith('*') && type.startsWith(one.slice(0, -1))));
 const typeOf = (/** @type {File} */ { type }) => type.split(';')[0].toLowerCase() || 'application/octet-stream';
 
 /** @param {File} file @returns {string} '' if it can be sent */
 function wrong(file) {
-  const kinds = limits.fileTypes.split(' ').map((type) => /** @type {Record<string, string>} */ (t.fileKinds)[type] ?? type).join(', ');
+  const kinds = limits.fileTypes
+    .split(' ')
+    .map((type) => /** @type {Record<string, string>} */ (t.fileKinds)[type] ?? type)
+    .join(', ');
   if (!isTaken(typeOf(file))) return t.fileNotTaken(clean(file.name), kinds);
   if (file.size > limits.fileBytes) return t.fileTooBig(clean(file.name), sizeOf(file.size), sizeOf(limits.fileBytes));
   return file.size === 0 ? t.fileEmpty(clean(file.name)) : '';
@@ -60,9 +66,11 @@ export const readingFiles = () => reading;
 /** @param {string} chat @param {Iterable<File>} files */
 export function choose(chat, files) {
   const all = [...files];
-  const mine = (reading ?? Promise.resolve()).then(() => take(chat, all)).finally(() => {
-    if (reading === mine) reading = null;
-  });
+  const mine = (reading ?? Promise.resolve())
+    .then(() => take(chat, all))
+    .finally(() => {
+      if (reading === mine) reading = null;
+    });
   return (reading = mine);
 }
 
@@ -76,14 +84,20 @@ async function take(chat, all) {
   for (const file of good.slice(0, room)) {
     const picture = await pictureOf(file);
     const address = picture?.address ?? '';
-    chosen.set(chat, [...filesFor(chat), { file, name: clean(file.name), size: file.size, type: typeOf(file), picture, address }]);
+    chosen.set(chat, [
+      ...filesFor(chat),
+      { file, name: clean(file.name), size: file.size, type: typeOf(file), picture, address },
+    ]);
     model.changed();
   }
   $('text')?.focus();
 }
 /** @param {string} chat @param {Chosen} one */
 function leaveOut(chat, one) {
-  chosen.set(chat, filesFor(chat).filter((other) => other !== one));
+  chosen.set(
+    chat,
+    filesFor(chat).filter((other) => other !== one),
+  );
   model.changed();
   $('text')?.focus();
 }
@@ -92,10 +106,12 @@ function leaveOut(chat, one) {
 export function chosenFiles({ chat }) {
   const files = filesFor(chat);
   if (files.length === 0) return nothing;
-  return html`<ul id="chosen" class="chosen" aria-label=${t.filesToSend}>${files.map((one) => html`<li>
+  return html`<ul id="chosen" class="chosen" aria-label=${t.filesToSend}>${files.map(
+    (one) => html`<li>
     ${one.address ? html`<img src=${one.address} alt="">` : html`<span class="sign file"></span>`}
     <span class="name" dir="auto">${one.name}</span> <span class="size">${sizeOf(one.size)}</span>
-    <button class="quiet" type="button" aria-label=${t.leaveOut(one.name)} @click=${() => leaveOut(chat, one)}>✕</button></li>`)}</ul>`;
+    <button class="quiet" type="button" aria-label=${t.leaveOut(one.name)} @click=${() => leaveOut(chat, one)}>✕</button></li>`,
+  )}</ul>`;
 }
 
 /** @param {string} chat */
@@ -138,7 +154,9 @@ export function startFiles() {
     if (!hasFiles(e)) return;
     e.preventDefault();
     showDrop(false);
-    const items = [...(e.dataTransfer?.items ?? [])].filter((item) => item.kind === 'file' && !item.webkitGetAsEntry()?.isDirectory);
+    const items = [...(e.dataTransfer?.items ?? [])].filter(
+      (item) => item.kind === 'file' && !item.webkitGetAsEntry()?.isDirectory,
+    );
     const files = items.map((item) => item.getAsFile()).filter((file) => file !== null);
     if (canDrop() && files.length > 0) choose(model.openId, files);
   });
@@ -170,7 +188,13 @@ export function sendFiles(id, fields) {
   chosen.delete(fields.chat);
   const item = { id, type: 'send', fields, atMs: Date.now() };
   /** @type {Upload} */
-  const upload = { item, files, sent: 0, size: files.reduce((sum, { size }) => sum + size, 0), control: new AbortController() };
+  const upload = {
+    item,
+    files,
+    sent: 0,
+    size: files.reduce((sum, { size }) => sum + size, 0),
+    control: new AbortController(),
+  };
   uploads.push(upload);
   run(upload);
 }
@@ -192,12 +216,24 @@ async function run(upload) {
         model.changed();
       };
       const { width, height, small } = picture ?? {};
-      const stored = known ?? (await model.client.upload({ chat }, /** @type {File} */ (file), { name, contentType: type, signal, onProgress }));
+      const stored =
+        known ??
+        (await model.client.upload({ chat }, /** @type {File} */ (file), {
+          name,
+          contentType: type,
+          signal,
+          onProgress,
+        }));
       attachments.push({ ...stored, ...(width && { width, height }) });
       if (address) ownPictures.set(stored.ref, address);
       before += size;
       if (!(knownSmall || (small && isTaken(small.type))) || room-- <= 0) continue;
-      attachments.push(knownSmall ?? { ...(await model.client.upload({ chat }, /** @type {Blob} */ (small), { name, signal })), preview: true });
+      attachments.push(
+        knownSmall ?? {
+          ...(await model.client.upload({ chat }, /** @type {Blob} */ (small), { name, signal })),
+          preview: true,
+        },
+      );
     }
   } catch (error) {
     if (signal.aborted) return;
@@ -227,12 +263,22 @@ export function giveBack(item) {
   for (const one of /** @type {Attachment[]} */ (item.fields.attachments ?? [])) {
     const { ref, name = '', size = 0, contentType: type = '', width, height, preview } = one;
     if (preview) files.at(-1)?.stored?.push(one);
-    else files.push({ file: null, name, size, type, picture: width ? { width, height } : null, address: ownPictures.get(ref) ?? '', stored: [one] });
+    else
+      files.push({
+        file: null,
+        name,
+        size,
+        type,
+        picture: width ? { width, height } : null,
+        address: ownPictures.get(ref) ?? '',
+        stored: [one],
+      });
   }
   chooseAgain(item, files);
 }
 /** @param {Pending} item @param {Chosen[]} files */
-const chooseAgain = ({ fields }, files) => chosen.set(fields.chat, [...files, ...filesFor(fields.chat)].slice(0, FILES_MAX));
+const chooseAgain = ({ fields }, files) =>
+  chosen.set(fields.chat, [...files, ...filesFor(fields.chat)].slice(0, FILES_MAX));
 /** @param {Upload} upload */
 export function discard(upload) {
   upload.control.abort();

@@ -85,7 +85,8 @@ const passwordForm = () => html`<form id="login-form" novalidate @submit=${submi
   </form>
   <details><summary>${t.withToken}</summary><form id="token-form" @submit=${submitToken}>${tokenField()}<button type="submit">${t.logIn}</button></form></details>`;
 
-const tokenForm = () => html`<form id="login-form" @submit=${submitToken}><h1>parley</h1>${tokenField()}${said()}<button type="submit">${t.logIn}</button></form>`;
+const tokenForm = () =>
+  html`<form id="login-form" @submit=${submitToken}><h1>parley</h1>${tokenField()}${said()}<button type="submit">${t.logIn}</button></form>`;
 
 function draw() {
   document.title = 'parley';

@@ -61,7 +61,10 @@ export function longAgo(ms, now = Date.now()) {
 
 /** @param {Record<string, any>} rules */
 function describeRules(rules = {}) {
-  const doing = (/** @type {string} */ role) => Object.entries(t.doing).filter(([rule]) => rules[rule] === role).map(([, what]) => what);
+  const doing = (/** @type {string} */ role) =>
+    Object.entries(t.doing)
+      .filter(([rule]) => rules[rule] === role)
+      .map(([, what]) => what);
   const roles = /** @type {const} */ (['member', 'admin', 'owner']).filter((role) => doing(role).length > 0);
   const lines = roles.map((role) => t.may(t.allowed[role], doing(role)));
   return [...lines, ...(rules.keepDays || lines.length === 0 ? [t.kept(rules.keepDays ?? 0)] : [])].join('; ');
@@ -75,12 +78,22 @@ const SIZES = ['byte', 'kilobyte', 'megabyte', 'gigabyte'];
 export function sizeOf(bytes) {
   const step = bytes < 1000 ? 0 : Math.min(SIZES.length - 1, Math.floor(Math.log10(bytes) / 3));
   const value = bytes / 1000 ** step;
-  return new Intl.NumberFormat([], { style: 'unit', unit: SIZES[step], maximumFractionDigits: value < 10 && step > 0 ? 1 : 0 }).format(value);
+  return new Intl.NumberFormat([], {
+    style: 'unit',
+    unit: SIZES[step],
+    maximumFractionDigits: value < 10 && step > 0 ? 1 : 0,
+  }).format(value);
 }
 
 /** @param {Pick<Message, 'body' | 'deleted' | 'attachments'>} message */
 export function textOf({ deleted, body, attachments = [] }) {
-  return deleted ? t.deleted : body || attachments.filter(({ preview }) => !preview).map(({ name, ref }) => clean(name ?? '') || ref).join(', ');
+  return deleted
+    ? t.deleted
+    : body ||
+        attachments
+          .filter(({ preview }) => !preview)
+          .map(({ name, ref }) => clean(name ?? '') || ref)
+          .join(', ');
 }
 
 /** The name or the picture of a group is new. @param {Message} message @param {string} who */
@@ -94,15 +107,24 @@ export function describe(message, names, me) {
   const who = callOf(names, me, message.sender);
   const users = (message.users ?? []).map((user) => (user === me ? t.you : names.of(user)));
   switch (message.kind) {
-    case 'text': return textOf(message);
-    case 'created': return t.started(who, clean(message.name ?? ''));
-    case 'added': return t.added(who, users);
-    case 'removed': return t.removed(who, users);
-    case 'left': return t.left(who);
-    case 'renamed': return describeCard(message, who);
-    case 'role': return t.gaveRole(who, users, t.titles[/** @type {keyof typeof t.titles} */ (message.role ?? 'member')]);
-    case 'rules': return t.changedRules(who, describeRules(message.rules));
-    default: return '';
+    case 'text':
+      return textOf(message);
+    case 'created':
+      return t.started(who, clean(message.name ?? ''));
+    case 'added':
+      return t.added(who, users);
+    case 'removed':
+      return t.removed(who, users);
+    case 'left':
+      return t.left(who);
+    case 'renamed':
+      return describeCard(message, who);
+    case 'role':
+      return t.gaveRole(who, users, t.titles[/** @type {keyof typeof t.titles} */ (message.role ?? 'member')]);
+    case 'rules':
+      return t.changedRules(who, describeRules(message.rules));
+    default:
+      return '';
   }
 }
 

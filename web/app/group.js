@@ -29,7 +29,11 @@ const at = (/** @type {Event} */ e) => /** @type {Element} */ (e.currentTarget);
 /** @param {Chat} chat @param {Element} button */
 function rename({ id, title }, button) {
   const save = (/** @type {string} */ name) => clean(name) && model.client.rename(id, clean(name)).catch(complain);
-  openQuestion({ at: button, title: t.groupName }, { label: t.name, action: t.save, max: TITLE_MAX, value: clean(title) }, save);
+  openQuestion(
+    { at: button, title: t.groupName },
+    { label: t.name, action: t.save, max: TITLE_MAX, value: clean(title) },
+    save,
+  );
 }
 
 const SIDE = 256; // px of its picture
@@ -41,10 +45,11 @@ async function choosePicture(id) {
   await model.client.setPicture(id, { ...file, width: SIDE, height: SIDE });
 }
 /** @param {Chat} chat @param {Element} button */
-const openPicture = ({ id, picture }, button) => openMenu({ at: button, title: t.picture }, [
-  { label: t.choosePicture, run: () => choosePicture(id).catch(complain) },
-  picture && { label: t.removePicture, run: () => model.client.setPicture(id).catch(complain), isDanger: true },
-]);
+const openPicture = ({ id, picture }, button) =>
+  openMenu({ at: button, title: t.picture }, [
+    { label: t.choosePicture, run: () => choosePicture(id).catch(complain) },
+    picture && { label: t.removePicture, run: () => model.client.setPicture(id).catch(complain), isDanger: true },
+  ]);
 
 /** @param {Chat} chat */
 function head(chat) {
@@ -66,10 +71,14 @@ function pinned(chat) {
   const all = [...chat.pinnedMessages].reverse();
   const row = (/** @type {number} */ seq) => {
     const message = model.pinnedMessage(chat.id, seq);
-    const words = message ? html`<span class="top"><b dir="auto">${callOf(model.names, model.me, message.sender)}</b> <time>${when(message.tsMs ?? 0)}</time></span><span class="text" dir="auto">${textOf(message)}</span>` : t.pinnedMessage;
+    const words = message
+      ? html`<span class="top"><b dir="auto">${callOf(model.names, model.me, message.sender)}</b> <time>${when(message.tsMs ?? 0)}</time></span><span class="text" dir="auto">${textOf(message)}</span>`
+      : t.pinnedMessage;
     return html`<li><button type="button" class="found" data-found=${seq} @click=${() => openChat(chat.id, seq)}>${words}</button></li>`;
   };
-  return all.length > 0 ? html`<section aria-labelledby="pins-title"><h3 id="pins-title">${t.pinnedOnes}</h3><ul class="results">${all.map(row)}</ul></section>` : nothing;
+  return all.length > 0
+    ? html`<section aria-labelledby="pins-title"><h3 id="pins-title">${t.pinnedOnes}</h3><ul class="results">${all.map(row)}</ul></section>`
+    : nothing;
 }
 
 // ---- members ----
@@ -90,16 +99,20 @@ function listMembers({ id }) {
   const nameOf = (/** @type {string} */ user) => callOf(model.names, model.me, user);
   const all = [...(model.members.get(id) ?? [])];
   const begin = wanted.trim().toLowerCase();
-  const isWanted = (/** @type {string} */ user) => [user, nameOf(user)].some((name) => ` ${name.toLowerCase()}`.includes(` ${begin}`));
+  const isWanted = (/** @type {string} */ user) =>
+    [user, nameOf(user)].some((name) => ` ${name.toLowerCase()}`.includes(` ${begin}`));
   const shown = begin ? all.filter(([user]) => isWanted(user)) : all;
-  return model.membersEnd.get(id) ? shown : shown.sort((a, b) => RANKS[a[1]] - RANKS[b[1]] || nameOf(a[0]).localeCompare(nameOf(b[0])));
+  return model.membersEnd.get(id)
+    ? shown
+    : shown.sort((a, b) => RANKS[a[1]] - RANKS[b[1]] || nameOf(a[0]).localeCompare(nameOf(b[0])));
 }
 
 /** @param {Chat} chat @param {string} text */
 async function findMember(chat, text) {
   wanted = text;
   model.changed();
-  for (let i = 0; i < FIND_PAGES && text && text === wanted && model.membersEnd.get(chat.id); i++) await model.loadMoreMembers(chat.id);
+  for (let i = 0; i < FIND_PAGES && text && text === wanted && model.membersEnd.get(chat.id); i++)
+    await model.loadMoreMembers(chat.id);
 }
 
 /** @param {[string, Role]} member */
@@ -118,7 +131,8 @@ function members(chat) {
   const all = membersOf(chat);
   const rest = model.membersEnd.get(chat.id);
   const minute = Math.floor(Date.now() / 60000); // "5 minutes ago"
-  const look = (/** @type {[string, Role]} */ one) => guard([...one, minute, model.names.version, model.personNow(one[0])], () => member(one));
+  const look = (/** @type {[string, Role]} */ one) =>
+    guard([...one, minute, model.names.version, model.personNow(one[0])], () => member(one));
   return html`<section aria-labelledby="members-title"><div class="row"><h3 id="members-title">${t.members(model.countOf(chat))}</h3>
       <button id="add-people" class="plain" type="button" ?hidden=${!may(chat, 'add')} @click=${() => openAdder(chat)}>${t.addPeople}</button></div>
     ${may(chat, 'add') ? adder(chat) : nothing}
@@ -132,16 +146,23 @@ function members(chat) {
 
 /** @param {Chat} chat @param {keyof typeof t.rules} rule */
 function rule(chat, rule) {
-  const waits = model.client.pending.findLast(({ type, fields }) => type === 'chat.rules' && fields.chat === chat.id && fields[rule]);
+  const waits = model.client.pending.findLast(
+    ({ type, fields }) => type === 'chat.rules' && fields.chat === chat.id && fields[rule],
+  );
   const now = waits?.fields[rule] ?? chat.rules[rule] ?? 'admin';
-  const set = (/** @type {Event} */ e) => model.client.setRules(chat.id, { [rule]: /** @type {HTMLSelectElement} */ (e.target).value }).catch(complain);
-  if (!isChief(chat)) return html`<div class="row"><span>${t.rules[rule]}</span><span class="state">${t.circles[/** @type {keyof typeof t.circles} */ (now)]}</span></div>`;
-  const roles = Object.entries(t.circles).filter(([role]) => role !== 'owner' || chat.role === 'owner' || now === 'owner');
+  const set = (/** @type {Event} */ e) =>
+    model.client.setRules(chat.id, { [rule]: /** @type {HTMLSelectElement} */ (e.target).value }).catch(complain);
+  if (!isChief(chat))
+    return html`<div class="row"><span>${t.rules[rule]}</span><span class="state">${t.circles[/** @type {keyof typeof t.circles} */ (now)]}</span></div>`;
+  const roles = Object.entries(t.circles).filter(
+    ([role]) => role !== 'owner' || chat.role === 'owner' || now === 'owner',
+  );
   return html`<label class="row">${t.rules[rule]}<select data-rule=${rule} @change=${set}>${roles.map(([role, words]) => html`<option value=${role} .selected=${live(role === now)}>${words}</option>`)}</select></label>`;
 }
 
 /** @param {Chat} chat */
-const rules = (chat) => html`<section aria-labelledby="rules-title"><h3 id="rules-title">${t.whoMay}</h3>${Object.keys(t.rules).map((name) => rule(chat, /** @type {keyof typeof t.rules} */ (name)))}</section>`;
+const rules = (chat) =>
+  html`<section aria-labelledby="rules-title"><h3 id="rules-title">${t.whoMay}</h3>${Object.keys(t.rules).map((name) => rule(chat, /** @type {keyof typeof t.rules} */ (name)))}</section>`;
 
 // ---- the whole ----
 

@@ -16,7 +16,11 @@ import { isSameDay } from './format.js';
  */
 export function firstNew(messages, atStart, seen, me) {
   const isBegun = atStart || (messages[0]?.count ?? 0) <= seen; // otherwise it is further up
-  return isBegun ? messages.find(({ kind, count = 0, sender, deleted }) => kind === 'text' && !deleted && count > seen && sender !== me) : undefined;
+  return isBegun
+    ? messages.find(
+        ({ kind, count = 0, sender, deleted }) => kind === 'text' && !deleted && count > seen && sender !== me,
+      )
+    : undefined;
 }
 
 // An own message has the same key before and after the server has it.
@@ -47,7 +51,9 @@ export function linesOf({ messages, atStart, atEnd, pending, seen, me, readBy })
     before = message;
   }
   if (!atEnd && messages.length > 0) return lines; // what was written offline in a chat that is not here yet is shown
-  for (const item of pending) if (!keys.has(`own ${item.id}`)) lines.push({ key: `own ${item.id}`, type: 'pending', item });
-  if (readBy > 0 && before?.sender === me && pending.length === 0) lines.push({ key: 'read by', type: 'readBy', count: readBy });
+  for (const item of pending)
+    if (!keys.has(`own ${item.id}`)) lines.push({ key: `own ${item.id}`, type: 'pending', item });
+  if (readBy > 0 && before?.sender === me && pending.length === 0)
+    lines.push({ key: 'read by', type: 'readBy', count: readBy });
   return lines;
 }

@@ -24,7 +24,9 @@ function preview(chat) {
   if (!chat.last) return chat.unavailable ? t.notAvailable : '';
   const { kind, sender } = chat.last;
   const words = describe(chat.last, names, me);
-  return kind !== 'text' || (chat.kind === 'direct' && sender !== me) ? words : saidBy(callOf(names, me, sender), words);
+  return kind !== 'text' || (chat.kind === 'direct' && sender !== me)
+    ? words
+    : saidBy(callOf(names, me, sender), words);
 }
 
 /** @param {Chat} chat */
@@ -58,27 +60,45 @@ function row(chat, isStop) {
 function lookOf(chat) {
   const { names, client, openId, drafts, unread } = model;
   const waits = client.pending.findLast(({ fields }) => fields.chat === chat.id);
-  return [chat, unread.of(chat), model.titleOf(chat), names.version, model.personNow(chat.peer), openId === chat.id, drafts.get(chat).text, waits, isMuted(chat), new Date().toDateString()];
+  return [
+    chat,
+    unread.of(chat),
+    model.titleOf(chat),
+    names.version,
+    model.personNow(chat.peer),
+    openId === chat.id,
+    drafts.get(chat).text,
+    waits,
+    isMuted(chat),
+    new Date().toDateString(),
+  ];
 }
 
 /** @param {Chat} chat */
 const hasLeft = ({ kind, role }) => kind === 'direct' && role === 'none';
 /** @param {Chat} chat */
-const isListed = (chat) => (chat.last && !hasLeft(chat)) || chat.unavailable || chat.id === model.openId || model.client.pending.some(({ type, fields }) => type === 'send' && fields.chat === chat.id);
+const isListed = (chat) =>
+  (chat.last && !hasLeft(chat)) ||
+  chat.unavailable ||
+  chat.id === model.openId ||
+  model.client.pending.some(({ type, fields }) => type === 'send' && fields.chat === chat.id);
 
 /**
  * Pinned ones first, then the newest. Where something waits for the connection is the newest now. @param {Chat[]} chats as the client
  * has them: there a chat loses its place when its last message is deleted.
  */
 function inOrder(chats) {
-  const waiting = new Set(model.client.pending.filter(({ type, error }) => type === 'send' && !error).map(({ fields }) => fields.chat));
+  const waiting = new Set(
+    model.client.pending.filter(({ type, error }) => type === 'send' && !error).map(({ fields }) => fields.chat),
+  );
   const isNewest = (/** @type {Chat} */ { id, last, unavailable }) => waiting.has(id) || !(last || unavailable); // without anything: it begins just now
   const timeOf = (/** @type {Chat} */ chat) => (isNewest(chat) ? Number.MAX_VALUE : (chat.last?.tsMs ?? 0));
   return [...chats].sort((a, b) => Number(b.pinned) - Number(a.pinned) || timeOf(b) - timeOf(a));
 }
 
 const idOf = (/** @type {Chat} */ { id }) => id;
-const look = (/** @type {Chat} */ chat) => guard([chat.id === stop, ...lookOf(chat)], () => row(chat, chat.id === stop));
+const look = (/** @type {Chat} */ chat) =>
+  guard([chat.id === stop, ...lookOf(chat)], () => row(chat, chat.id === stop));
 
 // Up, Down, Home and End go from one chat to another.
 /** @param {KeyboardEvent} e */

@@ -19,7 +19,8 @@ const url = `${location.protocol === 'https:' ? 'wss' : 'ws'}://${location.host}
 /** @param {import('./storage.js').Keeper} storage @returns {Login | null} */
 const read = (storage) => JSON.parse(storage.getItem('login') ?? 'null');
 /** The newest login of this user: another tab may have changed the password. @param {string} user */
-const loginOf = (user) => [read(ofTab), read(ofBrowser)].filter((login) => login?.user === user).sort((a, b) => endOf(b) - endOf(a))[0];
+const loginOf = (user) =>
+  [read(ofTab), read(ofBrowser)].filter((login) => login?.user === user).sort((a, b) => endOf(b) - endOf(a))[0];
 
 /** @param {Login} login */
 function keep(login) {
@@ -61,7 +62,8 @@ const endOf = (/** @type {Login | null} */ login) => claimsOf(login?.token ?? ''
 let used = ''; // the token that this tab gave last; one tab of a browser does it for all
 
 /** @param {Login} login */
-const clientOf = ({ user, token }) => new Client({ url, user, token: () => (used = loginOf(user)?.token ?? token), name: 'page' });
+const clientOf = ({ user, token }) =>
+  new Client({ url, user, token: () => (used = loginOf(user)?.token ?? token), name: 'page' });
 
 // ---- a link ----
 
@@ -92,7 +94,9 @@ function replace(user) {
   const here = read(ofTab);
   if (!here || here.user === user) return;
   forget(here.user);
-  clientOf(here).erase().catch(() => {}); // in all tabs
+  clientOf(here)
+    .erase()
+    .catch(() => {}); // in all tabs
 }
 
 // The code stays in the address until the server has taken it, so one can load the page again if that fails.
@@ -133,7 +137,11 @@ export async function findLogin() {
     const isOver = name in t.linkProblems;
     if (isOver) cleanAddress();
     if (isOver && known?.user === user) return { login: known }; // the link by which one came is opened again
-    return { login: null, problem: /** @type {Record<string, string>} */ (t.linkProblems)[name] ?? t.loadAgain(problemWords({ name, message })) };
+    return {
+      login: null,
+      problem:
+        /** @type {Record<string, string>} */ (t.linkProblems)[name] ?? t.loadAgain(problemWords({ name, message })),
+    };
   }
 }
 

@@ -25,7 +25,8 @@ const IDLE_MS = 5 * 60000; // a page that nobody has touched for so long is not 
 
 // ---- drawing ----
 
-const page = () => html`<div id="app" class="app ${model.chat || model.nobody ? 'in-chat' : ''} ${model.panel ? 'in-panel' : ''}"><header class="said"><h1>parley</h1></header>
+const page =
+  () => html`<div id="app" class="app ${model.chat || model.nobody ? 'in-chat' : ''} ${model.panel ? 'in-panel' : ''}"><header class="said"><h1>parley</h1></header>
   <nav class="sidebar" aria-label=${t.chats}>${myself()}${starter()}${list()}</nav>${conversation()}${panel()}
   <p id="notice" class="notice" role="status">${noticed}</p></div>`;
 
@@ -54,7 +55,8 @@ function followUse() {
     if (!model.isActive && !document.hidden) setActive(true);
   };
   noteUse();
-  for (const type of ['pointerdown', 'pointermove', 'keydown', 'wheel']) addEventListener(type, noteUse, { passive: true });
+  for (const type of ['pointerdown', 'pointermove', 'keydown', 'wheel'])
+    addEventListener(type, noteUse, { passive: true });
   for (const type of ['focus', 'blur']) addEventListener(type, () => model.changed());
   document.addEventListener('visibilitychange', () => {
     setActive(!document.hidden);
@@ -103,7 +105,10 @@ async function start(login) {
   $('viewer').addEventListener('close', () => model.changed()); // the chat is in view again
   await client.connect();
   model.changed();
-  client.live().then(() => navigator.serviceWorker?.register('worker.js')).catch(() => {}); // only on https and localhost
+  client
+    .live()
+    .then(() => navigator.serviceWorker?.register('worker.js'))
+    .catch(() => {}); // only on https and localhost
 }
 
 Object.assign(document.documentElement, { lang: language, dir: direction });

@@ -19,18 +19,22 @@ let offered = [];
 let chosen = 0;
 
 /** @param {Chat} chat */
-const others = ({ id, kind, peer }) => (kind === 'direct' ? [peer] : [...(model.members.get(id)?.keys() ?? [])]).filter((user) => user && user !== model.me);
+const others = ({ id, kind, peer }) =>
+  (kind === 'direct' ? [peer] : [...(model.members.get(id)?.keys() ?? [])]).filter((user) => user && user !== model.me);
 
 // The longest first: "@Ann Lee" is not Ann.
 /** @param {Chat} chat */
 function namesOf(chat) {
-  const names = others(chat).flatMap((user) => [...new Set([model.names.publicOf(user), user])].map((name) => ({ user, name })));
+  const names = others(chat).flatMap((user) =>
+    [...new Set([model.names.publicOf(user), user])].map((name) => ({ user, name })),
+  );
   if (isChief(chat)) names.push({ user: EVERYBODY, name: EVERYBODY });
   return names.sort((a, b) => b.name.length - a.name.length);
 }
 
 /** @param {string} name */
-const called = (name) => new RegExp(`(^|\\s)@${name.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&')}(?![\\p{L}\\p{N}_])`, 'giu');
+const called = (name) =>
+  new RegExp(`(^|\\s)@${name.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&')}(?![\\p{L}\\p{N}_])`, 'giu');
 
 /** As send() and edit() of the client take it. @param {Chat} chat @param {string} text */
 export function mentionsIn(chat, text) {
@@ -55,7 +59,8 @@ let isLoading = false;
 /** @param {Chat} chat */
 async function loadRest({ id }) {
   isLoading = true;
-  for (let i = 0; i < PAGES_MAX && model.openId === id && model.membersEnd.get(id); i++) await model.loadMoreMembers(id);
+  for (let i = 0; i < PAGES_MAX && model.openId === id && model.membersEnd.get(id); i++)
+    await model.loadMoreMembers(id);
   isLoading = false;
 }
 
@@ -71,7 +76,8 @@ function offer(chat) {
   const start = begun()?.[2].toLowerCase();
   const users = start === undefined ? [] : others(chat);
   const nameOf = (/** @type {string} */ user) => model.names.publicOf(user);
-  const isTwice = (/** @type {string} */ user) => users.some((other) => other !== user && nameOf(other) === nameOf(user));
+  const isTwice = (/** @type {string} */ user) =>
+    users.some((other) => other !== user && nameOf(other) === nameOf(user));
   const names = users.filter((user) => [nameOf(user), user].some((name) => name.toLowerCase().startsWith(start ?? '')));
   offered = names.slice(0, OFFERED).map((user) => (isTwice(user) ? user : nameOf(user)));
   if (offered.some((name) => name.toLowerCase() === start)) offered = [];
@@ -108,5 +114,6 @@ export function takeKey(e) {
 export const chosenId = () => (offered.length > 0 ? `name-${chosen}` : undefined);
 
 const keepFocus = (/** @type {Event} */ e) => e.preventDefault(); // the box keeps it
-export const offeredNames = () => html`<div id="names" class="names" role="listbox" aria-label=${t.peopleToMention} ?hidden=${offered.length === 0} @mousedown=${keepFocus}
+export const offeredNames =
+  () => html`<div id="names" class="names" role="listbox" aria-label=${t.peopleToMention} ?hidden=${offered.length === 0} @mousedown=${keepFocus}
   >${offered.map((name, i) => html`<div role="option" id="name-${i}" aria-selected=${i === chosen} @click=${() => take(name)}>${name}</div>`)}</div>`;

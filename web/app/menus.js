@@ -27,7 +27,8 @@ const complainHere = (error) => error.code || complain(error);
 /** @param {Message} message @param {string} reaction */
 const hasReacted = ({ reactions = [] }, reaction) => reactions.some((one) => one.reaction === reaction && one.mine);
 /** @param {Message} message @param {string} reaction */
-export const react = (message, reaction) => model.client.react(message.chat, message.seq, reaction, !hasReacted(message, reaction)).catch(complainHere);
+export const react = (message, reaction) =>
+  model.client.react(message.chat, message.seq, reaction, !hasReacted(message, reaction)).catch(complainHere);
 
 async function copy(text = '') {
   try {
@@ -56,12 +57,18 @@ function forward({ chat, seq }, at) {
     openChat(id); // now: when the server has it, somebody may be writing elsewhere
     client.send({ chat: id, forward: { chat, seq } }).catch(complain);
   };
-  openMenu({ at, title: t.forwardTo }, client.chats.filter(({ last }) => last).map((to) => ({ label: model.fullTitleOf(to), run: () => send(to) })));
+  openMenu(
+    { at, title: t.forwardTo },
+    client.chats.filter(({ last }) => last).map((to) => ({ label: model.fullTitleOf(to), run: () => send(to) })),
+  );
 }
 
 /** @param {Chat} chat @param {Message} message @param {Element} at */
 function remove(chat, { seq, sender }, at) {
-  const run = (forMe = false) => () => model.client.remove(chat.id, seq, { forMe }).catch(complainHere);
+  const run =
+    (forMe = false) =>
+    () =>
+      model.client.remove(chat.id, seq, { forMe }).catch(complainHere);
   openMenu({ at, title: t.deleteThis }, [
     { label: t.deleteForMe, run: run(true), isDanger: true },
     (sender === model.me || isChief(chat)) && { label: t.deleteForAll, run: run(), isDanger: true },
@@ -70,7 +77,8 @@ function remove(chat, { seq, sender }, at) {
 
 /** @param {Message} message @param {Element} at */
 function report({ chat, seq }, at) {
-  const send = (/** @type {string} */ reason) => model.client.report(chat, seq, reason).then(() => notice(t.reported), complain);
+  const send = (/** @type {string} */ reason) =>
+    model.client.report(chat, seq, reason).then(() => notice(t.reported), complain);
   openQuestion({ at, title: t.reportTo }, { label: t.whatIsWrong, action: t.reportNow, max: REASON_MAX }, send);
 }
 
@@ -78,18 +86,25 @@ function report({ chat, seq }, at) {
 async function showReaders({ chat, seq }, at) {
   const { users = [], hasMore } = await model.client.who(chat, seq);
   users.forEach(({ user, name }) => model.names.learn(user, name));
-  const lines = users.map(({ user, delivered, read }) => `${model.names.of(user)}: ${t.marks[read ? 'read' : delivered ? 'delivered' : 'sent']}`);
+  const lines = users.map(
+    ({ user, delivered, read }) =>
+      `${model.names.of(user)}: ${t.marks[read ? 'read' : delivered ? 'delivered' : 'sent']}`,
+  );
   openList({ at, title: t.whoHasRead }, hasMore ? [...lines, '…'] : lines);
 }
 
 /** @param {Message} message */
-const hasThread = ({ thread, replies, seq }) => Boolean(thread || replies) || model.timeline.lines.some((one) => one.thread === seq);
+const hasThread = ({ thread, replies, seq }) =>
+  Boolean(thread || replies) || model.timeline.lines.some((one) => one.thread === seq);
 
 // The message at the beginning, and all replies to it and to each other.
 /** @param {Message} message @param {Element} at */
 async function showThread({ chat, seq, thread }, at) {
   const { messages } = await model.client.history(chat, { thread: thread || seq });
-  openList({ at, title: t.replies }, messages.map((one) => saidBy(callOf(model.names, model.me, one.sender), describe(one, model.names, model.me))));
+  openList(
+    { at, title: t.replies },
+    messages.map((one) => saidBy(callOf(model.names, model.me, one.sender), describe(one, model.names, model.me))),
+  );
 }
 
 /** @param {Element} at @param {number} seq */
@@ -99,18 +114,30 @@ export function openMessageMenu(at, seq, byFinger = false) {
   if (!chat || message?.kind !== 'text' || message.deleted) return;
   const isMine = message.sender === me;
   const isPinned = chat.pinnedMessages.includes(seq);
-  const reactions = Object.entries(t.reactionNames).map(([label, words]) => ({ label, words, isOn: hasReacted(message, label), run: () => react(message, label) }));
-  openMenu({ at, byFinger }, [
-    { label: t.reply, run: () => reply(chat, message) },
-    { label: t.copyText, run: () => copy(message.body) },
-    isMine && !message.forwarded && may(chat, 'post') && { label: t.edit, run: () => edit(chat, message) },
-    may(chat, 'pin') && { label: isPinned ? t.unpin : t.pin, run: () => client.pin(chat.id, seq, !isPinned).catch(complain) },
-    { label: t.forward, run: () => forward(message, at) },
-    hasThread(message) && { label: t.allReplies, run: () => showThread(message, at).catch(complain) },
-    isMine && { label: t.whoHasRead, run: () => showReaders(message, at).catch(complain) },
-    !isMine && { label: t.report, run: () => report(message, at) },
-    { label: t.delete, run: () => remove(chat, message, at), isDanger: true },
-  ], reactions);
+  const reactions = Object.entries(t.reactionNames).map(([label, words]) => ({
+    label,
+    words,
+    isOn: hasReacted(message, label),
+    run: () => react(message, label),
+  }));
+  openMenu(
+    { at, byFinger },
+    [
+      { label: t.reply, run: () => reply(chat, message) },
+      { label: t.copyText, run: () => copy(message.body) },
+      isMine && !message.forwarded && may(chat, 'post') && { label: t.edit, run: () => edit(chat, message) },
+      may(chat, 'pin') && {
+        label: isPinned ? t.unpin : t.pin,
+        run: () => client.pin(chat.id, seq, !isPinned).catch(complain),
+      },
+      { label: t.forward, run: () => forward(message, at) },
+      hasThread(message) && { label: t.allReplies, run: () => showThread(message, at).catch(complain) },
+      isMine && { label: t.whoHasRead, run: () => showReaders(message, at).catch(complain) },
+      !isMine && { label: t.report, run: () => report(message, at) },
+      { label: t.delete, run: () => remove(chat, message, at), isDanger: true },
+    ],
+    reactions,
+  );
 }
 
 // ---- a chat ----
@@ -123,9 +150,13 @@ function markUnread({ id }) {
 
 /** @param {Chat} chat */
 export function muteItems({ id, mutedUntilMs }) {
-  const mute = (/** @type {number} */ ms) => () => model.client.muteChat(id, ms && Math.min(Date.now() + ms, FOR_EVER_MS)).catch(complain);
+  const mute = (/** @type {number} */ ms) => () =>
+    model.client.muteChat(id, ms && Math.min(Date.now() + ms, FOR_EVER_MS)).catch(complain);
   if (mutedUntilMs > Date.now()) return [{ label: t.unmute, run: mute(0) }];
-  return [{ label: t.mute8, run: mute(8 * HOUR_MS) }, { label: t.mute, run: mute(FOR_EVER_MS) }];
+  return [
+    { label: t.mute8, run: mute(8 * HOUR_MS) },
+    { label: t.mute, run: mute(FOR_EVER_MS) },
+  ];
 }
 
 /** @param {Chat} chat @param {Element} at */
@@ -150,7 +181,8 @@ export function openChatMenu(chat, at, byFinger = false) {
 // ---- what opens them ----
 
 /** @param {EventTarget | null} target @param {string} selector */
-const closest = (target, selector) => /** @type {HTMLElement | null} */ (/** @type {Element} */ (target).closest?.(selector));
+const closest = (target, selector) =>
+  /** @type {HTMLElement | null} */ (/** @type {Element} */ (target).closest?.(selector));
 
 /** @param {EventTarget | null} target @param {boolean} byFinger @returns {boolean} false: there is no menu */
 function openAt(target, byFinger) {
@@ -172,12 +204,20 @@ function followFingers() {
     from = e;
     if (e.pointerType !== 'mouse') timer = window.setTimeout(() => openAt(e.target, true), PRESS_MS);
   });
-  document.addEventListener('pointermove', (e) => from && Math.hypot(e.clientX - from.clientX, e.clientY - from.clientY) > PRESS_PX && end());
+  document.addEventListener(
+    'pointermove',
+    (e) => from && Math.hypot(e.clientX - from.clientX, e.clientY - from.clientY) > PRESS_PX && end(),
+  );
   ['pointerup', 'pointercancel'].forEach((type) => document.addEventListener(type, end));
   document.addEventListener('scroll', end, true);
   document.addEventListener('contextmenu', (e) => {
     const byFinger = Boolean(from && from.pointerType !== 'mouse');
-    if (byFinger ? closest(e.target, '.bubble, button[data-chat]') : closest(e.target, 'button[data-chat]') && openAt(e.target, false)) e.preventDefault();
+    if (
+      byFinger
+        ? closest(e.target, '.bubble, button[data-chat]')
+        : closest(e.target, 'button[data-chat]') && openAt(e.target, false)
+    )
+      e.preventDefault();
   });
 }
 

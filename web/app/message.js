@@ -37,10 +37,16 @@ function markOf({ othersReadSeq, othersDeliveredSeq }, seq) {
 
 // Of a message without a text the quote has nothing: its files are in the message itself, if that is here.
 /** @param {import('../client/index.js').Quote} quote */
-const quotedText = ({ seq = 0, body, deleted }) => textOf({ body, deleted, ...(!body && !deleted && model.timeline.find(seq)) }) || '…';
+const quotedText = ({ seq = 0, body, deleted }) =>
+  textOf({ body, deleted, ...(!body && !deleted && model.timeline.find(seq)) }) || '…';
 
 /** @param {import('../client/index.js').Quote} quote */
-const quoted = ({ seq, sender, body, deleted }) => html`<button class="quote" type="button" data-go=${seq}><span class="who">${sender ? call(sender) : t.reply}</span><span
+const quoted = ({
+  seq,
+  sender,
+  body,
+  deleted,
+}) => html`<button class="quote" type="button" data-go=${seq}><span class="who">${sender ? call(sender) : t.reply}</span><span
   class="quoted" dir="auto">${quotedText({ seq, body, deleted })}</span></button>`;
 
 // Each paragraph runs in its own direction, so the last one may end where the time would stand.
@@ -50,8 +56,9 @@ const LEFTWARD = /[\p{Script=Arabic}\p{Script=Hebrew}]/u;
 function body(id, text, { author = '', time = '' } = {}) {
   const isCut = text.length > LONG && !whole.has(id);
   const isMixed = text.includes('\n') && LEFTWARD.test(text);
-  return html`<div class="body" dir="auto" data-time=${time && !isCut && !isMixed ? time : nothing}>${author}${linked(isCut ? `${text.slice(0, LONG)}…` : text)}${isCut
-    ? html`<button class="plain whole" type="button" @click=${() => showWhole(id)}>${t.showAll}</button>` : ''}</div>`;
+  return html`<div class="body" dir="auto" data-time=${time && !isCut && !isMixed ? time : nothing}>${author}${linked(isCut ? `${text.slice(0, LONG)}…` : text)}${
+    isCut ? html`<button class="plain whole" type="button" @click=${() => showWhole(id)}>${t.showAll}</button>` : ''
+  }</div>`;
 }
 
 /** @param {import('./files.js').Upload} upload */
@@ -63,11 +70,17 @@ function progress(upload) {
 }
 
 /** @param {Message} message */
-const reactions = (message) => html`<div class="reactions">${message.reactions?.map(({ reaction, count, mine }) => html`<button class="reaction" type="button"
-  aria-pressed=${Boolean(mine)} @click=${() => react(message, reaction)}>${reaction} ${count}</button>`)}</div>`;
+const reactions = (message) =>
+  html`<div class="reactions">${message.reactions?.map(
+    ({ reaction, count, mine }) => html`<button class="reaction" type="button"
+  aria-pressed=${Boolean(mine)} @click=${() => react(message, reaction)}>${reaction} ${count}</button>`,
+  )}</div>`;
 
 /** @param {keyof typeof MARKS | ''} mark */
-const tick = (mark) => (mark ? html` <span class="mark ${mark}" role="img" aria-label=${t.marks[mark]} title=${t.marks[mark]}>${MARKS[mark]}</span>` : nothing);
+const tick = (mark) =>
+  mark
+    ? html` <span class="mark ${mark}" role="img" aria-label=${t.marks[mark]} title=${t.marks[mark]}>${MARKS[mark]}</span>`
+    : nothing;
 
 // ---- messages ----
 
@@ -76,7 +89,19 @@ const tick = (mark) => (mark ? html` <span class="mark ${mark}" role="img" aria-
  * @param {{classes: (string | false | undefined)[], text: any, time: string, seq?: number, sender?: any, forwarded?: any, quote?: any,
  *   attachments?: any, reactions?: any, mark?: keyof typeof MARKS | '', after?: any}} parts
  */
-const bubble = ({ classes, seq, sender, forwarded, quote, text, attachments, reactions: below, time, mark = '', after }) => html`<div
+const bubble = ({
+  classes,
+  seq,
+  sender,
+  forwarded,
+  quote,
+  text,
+  attachments,
+  reactions: below,
+  time,
+  mark = '',
+  after,
+}) => html`<div
   class="bubble ${classes.filter(Boolean).join(' ')}" data-seq=${seq ?? nothing}>${sender}${forwarded}${quote}${text}${attachments}${below}<div
   class="meta">${time}${tick(mark)}</div>${after}</div>`;
 
@@ -92,14 +117,32 @@ function stored(chat, message, isNext) {
   const mark = model.isWaiting(seq) ? 'sending' : isMine ? markOf(chat, seq) : '';
   const withMark = mark ? `${time} ${MARKS[mark]}` : time;
   const isTextLast = !message.attachments?.length && !message.reactions?.length;
-  const from = !isMine && !isNext && chat.kind === 'group' && html`${avatar({ id: sender, name: names.of(sender) })}<div class="sender hue-${hue(sender)}" title=${sender}>${names.of(sender)}</div>`;
-  if (deleted) return bubble({ classes, seq, sender: from || undefined, text: body(String(seq), textOf(message), { time: withMark }), time, mark });
+  const from =
+    !isMine &&
+    !isNext &&
+    chat.kind === 'group' &&
+    html`${avatar({ id: sender, name: names.of(sender) })}<div class="sender hue-${hue(sender)}" title=${sender}>${names.of(sender)}</div>`;
+  if (deleted)
+    return bubble({
+      classes,
+      seq,
+      sender: from || undefined,
+      text: body(String(seq), textOf(message), { time: withMark }),
+      time,
+      mark,
+    });
   return bubble({
-    classes, seq, time, mark,
+    classes,
+    seq,
+    time,
+    mark,
     sender: from || undefined,
     forwarded: forwarded && html`<div class="forwarded">${t.forwardedFrom(call(forwarded.sender ?? ''))}</div>`,
     quote: quote && quoted(quote),
-    text: body(String(seq), message.body ?? '', { author: isAction ? `${names.publicOf(sender)} ` : '', time: isTextLast ? withMark : '' }),
+    text: body(String(seq), message.body ?? '', {
+      author: isAction ? `${names.publicOf(sender)} ` : '',
+      time: isTextLast ? withMark : '',
+    }),
     attachments: message.attachments && attachments(message.attachments, { chat: chat.id, seq }),
     reactions: message.reactions?.length ? reactions(message) : undefined,
     after: html`<button class="more" type="button" tabindex="-1" aria-label=${t.messageOptions} aria-haspopup="menu"
@@ -130,10 +173,14 @@ function waiting(item) {
   const { id, fields, atMs, error, delay } = item;
   const problem = error ?? delay;
   const upload = uploadOf(item);
-  const files = upload ? upload.files.map(({ name, size, type, picture }) => ({ ref: '', name, size, contentType: type, ...picture })) : fields.attachments;
+  const files = upload
+    ? upload.files.map(({ name, size, type, picture }) => ({ ref: '', name, size, contentType: type, ...picture }))
+    : fields.attachments;
   const replied = fields.replyTo && model.timeline.find(fields.replyTo);
   const time = problem ? `${clock(atMs)} ${problemWords(problem)}` : clock(atMs);
-  const again = !fields.forward && html`<button class="plain again" type="button" @click=${() => writeAgain(item)}>${t.writeAgain}</button>`;
+  const again =
+    !fields.forward &&
+    html`<button class="plain again" type="button" @click=${() => writeAgain(item)}>${t.writeAgain}</button>`;
   const actions = html`<div class="actions">${again || nothing}<button class="plain discard" type="button" @click=${() => drop(item)}>${t.discard}</button></div>`;
   return bubble({
     classes: ['mine', error && 'failed'],
@@ -151,12 +198,18 @@ function waiting(item) {
 /** @param {Chat} chat @param {import('./lines.js').Line} line */
 function draw(chat, line) {
   switch (line.type) {
-    case 'day': return html`<div class="day"><span>${day(line.ms)}</span></div>`;
-    case 'new': return html`<div class="first-new">${t.newMessages}</div>`;
-    case 'event': return html`<div class="event" data-seq=${line.message.seq}>${describe(line.message, model.names, model.me)}</div>`;
-    case 'readBy': return html`<div class="read-by">${t.readBy(line.count)}</div>`;
-    case 'pending': return waiting(line.item);
-    default: return stored(chat, line.message, line.isNext);
+    case 'day':
+      return html`<div class="day"><span>${day(line.ms)}</span></div>`;
+    case 'new':
+      return html`<div class="first-new">${t.newMessages}</div>`;
+    case 'event':
+      return html`<div class="event" data-seq=${line.message.seq}>${describe(line.message, model.names, model.me)}</div>`;
+    case 'readBy':
+      return html`<div class="read-by">${t.readBy(line.count)}</div>`;
+    case 'pending':
+      return waiting(line.item);
+    default:
+      return stored(chat, line.message, line.isNext);
   }
 }
 
@@ -165,12 +218,34 @@ function draw(chat, line) {
 function lookOf(chat, line) {
   const { names, me } = model;
   switch (line.type) {
-    case 'day': return [day(line.ms)];
-    case 'event': return [line.message, names.version];
-    case 'readBy': return [line.count];
-    case 'new': return [line.key];
-    case 'pending': return [line.item.id, line.item.error, line.item.delay?.name, uploadOf(line.item)?.sent, whole.has(line.item.id), names.version];
-    default: return [line.message, model.isWaiting(line.message.seq), line.isNext, names.version, line.message.sender === me && markOf(chat, line.message.seq), whole.has(String(line.message.seq)), line.message.quote && quotedText(line.message.quote), lookOfFiles(line.message.attachments)];
+    case 'day':
+      return [day(line.ms)];
+    case 'event':
+      return [line.message, names.version];
+    case 'readBy':
+      return [line.count];
+    case 'new':
+      return [line.key];
+    case 'pending':
+      return [
+        line.item.id,
+        line.item.error,
+        line.item.delay?.name,
+        uploadOf(line.item)?.sent,
+        whole.has(line.item.id),
+        names.version,
+      ];
+    default:
+      return [
+        line.message,
+        model.isWaiting(line.message.seq),
+        line.isNext,
+        names.version,
+        line.message.sender === me && markOf(chat, line.message.seq),
+        whole.has(String(line.message.seq)),
+        line.message.quote && quotedText(line.message.quote),
+        lookOfFiles(line.message.attachments),
+      ];
   }
 }
 
@@ -179,7 +254,15 @@ export function lines(chat) {
   const { timeline, seen, me, readBy } = model;
   const pending = [...model.pending, ...uploading()];
   const hasRead = chat.kind === 'group' && readBy.seq === chat.last?.seq;
-  const all = linesOf({ messages: timeline.lines, atStart: timeline.atStart, atEnd: timeline.atEnd, pending, seen, me, readBy: hasRead ? readBy.count : 0 });
+  const all = linesOf({
+    messages: timeline.lines,
+    atStart: timeline.atStart,
+    atEnd: timeline.atEnd,
+    pending,
+    seen,
+    me,
+    readBy: hasRead ? readBy.count : 0,
+  });
   const look = (/** @type {import('./lines.js').Line} */ line) => guard(lookOf(chat, line), () => draw(chat, line));
   return repeat(all, (/** @type {import('./lines.js').Line} */ { key }) => key, look);
 }

@@ -209,7 +209,9 @@ export class Model {
   get #namesakes() {
     const of = [this.client.chats, this.names.version];
     if (of.some((one, i) => one !== this.#shared.of[i])) {
-      const all = this.client.chats.filter(({ kind, peer }) => kind === 'direct' && peer).map(({ peer }) => this.names.of(peer).toLowerCase());
+      const all = this.client.chats
+        .filter(({ kind, peer }) => kind === 'direct' && peer)
+        .map(({ peer }) => this.names.of(peer).toLowerCase());
       const once = new Set();
       this.#shared = { of, names: new Set(all.filter((name) => once.has(name) || !once.add(name))) };
     }
@@ -262,7 +264,8 @@ export class Model {
     const around = isNew ? Math.max(1, chat?.readSeq ?? 1) : left?.seq;
     await this.#load(around ? { around, limit: 4 * PAGE } : {});
     const { timeline } = this;
-    for (let i = 0; isNew && i < LOADS_MAX && !timeline.atEnd && (timeline.lines.at(-1)?.count ?? 0) <= this.seen; i++) await this.loadNewer();
+    for (let i = 0; isNew && i < LOADS_MAX && !timeline.atEnd && (timeline.lines.at(-1)?.count ?? 0) <= this.seen; i++)
+      await this.loadNewer();
     if (timeline !== this.timeline) return;
     this.isMoving = false;
     this.place = isNew ? 'new' : left ? 'left' : 'end';
@@ -280,7 +283,8 @@ export class Model {
     timeline.expect(client.chat(openId)?.last?.seq ?? 0);
     try {
       const { messages, hasMore, from } = await client.history(openId, { limit: PAGE, ...where });
-      if (timeline === this.timeline) this.#note(where, messages.length, hasMore && from === 'device' && messages.length < PAGE);
+      if (timeline === this.timeline)
+        this.#note(where, messages.length, hasMore && from === 'device' && messages.length < PAGE);
       messages.forEach((message) => this.#learn(message));
       if (where.before) timeline.takeOlder(messages, hasMore);
       else if (where.after) timeline.takeNewer(messages, hasMore);
@@ -299,7 +303,8 @@ export class Model {
     else this.isMissing = isShort;
     if (after && count > 0) this.isMissing = false;
     if (!after && (count > 0 || !before)) this.isEndMissing = false;
-    if (isShort && this.client.connection.live) setTimeout(() => (this.isMissing || this.isEndMissing) && this.#fill(), AGAIN_MS);
+    if (isShort && this.client.connection.live)
+      setTimeout(() => (this.isMissing || this.isEndMissing) && this.#fill(), AGAIN_MS);
   }
   // What is on the screen may lack something: it comes anew, and who reads stays where they are.
   async #fill() {
@@ -440,7 +445,10 @@ export class Model {
 
   /** Was this message edited, deleted or reacted to, and the server has not confirmed it? @param {number} seq */
   isWaiting(seq) {
-    return this.client.pending.some(({ type, fields }) => fields.seq === seq && fields.chat === this.openId && /^message\.(edit|delete|react)$/.test(type));
+    return this.client.pending.some(
+      ({ type, fields }) =>
+        fields.seq === seq && fields.chat === this.openId && /^message\.(edit|delete|react)$/.test(type),
+    );
   }
 
   /** @param {string} id of the message, chosen here @param {import('../client/index.js').NewMessage} fields */

@@ -103,7 +103,8 @@ export function slips(a, b) {
     const next = [i];
     for (let j = 1; j <= b.length; j++) {
       next[j] = Math.min(row[j] + 1, next[j - 1] + 1, row[j - 1] + Number(a[i - 1] !== b[j - 1]));
-      if (i > 1 && j > 1 && a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1]) next[j] = Math.min(next[j], before[j - 2] + 1);
+      if (i > 1 && j > 1 && a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1])
+        next[j] = Math.min(next[j], before[j - 2] + 1);
     }
     [before, row] = [row, next];
   }
@@ -116,7 +117,10 @@ export function nearPeople(names, text) {
   const max = word.length <= SHORT ? 1 : SLIPS;
   const place = (/** @type {string} */ user) => {
     const all = [user, names.of(user), names.publicOf(user)].flatMap((name) => [name, ...name.split(' ')]);
-    return Math.min(...all.filter((one) => Math.abs(one.length - word.length) <= max).map((one) => slips(one.toLowerCase(), word)), max + 1);
+    return Math.min(
+      ...all.filter((one) => Math.abs(one.length - word.length) <= max).map((one) => slips(one.toLowerCase(), word)),
+      max + 1,
+    );
   };
   const found = names.users.map((user) => ({ user, at: place(user) })).filter(({ at }) => at <= max);
   return found.sort((a, b) => a.at - b.at).map(({ user }) => user);

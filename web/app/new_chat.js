@@ -16,8 +16,13 @@ import { problemWords } from './format.js';
 
 let problem = '';
 const box = new PeopleBox({
-  id: 'new-who', list: 'people', label: t.startWith, placeholder: t.talkTo, title: t.talkToHelp,
-  take: (user) => void talk(user), isLeftOut: (user) => user === model.me,
+  id: 'new-who',
+  list: 'people',
+  label: t.startWith,
+  placeholder: t.talkTo,
+  title: t.talkToHelp,
+  take: (user) => void talk(user),
+  isLeftOut: (user) => user === model.me,
 });
 
 /** @param {string} words */
@@ -43,12 +48,18 @@ async function begin(open, refused = (why) => complain(problemWords(why))) {
   }
 }
 /** @param {string} user */
-const talk = (user) => begin(() => openPerson(user), (why) => (why.name === 'no_such_user' ? openNobody(user) : complain(problemWords(why))));
+const talk = (user) =>
+  begin(
+    () => openPerson(user),
+    (why) => (why.name === 'no_such_user' ? openNobody(user) : complain(problemWords(why))),
+  );
 
 /** People with this name, if it is no id: "Ann Lee". @param {string} words */
 function calledSo(words) {
   const name = clean(words).toLowerCase();
-  return model.names.users.filter((user) => [model.names.of(user), model.names.publicOf(user)].some((one) => one.toLowerCase() === name));
+  return model.names.users.filter((user) =>
+    [model.names.of(user), model.names.publicOf(user)].some((one) => one.toLowerCase() === name),
+  );
 }
 
 /** @param {string[]} users @param {string[]} others */
@@ -81,24 +92,51 @@ async function lookUp(user) {
 async function startGroup(users) {
   const { me, names } = model;
   const others = users.filter((user) => user !== me && !isKnown(user));
-  if (model.client.connection.live) await Promise.race([Promise.all(others.map(lookUp)), new Promise((done) => setTimeout(done, NAMES_MS))]);
-  const value = [me, ...users].map((user) => names.publicOf(user)).join(', ').slice(0, TITLE_MAX);
+  if (model.client.connection.live)
+    await Promise.race([Promise.all(others.map(lookUp)), new Promise((done) => setTimeout(done, NAMES_MS))]);
+  const value = [me, ...users]
+    .map((user) => names.publicOf(user))
+    .join(', ')
+    .slice(0, TITLE_MAX);
   const missing = () => others.filter((user) => unnamed.get(user) === false);
   const note = () => {
     const unknown = others.filter((user) => unnamed.has(user) && !isKnown(user));
     if (unknown.length === 0) return nothing;
-    const words = missing().length > 0 ? missing().map((user) => t.nobodyHasId(user)).join(' ') : t.neverSeen(unknown);
-    return doubt(words, unknown, (wrong, right) => startGroup([...new Set(users.map((user) => (user === wrong ? right : user)))]));
+    const words =
+      missing().length > 0
+        ? missing()
+            .map((user) => t.nobodyHasId(user))
+            .join(' ')
+        : t.neverSeen(unknown);
+    return doubt(words, unknown, (wrong, right) =>
+      startGroup([...new Set(users.map((user) => (user === wrong ? right : user)))]),
+    );
   };
-  const create = (/** @type {string} */ name) => begin(() => openMade(() => model.client.createGroup(clean(name) || value, users)),
-    (why) => complain(missing().map((user) => t.nobodyHasId(user)).join(' ') || problemWords(why)));
-  openQuestion({ at: $('new-who'), title: t.newGroupWith(users.map((user) => names.of(user))) }, { label: t.groupName, action: t.begin, max: TITLE_MAX, value, note }, create);
+  const create = (/** @type {string} */ name) =>
+    begin(
+      () => openMade(() => model.client.createGroup(clean(name) || value, users)),
+      (why) =>
+        complain(
+          missing()
+            .map((user) => t.nobodyHasId(user))
+            .join(' ') || problemWords(why),
+        ),
+    );
+  openQuestion(
+    { at: $('new-who'), title: t.newGroupWith(users.map((user) => names.of(user))) },
+    { label: t.groupName, action: t.begin, max: TITLE_MAX, value, note },
+    create,
+  );
 }
 
 // "Ann Lee, Bob": each part is a person whom one knows by this name, an id, or several ids.
 /** @param {string} part @returns {string[]} */
 function meantBy(part) {
-  const words = part.trim().split(/\s+/).map((one) => one.replace(/^@/, '')).filter(Boolean);
+  const words = part
+    .trim()
+    .split(/\s+/)
+    .map((one) => one.replace(/^@/, ''))
+    .filter(Boolean);
   const called = words.length === 1 && isKnown(words[0]) ? [] : calledSo(words.join(' '));
   if (called.length > 1) throw new Error(t.severalCalled(words.join(' '), called));
   return called.length > 0 ? called : words;
@@ -106,7 +144,16 @@ function meantBy(part) {
 /** @param {string} text @returns {string[]} */
 function usersIn(text) {
   const parts = text.split(',').filter((part) => part.trim());
-  return [...new Set(parts.length > 1 ? parts.flatMap(meantBy) : text.split(/[\s,]+/).map((one) => one.replace(/^@/, '')).filter(Boolean))];
+  return [
+    ...new Set(
+      parts.length > 1
+        ? parts.flatMap(meantBy)
+        : text
+            .split(/[\s,]+/)
+            .map((one) => one.replace(/^@/, ''))
+            .filter(Boolean),
+    ),
+  ];
 }
 
 /** @param {Event} e */

@@ -32,7 +32,11 @@ export const isNotified = () => isMine() && Notification.permission === 'granted
 // ---- where to ring ----
 
 /** @param {ArrayBuffer} bytes */
-const toText = (bytes) => btoa(String.fromCharCode(...new Uint8Array(bytes))).replace(/\+/g, '-').replace(/\//g, '_').replace(/=+$/, '');
+const toText = (bytes) =>
+  btoa(String.fromCharCode(...new Uint8Array(bytes)))
+    .replace(/\+/g, '-')
+    .replace(/\//g, '_')
+    .replace(/=+$/, '');
 
 // A subscription is good for the key with which it was made.
 async function subscribe() {
@@ -45,7 +49,8 @@ async function subscribe() {
 }
 
 /** @param {string[]} devices */
-const remember = (devices) => ofBrowser.setItem('notified', JSON.stringify({ user: model.me, devices: [PAGE, ...devices] }));
+const remember = (devices) =>
+  ofBrowser.setItem('notified', JSON.stringify({ user: model.me, devices: [PAGE, ...devices] }));
 
 async function register() {
   if (!rings()) return remember([]);
@@ -59,7 +64,10 @@ async function register() {
 function savePlace() {
   const { settings } = model.client.me;
   const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
-  if (!settings.push?.zone) model.client.saveSettings({ ...settings, push: { ...settings.push, zone, locale: navigator.language } }).catch(() => {});
+  if (!settings.push?.zone)
+    model.client
+      .saveSettings({ ...settings, push: { ...settings.push, zone, locale: navigator.language } })
+      .catch(() => {});
 }
 
 /** Called by a click: browsers ask nobody otherwise. @param {boolean} on */
@@ -88,7 +96,8 @@ const isLookedAt = () => model.isActive && document.hasFocus();
 /** @param {Message} message */
 async function ring(message) {
   const { client, names, me } = model;
-  if (rings() || !isNotified() || isLookedAt() || message.kind !== 'text' || message.deleted || message.sender === me) return;
+  if (rings() || !isNotified() || isLookedAt() || message.kind !== 'text' || message.deleted || message.sender === me)
+    return;
   await new Promise((done) => setTimeout(done, RING_MS));
   const chat = client.chat(message.chat);
   const isMuted = chat && chat.mutedUntilMs > Date.now() && !message.mentions?.includes(me);

@@ -93,7 +93,8 @@ function turnTo({ chat = '', nobody = '', panel = '' }, at = 0) {
   model.nobody = nobody;
   if (isOther || at || panel === had) model.open(model.client.chat(chat) ? chat : '', at);
   model.changed();
-  setTimeout(() => { // it has been drawn by then
+  setTimeout(() => {
+    // it has been drawn by then
     if (panel && panel !== had) ($('find') ?? $('panel-title'))?.focus();
     else if (had && !panel && !isOther && opener?.isConnected) opener.focus();
     else if ((chat || nobody) && !panel && isWide()) $('text')?.focus();

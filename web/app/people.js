@@ -41,9 +41,11 @@ export function barOf(chat) {
     if (isDirect) actions[t.block] = () => answer(chat, false, true);
     return { words: `${who} ${t.readUnseen}`, actions };
   }
-  if (chat.kind === 'direct' && client.me.blocked.includes(chat.peer)) return { words: t.youBlocked(name), actions: { [t.unblock]: () => client.block(chat.peer, false) } };
+  if (chat.kind === 'direct' && client.me.blocked.includes(chat.peer))
+    return { words: t.youBlocked(name), actions: { [t.unblock]: () => client.block(chat.peer, false) } };
   if (chat.kind === 'group' && chat.role === 'none') return { words: t.notInGroup, actions: {} };
-  if (!may(chat, 'post')) return { words: chat.rules.post === 'owner' ? t.onlyOwnerWrites : t.onlyAdminsWrite, actions: {} };
+  if (!may(chat, 'post'))
+    return { words: chat.rules.post === 'owner' ? t.onlyOwnerWrites : t.onlyAdminsWrite, actions: {} };
 }
 
 // ---- a person ----
@@ -60,21 +62,31 @@ export const talkTo = (user) => openPerson(user).catch(complain);
 /** @param {string} user */
 function blockItem(user) {
   const isOn = model.client.me.blocked.includes(user);
-  return { label: isOn ? t.unblock : t.blockName(nameOf(user)), run: () => model.client.block(user, !isOn).catch(complain), isDanger: !isOn };
+  return {
+    label: isOn ? t.unblock : t.blockName(nameOf(user)),
+    run: () => model.client.block(user, !isOn).catch(complain),
+    isDanger: !isOn,
+  };
 }
 
 // name: what one calls them oneself; without one they are called as they call themselves.
 /** @param {string} user @param {Element} at */
 function askContactName(user, at) {
   const own = model.names.publicOf(user);
-  const save = (/** @type {string} */ name) => model.client.addContact(user, clean(name) === own ? '' : clean(name)).catch(complain);
-  openQuestion({ at, title: t.whatDoYouCall(own) }, { label: t.name, action: t.save, max: NAME_MAX, value: nameOf(user) }, save);
+  const save = (/** @type {string} */ name) =>
+    model.client.addContact(user, clean(name) === own ? '' : clean(name)).catch(complain);
+  openQuestion(
+    { at, title: t.whatDoYouCall(own) },
+    { label: t.name, action: t.save, max: NAME_MAX, value: nameOf(user) },
+    save,
+  );
 }
 
 /** @param {string} user @param {Element} at */
 function contactItems(user, at) {
   const { client } = model;
-  if (!(user in client.me.contacts)) return [{ label: t.addContact, run: () => client.addContact(user).catch(complain) }];
+  if (!(user in client.me.contacts))
+    return [{ label: t.addContact, run: () => client.addContact(user).catch(complain) }];
   return [
     { label: t.callThem, run: () => askContactName(user, at) },
     { label: t.removeContact, run: () => client.removeContact(user).catch(complain) },
@@ -94,7 +106,12 @@ export function openMember(chat, user, at) {
     isOwner && role === 'member' && { label: t.makeAdmin, run: make('admin') },
     isOwner && role === 'admin' && { label: t.makeMember, run: make('member') },
     isOwner && { label: t.makeOwnerAsk, run: () => openMenu({ at, title: t.ownerInstead(nameOf(user)) }, [pass]) },
-    isChief(chat) && role !== 'owner' && { label: t.removeMember, run: () => client.removeMembers(chat.id, [user]).catch(complain), isDanger: true },
+    isChief(chat) &&
+      role !== 'owner' && {
+        label: t.removeMember,
+        run: () => client.removeMembers(chat.id, [user]).catch(complain),
+        isDanger: true,
+      },
     blockItem(user),
   ]);
 }
@@ -105,13 +122,16 @@ export function openMember(chat, user, at) {
 export function leave(chat, at) {
   const name = model.titleOf(chat);
   const run = () => model.client.leave(chat.id).then(() => void (model.openId === chat.id && openChat('')), complain);
-  openMenu({ at, title: chat.kind === 'direct' ? t.leaveDirect(name) : t.leaveGroup(name) }, [{ label: t.leave, run, isDanger: true }]);
+  openMenu({ at, title: chat.kind === 'direct' ? t.leaveDirect(name) : t.leaveGroup(name) }, [
+    { label: t.leave, run, isDanger: true },
+  ]);
 }
 
 /** What the menu of a chat has about the people in it. @param {Chat} chat @param {Element} at */
 export function peopleItems(chat, at) {
   const leaves = { label: t.leaveAsk, run: () => leave(chat, at), isDanger: true };
-  if (chat.kind === 'direct') return chat.peer === model.me ? [] : [...contactItems(chat.peer, at), blockItem(chat.peer), leaves];
+  if (chat.kind === 'direct')
+    return chat.peer === model.me ? [] : [...contactItems(chat.peer, at), blockItem(chat.peer), leaves];
   if (chat.role === 'none') return [];
   const about = () => {
     if (model.openId !== chat.id) openChat(chat.id);

@@ -20,7 +20,11 @@ export class PeopleBox {
 
   get #offered() {
     const text = this.text.trim();
-    return this.#isOpen && text ? findPeople(model.names, text).filter((user) => !this.#o.isLeftOut(user)).slice(0, OFFERED) : [];
+    return this.#isOpen && text
+      ? findPeople(model.names, text)
+          .filter((user) => !this.#o.isLeftOut(user))
+          .slice(0, OFFERED)
+      : [];
   }
   /** @returns {string | undefined} */
   get chosen() {
@@ -74,7 +78,10 @@ export class PeopleBox {
   list() {
     const { list } = this.#o;
     const keepFocus = (/** @type {Event} */ e) => e.preventDefault();
-    const person = (/** @type {string} */ user, /** @type {number} */ i) => html`<li role="option" id="${list}-${i}" data-user=${user} aria-selected=${i === this.#at}
+    const person = (
+      /** @type {string} */ user,
+      /** @type {number} */ i,
+    ) => html`<li role="option" id="${list}-${i}" data-user=${user} aria-selected=${i === this.#at}
       @mousedown=${keepFocus} @click=${() => this.#take(user)}>${avatar({ id: user, name: model.names.of(user) })}<span><b>${model.names.of(user)}</b> ${user}</span></li>`;
     return html`<ul id=${list} class="people" role="listbox" aria-label=${t.people} ?hidden=${this.#offered.length === 0}>${this.#offered.map(person)}</ul>`;
   }

@@ -22,14 +22,25 @@ function drawn(bitmap, part, size) {
   [canvas.width, canvas.height] = size.map((side) => Math.max(1, Math.round(side)));
   const context = /** @type {CanvasRenderingContext2D} */ (canvas.getContext('2d'));
   context.imageSmoothingQuality = 'high';
-  context.drawImage(bitmap, (bitmap.width - part[0]) / 2, (bitmap.height - part[1]) / 2, part[0], part[1], 0, 0, canvas.width, canvas.height);
+  context.drawImage(
+    bitmap,
+    (bitmap.width - part[0]) / 2,
+    (bitmap.height - part[1]) / 2,
+    part[0],
+    part[1],
+    0,
+    0,
+    canvas.width,
+    canvas.height,
+  );
   return canvas;
 }
 
 /** @param {HTMLCanvasElement} canvas @param {number} [quality] @returns {Promise<Blob | null>} */
 async function packed(canvas, quality = 0.8) {
   const context = /** @type {CanvasRenderingContext2D} */ (canvas.getContext('2d'));
-  const made = (/** @type {string} */ type) => new Promise((/** @type {(blob: Blob | null) => void} */ done) => canvas.toBlob(done, type, quality));
+  const made = (/** @type {string} */ type) =>
+    new Promise((/** @type {(blob: Blob | null) => void} */ done) => canvas.toBlob(done, type, quality));
   const webp = await made('image/webp');
   if (webp?.type === 'image/webp') return webp;
   context.globalCompositeOperation = 'destination-over'; // Safari makes no WebP, and a JPEG has no transparency
@@ -73,16 +84,17 @@ const TINY_QUALITIES = [0.7, 0.5, 0.3];
 const TINY_MAX = 1024; // characters of an address in the directory
 
 /** The same as an address that has all of it. @param {File} file @returns {Promise<string>} */
-export const tinyOf = (file) => read(file, async (bitmap, side) => {
-  for (const to of TINY) {
-    for (const quality of TINY_QUALITIES) {
-      const blob = await packed(drawn(bitmap, [side, side], [to, to]), quality);
-      const address = blob ? await addressOf(blob) : '';
-      if (address && address.length <= TINY_MAX) return address;
+export const tinyOf = (file) =>
+  read(file, async (bitmap, side) => {
+    for (const to of TINY) {
+      for (const quality of TINY_QUALITIES) {
+        const blob = await packed(drawn(bitmap, [side, side], [to, to]), quality);
+        const address = blob ? await addressOf(blob) : '';
+        if (address && address.length <= TINY_MAX) return address;
+      }
     }
-  }
-  throw new Error(t.notAPicture);
-});
+    throw new Error(t.notAPicture);
+  });
 
 // ---- pictures in messages ----
 

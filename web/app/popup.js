@@ -49,13 +49,23 @@ const closeAnd = (run) => () => {
 };
 
 /** @param {Item} item */
-const button = ({ label, run, isOn, isDanger, words, user }) => html`<button type="button" class=${isDanger ? 'danger' : ''}
+const button = ({
+  label,
+  run,
+  isOn,
+  isDanger,
+  words,
+  user,
+}) => html`<button type="button" class=${isDanger ? 'danger' : ''}
   role=${isOn === undefined ? 'menuitem' : 'menuitemcheckbox'} aria-checked=${isOn ?? nothing} aria-label=${words ?? nothing}
   data-user=${user ?? nothing} @click=${closeAnd(run)}>${user ? dot(model.personNow(user)?.state) : ''}${label}</button>`;
 
 // Enter takes the first that is found.
 /** @param {string} text @param {(text: string) => void} look */
-const seeker = (text, look) => html`<input id="seek" type="search" aria-label=${t.search} placeholder=${t.search} autocomplete="off" autocapitalize="none" .value=${text}
+const seeker = (
+  text,
+  look,
+) => html`<input id="seek" type="search" aria-label=${t.search} placeholder=${t.search} autocomplete="off" autocapitalize="none" .value=${text}
   @input=${(/** @type {Event} */ e) => look(/** @type {HTMLInputElement} */ (e.target).value)}
   @keydown=${(/** @type {KeyboardEvent} */ e) => e.key === 'Enter' && !e.isComposing && $('popup').querySelector('.menu button')?.click()}>`;
 
@@ -64,7 +74,10 @@ const seeker = (text, look) => html`<input id="seek" type="search" aria-label=${
  * @param {Item[]} [first] a row of short ones above
  */
 export function openMenu(options, items, first = []) {
-  const row = first.length > 0 ? html`<div class="row" role="group" aria-label=${t.reactions}>${first.map(button)}</div>` : nothing;
+  const row =
+    first.length > 0
+      ? html`<div class="row" role="group" aria-label=${t.reactions}>${first.map(button)}</div>`
+      : nothing;
   const all = /** @type {Item[]} */ (items.filter(Boolean));
   const isLong = all.length > LONG;
   let text = '';
@@ -73,13 +86,21 @@ export function openMenu(options, items, first = []) {
     draw();
   };
   const found = () => (text.trim() ? all.filter(({ label }) => hasWords(label, text)) : all);
-  open(options, () => html`${isLong ? seeker(text, look) : nothing}<div class="menu" role="menu">${row}${found().map(button)}</div>`);
-  if (isLong && matchMedia('(pointer: coarse)').matches) /** @type {HTMLElement} */ ($('popup').querySelector('.menu button')).focus(); // no keyboard over the list
+  open(
+    options,
+    () =>
+      html`${isLong ? seeker(text, look) : nothing}<div class="menu" role="menu">${row}${found().map(button)}</div>`,
+  );
+  if (isLong && matchMedia('(pointer: coarse)').matches)
+    /** @type {HTMLElement} */ ($('popup').querySelector('.menu button')).focus(); // no keyboard over the list
 }
 
 /** Lines to read. @param {Options} options @param {string[]} lines */
 export function openList(options, lines) {
-  open(options, () => html`<ul class="lines" tabindex="0">${lines.map((line) => html`<li dir="auto">${line}</li>`)}</ul>`);
+  open(
+    options,
+    () => html`<ul class="lines" tabindex="0">${lines.map((line) => html`<li dir="auto">${line}</li>`)}</ul>`,
+  );
 }
 
 /**
@@ -92,9 +113,12 @@ export function openQuestion(options, { label, action, max, value = '', isId = f
     e.preventDefault();
     closeAnd(() => run($('popup').querySelector('input').value))();
   };
-  open(options, () => html`<form class="question" @submit=${submit}>
+  open(
+    options,
+    () => html`<form class="question" @submit=${submit}>
     ${note()}<input aria-label=${label} placeholder=${label} maxlength=${max} autocomplete="off" autocapitalize=${isId ? 'none' : nothing} value=${value}>
-    <button type="submit">${action}</button></form>`);
+    <button type="submit">${action}</button></form>`,
+  );
   $('popup').querySelector('input').select();
 }
 
@@ -120,12 +144,17 @@ export function openPasswords(options, fields, { action, isDanger = false, run }
     isBusy = false;
     draw();
   };
-  open(options, () => html`<form class="question" @submit=${submit}>
+  open(
+    options,
+    () => html`<form class="question" @submit=${submit}>
     <input name="username" autocomplete="username" value=${model.me} readonly hidden>
-    ${fields.map(({ id, label, isNew }) => html`<label for=${id}>${label}</label>
-      <input id=${id} name=${id} type="password" autocomplete=${isNew ? 'new-password' : 'current-password'} maxlength="1024" required>`)}
+    ${fields.map(
+      ({ id, label, isNew }) => html`<label for=${id}>${label}</label>
+      <input id=${id} name=${id} type="password" autocomplete=${isNew ? 'new-password' : 'current-password'} maxlength="1024" required>`,
+    )}
     <p class="problem" role="alert">${problem}</p>
-    <button type="submit" class=${isDanger ? 'danger' : ''} aria-disabled=${isBusy}>${action}</button></form>`);
+    <button type="submit" class=${isDanger ? 'danger' : ''} aria-disabled=${isBusy}>${action}</button></form>`,
+  );
   $(fields[0].id).focus();
 }
 
@@ -149,9 +178,13 @@ export function startPopup() {
   popup.addEventListener('keydown', moveFocus);
   popup.addEventListener('pointerdown', () => (awaitsPress = false));
   popup.addEventListener('close', () => model.changed());
-  popup.addEventListener('click', (/** @type {MouseEvent} */ e) => {
-    if (awaitsPress && e.detail > 0) e.stopPropagation();
-    else if (e.target === popup) popup.close(); // beside it
-  }, true);
+  popup.addEventListener(
+    'click',
+    (/** @type {MouseEvent} */ e) => {
+      if (awaitsPress && e.detail > 0) e.stopPropagation();
+      else if (e.target === popup) popup.close(); // beside it
+    },
+    true,
+  );
   model.onChange(() => popup.open && draw());
 }

@@ -25,8 +25,16 @@ let told = '';
 const personOf = (chat) => chat?.peer ?? '';
 
 function look() {
-  const listed = inView($('chats'), 'button[data-chat]').map((row) => personOf(model.client.chat(row.dataset.chat ?? '')));
-  const all = document.hidden ? [] : [personOf(model.chat), ...['popup', 'group'].flatMap((id) => inView($(id), '[data-user]')).map((item) => item.dataset.user ?? ''), ...listed];
+  const listed = inView($('chats'), 'button[data-chat]').map((row) =>
+    personOf(model.client.chat(row.dataset.chat ?? '')),
+  );
+  const all = document.hidden
+    ? []
+    : [
+        personOf(model.chat),
+        ...['popup', 'group'].flatMap((id) => inView($(id), '[data-user]')).map((item) => item.dataset.user ?? ''),
+        ...listed,
+      ];
   const users = [...new Set(all)].filter((user) => user && user !== model.me);
   lookAtFaces([model.me, ...users]);
   if (users.join() === told) return;

@@ -40,14 +40,30 @@ const setStatus = (change) => model.client.setStatus({ ...statusNow(), ...change
 /** @param {Element} at */
 function openStatus(at) {
   const { show, text, untilMs } = statusNow();
-  const shows = Object.entries(t.shows).map(([value, label]) => ({ label, isOn: value === show, run: () => setStatus({ show: /** @type {Status['show']} */ (value) }) }));
-  const ask = () => openQuestion({ at, title: t.besideName }, { label: t.text, action: t.save, max: STATUS_MAX, value: text }, (words) => setStatus({ text: words.trim() }));
-  const ends = Object.entries(t.ends).map(([minutes, label]) => ({ label, run: () => setStatus({ untilMs: Date.now() + Number(minutes) * MINUTE_MS }) }));
+  const shows = Object.entries(t.shows).map(([value, label]) => ({
+    label,
+    isOn: value === show,
+    run: () => setStatus({ show: /** @type {Status['show']} */ (value) }),
+  }));
+  const ask = () =>
+    openQuestion(
+      { at, title: t.besideName },
+      { label: t.text, action: t.save, max: STATUS_MAX, value: text },
+      (words) => setStatus({ text: words.trim() }),
+    );
+  const ends = Object.entries(t.ends).map(([minutes, label]) => ({
+    label,
+    run: () => setStatus({ untilMs: Date.now() + Number(minutes) * MINUTE_MS }),
+  }));
   const isSet = show !== 'auto' || text;
   openMenu({ at, title: t.yourStatus }, [
     ...shows,
     { label: text ? t.textIs(text) : t.textAsk, run: ask },
-    isSet && { label: untilMs ? t.endsAt(when(untilMs)) : t.endsAsk, run: () => openMenu({ at, title: t.statusEnds }, [...ends, { label: t.never, run: () => setStatus({ untilMs: 0 }) }]) },
+    isSet && {
+      label: untilMs ? t.endsAt(when(untilMs)) : t.endsAsk,
+      run: () =>
+        openMenu({ at, title: t.statusEnds }, [...ends, { label: t.never, run: () => setStatus({ untilMs: 0 }) }]),
+    },
     isSet && { label: t.clearStatus, run: () => setStatus({ show: 'auto', text: '', untilMs: 0 }) },
   ]);
 }
@@ -69,16 +85,24 @@ function openCircle(what, at) {
   const save = (/** @type {string} */ text) => saveCircle(what, { except: text.split(/[\s,]+/).filter(Boolean) });
   const question = { label: t.theirIds, action: t.save, max: EXCEPT_MAX, value: except.join(' '), isId: true };
   openMenu({ at, title: t.mayKnow(t.know[what]) }, [
-    ...Object.entries(t.knownTo).map(([circle, label]) => ({ label, isOn: circle === to, run: () => saveCircle(what, { to: /** @type {Shown['to']} */ (circle) }) })),
-    { label: except.length > 0 ? t.except(except.map(nameOf)) : t.exceptAsk, run: () => openQuestion({ at, title: t.allExcept }, question, save) },
+    ...Object.entries(t.knownTo).map(([circle, label]) => ({
+      label,
+      isOn: circle === to,
+      run: () => saveCircle(what, { to: /** @type {Shown['to']} */ (circle) }),
+    })),
+    {
+      label: except.length > 0 ? t.except(except.map(nameOf)) : t.exceptAsk,
+      run: () => openQuestion({ at, title: t.allExcept }, question, save),
+    },
   ]);
 }
 
 /** @param {Element} at */
-const openAudience = (at) => openMenu({ at, title: t.whoMayKnow }, [
-  { label: t.knowAsk(t.know.online), run: () => openCircle('online', at) },
-  { label: t.knowAsk(t.know.lastSeen), run: () => openCircle('lastSeen', at) },
-]);
+const openAudience = (at) =>
+  openMenu({ at, title: t.whoMayKnow }, [
+    { label: t.knowAsk(t.know.online), run: () => openCircle('online', at) },
+    { label: t.knowAsk(t.know.lastSeen), run: () => openCircle('lastSeen', at) },
+  ]);
 
 // ---- other people ----
 
@@ -86,14 +110,22 @@ const openAudience = (at) => openMenu({ at, title: t.whoMayKnow }, [
 function openContacts(at) {
   const users = Object.keys(model.client.me.contacts).sort((a, b) => nameOf(a).localeCompare(nameOf(b)));
   if (users.length === 0) openList({ at, title: t.contacts }, [t.noContacts]);
-  else openMenu({ at, title: t.contacts }, users.map((user) => ({ label: nameOf(user), user, run: () => talkTo(user) })));
+  else
+    openMenu(
+      { at, title: t.contacts },
+      users.map((user) => ({ label: nameOf(user), user, run: () => talkTo(user) })),
+    );
 }
 
 /** @param {Element} at */
 function openBlocked(at) {
   const { client } = model;
   if (client.me.blocked.length === 0) openList({ at, title: t.blockedPeople }, [t.nobody]);
-  else openMenu({ at, title: t.unblock }, client.me.blocked.map((user) => ({ label: nameOf(user), run: () => client.block(user, false).catch(complain) })));
+  else
+    openMenu(
+      { at, title: t.unblock },
+      client.me.blocked.map((user) => ({ label: nameOf(user), run: () => client.block(user, false).catch(complain) })),
+    );
 }
 
 // ---- the menu ----
@@ -111,7 +143,11 @@ function askName(at) {
     model.names.learn(model.me, name);
     model.changed();
   };
-  openQuestion({ at, title: t.yourName }, { label: t.name, action: t.save, max: NAME_MAX, value: nameOf(model.me) }, (name) => clean(name) && save(clean(name)).catch(complain));
+  openQuestion(
+    { at, title: t.yourName },
+    { label: t.name, action: t.save, max: NAME_MAX, value: nameOf(model.me) },
+    (name) => clean(name) && save(clean(name)).catch(complain),
+  );
 }
 
 /** @param {Element} at */
@@ -140,22 +176,35 @@ function leave(at, how = logOut) {
 const WRONG = /** @type {Record<string, string>} */ ({ denied: t.wrongPassword, rate_limited: t.tooManyTries });
 
 /** @param {Promise<void>} done */
-const inWords = (done) => done.catch((error) => {
-  throw new Error(WRONG[error.name] ?? problemWords(error));
-});
+const inWords = (done) =>
+  done.catch((error) => {
+    throw new Error(WRONG[error.name] ?? problemWords(error));
+  });
 
 /** @param {Element} at */
 function openAccount(at) {
   const old = { id: 'old-password', label: t.yourPassword };
-  const change = () => openPasswords({ at, title: t.newPassword }, [{ ...old, label: t.oldPassword }, { id: 'new-password', label: t.theNewOne, isNew: true }], {
-    action: t.changeIt,
-    run: async ([before, fresh]) => {
-      if (new TextEncoder().encode(fresh).length < PASSWORD_MIN) throw new Error(t.shortPassword(PASSWORD_MIN));
-      await inWords(changePassword(before, fresh));
-    },
-  });
-  const end = () => openPasswords({ at, title: t.deleteAccountAsk }, [old],
-    { action: t.deleteForEver, isDanger: true, run: ([password]) => inWords(deleteAccount(password)) });
+  const change = () =>
+    openPasswords(
+      { at, title: t.newPassword },
+      [
+        { ...old, label: t.oldPassword },
+        { id: 'new-password', label: t.theNewOne, isNew: true },
+      ],
+      {
+        action: t.changeIt,
+        run: async ([before, fresh]) => {
+          if (new TextEncoder().encode(fresh).length < PASSWORD_MIN) throw new Error(t.shortPassword(PASSWORD_MIN));
+          await inWords(changePassword(before, fresh));
+        },
+      },
+    );
+  const end = () =>
+    openPasswords({ at, title: t.deleteAccountAsk }, [old], {
+      action: t.deleteForEver,
+      isDanger: true,
+      run: ([password]) => inWords(deleteAccount(password)),
+    });
   openMenu({ at, title: t.accountOf(model.me) }, [
     { label: t.changePassword, run: change },
     { label: t.logOutEverywhere, run: () => leave(at, logOutEverywhere) },
@@ -166,7 +215,10 @@ function openAccount(at) {
 /** @param {Element} at */
 function openMine(at) {
   const { hideRead = false, requests = false } = model.client.me.settings;
-  const turn = () => turnNotifications(!isNotified()).catch((error) => openList({ at, title: t.noNotifications }, [problemWords(error)]));
+  const turn = () =>
+    turnNotifications(!isNotified()).catch((error) =>
+      openList({ at, title: t.noNotifications }, [problemWords(error)]),
+    );
   openMenu({ at }, [
     { label: t.yourStatusAsk, run: () => openStatus(at) },
     { label: t.yourNameAsk, run: () => askName(at) },

@@ -11,11 +11,14 @@ const OFFERED = [0, 1, 7, 30, 90, 365]; // days; 0: the server's time alone coun
 const NO_RULE = 36500; // … which one says so
 
 /** @param {Chat} chat */
-export const mayKeep = ({ kind, role, request }) => !request && (kind === 'direct' ? role !== 'none' : role === 'owner');
+export const mayKeep = ({ kind, role, request }) =>
+  !request && (kind === 'direct' ? role !== 'none' : role === 'owner');
 
 /** @param {Chat} chat */
 function daysOf({ id, rules }) {
-  const waits = model.client.pending.findLast(({ type, fields }) => type === 'chat.rules' && fields.chat === id && fields.keepDays);
+  const waits = model.client.pending.findLast(
+    ({ type, fields }) => type === 'chat.rules' && fields.chat === id && fields.keepDays,
+  );
   const days = waits?.fields.keepDays ?? rules?.keepDays ?? 0;
   return days >= NO_RULE ? 0 : days;
 }
@@ -24,15 +27,22 @@ function daysOf({ id, rules }) {
 export function openKeep(chat, at) {
   const now = daysOf(chat);
   const all = [...new Set([...OFFERED, now])].sort((a, b) => a - b);
-  const set = (/** @type {number} */ days) => () => days !== now && model.client.setRules(chat.id, { keepDays: days || NO_RULE }).catch(complain);
-  openMenu({ at, title: t.keepTitle }, all.map((days) => ({ label: t.keptFor(days), isOn: days === now, run: set(days) })));
+  const set = (/** @type {number} */ days) => () =>
+    days !== now && model.client.setRules(chat.id, { keepDays: days || NO_RULE }).catch(complain);
+  openMenu(
+    { at, title: t.keepTitle },
+    all.map((days) => ({ label: t.keptFor(days), isOn: days === now, run: set(days) })),
+  );
 }
 
 /** In the panel of a group. @param {Chat} chat */
 export function keep(chat) {
   const words = t.keptFor(daysOf(chat));
   const open = (/** @type {Event} */ e) => openKeep(chat, /** @type {Element} */ (e.currentTarget));
-  return html`<section aria-labelledby="keep-title"><h3 id="keep-title">${t.keepMessages}</h3><div class="row">${mayKeep(chat)
-    ? html`<button id="keep" class="plain" type="button" aria-haspopup="menu" @click=${open}>${words}</button>` : html`<span class="state">${words}</span>`}</div>
+  return html`<section aria-labelledby="keep-title"><h3 id="keep-title">${t.keepMessages}</h3><div class="row">${
+    mayKeep(chat)
+      ? html`<button id="keep" class="plain" type="button" aria-haspopup="menu" @click=${open}>${words}</button>`
+      : html`<span class="state">${words}</span>`
+  }</div>
     ${mayKeep(chat) ? html`<p class="note">${t.shorterLater}</p>` : nothing}</section>`;
 }

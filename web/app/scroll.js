@@ -37,7 +37,9 @@ function firstInView(box) {
 model.inView = () => {
   const box = $('messages');
   const line = box && firstInView(box);
-  return line ? { seq: Number(line.dataset.seq), px: box.scrollTop + box.offsetTop - line.offsetTop } : { seq: 0, px: 0 };
+  return line
+    ? { seq: Number(line.dataset.seq), px: box.scrollTop + box.offsetTop - line.offsetTop }
+    : { seq: 0, px: 0 };
 };
 
 /** @returns {() => void} call it when the conversation has been drawn */
@@ -63,7 +65,9 @@ function goToPlace(box) {
   const { place, left, openId } = model;
   const { seq, px } = (place === 'left' && left.get(openId)) || { seq: place, px: 0 };
   model.place = '';
-  const line = /** @type {HTMLElement | null} */ (place === 'end' ? null : box.querySelector(place === 'new' ? '.first-new' : `[data-seq="${seq}"]`));
+  const line = /** @type {HTMLElement | null} */ (
+    place === 'end' ? null : box.querySelector(place === 'new' ? '.first-new' : `[data-seq="${seq}"]`)
+  );
   if (!line) {
     box.scrollTop = box.scrollHeight;
   } else if (place === 'left') {
@@ -72,7 +76,14 @@ function goToPlace(box) {
     line.scrollIntoView({ block: 'start' }); // below the day
   } else {
     line.scrollIntoView({ block: 'center' });
-    line.animate([{ boxShadow: '0 0 0 4px var(--accent)' }, { boxShadow: '0 0 0 4px var(--accent)', offset: 0.6 }, { boxShadow: '0 0 0 4px transparent' }], 2500);
+    line.animate(
+      [
+        { boxShadow: '0 0 0 4px var(--accent)' },
+        { boxShadow: '0 0 0 4px var(--accent)', offset: 0.6 },
+        { boxShadow: '0 0 0 4px transparent' },
+      ],
+      2500,
+    );
   }
 }
 

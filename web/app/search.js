@@ -32,10 +32,12 @@ const scope = () => (isHere ? model.openId : '');
 const wanted = () => `${limit} ${scope()} ${words.trim()}`;
 
 // A new device has no messages yet but those that the list of chats shows.
-const lastOnes = () => model.client.chats.flatMap(({ id, last }) => {
-  const isFound = last?.kind === 'text' && (!isHere || id === model.openId) && hasWords((last.body ?? '').slice(0, LOOKED), words);
-  return isFound ? [last] : [];
-});
+const lastOnes = () =>
+  model.client.chats.flatMap(({ id, last }) => {
+    const isFound =
+      last?.kind === 'text' && (!isHere || id === model.openId) && hasWords((last.body ?? '').slice(0, LOOKED), words);
+    return isFound ? [last] : [];
+  });
 
 async function search() {
   const key = wanted();
@@ -48,7 +50,8 @@ async function search() {
     const messages = words.trim() ? await model.client.search(words, { limit, ...(scope() && { chat: scope() }) }) : [];
     const known = new Set(messages.map(({ chat, seq }) => `${chat} ${seq}`));
     const others = messages.length < limit ? lastOnes().filter(({ chat, seq }) => !known.has(`${chat} ${seq}`)) : [];
-    if (key === wanted()) found = [...messages, ...others].sort((a, b) => (b.tsMs ?? 0) - (a.tsMs ?? 0)).slice(0, limit);
+    if (key === wanted())
+      found = [...messages, ...others].sort((a, b) => (b.tsMs ?? 0) - (a.tsMs ?? 0)).slice(0, limit);
   } catch (error) {
     problem = problemWords(/** @type {Error} */ (error));
   }
@@ -115,12 +118,15 @@ function result({ chat: id, seq, sender, tsMs = 0, body = '' }) {
 }
 
 /** @param {import('../client/index.js').Chat} chat */
-const chatFound = (chat) => html`<li><button type="button" class="found chat" @click=${() => openChat(chat.id)}>${avatarOf(chat)}<b
+const chatFound = (
+  chat,
+) => html`<li><button type="button" class="found chat" @click=${() => openChat(chat.id)}>${avatarOf(chat)}<b
   dir="auto">${marked(model.titleOf(chat))}</b></button></li>`;
 
 function rest() {
-  if (!words.trim() || found.length === 0 && !isHere) return nothing;
-  if (found.length >= limit && !older.beforeMs) return html`<button id="find-more" class="plain wide" type="button" @click=${() => look({ limit: limit + PAGE })}>${t.more}</button>`;
+  if (!words.trim() || (found.length === 0 && !isHere)) return nothing;
+  if (found.length >= limit && !older.beforeMs)
+    return html`<button id="find-more" class="plain wide" type="button" @click=${() => look({ limit: limit + PAGE })}>${t.more}</button>`;
   if (!isHere) return nothing;
   const upTo = older.beforeMs ? t.lookedSince(day(older.beforeMs)) : '';
   return html`<p class="note">${older.hasMore ? upTo : t.lookedAll}</p><button id="find-older" class="plain wide" type="button" ?hidden=${!older.hasMore} ?disabled=${older.isBusy}
@@ -143,8 +149,10 @@ export function find() {
   const { chat } = model;
   if (!chat && isHere) look({ isHere: false });
   search(); // another chat may be open
-  const drawn = (/** @type {Message} */ message) => guard([message, words, isHere, model.names.version], () => result(message));
-  const choice = (/** @type {boolean} */ here, /** @type {string} */ label) => html`<label><input type="radio" name="scope" .checked=${live(isHere === here)} @change=${() => look({ isHere: here })}>${label}</label>`;
+  const drawn = (/** @type {Message} */ message) =>
+    guard([message, words, isHere, model.names.version], () => result(message));
+  const choice = (/** @type {boolean} */ here, /** @type {string} */ label) =>
+    html`<label><input type="radio" name="scope" .checked=${live(isHere === here)} @change=${() => look({ isHere: here })}>${label}</label>`;
   return html`<form class="find" role="search" @submit=${submit}>
       <input id="find" type="search" placeholder=${t.search} aria-label=${t.searchFor} autocomplete="off" enterkeyhint="search" .value=${live(words)}
         @input=${(/** @type {Event} */ e) => look({ words: /** @type {HTMLInputElement} */ (e.target).value })}>

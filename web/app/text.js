@@ -28,7 +28,8 @@ function addressOf(found) {
 }
 
 /** @param {string} address as people write it */
-const hrefOf = (address) => (/^https?:/i.test(address) ? address : /^www\./i.test(address) ? `https://${address}` : `mailto:${address}`);
+const hrefOf = (address) =>
+  /^https?:/i.test(address) ? address : /^www\./i.test(address) ? `https://${address}` : `mailto:${address}`;
 
 /** The text, with its web and mail addresses as links. @param {string} text */
 export function linked(text) {
@@ -36,7 +37,10 @@ export function linked(text) {
   let end = 0;
   for (const { 0: found, index } of text.matchAll(LINK)) {
     const address = addressOf(found);
-    parts.push(text.slice(end, index), html`<a href=${hrefOf(address)} target="_blank" rel="noopener noreferrer">${address}</a>`);
+    parts.push(
+      text.slice(end, index),
+      html`<a href=${hrefOf(address)} target="_blank" rel="noopener noreferrer">${address}</a>`,
+    );
     end = index + address.length;
   }
   return [...parts, text.slice(end)];
@@ -50,10 +54,14 @@ export const hue = (id) => [...id].reduce((h, c) => (h * 31 + (c.codePointAt(0) 
 
 const DOTS = new Set(['online', 'away', 'busy']);
 /** How somebody is, beside their name. Of whom nothing is known, nothing is shown. @param {string} [state] */
-export const dot = (state = '') => (DOTS.has(state) ? html`<span class="dot ${state}" role="img" aria-label=${t.states[/** @type {'online'} */ (state)]}></span>` : '');
+export const dot = (state = '') =>
+  DOTS.has(state)
+    ? html`<span class="dot ${state}" role="img" aria-label=${t.states[/** @type {'online'} */ (state)]}></span>`
+    : '';
 
 /** Of a group: attachments.js loads it when it is near. @param {string} chat @param {{seq: number, ref: string}} picture */
-const groupFace = (chat, { seq, ref }) => html`<img class="face-picture" alt="" data-ref=${ref} data-chat=${chat} data-at=${seq}>`;
+const groupFace = (chat, { seq, ref }) =>
+  html`<img class="face-picture" alt="" data-ref=${ref} data-chat=${chat} data-at=${seq}>`;
 
 /**
  * The picture, over an initial that is there until it has come. id gives the colour, which stays when the name changes. Groups have
@@ -63,13 +71,22 @@ const groupFace = (chat, { seq, ref }) => html`<img class="face-picture" alt="" 
 export function avatar({ id, name, isGroup = false, state, picture }) {
   const letter = [...name.replace(/^[^\p{L}\p{N}]+/u, '')][0] ?? [...name][0] ?? '?';
   const face = isGroup ? '' : model.names.faceOf(id);
-  return html`<div class="avatar hue-${hue(id)} ${isGroup ? 'group' : ''}"><span aria-hidden="true">${letter}</span>${face ? html`<img class="face-picture" alt="" src=${face}>` : ''}${
-    repeat(picture ? [picture] : [], ({ ref }) => ref, (one) => groupFace(id, one))}${dot(state)}</div>`;
+  return html`<div class="avatar hue-${hue(id)} ${isGroup ? 'group' : ''}"><span aria-hidden="true">${letter}</span>${face ? html`<img class="face-picture" alt="" src=${face}>` : ''}${repeat(
+    picture ? [picture] : [],
+    ({ ref }) => ref,
+    (one) => groupFace(id, one),
+  )}${dot(state)}</div>`;
 }
 
 /** @param {import('../client/index.js').Chat} chat @param {string} [state] how the other person is */
 export const avatarOf = (chat, state) =>
-  avatar({ id: chat.peer || chat.id, name: model.titleOf(chat), isGroup: chat.kind === 'group', state, picture: chat.picture });
+  avatar({
+    id: chat.peer || chat.id,
+    name: model.titleOf(chat),
+    isGroup: chat.kind === 'group',
+    state,
+    picture: chat.picture,
+  });
 
 // ---- sentences that go away ----
 

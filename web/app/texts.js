@@ -9,7 +9,9 @@ const OTHERS = { ar: () => import('./texts/ar.js') };
 
 /** @param {readonly string[]} wanted as in navigator.languages @returns {string} */
 export function choose(wanted) {
-  const known = wanted.map((tag) => tag.toLowerCase().split('-')[0]).find((language) => language === 'en' || language in OTHERS);
+  const known = wanted
+    .map((tag) => tag.toLowerCase().split('-')[0])
+    .find((language) => language === 'en' || language in OTHERS);
   return known ?? 'en';
 }
 
@@ -22,13 +24,19 @@ export const { direction } = table;
 
 // What people write may run in the other direction. Inside a sentence it is set apart, so that the words around it keep their order.
 const LEFTWARD = /[\p{Script=Arabic}\p{Script=Hebrew}\p{Script=Syriac}\p{Script=Thaana}\p{Script=Nko}]/u;
-const RIGHTWARD = /[\p{Script=Latin}\p{Script=Greek}\p{Script=Cyrillic}\p{Script=Han}\p{Script=Hangul}\p{Script=Hiragana}\p{Script=Katakana}\p{Script=Devanagari}\p{Script=Thai}]/u;
+const RIGHTWARD =
+  /[\p{Script=Latin}\p{Script=Greek}\p{Script=Cyrillic}\p{Script=Han}\p{Script=Hangul}\p{Script=Hiragana}\p{Script=Katakana}\p{Script=Devanagari}\p{Script=Thai}]/u;
 /** @param {any} value @returns {any} */
 function apart(value) {
   if (Array.isArray(value)) return value.map(apart);
-  return typeof value === 'string' && (table.direction === 'rtl' ? RIGHTWARD : LEFTWARD).test(value) ? `\u2068${value}\u2069` : value;
+  return typeof value === 'string' && (table.direction === 'rtl' ? RIGHTWARD : LEFTWARD).test(value)
+    ? `\u2068${value}\u2069`
+    : value;
 }
 
 /** @param {any} text */
-const ready = (text) => (typeof text === 'function' ? (/** @type {any[]} */ ...values) => text(...values.map(apart)) : text);
-export const t = /** @type {Texts} */ (Object.fromEntries(Object.entries(table).map(([key, text]) => [key, ready(text)])));
+const ready = (text) =>
+  typeof text === 'function' ? (/** @type {any[]} */ ...values) => text(...values.map(apart)) : text;
+export const t = /** @type {Texts} */ (
+  Object.fromEntries(Object.entries(table).map(([key, text]) => [key, ready(text)]))
+);

@@ -52,7 +52,10 @@ export class Timeline {
   /** @param {Message[]} page @param {boolean} hasNewer */
   takeNewer(page, hasNewer) {
     const { last } = this;
-    this.#put([...this.lines, ...page.filter(({ seq }) => seq > last)], page.at(-1)?.seq ?? (hasNewer ? last : Infinity));
+    this.#put(
+      [...this.lines, ...page.filter(({ seq }) => seq > last)],
+      page.at(-1)?.seq ?? (hasNewer ? last : Infinity),
+    );
     this.#trimStart();
   }
 
@@ -88,7 +91,8 @@ export class Timeline {
   change(message) {
     if (this.isLoading) this.#news.set(message.seq, message);
     const at = this.lines.findIndex(({ seq }) => seq === message.seq);
-    if (at >= 0) this.lines = this.lines.with?.(at, message) ?? this.lines.map((line, i) => (i === at ? message : line));
+    if (at >= 0)
+      this.lines = this.lines.with?.(at, message) ?? this.lines.map((line, i) => (i === at ? message : line));
   }
 
   /** @param {number} seq */

@@ -32,10 +32,17 @@ async function lookUpSmall(user) {
 
 /** @param {string} words @param {string[]} users who are not known @param {(wrong: string, right: string) => void} choose */
 export function doubt(words, users, choose) {
-  const offer = (/** @type {string} */ user) => nearPeople(model.names, user).filter((one) => one !== model.me).slice(0, NEAR).map((one) => html`<button class="plain" type="button"
-    data-user=${one} @click=${() => choose(user, one)}>${model.names.of(one)} (${one})</button>`);
+  const offer = (/** @type {string} */ user) =>
+    nearPeople(model.names, user)
+      .filter((one) => one !== model.me)
+      .slice(0, NEAR)
+      .map(
+        (one) => html`<button class="plain" type="button"
+    data-user=${one} @click=${() => choose(user, one)}>${model.names.of(one)} (${one})</button>`,
+      );
   const near = users.flatMap(offer);
-  for (const user of users) lookUpSmall(user).catch(({ name }) => name === 'offline' && asked.delete(user.toLowerCase())); // a later drawing asks again
+  for (const user of users)
+    lookUpSmall(user).catch(({ name }) => name === 'offline' && asked.delete(user.toLowerCase())); // a later drawing asks again
   return html`<div class="doubt" role="status"><p>${words}${near.length > 0 ? ` ${t.didYouMean}` : nothing}</p>${near}</div>`;
 }
 
@@ -53,7 +60,15 @@ async function turnFrom(chat, user) {
 export function strangerIn(chat) {
   const { kind, peer, last, id } = chat;
   const isAsked = model.members.has(id); // the server has told their name, if they have one
-  if (kind !== 'direct' || peer === model.me || last?.kind === 'text' || !isAsked || isKnown(peer) || model.pending.length > 0) return nothing;
+  if (
+    kind !== 'direct' ||
+    peer === model.me ||
+    last?.kind === 'text' ||
+    !isAsked ||
+    isKnown(peer) ||
+    model.pending.length > 0
+  )
+    return nothing;
   return doubt(t.neverSeen([peer]), [peer], (_, right) => void turnFrom(chat, right).catch(complain));
 }
 

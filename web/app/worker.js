@@ -14,14 +14,17 @@ const kept = () => caches.open(PREFIX + version);
 // All or nothing. While a cluster is upgraded, some of them may come from an edge of the release before: then the next try has them.
 async function keep() {
   const cache = await kept();
-  await cache.addAll(Object.entries(files).map(([file, hash]) => new Request(file, { cache: 'no-cache', integrity: `sha256-${hash}` })));
+  await cache.addAll(
+    Object.entries(files).map(([file, hash]) => new Request(file, { cache: 'no-cache', integrity: `sha256-${hash}` })),
+  );
 }
 
 // The connection may have broken when they were to come.
 const keepMissing = async () => (await (await kept()).match('./')) ?? keep();
 
 async function forgetOthers() {
-  for (const name of await caches.keys()) if (name.startsWith(PREFIX) && name !== PREFIX + version) await caches.delete(name);
+  for (const name of await caches.keys())
+    if (name.startsWith(PREFIX) && name !== PREFIX + version) await caches.delete(name);
 }
 
 let isAway = false; // the server, when a page opened last: its other files then come from here, too
@@ -44,7 +47,11 @@ function answer(e) {
     e.respondWith(opening);
     e.waitUntil(opening.then(() => isAway || keepMissing()).catch(() => {}));
   } else if (isAway && request.method === 'GET') {
-    e.respondWith(kept().then((cache) => cache.match(request)).then((file) => file ?? fetch(request)));
+    e.respondWith(
+      kept()
+        .then((cache) => cache.match(request))
+        .then((file) => file ?? fetch(request)),
+    );
   }
 }
 
@@ -69,7 +76,8 @@ function asks(page, question) {
 // A page has news, and does not know whether somebody looks at another one. Each page says it; there is one notification for a chat.
 async function showUnlessSeen({ title, body, chat }) {
   const looks = (await clients.matchAll({ type: 'window' })).map((page) => asks(page, { looks: true }));
-  if (!(await Promise.all(looks)).includes(true)) await registration.showNotification(title, { body, tag: chat, data: { chat } });
+  if (!(await Promise.all(looks)).includes(true))
+    await registration.showNotification(title, { body, tag: chat, data: { chat } });
 }
 
 async function open(chat) {
@@ -79,7 +87,13 @@ async function open(chat) {
   return clients.openWindow(`./#chat=${chat}`);
 }
 
-addEventListener('install', (e) => e.waitUntil(keep().catch(() => {}).then(() => skipWaiting()))); // notifications need no files
+addEventListener('install', (e) =>
+  e.waitUntil(
+    keep()
+      .catch(() => {})
+      .then(() => skipWaiting()),
+  ),
+); // notifications need no files
 addEventListener('activate', (e) => e.waitUntil(forgetOthers().then(() => clients.claim()))); // also pages that were there before it
 addEventListener('fetch', answer);
 addEventListener('message', (e) => e.waitUntil(showUnlessSeen(e.data)));

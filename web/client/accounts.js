@@ -77,11 +77,21 @@ export class Accounts {
     const headers = { 'Content-Type': 'application/json', ...(token && { Authorization: `Bearer ${token}` }) };
     const { href } = new URL(type, this.#url);
     try {
-      const response = await fetch(href, { method: 'POST', headers, body: encode(/** @type {any} */ (fields)), signal: AbortSignal.timeout(ANSWER_MS) });
+      const response = await fetch(href, {
+        method: 'POST',
+        headers,
+        body: encode(/** @type {any} */ (fields)),
+        signal: AbortSignal.timeout(ANSWER_MS),
+      });
       const text = await response.text();
       const answer = text.startsWith('{') ? decode(text)[0] : undefined;
       if (answer && (response.ok || answer.type === 'error')) return answer;
-      return { type: 'error', name: 'unavailable', message: `${href}: the server answered ${response.status}`, code: 402 }; // a proxy, and no edge
+      return {
+        type: 'error',
+        name: 'unavailable',
+        message: `${href}: the server answered ${response.status}`,
+        code: 402,
+      }; // a proxy, and no edge
     } catch (error) {
       const { message, cause } = /** @type {{message: string, cause?: Error}} */ (error); // Node says in `cause` what is wrong
       return { type: 'error', name: 'offline', message: `${href}: ${cause?.message || message}`, code: 0 };

@@ -35,7 +35,8 @@ function afterOwn(me, { type, fields }) {
   if (type === 'audience') return { ...me, audience: fields };
   if (type === 'status') return { ...me, status: fields };
   if (type === 'block') return afterChanges(me, { type, [fields.off ? 'unblocked' : 'blocked']: [fields.user] });
-  if (type === 'contact.add') return { ...me, contacts: withContact(me.contacts, { user: fields.user, name: fields.name }) };
+  if (type === 'contact.add')
+    return { ...me, contacts: withContact(me.contacts, { user: fields.user, name: fields.name }) };
   if (type === 'contact.remove') return { ...me, contacts: withContact(me.contacts, { user: fields.user, off: true }) };
   return me;
 }
@@ -120,7 +121,8 @@ export class Book {
     if ((this.#chats.get(id)?.order ?? 0) > 0 || (!isDirect && type !== 'chat.create')) return;
     const chat = this.edit(id);
     chat.order = 1; // it is to be seen
-    if (!isDirect) Object.assign(chat, { name: fields.name, role: 'owner', memberCount: (fields.members ?? []).length + 1 });
+    if (!isDirect)
+      Object.assign(chat, { name: fields.name, role: 'owner', memberCount: (fields.members ?? []).length + 1 });
   }
   /** This direct chat is with this user. @param {string} id @param {string} [user] @param {string} [name] */
   meet(id, user, name) {

@@ -19,8 +19,25 @@ const QUOTE_MAX = 200; // characters of a message in its quotes
 /** @param {string} id @returns {ChatRecord} */
 export function newChat(id) {
   return {
-    id, kind: id.startsWith('d:') ? 'direct' : 'group', name: '', peer: '', peerName: '', role: 'member', memberCount: 0, last: null, count: 0,
-    seen: 0, order: 0, noted: 0, from: 0, head: 0, atStart: false, pinnedMessages: [], unavailable: false, request: false, own: { chat: id },
+    id,
+    kind: id.startsWith('d:') ? 'direct' : 'group',
+    name: '',
+    peer: '',
+    peerName: '',
+    role: 'member',
+    memberCount: 0,
+    last: null,
+    count: 0,
+    seen: 0,
+    order: 0,
+    noted: 0,
+    from: 0,
+    head: 0,
+    atStart: false,
+    pinnedMessages: [],
+    unavailable: false,
+    request: false,
+    own: { chat: id },
   };
 }
 
@@ -35,13 +52,37 @@ export function changeMessage(message, entry, me) {
   const asOf = entry.seq;
   if (message.deleted) return { ...message, asOf };
   if (entry.kind === 'deleted' || entry.deleted) {
-    const { chat, seq, inboxSeq, messageId, tsMs, kind, sender, senderName, clientMsgId, count, thread, replies } = message;
-    return { chat, seq, inboxSeq, messageId, tsMs, kind, sender, senderName, clientMsgId, count, thread, replies, deleted: true, asOf };
+    const { chat, seq, inboxSeq, messageId, tsMs, kind, sender, senderName, clientMsgId, count, thread, replies } =
+      message;
+    return {
+      chat,
+      seq,
+      inboxSeq,
+      messageId,
+      tsMs,
+      kind,
+      sender,
+      senderName,
+      clientMsgId,
+      count,
+      thread,
+      replies,
+      deleted: true,
+      asOf,
+    };
   }
   if (entry.kind === 'edited') {
-    return { ...message, body: entry.body, editedMs: entry.editedMs, mentions: entry.mentions, mentionAll: entry.mentionAll, asOf };
+    return {
+      ...message,
+      body: entry.body,
+      editedMs: entry.editedMs,
+      mentions: entry.mentions,
+      mentionAll: entry.mentionAll,
+      asOf,
+    };
   }
-  if (entry.kind === 'reacted') return { ...message, reactions: changeReactions(message.reactions ?? [], entry, entry.sender === me), asOf };
+  if (entry.kind === 'reacted')
+    return { ...message, reactions: changeReactions(message.reactions ?? [], entry, entry.sender === me), asOf };
   return message;
 }
 
@@ -103,14 +144,16 @@ function takeCount(chat, entry, me) {
 function takeRoster(chat, entry, me) {
   const users = entry.users ?? [];
   if (entry.name) chat.name = entry.name;
-  if (entry.kind === 'renamed' && (entry.attachments || entry.off)) chat.picture = entry.attachments && { seq: entry.seq, ref: entry.attachments[0].ref };
+  if (entry.kind === 'renamed' && (entry.attachments || entry.off))
+    chat.picture = entry.attachments && { seq: entry.seq, ref: entry.attachments[0].ref };
   if (entry.kind === 'created') chat.memberCount = users.length;
   if (entry.kind === 'added') chat.memberCount += users.length;
   if (entry.kind === 'removed' || entry.kind === 'left') chat.memberCount -= users.length || 1;
   if (chat.kind === 'direct' && entry.kind === 'created') chat.peer = users.find((user) => user !== me) ?? me;
   if (entry.kind === 'created') chat.role = entry.sender === me ? 'owner' : 'member';
   if (entry.kind === 'added' && users.includes(me)) chat.role = 'member';
-  if ((entry.kind === 'removed' && users.includes(me)) || (entry.kind === 'left' && entry.sender === me)) chat.role = 'none';
+  if ((entry.kind === 'removed' && users.includes(me)) || (entry.kind === 'left' && entry.sender === me))
+    chat.role = 'none';
   if (entry.kind === 'rules') chat.rules = entry.rules;
   if (entry.kind !== 'role') return;
   if (users.includes(me)) chat.role = entry.role ?? 'member';
@@ -202,7 +245,12 @@ export function takeOwn(chat, { type, fields, count = 0 }) {
 /** @param {ChatRecord} chat @param {number} seq @param {number} count */
 function takeRead(chat, seq, count) {
   const all = count >= chat.count;
-  chat.own = { ...chat.own, readSeq: Math.max(chat.own.readSeq ?? 0, seq), markedUnread: false, mentions: all ? 0 : chat.own.mentions };
+  chat.own = {
+    ...chat.own,
+    readSeq: Math.max(chat.own.readSeq ?? 0, seq),
+    markedUnread: false,
+    mentions: all ? 0 : chat.own.mentions,
+  };
   chat.seen = Math.max(chat.seen, count);
 }
 
@@ -216,13 +264,29 @@ export function present(record, items, contacts) {
   for (const item of items) takeOwn(chat, item);
   const { own } = chat;
   return {
-    id: chat.id, kind: chat.kind, title: chat.kind === 'direct' ? contacts[chat.peer] || chat.peerName || chat.peer : chat.name || chat.id,
-    peer: chat.peer, role: own.left ? 'none' : chat.role, memberCount: chat.memberCount, last: chat.last && presentMessage(chat.last),
-    unread: Math.max(0, chat.count - chat.seen), mentions: own.mentions ?? 0, readSeq: own.readSeq ?? 0,
-    othersDeliveredSeq: own.othersDeliveredSeq ?? 0, othersReadSeq: own.othersReadSeq ?? 0, pinnedMessages: chat.pinnedMessages,
-    rules: { ...FIRST_RULES, ...chat.rules }, picture: chat.picture,
-    pinned: own.pinned ?? false, archived: own.archived ?? false, markedUnread: own.markedUnread ?? false, mutedUntilMs: own.mutedUntilMs ?? 0,
-    draft: own.draft ?? '', draftReplyTo: own.draftReplyTo ?? 0, request: chat.request, unavailable: chat.unavailable,
+    id: chat.id,
+    kind: chat.kind,
+    title: chat.kind === 'direct' ? contacts[chat.peer] || chat.peerName || chat.peer : chat.name || chat.id,
+    peer: chat.peer,
+    role: own.left ? 'none' : chat.role,
+    memberCount: chat.memberCount,
+    last: chat.last && presentMessage(chat.last),
+    unread: Math.max(0, chat.count - chat.seen),
+    mentions: own.mentions ?? 0,
+    readSeq: own.readSeq ?? 0,
+    othersDeliveredSeq: own.othersDeliveredSeq ?? 0,
+    othersReadSeq: own.othersReadSeq ?? 0,
+    pinnedMessages: chat.pinnedMessages,
+    rules: { ...FIRST_RULES, ...chat.rules },
+    picture: chat.picture,
+    pinned: own.pinned ?? false,
+    archived: own.archived ?? false,
+    markedUnread: own.markedUnread ?? false,
+    mutedUntilMs: own.mutedUntilMs ?? 0,
+    draft: own.draft ?? '',
+    draftReplyTo: own.draftReplyTo ?? 0,
+    request: chat.request,
+    unavailable: chat.unavailable,
   };
 }
 

@@ -37,7 +37,10 @@ const isPage = () => typeof document !== 'undefined';
 const hasTabs = () => isPage() && typeof BroadcastChannel !== 'undefined';
 
 /** @param {Chat} a @param {Chat} b */
-const newestFirst = (a, b) => Number(b.pinned) - Number(a.pinned) || (b.last?.inboxSeq ?? 0) - (a.last?.inboxSeq ?? 0) || (b.last?.tsMs ?? 0) - (a.last?.tsMs ?? 0);
+const newestFirst = (a, b) =>
+  Number(b.pinned) - Number(a.pinned) ||
+  (b.last?.inboxSeq ?? 0) - (a.last?.inboxSeq ?? 0) ||
+  (b.last?.tsMs ?? 0) - (a.last?.tsMs ?? 0);
 
 export class BaseClient {
   /** @type {import('./index.js').Connection} */
@@ -77,7 +80,8 @@ export class BaseClient {
   constructor(options, platform) {
     const { user, token } = options;
     const url = addressOf(options.url);
-    if (typeof user !== 'string' || !/^[\w.:-]{1,64}$/.test(user)) throw new TypeError('user: 1 to 64 of A-Z a-z 0-9 _ . : - are expected');
+    if (typeof user !== 'string' || !/^[\w.:-]{1,64}$/.test(user))
+      throw new TypeError('user: 1 to 64 of A-Z a-z 0-9 _ . : - are expected');
     if (typeof token !== 'function') throw new TypeError('token: a function that gives a token is expected');
     this.#options = { ...options, url };
     this.#platform = platform;
@@ -136,7 +140,13 @@ export class BaseClient {
     if (!this.#link) throw new ParleyError({ name: 'closed', message: 'call connect() first' });
     await this.#started;
     await new Promise((/** @type {(value: void) => void} */ done, fail) => {
-      const look = (/** @type {import('./index.js').Connection} */ { live, state, error = { name: 'closed', message: 'the client was closed', code: 0 } }) => {
+      const look = (
+        /** @type {import('./index.js').Connection} */ {
+          live,
+          state,
+          error = { name: 'closed', message: 'the client was closed', code: 0 },
+        },
+      ) => {
         if (!live && state !== 'closed') return;
         off();
         if (live) done();
@@ -185,7 +195,18 @@ export class BaseClient {
       rows = await this.#platform.rows(`parley ${user} ${url}`, this.#options);
     }
     const engine = new Engine({
-      url, user, token, name, rows, emit, keep: keep ?? (rows.constructor === MemoryRows ? KEEP_IN_MEMORY : KEEP), open: region === undefined ? this.#platform.open : withEdges(this.#platform.open, region), clock: CLOCK, random: Math.random, newId: this.#platform.newId, idle: this.#platform.idle,
+      url,
+      user,
+      token,
+      name,
+      rows,
+      emit,
+      keep: keep ?? (rows.constructor === MemoryRows ? KEEP_IN_MEMORY : KEEP),
+      open: region === undefined ? this.#platform.open : withEdges(this.#platform.open, region),
+      clock: CLOCK,
+      random: Math.random,
+      newId: this.#platform.newId,
+      idle: this.#platform.idle,
       broken: async (error) => {
         if (error.name !== 'replaced') {
           this.#rescued = await engine.rescue();
@@ -321,7 +342,8 @@ export class BaseClient {
   /** @param {string} type @param {Record<string, any>} fields @param {string} [id] @returns {Promise<any>} */
   #write(type, fields, id = this.#platform.newId()) {
     if (!this.#isBegun) return Promise.reject(new ParleyError({ name: 'closed', message: 'call connect() first' })); // a mistake in the program, which is told even if nobody waits
-    if (typeof fields !== 'object') return Promise.reject(new TypeError(`${type}: an object is expected, not ${fields}`));
+    if (typeof fields !== 'object')
+      return Promise.reject(new TypeError(`${type}: an object is expected, not ${fields}`));
     return quiet(this.#call('write', type, fields, id).catch((error) => Promise.reject(Object.assign(error, { id }))));
   }
   /** Without an answer that says anything. @param {string} type @param {Record<string, any>} fields @returns {Promise<void>} */
@@ -512,7 +534,8 @@ export class BaseClient {
   /** @param {string[]} users @returns {Promise<import('./protocol.js').CardShown[]>} */
   async cards(users) {
     const found = [];
-    for (let i = 0; i < users.length; i += CARDS) found.push(...((await this.#call('ask', 'cards', { users: users.slice(i, i + CARDS) })).cards ?? []));
+    for (let i = 0; i < users.length; i += CARDS)
+      found.push(...((await this.#call('ask', 'cards', { users: users.slice(i, i + CARDS) })).cards ?? []));
     return found;
   }
   /** @param {{chat?: string, seq?: number}} [message] @returns {Promise<import('./protocol.js').PushList>} */
@@ -537,6 +560,9 @@ const activityOfPage = () => (document.hidden ? 'away' : 'active');
 function webPush(subscription) {
   const { p256dh, auth } = subscription.toJSON().keys ?? {};
   const key = new Uint8Array(subscription.options?.applicationServerKey ?? new ArrayBuffer(0));
-  const base64 = btoa(String.fromCharCode(...key)).replace(/\+/g, '-').replace(/\//g, '_').replace(/=+$/, '');
+  const base64 = btoa(String.fromCharCode(...key))
+    .replace(/\+/g, '-')
+    .replace(/\//g, '_')
+    .replace(/=+$/, '');
   return { platform: 'web', endpoint: subscription.endpoint, p256dh, auth, key: base64 };
 }

@@ -26,20 +26,27 @@ function renamed(value, rename, text) {
   if (value === null || typeof value !== 'object') return value;
   /** @type {Record<string, any>} */
   const out = {};
-  for (const [name, inner] of Object.entries(value)) if (inner !== undefined) out[rename(name)] = renamed(inner, rename, text);
+  for (const [name, inner] of Object.entries(value))
+    if (inner !== undefined) out[rename(name)] = renamed(inner, rename, text);
   return out;
 }
 
 // The server refuses NUL and halves of surrogate pairs, and could not always tell which request had them.
 /** @param {string} text */
-const cleaned = (text) => (/[\0\ud800-\udfff]/.test(text) ? text.replace(/\0|[\ud800-\udbff](?![\udc00-\udfff])|(?<![\ud800-\udbff])[\udc00-\udfff]/g, '\ufffd') : text);
+const cleaned = (text) =>
+  /[\0\ud800-\udfff]/.test(text)
+    ? text.replace(/\0|[\ud800-\udbff](?![\udc00-\udfff])|(?<![\ud800-\udbff])[\udc00-\udfff]/g, '\ufffd')
+    : text;
 
 /** @param {Frame} frame */
 export const encode = (frame) => JSON.stringify(renamed(frame, toSnake, cleaned));
 
 /** All frames of one WebSocket message. @param {string} text @returns {Frame[]} */
 export const decode = (text) =>
-  text.split('\n').filter(Boolean).map((line) => renamed(JSON.parse(line), toCamel, (same) => same));
+  text
+    .split('\n')
+    .filter(Boolean)
+    .map((line) => renamed(JSON.parse(line), toCamel, (same) => same));
 
 /** A frame with the names that it has on the wire. @param {Frame} frame @returns {Record<string, any>} */
 export const asSent = (frame) => renamed(frame, toSnake, (same) => same);

@@ -47,12 +47,14 @@ export class Line {
     if (this.#isActing) return; // called by an action: the loop below goes on with what is new
     this.#isActing = true;
     try {
-      for (let actions = session.take(); actions.length > 0; actions = session.take()) for (const action of actions) this.#act(action);
+      for (let actions = session.take(); actions.length > 0; actions = session.take())
+        for (const action of actions) this.#act(action);
     } finally {
       this.#isActing = false;
     }
     clock.clear(this.#timer);
-    if (session.due < Infinity) this.#timer = clock.set(() => this.tick(), Math.min(Math.max(0, session.due - clock.now()), SLEEP_MAX_MS));
+    if (session.due < Infinity)
+      this.#timer = clock.set(() => this.tick(), Math.min(Math.max(0, session.due - clock.now()), SLEEP_MAX_MS));
   }
 
   tick() {
@@ -85,7 +87,8 @@ export class Line {
     const wire = open(url, {
       opened: () => this.#wire === wire && this.tell((session, now) => session.opened(now)),
       text: (text) => {
-        if (this.#wire === wire) this.tell((session, now) => decode(text).forEach((frame) => session.received(frame, now)));
+        if (this.#wire === wire)
+          this.tell((session, now) => decode(text).forEach((frame) => session.received(frame, now)));
       },
       closed: (code, reason) => this.#wire === wire && this.tell((session, now) => session.closed(code, reason, now)),
     });

@@ -80,15 +80,25 @@ export class Engine {
     this.#listing = new Listing({ ...options, ...shared, book: this.#book });
     this.#hints = new Hints({ ...options, ...shared });
     this.#writer = new Writer({
-      ...options, ...shared, book: this.#book, messages: this.#messages, echo: this.#echo, isOnline: () => this.#line?.online ?? false, keep: this.#keep.bind(this),
-      request: this.#ask.bind(this), tellChanged: this.#tellChanged.bind(this), written: (chat) => this.#hints.written(chat),
+      ...options,
+      ...shared,
+      book: this.#book,
+      messages: this.#messages,
+      echo: this.#echo,
+      isOnline: () => this.#line?.online ?? false,
+      keep: this.#keep.bind(this),
+      request: this.#ask.bind(this),
+      tellChanged: this.#tellChanged.bind(this),
+      written: (chat) => this.#hints.written(chat),
     });
   }
 
   /** Read what is kept, and connect. */
   async start() {
     const { rows, user, name, random, clock, newId } = this.#o;
-    const [device = newId(), attempt, cursor = null, me = newMe(), listing = 0, failedAt = ''] = await rows.get(['device', 'attempt', 'cursor', 'me', 'listing', 'failed'].map((key) => `k/${key}`));
+    const [device = newId(), attempt, cursor = null, me = newMe(), listing = 0, failedAt = ''] = await rows.get(
+      ['device', 'attempt', 'cursor', 'me', 'listing', 'failed'].map((key) => `k/${key}`),
+    );
     await rows.write({ put: [['k/device', device]] });
     this.#cursor = cursor;
     this.#failedAt = failedAt;
@@ -115,14 +125,23 @@ export class Engine {
   snapshot() {
     const { items, pending } = this.#writer;
     const chats = this.#book.ids.map((id) => this.#book.show(id, items)).filter((chat) => chat !== undefined);
-    return { connection: this.connection, chats, pending, me: this.#book.me(items), presence: [...this.#hints.presence.values()] };
+    return {
+      connection: this.connection,
+      chats,
+      pending,
+      me: this.#book.me(items),
+      presence: [...this.#hints.presence.values()],
+    };
   }
 
   /** What another engine of this device needs to go on without these rows. @returns {Promise<import('./internal.js').Put[]>} */
   async rescue() {
     const keys = ['k/device', 'k/attempt'];
     const values = await this.#o.rows.get(keys).catch(() => []);
-    return [...keys.map((key, i) => /** @type {import('./internal.js').Put} */ ([key, values[i]])), ...this.#writer.rows];
+    return [
+      ...keys.map((key, i) => /** @type {import('./internal.js').Put} */ ([key, values[i]])),
+      ...this.#writer.rows,
+    ];
   }
 
   // A listener that takes its time would be cut off: then it is told no more. Others hear of everything until the end.
@@ -145,7 +164,10 @@ export class Engine {
     const { clock } = this.#o;
     /** @type {unknown} */
     let timer;
-    await Promise.race([promise, new Promise((done) => (timer = clock.set((this.#giveUp = () => done(undefined)), ms)))]);
+    await Promise.race([
+      promise,
+      new Promise((done) => (timer = clock.set((this.#giveUp = () => done(undefined)), ms))),
+    ]);
     clock.clear(timer);
     await new Promise((done) => clock.set(() => done(undefined), 0)); // who waits for an answer hears it before the end
   }
@@ -166,7 +188,8 @@ export class Engine {
     this.#isOver = true;
     this.#line?.close();
     this.#writer.close();
-    for (const answer of this.#answers.values()) answer({ type: 'error', name: 'closed', message: 'the client was closed' });
+    for (const answer of this.#answers.values())
+      answer({ type: 'error', name: 'closed', message: 'the client was closed' });
     await this.#o.rows.close();
   }
 
@@ -184,15 +207,21 @@ export class Engine {
   /** @param {import('./internal.js').Action} action */
   #act(action) {
     switch (action.do) {
-      case 'attempt': return void this.#keep({ put: [['k/attempt', action.attempt]] });
-      case 'connection': return this.#connected(action.state, action.error, action.waitMs);
-      case 'welcome': return this.#welcome(action.frame);
+      case 'attempt':
+        return void this.#keep({ put: [['k/attempt', action.attempt]] });
+      case 'connection':
+        return this.#connected(action.state, action.error, action.waitMs);
+      case 'welcome':
+        return this.#welcome(action.frame);
       case 'inbox':
         this.#inbox.push(action.frame);
         return void this.#takeInbox();
-      case 'hint': return this.#hints.take(action.frame);
-      case 'delayed': return this.#delayed(action.key, action.frame);
-      case 'answer': return this.#answer(action.key, action.frame);
+      case 'hint':
+        return this.#hints.take(action.frame);
+      case 'delayed':
+        return this.#delayed(action.key, action.frame);
+      case 'answer':
+        return this.#answer(action.key, action.frame);
     }
   }
 
@@ -228,7 +257,12 @@ export class Engine {
     if (state === 'online') this.#losses = 0;
     if (state === 'offline') this.#losses = !error || UNHEARD.has(error.name) ? this.#losses + 1 : ALL_WAYS;
     if (state === 'closed' || this.#losses >= ALL_WAYS) this.#giveUp();
-    this.#connection = { state, live: false, ...(error && { error }), ...(state === 'offline' && { retryAtMs: this.#o.clock.wall() + waitMs }) };
+    this.#connection = {
+      state,
+      live: false,
+      ...(error && { error }),
+      ...(state === 'offline' && { retryAtMs: this.#o.clock.wall() + waitMs }),
+    };
     if (state !== 'online') this.#tellConnection(); // with what `welcome` says, in a moment
     this.#tellEnd();
   }
@@ -336,7 +370,8 @@ export class Engine {
         if (this.#isOver) return false;
       }
       before = { ...before, era: era ?? before.era, inboxSeq: inboxSeq ?? before.inboxSeq };
-      if (waits || entry === entries[entries.length - 1]) moved = this.#moveCursor({ era, inboxSeq }).catch((error) => this.#break(error));
+      if (waits || entry === entries[entries.length - 1])
+        moved = this.#moveCursor({ era, inboxSeq }).catch((error) => this.#break(error));
     }
     await moved;
     return true;
@@ -382,7 +417,10 @@ export class Engine {
     this.#listing.set(rest);
     this.#cursor = { era, inboxSeq, stateSeq: 0 };
     const cursor = this.#cursor;
-    await this.#messages.clear([['k/cursor', cursor], ['k/listing', rest]]);
+    await this.#messages.clear([
+      ['k/cursor', cursor],
+      ['k/listing', rest],
+    ]);
     this.#o.emit('reset', this.snapshot().chats);
     this.#writer.reset();
     this.#show();
@@ -482,7 +520,11 @@ export class Engine {
   /** @param {Record<string, any>} fields @returns {Promise<import('./protocol.js').Page>} */
   #askPage(fields) {
     const phase = this.#line?.phase;
-    return this.ask('history', fields, phase === 'online' ? ASK_MS : phase === 'waiting' || phase === 'closed' ? 0 : LOCAL_MS);
+    return this.ask(
+      'history',
+      fields,
+      phase === 'online' ? ASK_MS : phase === 'waiting' || phase === 'closed' ? 0 : LOCAL_MS,
+    );
   }
 
   /** @param {string} chat @param {import('./index.js').HistoryOptions} options */

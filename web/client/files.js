@@ -62,8 +62,14 @@ export class Files {
       signal?.throwIfAborted();
       const link = await this.#link({ chat, to, contentType: type, size }, end, signal);
       const headers = { 'Content-Type': type, ...(link.writeOnce && { 'If-None-Match': '*' }) };
-      const answer = await this.#send(new URL(link.url, this.#server).href, file, { headers, end, signal, onProgress: (sent) => onProgress({ sent, size }) });
-      if (answer.status < 300 || (link.writeOnce && answer.status === EXISTS)) return { ref: link.ref, name: name ?? /** @type {File} */ (file).name ?? '', contentType: type, size };
+      const answer = await this.#send(new URL(link.url, this.#server).href, file, {
+        headers,
+        end,
+        signal,
+        onProgress: (sent) => onProgress({ sent, size }),
+      });
+      if (answer.status < 300 || (link.writeOnce && answer.status === EXISTS))
+        return { ref: link.ref, name: name ?? /** @type {File} */ (file).name ?? '', contentType: type, size };
       if (answer.status !== DENIED || !isFirst) throw errorOf(answer);
     }
   }
@@ -88,8 +94,12 @@ export class Files {
       const answer = await this.#try(url, file, headers, signal, onProgress);
       signal?.throwIfAborted();
       const isFull = answer?.text.includes('disk_full');
-      if (answer && (answer.status < REFUSED || isFull || (answer.status < 500 && !AGAIN.has(answer.status)))) return answer;
-      if (performance.now() >= end) throw answer ? errorOf(answer) : new ParleyError({ name: 'unavailable', message: 'the place for files does not answer' });
+      if (answer && (answer.status < REFUSED || isFull || (answer.status < 500 && !AGAIN.has(answer.status))))
+        return answer;
+      if (performance.now() >= end)
+        throw answer
+          ? errorOf(answer)
+          : new ParleyError({ name: 'unavailable', message: 'the place for files does not answer' });
       onProgress(0);
       await pause(Math.random() * Math.min(PAUSE_MAX_MS, PAUSE_MS * 2 ** n), signal);
       signal?.throwIfAborted();

@@ -100,7 +100,12 @@ export class Hints {
   typing(chat, on) {
     const last = this.#typed.get(chat);
     this.#o.tell((session, now) => {
-      if (!session.online || !this.#opened.includes(chat) || (on ? last !== undefined && now - last < TYPING_MS : last === undefined)) return;
+      if (
+        !session.online ||
+        !this.#opened.includes(chat) ||
+        (on ? last !== undefined && now - last < TYPING_MS : last === undefined)
+      )
+        return;
       if (on) this.#typed.set(chat, now);
       else this.#typed.delete(chat);
       session.say({ type: 'typing', chat, off: !on || undefined });

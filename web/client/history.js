@@ -39,7 +39,8 @@ export class History {
       for (let i = 0; i < PAGES_MAX && !local.isWhole; i++) {
         const record = this.#book.get(chat);
         const edge = record?.head ? record.from : 0;
-        if (after !== undefined || (before !== undefined && (!edge || before < edge))) return await this.#remote({ chat, before, after, limit });
+        if (after !== undefined || (before !== undefined && (!edge || before < edge)))
+          return await this.#remote({ chat, before, after, limit });
         const page = await this.#ask({ chat, before: edge || undefined, limit });
         await this.#messages.takePage(page, edge);
         from = 'server';
@@ -76,7 +77,8 @@ export class History {
     const entries = page.messages ?? [];
     const places = entries.map(({ seq }) => ({ chat: fields.chat, seq }));
     const messages = (await this.#messages.get(places)).filter(isLine);
-    if (messages.length > 0 || entries.length === 0 || !page.hasMore) return { messages, hasMore: page.hasMore ?? false, from: 'server' };
+    if (messages.length > 0 || entries.length === 0 || !page.hasMore)
+      return { messages, hasMore: page.hasMore ?? false, from: 'server' };
     const next = fields.after === undefined ? { before: entries[0].seq } : { after: entries[entries.length - 1].seq };
     return this.#remote({ ...fields, around: undefined, ...next });
   }
@@ -90,13 +92,19 @@ export class History {
     let edge = before ?? (record?.head ? record.from : undefined);
     for (let i = 1; ; i++) {
       const { messages, hasMore } = await this.page(chat, { before: edge, limit: SEARCH_PAGE });
-      if (messages.length === 0 && hasMore) throw new ParleyError({ name: 'offline', message: 'the server did not answer' });
+      if (messages.length === 0 && hasMore)
+        throw new ParleyError({ name: 'offline', message: 'the server did not answer' });
       const search = new Search();
       for (const message of messages) if (message.kind === 'text') search.put(message);
       const found = new Set(search.find(words, { limit: SEARCH_PAGE }).map(({ seq }) => seq));
       edge = messages[0]?.seq ?? 0;
       if (found.size > 0 || !hasMore || i === SEARCH_PAGES) {
-        return { messages: messages.filter(({ seq }) => found.has(seq)).reverse(), before: edge, beforeMs: messages[0]?.tsMs ?? 0, hasMore };
+        return {
+          messages: messages.filter(({ seq }) => found.has(seq)).reverse(),
+          before: edge,
+          beforeMs: messages[0]?.tsMs ?? 0,
+          hasMore,
+        };
       }
     }
   }

@@ -1,7 +1,27 @@
 // The public interface of @parley/client, and its reference for editors. README.md has the overview.
 import type {
-  Attachment, Audience, BlockList, CardShown, ChatKind, ChatRules, ContactList, DevicePush, MemberList, Message, MessageAt, PersonNow, Picture, PushList, ReadBy,
-  Role, Sent, Settings, Status, TypingNow, Welcome, WhoList,
+  Attachment,
+  Audience,
+  BlockList,
+  CardShown,
+  ChatKind,
+  ChatRules,
+  ContactList,
+  DevicePush,
+  MemberList,
+  Message,
+  MessageAt,
+  PersonNow,
+  Picture,
+  PushList,
+  ReadBy,
+  Role,
+  Sent,
+  Settings,
+  Status,
+  TypingNow,
+  Welcome,
+  WhoList,
 } from './protocol.js';
 export * from './protocol.js';
 
@@ -61,11 +81,32 @@ export interface Connection {
 
 /** README.md says what each means. A later server may have others. */
 export type ErrorName =
-  | 'offline' | 'closed' | 'cancelled' | 'outbox_full' | 'wrong_user' | 'no_token'
-  | 'malformed' | 'unknown_type' | 'too_big' | 'invalid' | 'text_too_long'
-  | 'unauthorized' | 'token_expired' | 'not_found' | 'denied' | 'replaced' | 'no_such_user' | 'refused'
-  | 'conflict' | 'too_many_members' | 'too_many_chats' | 'unsupported'
-  | 'rate_limited' | 'busy' | 'unavailable' | 'disk_full'
+  | 'offline'
+  | 'closed'
+  | 'cancelled'
+  | 'outbox_full'
+  | 'wrong_user'
+  | 'no_token'
+  | 'malformed'
+  | 'unknown_type'
+  | 'too_big'
+  | 'invalid'
+  | 'text_too_long'
+  | 'unauthorized'
+  | 'token_expired'
+  | 'not_found'
+  | 'denied'
+  | 'replaced'
+  | 'no_such_user'
+  | 'refused'
+  | 'conflict'
+  | 'too_many_members'
+  | 'too_many_chats'
+  | 'unsupported'
+  | 'rate_limited'
+  | 'busy'
+  | 'unavailable'
+  | 'disk_full'
   | (string & {});
 
 export interface ErrorData {
@@ -323,7 +364,11 @@ export declare class Client {
    * Sends a file to the server, for a message in this chat, or `to` this user. Give what it resolves with to `send`, in
    * `attachments`, within 24 hours. Breaks of the connection are bridged for a quarter of an hour.
    */
-  upload(where: { chat: string } | { to: string }, file: Blob | Uint8Array, options?: UploadOptions): Promise<Attachment>;
+  upload(
+    where: { chat: string } | { to: string },
+    file: Blob | Uint8Array,
+    options?: UploadOptions,
+  ): Promise<Attachment>;
   /** Where to fetch a file that this message names: for `src` and `href`, without a token, for at least 5 minutes. */
   fileUrl(chat: string, seq: number, ref: string): Promise<string>;
 
@@ -413,7 +458,10 @@ export declare class Accounts {
   /** With the code of a link that lets in once. */
   enter(code: string): Promise<Account>;
   /** All tokens of before are void, on all devices: go on with the new one. `denied`: `password` is wrong. */
-  setPassword(token: string, change: { user: string; password: string; newPassword: string; tenant?: string }): Promise<Account>;
+  setPassword(
+    token: string,
+    change: { user: string; password: string; newPassword: string; tenant?: string },
+  ): Promise<Account>;
   /** Makes this token void, or with `everywhere` all of the user. `client.erase()` forgets what is on the device. */
   logOut(token: string, options?: { everywhere?: boolean }): Promise<void>;
   /** Deletes the account for good. */

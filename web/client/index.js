@@ -20,7 +20,10 @@ const IDLE_MS = 50; // where the browser does not tell
 /** @type {import('./client.js').Platform} */
 const browser = {
   newId,
-  idle: () => new Promise((done) => (typeof requestIdleCallback === 'function' ? requestIdleCallback(() => done()) : setTimeout(done, IDLE_MS))),
+  idle: () =>
+    new Promise((done) =>
+      typeof requestIdleCallback === 'function' ? requestIdleCallback(() => done()) : setTimeout(done, IDLE_MS),
+    ),
   put,
   open: withFallback(openSocket, openPoll),
   rows: async (name, { file, storage, user }) => {

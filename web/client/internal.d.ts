@@ -3,8 +3,16 @@ import type { Attachment, ChatRules, ChatState, Message, Picture, Quote, Summary
 import type { Chat, Connection, ConnectionState, ErrorData, Events, Me, Pending } from './index.js';
 
 /** A frame of the protocol with camelCase names. */
-export interface Frame { type: string; id?: number; [field: string]: any }
-export interface Cursor { era: string; inboxSeq: number; stateSeq: number }
+export interface Frame {
+  type: string;
+  id?: number;
+  [field: string]: any;
+}
+export interface Cursor {
+  era: string;
+  inboxSeq: number;
+  stateSeq: number;
+}
 export type Activity = 'active' | 'away' | 'inactive';
 
 /** What the session wants done, in this order. */
@@ -22,8 +30,16 @@ export type Action =
   | { do: 'answer'; key: number; frame: Frame }; // the last answer to a request
 
 /** One way to a server. Nothing is heard of it after close(). */
-export interface Wire { send(text: string): void; close(): void; readonly buffered: number }
-export interface WireEvents { opened(): void; text(text: string): void; closed(code: number, reason: string): void }
+export interface Wire {
+  send(text: string): void;
+  close(): void;
+  readonly buffered: number;
+}
+export interface WireEvents {
+  opened(): void;
+  text(text: string): void;
+  closed(code: number, reason: string): void;
+}
 export type OpenWire = (url: string, events: WireEvents) => Wire;
 
 export interface Clock {
@@ -36,7 +52,10 @@ export interface Clock {
 }
 
 export type Put = [key: string, value: unknown]; // undefined: delete
-export interface Batch { clear?: [from: string, to: string][]; put?: Put[] }
+export interface Batch {
+  clear?: [from: string, to: string][];
+  put?: Put[];
+}
 /** Rows by key, in the order of the keys. Values are never changed in place. */
 export interface Rows {
   get(keys: string[]): Promise<any[]>;
@@ -49,7 +68,9 @@ export interface Rows {
 }
 
 /** A message as it is kept: with all changes of the chat up to entry `asOf`. */
-export interface StoredMessage extends Message { asOf?: number }
+export interface StoredMessage extends Message {
+  asOf?: number;
+}
 
 /** What is kept of a chat. `Chat` is made of it. */
 export interface ChatRecord {
@@ -84,7 +105,10 @@ export interface ChatRecord {
 }
 
 /** Waits for the server, or for its entry. */
-export interface OutboxItem extends Pending { n: number; /** of `read`: messages up to there */ count?: number }
+export interface OutboxItem extends Pending {
+  n: number /** of `read`: messages up to there */;
+  count?: number;
+}
 
 export interface Kept {
   device: string;
@@ -94,10 +118,23 @@ export interface Kept {
   /** The list of chats has more, before this inbox_seq. */
   listing: number;
 }
-export interface Snapshot { connection: Connection; chats: Chat[]; pending: Pending[]; me: Me; presence: Events['presence'] }
+export interface Snapshot {
+  connection: Connection;
+  chats: Chat[];
+  pending: Pending[];
+  me: Me;
+  presence: Events['presence'];
+}
 /** What one tab shows. */
-export interface Screen { activity: Activity; open: string[]; watch: string[] }
+export interface Screen {
+  activity: Activity;
+  open: string[];
+  watch: string[];
+}
 /** Who hears of `reset` finds the new chats. */
-export interface InnerEvents extends Omit<Events, 'reset'> { erased: undefined; reset: Chat[] | undefined }
+export interface InnerEvents extends Omit<Events, 'reset'> {
+  erased: undefined;
+  reset: Chat[] | undefined;
+}
 export type Emit = <E extends keyof InnerEvents>(event: E, detail: InnerEvents[E]) => unknown;
 export type { Attachment, ErrorData, Quote, Summary };

@@ -7,8 +7,23 @@ import { ParleyError, report } from './errors.js';
  */
 
 const LONG_MS = 5 * 60000; // a message listener that is at work for so long may have been forgotten
-const EVENTS = new Set(['connection', 'message', 'changed', 'chats', 'reset', 'gap', 'pending', 'refused', 'typing', 'readBy', 'presence', 'me', 'error']);
-const LONG = 'parley: a listener for `message` has been at work for 5 minutes, and the next message waits for its promise';
+const EVENTS = new Set([
+  'connection',
+  'message',
+  'changed',
+  'chats',
+  'reset',
+  'gap',
+  'pending',
+  'refused',
+  'typing',
+  'readBy',
+  'presence',
+  'me',
+  'error',
+]);
+const LONG =
+  'parley: a listener for `message` has been at work for 5 minutes, and the next message waits for its promise';
 
 export class Listeners {
   /** @type {Map<string, Map<Listener, boolean>>} event -> listener -> is it told only once? */
@@ -47,7 +62,12 @@ export class Listeners {
         done(detail);
         return new Promise((later) => setTimeout(later)); // who asks for one after the other misses none
       };
-      const ended = (/** @type {import('./index.js').Connection} */ { state, error = { name: 'closed', message: 'the client was closed', code: 0 } }) => {
+      const ended = (
+        /** @type {import('./index.js').Connection} */ {
+          state,
+          error = { name: 'closed', message: 'the client was closed', code: 0 },
+        },
+      ) => {
         if (state !== 'closed') return;
         stop();
         fail(new ParleyError(error));
@@ -83,7 +103,8 @@ export class Listeners {
     let goOn = () => {};
     let isReleased = false;
     const released = new Promise((/** @type {(none: unknown[]) => void} */ done) => (goOn = () => done(errors)));
-    if (event === 'message') { // before the first listener: it may ask back at once
+    if (event === 'message') {
+      // before the first listener: it may ask back at once
       this.#goOn = () => {
         isOver = isReleased = true;
         clearTimeout(long);

@@ -30,7 +30,7 @@ export class Listing {
   take({ chats = [], hasMore }, again = false) {
     const { book, user } = this.#o;
     for (const summary of chats) if (!again || book.get(summary.chat)?.unavailable) book.takeSummary(summary, user);
-    return hasMore ? chats.at(-1)?.inboxSeq ?? 0 : 0;
+    return hasMore ? (chats.at(-1)?.inboxSeq ?? 0) : 0;
   }
 
   /** Ask for all that is missing. Ends when there is nothing, or no connection: then it is to be called again. */

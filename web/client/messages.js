@@ -114,7 +114,8 @@ export class Messages {
     const key = rowOf(chat.id, entry.seq);
     const before = chat.head;
     takeEntry(chat, entry, this.#me);
-    if (before > 0 && entry.seq > before + 1) { // one was away: what is here may have changed
+    if (before > 0 && entry.seq > before + 1) {
+      // one was away: what is here may have changed
       this.#drop(chat.id, entry.seq, changes);
       changes.gaps.add(chat.id);
     }
@@ -156,7 +157,8 @@ export class Messages {
     await this.#rows.write({ clear, put: [...put, ...this.#book.takeRows()] });
     if (!this.#index) return;
     const { texts, next } = this.#index;
-    if (clear.length > 0) this.#index = null; // rare: the next search begins anew
+    if (clear.length > 0)
+      this.#index = null; // rare: the next search begins anew
     else for (const [key, value] of put) if (key.startsWith('m/') && (!next || key < next)) putText(texts, value);
   }
 
@@ -177,12 +179,17 @@ export class Messages {
     return this.alone(async () => {
       const changes = new Changes(this.#rows);
       const asOf = page.lastSeq ?? 0;
-      const later = (await this.#rows.range(rowOf(page.chat, asOf + 1), `m/${page.chat}0`)).filter((entry) => !isLine(entry));
+      const later = (await this.#rows.range(rowOf(page.chat, asOf + 1), `m/${page.chat}0`)).filter(
+        (entry) => !isLine(entry),
+      );
       const messages = page.messages ?? [];
       const old = await this.#rows.get(messages.map(({ seq }) => rowOf(page.chat, seq)));
       messages.forEach((message, i) => {
         if ((old[i]?.asOf ?? 0) > asOf) return;
-        const now = later.reduce((one, entry) => (entry.refSeq === one.seq ? changeMessage(one, entry, this.#me) : one), { ...message, asOf });
+        const now = later.reduce(
+          (one, entry) => (entry.refSeq === one.seq ? changeMessage(one, entry, this.#me) : one),
+          { ...message, asOf },
+        );
         changes.put.set(rowOf(page.chat, message.seq), now);
         if (message.quote) changes.put.set(quoteOf(page.chat, message.quote.seq, message.seq), message.seq);
       });
@@ -205,7 +212,7 @@ export class Messages {
   #extend(page, before) {
     const chat = this.#book.edit(page.chat);
     const first = page.messages?.[0]?.seq ?? 0;
-    const last = before ? before - 1 : page.lastSeq ?? 0;
+    const last = before ? before - 1 : (page.lastSeq ?? 0);
     if (chat.head === 0) {
       if (before || !first) return;
       chat.from = first;
@@ -231,7 +238,8 @@ export class Messages {
       const lines = await this.#collect(id, after + 1, head, limit, 1);
       return { messages: lines, hasMore: lines.length === limit && lines[limit - 1].seq < head, isWhole: true };
     }
-    if (before !== undefined && (before < from || before > head + 1)) return { messages: [], hasMore: true, isWhole: false };
+    if (before !== undefined && (before < from || before > head + 1))
+      return { messages: [], hasMore: true, isWhole: false };
     const lines = await this.#collect(id, from, (before ?? head + 1) - 1, limit, -1);
     const hasMore = !atStart || (lines.length === limit && lines[0].seq > from);
     return { messages: lines, hasMore, isWhole: lines.length === limit || atStart };

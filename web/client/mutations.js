@@ -67,7 +67,10 @@ export class Writer {
   }
   /** What applications see of them. */
   get pending() {
-    return this.items.map(({ n, count, ...item }) => ({ ...item, ...(this.#delays.has(item.id) && { delay: this.#delays.get(item.id) }) }));
+    return this.items.map(({ n, count, ...item }) => ({
+      ...item,
+      ...(this.#delays.has(item.id) && { delay: this.#delays.get(item.id) }),
+    }));
   }
   /** Rows of all that the server has not confirmed. */
   get rows() {
@@ -137,7 +140,8 @@ export class Writer {
     if (this.#isOver) return { name: 'closed', message: 'the client is closed', code: 0 };
     const most = type === 'draft' ? DRAFT_MAX : TEXT_MAX;
     const length = typeof body === 'string' && body.length > most ? lengthOf(body) : 0;
-    if (length > most) return { name: 'text_too_long', message: `${length} characters; at most ${most} are possible`, code: 104 };
+    if (length > most)
+      return { name: 'text_too_long', message: `${length} characters; at most ${most} are possible`, code: 104 };
     const isFull = this.items.length >= OUTBOX_MAX && this.items.filter(({ error }) => !error).length >= OUTBOX_MAX;
     if (isFull) return { name: 'outbox_full', message: `${OUTBOX_MAX} requests wait already`, code: 0 };
   }
@@ -218,12 +222,14 @@ export class Writer {
     const item = this.#outbox.find(given.id);
     if (!item || item.sent || frame.name === 'closed') return;
     const { type, id: _, ...answer } = frame;
-    if (type === 'error') return this.#refuse(item, { name: frame.name, message: frame.message ?? frame.name, code: frame.code ?? 0 });
+    if (type === 'error')
+      return this.#refuse(item, { name: frame.name, message: frame.message ?? frame.name, code: frame.code ?? 0 });
     const isHere = item.type !== 'send' || book.has(answer.chat, answer.seq);
     if (isHere) this.#outbox.remove(item);
     else this.#outbox.confirm(item, /** @type {any} */ (answer)); // it is shown as pending until its entry comes
     keep({ put: [rowOf(item)] });
-    if (isChange(item) && !book.has(answer.chat, answer.seq)) echo.confirm({ ...item, sent: /** @type {any} */ (answer) });
+    if (isChange(item) && !book.has(answer.chat, answer.seq))
+      echo.confirm({ ...item, sent: /** @type {any} */ (answer) });
     if (answer.chat) book.begin(answer.chat, item);
     book.confirm(item, this.#o.clock.wall());
     this.#settle(item.id, ({ done }) => done(answer));
@@ -270,7 +276,8 @@ export class Writer {
   #touch(item) {
     const { book, messages, tellChanged } = this.#o;
     book.touch(item);
-    if (isChange(item)) messages.alone(() => messages.get([/** @type {any} */ (item.fields)])).then(tellChanged, () => {});
+    if (isChange(item))
+      messages.alone(() => messages.get([/** @type {any} */ (item.fields)])).then(tellChanged, () => {});
   }
   #tell() {
     if (this.items.length <= LONG) this.#tellPending();

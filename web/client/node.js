@@ -33,7 +33,8 @@ const node = {
   newId: () => randomBytes(12).toString('hex'),
   put,
   open: withFallback((url, events) => openSocket(url, events, NodeWebSocket), openPoll),
-  rows: async (_, { file, storage, user }) => (storage ? OwnRows.open(storage, user) : file ? openFile(file, user) : new MemoryRows()),
+  rows: async (_, { file, storage, user }) =>
+    storage ? OwnRows.open(storage, user) : file ? openFile(file, user) : new MemoryRows(),
 };
 
 export class Client extends BaseClient {

@@ -32,14 +32,18 @@ export class Echo {
   }
   /** @param {(chat: string, seq: number) => boolean} has is this entry here? */
   forget(has) {
-    if (this.#confirmed.length > 0) this.#confirmed = this.#confirmed.filter(({ sent }) => sent && !has(sent.chat, sent.seq));
+    if (this.#confirmed.length > 0)
+      this.#confirmed = this.#confirmed.filter(({ sent }) => sent && !has(sent.chat, sent.seq));
   }
 
   /** @template {Message} M @param {M[]} messages @param {OutboxItem[]} items not confirmed yet @returns {M[]} */
   show(messages, items) {
     const own = [...this.#confirmed, ...items].filter(isChange);
     if (own.length === 0) return messages;
-    const isAbout = (/** @type {Message} */ { chat, seq }) => (/** @type {OutboxItem} */ { fields }) => fields.chat === chat && fields.seq === seq;
+    const isAbout =
+      (/** @type {Message} */ { chat, seq }) =>
+      (/** @type {OutboxItem} */ { fields }) =>
+        fields.chat === chat && fields.seq === seq;
     return messages.map((message) => /** @type {M} */ (own.filter(isAbout(message)).reduce(after, message)));
   }
 }

@@ -8,12 +8,26 @@
 
 /** @type {Record<string, string[]>} type -> the fields that tell one value from another */
 const VALUES = {
-  read: ['chat'], 'chat.mute': ['chat'], 'chat.pin': ['chat'], 'chat.archive': ['chat'], 'chat.unread': ['chat'], draft: ['chat'],
-  'read.all': [], settings: [], audience: [], status: [], profile: [], 'card.set': [], 'device.push': [],
-  block: ['user'], 'contact.add': ['user'], 'contact.remove': ['user'],
+  read: ['chat'],
+  'chat.mute': ['chat'],
+  'chat.pin': ['chat'],
+  'chat.archive': ['chat'],
+  'chat.unread': ['chat'],
+  draft: ['chat'],
+  'read.all': [],
+  settings: [],
+  audience: [],
+  status: [],
+  profile: [],
+  'card.set': [],
+  'device.push': [],
+  block: ['user'],
+  'contact.add': ['user'],
+  'contact.remove': ['user'],
 };
 /** @param {OutboxItem} item */
-const valueOf = ({ type, fields }) => VALUES[type] && [type.replace(/^contact\..*/, 'contact'), ...VALUES[type].map((name) => fields[name])].join(' ');
+const valueOf = ({ type, fields }) =>
+  VALUES[type] && [type.replace(/^contact\..*/, 'contact'), ...VALUES[type].map((name) => fields[name])].join(' ');
 
 export class Outbox {
   /** @type {OutboxItem[]} */
@@ -72,7 +86,7 @@ export class Outbox {
     const { type, fields } = item;
     if (VALUES[type]) return fields.chat ? `own ${fields.chat}` : 'me';
     const user = fields.to ?? (fields.kind === 'direct' ? fields.members?.[0] : undefined);
-    return fields.chat ?? (user ? this.#directOf(user) ?? `to ${user}` : item.id);
+    return fields.chat ?? (user ? (this.#directOf(user) ?? `to ${user}`) : item.id);
   }
 
   /** The server has confirmed it; its entry is still to come. @param {OutboxItem} item @param {import('./protocol.js').Sent} sent */

@@ -18,10 +18,27 @@ export interface Attachment {
   /** A small picture of the attachment before it. */
   preview?: boolean;
 }
-export interface MessageAt { chat: string; seq: number }
-export interface Quote { seq: number; sender?: string; senderName?: string; body?: string; deleted?: boolean }
-export interface Forwarded { sender?: string; senderName?: string; tsMs?: number }
-export interface Reaction { reaction: string; count?: number; mine?: boolean }
+export interface MessageAt {
+  chat: string;
+  seq: number;
+}
+export interface Quote {
+  seq: number;
+  sender?: string;
+  senderName?: string;
+  body?: string;
+  deleted?: boolean;
+}
+export interface Forwarded {
+  sender?: string;
+  senderName?: string;
+  tsMs?: number;
+}
+export interface Reaction {
+  reaction: string;
+  count?: number;
+  mine?: boolean;
+}
 
 /** Entries of these kinds are lines of a conversation. All others change an earlier one: `refSeq`. */
 export type LineKind = 'text' | 'created' | 'added' | 'removed' | 'left' | 'renamed' | 'role' | 'rules';
@@ -71,7 +88,13 @@ export interface Message {
 }
 
 /** The role that may do it. What is absent stays as it is. */
-export interface ChatRules { add?: Role; rename?: Role; pin?: Role; post?: Role; keepDays?: number }
+export interface ChatRules {
+  add?: Role;
+  rename?: Role;
+  pin?: Role;
+  post?: Role;
+  keepDays?: number;
+}
 
 export interface Sent {
   state?: 'sent';
@@ -94,7 +117,10 @@ export interface Page {
   lastSeq?: number;
 }
 /** The file of a group's picture, and the message that set it. */
-export interface Picture { seq: number; ref: string }
+export interface Picture {
+  seq: number;
+  ref: string;
+}
 export interface Summary {
   chat: string;
   kind: ChatKind;
@@ -114,9 +140,21 @@ export interface Summary {
   rules?: ChatRules;
   picture?: Picture;
 }
-export interface ChatList { chats?: Summary[]; hasMore?: boolean }
-export interface Member { user: string; role: Role; readSeq?: number; name?: string }
-export interface MemberList { chat: string; members?: Member[]; hasMore?: boolean }
+export interface ChatList {
+  chats?: Summary[];
+  hasMore?: boolean;
+}
+export interface Member {
+  user: string;
+  role: Role;
+  readSeq?: number;
+  name?: string;
+}
+export interface MemberList {
+  chat: string;
+  members?: Member[];
+  hasMore?: boolean;
+}
 export interface ChatState {
   chat: string;
   readSeq?: number;
@@ -134,8 +172,16 @@ export interface ChatState {
   left?: boolean;
 }
 /** Minutes of the week; Monday 0:00 is 0. */
-export interface QuietHours { from: number; to: number }
-export interface PushSettings { zone?: string; locale?: string; previews?: boolean; quiet?: QuietHours[] }
+export interface QuietHours {
+  from: number;
+  to: number;
+}
+export interface PushSettings {
+  zone?: string;
+  locale?: string;
+  previews?: boolean;
+  quiet?: QuietHours[];
+}
 export interface Settings {
   /** Others do not see what you have read. */
   hideRead?: boolean;
@@ -143,14 +189,40 @@ export interface Settings {
   requests?: boolean;
   push?: PushSettings;
 }
-export interface Shown { to?: 'known' | 'contacts' | 'nobody'; except?: string[] }
-export interface Audience { online?: Shown; lastSeen?: Shown }
-export interface Status { show?: 'auto' | 'away' | 'busy' | 'invisible'; text?: string; untilMs?: number }
-export interface Contact { user: string; name?: string; off?: boolean }
-export interface ContactList { contacts?: Contact[]; hasMore?: boolean }
-export interface BlockList { users?: string[]; hasMore?: boolean }
+export interface Shown {
+  to?: 'known' | 'contacts' | 'nobody';
+  except?: string[];
+}
+export interface Audience {
+  online?: Shown;
+  lastSeen?: Shown;
+}
+export interface Status {
+  show?: 'auto' | 'away' | 'busy' | 'invisible';
+  text?: string;
+  untilMs?: number;
+}
+export interface Contact {
+  user: string;
+  name?: string;
+  off?: boolean;
+}
+export interface ContactList {
+  contacts?: Contact[];
+  hasMore?: boolean;
+}
+export interface BlockList {
+  users?: string[];
+  hasMore?: boolean;
+}
 /** What others see of somebody. */
-export interface CardShown { user: string; name?: string; avatar?: string; locale?: string; zone?: string }
+export interface CardShown {
+  user: string;
+  name?: string;
+  avatar?: string;
+  locale?: string;
+  zone?: string;
+}
 export interface PersonNow {
   user: string;
   state?: 'unknown' | 'offline' | 'away' | 'online' | 'busy';
@@ -159,8 +231,18 @@ export interface PersonNow {
   text?: string;
   untilMs?: number;
 }
-export interface WhoHas { user: string; name?: string; delivered?: boolean; read?: boolean }
-export interface WhoList { chat: string; seq: number; users?: WhoHas[]; hasMore?: boolean }
+export interface WhoHas {
+  user: string;
+  name?: string;
+  delivered?: boolean;
+  read?: boolean;
+}
+export interface WhoList {
+  chat: string;
+  seq: number;
+  users?: WhoHas[];
+  hasMore?: boolean;
+}
 export interface DevicePush {
   platform?: 'apns' | 'fcm' | 'web';
   token?: string;
@@ -194,7 +276,12 @@ export interface Limits {
   /** Without an answer, in one session. */
   requests?: number;
 }
-export interface Link { url: string; untilMs?: number; ref: string; writeOnce?: boolean }
+export interface Link {
+  url: string;
+  untilMs?: number;
+  ref: string;
+  writeOnce?: boolean;
+}
 export interface Welcome {
   session: string;
   user: string;
@@ -207,8 +294,16 @@ export interface Welcome {
   /** For `pushManager.subscribe()`; absent: this server rings no browsers. */
   pushKey?: string;
 }
-export interface Live { inboxSeq?: number; era?: LongNumber }
-export interface Resync { era: LongNumber; inboxSeq?: number; chats?: Summary[]; hasMore?: boolean }
+export interface Live {
+  inboxSeq?: number;
+  era?: LongNumber;
+}
+export interface Resync {
+  era: LongNumber;
+  inboxSeq?: number;
+  chats?: Summary[];
+  hasMore?: boolean;
+}
 export interface StateChanges {
   era: LongNumber;
   stateSeq: number;
@@ -221,9 +316,18 @@ export interface StateChanges {
   audience?: Audience;
   status?: Status;
 }
-export interface TypingNow { chat: string; users?: string[] }
-export interface ReadBy { chat: string; seq: number; count?: number }
-export interface Presence { users?: PersonNow[] }
+export interface TypingNow {
+  chat: string;
+  users?: string[];
+}
+export interface ReadBy {
+  chat: string;
+  seq: number;
+  count?: number;
+}
+export interface Presence {
+  users?: PersonNow[];
+}
 /** What became of one notification. */
 export interface PushFate {
   tsMs?: number;
@@ -244,4 +348,9 @@ export interface RungDevice {
   refusals?: number;
   refusedSinceMs?: number;
 }
-export interface PushList { devices?: RungDevice[]; fates?: PushFate[]; why?: string; untilMs?: number }
+export interface PushList {
+  devices?: RungDevice[];
+  fates?: PushFate[];
+  why?: string;
+  untilMs?: number;
+}

@@ -85,7 +85,8 @@ export class Requests {
 
   /** Send what is due. @param {number} now */
   send(now) {
-    for (const request of this.#all.values()) if (request.sent && now - request.sentAt >= UNANSWERED_MS) request.sent = false;
+    for (const request of this.#all.values())
+      if (request.sent && now - request.sentAt >= UNANSWERED_MS) request.sent = false;
     let open = this.#open;
     for (const request of [...this.#all.values()]) {
       if (open >= WINDOW || now < this.#pausedUntil) return;
@@ -121,13 +122,13 @@ export class Requests {
   answer(frame, now) {
     const request = this.#all.get(frame.id ?? 0);
     if (!request) return undefined;
-    const retry = frame.type === 'error' ? frame.retry ?? 'no' : 'no';
+    const retry = frame.type === 'error' ? (frame.retry ?? 'no') : 'no';
     if (retry === 'no' || retry === 'resync') {
       this.#all.delete(request.key);
       this.#act({ do: 'answer', key: request.key, frame });
       return undefined;
     }
-    const least = retry === 'later' ? LATER_MS : frame.afterMs ?? 0;
+    const least = retry === 'later' ? LATER_MS : (frame.afterMs ?? 0);
     request.sent = false;
     request.at = now + least + this.#pause(request.tries);
     if (retry !== 'reauth') this.#act({ do: 'delayed', key: request.key, frame: { ...frame, afterMs: least } });

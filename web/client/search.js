@@ -9,18 +9,27 @@ const FEW = 30; // messages in which further words are looked for one by one
 const END = '\0';
 const CHARACTER = /.\p{M}*/suy; // with its accents
 const INSIDE = /[\p{L}\p{N}]/u;
-const NO_SPACES = /^[\p{Script=Han}\p{Script=Hiragana}\p{Script=Katakana}\p{Script=Hangul}\p{Script=Thai}\p{Script=Lao}\p{Script=Khmer}\p{Script=Myanmar}\p{Script=Tibetan}]/u;
+const NO_SPACES =
+  /^[\p{Script=Han}\p{Script=Hiragana}\p{Script=Katakana}\p{Script=Hangul}\p{Script=Thai}\p{Script=Lao}\p{Script=Khmer}\p{Script=Myanmar}\p{Script=Tibetan}]/u;
 
 /** @param {string} text */
 function plain(text) {
   const low = text.toLowerCase();
   // eslint-disable-next-line no-control-regex
   if (/^[\x01-\x7f]*$/.test(low)) return low;
-  return low.normalize('NFKD').replace(/[\u0300-\u036f\0]/g, '').replace(/ß/g, 'ss').replace(/ς/g, 'σ');
+  return low
+    .normalize('NFKD')
+    .replace(/[\u0300-\u036f\0]/g, '')
+    .replace(/ß/g, 'ss')
+    .replace(/ς/g, 'σ');
 }
 
 /** The longest first. @param {string} query */
-const wordsOf = (query) => plain(query).split(/[\s\p{P}\p{C}]+/u).filter(Boolean).sort((a, b) => b.length - a.length);
+const wordsOf = (query) =>
+  plain(query)
+    .split(/[\s\p{P}\p{C}]+/u)
+    .filter(Boolean)
+    .sort((a, b) => b.length - a.length);
 
 /** @typedef {{chat: string, seq: number, ts: number, at: number, end: number, isOld: boolean}} Place in its block */
 
@@ -156,7 +165,10 @@ export function marks(text, query) {
   /** @type {[number, number][]} */
   const found = [];
   for (const word of wordsOf(query)) {
-    for (let begin = next(low, word, 0); begin >= 0; begin = next(low, word, begin + word.length)) found.push([places[begin], end(begin + word.length - 1)]);
+    for (let begin = next(low, word, 0); begin >= 0; begin = next(low, word, begin + word.length))
+      found.push([places[begin], end(begin + word.length - 1)]);
   }
-  return found.sort((a, b) => a[0] - b[0] || b[1] - a[1]).filter(([begin], i, all) => i === 0 || begin >= all[i - 1][1]);
+  return found
+    .sort((a, b) => a[0] - b[0] || b[1] - a[1])
+    .filter(([begin], i, all) => i === 0 || begin >= all[i - 1][1]);
 }

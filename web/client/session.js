@@ -76,7 +76,10 @@ export class Session {
   #welcomeTook = 0;
   #suspect = 0; // inbox_seq of an entry that exists by the last pong and has not come
   #nextId = 1;
-  #requests = new Requests((action) => this.#actions.push(action), (n) => this.#pause(n));
+  #requests = new Requests(
+    (action) => this.#actions.push(action),
+    (n) => this.#pause(n),
+  );
   #live = false;
   /** @type {import('./index.js').ConnectionState} what the application was told last */
   #told = 'closed';
@@ -87,7 +90,16 @@ export class Session {
    * @param {{user?: string, device: string, name?: string, random: () => number, wall: () => number, attempt?: number,
    *   cursor?: Cursor | null, features?: string[]}} options  user: whoever the token is for, if absent
    */
-  constructor({ user = '', device, name, random, wall, attempt = 0, cursor = null, features = ['state', 'edits', 'requests'] }) {
+  constructor({
+    user = '',
+    device,
+    name,
+    random,
+    wall,
+    attempt = 0,
+    cursor = null,
+    features = ['state', 'edits', 'requests'],
+  }) {
     this.#features = features;
     this.#user = user;
     this.#device = device;
@@ -203,8 +215,15 @@ export class Session {
     this.#attempt = Math.max(this.#wall(), this.#attempt + 1);
     this.#actions.push({ do: 'attempt', attempt: this.#attempt });
     const frame = {
-      type: 'hello', id: this.#nextId++, token: this.#token, device: this.#device, cursor: this.#stored ?? undefined,
-      features: this.#features, client: this.#name, attempt: this.#attempt, state: this.#activity,
+      type: 'hello',
+      id: this.#nextId++,
+      token: this.#token,
+      device: this.#device,
+      cursor: this.#stored ?? undefined,
+      features: this.#features,
+      client: this.#name,
+      attempt: this.#attempt,
+      state: this.#activity,
     };
     this.#actions.push({ do: 'write', frame });
   }
@@ -227,10 +246,14 @@ export class Session {
     this.#heard = now;
     this.#pinged = 0;
     switch (frame.type) {
-      case 'welcome': return this.online ? this.#again(frame, now) : this.#welcome(frame, now);
-      case 'resync': return this.#resync(frame);
-      case 'message': return this.#entry(frame, now);
-      case 'state': return this.#state(frame);
+      case 'welcome':
+        return this.online ? this.#again(frame, now) : this.#welcome(frame, now);
+      case 'resync':
+        return this.#resync(frame);
+      case 'message':
+        return this.#entry(frame, now);
+      case 'state':
+        return this.#state(frame);
       case 'live':
         this.#actions.push({ do: 'inbox', frame });
         this.#live = true;
@@ -290,7 +313,12 @@ export class Session {
 
   /** @param {import('./index.js').ErrorData} [error] */
   #tell(error) {
-    const state = this.#phase === 'closed' || this.#phase === 'online' ? this.#phase : this.#phase === 'waiting' ? 'offline' : 'connecting';
+    const state =
+      this.#phase === 'closed' || this.#phase === 'online'
+        ? this.#phase
+        : this.#phase === 'waiting'
+          ? 'offline'
+          : 'connecting';
     if (state === this.#told && !error) return;
     this.#told = state;
     this.#actions.push({ do: 'connection', state, error, waitMs: this.#waitMs });
@@ -316,7 +344,8 @@ export class Session {
 
   // Everything that belonged to the connection.
   #leave() {
-    if (this.#phase === 'opening' || this.#phase === 'greeting' || this.#phase === 'online') this.#actions.push({ do: 'drop' });
+    if (this.#phase === 'opening' || this.#phase === 'greeting' || this.#phase === 'online')
+      this.#actions.push({ do: 'drop' });
     this.#forget();
   }
   #forget() {
@@ -352,13 +381,18 @@ export class Session {
   #welcome(frame, now) {
     if (this.#user && frame.user !== this.#user) {
       this.#token = ''; // the next connect() asks for another one
-      return this.disconnect({ name: 'wrong_user', message: `the token is for ${frame.user}, not for ${this.#user}`, code: 0 });
+      return this.disconnect({
+        name: 'wrong_user',
+        message: `the token is for ${frame.user}, not for ${this.#user}`,
+        code: 0,
+      });
     }
     this.#move('online');
     this.#welcomeTook = now - this.#openedAt;
     this.#onlineSince = now;
     this.#requests.setLimits(frame.limits ?? {});
-    if (frame.serverTimeMs && this.#tokenEnds < Infinity) this.#tokenEnds = endOf(this.#token) - frame.serverTimeMs + this.#wall();
+    if (frame.serverTimeMs && this.#tokenEnds < Infinity)
+      this.#tokenEnds = endOf(this.#token) - frame.serverTimeMs + this.#wall();
     this.#planRefresh(now);
     this.#tell();
     this.#actions.push({ do: 'welcome', frame });
@@ -414,7 +448,9 @@ export class Session {
     if (this.online && this.#ackable() > this.#acked && this.#ackAt === Infinity) this.#ackAt = now + ACK_MS;
   }
   #ackable() {
-    return this.#stored && this.#stored.era === this.#received?.era ? Math.min(this.#stored.inboxSeq, this.#seenHere) : 0;
+    return this.#stored && this.#stored.era === this.#received?.era
+      ? Math.min(this.#stored.inboxSeq, this.#seenHere)
+      : 0;
   }
   #ack() {
     this.#ackAt = Infinity;

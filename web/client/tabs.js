@@ -171,7 +171,8 @@ export class Shared {
     this.#release();
     if (!engine) this.#channel.postMessage({ bye: this.#tab });
     this.#channel.close();
-    for (const { fail } of this.#calls.values()) fail(new ParleyError({ name: 'closed', message: 'the client was closed' }));
+    for (const { fail } of this.#calls.values())
+      fail(new ParleyError({ name: 'closed', message: 'the client was closed' }));
     this.#calls.clear();
     this.#begun(); // who still waits for the beginning
   }

@@ -14,8 +14,20 @@ export class Device {
     let engine = null;
     const emit = (event, detail) => (this.engine === engine ? this.hear(event, detail) : undefined); // of a crashed program nobody hears
     engine = new Engine({
-      url: '', user, token: () => user, rows: this.rows, open: (_, events) => this.open(events), clock: world.clock,
-      random: world.random, idle: this.idle, keep: this.keep ?? 1000, newId: () => this.name, emit, broken: (error) => { throw error; },
+      url: '',
+      user,
+      token: () => user,
+      rows: this.rows,
+      open: (_, events) => this.open(events),
+      clock: world.clock,
+      random: world.random,
+      idle: this.idle,
+      keep: this.keep ?? 1000,
+      newId: () => this.name,
+      emit,
+      broken: (error) => {
+        throw error;
+      },
     });
     this.engine = engine;
     await world.during(engine.start());

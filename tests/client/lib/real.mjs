@@ -19,8 +19,16 @@ export class Real {
   }
 
   async start() {
-    this.child = run(parley, ['serve', '--data', this.data, '--port', this.port, ...(this.args ?? [])], { stdio: 'ignore', env: this.env });
-    await until('the server answers', () => fetch(`http://127.0.0.1:${this.port}/healthz`).then((answer) => answer.ok, () => false));
+    this.child = run(parley, ['serve', '--data', this.data, '--port', this.port, ...(this.args ?? [])], {
+      stdio: 'ignore',
+      env: this.env,
+    });
+    await until('the server answers', () =>
+      fetch(`http://127.0.0.1:${this.port}/healthz`).then(
+        (answer) => answer.ok,
+        () => false,
+      ),
+    );
   }
   async kill() {
     this.child.kill('SIGKILL');

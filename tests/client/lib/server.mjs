@@ -23,7 +23,8 @@ export class Server {
     return {
       buffered: 0,
       send: (text) => this.later(wire, 0, () => text.split('\n').forEach((line) => this.take(wire, JSON.parse(line)))),
-      close: () => { // a dead line carries no word of it: here the connection stays until the next hello
+      close: () => {
+        // a dead line carries no word of it: here the connection stays until the next hello
         wire.events = { opened() {}, text() {}, closed() {} };
         if (!wire.isDead) this.later(wire, 0, () => this.forget(wire));
       },
@@ -63,9 +64,18 @@ export class Server {
     if (!id) return;
     const { world } = this;
     const isLost = world.random() < this.trouble / 2; // it is done, and the answer says that nobody knows
-    if (!isLost && world.random() < this.trouble) return this.say(wire, { type: 'error', id, code: 401, name: world.pick(['busy', 'unavailable']), retry: 'same', after_ms: 50 });
+    if (!isLost && world.random() < this.trouble)
+      return this.say(wire, {
+        type: 'error',
+        id,
+        code: 401,
+        name: world.pick(['busy', 'unavailable']),
+        retry: 'same',
+        after_ms: 50,
+      });
     const answer = this.answer(wire.user, frame);
-    if (type === 'history') return world.set(() => this.say(wire, { ...answer, id }), this.late ?? world.random() * 300); // entries may pass it
+    if (type === 'history')
+      return world.set(() => this.say(wire, { ...answer, id }), this.late ?? world.random() * 300); // entries may pass it
     this.say(wire, isLost ? { type: 'error', id, code: 402, name: 'unavailable', retry: 'same' } : { ...answer, id });
   }
 
@@ -73,28 +83,46 @@ export class Server {
     const { type } = frame;
     if (type === 'history') return this.history(frame);
     if (type === 'chats') return { type: 'chats', ...this.chatsBefore(user, frame.before) };
-    if (type === 'members') return { type: 'members', chat: frame.chat, members: this.chats.get(frame.chat).members.map((one) => ({ user: one, role: 'member' })) };
+    if (type === 'members')
+      return {
+        type: 'members',
+        chat: frame.chat,
+        members: this.chats.get(frame.chat).members.map((one) => ({ user: one, role: 'member' })),
+      };
     if (type === 'send' || type.startsWith('message.')) return this.store(user, frame);
     return { type: 'done' };
   }
 
   store(user, frame) {
     const chatId = frame.chat ?? `d:${[user, frame.to].sort().join('.')}`;
-    if (!this.chats.has(chatId)) this.chats.set(chatId, { members: [user, frame.to], entries: [], done: new Map(), count: 0 });
+    if (!this.chats.has(chatId))
+      this.chats.set(chatId, { members: [user, frame.to], entries: [], done: new Map(), count: 0 });
     const chat = this.chats.get(chatId);
     const key = `${user} ${frame.client_msg_id}`;
     if (chat.done.has(key)) return { ...chat.done.get(key), dup: true };
     if (frame.body === 'never') return { type: 'error', code: 103, name: 'invalid', message: 'never' };
-    const kind = { send: 'text', 'message.edit': 'edited', 'message.delete': 'deleted', 'message.react': 'reacted' }[frame.type];
+    const kind = { send: 'text', 'message.edit': 'edited', 'message.delete': 'deleted', 'message.react': 'reacted' }[
+      frame.type
+    ];
     if (kind === 'text') chat.count++;
     const entry = {
-      chat: chatId, seq: chat.entries.length + 1, kind, sender: user, client_msg_id: frame.client_msg_id, body: frame.body, count: chat.count,
-      ref_seq: frame.seq, reaction: frame.reaction, off: frame.off || undefined, ts_ms: Math.round(this.world.time),
+      chat: chatId,
+      seq: chat.entries.length + 1,
+      kind,
+      sender: user,
+      client_msg_id: frame.client_msg_id,
+      body: frame.body,
+      count: chat.count,
+      ref_seq: frame.seq,
+      reaction: frame.reaction,
+      off: frame.off || undefined,
+      ts_ms: Math.round(this.world.time),
     };
     chat.entries.push(entry);
     const ack = { type: 'ack', state: 'sent', chat: chatId, seq: entry.seq, client_msg_id: frame.client_msg_id };
     chat.done.set(key, ack);
-    for (const member of chat.members) this.world.set(() => this.deliver(member, chat), this.world.random() * CAN_BE_LATE_MS);
+    for (const member of chat.members)
+      this.world.set(() => this.deliver(member, chat), this.world.random() * CAN_BE_LATE_MS);
     return ack;
   }
 
@@ -108,7 +136,10 @@ export class Server {
       if (later.kind !== 'reacted') continue;
       const old = message.reactions?.find((one) => one.reaction === later.reaction);
       const count = (old?.count ?? 0) + (later.off ? -1 : 1);
-      message.reactions = [...(message.reactions ?? []).filter((one) => one !== old), ...(count > 0 ? [{ reaction: later.reaction, count }] : [])];
+      message.reactions = [
+        ...(message.reactions ?? []).filter((one) => one !== old),
+        ...(count > 0 ? [{ reaction: later.reaction, count }] : []),
+      ];
     }
     return message;
   }
@@ -120,7 +151,14 @@ export class Server {
     const all = chat.entries.slice(gone).map((entry) => this.now(chat, entry));
     const range = all.filter(({ seq }) => (!before || seq < before) && (!after || seq > after));
     const messages = isUp ? range.slice(0, limit) : range.slice(-limit);
-    return { type: 'page', chat: id, messages, has_more: messages.length < range.length || undefined, last_seq: chat.entries.length, oldest_available: gone + 1 };
+    return {
+      type: 'page',
+      chat: id,
+      messages,
+      has_more: messages.length < range.length || undefined,
+      last_seq: chat.entries.length,
+      oldest_available: gone + 1,
+    };
   }
 
   // ---- inboxes ----
@@ -133,13 +171,15 @@ export class Server {
   deliver(user, chat) {
     const inbox = this.inbox(user);
     const id = chat.entries[0].chat;
-    for (let i = inbox.next.get(id) ?? 0; i < chat.entries.length; i++) inbox.entries.push({ ...chat.entries[i], inbox_seq: inbox.entries.length + 1, era: this.era });
+    for (let i = inbox.next.get(id) ?? 0; i < chat.entries.length; i++)
+      inbox.entries.push({ ...chat.entries[i], inbox_seq: inbox.entries.length + 1, era: this.era });
     inbox.next.set(id, chat.entries.length);
     for (const wire of this.wires) if (wire.user === user) this.push(wire);
   }
   push(wire) {
     const { entries } = this.inbox(wire.user);
-    while (wire.sent < entries.length && wire.sent - wire.acked < 16) this.say(wire, { type: 'message', ...entries[wire.sent++] });
+    while (wire.sent < entries.length && wire.sent - wire.acked < 16)
+      this.say(wire, { type: 'message', ...entries[wire.sent++] });
     if (wire.sent === entries.length && !wire.isLive) {
       wire.isLive = true;
       this.say(wire, { type: 'live', inbox_seq: wire.sent, era: this.era });
@@ -147,12 +187,25 @@ export class Server {
   }
   summaries(user) {
     const inbox = this.inbox(user);
-    return [...inbox.next].map(([id, next]) => {
-      const chat = this.chats.get(id);
-      const last = chat.entries.slice(0, next).filter((entry) => entry.kind === 'text').at(-1);
-      const inbox_seq = inbox.entries.findLast((entry) => entry.chat === id).inbox_seq;
-      return { chat: id, kind: 'direct', peer: chat.members.find((one) => one !== user), last: last && this.now(chat, last), unread: 0, inbox_seq, role: 'member' };
-    }).sort((a, b) => b.inbox_seq - a.inbox_seq);
+    return [...inbox.next]
+      .map(([id, next]) => {
+        const chat = this.chats.get(id);
+        const last = chat.entries
+          .slice(0, next)
+          .filter((entry) => entry.kind === 'text')
+          .at(-1);
+        const inbox_seq = inbox.entries.findLast((entry) => entry.chat === id).inbox_seq;
+        return {
+          chat: id,
+          kind: 'direct',
+          peer: chat.members.find((one) => one !== user),
+          last: last && this.now(chat, last),
+          unread: 0,
+          inbox_seq,
+          role: 'member',
+        };
+      })
+      .sort((a, b) => b.inbox_seq - a.inbox_seq);
   }
 
   chatsBefore(user, before = Infinity) {
@@ -169,9 +222,11 @@ export class Server {
     Object.assign(wire, { user: token, device, attempt });
     const inbox = this.inbox(token);
     this.say(wire, { type: 'welcome', id, user: token, session: 's', limits: {} });
-    const isGood = cursor && cursor.era === this.era && cursor.inbox_seq >= inbox.from && cursor.inbox_seq <= inbox.entries.length;
+    const isGood =
+      cursor && cursor.era === this.era && cursor.inbox_seq >= inbox.from && cursor.inbox_seq <= inbox.entries.length;
     wire.sent = wire.acked = isGood ? cursor.inbox_seq : inbox.entries.length;
-    if (!isGood) this.say(wire, { type: 'resync', era: this.era, inbox_seq: wire.sent || undefined, ...this.chatsBefore(token) });
+    if (!isGood)
+      this.say(wire, { type: 'resync', era: this.era, inbox_seq: wire.sent || undefined, ...this.chatsBefore(token) });
     this.push(wire);
   }
 }

@@ -56,7 +56,10 @@ export class World {
   // What the promise gives, with as much time as it takes.
   async during(promise) {
     let result;
-    promise.then((value) => (result = { value }), (error) => (result = { error }));
+    promise.then(
+      (value) => (result = { value }),
+      (error) => (result = { error }),
+    );
     for (let i = 0; i < 10000 && !result; i++) await this.run(10);
     if (!result || result.error) throw result?.error ?? new Error('no answer');
     return result.value;

@@ -37,7 +37,10 @@ export const credentials = [
   ...PERMISSIONS.filter((name) => name !== 'as').map((name) => key(`an API key with ${name} and as`, [name, 'as'])),
   key('an API key with only as', ['as']),
   key('an API key with read, send and as', ['read', 'send', 'as']),
-  key('an API key without as', PERMISSIONS.filter((name) => name !== 'as')),
+  key(
+    'an API key without as',
+    PERMISSIONS.filter((name) => name !== 'as'),
+  ),
   key('an API key for a removed member', PERMISSIONS, { relation: 'removed' }),
   key('an API key of another tenant', PERMISSIONS, { foreign: true }),
   key('a revoked API key', PERMISSIONS, { rejected: 'unauthorized' }),

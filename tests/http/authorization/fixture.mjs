@@ -32,7 +32,9 @@ export class Fixture {
 
   async #createUsers(tenant, name) {
     const { server, user, peer, member, guest } = this;
-    await Promise.all([user, peer, member, guest].map((id) => server.backend('user.set', { user: id, name }, { tenant })));
+    await Promise.all(
+      [user, peer, member, guest].map((id) => server.backend('user.set', { user: id, name }, { tenant })),
+    );
     await Promise.all([
       server.backend('settings', { as: user, requests: true }, { tenant }),
       server.backend('contact.add', { as: user, user: member, name }, { tenant }),
@@ -67,8 +69,14 @@ export class Fixture {
   // The user is an admin at the time of the removal, so a leftover role would permit most requests.
   async #removeUser() {
     const { user, peer } = this;
-    await Promise.all([this.chat, this.emptyChat].map((chat) => this.#as(user, 'chat.role', { chat, user: peer, role: 'owner' })));
-    [this.removal] = await Promise.all([this.chat, this.emptyChat, this.invitation].map((chat) => this.#as(peer, 'chat.remove', { chat, members: [user] })));
+    await Promise.all(
+      [this.chat, this.emptyChat].map((chat) => this.#as(user, 'chat.role', { chat, user: peer, role: 'owner' })),
+    );
+    [this.removal] = await Promise.all(
+      [this.chat, this.emptyChat, this.invitation].map((chat) =>
+        this.#as(peer, 'chat.remove', { chat, members: [user] }),
+      ),
+    );
     await this.#as(peer, 'chat.update', { chat: this.chat, name: SECRET });
   }
 
@@ -99,7 +107,9 @@ export class Fixture {
     const parts = {
       state: read('user.export', { user }).then((page) => page.state ?? page),
       chats: read('chats', { as: user }),
-      devices: read('pushes', { as: user }).then(({ devices }) => devices?.map(({ device, registered_ms }) => [device, registered_ms])),
+      devices: read('pushes', { as: user }).then(({ devices }) =>
+        devices?.map(({ device, registered_ms }) => [device, registered_ms]),
+      ),
       cards: read('cards', { as: this.member, users: [user, peer] }),
       peerChats: read('chats', { as: peer }),
       history: read('history', { as: peer, chat: this.chat }),

@@ -62,7 +62,9 @@ export const rows = [
   row('history', 'page', inChat(), READ, PAST_MEMBERS, { reveals: true }),
   row('history after', 'page', (f) => ({ chat: f.chat, after: f.early.seq }), READ, PAST_MEMBERS, { reveals: true }),
   row('history around', 'page', (f) => ({ chat: f.chat, around: f.late.seq }), READ, PAST_MEMBERS, { reveals: true }),
-  row('history of a thread', 'page', (f) => ({ chat: f.chat, thread: f.early.seq }), READ, PAST_MEMBERS, { reveals: true }),
+  row('history of a thread', 'page', (f) => ({ chat: f.chat, thread: f.early.seq }), READ, PAST_MEMBERS, {
+    reveals: true,
+  }),
   row('chats', 'chats', none, READ),
   row('members', 'members', inChat(), READ, MEMBERS),
   row('who', 'who', at('own'), READ, MEMBERS),
@@ -87,8 +89,17 @@ export const rows = [
   row('message.react', 'ack', at('early', { reaction: 'x' }), SEND, MEMBERS),
   row('message.pin', 'ack', at('early'), SEND, MEMBERS),
   // Reports are not part of the snapshot. The test compares them with the operator's list at its end.
-  row('report', 'done', (f) => at('early', { reason: `${f.name}-early` })(f), OWN_STATE, PAST_MEMBERS, { stores: false }),
-  row('report of a late message', 'done', (f) => at('late', { reason: `${f.name}-late` })(f), OWN_STATE, AFTER_REMOVAL, { stores: false }),
+  row('report', 'done', (f) => at('early', { reason: `${f.name}-early` })(f), OWN_STATE, PAST_MEMBERS, {
+    stores: false,
+  }),
+  row(
+    'report of a late message',
+    'done',
+    (f) => at('late', { reason: `${f.name}-late` })(f),
+    OWN_STATE,
+    AFTER_REMOVAL,
+    { stores: false },
+  ),
 
   // The user's own state
   row('read', 'done', at('early'), OWN_STATE, PAST_MEMBERS),
@@ -120,12 +131,20 @@ export const rows = [
   row('chat.role', 'ack', (f) => ({ chat: f.chat, user: f.member, role: 'admin' }), MANAGE, MEMBERS),
   row('chat.rules', 'ack', inChat({ pin: 'member' }), MANAGE, MEMBERS),
   row('chat.remove', 'ack', (f) => ({ chat: f.chat, members: [f.member] }), MANAGE, MEMBERS),
-  row('chat.import', 'chat.import', (f) => ({ chat: f.emptyChat, messages: [{ as: f.user, client_msg_id: 'old', body: 'old', ts_ms: OLD_MS }] }), IMPORT, MEMBERS),
+  row(
+    'chat.import',
+    'chat.import',
+    (f) => ({ chat: f.emptyChat, messages: [{ as: f.user, client_msg_id: 'old', body: 'old', ts_ms: OLD_MS }] }),
+    IMPORT,
+    MEMBERS,
+  ),
 
   // Deletions
   row('message.delete with for_me', 'ack', at('early', { for_me: true }), SEND, PAST_MEMBERS),
   row('message.delete with for_me of a late message', 'ack', at('late', { for_me: true }), SEND, AFTER_REMOVAL),
-  row('message.delete with for_me beyond the end', 'ack', inChat({ seq: 1000, for_me: true }), SEND, { error: 'not_found' }),
+  row('message.delete with for_me beyond the end', 'ack', inChat({ seq: 1000, for_me: true }), SEND, {
+    error: 'not_found',
+  }),
   row('message.delete', 'ack', at('own'), SEND, MEMBERS),
   row('chat.leave', 'ack', (f) => ({ chat: f.invitation }), MANAGE, MEMBERS),
   row('refresh', 'done', (f, sessionToken) => ({ token: sessionToken }), SESSION),

@@ -35,9 +35,17 @@ export class Server {
       PARLEY_ROUTER_TTL_MS: '60000', // these two prevent `unavailable` on a busy machine
       PARLEY_STORE_LEASE_MS: '60000',
     };
-    this.child = run(parley, ['serve', '--data', join(this.data, 'server'), '--port', this.port], { env: this.env, stdio: ['ignore', 'ignore', 'pipe'] });
+    this.child = run(parley, ['serve', '--data', join(this.data, 'server'), '--port', this.port], {
+      env: this.env,
+      stdio: ['ignore', 'ignore', 'pipe'],
+    });
     this.child.stderr.setEncoding('utf8').on('data', (text) => (this.#log += text));
-    await this.#until('the server is ready', () => this.request('/healthz').then(({ status }) => status === 200, () => false));
+    await this.#until('the server is ready', () =>
+      this.request('/healthz').then(
+        ({ status }) => status === 200,
+        () => false,
+      ),
+    );
     this.tokenKey = readFileSync(join(this.data, 'server', 'token.key'), 'utf8').trim();
     this.code = await this.command('token', 'invited', '--once');
   }
@@ -74,7 +82,9 @@ export class Server {
   }
 
   async command(...args) {
-    const { stdout } = await promisify(execFile)(parley, [...args, '--data', join(this.data, 'server')], { env: this.env });
+    const { stdout } = await promisify(execFile)(parley, [...args, '--data', join(this.data, 'server')], {
+      env: this.env,
+    });
     return stdout.trim();
   }
 
@@ -84,7 +94,8 @@ export class Server {
     const create = async (permissions, tenant, revoke = false) => {
       const id = `${permissions} ${tenant} ${revoke}`;
       const name = revoke ? 'revoked' : `key${created.size}`;
-      if (!created.has(id)) created.set(id, await this.command('key', 'make', name, '--rights', permissions.join(), '--tenant', tenant));
+      if (!created.has(id))
+        created.set(id, await this.command('key', 'make', name, '--rights', permissions.join(), '--tenant', tenant));
       return created.get(id);
     };
     for (const tenant of ['default', OTHER_TENANT]) this.#backendKeys[tenant] = await create(allPermissions, tenant);
@@ -99,16 +110,25 @@ export class Server {
 
   #reloadUntil(key, status) {
     this.child.kill('SIGHUP');
-    return this.#until(`the API key gets status ${status}`, async () => (await this.post(key, 'chats', {})).status === status);
+    return this.#until(
+      `the API key gets status ${status}`,
+      async () => (await this.post(key, 'chats', {})).status === status,
+    );
   }
 
   sign(claims, key = this.tokenKey) {
-    const text = [{ alg: 'HS256' }, claims].map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.');
+    const text = [{ alg: 'HS256' }, claims]
+      .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
+      .join('.');
     return `${text}.${createHmac('sha256', key).update(text).digest('base64url')}`;
   }
 
   request(path, { token, headers, ...options } = {}) {
-    return request(this.port, path, { ...options, agent: this.#agent, headers: { ...headers, ...(token && { Authorization: `Bearer ${token}` }) } });
+    return request(this.port, path, {
+      ...options,
+      agent: this.#agent,
+      headers: { ...headers, ...(token && { Authorization: `Bearer ${token}` }) },
+    });
   }
 
   async post(token, type, fields) {
@@ -119,7 +139,8 @@ export class Server {
   // Sends a request with an API key that has all permissions. It must succeed, or fail with the tolerated error.
   async backend(type, fields, { tenant = 'default', tolerated } = {}) {
     const { status, frame } = await this.post(this.#backendKeys[tenant], type, fields);
-    if (status !== 200 && frame.name !== tolerated) assert.fail(`${type} ${JSON.stringify(fields)}: ${JSON.stringify(frame)}\n${this.#log.slice(-2000)}`);
+    if (status !== 200 && frame.name !== tolerated)
+      assert.fail(`${type} ${JSON.stringify(fields)}: ${JSON.stringify(frame)}\n${this.#log.slice(-2000)}`);
     return frame;
   }
 }

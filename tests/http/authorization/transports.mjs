@@ -13,9 +13,19 @@ export const AUTH_ID = 1;
 const TIMEOUT_MS = 60000;
 
 let devices = 0;
-const hello = (more) => ({ type: 'hello', id: AUTH_ID, device: `device${++devices}`, features: ['state', 'edits', 'requests'], ...more });
+const hello = (more) => ({
+  type: 'hello',
+  id: AUTH_ID,
+  device: `device${++devices}`,
+  features: ['state', 'edits', 'requests'],
+  ...more,
+});
 const encode = (frames) => frames.map((frame) => JSON.stringify(frame)).join('\n');
-const decode = (text) => text.split('\n').filter(Boolean).map((line) => JSON.parse(line));
+const decode = (text) =>
+  text
+    .split('\n')
+    .filter(Boolean)
+    .map((line) => JSON.parse(line));
 const isLive = (frames) => frames.some(({ type }) => type === 'live');
 const areAnswered = (requests, frames) => requests.every(({ id }) => frames.some((frame) => frame.id === id));
 
@@ -117,7 +127,8 @@ export const transports = [
     name: 'pipelined behind hello',
     ...WEBSOCKET,
     exchange: onSocket((socket, { token }, requests) =>
-      socket.send([hello({ token }), ...requests], (frames) => isLive(frames) && areAnswered(requests, frames))),
+      socket.send([hello({ token }), ...requests], (frames) => isLive(frames) && areAnswered(requests, frames)),
+    ),
   },
   { name: 'poll', ...HTTP_SESSION, exchange: poll },
   {

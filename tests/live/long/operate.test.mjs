@@ -26,7 +26,11 @@ function supervise(name) {
 before(async () => {
   cluster = await Cluster.up({ edges: 2, routers: 2, replicas: 3, env: { edge: { EDGE_DRAIN_MS: DRAIN_MS } } });
   for (const name of cluster.names()) supervise(name);
-  const child = run(parley, ['replay', log, '--speed', SPEED, '--port', cluster.port, '--data', cluster.data, '--patience', '30'], { stdio: ['ignore', 'pipe', 'pipe'] });
+  const child = run(
+    parley,
+    ['replay', log, '--speed', SPEED, '--port', cluster.port, '--data', cluster.data, '--patience', '30'],
+    { stdio: ['ignore', 'pipe', 'pipe'] },
+  );
   replay = { child, out: '', err: '' };
   child.stdout.setEncoding('utf8').on('data', (text) => (replay.out += text));
   child.stderr.setEncoding('utf8').on('data', (text) => (replay.err += text));
@@ -40,7 +44,9 @@ after(async () => {
 // parley cluster ...: { code, out, err }.
 function operate(...words) {
   return new Promise((done) => {
-    execFile(parley, ['cluster', ...words, '--data', cluster.data], { encoding: 'utf8' }, (error, out, err) => done({ code: error?.code ?? 0, out, err }));
+    execFile(parley, ['cluster', ...words, '--data', cluster.data], { encoding: 'utf8' }, (error, out, err) =>
+      done({ code: error?.code ?? 0, out, err }),
+    );
   });
 }
 
@@ -55,7 +61,13 @@ async function status() {
   return JSON.parse((await operate('status', '--json')).out);
 }
 
-const green = (what) => until(what, async () => (await status()).green, 60000, () => cluster.tails());
+const green = (what) =>
+  until(
+    what,
+    async () => (await status()).green,
+    60000,
+    () => cluster.tails(),
+  );
 const playing = () => assert.equal(replay.child.exitCode, null, `the talk is over already: ${replay.out}${replay.err}`);
 
 test('a whole cluster is green', async () => {
@@ -68,7 +80,9 @@ test('a whole cluster is green', async () => {
 });
 
 test('the leadership goes where it is told to', async () => {
-  const { shards: [{ leader }] } = await status();
+  const {
+    shards: [{ leader }],
+  } = await status();
   const to = leader === 'store2' ? 'store3' : 'store2';
   assert.match(await done('transfer-leader', '0', to), new RegExp(`^${to} leads shard 0 now`));
   assert.equal((await status()).shards[0].leader, to);
@@ -86,7 +100,9 @@ test('a router is drained and comes back', async () => {
 });
 
 test('a store is taken out, stays out when it starts anew, and is added again', async () => {
-  const { shards: [{ leader }] } = await status();
+  const {
+    shards: [{ leader }],
+  } = await status();
   assert.match(await done('remove-store', leader), /is out of shard 0, which has 2 voters now/); // it hands over first
   const { code, out } = await operate('status');
   assert.equal(code, 1);
@@ -94,7 +110,9 @@ test('a store is taken out, stays out when it starts anew, and is added again', 
   await cluster.term(leader); // the supervisor starts it again
   await until('it runs', async () => (await status()).nodes.find(({ name }) => name === leader).up);
   await sleep(6 * 250); // one that may join says so every STORE_GROUP_SEND_MS
-  const { shards: [{ members, voters }] } = await status();
+  const {
+    shards: [{ members, voters }],
+  } = await status();
   assert.equal(voters, 2);
   assert.equal(members.find(({ node }) => node === leader).role, 'taken out');
   assert.match(await done('add-store', leader), /is a voter of shard 0/);
@@ -123,13 +141,19 @@ test('a router and a shard are added to the config, and everybody learns of them
   assert.match(readFileSync(join(cluster.data, 'cluster.conf'), 'utf8'), /^ {4}router3$/m);
   assert.equal((await operate('add-router', 'router3', '--endpoint', `tcp://127.0.0.1:${port}`)).code, 1);
   await done('add-store', 'store4', '--shard', '1', '--endpoint', `tcp://127.0.0.1:${port + 1}`);
-  for (const [name, role] of [['store4', 'store'], ['router3', 'router']]) {
+  for (const [name, role] of [
+    ['store4', 'store'],
+    ['router3', 'router'],
+  ]) {
     cluster.nodes[name] = { role, child: null, ...(role === 'store' && { shard: 1 }) };
     cluster.start(name);
     supervise(name);
   }
   const before = await status();
-  assert.ok(before.problems.some((line) => /store1 runs with another config/.test(line)), before.problems.join('\n'));
+  assert.ok(
+    before.problems.some((line) => /store1 runs with another config/.test(line)),
+    before.problems.join('\n'),
+  );
   const out = await done('roll');
   playing();
   assert.match(out, /rolled: 7 nodes/); // the new ones have read the new config
@@ -137,7 +161,12 @@ test('a router and a shard are added to the config, and everybody learns of them
   assert.ok(after.green, after.problems.join('\n'));
   for (const { name, started_ms, live } of after.nodes) {
     if (name === 'router3') assert.ok(live);
-    else if (name !== 'store4') assert.notEqual(started_ms, before.nodes.find((node) => node.name === name).started_ms, `${name} was not restarted`);
+    else if (name !== 'store4')
+      assert.notEqual(
+        started_ms,
+        before.nodes.find((node) => node.name === name).started_ms,
+        `${name} was not restarted`,
+      );
   }
 });
 
@@ -145,7 +174,10 @@ test('slots move to the new shard', async () => {
   assert.match(await done('move-slots', '--to', '1', '--count', '40'), /^40 slots moved; shard 1 has 40$/m);
   assert.match(await done('move-slots', '--to', '0', '--slots', '4090-4095'), /^6 slots moved; shard 0 has 4062$/m);
   const { shards } = await status();
-  assert.deepEqual(shards.map(({ slots }) => slots), [4062, 34]);
+  assert.deepEqual(
+    shards.map(({ slots }) => slots),
+    [4062, 34],
+  );
   await green('all is well');
 });
 
@@ -153,7 +185,11 @@ test('nobody noticed more than a pause', async () => {
   const { code } = await replay.child.ended;
   const last = replay.out.trimEnd().split('\n').at(-1);
   console.log(`# ${last}`);
-  assert.match(last, /^replayed \d+ lines, [1-9]\d* deliveries, 0 missing, 0 doubled, 0 reordered$/, `${replay.err}${cluster.tails()}`);
+  assert.match(
+    last,
+    /^replayed \d+ lines, [1-9]\d* deliveries, 0 missing, 0 doubled, 0 reordered$/,
+    `${replay.err}${cluster.tails()}`,
+  );
   assert.equal(code, 0);
   over = true;
   await cluster.stop();

@@ -20,7 +20,12 @@ const talks = ['2004-12-25.train-c.txt', '2017-07-15.train-c.txt'].map((name) =>
 const SPEED = 12; // lines a second: a talk lasts as long as half of the way
 const HOLD_MS = Number(process.env.HOLD_MS ?? 3000); // each mix, at least
 const begin = now();
-let cluster, load, replay, over, broken, copies = 0;
+let cluster,
+  load,
+  replay,
+  over,
+  broken,
+  copies = 0;
 
 const say = (text) => console.log(`# ${((now() - begin) / 1000).toFixed(1).padStart(6)} ${text}`);
 const tell = () => load?.describe() ?? cluster.tails();
@@ -42,7 +47,9 @@ function supervise(name) {
 
 function command(binary, ...words) {
   return new Promise((done) => {
-    execFile(binary, [...words, '--data', cluster.data], { encoding: 'utf8' }, (error, out, err) => done({ code: error?.code ?? 0, out, err }));
+    execFile(binary, [...words, '--data', cluster.data], { encoding: 'utf8' }, (error, out, err) =>
+      done({ code: error?.code ?? 0, out, err }),
+    );
   });
 }
 
@@ -54,13 +61,17 @@ async function done(binary, ...words) {
 
 const status = async (binary = parley) => JSON.parse((await command(binary, 'cluster', 'status', '--json')).out);
 const green = (what) => until(`green: ${what}`, async () => (await status()).green, 60000, tell);
-const leader = async (shard) => until(`shard ${shard} has a leader`, async () => (await status()).shards[shard].leader, 60000, tell);
+const leader = async (shard) =>
+  until(`shard ${shard} has a leader`, async () => (await status()).shards[shard].leader, 60000, tell);
 const stores = (shard) => cluster.names('store').filter((name) => cluster.nodes[name].shard === shard);
 const others = async (shard) => {
   const first = await leader(shard);
   return stores(shard).filter((name) => name !== first);
 };
-const words = (binary) => new Promise((found) => execFile(binary, ['version'], { encoding: 'utf8' }, (_, out) => found(out.trim().split(' ')[1])));
+const words = (binary) =>
+  new Promise((found) =>
+    execFile(binary, ['version'], { encoding: 'utf8' }, (_, out) => found(out.trim().split(' ')[1])),
+  );
 
 function install(binary, names = cluster.names()) {
   for (const name of names) cluster.binaries[name] = binary;
@@ -87,7 +98,12 @@ async function rebuild(name) {
   node.held = false;
   cluster.start(name);
   supervise(name);
-  await until(`${name} votes again`, () => new RegExp(`^parley_store_votes\\{node="${name}"\\} 1`, 'm').test(cluster.metrics()), 60000, tell);
+  await until(
+    `${name} votes again`,
+    () => new RegExp(`^parley_store_votes\\{node="${name}"\\} 1`, 'm').test(cluster.metrics()),
+    60000,
+    tell,
+  );
   await green(`${name} is rebuilt`);
   say(`${name} has got its rows from the others`);
 }
@@ -99,10 +115,15 @@ async function mixed(what, installed) {
   await green(what);
   const { acks } = load.recorder;
   for (const binary of [parley, previous]) {
-    const { nodes } = await until(`${what}: green for both operators`, async () => {
-      const seen = await status(binary);
-      return seen.green && seen;
-    }, 60000, tell);
+    const { nodes } = await until(
+      `${what}: green for both operators`,
+      async () => {
+        const seen = await status(binary);
+        return seen.green && seen;
+      },
+      60000,
+      tell,
+    );
     for (const { name, version: found } of nodes) {
       assert.equal(found, await words(installed(name)), `${name} runs another version than was installed`);
     }
@@ -122,7 +143,10 @@ async function rows(shard) {
     const dir = join(cluster.data, `copy${copies++}`);
     const { code, err } = await command(parley, 'backup', '--to', dir, '--from', name);
     assert.equal(code, 0, err + tell());
-    found[name] = /^shard \d+ index (\d+) era \w+ (rows .*)$/m.exec(readFileSync(join(dir, 'manifest'), 'utf8')).slice(1).join(' ');
+    found[name] = /^shard \d+ index (\d+) era \w+ (rows .*)$/m
+      .exec(readFileSync(join(dir, 'manifest'), 'utf8'))
+      .slice(1)
+      .join(' ');
     rmSync(dir, { recursive: true });
   }
   return found;
@@ -131,26 +155,43 @@ async function rows(shard) {
 // While nobody talks the replicas of a shard stand at one index, and then they hold the same rows, whoever wrote them.
 async function same(what) {
   for (const shard of [0, 1]) {
-    const texts = await until('the replicas are at one index', async () => {
-      const found = Object.values(await rows(shard));
-      return new Set(found.map((text) => text.split(' ')[0])).size === 1 && found;
-    }, 30000, tell);
+    const texts = await until(
+      'the replicas are at one index',
+      async () => {
+        const found = Object.values(await rows(shard));
+        return new Set(found.map((text) => text.split(' ')[0])).size === 1 && found;
+      },
+      30000,
+      tell,
+    );
     assert.equal(new Set(texts).size, 1, `${what}: shard ${shard}'s replicas differ:\n${texts.join('\n')}`);
   }
   say(`${what}: the replicas of each shard hold the same rows`);
 }
 
 function play(file) {
-  const child = run(parley, ['replay', file, '--speed', SPEED, '--port', cluster.port, '--data', cluster.data, '--patience', '60'], { stdio: ['ignore', 'pipe', 'pipe'] });
+  const child = run(
+    parley,
+    ['replay', file, '--speed', SPEED, '--port', cluster.port, '--data', cluster.data, '--patience', '60'],
+    { stdio: ['ignore', 'pipe', 'pipe'] },
+  );
   replay = { child, text: '' };
-  for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', (part) => (replay.text += part));
+  for (const stream of [child.stdout, child.stderr])
+    stream.setEncoding('utf8').on('data', (part) => (replay.text += part));
 }
 
 // The talk is over, all that was sent is where it belongs.
 async function proven(what) {
   await replay.child.ended;
-  const last = replay.text.trimEnd().split('\n').find((line) => line.startsWith('replayed'));
-  assert.match(last ?? '', /^replayed \d+ lines, [1-9]\d* deliveries, 0 missing, 0 doubled, 0 reordered$/, `${replay.text}${tell()}`);
+  const last = replay.text
+    .trimEnd()
+    .split('\n')
+    .find((line) => line.startsWith('replayed'));
+  assert.match(
+    last ?? '',
+    /^replayed \d+ lines, [1-9]\d* deliveries, 0 missing, 0 doubled, 0 reordered$/,
+    `${replay.text}${tell()}`,
+  );
   await load.settle(120000);
   const messages = await load.check();
   say(`${what}: ${last}; ${messages} messages of others, ${load.recorder.acks} acked, each there once and in order`);
@@ -170,7 +211,14 @@ function step(name, go) {
 
 before(async () => {
   if (skip) return;
-  cluster = await Cluster.up({ shards: 2, replicas: 3, routers: 3, edges: 2, binary: previous, env: { all: { STORE_FREE_MIN_MIB: 0 }, edge: { EDGE_DRAIN_MS: 2000 } } });
+  cluster = await Cluster.up({
+    shards: 2,
+    replicas: 3,
+    routers: 3,
+    edges: 2,
+    binary: previous,
+    env: { all: { STORE_FREE_MIN_MIB: 0 }, edge: { EDGE_DRAIN_MS: 2000 } },
+  });
   for (const name of cluster.names()) supervise(name);
   load = await Load.start(cluster, { users: 6, devices: [2, 2], seed: 17, pause: 100, patient: true });
   load.talk();
@@ -276,26 +324,35 @@ async function noWayBack() {
   install(previous, [name]);
   cluster.start(name);
   assert.equal((await cluster.gone(name, 30000)).code, 2, tell());
-  assert.match(cluster.tail(name), /event=(entry_unknown|data_refused) .*downgrade is not possible.*run that version/, tell());
+  assert.match(
+    cluster.tail(name),
+    /event=(entry_unknown|data_refused) .*downgrade is not possible.*run that version/,
+    tell(),
+  );
   say(`${name} does not start as the previous version, and says why`);
   install(parley, [name]);
   await rebuild(name); // up to that entry it applied what it knew, and dropped fields of rows that it does not know
   await mixed('it is as it was', () => parley);
 }
 
-step(higher ? 'the way back is refused: a number was raised' : 'the way back: the same, to the previous version', async () => {
-  await (higher ? noWayBack() : wayBack());
-  await proven('after the way back');
-  await same('after the way back');
-  load.talk();
-});
+step(
+  higher ? 'the way back is refused: a number was raised' : 'the way back: the same, to the previous version',
+  async () => {
+    await (higher ? noWayBack() : wayBack());
+    await proven('after the way back');
+    await same('after the way back');
+    load.talk();
+  },
+);
 
 step('and stopped and started as this version', async () => {
   for (const role of ['edge', 'router', 'store']) {
-    await Promise.all(cluster.names(role).map(async (name) => {
-      cluster.nodes[name].held = true;
-      assert.equal((await cluster.term(name)).code, 0, tell());
-    }));
+    await Promise.all(
+      cluster.names(role).map(async (name) => {
+        cluster.nodes[name].held = true;
+        assert.equal((await cluster.term(name)).code, 0, tell());
+      }),
+    );
   }
   install(parley);
   for (const name of cluster.names()) {

@@ -66,7 +66,7 @@ export class IndexedRows {
     };
     return new Promise((done, fail) => {
       transaction.oncomplete = () => done();
-      transaction.onabort = () => fail(problem.name === 'replaced' ? problem : transaction.error ?? problem);
+      transaction.onabort = () => fail(problem.name === 'replaced' ? problem : (transaction.error ?? problem));
     });
   }
 

@@ -36,7 +36,10 @@ class Databases {
       opening.onupgradeneeded = () => (isOurs = true);
       const opened = answer(opening);
       const db = await Promise.race([opened, aborted]).catch((reason) => {
-        opened.then((late) => late.close(), () => {}); // another tab may hold up the browser for long
+        opened.then(
+          (late) => late.close(),
+          () => {},
+        ); // another tab may hold up the browser for long
         throw reason;
       });
       try {

@@ -34,7 +34,14 @@ export class OwnRows {
     }
     const rows = new OwnRows(open, storage, mark);
     const [owner = user] = await rows.get([OWNER]);
-    if (owner === user) await storage.write({ clear: [], put: [[OWNER, user], [WRITER, mark]] });
+    if (owner === user)
+      await storage.write({
+        clear: [],
+        put: [
+          [OWNER, user],
+          [WRITER, mark],
+        ],
+      });
     else await rows.close();
     if (owner !== user) throw new Error(`this storage belongs to ${owner}: each user needs one of their own`);
     return rows;
@@ -61,7 +68,9 @@ export class OwnRows {
       const [writer] = this.#mark ? await this.#storage.get([WRITER]) : [''];
       if (writer !== this.#mark) throw Object.assign(new Error('another tab has taken over'), { name: 'replaced' });
       const rows = [...new Map(put)];
-      const gone = rows.filter(([, value]) => value === undefined).map(([key]) => /** @type {[string, string]} */ ([key, `${key} `])); // no key has a space
+      const gone = rows
+        .filter(([, value]) => value === undefined)
+        .map(([key]) => /** @type {[string, string]} */ ([key, `${key} `])); // no key has a space
       const batch = { clear: [...clear, ...gone], put: rows.filter(([, value]) => value !== undefined) };
       if (batch.clear.length + batch.put.length > 0) await this.#storage.write(batch);
     });

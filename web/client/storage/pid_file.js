@@ -54,13 +54,17 @@ export async function claim(path, ms = WAIT_MS, silentMs = SILENT_MS) {
     } catch (error) {
       if (/** @type {any} */ (error).code !== 'EEXIST') throw error;
     }
-    const [, pid, begin, there = here] = /^(\d+) (\d+)(?: (.*))?$/s.exec(await readFile(lock, 'utf8').catch(() => '')) ?? [];
+    const [, pid, begin, there = here] =
+      /^(\d+) (\d+)(?: (.*))?$/s.exec(await readFile(lock, 'utf8').catch(() => '')) ?? [];
     const at = (await stat(lock).catch(() => undefined))?.mtimeMs ?? 0;
     if (at !== beat.at) beat = { at, seen: Date.now() };
     let isGone = Date.now() - beat.seen > silentMs;
     if (!pid) isGone ||= ++blank > BLANK_MAX;
     else if (there === here) isGone = !(Math.abs((await beginOf(Number(pid))) - Number(begin)) <= 1);
     if (isGone) await rm(lock, { force: true });
-    else if (Date.now() > end) throw new Error(`${path} is used by process ${pid}${there === here ? '' : ` of ${there}`}: each program needs a file of its own`);
+    else if (Date.now() > end)
+      throw new Error(
+        `${path} is used by process ${pid}${there === here ? '' : ` of ${there}`}: each program needs a file of its own`,
+      );
   }
 }

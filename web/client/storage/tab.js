@@ -7,10 +7,18 @@ export async function writeLeft(name, write) {
     /** @type {[string, any][]} */
     const rows = JSON.parse(sessionStorage.getItem(name) ?? '[]');
     const left = new Set(rows.filter(([key]) => key.startsWith('o/')));
-    const keep = () => (left.size > 0 ? sessionStorage.setItem(name, JSON.stringify([...left])) : sessionStorage.removeItem(name));
+    const keep = () =>
+      left.size > 0 ? sessionStorage.setItem(name, JSON.stringify([...left])) : sessionStorage.removeItem(name);
     keep();
     const done = (/** @type {[string, any]} */ row) => void (left.delete(row) && keep());
-    await Promise.all([...left].map((row) => write(row[1]).then(() => done(row), () => done(row))));
+    await Promise.all(
+      [...left].map((row) =>
+        write(row[1]).then(
+          () => done(row),
+          () => done(row),
+        ),
+      ),
+    );
   } catch {
     return; // the browser forbids the site to keep anything
   }

@@ -38,7 +38,9 @@ export function withEdges(open, region, ask = (...args) => fetch(...args)) {
       };
       wire = open(edge, { ...events, text });
     };
-    edgeFor(url).then(begin).catch((error) => isOver || events.closed(1006, error.message)); // as ws:// from a page with https
+    edgeFor(url)
+      .then(begin)
+      .catch((error) => isOver || events.closed(1006, error.message)); // as ws:// from a page with https
     return {
       send: (text) => wire?.send(text), // after `opened`
       close() {

@@ -36,7 +36,8 @@ export function withFallback(openSocket, openPoll) {
       if (isOver) return;
       isOver = true;
       endTrial();
-      if (polls) silent = isHeard ? silent : Math.min(silent, TRIES - 1); // if nothing gets through, both take turns
+      if (polls)
+        silent = isHeard ? silent : Math.min(silent, TRIES - 1); // if nothing gets through, both take turns
       else silent = isHeard ? 0 : silent + (performance.now() - begin > SLOW_MS ? TRIES : 1);
       if (!polls && isHeard) pause = AGAIN_MS;
       if (!polls) tryAt = performance.now() + pause;

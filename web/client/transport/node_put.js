@@ -8,7 +8,9 @@ const PIECE = 262144; // bytes
 /** @param {Blob | Uint8Array} file @param {number} size */
 async function* pieces(file, size) {
   for (let at = 0; at < size; at += PIECE) {
-    yield file instanceof Uint8Array ? file.subarray(at, at + PIECE) : new Uint8Array(await file.slice(at, at + PIECE).arrayBuffer());
+    yield file instanceof Uint8Array
+      ? file.subarray(at, at + PIECE)
+      : new Uint8Array(await file.slice(at, at + PIECE).arrayBuffer());
   }
 }
 
@@ -19,16 +21,20 @@ export const put = (url, file, { headers: given, signal, onSent }) =>
     const headers = { ...given, 'Content-Length': size };
     let isAnswered = false; // an answer may come before all is sent, and the server hangs up then
     const lose = (/** @type {unknown} */ error) => isAnswered || fail(error);
-    const request = (url.startsWith('https:') ? secure : plain)(url, { method: 'PUT', headers, signal }, async (response) => {
-      isAnswered = true;
-      let text = '';
-      try {
-        for await (const part of response.setEncoding('utf8')) text += part;
-        done({ status: response.statusCode ?? 0, text });
-      } catch (error) {
-        fail(error);
-      }
-    });
+    const request = (url.startsWith('https:') ? secure : plain)(
+      url,
+      { method: 'PUT', headers, signal },
+      async (response) => {
+        isAnswered = true;
+        let text = '';
+        try {
+          for await (const part of response.setEncoding('utf8')) text += part;
+          done({ status: response.statusCode ?? 0, text });
+        } catch (error) {
+          fail(error);
+        }
+      },
+    );
     request.on('error', lose);
     let sent = 0;
     const counted = async function* () {

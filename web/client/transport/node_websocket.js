@@ -29,7 +29,10 @@ export class NodeWebSocket {
   constructor(url, protocols) {
     const key = randomBytes(16).toString('base64');
     const headers = {
-      Connection: 'Upgrade', Upgrade: 'websocket', 'Sec-WebSocket-Version': '13', 'Sec-WebSocket-Key': key,
+      Connection: 'Upgrade',
+      Upgrade: 'websocket',
+      'Sec-WebSocket-Version': '13',
+      'Sec-WebSocket-Key': key,
       'Sec-WebSocket-Protocol': protocols.join(', '),
     };
     const { protocol, href } = new URL(url);
@@ -78,7 +81,8 @@ export class NodeWebSocket {
   #over(code, reason) {
     if (this.#isOver) return;
     this.#isOver = true;
-    if (this.#isClosing) this.#socket?.end(); // after the last word
+    if (this.#isClosing)
+      this.#socket?.end(); // after the last word
     else this.#socket?.destroy();
     this.onclose?.({ code, reason });
   }

@@ -121,7 +121,12 @@ class Poll {
       if (this.isOver || (this.#current !== request && answer.status === 409)) return; // the newer one goes on
       if (this.#current === request) this.#current = null;
       if (answer.ok) this.#take(text, request.at);
-      else this.#end(CLOSED[/** @type {keyof CLOSED} */ (answer.status)] ?? 4101, text, text.startsWith('{') ? '' : `the server answered ${answer.status}`);
+      else
+        this.#end(
+          CLOSED[/** @type {keyof CLOSED} */ (answer.status)] ?? 4101,
+          text,
+          text.startsWith('{') ? '' : `the server answered ${answer.status}`,
+        );
     } catch (error) {
       const { cause } = /** @type {{cause?: Error}} */ (error); // Node says there what is wrong
       if (this.#current === request || !this.#current) this.#end(1006, '', cause?.message);
@@ -144,7 +149,8 @@ class Poll {
     if (this.#last?.session === session && answer <= (this.#last?.answer ?? 0)) return this.#plan(0); // it came before
     this.#last = { session, answer };
     const begins = frames.some((frame) => frame.type === 'welcome');
-    const isEmpty = begins && frames.every(({ type }) => GREETING.includes(type)) && performance.now() - at < EMPTY_MAX_MS;
+    const isEmpty =
+      begins && frames.every(({ type }) => GREETING.includes(type)) && performance.now() - at < EMPTY_MAX_MS;
     this.#welcomes = begins ? this.#welcomes + 1 : 0;
     this.#empty = isEmpty ? this.#empty + 1 : 0;
     for (const frame of frames) this.#follow(frame);
