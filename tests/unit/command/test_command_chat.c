@@ -232,6 +232,15 @@ TEST_WITH(people_and_groups_are_found_by_name, sit_down, stand_up)
     place_is(d, "@Bob");
 }
 
+static int sit_at_a_terminal(void **state)
+{
+    setenv("TZ", "UTC", 1);
+    sit_down(state);
+    desk *d = *state;
+    d->chat->conf.tty = true;
+    return 0;
+}
+
 TEST_WITH(others_see_that_one_types, sit_at_a_terminal, stand_up)
 {
     desk *d = *state;
@@ -411,15 +420,6 @@ TEST_WITH(tab_completes_what_is_clear, sit_at_a_terminal, stand_up)
         mesh_buf_fini(&rest);
         mesh_buf_fini(&choices);
     }
-}
-
-static int sit_at_a_terminal(void **state)
-{
-    setenv("TZ", "UTC", 1);
-    sit_down(state);
-    desk *d = *state;
-    d->chat->conf.tty = true;
-    return 0;
 }
 
 TEST_WITH(an_overlong_chat_id_from_the_server_is_truncated, sit_down, stand_up)

@@ -86,6 +86,20 @@ static void put_rows(store_kv *kv)
     mesh_buf_fini(&value);
 }
 
+static int setup(void **state)
+{
+    (void)state;
+    snprintf(root, sizeof root, "/tmp/parley-epoch.XXXXXX");
+    return mkdtemp(root) != NULL ? 0 : -1;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    shell("rm -rf %s", root);
+    return 0;
+}
+
 TEST_WITH(epochs_of_each_shard, setup, teardown)
 {
     char path[128];
@@ -213,18 +227,4 @@ TEST_WITH(who_joins_the_copy_of_a_lone_store_has_its_rows, setup, teardown)
         assert_true(t->core[i]->fsm->era == t->core[lone]->fsm->era);
     }
     trio_destroy(t);
-}
-
-static int setup(void **state)
-{
-    (void)state;
-    snprintf(root, sizeof root, "/tmp/parley-epoch.XXXXXX");
-    return mkdtemp(root) != NULL ? 0 : -1;
-}
-
-static int teardown(void **state)
-{
-    (void)state;
-    shell("rm -rf %s", root);
-    return 0;
 }
