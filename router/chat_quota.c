@@ -7,18 +7,27 @@
 
 #include "mesh/alloc.h"
 #include "router/daily_quota.h"
+#include "router/message_types.h"
 #include "router/upstream.h"
+
+/* Checks whether the request may create a chat or add members to one. */
+static bool may_add_members(const Mesh__Msg *msg)
+{
+    if (!router_message_types_get(msg)->chat_quota) {
+        return false;
+    }
+    const Mesh__Send *send = router_message_types_send(msg);
+    if (send != NULL) {
+        return send->peer[0] != '\0';
+    }
+    const Mesh__ChatEdit *edit = router_message_types_chat_edit(msg);
+    return edit == NULL || edit->op == MESH__EDIT_OP__EDIT_ADD;
+}
 
 Mesh__Msg router_chat_quota_mark(const router_core *core, const Mesh__Msg *msg)
 {
     Mesh__Msg marked = *msg;
-    const Mesh__Send *send = msg->body_case == MESH__MSG__BODY_SEND          ? msg->send
-                             : msg->body_case == MESH__MSG__BODY_SEND_MORE   ? msg->send_more
-                             : msg->body_case == MESH__MSG__BODY_SEND_PAST   ? msg->send_past
-                             : msg->body_case == MESH__MSG__BODY_SEND_JUDGED ? msg->send_judged
-                                                                             : NULL;
-    bool begins = (send != NULL && send->peer[0] != '\0') || msg->body_case == MESH__MSG__BODY_CHAT_CREATE ||
-                  (msg->body_case == MESH__MSG__BODY_CHAT_EDIT && msg->chat_edit->op == MESH__EDIT_OP__EDIT_ADD);
+    bool begins = may_add_members(msg);
     marked.room = begins && mesh_conf_shards(core->conf) > 1 ? MESH__ROOM_CHECK__ROOM_ASK : MESH__ROOM_CHECK__ROOM_NONE;
     marked.known = begins && mesh_conf_int(core->conf, "cluster.users") != 0;
     return marked;

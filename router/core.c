@@ -22,6 +22,7 @@
 #include "router/hints.h"
 #include "router/inbox_heads.h"
 #include "router/lease.h"
+#include "router/message_types.h"
 #include "router/presence.h"
 #include "router/push_activity.h"
 #include "router/response.h"
@@ -175,21 +176,6 @@ static mesh_turn begin_turn(router_core *core, mesh_time now, mesh_out *out)
 
 /* ---- messages ---- */
 
-/* The message that somebody has just written. NULL: it is something else, or the app's backend refused it. */
-static const Mesh__Send *written(const Mesh__Msg *msg)
-{
-    switch (msg->body_case) {
-    case MESH__MSG__BODY_SEND:
-        return msg->send;
-    case MESH__MSG__BODY_SEND_MORE:
-        return msg->send_more;
-    case MESH__MSG__BODY_SEND_JUDGED:
-        return msg->send_judged->refused ? NULL : msg->send_judged;
-    default:
-        return NULL;
-    }
-}
-
 static void forward(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     mesh_stats_add(core->stats, ROUTER_STAT_FORWARDED, 1);
@@ -201,16 +187,16 @@ static void forward(const mesh_turn *turn, router_core *core, mesh_peer from, co
     } else if (edits) {
         router_response_edited(core, msg->key);
     }
-    const Mesh__Send *send = written(msg);
-    if (send != NULL) {
+    const router_message_type *type = router_message_types_get(msg);
+    const Mesh__Send *send = router_message_types_send(msg);
+    if (type->ends_typing && !(type->moderated && send->refused)) {
         router_hints_sent(core, send);
     }
 }
 
-/* A store asks a store of another shard. Stores of different shards have no links, so it goes this way and back. */
-static void relay(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg)
+/* Relays a request from a store to another shard. Stores of different shards have no direct links. */
+static void relay(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg, uint32_t shard)
 {
-    uint32_t shard = msg->body_case == MESH__MSG__BODY_SLOT_ROWS ? msg->slot_rows->shard : MAP_SHARD;
     if (msg->corr == 0) {
         mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
         return;
@@ -219,119 +205,73 @@ static void relay(const mesh_turn *turn, router_core *core, mesh_peer from, cons
     (void)router_upstream_shard(turn, core, ROUTER_RELAY, shard, msg, from);
 }
 
-static void edge_message(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg)
+static void call_handler(const mesh_turn *turn, router_core *core, router_handler handler, mesh_peer from,
+                         const Mesh__Msg *msg, mesh_slice packed)
 {
-    if (msg->body_case == MESH__MSG__BODY_DETACH) {
-        router_attach_detach(turn, core, msg->detach);
-        return;
-    }
-    if (msg->body_case == MESH__MSG__BODY_EDGE_STATE) {
-        router_edge_load_take(turn, core, from, msg->edge_state);
-        return;
-    }
-    if (!mesh_qid_valid(msg->key)) {
-        mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
-        router_upstream_fault(turn, core, from, msg->corr, msg->trace, FAULT_MALFORMED);
-        return;
-    }
-    switch (msg->body_case) {
-    case MESH__MSG__BODY_SEND_MORE:
-        msg->send_more->forwarded ? router_forward_ask(turn, core, from, msg) : forward(turn, core, from, msg);
+    switch (handler) {
+    case ROUTER_HANDLE_NONE:
         break;
-    case MESH__MSG__BODY_SEND:
-    case MESH__MSG__BODY_SEND_PAST:
-    case MESH__MSG__BODY_SEND_MANY:
-    case MESH__MSG__BODY_SEND_JUDGED:
-    case MESH__MSG__BODY_CHAT_CREATE:
-    case MESH__MSG__BODY_CHAT_EDIT:
-    case MESH__MSG__BODY_CHAT_EDIT_MORE:
-    case MESH__MSG__BODY_CHANGE:
-    case MESH__MSG__BODY_CHANGE_JUDGED:
-    case MESH__MSG__BODY_READ:
-    case MESH__MSG__BODY_HISTORY:
-    case MESH__MSG__BODY_MEMBERS:
-    case MESH__MSG__BODY_PROFILE:
-    case MESH__MSG__BODY_USER_ADD:
-    case MESH__MSG__BODY_USER_PUT:
-    case MESH__MSG__BODY_ACCOUNT_ASK:
-    case MESH__MSG__BODY_CARD_SET:
-    case MESH__MSG__BODY_CODE_USE:
-    case MESH__MSG__BODY_CARD_ASK:
-    case MESH__MSG__BODY_CARDS:
-    case MESH__MSG__BODY_SPEND:
-    case MESH__MSG__BODY_ERASE:
-    case MESH__MSG__BODY_USER_CHATS:
-    case MESH__MSG__BODY_FILE_ASK:
-    case MESH__MSG__BODY_FILE_ASK_SENT:
-    case MESH__MSG__BODY_REPORT:
-    case MESH__MSG__BODY_WHO:
-    case MESH__MSG__BODY_BLOCKS:
-    case MESH__MSG__BODY_CONTACTS:
-    case MESH__MSG__BODY_STATE_READ:
-    case MESH__MSG__BODY_STATE_SET:
-    case MESH__MSG__BODY_PUSH_SET:
-    case MESH__MSG__BODY_PUSH_ASK:
+    case ROUTER_HANDLE_FORWARD:
         forward(turn, core, from, msg);
         break;
-    case MESH__MSG__BODY_CHATS:
+    case ROUTER_HANDLE_SEND_MORE:
+        msg->send_more->forwarded ? router_forward_ask(turn, core, from, msg) : forward(turn, core, from, msg);
+        break;
+    case ROUTER_HANDLE_RELAY_ROWS:
+        relay(turn, core, from, msg, msg->slot_rows->shard);
+        break;
+    case ROUTER_HANDLE_RELAY_TO_MAP:
+        relay(turn, core, from, msg, MAP_SHARD);
+        break;
+    case ROUTER_HANDLE_CHATS:
         router_chats_ask(turn, core, from, msg);
         break;
-    case MESH__MSG__BODY_ATTACH:
+    case ROUTER_HANDLE_ATTACH:
         router_attach_ask(turn, core, from, msg);
         break;
-    case MESH__MSG__BODY_REVOKE:
+    case ROUTER_HANDLE_DETACH:
+        router_attach_detach(turn, core, msg->detach);
+        break;
+    case ROUTER_HANDLE_REVOKE:
         router_attach_revoke(turn, core, from, msg);
         break;
-    case MESH__MSG__BODY_INBOX_ACK:
+    case ROUTER_HANDLE_INBOX_ACK:
         router_ack_take(turn, core, msg);
         break;
-    case MESH__MSG__BODY_FOCUS:
+    case ROUTER_HANDLE_FOCUS:
         router_focus_take(core, from, msg);
         break;
-    case MESH__MSG__BODY_TYPING:
+    case ROUTER_HANDLE_TYPING:
         router_hints_typing(turn, core, msg);
         break;
-    case MESH__MSG__BODY_ACTIVITY:
+    case ROUTER_HANDLE_ACTIVITY:
         router_presence_activity(core, from, msg->activity);
         break;
-    case MESH__MSG__BODY_WATCH:
+    case ROUTER_HANDLE_WATCH:
         router_watch_take(turn, core, from, msg);
         break;
-    default:
-        mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
-        router_upstream_fault(turn, core, from, msg->corr, msg->trace, FAULT_MALFORMED);
-    }
-}
-
-static void store_message(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg,
-                          mesh_slice packed)
-{
-    switch (msg->body_case) {
-    case MESH__MSG__BODY_DELIVER:
+    case ROUTER_HANDLE_EDGE_STATE:
+        router_edge_load_take(turn, core, from, msg->edge_state);
+        break;
+    case ROUTER_HANDLE_DELIVER:
         router_fanout_deliver(turn, core, from, msg, packed);
         break;
-    case MESH__MSG__BODY_STATE_NEWS:
+    case ROUTER_HANDLE_STATE_NEWS:
         router_state_feed_news(turn, core, msg->state_news);
         router_watch_news(core, msg->state_news);
         break;
-    case MESH__MSG__BODY_PERMIT:
+    case ROUTER_HANDLE_PERMIT:
         router_watch_told(core, msg->permit);
         break;
-    case MESH__MSG__BODY_PUSH_AWAKE:
+    case ROUTER_HANDLE_PUSH_AWAKE:
         router_push_activity_answer(turn, core, from, msg->push_awake);
         break;
-    case MESH__MSG__BODY_SLOT_ROWS:
-    case MESH__MSG__BODY_MAP_SET:
-        relay(turn, core, from, msg);
-        break;
-    case MESH__MSG__BODY_RING:
+    case ROUTER_HANDLE_RING:
         router_lease_ring(turn, core, from, msg);
         break;
-    case MESH__MSG__BODY_LEADING:
+    case ROUTER_HANDLE_LEADING:
         router_response_leading(turn, core, from, msg->leading);
         break;
-    default:
-        router_response_take(turn, core, from, msg);
     }
 }
 
@@ -340,20 +280,20 @@ void router_core_message(router_core *core, mesh_peer from, const Mesh__Msg *msg
 {
     mesh_turn turn = begin_turn(core, now, out);
     mesh_role role = mesh_conf_node(core->conf, from)->role;
-    if (role == MESH_OPERATOR && msg->body_case == MESH__MSG__BODY_REVOKE) {
-        router_attach_revoke(&turn, core, from, msg);
-        return;
-    }
-    switch (role) {
-    case MESH_EDGE:
-        edge_message(&turn, core, from, msg);
-        break;
-    case MESH_STORE:
-        store_message(&turn, core, from, msg, packed);
-        router_lease_behind(&turn, core, from, msg->epoch);
-        break;
-    default:
+    const router_message_type *type = router_message_types_get(msg);
+    bool needs_key = role == MESH_EDGE && !type->keyless;
+    if (router_message_types_allows(type, role) && (!needs_key || mesh_qid_valid(msg->key))) {
+        call_handler(&turn, core, type->handler, from, msg, packed);
+    } else if (role == MESH_STORE) { /* any other message from a store is a response */
+        router_response_take(&turn, core, from, msg);
+    } else {
         mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
+        if (role == MESH_EDGE) {
+            router_upstream_fault(&turn, core, from, msg->corr, msg->trace, FAULT_MALFORMED);
+        }
+    }
+    if (role == MESH_STORE) {
+        router_lease_behind(&turn, core, from, msg->epoch);
     }
 }
 

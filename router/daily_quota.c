@@ -3,23 +3,15 @@
 #include "router/daily_quota.h"
 
 #include "mesh/msg/dedupe_hash.h"
+#include "router/message_types.h"
 
 const char *router_daily_quota_user(const Mesh__Msg *request)
 {
-    switch (request->body_case) {
-    case MESH__MSG__BODY_SEND:
-        return request->send->user;
-    case MESH__MSG__BODY_SEND_MORE:
-        return request->send_more->user;
-    case MESH__MSG__BODY_SEND_PAST:
-        return request->send_past->user;
-    case MESH__MSG__BODY_SEND_JUDGED:
-        return request->send_judged->user;
-    case MESH__MSG__BODY_CHAT_CREATE:
-        return request->chat_create->user;
-    default:
-        return request->chat_edit->user;
+    const Mesh__Send *send = router_message_types_send(request);
+    if (send != NULL) {
+        return send->user;
     }
+    return request->body_case == MESH__MSG__BODY_CHAT_CREATE ? request->chat_create->user : request->chat_edit->user;
 }
 
 static size_t people_of(const Mesh__Msg *request)

@@ -5,6 +5,7 @@
  *   somebody types who must answer a request first: asked again, because they may have answered
  *   a removal passes by: no member, until the store has answered it; then again */
 #include "router/focus.h"
+#include "router/message_types.h"
 #include "router/upstream.h"
 
 void router_focus_hold(router_core *core, router_focus *f)
@@ -140,9 +141,7 @@ static bool is_removed(const Mesh__ChatEdit *edit, const char *user)
 
 bool router_focus_edit(router_core *core, const Mesh__Msg *msg)
 {
-    const Mesh__ChatEdit *edit = msg->body_case == MESH__MSG__BODY_CHAT_EDIT        ? msg->chat_edit
-                                 : msg->body_case == MESH__MSG__BODY_CHAT_EDIT_MORE ? msg->chat_edit_more
-                                                                                    : NULL;
+    const Mesh__ChatEdit *edit = router_message_types_chat_edit(msg);
     if (edit == NULL || (edit->op != MESH__EDIT_OP__EDIT_LEAVE && edit->op != MESH__EDIT_OP__EDIT_REMOVE &&
                          edit->op != MESH__EDIT_OP__EDIT_DECLINE)) {
         return false;

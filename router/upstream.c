@@ -5,6 +5,7 @@
 #include <inttypes.h>
 
 #include "mesh/log.h"
+#include "router/message_types.h"
 #include "router/retry.h"
 
 void router_upstream_fault(const mesh_turn *turn, router_core *core, mesh_peer to, uint64_t corr, uint64_t trace,
@@ -30,7 +31,7 @@ void router_upstream_fault(const mesh_turn *turn, router_core *core, mesh_peer t
  * core->ttl_ms in any case: when its edge repeats it, the answer to the first one is still wanted. */
 static mesh_ms time_to_live(const router_core *core, const Mesh__Msg *msg)
 {
-    bool theirs = msg->ttl_ms != 0 && msg->ttl_ms < core->ttl_ms && msg->body_case != MESH__MSG__BODY_ATTACH;
+    bool theirs = msg->ttl_ms != 0 && msg->ttl_ms < core->ttl_ms && !router_message_types_get(msg)->full_ttl;
     return theirs ? (mesh_ms)msg->ttl_ms : core->ttl_ms;
 }
 
