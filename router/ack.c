@@ -1,11 +1,11 @@
-/* Acks: a device confirms entries up to an inbox_seq, the store keeps it as the device's cursor. Called by
- * router/core.c with what edges and stores say. Acks are cumulative, so at most one per session is on its way. */
+/* Inbox acknowledgements. A device acknowledges all entries up to an inbox_seq, and the store saves that number as the
+ * device's cursor. Acks are cumulative, so each session has at most one in flight. */
 #include "router/ack.h"
 
 #include "router/session.h"
 #include "router/upstream.h"
 
-/* The ack of everything that the session's device has confirmed. */
+/* Builds an ack that covers everything the session's device has acknowledged. */
 static Mesh__InboxAck ack_of(const router_session *s)
 {
     Mesh__InboxAck ack = MESH__INBOX_ACK__INIT;
@@ -33,16 +33,16 @@ void router_ack_next(const mesh_turn *turn, router_core *core, router_session *s
         s->ack_flying = true;
         s->ack_sent = s->acked;
         s->looked = false;
-    } /* else the next ack or the next round of router/inbox_heads.c carries it */
+    } /* otherwise the next ack or the next scan in router/inbox_heads.c retries */
 }
 
 void router_ack_take(const mesh_turn *turn, router_core *core, const Mesh__Msg *msg)
 {
     const Mesh__InboxAck *ack = msg->inbox_ack;
     router_session *s = router_registry_find(core->registry, ack->session);
-    bool turns = s && s->active != ack->active; /* then the last ack comes again */
+    bool turns = s && s->active != ack->active; /* on a change, the edge repeats the last ack */
     if (!s || s->state != ROUTER_LIVE || ack->inbox_seq >= s->next || (ack->inbox_seq <= s->acked && !turns)) {
-        return; /* an ack of what was not sent moves nothing */
+        return; /* ignore stale acks and acks of entries that were never sent */
     }
     s->acked = mesh_max(s->acked, ack->inbox_seq);
     s->looked = turns && ack->active && s->acked > 0;
@@ -60,8 +60,7 @@ void router_ack_done(const mesh_turn *turn, router_core *core, const router_requ
     }
     s->ack_flying = false;
     if (answer->body_case != MESH__MSG__BODY_DONE) {
-        s->ack_sent = 0; /* sent again with the next ack or round of router/inbox_heads.c: a store in trouble is not
-                            asked again at once */
+        s->ack_sent = 0; /* do not retry a failing store at once; wait for the next ack or inbox head scan */
         return;
     }
     router_ack_next(turn, core, s);

@@ -1,14 +1,15 @@
-/* router/ack.h: what devices confirm, on its way to the store. */
+/* Forwards the inbox acknowledgements (acks) of devices to the store. */
 #ifndef ROUTER_ACK_H
 #define ROUTER_ACK_H
 
 #include "router/state.h"
 
-void router_ack_take(const mesh_turn *turn, router_core *core, const Mesh__Msg *msg); /* an edge's InboxAck */
+/* Handles an InboxAck from an edge. */
+void router_ack_take(const mesh_turn *turn, router_core *core, const Mesh__Msg *msg);
 void router_ack_done(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *answer);
-/* Tell the store what it was not told yet, unless an ack of this session is on its way. */
+/* Sends the session's latest ack to the store if it has changed and no earlier ack is in flight. */
 void router_ack_next(const mesh_turn *turn, router_core *core, router_session *s);
-/* The same for a session that ends: sent once, without waiting for an answer. */
+/* Sends the final ack of a closing session. It is sent once, and no response is expected. */
 void router_ack_last(const mesh_turn *turn, router_core *core, const router_session *s);
 
 #endif

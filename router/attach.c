@@ -1,6 +1,6 @@
-/* Attaches a session: registers it here, then asks the user's store through the log where to go on. Called by
- * router/core.c with what edges and stores say; router/session.c sends the entries. What is delivered before the store
- * has answered only raises the session's head. */
+/* Attaches sessions. The router registers the session, then sends the attach through the log of the user's store, which
+ * responds with the inbox position to resume from. Entries that are delivered before that response only raise the
+ * session's head. router/session.c sends the entries. */
 #include "router/attach.h"
 
 #include "mesh/alloc.h"
@@ -68,20 +68,21 @@ static router_session *session_for(router_core *core, mesh_peer from, const Mesh
     router_session_drop_attach(core, s);
     s->edge = from;
     s->state = ROUTER_ATTACHING;
-    s->pulling = 0; /* the page on its way was read from the old position */
+    s->pulling = 0; /* ignore the page in flight: it was read from the old position */
     return s;
 }
 
-/* ---- which of two connections of a device is the later one? ----
+/* ---- ordering two connections of the same device ----
  *
- * The device numbers its hellos (attempt), and the higher number is the later one. Where a hello has no number, the
- * younger socket is.
+ * A device numbers its hellos (`attempt`), and the connection with the higher number is newer. If a hello has no
+ * number, the socket ages decide.
  *
- * The danger: a socket seems younger than it is by the time that its attach was under way, and both attaches may have
- * waited here while this router stood still. So an age alone convinces only if the sockets are far apart, or if both
- * edges have said it twice. Otherwise both must attach again, which their clients do not notice. */
+ * Socket ages are imprecise: a socket appears younger by the time its attach spent in transit, and both attaches may
+ * have been queued while this router was stalled. The router therefore trusts the ages only if they differ widely or if
+ * both edges have reported them twice. Otherwise both sessions must attach again, which their clients do not notice. */
 
-/* When the socket was opened, as far as all attaches of this session show: each of them may make it seem too young. */
+/* Estimates when the socket was opened. Transit delay makes every estimate too late, so the earliest one among the
+ * session's attaches is used. */
 static mesh_ms opened_at(const router_core *core, const Mesh__Attach *attach, mesh_time now)
 {
     const router_age *known = &core->ages[attach->session % ROUTER_AGES];
@@ -104,7 +105,7 @@ static bool are_numbered(const router_session *s, const Mesh__Attach *attach)
     return s->attempt > 0 && attach->attempt > 0 && s->attempt != attach->attempt;
 }
 
-/* Did session s say hello after the session that attaches? */
+/* Checks whether session s sent its hello after the attaching session did. */
 static bool is_later(const router_session *s, const Mesh__Attach *attach, mesh_ms at)
 {
     return are_numbered(s, attach) ? s->attempt > attach->attempt : s->opened_at > at;
@@ -116,7 +117,8 @@ static bool is_certain(const router_core *core, const router_session *s, const M
            (has_said_twice(core, s->id) && has_said_twice(core, attach->session));
 }
 
-/* Let the sessions of the device go whose order is not certain: their edges attach them again. False: there is none. */
+/* Closes the device's other sessions whose order relative to this attach is uncertain, so that their edges attach them
+ * again. Returns false if there are none. */
 static bool release_uncertain(const mesh_turn *turn, router_core *core, const Mesh__Attach *attach, mesh_ms at)
 {
     const router_user *user = router_registry_user(core->registry, attach->user);
@@ -136,10 +138,12 @@ static bool release_uncertain(const mesh_turn *turn, router_core *core, const Me
     return found;
 }
 
-/* Compare with the other sessions of the device. The later hello wins, whichever attach comes first: an attach that was
- * delayed must not push out the session that the same client has opened since. *generation is raised above that of
- * every earlier session. Errors: MESH_STALE a later session is here; MESH_AGAIN an earlier session is being attached,
- * or the token of a later one is not verified yet. */
+/* Compares the attach with the device's other sessions. The later hello wins regardless of arrival order: a delayed
+ * attach must not evict a session that the same client opened afterwards. Raises *generation above that of every
+ * earlier session.
+ *
+ * Returns MESH_STALE if a later session exists. Returns MESH_AGAIN if an earlier session is still attaching, or if the
+ * token of a later session is not verified yet. */
 static mesh_err check_others(const router_core *core, const Mesh__Attach *attach, mesh_ms at, uint64_t *generation)
 {
     const router_user *user = router_registry_user(core->registry, attach->user);
@@ -158,9 +162,9 @@ static mesh_err check_others(const router_core *core, const Mesh__Attach *attach
     return MESH_OK;
 }
 
-/* A device has one live session. check_others let this one in, so all others are earlier. Live ones are replaced
- * once this one is attached. Attaching ones must make way at once, but this session's token may be revoked, so they are
- * only asked to retry: the retry is rejected if this session is accepted. */
+/* Enforces one live session per device. check_others has accepted this session, so all others are older. Live sessions
+ * are replaced once this one is attached. Attaching sessions are closed at once, but only with a request to retry,
+ * because this session's token may turn out to be revoked. If this session is accepted, their retry is rejected. */
 static void replace_others(const mesh_turn *turn, router_core *core, const char *user_qid, const char *device,
                            uint64_t id, bool attaching)
 {
@@ -174,7 +178,7 @@ static void replace_others(const mesh_turn *turn, router_core *core, const char 
     }
 }
 
-/* Answer the attach with a fault, and forget the session if it was registered. */
+/* Rejects the attach with an error, and removes the session if it was registered. */
 static void refuse(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_fault code)
 {
     router_session *s = router_registry_find(core->registry, msg->attach->session);
@@ -184,8 +188,8 @@ static void refuse(const mesh_turn *turn, router_core *core, mesh_peer from, con
     router_upstream_fault(turn, core, from, msg->corr, msg->trace, code);
 }
 
-/* Is this a repetition of an attach that the store has not answered yet? Then the answer on its way goes to the
- * repetition. A second request would make a slow store slower, and its first answer void. */
+/* Checks whether this is a retry of an attach that is still pending at the store. If so, the pending response is
+ * redirected to the retry. A second request would add load to a slow store and invalidate its first response. */
 static bool is_repeated(router_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     router_session *s = router_registry_find(core->registry, msg->attach->session);
@@ -196,7 +200,7 @@ static bool is_repeated(router_core *core, mesh_peer from, const Mesh__Msg *msg)
     router_request *req = router_requests_find(core->requests, s->attach_corr);
     if (req) {
         req->from_corr = msg->corr;
-        s->active = msg->attach->active; /* it may have changed since */
+        s->active = msg->attach->active; /* may have changed since the first attach */
         router_presence_attached(core, s, msg->attach);
     }
     return req != NULL;
@@ -219,7 +223,7 @@ static void ask_store(const mesh_turn *turn, router_core *core, router_session *
     s->attach_corr = req->corr;
 }
 
-/* A valid attach of a user that this router owns. */
+/* Handles a valid attach for a user that this router owns. */
 static void attach_session(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     const Mesh__Attach *attach = msg->attach;
@@ -250,9 +254,9 @@ static void attach_session(const mesh_turn *turn, router_core *core, mesh_peer f
     s->wants_state = attach->state;
     router_presence_attached(core, s, attach);
     if (!attach->fresh) {
-        set_verified(turn, core, s); /* by an earlier attach, possibly through another router */
+        set_verified(turn, core, s); /* verified by an earlier attach, possibly at another router */
     }
-    s->state_sure_at = turn->now.mono; /* what was lost before is below the head that the store will answer */
+    s->state_sure_at = turn->now.mono; /* the state head in the response covers updates lost before now */
     ask_store(turn, core, s, &forward, from);
 }
 
@@ -289,7 +293,7 @@ void router_attach_done(const mesh_turn *turn, router_core *core, router_request
 {
     router_session *s = router_registry_find(core->registry, req->session);
     if (!s || s->attach_corr != req->corr) {
-        return; /* the session is gone, or was attached anew since: that attach has its own answer */
+        return; /* the session is gone, or a newer attach is pending and gets its own response */
     }
     if (answer->body_case != MESH__MSG__BODY_ATTACHED) {
         router_session_release(core, s);

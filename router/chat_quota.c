@@ -1,6 +1,5 @@
-/* router/chat_quota.c: asks the stores of people who are to come into a new chat whether they may have one more. Before
- * that, the store of who begins it counts what router/daily_quota.c says. Called by router/response.c with the answers
- * of stores. */
+/* Runs the cross-shard checks before users join a chat: first the requester's daily quota, then the chat limit of each
+ * new member. */
 #include "router/chat_quota.h"
 
 #include <assert.h>
@@ -38,8 +37,8 @@ bool router_chat_quota_is_asked(const Mesh__Msg *answer)
     return answer->body_case == MESH__MSG__BODY_FAULT && answer->fault->code == FAULT_ASK_ROOM;
 }
 
-/* What a question holds: the request, and a Room of those who are not asked about yet. Format: the size of the packed
- * request (4 bytes), request, Room. */
+/* Saves the original request and the users that remain to be checked in req->held. Format: size of the packed request
+ * (4 bytes), packed request, packed Room. */
 static void hold(router_request *req, const Mesh__Msg *request, const Mesh__Room *open)
 {
     mesh_buf held = { 0 };
@@ -73,7 +72,8 @@ static bool is_group(const Mesh__Msg *request)
     return !mesh_id_is_direct(request->key);
 }
 
-/* Ask the store that has key. Then request goes on, with a question about those in `rest`. */
+/* Sends `question` to the store that owns key. When it responds, processing of `request` resumes with the users in
+ * `rest`. */
 static void ask(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *request,
                 const Mesh__Room *rest, Mesh__Msg *question, char *key)
 {
@@ -94,7 +94,7 @@ static void ask_count(const mesh_turn *turn, router_core *core, mesh_peer from, 
     ask(turn, core, from, request, open, &msg, spend->user);
 }
 
-/* Ask the first user's store about all users of its shard. */
+/* Checks all remaining users that are on the same shard as the first one. */
 static void ask_shard(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *request,
                       const Mesh__Room *open)
 {
@@ -120,16 +120,18 @@ static bool all_valid(const Mesh__Room *room)
     return i == room->n_users;
 }
 
-/* A store of the release before does not know these questions. So as long as one leads its shard, its people have room,
- * and nothing is counted there: nobody is refused because of an upgrade. */
+/* Checks whether the store accepted the check. Stores of the previous release do not know these requests and reject
+ * them as malformed. That counts as success, so that an upgrade never blocks users; the shard's limits are not enforced
+ * meanwhile. */
 static bool agrees(const Mesh__Msg *answer)
 {
     return answer->body_case == MESH__MSG__BODY_DONE ||
            (answer->body_case == MESH__MSG__BODY_FAULT && answer->fault->code == FAULT_MALFORMED);
 }
 
-/* The request that the chat's store refused, and whom it names. Returns NULL if the request exceeds the
- * limits of mesh/wire.h, which is possible after router/forward.c has added content from a store. */
+/* Unpacks the request that the chat's store rejected, and sets *open to the users that the error lists. Returns NULL if
+ * the request exceeds the limits of mesh/wire.h, which is possible after router/forward.c has added content from a
+ * store. */
 static Mesh__Msg *refused_request(const mesh_turn *turn, const router_request *req, const Mesh__Fault *fault,
                                   const Mesh__Room **open)
 {

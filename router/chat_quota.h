@@ -1,21 +1,24 @@
-/* router/chat_quota.h: may people have one more chat? A chat's store knows only the users of its own shard. If a
- * request puts others into a new chat, or adds them, the store does nothing and names them (FAULT_ASK_ROOM). Then this
- * file has the store of who asks count it (router/daily_quota.h), asks the others' stores, one shard after the other,
- * and the request is sent again. So a chat costs further round trips when it begins, and none later. If all are of the
- * chat's shard, its store does all that itself, in the entry that begins the chat.
+/* Enforces the per-user chat limit for members stored on other shards.
  *
- * What comes into a user's list between the question and the chat is not counted: the limits are about so high. */
+ * A chat's store can check only the users of its own shard. If a request creates a chat with users of other shards, or
+ * adds such users, the store rejects it with FAULT_ASK_ROOM and lists them. The router then charges the requester's
+ * daily quota (router/daily_quota.h), checks the listed users one shard at a time, and resends the request. The extra
+ * round trips occur only when a chat is created or gains members. If all users are on the chat's shard, its store does
+ * these checks itself, in the same log entry.
+ *
+ * The limits are approximate: chats that a user joins between the check and the resent request are not counted. */
 #ifndef ROUTER_CHAT_QUOTA_H
 #define ROUTER_CHAT_QUOTA_H
 
 #include "router/state.h"
 
-/* The request as it goes to the chat's store: with several shards, one that may begin a chat shall be refused like
- * that. Borrows from msg. */
+/* Returns a shallow copy of msg to send to the chat's store. In a cluster with several shards, a request that may add
+ * members is flagged so that the store responds with FAULT_ASK_ROOM when needed. */
 Mesh__Msg router_chat_quota_mark(const router_core *core, const Mesh__Msg *msg);
 bool router_chat_quota_is_asked(const Mesh__Msg *answer);
-/* req was answered so, or is a question of this file that was answered (ROUTER_ROOM). Returns the request to send to
- * the chat's store now, in the turn's arena. NULL: another store was asked, or whoever asked has an answer. */
+/* Advances the check after req received FAULT_ASK_ROOM, or after one of this module's own requests (ROUTER_ROOM)
+ * received its response. Returns the request to resend to the chat's store, allocated in the turn's arena. Returns NULL
+ * if another check is now in flight or the requester has been sent a response. */
 const Mesh__Msg *router_chat_quota_next(const mesh_turn *turn, router_core *core, const router_request *req,
                                         const Mesh__Msg *answer);
 

@@ -1,11 +1,11 @@
-/* Makes the list of a user's chats, for a client's request (from router/core.c) and for a session that starts from a
- * resync (from router/attach.c); the list goes to the edge, or to router/session.c.
+/* Builds a user's chat list in two steps (scatter-gather).
  *
- * First step: the user's store says which chats the user has (ROUTER_CHATS_ROWS). Second step: the chats' stores, all
- * shards at once, say each chat's name, last entry and unread count. This takes one request per shard
- * (ROUTER_CHATS_HEADS), and one that is never sent (ROUTER_CHATS_LIST): it collects their answers, and its deadline is
- * the list's. Their from_corr is its corr. If a shard has not answered by then, its chats are in the list with what the
- * user's store knows of them, marked unavailable. */
+ * Step 1: the user's store returns the user's chats (ROUTER_CHATS_ROWS).
+ *
+ * Step 2: the stores of those chats return each chat's name, last entry and unread count. One request per shard is sent
+ * in parallel (ROUTER_CHATS_HEADS). A further request, which is never sent (ROUTER_CHATS_LIST), collects the responses
+ * and holds the deadline; the per-shard requests refer to it by from_corr. If a shard misses the deadline, its chats
+ * are listed with the data from step 1 and marked unavailable. */
 #include "router/chats.h"
 
 #include <assert.h>
@@ -17,7 +17,7 @@
 
 #define CHATS_RESYNC 50
 
-/* The first step. msg: a UserChats, with its asker's corr, trace and ttl_ms. */
+/* Starts step 1. msg is a UserChats that carries the requester's corr, trace and ttl_ms. */
 static router_request *ask_rows(const mesh_turn *turn, router_core *core, Mesh__Msg *msg, mesh_peer from)
 {
     msg->key = msg->user_chats->user;
@@ -58,7 +58,7 @@ void router_chats_for_session(const mesh_turn *turn, router_core *core, router_s
     ask.trace = attach->trace;
     router_request *req = ask_rows(turn, core, &ask, attach->from);
     if (!req) {
-        router_session_release(core, s); /* its edge was sent a fault, and attaches again */
+        router_session_release(core, s); /* its edge was sent an error and will attach again */
         return;
     }
     req->session = s->id;
@@ -84,15 +84,15 @@ static void failed(const mesh_turn *turn, router_core *core, router_request *req
     }
 }
 
-/* How long the second step may take: ROUTER_LIST_WAIT_MS, but at most half the time that the asker still waits. */
+/* Returns the timeout of step 2: ROUTER_LIST_WAIT_MS, but at most half of the requester's remaining time. */
 static mesh_ms list_wait(const router_core *core, const router_request *req, mesh_time now)
 {
     mesh_ms half = (req->session ? core->ttl_ms : req->deadline - now.mono) / 2;
     return mesh_earlier(half, ROUTER_LIST_WAIT_MS);
 }
 
-/* Keep in the list's request: open, the chats without an answer, and got, the summaries so far. Format: the size of the
- * packed open (4 bytes), open, got. */
+/* Saves the progress in list->held: `open` has the chats still pending, `got` the summaries received. Format: size of
+ * the packed `open` (4 bytes), packed `open`, packed `got`. */
 static void keep(router_request *list, const Mesh__Heads *open, const Mesh__ChatList *got)
 {
     mesh_buf held = { 0 };
@@ -114,7 +114,7 @@ static const void *unpack_own(mesh_arena *arena, const ProtobufCMessageDescripto
     return message;
 }
 
-/* What keep() put there, unpacked into the arena. */
+/* Unpacks the progress saved by keep() into the arena. */
 static void kept(mesh_arena *arena, const router_request *list, const Mesh__Heads **open, const Mesh__ChatList **got)
 {
     uint32_t size;
@@ -166,7 +166,7 @@ static int compare_newest(const void *a, const void *b)
     return (x < y) - (x > y);
 }
 
-/* Add the summaries of other to list, newest first, as a single store sorts them. */
+/* Merges the summaries of `other` into `list`, newest first, which is the order that a single store uses. */
 static void join(const mesh_turn *turn, router_core *core, const Mesh__ChatList *other, Mesh__ChatList *list)
 {
     Mesh__Summary **all = mesh_arena_alloc(turn->arena, (list->n_chats + other->n_chats + 1) * sizeof *all);
@@ -184,7 +184,8 @@ static void join(const mesh_turn *turn, router_core *core, const Mesh__ChatList 
     mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, mesh_chat_list_fit(list));
 }
 
-/* `summaries` is all that will be known of `chats`. With the last chat the list is sent, and its request removed. */
+/* Records `summaries` as the final result for `chats`. If no chats remain pending, sends the list and removes its
+ * request. */
 static void add_summaries(const mesh_turn *turn, router_core *core, router_request *list, const Mesh__Heads *chats,
                           Mesh__ChatList summaries)
 {
@@ -201,7 +202,7 @@ static void add_summaries(const mesh_turn *turn, router_core *core, router_reque
     router_requests_remove(core->requests, list);
 }
 
-/* Ask one shard for the summaries of its chats. */
+/* Requests the summaries of one shard's chats. */
 static void ask_part(const mesh_turn *turn, router_core *core, router_request *list, Mesh__Heads *part)
 {
     MESH_MSG(msg, HEADS, heads, part);
@@ -214,8 +215,8 @@ static void ask_part(const mesh_turn *turn, router_core *core, router_request *l
     }
 }
 
-/* One request per shard. Until the last one is asked the list lacks that one's chats, so it is not removed meanwhile.
- */
+/* Sends one request per shard. `list` stays valid during the loop, because it cannot complete until the last shard has
+ * been handled. */
 static void ask_heads(const mesh_turn *turn, router_core *core, router_request *list, const Mesh__Heads *heads)
 {
     bool *asked = mesh_arena_alloc(turn->arena, heads->n_chats * sizeof *asked + 1);
@@ -248,7 +249,7 @@ static void begin_list(const mesh_turn *turn, router_core *core, const router_re
         router_session_not_synced(core, req);
         return;
     }
-    list->bound = true; /* never sent, so it does not change its shard when slots move */
+    list->bound = true; /* never sent, so it must not follow a slot to another shard */
     list->from = req->from;
     list->from_corr = req->from_corr;
     list->trace = req->trace;
@@ -262,7 +263,8 @@ static void begin_list(const mesh_turn *turn, router_core *core, const router_re
     ask_heads(turn, core, list, heads);
 }
 
-/* The valid rows of a page: MESH_CHAT_LIST_MAX at most, each chat once. Others are counted as malformed. */
+/* Returns the valid rows of a page: at most MESH_CHAT_LIST_MAX, without duplicates. Other rows are counted as
+ * malformed. */
 static Mesh__Heads rows_of(const mesh_turn *turn, router_core *core, const Mesh__UserChatPage *page)
 {
     Mesh__Heads heads = MESH__HEADS__INIT;
@@ -296,7 +298,7 @@ void router_chats_rows(const mesh_turn *turn, router_core *core, router_request 
     begin_list(turn, core, req, &heads);
 }
 
-/* The summaries of chats that the store was asked for, one each. Others are counted as malformed. */
+/* Returns the summaries of the requested chats, one per chat. Other summaries are counted as malformed. */
 static Mesh__ChatList only_asked(const mesh_turn *turn, router_core *core, const Mesh__Heads *asked,
                                  const Mesh__ChatList *got)
 {
@@ -322,7 +324,7 @@ void router_chats_heads(const mesh_turn *turn, router_core *core, const router_r
 {
     router_request *list = router_requests_find(core->requests, req->from_corr);
     if (!list) {
-        return; /* the list was sent without this answer */
+        return; /* the list timed out and was sent without this response */
     }
     const Mesh__Msg *asked = unpack_own(turn->arena, &mesh__msg__descriptor, req->kept, req->kept_size);
     if (answer->body_case != MESH__MSG__BODY_CHAT_LIST) {
@@ -332,7 +334,7 @@ void router_chats_heads(const mesh_turn *turn, router_core *core, const router_r
     const Mesh__ChatList *got = answer->chat_list;
     Mesh__Heads answered = without(turn->arena, asked->heads, got->elsewhere, got->n_elsewhere);
     Mesh__Heads again = without(turn->arena, asked->heads, answered.chats,
-                                answered.n_chats); /* their slot has moved: ask its new shard */
+                                answered.n_chats); /* their slot has moved; query its new shard */
     add_summaries(turn, core, list, &answered, only_asked(turn, core, &answered, got));
     if (again.n_chats > 0) {
         ask_heads(turn, core, list, &again);

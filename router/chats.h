@@ -1,15 +1,16 @@
-/* router/chats.h: the list of a user's chats, for a client's request or for a session that starts from a resync. */
+/* Builds a user's chat list, for a client request or for a session that starts with a resync. */
 #ifndef ROUTER_CHATS_H
 #define ROUTER_CHATS_H
 
 #include "router/state.h"
 
 void router_chats_ask(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg);
-/* For a session whose attach was answered with a resync. The list, or a fault, goes to whoever asked for the attach. */
+/* Builds the list for a session whose attach resulted in a resync. The list, or an error, is sent to the edge that
+ * requested the attach. */
 void router_chats_for_session(const mesh_turn *turn, router_core *core, router_session *s,
                               const router_request *attach);
 
-/* Answers of stores to the first and to the second step; and the end of the list's time. */
+/* Handlers for the responses to step 1 and step 2, and for the timeout of the list. */
 void router_chats_rows(const mesh_turn *turn, router_core *core, router_request *req, const Mesh__Msg *answer);
 void router_chats_heads(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *answer);
 void router_chats_late(const mesh_turn *turn, router_core *core, router_request *list);

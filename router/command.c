@@ -1,5 +1,5 @@
-/* Runs an operator's commands: router/serve.c hands them over before the core sees them. One for this router is
- * answered here; one for an edge goes there, and the edge's answer back to the operator. */
+/* Executes operator commands, which bypass the router core. A command for this router gets an immediate response; a
+ * command for an edge is relayed. */
 #include "router/command.h"
 
 #include <stdlib.h>
@@ -9,7 +9,7 @@
 
 typedef struct command {
     mesh_peer from, edge;
-    uint64_t from_corr, corr; /* theirs, ours; 0: free */
+    uint64_t from_corr, corr; /* the operator's ID and ours; 0 if unused */
 } command;
 
 struct router_command {
@@ -17,7 +17,7 @@ struct router_command {
     mesh_peer self;
     bool *up; /* by peer */
     uint64_t last_corr;
-    command list[ROUTER_COMMANDS_MAX]; /* by corr modulo its size */
+    command list[ROUTER_COMMANDS_MAX]; /* indexed by corr modulo the array size */
 };
 
 router_command *router_command_new(const mesh_conf *conf, mesh_peer self)
@@ -77,7 +77,7 @@ bool router_command_take(router_command *commands, mesh_peer from, const Mesh__M
     bool drain = o->op == MESH__OPERATE_OP__OPERATE_DRAIN;
     mesh_peer node = mesh_conf_find(commands->conf, o->node);
     if (!drain && o->op != MESH__OPERATE_OP__OPERATE_STATS) {
-        refuse(from, msg->corr, FAULT_UNKNOWN_TYPE, "a router does not know this order", out);
+        refuse(from, msg->corr, FAULT_UNKNOWN_TYPE, "a router does not support this command", out);
     } else if (drain && node == commands->self) {
         Mesh__Done done = MESH__DONE__INIT;
         MESH_MSG(answer, DONE, done, &done);
@@ -85,9 +85,9 @@ bool router_command_take(router_command *commands, mesh_peer from, const Mesh__M
         mesh_out_put(out, from, &answer);
         return true;
     } else if (node == MESH_NO_PEER || mesh_conf_node(commands->conf, node)->role != MESH_EDGE) {
-        refuse(from, msg->corr, FAULT_NOT_FOUND, "the router's config has no such edge", out);
+        refuse(from, msg->corr, FAULT_NOT_FOUND, "this edge is not in the router's configuration", out);
     } else if (!commands->up[node]) {
-        refuse(from, msg->corr, FAULT_UNAVAILABLE, "the edge has no link to this router", out);
+        refuse(from, msg->corr, FAULT_UNAVAILABLE, "the edge is not connected to this router", out);
     } else {
         pass_on(commands, from, node, msg, out);
     }

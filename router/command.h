@@ -1,13 +1,14 @@
-/* router/command.h: an operator's commands at a router. Operators cannot connect to edges, because edges accept no node
- * links. So a command for an edge goes over the link that the edge has opened to a router, and its answer comes back
- * the same way. */
+/* Operator commands (drain, stats) at a router.
+ *
+ * Edges accept no node links, so operators cannot connect to them. The router relays a command for an edge over the
+ * link that the edge opened to it, and relays the response back. */
 #ifndef ROUTER_COMMAND_H
 #define ROUTER_COMMAND_H
 
 #include "mesh/conf/conf.h"
 #include "mesh/msg/out.h"
 
-#define ROUTER_COMMANDS_MAX 256 /* without an answer from their edge; one more: the oldest gets none */
+#define ROUTER_COMMANDS_MAX 256 /* commands pending at edges; one more discards the oldest */
 
 typedef struct router_command router_command;
 
@@ -16,9 +17,11 @@ void router_command_destroy(router_command **commands_p);
 void router_command_up(router_command *commands, mesh_peer peer);
 void router_command_down(router_command *commands, mesh_peer peer);
 
-/* An Operate from an operator: passed on to an edge, or answered at once. True: this router itself is to drain. */
+/* Handles an Operate from an operator: relays it to an edge or responds at once. Returns true if this router must
+ * drain. */
 bool router_command_take(router_command *commands, mesh_peer from, const Mesh__Msg *msg, mesh_out *out);
-/* A message from an edge. True: it was the answer to a command, and was sent to the operator. */
+/* Inspects a message from an edge. Returns true if it was the response to a command and has been relayed to the
+ * operator. */
 bool router_command_answer(router_command *commands, mesh_peer from, const Mesh__Msg *msg, mesh_out *out);
 
 #endif

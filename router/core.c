@@ -1,11 +1,12 @@
-/* Receives every message and event of the router from its shell (router/serve.c), and calls the file that handles it.
+/* Entry points of the router core. Dispatches each message according to router/message_types.c, and handles peers going
+ * up and down.
  *
- * A chat request is remembered, forwarded to the leader of its shard (router/upstream.c, router/retry.c), and answered
- * to the edge. It fails in three ways:
- * - the shard's only store is down: the edge is told at once;
- * - the table of requests is full: the edge is told `busy`;
- * - the deadline passes: the edge is told then. Nobody knows whether the request was done, but the client may repeat
- * it, because requests are idempotent. */
+ * A chat request is recorded, forwarded to the leader of its shard (router/upstream.c, router/retry.c), and its
+ * response is returned to the edge. It can fail in three ways:
+ * - The shard's only store is down: the edge gets an error at once.
+ * - The request table is full: the edge gets `busy`.
+ * - The deadline passes: the edge gets an error. The outcome is unknown, but requests are idempotent, so the client
+ *   may retry. */
 #include "router/core.h"
 
 #include <inttypes.h>
@@ -32,57 +33,61 @@
 #include "router/upstream.h"
 #include "router/watch.h"
 
-#define MAP_SHARD 0 /* its stores make the ring */
+#define MAP_SHARD 0 /* the shard that maintains the ring */
 
 static const mesh_stat_info stat_infos[ROUTER_STATS] = {
-    [ROUTER_STAT_FORWARDED] = { "parley_router_forwarded_total", "requests sent on to a store", MESH_COUNTER, NULL },
-    [ROUTER_STAT_FAULTS] = { "parley_router_faults_total", "faults answered", MESH_COUNTER, NULL },
+    [ROUTER_STAT_FORWARDED] = { "parley_router_forwarded_total", "requests forwarded to a store", MESH_COUNTER, NULL },
+    [ROUTER_STAT_FAULTS] = { "parley_router_faults_total", "error responses", MESH_COUNTER, NULL },
     [ROUTER_STAT_MALFORMED] = { "parley_router_malformed_total", "messages dropped as malformed", MESH_COUNTER, NULL },
-    [ROUTER_STAT_LATE] = { "parley_router_late_total", "answers nobody waits for any more", MESH_COUNTER, NULL },
-    [ROUTER_STAT_EXPIRED] = { "parley_router_expired_total", "requests past their deadline", MESH_COUNTER, NULL },
-    [ROUTER_STAT_BUSY] = { "parley_router_busy_total", "requests refused at a limit", MESH_COUNTER, NULL },
-    [ROUTER_STAT_DELIVERS] = { "parley_router_delivers_total", "deliveries taken from outboxes", MESH_COUNTER, NULL },
-    [ROUTER_STAT_DELIVER_RETRY] = { "parley_router_deliver_retry_total", "deliveries sent back to be tried again",
-                                    MESH_COUNTER, NULL },
-    [ROUTER_STAT_GAPS] = { "parley_router_gaps_total", "appends that came before their predecessor", MESH_COUNTER,
+    [ROUTER_STAT_LATE] = { "parley_router_late_total", "responses that matched no pending request", MESH_COUNTER,
+                           NULL },
+    [ROUTER_STAT_EXPIRED] = { "parley_router_expired_total", "requests that timed out", MESH_COUNTER, NULL },
+    [ROUTER_STAT_BUSY] = { "parley_router_busy_total", "requests rejected because a limit was reached", MESH_COUNTER,
+                           NULL },
+    [ROUTER_STAT_DELIVERS] = { "parley_router_delivers_total", "deliveries received from outboxes", MESH_COUNTER,
+                               NULL },
+    [ROUTER_STAT_DELIVER_RETRY] = { "parley_router_deliver_retry_total",
+                                    "deliveries returned to the outbox for a retry", MESH_COUNTER, NULL },
+    [ROUTER_STAT_GAPS] = { "parley_router_gaps_total", "appends that arrived before the preceding entry", MESH_COUNTER,
                            NULL },
     [ROUTER_STAT_LIVE] = { "parley_router_live_total", "entries sent to sessions", MESH_COUNTER, NULL },
-    [ROUTER_STAT_PULLS] = { "parley_router_pulls_total", "pages read to feed sessions", MESH_COUNTER, NULL },
-    [ROUTER_STAT_PULLED] = { "parley_router_pulled_total", "entries fed from the store", MESH_COUNTER, NULL },
+    [ROUTER_STAT_PULLS] = { "parley_router_pulls_total", "inbox pages read for sessions that are catching up",
+                            MESH_COUNTER, NULL },
+    [ROUTER_STAT_PULLED] = { "parley_router_pulled_total", "entries sent to sessions from inbox pages", MESH_COUNTER,
+                             NULL },
     [ROUTER_STAT_ATTACHES] = { "parley_router_attaches_total", "sessions attached", MESH_COUNTER, NULL },
-    [ROUTER_STAT_REPLACED] = { "parley_router_replaced_total", "sessions replaced by a newer one of the device",
-                               MESH_COUNTER, NULL },
-    [ROUTER_STAT_NOT_OWNER] = { "parley_router_not_owner_total", "requests for slots owned elsewhere", MESH_COUNTER,
-                                NULL },
+    [ROUTER_STAT_REPLACED] = { "parley_router_replaced_total", "sessions replaced by a newer session", MESH_COUNTER,
+                               NULL },
+    [ROUTER_STAT_NOT_OWNER] = { "parley_router_not_owner_total", "requests for slots that another router owns",
+                                MESH_COUNTER, NULL },
     [ROUTER_STAT_SESSIONS] = { "parley_router_sessions", "sessions registered", MESH_GAUGE, NULL },
-    [ROUTER_STAT_INFLIGHT] = { "parley_router_inflight", "requests without an answer", MESH_GAUGE, NULL },
-    [ROUTER_STAT_EPOCH] = { "parley_router_ring_epoch", "epoch of the ring in force", MESH_GAUGE, NULL },
-    [ROUTER_STAT_RESENT] = { "parley_router_resent_total", "requests sent again to a store", MESH_COUNTER, NULL },
-    [ROUTER_STAT_LEADER_CHANGES] = { "parley_router_leader_changes_total", "another store leads a shard", MESH_COUNTER,
-                                     NULL },
+    [ROUTER_STAT_INFLIGHT] = { "parley_router_inflight", "pending requests", MESH_GAUGE, NULL },
+    [ROUTER_STAT_EPOCH] = { "parley_router_ring_epoch", "epoch of the current ring", MESH_GAUGE, NULL },
+    [ROUTER_STAT_RESENT] = { "parley_router_resent_total", "request retries sent to stores", MESH_COUNTER, NULL },
+    [ROUTER_STAT_LEADER_CHANGES] = { "parley_router_leader_changes_total", "shard leader changes", MESH_COUNTER, NULL },
     [ROUTER_STAT_UNAVAILABLE] = { "parley_router_listed_unavailable_total",
-                                  "chats listed without what their shard would say", MESH_COUNTER, NULL },
-    [ROUTER_STAT_HINTS] = { "parley_router_hints_total", "frames of hints made for edges", MESH_COUNTER, NULL },
-    [ROUTER_STAT_FOCUSES] = { "parley_router_focuses", "chats that sessions have open, counted for each session",
-                              MESH_GAUGE, NULL },
-    [ROUTER_STAT_PRESENCE_USERS] = { "parley_router_presence_users", "users who are online, or at whom somebody looks",
-                                     MESH_GAUGE, NULL },
-    [ROUTER_STAT_PRESENCE_TOLD] = { "parley_router_presence_told_total", "how a user is, told to an edge", MESH_COUNTER,
+                                  "chats listed without a summary because their shard was unavailable", MESH_COUNTER,
+                                  NULL },
+    [ROUTER_STAT_HINTS] = { "parley_router_hints_total", "hint frames produced for edges", MESH_COUNTER, NULL },
+    [ROUTER_STAT_FOCUSES] = { "parley_router_focuses", "open chats, summed over all sessions", MESH_GAUGE, NULL },
+    [ROUTER_STAT_PRESENCE_USERS] = { "parley_router_presence_users", "users who are online or watched", MESH_GAUGE,
+                                     NULL },
+    [ROUTER_STAT_PRESENCE_TOLD] = { "parley_router_presence_told_total", "presence updates sent to edges", MESH_COUNTER,
                                     NULL },
     [ROUTER_STAT_PRESENCE_TICK] = { "parley_router_presence_tick_ms",
-                                    "time between two rounds of presence; above 1000: the router has much to do",
+                                    "interval between presence updates; above 1000 when the router is overloaded",
                                     MESH_GAUGE, NULL },
-    [ROUTER_STAT_PERMITS] = { "parley_router_permits_total", "questions to stores who may know what of a user",
-                              MESH_COUNTER, NULL },
-    [ROUTER_STAT_LAST_SEEN] = { "parley_router_last_seen_total", "users who went offline, as told to stores",
-                                MESH_COUNTER, NULL },
+    [ROUTER_STAT_PERMITS] = { "parley_router_permits_total", "presence visibility queries sent to stores", MESH_COUNTER,
+                              NULL },
+    [ROUTER_STAT_LAST_SEEN] = { "parley_router_last_seen_total", "last-seen times written to stores", MESH_COUNTER,
+                                NULL },
 };
 
 struct shard_label {
     char text[sizeof "shard=\"4294967295\""];
 };
 
-/* One row per shard after the fixed ones. */
+/* Creates the metrics: the fixed ones, followed by one gauge per shard. */
 static void make_stats(router_core *core)
 {
     size_t n = router_leaders_count(core->leaders);
@@ -94,7 +99,7 @@ static void make_stats(router_core *core)
         (void)snprintf(label, sizeof core->shard_labels[i].text, "shard=\"%" PRIu32 "\"",
                        router_leaders_shard(core->leaders, i));
         core->stat_infos[ROUTER_STATS + i] =
-            (mesh_stat_info){ "parley_router_leader_known", "1: the shard's leader is known", MESH_GAUGE, label };
+            (mesh_stat_info){ "parley_router_leader_known", "1 if the shard's leader is known", MESH_GAUGE, label };
     }
     core->stats = mesh_stats_new(core->stat_infos, (unsigned)(ROUTER_STATS + n));
 }
@@ -324,7 +329,7 @@ void router_core_up(router_core *core, mesh_peer peer, uint64_t boot, mesh_time 
     (void)boot;
     mesh_turn turn = begin_turn(core, now, out);
     mesh_role role = mesh_conf_node(core->conf, peer)->role;
-    if (role == MESH_STORE && core->up[peer]) { /* it has restarted, and lost what it was asked */
+    if (role == MESH_STORE && core->up[peer]) { /* the store restarted and lost its pending requests */
         store_down(&turn, core, peer);
     }
     core->up[peer] = true;

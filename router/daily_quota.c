@@ -1,5 +1,4 @@
-/* router/daily_quota.c: says what of a request the user's day has less of. Called by router/chat_quota.c, which asks
- * the store. */
+/* Computes the daily quota charges of a request. router/chat_quota.c sends them to the store. */
 #include "router/daily_quota.h"
 
 #include "mesh/msg/dedupe_hash.h"
@@ -22,7 +21,7 @@ static size_t people_of(const Mesh__Msg *request)
                                                                : 0;
 }
 
-/* Of all that the request says: with the same client_msg_id and other people it is another one, and counts. */
+/* Hashes the whole request, so that one with the same client_msg_id but different members is charged separately. */
 static uint64_t hash_of(const router_core *core, const Mesh__Msg *request)
 {
     const mesh_hash_key *key = mesh_conf_hash_key(core->conf);

@@ -1,19 +1,20 @@
-/* router/daily_quota.h: what a user begins in a day, if a chat's store cannot count it because people of other shards
- * come into the chat. The user's own store counts it then, before anybody is asked about: else one could find out by
- * writing, as often as one likes, who is here. So what counts is that somebody tries, also if the chat is refused in
- * the end.
+/* Daily quotas for new chats and group invitations, for requests that involve users of other shards.
  *
- * Clients repeat a request until it is answered, and stores and routers may be lost meanwhile. So the user's store
- * remembers what it has counted (STORE_SPEND_REQUESTS), and counts it once. */
+ * The chat's store cannot charge such a request, so the requester's own store does. It is charged before the other
+ * users are checked, and even if the request is rejected in the end. Otherwise a client could probe without limit which
+ * users exist by sending messages to them.
+ *
+ * Clients retry a request until it gets a response, and stores and routers may fail meanwhile. The user's store
+ * therefore remembers recent requests (STORE_SPEND_REQUESTS) and charges each only once. */
 #ifndef ROUTER_DAILY_QUOTA_H
 #define ROUTER_DAILY_QUOTA_H
 
 #include "router/state.h"
 
-/* Who begins the chat, or adds people to it. */
+/* Returns the user who creates the chat or adds members to it. */
 const char *router_daily_quota_user(const Mesh__Msg *request);
-/* What the user's store has to count next, which is then done as far as the request is concerned (Msg.begin). Borrows
- * from request. False: nothing. */
+/* Fills *spend with the next charge for the user's store, and clears that charge in request->begin. *spend borrows from
+ * request. Returns false if nothing is left to charge. */
 bool router_daily_quota_next(const router_core *core, Mesh__Msg *request, Mesh__Spend *spend);
 
 #endif

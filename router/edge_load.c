@@ -1,4 +1,4 @@
-/* Tells edges of each other: router/core.c brings what each says of itself, and which is gone. */
+/* Collects load reports from edges and distributes them to the other edges. */
 #include "router/edge_load.h"
 
 static bool is_up(const router_core *core, size_t peer)

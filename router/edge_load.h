@@ -1,14 +1,15 @@
-/* router/edge_load.h: how full each edge is. Edges say it every few seconds and ask for the others'
- * (edge/handler/discovery.h), which they name to clients. When an edge comes, drains or is gone, the router tells all
- * edges at once. */
+/* Tracks the load of each edge, for edge discovery (edge/handler/discovery.h).
+ *
+ * Every few seconds an edge reports its load and requests that of the other edges, which it advertises to clients. When
+ * an edge starts, drains or goes down, the router notifies all edges at once. */
 #ifndef ROUTER_EDGE_LOAD_H
 #define ROUTER_EDGE_LOAD_H
 
 #include "router/state.h"
 
 typedef struct router_edge { /* by peer */
-    bool open;               /* it takes new clients */
-    uint32_t used;           /* thousandths of its sockets */
+    bool open;               /* accepts new clients */
+    uint32_t used;           /* sockets in use, in thousandths of its capacity */
 } router_edge;
 
 void router_edge_load_take(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__EdgeState *state);

@@ -1,6 +1,6 @@
-/* From a store's outbox to inboxes and sessions. router/core.c hands over each Deliver. Users whose inbox is in the
- * same shard as the chat have the entry already; for the others this file asks their store to append it. Then it offers
- * the entry to the users' sessions (router/session.c), and answers the outbox with Delivered. */
+/* Delivers outbox entries to inboxes and sessions. Recipients on the chat's own shard already have the entry in their
+ * inbox; for the others, the router sends an Append to their store. It then offers the entry to the recipients'
+ * sessions (router/session.c) and responds to the outbox with Delivered. */
 #include "router/fanout.h"
 
 #include "mesh/alloc.h"
@@ -11,7 +11,7 @@ static void delivered(const mesh_turn *turn, router_core *core, mesh_peer to, co
                       Mesh__Delivered *answer)
 {
     if (deliver->item == 0) {
-        return; /* sent by the outbox to fill a gap: it waits for no answer */
+        return; /* the outbox sent it to fill a gap and expects no response */
     }
     answer->item = deliver->item;
     answer->parcel = deliver->parcel;
@@ -56,7 +56,7 @@ static bool deliver_valid(const Mesh__Deliver *deliver)
     return true;
 }
 
-/* The Deliver that an append was made of is not needed any more. */
+/* Frees the Deliver that was saved for an Append, and returns its bytes to the quota. */
 static void drop_held(router_core *core, router_request *req)
 {
     router_quota_give(core->held_bytes, req->charged, req->held_size);
@@ -65,14 +65,15 @@ static void drop_held(router_core *core, router_request *req)
     req->held_size = 0;
 }
 
-/* Is the entry in this user's inbox already? A store writes the inboxes of its own shard together with the chat. */
+/* Checks whether the entry is already in the user's inbox. A store updates the inboxes of its own shard together with
+ * the chat. */
 static bool is_appended(const Mesh__Deliver *deliver, size_t i)
 {
     return deliver->era != 0 && deliver->users[i]->inbox_seq != 0;
 }
 
-/* Offer the entry to the sessions of those who have it in their inbox. The other users are put into rest; returns how
- * many. */
+/* Offers the entry to the sessions of users who already have it in their inbox. Stores the other users in `rest` and
+ * returns their number. */
 static size_t offer_appended(const mesh_turn *turn, router_core *core, const Mesh__Deliver *deliver, uint64_t trace,
                              Mesh__Recipient **rest)
 {
@@ -98,13 +99,14 @@ static size_t offer_appended(const mesh_turn *turn, router_core *core, const Mes
     return n_rest;
 }
 
-/* Ask the users' store to append. The Deliver is kept until it answers, so that the entry can then be offered. */
+/* Sends the Append to the recipients' store. The Deliver is saved until the response arrives, so that the entry can
+ * then be offered to sessions. */
 static void ask_append(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg,
                        Mesh__Append *append, mesh_slice packed)
 {
     MESH_MSG(ask, APPEND, append, append);
     ask.trace = msg->trace;
-    ask.key = append->users[0]->user; /* all users of a Deliver are of one shard */
+    ask.key = append->users[0]->user; /* all users of a Deliver are on the same shard */
     uint32_t shard = mesh_ring_shard_of(core->ring, ask.key);
     if (!router_quota_take(core->held_bytes, shard, packed.size)) {
         retry_later(turn, core, from, msg->deliver);
@@ -130,8 +132,8 @@ void router_fanout_deliver(const mesh_turn *turn, router_core *core, mesh_peer f
         return;
     }
     mesh_stats_add(core->stats, ROUTER_STAT_DELIVERS, 1);
-    /* Only the router that owns a user knows their sessions: if this one appended for a user who has moved, nobody
-     * would send them the entry. So the store is asked to split the delivery anew. */
+    /* Only the router that owns a user knows the user's sessions. If this router appended for a user who has moved, the
+     * sessions would not be sent the entry. The retry causes the store to split the delivery again. */
     if (!owns_all(core, deliver)) {
         retry_later(turn, core, from, deliver);
         return;
@@ -162,7 +164,7 @@ static void take_results(const mesh_turn *turn, router_core *core, const Mesh__D
 {
     size_t n = 0;
     answer->gaps = mesh_arena_alloc(turn->arena, deliver->n_users * sizeof *answer->gaps);
-    size_t asked = 0; /* there are results only for users whom the append was for */
+    size_t asked = 0; /* results exist only for the users in the Append */
     for (size_t i = 0; i < deliver->n_users; i++) {
         if (is_appended(deliver, i)) {
             continue;
@@ -181,7 +183,7 @@ static void take_results(const mesh_turn *turn, router_core *core, const Mesh__D
             add_gap(turn, answer, user, result->expected);
             mesh_stats_add(core->stats, ROUTER_STAT_GAPS, 1);
             break;
-        default: /* refused: a newer ring is in force. The outbox uses it already; the next lease brings it here */
+        default: /* rejected: the store has a newer ring; renew the lease now to fetch it */
             answer->retry = true;
             core->next_lease = turn->now.mono;
         }
@@ -208,7 +210,7 @@ void router_fanout_appended(const mesh_turn *turn, router_core *core, router_req
     ProtobufCMessage *held = NULL;
     mesh_err err =
         mesh_wire_unpack(&mesh__msg__descriptor, (mesh_slice){ req->held, req->held_size }, turn->arena, &held);
-    assert(err == MESH_OK); /* the same bytes were unpacked when they came */
+    assert(err == MESH_OK); /* the same bytes were unpacked on arrival */
     const Mesh__Deliver *deliver = ((const Mesh__Msg *)held)->deliver;
     Mesh__Delivered result = MESH__DELIVERED__INIT;
     if (answer->body_case == MESH__MSG__BODY_APPENDED && answer->appended->n_results == count_asked(deliver)) {

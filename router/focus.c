@@ -1,5 +1,5 @@
-/* Keeps who has which chat open. router/core.c brings what edges say; router/focus_check.c asks the stores who is a
- * member; router/hints.c tells the edges what happens in these chats. */
+/* Tracks which sessions have which chats open. router/focus_check.c verifies membership, and router/hints.c publishes
+ * typing indicators and read counts for these chats. */
 #include "router/focus.h"
 
 #include "mesh/alloc.h"
@@ -75,8 +75,7 @@ void router_focus_read_by(router_core *core, const Mesh__ReadBy *read_by)
         (read_by->seq == shown->read_seq && read_by->count == shown->read_count)) {
         return;
     }
-    bool news =
-        read_by->count > 0 || read_by->seq == shown->read_seq; /* of a new message everybody knows: nobody yet */
+    bool news = read_by->count > 0 || read_by->seq == shown->read_seq; /* clients assume 0 for a new message */
     shown->read_seq = read_by->seq;
     shown->read_count = read_by->count;
     if (news) {
@@ -85,7 +84,7 @@ void router_focus_read_by(router_core *core, const Mesh__ReadBy *read_by)
     }
 }
 
-/* ---- coming and going ---- */
+/* ---- adding and removing ---- */
 
 static router_shown *add_shown(router_core *core, const char *chat)
 {
@@ -135,7 +134,7 @@ void router_focus_drop(router_core *core, router_focus *f)
     }
 }
 
-/* Will this router own the chat, if it does not now? The edge may know a newer ring. */
+/* Checks whether this router owns the chat, or may own it under a newer ring that the edge already has. */
 static bool may_own(const router_core *core, const Mesh__Msg *msg)
 {
     return msg->epoch > mesh_ring_epoch(core->ring) || mesh_ring_router_of(core->ring, msg->key) == core->self;
@@ -151,7 +150,7 @@ void router_focus_take(router_core *core, mesh_peer from, const Mesh__Msg *msg)
     router_shown *shown = router_focus_shown(core, focus->chat);
     router_focus *f = shown != NULL ? router_focus_find(core, shown, focus->session) : NULL;
     if (f != NULL && (focus->off || f->edge != from || strcmp(f->user, focus->user) != 0)) {
-        router_focus_drop(core, f); /* and with it the chat, if nobody else shows it */
+        router_focus_drop(core, f); /* also frees the chat if this was its last focus */
         f = NULL;
         shown = router_focus_shown(core, focus->chat);
     }
@@ -163,11 +162,11 @@ void router_focus_take(router_core *core, mesh_peer from, const Mesh__Msg *msg)
         f = add_focus(core, shown != NULL ? shown : add_shown(core, focus->chat), from, focus);
         router_focus_queue(core, f);
     }
-    f->typing_told = f->read_told = 0; /* the edge may have missed something */
+    f->typing_told = f->read_told = 0; /* resend the state: the edge may have missed a frame */
     router_focus_changed(core, f->shown);
 }
 
-/* Drop all focuses that match; a chat goes with its last one. */
+/* Drops all matching focuses. A chat is freed with its last focus. */
 static void drop_all(router_core *core, bool (*matches)(const router_core *core, const router_focus *f, mesh_peer edge),
                      mesh_peer edge)
 {

@@ -1,9 +1,9 @@
-/* Asks the stores whether those who have a chat open are members of it: router/focus.c and router/core.c say when. A
- * few questions at a time, so that they are never in the way of messages: the answer to one makes room for the next.
+/* Verifies with the stores that users who have a chat open are members of it. The number of concurrent checks is
+ * limited, so that they do not delay messages.
  *
- *   queue --asked--> member, for ROUTER_FOCUS_GOOD_MS, then again; or no member, and forgotten
- *   somebody types who must answer a request first: asked again, because they may have answered
- *   a removal passes by: no member, until the store has answered it; then again */
+ * - A member is checked again after ROUTER_FOCUS_GOOD_MS. The focus of a non-member is dropped.
+ * - A user with an unanswered message request is checked again on typing, in case it has been accepted since.
+ * - A user who is being removed counts as a non-member until the removal completes, and is then checked again. */
 #include "router/focus.h"
 #include "router/message_types.h"
 #include "router/upstream.h"
@@ -25,7 +25,7 @@ void router_focus_hold(router_core *core, router_focus *f)
 void router_focus_queue(router_core *core, router_focus *f)
 {
     bool member = f->member;
-    router_focus_hold(core, f); /* an open question is too old */
+    router_focus_hold(core, f); /* discard any check in flight: its result would be stale */
     f->member = member;
     f->ask = ROUTER_FOCUS_QUEUED;
     TAILQ_INSERT_TAIL(&core->focuses->queue, f, due);
@@ -36,7 +36,7 @@ static void pause_asking(const mesh_turn *turn, router_core *core)
     core->focuses->pause_until = turn->now.mono + ROUTER_FOCUS_PAUSE_MS;
 }
 
-/* Put the question in the place of one that is answered. */
+/* Sends a membership check, using a free entry of `asks`. */
 static void ask(const mesh_turn *turn, router_core *core, router_focus *f)
 {
     router_focuses *all = core->focuses;
@@ -47,7 +47,7 @@ static void ask(const mesh_turn *turn, router_core *core, router_focus *f)
     Mesh__Members members = MESH__MEMBERS__INIT;
     members.user = f->user;
     members.chat = f->shown->chat;
-    members.limit = 1; /* the answer says how many there are */
+    members.limit = 1; /* the response includes the total member count */
     MESH_MSG(msg, MEMBERS, members, &members);
     msg.key = f->shown->chat;
     msg.corr = place + 1;
@@ -90,13 +90,13 @@ static void accept(const mesh_turn *turn, router_core *core, router_focus *f, co
     TAILQ_INSERT_TAIL(&core->focuses->good, f, due);
     if (!f->member) {
         f->member = true;
-        f->shown->typing_version += f->typing_until != 0; /* it typed before it was known to be a member */
+        f->shown->typing_version += f->typing_until != 0; /* it started typing before membership was confirmed */
         router_focus_changed(core, f->shown);
     }
     router_focus_read_by(core, list->read_by);
 }
 
-/* Does this answer leave open who is a member? */
+/* Checks whether the response is a transient error that leaves membership undecided. */
 static bool is_temporary(const Mesh__Msg *answer)
 {
     return answer->body_case == MESH__MSG__BODY_FAULT && answer->fault->code != FAULT_NOT_FOUND &&
@@ -111,7 +111,7 @@ void router_focus_answer(const mesh_turn *turn, router_core *core, uint64_t aske
     all->asks[asked - 1].focus = NULL;
     all->n_asks--;
     if (f == NULL) {
-        return; /* it is gone, or a removal passed by after the question */
+        return; /* the focus was dropped, or a removal was forwarded after the check was sent */
     }
     f->ask = ROUTER_FOCUS_NONE;
     if (answer->body_case == MESH__MSG__BODY_MEMBER_LIST) {
@@ -158,7 +158,7 @@ bool router_focus_edit(router_core *core, const Mesh__Msg *msg)
 
 void router_focus_edited(router_core *core, const char *chat)
 {
-    /* All of them: somebody who came since the request passed by may have been asked about too early. */
+    /* Check every focus: one that was added while the removal was in flight may have been confirmed too early. */
     router_shown *shown = router_focus_shown(core, chat);
     for (router_focus *f = shown != NULL ? TAILQ_FIRST(&shown->focuses) : NULL; f != NULL; f = TAILQ_NEXT(f, of_chat)) {
         router_focus_queue(core, f);

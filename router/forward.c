@@ -1,5 +1,5 @@
-/* Copies a message that a client sends on. router/core.c brings the request and the store's answer; with the message in
- * it the request goes on like every other one. */
+/* Reads the original of a forwarded chat message and copies it into the send request, which then proceeds like any
+ * other. */
 #include "router/forward.h"
 
 #include "mesh/alloc.h"
@@ -32,7 +32,7 @@ void router_forward_ask(const mesh_turn *turn, router_core *core, mesh_peer from
     }
 }
 
-/* Put the message into the request. Its author is whoever wrote it first. */
+/* Copies the message into the request. If the message was itself forwarded, its original author is kept. */
 static void fill(const Mesh__Entry *entry, Mesh__Send *send)
 {
     send->content_type = entry->content_type;
@@ -53,8 +53,8 @@ static const Mesh__Entry *readable(const Mesh__Msg *answer, uint64_t seq)
     return entry->seq == seq && entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && !entry->deleted ? entry : NULL;
 }
 
-/* Without the message the request still goes to the store: it may be a repeated one, which was stored when the message
- * could be read. If not, the store refuses it, because the message has no author. */
+/* The request goes to the store even if the original is unreadable, because it may be a retry of a request that
+ * succeeded earlier. If it is not a retry, the store rejects it for having no author. */
 void router_forward_read(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *answer)
 {
     ProtobufCMessage *message;

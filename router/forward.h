@@ -1,12 +1,14 @@
-/* router/forward.h: messages that are sent on: the client names a message, and the mesh copies it. */
+/* Message forwarding: a client references an existing chat message, and the router copies it into another chat. */
 #ifndef ROUTER_FORWARD_H
 #define ROUTER_FORWARD_H
 
 #include "router/state.h"
 
-/* msg: a send_more that names a message (forwarded.chat). Read it as the sender, from the store that has it. */
+/* Reads the original message from its store, with the permissions of the sender. msg is a send_more whose `forwarded`
+ * field references the original. */
 void router_forward_ask(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg);
-/* The answer has come: put the message in, and send it to the store of the chat that shall get it. */
+/* Handles the result of that read: copies the original into the request and sends the request to the store of the
+ * destination chat. */
 void router_forward_read(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *answer);
 
 #endif

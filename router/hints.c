@@ -1,7 +1,8 @@
-/* Tells edges what happens in the chats that their clients show. router/core.c brings what clients type, and calls it
- * at the end of each turn; mesh/link/hint_socket.c publishes the frames.
+/* Builds the hint frames (typing indicators and read counts) at the end of each turn. mesh/link/hint_socket.c publishes
+ * them.
  *
- * A session is told a chat's state when the version that it was sent last is not the present one (router/focus.h). */
+ * A session is sent a chat's state whenever the version it last received differs from the current one
+ * (router/focus.h). */
 #include "router/hints.h"
 
 #include "mesh/alloc.h"
@@ -9,23 +10,23 @@
 #include "router/focus.h"
 #include "router/presence.h"
 
-typedef struct frame { /* of this tick, for one edge */
+typedef struct frame { /* the frame being built for one edge */
     Mesh__Hints hints;
     size_t elements;
 } frame;
 
 struct router_hints {
     struct edge {
-        uint64_t number; /* of the last frame */
-        uint64_t first;  /* of the first one since the link came up */
+        uint64_t number; /* number of the last frame */
+        uint64_t first;  /* number of the first frame since the link came up */
         mesh_ms sent_at;
-        frame *frame;    /* NULL: no news in this tick */
-        unsigned frames; /* of this tick that were full */
+        frame *frame;    /* NULL if this tick has no updates */
+        unsigned frames; /* full frames already sent in this tick */
     } * edges;           /* by peer */
     size_t n_edges;
     mesh_ms tick_ms, next_tick;
-    mesh_ms planned; /* when the loop was to come again */
-    bool late;       /* it came much later, since the last tick */
+    mesh_ms planned; /* scheduled time of the next call */
+    bool late;       /* a call was late since the last tick */
 };
 
 router_hints *router_hints_new(const mesh_conf *conf, mesh_time now)
@@ -56,7 +57,7 @@ void router_hints_skip(router_core *core, mesh_peer edge)
     core->hints->edges[edge].number++;
 }
 
-/* ---- who types ---- */
+/* ---- typing indicators ---- */
 
 void router_hints_typing(const mesh_turn *turn, router_core *core, const Mesh__Msg *msg)
 {
@@ -64,7 +65,7 @@ void router_hints_typing(const mesh_turn *turn, router_core *core, const Mesh__M
     const router_shown *shown = router_focus_shown(core, typing->chat);
     router_focus *f = shown != NULL ? router_focus_find(core, shown, typing->session) : NULL;
     if (f == NULL || strcmp(f->user, typing->user) != 0) {
-        return; /* only where somebody has the chat open */
+        return; /* the session must have the chat open */
     }
     if (typing->off) {
         router_focus_stop_typing(core, f);
@@ -107,7 +108,7 @@ static void end_typing(const mesh_turn *turn, router_core *core)
     }
 }
 
-/* ---- the frames ---- */
+/* ---- frames ---- */
 
 static frame *frame_of(const mesh_turn *turn, router_core *core, mesh_peer edge)
 {
@@ -163,7 +164,7 @@ static int by_edge(const void *a, const void *b)
     return (*(router_focus *const *)a)->edge - (*(router_focus *const *)b)->edge;
 }
 
-/* The sessions that have not been sent the present version, in the order of their edges. */
+/* Collects the focuses that have not been sent the current version, sorted by edge. */
 static size_t pick(const mesh_turn *turn, const router_shown *shown, bool typing, router_focus ***list_p)
 {
     size_t n = 0;
@@ -179,7 +180,7 @@ static size_t pick(const mesh_turn *turn, const router_shown *shown, bool typing
     return n;
 }
 
-/* Who types there: at most ROUTER_TYPING_SHOWN, and nobody in a large group. */
+/* Lists the typing users of a chat: at most ROUTER_TYPING_SHOWN, and none in a large group. */
 static void list_typing(const mesh_turn *turn, const router_shown *shown, Mesh__TypingNow *now)
 {
     mesh__typing_now__init(now);
@@ -219,8 +220,8 @@ static void add_read_by(const mesh_turn *turn, frame *to, const router_shown *sh
     to->hints.read_by[to->hints.n_read_by++] = item;
 }
 
-/* Tell the first n of list, all of one edge, as far as its frame has room. Returns how many. typing: NULL: tell them
- * how many have read. */
+/* Adds an update for the first n focuses of `list` to their edge's frame; all must be on the same edge. The update is
+ * `typing`, or the read count if `typing` is NULL. Returns the number of focuses that fit. */
 static size_t tell_edge(const mesh_turn *turn, router_core *core, const router_shown *shown,
                         const Mesh__TypingNow *typing, router_focus **list, size_t n)
 {
@@ -246,7 +247,7 @@ static size_t tell_edge(const mesh_turn *turn, router_core *core, const router_s
     return n;
 }
 
-/* Tell all who have not been sent the present version. False: some frame was full. */
+/* Adds an update for every focus that has not been sent the current version. Returns false if a frame was full. */
 static bool tell_all(const mesh_turn *turn, router_core *core, const router_shown *shown, bool typing)
 {
     Mesh__TypingNow now;
@@ -281,7 +282,7 @@ static void fill_frames(const mesh_turn *turn, router_core *core)
     TAILQ_CONCAT(changes, &left, changes);
 }
 
-/* When the edge gets a frame although there is no news. */
+/* Returns the time of the edge's next heartbeat (empty frame). */
 static mesh_ms beat_of(const router_core *core, mesh_peer edge)
 {
     mesh_ms sent_at = core->hints->edges[edge].sent_at;
@@ -300,7 +301,7 @@ static void send_frames(const mesh_turn *turn, router_core *core)
     }
 }
 
-/* When the next frame without news is due. */
+/* Returns the time of the earliest heartbeat of any edge. */
 static mesh_ms next_beat(const router_core *core)
 {
     mesh_ms next = MESH_NEVER;

@@ -1,13 +1,12 @@
-/* Repeats to the edges the last inbox_seq of each live session, so that an edge notices a lost last entry. Called by
- * router/core.c each turn; all sessions are visited once in ROUTER_HEADS_MS. What failed for a session since its last
- * visit, an ack or a page, is tried again. */
+/* Periodically sends the last inbox_seq of each live session to its edge, so that the edge can detect the loss of the
+ * newest entry. One scan of all sessions takes ROUTER_HEADS_MS. The scan also retries failed acks and page reads. */
 #include "router/inbox_heads.h"
 
 #include "router/ack.h"
 #include "router/session.h"
 #include "router/state_feed.h"
 
-#define HEADS_SLICES 50 /* sessions are visited in so many portions */
+#define HEADS_SLICES 50 /* number of batches per scan */
 #define HEADS_PER_MSG 1000
 
 static void send_heads(const mesh_turn *turn, router_core *core, mesh_peer edge, Mesh__Target **heads, size_t n)
@@ -29,7 +28,7 @@ static uint32_t sessions_of(const router_user *user)
     return n;
 }
 
-/* Tell this edge the heads of its live sessions among [from, to) of the registry. */
+/* Sends an edge the heads of its live sessions in the registry range [from, to). */
 static void heads_of_edge(const mesh_turn *turn, router_core *core, mesh_peer edge, size_t from, size_t to)
 {
     Mesh__Target **heads = mesh_arena_alloc(turn->arena, HEADS_PER_MSG * sizeof *heads);

@@ -1,4 +1,4 @@
-/* router/inbox_heads.h: every live session's head, repeated to its edge. */
+/* Periodically sends the inbox head of every live session to its edge. */
 #ifndef ROUTER_INBOX_HEADS_H
 #define ROUTER_INBOX_HEADS_H
 

@@ -1,4 +1,4 @@
-/* Tells an operator which sessions a user has, and how far each one is. Called by router/serve.c. */
+/* Lists a user's sessions and their delivery backlog for an operator. */
 #include "router/inspect.h"
 
 #include <inttypes.h>
@@ -19,7 +19,7 @@ static const char *activity_name(const router_session *s)
                                                                 : "inactive";
 }
 
-/* Ids have no characters that JSON would have to escape. */
+/* IDs contain no characters that need JSON escaping. */
 void router_inspect_user(const router_core *core, const char *user, mesh_time now, mesh_buf *out)
 {
     const router_user *of = router_registry_user(core->registry, user);

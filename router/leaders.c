@@ -1,5 +1,4 @@
-/* Keeps for each shard the store that requests go to. router/retry.c and router/lease.c report what stores do, and ask
- * where to send. */
+/* Tracks the target store and the backoff of each shard, based on events from router/retry.c and router/lease.c. */
 #include "router/leaders.h"
 
 #include <assert.h>
@@ -12,9 +11,9 @@ typedef struct shard {
     uint32_t number;
     mesh_peer *stores;
     size_t n;
-    size_t at;        /* the target; if any store is up, the target is */
-    bool known;       /* the target is known to lead */
-    mesh_peer leader; /* the last store that was known to lead */
+    size_t at;        /* index of the target, which is up unless all stores are down */
+    bool known;       /* the target is known to be the leader */
+    mesh_peer leader; /* last known leader */
     uint64_t term;
     mesh_ms pause;
     mesh_ms ready_at;
@@ -23,7 +22,7 @@ typedef struct shard {
 struct router_leaders {
     const mesh_conf *conf;
     bool *up;   /* by peer */
-    bool *full; /* by peer: its disk, when it last refused */
+    bool *full; /* by peer: its last rejection was due to a full disk */
     shard *shards;
     size_t n;
     uint64_t changes;
@@ -32,7 +31,7 @@ struct router_leaders {
 static shard *find(const router_leaders *leaders, uint32_t number)
 {
     if (number < leaders->n && leaders->shards[number].number == number) {
-        return &leaders->shards[number]; /* the usual config: numbered from 0 without a gap */
+        return &leaders->shards[number]; /* fast path: shards are usually numbered consecutively from 0 */
     }
     for (size_t i = 0; i < leaders->n; i++) {
         if (leaders->shards[i].number == number) {
@@ -140,7 +139,7 @@ uint64_t router_leaders_changes(const router_leaders *leaders)
     return leaders->changes;
 }
 
-/* ---- what stores do ---- */
+/* ---- store events ---- */
 
 static shard *shard_of(const router_leaders *leaders, mesh_peer store)
 {
@@ -167,7 +166,8 @@ static void end_pause(shard *s)
     s->ready_at = 0;
 }
 
-/* The target may not lead. The next one is the hint, else the next store that is up, which may be the same store. */
+/* Switches the target and increases the backoff. The new target is `hint` if possible, or else the next store that is
+ * up, which may be the same store. */
 static void move(router_leaders *leaders, shard *s, mesh_peer hint, mesh_time now)
 {
     size_t to = s->n;

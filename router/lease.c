@@ -1,6 +1,6 @@
-/* Keeps this router in the ring: renews its lease with the leader of shard 0, whose answer is the ring, and passes the
- * ring on to edges and to the stores of other shards. Called by router/core.c. A lease that is refused, or not answered
- * for ROUTER_TRY_MS, is asked of the next store (router/leaders.h). */
+/* Renews the router's lease with the leader of shard 0. The response is the current ring, which the router passes on to
+ * edges and to the stores of other shards. If a lease request is rejected or gets no response for ROUTER_TRY_MS, it is
+ * retried at the next store (router/leaders.h). */
 #include "router/lease.h"
 
 #include "router/focus.h"
@@ -10,10 +10,11 @@
 #include "router/state_feed.h"
 #include "router/upstream.h"
 
-#define LEASE_CORR 1 /* of every lease: a ring is taken whichever lease it answers */
+#define LEASE_CORR 1 /* shared by all lease requests: a ring is accepted from any of them */
 #define LEASE_SHARD 0
 
-/* Shard 0 makes the ring and sends it to routers only. Edges and the stores of other shards get it from them. */
+/* Shard 0 maintains the ring and sends it only to routers. Edges and the stores of other shards receive it from the
+ * routers. */
 static bool needs_ring(const router_core *core, mesh_peer peer)
 {
     const mesh_node_conf *node = mesh_conf_node(core->conf, peer);
@@ -45,9 +46,9 @@ static bool owns(const router_core *core, mesh_slot slot)
     return mesh_ring_router(core->ring, slot) == core->self;
 }
 
-/* Close the sessions whose slot has left. Their edges attach them anew when the ring shows another router. But an edge
- * may get this ring only together with a later one, in which the slot is back here, and then sees no change. So the
- * edge of each session is told as well, after the ring. */
+/* Closes the sessions whose slot has moved to another router. Edges normally reattach sessions when they see the ring
+ * change. However, an edge may receive this ring together with a later one that moves the slot back, and then sees no
+ * change. Each session's edge is therefore notified explicitly, after the ring. */
 static void close_moved(const mesh_turn *turn, router_core *core)
 {
     bool member = mesh_ring_boot(core->ring, core->self) == core->boot;
@@ -71,9 +72,9 @@ void router_lease_ring(const mesh_turn *turn, router_core *core, mesh_peer from,
         router_upstream_replied(core, from, turn->now);
         core->lease_since = core->lease_to == from ? MESH_NEVER : core->lease_since;
     }
-    if (mesh_ring_set(core->ring, msg->ring) != MESH_OK) { /* not newer: the usual answer to a lease */
+    if (mesh_ring_set(core->ring, msg->ring) != MESH_OK) { /* not newer, which is the usual case */
         if (msg->ring->epoch < mesh_ring_epoch(core->ring)) {
-            router_lease_push(turn, core, from); /* that store has just opened its database; its link was up before */
+            router_lease_push(turn, core, from); /* the store opened its database after its link came up */
         }
         return;
     }
@@ -91,7 +92,8 @@ void router_lease_ring(const mesh_turn *turn, router_core *core, mesh_peer from,
     router_state_feed_doubt_all(core, turn->now);
 }
 
-/* Has the store answered nothing at all since the oldest open lease request, for ROUTER_TRY_MS? */
+/* Checks whether the oldest pending lease request is ROUTER_TRY_MS old and the store has sent no response of any kind
+ * since. */
 static bool is_silent(const router_core *core, mesh_peer store, mesh_time now)
 {
     return core->lease_to == store && core->lease_since < MESH_NEVER && now.mono - core->lease_since >= ROUTER_TRY_MS &&

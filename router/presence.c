@@ -1,5 +1,4 @@
-/* Brings the facts of sessions to presence/core.c, and what has changed there to edges: router/core.c and
- * router/session.c say what sessions do, router/hints.c asks for its part of each frame. */
+/* Feeds session activity to presence/core.c, and maintains the edges' subscriptions and the users' custom statuses. */
 #include "router/presence.h"
 
 #include <assert.h>
@@ -7,8 +6,8 @@
 
 #include "mesh/alloc.h"
 
-#define LOOKS_STEP 8  /* room for looks grows by 16 bytes, as what malloc gives does ... */
-#define LOOKS_FIRST 1 /* ... so the first ones end where such a step does */
+#define LOOKS_STEP 8  /* `looks` grows by 16 bytes, the granularity of malloc */
+#define LOOKS_FIRST 1 /* initial capacity, chosen to fill a malloc size class exactly */
 
 static_assert(MESH_NODES_MAX <= 256, "a router_look has 8 bits for the edge");
 static_assert((offsetof(router_watched, looks) + LOOKS_FIRST * sizeof(router_look)) % 16 == 8, "see LOOKS_FIRST");
@@ -33,7 +32,7 @@ void router_presence_new(router_core *core, mesh_time now)
     core->presence = presence;
 }
 
-/* ---- who is looked at ---- */
+/* ---- subscriptions ---- */
 
 static void drop_status(router_core *core, router_watched *watched)
 {
@@ -55,7 +54,7 @@ static void uncount(router_core *core, const router_look *look)
     core->presence->of_edge[look->edge] -= router_presence_is_over(core, look) ? 0 : 1;
 }
 
-/* Nobody looks at the user any more. */
+/* Drops all subscriptions to the user. */
 static void unwatch(router_core *core, presence_user *user)
 {
     router_watched *watched = user->watched;
@@ -119,7 +118,7 @@ static router_look *look_of(const router_core *core, router_watched *watched, me
 static router_look *add_look(router_core *core, presence_user *user, mesh_peer edge)
 {
     router_watched *watched = router_presence_watch(core, user);
-    if (watched->n_looks % LOOKS_STEP == LOOKS_FIRST) { /* there is room for so many, or was before some left */
+    if (watched->n_looks % LOOKS_STEP == LOOKS_FIRST) { /* the array may be full */
         watched = mesh_realloc(watched, watched_size(watched->n_looks + LOOKS_STEP));
         user->watched = watched;
     }
@@ -178,7 +177,7 @@ void router_presence_again(router_core *core, presence_user *user)
     presence_core_hurry(core->presence->core, user);
 }
 
-/* ---- what users say of themselves ---- */
+/* ---- custom status ---- */
 
 void router_presence_tell_all(presence_user *user)
 {
@@ -234,9 +233,10 @@ void router_presence_end_statuses(router_core *core)
     }
 }
 
-/* ---- facts ---- */
+/* ---- session and cluster events ---- */
 
-/* The fact that follows from all sessions of a user. gone_at: if there is none, when the last one was heard last. */
+/* Recomputes the user's presence from all verified sessions. gone_at is the time of the last activity, used if no
+ * session is active or away. */
 static void review(router_core *core, const char *id, mesh_ms gone_at)
 {
     const router_user *user = router_registry_user(core->registry, id);
@@ -264,7 +264,7 @@ static void set_activity(const router_core *core, router_session *s, Mesh__Activ
 
 void router_presence_attached(router_core *core, router_session *s, const Mesh__Attach *attach)
 {
-    /* an edge of an earlier release does not say it */
+    /* Edges of earlier releases do not send the activity. */
     bool said = attach->activity != MESH__ACTIVITY_STATE__ACTIVITY_NONE;
     set_activity(core, s, said ? attach->activity : MESH__ACTIVITY_STATE__ACTIVITY_ACTIVE, attach->idle_ms);
     if (core->presence != NULL && s->verified) {
@@ -293,7 +293,7 @@ void router_presence_written(router_core *core, const char *id)
 {
     presence_user *user = presence_core_find(core->presence->core, id);
     if (user != NULL && user->watched != NULL && !user->watched->has_status) {
-        router_presence_again(core, user); /* who may know only this is told what the store says */
+        router_presence_again(core, user); /* watchers who may see only the last-seen time get it from the store */
     }
 }
 
@@ -318,7 +318,8 @@ void router_presence_edge_down(router_core *core, mesh_peer edge)
     struct router_presence *presence = core->presence;
     router_look next = presence->now[edge];
     next.run++;
-    if (next.run == presence->swept[edge].run) { /* the link has failed so often that this number may still be in use */
+    /* `run` has wrapped: remove the stale subscriptions before reusing the value */
+    if (next.run == presence->swept[edge].run) {
         while (router_presence_sweep(core)) {
         }
     }
@@ -328,7 +329,8 @@ void router_presence_edge_down(router_core *core, mesh_peer edge)
     presence->sweeps = true;
 }
 
-/* Forget what is over. What could not be told because an edge knew the ring before this router did is told now. */
+/* Removes the user's stale subscriptions. Also queues updates that were held back because an edge received the new ring
+ * before this router did. */
 static void clean(void *arg, presence_user *user)
 {
     router_core *core = arg;

@@ -1,15 +1,16 @@
-/* router/presence.h: how the people are at whom clients look, for the edges of these clients. Soft state: sessions are
- * attached again, and edges ask again.
+/* Presence: sends the online status of watched users to the edges of their watchers. This is soft state: after a loss,
+ * sessions attach again and edges resubscribe.
  *
- * presence/core.h says who is online; this file brings it the facts of the sessions, and tells edges what has changed:
- * in the frames of router/hints.h, once each ROUTER_PRESENCE_MS, or less often when the router has much to do. What an
- * edge has asked for leaves with the next frame. router/watch.h knows who may know what.
+ * presence/core.h decides who is online. This module feeds it session activity and publishes changes in the frames of
+ * router/hints.h, every ROUTER_PRESENCE_MS or less often under overload. The initial state for a new subscription goes
+ * out with the next frame. router/watch.h handles presence visibility.
  *
- * An edge is told of a user only what somebody there may know and wants to see. It is told nothing at all
- * - while a change of who may know is on its way to the store, and then until the edge has asked again;
- * - while nothing is known of the user: that is not "offline".
+ * An edge receives only data that at least one of its clients watches and is permitted to see. It receives nothing
+ * about a user
+ * - from the start of a change to the user's visibility until the edge has resubscribed;
+ * - while the user's state is unknown, which is different from offline.
  *
- * With `cluster.presence = off` there is none of this, and core->presence is NULL. */
+ * With `cluster.presence = off`, all of this is disabled and core->presence is NULL. */
 #ifndef ROUTER_PRESENCE_H
 #define ROUTER_PRESENCE_H
 
@@ -17,98 +18,105 @@
 #include "presence/permit.h"
 #include "router/state.h"
 
-#define ROUTER_PRESENCE_MS 1000        /* the shortest tick ... */
-#define ROUTER_PRESENCE_SLOW_MS 10000  /* ... and the longest */
-#define ROUTER_PRESENCE_PER_TURN 5000  /* users who become something else by time alone, in one turn of the loop */
-#define ROUTER_PRESENCE_PER_TICK 60000 /* users of whom edges are told in one tick; the others come with the next */
-#define ROUTER_PRESENCE_SWEEP 4000     /* chains of users gone through in a turn, after an edge or a ring has gone */
-#define ROUTER_LAST_SEEN_PER_S 1000    /* written down at the stores, by all routers together; the others wait */
+#define ROUTER_PRESENCE_MS 1000        /* shortest tick */
+#define ROUTER_PRESENCE_SLOW_MS 10000  /* longest tick */
+#define ROUTER_PRESENCE_PER_TURN 5000  /* maximum timer-driven state changes per turn */
+#define ROUTER_PRESENCE_PER_TICK 60000 /* maximum users published per tick; the rest are deferred */
+#define ROUTER_PRESENCE_SWEEP 4000     /* hash chains scanned per turn after an edge loss or ring change */
+#define ROUTER_LAST_SEEN_PER_S 1000    /* last-seen writes per second across all routers; the rest wait */
 
-typedef struct router_look { /* an edge where somebody looks at a user: with many edges, most of what a user takes */
+typedef struct router_look { /* one edge's subscription to a user; dominates memory with many edges */
     uint16_t edge : 8;
-    uint16_t run : 4; /* of the edge's link; another one now: nobody looks there */
-    uint16_t may : 2; /* what at least one of them may know: PRESENCE_MAY_*; 0: nothing */
-    uint16_t due : 2; /* what the edge is to be told: ROUTER_DUE_* */
+    uint16_t run : 4; /* generation of the edge's link; stale if it differs from the current one */
+    uint16_t may : 2; /* union of the watchers' permissions (PRESENCE_MAY_*); 0 if none */
+    uint16_t due : 2; /* pending notifications (ROUTER_DUE_*) */
 } router_look;
-#define ROUTER_RUNS 16                             /* then `run` begins anew */
-enum { ROUTER_DUE_NOW = 1, ROUTER_DUE_AGAIN = 2 }; /* how the user is; that it must ask again */
+#define ROUTER_RUNS 16                             /* `run` wraps around at this value */
+enum { ROUTER_DUE_NOW = 1, ROUTER_DUE_AGAIN = 2 }; /* send the state; request a resubscribe */
 
-typedef struct router_status { /* what a user says of themselves */
+typedef struct router_status { /* custom status set by the user */
     Mesh__StatusShow show;
-    mesh_ms until;                     /* wall time; 0: it stays */
-    TAILQ_ENTRY(router_status) ending; /* if `until` is set */
+    mesh_ms until;                     /* wall-clock expiry; 0 if none */
+    TAILQ_ENTRY(router_status) ending; /* link in the expiry list, if `until` is set */
     presence_user *user;
     char text[];
 } router_status;
 
 TAILQ_HEAD(router_status_list, router_status);
 
-typedef struct router_watched {   /* a user at whom somebody looks */
-    uint64_t version;             /* of the answers who may know: presence/permit.h */
-    struct router_asking *asking; /* who waits for such an answer: router/watch.c; NULL: nobody */
-    router_status *status;        /* NULL: none, if it is known */
-    uint64_t last_seen_ms;        /* wall time, rounded; 0: not known */
-    uint16_t changing;            /* changes of who may know that the store has not answered */
+typedef struct router_watched {   /* a user with at least one watcher */
+    uint64_t version;             /* version of the cached permissions (presence/permit.h) */
+    struct router_asking *asking; /* watchers waiting for a permission query; NULL if none */
+    router_status *status;        /* NULL if none is set or has_status is false */
+    uint64_t last_seen_ms;        /* rounded wall-clock time; 0 if unknown */
+    uint16_t changing;            /* visibility changes in flight to the store */
     uint16_t n_looks;
-    presence_state told : 2; /* the state of which edges were last told, or will be */
-    bool has_status : 1;     /* it is known, for this version: stores tell it only where somebody may know it */
-    bool greeted : 1;        /* somebody may know more since the user was last there */
-    router_look looks[];     /* n_looks, and room for more: router/presence.c */
+    presence_state told : 2; /* the state last published or queued for publishing */
+    bool has_status : 1;     /* `status` is current; stores send it only if a watcher may see it */
+    bool greeted : 1;        /* visibility may have widened since the user was last online */
+    router_look looks[];     /* n_looks entries, plus spare capacity */
 } router_watched;
 
 struct router_presence {
     presence_core *core;
     presence_permits *permits;
     uint64_t last_version;
-    size_t *of_edge;    /* by peer: how many users an edge looks at here */
-    router_look *now;   /* by peer: a look that begins; its `run` counts how often the link went down ... */
-    router_look *swept; /* ... as it was when all users had last been gone through: no look is older */
-    size_t sweep;       /* an edge or a ring has gone: users up to here were looked at ... */
-    bool sweeps;        /* ... and the others still have to be */
-    struct router_status_list ending; /* the next one first */
+    size_t *of_edge;                  /* by peer: number of users that the edge watches */
+    router_look *now;                 /* by peer: template for new subscriptions; `run` counts link failures */
+    router_look *swept;               /* by peer: `now` at the last full scan; no subscription is older */
+    size_t sweep;                     /* position of the cleanup scan */
+    bool sweeps;                      /* a cleanup scan is in progress, after an edge loss or ring change */
+    struct router_status_list ending; /* statuses with an expiry, earliest first */
     mesh_ms next_tick, tick_ms;
     mesh_ms next_write;
-    uint64_t last_seen_step_ms; /* nobody is told more exactly when somebody was last seen */
+    uint64_t last_seen_step_ms; /* granularity to which last-seen times are rounded */
     struct router_watches *watches;
     void (*forget)(router_core *core, router_watched *watched); /* router_watch_forget */
 };
 
 void router_presence_new(router_core *core, mesh_time now); /* sets core->presence */
-void router_presence_unwatch(router_core *core);            /* nobody looks at anybody any more */
+void router_presence_unwatch(router_core *core);            /* drops all subscriptions */
 void router_presence_free(router_core *core);
 
-/* ---- facts ---- */
+/* ---- session and cluster events ---- */
 void router_presence_attached(router_core *core, router_session *s, const Mesh__Attach *attach);
-/* The user has gained or lost a verified session. The user may no longer be in the registry. */
+/* Call when the user has gained or lost a verified session. The user may no longer be in the registry. */
 void router_presence_changed(router_core *core, const char *user);
 void router_presence_activity(router_core *core, mesh_peer from, const Mesh__Activity *activity);
 void router_presence_ring(router_core *core);
 void router_presence_edge_down(router_core *core, mesh_peer edge);
-void router_presence_written(router_core *core, const char *user); /* the store knows when the user was last seen */
+/* Call when the write of the user's last-seen time has finished. */
+void router_presence_written(router_core *core, const char *user);
 
-/* ---- who is looked at: called by router/watch.c ---- */
-router_watched *router_presence_watch(router_core *core, presence_user *user); /* the user's, made if need be */
-/* Somebody at this edge looks at the user and may know so much. */
+/* ---- subscriptions: called by router/watch.c ---- */
+/* Returns user->watched, creating it if needed. */
+router_watched *router_presence_watch(router_core *core, presence_user *user);
+/* Subscribes an edge to the user with the permissions `may`. If `tell` is set, the state is sent even if the
+ * permissions are not new. */
 void router_presence_look(router_core *core, presence_user *user, mesh_peer edge, unsigned may, bool tell);
-/* Those who still look there may know only so much; nobody: nobody looks there any more. */
+/* Reduces an edge's permissions for the user to `may`. If `nobody` is set, removes the subscription. */
 void router_presence_look_less(router_core *core, presence_user *user, mesh_peer edge, unsigned may, bool nobody);
-/* may: what the permits allow to any of those who were asked about. */
+/* Stores the status and last-seen time from a Permits response. `may` is the union of the permissions in that
+ * response. */
 void router_presence_take_status(router_core *core, presence_user *user, unsigned may, const Mesh__Permits *permits);
-void router_presence_again(router_core *core, presence_user *user);  /* all edges must ask again who may know */
-void router_presence_settle(router_core *core, presence_user *user); /* forget whom nobody looks at or asks about */
+void router_presence_again(router_core *core, presence_user *user);  /* makes all edges resubscribe */
+void router_presence_settle(router_core *core, presence_user *user); /* frees the user if no longer watched */
 
-/* What time alone has changed. Returns when to come again. */
+/* Runs the presence timers. Returns the time of the next call. */
 mesh_ms router_presence_turn(const mesh_turn *turn, router_core *core);
 
-/* ---- the frames: router/presence_publish.c, called by router/hints.c ---- */
-mesh_ms router_presence_next(const router_core *core); /* when there is something to tell */
-void router_presence_fill(const mesh_turn *turn, router_core *core, mesh_ms hints_ms); /* hints_ms: their tick */
-bool router_presence_is_watched(const router_core *core, mesh_peer edge);              /* it looks at somebody here */
+/* ---- frames: router/presence_publish.c, called by router/hints.c ---- */
+mesh_ms router_presence_next(const router_core *core); /* time of the next update to publish */
+/* Adds the updates that are due to the frames. hints_ms is the current hint tick. */
+void router_presence_fill(const mesh_turn *turn, router_core *core, mesh_ms hints_ms);
+/* Checks whether the edge watches any user of this router. */
+bool router_presence_is_watched(const router_core *core, mesh_peer edge);
 
 /* ---- shared with router/presence_publish.c ---- */
-bool router_presence_is_over(const router_core *core, const router_look *look); /* that edge has gone meanwhile */
-bool router_presence_sweep(router_core *core);        /* go through some users. False: nothing is left to do */
-void router_presence_tell_all(presence_user *user);   /* each edge where somebody may know is to be told */
-void router_presence_end_statuses(router_core *core); /* those whose time is over */
+/* Checks whether the subscription predates the edge's last link failure. */
+bool router_presence_is_over(const router_core *core, const router_look *look);
+bool router_presence_sweep(router_core *core);        /* scans one batch; returns false when done */
+void router_presence_tell_all(presence_user *user);   /* queues an update for each permitted edge */
+void router_presence_end_statuses(router_core *core); /* clears expired statuses */
 
 #endif

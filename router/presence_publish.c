@@ -1,5 +1,5 @@
-/* Puts into the frames of router/hints.c how people are: each edge gets what somebody there may know, and nothing that
- * it was told before. Also writes down at the stores when people were last seen. */
+/* Adds presence updates to the frames of router/hints.c. Each edge receives only changes, and only those that one of
+ * its clients may see. Also writes last-seen times to the stores. */
 #include "mesh/alloc.h"
 #include "router/hints.h"
 #include "router/presence.h"
@@ -13,7 +13,7 @@ bool router_presence_is_watched(const router_core *core, mesh_peer edge)
     return core->presence != NULL && core->presence->of_edge[edge] > 0;
 }
 
-/* ---- what others see ---- */
+/* ---- the state that watchers see ---- */
 
 static uint64_t wall_of(const router_core *core, mesh_ms mono)
 {
@@ -40,8 +40,8 @@ static bool is_invisible(const router_watched *watched)
     return watched->status != NULL && watched->status->show == MESH__STATUS_SHOW__STATUS_INVISIBLE;
 }
 
-/* The user as those see them who may know `may`. When somebody went offline is when they were last seen, which not all
- * may know: so `since_ms` says nothing of it. */
+/* Returns the user's state as seen with the permissions `may`. `since_ms` is omitted for offline users, because it
+ * would reveal the last-seen time, which needs a separate permission. */
 static Mesh__PersonNow *person_now(const mesh_turn *turn, const router_core *core, const presence_user *user,
                                    unsigned may)
 {
@@ -63,7 +63,7 @@ static Mesh__PersonNow *person_now(const mesh_turn *turn, const router_core *cor
     return now;
 }
 
-/* ---- telling ---- */
+/* ---- publishing ---- */
 
 static bool tell_again(const mesh_turn *turn, router_core *core, const presence_user *user, mesh_peer edge)
 {
@@ -84,7 +84,7 @@ static bool tell_now(const mesh_turn *turn, router_core *core, const presence_us
     return frame != NULL;
 }
 
-/* Tell each edge what it is to be told of the user. False: some frame was full. */
+/* Adds the pending notifications about the user to each edge's frame. Returns false if a frame was full. */
 static bool tell(const mesh_turn *turn, router_core *core, presence_user *user)
 {
     router_watched *watched = user->watched;
@@ -102,7 +102,7 @@ static bool tell(const mesh_turn *turn, router_core *core, presence_user *user)
         router_presence_tell_all(user);
     }
     if (watched->changing > 0 || !presence_core_owns(core->presence->core, user)) {
-        return true; /* router_presence_again follows, or another router knows more */
+        return true; /* router_presence_again will follow, or another router owns the user */
     }
     bool all = true;
     for (unsigned i = 0; i < watched->n_looks; i++) {
@@ -128,7 +128,7 @@ static void take_changes(const mesh_turn *turn, router_core *core, bool hurried)
 {
     presence_core *people = core->presence->core;
     presence_user *user;
-    presence_user *full = NULL; /* the first one that did not fit: the next round ends there */
+    presence_user *full = NULL; /* first user that did not fit; stop when it comes up again */
     for (unsigned n = 0; n < ROUTER_PRESENCE_PER_TICK && (user = presence_core_take(people, hurried)) != NULL; n++) {
         if (user->watched == NULL) {
             presence_core_release(people, user);
@@ -177,7 +177,7 @@ mesh_ms router_presence_next(const router_core *core)
     }
 }
 
-/* ---- time ---- */
+/* ---- timers ---- */
 
 static size_t routers_of(const router_core *core)
 {
@@ -196,13 +196,13 @@ static void write_down(const mesh_turn *turn, router_core *core, const presence_
     MESH_MSG(msg, LAST_SEEN, last_seen, &last_seen);
     msg.key = last_seen.user;
     router_request *req = router_upstream_store(turn, core, ROUTER_LAST_SEEN, &msg, MESH_NO_PEER);
-    if (req != NULL) { /* else it stays as of their last ack */
+    if (req != NULL) { /* otherwise the store keeps the time of the user's last ack */
         req->held = (uint8_t *)mesh_strdup(user->id);
     }
     mesh_stats_add(core->stats, ROUTER_STAT_LAST_SEEN, 1);
 }
 
-/* Write down who has left: this router's share of what the stores are given in WRITE_MS. */
+/* Writes the last-seen times of users who went offline, up to this router's share of the rate limit for WRITE_MS. */
 static void write_some(const mesh_turn *turn, router_core *core)
 {
     presence_core *people = core->presence->core;

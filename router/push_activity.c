@@ -1,6 +1,6 @@
-/* Answers the question of a store: which of these users have no session that somebody looks at? router/core.c brings
- * it. Of users of other routers, and while the ring is new, it says nothing, and the store waits longer before it has
- * phones rung. */
+/* Handles a store's query for users without an active session. The router does not report users of other routers, and
+ * reports no users right after a ring change. In those cases the store waits longer before it sends push
+ * notifications. */
 #include "router/push_activity.h"
 
 static bool has_active(const router_core *core, const char *qid)

@@ -1,15 +1,14 @@
-/* router/push_activity.h: tells stores which users nobody's session is active of, so that their phones may ring soon.
- */
+/* Reports to stores which users have no active session, so that their push notifications can be sent early. */
 #ifndef ROUTER_PUSH_ACTIVITY_H
 #define ROUTER_PUSH_ACTIVITY_H
 
 #include "router/state.h"
 
-/* So long after a new ring, sessions may still be on their way from another router: of users without an active one
- * nothing is said. */
+/* For this long after a ring change, sessions may still be moving here from another router, so no user is reported as
+ * inactive. */
 #define ROUTER_PUSH_ACTIVITY_SURE_MS 3000
 
-/* Answer the store with those of its users who have no active session. */
+/* Responds to the store with those of the listed users who have no active session. */
 void router_push_activity_answer(const mesh_turn *turn, router_core *core, mesh_peer store, const Mesh__PushAwake *ask);
 
 #endif

@@ -1,5 +1,5 @@
-/* Counts what each shard uses of a common limit, for router/requests.c (requests, their bytes) and router/fanout.c
- * (held deliveries). */
+/* Per-shard accounting of a shared limit. Used for pending requests and their bytes (router/requests.c) and for
+ * buffered deliveries (router/fanout.c). */
 #include "router/quota.h"
 
 #include <assert.h>
@@ -10,8 +10,8 @@
 
 struct router_quota {
     size_t shards;
-    size_t reserved;   /* for each shard */
-    size_t common_max; /* for all of them together, beyond that */
+    size_t reserved;   /* reserve of each shard */
+    size_t common_max; /* size of the common pool */
     size_t common;
     size_t used[];
 };
@@ -32,7 +32,7 @@ void router_quota_destroy(router_quota **quota_p)
     *quota_p = NULL;
 }
 
-/* A shard that the config does not have counts as the last one. */
+/* A shard that is not in the configuration is charged to the last one. */
 static size_t *used_by(router_quota *quota, uint32_t shard)
 {
     return &quota->used[mesh_min(shard, quota->shards - 1)];

@@ -1,5 +1,4 @@
-/* Keeps the sessions in a table by id, in a list per user, and in one dense list for those who visit all.
- * router/attach.c registers them; all files that send something to sessions find them here. */
+/* Indexes the sessions three ways: a hash table by ID, a list per user, and a dense array for full scans. */
 #include "router/registry.h"
 
 #include <assert.h>

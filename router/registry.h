@@ -1,6 +1,5 @@
-/* router/registry.h: the sessions of the users whose slots this router owns: which edge each one is at, what it was
- * sent and what it has acknowledged. After a loss the edges attach their sessions again, and the registry is complete.
- */
+/* Session registry: the sessions of the users whose slots this router owns, each with its edge and its delivery
+ * progress. If the registry is lost, the edges rebuild it by attaching their sessions again. */
 #ifndef ROUTER_REGISTRY_H
 #define ROUTER_REGISTRY_H
 
@@ -9,8 +8,8 @@
 #include "mesh/wire.h"
 
 typedef enum router_session_state {
-    ROUTER_ATTACHING, /* the store has not answered yet, so `next` is not known: nothing is sent */
-    ROUTER_SYNCING,   /* starts from a resync: nothing is sent before its chat list */
+    ROUTER_ATTACHING, /* waiting for the store: `next` is unknown and nothing is sent */
+    ROUTER_SYNCING,   /* resync: nothing is sent until the chat list is ready */
     ROUTER_LIVE       /* entry `next` is sent as soon as it exists and credit allows */
 } router_session_state;
 
@@ -20,33 +19,33 @@ typedef struct router_session {
     uint64_t id;
     router_user *user;
     struct router_session *sibling; /* next session of the same user */
-    size_t index;                   /* in the registry's dense list */
+    size_t index;                   /* position in the registry's dense array */
     mesh_peer edge;
     router_session_state state;
     char device[MESH_ID_MAX + 1];
-    uint64_t attach_corr; /* of the last attach; answers to earlier ones are ignored */
-    uint64_t asked_after; /* the inbox_seq after which that attach wants to go on */
-    mesh_ms opened_at;    /* when its socket was opened, by this node's clock */
-    uint64_t attempt;     /* its hello's number by the device's own count, 0: none */
+    uint64_t attach_corr; /* corr of the latest attach; responses to earlier ones are ignored */
+    uint64_t asked_after; /* the inbox_seq after which that attach wants to resume */
+    mesh_ms opened_at;    /* when its socket was opened, on this node's clock */
+    uint64_t attempt;     /* the device's sequence number for its hello; 0 if none */
     uint64_t generation;
     uint64_t era;
-    uint64_t next;     /* inbox_seq to be sent next */
-    uint64_t acked;    /* cumulative, by the device */
+    uint64_t next;     /* next inbox_seq to send */
+    uint64_t acked;    /* highest inbox_seq acknowledged by the device */
     uint64_t head;     /* highest inbox_seq known to exist */
-    uint64_t ack_sent; /* highest told to the store */
-    uint64_t pulling;  /* corr of the page that was asked for last, 0: none; earlier pages are ignored */
-    bool ack_flying;   /* the store has not answered the last ack */
-    bool receipts;     /* of the last ack and attach: others may see what the user has got */
-    bool active;       /* somebody looks at it, as far as its client says */
-    bool looked;       /* the store is to be told so: the next ack does */
+    uint64_t ack_sent; /* highest ack sent to the store */
+    uint64_t pulling;  /* corr of the pending page read, or 0; other pages are ignored */
+    bool ack_flying;   /* an ack is in flight to the store */
+    bool receipts;     /* the user shares delivery receipts, per the last ack or attach */
+    bool active;       /* the client reports that it is in active use */
+    bool looked;       /* it has become active, which the next ack reports to the store */
     bool verified;     /* a store has accepted its token; until then it affects neither presence nor other sessions */
     bool wants_state;
     Mesh__ActivityState activity;
-    mesh_ms active_at;     /* AWAY: when it was last active; PRESENCE_LONG_AGO: it never was */
-    bool hides_last_seen;  /* kept while syncing, as name is */
-    uint64_t state_head;   /* of the user's state feed, as far as known */
-    mesh_ms state_sure_at; /* no news from before were lost, or the edge was told to read them */
-    char *name;            /* display name, kept while syncing; NULL otherwise */
+    mesh_ms active_at;     /* AWAY: when it was last active; PRESENCE_LONG_AGO if never */
+    bool hides_last_seen;  /* saved while syncing, like `name` */
+    uint64_t state_head;   /* highest known position in the user's state feed */
+    mesh_ms state_sure_at; /* state updates before this time were delivered, or the edge will reread them */
+    char *name;            /* display name, saved while syncing; NULL otherwise */
 } router_session;
 
 struct router_user {
@@ -57,17 +56,21 @@ struct router_user {
 
 typedef struct router_registry router_registry;
 
-router_registry *router_registry_new(const mesh_hash_key *key, size_t max); /* key borrowed; max: sessions */
+/* Creates a registry for at most `max` sessions. key is borrowed. */
+router_registry *router_registry_new(const mesh_hash_key *key, size_t max);
 void router_registry_destroy(router_registry **registry_p);
 
-/* A new session in state ATTACHING. NULL when there are max already. The id must not be in use. Borrowed. */
+/* Adds a session in state ROUTER_ATTACHING, owned by the registry. The ID must not be in use. Returns NULL if the
+ * registry is full. */
 router_session *router_registry_claim(router_registry *registry, uint64_t id, const char *user_qid, const char *device,
                                       mesh_peer edge);
 void router_registry_release(router_registry *registry, router_session *session);
-router_session *router_registry_find(const router_registry *registry, uint64_t id);       /* NULL: not there */
-router_user *router_registry_user(const router_registry *registry, const char *user_qid); /* NULL: no session here */
+router_session *router_registry_find(const router_registry *registry, uint64_t id);       /* NULL if absent */
+router_user *router_registry_user(const router_registry *registry, const char *user_qid); /* NULL if absent */
 size_t router_registry_count(const router_registry *registry);
 router_session *router_registry_at(const router_registry *registry,
-                                   size_t i); /* i < count, in any order; a release moves the last one into its place */
+                                   /* Returns session i, for i < count. The order is arbitrary: releasing a session
+                                    * moves the last one into its position. */
+                                   size_t i);
 
 #endif

@@ -1,5 +1,5 @@
-/* Keeps the open requests, for router/upstream.c (which adds them), router/retry.c (which moves them between the lists)
- * and router/core.c (which removes them when they are answered or expire). */
+/* Stores the pending requests. router/upstream.c adds them, router/retry.c moves them between the lists, and
+ * router/response.c removes them on a response or timeout. */
 #include "router/requests.h"
 
 #include <stdlib.h>
@@ -93,7 +93,7 @@ router_request *router_requests_first(const router_requests *requests, router_re
 static uint64_t next_corr(router_requests *requests)
 {
     if (++requests->last_corr == 0) {
-        requests->last_corr = 1; /* 0 means no answer expected */
+        requests->last_corr = 1; /* 0 means that no response is expected */
     }
     return requests->last_corr;
 }
@@ -108,7 +108,7 @@ router_request *router_requests_add(router_requests *requests, router_request_ki
         router_quota_give(requests->places, shard, 1);
         return NULL;
     }
-    router_request *req = mesh_realloc(NULL, sizeof *req + kept_size); /* the rest is written over anyway */
+    router_request *req = mesh_realloc(NULL, sizeof *req + kept_size); /* not zeroed: the caller overwrites `kept` */
     memset(req, 0, sizeof *req);
     req->corr = next_corr(requests);
     req->kind = kind;

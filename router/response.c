@@ -1,5 +1,5 @@
-/* Takes the answers of stores, and ends the requests that they answer. router/core.c brings them, and the requests
- * whose time is over; what follows is the matter of whoever has asked. */
+/* Matches responses from stores to pending requests, and passes each response or timeout to the module that issued the
+ * request. */
 #include "router/response.h"
 
 #include "router/ack.h"
@@ -31,7 +31,7 @@ static void ask_room(const mesh_turn *turn, router_core *core, const router_requ
     }
 }
 
-/* The store's answer, or a fault in its place, to a request of an edge. */
+/* Handles the response, or a local error, for a request that was forwarded for an edge. */
 static void forwarded(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *answer)
 {
     if (router_chat_quota_is_asked(answer)) {
@@ -47,7 +47,7 @@ static void forwarded(const mesh_turn *turn, router_core *core, const router_req
     }
 }
 
-/* A request ends: with the store's answer, or with a fault in its place. */
+/* Completes and removes a request. `answer` is the store's response or a locally generated error. */
 static void finish(const mesh_turn *turn, router_core *core, router_request *req, const Mesh__Msg *answer)
 {
     switch (req->kind) {
@@ -116,7 +116,7 @@ void router_response_leading(const mesh_turn *turn, router_core *core, mesh_peer
         mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
         return;
     }
-    router_lease_push(turn, core, from); /* a store that does not lead takes no ring */
+    router_lease_push(turn, core, from); /* the store ignored rings while it was a follower */
     if (leading->term > router_leaders_term(core->leaders, leading->shard)) {
         router_state_feed_doubt(core, leading->shard, turn->now);
     }
@@ -134,7 +134,7 @@ void router_response_take(const mesh_turn *turn, router_core *core, mesh_peer fr
                                                msg->fault->code == FAULT_NOT_LEADER &&
                                                    strcmp(msg->fault->detail, FAULT_DETAIL_DISK_FULL) == 0);
     if (full && req && req->to == from) {
-        router_response_fail(turn, core, req, FAULT_DISK_FULL); /* trying again would last until somebody makes room */
+        router_response_fail(turn, core, req, FAULT_DISK_FULL); /* retries cannot succeed until disk space is freed */
         req = NULL;
     }
     if (refused) {
@@ -147,7 +147,7 @@ void router_response_take(const mesh_turn *turn, router_core *core, mesh_peer fr
         mesh_stats_add(core->stats, ROUTER_STAT_LATE, 1);
     } else if (!refused) {
         if (msg->body_case != MESH__MSG__BODY_FAULT || msg->fault->code != FAULT_DISK_FULL) {
-            router_upstream_replied(core, from, turn->now); /* DISK_FULL comes also from stores that do not lead */
+            router_upstream_replied(core, from, turn->now); /* skipped for DISK_FULL, which followers send too */
         }
         finish(turn, core, req, msg);
     }

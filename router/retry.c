@@ -1,27 +1,27 @@
-/* Sends a request to the leader of its shard, and sends it again until that shard answers. Called by router/upstream.c
- * for new requests and by router/core.c for whatever happens to stores.
+/* Sends a request to the leader of its shard and retries it until the shard responds.
  *
- * The happy path: sent at once, answered. A request is sent again, with the time that is left, when
- * - its store refused it: NOT_LEADER, after the shard's pause (router/leaders.h); UNAVAILABLE, after the time it named;
- * - the link to its store went down;
- * - another store reports that it leads, or the same one in a later term, because it has lost what it was asked before;
- * - its store answered nothing at all for ROUTER_TRY_MS.
- * In any other case a slow store is not sent the same request twice: that would make it slower. Requests end at their
- * deadline, never here.
+ * A request is retried, with its remaining TTL, when
+ * - the store rejects it with NOT_LEADER (after the shard's backoff, see router/leaders.h) or with UNAVAILABLE (after
+ *   the delay that the store specifies);
+ * - the link to the store goes down;
+ * - another store becomes leader, or the same store in a later term, which means it has lost its pending requests;
+ * - the store sends no response of any kind for ROUTER_TRY_MS.
+ * A store that is merely slow gets no duplicates, which would only add to its load. This module never abandons a
+ * request; only the deadline does.
  *
- * All requests are idempotent at the store, so two tries do the work once. Each try has its own corr, and only the
- * answer to the last one counts: a store may have refused an earlier try although a later one succeeds.
+ * All requests are idempotent at the store, so retries are safe. Each try has its own corr, and only the response to
+ * the latest try counts, because a store may reject an earlier try and accept a later one.
  *
- * The danger: a copy waits in a link while its store loses the leadership and leads again. Another leader has answered
- * the request meanwhile, and more requests after it. So each try names the term of the leadership that it is for, and a
- * store that leads in a later term does not take it. */
+ * A try can be delayed in a link while its store loses and regains leadership. Meanwhile another leader may have
+ * executed the request and later ones. Each try therefore carries the term it is meant for, and a leader in a later
+ * term rejects it. */
 #include "router/retry.h"
 
 #include <inttypes.h>
 
 #include "mesh/log.h"
 
-/* A new corr, also in the session that waits for this request. */
+/* Assigns a new corr to the request, and updates the session that waits for it. */
 static void rename_request(router_core *core, router_request *req)
 {
     router_session *s = router_registry_find(core->registry, req->session);
@@ -71,7 +71,7 @@ void router_retry_send(const mesh_turn *turn, router_core *core, router_request 
     }
 }
 
-/* ---- which requests an event concerns ---- */
+/* ---- selecting the requests that an event affects ---- */
 
 typedef bool match(const router_core *core, const router_request *req, mesh_peer store);
 
@@ -97,7 +97,8 @@ static bool has_moved(const router_core *core, const router_request *req, mesh_p
     return shard_now(core, req) != req->shard;
 }
 
-/* Send the matching requests of a list, in its order. Sending moves them to other lists, so they are picked first. */
+/* Sends the matching requests of a list, in list order. They are collected first, because sending moves them between
+ * lists. */
 static void send_all(const mesh_turn *turn, router_core *core, router_request_list list, match *matches,
                      mesh_peer store)
 {
@@ -123,7 +124,7 @@ void router_retry_refused(const mesh_turn *turn, router_core *core, mesh_peer st
         router_leaders_refused(core->leaders, store, mesh_conf_find(core->conf, fault->leader), turn->now);
     }
     if (!req || req->list != ROUTER_TRIED || req->to != store) {
-        return; /* this refuses an earlier try; the last one is still open */
+        return; /* the rejection is for an earlier try; the latest one is still pending */
     }
     if (fault->code == FAULT_NOT_LEADER) {
         router_retry_send(turn, core, req);
@@ -163,9 +164,10 @@ mesh_err router_retry_leading(const mesh_turn *turn, router_core *core, mesh_pee
     return err;
 }
 
-/* ---- time ---- */
+/* ---- timers ---- */
 
-/* No answer for ROUTER_TRY_MS. A store that answered other requests meanwhile is only slow, and is waited for. */
+/* Handles a request that has had no response for ROUTER_TRY_MS. If the store responded to other requests meanwhile, it
+ * is only slow, and the router keeps waiting. */
 static void check_silence(const mesh_turn *turn, router_core *core, router_request *req)
 {
     if (core->last_reply_at[req->to] <= req->due - ROUTER_TRY_MS) {

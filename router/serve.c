@@ -1,6 +1,7 @@
-/* Runs a router: hands what the link receives to the core and the core's messages to the link. Started by
- * command/node/roles.c. To stop, it goes from RUN to WAIT (over inproc only: until the edges are gone), then to LEAVE
- * (until the ring is without it and nothing is open), then ends. */
+/* The router's event loop: passes messages between the link and the core.
+ *
+ * Graceful shutdown goes from RUN to WAIT (inproc only, until the edges have disconnected), then to LEAVE (until the
+ * router is out of the ring and has no pending requests). */
 #include "router/serve.h"
 
 #include <inttypes.h>
@@ -23,8 +24,8 @@ typedef struct serve {
     mesh_peer self;
     const mesh_node_conf *node;
     serve_state state;
-    mesh_ms stop_at; /* when this state ends at the latest */
-    mesh_ms last_at; /* when LEAVE ends at the latest */
+    mesh_ms stop_at; /* deadline of the current state */
+    mesh_ms last_at; /* deadline of the whole shutdown */
     unsigned edges_up, stores_up;
     mesh_loop *loop;
     mesh_link *link;
@@ -35,7 +36,7 @@ typedef struct serve {
     router_command *commands;
 } serve;
 
-/* An operator asks for a user's sessions. */
+/* Responds to an operator's request for a user's sessions. */
 static void tell_sessions(serve *s, mesh_peer from, const Mesh__Msg *msg, mesh_time now)
 {
     mesh_buf text = { 0 };
@@ -129,7 +130,7 @@ static void check_stop(serve *s, mesh_time now)
     }
 }
 
-/* After the messages of the turn: hints are never in their way. */
+/* Runs after the turn's messages have been sent, so that hints never delay them. */
 static mesh_ms turn_hints(serve *s, mesh_time now)
 {
     bool more = mesh_hint_socket_receive(s->hints, now);

@@ -1,6 +1,5 @@
-/* Sends each session the inbox of its user, entry by entry: `next` is the one it lacks. router/fanout.c offers entries
- * that were just appended; a session that lags reads pages from the store. Both ways lead to the session's edge, as
- * Live. */
+/* Sends each session its user's inbox entries in order, as Live messages to the session's edge. A session that is up to
+ * date gets new entries from router/fanout.c; one that lags reads pages from the store. */
 #include "router/session.h"
 
 #include "mesh/alloc.h"
@@ -57,8 +56,8 @@ static void add_target(router_core *core, size_t n, const router_session *s, uin
     core->targets[n] = (struct router_target){ s->edge, s->id, inbox_seq, era };
 }
 
-/* Move the targets of the first one's edge and era into live, ROUTER_LIVE_TARGETS at most. Returns how many are left.
- */
+/* Moves up to ROUTER_LIVE_TARGETS targets that share the first target's edge and era into `live`. Returns the number of
+ * targets left. */
 static size_t pick_targets(router_core *core, size_t n, Mesh__Live *live)
 {
     struct router_target first = core->targets[0];
@@ -113,7 +112,7 @@ size_t router_session_offer(router_core *core, const char *user_qid, uint64_t er
     router_user *user = router_registry_user(core->registry, user_qid);
     for (router_session *s = user ? user->sessions : NULL; s; s = s->sibling) {
         if (s->state == ROUTER_LIVE && s->era != era) {
-            raise_head(s, s->next); /* so it reads a page, whose era is another one, and is closed */
+            raise_head(s, s->next); /* forces a page read, which detects the era change and closes the session */
             continue;
         }
         raise_head(s, inbox_seq);
@@ -142,7 +141,7 @@ void router_session_pull(const mesh_turn *turn, router_core *core, router_sessio
         req->session = s->id;
         s->pulling = req->corr;
         mesh_stats_add(core->stats, ROUTER_STAT_PULLS, 1);
-    } /* else the next append or the next round of router/inbox_heads.c tries again */
+    } /* otherwise the next append or the next scan in router/inbox_heads.c retries */
 }
 
 void router_session_pull_user(const mesh_turn *turn, router_core *core, const char *user_qid)
@@ -157,11 +156,11 @@ void router_session_page(const mesh_turn *turn, router_core *core, const router_
 {
     router_session *s = router_registry_find(core->registry, req->session);
     if (!s || s->pulling != req->corr) {
-        return; /* the session is gone, or was attached anew since and reads other pages */
+        return; /* the session is gone, or has attached again since the read was sent */
     }
     s->pulling = 0;
     if (answer->body_case != MESH__MSG__BODY_INBOX_PAGE) {
-        return; /* the store is slow or down: the next round of router/inbox_heads.c tries again */
+        return; /* the store is slow or down; the next scan in router/inbox_heads.c retries */
     }
     const Mesh__InboxPage *page = answer->inbox_page;
     bool hole = page->n_entries > 0 && page->entries[0]->inbox_seq > s->next;

@@ -1,4 +1,4 @@
-/* router/state.h: the state of the router core. Private to router/: each file that works on it has its own header. */
+/* State of the router core. Private to router/; each module that operates on it has its own header. */
 #ifndef ROUTER_STATE_H
 #define ROUTER_STATE_H
 
@@ -43,10 +43,10 @@ typedef enum router_stat {
     ROUTER_STAT_PRESENCE_TICK,
     ROUTER_STAT_PERMITS,
     ROUTER_STAT_LAST_SEEN,
-    ROUTER_STATS /* then one per shard: is its leader known */
+    ROUTER_STATS /* followed by one leader_known gauge per shard */
 } router_stat;
 
-typedef struct router_age { /* of a socket, see router/attach.c */
+typedef struct router_age { /* cached socket age; see router/attach.c */
     uint64_t session;
     mesh_ms opened_at;
 } router_age;
@@ -60,35 +60,35 @@ struct router_core {
     router_leaders *leaders;
     router_requests *requests;
     router_registry *registry;
-    router_age *ages; /* ROUTER_AGES; a session stands at its id, until another one needs the place */
+    router_age *ages; /* ROUTER_AGES entries, indexed by session ID; collisions overwrite */
     mesh_stats *stats;
     mesh_stat_info *stat_infos;
     struct shard_label *shard_labels;
-    mesh_arena *arena;      /* of the turn, reset at its start */
-    mesh_time now;          /* the same */
+    mesh_arena *arena;      /* reset at the start of each turn */
+    mesh_time now;          /* time of the current turn */
     bool *up;               /* by peer */
-    mesh_ms *last_reply_at; /* by peer: when a store last answered as the leader of its shard */
-    mesh_ms ring_at;        /* when the ring in force came */
-    mesh_ms *ring_sent_at;  /* by peer: when a store that acted on an earlier ring was last sent this one */
+    mesh_ms *last_reply_at; /* by peer: when the store last responded as leader */
+    mesh_ms ring_at;        /* when the current ring arrived */
+    mesh_ms *ring_sent_at;  /* by peer: when the ring was last resent to a stale store */
     bool leaving;
-    router_quota *held_bytes; /* deliveries waiting for their append's answer */
+    router_quota *held_bytes; /* bytes of deliveries that wait for an Append response */
     mesh_ms next_lease;
-    mesh_peer lease_to;     /* the store that was asked last */
-    mesh_ms lease_since;    /* when the oldest unanswered lease request was sent to it; MESH_NEVER: none is open */
-    mesh_ms *state_lost_at; /* by shard: when news of its users' state may have been lost, see router/state_feed.h */
+    mesh_peer lease_to;     /* recipient of the last lease request */
+    mesh_ms lease_since;    /* send time of its oldest pending lease request, or MESH_NEVER */
+    mesh_ms *state_lost_at; /* by shard: when state updates may have been lost (router/state_feed.h) */
     size_t state_shards;
     mesh_ms next_heads;
-    size_t heads_at; /* which portion of the registry is next, see router/inbox_heads.c */
+    size_t heads_at; /* next batch of the scan in router/inbox_heads.c */
     struct router_target {
         mesh_peer edge;
         uint64_t session;
         uint64_t inbox_seq, era;
-    } * targets; /* sessions that are about to be sent one entry, see router/session.h */
+    } * targets; /* recipients of the entry being sent; see router/session.h */
     size_t targets_cap;
-    struct router_focuses *focuses; /* who has which chat open */
+    struct router_focuses *focuses; /* open chats per session */
     struct router_hints *hints;
     struct router_edge *edges;        /* by peer: router/edge_load.h */
-    struct router_presence *presence; /* NULL: off */
+    struct router_presence *presence; /* NULL if presence is disabled */
 };
 
 #endif

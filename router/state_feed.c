@@ -1,10 +1,11 @@
-/* Passes on what changes of users' state: router/core.c brings the stores' news, and they go to the edges. What can
- * lose news is noted here, by shard, for router/inbox_heads.c. */
+/* Forwards per-user state updates to edges. Records per shard when updates may have been lost, for
+ * router/inbox_heads.c. */
 #include "router/state_feed.h"
 
 #include "router/session.h"
 
-/* Edges must know of every session whether its user hides when they were last seen, and whom the user blocks. */
+/* Checks whether the update also applies to sessions that do not subscribe to state. For every session, the edge must
+ * know whether its user hides the last-seen time and which users are blocked. */
 static bool is_for_all(const Mesh__StateNews *news)
 {
     size_t i = 0;
@@ -19,7 +20,7 @@ static bool gets_news(const router_session *s, mesh_peer edge, bool all)
     return (s->wants_state || all) && s->state == ROUTER_LIVE && s->edge == edge;
 }
 
-/* Send the news to one edge, for those of the sessions from `first` on that are there. */
+/* Sends the update to the edge of `first`, for all of the user's sessions on that edge from `first` onward. */
 static void send_news(const mesh_turn *turn, router_core *core, const Mesh__StateNews *news,
                       const router_session *first)
 {

@@ -1,23 +1,24 @@
-/* router/state_feed.h: news of users' state, on their way from the stores to the edges.
+/* Forwards per-user state updates from stores to edges, and recovers from lost updates.
  *
- * A store sends what a log entry has changed of a user's state once, and nobody confirms it. It is lost when
- * - its store dies or loses its link after the commit: another one leads, or the link comes back;
- * - its store acts on an earlier ring, and tells the router that owned the user before.
- * After each of these, when ROUTER_STATE_SETTLE_MS have passed, the next round of heads tells the edges to read on for
- * each session of the shard's users (Target.state_unsure). A round takes ROUTER_HEADS_MS, so the reads are spread. */
+ * A store sends each state update once, without acknowledgement. An update can be lost if
+ * - the store crashes or loses its link after the commit, which shows as a new leader or a reconnect;
+ * - the store has a stale ring and sends the update to the user's previous router.
+ * ROUTER_STATE_SETTLE_MS after either event, the inbox head scan sets Target.state_unsure for each session of the
+ * shard's users, which causes the edge to read the missed updates. A scan takes ROUTER_HEADS_MS, which spreads out the
+ * reads. */
 #ifndef ROUTER_STATE_FEED_H
 #define ROUTER_STATE_FEED_H
 
 #include "router/state.h"
 
-#define ROUTER_STATE_SETTLE_MS 1000 /* until every store of a shard acts on the new ring and the new leader */
+#define ROUTER_STATE_SETTLE_MS 1000 /* time for all stores of a shard to adopt a new ring or leader */
 
-/* Send the news to the edges of the user's sessions that want them. */
+/* Sends the update to the edges of the user's sessions that subscribe to state. */
 void router_state_feed_news(const mesh_turn *turn, router_core *core, const Mesh__StateNews *news);
-/* News of this shard's users, or of all, may have been lost until now. */
+/* Record that state updates for the users of one shard, or of all shards, may have been lost up to now. */
 void router_state_feed_doubt(router_core *core, uint32_t shard, mesh_time now);
 void router_state_feed_doubt_all(router_core *core, mesh_time now);
-/* True, once after each doubt: the session's edge is to read on. */
+/* Returns true, once after each possible loss, if the session's edge must read the missed updates. */
 bool router_state_feed_take_doubt(const router_core *core, router_session *s, mesh_time now);
 
 #endif

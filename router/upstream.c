@@ -1,5 +1,5 @@
-/* Asks stores on behalf of edges, sessions and other stores, and gives the answers back. Every file of the router core
- * that needs a store calls this one; router/retry.c sends the request. */
+/* The single path from the router core to the stores, for requests of edges, sessions and other stores. router/retry.c
+ * does the sending. */
 #include "router/upstream.h"
 
 #include <inttypes.h>
@@ -27,22 +27,23 @@ void router_upstream_fault(const mesh_turn *turn, router_core *core, mesh_peer t
     mesh_out_put(turn->out, to, &msg);
 }
 
-/* How long this router tries: as long as the sender of msg waits (ttl_ms), but at most core->ttl_ms. An attach gets
- * core->ttl_ms in any case: when its edge repeats it, the answer to the first one is still wanted. */
+/* Returns how long the router keeps retrying: the sender's ttl_ms, capped at core->ttl_ms. An attach always gets
+ * core->ttl_ms, because its response is still needed when the edge retries it. */
 static mesh_ms time_to_live(const router_core *core, const Mesh__Msg *msg)
 {
     bool theirs = msg->ttl_ms != 0 && msg->ttl_ms < core->ttl_ms && !router_message_types_get(msg)->full_ttl;
     return theirs ? (mesh_ms)msg->ttl_ms : core->ttl_ms;
 }
 
-/* A shard's only store is down: nobody else can answer. With more stores another one takes over soon. */
+/* Checks whether the shard has a single store and that store is down. A replicated shard fails over soon, so its
+ * requests wait instead. */
 static bool is_shard_down(const router_core *core, uint32_t shard)
 {
     return router_leaders_stores(core->leaders, shard) < 2 &&
            router_leaders_target(core->leaders, shard) == MESH_NO_PEER;
 }
 
-/* Where a request goes: to whichever shard has its slot when it is sent, or, bound, always to the same shard. */
+/* Destination of a request: the shard that owns `slot` at the time of each try, or always `shard` if `bound` is set. */
 typedef struct route {
     uint32_t shard;
     bool bound;
@@ -58,7 +59,7 @@ static router_request *ask(const mesh_turn *turn, router_core *core, router_requ
         return NULL;
     }
     Mesh__Msg forward = *msg;
-    forward.corr = 0; /* router_retry_send sets these three anew for each try */
+    forward.corr = 0; /* router_retry_send sets these three for each try */
     forward.ttl_ms = 0;
     forward.term = 0;
     forward.epoch = mesh_ring_epoch(core->ring);
@@ -80,7 +81,7 @@ static router_request *ask(const mesh_turn *turn, router_core *core, router_requ
     if (req->trace != 0) {
         mesh_log(MESH_DEBUG, "forwarded", "trace=%016" PRIx64 " type=%s key=%s to=%s", req->trace,
                  mesh_msg_kind_name(msg), msg->key,
-                 req->to == MESH_NO_PEER ? "nobody yet" : mesh_conf_node(core->conf, req->to)->name);
+                 req->to == MESH_NO_PEER ? "none" : mesh_conf_node(core->conf, req->to)->name);
     }
     return req;
 }

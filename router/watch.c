@@ -1,8 +1,8 @@
-/* Answers edges that ask whom their clients may look at: router/core.c brings the questions, router/watch_permits.c
- * asks the stores, and what is known leaves with the next frames of router/hints.c.
+/* Handles presence subscriptions (Watch) from edges. router/watch_permits.c queries the stores for permissions, and the
+ * results go out in the frames of router/hints.c.
  *
- * A Watch lives as a `router_viewer` until the last of its people is answered. Each of them who is not remembered waits
- * as a `router_pair` in the list of that user. */
+ * A Watch is kept as a `router_viewer` until the permissions for all of its users are resolved. Each cache miss waits
+ * as a `router_pair` in the list of the watched user. */
 #include "router/watch.h"
 
 #include "mesh/alloc.h"
@@ -41,7 +41,7 @@ void router_watch_free(router_core *core)
     free(all);
 }
 
-/* ---- answers ---- */
+/* ---- results ---- */
 
 static void settle(router_core *core, router_viewer *viewer)
 {
@@ -85,7 +85,7 @@ void router_watch_fill(const mesh_turn *turn, router_core *core)
         next = TAILQ_NEXT(viewer, due);
         Mesh__Hints *frame = router_hints_frame(turn, core, viewer->edge, 1);
         if (frame == NULL) {
-            continue; /* with the next tick */
+            continue; /* retry in the next tick */
         }
         Mesh__MayKnow *item = mesh_arena_grab(turn->arena, sizeof *item);
         mesh__may_know__init(item);
@@ -104,9 +104,9 @@ void router_watch_fill(const mesh_turn *turn, router_core *core)
     }
 }
 
-/* ---- what edges say ---- */
+/* ---- requests from edges ---- */
 
-/* Will this router own the user, if it does not now? The edge may know a newer ring. */
+/* Checks whether this router owns the user, or may own it under a newer ring that the edge already has. */
 static bool may_own(const router_core *core, const Mesh__Msg *msg, const char *user)
 {
     return msg->epoch > mesh_ring_epoch(core->ring) || mesh_ring_router_of(core->ring, user) == core->self;
@@ -155,7 +155,7 @@ static void take_viewer(const mesh_turn *turn, router_core *core, mesh_peer from
     const Mesh__Watch *watch = msg->watch;
     size_t n = watch->n_users + 1;
     if (core->presence->watches->waiting + n > ROUTER_WATCH_WAITING) {
-        router_hints_skip(core, from); /* it takes that for a lost frame, and asks again */
+        router_hints_skip(core, from); /* the edge treats this as a lost frame and resubscribes */
         return;
     }
     router_viewer *viewer = add_viewer(core, from, watch, n);
@@ -167,7 +167,7 @@ static void take_viewer(const mesh_turn *turn, router_core *core, mesh_peer from
     settle(core, viewer);
 }
 
-/* Fewer look at these people now, or nobody does. */
+/* Handles a Watch that reduces or removes the edge's subscriptions to these users. */
 static void take_less(router_core *core, mesh_peer from, const Mesh__Watch *watch)
 {
     for (size_t i = 0; i < watch->n_users + 1; i++) {
@@ -217,7 +217,7 @@ void router_watch_edge_down(router_core *core, mesh_peer edge)
         if (viewer->edge != edge) {
             continue;
         }
-        viewer->edge = MESH_NO_PEER; /* its pairs stay until they are answered */
+        viewer->edge = MESH_NO_PEER; /* its pairs remain until the store responds */
         if (viewer->ready) {
             TAILQ_REMOVE(&all->ready, viewer, due);
             viewer->ready = false;

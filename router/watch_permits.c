@@ -1,9 +1,9 @@
-/* Asks the stores who may know what of a user: router/watch.c has the viewers who wait. A few questions at a time, so
- * that they are never in the way of messages.
+/* Queries the stores for presence visibility: what each waiting watcher may see of a user. The number of concurrent
+ * queries is limited, so that they do not delay messages.
  *
- *   queued --asked--> answered: remembered, and told to the viewers
- *                     no answer: queued again after a pause
- *                     who may know has changed meanwhile: the answer is void, and queued again */
+ * - On success, the permissions are cached and sent to the viewers.
+ * - On failure, the query is queued again after a delay.
+ * - If visibility changed while the query was in flight, the response is discarded and the query is queued again. */
 #include "router/watch_permits.h"
 
 #include "mesh/alloc.h"
@@ -46,7 +46,7 @@ void router_watch_cancel(router_core *core, presence_user *user, mesh_peer edge)
     }
 }
 
-/* Take out the first n pairs; may: what each of them may know, or NULL: nobody is told. */
+/* Removes the first n pairs. `may` has the permissions of each pair; if it is NULL, the viewers get no result. */
 static void finish(router_core *core, router_asking *asking, size_t n, const uint32_t *may)
 {
     for (size_t i = 0; i < n; i++) {
@@ -120,7 +120,7 @@ mesh_ms router_watch_turn(const mesh_turn *turn, router_core *core)
     return paused ? all->pause_until : MESH_NEVER;
 }
 
-/* Remember what the store has said, for all watchers, and tell those who wait. */
+/* Caches the permissions of all watchers in the response, and passes them to the waiting viewers. */
 static void accept(const mesh_turn *turn, router_core *core, router_asking *asking, size_t n,
                    const Mesh__Permits *permits)
 {
@@ -164,9 +164,9 @@ void router_watch_answer(const mesh_turn *turn, router_core *core, uint64_t aske
     router_presence_settle(core, user);
 }
 
-/* ---- changes of who may know ---- */
+/* ---- visibility changes ---- */
 
-/* Ops that are about chats change nothing here; all others may. */
+/* Checks whether a state operation may affect presence visibility. Operations on chats never do. */
 static bool is_about_people(Mesh__StateOp op)
 {
     switch (op) {
@@ -214,7 +214,8 @@ void router_watch_changed(router_core *core, const char *id)
 void router_watch_told(router_core *core, const Mesh__Permit *permit)
 {
     presence_user *user = core->presence != NULL ? presence_core_find(core->presence->core, permit->user) : NULL;
-    /* An app that greets people by HTTP is never there, and may be on many screens: they ask again when it comes. */
+    /* A bot that greets users through the HTTP API is never online but may have many watchers. To avoid needless load,
+     * their resubscription is deferred until the user comes online. */
     if (permit->n_watchers == 0 || (user != NULL && user->state > PRESENCE_OFFLINE)) {
         router_watch_changed(core, permit->user);
     } else if (user != NULL && user->watched != NULL) {
