@@ -1,5 +1,5 @@
-/* Writes the head of a request. Called by client/wire.c for connections without TLS; with TLS libwebsockets writes it,
- * and only the token is looked at here. */
+/* Builds the HTTP request head for connections without TLS. With TLS, libwebsockets builds the head, and only the token
+ * check here is used. */
 #include "client/ask.h"
 
 #include <string.h>

@@ -1,5 +1,4 @@
-/* Counts WebSockets that brought nothing. Called by client/transport.c at the beginning and the end of each connection.
- */
+/* Counts failed WebSockets and schedules the trials for returning from long polling. */
 #include "client/fallback.h"
 
 #include "mesh/num.h"

@@ -1,11 +1,12 @@
-/* client/fallback.h: WebSocket or polls? As a pure step: how connections went and time in, the next kind out.
+/* Decides between WebSocket and long polling, based on the outcome of earlier connections. Does no I/O.
  *
- * WebSockets come first. Some networks let none through: after two that brought nothing, or one that brought nothing
- * for CLIENT_FALLBACK_SLOW_MS, the next connection is by polls. Beside the polls a WebSocket is tried again, first
- * after CLIENT_FALLBACK_AGAIN_MS, then after pauses that double. When it has passed something in both directions, it
- * takes over. If nothing comes by polls either, both take turns: then it is not the network's rules.
+ * WebSocket is preferred, but some networks block it. The client falls back to long polling after two WebSockets in a
+ * row received nothing, or after one received nothing for CLIENT_FALLBACK_SLOW_MS. While polling, it tries a WebSocket
+ * in parallel, with exponential backoff from CLIENT_FALLBACK_AGAIN_MS, and switches back once data has passed in both
+ * directions. If polling receives nothing either, WebSocket blocking is not the cause, and the two transports
+ * alternate.
  *
- * A server that cannot be reached at all says nothing about WebSockets, and counts for neither. */
+ * A failure to reach the server at all does not count against WebSocket. */
 #ifndef CLIENT_FALLBACK_H
 #define CLIENT_FALLBACK_H
 
@@ -19,20 +20,20 @@
 #define CLIENT_FALLBACK_AGAIN_MAX_MS (30 * 60000)
 
 typedef struct client_fallback { /* zero-initialise */
-    unsigned silent;             /* WebSockets in a row that brought nothing */
-    mesh_ms pause;               /* before the next try beside the polls; 0: the first one */
+    unsigned silent;             /* consecutive WebSockets that received nothing */
+    mesh_ms pause;               /* current backoff between WebSocket trials; 0 before the first */
     mesh_ms try_at;
 } client_fallback;
 
-bool client_fallback_polls(const client_fallback *f); /* is the next connection by polls? */
-/* A connection is over, of the kind that client_fallback_polls said. heard: it brought something. ms: how long it was
- * there. */
+bool client_fallback_polls(const client_fallback *f); /* true if the next connection uses long polling */
+/* Records the end of a connection of the kind that client_fallback_polls selected. `heard` is true if it received data,
+ * and `ms` is its duration. */
 void client_fallback_over(client_fallback *f, bool heard, mesh_ms ms);
-/* A connection by polls begins. */
+/* Records the start of a long-polling connection. */
 void client_fallback_begin(client_fallback *f, mesh_ms now);
-/* A WebSocket was tried beside the polls, and did not get through. */
+/* Records that a WebSocket trial failed during polling. */
 void client_fallback_failed(client_fallback *f, mesh_ms now);
-/* It did, and carries the session from now on. */
+/* Records that a WebSocket works and now carries the session. */
 void client_fallback_back(client_fallback *f);
 
 #endif

@@ -1,4 +1,4 @@
-/* Raises the limit of open files. Called by client/wire.c before libwebsockets makes its tables. */
+/* Adjusts the file descriptor limit. Must run before libwebsockets sizes its tables. */
 #include "client/files.h"
 
 #include <sys/resource.h>
@@ -11,7 +11,7 @@ void client_files_raise(unsigned files)
     }
     rlim_t want = (rlim_t)files + 256;
     if (limit.rlim_cur < want || limit.rlim_cur > 1000000) {
-        /* libwebsockets makes a table of this size, and above 10 million a small one instead */
+        /* libwebsockets allocates a table of this size, but falls back to a small one above 10 million. */
         limit.rlim_cur = limit.rlim_max < want ? limit.rlim_max : want;
         setrlimit(RLIMIT_NOFILE, &limit);
     }

@@ -1,8 +1,8 @@
-/* client/files.h: room for many sockets in this process. */
+/* Raises the process's file descriptor limit. */
 #ifndef CLIENT_FILES_H
 #define CLIENT_FILES_H
 
-/* Raise RLIMIT_NOFILE for this many sockets and what else the process has open, as far as allowed. */
+/* Raises RLIMIT_NOFILE to fit `files` sockets plus the process's other files, up to the hard limit. */
 void client_files_raise(unsigned files);
 
 #endif

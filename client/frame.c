@@ -1,5 +1,4 @@
-/* Writes and reads the frames of parley.v1.protobuf. Called by session_out.c for requests, by session_in.c for events,
- * by session.c to cut what leaves into WebSocket messages, and by poll.c. */
+/* Encodes and decodes the length-prefixed frames of parley.v1.protobuf. */
 #include "client/frame.h"
 
 #include <assert.h>
@@ -15,7 +14,7 @@ static size_t varint_put(uint8_t out[10], uint64_t v)
     return n;
 }
 
-/* Bytes of the varint at the start; 0: it is cut off, or too long for a frame's length. */
+/* Decodes the leading varint. Returns its size in bytes, or 0 if it is truncated or too long for a frame length. */
 static size_t varint_get(mesh_slice in, uint64_t *v_p)
 {
     uint64_t v = 0;
@@ -36,7 +35,7 @@ void client_frame_put(mesh_buf *out, const Client__Request *request)
     mesh_wire_pack(request, out);
 }
 
-/* The next frame, and the body in it. Errors: MESH_AGAIN nothing left; MESH_MALFORMED. */
+/* Splits off the next frame and its body. Returns MESH_AGAIN if `rest` is empty, or MESH_MALFORMED. */
 static mesh_err split(mesh_slice *rest, mesh_slice *frame, mesh_slice *body)
 {
     if (rest->size == 0) {

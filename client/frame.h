@@ -1,31 +1,31 @@
-/* client/frame.h: the frames of parley.v1.protobuf as a client writes and reads them: a varint length, then that many
- * bytes of Request or Event (proto/client.proto). One WebSocket message is one or more of them. */
+/* Client-side framing for parley.v1.protobuf. A frame is a varint length followed by a packed Request or Event
+ * (proto/client.proto). A WebSocket message contains one or more frames. */
 #ifndef CLIENT_FRAME_H
 #define CLIENT_FRAME_H
 
 #include "client.pb-c.h"
 #include "mesh/wire.h"
 
-#define CLIENT_FRAME_MAX (4u * 1024 * 1024) /* of one event from the server; a larger one is malformed */
-#define CLIENT_FRAME_HEAD_MAX 5u            /* bytes of the length before it */
+#define CLIENT_FRAME_MAX (4u * 1024 * 1024) /* maximum size of an event; a larger one is malformed */
+#define CLIENT_FRAME_HEAD_MAX 5u            /* maximum size of the length prefix */
 
-/* Append one request as a frame. */
+/* Appends one request as a frame. */
 void client_frame_put(mesh_buf *out, const Client__Request *request);
 
-/* Next event of a message; rest is moved past it. *event_p borrows from arena.
- * Errors: MESH_AGAIN nothing left; MESH_MALFORMED. */
+/* Unpacks the next event and advances `rest` past it. *event_p is allocated in the arena. Returns MESH_AGAIN if `rest`
+ * is empty, or MESH_MALFORMED. */
 MESH_MUST mesh_err client_frame_next(mesh_slice *rest, mesh_arena *arena, Client__Event **event_p);
 
-/* The last event of a message; those before it are passed over. Errors: as above. */
+/* Unpacks only the last event of a message. Returns the same errors as client_frame_next. */
 MESH_MUST mesh_err client_frame_last(mesh_slice bytes, mesh_arena *arena, Client__Event **event_p);
 
-/* Next request of what client_frame_put made; rest is moved past it. *frame_p is the whole frame, borrowed from rest,
- * and *request_p borrows from arena. Errors: as above. */
+/* Unpacks the next request from the output of client_frame_put and advances `rest` past it. *frame_p is the whole frame
+ * and points into `rest`; *request_p is allocated in the arena. Returns the same errors as client_frame_next. */
 MESH_MUST mesh_err client_frame_next_request(mesh_slice *rest, mesh_arena *arena, mesh_slice *frame_p,
                                              Client__Request **request_p);
 
-/* How many bytes from the start of `bytes` go into one WebSocket message: whole frames, at most `frames` of them and at
- * most `soft` bytes; a single frame may be larger. `bytes` are frames that client_frame_put made. */
+/* Returns the length of the prefix of `bytes` to send as one WebSocket message. The prefix has at most `frames` whole
+ * frames and at most `soft` bytes, unless its only frame is larger. `bytes` must be output of client_frame_put. */
 size_t client_frame_cut(mesh_slice bytes, unsigned frames, size_t soft);
 
 #endif

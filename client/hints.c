@@ -1,14 +1,13 @@
-/* What the owner of a session shows: open chats, where the user types, the people whom it watches, and whether somebody
- * looks at it. session_in.c says all of it again after a reconnect; what the server answers goes to the owner's
- * handler.
- */
+/* Ephemeral session state: open chats (focus), typing indicators, presence subscriptions and user activity. All of it
+ * except typing is resent after a reconnect. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/session_priv.h"
 #include "mesh/alloc.h"
 
-/* These frames have no id, so no answer either: what is lost is said again, or does not matter. */
+/* Sends a request without an ID, which gets no response. If it is lost, it is either resent on reconnect or no longer
+ * relevant. */
 static void put(client_session *s, Client__Request *request)
 {
     if (s->state != CLIENT_READY) {
@@ -38,7 +37,7 @@ static void forget(client_session *s, unsigned i)
     memmove(&s->open[i], &s->open[i + 1], (s->n_open - i) * sizeof *s->open);
 }
 
-/* Its place; n_open: it is not open. */
+/* Returns the index of the chat in s->open, or n_open if it is not open. */
 static unsigned find(const client_session *s, const char *chat)
 {
     unsigned i = 0;
@@ -51,7 +50,7 @@ static unsigned find(const client_session *s, const char *chat)
 void client_session_focus(client_session *s, const char *chat, bool off)
 {
     unsigned i = find(s, chat);
-    char *kept = off ? NULL : mesh_strdup(chat); /* chat may be the string that is forgotten */
+    char *kept = off ? NULL : mesh_strdup(chat); /* copy first: `chat` may be the string freed below */
     put_focus(s, chat, off);
     if (i < s->n_open) {
         forget(s, i);
@@ -77,7 +76,7 @@ void client_session_typing(client_session *s, const char *chat, bool off)
     put(s, &request);
 }
 
-/* ---- people ---- */
+/* ---- presence subscriptions ---- */
 
 static void forget_watched(client_session *s)
 {
@@ -88,8 +87,8 @@ static void forget_watched(client_session *s)
     s->watched = NULL;
 }
 
-/* This request has an answer, so it waits among the others. Only the last list counts: an earlier one that is still
- * there is taken back. */
+/* Queues a watch request. It has a response, so it goes through the request queue. Only the latest list matters, so any
+ * earlier pending watch request is cancelled. */
 static void put_watch(client_session *s)
 {
     Client__Watch watch = CLIENT__WATCH__INIT;
@@ -100,13 +99,13 @@ static void put_watch(client_session *s)
     request.watch = &watch;
     client_requests_remove(&s->requests, s->watch_id);
     mesh_err err = client_session_request(s, &request, &s->watch_id);
-    s->watch_id = err == MESH_OK ? s->watch_id : 0; /* the next list, or the next connection, brings it */
+    s->watch_id = err == MESH_OK ? s->watch_id : 0; /* on failure, the next list or connection retries */
 }
 
 void client_session_watch(client_session *s, const char *const *users, size_t n)
 {
     size_t kept = n < CLIENT_WATCH_MAX ? n : CLIENT_WATCH_MAX;
-    char **copies = mesh_alloc((kept + 1) * sizeof *copies); /* users may be the list that is forgotten */
+    char **copies = mesh_alloc((kept + 1) * sizeof *copies); /* copy first: `users` may be the list freed below */
     for (size_t i = 0; i < kept; i++) {
         copies[i] = mesh_strdup(users[i]);
     }
@@ -130,7 +129,7 @@ bool client_session_take_watch(client_session *s, const Client__Event *event)
     return true;
 }
 
-/* ---- the user ---- */
+/* ---- user activity ---- */
 
 static void put_activity(client_session *s)
 {
@@ -155,7 +154,7 @@ void client_session_activity(client_session *s, Client__Activity activity)
 
 void client_session_open_again(client_session *s)
 {
-    if (s->activity_said) { /* `hello` alone keeps no phone silent */
+    if (s->activity_said) { /* the activity in `hello` does not suppress push notifications */
         put_activity(s);
     }
     for (unsigned i = 0; i < s->n_open; i++) {

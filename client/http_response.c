@@ -1,4 +1,4 @@
-/* Reads answers to polls. Called by client/wire.c with what comes; the whole answer goes to client/transport.c. */
+/* Parses the HTTP responses to long polls. */
 #include "client/http_response.h"
 
 #include <llhttp.h>
@@ -8,7 +8,7 @@
 
 #include "mesh/alloc.h"
 
-/* ---- llhttp's callbacks; 0: go on ---- */
+/* ---- llhttp callbacks; they return 0 to continue ---- */
 
 static void append(char *word, const char *at, size_t size)
 {
@@ -63,7 +63,7 @@ static int on_body(llhttp_t *parser, const char *at, size_t size)
 static int on_end(llhttp_t *parser)
 {
     client_http_response *a = parser->data;
-    if (a->status / 100 == 1) { /* the answer itself is still to come */
+    if (a->status / 100 == 1) { /* informational response; the final one follows */
         a->status = 0;
         return 0;
     }
@@ -79,7 +79,7 @@ static const llhttp_settings_t CALLBACKS = { .on_header_field = on_name,
                                              .on_body = on_body,
                                              .on_message_complete = on_end };
 
-/* ---- the answer ---- */
+/* ---- public functions ---- */
 
 void client_http_response_open(client_http_response *a)
 {

@@ -1,5 +1,5 @@
-/* Order by chat. client/session_out.c names the lane of each request; client/requests.c enters them into a table
- * whenever it looks for what may be sent. */
+/* Assigns requests to lanes and decides which may be sent. client/requests.c rebuilds the lane set each time it scans
+ * its queue. */
 #include "client/lane.h"
 
 #include <stdlib.h>
@@ -8,11 +8,11 @@
 #include "mesh/alloc.h"
 #include "mesh/id.h"
 
-#define DIRECT_PREFIX "d:" /* of the ids of direct chats */
+#define DIRECT_PREFIX "d:" /* prefix of direct chat IDs */
 
 static client_lane lane(client_lane_kind kind, const char *id)
 {
-    static const mesh_hash_key key; /* ids of the owner's own chats: nobody gains by two with the same hash */
+    static const mesh_hash_key key; /* a zero key is safe: collisions would only affect the caller's own chats */
     uint64_t hash = mesh_id_hash(&key, id) ^ (kind == CLIENT_LANE_USER);
     return (client_lane){ .kind = kind, .key = hash ? hash : 1 };
 }
@@ -40,7 +40,7 @@ static bool is_question(Client__Request__BodyCase kind)
     }
 }
 
-/* A field of the request's body; "": it has none of this name. */
+/* Returns the named string field of a request body, or "" if it has no such field. */
 static const char *word(const ProtobufCMessage *body, const char *name)
 {
     const ProtobufCFieldDescriptor *field = protobuf_c_message_descriptor_get_field_by_name(body->descriptor, name);
@@ -52,7 +52,7 @@ client_lane client_lane_of(const Client__Request *request)
     if (is_question(request->body_case)) {
         return (client_lane){ .kind = CLIENT_LANE_NONE };
     }
-    const ProtobufCMessage *body = &request->send->base; /* all bodies are messages, at the same place */
+    const ProtobufCMessage *body = &request->send->base; /* all bodies are messages in one union */
     const char *chat = word(body, "chat");
     if (chat[0]) {
         bool direct = strncmp(chat, DIRECT_PREFIX, strlen(DIRECT_PREFIX)) == 0;
@@ -85,7 +85,7 @@ void client_lanes_clear(client_lanes *lanes, size_t requests)
     *lanes = (client_lanes){ .keys = lanes->keys, .room = room };
 }
 
-/* False: it was there. */
+/* Inserts the key. Returns false if it was already present. */
 static bool put(client_lanes *lanes, uint64_t key)
 {
     size_t i = key & (lanes->room - 1);

@@ -1,6 +1,5 @@
-/* client/lane.h: which requests of a session must keep their order. A lane is a chat: what one request changes in it
- * the next may build on. Other chats go on while the server cannot answer for this one, because its shard has no
- * leader. Used by client/requests.c and session_out.c. */
+/* Request ordering within a session. Each chat is a lane whose requests are sent one at a time, because a request may
+ * depend on the previous one. Lanes are independent, so a chat whose shard has no leader does not block other chats. */
 #ifndef CLIENT_LANE_H
 #define CLIENT_LANE_H
 
@@ -11,34 +10,34 @@
 #include "client.pb-c.h"
 
 typedef enum client_lane_kind {
-    CLIENT_LANE_NONE,   /* a question: may overtake, and be overtaken */
-    CLIENT_LANE_ALL,    /* concerns no chat, or makes one: waits for all before, and all behind wait for it */
-    CLIENT_LANE_GROUP,  /* behind others of its chat */
-    CLIENT_LANE_DIRECT, /* the same, and behind each CLIENT_LANE_USER: they may mean the same chat */
-    CLIENT_LANE_USER    /* to a user instead of a chat: behind others to that user, and each CLIENT_LANE_DIRECT */
+    CLIENT_LANE_NONE,   /* read-only request; unordered */
+    CLIENT_LANE_ALL,    /* has no chat or creates one; ordered relative to all lanes */
+    CLIENT_LANE_GROUP,  /* ordered within its group chat */
+    CLIENT_LANE_DIRECT, /* ordered within its chat, and after any CLIENT_LANE_USER, which may be the same chat */
+    CLIENT_LANE_USER    /* addressed to a user; ordered per user, and after any CLIENT_LANE_DIRECT */
 } client_lane_kind;
 
 typedef struct client_lane {
     client_lane_kind kind;
-    /* The server cannot do it now: only those of the same chat or user wait for it. So what is said to a user and what
-     * is said in a direct chat may change places then. */
+    /* The server reported it as unavailable, so it blocks only requests for the same chat or user. In this case a
+     * message addressed to a user and one addressed to the direct chat may be reordered. */
     bool stuck;
-    bool limited; /* the user is too fast: all behind wait for it, or they would be refused one by one */
-    uint64_t key; /* of the chat or the user; all CLIENT_LANE_ALL have the same */
+    bool limited; /* rate limited; blocks all later requests, which would also be rejected */
+    uint64_t key; /* hash of the chat or user; the same for all CLIENT_LANE_ALL */
 } client_lane;
 
 client_lane client_lane_of(const Client__Request *request);
 
-/* The lanes of the requests that were looked at, the oldest first. Zero-initialise. */
+/* The set of lanes occupied by the requests scanned so far, which are entered oldest first. Zero-initialise. */
 typedef struct client_lanes {
-    uint64_t *keys; /* an open hash table; 0: free */
-    size_t room;    /* of keys: a power of two */
+    uint64_t *keys; /* open-addressing hash table; 0 marks a free slot */
+    size_t room;    /* capacity of `keys`, a power of two */
     bool any, all, direct, user;
 } client_lanes;
 
 void client_lanes_fini(client_lanes *lanes);
-void client_lanes_clear(client_lanes *lanes, size_t requests); /* so many may be entered now */
-/* The next request. False: one that was entered before it must be answered first. */
+void client_lanes_clear(client_lanes *lanes, size_t requests); /* also reserves space for `requests` entries */
+/* Enters the lane of the next request. Returns false if the request must wait for the response to an earlier one. */
 bool client_lanes_enter(client_lanes *lanes, client_lane lane);
 
 #endif

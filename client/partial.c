@@ -1,5 +1,4 @@
-/* Puts a WebSocket message together from its pieces. Called by wire.c for each piece; the whole message goes to
- * client_session_input. */
+/* WebSocket message reassembly. A message with a single fragment is not copied. */
 #include "client/partial.h"
 
 mesh_err client_partial_put(mesh_buf *in, mesh_slice piece, bool last, mesh_slice *whole_p)

@@ -1,4 +1,4 @@
-/* client/partial.h: a WebSocket message from the server, put together from its pieces. */
+/* Reassembles a WebSocket message from its fragments. */
 #ifndef CLIENT_PARTIAL_H
 #define CLIENT_PARTIAL_H
 
@@ -6,12 +6,13 @@
 
 #include "client/frame.h"
 
-#define CLIENT_MESSAGE_MAX (CLIENT_FRAME_MAX + CLIENT_FRAME_HEAD_MAX) /* room for the largest event as a frame */
-#define CLIENT_PARTIAL_KEEP (64u * 1024)                              /* memory kept from message to message */
+#define CLIENT_MESSAGE_MAX (CLIENT_FRAME_MAX + CLIENT_FRAME_HEAD_MAX) /* fits the largest framed event */
+#define CLIENT_PARTIAL_KEEP (64u * 1024)                              /* buffer capacity kept between messages */
 
-/* Append a piece to the message in `in`. *whole_p is the message, borrowed until the next call from `in`, or from the
- * piece if the message has only one. Errors: MESH_AGAIN more is to come; MESH_TOO_BIG over CLIENT_MESSAGE_MAX. */
+/* Appends a fragment to the message in `in`. After the last fragment, *whole_p is the message. It points into `in`, or
+ * into `piece` if there was only one fragment, and is valid until the next call. Returns MESH_AGAIN if more fragments
+ * are needed, or MESH_TOO_BIG above CLIENT_MESSAGE_MAX. */
 MESH_MUST mesh_err client_partial_put(mesh_buf *in, mesh_slice piece, bool last, mesh_slice *whole_p);
-void client_partial_clear(mesh_buf *in); /* the next piece begins a message */
+void client_partial_clear(mesh_buf *in); /* resets `in` for the next message */
 
 #endif

@@ -1,5 +1,4 @@
-/* Makes polls of what a session says, and remembers which answer came last. Called by client/transport.c when no
- * WebSocket gets through; the answers go on to client_session_input. */
+/* Builds long polls from a session's frames and tracks the last response. Used when WebSocket is blocked. */
 #include "client/poll.h"
 
 #include <stdlib.h>
@@ -9,22 +8,22 @@
 #include "mesh/num.h"
 
 struct client_poll {
-    mesh_buf hello; /* the session's, packed; empty: it has not come */
+    mesh_buf hello; /* the session's packed hello; empty until it is queued */
     char *token;
     uint64_t attempt;
-    char *session; /* of the last answer; NULL: none came */
+    char *session; /* server session of the last response; NULL if none */
     uint64_t answer;
     mesh_buf queue; /* frames for the next poll */
-    mesh_buf sent;  /* those of the last one */
-    bool asks;      /* something in the queue is answered */
+    mesh_buf sent;  /* frames of the last poll */
+    bool asks;      /* `queue` contains a request that expects a response */
     bool pinged;
-    bool waits;     /* a poll is on its way */
-    bool has_asked; /* it has something that is answered */
-    bool lost;      /* the one before had no answer */
+    bool waits;     /* a poll is in flight */
+    bool has_asked; /* the last poll expects a prompt response */
+    bool lost;      /* the previous poll got no response */
     mesh_ms sent_at;
     mesh_ms next_at;
-    unsigned begun; /* answers in a row that began a session at the server */
-    unsigned empty; /* the same, and said nothing else */
+    unsigned begun; /* consecutive responses that started a new server session */
+    unsigned empty; /* consecutive such responses that contained nothing else */
 };
 
 client_poll *client_poll_new(void)
@@ -48,7 +47,7 @@ void client_poll_destroy(client_poll **p_p)
     }
 }
 
-/* ---- what the session says ---- */
+/* ---- frames from the session ---- */
 
 static void set_text(char **to, const char *text)
 {
@@ -67,7 +66,7 @@ static void say(client_poll *p, mesh_slice frame, const Client__Request *request
         mesh_wire_pack(request, &p->hello);
         return;
     case CLIENT__REQUEST__BODY_ACK:
-        return; /* the cursor of the next poll says it */
+        return; /* implied by the cursor of the next poll */
     case CLIENT__REQUEST__BODY_PING:
         p->pinged = true;
         return;
@@ -127,7 +126,7 @@ static void put_hello(client_poll *p, client_cursor at, mesh_arena *arena, mesh_
     ProtobufCMessage *message;
     mesh_arena_reset(arena);
     if (mesh_wire_unpack(&client__request__descriptor, mesh_buf_slice(&p->hello), arena, &message) != MESH_OK) {
-        return; /* cannot be: it was packed here */
+        return; /* unreachable: this module packed it */
     }
     Client__Request *request = (Client__Request *)message;
     Client__Cursor cursor = CLIENT__CURSOR__INIT;
@@ -142,7 +141,7 @@ static void put_hello(client_poll *p, client_cursor at, mesh_arena *arena, mesh_
     hello->attempt = p->attempt;
     hello->cursor = at.known ? &cursor : NULL;
     hello->last = p->session ? &last : NULL;
-    hello->patient = p->begun > 0; /* the session has heard of its `welcome`, and says all again that had no answer */
+    hello->patient = p->begun > 0; /* the session resends its pending requests after each `welcome` */
     client_frame_put(body, request);
 }
 
@@ -153,7 +152,7 @@ void client_poll_next(client_poll *p, client_cursor cursor, mesh_ms now, mesh_ar
     mesh_buf_fini(&p->sent);
     p->sent = p->queue;
     p->queue = (mesh_buf){ 0 };
-    p->attempt += p->attempt > 0; /* 0: the session does not count */
+    p->attempt += p->attempt > 0; /* stays 0 if hellos are not numbered */
     p->has_asked = p->asks || !p->session;
     p->asks = false;
     p->waits = true;
@@ -194,7 +193,7 @@ bool client_poll_answered(client_poll *p, mesh_slice frames, mesh_arena *arena, 
     mesh_buf_fini(&p->sent);
     mesh_arena_reset(arena);
     if (client_frame_last(frames, arena, &event) != MESH_OK || event->body_case != CLIENT__EVENT__BODY_POLLED) {
-        return true; /* the session will say that this is nonsense, or that an error ended it */
+        return true; /* the session will report malformed input or handle the final error */
     }
     const Client__Polled *polled = event->polled;
     bool begins = !p->session || strcmp(p->session, polled->session) != 0;

@@ -1,5 +1,4 @@
-/* Sends a message from a user to itself and waits until it comes back. Called by `parley wait` and `parley serve`;
- * uses a session and a loop of its own. */
+/* The end-to-end probe behind `parley wait` and `parley serve`. */
 #include "client/probe.h"
 
 #include <stdio.h>
@@ -15,7 +14,7 @@ typedef struct probe {
     client_session *session;
     mesh_ms until;
     uint64_t send_id;
-    char chat[MESH_ID_MAX + 1]; /* from the ack; empty: it has not come */
+    char chat[MESH_ID_MAX + 1]; /* from the ack; empty until it arrives */
     uint64_t sent_seq;
     char got_chat[MESH_ID_MAX + 1];
     uint64_t got_seq;
@@ -33,7 +32,7 @@ static void on_live(void *arg, const Client__Live *live)
     probe *p = arg;
     if (p->send_id == 0) {
         mesh_err err = client_session_send(p->session, NULL, CLIENT_PROBE_USER, NULL, p->body, &p->send_id);
-        (void)err; /* an empty session is neither full nor stopped */
+        (void)err; /* cannot fail: the session is running and has no pending requests */
     }
 }
 
@@ -44,7 +43,7 @@ static void on_answer(void *arg, uint64_t id, const Client__Event *event)
         snprintf(p->chat, sizeof p->chat, "%s", event->ack->chat);
         p->sent_seq = event->ack->seq;
     } else if (id == p->send_id) {
-        p->send_id = 0; /* refused: try again when time allows */
+        p->send_id = 0; /* rejected; may be retried if time remains */
     }
 }
 
@@ -61,13 +60,13 @@ static mesh_ms turn(void *arg, mesh_time now)
 {
     probe *p = arg;
     if (!p->session) {
-        return MESH_NEVER; /* before the start and after the end the loop only opens and closes handles */
+        return MESH_NEVER; /* the loop is only opening or closing handles */
     }
     bool stopped = client_session_state(p->session) == CLIENT_STOPPED;
     if (through(p) || stopped || now.mono >= p->until || mesh_loop_stopping()) {
         mesh_loop_stop(p->loop);
     }
-    /* a callback after this may complete the probe: look again soon */
+    /* A callback later in this turn may complete the probe, so check again soon. */
     return mesh_earlier(p->until, now.mono + 20);
 }
 
@@ -77,7 +76,7 @@ mesh_err client_probe(const client_url *url, const char *token, mesh_ms limit_ms
 {
     probe p = { .until = mesh_clock_now().mono + limit_ms };
     uint64_t seed = mesh_rand_seed();
-    char device[33]; /* each probe is a device of its own, so that two probes do not replace each other */
+    char device[33]; /* a unique device, so that concurrent probes do not replace each other */
     snprintf(device, sizeof device, "probe-%016llx", (unsigned long long)seed);
     snprintf(p.body, sizeof p.body, "%016llx", (unsigned long long)mesh_rand_seed());
     p.loop = mesh_loop_new(turn, &p);
@@ -90,7 +89,7 @@ mesh_err client_probe(const client_url *url, const char *token, mesh_ms limit_ms
         mesh_loop_run(p.loop);
         if (!through(&p)) {
             const char *reason = client_session_why(p.session);
-            snprintf(why, why_size, "%s (%s)", reason[0] ? reason : "no answer",
+            snprintf(why, why_size, "%s (%s)", reason[0] ? reason : "no response",
                      client_state_name(client_session_state(p.session)));
             err = client_session_state(p.session) == CLIENT_STOPPED ? MESH_DENIED : MESH_CLOSED;
         }
@@ -98,7 +97,7 @@ mesh_err client_probe(const client_url *url, const char *token, mesh_ms limit_ms
         client_conn_close(&conn);
         client_socket_destroy(&cs);
     } else {
-        snprintf(why, why_size, "libwebsockets does not start");
+        snprintf(why, why_size, "cannot initialize libwebsockets");
     }
     mesh_loop_destroy(&p.loop);
     return err;

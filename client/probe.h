@@ -1,4 +1,4 @@
-/* client/probe.h: does a message get through? A user's session sends to itself and waits for its own message. */
+/* End-to-end health probe: sends a message from a user to itself and waits for its delivery. */
 #ifndef CLIENT_PROBE_H
 #define CLIENT_PROBE_H
 
@@ -6,8 +6,9 @@
 
 #define CLIENT_PROBE_USER MESH_PROBE_USER
 
-/* Blocks for at most limit_ms, running a loop of its own; why gets what stood in the way.
- * Errors: MESH_CLOSED time is over or the process is to stop; MESH_DENIED refused for good; MESH_IO no sockets. */
+/* Runs the probe on its own event loop, blocking for at most limit_ms. On failure, writes the reason to `why` and
+ * returns MESH_CLOSED (timeout or process shutdown), MESH_DENIED (rejected permanently) or MESH_IO (sockets could not
+ * be set up). */
 MESH_MUST mesh_err client_probe(const client_url *url, const char *token, mesh_ms limit_ms, char *why, size_t why_size);
 
 #endif

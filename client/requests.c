@@ -1,5 +1,4 @@
-/* The queue of requests that have no final answer yet. Called by session_out.c to add and send, by session_in.c when
- * an answer comes, and by session.c when the connection is lost. */
+/* The queue of pending requests, with retry delays and a window of requests in flight. */
 #include "client/requests.h"
 
 #include <stdlib.h>
@@ -14,7 +13,7 @@ enum request_state { REQUEST_QUEUED, REQUEST_SENT, REQUEST_DELAYED };
 struct client_request {
     client_request *next;
     uint64_t id;
-    mesh_ms at; /* sent: when; delayed: when it is due */
+    mesh_ms at; /* send time if sent, due time if delayed */
     enum request_state state;
     client_lane lane;
     size_t size;
@@ -50,7 +49,7 @@ void client_requests_add(client_requests *q, uint64_t id, client_lane lane, mesh
 
 uint64_t client_requests_oldest(const client_requests *q, uint64_t from)
 {
-    const client_request *r = q->head; /* they stand in the order of their ids */
+    const client_request *r = q->head; /* the queue is sorted by ID */
     while (r && r->id < from) {
         r = r->next;
     }
@@ -106,7 +105,7 @@ size_t client_requests_rewind(client_requests *q)
 {
     size_t n = q->sent;
     for (client_request *r = q->head; r; r = r->next) {
-        /* a delayed request keeps its time, because the server asked for the delay */
+        /* A delayed request keeps its due time, because the server requested the delay. */
         if (r->state == REQUEST_SENT) {
             leave_wire(q, r, REQUEST_QUEUED);
         }
@@ -117,7 +116,7 @@ size_t client_requests_rewind(client_requests *q)
 client_pumped client_requests_pump(client_requests *q, bool in_order, size_t window, mesh_ms now, mesh_buf *out)
 {
     client_pumped pumped = { .next = MESH_NEVER, .oldest = MESH_NEVER };
-    size_t passed = 0; /* requests on their way that the loop has seen */
+    size_t passed = 0; /* requests in flight seen so far */
     if (in_order) {
         client_lanes_clear(&q->lanes, q->count);
     }

@@ -1,5 +1,4 @@
-/* client/requests.h: the requests of one session that have no final answer yet, oldest first, as packed frames. Used by
- * client/session*.c alone. */
+/* A session's queue of pending requests, stored oldest first as packed frames. Private to client/session*.c. */
 #ifndef CLIENT_REQUESTS_H
 #define CLIENT_REQUESTS_H
 
@@ -14,27 +13,30 @@ typedef struct client_requests { /* zero-initialise */
     client_request *head;
     client_request *tail;
     size_t count;
-    size_t sent;        /* on their way */
-    client_lanes lanes; /* during a pump */
+    size_t sent;        /* number in flight */
+    client_lanes lanes; /* scratch space for client_requests_pump */
 } client_requests;
 
 void client_requests_fini(client_requests *q);
-/* frame is copied. lane: when pumped in order, this request waits for the answers of those before it in its lane. */
+/* Queues a copy of the frame. When pumped in order, the request waits for the responses to earlier requests in its
+ * lane. */
 void client_requests_add(client_requests *q, uint64_t id, client_lane lane, mesh_slice frame);
-uint64_t client_requests_oldest(const client_requests *q, uint64_t from); /* id >= from; UINT64_MAX: there is none */
-/* False: no such request. */
+/* Returns the lowest pending ID that is >= from, or UINT64_MAX if there is none. */
+uint64_t client_requests_oldest(const client_requests *q, uint64_t from);
+/* Returns false if there is no such request. */
 bool client_requests_remove(client_requests *q, uint64_t id);
-/* Send it again at due. why: the fault, which says who waits for it (client/lane.h). False: no such request. */
+/* Schedules a retry at `due`. `why` is the error code, which determines the requests that must wait for this one
+ * (client/lane.h). Returns false if there is no such request. */
 bool client_requests_delay(client_requests *q, uint64_t id, mesh_ms due, uint32_t why);
-/* The connection is gone: what was on its way is to be sent again. Returns how many requests that are. */
+/* Requeues all requests in flight after a connection loss. Returns their number. */
 size_t client_requests_rewind(client_requests *q);
 
 typedef struct client_pumped {
-    mesh_ms next;   /* when the next delayed request is due; MESH_NEVER: none is delayed */
-    mesh_ms oldest; /* when the oldest request on its way was sent; MESH_NEVER: none is */
+    mesh_ms next;   /* when the next delayed request is due; MESH_NEVER if none */
+    mesh_ms oldest; /* send time of the oldest request in flight; MESH_NEVER if none */
     size_t put;     /* requests appended to out by this call */
 } client_pumped;
-/* Append to out what may be sent now. At most window requests are on their way at a time. */
+/* Appends to `out` the requests that may be sent now, keeping at most `window` in flight. */
 client_pumped client_requests_pump(client_requests *q, bool in_order, size_t window, mesh_ms now, mesh_buf *out);
 
 #endif

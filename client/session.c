@@ -1,5 +1,5 @@
-/* The life of a session: its states, timers and reconnects. Called by socket.c (the transport) and by the program that
- * owns the session. What the server says goes to session_in.c, what is said to it to session_out.c. */
+/* Session lifecycle: states, timers and reconnection with backoff. session_in.c handles events from the server, and
+ * session_out.c builds requests. */
 #include "client/session.h"
 
 #include <assert.h>
@@ -36,7 +36,7 @@ void client_session_move(client_session *s, client_state to)
     }
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
 client_session *client_session_new(const client_session_conf *conf, const client_handler *handler, void *arg,
                                    mesh_ms now)
@@ -92,7 +92,7 @@ mesh_ms client_session_draw(client_session *s, mesh_ms limit)
     return (mesh_ms)mesh_rand_below(&s->rand, (uint64_t)limit + 1);
 }
 
-/* Full jitter: random between 0 and a limit that doubles, so that thousands of clients do not come back at once. */
+/* Exponential backoff with full jitter, so that thousands of clients do not reconnect at once. */
 mesh_ms client_session_backoff(client_session *s)
 {
     mesh_ms limit = CLIENT_BACKOFF_BASE_MS;
@@ -158,15 +158,15 @@ static mesh_ms turn_ready(client_session *s, mesh_ms now)
         client_session_put_ping(s, now);
     }
     if (s->ask_at != MESH_NEVER && s->ask_at + CLIENT_STEP_MS <= now) {
-        client_session_give_up(s, "the server fell silent", now + client_session_backoff(s));
+        client_session_give_up(s, "the server stopped responding", now + client_session_backoff(s));
         return now;
     }
     if (s->oldest_sent != MESH_NEVER && s->oldest_sent + CLIENT_ANSWER_MS <= now) {
-        client_session_give_up(s, "a request was not answered", now + client_session_backoff(s));
+        client_session_give_up(s, "a request timed out", now + client_session_backoff(s));
         return now;
     }
     if (s->reconnect_at <= now) {
-        client_session_give_up(s, "told to reconnect", now);
+        client_session_give_up(s, "the server requested a reconnect", now);
         return now;
     }
     mesh_ms next = mesh_earlier(s->reconnect_at, mesh_earlier(s->retry_at, s->ack_at));
@@ -189,7 +189,7 @@ mesh_ms client_session_turn(client_session *s, mesh_ms now)
         if (s->step_at + CLIENT_STEP_MS > now) {
             return s->step_at + CLIENT_STEP_MS;
         }
-        client_session_give_up(s, s->state == CLIENT_HELLO ? "no welcome" : "no connection",
+        client_session_give_up(s, s->state == CLIENT_HELLO ? "timed out waiting for welcome" : "timed out connecting",
                                now + client_session_backoff(s));
         return now;
     case CLIENT_READY:
@@ -216,7 +216,7 @@ void client_session_connecting(client_session *s, mesh_ms now)
     client_session_move(s, CLIENT_CONNECTING);
 }
 
-/* Number the next hello: by the clock, but always higher than the last one. Of two connections of a device the server
+/* Numbers the next hello from the clock, but always above the previous one. If a device has two connections, the server
  * keeps the one with the higher number. */
 static void count_hello(client_session *s, mesh_ms now)
 {
@@ -229,9 +229,9 @@ static void count_hello(client_session *s, mesh_ms now)
 void client_session_opened(client_session *s, mesh_ms now)
 {
     if (s->state == CLIENT_READY) {
-        forget_connection(s); /* the new one takes its place */
+        forget_connection(s); /* replaced by the new connection */
     } else if (s->state != CLIENT_CONNECTING) {
-        return; /* the session has given up meanwhile: the transport will be told to close */
+        return; /* the session has abandoned this attempt and will request a close */
     }
     s->step_at = s->last_in = now;
     s->acked = s->cursor.known ? s->cursor.inbox_seq : 0;
@@ -259,7 +259,7 @@ static mesh_ms next_connect(client_session *s, uint32_t close_code, mesh_ms now)
     return now + client_session_backoff(s);
 }
 
-/* cause: what the transport knows of it, or NULL */
+/* `cause` is the transport's description of the failure, or NULL. */
 static void closed(client_session *s, uint32_t close_code, const char *cause, mesh_ms now)
 {
     if (s->state == CLIENT_WAITING || s->state == CLIENT_STOPPED) {
@@ -267,13 +267,14 @@ static void closed(client_session *s, uint32_t close_code, const char *cause, me
     }
     if (s->state != CLIENT_CLOSING) {
         char why[CLIENT_WHY_MAX];
-        const char *silent = s->state == CLIENT_CONNECTING ? "no server answers there" : "the connection broke";
+        const char *silent = s->state == CLIENT_CONNECTING ? "cannot connect to the server" : "the connection was lost";
         if (close_code) {
             snprintf(why, sizeof why, "closed by the server (%u)", close_code);
         } else {
             snprintf(why, sizeof why, "%s", cause ? cause : silent);
         }
-        /* 43xx: the token is refused, the owner must set another. 40xx and 1009: another try would fail again. */
+        /* After 43xx the token was rejected, and the owner must set a new one. After 40xx and 1009 a retry would fail
+         * again. */
         if (close_code / 100 == 40 || close_code / 100 == 43 || close_code == 1009) {
             s->stop_code = s->stop_code ? s->stop_code : close_code;
         }
@@ -311,7 +312,7 @@ bool client_session_take(client_session *s, mesh_buf *out, mesh_ms now)
     mesh_buf_put(out, s->out.data, n);
     mesh_buf_shift(&s->out, n);
     if (s->out.size == 0 && s->out.cap > 4096) {
-        /* thousands of idle sessions must not each keep the memory of their largest burst */
+        /* Free the buffer, so that thousands of idle sessions do not each retain the memory of their largest burst. */
         mesh_buf_fini(&s->out);
         mesh_buf_init(&s->out);
     }

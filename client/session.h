@@ -1,26 +1,27 @@
-/* client/session.h: one device's conversation with parley, as a pure step: bytes and time in, bytes and calls out. No
- * socket, no clock, random numbers only from a seed; client/socket.c drives it over WebSocket or HTTP, tests/sim over a
- * fake net.
+/* The client protocol for one device, as a pure state machine: it receives bytes and the time, and produces bytes and
+ * callbacks. It uses no socket or clock, and its randomness is seeded. client/socket.c drives it over WebSocket or
+ * HTTP, and tests/sim over a simulated network. The "owner" is the program that uses the session.
  *
- * WAITING (until the time to connect) -> CONNECTING -> HELLO (socket open, hello said) -> READY (welcome came) ->
- * CLOSING (the transport has to go) -> WAITING; or STOPPED, when trying again would be wrong (close code 40xx, refused
- * token).
+ * States: WAITING (backoff) -> CONNECTING -> HELLO (hello sent) -> READY (welcome received) -> CLOSING (the transport
+ * must close) -> WAITING. The session enters STOPPED when a retry cannot succeed (close code 40xx, rejected token).
  *
- * In. Every inbox entry must be cursor + 1. A lower one is dropped. A higher one shows a hole: the connection ends, and
- * the server sends everything after the cursor again. The owner gets every (era, chat, seq) once. An entry counts as
- * stored when `message` has returned; acks are cumulative, one per CLIENT_ACK_ENTRIES entries or CLIENT_ACK_MS. If the
- * last entry is lost, no later one shows the hole. So pong tells the inbox head: if the head is ahead of the cursor
- * twice in a row, and nothing came in between, that is a hole too.
+ * Receiving. Each inbox entry must be cursor + 1. A lower one is a duplicate and is dropped. A higher one reveals a
+ * gap: the session reconnects, and the server resends everything after the cursor. The owner receives each (era, chat,
+ * seq) once. An entry counts as stored when the `message` callback returns. Acks are cumulative and are sent every
+ * CLIENT_ACK_ENTRIES entries or CLIENT_ACK_MS. To detect the loss of the newest entry, each pong carries the inbox
+ * head; if the head is ahead of an unchanged cursor twice in a row, that is also a gap.
  *
- * Out. A request is kept until its answer is final: it is sent again, byte for byte (the same client_msg_id), after a
- * reconnect and after an error that says `same` or `later`, when its after_ms is over. At most CLIENT_WINDOW are on
- * their way. If after_ms is above CLIENT_WAIT_MAX_MS, as when the user's day is over, the error is the final answer:
- * the owner is told, and no other request waits.
+ * Sending. A request is kept until it gets a final response. It is retried unchanged (with the same client_msg_id)
+ * after a reconnect, and after the after_ms of an error whose retry is `same` or `later`. At most CLIENT_WINDOW
+ * requests are in flight. If after_ms exceeds CLIENT_WAIT_MAX_MS, as with an exhausted daily quota, the error is final:
+ * it is passed to the owner and blocks no other request.
  *
- * What goes wrong: connection lost or silent -> full-jitter backoff (Brooker, "Exponential Backoff And Jitter", 2015);
- * `reconnect` -> new connection after after_ms + random(jitter_ms); nonsense from the server -> counted, connection
- * ended; `welcome` in READY -> another session at the server goes on with this one, as polls may bring about: what had
- * no answer is sent again. */
+ * Failures:
+ * - Lost or silent connection: reconnect with full-jitter backoff (Brooker, "Exponential Backoff And Jitter", 2015).
+ * - `reconnect` event: reconnect after after_ms + random(jitter_ms).
+ * - Malformed input: count it and close the connection.
+ * - `welcome` in READY: the server has started a new session, as can happen with long polling. Resend pending
+ * requests. */
 #ifndef CLIENT_SESSION_H
 #define CLIENT_SESSION_H
 
@@ -33,16 +34,16 @@
 #define CLIENT_BACKOFF_CAP_MS 10000
 #define CLIENT_ACK_MS 50
 #define CLIENT_ACK_ENTRIES 32
-#define CLIENT_STEP_MS 10000     /* for connecting, for welcome, and for any sign of life when an answer is due */
-#define CLIENT_ANSWER_MS 30000   /* a request without an answer for this long ends the connection (it is sent again) */
-#define CLIENT_SUSPECT_MS 5000   /* until the next look at the inbox head, when it is ahead of the cursor */
-#define CLIENT_WAIT_MAX_MS 60000 /* a request that is to come again later than that is given back to the owner */
-#define CLIENT_WINDOW 100        /* requests on their way without an answer */
-#define CLIENT_REQUESTS_MAX 8192 /* requests kept altogether */
-#define CLIENT_FOCUS_MAX 8       /* chats that are open at a time; with one more the oldest goes */
-#define CLIENT_WATCH_MAX 200     /* people watched at a time */
+#define CLIENT_STEP_MS 10000     /* timeout for connecting, for welcome, and for any input while waiting */
+#define CLIENT_ANSWER_MS 30000   /* response timeout; the session then reconnects and retries */
+#define CLIENT_SUSPECT_MS 5000   /* delay before rechecking an inbox head that is ahead of the cursor */
+#define CLIENT_WAIT_MAX_MS 60000 /* an error with a longer after_ms is final and goes to the owner */
+#define CLIENT_WINDOW 100        /* maximum requests in flight */
+#define CLIENT_REQUESTS_MAX 8192 /* maximum pending requests */
+#define CLIENT_FOCUS_MAX 8       /* maximum open chats; one more closes the oldest */
+#define CLIENT_WATCH_MAX 200     /* maximum watched users */
 #define CLIENT_MESSAGE_FRAMES 200
-#define CLIENT_MESSAGE_BYTES (256u * 1024) /* of one WebSocket message, or one frame if that is larger */
+#define CLIENT_MESSAGE_BYTES (256u * 1024) /* per WebSocket message, unless a single frame is larger */
 
 typedef enum client_state {
     CLIENT_WAITING,
@@ -60,27 +61,29 @@ typedef struct client_cursor {
     bool known;
     uint64_t era;
     uint64_t inbox_seq;
-    uint64_t state_seq; /* 0: no state is stored, all of it is sent */
+    uint64_t state_seq; /* 0 requests the full state */
 } client_cursor;
 
-/* Calls to the owner; each may be NULL. What they are given is borrowed for the call. They may add requests; they must
- * not destroy the session. */
+/* Callbacks to the owner; each may be NULL. Arguments are valid only during the call. Callbacks may add requests but
+ * must not destroy the session. */
 typedef struct client_handler {
-    void (*state)(void *arg, client_state state); /* after every move */
+    void (*state)(void *arg, client_state state); /* called after every state change */
     void (*welcome)(void *arg, const Client__Welcome *welcome);
-    /* Every message once, in inbox order. The cursor is already on it. */
+    /* Called once per message, in inbox order. The cursor already includes the message. */
     void (*message)(void *arg, const Client__Message *message);
-    void (*resync)(void *arg, const Client__Resync *resync); /* the cursor is already the new one */
+    void (*resync)(void *arg, const Client__Resync *resync); /* the cursor is already updated */
     void (*live)(void *arg, const Client__Live *live);
-    /* With the feature "state": values that replace those from before. The cursor is already behind them. After a
-     * resync all values come anew. */
+    /* Per-user state updates; needs the feature "state". Each value replaces the previous one, and the cursor already
+     * includes them. After a resync, all values are sent again. */
     void (*changes)(void *arg, const Client__StateChanges *changes);
-    /* Of chats that are open (client_session_focus). When the connection is lost, nobody types any more. */
+    /* Typing indicators and read counts of open chats (client_session_focus). Treat all typing indicators as cleared
+     * when the connection is lost. */
     void (*typing)(void *arg, const Client__TypingNow *typing);
     void (*read_by)(void *arg, const Client__ReadBy *read_by);
-    /* The final answer to request id, or an error after which the request is not sent again. */
+    /* The final response to request `id`, which may be an error that is not retried. */
     void (*answer)(void *arg, uint64_t id, const Client__Event *event);
-    /* How people are whom the owner watches. Who is not named is as before; of who never was named nothing is known. */
+    /* Presence updates for watched users. Users that are not listed are unchanged; the state of a user that was never
+     * listed is unknown. */
     void (*presence)(void *arg, const Client__Presence *presence);
 } client_handler;
 
@@ -88,18 +91,18 @@ typedef struct client_session_conf {
     const char *token;    /* copied */
     const char *device;   /* copied */
     const char *software; /* free text for the operator's log, at most 64 bytes; copied */
-    /* What the owner knows (`hello.features`), ends with NULL; borrowed for the session's life. NULL: nothing. */
+    /* NULL-terminated list for `hello.features`, or NULL for none. Borrowed for the session's lifetime. */
     const char *const *features;
-    client_cursor cursor; /* where to go on */
-    uint64_t attempt;     /* number of a hello said now; a later one adds the milliseconds since. 0: no numbers */
-    uint64_t seed;        /* jitter and client_msg_ids: two sessions of a user must not share it */
-    bool in_order;        /* a request that changes a chat waits for the answers of those before; see client/lane.h */
-    /* Acks leave in client_session_turn only, never while bytes come in. So an owner that first wants to be done with
-     * every message does not take a turn before. */
+    client_cursor cursor; /* position to resume from */
+    uint64_t attempt;     /* base for hello numbers, to which elapsed ms are added; 0 disables them */
+    uint64_t seed;        /* for jitter and client_msg_ids; must differ between a user's sessions */
+    bool in_order;        /* send the requests that modify a chat one at a time (client/lane.h) */
+    /* Send acks only from client_session_turn, never while processing input. The owner can then delay acks by
+     * postponing the turn until it has processed every message. */
     bool ack_in_turn;
 } client_session_conf;
 
-typedef struct client_counts { /* since new */
+typedef struct client_counts { /* totals since the session was created */
     uint64_t connects, messages, duplicates, gaps, resyncs, repeats, malformed, acks;
 } client_counts;
 
@@ -109,14 +112,16 @@ client_session *client_session_new(const client_session_conf *conf, const client
                                    mesh_ms now);
 void client_session_destroy(client_session **s_p);
 
-/* ---- for the owner ---- */
-/* Send request when possible; its id is set here and its bytes are copied. *id_p (may be NULL) names the answer.
- * Errors: MESH_FULL CLIENT_REQUESTS_MAX are waiting; MESH_CLOSED the session is stopped. */
+/* ---- API for the owner ---- */
+/* Queues a copy of the request and sets its `id`. If id_p is not NULL, it receives the ID, which identifies the
+ * response. Returns MESH_FULL if CLIENT_REQUESTS_MAX requests are pending, or MESH_CLOSED if the session is stopped. */
 MESH_MUST mesh_err client_session_request(client_session *s, Client__Request *request, uint64_t *id_p);
-/* Send text to a chat, or to a user: one of chat and to is NULL. content_type may be NULL. Errors: as above. */
+/* Sends text to a chat or to a user; exactly one of `chat` and `to` must be NULL. content_type may be NULL. Returns the
+ * same errors as client_session_request. */
 MESH_MUST mesh_err client_session_send(client_session *s, const char *chat, const char *to, const char *content_type,
                                        const char *body, uint64_t *id_p);
-/* Changes of message seq (client/session_change.c); the chat gets an entry for each. Errors: as above. */
+/* Edit, delete, react to or pin message `seq`. Each change adds an entry to the chat. They return the same errors as
+ * client_session_request. */
 MESH_MUST mesh_err client_session_edit(client_session *s, const char *chat, uint64_t seq, const char *text,
                                        uint64_t *id_p);
 MESH_MUST mesh_err client_session_delete(client_session *s, const char *chat, uint64_t seq, bool for_me,
@@ -124,61 +129,66 @@ MESH_MUST mesh_err client_session_delete(client_session *s, const char *chat, ui
 MESH_MUST mesh_err client_session_react(client_session *s, const char *chat, uint64_t seq, const char *reaction,
                                         bool off, uint64_t *id_p);
 MESH_MUST mesh_err client_session_pin(client_session *s, const char *chat, uint64_t seq, bool off, uint64_t *id_p);
-/* Send text in answer to message reply_to of the chat. Errors: as above. */
+/* Sends text as a reply to message reply_to. Returns the same errors as client_session_request. */
 MESH_MUST mesh_err client_session_reply(client_session *s, const char *chat, uint64_t reply_to, const char *text,
                                         uint64_t *id_p);
-/* The owner shows this chat, or does not any more (off). It is said again after each reconnect. */
+/* Marks a chat as open, or as closed if `off` is set. Open chats are restored after each reconnect. */
 void client_session_focus(client_session *s, const char *chat, bool off);
-/* The user types in a chat that is open. Lasts 5 s: call it again, every 3 s, while that goes on. Without a connection
- * it is forgotten. */
+/* Sends a typing indicator for an open chat. It expires after 5 s, so renew it every 3 s while the user types. It is
+ * discarded if the session is not connected. */
 void client_session_typing(client_session *s, const char *chat, bool off);
-/* The owner shows these people and wants to know how they are: replaces whom it named before, and is said again after
- * each reconnect. Those beyond CLIENT_WATCH_MAX are left out. The ids are copied. */
+/* Subscribes to the presence of these users, replacing the previous list. The subscription is restored after each
+ * reconnect. Users beyond CLIENT_WATCH_MAX are ignored. The IDs are copied. */
 void client_session_watch(client_session *s, const char *const *users, size_t n);
-/* How the owner is used from now on; told in each hello, too. Who never calls this counts as active, but what comes to
- * them still rings on the user's phone. */
+/* Reports the user's activity, now and in each later hello. A session that never calls this counts as active, but does
+ * not suppress the user's push notifications. */
 void client_session_activity(client_session *s, Client__Activity activity);
-/* A client_msg_id nobody else uses. */
+/* Generates a unique client_msg_id. */
 void client_session_msg_id(client_session *s, char out[33]);
-/* From now on they are made of `about`, the device and a counter: a program that does the same again after a crash says
- * the same requests, and the server does each once. "": they are random again. */
+/* Derives subsequent client_msg_ids from `about`, the device and a counter. A program that repeats its work after a
+ * crash then generates the same IDs, and the server executes each request once. Pass "" to return to random IDs. */
 void client_session_about(client_session *s, const char *about);
-/* The connection goes on with it, and a stopped session tries again. */
+/* Replaces the token. An open connection is refreshed in place, and a stopped session reconnects. */
 void client_session_set_token(client_session *s, const char *token);
-void client_session_stop(client_session *s, mesh_ms now); /* close and stay closed */
+void client_session_stop(client_session *s, mesh_ms now); /* closes without reconnecting */
 client_state client_session_state(const client_session *s);
 client_cursor client_session_cursor(const client_session *s);
-/* Number of the last hello; 0: none yet. While `state` reports CLIENT_HELLO: of the hello that is said next. */
+/* Returns the number of the last hello, or 0 if there was none. During the `state` callback for CLIENT_HELLO, it is the
+ * number of the hello about to be sent. */
 uint64_t client_session_attempt(const client_session *s);
-size_t client_session_waiting(const client_session *s); /* requests without a final answer */
-/* The lowest id of these that is not below from; UINT64_MAX: there is none. */
+size_t client_session_waiting(const client_session *s); /* number of pending requests */
+/* Returns the lowest pending request ID that is >= from, or UINT64_MAX if there is none. */
 uint64_t client_session_oldest(const client_session *s, uint64_t from);
-uint64_t client_session_newest(const client_session *s); /* the highest id that a request has had */
-/* With ack_in_turn: the server is told of nothing behind this place in the inbox. */
+uint64_t client_session_newest(const client_session *s); /* highest request ID assigned so far */
+/* With ack_in_turn, limits acks to entries up to inbox_seq. */
 void client_session_ack_up_to(client_session *s, uint64_t inbox_seq);
-const char *client_session_why(const client_session *s);    /* the last error that ended a connection; never NULL */
-uint32_t client_session_stop_code(const client_session *s); /* fault or close code that stopped it; 0: not stopped */
+const char *client_session_why(const client_session *s);    /* why the last connection ended; never NULL */
+uint32_t client_session_stop_code(const client_session *s); /* error or close code; 0 if not stopped */
 const client_counts *client_session_counts(const client_session *s);
 const char *client_state_name(client_state state);
 
-/* ---- for the transport ---- */
-/* Have work called when the owner gave the session something to do, so that the transport takes a turn. */
+/* ---- API for the transport ---- */
+/* Registers a callback that runs when the owner gives the session new work, so that the transport can schedule a
+ * turn. */
 void client_session_on_work(client_session *s, void (*work)(void *arg), void *arg);
-/* Do what is due. Returns the time of the next call at the latest; MESH_NEVER: none is needed. */
+/* Runs the timers. Returns the latest time for the next call, or MESH_NEVER if none is needed. */
 mesh_ms client_session_turn(client_session *s, mesh_ms now);
 client_want client_session_want(const client_session *s, mesh_ms now);
-void client_session_connecting(client_session *s, mesh_ms now); /* after WANT_CONNECT: it was begun */
-/* The connection is there: the session says hello. In READY it goes on over this one instead of the one before. */
+/* Call after starting to connect on CLIENT_WANT_CONNECT. */
+void client_session_connecting(client_session *s, mesh_ms now);
+/* Call when the connection is open; the session sends its hello. In READY, the new connection replaces the previous
+ * one. */
 void client_session_opened(client_session *s, mesh_ms now);
-/* The transport sees by itself that the server is there: no answer to a ping is needed. */
+/* Call when the transport has its own evidence that the server is alive. The pending ping then needs no response. */
 void client_session_alive(client_session *s, mesh_ms now);
-/* The transport is gone, asked for or not. close_code: WebSocket's, 0 when there was none. */
+/* Call when the connection has closed, whether requested or not. close_code is the WebSocket close code, or 0. */
 void client_session_closed(client_session *s, uint32_t close_code, mesh_ms now);
-/* The same without a close code, when the transport knows what is wrong: client_session_why says it. */
+/* Like client_session_closed, for a failure without a close code. client_session_why will return `why`. */
 void client_session_broken(client_session *s, const char *why, mesh_ms now);
-/* One whole WebSocket message. arena is reset and used for the call; it may be shared by all sessions. */
+/* Processes one complete WebSocket message. The arena is reset and used only during the call, so sessions may share
+ * it. */
 void client_session_input(client_session *s, mesh_slice bytes, mesh_arena *arena, mesh_ms now);
-bool client_session_pending(const client_session *s);                    /* client_session_take would give something */
-bool client_session_take(client_session *s, mesh_buf *out, mesh_ms now); /* next WebSocket message, appended to out */
+bool client_session_pending(const client_session *s);                    /* true if there is output to send */
+bool client_session_take(client_session *s, mesh_buf *out, mesh_ms now); /* appends the next WebSocket message */
 
 #endif

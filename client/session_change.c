@@ -1,5 +1,4 @@
-/* Requests that change messages, or answer one, for the owner of a session. They go the way of all others, in
- * client/session_out.c. */
+/* Helpers that build edit, delete, reaction, pin and reply requests. */
 #include "client/session.h"
 
 mesh_err client_session_edit(client_session *s, const char *chat, uint64_t seq, const char *text, uint64_t *id_p)

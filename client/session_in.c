@@ -1,5 +1,4 @@
-/* What the server says to a session. Called by transport.c with each WebSocket message; goes on in the handler of the
- * owner (client/session.h). */
+/* Handles events from the server and passes them to the owner's callbacks (client/session.h). */
 #include <string.h>
 
 #include "client/session_priv.h"
@@ -13,7 +12,7 @@ static mesh_ms asked_delay(client_session *s, uint32_t after_ms)
     return after + client_session_draw(s, after / 2);
 }
 
-/* True: the error concerned the whole session, and the session has acted on it. */
+/* Handles an error that affects the whole session. Returns false if it affects only one request. */
 static bool session_error(client_session *s, uint64_t id, const Client__Error *e, mesh_ms now)
 {
     bool hello = s->state == CLIENT_HELLO && (id == s->hello_id || id == 0);
@@ -53,13 +52,13 @@ static void on_answer(client_session *s, const Client__Event *event, mesh_ms now
             return;
         }
         bool again = e->retry == CLIENT__RETRY__RETRY_SAME || e->retry == CLIENT__RETRY__RETRY_LATER;
-        again = again && e->after_ms <= CLIENT_WAIT_MAX_MS; /* else the owner decides, and other requests go on */
+        again = again && e->after_ms <= CLIENT_WAIT_MAX_MS; /* a longer delay is left to the owner */
         if (again && client_requests_delay(&s->requests, event->id, now + asked_delay(s, e->after_ms), e->code)) {
             s->counts.repeats++;
             return;
         }
     }
-    /* a request that was sent twice is answered twice: the second answer finds no request */
+    /* A retried request may get two responses. The second matches no request and is ignored. */
     if (client_requests_remove(&s->requests, event->id) && !client_session_take_watch(s, event) && s->handler->answer) {
         s->handler->answer(s->arg, event->id, event);
     }
@@ -67,7 +66,7 @@ static void on_answer(client_session *s, const Client__Event *event, mesh_ms now
 
 static void on_welcome(client_session *s, const Client__Welcome *welcome)
 {
-    if (s->state == CLIENT_READY) { /* it knows nothing of what the one before was asked */
+    if (s->state == CLIENT_READY) { /* the new server session has none of the pending requests */
         s->counts.repeats += client_requests_rewind(&s->requests);
         s->ping_id = 0;
         s->oldest_sent = MESH_NEVER;
@@ -82,7 +81,7 @@ static void on_welcome(client_session *s, const Client__Welcome *welcome)
     }
 }
 
-/* False: the owner was given this (chat, seq) before. */
+/* Records (chat, seq) as delivered. Returns false if the owner has already received it. */
 static bool mark_seen(client_session *s, const char *chat, uint64_t seq)
 {
     if (!s->marks) {
@@ -110,7 +109,7 @@ static void on_message(client_session *s, const Client__Message *m, mesh_ms now)
     }
     if (!s->cursor.known || m->era != s->cursor.era || m->inbox_seq != s->cursor.inbox_seq + 1) {
         s->counts.gaps++;
-        client_session_give_up(s, "a hole in the inbox", now);
+        client_session_give_up(s, "gap in the inbox", now);
         return;
     }
     s->cursor.inbox_seq = m->inbox_seq;
@@ -134,7 +133,7 @@ static void on_message(client_session *s, const Client__Message *m, mesh_ms now)
 static void on_resync(client_session *s, const Client__Resync *resync)
 {
     if (!s->cursor.known || s->cursor.era != resync->era) {
-        client_session_forget(s); /* another era counts its seqs anew */
+        client_session_forget(s); /* sequence numbers restart in a new era */
     }
     s->cursor = (client_cursor){ .known = true, .era = resync->era, .inbox_seq = resync->inbox_seq };
     s->acked = resync->inbox_seq;
@@ -157,8 +156,8 @@ static void on_state(client_session *s, const Client__StateChanges *changes)
     }
 }
 
-/* The inbox may have more entries than have come. If it has once, they may be on their way. If it has twice, and
- * nothing came in between, an entry is lost. */
+/* Detects the loss of the newest entry. If the inbox head is ahead of the cursor once, the entries may be in flight. If
+ * it is ahead again and the cursor has not moved, an entry was lost. */
 static void look_at_head(client_session *s, uint64_t head, mesh_ms now)
 {
     if (!s->cursor.known || head <= s->cursor.inbox_seq) {
@@ -167,7 +166,7 @@ static void look_at_head(client_session *s, uint64_t head, mesh_ms now)
     }
     if (s->suspect.known && s->suspect.inbox_seq == s->cursor.inbox_seq && s->suspect.era == s->cursor.era) {
         s->counts.gaps++;
-        client_session_give_up(s, "the inbox head is ahead", now + client_session_backoff(s));
+        client_session_give_up(s, "the newest inbox entries did not arrive", now + client_session_backoff(s));
         return;
     }
     s->suspect = s->cursor;
@@ -230,7 +229,7 @@ static void on_event(client_session *s, const Client__Event *event, mesh_ms now)
         }
         break;
     case CLIENT__EVENT__BODY__NOT_SET:
-        break; /* a kind of event from a newer server */
+        break; /* unknown event type from a newer server */
     default:
         on_answer(s, event, now);
         break;
@@ -250,7 +249,7 @@ void client_session_input(client_session *s, mesh_slice bytes, mesh_arena *arena
         }
         if (err != MESH_OK) {
             s->counts.malformed++;
-            client_session_give_up(s, "the server sent nonsense", now + client_session_backoff(s));
+            client_session_give_up(s, "the server sent a malformed frame", now + client_session_backoff(s));
             break;
         }
         on_event(s, event, now);

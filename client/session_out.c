@@ -1,5 +1,4 @@
-/* What a session says to the server. Called by session.c and session_in.c, and by the owner for requests; the frames
- * wait in `out` until transport.c takes them. */
+/* Builds the frames that a session sends. They are buffered in `out` until the transport collects them. */
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -46,7 +45,7 @@ void client_session_put_refresh(client_session *s, mesh_ms now)
     Client__Refresh refresh = CLIENT__REFRESH__INIT;
     refresh.token = s->token;
     Client__Request request = CLIENT__REQUEST__INIT;
-    request.id = ++s->next_id; /* its answer finds no request, and the owner does not hear of it */
+    request.id = ++s->next_id; /* not queued, so its response is not passed to the owner */
     request.body_case = CLIENT__REQUEST__BODY_REFRESH;
     request.refresh = &refresh;
     put_frame(s, &request, now);
@@ -104,7 +103,7 @@ mesh_err client_session_request(client_session *s, Client__Request *request, uin
     client_frame_put(&frame, request);
     client_requests_add(&s->requests, request->id, client_lane_of(request), mesh_buf_slice(&frame));
     mesh_buf_fini(&frame);
-    s->retry_at = 0; /* look at the queue in the next turn */
+    s->retry_at = 0; /* scan the queue in the next turn */
     if (s->work) {
         s->work(s->work_arg);
     }
@@ -117,7 +116,7 @@ mesh_err client_session_request(client_session *s, Client__Request *request, uin
 void client_session_ack_up_to(client_session *s, uint64_t inbox_seq)
 {
     if (inbox_seq > s->ack_max && inbox_seq > s->acked && s->ack_at == MESH_NEVER) {
-        s->ack_at = 0; /* with the next turn */
+        s->ack_at = 0; /* ack in the next turn */
     }
     s->ack_max = inbox_seq;
 }
@@ -150,7 +149,7 @@ mesh_err client_session_send(client_session *s, const char *chat, const char *to
 {
     char msg_id[33];
     client_session_msg_id(s, msg_id);
-    /* the generated structs have writable strings, but packing only reads them */
+    /* The generated structs have non-const strings, but packing only reads them. */
     Client__Send send = CLIENT__SEND__INIT;
     send.chat = (char *)(chat ? chat : "");
     send.to = (char *)(to ? to : "");

@@ -1,5 +1,4 @@
-/* client/session_priv.h: shared by client/session.c (life, states, timers), client/session_in.c (what the server says),
- * client/session_out.c (what is said to it) and client/hints.c only. */
+/* Session internals, private to client/session.c, client/session_in.c, client/session_out.c and client/hints.c. */
 #ifndef CLIENT_SESSION_PRIV_H
 #define CLIENT_SESSION_PRIV_H
 
@@ -9,10 +8,10 @@
 #include "mesh/rand.h"
 #include "mesh/table.h"
 
-#define CLIENT_HEARTBEAT_MS 30000 /* until welcome says otherwise */
+#define CLIENT_HEARTBEAT_MS 30000 /* default until welcome provides the interval */
 #define CLIENT_WHY_MAX 160
 
-typedef struct client_mark { /* highest seq of a chat told to the owner in this era */
+typedef struct client_mark { /* highest seq of a chat delivered to the owner in this era */
     uint64_t seq;
     char chat[];
 } client_mark;
@@ -23,9 +22,9 @@ struct client_session {
     void (*work)(void *arg);
     void *work_arg;
     char *token;
-    bool new_token; /* the server has not heard of it on this connection */
+    bool new_token; /* the token has not been sent on this connection yet */
     char *device;
-    char *about; /* what client_msg_ids are made of; NULL: they are random */
+    char *about; /* input for deterministic client_msg_ids; NULL for random ones */
     unsigned n_about;
     char *software;
     const char *const *features;
@@ -35,35 +34,35 @@ struct client_session {
     mesh_rand rand;
     uint64_t next_id;
     client_cursor cursor;
-    char *open[CLIENT_FOCUS_MAX]; /* chats, the oldest first */
+    char *open[CLIENT_FOCUS_MAX]; /* open chats, oldest first */
     unsigned n_open;
-    char **watched; /* n_watched people */
+    char **watched; /* IDs of the watched users */
     size_t n_watched;
-    uint64_t watch_id; /* of the request that names them, until it is answered; 0: none */
+    uint64_t watch_id; /* ID of the pending watch request; 0 if none */
     Client__Activity activity;
-    bool activity_said; /* by the owner */
-    mesh_table *marks;  /* chat -> client_mark; made with the first message */
+    bool activity_said; /* the owner has set `activity` */
+    mesh_table *marks;  /* chat -> client_mark; created on the first message */
     client_requests requests;
-    mesh_buf out; /* frames ready to leave */
+    mesh_buf out; /* frames ready to send */
     uint64_t hello_id;
-    uint64_t attempt_base; /* number of a hello said at attempt_from; 0: hellos have no numbers */
+    uint64_t attempt_base; /* hello number at attempt_from; 0 if hellos are not numbered */
     mesh_ms attempt_from;
-    uint64_t attempt; /* of the last hello */
-    uint64_t ping_id; /* of the ping on its way, 0: none */
+    uint64_t attempt; /* number of the last hello */
+    uint64_t ping_id; /* ID of the ping in flight; 0 if none */
     uint64_t acked;
-    uint64_t ack_max; /* with ack_in_turn */
+    uint64_t ack_max; /* upper bound for acks, with ack_in_turn */
     uint32_t stop_code;
-    unsigned failures; /* connections that failed since the server last answered */
+    unsigned failures; /* failed connections since the server last responded */
     mesh_ms connect_at;
     mesh_ms step_at; /* when CONNECTING or HELLO began */
     mesh_ms heartbeat;
     mesh_ms last_in;
     mesh_ms last_out;
-    mesh_ms ask_at;       /* when the oldest open question was sent, counted since last_in; MESH_NEVER: none */
-    mesh_ms ack_at;       /* MESH_NEVER: nothing to ack */
-    mesh_ms ping_at;      /* an early ping to look at the inbox head; MESH_NEVER: none */
-    mesh_ms reconnect_at; /* when to move to another edge, as the server asked; MESH_NEVER: not asked */
-    mesh_ms retry_at;     /* a delayed request is due */
+    mesh_ms ask_at;       /* send time of the first request since last_in; MESH_NEVER if none */
+    mesh_ms ack_at;       /* when the next ack is due; MESH_NEVER if none */
+    mesh_ms ping_at;      /* time of an early ping to check the inbox head; MESH_NEVER if none */
+    mesh_ms reconnect_at; /* time of a reconnect that the server requested; MESH_NEVER if none */
+    mesh_ms retry_at;     /* when the next delayed request is due */
     mesh_ms oldest_sent;
     client_cursor suspect; /* the cursor when the inbox head was last seen ahead of it */
     client_counts counts;
@@ -72,22 +71,23 @@ struct client_session {
 
 /* session.c */
 void client_session_move(client_session *s, client_state to);
-/* Have the transport close the connection, and connect again at connect_at. */
+/* Requests that the transport close the connection, and schedules a reconnect at connect_at. */
 void client_session_give_up(client_session *s, const char *why, mesh_ms connect_at);
-void client_session_forget(client_session *s);                              /* the marks */
-void client_session_end(client_session *s, uint32_t code, const char *why); /* for good */
-mesh_ms client_session_draw(client_session *s, mesh_ms limit);              /* 0..limit */
-mesh_ms client_session_backoff(client_session *s); /* how long to wait after one more failure */
+void client_session_forget(client_session *s);                              /* clears `marks` */
+void client_session_end(client_session *s, uint32_t code, const char *why); /* stops without reconnecting */
+mesh_ms client_session_draw(client_session *s, mesh_ms limit);              /* random value in 0..limit */
+mesh_ms client_session_backoff(client_session *s);                          /* counts a failure and returns the delay */
 
 /* session_out.c */
 void client_session_put_hello(client_session *s, mesh_ms now);
-void client_session_put_refresh(client_session *s, mesh_ms now); /* the new token, on the same connection */
+void client_session_put_refresh(client_session *s, mesh_ms now); /* sends the new token */
 void client_session_put_ping(client_session *s, mesh_ms now);
 void client_session_put_ack(client_session *s, mesh_ms now);
-void client_session_pump(client_session *s, mesh_ms now); /* requests that may go now */
+void client_session_pump(client_session *s, mesh_ms now); /* sends the requests that are ready */
 /* hints.c */
-void client_session_open_again(client_session *s); /* after welcome */
-/* Is this the answer to `watch`? Then its people, if any, have been told to the owner. */
+void client_session_open_again(client_session *s); /* resends focus, watch and activity after welcome */
+/* Returns true if the event is the response to the pending watch request, after passing any presence data to the
+ * owner. */
 bool client_session_take_watch(client_session *s, const Client__Event *event);
 void client_session_close_hints(client_session *s);
 

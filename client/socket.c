@@ -1,10 +1,10 @@
-/* Drives sessions on a libuv loop. Called by the loop, by client/transport.c when something came, and by the program.
+/* Drives sessions on a libuv loop.
  *
- * client_socket_open marks the conn. Once per loop turn (uv_prepare) every marked conn is served: its session says
- * whether to connect, to close or to write, and its transport does it.
+ * A connection is marked when it has work. Once per loop iteration (uv_prepare), each marked connection is serviced:
+ * its session decides whether to connect, close or write, and its transport does so.
  *
- * What a callback causes (a connect, a close, a write) is only marked, and done after all callbacks of the turn. So no
- * session is entered twice, and what a turn produced for one socket leaves in one write. */
+ * Callbacks only mark connections, and the work runs after all callbacks of the iteration. Sessions are therefore never
+ * re-entered, and the output of one iteration is batched into one write per socket. */
 #include "client/socket.h"
 
 #include <assert.h>
@@ -18,11 +18,11 @@ struct client_conn {
     client_socket *cs;
     client_session *session;
     client_transport *transport;
-    client_conn *next; /* in marked or parked */
-    bool listed;       /* in one of the two */
-    bool shaking;      /* counted in cs->shaking */
-    bool dead;         /* closed by the owner; freed when its timer handle is */
-    mesh_ms armed;     /* when the timer fires, MESH_NEVER: not running */
+    client_conn *next; /* link in `marked` or `parked` */
+    bool listed;       /* is in one of those lists */
+    bool shaking;      /* handshake in progress; counted in cs->shaking */
+    bool dead;         /* closed by the owner; freed when its timer handle closes */
+    mesh_ms armed;     /* when the timer fires; MESH_NEVER if stopped */
     uv_timer_t timer;
 };
 
@@ -35,10 +35,10 @@ struct client_socket {
     uv_loop_t *loop;
     client_wires *wires;
     uv_prepare_t prepare;
-    uv_idle_t idle; /* running while something is marked: the loop must not block */
+    uv_idle_t idle; /* active while connections are marked, so that the loop does not block */
     conn_list marked;
-    conn_list batch;  /* of marked, being served */
-    conn_list parked; /* wait to connect until fewer handshakes are under way */
+    conn_list batch;  /* marked connections that are being serviced */
+    conn_list parked; /* waiting for a free handshake slot */
     unsigned shaking;
     unsigned conns;
     mesh_arena *arena;
@@ -109,7 +109,7 @@ static void on_work(void *arg)
 
 /* ---- turns ---- */
 
-/* Count the handshakes under way. When one is over, the next conn that waits may connect. */
+/* Updates the number of handshakes in progress. When one ends, the next parked connection may connect. */
 static void count(client_conn *conn, bool shaking)
 {
     client_socket *cs = conn->cs;
@@ -132,7 +132,7 @@ static void on_timer(uv_timer_t *timer)
     mark(conn);
 }
 
-/* A timer is only ever set earlier. If it fires too early, the turn finds nothing to do and sets it again. */
+/* Only ever moves the timer earlier. If it fires too early, the turn finds nothing to do and rearms it. */
 static void arm(client_conn *conn, mesh_ms next, mesh_ms now)
 {
     if (next < conn->armed) {

@@ -1,4 +1,4 @@
-/* Names what is wrong with a certificate; wire.c asks while libwebsockets verifies it. */
+/* TLS context setup and certificate error messages. */
 #include "client/tls.h"
 
 #include <openssl/ssl.h>

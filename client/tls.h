@@ -1,13 +1,15 @@
-/* client/tls.h: why a server's certificate was refused. The one user of OpenSSL in client/; TLS itself is spoken by
- * libwebsockets. */
+/* The OpenSSL wrapper of client/: creates the TLS context and describes certificate errors. libwebsockets runs the TLS
+ * protocol. */
 #ifndef CLIENT_TLS_H
 #define CLIENT_TLS_H
 
-/* context: the X509_STORE_CTX that libwebsockets gives while it verifies. Static text. */
+/* Returns a static string that describes the verification error. `context` is the X509_STORE_CTX from the libwebsockets
+ * verification callback. */
 const char *client_tls_reason(void *context);
 
-/* What libwebsockets needs to be a client: the system's authorities, or those of SSL_CERT_FILE. Free it when the
- * context of libwebsockets is gone, which does not free its own if there are several at a time. NULL: no memory. */
+/* Creates a client TLS context that trusts the system's certificate authorities, or those in SSL_CERT_FILE. Returns
+ * NULL if out of memory. The caller frees it after destroying the libwebsockets context. It is created here because
+ * libwebsockets leaks its own when several contexts exist at once. */
 struct ssl_ctx_st *client_tls_new(void);
 void client_tls_destroy(struct ssl_ctx_st **tls_p);
 

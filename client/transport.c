@@ -1,12 +1,10 @@
-/* Carries the frames of one session. Called by client/socket.c in its turns, and by client/wire.c for what comes, which
- * goes to client_session_input.
+/* Moves one session's frames over a WebSocket, unchanged, or over long polls built by client/poll.c.
  *
- * Over a WebSocket the session's messages leave as they are; client/poll.c makes polls of them. What a callback causes
- * is done in the next turn (`changed`). So a poll, which acknowledges all that has come, does not leave before the
- * session's owner is done with it.
+ * Work caused by a callback is deferred to the next turn (`changed`). A poll acknowledges everything received so far,
+ * so this ensures that the owner has processed those events first.
  *
- * When a connection ends, the session is told once: over() counts it for client/fallback.c, and let_go() forgets all
- * that belonged to it. A single poll that ends without an answer is no end: proxies cut what takes long. */
+ * When a connection ends, the session is notified once: over() records the outcome for client/fallback.c, and let_go()
+ * frees the connection's state. A single lost poll does not end the connection, because proxies cut long requests. */
 #include "client/transport.h"
 
 #include <stdio.h>
@@ -18,20 +16,20 @@
 #include "mesh/num.h"
 
 struct client_transport {
-    client_transport_conf conf; /* url and local are those below */
+    client_transport_conf conf; /* use the copies of url and local below */
     client_url url;
     client_url poll_url;
     char local[46];
-    bool can_poll;      /* the URL is that of an edge */
-    client_wire *wire;  /* the WebSocket, or what takes the polls; NULL: none */
-    client_poll *poll;  /* NULL: the session is over a WebSocket, or not connected */
-    bool connecting;    /* the WebSocket's handshake is under way */
-    bool open;          /* the WebSocket takes messages */
-    bool heard;         /* something came over this connection */
-    mesh_ms begun_at;   /* of this connection */
-    client_wire *trial; /* a WebSocket that is tried beside the polls */
-    bool trial_good;    /* a ping came back over it */
-    mesh_ms trial_at;   /* when it was begun */
+    bool can_poll;      /* a poll URL could be derived from `url` */
+    client_wire *wire;  /* the WebSocket or the HTTP connection; NULL if none */
+    client_poll *poll;  /* NULL unless long polling is in use */
+    bool connecting;    /* the WebSocket handshake is in progress */
+    bool open;          /* the WebSocket is open */
+    bool heard;         /* this connection has received data */
+    mesh_ms begun_at;   /* when this connection started */
+    client_wire *trial; /* a WebSocket being tried during polling */
+    bool trial_good;    /* `trial` has received a pong */
+    mesh_ms trial_at;   /* when `trial` started */
     client_fallback fallback;
 };
 
@@ -45,7 +43,7 @@ static void changed(const client_transport *t)
     t->conf.changed(t->conf.arg);
 }
 
-/* ---- the end of a connection ---- */
+/* ---- closing ---- */
 
 static void let_go(client_transport *t)
 {
@@ -55,7 +53,8 @@ static void let_go(client_transport *t)
     t->connecting = t->open = t->trial_good = false;
 }
 
-/* through: somebody took the connection. A server that cannot be reached says nothing about WebSockets. */
+/* Ends the connection. `through` is true if the peer had accepted it; an unreachable server does not count against
+ * WebSocket. */
 static void over(client_transport *t, bool through, mesh_ms now)
 {
     if (t->poll || through) {
@@ -64,7 +63,7 @@ static void over(client_transport *t, bool through, mesh_ms now)
     let_go(t);
 }
 
-/* why: NULL, then code says it */
+/* Ends the connection and reports `why` to the session, or `code` if `why` is NULL. */
 static void broke(client_transport *t, bool through, uint16_t code, const char *why)
 {
     mesh_ms now = now_ms();
@@ -157,14 +156,14 @@ static mesh_ms flush_polls(client_transport *t, mesh_ms now)
         client_session_alive(t->conf.session, now);
     }
     if (client_poll_limit(t->poll) <= now) {
-        broke(t, true, 0, "a poll was not answered");
+        broke(t, true, 0, "a long poll timed out");
     } else if (client_poll_due(t->poll) <= now) {
         send_poll(t, now);
     }
     return t->poll ? mesh_earlier(client_poll_due(t->poll), client_poll_limit(t->poll)) : MESH_NEVER;
 }
 
-/* ---- a WebSocket beside the polls ---- */
+/* ---- WebSocket trials during polling ---- */
 
 static void end_trial(client_transport *t, mesh_ms now)
 {
@@ -185,7 +184,7 @@ static void take_over(client_transport *t, mesh_ms now)
     client_session_opened(t->conf.session, now);
 }
 
-/* Returns when to look again. */
+/* Starts, times out or adopts a WebSocket trial. Returns the time of the next call. */
 static mesh_ms try_socket(client_transport *t, mesh_ms now)
 {
     if (client_session_state(t->conf.session) != CLIENT_READY) {
@@ -207,7 +206,7 @@ static mesh_ms try_socket(client_transport *t, mesh_ms now)
     return t->trial ? t->trial_at + CLIENT_FALLBACK_SLOW_MS : t->fallback.try_at;
 }
 
-/* Somebody has taken the connection, and does not answer the upgrade. */
+/* Checks whether the peer accepted the connection but has not responded to the upgrade in time. */
 static bool is_stuck(const client_transport *t, mesh_ms now)
 {
     return t->connecting && t->wire && client_wire_is_through(t->wire) && now >= t->begun_at + CLIENT_FALLBACK_SLOW_MS;
@@ -225,7 +224,7 @@ void client_transport_connect(client_transport *t, mesh_ms now)
 mesh_ms client_transport_turn(client_transport *t, mesh_ms now)
 {
     if (is_stuck(t, now)) {
-        broke(t, true, 0, "nobody answers there");
+        broke(t, true, 0, "the WebSocket handshake timed out");
         return now;
     }
     mesh_ms trial = t->poll ? try_socket(t, now) : MESH_NEVER;
@@ -242,7 +241,7 @@ bool client_transport_is_connecting(const client_transport *t)
     return t->connecting;
 }
 
-/* ---- what connections tell ---- */
+/* ---- connection callbacks ---- */
 
 static void on_opened(void *arg, client_wire *wire)
 {
@@ -260,7 +259,7 @@ static void on_opened(void *arg, client_wire *wire)
 static void on_came(void *arg, client_wire *wire, mesh_slice message)
 {
     client_transport *t = arg;
-    if (wire == t->wire) { /* nobody has said hello on the other one */
+    if (wire == t->wire) { /* ignore the trial, on which no hello was sent */
         t->heard = true;
         client_session_input(t->conf.session, message, t->conf.arena, now_ms());
         changed(t);
@@ -288,13 +287,13 @@ static void on_answered(void *arg, client_wire *wire, const client_http_response
     (void)wire;
     if (!answer->has_frames) {
         char why[64];
-        snprintf(why, sizeof why, "somebody in between answers with status %u", answer->status);
+        snprintf(why, sizeof why, "unexpected response from a proxy (status %u)", answer->status);
         lose_poll(t, why);
         return;
     }
     t->heard = true;
     if (answer->status != 200) {
-        client_session_input(t->conf.session, frames, t->conf.arena, now); /* the error says why */
+        client_session_input(t->conf.session, frames, t->conf.arena, now); /* the body contains the error */
         broke(t, true, client_poll_close_code(answer->status), NULL);
         return;
     }
@@ -318,12 +317,12 @@ static void on_closed(void *arg, client_wire *wire, const client_wire_closing *c
     }
     t->wire = NULL;
     if (closing->refused) {
-        snprintf(why, sizeof why, "the certificate of %s is refused: %s", t->url.host, closing->refused);
+        snprintf(why, sizeof why, "the certificate of %s was rejected: %s", t->url.host, closing->refused);
     } else if (closing->status != 0 && !t->poll) {
-        snprintf(why, sizeof why, "no WebSocket gets through (status %u)", closing->status);
+        snprintf(why, sizeof why, "the WebSocket upgrade failed (status %u)", closing->status);
     }
     if (closing->idle) {
-        return; /* the next poll gets another one */
+        return; /* the next poll opens a new connection */
     }
     if (t->poll) {
         lose_poll(t, why[0] ? why : NULL);
@@ -345,7 +344,7 @@ const client_wire_handler *client_transport_handler(void)
     return &handler;
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
 client_transport *client_transport_new(const client_transport_conf *conf)
 {

@@ -1,9 +1,9 @@
-/* client/transport.h: what carries one session's frames: a WebSocket, or HTTP polls where the network lets none
- * through. The session does not know which.
+/* Carries one session's frames over a WebSocket, or over long polling if WebSocket is blocked. The session is unaware
+ * of the choice, which client/fallback.h makes.
  *
- * client/fallback.h decides which it is. Beside the polls a WebSocket is tried from time to time. When a ping has come
- * back over it, it takes over, and the session says hello there: nothing is told to its owner, and nothing is lost,
- * because the session sends again what had no answer, and the server all that its cursor does not cover. */
+ * While polling, the transport periodically tries a WebSocket. Once a ping succeeds on it, the session switches to it
+ * and sends a new hello. The owner sees no disconnect and nothing is lost: the session resends its pending requests,
+ * and the server resends everything after the cursor. */
 #ifndef CLIENT_TRANSPORT_H
 #define CLIENT_TRANSPORT_H
 
@@ -13,26 +13,26 @@
 typedef struct client_transport client_transport;
 
 typedef struct client_transport_conf {
-    client_wires *wires;     /* made with client_transport_handler */
-    client_session *session; /* this and all above and below are borrowed for the transport's life */
+    client_wires *wires;     /* created with client_transport_handler */
+    client_session *session; /* borrowed for the transport's lifetime, as are wires, arena and tx */
     mesh_arena *arena;
-    mesh_buf *tx;               /* room for a poll while it is made; transports may share it */
+    mesh_buf *tx;               /* scratch buffer for building polls; transports may share it */
     const client_url *url;      /* copied */
-    const char *local;          /* address to connect from; NULL: any; copied */
-    void (*changed)(void *arg); /* something came or ended: take a turn, but not within this call */
+    const char *local;          /* source address, or NULL for any; copied */
+    void (*changed)(void *arg); /* requests a turn, which must not run inside this call */
     void *arg;
 } client_transport_conf;
 
 client_transport *client_transport_new(const client_transport_conf *conf);
-void client_transport_destroy(client_transport **t_p); /* hangs up; the session is not told */
+void client_transport_destroy(client_transport **t_p); /* disconnects without notifying the session */
 const client_wire_handler *client_transport_handler(void);
 
-/* What client_session_want says. Both tell the session. */
+/* Carry out the result of client_session_want, and notify the session. */
 void client_transport_connect(client_transport *t, mesh_ms now);
 void client_transport_close(client_transport *t, mesh_ms now);
-/* Send what the session has to say. Returns when to take the next turn at the latest. */
+/* Sends the session's pending output. Returns the latest time for the next call. */
 mesh_ms client_transport_turn(client_transport *t, mesh_ms now);
-/* Is a WebSocket's handshake under way, on which the session waits? */
+/* Checks whether the session is waiting for a WebSocket handshake. */
 bool client_transport_is_connecting(const client_transport *t);
 
 #endif

@@ -1,4 +1,4 @@
-/* Reads the address of an edge from a ws:// URL. Called by programs before client_socket_open. */
+/* Parses ws:// and wss:// URLs. */
 #include "client/url.h"
 
 #include <stdio.h>

@@ -1,4 +1,4 @@
-/* client/url.h: where an edge is. */
+/* The URL of an edge. */
 #ifndef CLIENT_URL_H
 #define CLIENT_URL_H
 
@@ -10,15 +10,15 @@ typedef struct client_url {
     char host[128];
     int port;
     char path[128];
-    bool tls; /* wss: the certificate must be good for host */
+    bool tls; /* wss://; the certificate must be valid for `host` */
 } client_url;
 
-/* ws://host[:port][/path] or wss://...; the path defaults to /v1/ws, the port to 80 or 443.
- * Errors: MESH_MALFORMED. */
+/* Parses ws://host[:port][/path] or wss://host[:port][/path]. The path defaults to /v1/ws, and the port to 80 or 443.
+ * Returns MESH_MALFORMED if the URL is invalid. */
 MESH_MUST mesh_err client_url_parse(const char *text, client_url *out);
 
-/* Where the same edge takes polls: /ws at the end of the path becomes /poll. False: it has no such end, and out is
- * unchanged. */
+/* Derives the long-polling URL by replacing a trailing /ws with /poll. Returns false and leaves *out unchanged if the
+ * path does not end in /ws. */
 bool client_url_poll(const client_url *url, client_url *out);
 
 #endif

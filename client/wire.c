@@ -1,12 +1,12 @@
-/* Connects to edges by libwebsockets. Called by client/transport.c; what comes goes back to it by the handler.
+/* Connects to edges with libwebsockets. The callback sequences are:
+ * - WebSocket: ESTABLISHED, message fragments (client/partial.c), CLOSED.
+ * - HTTP without TLS, on a raw connection: WRITEABLE for the request (client/ask.c), RX for the response
+ *   (client/http_response.c), CLOSE.
+ * - HTTP with TLS: libwebsockets writes the head and parses the response, until COMPLETED.
+ * A connection ends with the first of a CLOSE, CONNECTION_ERROR, or the destruction of its wsi.
  *
- * A WebSocket: ESTABLISHED, then messages in pieces (client/partial.c), then CLOSED. Requests without TLS go over a
- * connection that is raw to libwebsockets: WRITEABLE for the request (client/ask.c), RX for the pieces of the answer
- * (client/http_response.c), CLOSE. With TLS libwebsockets writes the head and reads the answer, until COMPLETED. The
- * end is told by a CLOSE, by CONNECTION_ERROR or by the destruction of the wsi, whichever comes first.
- *
- * libwebsockets knows the wire by the opaque data of its wsi. Who lets go of a wsi sets that to NULL: all that the wsi
- * tells afterwards is passed over. */
+ * The opaque data of a wsi points to its wire. It is set to NULL when the wsi is released, and later callbacks are
+ * ignored. */
 #include "client/wire.h"
 
 #include <libwebsockets.h>
@@ -21,23 +21,23 @@
 #include "mesh/lws.h"
 #include "mesh/num.h"
 
-#define GUEST_FILES 16 /* of one session and its connections, whatever their numbers */
-#define PIECE 16384    /* bytes of a body, or a whole head */
+#define GUEST_FILES 16 /* descriptors for a single embedded session, of any numeric value */
+#define PIECE 16384    /* size of a body chunk, and maximum size of a head */
 #define PROTOCOL "parley.v1.protobuf"
 
 struct client_wire {
     client_wires *wires;
     void *arg;
     struct lws *wsi;
-    bool opening; /* lws_client_connect_via_info has not returned: its caller tells of a failure */
+    bool opening; /* inside lws_client_connect_via_info, whose caller reports failures */
     bool through;
     bool pings;
     client_wire_closing closing;
-    mesh_buf in;      /* pieces of a message */
-    bool is_http;     /* the rest is for requests */
-    bool waits;       /* for an answer */
-    mesh_buf request; /* what is left to be sent of it, behind LWS_PRE bytes; empty: nothing */
-    char *token;      /* only with TLS: libwebsockets makes the request's head */
+    mesh_buf in;      /* fragments of the current message */
+    bool is_http;     /* the remaining fields are for HTTP */
+    bool waits;       /* a response is pending */
+    mesh_buf request; /* LWS_PRE bytes of padding, then the unsent data; empty if none */
+    char *token;      /* set only with TLS, where libwebsockets builds the head */
     client_http_response answer;
 };
 
@@ -48,7 +48,7 @@ struct client_wires {
     mesh_buf tx;
 };
 
-/* ---- the end of a connection ---- */
+/* ---- closing ---- */
 
 static void detach(client_wire *wire)
 {
@@ -109,7 +109,7 @@ static mesh_err dial(client_wire *wire, const client_url *url, const char *local
     info.pwsi = &wire->wsi;
     if (wire->token) {
         info.method = "POST";
-        info.ssl_connection |= LCCSCF_HTTP_NO_FOLLOW_REDIRECT; /* the token is for this host alone */
+        info.ssl_connection |= LCCSCF_HTTP_NO_FOLLOW_REDIRECT; /* never send the token to another host */
     } else if (wire->is_http) {
         info.method = "RAW";
     } else {
@@ -118,7 +118,7 @@ static mesh_err dial(client_wire *wire, const client_url *url, const char *local
     wire->opening = true;
     struct lws *wsi = lws_client_connect_via_info(&info);
     wire->opening = false;
-    if (!wsi || !wire->wsi) { /* a callback has let go of it */
+    if (!wsi || !wire->wsi) { /* failed, or released by a callback */
         wire->wsi = NULL;
         destroy(wire);
         return MESH_IO;
@@ -235,12 +235,13 @@ static int send_request(client_wire *wire)
         return 0;
     }
     int n = (int)(out->size - LWS_PRE);
-    bool sent = lws_write(wire->wsi, out->data + LWS_PRE, (size_t)n, LWS_WRITE_RAW) >= n; /* or kept for later */
+    /* lws buffers any remainder */
+    bool sent = lws_write(wire->wsi, out->data + LWS_PRE, (size_t)n, LWS_WRITE_RAW) >= n;
     mesh_buf_fini(out);
     return sent ? 0 : -1;
 }
 
-/* The owner may drop the wire meanwhile. */
+/* Passes the response to the handler, which may drop the wire. */
 static int on_answer(client_wire *wire)
 {
     client_http_response answer = wire->answer;
@@ -255,7 +256,7 @@ static int on_answer(client_wire *wire)
 static int on_piece(client_wire *wire, mesh_slice piece)
 {
     if (!wire->waits) {
-        return -1; /* nobody has asked */
+        return -1; /* unsolicited data */
     }
     mesh_err err = client_http_response_take(&wire->answer, piece);
     if (err == MESH_OK) {
@@ -275,14 +276,14 @@ static void on_hung_up(client_wire *wire)
     }
 }
 
-/* ---- requests by TLS, which libwebsockets' HTTP client makes: one for each connection ---- */
+/* ---- HTTPS requests, one per connection, with the libwebsockets HTTP client ---- */
 
 static bool add(struct lws *wsi, enum lws_token_indexes name, const char *value, uint8_t **at, uint8_t *end)
 {
     return lws_add_http_header_by_token(wsi, name, (const uint8_t *)value, (int)strlen(value), at, end) == 0;
 }
 
-/* at: points to the end of the head so far, with room for size bytes. */
+/* Appends the request headers at *at, where `size` bytes are free. */
 static int add_headers(client_wire *wire, uint8_t **at, size_t size)
 {
     char length[24], bearer[CLIENT_ASK_TOKEN_MAX + 8];
@@ -310,7 +311,7 @@ static int send_body(client_wire *wire)
     if (lws_write(wire->wsi, out->data + LWS_PRE, n, n == left ? LWS_WRITE_HTTP_FINAL : LWS_WRITE_HTTP) < (int)n) {
         return -1;
     }
-    mesh_buf_shift(out, n); /* what was sent is the room before the next piece */
+    mesh_buf_shift(out, n); /* the sent bytes become the LWS_PRE padding of the next chunk */
     lws_client_http_body_pending(wire->wsi, n < left);
     lws_callback_on_writable(wire->wsi);
     return 0;
@@ -329,7 +330,7 @@ static int read_body(struct lws *wsi)
     char piece[LWS_PRE + PIECE];
     char *at = piece + LWS_PRE;
     int n = PIECE;
-    return lws_http_client_read(wsi, &at, &n) < 0 ? -1 : 0; /* goes on with RECEIVE_CLIENT_HTTP_READ */
+    return lws_http_client_read(wsi, &at, &n) < 0 ? -1 : 0; /* continues in RECEIVE_CLIENT_HTTP_READ */
 }
 
 static int on_body(client_wire *wire, mesh_slice piece)
@@ -343,7 +344,7 @@ static int on_body(client_wire *wire, mesh_slice piece)
 
 /* ---- libwebsockets ---- */
 
-/* Does somebody talk on a connection that was dropped? Then it ends at once. */
+/* Checks whether a callback shows activity on a connection. A dropped connection is closed at once in that case. */
 static bool is_alive(enum lws_callback_reasons reason)
 {
     return reason == LWS_CALLBACK_CLIENT_ESTABLISHED || reason == LWS_CALLBACK_CLIENT_RECEIVE ||
@@ -372,7 +373,7 @@ static int on_lws(struct lws *wsi, enum lws_callback_reasons reason, void *user,
         return 0;
     case LWS_CALLBACK_CLIENT_WRITEABLE:
         return on_writable(wire);
-    case LWS_CALLBACK_ESTABLISHED_CLIENT_HTTP: /* whatever answers the upgrade */
+    case LWS_CALLBACK_ESTABLISHED_CLIENT_HTTP: /* any HTTP response, including one to an upgrade */
         on_status(wire);
         return 0;
     case LWS_CALLBACK_CLIENT_HTTP_WRITEABLE:
@@ -384,7 +385,7 @@ static int on_lws(struct lws *wsi, enum lws_callback_reasons reason, void *user,
     case LWS_CALLBACK_COMPLETED_CLIENT_HTTP:
         return on_answer(wire);
     case LWS_CALLBACK_RAW_ADOPT:
-    case LWS_CALLBACK_RAW_CONNECTED: /* later releases */
+    case LWS_CALLBACK_RAW_CONNECTED: /* newer libwebsockets releases */
         wire->through = true;
         lws_callback_on_writable(wsi);
         return 0;
@@ -392,11 +393,11 @@ static int on_lws(struct lws *wsi, enum lws_callback_reasons reason, void *user,
         return send_request(wire);
     case LWS_CALLBACK_RAW_RX:
         return on_piece(wire, (mesh_slice){ in, size });
-    case LWS_CALLBACK_OPENSSL_PERFORM_SERVER_CERT_VERIFICATION: /* size: is the certificate good? user: the context */
+    case LWS_CALLBACK_OPENSSL_PERFORM_SERVER_CERT_VERIFICATION: /* size: nonzero if valid; user: X509_STORE_CTX */
         if (size == 0) {
             wire->closing.refused = client_tls_reason(user);
         }
-        return 0; /* it stays as it is */
+        return 0; /* keep OpenSSL's result */
     case LWS_CALLBACK_WS_PEER_INITIATED_CLOSE:
         if (size >= 2) {
             const uint8_t *p = in;
@@ -418,7 +419,7 @@ static int on_lws(struct lws *wsi, enum lws_callback_reasons reason, void *user,
 static void on_log(int level, const char *line)
 {
     (void)level;
-    if (!strstr(line, "SSL error")) { /* the session tells it */
+    if (!strstr(line, "SSL error")) { /* the session reports TLS errors itself */
         fputs(line, stderr);
     }
 }
@@ -426,7 +427,7 @@ static void on_log(int level, const char *line)
 static void on_signal(void *handle, int signum)
 {
     (void)handle;
-    (void)signum; /* mesh/loop.h handles signals; without this callback libwebsockets would stop at SIGTERM by itself */
+    (void)signum; /* mesh/loop.h handles signals; without this callback, libwebsockets would stop on SIGTERM */
 }
 
 mesh_err client_wires_new(uv_loop_t *loop, unsigned files, const client_wire_handler *handler, client_wires **wires_p)
@@ -451,7 +452,7 @@ mesh_err client_wires_new(uv_loop_t *loop, unsigned files, const client_wire_han
     info.timeout_secs = CLIENT_WIRE_LIMIT_S;
     info.retry_and_idle_policy = &no_idle_checks;
     info.fd_limit_per_thread = files > 0 ? 0 : GUEST_FILES;
-    info.pt_serv_buf_size = PIECE; /* has the head of a request, with its token */
+    info.pt_serv_buf_size = PIECE; /* must fit a request head, including the token */
     info.provided_client_ssl_ctx = wires->tls = client_tls_new();
     if (mesh_lws_open(&wires->lws, loop, &info) != MESH_OK) {
         client_tls_destroy(&wires->tls);
@@ -470,7 +471,7 @@ void client_wires_destroy(client_wires **wires_p)
     }
     mesh_lws_close(&wires->lws);
     client_tls_destroy(&wires->tls);
-    lws_set_log_level(0, NULL); /* it is the process's, and an edge may run in it */
+    lws_set_log_level(0, NULL); /* the setting is process-wide, and an edge may run in this process */
     mesh_buf_fini(&wires->tx);
     free(wires);
     *wires_p = NULL;
