@@ -1,4 +1,4 @@
-/* The place in the inbox as a text. Called by parley.c after each event that the program is done with. */
+/* The text format of the cursor: era, inbox_seq, state_seq and hello number, in fixed-width fields. */
 #include "libparley/cursor.h"
 
 #include <errno.h>
@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define ATTEMPT_MAX ((1ull << 53) - 1) /* of a hello, as the server takes it */
+#define ATTEMPT_MAX ((1ull << 53) - 1) /* largest hello number that the server accepts */
 
 void libparley_cursor_print(const libparley_cursor *place, char out[LIBPARLEY_CURSOR_SIZE])
 {

@@ -1,4 +1,4 @@
-/* libparley/cursor.h: up to where a device has its inbox, and the number of its last hello, as a text and in a file. */
+/* Serializes a device's inbox position and last hello number, as text and in the state file. */
 #ifndef LIBPARLEY_CURSOR_H
 #define LIBPARLEY_CURSOR_H
 
@@ -6,7 +6,7 @@
 
 #include "client/session.h"
 
-#define LIBPARLEY_CURSOR_SIZE 81 /* with its NUL; always as long, so that one write replaces the one before */
+#define LIBPARLEY_CURSOR_SIZE 81 /* includes the NUL; fixed, so that each write replaces the previous one */
 
 typedef struct libparley_cursor {
     client_cursor cursor;
@@ -14,11 +14,12 @@ typedef struct libparley_cursor {
 } libparley_cursor;
 
 void libparley_cursor_print(const libparley_cursor *place, char out[LIBPARLEY_CURSOR_SIZE]);
-bool libparley_cursor_parse(const char *text, libparley_cursor *out); /* false: it is none; out is unchanged */
+/* Returns false and leaves *out unchanged if the text is not a cursor. */
+bool libparley_cursor_parse(const char *text, libparley_cursor *out);
 
-/* Open or make the file, and read what it has; an empty one leaves out unchanged. Returns the fd, or -1 with errno;
- * errno 0: it is no such file. */
+/* Opens or creates the state file and reads its cursor. An empty file leaves *out unchanged. Returns the descriptor, or
+ * -1 with errno set; errno is 0 if the file is not a state file. */
 int libparley_cursor_open(const char *path, libparley_cursor *out);
-bool libparley_cursor_write(int fd, const libparley_cursor *place); /* false: errno says why */
+bool libparley_cursor_write(int fd, const libparley_cursor *place); /* false sets errno */
 
 #endif

@@ -1,4 +1,4 @@
-/* Makes parley_events of frames. Called by parley.c when the program asks for the next event. */
+/* Converts protocol frames into parley_event structs. */
 #include "libparley/event.h"
 
 #include <string.h>

@@ -1,14 +1,14 @@
-# libparley for C programs: build/MODE/libparley/libparley.so.N and libparley.a, with the symbols of libparley/parley.h and no others.
-# `make install` installs them; client/, mesh/ and the protocol are inside.
+# Builds the shared and static libparley, which export only the symbols of libparley/parley.h.
+# Both include the code they need from client/, mesh/ and proto/. `make install` installs them.
 LIBPARLEY_VERSION := $(shell sed -n 's/.*define MESH_VERSION "\(.*\)".*/\1/p' mesh/version.h)
-# Raise it when programs that were linked before would not run with the new library.
+# Increment when a change breaks programs that were linked against an earlier version.
 LIBPARLEY_ABI := 0
 LIBPARLEY_SO := libparley.so.$(LIBPARLEY_ABI)
 LIBPARLEY_PKGS := libwebsockets libuv libprotobuf-c libsodium openssl
 LIBPARLEY_C := $(wildcard libparley/*.c) $(filter-out client/probe.c,$(wildcard client/*.c)) \
     $(patsubst %,mesh/%.c,alloc arena buf clock err id lws rand table utf8 wire)
 LIBPARLEY_O := $(LIBPARLEY_C:%.c=$(B)/pic/%.o) $(B)/pic/proto/client.pb-c.o $(B)/pic/proto/mesh.pb-c.o
-# What reads HTTP: a library, or sources that become part of this one (see LLHTTP in Makefile)
+# The HTTP parser is either linked as a library or compiled in (see LLHTTP in the Makefile).
 LIBPARLEY_O += $(LLHTTP:/usr/share/llhttp/%.c=$(B)/pic/llhttp/%.o)
 LIBPARLEY_LIBS := $(if $(LLHTTP),,-lllhttp)
 PIC := $(filter-out -fPIE,$(HARDEN)) -fPIC
@@ -27,7 +27,7 @@ $(B)/pic/%.o: %.c | $(PROTO_H)
 	@mkdir -p $(@D)
 	$(CC) $(CPPFLAGS) $(CFLAGS_$(MODE)) $(PIC) $(WARN) -MMD -MP -c -o $@ $<
 
-# One object without inner symbols: nothing in it can clash with a program's own names, in the static library neither.
+# Merge into one object and hide the internal symbols, so that even the static library cannot clash with a program's names.
 $(B)/libparley/parley.o: $(LIBPARLEY_O)
 	@mkdir -p $(@D)
 	$(CC) -r -nostdlib -o $@ $^
@@ -53,7 +53,7 @@ install-lib: libparley
 	    > $(DESTDIR)$(LIBDIR)/pkgconfig/libparley.pc
 	install -D -m 0644 proto/client.proto $(DESTDIR)$(PREFIX)/share/parley/client.proto
 	install -D -m 0644 libparley/libparley.3 $(DESTDIR)$(PREFIX)/share/man/man3/libparley.3
-	case '$(DESTDIR)$(PREFIX)' in /usr | /usr/local) ldconfig ;; esac # programs find a new library only then
+	case '$(DESTDIR)$(PREFIX)' in /usr | /usr/local) ldconfig ;; esac # refresh the dynamic linker's cache
 
 , := ,
 .PHONY: libparley install-lib

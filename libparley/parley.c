@@ -1,10 +1,10 @@
-/* A handle of parley.h: a session with a loop of its own, and the queue from which the program takes events.
+/* The libparley handle: a client session, its own event loop, and the event queue.
  *
- * The way through: parley_next runs the loop; client/session.c calls the handler below for what comes; the handler
- * packs it into the queue, and parley_next takes it from there.
+ * parley_next runs the loop. The session callbacks pack incoming events into the queue, and parley_next returns them
+ * one by one.
  *
- * The loop runs only when the queue is empty, that is when the program is done with everything. So the acks that the
- * session sends in its turn (ack_in_turn) never speak of a message that the program has not had. */
+ * The loop runs only when the queue is empty, that is, when the program has handled every event. Since the session
+ * sends acks only from its turn (ack_in_turn), it never acknowledges a message that the program has not seen. */
 #include "libparley/parley_priv.h"
 
 #include <assert.h>
@@ -20,7 +20,7 @@
 #include "mesh/rand.h"
 #include "mesh/version.h"
 
-#define ROUNDS_MAX 16 /* of the loop, in a call that must not wait */
+#define ROUNDS_MAX 16 /* maximum loop iterations in a non-blocking call */
 
 void libparley_error(parley *p, const char *format, ...)
 {
@@ -62,7 +62,7 @@ static void put(parley *p, parley_type type, const Client__Event *event)
     libparley_put(p, item);
 }
 
-/* What the server has not said. */
+/* Queues an event that the library generates itself. */
 static void put_own(parley *p, parley_type type, uint32_t code, const char *why)
 {
     libparley_error(p, "%s", why);
@@ -83,14 +83,14 @@ static void put_own(parley *p, parley_type type, uint32_t code, const char *why)
         put(p, 0, &event);                                                                                             \
     } while (0)
 
-/* ---- what the session tells ---- */
+/* ---- session callbacks ---- */
 
 static void save(parley *p);
 
 static void on_state(void *arg, client_state state)
 {
     parley *p = arg;
-    if (state == CLIENT_HELLO) { /* of two connections of a device the server keeps the one with the higher number */
+    if (state == CLIENT_HELLO) { /* save the hello number: the server keeps the connection with the higher one */
         p->place.attempt = p->kept.attempt = client_session_attempt(p->session);
         save(p);
     }
@@ -109,7 +109,7 @@ static void on_state(void *arg, client_state state)
 static void on_welcome(void *arg, const Client__Welcome *welcome)
 {
     parley *p = arg;
-    bool news = !p->online; /* otherwise another connection has taken over */
+    bool news = !p->online; /* false if one connection has replaced another without an outage */
     p->offline = false;
     p->online = true;
     snprintf(p->user, sizeof p->user, "%s", welcome->user);
@@ -182,13 +182,13 @@ static bool read_options(parley *p, const parley_options *o, client_url *url)
 {
     const char *wrong = NULL;
     if (!o->url || client_url_parse(o->url, url) != MESH_OK) {
-        wrong = "url is not ws://HOST[:PORT] or wss://HOST[:PORT]";
+        wrong = "url must be ws://HOST[:PORT] or wss://HOST[:PORT]";
     } else if (!o->token || !o->token[0]) {
         wrong = "token is missing";
     } else if (o->device && !mesh_id_valid(o->device)) {
-        wrong = "device is not 1 to 64 of A-Z a-z 0-9 _ . : -";
+        wrong = "device must be 1 to 64 characters from A-Z a-z 0-9 _ . : -";
     } else if (o->cursor && !libparley_cursor_parse(o->cursor, &p->place)) {
-        wrong = "cursor is none that parley_cursor has made";
+        wrong = "cursor is not a value returned by parley_cursor";
     }
     if (wrong) {
         put_own(p, PARLEY_ENDED, 0, wrong);
@@ -198,7 +198,7 @@ static bool read_options(parley *p, const parley_options *o, client_url *url)
         p->state_fd = libparley_cursor_open(o->state, &p->place);
         if (p->state_fd < 0 || !libparley_pending_load(p)) {
             char why[LIBPARLEY_ERROR_SIZE];
-            snprintf(why, sizeof why, "%s: %s", o->state, errno ? strerror(errno) : "this is no state file");
+            snprintf(why, sizeof why, "%s: %s", o->state, errno ? strerror(errno) : "not a valid state file");
             put_own(p, PARLEY_ENDED, 0, why);
             return false;
         }
@@ -210,7 +210,7 @@ static void connect_to(parley *p, const parley_options *o, const client_url *url
 {
     static const char *const features[] = { "edits", "state", "requests", NULL };
     if (client_socket_new(&p->loop, 0, &p->socket) != MESH_OK) {
-        put_own(p, PARLEY_ENDED, 0, "libwebsockets does not start: is its plugin for libuv installed?");
+        put_own(p, PARLEY_ENDED, 0, "cannot initialize libwebsockets; check that its libuv plugin is installed");
         return;
     }
     uint64_t wall = (uint64_t)mesh_clock_now().wall;
@@ -281,8 +281,8 @@ void parley_close(parley *p)
 
 /* ---- events ---- */
 
-/* Keep the place. If that is not possible, the next start would miss nothing, but get much again: so this is the end.
- */
+/* Writes the position to the state file. keep() treats a failure as fatal: the next start would miss nothing, but would
+ * receive many duplicates. */
 static void save(parley *p)
 {
     char now[LIBPARLEY_CURSOR_SIZE];
@@ -295,7 +295,7 @@ static void save(parley *p)
 
 static void on_late(uv_timer_t *timer);
 
-/* Keep what the program is done with, and let the server know. */
+/* Saves the position of the handled events and lets the session acknowledge them. */
 static void keep(parley *p)
 {
     if (p->session) {
@@ -309,7 +309,7 @@ static void keep(parley *p)
     save(p);
     if (p->state_errno != 0 && p->session) {
         char why[LIBPARLEY_ERROR_SIZE];
-        snprintf(why, sizeof why, "the state file cannot be written: %s", strerror(p->state_errno));
+        snprintf(why, sizeof why, "cannot write the state file: %s", strerror(p->state_errno));
         p->session = NULL;
         client_conn_close(&p->conn);
         put_own(p, PARLEY_ENDED, 0, why);
@@ -321,7 +321,7 @@ static void on_late(uv_timer_t *timer)
     keep(timer->data);
 }
 
-/* The program is done with the last event; if that was all, with everything that the session has had. */
+/* Marks the last event as handled. If the queue is empty, the position advances to the session's cursor. */
 static void settle(parley *p)
 {
     if (p->session) {
@@ -332,7 +332,7 @@ static void settle(parley *p)
     drop_current(p);
 }
 
-/* Event number `given` of the current item; NULL: it has no more. */
+/* Returns the next event of the current item, or NULL if it has no more. */
 static const parley_event *give(parley *p)
 {
     if (!p->current || p->given == libparley_event_count(p->unpacked)) {
@@ -361,7 +361,7 @@ static const parley_event *take(parley *p)
     mesh_arena_reset(p->arena);
     mesh_err err =
         mesh_wire_unpack(&client__event__descriptor, (mesh_slice){ item->frame, item->size }, p->arena, &event);
-    assert(err == MESH_OK); /* packed here, from what was unpacked with the same checks */
+    assert(err == MESH_OK); /* this library packed it from an event that passed the same checks */
     p->unpacked = (Client__Event *)event;
     if (p->session && p->unpacked->body_case == CLIENT__EVENT__BODY_MESSAGE) {
         char about[128];
@@ -386,7 +386,7 @@ static void on_limit(uv_timer_t *limit)
 static void run(parley *p, int timeout_ms)
 {
     if (timeout_ms == 0) {
-        /* one round may leave work for the next, which no fd announces */
+        /* One iteration may leave work for the next without making a descriptor readable. */
         for (int i = 0; i < ROUNDS_MAX && !p->head && !p->woken; i++) {
             uv_run(&p->loop, UV_RUN_NOWAIT);
             if (uv_backend_timeout(&p->loop) != 0) {
@@ -442,7 +442,7 @@ int parley_timeout(parley *p)
     return uv_backend_timeout(&p->loop);
 }
 
-/* ---- what is known ---- */
+/* ---- accessors ---- */
 
 const char *parley_error(const parley *p)
 {

@@ -1,4 +1,4 @@
-/* parley.h: take part in the chats of a parley cluster, from a C program.
+/* libparley: the C client library for the parley chat server.
  *
  *     parley *p = parley_open(&(parley_options){ .url = "wss://chat.example.com", .token = token });
  *     const parley_event *e;
@@ -10,18 +10,18 @@
  *     fprintf(stderr, "%s\n", parley_error(p));
  *     parley_close(p);
  *
- * One handle is one device of one user. It connects by itself, and again after every failure; requests that had no
- * answer are sent again, and the server does each of them once. Everything that happens comes out of parley_next, one
- * event at a time: messages, answers, and what became of the connection.
+ * A handle represents one device of one user. It connects and reconnects automatically and retries pending requests;
+ * the server executes each request only once. parley_next returns all events, one at a time: messages, responses and
+ * connection changes.
  *
- * Memory. You own the handle and nothing else. An event and its strings are valid until the next parley_next or
- * parley_close. What you pass in is copied.
+ * Memory. You own only the handle. An event and its strings are valid until the next call to parley_next or
+ * parley_close. All arguments are copied.
  *
- * Threads. A handle belongs to one thread at a time; only parley_wake may be called from any, and from a signal
- * handler. Different handles do not know of each other.
+ * Threads. Only one thread at a time may use a handle, except that parley_wake is safe in any thread and in signal
+ * handlers. Handles are independent of each other.
  *
- * The process. SIGPIPE is ignored from the first parley_open on. Finding the address of a host blocks. When there is no
- * memory the process is aborted.
+ * Effects on the process. SIGPIPE is ignored after the first parley_open. DNS lookups block. The library aborts if it
+ * runs out of memory.
  *
  * Link with `pkg-config --cflags --libs libparley`. See libparley(3). */
 #ifndef PARLEY_H
@@ -35,144 +35,151 @@
 extern "C" {
 #endif
 
-#define PARLEY_TEXT_MAX 100000  /* characters (code points) of a message */
-#define PARLEY_WAITING_MAX 8192 /* requests without an answer; more are refused */
+#define PARLEY_TEXT_MAX 100000  /* maximum message length, in Unicode code points */
+#define PARLEY_WAITING_MAX 8192 /* maximum pending requests; further ones are rejected */
 
 typedef struct parley parley;
 
-/* ---- what happens ---- */
+/* ---- event types ---- */
 
 typedef enum parley_type {
-    /* The connection. It comes back by itself, except after PARLEY_ENDED. */
-    PARLEY_ONLINE = 1,  /* user, user_name: who you are */
-    PARLEY_OFFLINE = 2, /* text: why. Comes once, however many tries fail */
-    PARLEY_ENDED = 3,   /* for good. text, code: why. Only parley_set_token can help, if the token was refused */
+    /* Connection changes. The library reconnects automatically, except after PARLEY_ENDED. */
+    PARLEY_ONLINE = 1,  /* connected; user and user_name identify you */
+    PARLEY_OFFLINE = 2, /* text is the reason; reported once, however many retries fail */
+    PARLEY_ENDED = 3,   /* final; text and code are the reason. If the token was rejected, call parley_set_token */
 
-    /* What happens in your chats, each once and in order. chat, seq, user and time_ms are set. */
-    PARLEY_MESSAGE = 10, /* text ("": deleted meanwhile, or only files); ref: the message that it answers */
-    PARLEY_EDITED = 11,  /* ref has a new text */
-    PARLEY_DELETED = 12, /* ref */
-    PARLEY_REACTED = 13, /* to ref, with text; off: taken back */
-    PARLEY_PINNED = 14,  /* ref; off: not any more */
-    PARLEY_CREATED = 15, /* a group called text, with people */
-    PARLEY_ADDED = 16,   /* people; text: the group's name */
-    PARLEY_REMOVED = 17, /* people */
-    PARLEY_LEFT = 18,    /* people */
-    PARLEY_RENAMED = 19, /* text */
-    PARLEY_RULED = 20,   /* somebody's role, or what roles may do; see frame */
+    /* Chat events, each delivered once and in order. They set chat, seq, user and time_ms. */
+    PARLEY_MESSAGE = 10, /* text ("" if since deleted or only attachments); `ref` is the message it replies to */
+    PARLEY_EDITED = 11,  /* message `ref` was changed to text */
+    PARLEY_DELETED = 12, /* message `ref` was deleted */
+    PARLEY_REACTED = 13, /* the reaction text was added to message `ref`, or removed if `off` is set */
+    PARLEY_PINNED = 14,  /* message `ref` was pinned, or unpinned if `off` is set */
+    PARLEY_CREATED = 15, /* a group was created; text is its name, `people` its members */
+    PARLEY_ADDED = 16,   /* `people` were added; text is the group's name */
+    PARLEY_REMOVED = 17, /* `people` were removed */
+    PARLEY_LEFT = 18,    /* `people` left */
+    PARLEY_RENAMED = 19, /* text is the new name */
+    PARLEY_RULED = 20,   /* a member's role or the permissions of roles changed; see `frame` */
 
-    /* The answer to a request: exactly one of these two, with the number that the call returned. */
-    PARLEY_DONE = 30,    /* of a message: it is on disk, in chat as seq. more: there are more chats or messages */
-    PARLEY_REFUSED = 31, /* text, code: why. The same again would be refused again, or until the time that text names */
+    /* Responses. Each request gets exactly one of these, with its ID in `request`. */
+    PARLEY_DONE = 30,    /* success; a sent message is stored as `seq` of `chat`; `more` means another page exists */
+    PARLEY_REFUSED = 31, /* text and code are the reason; a retry would fail, at least until any time given in text */
 
-    /* What parley_chats and parley_history asked for, before their PARLEY_DONE. */
-    PARLEY_CHAT = 40, /* chat; text: its name; user, user_name: the other one of a direct chat; seq: its last message */
-    PARLEY_PAST = 41, /* like a message; past: one of PARLEY_MESSAGE … PARLEY_RULED */
+    /* Results of parley_chats and parley_history, delivered before their PARLEY_DONE. */
+    PARLEY_CHAT = 40, /* chat; text is its name, seq its last message; user and user_name are a direct chat's peer */
+    PARLEY_PAST = 41, /* a history entry; `past` is its type, from PARLEY_MESSAGE to PARLEY_RULED */
 
-    /* There is no going on from the last place: the device is new, or was away for more than 30 days. The chats as they
-     * are follow as PARLEY_CHAT with request 0; what was written meanwhile is in parley_history. */
+    /* The device cannot resume from its last position, because it is new or was offline for more than 30 days. The
+     * current chats follow as PARLEY_CHAT events with request 0. Use parley_history to fetch missed messages. */
     PARLEY_RESYNC = 50,
-    PARLEY_TYPING = 51, /* people, who are typing in chat; "": nobody any more. After parley_typing */
-    PARLEY_OTHER = 60   /* anything else of the protocol: see frame */
-} parley_type;          /* later versions may have more: ignore what you do not know */
+    PARLEY_TYPING = 51, /* `people` are typing in chat ("" if none); sent only after you call parley_typing */
+    PARLEY_OTHER = 60   /* any other protocol event; see `frame` */
+} parley_type;          /* later versions may add types; ignore unknown ones */
 
-/* Strings are never NULL; what an event does not have is "" or 0. Later versions add members at the end. */
+/* An event. Strings are never NULL; fields that do not apply are "" or 0. Later versions may append fields. */
 typedef struct parley_event {
     parley_type type;
     parley_type past;
-    uint64_t request; /* the number of the request that is answered; 0: none */
+    uint64_t request; /* ID of the request that this event responds to; 0 if none */
     const char *chat;
-    uint64_t seq;     /* the number of the message in its chat: 1, 2, 3 … */
-    uint64_t ref;     /* the number of another message that this one is about */
-    uint64_t time_ms; /* when it was stored: milliseconds since 1970 */
-    const char *user; /* who did it */
+    uint64_t seq;     /* sequence number of the message in its chat, starting at 1 */
+    uint64_t ref;     /* sequence number of the message that this event refers to */
+    uint64_t time_ms; /* when it was stored, in milliseconds since the Unix epoch */
+    const char *user; /* the sender or acting user */
     const char *user_name;
     const char *text;   /* UTF-8 */
-    const char *people; /* user ids with spaces between them */
-    uint64_t unread;    /* messages, in PARLEY_CHAT */
-    uint64_t place;     /* of a PARLEY_CHAT in the list: for parley_chats */
-    int code;           /* of an error: the page of the protocol lists them */
-    bool mine;          /* you did it, here or on another device */
+    const char *people; /* space-separated user IDs */
+    uint64_t unread;    /* PARLEY_CHAT: number of unread messages */
+    uint64_t place;     /* PARLEY_CHAT: pagination cursor for parley_chats */
+    int code;           /* error code; see docs/reference/errors.md */
+    bool mine;          /* caused by your user, on this or another device */
     bool off;
     bool more;
-    /* The event as it came: a packed client.Event of client.proto, which is installed in share/parley. */
+    /* The raw event: a packed client.Event. client.proto is installed in share/parley. */
     const void *frame;
     size_t frame_size;
-    bool to_me; /* a message of somebody else: in a direct chat, with a mention of you, or as an answer to you */
+    bool to_me; /* another user's message that is in a direct chat, mentions you or replies to you */
 } parley_event;
 
 /* ---- open and close ---- */
 
-typedef struct parley_options { /* all may be NULL but url and token */
-    const char *url;    /* ws://host[:port] or wss://host[:port]; with wss the certificate must be good for host */
-    const char *token;  /* says who you are; your backend makes it, or `parley token USER` */
-    const char *device; /* one live connection per device: of two programs with the same one the later stays
-                           ("libparley") */
-    const char *state; /* a file that keeps the place in the inbox, and messages whose answer has to wait long: the next
-                          start goes on there, and misses nothing */
-    const char *cursor;   /* the same for those who keep it themselves: what parley_cursor returned */
-    const char *software; /* for the operator's log */
+typedef struct parley_options { /* only url and token are required; the rest may be NULL */
+    const char *url;            /* ws://host[:port] or wss://host[:port]; wss verifies the certificate for host */
+    const char *token;          /* authentication token, issued by your backend or by `parley token USER` */
+    const char *device; /* device ID, default "libparley"; a new connection replaces the device's previous one */
+    /* Path of a state file, which lets the next start resume without missing messages. It stores the inbox position and
+     * any messages whose requests stay pending for a long time. */
+    const char *state;
+    const char *cursor;   /* alternative to `state`: a saved result of parley_cursor */
+    const char *software; /* program name for the server's log */
     const void *later[10];
 } parley_options;
 
-/* Never NULL. What is wrong with the options comes as PARLEY_ENDED, like any other failure. */
+/* Creates a handle. Never returns NULL: invalid options are reported as PARLEY_ENDED, like any other failure. */
 parley *parley_open(const parley_options *options);
-/* Drops what had no answer yet. With `state` the next start brings the messages again during which it was asked for;
- * without, wait for the answers first, if they matter. p may be NULL. */
+/* Closes the handle and discards pending requests. With `state`, the next start redelivers the messages that you were
+ * handling when you made those requests. Without it, first wait for the responses that matter. p may be NULL. */
 void parley_close(parley *p);
-/* In words, what went wrong last; "": nothing did. Valid until the next call with p. */
+/* Returns a description of the last error, or "" if there was none. It is valid until the next call with p. */
 const char *parley_error(const parley *p);
 
 /* ---- events ---- */
 
-/* The next event. Waits for it up to timeout_ms; 0: not at all, -1: without end.
- * NULL: there is none now, parley_wake was called, or the connection has ended for good and PARLEY_ENDED has come.
- * By asking for the next event you say that the last one is done with: it will not come again after a restart, once
- * the requests that you made until then have their answers. If it does come again and you make the same requests, in
- * their order, the server does none of them twice. */
+/* Returns the next event, waiting up to timeout_ms (0 does not wait, -1 waits indefinitely). Returns NULL on timeout,
+ * after parley_wake, or once PARLEY_ENDED has been delivered.
+ *
+ * Each call acknowledges the previous event. That event is not redelivered after a restart, provided that all requests
+ * made up to then have received their responses. If it is redelivered and you repeat the same requests in the same
+ * order, the server deduplicates them. */
 const parley_event *parley_next(parley *p, int timeout_ms);
-/* Make parley_next return NULL instead of waiting, now or when it is called next. For signal handlers and other
+/* Interrupts the current or next wait in parley_next, which then returns NULL. Safe in signal handlers and other
  * threads. */
 void parley_wake(parley *p);
 
-/* For a loop of your own: when fd is readable, or after timeout ms (-1: none), call parley_next(p, 0) until it returns
- * NULL. Ask for the timeout each time before you wait: requests change it. */
+/* Integration with your own event loop: when parley_fd is readable or parley_timeout milliseconds have passed (-1 means
+ * no timeout), call parley_next(p, 0) until it returns NULL. Requests change the timeout, so query it before every
+ * wait. */
 int parley_fd(const parley *p);
 int parley_timeout(parley *p);
 
 /* ---- requests ----
- * Each returns at once, with the number of the request, which its answer repeats. Those that concern one chat are
- * carried out in their order, also when there is no connection now. Those of other chats do not wait for them, so
- * answers may come in another order: before you close, wait for those that matter. 0: refused here, and parley_error
- * says why: an argument is wrong, PARLEY_WAITING_MAX are waiting, or it has ended. */
+ *
+ * Each function returns at once with a request ID, which appears in the response event. Requests are queued while
+ * offline. Requests for the same chat are executed in order, but different chats do not wait for each other, so
+ * responses may arrive out of order. Wait for the responses that matter before closing.
+ *
+ * The result is 0 if an argument is invalid, PARLEY_WAITING_MAX requests are pending, or the connection has ended
+ * permanently. parley_error gives the reason. */
 
 uint64_t parley_send(parley *p, const char *chat, const char *text);
-uint64_t parley_send_to(parley *p, const char *user, const char *text); /* the first message makes the chat */
+uint64_t parley_send_to(parley *p, const char *user, const char *text); /* creates the chat if needed */
 uint64_t parley_reply(parley *p, const char *chat, uint64_t seq, const char *text);
 uint64_t parley_edit(parley *p, const char *chat, uint64_t seq, const char *text);
 uint64_t parley_delete(parley *p, const char *chat, uint64_t seq); /* for everyone */
 uint64_t parley_react(parley *p, const char *chat, uint64_t seq, const char *reaction, bool off);
-uint64_t parley_read(parley *p, const char *chat, uint64_t seq); /* you have read everything up to there */
-/* Your chats, newest first, 50 at a time. before: `place` of the last one you have; 0: from the beginning. */
+uint64_t parley_read(parley *p, const char *chat, uint64_t seq); /* marks messages up to seq as read */
+/* Lists your chats, newest first, 50 per page. `before` is the `place` of the last chat received, or 0 for the first
+ * page. */
 uint64_t parley_chats(parley *p, uint64_t before);
-/* Up to 200 messages before seq, in their order; 0: the newest. */
+/* Fetches up to `limit` messages (at most 200) before sequence number `before`, oldest first. Pass 0 for the newest
+ * messages. */
 uint64_t parley_history(parley *p, const char *chat, uint64_t before, unsigned limit);
-/* Any request of the protocol: a packed client.Request of client.proto. Its id is set here, and its client_msg_id must
- * be your own. */
+/* Sends any protocol request, as a packed client.Request of client.proto. The library sets its `id`; you must set its
+ * client_msg_id. */
 uint64_t parley_request(parley *p, const void *frame, size_t size);
-size_t parley_waiting(const parley *p); /* requests without an answer */
+size_t parley_waiting(const parley *p); /* number of pending requests */
 
-/* Show that you are typing in chat, and be told who else is. Lasts 5 s. Has no answer, and is lost without a
- * connection. */
+/* Shows a typing indicator in the chat for 5 s, and subscribes to the typing indicators of its other members. It has no
+ * response and is discarded while offline. */
 void parley_typing(parley *p, const char *chat);
-/* The connection goes on with it, if it comes before the old one ends. After PARLEY_ENDED because of the token: connect
- * again. */
+/* Replaces the token. If the old token has not expired yet, the connection stays open. After a PARLEY_ENDED caused by
+ * the token, the library reconnects. */
 void parley_set_token(parley *p, const char *token);
-/* The place in the inbox behind the event that parley_next returned last. Store it together with what you made of the
- * event, and each event counts exactly once, whatever dies. Valid until the next call with p. */
+/* Returns the inbox position after the last event from parley_next. Store it atomically with the result of handling
+ * that event to get exactly-once processing across crashes. It is valid until the next call with p. */
 const char *parley_cursor(parley *p);
 
-const char *parley_version(void); /* of the library: "0.1.0" */
+const char *parley_version(void); /* library version, such as "0.1.0" */
 
 #ifdef __cplusplus
 }

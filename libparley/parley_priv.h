@@ -1,5 +1,4 @@
-/* libparley/parley_priv.h: the handle, shared by libparley/parley.c (connection and events) and libparley/requests.c.
- */
+/* The handle's state, private to libparley/. */
 #ifndef LIBPARLEY_PARLEY_PRIV_H
 #define LIBPARLEY_PARLEY_PRIV_H
 
@@ -14,50 +13,50 @@
 
 #define LIBPARLEY_ERROR_SIZE 256
 
-typedef struct libparley_item { /* an event that waits to be asked for */
+typedef struct libparley_item { /* a queued event */
     struct libparley_item *next;
     parley_type type;
-    libparley_cursor place; /* behind it */
-    uint64_t number;        /* of its line in the state file; 0: it came from the server */
+    libparley_cursor place; /* inbox position after this event */
+    uint64_t number;        /* its record number in the state file; 0 if it came from the server */
     size_t size;
     uint8_t frame[]; /* a packed Client__Event */
 } libparley_item;
 
 struct parley {
     uv_loop_t loop;
-    uv_timer_t limit; /* ends a wait */
+    uv_timer_t limit; /* timeout of parley_next */
     uv_async_t wake;
-    client_socket *socket; /* NULL: the options were wrong */
+    client_socket *socket; /* NULL if the options were invalid */
     client_conn *conn;
     client_session *session;
     libparley_item *head;
     libparley_item *tail;
-    libparley_item *current; /* whose events parley_next gives out */
-    Client__Event *unpacked; /* of current; borrows from arena */
-    size_t given;            /* of its events */
+    libparley_item *current; /* the item whose events parley_next is returning */
+    Client__Event *unpacked; /* the frame of `current`, allocated in `arena` */
+    size_t given;            /* number of its events already returned */
     mesh_arena *arena;
     parley_event event;
-    libparley_cursor place; /* behind what the program is done with or has now */
-    uint64_t asked;         /* the newest request when the program got the current event */
-    libparley_list owed;    /* `kept` waits for them; the oldest first */
-    libparley_list filed;   /* in the state file */
-    uint64_t filed_number;  /* of the newest line there */
-    uv_timer_t late_timer;  /* looks at the oldest of owed again */
-    libparley_cursor kept;  /* in the state file: behind what is done and answered */
-    int state_fd;           /* -1: none */
-    size_t state_end;       /* of its last line */
-    int state_errno;        /* the file could not be written */
+    libparley_cursor place; /* position after the last event returned to the program */
+    uint64_t asked;         /* newest request ID when the current event was returned */
+    libparley_list owed;    /* events with pending requests, oldest first; they hold back `kept` */
+    libparley_list filed;   /* messages saved in the state file */
+    uint64_t filed_number;  /* highest record number in the state file */
+    uv_timer_t late_timer;  /* rechecks the oldest event with pending requests */
+    libparley_cursor kept;  /* saved position: all earlier events and their requests are complete */
+    int state_fd;           /* -1 if there is no state file */
+    size_t state_end;       /* offset after the file's last line */
+    int state_errno;        /* errno of a failed write, or 0 */
     char saved[LIBPARLEY_CURSOR_SIZE];
     bool woken;
-    bool late;    /* limit has fired */
-    bool online;  /* there was a welcome, and no end of the connection since */
-    bool offline; /* PARLEY_OFFLINE was the last word on the connection */
+    bool late;    /* `limit` has fired */
+    bool online;  /* a welcome was received on the current connection */
+    bool offline; /* the last connection event was PARLEY_OFFLINE */
     char user[65];
     char cursor[LIBPARLEY_CURSOR_SIZE];
     char error[MESH_UTF8_MENDED(LIBPARLEY_ERROR_SIZE)]; /* always valid UTF-8 */
 };
 
-void libparley_put(parley *p, libparley_item *item); /* into the queue; taken */
+void libparley_put(parley *p, libparley_item *item); /* queues the item and takes ownership */
 void libparley_error(parley *p, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 #endif

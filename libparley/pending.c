@@ -1,5 +1,4 @@
-/* Keeps account of the messages whose requests have no answer yet. Called by libparley/parley.c whenever the program is
- * done with an event; what is settled moves `kept`, the place in the state file. */
+/* Tracks messages with pending requests, and advances the saved position (`kept`) as those requests complete. */
 #include "libparley/pending.h"
 
 #include <errno.h>
@@ -57,11 +56,11 @@ static void write_line(parley *p, const mesh_buf *line)
     }
 }
 
-/* False: there is no room for it. */
+/* Appends the message to the state file. Returns false if the file would exceed its size limit. */
 static bool write_message(parley *p, libparley_pending *owed)
 {
     mesh_buf line = { 0 };
-    size_t hex = 2 * owed->item->size + 1; /* with its NUL, which becomes the end of the line */
+    size_t hex = 2 * owed->item->size + 1; /* includes the NUL, which is replaced by the newline */
     mesh_buf_printf(&line, "+%llu ", (unsigned long long)++p->filed_number);
     sodium_bin2hex((char *)mesh_buf_grow(&line, hex), hex, owed->item->frame, owed->item->size);
     line.data[line.size - 1] = '\n';
@@ -69,7 +68,8 @@ static bool write_message(parley *p, libparley_pending *owed)
     if (room) {
         owed->number = p->filed_number;
         write_line(p, &line);
-        if (p->state_errno == 0 && fdatasync(p->state_fd) != 0) { /* before the place passes the message */
+        /* must be durable before the position moves past it */
+        if (p->state_errno == 0 && fdatasync(p->state_fd) != 0) {
             p->state_errno = errno;
         }
     }
@@ -84,7 +84,7 @@ static void write_answered(parley *p, uint64_t number)
         mesh_buf_printf(&line, "-%llu\n", (unsigned long long)number);
         write_line(p, &line);
         mesh_buf_fini(&line);
-    } else if (ftruncate(p->state_fd, PLACE_BYTES) == 0) { /* that was the last one */
+    } else if (ftruncate(p->state_fd, PLACE_BYTES) == 0) { /* no saved messages remain */
         p->state_end = PLACE_BYTES;
     } else {
         p->state_errno = errno;
@@ -100,7 +100,7 @@ static libparley_pending *find_before(const parley *p, uint64_t number, libparle
     return owed;
 }
 
-/* Take it out of the list of those in the file. */
+/* Removes the record from the list of saved messages. */
 static void forget(parley *p, uint64_t number)
 {
     libparley_pending *before, *owed = find_before(p, number, &before);
@@ -158,13 +158,13 @@ bool libparley_pending_load(parley *p)
         p->state_end += (size_t)(end + 1 - line);
         line = end + 1;
     }
-    /* a line that was cut off by the end of the program must not begin the next one */
+    /* Truncate a partial last line left by a crash, so that it does not corrupt the next record. */
     bool done = n >= 0 && (line == text + n || ftruncate(p->state_fd, (off_t)p->state_end) == 0);
     free(text);
     return done;
 }
 
-/* ---- what is owed ---- */
+/* ---- pending messages ---- */
 
 void libparley_pending_bring(parley *p)
 {
@@ -181,7 +181,7 @@ static bool answered(const parley *p, const libparley_pending *owed)
     return client_session_oldest(p->session, owed->first) > owed->last;
 }
 
-/* The program is done with a message that came out of the file, or with the answer to a request. */
+/* Updates the saved messages after the program has handled a redelivered message or a response. */
 static void settle_filed(parley *p, uint64_t newest)
 {
     uint64_t number = p->current->number, id = p->unpacked->id;
@@ -214,7 +214,8 @@ static void owe(parley *p, uint64_t newest)
     append(&p->owed, owed);
 }
 
-/* The oldest message has waited long enough: the place goes on without it. */
+/* Lets the position move past the oldest pending message if it is late, saving it to the state file first. Returns
+ * false if the position must keep waiting. */
 static bool let_pass(parley *p)
 {
     libparley_pending *owed = p->owed.first;
@@ -235,15 +236,14 @@ static bool let_pass(parley *p)
     return true;
 }
 
-/* After how many ms the oldest one may have waited long enough. */
+/* Returns the delay in ms until the oldest pending message should be checked again, or 0 if there is none. */
 static uint64_t wait_ms(const parley *p)
 {
     if (!p->owed.first) {
         return 0;
     }
     uint64_t now = uv_now(&p->loop), due = p->owed.first->since + LIBPARLEY_LATE_MS;
-    return due > now ? due - now
-                     : LIBPARLEY_LATE_MS; /* it has, but the place need not go on yet, or the file is full */
+    return due > now ? due - now : LIBPARLEY_LATE_MS; /* already late, but the backlog is small or the file is full */
 }
 
 uint64_t libparley_pending_settle(parley *p)

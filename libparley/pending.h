@@ -1,12 +1,13 @@
-/* libparley/pending.h: which messages must come again after a restart, because a request that was made for one of them
- * has no answer yet. Used by libparley/parley.c.
+/* Tracks the messages that must be redelivered after a restart, because a request made while handling them is still
+ * pending.
  *
- * The place in the state file stands before the first such message, and the server is told of nothing behind it. It
- * sends 256 entries more and then waits. So that a chat that cannot be written to for hours keeps no other chat
- * waiting, a message that has been owed for LIBPARLEY_LATE_MS goes into the state file itself, and the place goes on.
+ * The saved position stays before the first such message, and later entries are not acknowledged. The server stops
+ * after 256 unacknowledged entries, so one chat that is unavailable for hours could block all others. To prevent that,
+ * a message that has been pending for LIBPARLEY_LATE_MS is copied into the state file, and the position moves past it.
  *
- * The file: the place (libparley/cursor.h), then lines. `+NUMBER HEX`: a message, as a packed client.Event; `-NUMBER`:
- * its requests have their answers. Versions that know only the place read and write no further than that. */
+ * The state file has the position (libparley/cursor.h) followed by one record per line. `+NUMBER HEX` saves a message
+ * as a packed client.Event, and `-NUMBER` marks its requests as complete. Older versions read and write only the
+ * position. */
 #ifndef LIBPARLEY_PENDING_H
 #define LIBPARLEY_PENDING_H
 
@@ -16,34 +17,32 @@
 
 #include "libparley/cursor.h"
 
-#define LIBPARLEY_HELD 128      /* entries that may come before a late message is looked for: half of 256 */
-#define LIBPARLEY_LATE_MS 30000 /* without an answer */
-#define LIBPARLEY_LATE_MAX                                                                                             \
-    (16u << 20) /* bytes of the file; then the place stops after all, until there are answers                          \
-                 */
+#define LIBPARLEY_HELD 128             /* unacknowledged entries before a late message is saved; half of 256 */
+#define LIBPARLEY_LATE_MS 30000        /* a message counts as late after being pending this long */
+#define LIBPARLEY_LATE_MAX (16u << 20) /* file size limit; when reached, the position waits for responses */
 
 struct parley;
 struct libparley_item;
 
 typedef struct libparley_pending {
     struct libparley_pending *next;
-    uint64_t first, last;        /* the requests that were made for it */
-    uint64_t since;              /* ms of the loop */
-    uint64_t number;             /* of its line in the file; 0: it has none */
-    libparley_cursor place;      /* behind it, and behind those after it that no request was made for */
-    struct libparley_item *item; /* the message; NULL: it was another event, or the message is in the file */
+    uint64_t first, last;        /* ID range of the requests made while handling the event */
+    uint64_t since;              /* when it became pending, in loop time (ms) */
+    uint64_t number;             /* its record number in the state file; 0 if none */
+    libparley_cursor place;      /* position after it and after any following events without requests */
+    struct libparley_item *item; /* the message; NULL for other events, or once it is in the file */
 } libparley_pending;
 
 typedef struct libparley_list {
     libparley_pending *first, *last;
 } libparley_list;
 
-/* Read the messages of the file. False: errno says why. */
+/* Loads the saved messages from the state file. Returns false and sets errno on failure. */
 bool libparley_pending_load(struct parley *p);
-/* Who the user is, is known now: put the messages of the file into the queue, once. */
+/* Queues the saved messages for redelivery, once. Call it after the welcome, when the user's ID is known. */
 void libparley_pending_bring(struct parley *p);
-/* The program is done with the current event, or time has passed: move `kept` as far as it may go. Returns after how
- * many ms to do that again, if no event comes; 0: never. */
+/* Advances `kept` as far as possible. Call it when the program has handled the current event, or from the timer.
+ * Returns the delay in ms until the next call if no event arrives, or 0 if none is needed. */
 uint64_t libparley_pending_settle(struct parley *p);
 void libparley_pending_fini(struct parley *p);
 

@@ -1,15 +1,15 @@
-/* The requests of parley.h. Each is checked here as far as the server would end the connection for it, and goes on in
- * client/session_out.c. */
+/* The request functions of parley.h. They reject arguments for which the server would close the connection, and queue
+ * the request in the session. */
 #include <string.h>
 
 #include "libparley/parley_priv.h"
 #include "mesh/id.h"
 #include "mesh/utf8.h"
 
-#define PACKED_MAX (512u * 1024) /* of one request */
+#define PACKED_MAX (512u * 1024) /* maximum size of a packed request */
 #define PAGE_MAX 200
 
-/* ---- checks: 0, and parley_error says why ---- */
+/* ---- argument checks; a failure sets parley_error ---- */
 
 static bool is_open(parley *p)
 {
@@ -23,7 +23,7 @@ static bool is_open(parley *p)
 static bool is_id(parley *p, const char *what, const char *id)
 {
     if (!id || !mesh_id_valid(id)) {
-        libparley_error(p, "%s is not 1 to 64 of A-Z a-z 0-9 _ . : -", what);
+        libparley_error(p, "%s must be 1 to 64 characters from A-Z a-z 0-9 _ . : -", what);
         return false;
     }
     return true;
@@ -37,18 +37,19 @@ static bool is_text(parley *p, const char *text)
     } else if (!mesh_utf8_valid((const uint8_t *)text, strlen(text), &characters)) {
         libparley_error(p, "the text is not UTF-8");
     } else if (characters > PARLEY_TEXT_MAX) {
-        libparley_error(p, "the text has %zu characters, and may have %d", characters, PARLEY_TEXT_MAX);
+        libparley_error(p, "the text has %zu characters; the limit is %d", characters, PARLEY_TEXT_MAX);
     } else {
         return true;
     }
     return false;
 }
 
-/* err: of the session, or MESH_MALFORMED when a check has failed */
+/* Returns the request ID, or 0 on failure. err comes from the session, or is MESH_MALFORMED if an argument check
+ * failed. */
 static uint64_t taken(parley *p, mesh_err err, uint64_t id)
 {
     if (err == MESH_FULL) {
-        libparley_error(p, "%d requests wait for an answer: no more are taken", PARLEY_WAITING_MAX);
+        libparley_error(p, "too many pending requests; the limit is %d", PARLEY_WAITING_MAX);
     } else if (err == MESH_CLOSED) {
         libparley_error(p, "the connection has ended");
     }
@@ -117,7 +118,7 @@ uint64_t parley_react(parley *p, const char *chat, uint64_t seq, const char *rea
     return taken(p, err, id);
 }
 
-/* ---- the rest ---- */
+/* ---- other requests ---- */
 
 static uint64_t ask(parley *p, Client__Request *request)
 {
@@ -168,7 +169,7 @@ uint64_t parley_history(parley *p, const char *chat, uint64_t before, unsigned l
     return ask(p, &request);
 }
 
-/* What the session says by itself: a second one would confuse it. */
+/* Checks for an empty request or one that the session sends itself, which the program must not duplicate. */
 static bool is_the_sessions(Client__Request__BodyCase kind)
 {
     return kind == CLIENT__REQUEST__BODY__NOT_SET || kind == CLIENT__REQUEST__BODY_HELLO ||
@@ -186,7 +187,7 @@ uint64_t parley_request(parley *p, const void *frame, size_t size)
     mesh_slice bytes = { frame, size };
     if (size > PACKED_MAX || mesh_wire_unpack(&client__request__descriptor, bytes, arena, &request) != MESH_OK ||
         is_the_sessions(((Client__Request *)request)->body_case)) {
-        libparley_error(p, "the frame is no client.Request that a program may send");
+        libparley_error(p, "the frame is not a valid client.Request, or its type is reserved for the library");
     } else {
         id = ask(p, (Client__Request *)request);
     }
