@@ -19,7 +19,7 @@ void client_fallback_over(client_fallback *f, bool heard, mesh_ms ms)
     }
 }
 
-static void plan(client_fallback *f, mesh_ms now)
+static void schedule_trial(client_fallback *f, mesh_ms now)
 {
     f->pause = f->pause == 0 ? CLIENT_FALLBACK_AGAIN_MS : mesh_earlier(2 * f->pause, CLIENT_FALLBACK_AGAIN_MAX_MS);
     f->try_at = now + f->pause;
@@ -28,13 +28,13 @@ static void plan(client_fallback *f, mesh_ms now)
 void client_fallback_begin(client_fallback *f, mesh_ms now)
 {
     if (f->pause == 0) {
-        plan(f, now);
+        schedule_trial(f, now);
     }
 }
 
 void client_fallback_failed(client_fallback *f, mesh_ms now)
 {
-    plan(f, now);
+    schedule_trial(f, now);
 }
 
 void client_fallback_back(client_fallback *f)

@@ -17,7 +17,7 @@ static client_lane lane(client_lane_kind kind, const char *id)
     return (client_lane){ .kind = kind, .key = hash ? hash : 1 };
 }
 
-static bool is_question(Client__Request__BodyCase kind)
+static bool is_read_only(Client__Request__BodyCase kind)
 {
     switch ((int)kind) {
     case CLIENT__REQUEST__BODY_HISTORY:
@@ -41,7 +41,7 @@ static bool is_question(Client__Request__BodyCase kind)
 }
 
 /* Returns the named string field of a request body, or "" if it has no such field. */
-static const char *word(const ProtobufCMessage *body, const char *name)
+static const char *string_field(const ProtobufCMessage *body, const char *name)
 {
     const ProtobufCFieldDescriptor *field = protobuf_c_message_descriptor_get_field_by_name(body->descriptor, name);
     return field ? *(char *const *)((const char *)body + field->offset) : "";
@@ -49,11 +49,11 @@ static const char *word(const ProtobufCMessage *body, const char *name)
 
 client_lane client_lane_of(const Client__Request *request)
 {
-    if (is_question(request->body_case)) {
+    if (is_read_only(request->body_case)) {
         return (client_lane){ .kind = CLIENT_LANE_NONE };
     }
     const ProtobufCMessage *body = &request->send->base; /* all bodies are messages in one union */
-    const char *chat = word(body, "chat");
+    const char *chat = string_field(body, "chat");
     if (chat[0]) {
         bool direct = strncmp(chat, DIRECT_PREFIX, strlen(DIRECT_PREFIX)) == 0;
         return lane(direct ? CLIENT_LANE_DIRECT : CLIENT_LANE_GROUP, chat);

@@ -56,7 +56,7 @@ static void set_text(char **to, const char *text)
     *to = copy;
 }
 
-static void say(client_poll *p, mesh_slice frame, const Client__Request *request)
+static void queue_frame(client_poll *p, mesh_slice frame, const Client__Request *request)
 {
     switch ((int)request->body_case) {
     case CLIENT__REQUEST__BODY_HELLO:
@@ -86,7 +86,7 @@ void client_poll_say(client_poll *p, mesh_slice frames, mesh_arena *arena)
     Client__Request *request;
     mesh_arena_reset(arena);
     while (client_frame_next_request(&frames, arena, &frame, &request) == MESH_OK) {
-        say(p, frame, request);
+        queue_frame(p, frame, request);
         mesh_arena_reset(arena);
     }
 }
@@ -176,7 +176,7 @@ static bool is_empty(mesh_slice frames, mesh_arena *arena)
     return greets;
 }
 
-static mesh_ms pause(client_poll *p, bool begins, bool empty)
+static mesh_ms next_delay(client_poll *p, bool begins, bool empty)
 {
     p->begun = begins ? p->begun + 1 : 0;
     p->empty = begins && empty ? p->empty + 1 : 0;
@@ -203,7 +203,7 @@ bool client_poll_answered(client_poll *p, mesh_slice frames, mesh_arena *arena, 
     set_text(&p->session, polled->session);
     p->answer = polled->answer;
     mesh_ms took = now - p->sent_at;
-    p->next_at = now + pause(p, begins, took < CLIENT_POLL_PAUSE_MAX_MS && is_empty(frames, arena));
+    p->next_at = now + next_delay(p, begins, took < CLIENT_POLL_PAUSE_MAX_MS && is_empty(frames, arena));
     return true;
 }
 

@@ -6,7 +6,7 @@
 #include "mesh/fault.h"
 #include "mesh/table.h"
 
-static mesh_ms asked_delay(client_session *s, uint32_t after_ms)
+static mesh_ms retry_delay(client_session *s, uint32_t after_ms)
 {
     mesh_ms after = after_ms > 0 ? after_ms : CLIENT_BACKOFF_BASE_MS;
     return after + client_session_draw(s, after / 2);
@@ -31,7 +31,7 @@ static bool session_error(client_session *s, uint64_t id, const Client__Error *e
     case CLIENT__RETRY__RETRY_SAME:
     case CLIENT__RETRY__RETRY_LATER:
         if (hello) {
-            client_session_give_up(s, e->message, now + asked_delay(s, e->after_ms));
+            client_session_give_up(s, e->message, now + retry_delay(s, e->after_ms));
         }
         return hello;
     default:
@@ -53,7 +53,7 @@ static void on_answer(client_session *s, const Client__Event *event, mesh_ms now
         }
         bool again = e->retry == CLIENT__RETRY__RETRY_SAME || e->retry == CLIENT__RETRY__RETRY_LATER;
         again = again && e->after_ms <= CLIENT_WAIT_MAX_MS; /* a longer delay is left to the owner */
-        if (again && client_requests_delay(&s->requests, event->id, now + asked_delay(s, e->after_ms), e->code)) {
+        if (again && client_requests_delay(&s->requests, event->id, now + retry_delay(s, e->after_ms), e->code)) {
             s->counts.repeats++;
             return;
         }
@@ -158,7 +158,7 @@ static void on_state(client_session *s, const Client__StateChanges *changes)
 
 /* Detects the loss of the newest entry. If the inbox head is ahead of the cursor once, the entries may be in flight. If
  * it is ahead again and the cursor has not moved, an entry was lost. */
-static void look_at_head(client_session *s, uint64_t head, mesh_ms now)
+static void check_inbox_head(client_session *s, uint64_t head, mesh_ms now)
 {
     if (!s->cursor.known || head <= s->cursor.inbox_seq) {
         s->suspect.known = false;
@@ -177,7 +177,7 @@ static void on_live(client_session *s, const Client__Live *live, mesh_ms now)
 {
     s->failures = 0;
     if (live->era == s->cursor.era) {
-        look_at_head(s, live->inbox_seq, now);
+        check_inbox_head(s, live->inbox_seq, now);
     }
     if (s->handler->live) {
         s->handler->live(s->arg, live);
@@ -225,7 +225,7 @@ static void on_event(client_session *s, const Client__Event *event, mesh_ms now)
     case CLIENT__EVENT__BODY_PONG:
         if (event->id == s->ping_id) {
             s->ping_id = 0;
-            look_at_head(s, event->pong->inbox_head, now);
+            check_inbox_head(s, event->pong->inbox_head, now);
         }
         break;
     case CLIENT__EVENT__BODY__NOT_SET:

@@ -3,8 +3,9 @@
  * Work caused by a callback is deferred to the next turn (`changed`). A poll acknowledges everything received so far,
  * so this ensures that the owner has processed those events first.
  *
- * When a connection ends, the session is notified once: over() records the outcome for client/fallback.c, and let_go()
- * frees the connection's state. A single lost poll does not end the connection, because proxies cut long requests. */
+ * When a connection ends, the session is notified once: end_connection() records the outcome for client/fallback.c, and
+ * release_connection() frees the connection's state. A single lost poll does not end the connection, because proxies
+ * cut long requests. */
 #include "client/transport.h"
 
 #include <stdio.h>
@@ -45,7 +46,7 @@ static void changed(const client_transport *t)
 
 /* ---- closing ---- */
 
-static void let_go(client_transport *t)
+static void release_connection(client_transport *t)
 {
     client_wire_drop(&t->wire);
     client_wire_drop(&t->trial);
@@ -55,19 +56,19 @@ static void let_go(client_transport *t)
 
 /* Ends the connection. `through` is true if the peer had accepted it; an unreachable server does not count against
  * WebSocket. */
-static void over(client_transport *t, bool through, mesh_ms now)
+static void end_connection(client_transport *t, bool through, mesh_ms now)
 {
     if (t->poll || through) {
         client_fallback_over(&t->fallback, t->heard, now - t->begun_at);
     }
-    let_go(t);
+    release_connection(t);
 }
 
 /* Ends the connection and reports `why` to the session, or `code` if `why` is NULL. */
-static void broke(client_transport *t, bool through, uint16_t code, const char *why)
+static void fail_connection(client_transport *t, bool through, uint16_t code, const char *why)
 {
     mesh_ms now = now_ms();
-    over(t, through, now);
+    end_connection(t, through, now);
     if (why) {
         client_session_broken(t->conf.session, why, now);
     } else {
@@ -78,7 +79,7 @@ static void broke(client_transport *t, bool through, uint16_t code, const char *
 
 static void hang_up(client_transport *t, mesh_ms now)
 {
-    over(t, t->wire && client_wire_is_through(t->wire), now);
+    end_connection(t, t->wire && client_wire_is_through(t->wire), now);
     client_session_closed(t->conf.session, 0, now);
     changed(t);
 }
@@ -92,7 +93,7 @@ static void dial(client_transport *t, mesh_ms now)
     t->begun_at = now;
     client_session_connecting(t->conf.session, now);
     if (client_wire_open(t->conf.wires, &t->url, t->local, t, &t->wire) != MESH_OK) {
-        broke(t, false, 0, NULL);
+        fail_connection(t, false, 0, NULL);
     }
 }
 
@@ -130,7 +131,7 @@ static void lose_poll(client_transport *t, const char *why)
     if (client_poll_lost(t->poll, now_ms())) {
         changed(t);
     } else {
-        broke(t, true, 0, why);
+        fail_connection(t, true, 0, why);
     }
 }
 
@@ -156,7 +157,7 @@ static mesh_ms flush_polls(client_transport *t, mesh_ms now)
         client_session_alive(t->conf.session, now);
     }
     if (client_poll_limit(t->poll) <= now) {
-        broke(t, true, 0, "a long poll timed out");
+        fail_connection(t, true, 0, "a long poll timed out");
     } else if (client_poll_due(t->poll) <= now) {
         send_poll(t, now);
     }
@@ -175,7 +176,7 @@ static void take_over(client_transport *t, mesh_ms now)
 {
     client_wire *wire = t->trial;
     t->trial = NULL;
-    let_go(t);
+    release_connection(t);
     t->wire = wire;
     t->open = true;
     t->heard = false;
@@ -224,7 +225,7 @@ void client_transport_connect(client_transport *t, mesh_ms now)
 mesh_ms client_transport_turn(client_transport *t, mesh_ms now)
 {
     if (is_stuck(t, now)) {
-        broke(t, true, 0, "the WebSocket handshake timed out");
+        fail_connection(t, true, 0, "the WebSocket handshake timed out");
         return now;
     }
     mesh_ms trial = t->poll ? try_socket(t, now) : MESH_NEVER;
@@ -294,7 +295,7 @@ static void on_answered(void *arg, client_wire *wire, const client_http_response
     t->heard = true;
     if (answer->status != 200) {
         client_session_input(t->conf.session, frames, t->conf.arena, now); /* the body contains the error */
-        broke(t, true, client_poll_close_code(answer->status), NULL);
+        fail_connection(t, true, client_poll_close_code(answer->status), NULL);
         return;
     }
     if (client_poll_answered(t->poll, frames, t->conf.arena, now)) {
@@ -327,7 +328,7 @@ static void on_closed(void *arg, client_wire *wire, const client_wire_closing *c
     if (t->poll) {
         lose_poll(t, why[0] ? why : NULL);
     } else {
-        broke(t, through, closing->code, why[0] ? why : NULL);
+        fail_connection(t, through, closing->code, why[0] ? why : NULL);
     }
 }
 
@@ -360,7 +361,7 @@ void client_transport_destroy(client_transport **t_p)
 {
     client_transport *t = *t_p;
     if (t) {
-        let_go(t);
+        release_connection(t);
         free(t);
         *t_p = NULL;
     }

@@ -115,7 +115,7 @@ static void on_welcome(void *arg, const Client__Welcome *welcome)
     snprintf(p->user, sizeof p->user, "%s", welcome->user);
     if (news) {
         PUT(p, WELCOME, welcome, welcome);
-        libparley_pending_bring(p);
+        libparley_pending_redeliver(p);
     }
 }
 
@@ -281,8 +281,8 @@ void parley_close(parley *p)
 
 /* ---- events ---- */
 
-/* Writes the position to the state file. keep() treats a failure as fatal: the next start would miss nothing, but would
- * receive many duplicates. */
+/* Writes the position to the state file. commit_position() treats a failure as fatal: the next start would miss
+ * nothing, but would receive many duplicates. */
 static void save(parley *p)
 {
     char now[LIBPARLEY_CURSOR_SIZE];
@@ -296,7 +296,7 @@ static void save(parley *p)
 static void on_late(uv_timer_t *timer);
 
 /* Saves the position of the handled events and lets the session acknowledge them. */
-static void keep(parley *p)
+static void commit_position(parley *p)
 {
     if (p->session) {
         uint64_t again = libparley_pending_settle(p);
@@ -318,7 +318,7 @@ static void keep(parley *p)
 
 static void on_late(uv_timer_t *timer)
 {
-    keep(timer->data);
+    commit_position(timer->data);
 }
 
 /* Marks the last event as handled. If the queue is empty, the position advances to the session's cursor. */
@@ -328,12 +328,12 @@ static void settle(parley *p)
         p->place = p->head ? p->place : place_of(p->session);
         client_session_about(p->session, "");
     }
-    keep(p);
+    commit_position(p);
     drop_current(p);
 }
 
 /* Returns the next event of the current item, or NULL if it has no more. */
-static const parley_event *give(parley *p)
+static const parley_event *next_of_current(parley *p)
 {
     if (!p->current || p->given == libparley_event_count(p->unpacked)) {
         return NULL;
@@ -347,7 +347,7 @@ static const parley_event *give(parley *p)
     return &p->event;
 }
 
-static const parley_event *take(parley *p)
+static const parley_event *next_of_queue(parley *p)
 {
     libparley_item *item = p->head;
     ProtobufCMessage *event;
@@ -369,7 +369,7 @@ static const parley_event *take(parley *p)
                  (unsigned long long)p->unpacked->message->seq);
         client_session_about(p->session, about);
     }
-    return give(p);
+    return next_of_current(p);
 }
 
 static bool has_ended(const parley *p)
@@ -408,7 +408,7 @@ static void run(parley *p, int timeout_ms)
 
 const parley_event *parley_next(parley *p, int timeout_ms)
 {
-    const parley_event *event = give(p);
+    const parley_event *event = next_of_current(p);
     if (event) {
         return event;
     }
@@ -419,7 +419,7 @@ const parley_event *parley_next(parley *p, int timeout_ms)
     if (!p->head) {
         p->woken = false;
     }
-    return take(p);
+    return next_of_queue(p);
 }
 
 void parley_wake(parley *p)

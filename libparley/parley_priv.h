@@ -38,7 +38,7 @@ struct parley {
     parley_event event;
     libparley_cursor place; /* position after the last event returned to the program */
     uint64_t asked;         /* newest request ID when the current event was returned */
-    libparley_list owed;    /* events with pending requests, oldest first; they hold back `kept` */
+    libparley_list pending; /* events with pending requests, oldest first; they hold back `kept` */
     libparley_list filed;   /* messages saved in the state file */
     uint64_t filed_number;  /* highest record number in the state file */
     uv_timer_t late_timer;  /* rechecks the oldest event with pending requests */

@@ -13,31 +13,31 @@
 
 #define PLACE_BYTES (LIBPARLEY_CURSOR_SIZE - 1)
 
-static void append(libparley_list *list, libparley_pending *owed)
+static void append(libparley_list *list, libparley_pending *entry)
 {
-    *(list->last ? &list->last->next : &list->first) = owed;
-    list->last = owed;
+    *(list->last ? &list->last->next : &list->first) = entry;
+    list->last = entry;
 }
 
 static libparley_pending *take_first(libparley_list *list)
 {
-    libparley_pending *owed = list->first;
-    list->first = owed->next;
+    libparley_pending *entry = list->first;
+    list->first = entry->next;
     list->last = list->first ? list->last : NULL;
-    owed->next = NULL;
-    return owed;
+    entry->next = NULL;
+    return entry;
 }
 
-static void destroy(libparley_pending *owed)
+static void destroy(libparley_pending *entry)
 {
-    free(owed->item);
-    free(owed);
+    free(entry->item);
+    free(entry);
 }
 
 void libparley_pending_fini(parley *p)
 {
-    while (p->owed.first) {
-        destroy(take_first(&p->owed));
+    while (p->pending.first) {
+        destroy(take_first(&p->pending));
     }
     while (p->filed.first) {
         destroy(take_first(&p->filed));
@@ -57,16 +57,16 @@ static void write_line(parley *p, const mesh_buf *line)
 }
 
 /* Appends the message to the state file. Returns false if the file would exceed its size limit. */
-static bool write_message(parley *p, libparley_pending *owed)
+static bool write_message(parley *p, libparley_pending *entry)
 {
     mesh_buf line = { 0 };
-    size_t hex = 2 * owed->item->size + 1; /* includes the NUL, which is replaced by the newline */
+    size_t hex = 2 * entry->item->size + 1; /* includes the NUL, which is replaced by the newline */
     mesh_buf_printf(&line, "+%llu ", (unsigned long long)++p->filed_number);
-    sodium_bin2hex((char *)mesh_buf_grow(&line, hex), hex, owed->item->frame, owed->item->size);
+    sodium_bin2hex((char *)mesh_buf_grow(&line, hex), hex, entry->item->frame, entry->item->size);
     line.data[line.size - 1] = '\n';
     bool room = p->state_end + line.size <= LIBPARLEY_LATE_MAX;
     if (room) {
-        owed->number = p->filed_number;
+        entry->number = p->filed_number;
         write_line(p, &line);
         /* must be durable before the position moves past it */
         if (p->state_errno == 0 && fdatasync(p->state_fd) != 0) {
@@ -93,21 +93,21 @@ static void write_answered(parley *p, uint64_t number)
 
 static libparley_pending *find_before(const parley *p, uint64_t number, libparley_pending **before_p)
 {
-    libparley_pending *owed = p->filed.first;
-    for (*before_p = NULL; owed && owed->number != number; owed = owed->next) {
-        *before_p = owed;
+    libparley_pending *entry = p->filed.first;
+    for (*before_p = NULL; entry && entry->number != number; entry = entry->next) {
+        *before_p = entry;
     }
-    return owed;
+    return entry;
 }
 
 /* Removes the record from the list of saved messages. */
 static void forget(parley *p, uint64_t number)
 {
-    libparley_pending *before, *owed = find_before(p, number, &before);
-    if (owed) {
-        *(before ? &before->next : &p->filed.first) = owed->next;
-        p->filed.last = owed->next ? p->filed.last : before;
-        destroy(owed);
+    libparley_pending *before, *entry = find_before(p, number, &before);
+    if (entry) {
+        *(before ? &before->next : &p->filed.first) = entry->next;
+        p->filed.last = entry->next ? p->filed.last : before;
+        destroy(entry);
     }
 }
 
@@ -119,10 +119,10 @@ static void read_message(parley *p, uint64_t number, const char *hex, size_t siz
         mesh_wire_unpack(&client__event__descriptor, (mesh_slice){ item->frame, item->size }, p->arena, &event) ==
             MESH_OK &&
         ((Client__Event *)event)->body_case == CLIENT__EVENT__BODY_MESSAGE) {
-        libparley_pending *owed = mesh_alloc(sizeof *owed);
-        owed->number = item->number = number;
-        owed->item = item;
-        append(&p->filed, owed);
+        libparley_pending *entry = mesh_alloc(sizeof *entry);
+        entry->number = item->number = number;
+        entry->item = item;
+        append(&p->filed, entry);
     } else {
         free(item);
     }
@@ -166,83 +166,83 @@ bool libparley_pending_load(parley *p)
 
 /* ---- pending messages ---- */
 
-void libparley_pending_bring(parley *p)
+void libparley_pending_redeliver(parley *p)
 {
-    for (libparley_pending *owed = p->filed.first; owed; owed = owed->next) {
-        if (owed->item) {
-            libparley_put(p, owed->item);
-            owed->item = NULL;
+    for (libparley_pending *entry = p->filed.first; entry; entry = entry->next) {
+        if (entry->item) {
+            libparley_put(p, entry->item);
+            entry->item = NULL;
         }
     }
 }
 
-static bool answered(const parley *p, const libparley_pending *owed)
+static bool answered(const parley *p, const libparley_pending *entry)
 {
-    return client_session_oldest(p->session, owed->first) > owed->last;
+    return client_session_oldest(p->session, entry->first) > entry->last;
 }
 
 /* Updates the saved messages after the program has handled a redelivered message or a response. */
 static void settle_filed(parley *p, uint64_t newest)
 {
     uint64_t number = p->current->number, id = p->unpacked->id;
-    for (libparley_pending *owed = p->filed.first, *next; owed; owed = next) {
-        next = owed->next;
-        if (number != 0 && owed->number == number) {
-            owed->first = p->asked + 1;
-            owed->last = newest;
-        } else if (id == 0 || id < owed->first || id > owed->last) {
+    for (libparley_pending *entry = p->filed.first, *next; entry; entry = next) {
+        next = entry->next;
+        if (number != 0 && entry->number == number) {
+            entry->first = p->asked + 1;
+            entry->last = newest;
+        } else if (id == 0 || id < entry->first || id > entry->last) {
             continue;
         }
-        if (answered(p, owed)) {
-            uint64_t done = owed->number;
+        if (answered(p, entry)) {
+            uint64_t done = entry->number;
             forget(p, done);
             write_answered(p, done);
         }
     }
 }
 
-static void owe(parley *p, uint64_t newest)
+static void add_pending(parley *p, uint64_t newest)
 {
-    libparley_pending *owed = mesh_alloc(sizeof *owed);
-    owed->first = p->asked + 1;
-    owed->last = newest;
-    owed->since = uv_now(&p->loop);
+    libparley_pending *entry = mesh_alloc(sizeof *entry);
+    entry->first = p->asked + 1;
+    entry->last = newest;
+    entry->since = uv_now(&p->loop);
     if (p->current && p->unpacked->body_case == CLIENT__EVENT__BODY_MESSAGE) {
-        owed->item = p->current;
+        entry->item = p->current;
         p->current = NULL;
     }
-    append(&p->owed, owed);
+    append(&p->pending, entry);
 }
 
 /* Lets the position move past the oldest pending message if it is late, saving it to the state file first. Returns
  * false if the position must keep waiting. */
-static bool let_pass(parley *p)
+static bool skip_late(parley *p)
 {
-    libparley_pending *owed = p->owed.first;
+    libparley_pending *entry = p->pending.first;
     if (p->place.cursor.inbox_seq - p->kept.cursor.inbox_seq < LIBPARLEY_HELD ||
-        uv_now(&p->loop) - owed->since < LIBPARLEY_LATE_MS) {
+        uv_now(&p->loop) - entry->since < LIBPARLEY_LATE_MS) {
         return false;
     }
-    if (!owed->item || p->state_fd < 0) {
-        destroy(take_first(&p->owed));
+    if (!entry->item || p->state_fd < 0) {
+        destroy(take_first(&p->pending));
         return true;
     }
-    if (!write_message(p, owed)) {
+    if (!write_message(p, entry)) {
         return false;
     }
-    free(owed->item);
-    owed->item = NULL;
-    append(&p->filed, take_first(&p->owed));
+    free(entry->item);
+    entry->item = NULL;
+    append(&p->filed, take_first(&p->pending));
     return true;
 }
 
 /* Returns the delay in ms until the oldest pending message should be checked again, or 0 if there is none. */
 static uint64_t wait_ms(const parley *p)
 {
-    if (!p->owed.first) {
+    if (!p->pending.first) {
         return 0;
     }
-    uint64_t now = uv_now(&p->loop), due = p->owed.first->since + LIBPARLEY_LATE_MS;
+    uint64_t now = uv_now(&p->loop), due = p->pending.first->since + LIBPARLEY_LATE_MS;
     return due > now ? due - now : LIBPARLEY_LATE_MS; /* already late, but the backlog is small or the file is full */
 }
 
@@ -254,22 +254,22 @@ uint64_t libparley_pending_settle(parley *p)
         settle_filed(p, newest);
     }
     if (newest > p->asked && !(p->current && p->current->number)) {
-        owe(p, newest);
+        add_pending(p, newest);
     }
     p->asked = newest;
-    if (p->owed.last) {
-        p->owed.last->place = p->place;
+    if (p->pending.last) {
+        p->pending.last->place = p->place;
     }
-    while (p->owed.first) {
-        libparley_cursor place = p->owed.first->place;
-        if (answered(p, p->owed.first)) {
-            destroy(take_first(&p->owed));
-        } else if (!let_pass(p)) {
+    while (p->pending.first) {
+        libparley_cursor place = p->pending.first->place;
+        if (answered(p, p->pending.first)) {
+            destroy(take_first(&p->pending));
+        } else if (!skip_late(p)) {
             break;
         }
         p->kept = place;
     }
-    if (!p->owed.first) {
+    if (!p->pending.first) {
         p->kept = p->place;
     }
     p->kept.attempt = p->place.attempt;

@@ -40,7 +40,7 @@ typedef struct libparley_list {
 /* Loads the saved messages from the state file. Returns false and sets errno on failure. */
 bool libparley_pending_load(struct parley *p);
 /* Queues the saved messages for redelivery, once. Call it after the welcome, when the user's ID is known. */
-void libparley_pending_bring(struct parley *p);
+void libparley_pending_redeliver(struct parley *p);
 /* Advances `kept` as far as possible. Call it when the program has handled the current event, or from the timer.
  * Returns the delay in ms until the next call if no event arrives, or 0 if none is needed. */
 uint64_t libparley_pending_settle(struct parley *p);

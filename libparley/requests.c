@@ -46,7 +46,7 @@ static bool is_text(parley *p, const char *text)
 
 /* Returns the request ID, or 0 on failure. err comes from the session, or is MESH_MALFORMED if an argument check
  * failed. */
-static uint64_t taken(parley *p, mesh_err err, uint64_t id)
+static uint64_t request_id(parley *p, mesh_err err, uint64_t id)
 {
     if (err == MESH_FULL) {
         libparley_error(p, "too many pending requests; the limit is %d", PARLEY_WAITING_MAX);
@@ -65,7 +65,7 @@ uint64_t parley_send(parley *p, const char *chat, const char *text)
     if (is_open(p) && is_id(p, "chat", chat) && is_text(p, text)) {
         err = client_session_send(p->session, chat, NULL, NULL, text, &id);
     }
-    return taken(p, err, id);
+    return request_id(p, err, id);
 }
 
 uint64_t parley_send_to(parley *p, const char *user, const char *text)
@@ -75,7 +75,7 @@ uint64_t parley_send_to(parley *p, const char *user, const char *text)
     if (is_open(p) && is_id(p, "user", user) && is_text(p, text)) {
         err = client_session_send(p->session, NULL, user, NULL, text, &id);
     }
-    return taken(p, err, id);
+    return request_id(p, err, id);
 }
 
 uint64_t parley_reply(parley *p, const char *chat, uint64_t seq, const char *text)
@@ -85,7 +85,7 @@ uint64_t parley_reply(parley *p, const char *chat, uint64_t seq, const char *tex
     if (is_open(p) && is_id(p, "chat", chat) && is_text(p, text)) {
         err = client_session_reply(p->session, chat, seq, text, &id);
     }
-    return taken(p, err, id);
+    return request_id(p, err, id);
 }
 
 uint64_t parley_edit(parley *p, const char *chat, uint64_t seq, const char *text)
@@ -95,7 +95,7 @@ uint64_t parley_edit(parley *p, const char *chat, uint64_t seq, const char *text
     if (is_open(p) && is_id(p, "chat", chat) && is_text(p, text)) {
         err = client_session_edit(p->session, chat, seq, text, &id);
     }
-    return taken(p, err, id);
+    return request_id(p, err, id);
 }
 
 uint64_t parley_delete(parley *p, const char *chat, uint64_t seq)
@@ -105,7 +105,7 @@ uint64_t parley_delete(parley *p, const char *chat, uint64_t seq)
     if (is_open(p) && is_id(p, "chat", chat)) {
         err = client_session_delete(p->session, chat, seq, false, &id);
     }
-    return taken(p, err, id);
+    return request_id(p, err, id);
 }
 
 uint64_t parley_react(parley *p, const char *chat, uint64_t seq, const char *reaction, bool off)
@@ -115,16 +115,16 @@ uint64_t parley_react(parley *p, const char *chat, uint64_t seq, const char *rea
     if (is_open(p) && is_id(p, "chat", chat) && is_text(p, reaction)) {
         err = client_session_react(p->session, chat, seq, reaction, off, &id);
     }
-    return taken(p, err, id);
+    return request_id(p, err, id);
 }
 
 /* ---- other requests ---- */
 
-static uint64_t ask(parley *p, Client__Request *request)
+static uint64_t submit(parley *p, Client__Request *request)
 {
     uint64_t id = 0;
     mesh_err err = client_session_request(p->session, request, &id);
-    return taken(p, err, id);
+    return request_id(p, err, id);
 }
 
 uint64_t parley_read(parley *p, const char *chat, uint64_t seq)
@@ -138,7 +138,7 @@ uint64_t parley_read(parley *p, const char *chat, uint64_t seq)
     Client__Request request = CLIENT__REQUEST__INIT;
     request.body_case = CLIENT__REQUEST__BODY_READ;
     request.read = &read;
-    return ask(p, &request);
+    return submit(p, &request);
 }
 
 uint64_t parley_chats(parley *p, uint64_t before)
@@ -151,7 +151,7 @@ uint64_t parley_chats(parley *p, uint64_t before)
     Client__Request request = CLIENT__REQUEST__INIT;
     request.body_case = CLIENT__REQUEST__BODY_CHATS;
     request.chats = &chats;
-    return ask(p, &request);
+    return submit(p, &request);
 }
 
 uint64_t parley_history(parley *p, const char *chat, uint64_t before, unsigned limit)
@@ -166,11 +166,11 @@ uint64_t parley_history(parley *p, const char *chat, uint64_t before, unsigned l
     Client__Request request = CLIENT__REQUEST__INIT;
     request.body_case = CLIENT__REQUEST__BODY_HISTORY;
     request.history = &history;
-    return ask(p, &request);
+    return submit(p, &request);
 }
 
 /* Checks for an empty request or one that the session sends itself, which the program must not duplicate. */
-static bool is_the_sessions(Client__Request__BodyCase kind)
+static bool is_reserved(Client__Request__BodyCase kind)
 {
     return kind == CLIENT__REQUEST__BODY__NOT_SET || kind == CLIENT__REQUEST__BODY_HELLO ||
            kind == CLIENT__REQUEST__BODY_ACK || kind == CLIENT__REQUEST__BODY_PING;
@@ -186,10 +186,10 @@ uint64_t parley_request(parley *p, const void *frame, size_t size)
     mesh_arena *arena = mesh_arena_new();
     mesh_slice bytes = { frame, size };
     if (size > PACKED_MAX || mesh_wire_unpack(&client__request__descriptor, bytes, arena, &request) != MESH_OK ||
-        is_the_sessions(((Client__Request *)request)->body_case)) {
+        is_reserved(((Client__Request *)request)->body_case)) {
         libparley_error(p, "the frame is not a valid client.Request, or its type is reserved for the library");
     } else {
-        id = ask(p, (Client__Request *)request);
+        id = submit(p, (Client__Request *)request);
     }
     mesh_arena_destroy(&arena);
     return id;

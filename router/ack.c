@@ -21,7 +21,7 @@ static Mesh__InboxAck ack_of(const router_session *s)
 
 void router_ack_next(const mesh_turn *turn, router_core *core, router_session *s)
 {
-    if (s->state != ROUTER_LIVE || s->ack_flying || (s->acked <= s->ack_sent && !s->looked)) {
+    if (s->state != ROUTER_LIVE || s->ack_in_flight || (s->acked <= s->ack_sent && !s->looked)) {
         return;
     }
     Mesh__InboxAck ack = ack_of(s);
@@ -30,13 +30,13 @@ void router_ack_next(const mesh_turn *turn, router_core *core, router_session *s
     router_request *req = router_upstream_store(turn, core, ROUTER_ACK, &msg, MESH_NO_PEER);
     if (req) {
         req->session = s->id;
-        s->ack_flying = true;
+        s->ack_in_flight = true;
         s->ack_sent = s->acked;
         s->looked = false;
     } /* otherwise the next ack or the next scan in router/inbox_heads.c retries */
 }
 
-void router_ack_take(const mesh_turn *turn, router_core *core, const Mesh__Msg *msg)
+void router_ack_handle(const mesh_turn *turn, router_core *core, const Mesh__Msg *msg)
 {
     const Mesh__InboxAck *ack = msg->inbox_ack;
     router_session *s = router_registry_find(core->registry, ack->session);
@@ -52,14 +52,14 @@ void router_ack_take(const mesh_turn *turn, router_core *core, const Mesh__Msg *
     router_session_pull(turn, core, s);
 }
 
-void router_ack_done(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *answer)
+void router_ack_done(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *response)
 {
     router_session *s = router_registry_find(core->registry, req->session);
     if (!s) {
         return;
     }
-    s->ack_flying = false;
-    if (answer->body_case != MESH__MSG__BODY_DONE) {
+    s->ack_in_flight = false;
+    if (response->body_case != MESH__MSG__BODY_DONE) {
         s->ack_sent = 0; /* do not retry a failing store at once; wait for the next ack or inbox head scan */
         return;
     }

@@ -90,12 +90,12 @@ static mesh_ms opened_at(const router_core *core, const Mesh__Attach *attach, me
     return known->session == attach->session ? mesh_earlier(known->opened_at, at) : at;
 }
 
-static bool has_said_twice(const router_core *core, uint64_t session)
+static bool age_reported_twice(const router_core *core, uint64_t session)
 {
     return core->ages[session % ROUTER_AGES].session == session;
 }
 
-static void ask_age_again(router_core *core, uint64_t session, mesh_ms at)
+static void remember_age(router_core *core, uint64_t session, mesh_ms at)
 {
     core->ages[session % ROUTER_AGES] = (router_age){ session, at };
 }
@@ -114,7 +114,7 @@ static bool is_later(const router_session *s, const Mesh__Attach *attach, mesh_m
 static bool is_certain(const router_core *core, const router_session *s, const Mesh__Attach *attach, mesh_ms at)
 {
     return are_numbered(s, attach) || s->opened_at + ROUTER_AGE_ERROR_MS < at ||
-           (has_said_twice(core, s->id) && has_said_twice(core, attach->session));
+           (age_reported_twice(core, s->id) && age_reported_twice(core, attach->session));
 }
 
 /* Closes the device's other sessions whose order relative to this attach is uncertain, so that their edges attach them
@@ -127,13 +127,13 @@ static bool release_uncertain(const mesh_turn *turn, router_core *core, const Me
     for (router_session *s = user ? user->sessions : NULL; s; s = next) {
         next = s->sibling;
         if (s->id != attach->session && strcmp(s->device, attach->device) == 0 && !is_certain(core, s, attach, at)) {
-            ask_age_again(core, s->id, s->opened_at);
+            remember_age(core, s->id, s->opened_at);
             router_session_close(turn, core, s, FAULT_BUSY);
             found = true;
         }
     }
     if (found) {
-        ask_age_again(core, attach->session, at);
+        remember_age(core, attach->session, at);
     }
     return found;
 }
@@ -179,11 +179,11 @@ static void replace_others(const mesh_turn *turn, router_core *core, const char 
 }
 
 /* Rejects the attach with an error, and removes the session if it was registered. */
-static void refuse(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_fault code)
+static void reject(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_fault code)
 {
     router_session *s = router_registry_find(core->registry, msg->attach->session);
     if (s && is_user(s, msg->attach->user)) {
-        router_session_forget(core, s);
+        router_session_remove(core, s);
     }
     router_upstream_fault(turn, core, from, msg->corr, msg->trace, code);
 }
@@ -212,7 +212,8 @@ static bool owns(const router_core *core, const char *user_qid)
            mesh_ring_router_of(core->ring, user_qid) == core->self;
 }
 
-static void ask_store(const mesh_turn *turn, router_core *core, router_session *s, const Mesh__Msg *msg, mesh_peer from)
+static void send_to_store(const mesh_turn *turn, router_core *core, router_session *s, const Mesh__Msg *msg,
+                          mesh_peer from)
 {
     router_request *req = router_upstream_store(turn, core, ROUTER_ATTACH, msg, from);
     if (!req) {
@@ -235,7 +236,7 @@ static void attach_session(const mesh_turn *turn, router_core *core, mesh_peer f
         release_uncertain(turn, core, attach, at) ? MESH_AGAIN : check_others(core, attach, at, &claim.generation);
     if (err) {
         mesh_stats_add(core->stats, err == MESH_STALE ? ROUTER_STAT_REPLACED : ROUTER_STAT_BUSY, 1);
-        refuse(turn, core, from, msg, err == MESH_STALE ? FAULT_REPLACED : FAULT_BUSY);
+        reject(turn, core, from, msg, err == MESH_STALE ? FAULT_REPLACED : FAULT_BUSY);
         return;
     }
     replace_others(turn, core, attach->user, attach->device, attach->session, true);
@@ -257,10 +258,10 @@ static void attach_session(const mesh_turn *turn, router_core *core, mesh_peer f
         set_verified(turn, core, s); /* verified by an earlier attach, possibly at another router */
     }
     s->state_sure_at = turn->now.mono; /* the state head in the response covers updates lost before now */
-    ask_store(turn, core, s, &forward, from);
+    send_to_store(turn, core, s, &forward, from);
 }
 
-void router_attach_ask(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg)
+void router_attach_handle(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     const Mesh__Attach *attach = msg->attach;
     if (!mesh_id_valid(attach->device) || strcmp(attach->user, msg->key) != 0 || attach->session == 0) {
@@ -274,7 +275,7 @@ void router_attach_ask(const mesh_turn *turn, router_core *core, mesh_peer from,
     }
 }
 
-static void take_position(router_session *s, const Mesh__Attached *attached)
+static void set_position(router_session *s, const Mesh__Attached *attached)
 {
     s->generation = attached->generation;
     s->era = attached->era;
@@ -289,30 +290,30 @@ static void take_position(router_session *s, const Mesh__Attached *attached)
     s->ack_sent = s->acked;
 }
 
-void router_attach_done(const mesh_turn *turn, router_core *core, router_request *req, const Mesh__Msg *answer)
+void router_attach_done(const mesh_turn *turn, router_core *core, router_request *req, const Mesh__Msg *response)
 {
     router_session *s = router_registry_find(core->registry, req->session);
     if (!s || s->attach_corr != req->corr) {
         return; /* the session is gone, or a newer attach is pending and gets its own response */
     }
-    if (answer->body_case != MESH__MSG__BODY_ATTACHED) {
+    if (response->body_case != MESH__MSG__BODY_ATTACHED) {
         router_session_release(core, s);
-        router_upstream_answer(turn, core, req, answer);
+        router_upstream_respond(turn, core, req, response);
         return;
     }
     mesh_stats_add(core->stats, ROUTER_STAT_ATTACHES, 1);
-    take_position(s, answer->attached);
+    set_position(s, response->attached);
     replace_others(turn, core, s->user->qid, s->device, s->id, false);
     set_verified(turn, core, s);
-    if (answer->attached->resync) {
+    if (response->attached->resync) {
         s->state = ROUTER_SYNCING;
         free(s->name);
-        s->name = mesh_strdup(answer->attached->name);
-        s->hides_last_seen = answer->attached->hides_last_seen;
+        s->name = mesh_strdup(response->attached->name);
+        s->hides_last_seen = response->attached->hides_last_seen;
         router_chats_for_session(turn, core, s, req);
         return;
     }
-    router_session_start(turn, core, s, req, answer);
+    router_session_start(turn, core, s, req, response);
 }
 
 void router_attach_detach(const mesh_turn *turn, router_core *core, const Mesh__Detach *detach)
@@ -320,7 +321,7 @@ void router_attach_detach(const mesh_turn *turn, router_core *core, const Mesh__
     router_session *s = router_registry_find(core->registry, detach->session);
     if (s && is_user(s, detach->user)) {
         router_ack_last(turn, core, s);
-        router_session_forget(core, s);
+        router_session_remove(core, s);
     }
 }
 
@@ -339,14 +340,15 @@ void router_attach_revoke(const mesh_turn *turn, router_core *core, mesh_peer fr
     }
 }
 
-void router_attach_revoked(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *answer)
+void router_attach_revoked(const mesh_turn *turn, router_core *core, const router_request *req,
+                           const Mesh__Msg *response)
 {
     const router_user *user = router_registry_user(core->registry, (const char *)req->held);
-    bool done = answer->body_case == MESH__MSG__BODY_DONE;
+    bool done = response->body_case == MESH__MSG__BODY_DONE;
     router_session *next;
     for (router_session *s = done && user ? user->sessions : NULL; s; s = next) {
         next = s->sibling;
         router_session_close(turn, core, s, FAULT_BUSY);
     }
-    router_upstream_answer(turn, core, req, answer);
+    router_upstream_respond(turn, core, req, response);
 }

@@ -32,14 +32,14 @@ Mesh__Msg router_chat_quota_mark(const router_core *core, const Mesh__Msg *msg)
     return marked;
 }
 
-bool router_chat_quota_is_asked(const Mesh__Msg *answer)
+bool router_chat_quota_is_required(const Mesh__Msg *response)
 {
-    return answer->body_case == MESH__MSG__BODY_FAULT && answer->fault->code == FAULT_ASK_ROOM;
+    return response->body_case == MESH__MSG__BODY_FAULT && response->fault->code == FAULT_ASK_ROOM;
 }
 
 /* Saves the original request and the users that remain to be checked in req->held. Format: size of the packed request
  * (4 bytes), packed request, packed Room. */
-static void hold(router_request *req, const Mesh__Msg *request, const Mesh__Room *open)
+static void save_context(router_request *req, const Mesh__Msg *request, const Mesh__Room *open)
 {
     mesh_buf held = { 0 };
     uint32_t size = (uint32_t)mesh_wire_size(request);
@@ -74,29 +74,29 @@ static bool is_group(const Mesh__Msg *request)
 
 /* Sends `question` to the store that owns key. When it responds, processing of `request` resumes with the users in
  * `rest`. */
-static void ask(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *request,
-                const Mesh__Room *rest, Mesh__Msg *question, char *key)
+static void send_check(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *request,
+                       const Mesh__Room *rest, Mesh__Msg *question, char *key)
 {
     question->key = key;
     question->corr = request->corr;
     question->trace = request->trace;
     question->ttl_ms = request->ttl_ms;
-    router_request *req = router_upstream_store(turn, core, ROUTER_ROOM, question, from);
+    router_request *req = router_upstream_store(turn, core, ROUTER_CHAT_QUOTA, question, from);
     if (req != NULL) {
-        hold(req, request, rest);
+        save_context(req, request, rest);
     }
 }
 
-static void ask_count(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *request,
-                      const Mesh__Room *open, Mesh__Spend *spend)
+static void charge_daily_quota(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *request,
+                               const Mesh__Room *open, Mesh__Spend *spend)
 {
     MESH_MSG(msg, SPEND, spend, spend);
-    ask(turn, core, from, request, open, &msg, spend->user);
+    send_check(turn, core, from, request, open, &msg, spend->user);
 }
 
 /* Checks all remaining users that are on the same shard as the first one. */
-static void ask_shard(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *request,
-                      const Mesh__Room *open)
+static void check_shard(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *request,
+                        const Mesh__Room *open)
 {
     uint32_t shard = mesh_ring_shard_of(core->ring, open->users[0]);
     Mesh__Room part = *open, rest = *open;
@@ -108,7 +108,7 @@ static void ask_shard(const mesh_turn *turn, router_core *core, mesh_peer from, 
         room->users[room->n_users++] = open->users[i];
     }
     MESH_MSG(msg, ROOM_ASK, room_ask, &part);
-    ask(turn, core, from, request, &rest, &msg, part.users[0]);
+    send_check(turn, core, from, request, &rest, &msg, part.users[0]);
 }
 
 static bool all_valid(const Mesh__Room *room)
@@ -123,10 +123,10 @@ static bool all_valid(const Mesh__Room *room)
 /* Checks whether the store accepted the check. Stores of the previous release do not know these requests and reject
  * them as malformed. That counts as success, so that an upgrade never blocks users; the shard's limits are not enforced
  * meanwhile. */
-static bool agrees(const Mesh__Msg *answer)
+static bool is_accepted(const Mesh__Msg *response)
 {
-    return answer->body_case == MESH__MSG__BODY_DONE ||
-           (answer->body_case == MESH__MSG__BODY_FAULT && answer->fault->code == FAULT_MALFORMED);
+    return response->body_case == MESH__MSG__BODY_DONE ||
+           (response->body_case == MESH__MSG__BODY_FAULT && response->fault->code == FAULT_MALFORMED);
 }
 
 /* Unpacks the request that the chat's store rejected, and sets *open to the users that the error lists. Returns NULL if
@@ -154,16 +154,16 @@ static Mesh__Msg *refused_request(const mesh_turn *turn, const router_request *r
 }
 
 const Mesh__Msg *router_chat_quota_next(const mesh_turn *turn, router_core *core, const router_request *req,
-                                        const Mesh__Msg *answer)
+                                        const Mesh__Msg *response)
 {
     const Mesh__Room *open = NULL;
-    bool begins = req->kind != ROUTER_ROOM;
-    if (!begins && !agrees(answer)) {
-        router_upstream_answer(turn, core, req, answer);
+    bool begins = req->kind != ROUTER_CHAT_QUOTA;
+    if (!begins && !is_accepted(response)) {
+        router_upstream_respond(turn, core, req, response);
         return NULL;
     }
     Mesh__Msg *request =
-        begins ? refused_request(turn, req, answer->fault, &open) : held_request(turn->arena, req, &open);
+        begins ? refused_request(turn, req, response->fault, &open) : held_request(turn->arena, req, &open);
     Mesh__Spend spend = MESH__SPEND__INIT;
     if (request == NULL || (begins && (!all_valid(open) || (open->n_users == 0 && request->begin == NULL)))) {
         mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
@@ -172,11 +172,11 @@ const Mesh__Msg *router_chat_quota_next(const mesh_turn *turn, router_core *core
     }
     request->ttl_ms = (uint32_t)mesh_later(req->deadline - turn->now.mono, 1);
     if (router_daily_quota_next(core, request, &spend)) {
-        ask_count(turn, core, req->from, request, open, &spend);
+        charge_daily_quota(turn, core, req->from, request, open, &spend);
         return NULL;
     }
     if (open->n_users > 0) {
-        ask_shard(turn, core, req->from, request, open);
+        check_shard(turn, core, req->from, request, open);
         return NULL;
     }
     if (request->begin != NULL && request->begin->n_apps == 0) {

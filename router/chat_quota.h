@@ -15,11 +15,11 @@
 /* Returns a shallow copy of msg to send to the chat's store. In a cluster with several shards, a request that may add
  * members is flagged so that the store responds with FAULT_ASK_ROOM when needed. */
 Mesh__Msg router_chat_quota_mark(const router_core *core, const Mesh__Msg *msg);
-bool router_chat_quota_is_asked(const Mesh__Msg *answer);
-/* Advances the check after req received FAULT_ASK_ROOM, or after one of this module's own requests (ROUTER_ROOM)
+bool router_chat_quota_is_required(const Mesh__Msg *response);
+/* Advances the check after req received FAULT_ASK_ROOM, or after one of this module's own requests (ROUTER_CHAT_QUOTA)
  * received its response. Returns the request to resend to the chat's store, allocated in the turn's arena. Returns NULL
  * if another check is now in flight or the requester has been sent a response. */
 const Mesh__Msg *router_chat_quota_next(const mesh_turn *turn, router_core *core, const router_request *req,
-                                        const Mesh__Msg *answer);
+                                        const Mesh__Msg *response);
 
 #endif

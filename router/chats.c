@@ -18,7 +18,7 @@
 #define CHATS_RESYNC 50
 
 /* Starts step 1. msg is a UserChats that carries the requester's corr, trace and ttl_ms. */
-static router_request *ask_rows(const mesh_turn *turn, router_core *core, Mesh__Msg *msg, mesh_peer from)
+static router_request *request_rows(const mesh_turn *turn, router_core *core, Mesh__Msg *msg, mesh_peer from)
 {
     msg->key = msg->user_chats->user;
     router_request *req = router_upstream_store(turn, core, ROUTER_CHATS_ROWS, msg, from);
@@ -29,7 +29,7 @@ static router_request *ask_rows(const mesh_turn *turn, router_core *core, Mesh__
     return req;
 }
 
-void router_chats_ask(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg)
+void router_chats_handle(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     const Mesh__Chats *chats = msg->chats;
     if (strcmp(chats->user, msg->key) != 0) {
@@ -45,7 +45,7 @@ void router_chats_ask(const mesh_turn *turn, router_core *core, mesh_peer from, 
     ask.corr = msg->corr;
     ask.trace = msg->trace;
     ask.ttl_ms = msg->ttl_ms;
-    (void)ask_rows(turn, core, &ask, from);
+    (void)request_rows(turn, core, &ask, from);
 }
 
 void router_chats_for_session(const mesh_turn *turn, router_core *core, router_session *s, const router_request *attach)
@@ -56,7 +56,7 @@ void router_chats_for_session(const mesh_turn *turn, router_core *core, router_s
     MESH_MSG(ask, USER_CHATS, user_chats, &rows);
     ask.corr = attach->from_corr;
     ask.trace = attach->trace;
-    router_request *req = ask_rows(turn, core, &ask, attach->from);
+    router_request *req = request_rows(turn, core, &ask, attach->from);
     if (!req) {
         router_session_release(core, s); /* its edge was sent an error and will attach again */
         return;
@@ -73,12 +73,12 @@ static void done(const mesh_turn *turn, router_core *core, router_request *req, 
         return;
     }
     MESH_MSG(msg, CHAT_LIST, chat_list, list);
-    router_upstream_answer(turn, core, req, &msg);
+    router_upstream_respond(turn, core, req, &msg);
 }
 
-static void failed(const mesh_turn *turn, router_core *core, router_request *req, const Mesh__Msg *answer)
+static void failed(const mesh_turn *turn, router_core *core, router_request *req, const Mesh__Msg *response)
 {
-    router_upstream_answer(turn, core, req, answer);
+    router_upstream_respond(turn, core, req, response);
     if (req->session) {
         router_session_not_synced(core, req);
     }
@@ -93,7 +93,7 @@ static mesh_ms list_wait(const router_core *core, const router_request *req, mes
 
 /* Saves the progress in list->held: `open` has the chats still pending, `got` the summaries received. Format: size of
  * the packed `open` (4 bytes), packed `open`, packed `got`. */
-static void keep(router_request *list, const Mesh__Heads *open, const Mesh__ChatList *got)
+static void save_progress(router_request *list, const Mesh__Heads *open, const Mesh__ChatList *got)
 {
     mesh_buf held = { 0 };
     uint32_t size = (uint32_t)mesh_wire_size(open);
@@ -114,8 +114,9 @@ static const void *unpack_own(mesh_arena *arena, const ProtobufCMessageDescripto
     return message;
 }
 
-/* Unpacks the progress saved by keep() into the arena. */
-static void kept(mesh_arena *arena, const router_request *list, const Mesh__Heads **open, const Mesh__ChatList **got)
+/* Unpacks the progress saved by save_progress() into the arena. */
+static void load_progress(mesh_arena *arena, const router_request *list, const Mesh__Heads **open,
+                          const Mesh__ChatList **got)
 {
     uint32_t size;
     memcpy(&size, list->held, sizeof size);
@@ -191,11 +192,11 @@ static void add_summaries(const mesh_turn *turn, router_core *core, router_reque
 {
     const Mesh__Heads *open;
     const Mesh__ChatList *got;
-    kept(turn->arena, list, &open, &got);
+    load_progress(turn->arena, list, &open, &got);
     Mesh__Heads rest = without(turn->arena, open, chats->chats, chats->n_chats);
     join(turn, core, got, &summaries);
     if (rest.n_chats > 0) {
-        keep(list, &rest, &summaries);
+        save_progress(list, &rest, &summaries);
         return;
     }
     done(turn, core, list, &summaries);
@@ -203,7 +204,7 @@ static void add_summaries(const mesh_turn *turn, router_core *core, router_reque
 }
 
 /* Requests the summaries of one shard's chats. */
-static void ask_part(const mesh_turn *turn, router_core *core, router_request *list, Mesh__Heads *part)
+static void request_shard_heads(const mesh_turn *turn, router_core *core, router_request *list, Mesh__Heads *part)
 {
     MESH_MSG(msg, HEADS, heads, part);
     msg.corr = list->corr;
@@ -217,7 +218,7 @@ static void ask_part(const mesh_turn *turn, router_core *core, router_request *l
 
 /* Sends one request per shard. `list` stays valid during the loop, because it cannot complete until the last shard has
  * been handled. */
-static void ask_heads(const mesh_turn *turn, router_core *core, router_request *list, const Mesh__Heads *heads)
+static void request_heads(const mesh_turn *turn, router_core *core, router_request *list, const Mesh__Heads *heads)
 {
     bool *asked = mesh_arena_alloc(turn->arena, heads->n_chats * sizeof *asked + 1);
     for (size_t i = 0; i < heads->n_chats; i++) {
@@ -232,7 +233,7 @@ static void ask_heads(const mesh_turn *turn, router_core *core, router_request *
             }
         }
         if (part.n_chats > 0) {
-            ask_part(turn, core, list, &part);
+            request_shard_heads(turn, core, list, &part);
         }
     }
 }
@@ -259,8 +260,8 @@ static void begin_list(const mesh_turn *turn, router_core *core, const router_re
     if (s && s->attach_corr == req->corr) {
         s->attach_corr = list->corr;
     }
-    keep(list, heads, &none);
-    ask_heads(turn, core, list, heads);
+    save_progress(list, heads, &none);
+    request_heads(turn, core, list, heads);
 }
 
 /* Returns the valid rows of a page: at most MESH_CHAT_LIST_MAX, without duplicates. Other rows are counted as
@@ -280,13 +281,13 @@ static Mesh__Heads rows_of(const mesh_turn *turn, router_core *core, const Mesh_
     return heads;
 }
 
-void router_chats_rows(const mesh_turn *turn, router_core *core, router_request *req, const Mesh__Msg *answer)
+void router_chats_rows(const mesh_turn *turn, router_core *core, router_request *req, const Mesh__Msg *response)
 {
-    if (answer->body_case != MESH__MSG__BODY_USER_CHAT_PAGE) {
-        failed(turn, core, req, answer);
+    if (response->body_case != MESH__MSG__BODY_USER_CHAT_PAGE) {
+        failed(turn, core, req, response);
         return;
     }
-    const Mesh__UserChatPage *page = answer->user_chat_page;
+    const Mesh__UserChatPage *page = response->user_chat_page;
     Mesh__ChatList none = MESH__CHAT_LIST__INIT;
     Mesh__Heads heads = rows_of(turn, core, page);
     if (heads.n_chats == 0) {
@@ -299,8 +300,8 @@ void router_chats_rows(const mesh_turn *turn, router_core *core, router_request 
 }
 
 /* Returns the summaries of the requested chats, one per chat. Other summaries are counted as malformed. */
-static Mesh__ChatList only_asked(const mesh_turn *turn, router_core *core, const Mesh__Heads *asked,
-                                 const Mesh__ChatList *got)
+static Mesh__ChatList filter_requested(const mesh_turn *turn, router_core *core, const Mesh__Heads *asked,
+                                       const Mesh__ChatList *got)
 {
     Mesh__ChatList list = MESH__CHAT_LIST__INIT;
     bool *seen = mesh_arena_alloc(turn->arena, asked->n_chats * sizeof *seen + 1);
@@ -320,32 +321,32 @@ static Mesh__ChatList only_asked(const mesh_turn *turn, router_core *core, const
     return list;
 }
 
-void router_chats_heads(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *answer)
+void router_chats_heads(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *response)
 {
     router_request *list = router_requests_find(core->requests, req->from_corr);
     if (!list) {
         return; /* the list timed out and was sent without this response */
     }
     const Mesh__Msg *asked = unpack_own(turn->arena, &mesh__msg__descriptor, req->kept, req->kept_size);
-    if (answer->body_case != MESH__MSG__BODY_CHAT_LIST) {
+    if (response->body_case != MESH__MSG__BODY_CHAT_LIST) {
         add_summaries(turn, core, list, asked->heads, unavailable(turn, core, asked->heads));
         return;
     }
-    const Mesh__ChatList *got = answer->chat_list;
+    const Mesh__ChatList *got = response->chat_list;
     Mesh__Heads answered = without(turn->arena, asked->heads, got->elsewhere, got->n_elsewhere);
     Mesh__Heads again = without(turn->arena, asked->heads, answered.chats,
                                 answered.n_chats); /* their slot has moved; query its new shard */
-    add_summaries(turn, core, list, &answered, only_asked(turn, core, &answered, got));
+    add_summaries(turn, core, list, &answered, filter_requested(turn, core, &answered, got));
     if (again.n_chats > 0) {
-        ask_heads(turn, core, list, &again);
+        request_heads(turn, core, list, &again);
     }
 }
 
-void router_chats_late(const mesh_turn *turn, router_core *core, router_request *list)
+void router_chats_timeout(const mesh_turn *turn, router_core *core, router_request *list)
 {
     const Mesh__Heads *open;
     const Mesh__ChatList *got;
-    kept(turn->arena, list, &open, &got);
+    load_progress(turn->arena, list, &open, &got);
     Mesh__ChatList all = unavailable(turn, core, open);
     join(turn, core, got, &all);
     done(turn, core, list, &all);

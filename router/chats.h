@@ -4,15 +4,15 @@
 
 #include "router/state.h"
 
-void router_chats_ask(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg);
+void router_chats_handle(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg);
 /* Builds the list for a session whose attach resulted in a resync. The list, or an error, is sent to the edge that
  * requested the attach. */
 void router_chats_for_session(const mesh_turn *turn, router_core *core, router_session *s,
                               const router_request *attach);
 
 /* Handlers for the responses to step 1 and step 2, and for the timeout of the list. */
-void router_chats_rows(const mesh_turn *turn, router_core *core, router_request *req, const Mesh__Msg *answer);
-void router_chats_heads(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *answer);
-void router_chats_late(const mesh_turn *turn, router_core *core, router_request *list);
+void router_chats_rows(const mesh_turn *turn, router_core *core, router_request *req, const Mesh__Msg *response);
+void router_chats_heads(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *response);
+void router_chats_timeout(const mesh_turn *turn, router_core *core, router_request *list);
 
 #endif

@@ -49,7 +49,7 @@ void router_command_down(router_command *commands, mesh_peer peer)
     commands->up[peer] = false;
 }
 
-static void refuse(mesh_peer to, uint64_t corr, mesh_fault code, const char *detail, mesh_out *out)
+static void reject(mesh_peer to, uint64_t corr, mesh_fault code, const char *detail, mesh_out *out)
 {
     Mesh__Fault fault = MESH__FAULT__INIT;
     fault.code = (uint32_t)code;
@@ -59,7 +59,7 @@ static void refuse(mesh_peer to, uint64_t corr, mesh_fault code, const char *det
     mesh_out_put(out, to, &msg);
 }
 
-static void pass_on(router_command *commands, mesh_peer from, mesh_peer edge, const Mesh__Msg *msg, mesh_out *out)
+static void relay_to_edge(router_command *commands, mesh_peer from, mesh_peer edge, const Mesh__Msg *msg, mesh_out *out)
 {
     uint64_t corr = ++commands->last_corr;
     commands->list[corr % ROUTER_COMMANDS_MAX] = (command){ from, edge, msg->corr, corr };
@@ -77,19 +77,19 @@ bool router_command_take(router_command *commands, mesh_peer from, const Mesh__M
     bool drain = o->op == MESH__OPERATE_OP__OPERATE_DRAIN;
     mesh_peer node = mesh_conf_find(commands->conf, o->node);
     if (!drain && o->op != MESH__OPERATE_OP__OPERATE_STATS) {
-        refuse(from, msg->corr, FAULT_UNKNOWN_TYPE, "a router does not support this command", out);
+        reject(from, msg->corr, FAULT_UNKNOWN_TYPE, "a router does not support this command", out);
     } else if (drain && node == commands->self) {
         Mesh__Done done = MESH__DONE__INIT;
-        MESH_MSG(answer, DONE, done, &done);
-        answer.corr = msg->corr;
-        mesh_out_put(out, from, &answer);
+        MESH_MSG(response, DONE, done, &done);
+        response.corr = msg->corr;
+        mesh_out_put(out, from, &response);
         return true;
     } else if (node == MESH_NO_PEER || mesh_conf_node(commands->conf, node)->role != MESH_EDGE) {
-        refuse(from, msg->corr, FAULT_NOT_FOUND, "this edge is not in the router's configuration", out);
+        reject(from, msg->corr, FAULT_NOT_FOUND, "this edge is not in the router's configuration", out);
     } else if (!commands->up[node]) {
-        refuse(from, msg->corr, FAULT_UNAVAILABLE, "the edge is not connected to this router", out);
+        reject(from, msg->corr, FAULT_UNAVAILABLE, "the edge is not connected to this router", out);
     } else {
-        pass_on(commands, from, node, msg, out);
+        relay_to_edge(commands, from, node, msg, out);
     }
     return false;
 }

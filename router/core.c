@@ -88,7 +88,7 @@ struct shard_label {
 };
 
 /* Creates the metrics: the fixed ones, followed by one gauge per shard. */
-static void make_stats(router_core *core)
+static void create_stats(router_core *core)
 {
     size_t n = router_leaders_count(core->leaders);
     core->stat_infos = mesh_alloc((ROUTER_STATS + n) * sizeof *core->stat_infos);
@@ -118,7 +118,7 @@ router_core *router_core_new(const router_core_conf *conf, mesh_time now)
     core->ages = mesh_alloc(ROUTER_AGES * sizeof *core->ages);
     core->registry =
         router_registry_new(mesh_conf_hash_key(conf->conf), (size_t)mesh_conf_int(conf->conf, "router.sessions_max"));
-    make_stats(core);
+    create_stats(core);
     core->arena = mesh_arena_new();
     core->up = mesh_alloc(mesh_conf_peers(conf->conf) * sizeof *core->up);
     core->last_reply_at = mesh_alloc(mesh_conf_peers(conf->conf) * sizeof *core->last_reply_at);
@@ -220,7 +220,7 @@ static void call_handler(const mesh_turn *turn, router_core *core, router_handle
         forward(turn, core, from, msg);
         break;
     case ROUTER_HANDLE_SEND_MORE:
-        msg->send_more->forwarded ? router_forward_ask(turn, core, from, msg) : forward(turn, core, from, msg);
+        msg->send_more->forwarded ? router_forward_start(turn, core, from, msg) : forward(turn, core, from, msg);
         break;
     case ROUTER_HANDLE_RELAY_ROWS:
         relay(turn, core, from, msg, msg->slot_rows->shard);
@@ -229,10 +229,10 @@ static void call_handler(const mesh_turn *turn, router_core *core, router_handle
         relay(turn, core, from, msg, MAP_SHARD);
         break;
     case ROUTER_HANDLE_CHATS:
-        router_chats_ask(turn, core, from, msg);
+        router_chats_handle(turn, core, from, msg);
         break;
     case ROUTER_HANDLE_ATTACH:
-        router_attach_ask(turn, core, from, msg);
+        router_attach_handle(turn, core, from, msg);
         break;
     case ROUTER_HANDLE_DETACH:
         router_attach_detach(turn, core, msg->detach);
@@ -241,10 +241,10 @@ static void call_handler(const mesh_turn *turn, router_core *core, router_handle
         router_attach_revoke(turn, core, from, msg);
         break;
     case ROUTER_HANDLE_INBOX_ACK:
-        router_ack_take(turn, core, msg);
+        router_ack_handle(turn, core, msg);
         break;
     case ROUTER_HANDLE_FOCUS:
-        router_focus_take(core, from, msg);
+        router_focus_handle(core, from, msg);
         break;
     case ROUTER_HANDLE_TYPING:
         router_hints_typing(turn, core, msg);
@@ -253,23 +253,23 @@ static void call_handler(const mesh_turn *turn, router_core *core, router_handle
         router_presence_activity(core, from, msg->activity);
         break;
     case ROUTER_HANDLE_WATCH:
-        router_watch_take(turn, core, from, msg);
+        router_watch_handle(turn, core, from, msg);
         break;
     case ROUTER_HANDLE_EDGE_STATE:
-        router_edge_load_take(turn, core, from, msg->edge_state);
+        router_edge_load_handle(turn, core, from, msg->edge_state);
         break;
     case ROUTER_HANDLE_DELIVER:
         router_fanout_deliver(turn, core, from, msg, packed);
         break;
     case ROUTER_HANDLE_STATE_NEWS:
-        router_state_feed_news(turn, core, msg->state_news);
-        router_watch_news(core, msg->state_news);
+        router_state_feed_forward(turn, core, msg->state_news);
+        router_watch_on_state_update(core, msg->state_news);
         break;
     case ROUTER_HANDLE_PERMIT:
-        router_watch_told(core, msg->permit);
+        router_watch_on_permit(core, msg->permit);
         break;
     case ROUTER_HANDLE_PUSH_AWAKE:
-        router_push_activity_answer(turn, core, from, msg->push_awake);
+        router_push_activity_handle(turn, core, from, msg->push_awake);
         break;
     case ROUTER_HANDLE_RING:
         router_lease_ring(turn, core, from, msg);
@@ -290,7 +290,7 @@ void router_core_message(router_core *core, mesh_peer from, const Mesh__Msg *msg
     if (router_message_types_allows(type, role) && (!needs_key || mesh_qid_valid(msg->key))) {
         call_handler(&turn, core, type->handler, from, msg, packed);
     } else if (role == MESH_STORE) { /* any other message from a store is a response */
-        router_response_take(&turn, core, from, msg);
+        router_response_handle(&turn, core, from, msg);
     } else {
         mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
         if (role == MESH_EDGE) {
@@ -315,7 +315,7 @@ static void edge_down(const mesh_turn *turn, router_core *core, mesh_peer edge)
     for (size_t i = router_registry_count(core->registry); i-- > 0;) {
         router_session *s = router_registry_at(core->registry, i);
         if (s->edge == edge) {
-            router_session_forget(core, s);
+            router_session_remove(core, s);
         }
     }
     if (core->presence != NULL) {
@@ -339,7 +339,7 @@ void router_core_up(router_core *core, mesh_peer peer, uint64_t boot, mesh_time 
     if (role == MESH_STORE) {
         router_retry_up(&turn, core, peer);
         router_lease_up(&turn, core, peer);
-        router_state_feed_doubt(core, mesh_conf_node(core->conf, peer)->shard, now);
+        router_state_feed_mark_loss(core, mesh_conf_node(core->conf, peer)->shard, now);
     }
     router_lease_push(&turn, core, peer);
 }

@@ -13,7 +13,7 @@ const char *router_daily_quota_user(const Mesh__Msg *request)
     return request->body_case == MESH__MSG__BODY_CHAT_CREATE ? request->chat_create->user : request->chat_edit->user;
 }
 
-static size_t people_of(const Mesh__Msg *request)
+static size_t invited_count(const Mesh__Msg *request)
 {
     return mesh_id_is_direct(request->key)                     ? 0
            : request->body_case == MESH__MSG__BODY_CHAT_CREATE ? request->chat_create->n_members
@@ -38,7 +38,7 @@ static uint64_t hash_of(const router_core *core, const Mesh__Msg *request)
 bool router_daily_quota_next(const router_core *core, Mesh__Msg *request, Mesh__Spend *spend)
 {
     Mesh__Begin *begin = request->begin;
-    size_t people = people_of(request);
+    size_t people = invited_count(request);
     if (begin != NULL && begin->chats > 0 && request->body_case != MESH__MSG__BODY_CHAT_EDIT) {
         spend->kind = MESH__SPEND_KIND__SPEND_CHATS;
         spend->amount = 1;

@@ -15,7 +15,7 @@ static Mesh__EdgeState describe(const router_core *core, size_t peer)
     return state;
 }
 
-static void tell_all(const mesh_turn *turn, const router_core *core, mesh_peer about)
+static void broadcast(const mesh_turn *turn, const router_core *core, mesh_peer about)
 {
     Mesh__EdgeState state = describe(core, about);
     Mesh__EdgeState *list[] = { &state };
@@ -30,7 +30,7 @@ static void tell_all(const mesh_turn *turn, const router_core *core, mesh_peer a
     }
 }
 
-static void answer(const mesh_turn *turn, const router_core *core, mesh_peer to)
+static void send_states(const mesh_turn *turn, const router_core *core, mesh_peer to)
 {
     Mesh__EdgeState found[MESH_NODES_MAX];
     Mesh__EdgeState *list[MESH_NODES_MAX];
@@ -47,15 +47,15 @@ static void answer(const mesh_turn *turn, const router_core *core, mesh_peer to)
     mesh_out_put(turn->out, to, &msg);
 }
 
-void router_edge_load_take(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__EdgeState *state)
+void router_edge_load_handle(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__EdgeState *state)
 {
     bool changed = core->edges[from].open == state->closed;
     core->edges[from] = (router_edge){ .open = !state->closed, .used = state->used };
     if (changed) {
-        tell_all(turn, core, from);
+        broadcast(turn, core, from);
     }
     if (state->ask) {
-        answer(turn, core, from);
+        send_states(turn, core, from);
     }
 }
 
@@ -63,6 +63,6 @@ void router_edge_load_down(const mesh_turn *turn, router_core *core, mesh_peer e
 {
     if (core->edges[edge].open) {
         core->edges[edge].open = false;
-        tell_all(turn, core, edge);
+        broadcast(turn, core, edge);
     }
 }

@@ -12,7 +12,7 @@ typedef struct router_edge { /* by peer */
     uint32_t used;           /* sockets in use, in thousandths of its capacity */
 } router_edge;
 
-void router_edge_load_take(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__EdgeState *state);
+void router_edge_load_handle(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__EdgeState *state);
 void router_edge_load_down(const mesh_turn *turn, router_core *core, mesh_peer edge);
 
 #endif

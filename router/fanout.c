@@ -8,26 +8,26 @@
 #include "router/upstream.h"
 
 static void delivered(const mesh_turn *turn, router_core *core, mesh_peer to, const Mesh__Deliver *deliver,
-                      Mesh__Delivered *answer)
+                      Mesh__Delivered *response)
 {
     if (deliver->item == 0) {
         return; /* the outbox sent it to fill a gap and expects no response */
     }
-    answer->item = deliver->item;
-    answer->parcel = deliver->parcel;
-    MESH_MSG(msg, DELIVERED, delivered, answer);
+    response->item = deliver->item;
+    response->parcel = deliver->parcel;
+    MESH_MSG(msg, DELIVERED, delivered, response);
     msg.epoch = mesh_ring_epoch(core->ring);
     mesh_out_put(turn->out, to, &msg);
-    if (answer->retry) {
+    if (response->retry) {
         mesh_stats_add(core->stats, ROUTER_STAT_DELIVER_RETRY, 1);
     }
 }
 
 static void retry_later(const mesh_turn *turn, router_core *core, mesh_peer to, const Mesh__Deliver *deliver)
 {
-    Mesh__Delivered answer = MESH__DELIVERED__INIT;
-    answer.retry = true;
-    delivered(turn, core, to, deliver, &answer);
+    Mesh__Delivered response = MESH__DELIVERED__INIT;
+    response.retry = true;
+    delivered(turn, core, to, deliver, &response);
 }
 
 static bool owns_all(const router_core *core, const Mesh__Deliver *deliver)
@@ -59,7 +59,7 @@ static bool deliver_valid(const Mesh__Deliver *deliver)
 /* Frees the Deliver that was saved for an Append, and returns its bytes to the quota. */
 static void drop_held(router_core *core, router_request *req)
 {
-    router_quota_give(core->held_bytes, req->charged, req->held_size);
+    router_quota_release(core->held_bytes, req->charged, req->held_size);
     free(req->held);
     req->held = NULL;
     req->held_size = 0;
@@ -101,20 +101,20 @@ static size_t offer_appended(const mesh_turn *turn, router_core *core, const Mes
 
 /* Sends the Append to the recipients' store. The Deliver is saved until the response arrives, so that the entry can
  * then be offered to sessions. */
-static void ask_append(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg,
-                       Mesh__Append *append, mesh_slice packed)
+static void send_append(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg,
+                        Mesh__Append *append, mesh_slice packed)
 {
     MESH_MSG(ask, APPEND, append, append);
     ask.trace = msg->trace;
     ask.key = append->users[0]->user; /* all users of a Deliver are on the same shard */
     uint32_t shard = mesh_ring_shard_of(core->ring, ask.key);
-    if (!router_quota_take(core->held_bytes, shard, packed.size)) {
+    if (!router_quota_acquire(core->held_bytes, shard, packed.size)) {
         retry_later(turn, core, from, msg->deliver);
         return;
     }
     router_request *req = router_upstream_store(turn, core, ROUTER_APPEND, &ask, MESH_NO_PEER);
     if (!req) {
-        router_quota_give(core->held_bytes, shard, packed.size);
+        router_quota_release(core->held_bytes, shard, packed.size);
         retry_later(turn, core, from, msg->deliver);
         return;
     }
@@ -147,23 +147,23 @@ void router_fanout_deliver(const mesh_turn *turn, router_core *core, mesh_peer f
         delivered(turn, core, from, deliver, &done);
         return;
     }
-    ask_append(turn, core, from, msg, &append, packed);
+    send_append(turn, core, from, msg, &append, packed);
 }
 
-static void add_gap(const mesh_turn *turn, Mesh__Delivered *answer, char *user, uint64_t expected)
+static void add_gap(const mesh_turn *turn, Mesh__Delivered *response, char *user, uint64_t expected)
 {
     Mesh__Gap *gap = mesh_arena_alloc(turn->arena, sizeof *gap);
     mesh__gap__init(gap);
     gap->user = user;
     gap->expected = expected;
-    answer->gaps[answer->n_gaps++] = gap;
+    response->gaps[response->n_gaps++] = gap;
 }
 
-static void take_results(const mesh_turn *turn, router_core *core, const Mesh__Deliver *deliver,
-                         const Mesh__Appended *appended, uint64_t trace, Mesh__Delivered *answer)
+static void handle_results(const mesh_turn *turn, router_core *core, const Mesh__Deliver *deliver,
+                           const Mesh__Appended *appended, uint64_t trace, Mesh__Delivered *response)
 {
     size_t n = 0;
-    answer->gaps = mesh_arena_alloc(turn->arena, deliver->n_users * sizeof *answer->gaps);
+    response->gaps = mesh_arena_alloc(turn->arena, deliver->n_users * sizeof *response->gaps);
     size_t asked = 0; /* results exist only for the users in the Append */
     for (size_t i = 0; i < deliver->n_users; i++) {
         if (is_appended(deliver, i)) {
@@ -180,11 +180,11 @@ static void take_results(const mesh_turn *turn, router_core *core, const Mesh__D
             n = router_session_offer(core, user, era, result->inbox_seq, false, n);
             break;
         case MESH__APPEND_STATE__APPEND_GAP:
-            add_gap(turn, answer, user, result->expected);
+            add_gap(turn, response, user, result->expected);
             mesh_stats_add(core->stats, ROUTER_STAT_GAPS, 1);
             break;
         default: /* rejected: the store has a newer ring; renew the lease now to fetch it */
-            answer->retry = true;
+            response->retry = true;
             core->next_lease = turn->now.mono;
         }
     }
@@ -196,7 +196,7 @@ static void take_results(const mesh_turn *turn, router_core *core, const Mesh__D
     }
 }
 
-static size_t count_asked(const Mesh__Deliver *deliver)
+static size_t count_in_append(const Mesh__Deliver *deliver)
 {
     size_t n = 0;
     for (size_t i = 0; i < deliver->n_users; i++) {
@@ -205,7 +205,7 @@ static size_t count_asked(const Mesh__Deliver *deliver)
     return n;
 }
 
-void router_fanout_appended(const mesh_turn *turn, router_core *core, router_request *req, const Mesh__Msg *answer)
+void router_fanout_appended(const mesh_turn *turn, router_core *core, router_request *req, const Mesh__Msg *response)
 {
     ProtobufCMessage *held = NULL;
     mesh_err err =
@@ -213,8 +213,8 @@ void router_fanout_appended(const mesh_turn *turn, router_core *core, router_req
     assert(err == MESH_OK); /* the same bytes were unpacked on arrival */
     const Mesh__Deliver *deliver = ((const Mesh__Msg *)held)->deliver;
     Mesh__Delivered result = MESH__DELIVERED__INIT;
-    if (answer->body_case == MESH__MSG__BODY_APPENDED && answer->appended->n_results == count_asked(deliver)) {
-        take_results(turn, core, deliver, answer->appended, ((const Mesh__Msg *)held)->trace, &result);
+    if (response->body_case == MESH__MSG__BODY_APPENDED && response->appended->n_results == count_in_append(deliver)) {
+        handle_results(turn, core, deliver, response->appended, ((const Mesh__Msg *)held)->trace, &result);
     } else {
         result.retry = true;
     }

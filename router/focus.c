@@ -39,18 +39,18 @@ void router_focus_free(router_focuses **all_p)
     *all_p = NULL;
 }
 
-router_shown *router_focus_shown(const router_core *core, const char *chat)
+router_open_chat *router_focus_find_chat(const router_core *core, const char *chat)
 {
     return mesh_table_get(core->focuses->shown, mesh_table_str(chat));
 }
 
-router_focus *router_focus_find(const router_core *core, const router_shown *shown, uint64_t session)
+router_focus *router_focus_find(const router_core *core, const router_open_chat *shown, uint64_t session)
 {
     router_focus wanted = { .key = { session, shown->number } };
     return mesh_table_get(core->focuses->focuses, key_of(&wanted));
 }
 
-void router_focus_changed(router_core *core, router_shown *shown)
+void router_focus_changed(router_core *core, router_open_chat *shown)
 {
     if (!shown->changed) {
         shown->changed = true;
@@ -70,7 +70,7 @@ void router_focus_stop_typing(router_core *core, router_focus *f)
 
 void router_focus_read_by(router_core *core, const Mesh__ReadBy *read_by)
 {
-    router_shown *shown = read_by != NULL ? router_focus_shown(core, read_by->chat) : NULL;
+    router_open_chat *shown = read_by != NULL ? router_focus_find_chat(core, read_by->chat) : NULL;
     if (shown == NULL || read_by->seq < shown->read_seq ||
         (read_by->seq == shown->read_seq && read_by->count == shown->read_count)) {
         return;
@@ -86,10 +86,10 @@ void router_focus_read_by(router_core *core, const Mesh__ReadBy *read_by)
 
 /* ---- adding and removing ---- */
 
-static router_shown *add_shown(router_core *core, const char *chat)
+static router_open_chat *add_shown(router_core *core, const char *chat)
 {
     size_t size = strlen(chat) + 1;
-    router_shown *shown = mesh_alloc(sizeof *shown + size);
+    router_open_chat *shown = mesh_alloc(sizeof *shown + size);
     memcpy(shown->chat, chat, size);
     shown->number = ++core->focuses->last_number;
     shown->slot = mesh_ring_slot(core->ring, chat);
@@ -99,7 +99,7 @@ static router_shown *add_shown(router_core *core, const char *chat)
     return shown;
 }
 
-static router_focus *add_focus(router_core *core, router_shown *shown, mesh_peer edge, const Mesh__Focus *from)
+static router_focus *add_focus(router_core *core, router_open_chat *shown, mesh_peer edge, const Mesh__Focus *from)
 {
     size_t size = strlen(from->user) + 1;
     router_focus *f = mesh_alloc(sizeof *f + size);
@@ -117,9 +117,9 @@ static router_focus *add_focus(router_core *core, router_shown *shown, mesh_peer
 
 void router_focus_drop(router_core *core, router_focus *f)
 {
-    router_shown *shown = f->shown;
+    router_open_chat *shown = f->shown;
     router_focus_stop_typing(core, f);
-    router_focus_hold(core, f);
+    router_focus_suspend(core, f);
     core->focuses->of_edge[f->edge]--;
     TAILQ_REMOVE(&shown->focuses, f, of_chat);
     shown->n_focuses--;
@@ -140,19 +140,19 @@ static bool may_own(const router_core *core, const Mesh__Msg *msg)
     return msg->epoch > mesh_ring_epoch(core->ring) || mesh_ring_router_of(core->ring, msg->key) == core->self;
 }
 
-void router_focus_take(router_core *core, mesh_peer from, const Mesh__Msg *msg)
+void router_focus_handle(router_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     const Mesh__Focus *focus = msg->focus;
     if (strcmp(msg->key, focus->chat) != 0 || !mesh_qid_valid(focus->user)) {
         mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
         return;
     }
-    router_shown *shown = router_focus_shown(core, focus->chat);
+    router_open_chat *shown = router_focus_find_chat(core, focus->chat);
     router_focus *f = shown != NULL ? router_focus_find(core, shown, focus->session) : NULL;
     if (f != NULL && (focus->off || f->edge != from || strcmp(f->user, focus->user) != 0)) {
         router_focus_drop(core, f); /* also frees the chat if this was its last focus */
         f = NULL;
-        shown = router_focus_shown(core, focus->chat);
+        shown = router_focus_find_chat(core, focus->chat);
     }
     if (focus->off || !may_own(core, msg) ||
         (f == NULL && mesh_table_size(core->focuses->focuses) >= ROUTER_FOCUS_MAX)) {
@@ -162,7 +162,7 @@ void router_focus_take(router_core *core, mesh_peer from, const Mesh__Msg *msg)
         f = add_focus(core, shown != NULL ? shown : add_shown(core, focus->chat), from, focus);
         router_focus_queue(core, f);
     }
-    f->typing_told = f->read_told = 0; /* resend the state: the edge may have missed a frame */
+    f->typing_sent = f->read_sent = 0; /* resend the state: the edge may have missed a frame */
     router_focus_changed(core, f->shown);
 }
 

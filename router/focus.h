@@ -16,37 +16,37 @@
 #define ROUTER_FOCUS_GOOD_MS 300000 /* membership is checked again after this time */
 #define ROUTER_FOCUS_PAUSE_MS 1000  /* delay after a membership check fails */
 
-typedef struct router_shown router_shown;
+typedef struct router_open_chat router_open_chat;
 typedef struct router_focus router_focus;
 TAILQ_HEAD(router_focus_list, router_focus);
-TAILQ_HEAD(router_shown_list, router_shown);
+TAILQ_HEAD(router_open_chat_list, router_open_chat);
 
-typedef enum router_focus_ask {
+typedef enum router_focus_check_state {
     ROUTER_FOCUS_NONE,   /* the last check is still valid, or a removal is in flight */
     ROUTER_FOCUS_QUEUED, /* waiting for a membership check */
     ROUTER_FOCUS_ASKED
-} router_focus_ask;
+} router_focus_check_state;
 
 struct router_focus { /* one chat that is open in one session */
     struct {
-        uint64_t session, chat; /* chat is router_shown.number */
+        uint64_t session, chat; /* chat is router_open_chat.number */
     } key;
-    router_shown *shown;
+    router_open_chat *shown;
     mesh_peer edge;
     bool member; /* result of the last membership check */
     bool silent; /* unanswered message request: no typing indicators in either direction */
-    router_focus_ask ask;
+    router_focus_check_state ask;
     unsigned asked;                  /* ASKED: index into router_focuses.asks */
     mesh_ms until;                   /* if member: time of the next check */
     mesh_ms typing_until;            /* 0 if not typing */
-    uint64_t typing_told, read_told; /* versions last sent to the session; 0 if none */
+    uint64_t typing_sent, read_sent; /* versions last sent to the session; 0 if none */
     TAILQ_ENTRY(router_focus) of_chat;
     TAILQ_ENTRY(router_focus) due;    /* link in `queue` if QUEUED, in `good` if NONE and member */
     TAILQ_ENTRY(router_focus) typing; /* link while typing, ordered by typing_until */
     char user[];
 };
 
-struct router_shown { /* a chat that is open in at least one session */
+struct router_open_chat { /* a chat that is open in at least one session */
     uint64_t number;
     mesh_slot slot;
     struct router_focus_list focuses;
@@ -56,7 +56,7 @@ struct router_shown { /* a chat that is open in at least one session */
     uint64_t read_seq;
     uint32_t read_count;
     bool changed; /* some session has not been sent the current version */
-    TAILQ_ENTRY(router_shown) changes;
+    TAILQ_ENTRY(router_open_chat) changes;
     char chat[];
 };
 
@@ -66,7 +66,7 @@ typedef struct router_focuses { /* part of the core state */
     struct router_focus_list queue; /* waiting for a membership check */
     struct router_focus_list good;  /* confirmed members, ordered by `until` */
     struct router_focus_list typing;
-    struct router_shown_list changes;
+    struct router_open_chat_list changes;
     struct {
         bool open;
         router_focus *focus; /* NULL if the response is no longer needed */
@@ -80,13 +80,13 @@ router_focuses *router_focus_new(const mesh_conf *conf);
 void router_focus_free(router_focuses **all_p);
 
 /* ---- events from edges ---- */
-void router_focus_take(router_core *core, mesh_peer from, const Mesh__Msg *msg);
+void router_focus_handle(router_core *core, mesh_peer from, const Mesh__Msg *msg);
 void router_focus_edge_down(router_core *core, mesh_peer edge);
 void router_focus_ring(router_core *core); /* Drops the chats whose slot has moved to another router. */
 
 /* ---- membership checks: router/focus_check.c ---- */
 /* Handles the response to the membership check with the 1-based index `asked`. */
-void router_focus_answer(const mesh_turn *turn, router_core *core, uint64_t asked, const Mesh__Msg *answer);
+void router_focus_on_response(const mesh_turn *turn, router_core *core, uint64_t asked, const Mesh__Msg *response);
 /* Inspects a request that is being forwarded. If it removes members, suspends their focuses and returns true; the
  * caller must then call router_focus_edited when the request completes. */
 bool router_focus_edit(router_core *core, const Mesh__Msg *msg);
@@ -97,13 +97,13 @@ mesh_ms router_focus_turn(const mesh_turn *turn, router_core *core);
 void router_focus_read_by(router_core *core, const Mesh__ReadBy *read_by);
 
 /* ---- shared with router/focus_check.c and router/hints.c ---- */
-router_shown *router_focus_shown(const router_core *core, const char *chat); /* NULL if not open anywhere */
+router_open_chat *router_focus_find_chat(const router_core *core, const char *chat); /* NULL if not open anywhere */
 /* Returns NULL if the session does not have the chat open. */
-router_focus *router_focus_find(const router_core *core, const router_shown *shown, uint64_t session);
-void router_focus_drop(router_core *core, router_focus *f);        /* the last focus also frees the chat */
-void router_focus_changed(router_core *core, router_shown *shown); /* queues the chat for publishing */
+router_focus *router_focus_find(const router_core *core, const router_open_chat *shown, uint64_t session);
+void router_focus_drop(router_core *core, router_focus *f);            /* the last focus also frees the chat */
+void router_focus_changed(router_core *core, router_open_chat *shown); /* queues the chat for publishing */
 void router_focus_stop_typing(router_core *core, router_focus *f);
-void router_focus_queue(router_core *core, router_focus *f); /* queues a membership check */
-void router_focus_hold(router_core *core, router_focus *f);  /* suspends it until the next check */
+void router_focus_queue(router_core *core, router_focus *f);   /* queues a membership check */
+void router_focus_suspend(router_core *core, router_focus *f); /* suspends it until the next check */
 
 #endif

@@ -8,7 +8,7 @@
 #include "router/message_types.h"
 #include "router/upstream.h"
 
-void router_focus_hold(router_core *core, router_focus *f)
+void router_focus_suspend(router_core *core, router_focus *f)
 {
     router_focuses *all = core->focuses;
     if (f->ask == ROUTER_FOCUS_QUEUED) {
@@ -25,19 +25,19 @@ void router_focus_hold(router_core *core, router_focus *f)
 void router_focus_queue(router_core *core, router_focus *f)
 {
     bool member = f->member;
-    router_focus_hold(core, f); /* discard any check in flight: its result would be stale */
+    router_focus_suspend(core, f); /* discard any check in flight: its result would be stale */
     f->member = member;
     f->ask = ROUTER_FOCUS_QUEUED;
     TAILQ_INSERT_TAIL(&core->focuses->queue, f, due);
 }
 
-static void pause_asking(const mesh_turn *turn, router_core *core)
+static void pause_checks(const mesh_turn *turn, router_core *core)
 {
     core->focuses->pause_until = turn->now.mono + ROUTER_FOCUS_PAUSE_MS;
 }
 
 /* Sends a membership check, using a free entry of `asks`. */
-static void ask(const mesh_turn *turn, router_core *core, router_focus *f)
+static void send_check(const mesh_turn *turn, router_core *core, router_focus *f)
 {
     router_focuses *all = core->focuses;
     unsigned place = 0;
@@ -52,7 +52,7 @@ static void ask(const mesh_turn *turn, router_core *core, router_focus *f)
     msg.key = f->shown->chat;
     msg.corr = place + 1;
     if (router_upstream_store(turn, core, ROUTER_FOCUS, &msg, MESH_NO_PEER) == NULL) {
-        pause_asking(turn, core);
+        pause_checks(turn, core);
         return;
     }
     TAILQ_REMOVE(&all->queue, f, due);
@@ -72,7 +72,7 @@ mesh_ms router_focus_turn(const mesh_turn *turn, router_core *core)
     }
     while (all->n_asks < ROUTER_FOCUS_ASKS_MAX && turn->now.mono >= all->pause_until &&
            (f = TAILQ_FIRST(&all->queue)) != NULL) {
-        ask(turn, core, f);
+        send_check(turn, core, f);
     }
     bool paused = !TAILQ_EMPTY(&all->queue) && turn->now.mono < all->pause_until;
     mesh_ms next = paused ? all->pause_until : MESH_NEVER;
@@ -97,13 +97,13 @@ static void accept(const mesh_turn *turn, router_core *core, router_focus *f, co
 }
 
 /* Checks whether the response is a transient error that leaves membership undecided. */
-static bool is_temporary(const Mesh__Msg *answer)
+static bool is_temporary(const Mesh__Msg *response)
 {
-    return answer->body_case == MESH__MSG__BODY_FAULT && answer->fault->code != FAULT_NOT_FOUND &&
-           answer->fault->code != FAULT_DENIED && answer->fault->code != FAULT_MALFORMED;
+    return response->body_case == MESH__MSG__BODY_FAULT && response->fault->code != FAULT_NOT_FOUND &&
+           response->fault->code != FAULT_DENIED && response->fault->code != FAULT_MALFORMED;
 }
 
-void router_focus_answer(const mesh_turn *turn, router_core *core, uint64_t asked, const Mesh__Msg *answer)
+void router_focus_on_response(const mesh_turn *turn, router_core *core, uint64_t asked, const Mesh__Msg *response)
 {
     router_focuses *all = core->focuses;
     router_focus *f = all->asks[asked - 1].focus;
@@ -114,12 +114,12 @@ void router_focus_answer(const mesh_turn *turn, router_core *core, uint64_t aske
         return; /* the focus was dropped, or a removal was forwarded after the check was sent */
     }
     f->ask = ROUTER_FOCUS_NONE;
-    if (answer->body_case == MESH__MSG__BODY_MEMBER_LIST) {
-        accept(turn, core, f, answer->member_list);
-    } else if (is_temporary(answer)) {
+    if (response->body_case == MESH__MSG__BODY_MEMBER_LIST) {
+        accept(turn, core, f, response->member_list);
+    } else if (is_temporary(response)) {
         f->ask = ROUTER_FOCUS_QUEUED;
         TAILQ_INSERT_TAIL(&all->queue, f, due);
-        pause_asking(turn, core);
+        pause_checks(turn, core);
     } else {
         f->member = false;
         router_focus_drop(core, f);
@@ -146,11 +146,11 @@ bool router_focus_edit(router_core *core, const Mesh__Msg *msg)
                          edit->op != MESH__EDIT_OP__EDIT_DECLINE)) {
         return false;
     }
-    router_shown *shown = router_focus_shown(core, edit->chat);
+    router_open_chat *shown = router_focus_find_chat(core, edit->chat);
     for (router_focus *f = shown != NULL ? TAILQ_FIRST(&shown->focuses) : NULL; f != NULL; f = TAILQ_NEXT(f, of_chat)) {
         if (is_removed(edit, f->user)) {
             router_focus_stop_typing(core, f);
-            router_focus_hold(core, f);
+            router_focus_suspend(core, f);
         }
     }
     return true;
@@ -159,7 +159,7 @@ bool router_focus_edit(router_core *core, const Mesh__Msg *msg)
 void router_focus_edited(router_core *core, const char *chat)
 {
     /* Check every focus: one that was added while the removal was in flight may have been confirmed too early. */
-    router_shown *shown = router_focus_shown(core, chat);
+    router_open_chat *shown = router_focus_find_chat(core, chat);
     for (router_focus *f = shown != NULL ? TAILQ_FIRST(&shown->focuses) : NULL; f != NULL; f = TAILQ_NEXT(f, of_chat)) {
         router_focus_queue(core, f);
     }

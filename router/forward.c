@@ -6,7 +6,7 @@
 #include "router/chat_quota.h"
 #include "router/upstream.h"
 
-void router_forward_ask(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg)
+void router_forward_start(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     const Mesh__Forwarded *of = msg->send_more->forwarded;
     Mesh__History history = MESH__HISTORY__INIT;
@@ -44,29 +44,29 @@ static void fill(const Mesh__Entry *entry, Mesh__Send *send)
     send->forwarded->ts_ms = entry->forwarded ? entry->forwarded->ts_ms : entry->ts_ms;
 }
 
-static const Mesh__Entry *readable(const Mesh__Msg *answer, uint64_t seq)
+static const Mesh__Entry *readable(const Mesh__Msg *response, uint64_t seq)
 {
-    if (answer->body_case != MESH__MSG__BODY_PAGE || answer->page->n_entries != 1) {
+    if (response->body_case != MESH__MSG__BODY_PAGE || response->page->n_entries != 1) {
         return NULL;
     }
-    const Mesh__Entry *entry = answer->page->entries[0];
+    const Mesh__Entry *entry = response->page->entries[0];
     return entry->seq == seq && entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && !entry->deleted ? entry : NULL;
 }
 
 /* The request goes to the store even if the original is unreadable, because it may be a retry of a request that
  * succeeded earlier. If it is not a retry, the store rejects it for having no author. */
-void router_forward_read(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *answer)
+void router_forward_read(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *response)
 {
     ProtobufCMessage *message;
-    bool failed = answer->body_case == MESH__MSG__BODY_FAULT && answer->fault->code != FAULT_NOT_FOUND &&
-                  answer->fault->code != FAULT_DENIED;
+    bool failed = response->body_case == MESH__MSG__BODY_FAULT && response->fault->code != FAULT_NOT_FOUND &&
+                  response->fault->code != FAULT_DENIED;
     if (failed || mesh_wire_unpack(&mesh__msg__descriptor, (mesh_slice){ req->held, req->held_size }, turn->arena,
                                    &message) != MESH_OK) {
-        router_upstream_answer(turn, core, req, answer);
+        router_upstream_respond(turn, core, req, response);
         return;
     }
     Mesh__Msg *msg = (Mesh__Msg *)message;
-    const Mesh__Entry *entry = readable(answer, msg->send_more->forwarded->seq);
+    const Mesh__Entry *entry = readable(response, msg->send_more->forwarded->seq);
     if (entry) {
         fill(entry, msg->send_more);
     }

@@ -6,9 +6,10 @@
 
 /* Reads the original message from its store, with the permissions of the sender. msg is a send_more whose `forwarded`
  * field references the original. */
-void router_forward_ask(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg);
+void router_forward_start(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg);
 /* Handles the result of that read: copies the original into the request and sends the request to the store of the
  * destination chat. */
-void router_forward_read(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *answer);
+void router_forward_read(const mesh_turn *turn, router_core *core, const router_request *req,
+                         const Mesh__Msg *response);
 
 #endif

@@ -62,7 +62,7 @@ void router_hints_skip(router_core *core, mesh_peer edge)
 void router_hints_typing(const mesh_turn *turn, router_core *core, const Mesh__Msg *msg)
 {
     const Mesh__Typing *typing = msg->typing;
-    const router_shown *shown = router_focus_shown(core, typing->chat);
+    const router_open_chat *shown = router_focus_find_chat(core, typing->chat);
     router_focus *f = shown != NULL ? router_focus_find(core, shown, typing->session) : NULL;
     if (f == NULL || strcmp(f->user, typing->user) != 0) {
         return; /* the session must have the chat open */
@@ -92,7 +92,7 @@ void router_hints_sent(router_core *core, const Mesh__Send *send)
     if (TAILQ_EMPTY(&core->focuses->typing)) {
         return;
     }
-    const router_shown *shown = router_focus_shown(core, send->chat);
+    const router_open_chat *shown = router_focus_find_chat(core, send->chat);
     for (router_focus *f = shown != NULL ? TAILQ_FIRST(&shown->focuses) : NULL; f != NULL; f = TAILQ_NEXT(f, of_chat)) {
         if (f->typing_until != 0 && strcmp(f->user, send->user) == 0) {
             router_focus_stop_typing(core, f);
@@ -165,12 +165,12 @@ static int by_edge(const void *a, const void *b)
 }
 
 /* Collects the focuses that have not been sent the current version, sorted by edge. */
-static size_t pick(const mesh_turn *turn, const router_shown *shown, bool typing, router_focus ***list_p)
+static size_t pick(const mesh_turn *turn, const router_open_chat *shown, bool typing, router_focus ***list_p)
 {
     size_t n = 0;
     router_focus **list = mesh_arena_grab(turn->arena, shown->n_focuses * sizeof(router_focus *));
     for (router_focus *f = TAILQ_FIRST(&shown->focuses); f != NULL; f = TAILQ_NEXT(f, of_chat)) {
-        bool told = typing ? f->typing_told == shown->typing_version : f->read_told == shown->read_version;
+        bool told = typing ? f->typing_sent == shown->typing_version : f->read_sent == shown->read_version;
         if (f->member && !told && !(typing && f->silent)) {
             list[n++] = f;
         }
@@ -181,7 +181,7 @@ static size_t pick(const mesh_turn *turn, const router_shown *shown, bool typing
 }
 
 /* Lists the typing users of a chat: at most ROUTER_TYPING_SHOWN, and none in a large group. */
-static void list_typing(const mesh_turn *turn, const router_shown *shown, Mesh__TypingNow *now)
+static void list_typing(const mesh_turn *turn, const router_open_chat *shown, Mesh__TypingNow *now)
 {
     mesh__typing_now__init(now);
     now->chat = (char *)(uintptr_t)shown->chat;
@@ -208,7 +208,7 @@ static void add_typing(const mesh_turn *turn, frame *to, const Mesh__TypingNow *
     to->hints.typing[to->hints.n_typing++] = item;
 }
 
-static void add_read_by(const mesh_turn *turn, frame *to, const router_shown *shown, uint64_t *sessions, size_t n)
+static void add_read_by(const mesh_turn *turn, frame *to, const router_open_chat *shown, uint64_t *sessions, size_t n)
 {
     Mesh__ReadBy *item = mesh_arena_grab(turn->arena, sizeof *item);
     mesh__read_by__init(item);
@@ -222,8 +222,8 @@ static void add_read_by(const mesh_turn *turn, frame *to, const router_shown *sh
 
 /* Adds an update for the first n focuses of `list` to their edge's frame; all must be on the same edge. The update is
  * `typing`, or the read count if `typing` is NULL. Returns the number of focuses that fit. */
-static size_t tell_edge(const mesh_turn *turn, router_core *core, const router_shown *shown,
-                        const Mesh__TypingNow *typing, router_focus **list, size_t n)
+static size_t publish_to_edge(const mesh_turn *turn, router_core *core, const router_open_chat *shown,
+                              const Mesh__TypingNow *typing, router_focus **list, size_t n)
 {
     frame *to = frame_of(turn, core, list[0]->edge);
     size_t more = 1 + (typing != NULL ? 2 * typing->n_users : 0);
@@ -236,7 +236,7 @@ static size_t tell_edge(const mesh_turn *turn, router_core *core, const router_s
     uint64_t *sessions = mesh_arena_grab(turn->arena, n * sizeof *sessions);
     for (size_t i = 0; i < n; i++) {
         sessions[i] = list[i]->key.session;
-        *(typing != NULL ? &list[i]->typing_told : &list[i]->read_told) =
+        *(typing != NULL ? &list[i]->typing_sent : &list[i]->read_sent) =
             typing != NULL ? shown->typing_version : shown->read_version;
     }
     if (typing != NULL) {
@@ -248,7 +248,7 @@ static size_t tell_edge(const mesh_turn *turn, router_core *core, const router_s
 }
 
 /* Adds an update for every focus that has not been sent the current version. Returns false if a frame was full. */
-static bool tell_all(const mesh_turn *turn, router_core *core, const router_shown *shown, bool typing)
+static bool publish_to_all(const mesh_turn *turn, router_core *core, const router_open_chat *shown, bool typing)
 {
     Mesh__TypingNow now;
     router_focus **list;
@@ -260,20 +260,20 @@ static bool tell_all(const mesh_turn *turn, router_core *core, const router_show
     for (size_t i = 0, same; i < n; i += same) {
         for (same = 1; i + same < n && list[i + same]->edge == list[i]->edge; same++) {
         }
-        all = tell_edge(turn, core, shown, typing ? &now : NULL, list + i, same) == same && all;
+        all = publish_to_edge(turn, core, shown, typing ? &now : NULL, list + i, same) == same && all;
     }
     return all;
 }
 
 static void fill_frames(const mesh_turn *turn, router_core *core)
 {
-    struct router_shown_list *changes = &core->focuses->changes;
-    struct router_shown_list left = TAILQ_HEAD_INITIALIZER(left);
-    router_shown *shown;
+    struct router_open_chat_list *changes = &core->focuses->changes;
+    struct router_open_chat_list left = TAILQ_HEAD_INITIALIZER(left);
+    router_open_chat *shown;
     for (unsigned n = 0; n < ROUTER_HINTS_CHATS && (shown = TAILQ_FIRST(changes)) != NULL; n++) {
         TAILQ_REMOVE(changes, shown, changes);
-        bool typing = tell_all(turn, core, shown, true);
-        bool read = tell_all(turn, core, shown, false);
+        bool typing = publish_to_all(turn, core, shown, true);
+        bool read = publish_to_all(turn, core, shown, false);
         shown->changed = !typing || !read;
         if (shown->changed) {
             TAILQ_INSERT_TAIL(&left, shown, changes);
@@ -283,7 +283,7 @@ static void fill_frames(const mesh_turn *turn, router_core *core)
 }
 
 /* Returns the time of the edge's next heartbeat (empty frame). */
-static mesh_ms beat_of(const router_core *core, mesh_peer edge)
+static mesh_ms heartbeat_at(const router_core *core, mesh_peer edge)
 {
     mesh_ms sent_at = core->hints->edges[edge].sent_at;
     return core->focuses->of_edge[edge] > 0         ? sent_at + ROUTER_HINTS_BEAT_MS
@@ -294,7 +294,7 @@ static mesh_ms beat_of(const router_core *core, mesh_peer edge)
 static void send_frames(const mesh_turn *turn, router_core *core)
 {
     for (mesh_peer i = 0; i < core->hints->n_edges; i++) {
-        if (core->hints->edges[i].frame != NULL || turn->now.mono >= beat_of(core, i)) {
+        if (core->hints->edges[i].frame != NULL || turn->now.mono >= heartbeat_at(core, i)) {
             send_frame(turn, core, i);
         }
         core->hints->edges[i].frames = 0;
@@ -302,11 +302,11 @@ static void send_frames(const mesh_turn *turn, router_core *core)
 }
 
 /* Returns the time of the earliest heartbeat of any edge. */
-static mesh_ms next_beat(const router_core *core)
+static mesh_ms next_heartbeat(const router_core *core)
 {
     mesh_ms next = MESH_NEVER;
     for (size_t i = 0; i < core->hints->n_edges; i++) {
-        next = mesh_earlier(next, beat_of(core, (mesh_peer)i));
+        next = mesh_earlier(next, heartbeat_at(core, (mesh_peer)i));
     }
     return next;
 }
@@ -314,7 +314,7 @@ static mesh_ms next_beat(const router_core *core)
 static mesh_ms next_tick(const router_core *core)
 {
     mesh_ms news = TAILQ_EMPTY(&core->focuses->changes) ? router_presence_next(core) : core->now.mono;
-    return mesh_later(core->hints->next_tick, mesh_earlier(news, next_beat(core)));
+    return mesh_later(core->hints->next_tick, mesh_earlier(news, next_heartbeat(core)));
 }
 
 static void tick(const mesh_turn *turn, router_core *core)

@@ -44,7 +44,7 @@ static void heads_of_edge(const mesh_turn *turn, router_core *core, mesh_peer ed
         all[n].inbox_seq = s->head;
         all[n].sessions = sessions_of(s->user);
         all[n].state_head = s->wants_state ? s->state_head : 0;
-        all[n].state_unsure = router_state_feed_take_doubt(core, s, turn->now);
+        all[n].state_unsure = router_state_feed_needs_read(core, s, turn->now);
         heads[n] = &all[n];
         if (++n == HEADS_PER_MSG) {
             send_heads(turn, core, edge, heads, n);

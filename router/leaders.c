@@ -153,14 +153,14 @@ static bool is_target(const shard *s, mesh_peer store)
     return s->stores[s->at] == store;
 }
 
-static void take(shard *s, mesh_peer store)
+static void set_target(shard *s, mesh_peer store)
 {
     while (!is_target(s, store)) {
         s->at = (s->at + 1) % s->n;
     }
 }
 
-static void end_pause(shard *s)
+static void reset_backoff(shard *s)
 {
     s->pause = 0;
     s->ready_at = 0;
@@ -168,7 +168,7 @@ static void end_pause(shard *s)
 
 /* Switches the target and increases the backoff. The new target is `hint` if possible, or else the next store that is
  * up, which may be the same store. */
-static void move(router_leaders *leaders, shard *s, mesh_peer hint, mesh_time now)
+static void switch_target(router_leaders *leaders, shard *s, mesh_peer hint, mesh_time now)
 {
     size_t to = s->n;
     s->known = false;
@@ -191,7 +191,7 @@ static void move(router_leaders *leaders, shard *s, mesh_peer hint, mesh_time no
 static void set_known(router_leaders *leaders, shard *s)
 {
     mesh_peer store = s->stores[s->at];
-    end_pause(s);
+    reset_backoff(s);
     s->known = true;
     if (s->leader != store) {
         leaders->changes += s->leader != MESH_NO_PEER;
@@ -205,8 +205,8 @@ void router_leaders_up(router_leaders *leaders, mesh_peer store)
     bool alone = !leaders->up[s->stores[s->at]];
     leaders->up[store] = true;
     if (alone) { /* no store was up before */
-        take(s, store);
-        end_pause(s);
+        set_target(s, store);
+        reset_backoff(s);
     }
 }
 
@@ -216,7 +216,7 @@ void router_leaders_down(router_leaders *leaders, mesh_peer store, mesh_time now
     leaders->up[store] = false;
     leaders->full[store] = false;
     if (is_target(s, store)) {
-        move(leaders, s, MESH_NO_PEER, now);
+        switch_target(leaders, s, MESH_NO_PEER, now);
     }
 }
 
@@ -232,7 +232,7 @@ void router_leaders_refused(router_leaders *leaders, mesh_peer store, mesh_peer 
 {
     shard *s = shard_of(leaders, store);
     if (is_target(s, store)) {
-        move(leaders, s, hint, now);
+        switch_target(leaders, s, hint, now);
     }
 }
 
@@ -240,7 +240,7 @@ void router_leaders_silent(router_leaders *leaders, mesh_peer store, mesh_time n
 {
     shard *s = shard_of(leaders, store);
     if (is_target(s, store) && s->n > 1) {
-        move(leaders, s, MESH_NO_PEER, now);
+        switch_target(leaders, s, MESH_NO_PEER, now);
     }
 }
 
@@ -263,7 +263,7 @@ mesh_err router_leaders_leading(router_leaders *leaders, mesh_peer store, uint64
     }
     s->term = term;
     leaders->full[store] = false;
-    take(s, store);
+    set_target(s, store);
     set_known(leaders, s);
     return MESH_OK;
 }

@@ -38,7 +38,7 @@ void router_lease_behind(const mesh_turn *turn, router_core *core, mesh_peer sto
     }
     core->ring_sent_at[store] = turn->now.mono;
     router_lease_push(turn, core, store);
-    router_state_feed_doubt(core, mesh_conf_node(core->conf, store)->shard, turn->now);
+    router_state_feed_mark_loss(core, mesh_conf_node(core->conf, store)->shard, turn->now);
 }
 
 static bool owns(const router_core *core, mesh_slot slot)
@@ -89,7 +89,7 @@ void router_lease_ring(const mesh_turn *turn, router_core *core, mesh_peer from,
     router_focus_ring(core);
     router_presence_ring(core);
     router_retry_ring(turn, core);
-    router_state_feed_doubt_all(core, turn->now);
+    router_state_feed_mark_loss_all(core, turn->now);
 }
 
 /* Checks whether the oldest pending lease request is ROUTER_TRY_MS old and the store has sent no response of any kind

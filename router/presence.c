@@ -9,8 +9,9 @@
 #define LOOKS_STEP 8  /* `looks` grows by 16 bytes, the granularity of malloc */
 #define LOOKS_FIRST 1 /* initial capacity, chosen to fill a malloc size class exactly */
 
-static_assert(MESH_NODES_MAX <= 256, "a router_look has 8 bits for the edge");
-static_assert((offsetof(router_watched, looks) + LOOKS_FIRST * sizeof(router_look)) % 16 == 8, "see LOOKS_FIRST");
+static_assert(MESH_NODES_MAX <= 256, "a router_subscription has 8 bits for the edge");
+static_assert((offsetof(router_watched, looks) + LOOKS_FIRST * sizeof(router_subscription)) % 16 == 8,
+              "see LOOKS_FIRST");
 
 void router_presence_new(router_core *core, mesh_time now)
 {
@@ -44,14 +45,14 @@ static void drop_status(router_core *core, router_watched *watched)
     watched->status = NULL;
 }
 
-bool router_presence_is_over(const router_core *core, const router_look *look)
+bool router_presence_is_stale(const router_core *core, const router_subscription *look)
 {
     return look->run != core->presence->now[look->edge].run;
 }
 
-static void uncount(router_core *core, const router_look *look)
+static void uncount(router_core *core, const router_subscription *look)
 {
-    core->presence->of_edge[look->edge] -= router_presence_is_over(core, look) ? 0 : 1;
+    core->presence->of_edge[look->edge] -= router_presence_is_stale(core, look) ? 0 : 1;
 }
 
 /* Drops all subscriptions to the user. */
@@ -92,7 +93,7 @@ void router_presence_free(router_core *core)
 
 static size_t watched_size(size_t looks)
 {
-    return offsetof(router_watched, looks) + looks * sizeof(router_look);
+    return offsetof(router_watched, looks) + looks * sizeof(router_subscription);
 }
 
 router_watched *router_presence_watch(router_core *core, presence_user *user)
@@ -105,17 +106,17 @@ router_watched *router_presence_watch(router_core *core, presence_user *user)
     return user->watched;
 }
 
-static router_look *look_of(const router_core *core, router_watched *watched, mesh_peer edge)
+static router_subscription *find_subscription(const router_core *core, router_watched *watched, mesh_peer edge)
 {
     for (unsigned i = 0; watched != NULL && i < watched->n_looks; i++) {
-        if (watched->looks[i].edge == edge && !router_presence_is_over(core, &watched->looks[i])) {
+        if (watched->looks[i].edge == edge && !router_presence_is_stale(core, &watched->looks[i])) {
             return &watched->looks[i];
         }
     }
     return NULL;
 }
 
-static router_look *add_look(router_core *core, presence_user *user, mesh_peer edge)
+static router_subscription *add_subscription(router_core *core, presence_user *user, mesh_peer edge)
 {
     router_watched *watched = router_presence_watch(core, user);
     if (watched->n_looks % LOOKS_STEP == LOOKS_FIRST) { /* the array may be full */
@@ -129,9 +130,9 @@ static router_look *add_look(router_core *core, presence_user *user, mesh_peer e
 
 void router_presence_look(router_core *core, presence_user *user, mesh_peer edge, unsigned may, bool tell)
 {
-    router_look *look = look_of(core, user->watched, edge);
+    router_subscription *look = find_subscription(core, user->watched, edge);
     if (look == NULL) {
-        look = add_look(core, user, edge);
+        look = add_subscription(core, user, edge);
     }
     if (may != 0 && (tell || (look->may | may) != look->may)) {
         look->may = (look->may | may) & PRESENCE_MAY_ALL;
@@ -140,32 +141,32 @@ void router_presence_look(router_core *core, presence_user *user, mesh_peer edge
     }
 }
 
-void router_presence_settle(router_core *core, presence_user *user)
+void router_presence_release_unused(router_core *core, presence_user *user)
 {
-    if (user->watched == NULL || (user->watched->n_looks == 0 && user->watched->asking == NULL)) {
+    if (user->watched == NULL || (user->watched->n_looks == 0 && user->watched->query == NULL)) {
         unwatch(core, user);
     }
 }
 
-static void drop_look(router_core *core, presence_user *user, router_look *look)
+static void drop_subscription(router_core *core, presence_user *user, router_subscription *look)
 {
     router_watched *watched = user->watched;
     uncount(core, look);
     *look = watched->looks[--watched->n_looks];
-    router_presence_settle(core, user);
+    router_presence_release_unused(core, user);
 }
 
-void router_presence_look_less(router_core *core, presence_user *user, mesh_peer edge, unsigned may, bool nobody)
+void router_presence_restrict(router_core *core, presence_user *user, mesh_peer edge, unsigned may, bool nobody)
 {
-    router_look *look = look_of(core, user->watched, edge);
+    router_subscription *look = find_subscription(core, user->watched, edge);
     if (look != NULL && nobody) {
-        drop_look(core, user, look);
+        drop_subscription(core, user, look);
     } else if (look != NULL) {
         look->may = look->may & may & PRESENCE_MAY_ALL;
     }
 }
 
-void router_presence_again(router_core *core, presence_user *user)
+void router_presence_invalidate(router_core *core, presence_user *user)
 {
     router_watched *watched = user->watched;
     watched->version = ++core->presence->last_version;
@@ -179,14 +180,14 @@ void router_presence_again(router_core *core, presence_user *user)
 
 /* ---- custom status ---- */
 
-void router_presence_tell_all(presence_user *user)
+void router_presence_notify_all(presence_user *user)
 {
     for (unsigned i = 0; i < user->watched->n_looks; i++) {
         user->watched->looks[i].due |= user->watched->looks[i].may != 0 ? ROUTER_DUE_NOW : 0;
     }
 }
 
-static void plan_end(router_core *core, router_status *status)
+static void schedule_expiry(router_core *core, router_status *status)
 {
     router_status *at = TAILQ_LAST(&core->presence->ending, router_status_list);
     while (at != NULL && at->until > status->until) {
@@ -199,7 +200,7 @@ static void plan_end(router_core *core, router_status *status)
     }
 }
 
-void router_presence_take_status(router_core *core, presence_user *user, unsigned may, const Mesh__Permits *permits)
+void router_presence_set_status(router_core *core, presence_user *user, unsigned may, const Mesh__Permits *permits)
 {
     router_watched *watched = user->watched;
     const Mesh__Status *from = permits->status;
@@ -217,7 +218,7 @@ void router_presence_take_status(router_core *core, presence_user *user, unsigne
         watched->status->show = from->show;
         watched->status->until = (mesh_ms)from->until_ms;
         if (watched->status->until != 0) {
-            plan_end(core, watched->status);
+            schedule_expiry(core, watched->status);
         }
     }
 }
@@ -228,7 +229,7 @@ void router_presence_end_statuses(router_core *core)
     while ((status = TAILQ_FIRST(&core->presence->ending)) != NULL && status->until <= core->now.wall) {
         presence_user *user = status->user;
         drop_status(core, user->watched);
-        router_presence_tell_all(user);
+        router_presence_notify_all(user);
         presence_core_hurry(core->presence->core, user);
     }
 }
@@ -237,7 +238,7 @@ void router_presence_end_statuses(router_core *core)
 
 /* Recomputes the user's presence from all verified sessions. gone_at is the time of the last activity, used if no
  * session is active or away. */
-static void review(router_core *core, const char *id, mesh_ms gone_at)
+static void recompute(router_core *core, const char *id, mesh_ms gone_at)
 {
     const router_user *user = router_registry_user(core->registry, id);
     presence_fact fact = PRESENCE_GONE;
@@ -268,14 +269,14 @@ void router_presence_attached(router_core *core, router_session *s, const Mesh__
     bool said = attach->activity != MESH__ACTIVITY_STATE__ACTIVITY_NONE;
     set_activity(core, s, said ? attach->activity : MESH__ACTIVITY_STATE__ACTIVITY_ACTIVE, attach->idle_ms);
     if (core->presence != NULL && s->verified) {
-        review(core, s->user->qid, core->now.mono);
+        recompute(core, s->user->qid, core->now.mono);
     }
 }
 
 void router_presence_changed(router_core *core, const char *user)
 {
     if (core->presence != NULL) {
-        review(core, user, core->now.mono);
+        recompute(core, user, core->now.mono);
     }
 }
 
@@ -286,14 +287,14 @@ void router_presence_activity(router_core *core, mesh_peer from, const Mesh__Act
         return;
     }
     set_activity(core, s, activity->state, activity->idle_ms);
-    review(core, activity->user, s->active_at != PRESENCE_LONG_AGO ? s->active_at : core->now.mono);
+    recompute(core, activity->user, s->active_at != PRESENCE_LONG_AGO ? s->active_at : core->now.mono);
 }
 
 void router_presence_written(router_core *core, const char *id)
 {
     presence_user *user = presence_core_find(core->presence->core, id);
     if (user != NULL && user->watched != NULL && !user->watched->has_status) {
-        router_presence_again(core, user); /* watchers who may see only the last-seen time get it from the store */
+        router_presence_invalidate(core, user); /* watchers who may see only the last-seen time get it from the store */
     }
 }
 
@@ -316,7 +317,7 @@ void router_presence_ring(router_core *core)
 void router_presence_edge_down(router_core *core, mesh_peer edge)
 {
     struct router_presence *presence = core->presence;
-    router_look next = presence->now[edge];
+    router_subscription next = presence->now[edge];
     next.run++;
     /* `run` has wrapped: remove the stale subscriptions before reusing the value */
     if (next.run == presence->swept[edge].run) {
@@ -341,7 +342,7 @@ static void clean(void *arg, presence_user *user)
         return;
     }
     for (unsigned i = watched != NULL ? watched->n_looks : 0; i-- > 0;) {
-        if (router_presence_is_over(core, &watched->looks[i])) {
+        if (router_presence_is_stale(core, &watched->looks[i])) {
             watched->looks[i] = watched->looks[--watched->n_looks];
         } else {
             due |= watched->looks[i].due;
@@ -350,7 +351,7 @@ static void clean(void *arg, presence_user *user)
     if (due != 0 && !user->hurried) {
         presence_core_hurry(core->presence->core, user);
     }
-    router_presence_settle(core, user);
+    router_presence_release_unused(core, user);
 }
 
 bool router_presence_sweep(router_core *core)

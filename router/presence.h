@@ -25,12 +25,12 @@
 #define ROUTER_PRESENCE_SWEEP 4000     /* hash chains scanned per turn after an edge loss or ring change */
 #define ROUTER_LAST_SEEN_PER_S 1000    /* last-seen writes per second across all routers; the rest wait */
 
-typedef struct router_look { /* one edge's subscription to a user; dominates memory with many edges */
+typedef struct router_subscription { /* one edge's subscription to a user; dominates memory with many edges */
     uint16_t edge : 8;
     uint16_t run : 4; /* generation of the edge's link; stale if it differs from the current one */
     uint16_t may : 2; /* union of the watchers' permissions (PRESENCE_MAY_*); 0 if none */
     uint16_t due : 2; /* pending notifications (ROUTER_DUE_*) */
-} router_look;
+} router_subscription;
 #define ROUTER_RUNS 16                             /* `run` wraps around at this value */
 enum { ROUTER_DUE_NOW = 1, ROUTER_DUE_AGAIN = 2 }; /* send the state; request a resubscribe */
 
@@ -44,17 +44,17 @@ typedef struct router_status { /* custom status set by the user */
 
 TAILQ_HEAD(router_status_list, router_status);
 
-typedef struct router_watched {   /* a user with at least one watcher */
-    uint64_t version;             /* version of the cached permissions (presence/permit.h) */
-    struct router_asking *asking; /* watchers waiting for a permission query; NULL if none */
-    router_status *status;        /* NULL if none is set or has_status is false */
-    uint64_t last_seen_ms;        /* rounded wall-clock time; 0 if unknown */
-    uint16_t changing;            /* visibility changes in flight to the store */
+typedef struct router_watched {        /* a user with at least one watcher */
+    uint64_t version;                  /* version of the cached permissions (presence/permit.h) */
+    struct router_permit_query *query; /* watchers waiting for a permission query; NULL if none */
+    router_status *status;             /* NULL if none is set or has_status is false */
+    uint64_t last_seen_ms;             /* rounded wall-clock time; 0 if unknown */
+    uint16_t changing;                 /* visibility changes in flight to the store */
     uint16_t n_looks;
-    presence_state told : 2; /* the state last published or queued for publishing */
-    bool has_status : 1;     /* `status` is current; stores send it only if a watcher may see it */
-    bool greeted : 1;        /* visibility may have widened since the user was last online */
-    router_look looks[];     /* n_looks entries, plus spare capacity */
+    presence_state told : 2;     /* the state last published or queued for publishing */
+    bool has_status : 1;         /* `status` is current; stores send it only if a watcher may see it */
+    bool greeted : 1;            /* visibility may have widened since the user was last online */
+    router_subscription looks[]; /* n_looks entries, plus spare capacity */
 } router_watched;
 
 struct router_presence {
@@ -62,8 +62,8 @@ struct router_presence {
     presence_permits *permits;
     uint64_t last_version;
     size_t *of_edge;                  /* by peer: number of users that the edge watches */
-    router_look *now;                 /* by peer: template for new subscriptions; `run` counts link failures */
-    router_look *swept;               /* by peer: `now` at the last full scan; no subscription is older */
+    router_subscription *now;         /* by peer: template for new subscriptions; `run` counts link failures */
+    router_subscription *swept;       /* by peer: `now` at the last full scan; no subscription is older */
     size_t sweep;                     /* position of the cleanup scan */
     bool sweeps;                      /* a cleanup scan is in progress, after an edge loss or ring change */
     struct router_status_list ending; /* statuses with an expiry, earliest first */
@@ -95,12 +95,12 @@ router_watched *router_presence_watch(router_core *core, presence_user *user);
  * permissions are not new. */
 void router_presence_look(router_core *core, presence_user *user, mesh_peer edge, unsigned may, bool tell);
 /* Reduces an edge's permissions for the user to `may`. If `nobody` is set, removes the subscription. */
-void router_presence_look_less(router_core *core, presence_user *user, mesh_peer edge, unsigned may, bool nobody);
+void router_presence_restrict(router_core *core, presence_user *user, mesh_peer edge, unsigned may, bool nobody);
 /* Stores the status and last-seen time from a Permits response. `may` is the union of the permissions in that
  * response. */
-void router_presence_take_status(router_core *core, presence_user *user, unsigned may, const Mesh__Permits *permits);
-void router_presence_again(router_core *core, presence_user *user);  /* makes all edges resubscribe */
-void router_presence_settle(router_core *core, presence_user *user); /* frees the user if no longer watched */
+void router_presence_set_status(router_core *core, presence_user *user, unsigned may, const Mesh__Permits *permits);
+void router_presence_invalidate(router_core *core, presence_user *user);     /* makes all edges resubscribe */
+void router_presence_release_unused(router_core *core, presence_user *user); /* frees the user if no longer watched */
 
 /* Runs the presence timers. Returns the time of the next call. */
 mesh_ms router_presence_turn(const mesh_turn *turn, router_core *core);
@@ -114,9 +114,9 @@ bool router_presence_is_watched(const router_core *core, mesh_peer edge);
 
 /* ---- shared with router/presence_publish.c ---- */
 /* Checks whether the subscription predates the edge's last link failure. */
-bool router_presence_is_over(const router_core *core, const router_look *look);
+bool router_presence_is_stale(const router_core *core, const router_subscription *look);
 bool router_presence_sweep(router_core *core);        /* scans one batch; returns false when done */
-void router_presence_tell_all(presence_user *user);   /* queues an update for each permitted edge */
+void router_presence_notify_all(presence_user *user); /* queues an update for each permitted edge */
 void router_presence_end_statuses(router_core *core); /* clears expired statuses */
 
 #endif

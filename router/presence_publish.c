@@ -65,7 +65,7 @@ static Mesh__PersonNow *person_now(const mesh_turn *turn, const router_core *cor
 
 /* ---- publishing ---- */
 
-static bool tell_again(const mesh_turn *turn, router_core *core, const presence_user *user, mesh_peer edge)
+static bool publish_resubscribe(const mesh_turn *turn, router_core *core, const presence_user *user, mesh_peer edge)
 {
     Mesh__Hints *frame = router_hints_frame(turn, core, edge, 1);
     if (frame != NULL) {
@@ -74,7 +74,8 @@ static bool tell_again(const mesh_turn *turn, router_core *core, const presence_
     return frame != NULL;
 }
 
-static bool tell_now(const mesh_turn *turn, router_core *core, const presence_user *user, const router_look *look)
+static bool publish_state(const mesh_turn *turn, router_core *core, const presence_user *user,
+                          const router_subscription *look)
 {
     Mesh__Hints *frame = router_hints_frame(turn, core, look->edge, 1);
     if (frame != NULL) {
@@ -85,7 +86,7 @@ static bool tell_now(const mesh_turn *turn, router_core *core, const presence_us
 }
 
 /* Adds the pending notifications about the user to each edge's frame. Returns false if a frame was full. */
-static bool tell(const mesh_turn *turn, router_core *core, presence_user *user)
+static bool publish_user(const mesh_turn *turn, router_core *core, presence_user *user)
 {
     router_watched *watched = user->watched;
     if (watched->greeted && user->state > PRESENCE_OFFLINE) {
@@ -99,24 +100,24 @@ static bool tell(const mesh_turn *turn, router_core *core, presence_user *user)
             uint64_t seen = wall_of(core, user->gone_at);
             watched->last_seen_ms = seen - seen % core->presence->last_seen_step_ms;
         }
-        router_presence_tell_all(user);
+        router_presence_notify_all(user);
     }
     if (watched->changing > 0 || !presence_core_owns(core->presence->core, user)) {
-        return true; /* router_presence_again will follow, or another router owns the user */
+        return true; /* router_presence_invalidate will follow, or another router owns the user */
     }
     bool all = true;
     for (unsigned i = 0; i < watched->n_looks; i++) {
-        router_look *look = &watched->looks[i];
-        if (router_presence_is_over(core, look)) {
+        router_subscription *look = &watched->looks[i];
+        if (router_presence_is_stale(core, look)) {
             continue;
         }
-        if ((look->due & ROUTER_DUE_AGAIN) != 0 && !tell_again(turn, core, user, look->edge)) {
+        if ((look->due & ROUTER_DUE_AGAIN) != 0 && !publish_resubscribe(turn, core, user, look->edge)) {
             all = false;
             continue;
         }
         look->due = look->due & ROUTER_DUE_NOW;
         if (look->due != 0 && look->may != 0 && user->state != PRESENCE_UNKNOWN) {
-            bool told = tell_now(turn, core, user, look);
+            bool told = publish_state(turn, core, user, look);
             look->due = told ? 0 : look->due;
             all = all && told;
         }
@@ -124,7 +125,7 @@ static bool tell(const mesh_turn *turn, router_core *core, presence_user *user)
     return all;
 }
 
-static void take_changes(const mesh_turn *turn, router_core *core, bool hurried)
+static void publish_changes(const mesh_turn *turn, router_core *core, bool hurried)
 {
     presence_core *people = core->presence->core;
     presence_user *user;
@@ -132,7 +133,7 @@ static void take_changes(const mesh_turn *turn, router_core *core, bool hurried)
     for (unsigned n = 0; n < ROUTER_PRESENCE_PER_TICK && (user = presence_core_take(people, hurried)) != NULL; n++) {
         if (user->watched == NULL) {
             presence_core_release(people, user);
-        } else if (!tell(turn, core, user)) {
+        } else if (!publish_user(turn, core, user)) {
             presence_core_put_back(people, user);
             if (full == user) {
                 return;
@@ -149,9 +150,9 @@ void router_presence_fill(const mesh_turn *turn, router_core *core, mesh_ms hint
         return;
     }
     router_watch_fill(turn, core);
-    take_changes(turn, core, true);
+    publish_changes(turn, core, true);
     if (turn->now.mono >= presence->next_tick) {
-        take_changes(turn, core, false);
+        publish_changes(turn, core, false);
         mesh_ms stretched = hints_ms / ROUTER_HINTS_MS * ROUTER_PRESENCE_MS;
         presence->tick_ms = mesh_earlier(mesh_later(stretched, ROUTER_PRESENCE_MS), ROUTER_PRESENCE_SLOW_MS);
         presence->next_tick = turn->now.mono + presence->tick_ms;
@@ -188,7 +189,7 @@ static size_t routers_of(const router_core *core)
     return mesh_max(n, 1);
 }
 
-static void write_down(const mesh_turn *turn, router_core *core, const presence_user *user)
+static void write_last_seen(const mesh_turn *turn, router_core *core, const presence_user *user)
 {
     Mesh__LastSeen last_seen = MESH__LAST_SEEN__INIT;
     last_seen.user = (char *)(uintptr_t)user->id;
@@ -203,14 +204,14 @@ static void write_down(const mesh_turn *turn, router_core *core, const presence_
 }
 
 /* Writes the last-seen times of users who went offline, up to this router's share of the rate limit for WRITE_MS. */
-static void write_some(const mesh_turn *turn, router_core *core)
+static void write_last_seen_batch(const mesh_turn *turn, router_core *core)
 {
     presence_core *people = core->presence->core;
     size_t share = mesh_max(ROUTER_LAST_SEEN_PER_S * WRITE_MS / 1000 / routers_of(core), 1);
     presence_user *user;
     for (size_t n = 0; n < share && (user = presence_core_take_left(people)) != NULL; n++) {
         if (user->state == PRESENCE_OFFLINE && user->gone_at != PRESENCE_LONG_AGO && presence_core_owns(people, user)) {
-            write_down(turn, core, user);
+            write_last_seen(turn, core, user);
         }
         presence_core_release(people, user);
     }
@@ -228,7 +229,7 @@ mesh_ms router_presence_turn(const mesh_turn *turn, router_core *core)
     }
     router_presence_end_statuses(core);
     if (turn->now.mono >= core->presence->next_write) {
-        write_some(turn, core);
+        write_last_seen_batch(turn, core);
     }
     return next;
 }

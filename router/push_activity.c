@@ -13,17 +13,17 @@ static bool has_active(const router_core *core, const char *qid)
     return s != NULL;
 }
 
-void router_push_activity_answer(const mesh_turn *turn, router_core *core, mesh_peer store, const Mesh__PushAwake *ask)
+void router_push_activity_handle(const mesh_turn *turn, router_core *core, mesh_peer store, const Mesh__PushAwake *ask)
 {
-    Mesh__PushAwake answer = MESH__PUSH_AWAKE__INIT;
-    answer.users = mesh_arena_alloc(turn->arena, ask->n_users * sizeof *answer.users + 1);
+    Mesh__PushAwake response = MESH__PUSH_AWAKE__INIT;
+    response.users = mesh_arena_alloc(turn->arena, ask->n_users * sizeof *response.users + 1);
     for (size_t i = 0; i < ask->n_users; i++) {
         if (mesh_ring_router_of(core->ring, ask->users[i]) == core->self && !has_active(core, ask->users[i])) {
-            answer.users[answer.n_users++] = ask->users[i];
+            response.users[response.n_users++] = ask->users[i];
         }
     }
-    if (answer.n_users > 0 && turn->now.mono >= core->ring_at + ROUTER_PUSH_ACTIVITY_SURE_MS) {
-        MESH_MSG(msg, PUSH_AWAKE, push_awake, &answer);
+    if (response.n_users > 0 && turn->now.mono >= core->ring_at + ROUTER_PUSH_ACTIVITY_SURE_MS) {
+        MESH_MSG(msg, PUSH_AWAKE, push_awake, &response);
         msg.epoch = mesh_ring_epoch(core->ring);
         mesh_out_put(turn->out, store, &msg);
     }

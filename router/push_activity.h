@@ -9,6 +9,6 @@
 #define ROUTER_PUSH_ACTIVITY_SURE_MS 3000
 
 /* Responds to the store with those of the listed users who have no active session. */
-void router_push_activity_answer(const mesh_turn *turn, router_core *core, mesh_peer store, const Mesh__PushAwake *ask);
+void router_push_activity_handle(const mesh_turn *turn, router_core *core, mesh_peer store, const Mesh__PushAwake *ask);
 
 #endif

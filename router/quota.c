@@ -43,7 +43,7 @@ static size_t common_part(const router_quota *quota, size_t used)
     return used > quota->reserved ? used - quota->reserved : 0;
 }
 
-bool router_quota_take(router_quota *quota, uint32_t shard, size_t amount)
+bool router_quota_acquire(router_quota *quota, uint32_t shard, size_t amount)
 {
     size_t *used = used_by(quota, shard);
     size_t more = common_part(quota, *used + amount) - common_part(quota, *used);
@@ -55,7 +55,7 @@ bool router_quota_take(router_quota *quota, uint32_t shard, size_t amount)
     return true;
 }
 
-void router_quota_give(router_quota *quota, uint32_t shard, size_t amount)
+void router_quota_release(router_quota *quota, uint32_t shard, size_t amount)
 {
     size_t *used = used_by(quota, shard);
     assert(amount <= *used);

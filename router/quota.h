@@ -12,7 +12,7 @@ router_quota *router_quota_new(const mesh_conf *conf, size_t max); /* conf provi
 void router_quota_destroy(router_quota **quota_p);
 /* Charges `amount` to the shard. Returns false and changes nothing if it does not fit into the shard's reserve plus the
  * common pool. */
-bool router_quota_take(router_quota *quota, uint32_t shard, size_t amount);
-void router_quota_give(router_quota *quota, uint32_t shard, size_t amount); /* releases an earlier charge */
+bool router_quota_acquire(router_quota *quota, uint32_t shard, size_t amount);
+void router_quota_release(router_quota *quota, uint32_t shard, size_t amount); /* releases an earlier charge */
 
 #endif

@@ -29,16 +29,16 @@ typedef struct router_session {
     uint64_t attempt;     /* the device's sequence number for its hello; 0 if none */
     uint64_t generation;
     uint64_t era;
-    uint64_t next;     /* next inbox_seq to send */
-    uint64_t acked;    /* highest inbox_seq acknowledged by the device */
-    uint64_t head;     /* highest inbox_seq known to exist */
-    uint64_t ack_sent; /* highest ack sent to the store */
-    uint64_t pulling;  /* corr of the pending page read, or 0; other pages are ignored */
-    bool ack_flying;   /* an ack is in flight to the store */
-    bool receipts;     /* the user shares delivery receipts, per the last ack or attach */
-    bool active;       /* the client reports that it is in active use */
-    bool looked;       /* it has become active, which the next ack reports to the store */
-    bool verified;     /* a store has accepted its token; until then it affects neither presence nor other sessions */
+    uint64_t next;      /* next inbox_seq to send */
+    uint64_t acked;     /* highest inbox_seq acknowledged by the device */
+    uint64_t head;      /* highest inbox_seq known to exist */
+    uint64_t ack_sent;  /* highest ack sent to the store */
+    uint64_t pulling;   /* corr of the pending page read, or 0; other pages are ignored */
+    bool ack_in_flight; /* an ack is in flight to the store */
+    bool receipts;      /* the user shares delivery receipts, per the last ack or attach */
+    bool active;        /* the client reports that it is in active use */
+    bool looked;        /* it has become active, which the next ack reports to the store */
+    bool verified;      /* a store has accepted its token; until then it affects neither presence nor other sessions */
     bool wants_state;
     Mesh__ActivityState activity;
     mesh_ms active_at;     /* AWAY: when it was last active; PRESENCE_LONG_AGO if never */

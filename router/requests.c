@@ -43,7 +43,7 @@ void router_requests_destroy(router_requests **requests_p)
     }
 }
 
-static void place(router_requests *requests, router_request *req)
+static void insert_by_deadline(router_requests *requests, router_request *req)
 {
     router_request *older = requests->newest;
     while (older && older->deadline > req->deadline) {
@@ -57,13 +57,13 @@ static void place(router_requests *requests, router_request *req)
 
 /* ---- the lists ---- */
 
-static void take_out(router_requests *requests, router_request *req)
+static void list_remove(router_requests *requests, router_request *req)
 {
     *(req->prev ? &req->prev->next : &requests->first[req->list]) = req->next;
     *(req->next ? &req->next->prev : &requests->last[req->list]) = req->prev;
 }
 
-static void put_in(router_requests *requests, router_request *req, router_request_list list, mesh_ms due)
+static void list_insert(router_requests *requests, router_request *req, router_request_list list, mesh_ms due)
 {
     router_request *prev = requests->last[list];
     while (prev && prev->due > due) {
@@ -79,8 +79,8 @@ static void put_in(router_requests *requests, router_request *req, router_reques
 
 void router_requests_move(router_requests *requests, router_request *req, router_request_list list, mesh_ms due)
 {
-    take_out(requests, req);
-    put_in(requests, req, list, due);
+    list_remove(requests, req);
+    list_insert(requests, req, list, due);
 }
 
 router_request *router_requests_first(const router_requests *requests, router_request_list list)
@@ -101,11 +101,11 @@ static uint64_t next_corr(router_requests *requests)
 router_request *router_requests_add(router_requests *requests, router_request_kind kind, uint32_t shard,
                                     mesh_ms deadline, size_t kept_size)
 {
-    if (!router_quota_take(requests->places, shard, 1)) {
+    if (!router_quota_acquire(requests->places, shard, 1)) {
         return NULL;
     }
-    if (!router_quota_take(requests->bytes, shard, kept_size)) {
-        router_quota_give(requests->places, shard, 1);
+    if (!router_quota_acquire(requests->bytes, shard, kept_size)) {
+        router_quota_release(requests->places, shard, 1);
         return NULL;
     }
     router_request *req = mesh_realloc(NULL, sizeof *req + kept_size); /* not zeroed: the caller overwrites `kept` */
@@ -117,8 +117,8 @@ router_request *router_requests_add(router_requests *requests, router_request_ki
     req->to = MESH_NO_PEER;
     req->from = MESH_NO_PEER;
     req->kept_size = kept_size;
-    place(requests, req);
-    put_in(requests, req, ROUTER_PARKED, MESH_NEVER);
+    insert_by_deadline(requests, req);
+    list_insert(requests, req, ROUTER_PARKED, MESH_NEVER);
     mesh_table_put(requests->by_corr, mesh_table_u64(&req->corr), req);
     return req;
 }
@@ -139,9 +139,9 @@ void router_requests_remove(router_requests *requests, router_request *req)
 {
     *(req->older ? &req->older->newer : &requests->oldest) = req->newer;
     *(req->newer ? &req->newer->older : &requests->newest) = req->older;
-    take_out(requests, req);
-    router_quota_give(requests->places, req->charged, 1);
-    router_quota_give(requests->bytes, req->charged, req->kept_size);
+    list_remove(requests, req);
+    router_quota_release(requests->places, req->charged, 1);
+    router_quota_release(requests->bytes, req->charged, req->kept_size);
     mesh_table_remove(requests->by_corr, mesh_table_u64(&req->corr));
     free(req->held);
     free(req);

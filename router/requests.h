@@ -13,7 +13,7 @@
 typedef enum router_request_kind {
     ROUTER_FORWARD,      /* an edge's request; the response is passed through */
     ROUTER_FORWARD_READ, /* reads the original of a forwarded message (router/forward.h) */
-    ROUTER_ROOM,         /* checks a chat limit or daily quota (router/chat_quota.h) */
+    ROUTER_CHAT_QUOTA,   /* checks a chat limit or daily quota (router/chat_quota.h) */
     ROUTER_ATTACH,
     ROUTER_REVOKE,
     ROUTER_ACK,

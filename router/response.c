@@ -23,75 +23,76 @@ void router_response_edited(router_core *core, const char *key)
     router_watch_edited(core, key);
 }
 
-static void ask_room(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *answer)
+static void continue_quota_check(const mesh_turn *turn, router_core *core, const router_request *req,
+                                 const Mesh__Msg *response)
 {
-    const Mesh__Msg *again = router_chat_quota_next(turn, core, req, answer);
+    const Mesh__Msg *again = router_chat_quota_next(turn, core, req, response);
     if (again != NULL) {
         (void)router_upstream_store(turn, core, ROUTER_FORWARD, again, req->from);
     }
 }
 
 /* Handles the response, or a local error, for a request that was forwarded for an edge. */
-static void forwarded(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *answer)
+static void forwarded(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *response)
 {
-    if (router_chat_quota_is_asked(answer)) {
-        ask_room(turn, core, req, answer);
+    if (router_chat_quota_is_required(response)) {
+        continue_quota_check(turn, core, req, response);
         return;
     }
-    router_upstream_answer(turn, core, req, answer);
+    router_upstream_respond(turn, core, req, response);
     if (req->held != NULL) {
         router_response_edited(core, (const char *)req->held);
     }
-    if (answer->body_case == MESH__MSG__BODY_DONE) {
-        router_focus_read_by(core, answer->done->read_by);
+    if (response->body_case == MESH__MSG__BODY_DONE) {
+        router_focus_read_by(core, response->done->read_by);
     }
 }
 
-/* Completes and removes a request. `answer` is the store's response or a locally generated error. */
-static void finish(const mesh_turn *turn, router_core *core, router_request *req, const Mesh__Msg *answer)
+/* Completes and removes a request. `response` is the store's response or a locally generated error. */
+static void finish(const mesh_turn *turn, router_core *core, router_request *req, const Mesh__Msg *response)
 {
     switch (req->kind) {
     case ROUTER_FORWARD:
-        forwarded(turn, core, req, answer);
+        forwarded(turn, core, req, response);
         break;
     case ROUTER_RELAY:
-        router_upstream_answer(turn, core, req, answer);
+        router_upstream_respond(turn, core, req, response);
         break;
     case ROUTER_FORWARD_READ:
-        router_forward_read(turn, core, req, answer);
+        router_forward_read(turn, core, req, response);
         break;
-    case ROUTER_ROOM:
-        ask_room(turn, core, req, answer);
+    case ROUTER_CHAT_QUOTA:
+        continue_quota_check(turn, core, req, response);
         break;
     case ROUTER_ATTACH:
-        router_attach_done(turn, core, req, answer);
+        router_attach_done(turn, core, req, response);
         break;
     case ROUTER_REVOKE:
-        router_attach_revoked(turn, core, req, answer);
+        router_attach_revoked(turn, core, req, response);
         break;
     case ROUTER_ACK:
-        router_ack_done(turn, core, req, answer);
+        router_ack_done(turn, core, req, response);
         break;
     case ROUTER_CHATS_ROWS:
-        router_chats_rows(turn, core, req, answer);
+        router_chats_rows(turn, core, req, response);
         break;
     case ROUTER_CHATS_LIST:
-        router_chats_late(turn, core, req);
+        router_chats_timeout(turn, core, req);
         break;
     case ROUTER_CHATS_HEADS:
-        router_chats_heads(turn, core, req, answer);
+        router_chats_heads(turn, core, req, response);
         break;
     case ROUTER_APPEND:
-        router_fanout_appended(turn, core, req, answer);
+        router_fanout_appended(turn, core, req, response);
         break;
     case ROUTER_PULL:
-        router_session_page(turn, core, req, answer);
+        router_session_page(turn, core, req, response);
         break;
     case ROUTER_FOCUS:
-        router_focus_answer(turn, core, req->from_corr, answer);
+        router_focus_on_response(turn, core, req->from_corr, response);
         break;
     case ROUTER_PERMIT:
-        router_watch_answer(turn, core, req->from_corr, answer);
+        router_watch_on_response(turn, core, req->from_corr, response);
         break;
     case ROUTER_LAST_SEEN:
         router_presence_written(core, (const char *)req->held);
@@ -118,14 +119,14 @@ void router_response_leading(const mesh_turn *turn, router_core *core, mesh_peer
     }
     router_lease_push(turn, core, from); /* the store ignored rings while it was a follower */
     if (leading->term > router_leaders_term(core->leaders, leading->shard)) {
-        router_state_feed_doubt(core, leading->shard, turn->now);
+        router_state_feed_mark_loss(core, leading->shard, turn->now);
     }
     if (router_retry_leading(turn, core, from, leading->term) == MESH_OK) {
         router_lease_moved(core, from, turn->now);
     }
 }
 
-void router_response_take(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg)
+void router_response_handle(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     router_request *req = router_requests_find(core->requests, msg->corr);
     bool refused = msg->body_case == MESH__MSG__BODY_FAULT &&

@@ -4,7 +4,7 @@
 
 #include "router/state.h"
 
-void router_response_take(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg);
+void router_response_handle(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg);
 void router_response_leading(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Leading *leading);
 /* Completes the request with this error instead of a response. */
 void router_response_fail(const mesh_turn *turn, router_core *core, router_request *req, mesh_fault code);

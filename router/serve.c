@@ -37,16 +37,16 @@ typedef struct serve {
 } serve;
 
 /* Responds to an operator's request for a user's sessions. */
-static void tell_sessions(serve *s, mesh_peer from, const Mesh__Msg *msg, mesh_time now)
+static void send_sessions(serve *s, mesh_peer from, const Mesh__Msg *msg, mesh_time now)
 {
     mesh_buf text = { 0 };
     router_inspect_user(s->core, msg->operate->node, now, &text);
     mesh_buf_put(&text, "", 1);
     Mesh__StatsText told = MESH__STATS_TEXT__INIT;
     told.text = (char *)text.data;
-    MESH_MSG(answer, STATS_TEXT, stats_text, &told);
-    answer.corr = msg->corr;
-    mesh_out_put(s->out, from, &answer);
+    MESH_MSG(response, STATS_TEXT, stats_text, &told);
+    response.corr = msg->corr;
+    mesh_out_put(s->out, from, &response);
     mesh_buf_fini(&text);
 }
 
@@ -54,7 +54,7 @@ static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_sli
 {
     serve *s = arg;
     if (msg->body_case == MESH__MSG__BODY_OPERATE && msg->operate->op == MESH__OPERATE_OP__OPERATE_SESSIONS) {
-        tell_sessions(s, from, msg, now);
+        send_sessions(s, from, msg, now);
         return;
     }
     if (msg->body_case == MESH__MSG__BODY_OPERATE) {

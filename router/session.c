@@ -25,7 +25,7 @@ void router_session_release(router_core *core, router_session *s)
     }
 }
 
-void router_session_forget(router_core *core, router_session *s)
+void router_session_remove(router_core *core, router_session *s)
 {
     router_session_drop_attach(core, s);
     router_session_release(core, s);
@@ -39,7 +39,7 @@ void router_session_close(const mesh_turn *turn, router_core *core, router_sessi
     MESH_MSG(msg, REPLACED, replaced, &replaced);
     msg.epoch = mesh_ring_epoch(core->ring);
     mesh_out_put(turn->out, s->edge, &msg);
-    router_session_forget(core, s);
+    router_session_remove(core, s);
 }
 
 static bool may_send(const router_session *s, uint64_t inbox_seq)
@@ -152,17 +152,17 @@ void router_session_pull_user(const mesh_turn *turn, router_core *core, const ch
     }
 }
 
-void router_session_page(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *answer)
+void router_session_page(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *response)
 {
     router_session *s = router_registry_find(core->registry, req->session);
     if (!s || s->pulling != req->corr) {
         return; /* the session is gone, or has attached again since the read was sent */
     }
     s->pulling = 0;
-    if (answer->body_case != MESH__MSG__BODY_INBOX_PAGE) {
+    if (response->body_case != MESH__MSG__BODY_INBOX_PAGE) {
         return; /* the store is slow or down; the next scan in router/inbox_heads.c retries */
     }
-    const Mesh__InboxPage *page = answer->inbox_page;
+    const Mesh__InboxPage *page = response->inbox_page;
     bool hole = page->n_entries > 0 && page->entries[0]->inbox_seq > s->next;
     if (page->trimmed || page->era != s->era || hole) {
         router_session_close(turn, core, s, FAULT_RESYNC);
@@ -188,7 +188,7 @@ void router_session_start(const mesh_turn *turn, router_core *core, router_sessi
                           const Mesh__Msg *attached)
 {
     s->state = ROUTER_LIVE;
-    router_upstream_answer(turn, core, req, attached);
+    router_upstream_respond(turn, core, req, attached);
     router_session_pull(turn, core, s);
 }
 

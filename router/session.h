@@ -25,11 +25,12 @@ void router_session_send(const mesh_turn *turn, router_core *core, Mesh__Entry *
 void router_session_pull(const mesh_turn *turn, router_core *core, router_session *s);
 void router_session_pull_user(const mesh_turn *turn, router_core *core,
                               const char *user_qid); /* pulls for all sessions of the user */
-void router_session_page(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *answer);
+void router_session_page(const mesh_turn *turn, router_core *core, const router_request *req,
+                         const Mesh__Msg *response);
 
 /* Removes the session and cancels its pending attach, if any. If that attach were retried at a new leader, it could
  * take the device away from a session that the same client has opened since. */
-void router_session_forget(router_core *core, router_session *s);
+void router_session_remove(router_core *core, router_session *s);
 void router_session_release(router_core *core, router_session *s);           /* only removes the session */
 void router_session_drop_attach(router_core *core, const router_session *s); /* only cancels the attach */
 /* Removes the session and sends the reason to its edge. FAULT_REPLACED closes the client's connection. After any other

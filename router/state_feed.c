@@ -15,14 +15,14 @@ static bool is_for_all(const Mesh__StateNews *news)
     return i < news->n_items;
 }
 
-static bool gets_news(const router_session *s, mesh_peer edge, bool all)
+static bool wants_update(const router_session *s, mesh_peer edge, bool all)
 {
     return (s->wants_state || all) && s->state == ROUTER_LIVE && s->edge == edge;
 }
 
 /* Sends the update to the edge of `first`, for all of the user's sessions on that edge from `first` onward. */
-static void send_news(const mesh_turn *turn, router_core *core, const Mesh__StateNews *news,
-                      const router_session *first)
+static void send_update(const mesh_turn *turn, router_core *core, const Mesh__StateNews *news,
+                        const router_session *first)
 {
     uint64_t ids[ROUTER_USER_SESSIONS_MAX];
     bool all = is_for_all(news);
@@ -30,7 +30,7 @@ static void send_news(const mesh_turn *turn, router_core *core, const Mesh__Stat
     to_edge.sessions = ids;
     to_edge.n_sessions = 0;
     for (const router_session *s = first; s && to_edge.n_sessions < ROUTER_USER_SESSIONS_MAX; s = s->sibling) {
-        if (gets_news(s, first->edge, all)) {
+        if (wants_update(s, first->edge, all)) {
             ids[to_edge.n_sessions++] = s->id;
         }
     }
@@ -42,39 +42,39 @@ static void send_news(const mesh_turn *turn, router_core *core, const Mesh__Stat
 static bool was_sent(const router_user *user, const router_session *s, bool all)
 {
     const router_session *earlier = user->sessions;
-    while (earlier != s && !gets_news(earlier, s->edge, all)) {
+    while (earlier != s && !wants_update(earlier, s->edge, all)) {
         earlier = earlier->sibling;
     }
     return earlier != s;
 }
 
-void router_state_feed_news(const mesh_turn *turn, router_core *core, const Mesh__StateNews *news)
+void router_state_feed_forward(const mesh_turn *turn, router_core *core, const Mesh__StateNews *news)
 {
     const router_user *user = router_registry_user(core->registry, news->user);
     bool all = is_for_all(news);
     for (router_session *s = user ? user->sessions : NULL; s; s = s->sibling) {
         s->state_head = mesh_max(s->state_head, news->head);
-        if (gets_news(s, s->edge, all) && !was_sent(user, s, all)) {
-            send_news(turn, core, news, s);
+        if (wants_update(s, s->edge, all) && !was_sent(user, s, all)) {
+            send_update(turn, core, news, s);
         }
     }
 }
 
-void router_state_feed_doubt(router_core *core, uint32_t shard, mesh_time now)
+void router_state_feed_mark_loss(router_core *core, uint32_t shard, mesh_time now)
 {
     if (shard < core->state_shards) {
         core->state_lost_at[shard] = now.mono;
     }
 }
 
-void router_state_feed_doubt_all(router_core *core, mesh_time now)
+void router_state_feed_mark_loss_all(router_core *core, mesh_time now)
 {
     for (uint32_t shard = 0; shard < core->state_shards; shard++) {
-        router_state_feed_doubt(core, shard, now);
+        router_state_feed_mark_loss(core, shard, now);
     }
 }
 
-bool router_state_feed_take_doubt(const router_core *core, router_session *s, mesh_time now)
+bool router_state_feed_needs_read(const router_core *core, router_session *s, mesh_time now)
 {
     uint32_t shard = mesh_ring_shard(core->ring, s->user->slot);
     if (!s->wants_state || shard >= core->state_shards) {

@@ -14,11 +14,11 @@
 #define ROUTER_STATE_SETTLE_MS 1000 /* time for all stores of a shard to adopt a new ring or leader */
 
 /* Sends the update to the edges of the user's sessions that subscribe to state. */
-void router_state_feed_news(const mesh_turn *turn, router_core *core, const Mesh__StateNews *news);
+void router_state_feed_forward(const mesh_turn *turn, router_core *core, const Mesh__StateNews *news);
 /* Record that state updates for the users of one shard, or of all shards, may have been lost up to now. */
-void router_state_feed_doubt(router_core *core, uint32_t shard, mesh_time now);
-void router_state_feed_doubt_all(router_core *core, mesh_time now);
+void router_state_feed_mark_loss(router_core *core, uint32_t shard, mesh_time now);
+void router_state_feed_mark_loss_all(router_core *core, mesh_time now);
 /* Returns true, once after each possible loss, if the session's edge must read the missed updates. */
-bool router_state_feed_take_doubt(const router_core *core, router_session *s, mesh_time now);
+bool router_state_feed_needs_read(const router_core *core, router_session *s, mesh_time now);
 
 #endif

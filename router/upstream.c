@@ -50,8 +50,8 @@ typedef struct route {
     mesh_slot slot;
 } route;
 
-static router_request *ask(const mesh_turn *turn, router_core *core, router_request_kind kind, route to,
-                           const Mesh__Msg *msg, mesh_peer from)
+static router_request *start_request(const mesh_turn *turn, router_core *core, router_request_kind kind, route to,
+                                     const Mesh__Msg *msg, mesh_peer from)
 {
     uint32_t shard = to.shard;
     if (is_shard_down(core, shard)) {
@@ -90,13 +90,13 @@ router_request *router_upstream_store(const mesh_turn *turn, router_core *core, 
                                       const Mesh__Msg *msg, mesh_peer from)
 {
     mesh_slot slot = mesh_ring_slot(core->ring, msg->key);
-    return ask(turn, core, kind, (route){ mesh_ring_shard(core->ring, slot), false, slot }, msg, from);
+    return start_request(turn, core, kind, (route){ mesh_ring_shard(core->ring, slot), false, slot }, msg, from);
 }
 
 router_request *router_upstream_shard(const mesh_turn *turn, router_core *core, router_request_kind kind,
                                       uint32_t shard, const Mesh__Msg *msg, mesh_peer from)
 {
-    return ask(turn, core, kind, (route){ shard, true, 0 }, msg, from);
+    return start_request(turn, core, kind, (route){ shard, true, 0 }, msg, from);
 }
 
 mesh_peer router_upstream_store_of(const router_core *core, const char *key)
@@ -110,15 +110,15 @@ void router_upstream_replied(router_core *core, mesh_peer store, mesh_time now)
     router_leaders_answered(core->leaders, store);
 }
 
-void router_upstream_answer(const mesh_turn *turn, router_core *core, const router_request *req,
-                            const Mesh__Msg *answer)
+void router_upstream_respond(const mesh_turn *turn, router_core *core, const router_request *req,
+                             const Mesh__Msg *response)
 {
     if (req->from == MESH_NO_PEER || req->from_corr == 0) {
         return;
     }
-    mesh_log(MESH_DEBUG, "answered", "trace=%016" PRIx64 " type=%s fault=%s", req->trace, mesh_msg_kind_name(answer),
-             answer->body_case == MESH__MSG__BODY_FAULT ? mesh_fault_get(answer->fault->code)->name : "none");
-    Mesh__Msg back = *answer;
+    mesh_log(MESH_DEBUG, "answered", "trace=%016" PRIx64 " type=%s fault=%s", req->trace, mesh_msg_kind_name(response),
+             response->body_case == MESH__MSG__BODY_FAULT ? mesh_fault_get(response->fault->code)->name : "none");
+    Mesh__Msg back = *response;
     back.corr = req->from_corr;
     back.trace = req->trace;
     back.epoch = mesh_ring_epoch(core->ring);

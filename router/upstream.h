@@ -16,8 +16,8 @@ router_request *router_upstream_shard(const mesh_turn *turn, router_core *core, 
                                       uint32_t shard, const Mesh__Msg *msg, mesh_peer from);
 
 /* Sends the response to the requester. */
-void router_upstream_answer(const mesh_turn *turn, router_core *core, const router_request *req,
-                            const Mesh__Msg *answer);
+void router_upstream_respond(const mesh_turn *turn, router_core *core, const router_request *req,
+                             const Mesh__Msg *response);
 void router_upstream_fault(const mesh_turn *turn, router_core *core, mesh_peer to, uint64_t corr, uint64_t trace,
                            mesh_fault code);
 

@@ -43,14 +43,14 @@ void router_watch_free(router_core *core)
 
 /* ---- results ---- */
 
-static void settle(router_core *core, router_viewer *viewer)
+static void free_if_done(router_core *core, router_viewer *viewer)
 {
     if (viewer->waiting == 0 && !viewer->ready) {
         destroy(core, viewer);
     }
 }
 
-void router_watch_tell(router_core *core, router_viewer *viewer, presence_user *user, unsigned place, unsigned may)
+void router_watch_resolve(router_core *core, router_viewer *viewer, presence_user *user, unsigned place, unsigned may)
 {
     if (viewer->edge == MESH_NO_PEER) {
         return; /* the edge is down */
@@ -69,7 +69,7 @@ void router_watch_pair_done(router_core *core, router_pair *pair)
     router_viewer *viewer = pair->viewer;
     viewer->waiting--;
     core->presence->watches->waiting--;
-    settle(core, viewer);
+    free_if_done(core, viewer);
 }
 
 bool router_watch_is_due(const router_core *core)
@@ -100,7 +100,7 @@ void router_watch_fill(const mesh_turn *turn, router_core *core)
         viewer->n_known = 0;
         viewer->ready = false;
         TAILQ_REMOVE(&all->ready, viewer, due);
-        settle(core, viewer);
+        free_if_done(core, viewer);
     }
 }
 
@@ -127,7 +127,7 @@ static router_viewer *add_viewer(router_core *core, mesh_peer from, const Mesh__
     return viewer;
 }
 
-static void look_at(const mesh_turn *turn, router_core *core, router_viewer *viewer, const char *id, unsigned place)
+static void watch_user(const mesh_turn *turn, router_core *core, router_viewer *viewer, const char *id, unsigned place)
 {
     struct router_presence *presence = core->presence;
     presence_user *user = presence_core_get(presence->core, id, turn->now.mono);
@@ -135,7 +135,7 @@ static void look_at(const mesh_turn *turn, router_core *core, router_viewer *vie
     unsigned may;
     if (watched->changing == 0 &&
         presence_permit_get(presence->permits, watched->version, viewer->name, turn->now.mono, &may)) {
-        router_watch_tell(core, viewer, user, place, may);
+        router_watch_resolve(core, viewer, user, place, may);
         return;
     }
     router_pair *pair = &viewer->pairs[viewer->waiting++];
@@ -150,7 +150,7 @@ static const char *user_at(const Mesh__Watch *watch, size_t i)
     return i == 0 ? watch->user : watch->users[i - 1];
 }
 
-static void take_viewer(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg)
+static void handle_subscribe(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     const Mesh__Watch *watch = msg->watch;
     size_t n = watch->n_users + 1;
@@ -161,14 +161,14 @@ static void take_viewer(const mesh_turn *turn, router_core *core, mesh_peer from
     router_viewer *viewer = add_viewer(core, from, watch, n);
     for (size_t i = 0; i < n; i++) {
         if (may_own(core, msg, user_at(watch, i))) {
-            look_at(turn, core, viewer, user_at(watch, i), watch->places.data[i]);
+            watch_user(turn, core, viewer, user_at(watch, i), watch->places.data[i]);
         }
     }
-    settle(core, viewer);
+    free_if_done(core, viewer);
 }
 
 /* Handles a Watch that reduces or removes the edge's subscriptions to these users. */
-static void take_less(router_core *core, mesh_peer from, const Mesh__Watch *watch)
+static void handle_unsubscribe(router_core *core, mesh_peer from, const Mesh__Watch *watch)
 {
     for (size_t i = 0; i < watch->n_users + 1; i++) {
         presence_user *user = presence_core_find(core->presence->core, user_at(watch, i));
@@ -177,7 +177,7 @@ static void take_less(router_core *core, mesh_peer from, const Mesh__Watch *watc
             router_watch_cancel(core, user, from);
         }
         if (user != NULL) {
-            router_presence_look_less(core, user, from, nobody ? 0 : watch->left.data[i], nobody);
+            router_presence_restrict(core, user, from, nobody ? 0 : watch->left.data[i], nobody);
         }
     }
 }
@@ -194,7 +194,7 @@ static bool is_valid(const Mesh__Watch *watch)
     return fits && n <= ROUTER_WATCH_MAX;
 }
 
-void router_watch_take(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg)
+void router_watch_handle(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     if (core->presence == NULL) {
         return;
@@ -202,9 +202,9 @@ void router_watch_take(const mesh_turn *turn, router_core *core, mesh_peer from,
     if (!is_valid(msg->watch)) {
         mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
     } else if (msg->watch->n_watchers > 0) {
-        take_viewer(turn, core, from, msg);
+        handle_subscribe(turn, core, from, msg);
     } else {
-        take_less(core, from, msg->watch);
+        handle_unsubscribe(core, from, msg->watch);
     }
 }
 
@@ -222,6 +222,6 @@ void router_watch_edge_down(router_core *core, mesh_peer edge)
             TAILQ_REMOVE(&all->ready, viewer, due);
             viewer->ready = false;
         }
-        settle(core, viewer);
+        free_if_done(core, viewer);
     }
 }

@@ -17,12 +17,12 @@
 void router_watch_new(router_core *core);
 void router_watch_free(router_core *core); /* call before router_presence_free */
 
-void router_watch_take(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg);
+void router_watch_handle(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg);
 void router_watch_edge_down(router_core *core, mesh_peer edge);
 
 /* Sends the queued permission queries. Returns the time of the next call. */
 mesh_ms router_watch_turn(const mesh_turn *turn, router_core *core);
-void router_watch_answer(const mesh_turn *turn, router_core *core, uint64_t asked, const Mesh__Msg *answer);
+void router_watch_on_response(const mesh_turn *turn, router_core *core, uint64_t asked, const Mesh__Msg *response);
 
 /* Inspects a request that is being forwarded. Returns true if it may change its user's presence visibility; the caller
  * must then call router_watch_edited when the request completes. */
@@ -31,10 +31,10 @@ void router_watch_edited(router_core *core, const char *user);
 /* Invalidates the user's cached permissions after a visibility change. */
 void router_watch_changed(router_core *core, const char *user);
 /* Handles an unsolicited Permit, by which a store reports a visibility change. */
-void router_watch_told(router_core *core, const Mesh__Permit *permit);
+void router_watch_on_permit(router_core *core, const Mesh__Permit *permit);
 /* Invalidates cached permissions if a state update affects visibility. This covers requests that went through another
  * router or timed out here. */
-void router_watch_news(router_core *core, const Mesh__StateNews *news);
+void router_watch_on_state_update(router_core *core, const Mesh__StateNews *news);
 
 /* Adds the resolved permissions to the frames of this tick. */
 void router_watch_fill(const mesh_turn *turn, router_core *core);

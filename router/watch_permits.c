@@ -9,51 +9,51 @@
 #include "mesh/alloc.h"
 #include "router/upstream.h"
 
-static void queue(router_core *core, router_asking *asking)
+static void queue(router_core *core, router_permit_query *query)
 {
-    if (!asking->queued && asking->n_asked == 0 && asking->user->watched->changing == 0) {
-        asking->queued = true;
-        TAILQ_INSERT_TAIL(&core->presence->watches->queue, asking, due);
+    if (!query->queued && query->n_asked == 0 && query->user->watched->changing == 0) {
+        query->queued = true;
+        TAILQ_INSERT_TAIL(&core->presence->watches->queue, query, due);
     }
 }
 
-static void unqueue(router_core *core, router_asking *asking)
+static void unqueue(router_core *core, router_permit_query *query)
 {
-    if (asking->queued) {
-        asking->queued = false;
-        TAILQ_REMOVE(&core->presence->watches->queue, asking, due);
+    if (query->queued) {
+        query->queued = false;
+        TAILQ_REMOVE(&core->presence->watches->queue, query, due);
     }
 }
 
 void router_watch_permits(router_core *core, presence_user *user, router_pair *pair)
 {
-    router_asking *asking = user->watched->asking;
-    if (asking == NULL) {
-        asking = user->watched->asking = mesh_alloc(sizeof *asking);
-        asking->user = user;
-        TAILQ_INIT(&asking->pairs);
+    router_permit_query *query = user->watched->query;
+    if (query == NULL) {
+        query = user->watched->query = mesh_alloc(sizeof *query);
+        query->user = user;
+        TAILQ_INIT(&query->pairs);
     }
-    TAILQ_INSERT_TAIL(&asking->pairs, pair, of_user);
-    queue(core, asking);
+    TAILQ_INSERT_TAIL(&query->pairs, pair, of_user);
+    queue(core, query);
 }
 
 void router_watch_cancel(router_core *core, presence_user *user, mesh_peer edge)
 {
-    router_asking *asking = user->watched != NULL ? user->watched->asking : NULL;
+    router_permit_query *query = user->watched != NULL ? user->watched->query : NULL;
     (void)core;
-    for (router_pair *p = asking != NULL ? TAILQ_FIRST(&asking->pairs) : NULL; p != NULL; p = TAILQ_NEXT(p, of_user)) {
+    for (router_pair *p = query != NULL ? TAILQ_FIRST(&query->pairs) : NULL; p != NULL; p = TAILQ_NEXT(p, of_user)) {
         p->off = p->off || p->viewer->edge == edge;
     }
 }
 
 /* Removes the first n pairs. `may` has the permissions of each pair; if it is NULL, the viewers get no result. */
-static void finish(router_core *core, router_asking *asking, size_t n, const uint32_t *may)
+static void finish(router_core *core, router_permit_query *query, size_t n, const uint32_t *may)
 {
     for (size_t i = 0; i < n; i++) {
-        router_pair *pair = TAILQ_FIRST(&asking->pairs);
-        TAILQ_REMOVE(&asking->pairs, pair, of_user);
+        router_pair *pair = TAILQ_FIRST(&query->pairs);
+        TAILQ_REMOVE(&query->pairs, pair, of_user);
         if (may != NULL && !pair->off) {
-            router_watch_tell(core, pair->viewer, asking->user, pair->place, may[i]);
+            router_watch_resolve(core, pair->viewer, query->user, pair->place, may[i]);
         }
         router_watch_pair_done(core, pair);
     }
@@ -61,22 +61,22 @@ static void finish(router_core *core, router_asking *asking, size_t n, const uin
 
 void router_watch_forget(router_core *core, router_watched *watched)
 {
-    router_asking *asking = watched->asking;
-    if (asking == NULL) {
+    router_permit_query *query = watched->query;
+    if (query == NULL) {
         return;
     }
-    while (!TAILQ_EMPTY(&asking->pairs)) {
-        finish(core, asking, 1, NULL);
+    while (!TAILQ_EMPTY(&query->pairs)) {
+        finish(core, query, 1, NULL);
     }
-    unqueue(core, asking);
-    watched->asking = NULL;
-    asking->user = NULL;
-    if (asking->n_asked == 0) {
-        free(asking);
+    unqueue(core, query);
+    watched->query = NULL;
+    query->user = NULL;
+    if (query->n_asked == 0) {
+        free(query);
     }
 }
 
-static bool ask(const mesh_turn *turn, router_core *core, router_asking *asking)
+static bool send_query(const mesh_turn *turn, router_core *core, router_permit_query *query)
 {
     struct router_watches *all = core->presence->watches;
     unsigned place = 0;
@@ -84,9 +84,9 @@ static bool ask(const mesh_turn *turn, router_core *core, router_asking *asking)
         place++;
     }
     Mesh__Permit permit = MESH__PERMIT__INIT;
-    permit.user = asking->user->id;
+    permit.user = query->user->id;
     permit.watchers = mesh_arena_grab(turn->arena, ROUTER_WATCH_MAX * sizeof *permit.watchers);
-    for (router_pair *p = TAILQ_FIRST(&asking->pairs); p != NULL && permit.n_watchers < ROUTER_WATCH_MAX;
+    for (router_pair *p = TAILQ_FIRST(&query->pairs); p != NULL && permit.n_watchers < ROUTER_WATCH_MAX;
          p = TAILQ_NEXT(p, of_user)) {
         permit.watchers[permit.n_watchers++] = p->viewer->name;
     }
@@ -97,10 +97,10 @@ static bool ask(const mesh_turn *turn, router_core *core, router_asking *asking)
         return false;
     }
     mesh_stats_add(core->stats, ROUTER_STAT_PERMITS, 1);
-    unqueue(core, asking);
-    asking->n_asked = (unsigned)permit.n_watchers;
-    asking->version = asking->user->watched->version;
-    all->asks[place] = asking;
+    unqueue(core, query);
+    query->n_asked = (unsigned)permit.n_watchers;
+    query->version = query->user->watched->version;
+    all->asks[place] = query;
     all->n_asks++;
     return true;
 }
@@ -112,7 +112,7 @@ mesh_ms router_watch_turn(const mesh_turn *turn, router_core *core)
     }
     struct router_watches *all = core->presence->watches;
     while (all->n_asks < ROUTER_WATCH_ASKS && turn->now.mono >= all->pause_until && !TAILQ_EMPTY(&all->queue)) {
-        if (!ask(turn, core, TAILQ_FIRST(&all->queue))) {
+        if (!send_query(turn, core, TAILQ_FIRST(&all->queue))) {
             all->pause_until = turn->now.mono + ROUTER_WATCH_PAUSE_MS;
         }
     }
@@ -121,53 +121,53 @@ mesh_ms router_watch_turn(const mesh_turn *turn, router_core *core)
 }
 
 /* Caches the permissions of all watchers in the response, and passes them to the waiting viewers. */
-static void accept(const mesh_turn *turn, router_core *core, router_asking *asking, size_t n,
+static void accept(const mesh_turn *turn, router_core *core, router_permit_query *query, size_t n,
                    const Mesh__Permits *permits)
 {
     uint32_t any = 0;
     size_t i = 0;
-    for (const router_pair *p = TAILQ_FIRST(&asking->pairs); i < n; p = TAILQ_NEXT(p, of_user), i++) {
+    for (const router_pair *p = TAILQ_FIRST(&query->pairs); i < n; p = TAILQ_NEXT(p, of_user), i++) {
         any |= permits->may[i];
-        presence_permit_put(core->presence->permits, asking->version, p->viewer->name, permits->may[i], turn->now.mono);
+        presence_permit_put(core->presence->permits, query->version, p->viewer->name, permits->may[i], turn->now.mono);
     }
     if (any != 0) {
-        router_presence_take_status(core, asking->user, any, permits);
+        router_presence_set_status(core, query->user, any, permits);
     }
-    finish(core, asking, n, permits->may);
+    finish(core, query, n, permits->may);
 }
 
-void router_watch_answer(const mesh_turn *turn, router_core *core, uint64_t asked, const Mesh__Msg *answer)
+void router_watch_on_response(const mesh_turn *turn, router_core *core, uint64_t asked, const Mesh__Msg *response)
 {
     struct router_watches *all = core->presence->watches;
-    router_asking *asking = all->asks[asked - 1];
-    size_t n = asking->n_asked;
+    router_permit_query *query = all->asks[asked - 1];
+    size_t n = query->n_asked;
     all->asks[asked - 1] = NULL;
     all->n_asks--;
-    asking->n_asked = 0;
-    presence_user *user = asking->user;
+    query->n_asked = 0;
+    presence_user *user = query->user;
     if (user == NULL) {
-        free(asking);
+        free(query);
         return;
     }
-    bool good = answer->body_case == MESH__MSG__BODY_PERMITS && answer->permits->n_may == n;
-    if (good && asking->version == user->watched->version && user->watched->changing == 0) {
-        accept(turn, core, asking, n, answer->permits);
+    bool good = response->body_case == MESH__MSG__BODY_PERMITS && response->permits->n_may == n;
+    if (good && query->version == user->watched->version && user->watched->changing == 0) {
+        accept(turn, core, query, n, response->permits);
     } else if (!good) {
         all->pause_until = turn->now.mono + ROUTER_WATCH_PAUSE_MS;
     }
-    if (!TAILQ_EMPTY(&asking->pairs)) {
-        queue(core, asking);
+    if (!TAILQ_EMPTY(&query->pairs)) {
+        queue(core, query);
         return;
     }
-    user->watched->asking = NULL;
-    free(asking);
-    router_presence_settle(core, user);
+    user->watched->query = NULL;
+    free(query);
+    router_presence_release_unused(core, user);
 }
 
 /* ---- visibility changes ---- */
 
 /* Checks whether a state operation may affect presence visibility. Operations on chats never do. */
-static bool is_about_people(Mesh__StateOp op)
+static bool affects_visibility(Mesh__StateOp op)
 {
     switch (op) {
     case MESH__STATE_OP__STATE_NONE:
@@ -187,14 +187,15 @@ static bool is_about_people(Mesh__StateOp op)
 
 bool router_watch_edit(router_core *core, const Mesh__Msg *msg)
 {
-    if (core->presence == NULL || msg->body_case != MESH__MSG__BODY_STATE_SET || !is_about_people(msg->state_set->op)) {
+    if (core->presence == NULL || msg->body_case != MESH__MSG__BODY_STATE_SET ||
+        !affects_visibility(msg->state_set->op)) {
         return false;
     }
     presence_user *user = presence_core_find(core->presence->core, msg->key);
     if (user != NULL && user->watched != NULL) {
         user->watched->changing++;
-        if (user->watched->asking != NULL) {
-            unqueue(core, user->watched->asking);
+        if (user->watched->query != NULL) {
+            unqueue(core, user->watched->query);
         }
     }
     return true;
@@ -204,14 +205,14 @@ void router_watch_changed(router_core *core, const char *id)
 {
     presence_user *user = core->presence != NULL ? presence_core_find(core->presence->core, id) : NULL;
     if (user != NULL && user->watched != NULL) {
-        router_presence_again(core, user);
-        if (user->watched->asking != NULL) {
-            queue(core, user->watched->asking);
+        router_presence_invalidate(core, user);
+        if (user->watched->query != NULL) {
+            queue(core, user->watched->query);
         }
     }
 }
 
-void router_watch_told(router_core *core, const Mesh__Permit *permit)
+void router_watch_on_permit(router_core *core, const Mesh__Permit *permit)
 {
     presence_user *user = core->presence != NULL ? presence_core_find(core->presence->core, permit->user) : NULL;
     /* A bot that greets users through the HTTP API is never online but may have many watchers. To avoid needless load,
@@ -223,7 +224,7 @@ void router_watch_told(router_core *core, const Mesh__Permit *permit)
     }
 }
 
-void router_watch_news(router_core *core, const Mesh__StateNews *news)
+void router_watch_on_state_update(router_core *core, const Mesh__StateNews *news)
 {
     for (size_t i = 0; i < news->n_items; i++) {
         if (news->items[i]->chat == NULL && news->items[i]->settings == NULL) {

@@ -32,31 +32,31 @@ struct router_viewer { /* a Watch that is not fully resolved */
     router_pair pairs[];
 };
 
-typedef struct router_asking {      /* the permission query for one watched user */
-    TAILQ_ENTRY(router_asking) due; /* link while queued */
-    presence_user *user;            /* NULL if the response is no longer needed */
+typedef struct router_permit_query {      /* the permission query for one watched user */
+    TAILQ_ENTRY(router_permit_query) due; /* link while queued */
+    presence_user *user;                  /* NULL if the response is no longer needed */
     struct router_pair_list pairs;
     uint64_t version; /* router_watched.version when the query was sent */
     unsigned n_asked; /* number of leading pairs in the query; 0 if none is in flight */
     bool queued;
-} router_asking;
+} router_permit_query;
 
 TAILQ_HEAD(router_viewer_list, router_viewer);
-TAILQ_HEAD(router_asking_list, router_asking);
+TAILQ_HEAD(router_permit_query_list, router_permit_query);
 
 struct router_watches {
     struct router_viewer_list viewers;
     struct router_viewer_list ready;
-    struct router_asking_list queue;
+    struct router_permit_query_list queue;
     size_t waiting; /* number of pending pairs */
-    router_asking *asks[ROUTER_WATCH_ASKS];
+    router_permit_query *asks[ROUTER_WATCH_ASKS];
     unsigned n_asks;
     mesh_ms pause_until;
 };
 
 /* ---- router/watch.c ---- */
 /* Records the viewer's permissions for the user and queues the result for its edge. */
-void router_watch_tell(router_core *core, router_viewer *viewer, presence_user *user, unsigned place, unsigned may);
+void router_watch_resolve(router_core *core, router_viewer *viewer, presence_user *user, unsigned place, unsigned may);
 /* Releases the pair, and frees the viewer once it has nothing pending. */
 void router_watch_pair_done(router_core *core, router_pair *pair);
 
