@@ -1,5 +1,4 @@
-/* Counts WebSockets that brought nothing. Called by client/transport.c at the beginning and the end of each connection.
- */
+/* Counts failed WebSockets and schedules the trials for returning from long polling. */
 #include "client/fallback.h"
 
 #include "mesh/num.h"
@@ -20,7 +19,7 @@ void client_fallback_over(client_fallback *f, bool heard, mesh_ms ms)
     }
 }
 
-static void plan(client_fallback *f, mesh_ms now)
+static void schedule_trial(client_fallback *f, mesh_ms now)
 {
     f->pause = f->pause == 0 ? CLIENT_FALLBACK_AGAIN_MS : mesh_earlier(2 * f->pause, CLIENT_FALLBACK_AGAIN_MAX_MS);
     f->try_at = now + f->pause;
@@ -29,13 +28,13 @@ static void plan(client_fallback *f, mesh_ms now)
 void client_fallback_begin(client_fallback *f, mesh_ms now)
 {
     if (f->pause == 0) {
-        plan(f, now);
+        schedule_trial(f, now);
     }
 }
 
 void client_fallback_failed(client_fallback *f, mesh_ms now)
 {
-    plan(f, now);
+    schedule_trial(f, now);
 }
 
 void client_fallback_back(client_fallback *f)

@@ -1,11 +1,12 @@
-/* Receives every message and event of the router from its shell (router/serve.c), and calls the file that handles it.
+/* Entry points of the router core. Dispatches each message according to router/message_types.c, and handles peers going
+ * up and down.
  *
- * A chat request is remembered, forwarded to the leader of its shard (router/upstream.c, router/retry.c), and answered
- * to the edge. It fails in three ways:
- * - the shard's only store is down: the edge is told at once;
- * - the table of requests is full: the edge is told `busy`;
- * - the deadline passes: the edge is told then. Nobody knows whether the request was done, but the client may repeat
- * it, because requests are idempotent. */
+ * A chat request is recorded, forwarded to the leader of its shard (router/upstream.c, router/retry.c), and its
+ * response is returned to the edge. It can fail in three ways:
+ * - The shard's only store is down: the edge gets an error at once.
+ * - The request table is full: the edge gets `busy`.
+ * - The deadline passes: the edge gets an error. The outcome is unknown, but requests are idempotent, so the client
+ *   may retry. */
 #include "router/core.h"
 
 #include <inttypes.h>
@@ -22,6 +23,7 @@
 #include "router/hints.h"
 #include "router/inbox_heads.h"
 #include "router/lease.h"
+#include "router/message_types.h"
 #include "router/presence.h"
 #include "router/push_activity.h"
 #include "router/response.h"
@@ -31,58 +33,62 @@
 #include "router/upstream.h"
 #include "router/watch.h"
 
-#define MAP_SHARD 0 /* its stores make the ring */
+#define MAP_SHARD 0 /* the shard that maintains the ring */
 
 static const mesh_stat_info stat_infos[ROUTER_STATS] = {
-    [ROUTER_STAT_FORWARDED] = { "parley_router_forwarded_total", "requests sent on to a store", MESH_COUNTER, NULL },
-    [ROUTER_STAT_FAULTS] = { "parley_router_faults_total", "faults answered", MESH_COUNTER, NULL },
+    [ROUTER_STAT_FORWARDED] = { "parley_router_forwarded_total", "requests forwarded to a store", MESH_COUNTER, NULL },
+    [ROUTER_STAT_FAULTS] = { "parley_router_faults_total", "error responses", MESH_COUNTER, NULL },
     [ROUTER_STAT_MALFORMED] = { "parley_router_malformed_total", "messages dropped as malformed", MESH_COUNTER, NULL },
-    [ROUTER_STAT_LATE] = { "parley_router_late_total", "answers nobody waits for any more", MESH_COUNTER, NULL },
-    [ROUTER_STAT_EXPIRED] = { "parley_router_expired_total", "requests past their deadline", MESH_COUNTER, NULL },
-    [ROUTER_STAT_BUSY] = { "parley_router_busy_total", "requests refused at a limit", MESH_COUNTER, NULL },
-    [ROUTER_STAT_DELIVERS] = { "parley_router_delivers_total", "deliveries taken from outboxes", MESH_COUNTER, NULL },
-    [ROUTER_STAT_DELIVER_RETRY] = { "parley_router_deliver_retry_total", "deliveries sent back to be tried again",
-                                    MESH_COUNTER, NULL },
-    [ROUTER_STAT_GAPS] = { "parley_router_gaps_total", "appends that came before their predecessor", MESH_COUNTER,
+    [ROUTER_STAT_LATE] = { "parley_router_late_total", "responses that matched no pending request", MESH_COUNTER,
+                           NULL },
+    [ROUTER_STAT_EXPIRED] = { "parley_router_expired_total", "requests that timed out", MESH_COUNTER, NULL },
+    [ROUTER_STAT_BUSY] = { "parley_router_busy_total", "requests rejected because a limit was reached", MESH_COUNTER,
+                           NULL },
+    [ROUTER_STAT_DELIVERS] = { "parley_router_delivers_total", "deliveries received from outboxes", MESH_COUNTER,
+                               NULL },
+    [ROUTER_STAT_DELIVER_RETRY] = { "parley_router_deliver_retry_total",
+                                    "deliveries returned to the outbox for a retry", MESH_COUNTER, NULL },
+    [ROUTER_STAT_GAPS] = { "parley_router_gaps_total", "appends that arrived before the preceding entry", MESH_COUNTER,
                            NULL },
     [ROUTER_STAT_LIVE] = { "parley_router_live_total", "entries sent to sessions", MESH_COUNTER, NULL },
-    [ROUTER_STAT_PULLS] = { "parley_router_pulls_total", "pages read to feed sessions", MESH_COUNTER, NULL },
-    [ROUTER_STAT_PULLED] = { "parley_router_pulled_total", "entries fed from the store", MESH_COUNTER, NULL },
+    [ROUTER_STAT_PULLS] = { "parley_router_pulls_total", "inbox pages read for sessions that are catching up",
+                            MESH_COUNTER, NULL },
+    [ROUTER_STAT_PULLED] = { "parley_router_pulled_total", "entries sent to sessions from inbox pages", MESH_COUNTER,
+                             NULL },
     [ROUTER_STAT_ATTACHES] = { "parley_router_attaches_total", "sessions attached", MESH_COUNTER, NULL },
-    [ROUTER_STAT_REPLACED] = { "parley_router_replaced_total", "sessions replaced by a newer one of the device",
-                               MESH_COUNTER, NULL },
-    [ROUTER_STAT_NOT_OWNER] = { "parley_router_not_owner_total", "requests for slots owned elsewhere", MESH_COUNTER,
-                                NULL },
+    [ROUTER_STAT_REPLACED] = { "parley_router_replaced_total", "sessions replaced by a newer session", MESH_COUNTER,
+                               NULL },
+    [ROUTER_STAT_NOT_OWNER] = { "parley_router_not_owner_total", "requests for slots that another router owns",
+                                MESH_COUNTER, NULL },
     [ROUTER_STAT_SESSIONS] = { "parley_router_sessions", "sessions registered", MESH_GAUGE, NULL },
-    [ROUTER_STAT_INFLIGHT] = { "parley_router_inflight", "requests without an answer", MESH_GAUGE, NULL },
-    [ROUTER_STAT_EPOCH] = { "parley_router_ring_epoch", "epoch of the ring in force", MESH_GAUGE, NULL },
-    [ROUTER_STAT_RESENT] = { "parley_router_resent_total", "requests sent again to a store", MESH_COUNTER, NULL },
-    [ROUTER_STAT_LEADER_CHANGES] = { "parley_router_leader_changes_total", "another store leads a shard", MESH_COUNTER,
-                                     NULL },
+    [ROUTER_STAT_INFLIGHT] = { "parley_router_inflight", "pending requests", MESH_GAUGE, NULL },
+    [ROUTER_STAT_EPOCH] = { "parley_router_ring_epoch", "epoch of the current ring", MESH_GAUGE, NULL },
+    [ROUTER_STAT_RESENT] = { "parley_router_resent_total", "request retries sent to stores", MESH_COUNTER, NULL },
+    [ROUTER_STAT_LEADER_CHANGES] = { "parley_router_leader_changes_total", "shard leader changes", MESH_COUNTER, NULL },
     [ROUTER_STAT_UNAVAILABLE] = { "parley_router_listed_unavailable_total",
-                                  "chats listed without what their shard would say", MESH_COUNTER, NULL },
-    [ROUTER_STAT_HINTS] = { "parley_router_hints_total", "frames of hints made for edges", MESH_COUNTER, NULL },
-    [ROUTER_STAT_FOCUSES] = { "parley_router_focuses", "chats that sessions have open, counted for each session",
-                              MESH_GAUGE, NULL },
-    [ROUTER_STAT_PRESENCE_USERS] = { "parley_router_presence_users", "users who are online, or at whom somebody looks",
-                                     MESH_GAUGE, NULL },
-    [ROUTER_STAT_PRESENCE_TOLD] = { "parley_router_presence_told_total", "how a user is, told to an edge", MESH_COUNTER,
+                                  "chats listed without a summary because their shard was unavailable", MESH_COUNTER,
+                                  NULL },
+    [ROUTER_STAT_HINTS] = { "parley_router_hints_total", "hint frames produced for edges", MESH_COUNTER, NULL },
+    [ROUTER_STAT_FOCUSES] = { "parley_router_focuses", "open chats, summed over all sessions", MESH_GAUGE, NULL },
+    [ROUTER_STAT_PRESENCE_USERS] = { "parley_router_presence_users", "users who are online or watched", MESH_GAUGE,
+                                     NULL },
+    [ROUTER_STAT_PRESENCE_TOLD] = { "parley_router_presence_told_total", "presence updates sent to edges", MESH_COUNTER,
                                     NULL },
     [ROUTER_STAT_PRESENCE_TICK] = { "parley_router_presence_tick_ms",
-                                    "time between two rounds of presence; above 1000: the router has much to do",
+                                    "interval between presence updates; above 1000 when the router is overloaded",
                                     MESH_GAUGE, NULL },
-    [ROUTER_STAT_PERMITS] = { "parley_router_permits_total", "questions to stores who may know what of a user",
-                              MESH_COUNTER, NULL },
-    [ROUTER_STAT_LAST_SEEN] = { "parley_router_last_seen_total", "users who went offline, as told to stores",
-                                MESH_COUNTER, NULL },
+    [ROUTER_STAT_PERMITS] = { "parley_router_permits_total", "presence visibility queries sent to stores", MESH_COUNTER,
+                              NULL },
+    [ROUTER_STAT_LAST_SEEN] = { "parley_router_last_seen_total", "last-seen times written to stores", MESH_COUNTER,
+                                NULL },
 };
 
 struct shard_label {
     char text[sizeof "shard=\"4294967295\""];
 };
 
-/* One row per shard after the fixed ones. */
-static void make_stats(router_core *core)
+/* Creates the metrics: the fixed ones, followed by one gauge per shard. */
+static void create_stats(router_core *core)
 {
     size_t n = router_leaders_count(core->leaders);
     core->stat_infos = mesh_alloc((ROUTER_STATS + n) * sizeof *core->stat_infos);
@@ -93,7 +99,7 @@ static void make_stats(router_core *core)
         (void)snprintf(label, sizeof core->shard_labels[i].text, "shard=\"%" PRIu32 "\"",
                        router_leaders_shard(core->leaders, i));
         core->stat_infos[ROUTER_STATS + i] =
-            (mesh_stat_info){ "parley_router_leader_known", "1: the shard's leader is known", MESH_GAUGE, label };
+            (mesh_stat_info){ "parley_router_leader_known", "1 if the shard's leader is known", MESH_GAUGE, label };
     }
     core->stats = mesh_stats_new(core->stat_infos, (unsigned)(ROUTER_STATS + n));
 }
@@ -112,7 +118,7 @@ router_core *router_core_new(const router_core_conf *conf, mesh_time now)
     core->ages = mesh_alloc(ROUTER_AGES * sizeof *core->ages);
     core->registry =
         router_registry_new(mesh_conf_hash_key(conf->conf), (size_t)mesh_conf_int(conf->conf, "router.sessions_max"));
-    make_stats(core);
+    create_stats(core);
     core->arena = mesh_arena_new();
     core->up = mesh_alloc(mesh_conf_peers(conf->conf) * sizeof *core->up);
     core->last_reply_at = mesh_alloc(mesh_conf_peers(conf->conf) * sizeof *core->last_reply_at);
@@ -175,21 +181,6 @@ static mesh_turn begin_turn(router_core *core, mesh_time now, mesh_out *out)
 
 /* ---- messages ---- */
 
-/* The message that somebody has just written. NULL: it is something else, or the app's backend refused it. */
-static const Mesh__Send *written(const Mesh__Msg *msg)
-{
-    switch (msg->body_case) {
-    case MESH__MSG__BODY_SEND:
-        return msg->send;
-    case MESH__MSG__BODY_SEND_MORE:
-        return msg->send_more;
-    case MESH__MSG__BODY_SEND_JUDGED:
-        return msg->send_judged->refused ? NULL : msg->send_judged;
-    default:
-        return NULL;
-    }
-}
-
 static void forward(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     mesh_stats_add(core->stats, ROUTER_STAT_FORWARDED, 1);
@@ -201,16 +192,16 @@ static void forward(const mesh_turn *turn, router_core *core, mesh_peer from, co
     } else if (edits) {
         router_response_edited(core, msg->key);
     }
-    const Mesh__Send *send = written(msg);
-    if (send != NULL) {
+    const router_message_type *type = router_message_types_get(msg);
+    const Mesh__Send *send = router_message_types_send(msg);
+    if (type->ends_typing && !(type->moderated && send->refused)) {
         router_hints_sent(core, send);
     }
 }
 
-/* A store asks a store of another shard. Stores of different shards have no links, so it goes this way and back. */
-static void relay(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg)
+/* Relays a request from a store to another shard. Stores of different shards have no direct links. */
+static void relay(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg, uint32_t shard)
 {
-    uint32_t shard = msg->body_case == MESH__MSG__BODY_SLOT_ROWS ? msg->slot_rows->shard : MAP_SHARD;
     if (msg->corr == 0) {
         mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
         return;
@@ -219,119 +210,73 @@ static void relay(const mesh_turn *turn, router_core *core, mesh_peer from, cons
     (void)router_upstream_shard(turn, core, ROUTER_RELAY, shard, msg, from);
 }
 
-static void edge_message(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg)
+static void call_handler(const mesh_turn *turn, router_core *core, router_handler handler, mesh_peer from,
+                         const Mesh__Msg *msg, mesh_slice packed)
 {
-    if (msg->body_case == MESH__MSG__BODY_DETACH) {
-        router_attach_detach(turn, core, msg->detach);
-        return;
-    }
-    if (msg->body_case == MESH__MSG__BODY_EDGE_STATE) {
-        router_edge_load_take(turn, core, from, msg->edge_state);
-        return;
-    }
-    if (!mesh_qid_valid(msg->key)) {
-        mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
-        router_upstream_fault(turn, core, from, msg->corr, msg->trace, FAULT_MALFORMED);
-        return;
-    }
-    switch (msg->body_case) {
-    case MESH__MSG__BODY_SEND_MORE:
-        msg->send_more->forwarded ? router_forward_ask(turn, core, from, msg) : forward(turn, core, from, msg);
+    switch (handler) {
+    case ROUTER_HANDLE_NONE:
         break;
-    case MESH__MSG__BODY_SEND:
-    case MESH__MSG__BODY_SEND_PAST:
-    case MESH__MSG__BODY_SEND_MANY:
-    case MESH__MSG__BODY_SEND_JUDGED:
-    case MESH__MSG__BODY_CHAT_CREATE:
-    case MESH__MSG__BODY_CHAT_EDIT:
-    case MESH__MSG__BODY_CHAT_EDIT_MORE:
-    case MESH__MSG__BODY_CHANGE:
-    case MESH__MSG__BODY_CHANGE_JUDGED:
-    case MESH__MSG__BODY_READ:
-    case MESH__MSG__BODY_HISTORY:
-    case MESH__MSG__BODY_MEMBERS:
-    case MESH__MSG__BODY_PROFILE:
-    case MESH__MSG__BODY_USER_ADD:
-    case MESH__MSG__BODY_USER_PUT:
-    case MESH__MSG__BODY_ACCOUNT_ASK:
-    case MESH__MSG__BODY_CARD_SET:
-    case MESH__MSG__BODY_CODE_USE:
-    case MESH__MSG__BODY_CARD_ASK:
-    case MESH__MSG__BODY_CARDS:
-    case MESH__MSG__BODY_SPEND:
-    case MESH__MSG__BODY_ERASE:
-    case MESH__MSG__BODY_USER_CHATS:
-    case MESH__MSG__BODY_FILE_ASK:
-    case MESH__MSG__BODY_FILE_ASK_SENT:
-    case MESH__MSG__BODY_REPORT:
-    case MESH__MSG__BODY_WHO:
-    case MESH__MSG__BODY_BLOCKS:
-    case MESH__MSG__BODY_CONTACTS:
-    case MESH__MSG__BODY_STATE_READ:
-    case MESH__MSG__BODY_STATE_SET:
-    case MESH__MSG__BODY_PUSH_SET:
-    case MESH__MSG__BODY_PUSH_ASK:
+    case ROUTER_HANDLE_FORWARD:
         forward(turn, core, from, msg);
         break;
-    case MESH__MSG__BODY_CHATS:
-        router_chats_ask(turn, core, from, msg);
+    case ROUTER_HANDLE_SEND_MORE:
+        msg->send_more->forwarded ? router_forward_start(turn, core, from, msg) : forward(turn, core, from, msg);
         break;
-    case MESH__MSG__BODY_ATTACH:
-        router_attach_ask(turn, core, from, msg);
+    case ROUTER_HANDLE_RELAY_ROWS:
+        relay(turn, core, from, msg, msg->slot_rows->shard);
         break;
-    case MESH__MSG__BODY_REVOKE:
+    case ROUTER_HANDLE_RELAY_TO_MAP:
+        relay(turn, core, from, msg, MAP_SHARD);
+        break;
+    case ROUTER_HANDLE_CHATS:
+        router_chats_handle(turn, core, from, msg);
+        break;
+    case ROUTER_HANDLE_ATTACH:
+        router_attach_handle(turn, core, from, msg);
+        break;
+    case ROUTER_HANDLE_DETACH:
+        router_attach_detach(turn, core, msg->detach);
+        break;
+    case ROUTER_HANDLE_REVOKE:
         router_attach_revoke(turn, core, from, msg);
         break;
-    case MESH__MSG__BODY_INBOX_ACK:
-        router_ack_take(turn, core, msg);
+    case ROUTER_HANDLE_INBOX_ACK:
+        router_ack_handle(turn, core, msg);
         break;
-    case MESH__MSG__BODY_FOCUS:
-        router_focus_take(core, from, msg);
+    case ROUTER_HANDLE_FOCUS:
+        router_focus_handle(core, from, msg);
         break;
-    case MESH__MSG__BODY_TYPING:
+    case ROUTER_HANDLE_TYPING:
         router_hints_typing(turn, core, msg);
         break;
-    case MESH__MSG__BODY_ACTIVITY:
+    case ROUTER_HANDLE_ACTIVITY:
         router_presence_activity(core, from, msg->activity);
         break;
-    case MESH__MSG__BODY_WATCH:
-        router_watch_take(turn, core, from, msg);
+    case ROUTER_HANDLE_WATCH:
+        router_watch_handle(turn, core, from, msg);
         break;
-    default:
-        mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
-        router_upstream_fault(turn, core, from, msg->corr, msg->trace, FAULT_MALFORMED);
-    }
-}
-
-static void store_message(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg,
-                          mesh_slice packed)
-{
-    switch (msg->body_case) {
-    case MESH__MSG__BODY_DELIVER:
+    case ROUTER_HANDLE_EDGE_STATE:
+        router_edge_load_handle(turn, core, from, msg->edge_state);
+        break;
+    case ROUTER_HANDLE_DELIVER:
         router_fanout_deliver(turn, core, from, msg, packed);
         break;
-    case MESH__MSG__BODY_STATE_NEWS:
-        router_state_feed_news(turn, core, msg->state_news);
-        router_watch_news(core, msg->state_news);
+    case ROUTER_HANDLE_STATE_NEWS:
+        router_state_feed_forward(turn, core, msg->state_news);
+        router_watch_on_state_update(core, msg->state_news);
         break;
-    case MESH__MSG__BODY_PERMIT:
-        router_watch_told(core, msg->permit);
+    case ROUTER_HANDLE_PERMIT:
+        router_watch_on_permit(core, msg->permit);
         break;
-    case MESH__MSG__BODY_PUSH_AWAKE:
-        router_push_activity_answer(turn, core, from, msg->push_awake);
+    case ROUTER_HANDLE_PUSH_AWAKE:
+        router_push_activity_handle(turn, core, from, msg->push_awake);
         break;
-    case MESH__MSG__BODY_SLOT_ROWS:
-    case MESH__MSG__BODY_MAP_SET:
-        relay(turn, core, from, msg);
-        break;
-    case MESH__MSG__BODY_RING:
+    case ROUTER_HANDLE_RING:
         router_lease_ring(turn, core, from, msg);
         break;
-    case MESH__MSG__BODY_LEADING:
+    case ROUTER_HANDLE_LEADING:
         router_response_leading(turn, core, from, msg->leading);
         break;
-    default:
-        router_response_take(turn, core, from, msg);
     }
 }
 
@@ -340,20 +285,20 @@ void router_core_message(router_core *core, mesh_peer from, const Mesh__Msg *msg
 {
     mesh_turn turn = begin_turn(core, now, out);
     mesh_role role = mesh_conf_node(core->conf, from)->role;
-    if (role == MESH_OPERATOR && msg->body_case == MESH__MSG__BODY_REVOKE) {
-        router_attach_revoke(&turn, core, from, msg);
-        return;
-    }
-    switch (role) {
-    case MESH_EDGE:
-        edge_message(&turn, core, from, msg);
-        break;
-    case MESH_STORE:
-        store_message(&turn, core, from, msg, packed);
-        router_lease_behind(&turn, core, from, msg->epoch);
-        break;
-    default:
+    const router_message_type *type = router_message_types_get(msg);
+    bool needs_key = role == MESH_EDGE && !type->keyless;
+    if (router_message_types_allows(type, role) && (!needs_key || mesh_qid_valid(msg->key))) {
+        call_handler(&turn, core, type->handler, from, msg, packed);
+    } else if (role == MESH_STORE) { /* any other message from a store is a response */
+        router_response_handle(&turn, core, from, msg);
+    } else {
         mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
+        if (role == MESH_EDGE) {
+            router_upstream_fault(&turn, core, from, msg->corr, msg->trace, FAULT_MALFORMED);
+        }
+    }
+    if (role == MESH_STORE) {
+        router_lease_behind(&turn, core, from, msg->epoch);
     }
 }
 
@@ -370,7 +315,7 @@ static void edge_down(const mesh_turn *turn, router_core *core, mesh_peer edge)
     for (size_t i = router_registry_count(core->registry); i-- > 0;) {
         router_session *s = router_registry_at(core->registry, i);
         if (s->edge == edge) {
-            router_session_forget(core, s);
+            router_session_remove(core, s);
         }
     }
     if (core->presence != NULL) {
@@ -384,7 +329,7 @@ void router_core_up(router_core *core, mesh_peer peer, uint64_t boot, mesh_time 
     (void)boot;
     mesh_turn turn = begin_turn(core, now, out);
     mesh_role role = mesh_conf_node(core->conf, peer)->role;
-    if (role == MESH_STORE && core->up[peer]) { /* it has restarted, and lost what it was asked */
+    if (role == MESH_STORE && core->up[peer]) { /* the store restarted and lost its pending requests */
         store_down(&turn, core, peer);
     }
     core->up[peer] = true;
@@ -394,7 +339,7 @@ void router_core_up(router_core *core, mesh_peer peer, uint64_t boot, mesh_time 
     if (role == MESH_STORE) {
         router_retry_up(&turn, core, peer);
         router_lease_up(&turn, core, peer);
-        router_state_feed_doubt(core, mesh_conf_node(core->conf, peer)->shard, now);
+        router_state_feed_mark_loss(core, mesh_conf_node(core->conf, peer)->shard, now);
     }
     router_lease_push(&turn, core, peer);
 }

@@ -1,28 +1,19 @@
-/* router/daily_quota.c: says what of a request the user's day has less of. Called by router/chat_quota.c, which asks
- * the store. */
+/* Computes the daily quota charges of a request. router/chat_quota.c sends them to the store. */
 #include "router/daily_quota.h"
 
 #include "mesh/msg/dedupe_hash.h"
+#include "router/message_types.h"
 
 const char *router_daily_quota_user(const Mesh__Msg *request)
 {
-    switch (request->body_case) {
-    case MESH__MSG__BODY_SEND:
-        return request->send->user;
-    case MESH__MSG__BODY_SEND_MORE:
-        return request->send_more->user;
-    case MESH__MSG__BODY_SEND_PAST:
-        return request->send_past->user;
-    case MESH__MSG__BODY_SEND_JUDGED:
-        return request->send_judged->user;
-    case MESH__MSG__BODY_CHAT_CREATE:
-        return request->chat_create->user;
-    default:
-        return request->chat_edit->user;
+    const Mesh__Send *send = router_message_types_send(request);
+    if (send != NULL) {
+        return send->user;
     }
+    return request->body_case == MESH__MSG__BODY_CHAT_CREATE ? request->chat_create->user : request->chat_edit->user;
 }
 
-static size_t people_of(const Mesh__Msg *request)
+static size_t invited_count(const Mesh__Msg *request)
 {
     return mesh_id_is_direct(request->key)                     ? 0
            : request->body_case == MESH__MSG__BODY_CHAT_CREATE ? request->chat_create->n_members
@@ -30,7 +21,7 @@ static size_t people_of(const Mesh__Msg *request)
                                                                : 0;
 }
 
-/* Of all that the request says: with the same client_msg_id and other people it is another one, and counts. */
+/* Hashes the whole request, so that one with the same client_msg_id but different members is charged separately. */
 static uint64_t hash_of(const router_core *core, const Mesh__Msg *request)
 {
     const mesh_hash_key *key = mesh_conf_hash_key(core->conf);
@@ -47,7 +38,7 @@ static uint64_t hash_of(const router_core *core, const Mesh__Msg *request)
 bool router_daily_quota_next(const router_core *core, Mesh__Msg *request, Mesh__Spend *spend)
 {
     Mesh__Begin *begin = request->begin;
-    size_t people = people_of(request);
+    size_t people = invited_count(request);
     if (begin != NULL && begin->chats > 0 && request->body_case != MESH__MSG__BODY_CHAT_EDIT) {
         spend->kind = MESH__SPEND_KIND__SPEND_CHATS;
         spend->amount = 1;

@@ -1,13 +1,14 @@
-/* Asks the stores whether those who have a chat open are members of it: router/focus.c and router/core.c say when. A
- * few questions at a time, so that they are never in the way of messages: the answer to one makes room for the next.
+/* Verifies with the stores that users who have a chat open are members of it. The number of concurrent checks is
+ * limited, so that they do not delay messages.
  *
- *   queue --asked--> member, for ROUTER_FOCUS_GOOD_MS, then again; or no member, and forgotten
- *   somebody types who must answer a request first: asked again, because they may have answered
- *   a removal passes by: no member, until the store has answered it; then again */
+ * - A member is checked again after ROUTER_FOCUS_GOOD_MS. The focus of a non-member is dropped.
+ * - A user with an unanswered message request is checked again on typing, in case it has been accepted since.
+ * - A user who is being removed counts as a non-member until the removal completes, and is then checked again. */
 #include "router/focus.h"
+#include "router/message_types.h"
 #include "router/upstream.h"
 
-void router_focus_hold(router_core *core, router_focus *f)
+void router_focus_suspend(router_core *core, router_focus *f)
 {
     router_focuses *all = core->focuses;
     if (f->ask == ROUTER_FOCUS_QUEUED) {
@@ -24,19 +25,19 @@ void router_focus_hold(router_core *core, router_focus *f)
 void router_focus_queue(router_core *core, router_focus *f)
 {
     bool member = f->member;
-    router_focus_hold(core, f); /* an open question is too old */
+    router_focus_suspend(core, f); /* discard any check in flight: its result would be stale */
     f->member = member;
     f->ask = ROUTER_FOCUS_QUEUED;
     TAILQ_INSERT_TAIL(&core->focuses->queue, f, due);
 }
 
-static void pause_asking(const mesh_turn *turn, router_core *core)
+static void pause_checks(const mesh_turn *turn, router_core *core)
 {
     core->focuses->pause_until = turn->now.mono + ROUTER_FOCUS_PAUSE_MS;
 }
 
-/* Put the question in the place of one that is answered. */
-static void ask(const mesh_turn *turn, router_core *core, router_focus *f)
+/* Sends a membership check, using a free entry of `asks`. */
+static void send_check(const mesh_turn *turn, router_core *core, router_focus *f)
 {
     router_focuses *all = core->focuses;
     unsigned place = 0;
@@ -46,12 +47,12 @@ static void ask(const mesh_turn *turn, router_core *core, router_focus *f)
     Mesh__Members members = MESH__MEMBERS__INIT;
     members.user = f->user;
     members.chat = f->shown->chat;
-    members.limit = 1; /* the answer says how many there are */
+    members.limit = 1; /* the response includes the total member count */
     MESH_MSG(msg, MEMBERS, members, &members);
     msg.key = f->shown->chat;
     msg.corr = place + 1;
     if (router_upstream_store(turn, core, ROUTER_FOCUS, &msg, MESH_NO_PEER) == NULL) {
-        pause_asking(turn, core);
+        pause_checks(turn, core);
         return;
     }
     TAILQ_REMOVE(&all->queue, f, due);
@@ -71,7 +72,7 @@ mesh_ms router_focus_turn(const mesh_turn *turn, router_core *core)
     }
     while (all->n_asks < ROUTER_FOCUS_ASKS_MAX && turn->now.mono >= all->pause_until &&
            (f = TAILQ_FIRST(&all->queue)) != NULL) {
-        ask(turn, core, f);
+        send_check(turn, core, f);
     }
     bool paused = !TAILQ_EMPTY(&all->queue) && turn->now.mono < all->pause_until;
     mesh_ms next = paused ? all->pause_until : MESH_NEVER;
@@ -89,20 +90,20 @@ static void accept(const mesh_turn *turn, router_core *core, router_focus *f, co
     TAILQ_INSERT_TAIL(&core->focuses->good, f, due);
     if (!f->member) {
         f->member = true;
-        f->shown->typing_version += f->typing_until != 0; /* it typed before it was known to be a member */
+        f->shown->typing_version += f->typing_until != 0; /* it started typing before membership was confirmed */
         router_focus_changed(core, f->shown);
     }
     router_focus_read_by(core, list->read_by);
 }
 
-/* Does this answer leave open who is a member? */
-static bool is_temporary(const Mesh__Msg *answer)
+/* Checks whether the response is a transient error that leaves membership undecided. */
+static bool is_temporary(const Mesh__Msg *response)
 {
-    return answer->body_case == MESH__MSG__BODY_FAULT && answer->fault->code != FAULT_NOT_FOUND &&
-           answer->fault->code != FAULT_DENIED && answer->fault->code != FAULT_MALFORMED;
+    return response->body_case == MESH__MSG__BODY_FAULT && response->fault->code != FAULT_NOT_FOUND &&
+           response->fault->code != FAULT_DENIED && response->fault->code != FAULT_MALFORMED;
 }
 
-void router_focus_answer(const mesh_turn *turn, router_core *core, uint64_t asked, const Mesh__Msg *answer)
+void router_focus_on_response(const mesh_turn *turn, router_core *core, uint64_t asked, const Mesh__Msg *response)
 {
     router_focuses *all = core->focuses;
     router_focus *f = all->asks[asked - 1].focus;
@@ -110,15 +111,15 @@ void router_focus_answer(const mesh_turn *turn, router_core *core, uint64_t aske
     all->asks[asked - 1].focus = NULL;
     all->n_asks--;
     if (f == NULL) {
-        return; /* it is gone, or a removal passed by after the question */
+        return; /* the focus was dropped, or a removal was forwarded after the check was sent */
     }
     f->ask = ROUTER_FOCUS_NONE;
-    if (answer->body_case == MESH__MSG__BODY_MEMBER_LIST) {
-        accept(turn, core, f, answer->member_list);
-    } else if (is_temporary(answer)) {
+    if (response->body_case == MESH__MSG__BODY_MEMBER_LIST) {
+        accept(turn, core, f, response->member_list);
+    } else if (is_temporary(response)) {
         f->ask = ROUTER_FOCUS_QUEUED;
         TAILQ_INSERT_TAIL(&all->queue, f, due);
-        pause_asking(turn, core);
+        pause_checks(turn, core);
     } else {
         f->member = false;
         router_focus_drop(core, f);
@@ -140,18 +141,16 @@ static bool is_removed(const Mesh__ChatEdit *edit, const char *user)
 
 bool router_focus_edit(router_core *core, const Mesh__Msg *msg)
 {
-    const Mesh__ChatEdit *edit = msg->body_case == MESH__MSG__BODY_CHAT_EDIT        ? msg->chat_edit
-                                 : msg->body_case == MESH__MSG__BODY_CHAT_EDIT_MORE ? msg->chat_edit_more
-                                                                                    : NULL;
+    const Mesh__ChatEdit *edit = router_message_types_chat_edit(msg);
     if (edit == NULL || (edit->op != MESH__EDIT_OP__EDIT_LEAVE && edit->op != MESH__EDIT_OP__EDIT_REMOVE &&
                          edit->op != MESH__EDIT_OP__EDIT_DECLINE)) {
         return false;
     }
-    router_shown *shown = router_focus_shown(core, edit->chat);
+    router_open_chat *shown = router_focus_find_chat(core, edit->chat);
     for (router_focus *f = shown != NULL ? TAILQ_FIRST(&shown->focuses) : NULL; f != NULL; f = TAILQ_NEXT(f, of_chat)) {
         if (is_removed(edit, f->user)) {
             router_focus_stop_typing(core, f);
-            router_focus_hold(core, f);
+            router_focus_suspend(core, f);
         }
     }
     return true;
@@ -159,8 +158,8 @@ bool router_focus_edit(router_core *core, const Mesh__Msg *msg)
 
 void router_focus_edited(router_core *core, const char *chat)
 {
-    /* All of them: somebody who came since the request passed by may have been asked about too early. */
-    router_shown *shown = router_focus_shown(core, chat);
+    /* Check every focus: one that was added while the removal was in flight may have been confirmed too early. */
+    router_open_chat *shown = router_focus_find_chat(core, chat);
     for (router_focus *f = shown != NULL ? TAILQ_FIRST(&shown->focuses) : NULL; f != NULL; f = TAILQ_NEXT(f, of_chat)) {
         router_focus_queue(core, f);
     }

@@ -1,7 +1,8 @@
-/* Tells edges what happens in the chats that their clients show. router/core.c brings what clients type, and calls it
- * at the end of each turn; mesh/link/hint_socket.c publishes the frames.
+/* Builds the hint frames (typing indicators and read counts) at the end of each turn. mesh/link/hint_socket.c publishes
+ * them.
  *
- * A session is told a chat's state when the version that it was sent last is not the present one (router/focus.h). */
+ * A session is sent a chat's state whenever the version it last received differs from the current one
+ * (router/focus.h). */
 #include "router/hints.h"
 
 #include "mesh/alloc.h"
@@ -9,23 +10,23 @@
 #include "router/focus.h"
 #include "router/presence.h"
 
-typedef struct frame { /* of this tick, for one edge */
+typedef struct frame { /* the frame being built for one edge */
     Mesh__Hints hints;
     size_t elements;
 } frame;
 
 struct router_hints {
     struct edge {
-        uint64_t number; /* of the last frame */
-        uint64_t first;  /* of the first one since the link came up */
+        uint64_t number; /* number of the last frame */
+        uint64_t first;  /* number of the first frame since the link came up */
         mesh_ms sent_at;
-        frame *frame;    /* NULL: no news in this tick */
-        unsigned frames; /* of this tick that were full */
+        frame *frame;    /* NULL if this tick has no updates */
+        unsigned frames; /* full frames already sent in this tick */
     } * edges;           /* by peer */
     size_t n_edges;
     mesh_ms tick_ms, next_tick;
-    mesh_ms planned; /* when the loop was to come again */
-    bool late;       /* it came much later, since the last tick */
+    mesh_ms planned; /* scheduled time of the next call */
+    bool late;       /* a call was late since the last tick */
 };
 
 router_hints *router_hints_new(const mesh_conf *conf, mesh_time now)
@@ -56,15 +57,15 @@ void router_hints_skip(router_core *core, mesh_peer edge)
     core->hints->edges[edge].number++;
 }
 
-/* ---- who types ---- */
+/* ---- typing indicators ---- */
 
 void router_hints_typing(const mesh_turn *turn, router_core *core, const Mesh__Msg *msg)
 {
     const Mesh__Typing *typing = msg->typing;
-    const router_shown *shown = router_focus_shown(core, typing->chat);
+    const router_open_chat *shown = router_focus_find_chat(core, typing->chat);
     router_focus *f = shown != NULL ? router_focus_find(core, shown, typing->session) : NULL;
     if (f == NULL || strcmp(f->user, typing->user) != 0) {
-        return; /* only where somebody has the chat open */
+        return; /* the session must have the chat open */
     }
     if (typing->off) {
         router_focus_stop_typing(core, f);
@@ -91,7 +92,7 @@ void router_hints_sent(router_core *core, const Mesh__Send *send)
     if (TAILQ_EMPTY(&core->focuses->typing)) {
         return;
     }
-    const router_shown *shown = router_focus_shown(core, send->chat);
+    const router_open_chat *shown = router_focus_find_chat(core, send->chat);
     for (router_focus *f = shown != NULL ? TAILQ_FIRST(&shown->focuses) : NULL; f != NULL; f = TAILQ_NEXT(f, of_chat)) {
         if (f->typing_until != 0 && strcmp(f->user, send->user) == 0) {
             router_focus_stop_typing(core, f);
@@ -107,7 +108,7 @@ static void end_typing(const mesh_turn *turn, router_core *core)
     }
 }
 
-/* ---- the frames ---- */
+/* ---- frames ---- */
 
 static frame *frame_of(const mesh_turn *turn, router_core *core, mesh_peer edge)
 {
@@ -163,13 +164,13 @@ static int by_edge(const void *a, const void *b)
     return (*(router_focus *const *)a)->edge - (*(router_focus *const *)b)->edge;
 }
 
-/* The sessions that have not been sent the present version, in the order of their edges. */
-static size_t pick(const mesh_turn *turn, const router_shown *shown, bool typing, router_focus ***list_p)
+/* Collects the focuses that have not been sent the current version, sorted by edge. */
+static size_t pick(const mesh_turn *turn, const router_open_chat *shown, bool typing, router_focus ***list_p)
 {
     size_t n = 0;
     router_focus **list = mesh_arena_grab(turn->arena, shown->n_focuses * sizeof(router_focus *));
     for (router_focus *f = TAILQ_FIRST(&shown->focuses); f != NULL; f = TAILQ_NEXT(f, of_chat)) {
-        bool told = typing ? f->typing_told == shown->typing_version : f->read_told == shown->read_version;
+        bool told = typing ? f->typing_sent == shown->typing_version : f->read_sent == shown->read_version;
         if (f->member && !told && !(typing && f->silent)) {
             list[n++] = f;
         }
@@ -179,8 +180,8 @@ static size_t pick(const mesh_turn *turn, const router_shown *shown, bool typing
     return n;
 }
 
-/* Who types there: at most ROUTER_TYPING_SHOWN, and nobody in a large group. */
-static void list_typing(const mesh_turn *turn, const router_shown *shown, Mesh__TypingNow *now)
+/* Lists the typing users of a chat: at most ROUTER_TYPING_SHOWN, and none in a large group. */
+static void list_typing(const mesh_turn *turn, const router_open_chat *shown, Mesh__TypingNow *now)
 {
     mesh__typing_now__init(now);
     now->chat = (char *)(uintptr_t)shown->chat;
@@ -207,7 +208,7 @@ static void add_typing(const mesh_turn *turn, frame *to, const Mesh__TypingNow *
     to->hints.typing[to->hints.n_typing++] = item;
 }
 
-static void add_read_by(const mesh_turn *turn, frame *to, const router_shown *shown, uint64_t *sessions, size_t n)
+static void add_read_by(const mesh_turn *turn, frame *to, const router_open_chat *shown, uint64_t *sessions, size_t n)
 {
     Mesh__ReadBy *item = mesh_arena_grab(turn->arena, sizeof *item);
     mesh__read_by__init(item);
@@ -219,10 +220,10 @@ static void add_read_by(const mesh_turn *turn, frame *to, const router_shown *sh
     to->hints.read_by[to->hints.n_read_by++] = item;
 }
 
-/* Tell the first n of list, all of one edge, as far as its frame has room. Returns how many. typing: NULL: tell them
- * how many have read. */
-static size_t tell_edge(const mesh_turn *turn, router_core *core, const router_shown *shown,
-                        const Mesh__TypingNow *typing, router_focus **list, size_t n)
+/* Adds an update for the first n focuses of `list` to their edge's frame; all must be on the same edge. The update is
+ * `typing`, or the read count if `typing` is NULL. Returns the number of focuses that fit. */
+static size_t publish_to_edge(const mesh_turn *turn, router_core *core, const router_open_chat *shown,
+                              const Mesh__TypingNow *typing, router_focus **list, size_t n)
 {
     frame *to = frame_of(turn, core, list[0]->edge);
     size_t more = 1 + (typing != NULL ? 2 * typing->n_users : 0);
@@ -235,7 +236,7 @@ static size_t tell_edge(const mesh_turn *turn, router_core *core, const router_s
     uint64_t *sessions = mesh_arena_grab(turn->arena, n * sizeof *sessions);
     for (size_t i = 0; i < n; i++) {
         sessions[i] = list[i]->key.session;
-        *(typing != NULL ? &list[i]->typing_told : &list[i]->read_told) =
+        *(typing != NULL ? &list[i]->typing_sent : &list[i]->read_sent) =
             typing != NULL ? shown->typing_version : shown->read_version;
     }
     if (typing != NULL) {
@@ -246,8 +247,8 @@ static size_t tell_edge(const mesh_turn *turn, router_core *core, const router_s
     return n;
 }
 
-/* Tell all who have not been sent the present version. False: some frame was full. */
-static bool tell_all(const mesh_turn *turn, router_core *core, const router_shown *shown, bool typing)
+/* Adds an update for every focus that has not been sent the current version. Returns false if a frame was full. */
+static bool publish_to_all(const mesh_turn *turn, router_core *core, const router_open_chat *shown, bool typing)
 {
     Mesh__TypingNow now;
     router_focus **list;
@@ -259,20 +260,20 @@ static bool tell_all(const mesh_turn *turn, router_core *core, const router_show
     for (size_t i = 0, same; i < n; i += same) {
         for (same = 1; i + same < n && list[i + same]->edge == list[i]->edge; same++) {
         }
-        all = tell_edge(turn, core, shown, typing ? &now : NULL, list + i, same) == same && all;
+        all = publish_to_edge(turn, core, shown, typing ? &now : NULL, list + i, same) == same && all;
     }
     return all;
 }
 
 static void fill_frames(const mesh_turn *turn, router_core *core)
 {
-    struct router_shown_list *changes = &core->focuses->changes;
-    struct router_shown_list left = TAILQ_HEAD_INITIALIZER(left);
-    router_shown *shown;
+    struct router_open_chat_list *changes = &core->focuses->changes;
+    struct router_open_chat_list left = TAILQ_HEAD_INITIALIZER(left);
+    router_open_chat *shown;
     for (unsigned n = 0; n < ROUTER_HINTS_CHATS && (shown = TAILQ_FIRST(changes)) != NULL; n++) {
         TAILQ_REMOVE(changes, shown, changes);
-        bool typing = tell_all(turn, core, shown, true);
-        bool read = tell_all(turn, core, shown, false);
+        bool typing = publish_to_all(turn, core, shown, true);
+        bool read = publish_to_all(turn, core, shown, false);
         shown->changed = !typing || !read;
         if (shown->changed) {
             TAILQ_INSERT_TAIL(&left, shown, changes);
@@ -281,8 +282,8 @@ static void fill_frames(const mesh_turn *turn, router_core *core)
     TAILQ_CONCAT(changes, &left, changes);
 }
 
-/* When the edge gets a frame although there is no news. */
-static mesh_ms beat_of(const router_core *core, mesh_peer edge)
+/* Returns the time of the edge's next heartbeat (empty frame). */
+static mesh_ms heartbeat_at(const router_core *core, mesh_peer edge)
 {
     mesh_ms sent_at = core->hints->edges[edge].sent_at;
     return core->focuses->of_edge[edge] > 0         ? sent_at + ROUTER_HINTS_BEAT_MS
@@ -293,19 +294,19 @@ static mesh_ms beat_of(const router_core *core, mesh_peer edge)
 static void send_frames(const mesh_turn *turn, router_core *core)
 {
     for (mesh_peer i = 0; i < core->hints->n_edges; i++) {
-        if (core->hints->edges[i].frame != NULL || turn->now.mono >= beat_of(core, i)) {
+        if (core->hints->edges[i].frame != NULL || turn->now.mono >= heartbeat_at(core, i)) {
             send_frame(turn, core, i);
         }
         core->hints->edges[i].frames = 0;
     }
 }
 
-/* When the next frame without news is due. */
-static mesh_ms next_beat(const router_core *core)
+/* Returns the time of the earliest heartbeat of any edge. */
+static mesh_ms next_heartbeat(const router_core *core)
 {
     mesh_ms next = MESH_NEVER;
     for (size_t i = 0; i < core->hints->n_edges; i++) {
-        next = mesh_earlier(next, beat_of(core, (mesh_peer)i));
+        next = mesh_earlier(next, heartbeat_at(core, (mesh_peer)i));
     }
     return next;
 }
@@ -313,7 +314,7 @@ static mesh_ms next_beat(const router_core *core)
 static mesh_ms next_tick(const router_core *core)
 {
     mesh_ms news = TAILQ_EMPTY(&core->focuses->changes) ? router_presence_next(core) : core->now.mono;
-    return mesh_later(core->hints->next_tick, mesh_earlier(news, next_beat(core)));
+    return mesh_later(core->hints->next_tick, mesh_earlier(news, next_heartbeat(core)));
 }
 
 static void tick(const mesh_turn *turn, router_core *core)

@@ -1,5 +1,4 @@
-/* Keeps for each shard the store that requests go to. router/retry.c and router/lease.c report what stores do, and ask
- * where to send. */
+/* Tracks the target store and the backoff of each shard, based on events from router/retry.c and router/lease.c. */
 #include "router/leaders.h"
 
 #include <assert.h>
@@ -12,9 +11,9 @@ typedef struct shard {
     uint32_t number;
     mesh_peer *stores;
     size_t n;
-    size_t at;        /* the target; if any store is up, the target is */
-    bool known;       /* the target is known to lead */
-    mesh_peer leader; /* the last store that was known to lead */
+    size_t at;        /* index of the target, which is up unless all stores are down */
+    bool known;       /* the target is known to be the leader */
+    mesh_peer leader; /* last known leader */
     uint64_t term;
     mesh_ms pause;
     mesh_ms ready_at;
@@ -23,7 +22,7 @@ typedef struct shard {
 struct router_leaders {
     const mesh_conf *conf;
     bool *up;   /* by peer */
-    bool *full; /* by peer: its disk, when it last refused */
+    bool *full; /* by peer: its last rejection was due to a full disk */
     shard *shards;
     size_t n;
     uint64_t changes;
@@ -32,7 +31,7 @@ struct router_leaders {
 static shard *find(const router_leaders *leaders, uint32_t number)
 {
     if (number < leaders->n && leaders->shards[number].number == number) {
-        return &leaders->shards[number]; /* the usual config: numbered from 0 without a gap */
+        return &leaders->shards[number]; /* fast path: shards are usually numbered consecutively from 0 */
     }
     for (size_t i = 0; i < leaders->n; i++) {
         if (leaders->shards[i].number == number) {
@@ -140,7 +139,7 @@ uint64_t router_leaders_changes(const router_leaders *leaders)
     return leaders->changes;
 }
 
-/* ---- what stores do ---- */
+/* ---- store events ---- */
 
 static shard *shard_of(const router_leaders *leaders, mesh_peer store)
 {
@@ -154,21 +153,22 @@ static bool is_target(const shard *s, mesh_peer store)
     return s->stores[s->at] == store;
 }
 
-static void take(shard *s, mesh_peer store)
+static void set_target(shard *s, mesh_peer store)
 {
     while (!is_target(s, store)) {
         s->at = (s->at + 1) % s->n;
     }
 }
 
-static void end_pause(shard *s)
+static void reset_backoff(shard *s)
 {
     s->pause = 0;
     s->ready_at = 0;
 }
 
-/* The target may not lead. The next one is the hint, else the next store that is up, which may be the same store. */
-static void move(router_leaders *leaders, shard *s, mesh_peer hint, mesh_time now)
+/* Switches the target and increases the backoff. The new target is `hint` if possible, or else the next store that is
+ * up, which may be the same store. */
+static void switch_target(router_leaders *leaders, shard *s, mesh_peer hint, mesh_time now)
 {
     size_t to = s->n;
     s->known = false;
@@ -191,7 +191,7 @@ static void move(router_leaders *leaders, shard *s, mesh_peer hint, mesh_time no
 static void set_known(router_leaders *leaders, shard *s)
 {
     mesh_peer store = s->stores[s->at];
-    end_pause(s);
+    reset_backoff(s);
     s->known = true;
     if (s->leader != store) {
         leaders->changes += s->leader != MESH_NO_PEER;
@@ -205,8 +205,8 @@ void router_leaders_up(router_leaders *leaders, mesh_peer store)
     bool alone = !leaders->up[s->stores[s->at]];
     leaders->up[store] = true;
     if (alone) { /* no store was up before */
-        take(s, store);
-        end_pause(s);
+        set_target(s, store);
+        reset_backoff(s);
     }
 }
 
@@ -216,7 +216,7 @@ void router_leaders_down(router_leaders *leaders, mesh_peer store, mesh_time now
     leaders->up[store] = false;
     leaders->full[store] = false;
     if (is_target(s, store)) {
-        move(leaders, s, MESH_NO_PEER, now);
+        switch_target(leaders, s, MESH_NO_PEER, now);
     }
 }
 
@@ -232,7 +232,7 @@ void router_leaders_refused(router_leaders *leaders, mesh_peer store, mesh_peer 
 {
     shard *s = shard_of(leaders, store);
     if (is_target(s, store)) {
-        move(leaders, s, hint, now);
+        switch_target(leaders, s, hint, now);
     }
 }
 
@@ -240,7 +240,7 @@ void router_leaders_silent(router_leaders *leaders, mesh_peer store, mesh_time n
 {
     shard *s = shard_of(leaders, store);
     if (is_target(s, store) && s->n > 1) {
-        move(leaders, s, MESH_NO_PEER, now);
+        switch_target(leaders, s, MESH_NO_PEER, now);
     }
 }
 
@@ -263,7 +263,7 @@ mesh_err router_leaders_leading(router_leaders *leaders, mesh_peer store, uint64
     }
     s->term = term;
     leaders->full[store] = false;
-    take(s, store);
+    set_target(s, store);
     set_known(leaders, s);
     return MESH_OK;
 }

@@ -1,5 +1,5 @@
-/* Puts into the frames of router/hints.c how people are: each edge gets what somebody there may know, and nothing that
- * it was told before. Also writes down at the stores when people were last seen. */
+/* Adds presence updates to the frames of router/hints.c. Each edge receives only changes, and only those that one of
+ * its clients may see. Also writes last-seen times to the stores. */
 #include "mesh/alloc.h"
 #include "router/hints.h"
 #include "router/presence.h"
@@ -13,7 +13,7 @@ bool router_presence_is_watched(const router_core *core, mesh_peer edge)
     return core->presence != NULL && core->presence->of_edge[edge] > 0;
 }
 
-/* ---- what others see ---- */
+/* ---- the state that watchers see ---- */
 
 static uint64_t wall_of(const router_core *core, mesh_ms mono)
 {
@@ -40,8 +40,8 @@ static bool is_invisible(const router_watched *watched)
     return watched->status != NULL && watched->status->show == MESH__STATUS_SHOW__STATUS_INVISIBLE;
 }
 
-/* The user as those see them who may know `may`. When somebody went offline is when they were last seen, which not all
- * may know: so `since_ms` says nothing of it. */
+/* Returns the user's state as seen with the permissions `may`. `since_ms` is omitted for offline users, because it
+ * would reveal the last-seen time, which needs a separate permission. */
 static Mesh__PersonNow *person_now(const mesh_turn *turn, const router_core *core, const presence_user *user,
                                    unsigned may)
 {
@@ -63,9 +63,9 @@ static Mesh__PersonNow *person_now(const mesh_turn *turn, const router_core *cor
     return now;
 }
 
-/* ---- telling ---- */
+/* ---- publishing ---- */
 
-static bool tell_again(const mesh_turn *turn, router_core *core, const presence_user *user, mesh_peer edge)
+static bool publish_resubscribe(const mesh_turn *turn, router_core *core, const presence_user *user, mesh_peer edge)
 {
     Mesh__Hints *frame = router_hints_frame(turn, core, edge, 1);
     if (frame != NULL) {
@@ -74,7 +74,8 @@ static bool tell_again(const mesh_turn *turn, router_core *core, const presence_
     return frame != NULL;
 }
 
-static bool tell_now(const mesh_turn *turn, router_core *core, const presence_user *user, const router_look *look)
+static bool publish_state(const mesh_turn *turn, router_core *core, const presence_user *user,
+                          const router_subscription *look)
 {
     Mesh__Hints *frame = router_hints_frame(turn, core, look->edge, 1);
     if (frame != NULL) {
@@ -84,8 +85,8 @@ static bool tell_now(const mesh_turn *turn, router_core *core, const presence_us
     return frame != NULL;
 }
 
-/* Tell each edge what it is to be told of the user. False: some frame was full. */
-static bool tell(const mesh_turn *turn, router_core *core, presence_user *user)
+/* Adds the pending notifications about the user to each edge's frame. Returns false if a frame was full. */
+static bool publish_user(const mesh_turn *turn, router_core *core, presence_user *user)
 {
     router_watched *watched = user->watched;
     if (watched->greeted && user->state > PRESENCE_OFFLINE) {
@@ -99,24 +100,24 @@ static bool tell(const mesh_turn *turn, router_core *core, presence_user *user)
             uint64_t seen = wall_of(core, user->gone_at);
             watched->last_seen_ms = seen - seen % core->presence->last_seen_step_ms;
         }
-        router_presence_tell_all(user);
+        router_presence_notify_all(user);
     }
     if (watched->changing > 0 || !presence_core_owns(core->presence->core, user)) {
-        return true; /* router_presence_again follows, or another router knows more */
+        return true; /* router_presence_invalidate will follow, or another router owns the user */
     }
     bool all = true;
     for (unsigned i = 0; i < watched->n_looks; i++) {
-        router_look *look = &watched->looks[i];
-        if (router_presence_is_over(core, look)) {
+        router_subscription *look = &watched->looks[i];
+        if (router_presence_is_stale(core, look)) {
             continue;
         }
-        if ((look->due & ROUTER_DUE_AGAIN) != 0 && !tell_again(turn, core, user, look->edge)) {
+        if ((look->due & ROUTER_DUE_AGAIN) != 0 && !publish_resubscribe(turn, core, user, look->edge)) {
             all = false;
             continue;
         }
         look->due = look->due & ROUTER_DUE_NOW;
         if (look->due != 0 && look->may != 0 && user->state != PRESENCE_UNKNOWN) {
-            bool told = tell_now(turn, core, user, look);
+            bool told = publish_state(turn, core, user, look);
             look->due = told ? 0 : look->due;
             all = all && told;
         }
@@ -124,15 +125,15 @@ static bool tell(const mesh_turn *turn, router_core *core, presence_user *user)
     return all;
 }
 
-static void take_changes(const mesh_turn *turn, router_core *core, bool hurried)
+static void publish_changes(const mesh_turn *turn, router_core *core, bool hurried)
 {
     presence_core *people = core->presence->core;
     presence_user *user;
-    presence_user *full = NULL; /* the first one that did not fit: the next round ends there */
+    presence_user *full = NULL; /* first user that did not fit; stop when it comes up again */
     for (unsigned n = 0; n < ROUTER_PRESENCE_PER_TICK && (user = presence_core_take(people, hurried)) != NULL; n++) {
         if (user->watched == NULL) {
             presence_core_release(people, user);
-        } else if (!tell(turn, core, user)) {
+        } else if (!publish_user(turn, core, user)) {
             presence_core_put_back(people, user);
             if (full == user) {
                 return;
@@ -149,9 +150,9 @@ void router_presence_fill(const mesh_turn *turn, router_core *core, mesh_ms hint
         return;
     }
     router_watch_fill(turn, core);
-    take_changes(turn, core, true);
+    publish_changes(turn, core, true);
     if (turn->now.mono >= presence->next_tick) {
-        take_changes(turn, core, false);
+        publish_changes(turn, core, false);
         mesh_ms stretched = hints_ms / ROUTER_HINTS_MS * ROUTER_PRESENCE_MS;
         presence->tick_ms = mesh_earlier(mesh_later(stretched, ROUTER_PRESENCE_MS), ROUTER_PRESENCE_SLOW_MS);
         presence->next_tick = turn->now.mono + presence->tick_ms;
@@ -177,7 +178,7 @@ mesh_ms router_presence_next(const router_core *core)
     }
 }
 
-/* ---- time ---- */
+/* ---- timers ---- */
 
 static size_t routers_of(const router_core *core)
 {
@@ -188,7 +189,7 @@ static size_t routers_of(const router_core *core)
     return mesh_max(n, 1);
 }
 
-static void write_down(const mesh_turn *turn, router_core *core, const presence_user *user)
+static void write_last_seen(const mesh_turn *turn, router_core *core, const presence_user *user)
 {
     Mesh__LastSeen last_seen = MESH__LAST_SEEN__INIT;
     last_seen.user = (char *)(uintptr_t)user->id;
@@ -196,21 +197,21 @@ static void write_down(const mesh_turn *turn, router_core *core, const presence_
     MESH_MSG(msg, LAST_SEEN, last_seen, &last_seen);
     msg.key = last_seen.user;
     router_request *req = router_upstream_store(turn, core, ROUTER_LAST_SEEN, &msg, MESH_NO_PEER);
-    if (req != NULL) { /* else it stays as of their last ack */
+    if (req != NULL) { /* otherwise the store keeps the time of the user's last ack */
         req->held = (uint8_t *)mesh_strdup(user->id);
     }
     mesh_stats_add(core->stats, ROUTER_STAT_LAST_SEEN, 1);
 }
 
-/* Write down who has left: this router's share of what the stores are given in WRITE_MS. */
-static void write_some(const mesh_turn *turn, router_core *core)
+/* Writes the last-seen times of users who went offline, up to this router's share of the rate limit for WRITE_MS. */
+static void write_last_seen_batch(const mesh_turn *turn, router_core *core)
 {
     presence_core *people = core->presence->core;
     size_t share = mesh_max(ROUTER_LAST_SEEN_PER_S * WRITE_MS / 1000 / routers_of(core), 1);
     presence_user *user;
     for (size_t n = 0; n < share && (user = presence_core_take_left(people)) != NULL; n++) {
         if (user->state == PRESENCE_OFFLINE && user->gone_at != PRESENCE_LONG_AGO && presence_core_owns(people, user)) {
-            write_down(turn, core, user);
+            write_last_seen(turn, core, user);
         }
         presence_core_release(people, user);
     }
@@ -228,7 +229,7 @@ mesh_ms router_presence_turn(const mesh_turn *turn, router_core *core)
     }
     router_presence_end_statuses(core);
     if (turn->now.mono >= core->presence->next_write) {
-        write_some(turn, core);
+        write_last_seen_batch(turn, core);
     }
     return next;
 }

@@ -1,5 +1,5 @@
-/* Takes the answers of stores, and ends the requests that they answer. router/core.c brings them, and the requests
- * whose time is over; what follows is the matter of whoever has asked. */
+/* Matches responses from stores to pending requests, and passes each response or timeout to the module that issued the
+ * request. */
 #include "router/response.h"
 
 #include "router/ack.h"
@@ -23,75 +23,76 @@ void router_response_edited(router_core *core, const char *key)
     router_watch_edited(core, key);
 }
 
-static void ask_room(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *answer)
+static void continue_quota_check(const mesh_turn *turn, router_core *core, const router_request *req,
+                                 const Mesh__Msg *response)
 {
-    const Mesh__Msg *again = router_chat_quota_next(turn, core, req, answer);
+    const Mesh__Msg *again = router_chat_quota_next(turn, core, req, response);
     if (again != NULL) {
         (void)router_upstream_store(turn, core, ROUTER_FORWARD, again, req->from);
     }
 }
 
-/* The store's answer, or a fault in its place, to a request of an edge. */
-static void forwarded(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *answer)
+/* Handles the response, or a local error, for a request that was forwarded for an edge. */
+static void forwarded(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *response)
 {
-    if (router_chat_quota_is_asked(answer)) {
-        ask_room(turn, core, req, answer);
+    if (router_chat_quota_is_required(response)) {
+        continue_quota_check(turn, core, req, response);
         return;
     }
-    router_upstream_answer(turn, core, req, answer);
+    router_upstream_respond(turn, core, req, response);
     if (req->held != NULL) {
         router_response_edited(core, (const char *)req->held);
     }
-    if (answer->body_case == MESH__MSG__BODY_DONE) {
-        router_focus_read_by(core, answer->done->read_by);
+    if (response->body_case == MESH__MSG__BODY_DONE) {
+        router_focus_read_by(core, response->done->read_by);
     }
 }
 
-/* A request ends: with the store's answer, or with a fault in its place. */
-static void finish(const mesh_turn *turn, router_core *core, router_request *req, const Mesh__Msg *answer)
+/* Completes and removes a request. `response` is the store's response or a locally generated error. */
+static void finish(const mesh_turn *turn, router_core *core, router_request *req, const Mesh__Msg *response)
 {
     switch (req->kind) {
     case ROUTER_FORWARD:
-        forwarded(turn, core, req, answer);
+        forwarded(turn, core, req, response);
         break;
     case ROUTER_RELAY:
-        router_upstream_answer(turn, core, req, answer);
+        router_upstream_respond(turn, core, req, response);
         break;
     case ROUTER_FORWARD_READ:
-        router_forward_read(turn, core, req, answer);
+        router_forward_read(turn, core, req, response);
         break;
-    case ROUTER_ROOM:
-        ask_room(turn, core, req, answer);
+    case ROUTER_CHAT_QUOTA:
+        continue_quota_check(turn, core, req, response);
         break;
     case ROUTER_ATTACH:
-        router_attach_done(turn, core, req, answer);
+        router_attach_done(turn, core, req, response);
         break;
     case ROUTER_REVOKE:
-        router_attach_revoked(turn, core, req, answer);
+        router_attach_revoked(turn, core, req, response);
         break;
     case ROUTER_ACK:
-        router_ack_done(turn, core, req, answer);
+        router_ack_done(turn, core, req, response);
         break;
     case ROUTER_CHATS_ROWS:
-        router_chats_rows(turn, core, req, answer);
+        router_chats_rows(turn, core, req, response);
         break;
     case ROUTER_CHATS_LIST:
-        router_chats_late(turn, core, req);
+        router_chats_timeout(turn, core, req);
         break;
     case ROUTER_CHATS_HEADS:
-        router_chats_heads(turn, core, req, answer);
+        router_chats_heads(turn, core, req, response);
         break;
     case ROUTER_APPEND:
-        router_fanout_appended(turn, core, req, answer);
+        router_fanout_appended(turn, core, req, response);
         break;
     case ROUTER_PULL:
-        router_session_page(turn, core, req, answer);
+        router_session_page(turn, core, req, response);
         break;
     case ROUTER_FOCUS:
-        router_focus_answer(turn, core, req->from_corr, answer);
+        router_focus_on_response(turn, core, req->from_corr, response);
         break;
     case ROUTER_PERMIT:
-        router_watch_answer(turn, core, req->from_corr, answer);
+        router_watch_on_response(turn, core, req->from_corr, response);
         break;
     case ROUTER_LAST_SEEN:
         router_presence_written(core, (const char *)req->held);
@@ -116,16 +117,16 @@ void router_response_leading(const mesh_turn *turn, router_core *core, mesh_peer
         mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
         return;
     }
-    router_lease_push(turn, core, from); /* a store that does not lead takes no ring */
+    router_lease_push(turn, core, from); /* the store ignored rings while it was a follower */
     if (leading->term > router_leaders_term(core->leaders, leading->shard)) {
-        router_state_feed_doubt(core, leading->shard, turn->now);
+        router_state_feed_mark_loss(core, leading->shard, turn->now);
     }
     if (router_retry_leading(turn, core, from, leading->term) == MESH_OK) {
         router_lease_moved(core, from, turn->now);
     }
 }
 
-void router_response_take(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg)
+void router_response_handle(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     router_request *req = router_requests_find(core->requests, msg->corr);
     bool refused = msg->body_case == MESH__MSG__BODY_FAULT &&
@@ -134,7 +135,7 @@ void router_response_take(const mesh_turn *turn, router_core *core, mesh_peer fr
                                                msg->fault->code == FAULT_NOT_LEADER &&
                                                    strcmp(msg->fault->detail, FAULT_DETAIL_DISK_FULL) == 0);
     if (full && req && req->to == from) {
-        router_response_fail(turn, core, req, FAULT_DISK_FULL); /* trying again would last until somebody makes room */
+        router_response_fail(turn, core, req, FAULT_DISK_FULL); /* retries cannot succeed until disk space is freed */
         req = NULL;
     }
     if (refused) {
@@ -147,7 +148,7 @@ void router_response_take(const mesh_turn *turn, router_core *core, mesh_peer fr
         mesh_stats_add(core->stats, ROUTER_STAT_LATE, 1);
     } else if (!refused) {
         if (msg->body_case != MESH__MSG__BODY_FAULT || msg->fault->code != FAULT_DISK_FULL) {
-            router_upstream_replied(core, from, turn->now); /* DISK_FULL comes also from stores that do not lead */
+            router_upstream_replied(core, from, turn->now); /* skipped for DISK_FULL, which followers send too */
         }
         finish(turn, core, req, msg);
     }

@@ -1,10 +1,11 @@
-/* Asks stores on behalf of edges, sessions and other stores, and gives the answers back. Every file of the router core
- * that needs a store calls this one; router/retry.c sends the request. */
+/* The single path from the router core to the stores, for requests of edges, sessions and other stores. router/retry.c
+ * does the sending. */
 #include "router/upstream.h"
 
 #include <inttypes.h>
 
 #include "mesh/log.h"
+#include "router/message_types.h"
 #include "router/retry.h"
 
 void router_upstream_fault(const mesh_turn *turn, router_core *core, mesh_peer to, uint64_t corr, uint64_t trace,
@@ -26,30 +27,31 @@ void router_upstream_fault(const mesh_turn *turn, router_core *core, mesh_peer t
     mesh_out_put(turn->out, to, &msg);
 }
 
-/* How long this router tries: as long as the sender of msg waits (ttl_ms), but at most core->ttl_ms. An attach gets
- * core->ttl_ms in any case: when its edge repeats it, the answer to the first one is still wanted. */
+/* Returns how long the router keeps retrying: the sender's ttl_ms, capped at core->ttl_ms. An attach always gets
+ * core->ttl_ms, because its response is still needed when the edge retries it. */
 static mesh_ms time_to_live(const router_core *core, const Mesh__Msg *msg)
 {
-    bool theirs = msg->ttl_ms != 0 && msg->ttl_ms < core->ttl_ms && msg->body_case != MESH__MSG__BODY_ATTACH;
+    bool theirs = msg->ttl_ms != 0 && msg->ttl_ms < core->ttl_ms && !router_message_types_get(msg)->full_ttl;
     return theirs ? (mesh_ms)msg->ttl_ms : core->ttl_ms;
 }
 
-/* A shard's only store is down: nobody else can answer. With more stores another one takes over soon. */
+/* Checks whether the shard has a single store and that store is down. A replicated shard fails over soon, so its
+ * requests wait instead. */
 static bool is_shard_down(const router_core *core, uint32_t shard)
 {
     return router_leaders_stores(core->leaders, shard) < 2 &&
            router_leaders_target(core->leaders, shard) == MESH_NO_PEER;
 }
 
-/* Where a request goes: to whichever shard has its slot when it is sent, or, bound, always to the same shard. */
+/* Destination of a request: the shard that owns `slot` at the time of each try, or always `shard` if `bound` is set. */
 typedef struct route {
     uint32_t shard;
     bool bound;
     mesh_slot slot;
 } route;
 
-static router_request *ask(const mesh_turn *turn, router_core *core, router_request_kind kind, route to,
-                           const Mesh__Msg *msg, mesh_peer from)
+static router_request *start_request(const mesh_turn *turn, router_core *core, router_request_kind kind, route to,
+                                     const Mesh__Msg *msg, mesh_peer from)
 {
     uint32_t shard = to.shard;
     if (is_shard_down(core, shard)) {
@@ -57,7 +59,7 @@ static router_request *ask(const mesh_turn *turn, router_core *core, router_requ
         return NULL;
     }
     Mesh__Msg forward = *msg;
-    forward.corr = 0; /* router_retry_send sets these three anew for each try */
+    forward.corr = 0; /* router_retry_send sets these three for each try */
     forward.ttl_ms = 0;
     forward.term = 0;
     forward.epoch = mesh_ring_epoch(core->ring);
@@ -79,7 +81,7 @@ static router_request *ask(const mesh_turn *turn, router_core *core, router_requ
     if (req->trace != 0) {
         mesh_log(MESH_DEBUG, "forwarded", "trace=%016" PRIx64 " type=%s key=%s to=%s", req->trace,
                  mesh_msg_kind_name(msg), msg->key,
-                 req->to == MESH_NO_PEER ? "nobody yet" : mesh_conf_node(core->conf, req->to)->name);
+                 req->to == MESH_NO_PEER ? "none" : mesh_conf_node(core->conf, req->to)->name);
     }
     return req;
 }
@@ -88,13 +90,13 @@ router_request *router_upstream_store(const mesh_turn *turn, router_core *core, 
                                       const Mesh__Msg *msg, mesh_peer from)
 {
     mesh_slot slot = mesh_ring_slot(core->ring, msg->key);
-    return ask(turn, core, kind, (route){ mesh_ring_shard(core->ring, slot), false, slot }, msg, from);
+    return start_request(turn, core, kind, (route){ mesh_ring_shard(core->ring, slot), false, slot }, msg, from);
 }
 
 router_request *router_upstream_shard(const mesh_turn *turn, router_core *core, router_request_kind kind,
                                       uint32_t shard, const Mesh__Msg *msg, mesh_peer from)
 {
-    return ask(turn, core, kind, (route){ shard, true, 0 }, msg, from);
+    return start_request(turn, core, kind, (route){ shard, true, 0 }, msg, from);
 }
 
 mesh_peer router_upstream_store_of(const router_core *core, const char *key)
@@ -108,15 +110,15 @@ void router_upstream_replied(router_core *core, mesh_peer store, mesh_time now)
     router_leaders_answered(core->leaders, store);
 }
 
-void router_upstream_answer(const mesh_turn *turn, router_core *core, const router_request *req,
-                            const Mesh__Msg *answer)
+void router_upstream_respond(const mesh_turn *turn, router_core *core, const router_request *req,
+                             const Mesh__Msg *response)
 {
     if (req->from == MESH_NO_PEER || req->from_corr == 0) {
         return;
     }
-    mesh_log(MESH_DEBUG, "answered", "trace=%016" PRIx64 " type=%s fault=%s", req->trace, mesh_msg_kind_name(answer),
-             answer->body_case == MESH__MSG__BODY_FAULT ? mesh_fault_get(answer->fault->code)->name : "none");
-    Mesh__Msg back = *answer;
+    mesh_log(MESH_DEBUG, "answered", "trace=%016" PRIx64 " type=%s fault=%s", req->trace, mesh_msg_kind_name(response),
+             response->body_case == MESH__MSG__BODY_FAULT ? mesh_fault_get(response->fault->code)->name : "none");
+    Mesh__Msg back = *response;
     back.corr = req->from_corr;
     back.trace = req->trace;
     back.epoch = mesh_ring_epoch(core->ring);
