@@ -1,5 +1,5 @@
-/* command/main.c: the parley program: calls the function of the subcommand that was typed. The functions are in
- * command/node (set up and start nodes), command/operator (run a cluster) and command/talk (people in the terminal). */
+/* Entry point of the parley CLI: dispatches to the subcommand named on the command line. Subcommands are implemented in
+ * command/node (set up and run nodes), command/operator (administer a cluster) and command/talk (terminal clients). */
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -7,36 +7,37 @@
 #include "command/node/args.h"
 #include "mesh/version.h"
 
-/* How to add a subcommand:
- *   1. Write cmd_<name>.c in one of the three folders, with `int cmd_<name>_run(int argc, char **argv)`. argv[0] is the
- *      subcommand's name. The function returns the exit status: 0 done, 1 failed, CMD_EXIT_USAGE called wrongly.
- *   2. Add a row here: name, function, what `parley help` says. The row also declares the function.
- *   3. Describe the subcommand in docs/run.md and test it in tests/live. */
+/* To add a subcommand:
+ *   1. Write cmd_<name>.c in one of the three folders, with `int cmd_<name>_run(int argc, char **argv)`. argv[0] is
+ *      the subcommand's name. Return the exit status: 0 on success, 1 on failure, CMD_EXIT_USAGE on a usage error.
+ *   2. Add a row here with the name, the function and the text for `parley help`. The row also declares the function.
+ *   3. Regenerate docs/reference/commands.md and add a test in tests/live. */
 #define COMMANDS(ROW)                                                                                                  \
-    ROW("serve", cmd_serve_run, "run everything in this one process")                                                  \
-    ROW("edge", cmd_node_edge, "run an edge: clients connect here")                                                    \
-    ROW("router", cmd_node_router, "run a router")                                                                     \
-    ROW("store", cmd_node_store,                                                                                       \
-        "run a store; `store salvage` looks at a damaged one, `store new-era` is for a restored one")                  \
-    ROW("push", cmd_push_run, "run a push node; and `push keys`, `check`, `why`, `test` for notifications")            \
-    ROW("init", cmd_init_run, "make config and keys of a cluster")                                                     \
-    ROW("config", cmd_config_run, "check a config, show the defaults, list the nodes")                                 \
-    ROW("token", cmd_token_run, "make a token for a user")                                                             \
-    ROW("key", cmd_key_run, "make, list and revoke the API keys of your backend")                                      \
-    ROW("revoke", cmd_revoke_run, "have a user's tokens refused, and close the sessions that have them")               \
-    ROW("status", cmd_status_run, "one line per node")                                                                 \
-    ROW("backup", cmd_backup_run, "copy a cluster's data while it serves, or check a copy")                            \
-    ROW("restore", cmd_restore_run, "make the stores of a new cluster from a backup")                                  \
-    ROW("reports", cmd_reports_run, "list the messages that people have reported")                                     \
-    ROW("user", cmd_user_run, "write to a file, or delete, all that a person has written")                             \
-    ROW("hooks", cmd_hooks_run, "show what the app's backend has been told, and what it is owed")                      \
-    ROW("console", cmd_console_run, "a page that shows how the cluster does")                                          \
-    ROW("cluster", cmd_cluster_run, "look at a running cluster, drain, add and remove nodes, restart it")              \
-    ROW("wait", cmd_wait_run, "wait until a real message went through")                                                \
-    ROW("chat", cmd_chat_run, "talk, in the terminal")                                                                 \
-    ROW("replay", cmd_replay_run, "play IRC logs through a cluster and check every delivery")                          \
+    ROW("serve", cmd_serve_run, "run a complete server in a single process")                                           \
+    ROW("edge", cmd_node_edge, "run an edge node, which accepts client connections")                                   \
+    ROW("router", cmd_node_router, "run a router node, which routes messages between edges and stores")                \
+    ROW("store", cmd_node_store, "run a store node; `store salvage` and `store new-era` are offline recovery tools")   \
+    ROW("push", cmd_push_run,                                                                                          \
+        "run a push node; `push keys`, `check`, `why` and `test` set up and debug push notifications")                 \
+    ROW("init", cmd_init_run, "create the config and keys of a new cluster")                                           \
+    ROW("config", cmd_config_run, "validate a config file, or print its settings, its nodes or the defaults")          \
+    ROW("token", cmd_token_run, "create a login token (JWT) for a user")                                               \
+    ROW("key", cmd_key_run, "create, list and revoke API keys for your backend")                                       \
+    ROW("revoke", cmd_revoke_run, "revoke a user's tokens and close the sessions that use them")                       \
+    ROW("status", cmd_status_run, "print the state and key metrics of each node")                                      \
+    ROW("backup", cmd_backup_run, "back up a running cluster, or verify a backup")                                     \
+    ROW("restore", cmd_restore_run, "restore a backup into a new cluster")                                             \
+    ROW("reports", cmd_reports_run, "list and resolve user reports about messages")                                    \
+    ROW("user", cmd_user_run, "export or erase a user's data")                                                         \
+    ROW("hooks", cmd_hooks_run, "show webhook delivery status and backlog")                                            \
+    ROW("console", cmd_console_run, "serve a local web dashboard for the cluster")                                     \
+    ROW("cluster", cmd_cluster_run,                                                                                    \
+        "show cluster status; drain, add and remove nodes; move slots; run a rolling restart")                         \
+    ROW("wait", cmd_wait_run, "wait until the cluster delivers a test message")                                        \
+    ROW("chat", cmd_chat_run, "run the terminal chat client")                                                          \
+    ROW("replay", cmd_replay_run, "replay IRC logs through a cluster and verify every delivery")                       \
     ROW("version", main_version, "print the version")                                                                  \
-    ROW("help", main_help, "print this, or with a COMMAND its options")
+    ROW("help", main_help, "list the commands, or show the options of COMMAND")
 
 #define DECLARATION(name, run, help) int run(int argc, char **argv);
 COMMANDS(DECLARATION)
@@ -64,10 +65,10 @@ static int run(int argc, char **argv)
             return commands[i].run(argc, argv);
         }
     }
-    return cmd_args_fail("unknown command '%s' (parley help lists them)", argv[0]);
+    return cmd_args_fail("unknown command '%s' (run `parley help` for a list)", argv[0]);
 }
 
-/* `help store salvage` is `store salvage --help`. */
+/* Runs `parley help store salvage` as `parley store salvage --help`. */
 static int help_of(int argc, char **argv)
 {
     char *words[] = { argv[1], "--help", "--help", NULL };
@@ -83,7 +84,7 @@ int main_help(int argc, char **argv)
     if (argc > 1 && argv[1][0] != '-') {
         return help_of(argc, argv);
     }
-    puts("usage: parley COMMAND [options]      (parley help COMMAND tells more)");
+    puts("usage: parley COMMAND [options]      (run `parley help COMMAND` for details)");
     for (size_t i = 0; i < N_COMMANDS; i++) {
         printf("  %-8s %s\n", commands[i].name, commands[i].help);
     }
@@ -92,9 +93,9 @@ int main_help(int argc, char **argv)
 
 int main(int argc, char **argv)
 {
-    (void)umask(077); /* messages, keys and configs are nobody else's business, also in files that a library makes */
+    (void)umask(077); /* Messages, keys and configs are private. The umask also covers files that libraries create. */
     if (argc < 2) {
-        return cmd_args_fail("no command given (parley help lists them)");
+        return cmd_args_fail("no command given (run `parley help` for a list)");
     }
     if (strcmp(argv[1], "--help") == 0 || strcmp(argv[1], "-h") == 0) {
         return main_help(1, argv);

@@ -1,5 +1,4 @@
-/* Reads the command line of a subcommand. Every cmd_*.c calls it first; a mistake is told in one line on stderr and
- * ends the program with status 2. */
+/* Command-line parser shared by all subcommands. A usage error prints one line on stderr and yields exit status 2. */
 #include "command/node/args.h"
 
 #include <errno.h>
@@ -25,7 +24,7 @@ bool cmd_args_number(const char *what, const char *text, int64_t min, int64_t ma
     errno = 0;
     long long v = strtoll(text, &end, 10);
     if (errno != 0 || end == text || *end != '\0' || v < min || v > max) {
-        cmd_args_fail("%s wants a number from %lld to %lld, not '%s'", what, (long long)min, (long long)max, text);
+        cmd_args_fail("%s must be an integer from %lld to %lld, not '%s'", what, (long long)min, (long long)max, text);
         return false;
     }
     *out = v;
@@ -60,7 +59,7 @@ static const cmd_option *find_option(const cmd_args *args, const char *name, siz
     return NULL;
 }
 
-/* Take the option argv[*i], and its value if that is the next argument. Returns 0 or an exit status. */
+/* Parses the option argv[*i] and advances *i if its value is the next argument. Returns 0 or an exit status. */
 static int take_option(const cmd_args *args, int argc, char **argv, int *i)
 {
     const char *name = argv[*i] + 2;
@@ -71,12 +70,13 @@ static int take_option(const cmd_args *args, int argc, char **argv, int *i)
     }
     if (!option->value_name) {
         *option->value = "";
-        return name[size] == '=' ? cmd_args_fail("--%s takes no value", option->name) : 0;
+        return name[size] == '=' ? cmd_args_fail("--%s does not take a value", option->name) : 0;
     }
     const char *value = name[size] == '=' ? name + size + 1 : *i + 1 < argc ? argv[++*i] : "";
     if (value[0] ==
-        '\0') { /* as from a variable of the shell that is not set: --data "" would mean the root directory */
-        return cmd_args_fail("--%s wants %s", option->name, option->value_name);
+        /* An empty value usually comes from an unset shell variable, and --data "" would mean the root directory. */
+        '\0') {
+        return cmd_args_fail("--%s requires a value: %s", option->name, option->value_name);
     }
     *option->value = value;
     return 0;
@@ -101,12 +101,12 @@ int cmd_args_parse(const cmd_args *args, int argc, char **argv, int *exit_code)
         } else if (words < args->words_max) {
             args->words[words++] = argv[i];
         } else {
-            *exit_code = cmd_args_fail("what is '%s'? (usage: %s)", argv[i], args->usage);
+            *exit_code = cmd_args_fail("unexpected argument '%s' (usage: %s)", argv[i], args->usage);
             return -1;
         }
     }
     if (words < args->words_min) {
-        *exit_code = cmd_args_fail("something is missing (usage: %s)", args->usage);
+        *exit_code = cmd_args_fail("missing argument (usage: %s)", args->usage);
         return -1;
     }
     return words;

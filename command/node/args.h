@@ -1,4 +1,4 @@
-/* command/node/args.h: options of a subcommand: --name VALUE, --name=VALUE, --flag, and words. */
+/* Command-line parsing for subcommands: --name VALUE, --name=VALUE, --flag, and positional arguments ("words"). */
 #ifndef CMD_ARGS_H
 #define CMD_ARGS_H
 
@@ -9,29 +9,30 @@
 #define CMD_EXIT_USAGE 2
 
 typedef struct cmd_option {
-    const char *name;       /* without "--"; a table ends with NULL */
-    const char *value_name; /* NULL: a flag */
+    const char *name;       /* without "--"; NULL terminates the table */
+    const char *value_name; /* placeholder shown in the help; NULL for a flag */
     const char *help;
-    const char **value; /* gets the value, borrowed from argv; "" for a flag that was given */
+    const char **value; /* receives the value, borrowed from argv; "" if a flag is present */
 } cmd_option;
 
 typedef struct cmd_args {
     const char *usage; /* one line: "parley token USER [options]" */
-    const char *about; /* what the subcommand does */
+    const char *about; /* description shown by --help */
     const cmd_option *options;
-    const char **words; /* gets everything that is not an option, in order */
+    const char **words; /* receives the positional arguments, in order */
     int words_min;
-    int words_max; /* room in words */
+    int words_max; /* capacity of words */
 } cmd_args;
 
-/* Parse argv[1..]. Returns the number of words, or -1: the command ends now with *exit_code. That is 0 after --help,
- * and CMD_EXIT_USAGE after one line that says what is wrong. */
+/* Parses argv[1..] and returns the number of positional arguments. Returns -1 if the command must exit with *exit_code,
+ * which is 0 after --help and CMD_EXIT_USAGE after printing an error. */
 int cmd_args_parse(const cmd_args *args, int argc, char **argv, int *exit_code);
-/* A whole number of an option between min and max; text NULL gives fallback. False: one line was printed. */
+/* Parses the value of option --name as an integer from min to max. Uses fallback if text is NULL. Returns false after
+ * printing an error. */
 bool cmd_args_int(const char *name, const char *text, int64_t fallback, int64_t min, int64_t max, int64_t *out);
-/* A whole number between min and max. what: the name of text in the line that is printed. */
+/* Parses an integer from min to max. Returns false after printing an error that refers to the value as `what`. */
 bool cmd_args_number(const char *what, const char *text, int64_t min, int64_t max, int64_t *out);
-/* Print "parley: ..." in one line on stderr and return CMD_EXIT_USAGE. */
+/* Prints a one-line "parley: ..." error on stderr and returns CMD_EXIT_USAGE. */
 int cmd_args_fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 #endif

@@ -1,5 +1,5 @@
-/* command/node/audit.c: appends lines to DIR/audit.log, for `parley key`, `parley restore` and the `parley cluster
- * add-…` that write to the config. */
+/* Appends to the audit log DIR/audit.log. Used by `parley key`, `parley restore` and the `parley cluster add-*`
+ * commands that modify the config. */
 #include "command/node/audit.h"
 
 #include <errno.h>
@@ -14,8 +14,8 @@
 #include "mesh/log.h"
 #include "mesh/os_user.h"
 
-/* The file may be root's work in a directory of another user, who must be able to go on with it. A link that this user
- * has put there is not followed. */
+/* Opens the log for appending. If root creates it, the directory's owner becomes its owner so that this user can keep
+ * writing to it. Symbolic links are not followed, because that user could have planted one. */
 static int open_file(const char *dir, const char *path)
 {
     const int flags = O_WRONLY | O_APPEND | O_NOFOLLOW | O_CLOEXEC;
@@ -39,7 +39,7 @@ bool cmd_audit(const char *dir, const char *action, const char *on, const char *
     bool done = fd >= 0 && mesh_log_audit(fd, "by=%s action=%s on=%s result=%s", mesh_os_user(), action, on, result) &&
                 fdatasync(fd) == 0;
     if (!done) {
-        cmd_args_fail("%s: %s: what changes files here is recorded there", path, strerror(errno));
+        cmd_args_fail("cannot write the audit log %s: %s", path, strerror(errno));
     }
     if (fd >= 0) {
         close(fd);

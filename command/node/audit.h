@@ -1,14 +1,14 @@
-/* command/node/audit.h: DIR/audit.log, the record of what operators change in files. No node sees that, and what nodes
- * see is in their logs (mesh/link/link_audit.c). Lines are like those. */
+/* Audit log (DIR/audit.log) for operator commands that modify files directly, which no node can observe. Commands sent
+ * to nodes are audited in the nodes' logs, in the same format (mesh/link/link_audit.c). */
 #ifndef CMD_AUDIT_H
 #define CMD_AUDIT_H
 
 #include <stdbool.h>
 
-/* Call it before the change, with result "asked": what cannot be recorded must not be done. False: one line was
- * printed. */
+/* Appends one record. Call it with result "asked" before making a change, and abort the change if it fails. Returns
+ * false after printing an error. */
 bool cmd_audit(const char *dir, const char *action, const char *on, const char *result);
-/* And after it. Returns status. */
+/* Records the outcome after the change: "done" if status is 0, otherwise "failed". Returns status. */
 int cmd_audit_end(const char *dir, const char *action, const char *on, int status);
 
 #endif

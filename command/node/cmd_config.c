@@ -1,5 +1,4 @@
-/* `parley config`, called from command/main.c: checks a config file, or prints its settings, its nodes, one value or
- * all defaults. */
+/* `parley config`: validates a config file, or prints its settings, its nodes, a single value or all defaults. */
 #include <errno.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -36,7 +35,7 @@ static int print_setting(const mesh_conf *conf, const char *name)
             return 0;
         }
     }
-    return cmd_args_fail("there is no setting '%s' (parley config defaults lists them)", name);
+    return cmd_args_fail("unknown setting '%s' (run `parley config defaults` for a list)", name);
 }
 
 static int print_defaults(void)
@@ -57,8 +56,8 @@ static void print_warning(void *arg, const char *what)
     fprintf(stderr, "parley: warning: %s: %s\n", (const char *)arg, what);
 }
 
-/* 1 if a file that the edges need does not exist. A file that this user may not read is no problem: the edges may run
- * as another user. */
+/* Returns 1 if a file that the edges need does not exist. A file that is merely unreadable is accepted, because the
+ * edges may run as another user. */
 static size_t check_file(const char *conf_path, const char *setting, const char *path)
 {
     bool gone = path[0] != '\0' && access(path, F_OK) != 0 && (errno == ENOENT || errno == ENOTDIR);
@@ -130,7 +129,7 @@ static int check(const mesh_conf *conf, const char *path)
     n += check_ca_file(conf, path, "edge.token_jwks_ca_file");
     n += check_ca_file(conf, path, "push.ca_file");
     n += check_push_keys(conf, path);
-    n += web_dir[0] ? check_file(path, "edge.web_dir", page) : 0; /* empty: no page is served */
+    n += web_dir[0] ? check_file(path, "edge.web_dir", page) : 0; /* An empty web_dir disables the web app. */
     free(page);
     for (size_t i = 0; i < mesh_conf_webhooks(conf); i++) {
         const mesh_hook_conf *hook = mesh_conf_hook(conf, i);
@@ -142,7 +141,7 @@ static int check(const mesh_conf *conf, const char *path)
     if (n > 0) {
         return 1;
     }
-    printf("%s is good: %zu nodes\n", path, mesh_conf_nodes(conf));
+    printf("%s is valid: %zu nodes\n", path, mesh_conf_nodes(conf));
     return 0;
 }
 
@@ -150,14 +149,17 @@ int cmd_config_run(int argc, char **argv)
 {
     const cmd_option options[] = { { NULL, NULL, NULL, NULL } };
     const char *words[3] = { NULL, NULL, NULL };
-    const cmd_args args = { "parley config check FILE | show FILE | nodes FILE | get FILE SECTION.KEY | defaults",
-                            "check: is FILE good for a cluster, are the edges' files there?  show: every setting in "
-                            "force  nodes: name, role and endpoint of each, and a store's shard  get: one value\n"
-                            "defaults: every setting with its default",
-                            options,
-                            words,
-                            1,
-                            3 };
+    const cmd_args args = {
+        "parley config check FILE | show FILE | nodes FILE | get FILE SECTION.KEY | defaults",
+        "Validates and inspects a cluster config.\ncheck: validate FILE and verify that the files it refers to "
+        "exist\nshow: print the effective value of every setting\nnodes: print the name, role and endpoint of each "
+        "node, and the shard of each store\nget: print the value of one setting\n"
+        "defaults: print every setting with its default value",
+        options,
+        words,
+        1,
+        3
+    };
     int code;
     int n = cmd_args_parse(&args, argc, argv, &code);
     if (n < 0) {

@@ -1,4 +1,4 @@
-/* `parley init`, called from command/main.c: reads how large the new cluster shall be; data.c makes its directory. */
+/* `parley init`: parses the size of a new cluster and creates its data directory (see data.c). */
 
 #include "command/node/args.h"
 #include "command/node/data.h"
@@ -10,29 +10,31 @@ int cmd_init_run(int argc, char **argv)
     const char *dir = NULL, *edges = NULL, *routers = NULL, *shards = NULL, *replicas = NULL, *push = NULL,
                *port = NULL;
     const cmd_option options[] = {
-        { "data", "DIR", "where to make it", &dir },
-        { "edges", "N", "how many (2)", &edges },
-        { "routers", "N", "how many (2)", &routers },
-        { "shards", "N", "how many (1)", &shards },
-        { "replicas", "N", "stores of each shard: 1, 3 or 5 (1)", &replicas },
-        { "push", "N", "nodes that wake phones and browsers (0)", &push },
-        { "port", "PORT", "the edges' shared port (8080); the other nodes listen from PORT+1000 on, on loopback",
-          &port },
+        { "data", "DIR", "cluster data directory to create (required)", &dir },
+        { "edges", "N", "number of edge nodes (default: 2)", &edges },
+        { "routers", "N", "number of router nodes (default: 2)", &routers },
+        { "shards", "N", "number of shards (default: 1)", &shards },
+        { "replicas", "N", "number of stores per shard: 1, 3 or 5 (default: 1)", &replicas },
+        { "push", "N", "number of push nodes, which send push notifications (default: 0)", &push },
+        { "port", "PORT",
+          "client port shared by all edges; other nodes use loopback ports from PORT+1000 (default: 8080)", &port },
         { NULL, NULL, NULL, NULL },
     };
-    const cmd_args args = { "parley init --data DIR [options]",
-                            "Makes DIR/cluster.conf, a key for every node and for the operator, and the token key.",
-                            options,
-                            NULL,
-                            0,
-                            0 };
+    const cmd_args args = {
+        "parley init --data DIR [options]",
+        "Creates DIR/cluster.conf, a key for every node and for the operator, and the token signing key.",
+        options,
+        NULL,
+        0,
+        0
+    };
     int code;
     int64_t n_edges, n_routers, n_shards, n_replicas, n_push, number;
     if (cmd_args_parse(&args, argc, argv, &code) < 0) {
         return code;
     }
     if (!dir) {
-        return cmd_args_fail("--data is missing (usage: %s)", args.usage);
+        return cmd_args_fail("--data is required (usage: %s)", args.usage);
     }
     if (!cmd_args_int("edges", edges, 2, 1, 64, &n_edges) || !cmd_args_int("routers", routers, 2, 1, 64, &n_routers) ||
         !cmd_args_int("shards", shards, 1, 1, SHARDS_MAX, &n_shards) ||

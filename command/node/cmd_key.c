@@ -1,5 +1,5 @@
-/* `parley key`, called from command/main.c: makes, lists and revokes the API keys of the app's backend, in the file of
- * edge.api_key_file. Edges read it again when it has changed. */
+/* `parley key`: creates, lists and revokes backend API keys. The keys are stored in edge.api_key_file, which edges
+ * reload when it changes. */
 #include <errno.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -18,7 +18,7 @@
 
 #define FILE_SETTING "edge.api_key_file"
 
-typedef struct key_order { /* what was typed */
+typedef struct key_order { /* command-line arguments */
     const char *dir, *name, *rights, *user, *tenant;
 } key_order;
 
@@ -27,15 +27,16 @@ static bool read_file(const char *path, edge_api_keys *keys)
     unsigned line;
     mesh_err err = edge_api_keys_read(path, keys, &line);
     if (err == MESH_MALFORMED) {
-        cmd_args_fail("%s: line %u is not as `parley key` writes it", path, line);
+        cmd_args_fail("%s: line %u is not a valid API key entry", path, line);
     } else if (err != MESH_OK) {
         cmd_args_fail("%s: %s", path, err == MESH_IO ? strerror(errno) : "too many keys");
     }
     return err == MESH_OK;
 }
 
-/* Edges may run as another user, who owns the file or reads it by its group: the new file gets owner and mode of the
- * old one, and the first one those of the token key, which the same edges read. */
+/* Rewrites the key file. Edges may run as another user and read the file as its owner or through its group, so the new
+ * file keeps the owner and mode of the old one. A file created for the first time copies them from the token key, which
+ * the same edges read. */
 static bool replace_file(const mesh_conf *conf, const edge_api_keys *keys)
 {
     const char *path = mesh_conf_str(conf, FILE_SETTING);
@@ -52,11 +53,11 @@ static bool replace_file(const mesh_conf *conf, const edge_api_keys *keys)
         cmd_args_fail("%s: %s", path, strerror(errno));
         return false;
     }
-    fprintf(stderr, "%s: written; edges with this file read it within 4 s\n", path);
+    fprintf(stderr, "%s updated; edges that use this file reload it within 4 s\n", path);
     return true;
 }
 
-/* action: for the audit log. */
+/* Rewrites the key file and records `action` in the audit log. */
 static bool write_file(const key_order *order, const char *action, const mesh_conf *conf, const edge_api_keys *keys)
 {
     return cmd_audit(order->dir, action, order->name, "asked") &&
@@ -76,22 +77,22 @@ static int make_key(const key_order *order, const mesh_conf *conf, edge_api_keys
     edge_api_key key = { .rights = 0 };
     char text[EDGE_API_KEY_MAX + 1];
     if (!mesh_tenant_valid(order->name)) {
-        return cmd_args_fail("'%s' is no name of a key: 1 to 32 of a-z 0-9 -", order->name);
+        return cmd_args_fail("invalid key name '%s': use 1 to 32 characters from a-z 0-9 -", order->name);
     }
     if (!edge_permissions_parse(order->rights, &key.rights)) {
-        return cmd_args_fail("--rights: some of " EDGE_PERMISSIONS_ALL);
+        return cmd_args_fail("--rights must list one or more of " EDGE_PERMISSIONS_ALL);
     }
     if (!mesh_id_valid(order->user)) {
-        return cmd_args_fail("'%s' is no user id: 1 to 64 of A-Z a-z 0-9 _ . : -", order->user);
+        return cmd_args_fail("invalid user ID '%s': use 1 to 64 characters from A-Z a-z 0-9 _ . : -", order->user);
     }
     if (!mesh_conf_has_tenant(conf, order->tenant)) {
-        return cmd_args_fail("this cluster has no tenant '%s'", order->tenant);
+        return cmd_args_fail("unknown tenant '%s'", order->tenant);
     }
     if (edge_api_keys_named(keys, order->name) != NULL) {
-        return cmd_args_fail("there is a key '%s' already: revoke it, or take another name", order->name);
+        return cmd_args_fail("key '%s' already exists: revoke it or choose another name", order->name);
     }
     if (keys->n == EDGE_API_KEYS_MAX) {
-        return cmd_args_fail("there are %d keys, and no more may be", EDGE_API_KEYS_MAX);
+        return cmd_args_fail("the limit of %d API keys has been reached: revoke one first", EDGE_API_KEYS_MAX);
     }
     strcpy(key.name, order->name);
     strcpy(key.user, order->user);
@@ -111,7 +112,7 @@ static int revoke_key(const key_order *order, const mesh_conf *conf, edge_api_ke
 {
     const edge_api_key *key = edge_api_keys_named(keys, order->name);
     if (key == NULL) {
-        cmd_args_fail("there is no key '%s'", order->name);
+        cmd_args_fail("key '%s' not found", order->name);
         return 1;
     }
     edge_api_keys_revoke(keys, key);
@@ -137,13 +138,13 @@ static int run(const char *verb, const key_order *order, const mesh_conf *conf)
     const char *path = mesh_conf_str(conf, FILE_SETTING);
     bool lists = strcmp(verb, "list") == 0;
     if (!lists && strcmp(verb, "make") != 0 && strcmp(verb, "revoke") != 0) {
-        return cmd_args_fail("'%s': make, list or revoke", verb);
+        return cmd_args_fail("unknown action '%s': use make, list or revoke", verb);
     }
     if (lists != (order->name == NULL)) {
-        return cmd_args_fail(lists ? "list takes no name" : "the name of the key is missing");
+        return cmd_args_fail(lists ? "list does not take a key name" : "a key name is required");
     }
     if (path[0] == '\0') {
-        return cmd_args_fail(FILE_SETTING " is empty: this cluster takes no API keys");
+        return cmd_args_fail(FILE_SETTING " is empty, so API keys are disabled in this cluster");
     }
     if (!read_file(path, &keys)) {
         return 1;
@@ -158,18 +159,21 @@ int cmd_key_run(int argc, char **argv)
     key_order order = { .rights = "", .user = "app", .tenant = "default" };
     const char *dir = "data", *words[2] = { NULL, NULL };
     const cmd_option options[] = {
-        { "rights", "WORDS", "for make: some of " EDGE_PERMISSIONS_ALL, &order.rights },
-        { "user", "USER", "for make: whom the key acts as when a request names nobody (app)", &order.user },
-        { "tenant", "TENANT", "for make: whose users it is for (default)", &order.tenant },
-        { "data", "DIR", "the cluster's directory (data)", &dir },
+        { "rights", "WORDS", "make: permissions of the key, one or more of " EDGE_PERMISSIONS_ALL, &order.rights },
+        { "user", "USER", "make: user that the key acts as when a request specifies none (default: app)", &order.user },
+        { "tenant", "TENANT", "make: tenant whose users the key can access (default: default)", &order.tenant },
+        { "data", "DIR", "cluster data directory (default: data)", &dir },
         { NULL, NULL, NULL, NULL },
     };
-    const cmd_args args = { "parley key make NAME --rights WORDS | list | revoke NAME [options]",
-                            "Makes an API key for your backend and prints it, once; lists and revokes such keys.",
-                            options,
-                            words,
-                            1,
-                            2 };
+    const cmd_args args = {
+        "parley key make NAME --rights WORDS | list | revoke NAME [options]",
+        "Manages the API keys of your backend.\nmake: create a key and print it; the key is shown only once\nlist: "
+        "print the name, creation date, user and permissions of each key\nrevoke: revoke a key",
+        options,
+        words,
+        1,
+        2
+    };
     int code;
     if (cmd_args_parse(&args, argc, argv, &code) < 0) {
         return code;

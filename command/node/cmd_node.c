@@ -1,5 +1,5 @@
-/* `parley edge`, `router`, `store` and `push`, called from command/main.c: find the node in the config, set up its
- * links and run its role in this thread (roles.c). */
+/* `parley edge`, `router`, `store` and `push`: looks up the node in the config, sets up its links and runs its role in
+ * the calling thread (see roles.c). */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,11 +18,11 @@ static bool find_self(const mesh_conf *conf, const char *path, const char *node,
 {
     *self = mesh_conf_find(conf, node);
     if (*self == MESH_NO_PEER) {
-        cmd_args_fail("%s knows no node '%s'", path, node);
+        cmd_args_fail("%s does not define a node '%s'", path, node);
         return false;
     }
     if (mesh_conf_node(conf, *self)->role != role) {
-        cmd_args_fail("%s is no %s in %s", node, mesh_role_name(role), path);
+        cmd_args_fail("node %s does not have the role %s in %s", node, mesh_role_name(role), path);
         return false;
     }
     return true;
@@ -41,7 +41,7 @@ static int run(mesh_role role, mesh_conf *conf, mesh_peer self, const char *dir,
     }
     mesh_err err = mesh_link_setup(conf, keys);
     if (err != MESH_OK) {
-        cmd_args_fail("the links cannot be set up with the keys in %s: %s", keys, mesh_err_name(err));
+        cmd_args_fail("cannot set up node links with the keys in %s: %s", keys, mesh_err_name(err));
         return 1;
     }
     mesh_admin *admin;
@@ -54,28 +54,29 @@ static int run(mesh_role role, mesh_conf *conf, mesh_peer self, const char *dir,
     return code;
 }
 
-#define ABOUT "Runs one node until SIGTERM, which lets it drain first."
+#define ABOUT "Runs one node of a cluster. On SIGTERM the node drains and exits."
 static const char *const abouts[MESH_ROLES] = {
     [MESH_EDGE] = ABOUT,
     [MESH_ROUTER] = ABOUT,
-    [MESH_STORE] =
-        ABOUT "\n"
-              "parley store salvage FROM TO: what can be saved of a damaged store's directory\n"
-              "parley store new-era DIR: after a store's directory was put back, every device starts from a resync",
+    [MESH_STORE] = ABOUT
+    "\n"
+    "parley store salvage FROM TO: recover data from the directory of a damaged store\n"
+    "parley store new-era DIR: force all devices to resync after restoring an older copy of a store's directory",
     [MESH_PUSH] = ABOUT "\n"
-                        "parley push keys FILE: make a key for notifications to browsers\n"
-                        "parley push check: try the keys of the config, without ringing anybody\n"
-                        "parley push why: what became of a user's notifications\n"
-                        "parley push test: send one",
+                        "parley push keys FILE: generate a Web Push (VAPID) key\n"
+                        "parley push check: verify the configured push credentials without notifying any device\n"
+                        "parley push why: show the delivery results of a user's push notifications\n"
+                        "parley push test: send a test notification to a user's devices",
 };
 static int node(mesh_role role, int argc, char **argv)
 {
     const char *conf_path = NULL, *name = NULL, *keys = NULL, *dir = NULL;
     const cmd_option options[] = {
-        { "node", "NAME", "which node of the config this is", &name },
-        { "data", "DIR", "the cluster's directory; a store's database is DIR/NAME (data)", &dir },
-        { "conf", "FILE", "(DIR/cluster.conf)", &conf_path },
-        { "keys", "DIR", "secret keys of the nodes of this machine (DIR/keys)", &keys },
+        { "node", "NAME", "name of this node in the config (required)", &name },
+        { "data", "DIR", "cluster data directory; a store keeps its database in DIR/NAME (default: data)", &dir },
+        { "conf", "FILE", "config file (default: cluster.conf in the data directory)", &conf_path },
+        { "keys", "DIR",
+          "directory with the secret keys of the nodes on this host (default: keys in the data directory)", &keys },
         { NULL, NULL, NULL, NULL },
     };
     char usage[80];
@@ -86,7 +87,7 @@ static int node(mesh_role role, int argc, char **argv)
         return code;
     }
     if (!name) {
-        return cmd_args_fail("--node is missing (usage: %s)", usage);
+        return cmd_args_fail("--node is required (usage: %s)", usage);
     }
     dir = dir ? dir : "data";
     char *conf_file = conf_path ? mesh_strdup(conf_path) : cmd_data_path(dir, "cluster.conf");

@@ -1,5 +1,5 @@
-/* `parley push keys` and `parley push check`, called from command/node/cmd_node.c: make a key for notifications to
- * browsers, and try the keys that the config names (push/check.c). */
+/* `parley push keys` generates a Web Push (VAPID) key. `parley push check` verifies the configured push credentials
+ * (see push/check.c). */
 #include "command/node/cmd_push.h"
 
 #include <stdio.h>
@@ -15,14 +15,15 @@ int cmd_push_keys(int argc, char **argv)
 {
     const char *path = NULL;
     const cmd_option options[] = { { NULL, NULL, NULL, NULL } };
-    const cmd_args args = { "parley push keys FILE",
-                            "Makes a key for notifications to browsers and UnifiedPush, and prints its public half.\n"
-                            "In a FILE that is there already the new key comes first; the others stay for devices that "
-                            "have registered with them.",
-                            options,
-                            &path,
-                            1,
-                            1 };
+    const cmd_args args = {
+        "parley push keys FILE",
+        "Generates a VAPID key for Web Push and UnifiedPush, saves it in FILE and prints the public key.\n"
+        "If FILE exists, the new key is added first. Older keys are kept for the devices that registered with them.",
+        options,
+        &path,
+        1,
+        1
+    };
     int code;
     push_web_keys keys = { .n = 0 };
     if (cmd_args_parse(&args, argc, argv, &code) < 0) {
@@ -34,8 +35,8 @@ int cmd_push_keys(int argc, char **argv)
     } else {
         printf("%s\n", keys.list[0].text);
         (void)fprintf(stderr,
-                      "%s has %zu %s. Name it in the config, as web_key_file of the section push, and the line above "
-                      "as web_public_key.\n",
+                      "%s contains %zu %s. In the config, set push.web_key_file to this file and push.web_public_key "
+                      "to the key printed above.\n",
                       path, keys.n, keys.n == 1 ? "key" : "keys");
     }
     push_web_keys_fini(&keys);
@@ -46,15 +47,17 @@ int cmd_push_check(int argc, char **argv)
 {
     const char *dir = "data";
     const cmd_option options[] = {
-        { "data", "DIR", "the cluster's directory (data)", &dir },
+        { "data", "DIR", "cluster data directory (default: data)", &dir },
         { NULL, NULL, NULL, NULL },
     };
-    const cmd_args args = { "parley push check [--data DIR]",
-                            "Asks Apple and Firebase whether they accept the keys of the config. Nobody is rung.",
-                            options,
-                            NULL,
-                            0,
-                            0 };
+    const cmd_args args = {
+        "parley push check [--data DIR]",
+        "Verifies that Apple (APNs) and Firebase (FCM) accept the configured credentials. No device is notified.",
+        options,
+        NULL,
+        0,
+        0
+    };
     int code;
     if (cmd_args_parse(&args, argc, argv, &code) < 0) {
         return code;
@@ -67,7 +70,7 @@ int cmd_push_check(int argc, char **argv)
     int wrong = push_check_run(conf, stdout);
     mesh_conf_destroy(&conf);
     if (wrong < 0) {
-        cmd_args_fail("the config names no key for notifications (parley config defaults: section push)");
+        cmd_args_fail("no push credentials are configured (see the push section of `parley config defaults`)");
     }
     return wrong == 0 ? 0 : 1;
 }

@@ -1,5 +1,5 @@
-/* `parley restore`, called from command/main.c: gives the config the hash key and tenants of the backup's manifest;
- * store/recovery/restore.c makes the stores from the backup. */
+/* `parley restore`: copies the hash key and tenants from the backup's manifest into the config, then creates the stores
+ * from the backup (see store/recovery/restore.c). */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -28,8 +28,8 @@ static int restore(const mesh_conf *conf, const char *dir, const char *data)
         return 1;
     }
     if (mesh_conf_shards(conf) > 1) {
-        printf("between shards: %" PRIu64 " inbox positions went back, %" PRIu64 " of them left a list; %" PRIu64
-               " entries are owed again\n",
+        printf("reconciled shards: %" PRIu64 " inbox positions rewound, %" PRIu64
+               " of these chats removed from a user's list; %" PRIu64 " entries queued for redelivery\n",
                counts.back, counts.left, counts.owed);
     }
     printf("restore done: %" PRIu64 " rows, %zu shards in %s; start the cluster\n", counts.rows, mesh_conf_shards(conf),
@@ -37,9 +37,9 @@ static int restore(const mesh_conf *conf, const char *dir, const char *data)
     return 0;
 }
 
-/* ---- the config ---- */
+/* ---- config ---- */
 
-/* Write the file anew with the manifest's hash key and tenants. False: one line was printed. */
+/* Rewrites the config file with the manifest's hash key and tenants. Returns false after printing an error. */
 static bool save_conf(const char *path, const store_backup *backup)
 {
     mesh_buf text = { 0 }, keyed = { 0 }, whole = { 0 };
@@ -57,7 +57,7 @@ static bool save_conf(const char *path, const store_backup *backup)
     if (err != MESH_OK) {
         cmd_args_fail("%s: %s", path, strerror(errno));
     } else {
-        printf("%s: cluster.hash_key and cluster.tenants are those of the backup now\n", path);
+        printf("%s: copied cluster.hash_key and cluster.tenants from the backup\n", path);
     }
     mesh_buf_fini(&text);
     mesh_buf_fini(&keyed);
@@ -66,8 +66,9 @@ static bool save_conf(const char *path, const store_backup *backup)
     return err == MESH_OK;
 }
 
-/* Without the backup's hash key no row would be found, so the config of a cluster without data takes it over. A backup
- * that cannot be read is left to store_restore_run. False: one line was printed. */
+/* Copies the backup's hash key and tenants into the config, provided that the cluster has no data yet. Rows can only be
+ * found with the hash key that they were written with. store_restore_run reports an unreadable backup later. Returns
+ * false after printing an error. */
 static bool adopt(mesh_conf *conf, const char *path, const store_backup *backup)
 {
     char why[5000];
@@ -83,12 +84,13 @@ static bool adopt(mesh_conf *conf, const char *path, const store_backup *backup)
     bool good = mesh_conf_set(conf, "cluster.hash_key", backup->hash_key) == MESH_OK &&
                 mesh_conf_set(conf, "cluster.tenants", backup->tenants) == MESH_OK;
     if (!good) {
-        cmd_args_fail("restore failed: the manifest's hash_key or tenants are none");
+        cmd_args_fail("restore failed: the manifest has an invalid hash_key or tenants value");
     }
     return good && save_conf(path, backup);
 }
 
-/* Make the directory of a `parley serve`, for a backup of one shard. False: one line was printed. */
+/* Creates a data directory for `parley serve`. The backup must have a single shard. Returns false after printing an
+ * error. */
 static bool make_data(const char *data, const store_backup *backup)
 {
     char why[512] = "";
@@ -96,14 +98,16 @@ static bool make_data(const char *data, const store_backup *backup)
         .dir = data, .edges = 1, .routers = 1, .shards = 1, .replicas = 1, .port = 8080, .one_process = true
     };
     if (backup->n_shards != 1) {
-        cmd_args_fail("%s has no cluster.conf: make one with `parley init` and --shards %zu", data, backup->n_shards);
+        cmd_args_fail("%s has no cluster.conf: create one with `parley init --shards %zu`", data, backup->n_shards);
         return false;
     }
     if (cmd_data_make(&plan, why, sizeof why) != MESH_OK) {
         cmd_args_fail("%s", why);
         return false;
     }
-    printf("%s is new, for `parley serve`, with a token.key of its own: copy the old one there if you have it\n", data);
+    printf(
+        "created %s for `parley serve` with a new token.key; replace it with the old token.key if you still have it\n",
+        data);
     return true;
 }
 
@@ -133,16 +137,16 @@ int cmd_restore_run(int argc, char **argv)
     const char *data = NULL, *conf_path = NULL;
     const char *words[1];
     const cmd_option options[] = {
-        { "data", "DIR", "the new cluster's directory, with its cluster.conf", &data },
-        { "conf", "FILE", "(DIR/cluster.conf)", &conf_path },
+        { "data", "DIR", "data directory of the new cluster (required)", &data },
+        { "conf", "FILE", "config file (default: cluster.conf in the data directory)", &conf_path },
         { NULL, NULL, NULL, NULL },
     };
     const cmd_args args = {
         "parley restore BACKUP --data DIR",
-        "Makes the stores of a new cluster from a backup. They must be empty, and the config must have as many shards\n"
-        "as the backup; it gets the backup's hash_key and tenants. Without a config DIR is made for `parley serve`.\n"
-        "The first store of each shard gets the data, the others get it from there when they start. Every device is\n"
-        "told to resync.",
+        "Restores a backup into a new cluster. The stores must be empty, and the config must have as many shards as\n"
+        "the backup. The backup's hash_key and tenants are copied into the config. If DIR has no config, it is set up\n"
+        "for `parley serve`. The first store of each shard receives the data, and the other stores copy it when they\n"
+        "start. All devices resync.",
         options,
         words,
         1,
@@ -153,7 +157,7 @@ int cmd_restore_run(int argc, char **argv)
         return code;
     }
     if (data == NULL || strlen(words[0]) > STORE_BACKUP_PATH - 64) {
-        return cmd_args_fail("--data is missing, or the backup's path too long (usage: %s)", args.usage);
+        return cmd_args_fail("--data is missing or the backup path is too long (usage: %s)", args.usage);
     }
     mesh_log_setup("restore", MESH_ERROR);
     return run(words[0], data, conf_path);

@@ -1,5 +1,5 @@
-/* `parley store salvage` and `parley store new-era`, called from cmd_node.c: read the command line;
- * store/recovery/salvage.c works on the directory of the stopped store. */
+/* Command-line front end of `parley store salvage` and `parley store new-era`. Both work on the directory of a stopped
+ * store (see store/recovery/salvage.c). */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,7 +12,8 @@
 #include "mesh/alloc.h"
 #include "store/recovery/salvage.h"
 
-/* The config at path. NULL: cluster.conf beside `from`, or beside the store's directory that it is kept in. */
+/* Loads the config at path. If path is NULL, looks for cluster.conf next to `from`, or next to the enclosing store
+ * directory if `from` is a quarantine directory. Returns NULL if no config can be loaded. */
 static mesh_conf *find_conf(const char *path, const char *from)
 {
     char *beside = NULL;
@@ -35,16 +36,17 @@ static mesh_conf *find_conf(const char *path, const char *from)
     return conf;
 }
 
-/* The operator of a replicated shard learns first that salvage is hardly ever what the shard needs. */
+/* If the cluster is replicated, warns up front that salvage is rarely the right way to repair a shard. */
 static void say_first(const mesh_conf *conf)
 {
     mesh_peer stores[MESH_REPLICAS_MAX];
     for (size_t shard = 0; shard < mesh_conf_shards(conf); shard++) {
         if (mesh_conf_stores(conf, (uint32_t)shard, stores) > 1) {
-            puts(
-                "note: a single bad replica needs no salvage: move its directory away and start the store, and its\n"
-                "peers rebuild it. This is for a shard of which no other replica is left. The copy becomes a group of\n"
-                "one; the other stores of the shard then begin with empty directories and join it.");
+            puts("note: a single damaged replica does not need salvage. Move its directory away and start the store; "
+                 "the\n"
+                 "other replicas rebuild it. Use salvage only if the shard has no other replica left. The copy becomes "
+                 "a\n"
+                 "single-member group, which the shard's other stores then join with empty directories.");
             fflush(stdout);
             return;
         }
@@ -54,8 +56,10 @@ static void say_first(const mesh_conf *conf)
 static int salvage(const char *const words[2], const store_salvage_replica *replica, FILE *acks)
 {
     if (!replica->conf) {
-        fputs("without the cluster's config the end of the log is not applied: messages that are only there count as\n"
-              "missing. And if the shard had several replicas, the copy cannot lead alone.\n",
+        fputs("warning: without the cluster config, the tail of the log is not applied, so messages that exist only "
+              "there\n"
+              "are reported as missing. If the shard had several replicas, the copy also cannot become leader on its "
+              "own.\n",
               stderr);
     } else {
         say_first(replica->conf);
@@ -63,7 +67,7 @@ static int salvage(const char *const words[2], const store_salvage_replica *repl
     mesh_err err = store_salvage_run(words[0], words[1], replica->conf ? store_salvage_replay_replica : NULL,
                                      (void *)(uintptr_t)replica, acks, stdout);
     if (err != MESH_OK) {
-        cmd_args_fail("%s could not be salvaged: %s", words[0], mesh_err_name(err));
+        cmd_args_fail("cannot salvage %s: %s", words[0], mesh_err_name(err));
     }
     return err == MESH_OK ? 0 : 1;
 }
@@ -73,19 +77,24 @@ int cmd_salvage_run(int argc, char **argv)
     const char *acks_path = NULL, *conf_path = NULL, *node = NULL, *unproven = "keep";
     const char *words[2];
     const cmd_option options[] = {
-        { "acks", "FILE", "a list of acked messages, recorded elsewhere, to look for: lines `chat seq`", &acks_path },
-        { "conf", "FILE", "the cluster's config (cluster.conf beside FROM): with it the end of the log is applied",
+        { "acks", "FILE", "externally recorded list of acknowledged messages to look for, one `chat seq` per line",
+          &acks_path },
+        { "conf", "FILE", "cluster config, needed to apply the tail of the log (default: cluster.conf next to FROM)",
           &conf_path },
-        { "node", "NAME", "the store that FROM belongs to (as its data says, else the last part of FROM)", &node },
-        { "unproven", "keep|cut", "if the shard had several replicas: entries that may not have been committed (keep)",
+        { "node", "NAME",
+          "store that FROM belongs to (default: the name in its data, or else the last component of FROM)", &node },
+        { "unproven", "keep|cut",
+          "in a replicated shard, keep or drop log entries that may not have been committed (default: keep)",
           &unproven },
         { NULL, NULL, NULL, NULL },
     };
     const cmd_args args = {
         "parley store salvage FROM TO [--acks FILE] [--unproven keep|cut]",
-        "Copies the stopped store FROM to TO, cuts an incomplete last record off the copy, and reports what was acked\n"
-        "and cannot be found. FROM is not touched. A single bad replica needs no salvage: its peers rebuild it. When\n"
-        "all replicas of a shard are lost, the copy of one becomes a group of one, which the others join empty.",
+        "Copies the directory FROM of a stopped store to TO, truncates an incomplete last record in the copy, and\n"
+        "reports acknowledged messages that are missing. FROM is not modified. Use it when all replicas of a shard "
+        "are\n"
+        "lost: the copy becomes a single-member group, which the other stores join with empty directories.\nA single "
+        "damaged replica does not need salvage, because the other replicas rebuild it.",
         options,
         words,
         2,
@@ -96,7 +105,7 @@ int cmd_salvage_run(int argc, char **argv)
         return code;
     }
     if (strcmp(unproven, "keep") != 0 && strcmp(unproven, "cut") != 0) {
-        return cmd_args_fail("--unproven is keep or cut, not %s", unproven);
+        return cmd_args_fail("--unproven must be keep or cut, not %s", unproven);
     }
     FILE *acks = NULL;
     if (acks_path && !(acks = fopen(acks_path, "re"))) {
@@ -118,15 +127,15 @@ int cmd_salvage_new_era(int argc, char **argv)
 {
     const char *words[1];
     const cmd_option options[] = { { NULL, NULL, NULL, NULL } };
-    const cmd_args args = {
-        "parley store new-era DIR",
-        "For a stopped store whose directory DIR was put back from an older copy. Clients may have seen more than the\n"
-        "copy holds. So every device starts with a resync, whatever it has seen. `store salvage` does this by itself.",
-        options,
-        words,
-        1,
-        1
-    };
+    const cmd_args args = { "parley store new-era DIR",
+                            "Starts a new era in a stopped store whose directory DIR was restored from an older copy. "
+                            "Clients may have seen\n"
+                            "newer data than the copy contains, so the new era forces all devices to resync. `store "
+                            "salvage` does this too.",
+                            options,
+                            words,
+                            1,
+                            1 };
     int code;
     if (cmd_args_parse(&args, argc, argv, &code) < 0) {
         return code;
@@ -137,6 +146,6 @@ int cmd_salvage_new_era(int argc, char **argv)
         cmd_args_fail("%s", why);
         return 1;
     }
-    printf("%s has a new era\n", words[0]);
+    printf("started a new era in %s\n", words[0]);
     return 0;
 }

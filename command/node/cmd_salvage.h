@@ -1,5 +1,4 @@
-/* command/node/cmd_salvage.h: the offline tools that `parley store` offers beside running a store. Called by cmd_node.c
- * with the word after `store` as argv[0]; they return the exit status. */
+/* Offline recovery subcommands of `parley store`. Each receives its own name in argv[0] and returns the exit status. */
 #ifndef CMD_SALVAGE_H
 #define CMD_SALVAGE_H
 

@@ -1,5 +1,5 @@
-/* `parley serve`, called from command/main.c: runs every role in this process, one thread each, linked over inproc.
- * The first start makes the data directory. The command ends at SIGTERM, or when one role ends. */
+/* `parley serve`: runs every role in one process, one thread each, connected by inproc links. The first start creates
+ * the data directory. The command exits on SIGTERM or when any role stops. */
 #include <errno.h>
 #include <limits.h>
 #include <netdb.h>
@@ -23,7 +23,8 @@
 #include "mesh/loop.h"
 
 #define START_MS 30000
-#define DRAIN_MS "1000" /* clients have no other edge to move to: no need to spread them over time */
+/* Short, because clients have no other edge to reconnect to, so staggering disconnects gains nothing. */
+#define DRAIN_MS "1000"
 
 typedef struct role_thread {
     const mesh_conf *conf;
@@ -39,7 +40,7 @@ static void *run(void *arg)
     const mesh_node_conf *node = mesh_conf_node(t->conf, t->self);
     mesh_log_setup(node->name, mesh_log_level_of(mesh_conf_str(t->conf, "log.level")));
     t->code = cmd_roles_run(node->role, t->conf, t->self, t->admin);
-    mesh_loop_stop_all(); /* the other roles are of no use without this one */
+    mesh_loop_stop_all(); /* The other roles cannot work without this one. */
     return NULL;
 }
 
@@ -47,7 +48,7 @@ static void greet(const char *dir, const client_url *edge, const char *program)
 {
     int port = edge->port;
     bool v6 = strchr(edge->host, ':') != NULL;
-    static const char log[] = "tests/data/ubuntu-irc/2004-12-25.train-c.txt"; /* there is one where parley is built */
+    static const char log[] = "tests/data/ubuntu-irc/2004-12-25.train-c.txt"; /* exists only in the source tree */
     char *ann = cmd_data_code(dir, "ann", "Ann");
     char *bob = cmd_data_code(dir, "bob", "Bob");
     char *parley = cmd_paths_quote(program);
@@ -56,7 +57,7 @@ static void greet(const char *dir, const client_url *edge, const char *program)
     snprintf(page, sizeof page, "http://%s%s%s:%d/", v6 ? "[" : "", edge->host, v6 ? "]" : "", port);
     printf("parley is up in this process; data in %s\n\n"
            "  open  %s\n\n"
-           "or log in by a link, which is good once, and until tomorrow\n"
+           "or use a one-time login link, valid for 24 hours:\n"
            "  ann   %s#code=%s\n"
            "  bob   %s#code=%s\n\n"
            "next, in other terminals:\n"
@@ -74,7 +75,8 @@ static void greet(const char *dir, const client_url *edge, const char *program)
     free(data);
 }
 
-/* The edge checks this too, but its log line would be lost among those of the other roles as they stop. */
+/* Checks that the client port is available. The edge checks this too, but its error would be buried in the shutdown
+ * logs of the other roles. */
 static bool port_is_free(const mesh_conf *conf)
 {
     const char *host = mesh_conf_str(conf, "edge.host");
@@ -82,7 +84,7 @@ static bool port_is_free(const mesh_conf *conf)
     struct addrinfo hints = { .ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE | AI_NUMERICSERV };
     struct addrinfo *info = NULL;
     if (getaddrinfo(host, port, &hints, &info) != 0) {
-        return true; /* the host is wrong: the edge logs why */
+        return true; /* The host is invalid; the edge will log the reason. */
     }
     int on = 1;
     int fd = socket(info->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -93,7 +95,7 @@ static bool port_is_free(const mesh_conf *conf)
     }
     freeaddrinfo(info);
     if (taken) {
-        cmd_args_fail("port %s is taken by another process: choose one with --port", port);
+        cmd_args_fail("port %s is already in use: choose another with --port", port);
     }
     return !taken;
 }
@@ -106,7 +108,7 @@ static bool await_message(const char *dir, const mesh_conf *conf)
     mesh_err err = token ? client_probe(&url, token, START_MS, why, sizeof why) : MESH_IO;
     free(token);
     if (token && err != MESH_OK && !mesh_loop_stopping()) {
-        cmd_args_fail("no message came through: %s", why);
+        cmd_args_fail("the test message was not delivered: %s", why);
     }
     return err == MESH_OK;
 }
@@ -130,7 +132,7 @@ static void await_stop(void)
 
 static int run_all(const char *dir, const mesh_conf *conf, mesh_admin *admin, const char *program)
 {
-    size_t n = mesh_conf_nodes(conf) - 1; /* the last one is the operator */
+    size_t n = mesh_conf_nodes(conf) - 1; /* The last node is the operator. */
     role_thread threads[MESH_NODES_MAX];
     size_t started = 0;
     for (size_t i = 0; i < n; i++) {
@@ -156,7 +158,7 @@ static int run_all(const char *dir, const mesh_conf *conf, mesh_admin *admin, co
     return code;
 }
 
-/* All nodes of this process have one door: the first that the config names. */
+/* Returns the first admin address in the config, or "". All nodes in this process share one admin port. */
 static const char *admin_of(const mesh_conf *conf)
 {
     for (size_t i = 0; i < mesh_conf_nodes(conf); i++) {
@@ -168,7 +170,8 @@ static const char *admin_of(const mesh_conf *conf)
     return "";
 }
 
-/* A directory made by an earlier version has no place for files, and goes on without one until somebody names it. */
+/* Defaults media.dir to DIR/media if that directory exists. Data directories created by older versions lack it, so file
+ * storage stays disabled there until it is configured. */
 static bool keep_files(mesh_conf *conf, const char *dir)
 {
     char *media = cmd_data_path(dir, "media");
@@ -178,7 +181,8 @@ static bool keep_files(mesh_conf *conf, const char *dir)
     return ok;
 }
 
-/* The port that is taken must not get into the config of the new directory: other commands find the edge by it. */
+/* Creates the data directory, but only if the port is free. The port is saved in the config, where other commands look
+ * it up to find the edge. */
 static bool make_data(const char *dir, int port)
 {
     char why[512] = "", number[24];
@@ -209,11 +213,12 @@ static mesh_conf *prepare(const char *dir, int64_t port)
     snprintf(number, sizeof number, "%lld", (long long)port);
     bool ok = conf && cmd_roles_place(conf, dir) && keep_files(conf, dir) &&
               mesh_conf_set(conf, "edge.drain_ms", DRAIN_MS) == MESH_OK &&
-              mesh_conf_set(conf, "edge.reuse_port", "0") == MESH_OK && /* no clients of other processes */
+              /* Do not share the port with another process. */
+              mesh_conf_set(conf, "edge.reuse_port", "0") == MESH_OK &&
               (port == 0 || mesh_conf_set(conf, "edge.port", number) == MESH_OK);
     if (ok && !mesh_conf_one_process(conf)) {
         char *data = cmd_paths_quote(dir);
-        cmd_args_fail("%s is a cluster of processes: scripts/cluster.sh up --data %s runs it", dir, data);
+        cmd_args_fail("%s contains a multi-process cluster: start it with scripts/cluster.sh up --data %s", dir, data);
         free(data);
         ok = false;
     }
@@ -227,13 +232,13 @@ int cmd_serve_run(int argc, char **argv)
 {
     const char *dir = NULL, *port = NULL, *admin = NULL;
     const cmd_option options[] = {
-        { "data", "DIR", "everything is kept here; made at the first start", &dir },
-        { "port", "PORT", "for clients and the web page (8080)", &port },
-        { "admin", "[HOST:]PORT", "for metrics and health", &admin },
+        { "data", "DIR", "directory for the config, keys and all data; created on first start (required)", &dir },
+        { "port", "PORT", "port for clients and the web app (default: 8080)", &port },
+        { "admin", "[HOST:]PORT", "admin port, which serves metrics and health checks", &admin },
         { NULL, NULL, NULL, NULL },
     };
     const cmd_args args = { "parley serve --data DIR [--port PORT] [--admin [HOST:]PORT]",
-                            "Runs an edge, a router, a store and a push node in this one process, until SIGTERM.",
+                            "Runs an edge, a router, a store and a push node in a single process until SIGTERM.",
                             options,
                             NULL,
                             0,
@@ -244,7 +249,7 @@ int cmd_serve_run(int argc, char **argv)
         return code;
     }
     if (!dir) {
-        return cmd_args_fail("--data is missing (usage: %s)", args.usage);
+        return cmd_args_fail("--data is required (usage: %s)", args.usage);
     }
     if (!cmd_args_int("port", port, 0, 1, 65535, &number)) {
         return CMD_EXIT_USAGE;

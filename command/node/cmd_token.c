@@ -1,4 +1,4 @@
-/* `parley token`, called from command/main.c: prints a token signed with the key of the cluster. */
+/* `parley token`: prints a JWT signed with the cluster's token key. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -32,16 +32,18 @@ int cmd_token_run(int argc, char **argv)
     const char *name = NULL, *tenant = NULL, *ttl = NULL, *dir = "data", *key = NULL, *user = NULL, *once = NULL,
                *app = NULL;
     const cmd_option options[] = {
-        { "name", "NAME", "display name", &name },
-        { "tenant", "TENANT", "the user's tenant (default)", &tenant },
-        { "ttl", "SECONDS", "how long it is good (30 days; a code: 1 day)", &ttl },
-        { "once", NULL, "a code for a link to the web page, /#code=CODE, which lets in once", &once },
-        { "app", NULL, "add the claim app, which is required to act as the user of an API key", &app },
-        { "data", "DIR", "the cluster's directory, with its token.key (data)", &dir },
-        { "key", "FILE", "a key file instead", &key },
+        { "name", "NAME", "display name of the user", &name },
+        { "tenant", "TENANT", "tenant that the user belongs to (default: default)", &tenant },
+        { "ttl", "SECONDS", "lifetime of the token (default: 30 days, or 1 day with --once)", &ttl },
+        { "once", NULL, "create a one-time login code for a web app link, /#code=CODE", &once },
+        { "app", NULL, "add the `app` claim, which is required to act as the user of an API key", &app },
+        { "data", "DIR", "cluster data directory, which contains token.key (default: data)", &dir },
+        { "key", "FILE", "sign with this key file instead of the token.key in the data directory", &key },
         { NULL, NULL, NULL, NULL },
     };
-    const cmd_args args = { "parley token USER [options]", "Makes a token that lets USER in.", options, &user, 1, 1 };
+    const cmd_args args = {
+        "parley token USER [options]", "Prints a signed token (JWT) with which USER can log in.", options, &user, 1, 1
+    };
     int code;
     int64_t seconds;
     if (cmd_args_parse(&args, argc, argv, &code) < 0) {
@@ -51,13 +53,13 @@ int cmd_token_run(int argc, char **argv)
         return CMD_EXIT_USAGE;
     }
     if (!mesh_id_valid(user)) {
-        return cmd_args_fail("'%s' is no user id: 1 to 64 of A-Z a-z 0-9 _ . : -", user);
+        return cmd_args_fail("invalid user ID '%s': use 1 to 64 characters from A-Z a-z 0-9 _ . : -", user);
     }
     if (tenant && !mesh_tenant_valid(tenant)) {
-        return cmd_args_fail("'%s' is no tenant: 1 to 32 of a-z 0-9 -", tenant);
+        return cmd_args_fail("invalid tenant '%s': use 1 to 32 characters from a-z 0-9 -", tenant);
     }
     if (name && !mesh_content_name(name, MESH_USER_NAME_MAX)) {
-        return cmd_args_fail("the name must be 1 to %d characters", MESH_USER_NAME_MAX);
+        return cmd_args_fail("--name must be 1 to %d characters long", MESH_USER_NAME_MAX);
     }
     char *path = key ? mesh_strdup(key) : cmd_data_path(dir, "token.key");
     unsigned flags = (once ? EDGE_JWT_AS_CODE : 0u) | (app ? EDGE_JWT_AS_APP : 0u);

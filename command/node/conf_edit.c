@@ -1,4 +1,4 @@
-/* Changes one setting in the text of a config file (mesh/conf/conf.h has the form). Called by cmd_restore.c. */
+/* Edits one setting in the text of a config file. mesh/conf/conf.h describes the syntax. */
 #include "command/node/conf_edit.h"
 
 #include <stdbool.h>
@@ -12,12 +12,12 @@ static size_t line_size(const char *line)
     return line[n] == '\n' ? n + 1 : n;
 }
 
-/* Is this the word at the beginning of the line, behind so many blanks? */
+/* Returns true if the line starts with exactly `indent` spaces followed by the word `name`. */
 static bool has_name(const char *line, size_t indent, const char *name)
 {
     size_t n = strlen(name);
     return strspn(line, " ") == indent && strncmp(line + indent, name, n) == 0 &&
-           strchr(" \t\r\n=#", line[indent + n]) != NULL; /* strchr finds the end of the text, too */
+           strchr(" \t\r\n=#", line[indent + n]) != NULL; /* strchr also matches the terminating NUL */
 }
 
 static void put_setting(mesh_buf *out, const char *key, const char *value, const char *line)
@@ -27,7 +27,8 @@ static void put_setting(mesh_buf *out, const char *key, const char *value, const
     mesh_buf_printf(out, "    %s = \"%s\"%s", key, value, crlf ? "\r\n" : "\n");
 }
 
-/* Where the line of the setting begins; NULL: there is none. *section_p: the section's own line, NULL: none. */
+/* Returns the start of the setting's line, or NULL if it is absent. Sets *section_p to the section's header line, or to
+ * NULL if the section is absent. */
 static const char *find(const char *text, const char *section, const char *key, const char **section_p)
 {
     const char *line = text + (strncmp(text, BOM, 3) == 0 ? 3 : 0);

@@ -1,5 +1,5 @@
-/* Makes the data directory of a new cluster, and finds config, keys, tokens and address of an existing one. Called by
- * the cmd_*.c files of all three folders. */
+/* Creates the data directory of a new cluster. For an existing cluster, loads the config, issues tokens and determines
+ * the client address. */
 #include "command/node/data.h"
 
 #include <errno.h>
@@ -20,7 +20,9 @@
 #include "mesh/link/link.h"
 
 #define TOKEN_KEY_BYTES 32
-#define PORTS_ABOVE 1000 /* routers and stores listen on loopback, from this far above the clients' port on */
+#define PORTS_ABOVE                                                                                                    \
+    1000 /* Routers and stores listen on loopback ports starting at the client port plus this offset.                  \
+          */
 
 char *cmd_data_path(const char *dir, const char *name)
 {
@@ -38,7 +40,7 @@ bool cmd_data_exists(const char *dir, const char *name)
     return there;
 }
 
-/* ---- making ---- */
+/* ---- creating a cluster ---- */
 
 static void random_hex(char *out, size_t bytes)
 {
@@ -51,7 +53,7 @@ static void random_hex(char *out, size_t bytes)
     }
 }
 
-/* port 0: the node does not listen. shard -1: the node is no store. */
+/* Appends one node to the config text. port is 0 if the node does not listen; shard is -1 if it is not a store. */
 static mesh_err put_node(mesh_buf *text, const cmd_data_plan *plan, const char *keys, const char *role,
                          const char *name, int port, int shard)
 {
@@ -75,7 +77,8 @@ static mesh_err put_node(mesh_buf *text, const cmd_data_plan *plan, const char *
     return MESH_OK;
 }
 
-/* n nodes of a role. port: of the first node; 0: none of them listens. per_shard: stores of a shard; 0: no stores. */
+/* Appends n nodes of one role. port is the first node's port, or 0 if the role does not listen. per_shard is the number
+ * of stores per shard, or 0 for other roles. */
 static mesh_err put_role(mesh_buf *text, const cmd_data_plan *plan, const char *keys, const char *role, unsigned n,
                          int port, unsigned per_shard)
 {
@@ -125,7 +128,7 @@ static mesh_err make_conf(const cmd_data_plan *plan, const char *conf_path, cons
     char web[PATH_MAX];
     mesh_buf text = { 0 };
     mesh_buf_printf(&text,
-                    "# made by `parley init`; `parley config defaults` shows every setting\n"
+                    "# created by `parley init`; run `parley config defaults` to list every setting\n"
                     "cluster\n    name = \"parley\"\n    hash_key = \"%s\"\n    tenants = \"default\"\n",
                     hash_key);
     mesh_err err = put_nodes(&text, plan, keys);
@@ -152,7 +155,7 @@ mesh_err cmd_data_make(const cmd_data_plan *plan, char *why, size_t why_size)
     char *token_key = cmd_data_path(plan->dir, "token.key");
     mesh_err err = MESH_OK;
     if (access(conf_path, F_OK) == 0) {
-        snprintf(why, why_size, "%s is there already", conf_path);
+        snprintf(why, why_size, "%s already exists", conf_path);
         err = MESH_CONFLICT;
     }
     if (err == MESH_OK) {
@@ -179,7 +182,7 @@ mesh_err cmd_data_make(const cmd_data_plan *plan, char *why, size_t why_size)
     return err;
 }
 
-/* ---- finding ---- */
+/* ---- using an existing cluster ---- */
 
 static void warn(void *arg, const char *what)
 {
@@ -191,8 +194,8 @@ void cmd_data_warn_open(const char *path)
 {
     unsigned mode;
     if (mesh_file_is_open(path, &mode)) {
-        fprintf(stderr, "parley: warning: %s is open to every account of this host (mode %04o): chmod o-rwx %s\n", path,
-                mode, path);
+        fprintf(stderr, "parley: warning: %s is accessible to all users on this host (mode %04o); run chmod o-rwx %s\n",
+                path, mode, path);
     }
 }
 
@@ -230,7 +233,7 @@ static char *make(const char *dir, const char *user, const char *tenant, const c
     if (err != MESH_OK) {
         cmd_args_fail("%s: %s", path, err == MESH_IO ? strerror(errno) : edge_jwt_key_error(err));
     } else if (!mesh_id_valid(user)) {
-        cmd_args_fail("'%s' is no user id: 1 to 64 of A-Z a-z 0-9 _ . : -", user);
+        cmd_args_fail("invalid user ID '%s': use 1 to 64 characters from A-Z a-z 0-9 _ . : -", user);
     } else {
         token = edge_jwt_issue(mesh_buf_slice(&key), user, tenant, name, mesh_clock_now().wall, ttl_s, flags);
     }
@@ -254,7 +257,7 @@ char *cmd_data_code(const char *dir, const char *user, const char *name)
     return make(dir, user, NULL, name, CMD_CODE_TTL_S, EDGE_JWT_AS_CODE);
 }
 
-/* An address that stands for all addresses of the host. */
+/* Returns true if host is a wildcard address. */
 static bool is_any(const char *host)
 {
     return host[0] == '\0' || strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0 || strcmp(host, "*") == 0;
@@ -289,7 +292,8 @@ bool cmd_data_target(const char *url, const char *port, const char *dir, client_
     int64_t number;
     if (url) {
         if (client_url_parse(url, &target) != MESH_OK) {
-            cmd_args_fail("%s is no address like ws://127.0.0.1:8080/v1/ws or wss://chat.example.com", url);
+            cmd_args_fail("invalid URL %s: expected a form such as ws://127.0.0.1:8080/v1/ws or wss://chat.example.com",
+                          url);
             return false;
         }
     } else if (dir && cmd_data_exists(dir, "cluster.conf") && !target_of_dir(dir, &target)) {

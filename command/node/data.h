@@ -1,9 +1,9 @@
-/* command/node/data.h: the data directory of a cluster:
+/* The data directory of a cluster:
  *
  *   cluster.conf      nodes and settings (mesh/conf/conf.h)
- *   token.key         the key of the users' tokens: 32 random bytes in hex, mode 0600
- *   keys/<node>.key   secret keys of the nodes; operator.key is for status, backup and cluster
- *   <store>/          a store's database */
+ *   token.key         signing key for user tokens: 32 random bytes in hex, mode 0600
+ *   keys/<node>.key   secret keys of the nodes; operator.key is used by status, backup and cluster
+ *   <store>/          database of a store */
 #ifndef CMD_DATA_H
 #define CMD_DATA_H
 
@@ -18,43 +18,46 @@ typedef struct cmd_data_plan {
     unsigned edges;
     unsigned routers;
     unsigned shards;
-    unsigned replicas; /* stores of each shard: 1, 3 or 5 */
-    unsigned push;     /* nodes; one process has its own without being named here */
-    int port;          /* for clients; all edges share it */
-    bool one_process;  /* nodes talk over inproc, without keys */
+    unsigned replicas; /* stores per shard: 1, 3 or 5 */
+    unsigned push;     /* push nodes; single-process mode always has one, which is not counted here */
+    int port;          /* client port, shared by all edges */
+    bool one_process;  /* nodes communicate over inproc and need no keys */
 } cmd_data_plan;
 
-/* dir/name. Yours. */
+/* Returns "dir/name". The caller frees it. */
 char *cmd_data_path(const char *dir, const char *name);
 bool cmd_data_exists(const char *dir, const char *name);
 
-/* Make the directory, keys and config of a new cluster. why gets the reason.
- * Errors: MESH_CONFLICT there is a cluster.conf already; MESH_IO and what mesh_file_write says. */
+/* Creates the directory, keys and config of a new cluster. On failure, writes the reason to why. Returns MESH_CONFLICT
+ * if cluster.conf already exists, or MESH_IO or another error from mesh_file_write. */
 MESH_MUST mesh_err cmd_data_make(const cmd_data_plan *plan, char *why, size_t why_size);
 
-/* Load a config. An environment variable that looks like a setting but is none gets a warning on stderr. NULL: one line
- * was printed. Yours. */
+/* Loads a config, which the caller owns. Warns on stderr about environment variables that look like settings but match
+ * none. Returns NULL after printing an error. */
 mesh_conf *cmd_data_conf(const char *path);
-mesh_conf *cmd_data_conf_of(const char *dir); /* the same of dir/cluster.conf */
+mesh_conf *cmd_data_conf_of(const char *dir); /* loads dir/cluster.conf in the same way */
 
-/* Warn on stderr if every account of this host can get at this file or directory. Its mode is not changed: somebody may
- * rely on it. */
+/* Warns on stderr if the file or directory is accessible to all users on this host. Does not change the mode, because
+ * the installation may depend on it. */
 void cmd_data_warn_open(const char *path);
 
-/* A token signed with dir/token.key; name and tenant may be NULL. NULL: one line was printed. Yours (free). */
+/* Returns a token signed with dir/token.key, which the caller frees. name and tenant may be NULL. Returns NULL after
+ * printing an error. */
 char *cmd_data_token(const char *dir, const char *user, const char *tenant, const char *name, int64_t ttl_s);
 
-/* The same with the claim app, valid for CMD_TOKEN_TTL_S. It may act as the user of an API key. */
+/* Like cmd_data_token, but valid for CMD_TOKEN_TTL_S and with the `app` claim, which allows acting as the user of an
+ * API key. */
 char *cmd_data_app_token(const char *dir, const char *user, const char *name);
 
-/* The same for a one-time code, of a link to the web page; good for CMD_CODE_TTL_S. */
+/* Like cmd_data_token, but returns a one-time login code for the web app, valid for CMD_CODE_TTL_S. */
 char *cmd_data_code(const char *dir, const char *user, const char *name);
 
-/* Where programs on this host reach the edge of this config. */
+/* Returns the URL at which local programs reach this config's edge. */
 client_url cmd_data_edge(const mesh_conf *conf);
 
-/* Where clients connect: url if it is not NULL; else what dir/cluster.conf says, if there is one, or 127.0.0.1:8080. A
- * port that is not NULL replaces that one. False: one line was printed. */
+/* Determines the URL that a client connects to. Uses url if it is not NULL. Otherwise uses the address in
+ * dir/cluster.conf, or 127.0.0.1:8080 if that file does not exist, and `port` overrides the port unless it is NULL.
+ * Returns false after printing an error. */
 bool cmd_data_target(const char *url, const char *port, const char *dir, client_url *out);
 
 #endif

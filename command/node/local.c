@@ -1,5 +1,5 @@
-/* Opens the directory of the sockets between `parley serve` and operators' commands. Called by cmd_serve.c and
- * command/operator/operator.c; mesh/link/link.c binds and dials the sockets. */
+/* Opens and locks the directory of Unix sockets through which operator commands reach `parley serve`. The sockets
+ * themselves are bound and connected in mesh/link/link.c. */
 #include "command/node/local.h"
 
 #include <errno.h>
@@ -18,8 +18,8 @@
 #define LOCK_TRIES 10
 #define LOCK_PAUSE_US 20000
 
-/* The address of a Unix socket has 107 bytes at most, and a data directory may have a longer path. So the sockets are
- * named by way of the open directory, which stays open until the process ends. */
+/* A Unix socket path is limited to 107 bytes, and the data directory's path may be longer. Sockets are therefore
+ * addressed through this directory descriptor, which stays open until the process exits. */
 static int open_dir(const char *path, bool serves)
 {
     if (serves && mkdir(path, 0700) != 0 && errno != EEXIST) {
@@ -28,8 +28,8 @@ static int open_dir(const char *path, bool serves)
     return open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 }
 
-/* Only one process may serve. A command that looks for the port holds the lock for a moment, too: so it is tried again.
- */
+/* Takes the lock that allows only one server per directory. Retries, because cmd_local_port also holds the lock
+ * briefly. */
 static bool lock(int fd)
 {
     int rc = -1;
@@ -44,7 +44,7 @@ static void write_port(const char *dir, const mesh_conf *conf)
     char *path = cmd_data_path(dir, CMD_LOCAL_PORT);
     const char *port = mesh_conf_str(conf, "edge.port");
     if (mesh_file_write(path, 0600, (mesh_slice){ (const uint8_t *)port, strlen(port) }) != MESH_OK) {
-        fprintf(stderr, "parley: warning: %s: %s; other commands need --port %s\n", path, strerror(errno), port);
+        fprintf(stderr, "parley: warning: %s: %s; other commands will need --port %s\n", path, strerror(errno), port);
     }
     free(path);
 }
@@ -78,10 +78,10 @@ bool cmd_local_open(mesh_conf *conf, const char *dir, bool serves)
     if (!ok && serves) {
         cmd_args_fail("%s: %s", path, strerror(errno));
     } else if (!ok) {
-        cmd_args_fail("no `parley serve` that takes commands runs on %s (%s: %s)", dir, path, strerror(errno));
+        cmd_args_fail("cannot reach a running `parley serve` for %s (%s: %s)", dir, path, strerror(errno));
     }
     if (ok && serves && !lock(fd)) {
-        cmd_args_fail("another `parley serve` runs on %s", dir);
+        cmd_args_fail("another `parley serve` is already running on %s", dir);
         ok = false;
     }
     if (ok) {
@@ -89,7 +89,7 @@ bool cmd_local_open(mesh_conf *conf, const char *dir, bool serves)
         (void)snprintf(place, sizeof place, "/proc/self/fd/%d", fd);
         ok = mesh_conf_open_local(conf, place) == MESH_OK;
         if (!ok) {
-            cmd_args_fail("%s/cluster.conf has no room for an operator", dir);
+            cmd_args_fail("%s/cluster.conf: cannot add the operator node", dir);
         }
     }
     if (ok && serves) {

@@ -1,17 +1,20 @@
-/* command/node/local.h: the way from an operator's command to a running `parley serve`: Unix sockets, one per node, in
- * DIR/operator. Only the user who runs `parley serve` may open that directory, so the sockets need no keys. */
+/* Connects operator commands to a running `parley serve` through Unix sockets in DIR/operator, one per node. The
+ * sockets need no keys, because only the user who runs `parley serve` can open that directory. */
 #ifndef CMD_LOCAL_H
 #define CMD_LOCAL_H
 
 #include "mesh/conf/conf.h"
 
-#define CMD_LOCAL_PORT "operator/port" /* in DIR: where the edge listens, which --port may have changed */
+/* File in DIR that holds the edge's actual port, since --port can override the config. */
+#define CMD_LOCAL_PORT "operator/port"
 
-/* Prepare conf, which is that of dir and of one process, for these sockets; call it once in a process.
- * serves: this process runs the nodes; no other may, on the same dir. False: one line was printed. */
+/* Configures conf, the single-process config of dir, to use these sockets. Call it once per process. `serves` is true
+ * in the process that runs the nodes; only one such process may use a directory. Returns false after printing an
+ * error. */
 bool cmd_local_open(mesh_conf *conf, const char *dir, bool serves);
 
-/* Where clients find the `parley serve` that runs on dir now. 0: none runs, or it is another user's. */
+/* Returns the client port of the `parley serve` that is running on dir, or 0 if none is running or it belongs to
+ * another user. */
 int cmd_local_port(const char *dir);
 
 #endif

@@ -1,5 +1,4 @@
-/* Finds the files that a config names. Called by data.c for every config that is read, and for the page of a new one.
- */
+/* Resolves the file paths in a config and locates the bundled web app. */
 #include "command/node/paths.h"
 
 #include <ctype.h>
@@ -30,7 +29,7 @@ bool cmd_paths_web_dir(char *out, size_t size)
     if (slash) {
         *slash = '\0';
     }
-    /* from the program's directory: installed, or in build/; else ./build/web */
+    /* Search the installed and build locations relative to the executable, then ./build/web. */
     static const char *const places[] = { "/../share/parley/web", "/../web", "/build/web" };
     for (size_t i = 0; i < 3; i++) {
         char path[PATH_MAX + 32];
@@ -49,7 +48,7 @@ static bool exists(const char *path)
     return access(path, F_OK) == 0;
 }
 
-/* dir/path, where dir is that of the file conf_path. Yours. */
+/* Returns path resolved against the directory of conf_path. The caller frees it. */
 static char *beside(const char *conf_path, const char *path)
 {
     const char *slash = strrchr(conf_path, '/');
@@ -72,7 +71,8 @@ static bool from_environment(const char *setting)
     return getenv(variable) != NULL;
 }
 
-/* Where is the file that the setting names? NULL: where it says. Yours. */
+/* Returns the resolved path of the file that a setting refers to, or NULL if the path needs no change. The caller frees
+ * it. */
 static char *find(const char *setting, const char *path, const char *conf_path)
 {
     char web[PATH_MAX];
@@ -82,7 +82,8 @@ static char *find(const char *setting, const char *path, const char *conf_path)
             return here;
         }
         free(here);
-    } else if (!exists(path) && strcmp(setting, "edge.token_key_file") == 0) { /* the directory was moved */
+        /* The data directory may have been moved. */
+    } else if (!exists(path) && strcmp(setting, "edge.token_key_file") == 0) {
         char *here = beside(conf_path, strrchr(path, '/') + 1);
         if (exists(here)) {
             return here;
@@ -106,8 +107,9 @@ bool cmd_paths_resolve(mesh_conf *conf, const char *conf_path)
         char *found = find(setting->name, path, conf_path);
         ok = found == NULL || mesh_conf_set(conf, setting->name, found) == MESH_OK;
         if (!ok) {
-            cmd_args_fail("%s: %s: the path is too long, or has control characters or both kinds of quotes: %s",
-                          conf_path, setting->name, found);
+            cmd_args_fail(
+                "%s: %s: the path is too long, or contains control characters or both single and double quotes: %s",
+                conf_path, setting->name, found);
         }
         free(found);
     }
@@ -115,7 +117,7 @@ bool cmd_paths_resolve(mesh_conf *conf, const char *conf_path)
         char *found = find("hook", mesh_conf_hook(conf, i)->secret_file, conf_path);
         ok = found == NULL || mesh_conf_hook_secret(conf, i, found) == MESH_OK;
         if (!ok) {
-            cmd_args_fail("%s: hook %s: the path is too long: %s", conf_path, mesh_conf_hook(conf, i)->name, found);
+            cmd_args_fail("%s: webhook %s: the path is too long: %s", conf_path, mesh_conf_hook(conf, i)->name, found);
         }
         free(found);
     }

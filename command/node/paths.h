@@ -1,19 +1,21 @@
-/* command/node/paths.h: where the files are that a config names, and how commands are printed that name files. */
+/* Path resolution for config files, and shell quoting for paths in printed commands. */
 #ifndef CMD_PATHS_H
 #define CMD_PATHS_H
 
 #include "mesh/conf/conf.h"
 
-/* The web page that came with this program. False: it is not where it is installed or built. */
+/* Finds the directory of the bundled web app. Returns false if it is in neither the install nor the build location. */
 bool cmd_paths_web_dir(char *out, size_t size);
 
-/* A relative path in a config begins at the config's directory, so that the directory can be moved and copied; one that
- * only exists below the working directory is taken there, as earlier releases did, and so is one from the environment.
- * A web page or token key that is gone is looked for beside this program and beside the config.
- * conf_path: the file that conf was read from. False: one line was printed. */
+/* Resolves the paths in conf, which was loaded from conf_path. Returns false after printing an error.
+ *
+ * Relative paths are resolved against the config's directory, so that the directory can be moved or copied. They stay
+ * relative to the working directory if they come from an environment variable or, for backward compatibility, if the
+ * file exists only there. A missing web app is searched for next to the executable, and a missing token key next to the
+ * config. */
 bool cmd_paths_resolve(mesh_conf *conf, const char *conf_path);
 
-/* A word as a shell reads it: quoted, if that is needed. Yours. */
+/* Returns word, quoted for the shell if necessary. The caller frees it. */
 char *cmd_paths_quote(const char *word);
 
 #endif

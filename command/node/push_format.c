@@ -1,4 +1,4 @@
-/* What the numbers and words of the ledger of notifications mean, for `parley push why` and `parley chat`. */
+/* Human-readable text for the codes in the push notification log, used by `parley push why` and `parley chat`. */
 #include "command/node/push_format.h"
 
 #include <stddef.h>
@@ -11,7 +11,8 @@ static const char *word(const char *const *words, size_t n, unsigned i)
 
 const char *cmd_push_verdict(unsigned verdict)
 {
-    static const char *const verdicts[] = { "?", "accepted by the gateway", "held", "dropped", "registration removed" };
+    static const char *const verdicts[] = { "?", "accepted by the push service", "held", "dropped",
+                                            "registration removed" };
     return word(verdicts, sizeof verdicts / sizeof *verdicts, verdict);
 }
 
@@ -26,18 +27,18 @@ const char *cmd_push_sentence(const char *why)
     static const char *const sentences[][2] = {
         { "not_registered", "no device of this user is registered for push notifications" },
         { "not_in_inbox", "the message is not in this user's inbox" },
-        { "too_old", "the message has left this user's inbox: it is too old to say" },
-        { "no_message", "it rings nobody: it is the user's own, or no message" },
-        { "deleted", "the message was deleted before it was due" },
-        { "request", "a stranger began this chat, and the user has not answered: such requests do not ring" },
-        { "read", "the user read it before it was due" },
-        { "answered", "the user wrote in this chat before it was due" },
-        { "seen", "the user had it on a device that was active, before it was due" },
+        { "too_old", "the message is too old: it is no longer in this user's inbox" },
+        { "no_message", "no notification applies: the entry is the user's own or is not a message" },
+        { "deleted", "the message was deleted before the notification was due" },
+        { "request", "the chat is a message request that the user has not accepted, so it sends no notifications" },
+        { "read", "the user read the message before the notification was due" },
+        { "answered", "the user wrote in this chat before the notification was due" },
+        { "seen", "an active device received the message before the notification was due" },
         { "muted", "the chat was muted" },
-        { "held", "notifications to this user are held" },
-        { "owed", "it is owed: due within seconds, or waiting for a push node" },
-        { "under_way", "a notification to this user is just under way: try again" },
-        { "busy", "too many users are to be rung now: try again" },
+        { "held", "notifications to this user are on hold" },
+        { "owed", "the notification is pending: it is due within seconds or is waiting for a push node" },
+        { "under_way", "a notification to this user is in flight; try again" },
+        { "busy", "too many notifications are pending; try again" },
         { "no_push_node", "no push node is connected to this user's store" },
     };
     for (size_t i = 0; i < sizeof sentences / sizeof *sentences; i++) {

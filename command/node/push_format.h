@@ -1,12 +1,13 @@
-/* command/node/push_format.h: the ledger of notifications in words. */
+/* Human-readable text for the push notification log. */
 #ifndef COMMAND_PUSH_FORMAT_H
 #define COMMAND_PUSH_FORMAT_H
 
-/* By the numbers of mesh.proto and client.proto, which are the same; "?" for others. */
+/* These two return the name of an enum value, or "?" if it is unknown. mesh.proto and client.proto use the same
+ * numbers. */
 const char *cmd_push_verdict(unsigned verdict);
 const char *cmd_push_platform(unsigned platform);
-/* What became of a message, by the words of store/apply/read/read_push_log.c and of store_pusher_test; others as they
- * are. */
+/* Returns a sentence that explains a result code from store/apply/read/read_push_log.c or store_pusher_test. An unknown
+ * code is returned unchanged. */
 const char *cmd_push_sentence(const char *why);
 
 #endif

@@ -1,5 +1,5 @@
-/* Runs one role in the calling thread: cmd_node.c has one role per process, cmd_serve.c one per thread. Goes on in
- * serve.c of edge/, router/, store/ or push/. */
+/* Runs one role in the calling thread by calling serve.c of edge/, router/, store/ or push/. cmd_node.c runs one role
+ * per process, and cmd_serve.c one per thread. */
 #include "command/node/roles.h"
 
 #include "command/node/args.h"
@@ -15,8 +15,9 @@ bool cmd_roles_place(mesh_conf *conf, const char *dir)
     }
     bool ok = mesh_conf_set(conf, "store.path", dir) == MESH_OK;
     if (!ok) {
-        cmd_args_fail("%s is no place for a database: too long, or with control characters or both kinds of quotes",
-                      dir);
+        cmd_args_fail(
+            "invalid database path %s: it is too long, or contains control characters or both single and double quotes",
+            dir);
     }
     return ok;
 }
@@ -42,6 +43,6 @@ int cmd_roles_run(mesh_role role, const mesh_conf *conf, mesh_peer self, mesh_ad
     case MESH_PUSH:
         return push_serve_run(conf, self, admin);
     default:
-        return cmd_args_fail("%s is not a role that runs", mesh_role_name(role));
+        return cmd_args_fail("cannot run a node with the role %s", mesh_role_name(role));
     }
 }

@@ -1,10 +1,9 @@
-/* What `parley cluster` does to one node or shard: status, drain, transfer-leader, remove-store, add-store. Called by
- * cmd_cluster.c and cluster_roll.c; questions and commands to the nodes go through operator.c.
+/* The `parley cluster` operations on a single node or shard: status, drain, transfer-leader, remove-store and
+ * add-store.
  *
- * A node takes a command or refuses it; the metrics show whether it had its effect. A command is repeated until
- * they do, or until time is up. So if a leader fails in between, its successor gets the command and little time is
- * lost.
- */
+ * A node's response only says whether it accepted a command; the metrics show whether the command took effect. Each
+ * command is retried until they do or until it times out. If a leader fails in the meantime, the new leader receives
+ * the command with little delay. */
 #include "command/operator/cluster.h"
 
 #include <inttypes.h>
@@ -49,7 +48,7 @@ static const char *name_of(const cmd_cluster *c, mesh_peer peer)
     return mesh_conf_node(c->conf, peer)->name;
 }
 
-/* True: time is up, or the user has interrupted the command. */
+/* Returns true if the deadline has passed or the user interrupted the command. */
 static bool is_over(mesh_ms end)
 {
     return mesh_clock_now().mono >= end || mesh_loop_stopping();
@@ -85,7 +84,7 @@ int cmd_cluster_drain(cmd_cluster *c, mesh_peer peer)
     cmd_cluster_look(c);
     uint64_t started = cmd_view_node(c->view, peer)->started_ms;
     if (!cmd_view_node(c->view, peer)->up) {
-        return fail("drain", name, "it is down");
+        return fail("drain", name, "the node is down");
     }
     cmd_answer answer = cmd_operator_command(c->op, peer, MESH__OPERATE_OP__OPERATE_DRAIN, name);
     if (!answer.done) {
@@ -99,7 +98,7 @@ int cmd_cluster_drain(cmd_cluster *c, mesh_peer peer)
             break;
         }
         if (is_over(begin + CMD_CLUSTER_DRAIN_MS)) {
-            return fail("drain", name, "it was told to, and is there still");
+            return fail("drain", name, "the node accepted the command but is still running");
         }
         cmd_operator_sleep(c->op, AGAIN_MS);
     }
@@ -115,7 +114,7 @@ static mesh_peer leader_of(const cmd_cluster *c, uint32_t shard)
     return cmd_view_shard(c->view, shard)->leader;
 }
 
-/* Give a command to the leader of a shard. If the answer is not `done`, is_final says whether to try again. */
+/* Sends a command to the leader of a shard. If it does not succeed, is_final decides whether to retry. */
 static cmd_answer order_leader(cmd_cluster *c, uint32_t shard, Mesh__OperateOp op, const char *node)
 {
     mesh_peer leader = leader_of(c, shard);
@@ -125,7 +124,7 @@ static cmd_answer order_leader(cmd_cluster *c, uint32_t shard, Mesh__OperateOp o
     return cmd_operator_command(c->op, leader, op, node);
 }
 
-/* Refused, and another try would be refused as well. */
+/* Returns true if the command was rejected and a retry would be rejected too. */
 static bool is_final(const cmd_answer *answer)
 {
     return answer->answered && !answer->done &&
@@ -160,14 +159,14 @@ int cmd_cluster_transfer(cmd_cluster *c, uint32_t shard, const char *to)
             return 0;
         }
         if (now != MESH_NO_PEER && told && now == before) {
-            /* half of the time is over and nothing has moved: say it again */
+            /* Resend the command if the leader has not changed after half of the timeout. */
             told = mesh_clock_now().mono - begin < CMD_CLUSTER_TRANSFER_MS / 2;
         }
     }
-    return fail(what, "transfer-leader", answer.done ? "the leadership did not move in time" : answer.detail);
+    return fail(what, "transfer-leader", answer.done ? "timed out waiting for a new leader" : answer.detail);
 }
 
-/* The next command that takes a store out of its group. A leader has to hand over its leadership first. */
+/* Sends the next command needed to remove a store from its Raft group. A leader must transfer leadership first. */
 static cmd_answer push_out(cmd_cluster *c, mesh_peer store)
 {
     const mesh_node_conf *node = mesh_conf_node(c->conf, store);
@@ -176,7 +175,7 @@ static cmd_answer push_out(cmd_cluster *c, mesh_peer store)
     }
     cmd_answer answer = order_leader(c, node->shard, MESH__OPERATE_OP__OPERATE_TRANSFER, "");
     if (is_final(&answer)) {
-        snprintf(answer.detail, sizeof answer.detail, "it leads and is the last voter");
+        snprintf(answer.detail, sizeof answer.detail, "the store is the leader and the last voter");
     }
     return answer;
 }
@@ -186,7 +185,8 @@ int cmd_cluster_remove_store(cmd_cluster *c, mesh_peer store)
     const mesh_node_conf *node = mesh_conf_node(c->conf, store);
     cmd_answer answer = { 0 };
     mesh_ms end = mesh_clock_now().mono + CMD_CLUSTER_CHANGE_MS;
-    /* The leader's last entry when it first showed the store as out. Once that entry is committed, the store is out. */
+    /* The leader's last log index when it first reported the store as removed. The removal is final once that index is
+     * committed. */
     uint64_t change = 0;
     for (; !is_over(end); cmd_operator_sleep(c->op, AGAIN_MS)) {
         cmd_cluster_look(c);
@@ -194,7 +194,8 @@ int cmd_cluster_remove_store(cmd_cluster *c, mesh_peer store)
         bool out = leader != MESH_NO_PEER && cmd_view_node(c->view, store)->role == CMD_TAKEN_OUT;
         if (out && change != 0 && cmd_view_node(c->view, leader)->commit >= change) {
             const cmd_shard_view *shard = cmd_view_shard(c->view, node->shard);
-            printf("%s is out of shard %" PRIu32 ", which has %u voters now\n", node->name, node->shard, shard->voters);
+            printf("%s was removed from shard %" PRIu32 ", which now has %u voters\n", node->name, node->shard,
+                   shard->voters);
             return 0;
         }
         if (out) {
@@ -207,7 +208,7 @@ int cmd_cluster_remove_store(cmd_cluster *c, mesh_peer store)
             break;
         }
     }
-    return fail("remove-store", node->name, answer.done ? "not in time; see parley cluster status" : answer.detail);
+    return fail("remove-store", node->name, answer.done ? "timed out; see `parley cluster status`" : answer.detail);
 }
 
 int cmd_cluster_add_store(cmd_cluster *c, mesh_peer store)
@@ -226,18 +227,19 @@ int cmd_cluster_add_store(cmd_cluster *c, mesh_peer store)
         }
         if (known && n->role == CMD_STANDBY && n->lag != shown) {
             shown = n->lag;
-            printf("%s catches up: %" PRIu64 " entries behind\n", node->name, n->lag);
+            printf("%s is catching up: %" PRIu64 " entries behind\n", node->name, n->lag);
             (void)fflush(stdout);
         }
         if (known && n->role == CMD_TAKEN_OUT) {
             answer = order_leader(c, node->shard, MESH__OPERATE_OP__OPERATE_ADD, node->name);
         }
         if (known && n->role != CMD_TAKEN_OUT && !n->up) {
-            return fail("add-store", node->name, "it may join, but it is down: start it, it comes in by itself");
+            return fail("add-store", node->name,
+                        "the store is allowed to join but is down; start it and it will join automatically");
         }
         if (is_final(&answer)) {
             break;
         }
     }
-    return fail("add-store", node->name, is_final(&answer) ? answer.detail : "not in time; see parley cluster status");
+    return fail("add-store", node->name, is_final(&answer) ? answer.detail : "timed out; see `parley cluster status`");
 }

@@ -1,5 +1,4 @@
-/* Adds a new node to a config file and leaves every other byte of the file as it is. Called by cmd_cluster.c
- * for `add-store`, `add-router` and `add-edge`. */
+/* Adds a node to a config file and preserves every other byte. Used by the `parley cluster add-*` commands. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -49,7 +48,7 @@ static void put_node(mesh_buf *out, const mesh_node_conf *node)
 
 bool cmd_cluster_insert(const char *text, const mesh_node_conf *node, mesh_buf *out)
 {
-    const char *end = NULL; /* after the last line of the list that is neither empty nor a comment */
+    const char *end = NULL; /* end of the section's last line that is neither empty nor a comment */
     bool inside = false;
     for (const char *line = text + (strncmp(text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0); *line != '\0';
          line += line_size(line)) {
@@ -88,11 +87,11 @@ static char *read_text(const char *path)
 static void hint(void *arg, const char *what)
 {
     (void)arg;
-    printf("still to do: %s\n", what);
+    printf("to do: %s\n", what);
 }
 
-/* Can the draft be loaded? What is odd about the cluster as a whole is only printed: the stores of a new shard are
- * added one by one. */
+/* Returns true if the draft config can be loaded. Cluster-wide inconsistencies are only printed, because the stores of
+ * a new shard are added one at a time. */
 static bool check(const char *draft)
 {
     mesh_conf *conf = cmd_data_conf(draft);
@@ -104,8 +103,8 @@ static bool check(const char *draft)
     return ok;
 }
 
-/* Nodes that run as another user may read the config by its group. So the new file gets owner and mode of the old one.
- */
+/* Gives the draft the owner and mode of the old file, because nodes running as another user may read the config through
+ * its group. */
 static bool keep_access(const char *path, const char *draft)
 {
     struct stat st;
@@ -120,7 +119,7 @@ static bool put_in_place(const char *path, const char *text, const mesh_node_con
     sprintf(draft, "%s.next", path);
     bool ok = cmd_cluster_insert(text, node, &next);
     if (!ok) {
-        cmd_args_fail("%s: it has no list of nodes", path);
+        cmd_args_fail("%s: the config has no node section", path);
     }
     if (ok && (mesh_file_write(draft, 0600, mesh_buf_slice(&next)) != MESH_OK || !keep_access(path, draft))) {
         cmd_args_fail("%s: %s", draft, strerror(errno));
@@ -142,14 +141,15 @@ static bool put_in_place(const char *path, const char *text, const mesh_node_con
 static void print_next(const char *dir, const mesh_node_conf *node)
 {
     char *data = cmd_paths_quote(dir);
-    printf("%s is in %s/cluster.conf, its key is %s/keys/%s.key. Next:\n"
+    printf("Added %s to %s/cluster.conf and created its key, %s/keys/%s.key. Next steps:\n"
            "  1. copy cluster.conf to every host, and the key to the host of %s only\n"
-           "  2. start it there: systemctl enable --now parley-%s@%s\n"
-           "  3. parley cluster roll --data %s     (the others read their config when they start)\n",
+           "  2. start the node on that host: systemctl enable --now parley-%s@%s\n"
+           "  3. parley cluster roll --data %s     (the other nodes read the config only at startup)\n",
            node->name, dir, dir, node->name, node->name, mesh_role_name(node->role), node->name, data);
     if (node->role == MESH_STORE) {
-        printf("It then joins shard %u and gets its rows by itself: parley cluster status --data %s\n", node->shard,
-               data);
+        printf("The store then joins shard %u and copies its data automatically; check with parley cluster status "
+               "--data %s\n",
+               node->shard, data);
     }
     free(data);
 }
@@ -164,7 +164,7 @@ int cmd_cluster_extend(const char *dir, const mesh_node_conf *node)
     int code = 1;
     sprintf(key, "%s/%s.key", keys, node->name);
     if (text != NULL && access(key, F_OK) == 0) {
-        cmd_args_fail("%s is there already", key);
+        cmd_args_fail("%s already exists", key);
     } else if (text != NULL && mesh_link_make_key(keys, node->name, full.public_key) != MESH_OK) {
         cmd_args_fail("%s: %s", key, strerror(errno));
     } else if (text != NULL && put_in_place(path, text, &full)) {

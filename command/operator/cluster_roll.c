@@ -1,10 +1,10 @@
-/* `parley cluster roll`, called by cmd_cluster.c: restarts one node after the other, the next one when the cluster is
- * whole again.
+/* `parley cluster roll`: rolling restart. Restarts one node at a time and waits for the cluster to become healthy
+ * before it continues.
  *
- * Push nodes come first: their work goes to the next one. Then the routers: clients notice no more than a slower
- * answer. Then the stores, of each shard the leader last, so
- * that the leadership moves once. Edges come last, because clients notice when their edge goes: a roll that stops
- * before the edges has disturbed nobody, and clients that move find everything else restarted. */
+ * Push nodes restart first, because another push node takes over their work. Routers are next; clients only see slower
+ * responses. Stores follow, with each shard's leader last so that leadership moves only once. Edges restart last,
+ * because that disconnects clients. A roll that aborts earlier has therefore disturbed no client, and reconnecting
+ * clients find all other nodes already restarted. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,7 +15,7 @@
 #include "mesh/loop.h"
 
 #define AGAIN_MS 300
-#define BEGIN_MS 5000 /* for the cluster to become whole before the first restart */
+#define BEGIN_MS 5000 /* timeout for the cluster to become healthy before the first restart */
 
 char *cmd_cluster_fill(const char *command, const char *node)
 {
@@ -31,8 +31,8 @@ char *cmd_cluster_fill(const char *command, const char *node)
     return out;
 }
 
-/* Wait until the cluster is whole. all: no problem is left. Otherwise problems are ignored that come from nodes with an
- * older config, because the roll itself ends them. */
+/* Waits up to `ms` for the cluster to become healthy. Unless `all` is set, ignores problems caused by nodes with an
+ * older config, because the roll itself resolves them. */
 static bool is_green(cmd_cluster *c, mesh_ms ms, bool all)
 {
     mesh_ms end = mesh_clock_now().mono + ms;
@@ -53,7 +53,7 @@ static int stop_here(const cmd_cluster *c, const char *when)
     for (size_t i = 0; i < cmd_view_problems(c->view); i++) {
         cmd_args_fail("%s", cmd_view_problem(c->view, i));
     }
-    cmd_args_fail("roll: stopped: %s the cluster is not whole", when);
+    cmd_args_fail("roll: stopped: %s the cluster is not healthy", when);
     return 1;
 }
 
@@ -62,7 +62,7 @@ static bool start_again(const char *command, const char *node)
     char *filled = cmd_cluster_fill(command, node);
     int rc = system(filled); /* NOLINT(cert-env33-c): it is what the operator asked for */
     if (rc != 0) {
-        cmd_args_fail("roll: stopped: '%s' ended with status %d", filled, rc);
+        cmd_args_fail("roll: stopped: '%s' exited with status %d", filled, rc);
     }
     free(filled);
     return rc == 0;
@@ -85,19 +85,19 @@ static int roll_one(cmd_cluster *c, mesh_peer peer, const char *command, mesh_ms
         snprintf(when, sizeof when, "%d s after %s was restarted", (int)(green_ms / 1000), name);
         return stop_here(c, when);
     }
-    printf("%s is back, all is green after %.1f s\n", name, (double)(mesh_clock_now().mono - begin) / 1000);
+    printf("%s restarted; the cluster is healthy after %.1f s\n", name, (double)(mesh_clock_now().mono - begin) / 1000);
     (void)fflush(stdout);
     return 0;
 }
 
-/* The next node of a role. A store that leads its shard comes after all that do not. */
+/* Returns the next node of a role to restart. Shard leaders come after all other stores. */
 static mesh_peer next_of(const cmd_cluster *c, mesh_role role, const bool *done)
 {
     mesh_peer leader = MESH_NO_PEER;
     for (size_t i = 0; i < mesh_conf_nodes(c->conf); i++) {
         if (done[i] || mesh_conf_node(c->conf, (mesh_peer)i)->role != role ||
             cmd_view_node(c->view, (mesh_peer)i)->fresh) {
-            continue; /* a fresh node was started with the new config already */
+            continue; /* A newly added node is already running with the new config. */
         }
         if (!cmd_view_node(c->view, (mesh_peer)i)->leader) {
             return (mesh_peer)i;
@@ -112,7 +112,7 @@ int cmd_cluster_roll(cmd_cluster *c, const char *command, mesh_ms green_ms)
     static const mesh_role order[] = { MESH_PUSH, MESH_ROUTER, MESH_STORE, MESH_EDGE };
     bool *done = mesh_alloc(mesh_conf_nodes(c->conf) * sizeof *done + 1);
     size_t n = 0;
-    int code = is_green(c, BEGIN_MS, false) ? 0 : stop_here(c, "before it began");
+    int code = is_green(c, BEGIN_MS, false) ? 0 : stop_here(c, "before the first restart");
     for (size_t i = 0; i < sizeof order / sizeof *order && code == 0; i++) {
         mesh_peer peer;
         while (code == 0 && (peer = next_of(c, order[i], done)) != MESH_NO_PEER) {
@@ -125,7 +125,7 @@ int cmd_cluster_roll(cmd_cluster *c, const char *command, mesh_ms green_ms)
         code = stop_here(c, "all nodes were restarted, but");
     }
     if (code == 0) {
-        printf("rolled: %zu nodes\n", n);
+        printf("rolling restart complete: %zu nodes\n", n);
     }
     free(done);
     return code;

@@ -1,6 +1,5 @@
-/* `parley cluster move-slots`, called by cmd_cluster.c: moves one slot after the other, the next one when the map
- * shows the last one in its new shard. The command may be interrupted: a slot on its way still arrives, and the same
- * command moves the rest. */
+/* `parley cluster move-slots`: rebalances shards by moving one slot at a time, and waits for the slot map to show each
+ * move. It is safe to interrupt: a move in progress still completes, and running the command again moves the rest. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -12,8 +11,8 @@
 #define AGAIN_MS 50
 #define SHOW_MS 1000
 
-/* The last slot of the shard that has most slots, apart from `shard`. If several have as many: of the one with the
- * lowest number. MESH_SLOTS: the others have none. */
+/* Returns the last slot of the shard with the most slots, not counting `shard`. Ties go to the lowest shard number.
+ * Returns MESH_SLOTS if no other shard has a slot. */
 static unsigned of_the_fullest(const cmd_view *view, uint32_t shard)
 {
     unsigned slots[MESH_NODES_MAX] = { 0 };
@@ -55,7 +54,7 @@ static bool is_final(const cmd_answer *answer)
             answer->code == FAULT_UNKNOWN_TYPE);
 }
 
-/* Command one move, and wait until the map shows it. False: refused, or time is up. */
+/* Requests one move and waits until the slot map shows it. Returns false if the move is rejected or times out. */
 static bool move_one(cmd_cluster *c, mesh_slot slot, uint32_t shard, cmd_answer *answer)
 {
     mesh_ms end = mesh_clock_now().mono + CMD_CLUSTER_SLOT_MS;
@@ -85,13 +84,13 @@ int cmd_cluster_move(cmd_cluster *c, uint32_t shard, cmd_slots slots)
     cmd_answer answer = { 0 };
     cmd_cluster_look(c);
     if (cmd_view_shard_of(c->view, 0) == CMD_VIEW_NO_SHARD) {
-        cmd_args_fail("move-slots: shard 0 has no leader, and it keeps the map");
+        cmd_args_fail("move-slots: shard 0, which holds the slot map, has no leader");
         return 1;
     }
     while ((slots.count == 0 || moved < slots.count) &&
            (slot = cmd_cluster_next_slot(c->view, shard, slots)) < MESH_SLOTS) {
         if (!move_one(c, (mesh_slot)slot, shard, &answer)) {
-            const char *why = answer.done ? "it is on its way, and the map does not say so in time"
+            const char *why = answer.done ? "the move has started, but timed out waiting for the slot map to show it"
                                           : mesh_fault_get(answer.code)->message;
             cmd_args_fail("move-slots: slot %u: %s; %u moved", slot, answer.answered ? why : answer.detail, moved);
             return 1;
@@ -99,7 +98,7 @@ int cmd_cluster_move(cmd_cluster *c, uint32_t shard, cmd_slots slots)
         moved++;
         if (mesh_clock_now().mono - shown >= SHOW_MS) {
             shown = mesh_clock_now().mono;
-            printf("%u slots moved, the last was %u\n", moved, slot);
+            printf("%u slots moved so far, most recently slot %u\n", moved, slot);
             (void)fflush(stdout);
         }
     }

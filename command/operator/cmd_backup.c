@@ -1,9 +1,8 @@
-/* `parley backup`, called from command/main.c: copies the rows of one shard after the other over node links, while the
- * cluster serves (store/replica/fetch.c).
+/* `parley backup`: online backup. Copies the rows of one shard at a time over node links (see store/replica/fetch.c).
  *
- * First every store is asked for its metrics. A shard's rows then come from a follower that has applied at least as
- * much as the leader had by then, or from the leader itself: so everything acknowledged before the command is in the
- * backup. The manifest is written last, after every row was read back. */
+ * The command first polls the metrics of every store. It then copies each shard from the leader, or from a follower
+ * that has applied at least as much as the leader had at that poll. The backup therefore contains everything that was
+ * acknowledged before the command started. The manifest is written last, after every row has been read back. */
 #include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -23,24 +22,24 @@
 #include "store/recovery/restore.h"
 #include "store/replica/fetch.h"
 
-#define LEADER_MS 30000 /* an election may take that long; after it the backup fails */
-#define LOOK_MS 300     /* between two looks for a leader */
-#define SILENT_MS 60000 /* without a chunk for this long the backup fails */
+#define LEADER_MS 30000 /* timeout for every shard to have a leader; long enough for an election */
+#define LOOK_MS 300     /* poll interval while waiting for a leader */
+#define SILENT_MS 60000 /* The backup fails if no chunk arrives for this long. */
 #define WHY_SIZE 5000
 
 typedef enum backup_state { BACKUP_COPYING, BACKUP_DONE, BACKUP_FAILED } backup_state;
 
 typedef struct copying {
     cmd_operator *op;
-    const mesh_conf *conf; /* the operator's */
+    const mesh_conf *conf; /* borrowed from op */
     const char *dir;
-    mesh_peer only;       /* --from, MESH_NO_PEER: any */
-    store_backup *backup; /* copies the shards that have `there` set */
+    mesh_peer only;       /* the store given by --from; MESH_NO_PEER for any */
+    store_backup *backup; /* Only the shards with `there` set are copied. */
     const char *const *texts;
-    cmd_view *view; /* of the texts */
+    cmd_view *view; /* built from texts */
     backup_state state;
     mesh_ms until; /* deadline of the next chunk */
-    size_t shard;  /* being copied */
+    size_t shard;  /* the shard being copied */
     uint64_t chunks;
     store_fetch *fetch;
     char why[WHY_SIZE];
@@ -52,9 +51,9 @@ static void fail(copying *c, const char *what, const char *why)
     c->state = BACKUP_FAILED;
 }
 
-/* ---- whom to ask ---- */
+/* ---- choosing a source ---- */
 
-/* The stores to ask: followers first, the leader last; with --from only that one. */
+/* Lists the stores to copy from: followers first and the leader last, or only the store given by --from. */
 static size_t sources(const copying *c, mesh_peer leader, const mesh_peer *stores, size_t n, mesh_peer *peers)
 {
     size_t found = 0;
@@ -69,7 +68,7 @@ static size_t sources(const copying *c, mesh_peer leader, const mesh_peer *store
     return found;
 }
 
-/* Up to where the leader of a shard has applied its log; 0: nobody says that it leads. */
+/* Returns the applied index of the shard's leader, or 0 if the shard has no leader. */
 static uint64_t leader_applied(const copying *c, size_t shard)
 {
     mesh_peer leader = cmd_view_shard(c->view, (uint32_t)shard)->leader;
@@ -84,12 +83,12 @@ static void begin_shard(copying *c, mesh_time now)
     mesh_peer leader = cmd_view_shard(c->view, (uint32_t)c->shard)->leader;
     uint64_t applied = leader_applied(c, c->shard);
     if (applied == 0) {
-        fail(c, "no store says that it leads it", "");
+        fail(c, "the shard has no leader", "");
         return;
     }
     size_t found = sources(c, leader, stores, n, peers);
     if (found == 0) {
-        fail(c, "the store of --from does not answer", "");
+        fail(c, "the store given by --from does not respond", "");
         return;
     }
     store_fetch_conf conf = {
@@ -104,7 +103,7 @@ static void begin_shard(copying *c, mesh_time now)
     c->until = now.mono + SILENT_MS;
 }
 
-/* Copy the first wanted shard from number `from` on; if there is none, the copying is done. */
+/* Starts copying the first selected shard whose number is at least `from`. If there is none, the copy is complete. */
 static void next_shard(copying *c, size_t from, mesh_time now)
 {
     for (c->shard = from; c->shard < c->backup->n_shards; c->shard++) {
@@ -132,7 +131,7 @@ static void end_shard(copying *c, mesh_err err, mesh_time now)
         err = store_kv_switch(store_backup_path(path, c->dir, c->shard), why, sizeof why);
     }
     if (err != MESH_OK) {
-        fail(c, why[0] != '\0' ? "" : "it cannot be written: ", why[0] != '\0' ? why : mesh_err_name(err));
+        fail(c, why[0] != '\0' ? "" : "cannot write the backup: ", why[0] != '\0' ? why : mesh_err_name(err));
         return;
     }
     next_shard(c, c->shard + 1, now);
@@ -162,12 +161,12 @@ static bool turn(void *arg, mesh_time now, mesh_out *out)
     if (err != MESH_AGAIN) {
         end_shard(c, err, now);
     } else if (now.mono >= c->until) {
-        fail(c, "no store gives its rows; those that are asked are behind, busy or gone", "");
+        fail(c, "timed out waiting for data; the stores are lagging, busy or down", "");
     }
     return c->state == BACKUP_COPYING;
 }
 
-/* Has every wanted shard a leader, and does the store of --from answer? */
+/* Returns true if every selected shard has a leader and the store given by --from responds. */
 static bool can_begin(const copying *c)
 {
     bool can = c->only == MESH_NO_PEER || c->texts[c->only] != NULL;
@@ -177,7 +176,7 @@ static bool can_begin(const copying *c)
     return can;
 }
 
-/* Look at the cluster until it can be copied: a shard may just be electing a leader, or a store be starting. */
+/* Polls the cluster until the copy can begin, since a shard may be electing a leader or a store may be starting. */
 static void look(copying *c)
 {
     mesh_ms end = mesh_clock_now().mono + LEADER_MS;
@@ -189,8 +188,7 @@ static void look(copying *c)
             return;
         }
         if (!waits) {
-            fprintf(stderr, "a shard has no leader now; the backup begins when it has one, or fails after %d s\n",
-                    LEADER_MS / 1000);
+            fprintf(stderr, "a shard has no leader; waiting up to %d s for an election\n", LEADER_MS / 1000);
         }
         cmd_operator_sleep(c->op, LOOK_MS);
     }
@@ -205,12 +203,12 @@ static bool copy_all(copying *c)
     store_fetch_destroy(&c->fetch);
     cmd_view_destroy(&c->view);
     if (c->state == BACKUP_COPYING) {
-        fail(c, "interrupted; the same command begins again", "");
+        fail(c, "interrupted; run the same command to start over", "");
     }
     return c->state == BACKUP_DONE;
 }
 
-/* ---- the command ---- */
+/* ---- command ---- */
 
 static void print_shards(const store_backup *backup)
 {
@@ -223,7 +221,7 @@ static void print_shards(const store_backup *backup)
     }
 }
 
-/* Read back every row, then write the manifest. */
+/* Verifies the backup by reading every row, then writes the manifest. */
 static bool finish(copying *c)
 {
     mesh_err err = MESH_OK;
@@ -246,15 +244,15 @@ static int check(const char *dir)
     err = err == MESH_OK ? store_backup_check(backup, dir, why, sizeof why) : err;
     if (err == MESH_OK) {
         print_shards(backup);
-        printf("backup good: %s, cluster %s of %s\n", dir, backup->cluster, backup->time);
+        printf("backup is valid: %s, cluster %s, taken %s\n", dir, backup->cluster, backup->time);
     } else {
-        cmd_args_fail("backup bad: %s", why);
+        cmd_args_fail("backup is invalid: %s", why);
     }
     store_backup_destroy(&backup);
     return err == MESH_OK ? 0 : 1;
 }
 
-/* False: one line was printed. */
+/* Returns false after printing an error. */
 static bool choose(copying *c, const char *shard, const char *from)
 {
     int64_t number = -1;
@@ -265,12 +263,12 @@ static bool choose(copying *c, const char *shard, const char *from)
     if (from != NULL) {
         c->only = mesh_conf_find(c->conf, from);
         if (c->only == MESH_NO_PEER || mesh_conf_node(c->conf, c->only)->role != MESH_STORE) {
-            cmd_args_fail("%s is no store", from);
+            cmd_args_fail("%s is not a store", from);
             return false;
         }
         number = number < 0 ? (int64_t)mesh_conf_node(c->conf, c->only)->shard : number;
         if (number != (int64_t)mesh_conf_node(c->conf, c->only)->shard) {
-            cmd_args_fail("%s is no store of shard %" PRId64, from, number);
+            cmd_args_fail("%s is not a store of shard %" PRId64, from, number);
             return false;
         }
     }
@@ -280,7 +278,8 @@ static bool choose(copying *c, const char *shard, const char *from)
     return true;
 }
 
-/* Would the backup stand among other files, as in the cluster's own directory? A mounted disk has lost+found. */
+/* Returns true, after printing an error, if the directory contains unrelated files, as the cluster's own data directory
+ * does. Ignores lost+found, which exists at the root of a mounted disk. */
 static bool is_among_others(const char *path)
 {
     DIR *dir = opendir(path);
@@ -292,7 +291,7 @@ static bool is_among_others(const char *path)
                  strcmp(name, "lost+found") != 0;
     }
     if (others) {
-        cmd_args_fail("%s holds other things, as %s: a backup wants a directory of its own", path, entry->d_name);
+        cmd_args_fail("%s contains other files, such as %s; a backup needs its own directory", path, entry->d_name);
     }
     if (dir != NULL) {
         closedir(dir);
@@ -308,7 +307,7 @@ static int make(copying *c)
     }
     cmd_data_warn_open(c->dir);
     if (store_backup_is_saved(c->dir)) {
-        cmd_args_fail("%s holds a backup already", c->dir);
+        cmd_args_fail("%s already contains a backup", c->dir);
         return 1;
     }
     if (is_among_others(c->dir)) {
@@ -327,20 +326,23 @@ int cmd_backup_run(int argc, char **argv)
 {
     const char *data = "data", *to = NULL, *shard = NULL, *from = NULL, *checked = NULL;
     const cmd_option options[] = {
-        { "data", "DIR", "the cluster's directory, with the operator's key (data)", &data },
-        { "to", "DIR", "where the backup goes: a directory that is new, or of a backup that was not finished", &to },
-        { "shard", "N", "only this shard (all); a restore needs all", &shard },
-        { "from", "NODE", "only from this store (a follower, else the leader), and only its shard", &from },
-        { "check", "DIR", "make none: read the backup in DIR, with all its checksums", &checked },
+        { "data", "DIR", "cluster data directory, which contains the operator key (default: data)", &data },
+        { "to", "DIR", "destination: a new directory, or the directory of an unfinished backup", &to },
+        { "shard", "N", "back up only this shard; a restore needs every shard (default: all)", &shard },
+        { "from", "NODE", "back up only this store's shard, from this store (default: a follower, or else the leader)",
+          &from },
+        { "check", "DIR", "verify all checksums of the backup in DIR instead of creating a backup", &checked },
         { NULL, NULL, NULL, NULL },
     };
-    const cmd_args args = { "parley backup --to DIR [options]",
-                            "Copies every shard's rows while the cluster serves. All that was acked when the command\n"
-                            "was given is in the backup. See `parley restore`.",
-                            options,
-                            NULL,
-                            0,
-                            0 };
+    const cmd_args args = {
+        "parley backup --to DIR [options]",
+        "Backs up every shard while the cluster keeps running. The backup contains everything that was\n"
+        "acknowledged before the command started. To restore it, see `parley restore`.",
+        options,
+        NULL,
+        0,
+        0
+    };
     int code;
     if (cmd_args_parse(&args, argc, argv, &code) < 0) {
         return code;
@@ -350,7 +352,7 @@ int cmd_backup_run(int argc, char **argv)
         return check(checked);
     }
     if (to == NULL || strlen(to) > STORE_BACKUP_PATH - 64) {
-        return cmd_args_fail("--to is missing, or too long");
+        return cmd_args_fail("--to is missing or the path is too long");
     }
     mesh_loop_signals();
     copying c = { .op = cmd_operator_open(data), .dir = to };

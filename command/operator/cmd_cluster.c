@@ -1,4 +1,4 @@
-/* `parley cluster`, called from command/main.c: finds the subcommand in the table below; cluster*.c does the work. */
+/* `parley cluster`: parses the arguments and dispatches to the subcommands, which are implemented in cluster*.c. */
 #include <stdio.h>
 #include <string.h>
 
@@ -8,15 +8,15 @@
 #include "command/operator/cluster.h"
 #include "mesh/num.h"
 
-typedef struct given { /* on the command line */
+typedef struct given { /* command-line arguments */
     const char *dir, *json, *shard, *endpoint, *exec, *wait, *to, *count, *slots;
     const char *words[3];
-    int n; /* words after the name of the command */
+    int n; /* number of positional arguments after the subcommand */
 } given;
 
 static int no_node(const char *name, const char *what)
 {
-    cmd_args_fail("the config has no %s '%s'", what, name);
+    cmd_args_fail("the config does not define a %s named '%s'", what, name);
     return 1;
 }
 
@@ -45,7 +45,7 @@ static int transfer_leader(cmd_cluster *c, const given *g)
     }
     mesh_peer peer = cmd_cluster_node(c, to, MESH_STORE);
     if (to[0] != '\0' && (peer == MESH_NO_PEER || mesh_conf_node(c->conf, peer)->shard != shard)) {
-        return no_node(to, "store of this shard");
+        return no_node(to, "store in this shard");
     }
     return cmd_cluster_transfer(c, (uint32_t)shard, to);
 }
@@ -60,7 +60,7 @@ static int add_store(cmd_cluster *c, const given *g)
 {
     mesh_peer peer = cmd_cluster_node(c, g->words[1], MESH_STORE);
     if (peer == MESH_NO_PEER) {
-        cmd_args_fail("the config has no store '%s': --shard and --endpoint put it there", g->words[1]);
+        cmd_args_fail("the config does not define a store named '%s': add it with --shard and --endpoint", g->words[1]);
         return 1;
     }
     return cmd_cluster_add_store(c, peer);
@@ -82,7 +82,7 @@ static int move_slots(cmd_cluster *c, const given *g)
     unsigned first, last;
     char end;
     if (g->to == NULL || (g->count == NULL) == (g->slots == NULL)) {
-        return cmd_args_fail("move-slots wants --to SHARD, and --count N or --slots A-B");
+        return cmd_args_fail("move-slots requires --to SHARD and either --count N or --slots A-B");
     }
     if (!cmd_args_int("to", g->to, 0, 0, last_shard(c), &shard) ||
         !cmd_args_int("count", g->count, 0, 1, MESH_SLOTS, &count)) {
@@ -90,7 +90,7 @@ static int move_slots(cmd_cluster *c, const given *g)
     }
     if (g->slots != NULL) {
         if (sscanf(g->slots, "%4u-%4u%c", &first, &last, &end) != 2 || first > last || last >= MESH_SLOTS) {
-            return cmd_args_fail("--slots wants A-B, with 0 <= A <= B < %d, not '%s'", MESH_SLOTS, g->slots);
+            return cmd_args_fail("--slots must be a range A-B with 0 <= A <= B < %d, not '%s'", MESH_SLOTS, g->slots);
         }
         slots.first = (mesh_slot)first;
         slots.last = (mesh_slot)last;
@@ -99,26 +99,26 @@ static int move_slots(cmd_cluster *c, const given *g)
     return cmd_cluster_move(c, (uint32_t)shard, slots);
 }
 
-/* Add a new node to the config. No running node is asked. */
+/* Adds a node to the config file without contacting any running node. */
 static int extend(const given *g, mesh_role role)
 {
     mesh_node_conf node = { .role = role };
     const char *name = g->words[1];
-    const char *endpoint = role == MESH_EDGE ? "" : g->endpoint; /* an edge's port is a setting */
+    const char *endpoint = role == MESH_EDGE ? "" : g->endpoint; /* An edge has no endpoint; it listens on edge.port. */
     int64_t shard;
     if (!cmd_args_int("shard", g->shard, 0, 0, MESH_NODES_MAX - 1, &shard)) {
         return CMD_EXIT_USAGE;
     }
     if (endpoint == NULL || (role == MESH_STORE && g->shard == NULL)) {
-        return cmd_args_fail("%s: a new node wants %s", name,
+        return cmd_args_fail("%s: a new node requires %s", name,
                              role == MESH_STORE ? "--shard N and --endpoint tcp://HOST:PORT"
                                                 : "--endpoint tcp://HOST:PORT");
     }
     if (strlen(name) > MESH_NODE_NAME_MAX || name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-")] != '\0') {
-        return cmd_args_fail("'%s' is no name: 1 to %d of [a-z0-9-]", name, MESH_NODE_NAME_MAX);
+        return cmd_args_fail("invalid node name '%s': use 1 to %d characters from a-z 0-9 -", name, MESH_NODE_NAME_MAX);
     }
     if (strlen(endpoint) >= sizeof node.endpoint || (role != MESH_EDGE && strncmp(endpoint, "tcp://", 6) != 0)) {
-        return cmd_args_fail("'%s' is no endpoint: tcp://HOST:PORT", endpoint);
+        return cmd_args_fail("invalid endpoint '%s': expected tcp://HOST:PORT", endpoint);
     }
     snprintf(node.name, sizeof node.name, "%s", name);
     snprintf(node.endpoint, sizeof node.endpoint, "%s", endpoint);
@@ -130,8 +130,8 @@ static int extend(const given *g, mesh_role role)
 
 static const struct {
     const char *name;
-    int min, max;                               /* words after it */
-    int (*run)(cmd_cluster *c, const given *g); /* NULL: only changes the config */
+    int min, max;                               /* number of positional arguments */
+    int (*run)(cmd_cluster *c, const given *g); /* NULL if the subcommand only edits the config */
 } commands[] = {
     { "status", 0, 0, status },
     { "drain", 1, 1, drain },
@@ -146,14 +146,16 @@ static const struct {
 };
 #define COMMANDS (sizeof commands / sizeof *commands)
 
-/* Can this command do anything for that cluster? False: one line was printed. */
+/* Checks that subcommand i applies to the cluster; only `status` works with `parley serve`. Returns false after
+ * printing an error. */
 static bool fits(size_t i, const char *dir)
 {
     mesh_conf *conf = cmd_data_conf_of(dir);
     bool fits = conf != NULL && (commands[i].run == status || !mesh_conf_one_process(conf));
     if (conf != NULL && !fits) {
-        cmd_args_fail("%s is run by `parley serve`, one process: `parley cluster %s` is for clusters of several", dir,
-                      commands[i].name);
+        cmd_args_fail(
+            "%s belongs to a single-process `parley serve`; `parley cluster %s` requires a multi-process cluster", dir,
+            commands[i].name);
     }
     mesh_conf_destroy(&conf);
     return fits;
@@ -184,31 +186,33 @@ int cmd_cluster_run(int argc, char **argv)
 {
     given g = { .dir = "data" };
     const cmd_option options[] = {
-        { "data", "DIR", "the cluster's directory (data)", &g.dir },
-        { "json", NULL, "status: as one JSON object", &g.json },
-        { "shard", "N", "add-store: the shard of a store that the config does not have yet", &g.shard },
-        { "endpoint", "TCP", "add-store, add-router, add-push: where a new node listens, tcp://HOST:PORT",
-          &g.endpoint },
-        { "to", "SHARD", "move-slots: where they go", &g.to },
-        { "count", "N", "move-slots: so many, from the fullest shards", &g.count },
-        { "slots", "A-B", "move-slots: these", &g.slots },
+        { "data", "DIR", "cluster data directory (default: data)", &g.dir },
+        { "json", NULL, "status: print the result as one JSON object", &g.json },
+        { "shard", "N", "add-store: shard of a store that is not yet in the config", &g.shard },
+        { "endpoint", "TCP",
+          "add-store, add-router, add-push: address on which the new node listens, as tcp://HOST:PORT", &g.endpoint },
+        { "to", "SHARD", "move-slots: destination shard", &g.to },
+        { "count", "N", "move-slots: move N slots, taken from the shards that have the most", &g.count },
+        { "slots", "A-B", "move-slots: move the slots in this range", &g.slots },
         { "exec", "CMD",
-          "roll: starts a drained node, whose name replaces {node}. Without --exec systemd or the like has to",
+          "roll: command that restarts a drained node, with {node} for its name (default: rely on systemd or similar)",
           &g.exec },
-        { "wait", "S", "roll: how long the cluster may take to be green again after each node (120)", &g.wait },
+        { "wait", "S", "roll: seconds to wait for the cluster to become healthy after each node (default: 120)",
+          &g.wait },
         { NULL, NULL, NULL, NULL },
     };
     const cmd_args args = {
         "parley cluster status | drain NODE | transfer-leader SHARD [NODE] | remove-store NODE | add-store NODE | "
         "add-router NODE | add-edge NODE | add-push NODE | move-slots | roll [options]",
-        "status: every node, every shard, and what is not as the config says (then exit status 1)\n"
-        "drain: the node hands over its work and ends, as at SIGTERM\n"
-        "transfer-leader: another store leads the shard: NODE, or the one that has most of the log\n"
-        "remove-store: takes the store out of its shard's group, until add-store brings it back\n"
-        "add-store: brings the store back into its group; with --shard and --endpoint: adds a new store to the config\n"
+        "Inspects and administers a running cluster.\nstatus: show all nodes, shards and problems; exits with status 1 "
+        "if there is a problem\n"
+        "drain: make a node hand over its work and exit, as on SIGTERM\n"
+        "transfer-leader: move a shard's leadership to NODE, or to the follower with the longest log\n"
+        "remove-store: remove a store from its shard's Raft group until add-store adds it back\n"
+        "add-store: add a removed store back to its group; with --shard and --endpoint, add a new store to the config\n"
         "add-router, add-edge, add-push: add a new node to the config\n"
-        "move-slots: moves users and chats to another shard, slot by slot, while the cluster serves\n"
-        "roll: restarts every node in turn, the next one when the whole cluster is green again",
+        "move-slots: move users and chats to another shard, one slot at a time, without downtime\n"
+        "roll: restart all nodes one at a time, waiting for the cluster to become healthy after each",
         options,
         g.words,
         1,

@@ -1,8 +1,9 @@
-/* `parley console`, called from command/main.c: a page on this machine that shows how the cluster does, and looks after
- * one user. The page (console.html) asks for all it shows; what it gets comes over node links, with the operator's key.
+/* `parley console`: serves a local web dashboard that shows the cluster's health and a user's sessions and
+ * notifications. The dashboard (console.html) polls this server, which fetches the data over node links with the
+ * operator key.
  *
- * libmicrohttpd has no thread of its own here: requests are answered in the loop below, one at a time, because the
- * links belong to one thread. */
+ * libmicrohttpd runs without its own thread. Requests are handled one at a time in the main loop, because the links
+ * must be used from a single thread. */
 #include <arpa/inet.h>
 #include <microhttpd.h>
 #include <netinet/in.h>
@@ -21,11 +22,11 @@
 #include "mesh/id.h"
 #include "mesh/loop.h"
 
-#define WAIT_MS 50 /* for a request, before the links have their turn */
+#define WAIT_MS 50 /* how long to wait for an HTTP request before servicing the links */
 #define CONNECTIONS 16
 #define KEY_BYTES 16
 
-/* command/operator/console.html, with a NUL behind it */
+/* Contents of command/operator/console.html, NUL-terminated. */
 extern const char cmd_console_page[];
 __asm__(".section .rodata\n"
         ".global cmd_console_page\n"
@@ -36,11 +37,11 @@ __asm__(".section .rodata\n"
 
 typedef struct console {
     cmd_operator *op;
-    const char *const *texts;    /* each node's metrics, as of the last look; borrowed from op */
-    char key[2 * KEY_BYTES + 1]; /* in the address that is printed: other accounts of this machine do not have it */
+    const char *const *texts;    /* metrics of each node from the last poll; borrowed from op */
+    char key[2 * KEY_BYTES + 1]; /* secret in the printed URL; keeps out other users on this host */
 } console;
 
-/* ---- what the page asks for ---- */
+/* ---- dashboard endpoints ---- */
 
 static void put_cluster(console *c, mesh_buf *out)
 {
@@ -50,7 +51,7 @@ static void put_cluster(console *c, mesh_buf *out)
     cmd_view_destroy(&view);
 }
 
-/* As of the last look: the page asks for the cluster first. */
+/* Appends the metrics from the last poll. They are current because the dashboard requests /cluster first. */
 static void put_metrics(console *c, mesh_buf *out)
 {
     size_t n = 0, nodes = mesh_conf_nodes(cmd_operator_conf(c->op));
@@ -73,8 +74,8 @@ static void put_push(console *c, const char *user, mesh_buf *out)
     char *text = NULL;
     size_t size = 0;
     FILE *to = open_memstream(&text, &size);
-    c->texts = NULL; /* it looks, too */
-    const char *problem = to != NULL ? cmd_push_why(c->op, user, to) : "no memory";
+    c->texts = NULL; /* cmd_push_why polls again, which invalidates texts. */
+    const char *problem = to != NULL ? cmd_push_why(c->op, user, to) : "out of memory";
     if (to != NULL) {
         fclose(to);
         mesh_buf_put(out, text, size);
@@ -83,7 +84,7 @@ static void put_push(console *c, const char *user, mesh_buf *out)
     mesh_buf_puts(out, problem != NULL ? problem : "");
 }
 
-/* "bob" is a user of the default tenant. */
+/* Parses the `user` query parameter. An ID without a tenant, such as "bob", belongs to the default tenant. */
 static bool find_user(struct MHD_Connection *connection, mesh_qid *user)
 {
     const char *id = MHD_lookup_connection_value(connection, MHD_GET_ARGUMENT_KIND, "user");
@@ -94,13 +95,13 @@ static bool find_user(struct MHD_Connection *connection, mesh_qid *user)
     return id != NULL && mesh_qid_make("default", id, user) == MESH_OK;
 }
 
-/* Returns the status. */
+/* Handles a request for data and returns the HTTP status code. */
 static unsigned answer(console *c, struct MHD_Connection *connection, const char *path, mesh_buf *out)
 {
     mesh_qid user;
     const char *key = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "X-Console-Key");
     if (key == NULL || strlen(key) != strlen(c->key) || sodium_memcmp(key, c->key, strlen(c->key)) != 0) {
-        mesh_buf_puts(out, "open the address that `parley console` has printed\n");
+        mesh_buf_puts(out, "open the URL that `parley console` printed\n");
         return 403;
     }
     if (strcmp(path, "/cluster") == 0) {
@@ -110,7 +111,7 @@ static unsigned answer(console *c, struct MHD_Connection *connection, const char
     } else if (strcmp(path, "/sessions") != 0 && strcmp(path, "/push") != 0) {
         return 404;
     } else if (!find_user(connection, &user)) {
-        mesh_buf_puts(out, "that is no id of a user\n");
+        mesh_buf_puts(out, "invalid user ID\n");
         return 400;
     } else if (strcmp(path, "/sessions") == 0) {
         cmd_sessions(c->op, user.s, out);
@@ -167,7 +168,7 @@ static int serve(console *c, uint16_t port)
         MHD_start_daemon(MHD_NO_FLAG, port, NULL, NULL, on_request, c, MHD_OPTION_SOCK_ADDR, (struct sockaddr *)&here,
                          MHD_OPTION_CONNECTION_LIMIT, (unsigned)CONNECTIONS, MHD_OPTION_END);
     if (daemon == NULL) {
-        cmd_args_fail("port %u cannot be opened: take another one with --port", port);
+        cmd_args_fail("cannot listen on port %u: choose another with --port", port);
         return 1;
     }
     const union MHD_DaemonInfo *info = MHD_get_daemon_info(daemon, MHD_DAEMON_INFO_BIND_PORT);
@@ -185,13 +186,13 @@ int cmd_console_run(int argc, char **argv)
 {
     const char *dir = "data", *port = "0";
     const cmd_option options[] = {
-        { "data", "DIR", "the cluster's directory (data)", &dir },
-        { "port", "PORT", "of 127.0.0.1 (any free one)", &port },
+        { "data", "DIR", "cluster data directory (default: data)", &dir },
+        { "port", "PORT", "port to listen on at 127.0.0.1 (default: any free port)", &port },
         { 0 },
     };
     const cmd_args args = { .usage = "parley console [options]",
-                            .about = "A page on this machine that shows nodes, shards, rates and backlogs as they are, "
-                                     "and a user's sessions and notifications.",
+                            .about = "Serves a local web dashboard with live views of nodes, shards, rates and "
+                                     "backlogs, and a lookup of a user's sessions and push notifications.",
                             .options = options };
     int status;
     int64_t number;

@@ -1,5 +1,4 @@
-/* `parley hooks`, called from command/main.c: asks the leader of each shard how the hooks are doing, and prints one
- * line for each hook. */
+/* `parley hooks`: queries each shard's leader for webhook delivery status and prints one line per webhook. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -14,27 +13,28 @@
 #include "mesh/num.h"
 #include "mesh/wire.h"
 
-#define ANSWER_MS 3000 /* a leader that says nothing for so long is given up */
+#define ANSWER_MS 3000 /* timeout for the leader's response */
 #define WHY_MAX 100
 
-typedef struct hook_line { /* of all shards together, or of all edges */
+typedef struct hook_line { /* status of one webhook, aggregated over all shards or all edges */
     uint64_t ok_ms, chats, failing_ms, next_ms, error_ms, answer_ms;
-    uint64_t refused, refused_ms; /* chats whose events it does not take, and since when the first one waits */
+    /* number of chats whose events the backend rejects, and since when the oldest has been waiting */
+    uint64_t refused, refused_ms;
     bool known, more;
     char error[WHY_MAX + 1], refused_chat[MESH_QID_MAX + 1];
 } hook_line;
 
 typedef struct asking {
     const mesh_conf *conf;
-    const char *retry;               /* this hook shall wait no longer; "": none */
-    hook_line lines[MESH_HOOKS_MAX]; /* by place in the config */
+    const char *retry;               /* name of the webhook to retry immediately; "" for none */
+    hook_line lines[MESH_HOOKS_MAX]; /* in config order */
     mesh_peer leader;
-    uint64_t corr; /* of the open question; 0: none */
+    uint64_t corr; /* correlation ID of the pending request; 0 if none */
     mesh_ms until, wall;
     bool over, failed;
 } asking;
 
-/* Times of which the earlier counts; 0: there is none. */
+/* Returns true if `ms` is set and earlier than `than`. A time of 0 means unset. */
 static bool is_earlier(uint64_t ms, uint64_t than)
 {
     return ms != 0 && (than == 0 || ms < than);
@@ -102,7 +102,7 @@ static bool turn(void *arg, mesh_time now, mesh_out *out)
     return !a->over && !a->failed;
 }
 
-/* ---- printing ---- */
+/* ---- output ---- */
 
 static const char *print_time(uint64_t ms, char text[32])
 {
@@ -127,7 +127,7 @@ static const char *print_span(int64_t ms, char text[32])
     return text;
 }
 
-/* The columns before the state. */
+/* Prints all columns before STATE. */
 static void print_columns(const char *name, const hook_line *line, const char *owed)
 {
     char ok[32], answer[32] = "-";
@@ -148,7 +148,8 @@ static void print_error(const asking *a, const hook_line *line)
     putchar('\n');
 }
 
-/* How the hook before a message is doing at one edge. True: the edge does not wait for it any more. */
+/* Adds one edge's metrics for the moderation webhook to line. Returns true if the edge considers the webhook failing
+ * and no longer waits for it. */
 static bool add_edge(hook_line *line, const char *text)
 {
     const char *errors = text;
@@ -167,7 +168,7 @@ static bool add_edge(hook_line *line, const char *text)
     return fails;
 }
 
-/* The one that is asked before a message: edges call it, and their metrics say how it goes. */
+/* Prints the line of the moderation webhook. Edges call this webhook, so its status comes from their metrics. */
 static void print_before(const asking *a, const mesh_hook_conf *hook, const char *const *texts)
 {
     hook_line line = { .known = true };
@@ -180,12 +181,12 @@ static void print_before(const asking *a, const mesh_hook_conf *hook, const char
         }
     }
     print_columns(hook->name, &line, "-");
-    fputs("asked before messages; ", stdout);
+    fputs("moderation webhook; ", stdout);
     if (failing > 0) {
-        printf("fails for %s: %u of %u edges %s", print_span(a->wall - (int64_t)line.failing_ms, span), failing, edges,
-               hook->before_default == MESH_BEFORE_ALLOW ? "let messages through" : "refuse messages");
+        printf("failing for %s: %u of %u edges %s", print_span(a->wall - (int64_t)line.failing_ms, span), failing,
+               edges, hook->before_default == MESH_BEFORE_ALLOW ? "allow messages" : "reject messages");
     } else {
-        fputs(edges == 0 ? "no edge says how it goes" : line.ok_ms == 0 ? "no answer yet" : "ok", stdout);
+        fputs(edges == 0 ? "no edge is reporting" : line.ok_ms == 0 ? "no response yet" : "ok", stdout);
     }
     print_error(a, &line);
 }
@@ -197,16 +198,16 @@ static void print_line(const asking *a, size_t i)
     (void)snprintf(owed, sizeof owed, "%" PRIu64 "%s", line->chats, line->more ? "+" : "");
     print_columns(mesh_conf_hook(a->conf, i)->name, line, owed);
     if (!line->known) {
-        puts("not begun: its stores have not got this config yet");
+        puts("not started: the stores have not loaded this config yet");
         return;
     }
     if (line->failing_ms != 0) {
-        printf("fails for %s", print_span(a->wall - (int64_t)line->failing_ms, span));
+        printf("failing for %s", print_span(a->wall - (int64_t)line->failing_ms, span));
         if ((int64_t)line->next_ms > a->wall) {
-            printf(", next try in %s", print_span((int64_t)line->next_ms - a->wall, span));
+            printf(", next retry in %s", print_span((int64_t)line->next_ms - a->wall, span));
         }
     } else if (line->refused > 0) {
-        printf("refuses %s for %s", line->refused_chat, print_span(a->wall - (int64_t)line->refused_ms, span));
+        printf("rejecting %s for %s", line->refused_chat, print_span(a->wall - (int64_t)line->refused_ms, span));
         if (line->refused > 1) {
             printf(", and %" PRIu64 " more", line->refused - 1);
         }
@@ -228,7 +229,7 @@ static int ask_all(cmd_operator *op, const cmd_view *view, const char *const *te
             cmd_operator_run(op, &task);
         }
         if (a.leader == MESH_NO_PEER || a.failed) {
-            cmd_args_fail("shard %u did not answer: try again", shard);
+            cmd_args_fail("shard %u did not respond; try again", shard);
             return 1;
         }
     }
@@ -244,7 +245,7 @@ static int ask_all(cmd_operator *op, const cmd_view *view, const char *const *te
     return 0;
 }
 
-/* Is there such a hook that waits? The one that is asked before messages never does. */
+/* Returns true if name is empty or names an event webhook. The moderation webhook has no backlog to retry. */
 static bool may_retry(const mesh_conf *conf, const char *name)
 {
     size_t i = 0;
@@ -258,14 +259,15 @@ static bool may_retry(const mesh_conf *conf, const char *name)
 int cmd_hooks_run(int argc, char **argv)
 {
     const char *dir = "data", *retry = "";
-    const cmd_option options[] = { { "data", "DIR", "the cluster's directory (data)", &dir },
-                                   { "retry", "NAME", "send what this hook has not taken again now", &retry },
+    const cmd_option options[] = { { "data", "DIR", "cluster data directory (default: data)", &dir },
+                                   { "retry", "NAME", "retry the pending events of this webhook immediately", &retry },
                                    { 0 } };
-    const cmd_args args = { .usage = "parley hooks [options]",
-                            .about = "Show each hook of the config: when the app's backend last took something, how "
-                                     "many chats have events that it has not got yet, how long its answers take, and "
-                                     "what is wrong since when.",
-                            .options = options };
+    const cmd_args args = {
+        .usage = "parley hooks [options]",
+        .about = "Shows the status of each configured webhook: the last successful delivery, the number of chats with "
+                 "pending events, the response time, and any current failure with its duration.",
+        .options = options
+    };
     int status;
     if (cmd_args_parse(&args, argc, argv, &status) < 0) {
         return status;
@@ -276,10 +278,10 @@ int cmd_hooks_run(int argc, char **argv)
         return 1;
     }
     if (mesh_conf_webhooks(cmd_operator_conf(op)) == 0) {
-        puts("the config has no hooks");
+        puts("no webhooks are configured");
         status = 0;
     } else if (!may_retry(cmd_operator_conf(op), retry)) {
-        cmd_args_fail("--retry: the config has no hook %s that is told of events", retry);
+        cmd_args_fail("--retry: the config has no event webhook named %s", retry);
         status = 1;
     } else {
         const char *const *texts = cmd_operator_look(op);

@@ -1,5 +1,5 @@
-/* `parley push why` and `parley push test`, called from command/main.c: ask the leader of a user's shard what became of
- * the user's notifications, or have it send one. */
+/* `parley push why` fetches the delivery results of a user's push notifications from the leader of the user's shard.
+ * `parley push test` makes that leader send a test notification. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -16,25 +16,25 @@
 #include "mesh/loop.h"
 #include "mesh/wire.h"
 
-#define ANSWER_MS 3000 /* a leader that says nothing for so long is given up */
-#define AGAIN_MS 500   /* until the next look at what became of a test */
-#define TEST_MS 20000  /* a test that has no fate by then is given up */
+#define ANSWER_MS 3000 /* timeout for the leader's response */
+#define AGAIN_MS 500   /* poll interval for the results of a test notification */
+#define TEST_MS 20000  /* timeout for the results of a test notification */
 
 typedef struct question {
-    FILE *to; /* what is said is printed there */
+    FILE *to; /* output stream */
     mesh_peer leader;
     Mesh__PushAsk ask;
-    uint64_t corr; /* of the open question; 0: none */
-    mesh_ms until; /* no answer by then; or the next question */
+    uint64_t corr; /* correlation ID of the pending request; 0 if none */
+    mesh_ms until; /* response deadline, or the time of the next poll */
     bool over;
-    uint32_t fault; /* of the answer; 0: none */
-    bool tests;     /* and the lines up to since_ms are not about the test */
+    uint32_t fault; /* error code of the response; 0 if none */
+    bool tests;     /* running `push test`; log lines up to since_ms predate the test */
     uint64_t since_ms;
-    mesh_ms test_ends;   /* 0: it was not sent yet */
-    const char *problem; /* NULL: it worked */
+    mesh_ms test_ends;   /* deadline for the test's results; 0 until the test is sent */
+    const char *problem; /* error message; NULL on success */
 } question;
 
-/* ---- printing ---- */
+/* ---- output ---- */
 
 static const char *time_text(uint64_t ms, char text[32])
 {
@@ -63,10 +63,10 @@ static void print_devices(FILE *to, const Mesh__PushTold *told)
         fprintf(to, "%-12s %s%s%s%s, registered %s", device->device, cmd_push_platform(device->target->platform),
                 device->target->app[0] != '\0' ? " " : "", device->target->app,
                 device->target->sandbox ? " sandbox" : "", time_text(device->registered_ms, at));
-        fprintf(to, device->rang_ms > 0 ? ", rang %s" : ", never rang%s",
+        fprintf(to, device->rang_ms > 0 ? ", last notified %s" : ", never notified%s",
                 device->rang_ms > 0 ? time_text(device->rang_ms, at) : "");
         if (device->refusals > 0) {
-            fprintf(to, ", refused %u times since %s", device->refusals, time_text(device->refused_since_ms, at));
+            fprintf(to, ", rejected %u times since %s", device->refusals, time_text(device->refused_since_ms, at));
         }
         fputc('\n', to);
     }
@@ -80,7 +80,7 @@ static void print_told(FILE *to, const Mesh__PushTold *told, bool devices)
         fprintf(to, told->until_ms > 0 ? " until %s\n" : "%s\n",
                 told->until_ms > 0 ? time_text(told->until_ms, until) : "");
     } else if (told->n_lines == 0) {
-        fputs("nothing was sent to this user in the last 7 days\n", to);
+        fputs("no notifications were sent to this user in the last 7 days\n", to);
     }
     for (size_t i = 0; i < told->n_lines; i++) {
         print_line(to, told->lines[i]);
@@ -90,9 +90,9 @@ static void print_told(FILE *to, const Mesh__PushTold *told, bool devices)
     }
 }
 
-/* ---- a test: say what becomes of it ---- */
+/* ---- test notification ---- */
 
-/* Returns whether every device has its fate. */
+/* Prints the test's results and returns true once there is a result for every device. */
 static bool print_fates(const question *q, const Mesh__PushTold *told)
 {
     size_t n = 0;
@@ -124,7 +124,7 @@ static void on_test(question *q, const Mesh__PushTold *told, mesh_time now)
     q->until = now.mono + AGAIN_MS;
 }
 
-/* ---- the exchange ---- */
+/* ---- request and response ---- */
 
 static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_time now, mesh_out *out)
 {
@@ -136,8 +136,7 @@ static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_tim
     q->corr = 0;
     if (msg->body_case != MESH__MSG__BODY_PUSH_TOLD) {
         q->fault = msg->body_case == MESH__MSG__BODY_FAULT ? msg->fault->code : 0;
-        q->problem =
-            q->fault == FAULT_NOT_FOUND ? "there is no such user" : "the user's store did not answer: try again";
+        q->problem = q->fault == FAULT_NOT_FOUND ? "user not found" : "the user's store did not respond; try again";
         q->over = true;
     } else if (q->tests) {
         on_test(q, msg->push_told, now);
@@ -154,11 +153,11 @@ static bool turn(void *arg, mesh_time now, mesh_out *out)
         return false;
     }
     if (q->corr != 0 && now.mono >= q->until) {
-        q->problem = "the user's store did not answer: try again";
+        q->problem = "the user's store did not respond; try again";
         return false;
     }
     if (q->test_ends != 0 && now.mono >= q->test_ends) {
-        q->problem = "no push node has said what became of it";
+        q->problem = "timed out waiting for a push node to report the result";
         return false;
     }
     if (q->corr == 0 && now.mono >= q->until) {
@@ -180,7 +179,7 @@ static void ask(cmd_operator *op, question *q)
         const cmd_operator_task task = { on_message, turn, q };
         cmd_operator_run(op, &task);
     } else {
-        q->problem = "the user's shard has no leader now: try again";
+        q->problem = "the user's shard has no leader; try again";
     }
     cmd_view_destroy(&view);
 }
@@ -209,9 +208,10 @@ static int open_and_ask(const char *dir, question *q)
     return q->problem != NULL ? 1 : 0;
 }
 
-/* ---- the commands ---- */
+/* ---- commands ---- */
 
-/* "bob" is a user of the default tenant. False: a line was printed. */
+/* Parses ID or TENANT/ID. An ID without a tenant belongs to the default tenant. Returns false after printing an
+ * error. */
 static bool qualify(const char *what, const char *id, mesh_qid *out)
 {
     if (id != NULL && strchr(id, '/') == NULL && mesh_qid_make("default", id, out) == MESH_OK) {
@@ -221,7 +221,7 @@ static bool qualify(const char *what, const char *id, mesh_qid *out)
         snprintf(out->s, sizeof out->s, "%s", id);
         return true;
     }
-    cmd_args_fail("--%s wants an ID, or TENANT/ID", what);
+    cmd_args_fail("--%s requires a valid ID or TENANT/ID", what);
     return false;
 }
 
@@ -229,16 +229,15 @@ static int why(int argc, char **argv)
 {
     const char *dir = "data", *user = NULL, *chat = NULL, *seq = NULL;
     const cmd_option options[] = {
-        { "data", "DIR", "the cluster's directory (data)", &dir },
-        { "user", "USER", "whose notifications", &user },
-        { "chat", "CHAT", "with --seq: only those about this message", &chat },
-        { "seq", "N", "its number in the chat", &seq },
+        { "data", "DIR", "cluster data directory (default: data)", &dir },
+        { "user", "USER", "user whose notifications to show, as ID or TENANT/ID (required)", &user },
+        { "chat", "CHAT", "show only notifications for one message in this chat; requires --seq", &chat },
+        { "seq", "N", "sequence number of the message in the chat; requires --chat", &seq },
         { 0 },
     };
     const cmd_args args = { .usage = "parley push why --user USER [--chat CHAT --seq N]",
-                            .about =
-                                "What became of the user's notifications in the last 7 days, or of the one about a "
-                                "message, also when there was none.",
+                            .about = "Shows the delivery results of a user's push notifications from the last 7 days. "
+                                     "For a single message, also explains why no notification was sent.",
                             .options = options };
     int status;
     int64_t number = 0;
@@ -248,7 +247,7 @@ static int why(int argc, char **argv)
         return status;
     }
     if ((chat == NULL) != (seq == NULL)) {
-        return cmd_args_fail("--chat and --seq belong together");
+        return cmd_args_fail("--chat and --seq must be used together");
     }
     if (!qualify("user", user, &of) || (chat != NULL && !qualify("chat", chat, &in)) ||
         (seq != NULL && !cmd_args_number("--seq", seq, 1, INT64_MAX, &number))) {
@@ -264,13 +263,15 @@ static int test(int argc, char **argv)
 {
     const char *dir = "data", *user = NULL;
     const cmd_option options[] = {
-        { "data", "DIR", "the cluster's directory (data)", &dir },
-        { "user", "USER", "whose devices", &user },
+        { "data", "DIR", "cluster data directory (default: data)", &dir },
+        { "user", "USER", "user whose devices to notify, as ID or TENANT/ID (required)", &user },
         { 0 },
     };
-    const cmd_args args = { .usage = "parley push test --user USER",
-                            .about = "Rings all devices of the user now, and says what became of it.",
-                            .options = options };
+    const cmd_args args = {
+        .usage = "parley push test --user USER",
+        .about = "Sends a test notification to all of a user's registered devices and prints the results.",
+        .options = options
+    };
     int status;
     mesh_qid of;
     question q = { .ask = MESH__PUSH_ASK__INIT, .tests = true };

@@ -1,5 +1,5 @@
-/* `parley reports`, called from command/main.c: lists the messages that people have reported, from the leader of each
- * shard, or takes one off the list. */
+/* `parley reports`: lists the messages that users have reported, fetched from each shard's leader, or marks a report as
+ * resolved. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,21 +15,21 @@
 #include "mesh/loop.h"
 #include "mesh/wire.h"
 
-#define ANSWER_MS 3000 /* a leader that says nothing for so long is given up */
+#define ANSWER_MS 3000 /* timeout for the leader's response */
 
 typedef struct asking {
     mesh_peer leader;
     uint32_t shard;
-    const Mesh__ReportDone *take_off; /* NULL: list */
-    mesh_buf after;                   /* the last key that was printed */
-    uint64_t corr;                    /* of the open question; 0: none */
+    const Mesh__ReportDone *take_off; /* report to resolve; NULL to list reports */
+    mesh_buf after;                   /* pagination cursor: the last key printed */
+    uint64_t corr;                    /* correlation ID of the pending request; 0 if none */
     mesh_ms until;
     size_t listed;
     bool over, failed;
     uint32_t fault;
 } asking;
 
-/* ---- printing ---- */
+/* ---- output ---- */
 
 static void print_time(uint64_t ms)
 {
@@ -41,7 +41,7 @@ static void print_time(uint64_t ms)
     fputs(text, stdout);
 }
 
-/* In quotes, with what could steer a terminal written as \xNN. */
+/* Prints text in quotes. Control characters, quotes and backslashes are escaped as \xNN to keep the terminal safe. */
 static void print_text(const uint8_t *text, size_t n)
 {
     putchar('"');
@@ -76,7 +76,7 @@ static void print_item(const Mesh__ReportItem *item)
     }
 }
 
-/* ---- one leader ---- */
+/* ---- querying one shard leader ---- */
 
 static void ask(asking *a, mesh_time now, mesh_out *out)
 {
@@ -128,14 +128,14 @@ static bool turn(void *arg, mesh_time now, mesh_out *out)
     return !a->over && !a->failed;
 }
 
-/* ---- the command ---- */
+/* ---- command ---- */
 
 static int ask_shard(cmd_operator *op, const cmd_view *view, uint32_t shard, const Mesh__ReportDone *take_off,
                      size_t *listed)
 {
     asking a = { .leader = cmd_view_shard(view, shard)->leader, .shard = shard, .take_off = take_off };
     if (a.leader == MESH_NO_PEER) {
-        cmd_args_fail("shard %u has no leader now: try again", shard);
+        cmd_args_fail("shard %u has no leader; try again", shard);
         return 1;
     }
     const cmd_operator_task task = { on_message, turn, &a };
@@ -143,9 +143,9 @@ static int ask_shard(cmd_operator *op, const cmd_view *view, uint32_t shard, con
     mesh_buf_fini(&a.after);
     *listed += a.listed;
     if (a.failed && a.fault == FAULT_NOT_FOUND) {
-        cmd_args_fail("there is no such report");
+        cmd_args_fail("report not found");
     } else if (a.failed) {
-        cmd_args_fail("shard %u did not answer: try again", shard);
+        cmd_args_fail("shard %u did not respond; try again", shard);
     }
     return a.failed ? 1 : 0;
 }
@@ -158,7 +158,7 @@ static int list(cmd_operator *op, const cmd_view *view)
         status |= ask_shard(op, view, shard, NULL, &listed);
     }
     if (status == 0 && listed == 0) {
-        puts("nobody has reported anything");
+        puts("no reports");
     }
     return status;
 }
@@ -171,7 +171,7 @@ static int take_off(cmd_operator *op, const cmd_view *view, const char *chat, in
     done.seq = (uint64_t)seq;
     uint32_t shard = cmd_view_shard_of(view, mesh_id_slot(mesh_conf_hash_key(cmd_operator_conf(op)), chat));
     if (shard == CMD_VIEW_NO_SHARD) {
-        cmd_args_fail("shard 0 has no leader now: try again");
+        cmd_args_fail("shard 0 has no leader; try again");
         return 1;
     }
     return ask_shard(op, view, shard, &done, &listed);
@@ -183,17 +183,17 @@ int cmd_reports_run(int argc, char **argv)
     const char *done = NULL;
     const char *words[2];
     const cmd_option options[] = {
-        { "data", "DIR", "the cluster's directory (data)", &dir },
-        { "done", NULL, "CHAT SEQ, as they are listed: dealt with, take it off the list", &done },
+        { "data", "DIR", "cluster data directory (default: data)", &dir },
+        { "done", NULL, "mark the report for CHAT SEQ (as shown in the list) as resolved and remove it", &done },
         { 0 },
     };
-    const cmd_args args = { .usage = "parley reports [options] [CHAT SEQ]",
-                            .about =
-                                "List the messages that people have reported, as they were then, with who reported "
-                                "them and why.",
-                            .options = options,
-                            .words = words,
-                            .words_max = 2 };
+    const cmd_args args = {
+        .usage = "parley reports [options] [CHAT SEQ]",
+        .about = "Lists reported messages as they were when reported, with each reporting user and their reason.",
+        .options = options,
+        .words = words,
+        .words_max = 2
+    };
     int status;
     int64_t seq = 0;
     int n = cmd_args_parse(&args, argc, argv, &status);
@@ -201,10 +201,10 @@ int cmd_reports_run(int argc, char **argv)
         return status;
     }
     if ((done != NULL) != (n == 2)) {
-        return cmd_args_fail("--done wants CHAT SEQ, and nothing else does");
+        return cmd_args_fail("--done and the arguments CHAT SEQ must be used together");
     }
     if (n == 2 && !mesh_qid_valid(words[0])) {
-        return cmd_args_fail("'%s' is no chat as it is listed: TENANT/ID", words[0]);
+        return cmd_args_fail("invalid chat '%s': expected TENANT/ID, as shown in the list", words[0]);
     }
     if (n == 2 && !cmd_args_number("SEQ", words[1], 1, INT64_MAX, &seq)) {
         return CMD_EXIT_USAGE;

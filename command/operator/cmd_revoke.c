@@ -1,5 +1,5 @@
-/* `parley revoke`, called from command/main.c: asks the routers to have a user's tokens refused. The one that has the
- * user's sessions does it; the others say that they do not have them. */
+/* `parley revoke`: revokes a user's tokens. The request goes to all routers. The router that owns the user carries it
+ * out, and the others respond with FAULT_NOT_OWNER. */
 #include <stdio.h>
 #include <string.h>
 
@@ -12,17 +12,17 @@
 #include "mesh/utf8.h"
 #include "mesh/wire.h"
 
-#define AGAIN_MS 500 /* no router has the user while the ring changes */
+#define AGAIN_MS 500 /* retry interval; no router owns the user while the ring is changing */
 #define GIVE_UP_MS 10000
 
 typedef struct asking {
     const mesh_conf *conf;
     const Mesh__Revoke *revoke;
-    uint64_t corr; /* of all questions; 0: not asked yet */
+    uint64_t corr; /* correlation ID shared by all attempts; 0 before the first */
     mesh_ms again_at, until;
     bool over;
-    bool never_came; /* nobody has acted as this user yet */
-    uint32_t fault;  /* the last one that is not about who has the user */
+    bool never_came; /* the user is unknown to the server */
+    uint32_t fault;  /* last error other than FAULT_NOT_OWNER */
 } asking;
 
 static void ask(asking *a, mesh_time now, mesh_out *out)
@@ -65,7 +65,7 @@ static bool turn(void *arg, mesh_time now, mesh_out *out)
         a->until = now.mono + GIVE_UP_MS;
         a->again_at = now.mono;
     }
-    if (!a->over && now.mono >= a->again_at) { /* to revoke twice does no harm */
+    if (!a->over && now.mono >= a->again_at) { /* Revocation is idempotent, so retrying is safe. */
         ask(a, now, out);
     }
     return !a->over && now.mono < a->until;
@@ -84,15 +84,16 @@ int cmd_revoke_tokens(const char *dir, const Mesh__Revoke *revoke)
     cmd_operator_close(&op);
     if (a.over && a.fault == FAULT_NONE) {
         if (a.never_came) {
-            fprintf(stderr, "%s has never been here: is that the right user?\n", mesh_qid_bare(revoke->user));
+            fprintf(stderr, "warning: user %s has never connected; check that the ID is correct\n",
+                    mesh_qid_bare(revoke->user));
         }
         return 0;
     }
     if (a.fault == FAULT_INVALID) {
-        cmd_args_fail("this user has too many single revocations: revoke all of the user's tokens");
+        cmd_args_fail("this user has too many individual revocations: revoke all of the user's tokens instead");
     } else {
-        cmd_args_fail("nothing is certain (%s): run it again",
-                      a.fault == FAULT_NONE ? "no router answered" : mesh_fault_get((mesh_fault)a.fault)->name);
+        cmd_args_fail("the revocation was not confirmed (%s); run the command again",
+                      a.fault == FAULT_NONE ? "no router responded" : mesh_fault_get((mesh_fault)a.fault)->name);
     }
     return 1;
 }
@@ -101,17 +102,16 @@ int cmd_revoke_run(int argc, char **argv)
 {
     const char *dir = "data", *user = NULL, *device = "", *jti = "", *tenant = "default";
     const cmd_option options[] = {
-        { "user", "USER", "whose tokens", &user },
-        { "device", "DEVICE", "only for this device of the user", &device },
-        { "token", "JTI", "only the token whose jti this is", &jti },
-        { "tenant", "TENANT", "the user's tenant (default)", &tenant },
-        { "data", "DIR", "the cluster's directory (data)", &dir },
+        { "user", "USER", "user whose tokens to revoke (required)", &user },
+        { "device", "DEVICE", "revoke the user's tokens only for this device", &device },
+        { "token", "JTI", "revoke only the token with this `jti` claim", &jti },
+        { "tenant", "TENANT", "tenant that the user belongs to (default: default)", &tenant },
+        { "data", "DIR", "cluster data directory (default: data)", &dir },
         { 0 },
     };
     const cmd_args args = { .usage = "parley revoke --user USER [--device DEVICE | --token JTI]",
-                            .about =
-                                "The user's tokens that were issued until now let nobody in any more, at any edge. "
-                                "Sessions that have one are closed.",
+                            .about = "Revokes all tokens issued to a user up to now. Every edge rejects them, and "
+                                     "sessions that use them are closed.",
                             .options = options };
     int status;
     mesh_qid id;
@@ -119,17 +119,18 @@ int cmd_revoke_run(int argc, char **argv)
         return status;
     }
     if (!user) {
-        return cmd_args_fail("--user is missing (usage: %s)", args.usage);
+        return cmd_args_fail("--user is required (usage: %s)", args.usage);
     }
     if (mesh_qid_make(tenant, user, &id) != MESH_OK) {
-        return cmd_args_fail("'%s' is no user id, or '%s' no tenant", user, tenant);
+        return cmd_args_fail("invalid user ID '%s' or invalid tenant '%s'", user, tenant);
     }
     if (device[0] != '\0' && (jti[0] != '\0' || !mesh_id_valid(device))) {
-        return cmd_args_fail(jti[0] ? "--device and --token do not go together" : "'%s' is no device id", device);
+        return cmd_args_fail(jti[0] ? "--device and --token cannot be used together" : "invalid device ID '%s'",
+                             device);
     }
     size_t points;
     if (strlen(jti) > MESH_JTI_MAX || !mesh_utf8_valid((const uint8_t *)jti, strlen(jti), &points)) {
-        return cmd_args_fail("--token: up to %d bytes of UTF-8", MESH_JTI_MAX);
+        return cmd_args_fail("--token must be valid UTF-8 of at most %d bytes", MESH_JTI_MAX);
     }
     Mesh__Revoke revoke = MESH__REVOKE__INIT;
     revoke.user = id.s;

@@ -1,8 +1,8 @@
-/* `parley status`, called from command/main.c: one line per node with its main figures, or all metrics.
+/* `parley status`: prints one line per node with its key metrics, or dumps all metrics.
  *
- * Nodes are asked over node links (operator.c), edges by way of a router. Edges that no router reported are asked over
- * HTTP. All edges share one port, so chance decides which one answers: the question is repeated until every edge has
- * answered, or TRIES_PER_EDGE is used up. */
+ * Metrics are fetched over node links (operator.c), through a router in the case of edges. Edges that no router
+ * reported are queried over HTTP. All edges share one port, so a random edge responds. The request is repeated until
+ * every edge has responded, up to TRIES_PER_EDGE times per edge. */
 #include <arpa/inet.h>
 #include <inttypes.h>
 #include <netinet/in.h>
@@ -26,8 +26,8 @@
 
 typedef struct asked {
     const mesh_conf *conf;
-    const char **texts; /* per node of the config: its metrics, NULL: no answer; borrowed */
-    char **http;        /* what was asked over HTTP */
+    const char **texts; /* metrics of each node in the config, borrowed; NULL if it did not respond */
+    char **http;        /* metrics fetched over HTTP; owned */
 } asked;
 
 /* ---- metrics ---- */
@@ -102,7 +102,7 @@ static bool http_metrics(int port, mesh_buf *out)
     const char *to = ok && strncmp((const char *)out->data, "HTTP/1.1 307", 12) == 0
                          ? strstr((const char *)out->data, location)
                          : NULL;
-    if (to != NULL) { /* the edge of another user names the port of its door */
+    if (to != NULL) { /* An edge that runs as another user redirects to its admin port. */
         int door = atoi(to + strlen(location));
         out->size = 0;
         ok = http_get(door, out);
@@ -110,14 +110,14 @@ static bool http_metrics(int port, mesh_buf *out)
     return ok && strncmp((const char *)out->data, "HTTP/1.1 200", 12) == 0;
 }
 
-/* The body of an HTTP answer. An edge closes the connection after it, so the body is not chunked. */
+/* Returns the body of an HTTP response. The edge closes the connection afterwards, so the body is not chunked. */
 static const char *http_body(const mesh_buf *answer)
 {
     const char *end = strstr((const char *)answer->data, "\r\n\r\n");
     return end ? end + 4 : "";
 }
 
-/* The edge; the page may be of several nodes. */
+/* Returns the edge that served these metrics, which may also cover other nodes of the same process. */
 static mesh_peer who_answered(const mesh_conf *conf, const char *text)
 {
     char name[MESH_NODE_NAME_MAX + 1];
@@ -146,7 +146,7 @@ static void ask_edges(asked *a)
     }
 }
 
-/* ---- the command ---- */
+/* ---- command ---- */
 
 static int print_all(const asked *a)
 {
@@ -167,7 +167,7 @@ static int print_all(const asked *a)
     return down ? 1 : 0;
 }
 
-/* One block per node, each Prometheus text of its own. */
+/* Prints a separate block of Prometheus text for each node. */
 static void print_raw(const asked *a)
 {
     for (size_t i = 0; i < mesh_conf_nodes(a->conf); i++) {
@@ -203,16 +203,18 @@ int cmd_status_run(int argc, char **argv)
 {
     const char *dir = "data", *raw = NULL;
     const cmd_option options[] = {
-        { "data", "DIR", "the cluster's directory (data)", &dir },
-        { "metrics", NULL, "print every metric instead, a block of Prometheus text per node", &raw },
+        { "data", "DIR", "cluster data directory (default: data)", &dir },
+        { "metrics", NULL, "print all metrics instead, as one block of Prometheus text per node", &raw },
         { NULL, NULL, NULL, NULL },
     };
-    const cmd_args args = { "parley status [options]",
-                            "One line per node: is it up, and its main figures. Exit status 1 when one is down.",
-                            options,
-                            NULL,
-                            0,
-                            0 };
+    const cmd_args args = {
+        "parley status [options]",
+        "Prints one line per node with its state and key metrics. Exits with status 1 if any node is down.",
+        options,
+        NULL,
+        0,
+        0
+    };
     int code;
     if (cmd_args_parse(&args, argc, argv, &code) < 0) {
         return code;

@@ -1,4 +1,4 @@
-/* `parley user`, called from command/main.c: writes to a file, or deletes, what a person has written. */
+/* `parley user`: exports or erases a user's data, for example for a GDPR request. */
 #include <stdio.h>
 #include <string.h>
 
@@ -9,7 +9,7 @@
 #include "mesh/loop.h"
 #include "mesh/wire.h"
 
-/* Between the revocation and the erasing: what the user had just sent is stored by then. */
+/* Delay between revoking the tokens and erasing, so that messages still in flight are stored first. */
 #define QUIET_MS 2000
 #define LOOK_MS 500
 
@@ -45,14 +45,15 @@ static int erase(cmd_user *u, char *user)
         }
     }
     if (fault == FAULT_NONE && told.done) {
-        puts("erased; backups made before still have it all");
+        puts("user erased; existing backups still contain the data");
         return 0;
     }
-    cmd_args_fail("not done yet: the stores go on by themselves, and the same command shows how far they are");
+    cmd_args_fail(
+        "erasure has not finished; it continues in the background. Run the same command to check its progress");
     return 1;
 }
 
-/* ---- the command ---- */
+/* ---- command ---- */
 
 static int run(const char *what, const char *dir, char *user, const char *to)
 {
@@ -60,7 +61,8 @@ static int run(const char *what, const char *dir, char *user, const char *to)
     Mesh__Revoke all = MESH__REVOKE__INIT;
     bool erases = strcmp(what, "erase") == 0;
     all.user = user;
-    if (erases && cmd_revoke_tokens(dir, &all) != 0) { /* closes the sessions, which the stores cannot */
+    /* Revoking closes the user's sessions, which stores cannot do. */
+    if (erases && cmd_revoke_tokens(dir, &all) != 0) {
         return 1;
     }
     if (!cmd_cluster_open(&u.cluster, dir)) {
@@ -77,19 +79,21 @@ int cmd_user_run(int argc, char **argv)
 {
     const char *dir = "data", *user = NULL, *tenant = "default", *to = NULL, *what = "";
     const cmd_option options[] = {
-        { "user", "USER", "who", &user },
-        { "to", "FILE", "export: a new file", &to },
-        { "tenant", "TENANT", "the user's tenant (default)", &tenant },
-        { "data", "DIR", "the cluster's directory (data)", &dir },
+        { "user", "USER", "user to export or erase (required)", &user },
+        { "to", "FILE", "export: output file, which must not exist yet", &to },
+        { "tenant", "TENANT", "tenant that the user belongs to (default: default)", &tenant },
+        { "data", "DIR", "cluster data directory (default: data)", &dir },
         { 0 },
     };
-    const cmd_args args = { .usage = "parley user export --user USER --to FILE | erase --user USER",
-                            .about = "Write all that a person has written, and their chats, contacts and settings, as "
-                                     "JSON lines. Or delete it for everyone: there is no way back.",
-                            .options = options,
-                            .words = &what,
-                            .words_min = 1,
-                            .words_max = 1 };
+    const cmd_args args = {
+        .usage = "parley user export --user USER --to FILE | erase --user USER",
+        .about = "Exports or erases a user's data.\nexport: write the user's messages, chats, contacts and settings to "
+                 "FILE as JSON lines\nerase: delete this data for all users; this cannot be undone",
+        .options = options,
+        .words = &what,
+        .words_min = 1,
+        .words_max = 1
+    };
     int status;
     mesh_qid id;
     if (cmd_args_parse(&args, argc, argv, &status) < 0) {
@@ -97,14 +101,15 @@ int cmd_user_run(int argc, char **argv)
     }
     bool exports = strcmp(what, "export") == 0;
     if (!exports && strcmp(what, "erase") != 0) {
-        return cmd_args_fail("user %s: it is export or erase", what);
+        return cmd_args_fail("unknown action '%s': use export or erase", what);
     }
     if (user == NULL || exports != (to != NULL)) {
-        return cmd_args_fail("%s (usage: %s)", user == NULL ? "--user is missing" : "export needs --to, erase has none",
+        return cmd_args_fail("%s (usage: %s)",
+                             user == NULL ? "--user is required" : "export requires --to, and erase does not accept it",
                              args.usage);
     }
     if (mesh_qid_make(tenant, user, &id) != MESH_OK) {
-        return cmd_args_fail("'%s' is no user id, or '%s' no tenant", user, tenant);
+        return cmd_args_fail("invalid user ID '%s' or invalid tenant '%s'", user, tenant);
     }
     return run(what, dir, id.s, to);
 }

@@ -1,5 +1,4 @@
-/* Finds samples and labels in the Prometheus text that nodes print. Called by view.c, operator.c, cmd_status.c and
- * cmd_backup.c. */
+/* Minimal parser for the Prometheus text format, used to read samples and labels from node metrics. */
 #include "command/operator/metrics.h"
 
 #include <stdio.h>

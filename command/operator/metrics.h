@@ -1,4 +1,4 @@
-/* command/operator/metrics.h: what the operator's commands read out of Prometheus text. */
+/* Reads samples and labels from Prometheus text, for the operator commands. */
 #ifndef CMD_METRICS_H
 #define CMD_METRICS_H
 
@@ -7,16 +7,18 @@
 #include <stdint.h>
 
 typedef struct cmd_sample {
-    const char *labels; /* between the braces; borrowed from the text */
+    const char *labels; /* the text between the braces; borrowed */
     size_t size;
     uint64_t value;
 } cmd_sample;
 
-/* The next sample of a metric in *text_p, which moves on. False: there is none. Text may be NULL. */
+/* Finds the next sample of a metric and advances *text_p past it. Returns false if there is none. *text_p may be
+ * NULL. */
 bool cmd_metrics_next(const char **text_p, const char *name, cmd_sample *out);
-/* The value of a label, "" when it is not there. Returns out. */
+/* Copies the value of a label to out, or "" if the label is absent. Returns out. */
 const char *cmd_metrics_label(const cmd_sample *sample, const char *label, char *out, size_t size);
-/* Sum of the samples of a metric; label (as it is written, `way="in"`) picks some, NULL: all. */
+/* Returns the sum of a metric's samples. If label is not NULL, counts only the samples that contain it literally, for
+ * example `way="in"`. */
 uint64_t cmd_metrics_sum(const char *text, const char *name, const char *label);
 
 #endif

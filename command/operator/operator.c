@@ -1,9 +1,8 @@
-/* The operator's end of the node links: asks for metrics and gives commands. Called by cluster*.c, cmd_status.c and
- * cmd_backup.c.
+/* Operator client for the node links: polls metrics and sends commands.
  *
- * A look asks every node that is up, and each node that comes up while the look lasts. The operator has no link to
- * edges: every router that is up is asked about every edge, and the first answer counts. The correlation id holds the
- * number of the look or command, so that late answers to an earlier one are dropped. */
+ * A poll queries every connected node, including nodes that connect during the poll. The operator has no links to
+ * edges, so it requests each edge's metrics from every connected router and uses the first response. The correlation ID
+ * includes the round number of the poll or command, so late responses to an earlier round are dropped. */
 #include "command/operator/operator.h"
 
 #include <poll.h>
@@ -22,20 +21,20 @@
 #include "mesh/version.h"
 
 #define POLL_MS 2
-#define REST_MS 400 /* a look waits this long for nodes that are not up, if all others have answered */
+#define REST_MS 400 /* how long a poll waits for unconnected nodes if all others have responded */
 
 struct cmd_operator {
     mesh_conf *conf;
     mesh_link *link;
     mesh_out *out;
     mesh_ms opened, looked;
-    uint64_t round; /* of looks and commands */
+    uint64_t round; /* incremented for each poll and each command */
     bool looking;
-    bool *up;     /* by node */
-    char **texts; /* by node */
+    bool *up;     /* indexed by node */
+    char **texts; /* metrics, indexed by node */
     uint64_t order_corr;
     cmd_answer answer;
-    const cmd_operator_task *task; /* while it runs */
+    const cmd_operator_task *task; /* set while cmd_operator_run is active */
 };
 
 static mesh_role role_of(const cmd_operator *op, size_t i)
@@ -53,7 +52,7 @@ static uint64_t corr_of(const cmd_operator *op, size_t node)
     return op->round << 16 | (node + 1);
 }
 
-/* ---- asking ---- */
+/* ---- polling metrics ---- */
 
 static void ask_edge(cmd_operator *op, mesh_peer router, size_t edge)
 {
@@ -171,7 +170,7 @@ static bool all_told(cmd_operator *op)
     return all || (all_up_told && mesh_clock_now().mono - op->looked >= REST_MS);
 }
 
-/* Right after opening, links need a moment to come up. */
+/* Waits for the links to connect, which takes a moment after opening. */
 static void wait_for_links(cmd_operator *op)
 {
     mesh_ms end = op->opened + CMD_OPERATOR_UP_MS;
@@ -216,7 +215,7 @@ static void say_and_wait(cmd_operator *op, mesh_peer to, Mesh__Msg *msg)
     drive(op, mesh_clock_now().mono + CMD_OPERATOR_ORDER_MS, answered);
     op->order_corr = 0;
     if (!op->answer.answered) {
-        snprintf(op->answer.detail, sizeof op->answer.detail, "no answer");
+        snprintf(op->answer.detail, sizeof op->answer.detail, "no response");
     }
 }
 
@@ -227,7 +226,7 @@ cmd_answer cmd_operator_command(cmd_operator *op, mesh_peer to, Mesh__OperateOp 
     operate.op = command;
     operate.node = (char *)(uintptr_t)node;
     MESH_MSG(msg, OPERATE, operate, &operate);
-    op->answer = (cmd_answer){ .detail = "it cannot be reached" };
+    op->answer = (cmd_answer){ .detail = "the node is unreachable" };
     wait_for_links(op);
     for (size_t i = 0; i < mesh_conf_nodes(op->conf) && !op->answer.done; i++) {
         bool takes = edge ? role_of(op, i) == MESH_ROUTER : i == to;
@@ -253,7 +252,7 @@ void cmd_operator_sleep(cmd_operator *op, mesh_ms ms)
     drive(op, mesh_clock_now().mono + ms, NULL);
 }
 
-/* ---- something else ---- */
+/* ---- custom tasks ---- */
 
 static bool task_over(cmd_operator *op)
 {
@@ -267,9 +266,9 @@ void cmd_operator_run(cmd_operator *op, const cmd_operator_task *task)
     op->task = NULL;
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
-/* local: to `parley serve`, without keys. */
+/* `local` selects the Unix sockets of `parley serve`, which need no keys. */
 static bool open_links(cmd_operator *op, const char *dir, bool local)
 {
     static const mesh_link_handler handler = { on_message, on_up, on_down, NULL };
@@ -285,7 +284,7 @@ static bool open_links(cmd_operator *op, const char *dir, bool local)
         err = MESH_IO;
     }
     if (err != MESH_OK) {
-        cmd_args_fail("the links cannot be set up with the keys in %s: %s", keys, mesh_err_name(err));
+        cmd_args_fail("cannot set up node links with the keys in %s: %s", keys, mesh_err_name(err));
     }
     free(keys);
     return err == MESH_OK;
@@ -321,15 +320,15 @@ cmd_operator *cmd_operator_open(const char *dir)
     return op;
 }
 
-/* A node that speaks another version of the links looks as if it were down, so the user is told. */
+/* Reports nodes with an incompatible link protocol version, which would otherwise just appear to be down. */
 static void tell_refusals(const cmd_operator *op)
 {
     mesh_buf text = { 0 };
     mesh_link_print_stats(op->link, "operator", &text);
     mesh_buf_put(&text, "", 1);
     if (cmd_metrics_sum((const char *)text.data, "parley_link_refused_total", "reason=\"version\"") > 0) {
-        cmd_args_fail("nodes were heard that speak other versions of node links than parley " MESH_VERSION
-                      ": use the parley that they run (their logs say which)");
+        cmd_args_fail("some nodes use a link protocol version that is incompatible with parley " MESH_VERSION
+                      ": use the parley version that they run, which is shown in their logs");
     }
     mesh_buf_fini(&text);
 }

@@ -1,4 +1,4 @@
-/* command/operator/push_why.h: what became of a user's notifications, for `parley push why` and the console. */
+/* Delivery results of a user's push notifications, for `parley push why` and the console. */
 #ifndef CMD_PUSH_WHY_H
 #define CMD_PUSH_WHY_H
 
@@ -6,7 +6,7 @@
 
 #include "command/operator/operator.h"
 
-/* Print it for people. user: a qualified id. Returns why there is no answer, NULL: there was one. */
+/* Prints the results as human-readable text. user is a qualified ID. Returns NULL on success, or an error message. */
 const char *cmd_push_why(cmd_operator *op, const char *user, FILE *to);
 
 #endif

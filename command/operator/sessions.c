@@ -1,4 +1,5 @@
-/* Asks all routers for a user's sessions, for the console: after a change of the ring more than one may have some. */
+/* Lists a user's sessions for the console. Queries all routers, because several may hold sessions after a ring
+ * change. */
 #include "command/operator/sessions.h"
 
 #include "mesh/wire.h"
@@ -7,9 +8,9 @@ typedef struct question {
     const mesh_conf *conf;
     const char *user;
     mesh_buf *out;
-    mesh_ms until; /* 0: nobody was asked yet */
+    mesh_ms until; /* response deadline; 0 until the requests are sent */
     uint64_t corr;
-    size_t open; /* routers that have not answered */
+    size_t open; /* number of routers that have not responded */
 } question;
 
 static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_time now, mesh_out *out)
@@ -22,7 +23,7 @@ static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_tim
         return;
     }
     q->open--;
-    if (msg->body_case == MESH__MSG__BODY_STATS_TEXT) { /* or a fault: the router is of an earlier release */
+    if (msg->body_case == MESH__MSG__BODY_STATS_TEXT) { /* A router of an older release returns an error instead. */
         mesh_buf_printf(q->out, "%s%s", q->out->data[q->out->size - 1] == '[' ? "" : ",", msg->stats_text->text);
     }
 }

@@ -1,25 +1,26 @@
-/* command/operator/user.h: what the subcommands of `parley user` share: questions about a user to the store that leads
- * the right shard. Private to command/operator/cmd_user.c and user_*.c. */
+/* Shared interface of the `parley user` subcommands, which send requests to shard leaders. Private to cmd_user.c and
+ * user_*.c. */
 #ifndef CMD_USER_H
 #define CMD_USER_H
 
 #include "command/operator/cluster.h"
 #include "mesh/fault.h"
 
-#define CMD_USER_GIVE_UP_MS 30000 /* the shard has no leader, or does not answer */
+#define CMD_USER_GIVE_UP_MS 30000 /* timeout for a shard that has no leader or does not respond */
 
 typedef struct cmd_user {
     cmd_cluster cluster;
-    uint64_t corr; /* of the last question */
+    uint64_t corr; /* correlation ID of the last request */
 } cmd_user;
 
-/* The answer, borrowed for the call. */
+/* Response callback. The response is valid only during the call. */
 typedef void cmd_user_take(void *arg, const Mesh__Msg *answer);
-/* Ask the shard that has msg->key, until it answers. take is called once, and not for a fault. FAULT_NONE: it was
- * called. FAULT_UNAVAILABLE: nobody has answered; one line was printed. */
+/* Sends msg to the shard that owns msg->key and retries until it responds. On success, calls the callback once and
+ * returns FAULT_NONE. On an error, does not call it. Returns FAULT_UNAVAILABLE after printing an error if the request
+ * times out. */
 mesh_fault cmd_user_request(cmd_user *u, Mesh__Msg *msg, cmd_user_take *take, void *arg);
 
-/* The exit status: 0 done, 1 not. user: qualified. */
+/* Exports the data of a user, given as a qualified ID. Returns the exit status: 0 on success, 1 on failure. */
 int cmd_user_export(cmd_user *u, char *user, const char *file);
 
 /* ---- cmd_revoke.c ---- */

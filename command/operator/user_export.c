@@ -1,6 +1,6 @@
-/* `parley user export`, called by cmd_user.c: writes what a user has written, what others did that names them,
- * and the user's chats, contacts and settings. A line is a frame of the client protocol, as the user's own devices get
- * it. It is read page by page, so no store is held up. */
+/* `parley user export`: writes a user's messages, other users' actions that refer to the user, and the user's chats,
+ * contacts and settings. Each line is a client protocol frame, as the user's devices would receive it. Reads are
+ * paginated so that they do not block a store. */
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
@@ -23,13 +23,13 @@ typedef struct export
     cmd_user *u;
     char *user;
     FILE *to;
-    mesh_arena *arena; /* for one page */
+    mesh_arena *arena; /* reset for each page */
     mesh_buf line;
     unsigned long long messages;
-    bool more; /* of what was asked for last */
-    /* where the next page begins */
+    bool more; /* the last response has a next page */
+    /* pagination cursors */
     uint64_t era, state_seq, before, seq;
-    /* chats, in the order of the user's list */
+    /* chat IDs, in the order of the user's chat list */
     char **chats;
     size_t n_chats;
 }
@@ -40,7 +40,7 @@ static void put(export *e, Client__Event *event)
     mesh_buf_clear(&e->line);
     edge_json_print(&event->base, &e->line);
     mesh_buf_puts(&e->line, "\n");
-    (void)fwrite(e->line.data, 1, e->line.size, e->to); /* fclose tells whether all was written */
+    (void)fwrite(e->line.data, 1, e->line.size, e->to); /* Write errors are detected at fclose. */
 }
 
 /* ---- pages ---- */
@@ -93,7 +93,7 @@ static void take_history(void *arg, const Mesh__Msg *answer)
     e->more = page->has_more && page->n_entries > 0;
 }
 
-/* ---- questions ---- */
+/* ---- requests ---- */
 
 static mesh_fault ask(export *e, Mesh__Msg *msg, cmd_user_take *take)
 {
@@ -129,7 +129,7 @@ static mesh_fault ask_history(export *e, char *chat)
     history.user = e->user;
     history.after = e->seq;
     history.from_start = true;
-    history.limit = UINT32_MAX; /* an export: store/apply/read/read_history.c */
+    history.limit = UINT32_MAX; /* marks the request as an export; see store/apply/read/read_history.c */
     return ask(e, &msg, take_history);
 }
 
@@ -148,7 +148,8 @@ static mesh_fault write_all(export *e)
             fault = ask_history(e, e->chats[i]);
         } while (fault == FAULT_NONE && e->more);
         fault =
-            fault == FAULT_NOT_FOUND ? FAULT_NONE : fault; /* the user is in it, and the chat's shard was restored */
+            /* A listed chat can be missing if its shard was restored from a backup. */
+            fault == FAULT_NOT_FOUND ? FAULT_NONE : fault;
     }
     return fault;
 }
@@ -164,9 +165,9 @@ int cmd_user_export(cmd_user *u, char *user, const char *file)
     mesh_fault fault = write_all(&e);
     bool written = fclose(e.to) == 0;
     if (fault != FAULT_NONE || !written) {
-        cmd_args_fail("%s is not whole: %s", file, written ? mesh_fault_get(fault)->name : strerror(errno));
+        cmd_args_fail("%s is incomplete: %s", file, written ? mesh_fault_get(fault)->name : strerror(errno));
     } else {
-        printf("%llu entries of %zu chats\n", e.messages, e.n_chats);
+        printf("exported %llu entries from %zu chats\n", e.messages, e.n_chats);
     }
     for (size_t i = 0; i < e.n_chats; i++) {
         free(e.chats[i]);

@@ -1,5 +1,5 @@
-/* Questions to the leader of the shard that has a user or a chat: cmd_user.c and user_export.c ask one after the other.
- * If the leader fails, or the slot moves, the question goes to whoever has it then. */
+/* Sends one request at a time to the leader of the shard that owns a user or chat. After a failover or a slot move, the
+ * request is retried at the new owner. */
 #include <inttypes.h>
 
 #include "command/node/args.h"
@@ -16,7 +16,7 @@ typedef struct question {
     Mesh__Msg *msg;
     cmd_user_take *take;
     void *arg;
-    mesh_ms until; /* 0: not asked yet */
+    mesh_ms until; /* response deadline; 0 until the request is sent */
     bool answered;
     mesh_fault fault;
 } question;
@@ -53,7 +53,7 @@ static mesh_peer leader_of(const cmd_user *u, const char *id)
     return shard != CMD_VIEW_NO_SHARD ? cmd_view_shard(view, shard)->leader : MESH_NO_PEER;
 }
 
-/* Is the answer the same wherever and whenever one asks? */
+/* Returns true if a retry, at any node, would have the same result. */
 static bool is_final(mesh_fault fault)
 {
     return fault == FAULT_NONE || fault == FAULT_NOT_FOUND || fault == FAULT_DENIED || fault == FAULT_MALFORMED ||
@@ -77,7 +77,7 @@ mesh_fault cmd_user_request(cmd_user *u, Mesh__Msg *msg, cmd_user_take *take, vo
         cmd_cluster_look(&u->cluster);
     }
     if (!mesh_loop_stopping()) {
-        cmd_args_fail("the shard of %s does not answer: try again", msg->key);
+        cmd_args_fail("the shard of %s does not respond; try again", msg->key);
     }
     return FAULT_UNAVAILABLE;
 }

@@ -1,5 +1,5 @@
-/* Builds a picture of the cluster from the metrics of its nodes, and lists what is not as the config says. Called by
- * cluster*.c and cmd_backup.c; view_print.c prints it. */
+/* Derives the cluster's state from its nodes' metrics and lists the health problems, which are the deviations from the
+ * config. view_print.c formats the result. */
 #include "command/operator/view.h"
 
 #include <inttypes.h>
@@ -12,20 +12,20 @@
 #include "mesh/alloc.h"
 
 #define PROBLEM_SIZE 160
-#define PROBLEMS_MAX 1024 /* at most four of a node */
+#define PROBLEMS_MAX 1024 /* A node has at most four problems. */
 
 struct cmd_view {
     const mesh_conf *conf;
     size_t n_nodes, n_shards, n_problems, n_serious;
-    bool others; /* some node runs with another config */
+    bool others; /* at least one node runs with a different config */
     cmd_node_view *nodes;
     cmd_shard_view *shards;
-    uint64_t epoch; /* of the ring_teller */
+    uint64_t epoch; /* ring epoch reported by the store that ring_source selects */
     uint32_t map[MESH_SLOTS];
     char (*problems)[PROBLEM_SIZE];
 };
 
-/* ---- reading ---- */
+/* ---- parsing metrics ---- */
 
 static void read_node(cmd_node_view *n, const char *text, const char *sum)
 {
@@ -54,14 +54,14 @@ static void read_node(cmd_node_view *n, const char *text, const char *sum)
     }
 }
 
-/* Any other role is a spare: that is how a group keeps a store that was taken out (store/replica/group.h). */
+/* Any other role is "spare", which is how a Raft group lists a removed store (see store/replica/group.h). */
 static cmd_member_role role_named(const char *name)
 {
     return strcmp(name, "voter") == 0 ? CMD_VOTER : strcmp(name, "standby") == 0 ? CMD_STANDBY : CMD_TAKEN_OUT;
 }
 
-/* A store that joins again with new data is listed twice for a while, as its old replica and its new one: the better
- * role counts. */
+/* Compares member roles. A store that rejoins with fresh data is briefly listed twice, as its old and its new replica;
+ * the higher-ranked role wins. */
 static bool is_better(cmd_member_role role, cmd_member_role than)
 {
     static const int rank[] = { [CMD_NO_MEMBER] = 0, [CMD_STANDBY] = 1, [CMD_TAKEN_OUT] = 2, [CMD_VOTER] = 3 };
@@ -145,7 +145,7 @@ static void find_leader(cmd_view *view, uint32_t shard)
     }
 }
 
-/* ---- judging ---- */
+/* ---- health checks ---- */
 
 static void say(cmd_view *view, bool serious, const char *format, ...) __attribute__((format(printf, 3, 4)));
 
@@ -161,7 +161,7 @@ static void say(cmd_view *view, bool serious, const char *format, ...)
     va_end(args);
 }
 
-/* A shard that only the new config has. It has no slots yet, so nothing can be lost. */
+/* Returns true if the shard exists only in the new config. It has no slots yet, so no data is at risk. */
 static bool is_new_shard(const cmd_view *view, uint32_t shard)
 {
     return view->others && shard > 0 && view->shards[shard].slots == 0;
@@ -194,7 +194,7 @@ static void judge_store(cmd_view *view, const cmd_node_view *n)
         say(view, true, "%s has closed its database", name);
     }
     if (n->space_low) {
-        say(view, true, "%s has little disk space and takes no writes", name);
+        say(view, true, "%s is low on disk space and rejects writes", name);
     }
 }
 
@@ -204,13 +204,13 @@ static void judge_member(cmd_view *view, const cmd_node_view *n)
     uint32_t shard = n->node->shard;
     switch (n->role) {
     case CMD_NO_MEMBER:
-        say(view, !n->fresh, "%s is no member of shard %u", name, shard);
+        say(view, !n->fresh, "%s is not a member of shard %u", name, shard);
         break;
     case CMD_TAKEN_OUT:
-        say(view, true, "%s was taken out of shard %u (add-store %s brings it back)", name, shard, name);
+        say(view, true, "%s was removed from shard %u (add-store %s adds it back)", name, shard, name);
         break;
     case CMD_STANDBY:
-        say(view, true, "%s has no vote in shard %u yet: %" PRIu64 " entries behind", name, shard, n->lag);
+        say(view, true, "%s is not yet a voter in shard %u: %" PRIu64 " entries behind", name, shard, n->lag);
         break;
     case CMD_VOTER:
     default:
@@ -225,8 +225,7 @@ static void judge_ring(cmd_view *view, const cmd_node_view *n)
     if (n->node->role == MESH_ROUTER && !n->live) {
         say(view, !n->fresh, "%s is not in the ring", n->node->name);
     } else if ((n->node->role != MESH_STORE || n->leader) && n->epoch != view->epoch) {
-        say(view, !n->fresh, "%s has the ring of epoch %" PRIu64 ", not %" PRIu64, n->node->name, n->epoch,
-            view->epoch);
+        say(view, !n->fresh, "%s has ring epoch %" PRIu64 ", not %" PRIu64, n->node->name, n->epoch, view->epoch);
     }
 }
 
@@ -239,7 +238,7 @@ static void judge_node(cmd_view *view, cmd_node_view *n)
         judge_store(view, n);
     }
     if (n->other) {
-        say(view, false, "%s runs with another config (parley cluster roll)", n->node->name);
+        say(view, false, "%s runs with a different config (run parley cluster roll)", n->node->name);
     }
     if (n->node->role == MESH_STORE && view->shards[n->node->shard].leader != MESH_NO_PEER) {
         judge_member(view, n);
@@ -259,7 +258,7 @@ static void judge(cmd_view *view)
         if (s->leader == MESH_NO_PEER) {
             say(view, !is_new_shard(view, (uint32_t)i), "shard %zu has no leader", i);
         } else if (s->voters > s->stores) {
-            say(view, true, "shard %zu has %u voters, and the config %u stores", i, s->voters, s->stores);
+            say(view, true, "shard %zu has %u voters, but the config lists %u stores", i, s->voters, s->stores);
         }
     }
     for (size_t i = 0; i < view->n_nodes && view->n_shards > 0; i++) {
@@ -269,10 +268,10 @@ static void judge(cmd_view *view)
     }
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
-/* The store whose metrics show the ring: shard 0's leader, which makes it; if there is none, the one with the newest.
- */
+/* Returns the store whose metrics describe the ring: the leader of shard 0, which maintains the ring, or else the store
+ * with the highest epoch. */
 static mesh_peer ring_teller(const cmd_view *view)
 {
     mesh_peer best = MESH_NO_PEER;

@@ -1,5 +1,4 @@
-/* command/operator/view.h: the state of a cluster, from the metrics of its nodes and the config. Pure: text in, text
- * out. */
+/* Cluster state and health, derived from the nodes' metrics and the config. Performs no I/O. */
 #ifndef CMD_VIEW_H
 #define CMD_VIEW_H
 
@@ -7,11 +6,11 @@
 #include "mesh/conf/conf.h"
 
 #define CMD_VIEW_NO_SHARD UINT32_MAX
-#define CMD_VIEW_LAG_MAX 2000 /* entries; a replica that is further behind is a problem */
+#define CMD_VIEW_LAG_MAX 2000 /* A replica that lags by more log entries than this is reported as a problem. */
 
 typedef enum cmd_member_role {
-    CMD_NO_MEMBER, /* not in the group by its leader; also: the shard has no leader */
-    CMD_TAKEN_OUT, /* by an operator */
+    CMD_NO_MEMBER, /* not listed by the leader, or the shard has no leader */
+    CMD_TAKEN_OUT, /* removed by an operator */
     CMD_STANDBY,
     CMD_VOTER
 } cmd_member_role;
@@ -21,47 +20,47 @@ typedef struct cmd_node_view {
     bool up;
     char version[32];
     uint64_t uptime_s, started_ms;
-    uint64_t epoch; /* of its ring */
-    bool live;      /* routers: in the ring of shard 0's leader */
-    bool listed;    /* routers: that leader's config has it */
-    bool other;     /* runs with another config than the operator's */
-    bool fresh;     /* new in the operator's config, and other nodes still run with an older one */
-    /* stores */
+    uint64_t epoch; /* epoch of the node's ring */
+    bool live;      /* router: is in the ring, according to the leader of shard 0 */
+    bool listed;    /* router: is in the config of the leader of shard 0 */
+    bool other;     /* runs with a config that differs from the operator's */
+    bool fresh;     /* newly added to the config, while other nodes still run with an older one */
+    /* stores only */
     bool leader, open, space_low;
     cmd_member_role role;
     uint64_t term, last, commit;
-    uint64_t applied; /* every entry up to here is applied, also those that change no row */
-    uint64_t lag;     /* entries of the leader that the store has not confirmed */
+    uint64_t applied; /* All entries up to this index are applied, including those that change no row. */
+    uint64_t lag;     /* number of the leader's entries that the store has not acknowledged */
 } cmd_node_view;
 
 typedef struct cmd_shard_view {
-    mesh_peer leader; /* MESH_NO_PEER: none */
+    mesh_peer leader; /* MESH_NO_PEER if the shard has no leader */
     unsigned stores, voters;
     uint64_t slots, term;
 } cmd_shard_view;
 
 typedef struct cmd_view cmd_view;
 
-/* texts: the metrics of each node of the config, borrowed for the call; NULL: the node did not answer. conf is borrowed
- * for the view's life. */
+/* Builds a view. texts holds the metrics of each node in the config, or NULL for a node that did not respond, and is
+ * needed only during the call. conf must outlive the view. */
 cmd_view *cmd_view_new(const mesh_conf *conf, const char *const *texts);
 void cmd_view_destroy(cmd_view **view_p);
 
-size_t cmd_view_nodes(const cmd_view *view); /* of the config */
+size_t cmd_view_nodes(const cmd_view *view); /* number of nodes in the config */
 const cmd_node_view *cmd_view_node(const cmd_view *view, mesh_peer peer);
-uint64_t cmd_view_epoch(const cmd_view *view); /* of the ring in force, as far as any store knows */
+uint64_t cmd_view_epoch(const cmd_view *view); /* current ring epoch, as far as the stores know */
 size_t cmd_view_shards(const cmd_view *view);
 const cmd_shard_view *cmd_view_shard(const cmd_view *view, uint32_t shard);
-/* The shard that has a slot, by the map of shard 0's leader; CMD_VIEW_NO_SHARD: it is not known. */
+/* Returns the shard that owns a slot according to the slot map of shard 0's leader, or CMD_VIEW_NO_SHARD if unknown. */
 uint32_t cmd_view_shard_of(const cmd_view *view, mesh_slot slot);
-/* What is not as the config says, a line each, in the order of the config. */
+/* The health problems (deviations from the config), one line of text each, in config order. */
 size_t cmd_view_problems(const cmd_view *view);
 const char *cmd_view_problem(const cmd_view *view, size_t i);
-/* The number of problems that do not come from nodes with an older config. */
+/* Returns the number of problems that are not caused by nodes with an older config. */
 size_t cmd_view_serious(const cmd_view *view);
 
 /* ---- view_print.c ---- */
-void cmd_view_text(const cmd_view *view, mesh_buf *out); /* for people: one screen */
-void cmd_view_json(const cmd_view *view, mesh_buf *out); /* one object, one line */
+void cmd_view_text(const cmd_view *view, mesh_buf *out); /* human-readable summary */
+void cmd_view_json(const cmd_view *view, mesh_buf *out); /* one JSON object on one line */
 
 #endif

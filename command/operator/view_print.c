@@ -1,11 +1,11 @@
-/* Prints a view for `parley cluster status`: a screen for people, JSON for programs. Called by cluster.c. */
+/* Formats a cluster view for `parley cluster status`, as text or as JSON. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "command/operator/view.h"
 
-/* ---- for people ---- */
+/* ---- text ---- */
 
 static const char *role_name(cmd_member_role role)
 {
@@ -25,7 +25,7 @@ static const char *uptime(uint64_t s, char out[32])
     return out;
 }
 
-/* Where the node's own page for operators is; "": nowhere. */
+/* Returns the node's admin address as HOST:PORT, or "" if it has none. */
 static const char *admin(const mesh_node_conf *node, char out[MESH_ADMIN_MAX + 16])
 {
     const char *host = node->admin[0] == '\0' || strchr(node->admin, ':') != NULL ? "" : "127.0.0.1:";
@@ -99,7 +99,7 @@ void cmd_view_text(const cmd_view *view, mesh_buf *out)
     mesh_buf_puts(out, cmd_view_problems(view) == 0 ? "green\n" : "");
 }
 
-/* ---- for programs: names and problems hold nothing that JSON would want escaped ---- */
+/* ---- JSON (names and problem texts never need escaping) ---- */
 
 static void json_node(const cmd_node_view *n, mesh_buf *out)
 {

@@ -1,12 +1,12 @@
-/* The core of `parley chat`: keeps the chats, the open one and the requests without an answer, and prints what the
- * session reports. Called by cmd_chat.c and the session (client/session.h). Typed lines go to chat_commands.c, messages
- * are printed by chat_show.c, lists of chats by chat_list.c.
+/* Core of `parley chat`: tracks the known chats, the open chat and pending requests, and prints events from the session
+ * (client/session.h). chat_commands.c handles input lines, chat_show.c formats messages and chat_list.c formats chat
+ * lists.
  *
- * Every message is shown once:
- * - The session reports every inbox entry once.
- * - A line typed here is shown when its ack comes, so its inbox entry is skipped (own).
- * - A page shown by /open leaves out what was shown before, and an entry that was on such a page is skipped when it
- *   comes (chat_unread.c). */
+ * Every message is displayed exactly once:
+ * - The session reports each inbox entry once.
+ * - A message sent from here is displayed when it is acknowledged, so its inbox entry is skipped (see `own`).
+ * - The history page loaded by /open omits messages that were already displayed, and a later inbox entry for a message
+ *   on that page is skipped (chat_unread.c). */
 #include "command/talk/chat/chat.h"
 
 #include <stdarg.h>
@@ -61,7 +61,7 @@ void talk_chat_destroy(talk_chat **chat_p)
 void talk_chat_set_session(talk_chat *chat, client_session *session)
 {
     chat->session = session;
-    /* Nobody looks at a pipe: what goes there must still ring on the user's phone. */
+    /* Report a pipe as inactive, so that the user's other devices still get push notifications. */
     client_session_activity(session,
                             chat->conf.tty ? CLIENT__ACTIVITY__ACTIVITY_ACTIVE : CLIENT__ACTIVITY__ACTIVITY_INACTIVE);
 }
@@ -115,7 +115,7 @@ mesh_ms talk_chat_turn(talk_chat *chat, mesh_ms now)
     return mesh_earlier(next, talk_chat_list_turn(chat, now));
 }
 
-/* ---- printing ---- */
+/* ---- output ---- */
 
 mesh_buf *talk_chat_begin(talk_chat *chat)
 {
@@ -125,7 +125,7 @@ mesh_buf *talk_chat_begin(talk_chat *chat)
 
 void talk_chat_end(talk_chat *chat)
 {
-    mesh_buf_put(&chat->line, "\n", 2); /* with its NUL */
+    mesh_buf_put(&chat->line, "\n", 2); /* includes the terminating NUL */
     chat->conf.print(chat->conf.arg, (const char *)chat->line.data);
 }
 
@@ -166,7 +166,7 @@ static void disown(talk_chat *chat, const char *msg_id)
     free(mesh_table_remove(chat->own, mesh_table_str(msg_id)));
 }
 
-/* ---- rooms ---- */
+/* ---- chats ---- */
 
 talk_room *talk_chat_room(talk_chat *chat, const char *id)
 {
@@ -209,7 +209,7 @@ static void on_message(void *arg, const Client__Message *m)
         snprintf(name, sizeof name, "@%s", m->sender);
         talk_chat_name_room(room, name);
         if (chat->conf.tty && !chat->open[0] && strcmp(chat->open_peer, m->sender) == 0) {
-            talk_chat_set_open(chat, room->id); /* the user was about to begin this chat */
+            talk_chat_set_open(chat, room->id); /* The user had already opened this direct chat before it existed. */
         }
     }
     bool own = mesh_table_get(chat->own, mesh_table_str(m->client_msg_id)) && strcmp(m->sender, chat->user) == 0;
@@ -220,7 +220,7 @@ static void on_message(void *arg, const Client__Message *m)
     talk_chat_note(chat, room, m);
     hear_wall(chat, m->ts_ms);
     if (strcmp(chat->typer, m->sender) == 0) {
-        chat->typer[0] = '\0'; /* the server says it, too, but later */
+        chat->typer[0] = '\0'; /* Clear the typing indicator now; the server's update arrives later. */
     }
     if (show) {
         talk_chat_show(chat, room, m, "");
@@ -233,7 +233,7 @@ static void on_message(void *arg, const Client__Message *m)
     }
 }
 
-/* ---- other news ---- */
+/* ---- other events ---- */
 
 static void on_state(void *arg, client_state state)
 {
@@ -243,13 +243,13 @@ static void on_state(void *arg, client_state state)
         chat->conf.hello(chat->conf.arg, client_session_attempt(chat->session));
     }
     if (state == CLIENT_WAITING) {
-        chat->typer[0] = '\0'; /* nobody says when they stop */
+        chat->typer[0] = '\0'; /* While offline, no event would clear the typing indicator. */
     }
     if (state == CLIENT_WAITING && !chat->offline) {
         chat->offline = true;
-        talk_chat_say(chat, "(offline: %s; trying again)", why);
+        talk_chat_say(chat, "(offline: %s; reconnecting)", why);
     } else if (state == CLIENT_STOPPED && client_session_stop_code(chat->session) != 1000) {
-        talk_chat_say(chat, "(the server said no: %s)", why);
+        talk_chat_say(chat, "(the server rejected the session: %s)", why);
     }
 }
 
@@ -262,13 +262,14 @@ static void on_welcome(void *arg, const Client__Welcome *welcome)
     if (!chat->greeted) {
         chat->greeted = true;
         talk_term_day(talk_chat_wall(chat), chat->day);
-        talk_chat_say(chat, "(%s%s%s is here; /help lists the commands)", welcome->name,
+        talk_chat_say(chat, "(logged in as %s%s%s; type /help for a list of commands)", welcome->name,
                       welcome->name[0] ? " as @" : "@", welcome->user);
         if (client_session_cursor(chat->session).known) {
-            talk_chat_ask_list(chat, 0); /* the server sends a list only to a session without a cursor */
+            /* The server sends the chat list unrequested only if the session has no cursor. */
+            talk_chat_ask_list(chat, 0);
         }
     } else if (chat->offline) {
-        talk_chat_say(chat, "(online again)");
+        talk_chat_say(chat, "(reconnected)");
     }
     chat->offline = false;
 }
@@ -285,7 +286,7 @@ static void on_changes(void *arg, const Client__StateChanges *changes)
         room->unread =
             room->last > 0 && room->own.read_seq >= room->last ? 0 : room->unread; /* read on another device */
         if (asks) {
-            talk_chat_say(chat, "(%s is from a stranger: /open %s, then /accept, /decline or /block)", room->name,
+            talk_chat_say(chat, "(%s is a message request: /open %s, then /accept, /decline or /block)", room->name,
                           room->peer[0] ? room->name : room->id);
         }
     }
@@ -360,7 +361,7 @@ static void on_sent(talk_chat *chat, const talk_ask *ask, const Client__Sent *se
         talk_chat_say(chat, "(%s)", ask->text);
     }
     if (ask->kind != TALK_ASK_SEND) {
-        return; /* an edit: its entry comes through the inbox */
+        return; /* Other changes are displayed when their entry arrives in the inbox. */
     }
     if (ask->peer[0] && strcmp(room->name, room->id) == 0) {
         char name[MESH_ID_MAX + 2];
@@ -376,7 +377,7 @@ static void on_sent(talk_chat *chat, const talk_ask *ask, const Client__Sent *se
     talk_chat_show_sent(chat, ask, sent);
 }
 
-/* Does the answer open a chat? */
+/* Returns true if the response to this request opens a chat. */
 static bool opens(const talk_ask *ask)
 {
     return ask->kind == TALK_ASK_NEW || (ask->kind == TALK_ASK_OPEN && ask->text[0]);
@@ -399,7 +400,8 @@ static void on_answer(void *arg, uint64_t id, const Client__Event *event)
         if (ask->kind == TALK_ASK_OPEN) {
             talk_chat_leave_it(chat);
         }
-        bool repeats = ask->text[0] && ask->kind != TALK_ASK_SAY; /* that text says what has not happened */
+        /* For TALK_ASK_SAY, the text is a success message and must not be shown. */
+        bool repeats = ask->text[0] && ask->kind != TALK_ASK_SAY;
         talk_chat_fail(chat, "%s (%s)%s%s", event->error->message, event->error->name, repeats ? ": " : "",
                        repeats ? ask->text : "");
         break;
@@ -417,7 +419,7 @@ static void on_answer(void *arg, uint64_t id, const Client__Event *event)
         break;
     case CLIENT__EVENT__BODY_PAGE:
         if (ask->kind == TALK_ASK_OPEN && !opens(ask) && strcmp(chat->open, event->page->chat) != 0) {
-            break; /* it comes late: another chat has been opened since */
+            break; /* Ignore a late response if another chat has been opened since. */
         }
         talk_chat_show_page(chat, event->page, ask->kind == TALK_ASK_OPEN);
         break;
@@ -466,7 +468,8 @@ const client_handler *talk_chat_handler(void)
     return &handler;
 }
 
-/* Text that a person types goes to the chat that is open. A command may be about what the answer brings. */
+/* Returns true if this pending request must complete before the next input line is processed. On a terminal, plain text
+ * only needs the open chat to be known, but a command may depend on the response. */
 static bool holds_up(const talk_chat *chat, const talk_ask *ask, bool command)
 {
     if (ask->kind == TALK_ASK_AGAIN) {
@@ -478,7 +481,8 @@ static bool holds_up(const talk_chat *chat, const talk_ask *ask, bool command)
     return !chat->conf.tty || command || opens(ask);
 }
 
-/* A chat that does not answer must not keep a person from another one. */
+/* Returns true if the line is /open or /quit and may skip the wait, so that an unresponsive chat does not block the
+ * user. */
 static bool passes(const talk_chat *chat, mesh_slice line)
 {
     static const char open[] = "/open ", quit[] = "/quit";

@@ -1,5 +1,5 @@
-/* command/talk/chat/chat.h: the core of `parley chat`, without terminal and socket. Typed lines become requests to the
- * session, what the session reports becomes text. Every message is shown once, however often the connection breaks. */
+/* Core of `parley chat`, independent of the terminal and the socket. Turns input lines into session requests and
+ * session events into text. Every message is displayed exactly once, even across reconnects. */
 #ifndef COMMAND_CHAT_H
 #define COMMAND_CHAT_H
 
@@ -9,44 +9,46 @@
 typedef struct talk_chat talk_chat;
 
 typedef struct talk_chat_conf {
-    bool tty;                                        /* a person is typing: the typed line is on the screen already */
-    void (*print)(void *arg, const char *text);      /* whole lines */
-    void (*stored)(void *arg, client_cursor cursor); /* everything up to here was printed; may be NULL */
-    void (*hello)(void *arg, uint64_t attempt);      /* the next hello has this number; may be NULL */
+    bool tty;                                        /* interactive mode: input is already echoed on the screen */
+    void (*print)(void *arg, const char *text);      /* prints complete lines */
+    void (*stored)(void *arg, client_cursor cursor); /* everything up to the cursor was printed; may be NULL */
+    void (*hello)(void *arg, uint64_t attempt);      /* reports the attempt number of the next hello; may be NULL */
     void *arg;
 } talk_chat_conf;
 
 talk_chat *talk_chat_new(const talk_chat_conf *conf);
 void talk_chat_destroy(talk_chat **chat_p);
 
-/* The calls to give to the session, with the chat as arg. */
+/* Returns the session callbacks. Pass the talk_chat as their arg. */
 const client_handler *talk_chat_handler(void);
-void talk_chat_set_session(talk_chat *chat, client_session *session); /* borrowed; before the first line */
+/* Sets the session, which is borrowed. Call it before the first input line. */
+void talk_chat_set_session(talk_chat *chat, client_session *session);
 
-/* One line typed, without its newline. False: /quit. */
+/* Processes one input line, without its newline. Returns false after /quit. */
 bool talk_chat_line(talk_chat *chat, const char *line);
-/* Must the next line wait for an answer on which it may depend: a new chat, a name? line: with its newline. */
+/* Returns true if the next input line must wait for a response that it may depend on, such as a new chat or name.
+ * `line` includes its newline. */
 bool talk_chat_busy(const talk_chat *chat, mesh_slice line);
-/* After each key on a terminal: somebody is there. Without a key for a while the user counts as away, and what comes is
- * not marked as read. */
+/* Marks the user as active; call it after each key press. After TALK_CHAT_AWAY_MS without one, the user is away and
+ * incoming messages are not marked as read. */
 void talk_chat_touched(talk_chat *chat, mesh_ms now);
-void talk_chat_left(talk_chat *chat); /* nobody looks at the terminal, until the next key */
-/* After each key: is the user writing a message? The others who have the chat open see it. */
+void talk_chat_left(talk_chat *chat); /* marks the user as away until the next key press */
+/* Updates the typing indicator shown to other members who have the chat open. Call it after each key press. */
 void talk_chat_typing(talk_chat *chat, bool on, mesh_ms now);
-/* Append the name of the open chat, for a prompt; nothing if none is open. */
+/* Appends the name of the open chat for the prompt, or nothing if no chat is open. */
 void talk_chat_put_place(const talk_chat *chat, mesh_buf *out);
-/* Append what a person sees above the line that they type: how the other one is or that somebody types, one's own
- * status, and the chats with unread messages. Nothing if there is nothing of that. */
+/* Appends the status bar shown above the input line: the other user's presence or a typing indicator, the user's own
+ * status, and the chats with unread messages. May append nothing. */
 void talk_chat_put_bar(const talk_chat *chat, mesh_buf *out);
-/* How many typed lines were not carried out, or refused by the server? */
+/* Returns the number of input lines that failed locally or were rejected by the server. */
 unsigned talk_chat_failed(const talk_chat *chat);
-/* Append what is missing of the command, person or chat whose beginning was typed last; nothing if that is not clear:
- * then choices gets a line with what it may be. */
+/* Tab completion: appends the rest of the command, user or chat name at the end of `typed`. If the prefix is ambiguous,
+ * appends a line of candidates to `choices` instead. */
 void talk_chat_complete(const talk_chat *chat, const char *typed, mesh_buf *out, mesh_buf *choices);
-/* After each turn: tells the server what has been read. */
+/* Sends a read receipt for the open chat if needed. Call it after each turn. */
 void talk_chat_flush(talk_chat *chat);
-/* After each turn: does what is due. While chats of the last list are unavailable, asks for the list again, with
- * growing pauses. Returns the time of the next turn at the latest. */
+/* Runs due timers; call it after each turn. While the last chat list has unavailable chats, requests it again with
+ * exponential backoff. Returns the deadline for the next turn. */
 mesh_ms talk_chat_turn(talk_chat *chat, mesh_ms now);
 
 #endif

@@ -1,5 +1,5 @@
-/* What stands above the line that a person types in `parley chat`: how the one at the other end is, who types, one's
- * own status, and in which other chats something is unread. cmd_chat.c draws it anew after each turn. */
+/* Status bar of `parley chat`, shown above the input line: the other user's presence, the typing indicator, the user's
+ * own status and unread counts. cmd_chat.c refreshes it after each turn. */
 #include "command/talk/chat/chat_priv.h"
 
 static void part(mesh_buf *out, const mesh_buf *text)
@@ -19,7 +19,7 @@ static void put_other(const talk_chat *chat, mesh_buf *out)
     } else if (peer[0]) {
         mesh_buf_printf(out, "@%s: ", peer);
         if (!talk_people_put(chat, peer, out)) {
-            mesh_buf_clear(out); /* nothing is known */
+            mesh_buf_clear(out); /* The user's presence is unknown. */
         }
     }
 }

@@ -1,6 +1,5 @@
-/* Carries out a line typed in `parley chat`, called by cmd_chat.c: text is sent to the open chat, a /command runs the
- * function in its row of the table below. chat.c takes the answers and shows pages and members with the functions
- * here. */
+/* Input handling for `parley chat`. Plain text is sent to the open chat, and a /command is dispatched through the
+ * command table. Also displays history pages and member lists. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,19 +12,19 @@
 
 #define OPEN_PAGE 20
 #define HELP_COLUMNS 80
-#define HISTORY_MAX 200 /* messages that the server gives at once */
+#define HISTORY_MAX 200 /* the server's maximum page size, in messages */
 
-/* ---- pages and members ---- */
+/* ---- history and member lists ---- */
 
 void talk_chat_show_page(talk_chat *chat, const Client__Page *page, bool only_new)
 {
     talk_room *room = talk_chat_room(chat, page->chat);
-    bool news = only_new && chat->conf.tty && room->unread > 0; /* a line stands before them */
+    bool news = only_new && chat->conf.tty && room->unread > 0; /* print a separator before the first unread message */
     if (only_new && strcmp(chat->open, room->id) != 0) {
         talk_chat_open(chat, room);
     }
     if (only_new && page->has_more && chat->conf.tty) {
-        talk_chat_say(chat, "(/more shows what is older)");
+        talk_chat_say(chat, "(/more shows older messages)");
     }
     if (strcmp(chat->open, room->id) == 0) {
         chat->older = page->has_more && page->n_messages > 0 ? page->messages[0]->seq : 0;
@@ -49,7 +48,7 @@ void talk_chat_show_page(talk_chat *chat, const Client__Page *page, bool only_ne
     if (only_new) {
         talk_unread_opened(chat, room, page);
     } else {
-        talk_chat_say(chat, page->has_more ? "| (more before this: /more)" : "| (the beginning)");
+        talk_chat_say(chat, page->has_more ? "| (/more shows older messages)" : "| (start of the chat)");
     }
 }
 
@@ -72,14 +71,14 @@ void talk_chat_show_members(talk_chat *chat, const Client__MemberList *list)
     talk_people_end(chat);
 }
 
-/* ---- asking ---- */
+/* ---- requests ---- */
 
 void talk_chat_request(talk_chat *chat, Client__Request *r, talk_ask_kind kind, const char *text, const char *msg_id)
 {
     uint64_t id;
     mesh_err err = client_session_request(chat->session, r, &id);
     if (err != MESH_OK) {
-        talk_chat_fail(chat, "not sent (%s): %s", err == MESH_FULL ? "too much is waiting" : "closed", text);
+        talk_chat_fail(chat, "not sent (%s): %s", err == MESH_FULL ? "too many pending requests" : "closed", text);
         return;
     }
     talk_ask *ask = talk_chat_ask(chat, kind, id, text);
@@ -93,7 +92,7 @@ void talk_chat_request(talk_chat *chat, Client__Request *r, talk_ask_kind kind, 
     }
 }
 
-/* text: what is said if there is no such chat. */
+/* Requests a page of history. `text` is appended to the error message if the request fails. */
 static void ask_page(talk_chat *chat, const char *id, uint64_t before, uint32_t limit, talk_ask_kind kind,
                      const char *text)
 {
@@ -109,7 +108,8 @@ static void ask_page(talk_chat *chat, const char *id, uint64_t before, uint32_t 
 
 void talk_chat_set_open(talk_chat *chat, const char *id)
 {
-    if (chat->conf.tty && strcmp(chat->open, id) != 0) { /* only people want to see who is typing */
+    /* Focus enables typing indicators, which only interactive mode shows. */
+    if (chat->conf.tty && strcmp(chat->open, id) != 0) {
         if (chat->open[0]) {
             client_session_focus(chat->session, chat->open, true);
         }
@@ -168,7 +168,7 @@ void talk_chat_send(talk_chat *chat, const char *text, uint64_t reply_to)
     talk_chat_request(chat, &r, TALK_ASK_SEND, text, msg_id);
 }
 
-/* ---- commands: each gets the rest of its line ---- */
+/* ---- commands: each receives the rest of its input line ---- */
 
 static bool do_list(talk_chat *chat, char *rest)
 {
@@ -195,7 +195,8 @@ talk_room *talk_chat_find_room(talk_chat *chat, const char *what)
     return room;
 }
 
-/* For people, who see what has been opened: the only chat whose name begins so. */
+/* Returns the only chat whose name starts with `what`, or NULL. Used only in interactive mode, where the user sees
+ * which chat was opened. */
 static talk_room *find_beginning(talk_chat *chat, const char *what)
 {
     talk_room *found = NULL;
@@ -222,17 +223,18 @@ static bool do_open(talk_chat *chat, char *rest)
         ask_page(chat, room->id, 0, (uint32_t)mesh_min(mesh_max(OPEN_PAGE, all_unread), HISTORY_MAX), TALK_ASK_OPEN,
                  "");
     } else if (next) {
-        talk_chat_say(chat, "(nothing is unread)");
+        talk_chat_say(chat, "(no unread messages)");
     } else if (rest[0] == '@' && mesh_id_valid(rest + 1)) {
         talk_chat_set_open(chat, "");
         snprintf(chat->open_peer, sizeof chat->open_peer, "%s", rest + 1);
         talk_people_watch(chat);
         talk_chat_say(chat, "-- %s --", rest);
-    } else if (mesh_id_valid(rest)) { /* not in the list, but it may be there: its page opens it */
+        /* The chat may exist although it is not listed; it is opened if its history loads. */
+    } else if (mesh_id_valid(rest)) {
         ask_page(chat, rest, 0, OPEN_PAGE, TALK_ASK_OPEN, rest);
     } else {
         talk_chat_leave_it(chat);
-        talk_chat_fail(chat, "/open CHAT, /open @user or /open NUMBER of the list");
+        talk_chat_fail(chat, "usage: /open CHAT, /open @user, or /open NUMBER from /list");
     }
     return true;
 }
@@ -255,7 +257,7 @@ static bool do_history(talk_chat *chat, char *rest)
 {
     long n = rest[0] ? strtol(rest, NULL, 10) : 50;
     if (n < 1 || n > HISTORY_MAX) {
-        talk_chat_fail(chat, "/history N, from 1 to 200");
+        talk_chat_fail(chat, "usage: /history N, where N is 1 to 200");
     } else if (talk_chat_need_open(chat)) {
         ask_page(chat, chat->open, 0, (uint32_t)n, TALK_ASK_HISTORY, "");
     }
@@ -268,7 +270,7 @@ static bool do_more(talk_chat *chat, char *rest)
     if (talk_chat_need_open(chat) && chat->older > 0) {
         ask_page(chat, chat->open, chat->older, OPEN_PAGE, TALK_ASK_HISTORY, "");
     } else if (chat->open[0]) {
-        talk_chat_say(chat, "| (the beginning)");
+        talk_chat_say(chat, "| (start of the chat)");
     }
     return true;
 }
@@ -276,7 +278,7 @@ static bool do_more(talk_chat *chat, char *rest)
 static bool do_name(talk_chat *chat, char *rest)
 {
     if (!rest[0]) {
-        talk_chat_fail(chat, "/name NAME");
+        talk_chat_fail(chat, "usage: /name NAME");
         return true;
     }
     Client__Profile profile = CLIENT__PROFILE__INIT;
@@ -301,49 +303,50 @@ static const struct {
     const char *name;
     bool (*run)(talk_chat *chat, char *rest);
     const char *help;
-    bool rare; /* /help only names it */
+    bool rare; /* /help lists only the name */
 } commands[] = {
-    { "list", do_list, "/list [all]            your chats, the newest first", false },
-    { "open", do_open, "/open [CHAT|@user|N]   talk there; alone: in the newest unread chat", false },
-    { "new", talk_chat_do_new, "/new NAME @a @b        make a group", false },
-    { "reply", talk_chat_do_reply, "/reply [#N] TEXT       answer the last message, or number N", false },
-    { "edit", talk_chat_do_edit, "/edit [#N] TEXT        a new text for your last message, or number N", false },
-    { "react", talk_chat_do_react, "/react [#N] [-]SIGN    react to the last message; with - take it back", false },
-    { "more", do_more, "/more                  what is older than the last page", false },
-    { "who", do_who, "/who                   members of the open chat", false },
-    { "help", do_help, "/help [COMMAND]        what a command does; //text sends text that begins with /", false },
-    { "quit", do_quit, "/quit                  leave the program", false },
-    { "add", talk_chat_do_add, "/add @u ...            add to the open group", true },
-    { "remove", talk_chat_do_remove, "/remove @u ...         remove from the open group", true },
+    { "list", do_list, "/list [all]            list your chats, most recent first", false },
+    { "open", do_open, "/open [CHAT|@user|N]   open a chat (default: the most recent unread one)", false },
+    { "new", talk_chat_do_new, "/new NAME @a @b        create a group", false },
+    { "reply", talk_chat_do_reply, "/reply [#N] TEXT       reply to message N (default: the last one)", false },
+    { "edit", talk_chat_do_edit, "/edit [#N] TEXT        edit message N (default: your last one)", false },
+    { "react", talk_chat_do_react, "/react [#N] [-]EMOJI   react to a message; -EMOJI removes the reaction", false },
+    { "more", do_more, "/more                  show older messages", false },
+    { "who", do_who, "/who                   list the members of the open chat", false },
+    { "help", do_help, "/help [COMMAND]        show help; //text sends text that starts with /", false },
+    { "quit", do_quit, "/quit                  exit", false },
+    { "add", talk_chat_do_add, "/add @u ...            add users to the open group", true },
+    { "remove", talk_chat_do_remove, "/remove @u ...         remove users from the open group", true },
     { "leave", talk_chat_do_leave, "/leave                 leave the open chat", true },
     { "rename", talk_chat_do_rename, "/rename NAME           rename the open group", true },
-    { "role", talk_chat_do_role, "/role @u owner|admin|member  in the open group", true },
-    { "rules", talk_chat_do_rules, "/rules write|add|rename|pin owner|admin|member  who may do it in the open group",
-      true },
-    { "delete", talk_chat_do_delete, "/delete [#N] [me]      delete it for everyone, or for yourself alone", true },
-    { "seen", talk_chat_do_seen, "/seen [#N]             who has got and read your last message, or number N", true },
-    { "pin", talk_chat_do_pin, "/pin [#N] [off]        pin a message for all in the chat", true },
-    { "forward", talk_chat_do_forward, "/forward [#N] CHAT|@u  send a message on", true },
-    { "report", talk_chat_do_report, "/report [#N] REASON    tell the operator of a message", true },
+    { "role", talk_chat_do_role, "/role @u owner|admin|member  set a user's role in the open group", true },
+    { "rules", talk_chat_do_rules,
+      "/rules write|add|rename|pin owner|admin|member  set the role required for an action in the open group", true },
+    { "delete", talk_chat_do_delete, "/delete [#N] [me]      delete a message for everyone, or only for you", true },
+    { "seen", talk_chat_do_seen, "/seen [#N]             show receipts for message N (default: your last one)", true },
+    { "pin", talk_chat_do_pin, "/pin [#N] [off]        pin or unpin a message for all members", true },
+    { "forward", talk_chat_do_forward, "/forward [#N] CHAT|@u  forward a message", true },
+    { "report", talk_chat_do_report, "/report [#N] REASON    report a message to the server's operator", true },
     { "mute", talk_chat_do_mute, "/mute [30m|2h|3d|off]  mute the open chat on all your devices", true },
-    { "top", talk_chat_do_top, "/top [off]             pin the open chat in your lists", true },
+    { "top", talk_chat_do_top, "/top [off]             pin the open chat in your chat list", true },
     { "archive", talk_chat_do_archive, "/archive [off]         archive the open chat", true },
-    { "accept", talk_chat_do_accept, "/accept                go on with a chat that a stranger began", true },
-    { "decline", talk_chat_do_decline, "/decline               leave it", true },
-    { "block", talk_chat_do_block, "/block [@u]            get nothing more from somebody", true },
-    { "unblock", talk_chat_do_unblock, "/unblock [@u]          end that; where no person is open: whom you block",
-      true },
-    { "status", talk_chat_do_status, "/status [auto|away|busy|invisible] [30m|2h|3d] [TEXT]  what others see of you",
+    { "accept", talk_chat_do_accept, "/accept                accept the open message request", true },
+    { "decline", talk_chat_do_decline, "/decline               decline the open message request", true },
+    { "block", talk_chat_do_block, "/block [@u]            block a user", true },
+    { "unblock", talk_chat_do_unblock,
+      "/unblock [@u]          unblock a user; with no @u and no direct chat open, list blocked users", true },
+    { "status", talk_chat_do_status, "/status [auto|away|busy|invisible] [30m|2h|3d] [TEXT]  show or set your status",
       true },
     { "visible", talk_chat_do_visible,
-      "/visible [known|contacts|nobody] [the same for last seen] [@except]  who may see that you are there", true },
-    { "contacts", talk_chat_do_contacts, "/contacts [@u]         your contacts, and how they are", true },
-    { "contact", talk_chat_do_contact, "/contact @u [NAME|off] add a contact, or remove one", true },
-    { "push", talk_chat_do_push,
-      "/push [#N]             your devices that ring, and what became of notifications, or of that for message N",
+      "/visible [known|contacts|nobody] [the same for last seen] [@except]  show or set who can see your presence",
       true },
-    { "history", do_history, "/history [N]           last N entries of the open chat", true },
-    { "name", do_name, "/name NAME             your own display name", true },
+    { "contacts", talk_chat_do_contacts,
+      "/contacts [@u]         list your contacts and their presence, starting after @u", true },
+    { "contact", talk_chat_do_contact, "/contact @u [NAME|off] add or remove a contact", true },
+    { "push", talk_chat_do_push,
+      "/push [#N]             show your push devices and notification results, optionally for message N", true },
+    { "history", do_history, "/history [N]           show the last N entries of the open chat", true },
+    { "name", do_name, "/name NAME             set your display name", true },
 };
 #define COMMANDS (sizeof commands / sizeof *commands)
 
@@ -352,7 +355,7 @@ const char *talk_chat_command(size_t i)
     return i < COMMANDS ? commands[i].name : NULL;
 }
 
-/* Its row; COMMANDS: there is none. */
+/* Returns the command's index in the table. If it is unknown, prints an error and returns COMMANDS. */
 static size_t find_command(talk_chat *chat, const char *name)
 {
     size_t i = 0;
@@ -360,7 +363,7 @@ static size_t find_command(talk_chat *chat, const char *name)
         i++;
     }
     if (i == COMMANDS) {
-        talk_chat_fail(chat, "there is no /%s (/help)", name);
+        talk_chat_fail(chat, "unknown command /%s (see /help)", name);
     }
     return i;
 }
@@ -400,7 +403,7 @@ bool talk_chat_line(talk_chat *chat, const char *typed)
         return true;
     }
     if (!mesh_utf8_valid((const uint8_t *)typed, strlen(typed), NULL)) {
-        talk_chat_fail(chat, "not sent, because it is no UTF-8 text");
+        talk_chat_fail(chat, "not sent: the text is not valid UTF-8");
         return true;
     }
     if (typed[0] != '/' || typed[1] == '/') {
@@ -434,7 +437,7 @@ void talk_chat_flush(talk_chat *chat)
     Client__Request r = CLIENT__REQUEST__INIT;
     r.body_case = CLIENT__REQUEST__BODY_READ;
     r.read = &mark;
-    /* a lost mark does no harm: the next one covers it */
+    /* Errors are ignored, because the next read receipt supersedes a lost one. */
     mesh_err err = client_session_request(chat->session, &r, NULL);
     (void)err;
 }

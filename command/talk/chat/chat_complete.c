@@ -1,17 +1,17 @@
-/* The rest of the word that a person has begun in `parley chat`, when they press Tab: cmd_chat.c asks for it. */
+/* Tab completion of commands, users and chat names in `parley chat`. */
 #include <string.h>
 #include <strings.h>
 
 #include "command/talk/chat/chat_priv.h"
 
-#define CHOICES_MAX 40 /* that are shown */
+#define CHOICES_MAX 40 /* maximum number of candidates shown */
 
 typedef struct guess {
     const char *begun;
-    const char *rest; /* of the first word that begins like this */
-    size_t n;         /* so much of it do all others have, too */
+    const char *rest; /* remainder of the first match, after the typed prefix */
+    size_t n;         /* number of bytes of `rest` that all matches share */
     unsigned found;
-    mesh_buf all; /* these words */
+    mesh_buf all; /* all matches, formatted for display */
 } guess;
 
 static void consider(guess *g, const char *word)
@@ -33,13 +33,14 @@ static void consider(guess *g, const char *word)
     while (n < g->n && rest[n] == g->rest[n]) {
         n++;
     }
-    while (n < g->n && n > 0 && ((unsigned char)g->rest[n] & 0xc0) == 0x80) { /* not into a character */
+    while (n < g->n && n > 0 && ((unsigned char)g->rest[n] & 0xc0) == 0x80) { /* Do not split a UTF-8 character. */
         n--;
     }
     g->n = n;
 }
 
-/* A name that others gave goes into the line only if the terminal may show it as it is. */
+/* Returns true if the name can be printed unchanged. Other users choose chat names, so only such names are
+ * completed. */
 static bool is_harmless(const char *name)
 {
     mesh_buf clean = { 0 };

@@ -1,9 +1,9 @@
-/* Commands of `parley chat` for groups and the people in them: chat_commands.c calls them by its table. */
+/* Group commands of `parley chat`: create, rename and leave a group, and manage its members, roles and rules. */
 #include <string.h>
 
 #include "command/talk/chat/chat_priv.h"
 
-#define PEOPLE_MAX 1001 /* one more than a group may have: the server says so */
+#define PEOPLE_MAX 1001 /* one more than the group size limit, so that the server reports the error */
 
 size_t talk_chat_take_people(char *text, char **people, size_t max)
 {
@@ -27,7 +27,7 @@ bool talk_chat_people_valid(talk_chat *chat, char **people, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
         if (!mesh_id_valid(people[i])) {
-            talk_chat_fail(chat, "'%s' is no user id", people[i]);
+            talk_chat_fail(chat, "invalid user ID '%s'", people[i]);
             return false;
         }
     }
@@ -39,7 +39,7 @@ bool talk_chat_do_new(talk_chat *chat, char *rest)
     char *people[PEOPLE_MAX];
     size_t n = talk_chat_take_people(rest, people, PEOPLE_MAX);
     if (!rest[0]) {
-        talk_chat_fail(chat, "/new NAME @user @user ...");
+        talk_chat_fail(chat, "usage: /new NAME @user @user ...");
     } else if (talk_chat_people_valid(chat, people, n)) {
         char msg_id[33];
         client_session_msg_id(chat->session, msg_id);
@@ -56,12 +56,12 @@ bool talk_chat_do_new(talk_chat *chat, char *rest)
     return true;
 }
 
-/* The @names of a command for the open chat. 0: the user was told what is wrong. */
+/* Parses the @user arguments of a command for the open chat. Returns their count, or 0 after printing an error. */
 static size_t people_of_open(talk_chat *chat, char *rest, char *people[PEOPLE_MAX], const char *command)
 {
     size_t n = talk_chat_take_people(rest, people, PEOPLE_MAX);
     if (n == 0) {
-        talk_chat_fail(chat, "%s @user ...", command);
+        talk_chat_fail(chat, "usage: %s @user ...", command);
     }
     return n > 0 && talk_chat_need_open(chat) && talk_chat_people_valid(chat, people, n) ? n : 0;
 }
@@ -118,7 +118,9 @@ bool talk_chat_do_leave(talk_chat *chat, char *rest)
         r.chat_leave = &leave;
         talk_chat_request(chat, &r, TALK_ASK_EDIT, "/leave", msg_id);
         talk_chat_set_open(chat,
-                           ""); /* nobody may write in a group that they left; in a direct chat they would come back */
+                           /* Close the chat: a former member cannot write to a group, and writing to a direct chat
+                            * would rejoin it. */
+                           "");
     }
     return true;
 }
@@ -126,7 +128,7 @@ bool talk_chat_do_leave(talk_chat *chat, char *rest)
 bool talk_chat_do_rename(talk_chat *chat, char *rest)
 {
     if (!rest[0]) {
-        talk_chat_fail(chat, "/rename NAME");
+        talk_chat_fail(chat, "usage: /rename NAME");
     } else if (talk_chat_need_open(chat)) {
         char msg_id[33];
         client_session_msg_id(chat->session, msg_id);
@@ -142,7 +144,7 @@ bool talk_chat_do_rename(talk_chat *chat, char *rest)
     return true;
 }
 
-/* ROLE_NONE: there is no such role. */
+/* Returns ROLE_NONE if the name is unknown. */
 static Client__Role find_role(const char *name)
 {
     static const struct {
@@ -173,7 +175,7 @@ bool talk_chat_do_rules(talk_chat *chat, char *rest)
         i++;
     }
     if (i == sizeof all / sizeof *all || role == CLIENT__ROLE__ROLE_NONE) {
-        talk_chat_fail(chat, "/rules write|add|rename|pin owner|admin|member");
+        talk_chat_fail(chat, "usage: /rules write|add|rename|pin owner|admin|member");
     } else if (talk_chat_need_open(chat)) {
         char msg_id[33];
         client_session_msg_id(chat->session, msg_id);
@@ -194,7 +196,7 @@ bool talk_chat_do_role(talk_chat *chat, char *rest)
     Client__ChatRole role = CLIENT__CHAT_ROLE__INIT;
     role.role = end ? find_role(end + 1) : CLIENT__ROLE__ROLE_NONE;
     if (rest[0] != '@' || role.role == CLIENT__ROLE__ROLE_NONE) {
-        talk_chat_fail(chat, "/role @user owner|admin|member");
+        talk_chat_fail(chat, "usage: /role @user owner|admin|member");
         return true;
     }
     *end = '\0';

@@ -1,5 +1,5 @@
-/* The lists of chats in `parley chat`: asks for them page by page, shows them, and asks again in silence while the
- * server cannot tell about every chat. Called by chat.c; /list comes from chat_commands.c. */
+/* Chat list of `parley chat`: fetches it with pagination and displays it. While the server reports some chats as
+ * unavailable, the list is refreshed in the background. */
 #include <stdio.h>
 #include <string.h>
 
@@ -7,9 +7,9 @@
 #include "command/talk/term/term.h"
 #include "mesh/num.h"
 
-#define PREVIEW 60 /* bytes of the last message */
-#define IN_VIEW 30 /* people of the list who are watched: a long one does not stay on the screen */
-#define AT_ONCE 15 /* chats that a person is shown, the newest: the rest would push them off the screen */
+#define PREVIEW 60 /* length of the last-message preview, in bytes */
+#define IN_VIEW 30 /* number of listed users whose presence is watched; a longer list scrolls off the screen */
+#define AT_ONCE 15 /* number of chats shown in interactive mode; more would scroll the newest off the screen */
 
 static void ask_page(talk_chat *chat, talk_ask_kind kind, uint64_t before)
 {
@@ -31,7 +31,7 @@ void talk_chat_ask_list(talk_chat *chat, uint64_t before)
     ask_page(chat, TALK_ASK_LIST, before);
 }
 
-/* The smallest inbox_seq of a page: the next page holds what lies before it. */
+/* Returns the smallest inbox_seq on a page, which is the cursor for the next page. */
 static uint64_t least_of(Client__Summary *const *list, size_t n)
 {
     uint64_t least = 0;
@@ -41,13 +41,13 @@ static uint64_t least_of(Client__Summary *const *list, size_t n)
     return least;
 }
 
-/* Take over what a summary tells about a chat. True: the chat was unavailable until now. */
+/* Updates the local state of a chat from its summary. Returns true if the chat has just become available again. */
 static bool learn(talk_chat *chat, const Client__Summary *summary)
 {
     talk_room *room = talk_chat_room(chat, summary->chat);
     bool news = room->unavailable && !summary->unavailable;
     room->unavailable = summary->unavailable;
-    if (summary->unavailable) { /* the room keeps the name that it had */
+    if (summary->unavailable) { /* Keep the chat's previous name. */
         chat->n_unavailable++;
         return false;
     }
@@ -69,7 +69,7 @@ static bool learn(talk_chat *chat, const Client__Summary *summary)
     return news;
 }
 
-/* ---- shown ---- */
+/* ---- display ---- */
 
 static void put_last(const talk_chat *chat, mesh_buf *line, const Client__Message *last)
 {
@@ -91,7 +91,7 @@ static void put_last(const talk_chat *chat, mesh_buf *line, const Client__Messag
     }
 }
 
-/* What became of one's own last message. */
+/* Returns the delivery or read receipt label if the last message is the user's own, or "". */
 static const char *fate(const talk_chat *chat, const talk_room *room, const Client__Message *last)
 {
     if (!chat->conf.tty || strcmp(last->sender, chat->user) != 0 || last->seq > room->own.others_delivered_seq) {
@@ -100,14 +100,14 @@ static const char *fate(const talk_chat *chat, const talk_room *room, const Clie
     return last->seq > room->own.others_read_seq ? " (delivered)" : " (read)";
 }
 
-/* What the user has done with the chat, or has to do. */
+/* Appends labels for the user's own state in the chat, such as pinned, muted or a pending message request. */
 static void put_signs(const talk_chat *chat, mesh_buf *line, const Client__ChatState *own)
 {
     const struct {
         bool on;
         const char *text;
     } signs[] = {
-        { own->request, " (from a stranger: /accept, /decline or /block)" },
+        { own->request, " (message request: /accept, /decline or /block)" },
         { own->pinned, " (pinned)" },
         { own->muted_until_ms > talk_chat_wall(chat), " (muted)" },
         { own->archived, " (archived)" },
@@ -135,10 +135,10 @@ static void put_chat(const talk_chat *chat, mesh_buf *line, const talk_room *roo
         put_last(chat, line, summary->last);
         mesh_buf_puts(line, fate(chat, room, summary->last));
     }
-    mesh_buf_puts(line, summary->unavailable ? "  (not available now)" : "");
+    mesh_buf_puts(line, summary->unavailable ? "  (temporarily unavailable)" : "");
 }
 
-/* The next one of the list. */
+/* Displays the next entry of the chat list. */
 static void show_chat(talk_chat *chat, const Client__Summary *summary)
 {
     const talk_room *room = talk_chat_room(chat, summary->chat);
@@ -188,13 +188,13 @@ void talk_chat_show_list(talk_chat *chat, Client__Summary **list, size_t n, bool
     chat->list_all = false;
 }
 
-/* ---- again ---- */
+/* ---- background refresh ---- */
 
 void talk_chat_listed_again(talk_chat *chat, const Client__ChatList *list, bool first)
 {
     chat->asking_again = false;
     if (list == NULL) {
-        return; /* refused */
+        return; /* The request was rejected. */
     }
     chat->n_unavailable = first ? 0 : chat->n_unavailable;
     size_t n = 0;
@@ -223,7 +223,7 @@ mesh_ms talk_chat_list_turn(talk_chat *chat, mesh_ms now)
         return MESH_NEVER;
     }
     if (chat->asking_again || client_session_state(chat->session) != CLIENT_READY) {
-        return MESH_NEVER; /* the answer, or the new connection, brings the next turn */
+        return MESH_NEVER; /* The response or the reconnect triggers the next turn. */
     }
     if (chat->again_at == 0) {
         chat->again_ms = mesh_earlier(mesh_later(chat->again_ms * 2, TALK_CHAT_AGAIN_MS), TALK_CHAT_AGAIN_MAX_MS);

@@ -1,12 +1,13 @@
-/* Commands of `parley chat` for one message: chat_commands.c calls them by its table. `#N` names a message by its
- * number, which stands before it on a terminal; without it the last one is meant. */
+/* Message commands of `parley chat`: reply, edit, delete, react, pin, forward, report and seen. `#N` selects a message
+ * by the number displayed before it on a terminal. The default is the last message. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "command/talk/chat/chat_priv.h"
 #include "mesh/num.h"
 
-/* Cut a `#N` off the beginning of *rest. Without one: `last`. 0, and the user is told: there is no such message. */
+/* Consumes a leading `#N` from *rest and returns N, or `last` if there is none. Returns 0 after printing an error if no
+ * message is selected. */
 static uint64_t take_number(talk_chat *chat, char **rest, uint64_t last)
 {
     uint64_t seq = last;
@@ -15,7 +16,7 @@ static uint64_t take_number(talk_chat *chat, char **rest, uint64_t last)
         *rest += strspn(*rest, " ");
     }
     if (seq == 0) {
-        talk_chat_fail(chat, "which message? its number is missing: #N");
+        talk_chat_fail(chat, "no message selected: specify one with #N");
     }
     return seq;
 }
@@ -25,7 +26,7 @@ static void remember(talk_chat *chat, mesh_err err, uint64_t id, const char *tex
     if (err == MESH_OK) {
         (void)talk_chat_ask(chat, TALK_ASK_EDIT, id, text);
     } else {
-        talk_chat_fail(chat, "not sent (%s): %s", err == MESH_FULL ? "too much is waiting" : "closed", text);
+        talk_chat_fail(chat, "not sent (%s): %s", err == MESH_FULL ? "too many pending requests" : "closed", text);
     }
 }
 
@@ -45,7 +46,7 @@ void talk_chat_mentions(const char *text, talk_mentions *out)
     for (const char *at = strchr(text, '@'); at && out->n < MESH_MENTIONS_MAX; at = strchr(at + 1, '@')) {
         bool begins = at == text || at[-1] == ' ';
         size_t n = strcspn(at + 1, " ,;!?()");
-        while (n > 0 && strchr(".:-", at[n])) { /* the end of a sentence, not of an id */
+        while (n > 0 && strchr(".:-", at[n])) { /* Trailing punctuation is not part of the ID. */
             n--;
         }
         char *id = out->ids[out->n];
@@ -65,7 +66,7 @@ bool talk_chat_do_reply(talk_chat *chat, char *rest)
     if (seq > 0 && rest[0]) {
         talk_chat_send(chat, rest, seq);
     } else if (seq > 0) {
-        talk_chat_fail(chat, "/reply [#N] TEXT");
+        talk_chat_fail(chat, "usage: /reply [#N] TEXT");
     }
     return true;
 }
@@ -90,7 +91,7 @@ bool talk_chat_do_edit(talk_chat *chat, char *rest)
         r.message_edit = &edit;
         talk_chat_request(chat, &r, TALK_ASK_EDIT, "/edit", msg_id);
     } else if (edit.seq > 0) {
-        talk_chat_fail(chat, "/edit [#N] TEXT");
+        talk_chat_fail(chat, "usage: /edit [#N] TEXT");
     }
     return true;
 }
@@ -105,7 +106,7 @@ bool talk_chat_do_delete(talk_chat *chat, char *rest)
         mesh_err err = client_session_delete(chat->session, room->id, seq, for_me, &id);
         remember(chat, err, id, "/delete");
     } else if (seq > 0) {
-        talk_chat_fail(chat, "/delete [#N] [me]");
+        talk_chat_fail(chat, "usage: /delete [#N] [me]");
     }
     return true;
 }
@@ -120,7 +121,7 @@ bool talk_chat_do_react(talk_chat *chat, char *rest)
         mesh_err err = client_session_react(chat->session, room->id, seq, rest + off, off, &id);
         remember(chat, err, id, "/react");
     } else if (seq > 0) {
-        talk_chat_fail(chat, "/react [#N] SIGN, or -SIGN to take it back");
+        talk_chat_fail(chat, "usage: /react [#N] EMOJI, or -EMOJI to remove the reaction");
     }
     return true;
 }
@@ -135,7 +136,7 @@ bool talk_chat_do_pin(talk_chat *chat, char *rest)
         mesh_err err = client_session_pin(chat->session, room->id, seq, off, &id);
         remember(chat, err, id, "/pin");
     } else if (seq > 0) {
-        talk_chat_fail(chat, "/pin [#N] [off]");
+        talk_chat_fail(chat, "usage: /pin [#N] [off]");
     }
     return true;
 }
@@ -150,7 +151,7 @@ bool talk_chat_do_forward(talk_chat *chat, char *rest)
     talk_room *to = talk_chat_find_room(chat, rest);
     bool is_new = !to && rest[0] == '@' && mesh_id_valid(rest + 1);
     if (!to && !is_new) {
-        talk_chat_fail(chat, "/forward [#N] CHAT|@user");
+        talk_chat_fail(chat, "usage: /forward [#N] CHAT|@user");
         return true;
     }
     char msg_id[33];
@@ -166,7 +167,7 @@ bool talk_chat_do_forward(talk_chat *chat, char *rest)
     Client__Request r = CLIENT__REQUEST__INIT;
     r.body_case = CLIENT__REQUEST__BODY_SEND;
     r.send = &send;
-    talk_chat_request(chat, &r, TALK_ASK_SAY, "sent on", msg_id);
+    talk_chat_request(chat, &r, TALK_ASK_SAY, "forwarded", msg_id);
     return true;
 }
 

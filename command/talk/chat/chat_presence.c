@@ -1,6 +1,6 @@
-/* How the people are whom `parley chat` shows: the other one of the open chat, and those of the last list. chat.c
- * brings what the server tells of them, chat_bar.c and the lists ask for it. Nobody else is watched, and of who is not
- * watched nothing is known. Programs that read a pipe watch nobody. */
+/* Presence and contacts in `parley chat`. The client watches only the users on display: the other user of the open
+ * direct chat and the users in the last list. It keeps no presence for anyone else, and watches no one when used
+ * through a pipe. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -29,7 +29,7 @@ void talk_people_fini(talk_chat *chat)
     }
 }
 
-/* ---- what is known ---- */
+/* ---- presence state ---- */
 
 void talk_people_take(talk_chat *chat, const Client__Presence *presence)
 {
@@ -58,7 +58,7 @@ bool talk_people_put(const talk_chat *chat, const char *user, mesh_buf *out)
         return false;
     }
     if (state == CLIENT__PRESENCE_STATE__PRESENCE_STATE_OFFLINE && person->last_seen_ms == 0) {
-        return false; /* this is also said of those of whom one may know nothing */
+        return false; /* The server also reports this for users whose presence is hidden. */
     }
     if (state == CLIENT__PRESENCE_STATE__PRESENCE_STATE_OFFLINE) {
         char when[7];
@@ -74,7 +74,7 @@ bool talk_people_put(const talk_chat *chat, const char *user, mesh_buf *out)
     return true;
 }
 
-/* ---- who is watched ---- */
+/* ---- watched users ---- */
 
 void talk_people_watch(talk_chat *chat)
 {
@@ -123,7 +123,7 @@ void talk_people_add(talk_chat *chat, const char *user)
     }
 }
 
-/* ---- lists of people: on a terminal they wait a moment for how everybody is ---- */
+/* ---- user lists (on a terminal, printing waits briefly for presence updates) ---- */
 
 static void show_rows(talk_chat *chat)
 {
@@ -204,7 +204,7 @@ static bool take_user(talk_chat *chat, char *rest, const char *usage, char **aft
 bool talk_chat_do_contact(talk_chat *chat, char *rest)
 {
     char *name;
-    if (!take_user(chat, rest, "/contact @user [NAME], or /contact @user off", &name)) {
+    if (!take_user(chat, rest, "usage: /contact @user [NAME], or /contact @user off", &name)) {
         return true;
     }
     Client__Request r = CLIENT__REQUEST__INIT;
@@ -219,14 +219,14 @@ bool talk_chat_do_contact(talk_chat *chat, char *rest)
     } else {
         r.contact_add = &add;
     }
-    talk_chat_request(chat, &r, TALK_ASK_SAY, off ? "no contact any more" : "a contact now", "");
+    talk_chat_request(chat, &r, TALK_ASK_SAY, off ? "contact removed" : "contact added", "");
     return true;
 }
 
 bool talk_chat_do_contacts(talk_chat *chat, char *rest)
 {
     char *more;
-    if (rest[0] && !take_user(chat, rest, "/contacts [@user], after whom the list is to begin", &more)) {
+    if (rest[0] && !take_user(chat, rest, "usage: /contacts [@user], where the list starts after @user", &more)) {
         return true;
     }
     Client__Contacts contacts = CLIENT__CONTACTS__INIT;
@@ -244,7 +244,7 @@ void talk_chat_show_contacts(talk_chat *chat, const Client__ContactList *list)
     char text[2 * MESH_ID_MAX + 300];
     talk_people_begin(chat);
     if (list->n_contacts == 0) {
-        talk_chat_say(chat, "(no contacts: /contact @user makes one)");
+        talk_chat_say(chat, "(no contacts; add one with /contact @user)");
     }
     for (size_t i = 0; i < list->n_contacts; i++) {
         const Client__Contact *contact = list->contacts[i];

@@ -1,4 +1,5 @@
-/* command/talk/chat/chat_priv.h: shared by command/talk/chat*.c only. */
+/* Internal state and functions of `parley chat`. Private to command/talk/chat/chat*.c. In identifiers, a "room" is a
+ * chat, because `chat` names the client's state. */
 #ifndef COMMAND_CHAT_PRIV_H
 #define COMMAND_CHAT_PRIV_H
 
@@ -7,46 +8,46 @@
 #include "mesh/msg/content_check.h"
 #include "mesh/table.h"
 
-#define TALK_CHAT_LISTED 1000        /* numbers that /open takes */
-#define TALK_CHAT_SHOWN 199          /* people of the last list who are watched, beside the one of the open chat */
-#define TALK_CHAT_PEOPLE_MS 1500     /* a list of people waits so long for how they are */
-#define TALK_CHAT_AWAY_MS 120000     /* a terminal that nobody has touched for so long is not looked at */
-#define TALK_CHAT_TYPES_MS 3000      /* who goes on typing says so again after this time */
-#define TALK_CHAT_AGAIN_MS 2000      /* pause before an incomplete list is asked for again; then twice as long ... */
-#define TALK_CHAT_AGAIN_MAX_MS 60000 /* ... up to this */
+#define TALK_CHAT_LISTED 1000        /* maximum number of chats that /open can select by number */
+#define TALK_CHAT_SHOWN 199          /* maximum number of watched users from the last list */
+#define TALK_CHAT_PEOPLE_MS 1500     /* how long a user list waits for presence updates */
+#define TALK_CHAT_AWAY_MS 120000     /* idle time after which the user is away */
+#define TALK_CHAT_TYPES_MS 3000      /* interval at which the typing indicator is refreshed */
+#define TALK_CHAT_AGAIN_MS 2000      /* initial backoff before an incomplete chat list is requested again */
+#define TALK_CHAT_AGAIN_MAX_MS 60000 /* maximum backoff; the delay doubles each time */
 
-typedef struct talk_room { /* a chat as far as it is known here */
+typedef struct talk_room { /* local state of one chat */
     char id[MESH_ID_MAX + 1];
-    char peer[MESH_ID_MAX + 1]; /* direct: the other user */
-    char *name;                 /* the id until better is known */
+    char peer[MESH_ID_MAX + 1]; /* the other user of a direct chat */
+    char *name;                 /* the ID until the name is known */
     bool direct;
-    bool unavailable;              /* by the last list */
-    uint64_t low, high;            /* seqs shown so far; high 0: none */
-    uint64_t gap_low, gap_high;    /* of these, what has not been shown; gap_high 0: nothing */
-    uint64_t last;                 /* seq of the last message known */
-    uint64_t unread;               /* messages of others that came while another chat was open; terminal only */
-    uint64_t news;                 /* inbox_seq of the last entry: the chat with the highest one has the latest news */
-    uint64_t to_read;              /* shown in the open chat */
-    uint64_t read;                 /* told to the server */
-    uint64_t last_own, last_other; /* seqs of the last messages of this user, and of others */
-    Client__ChatState own;         /* the user's state with the chat; its texts are not kept */
+    bool unavailable;              /* according to the last chat list */
+    uint64_t low, high;            /* range of seqs displayed so far; high is 0 if none */
+    uint64_t gap_low, gap_high;    /* range within low..high that was not displayed; gap_high is 0 if none */
+    uint64_t last;                 /* seq of the last known message */
+    uint64_t unread;               /* messages from others received while another chat was open; terminal only */
+    uint64_t news;                 /* inbox_seq of the last entry; orders chats by recent activity */
+    uint64_t to_read;              /* highest seq displayed while the chat was open */
+    uint64_t read;                 /* seq of the last read receipt sent */
+    uint64_t last_own, last_other; /* seqs of the last message from this user and from any other */
+    Client__ChatState own;         /* the user's own state in the chat, without its strings */
 } talk_room;
 
-typedef struct talk_person { /* how somebody is who is watched */
+typedef struct talk_person { /* presence of a watched user */
     char user[MESH_ID_MAX + 1];
     Client__PresenceState state;
     uint64_t last_seen_ms, until_ms;
     char *text;
 } talk_person;
 
-typedef struct talk_row { /* of a list of people that has not been shown yet */
+typedef struct talk_row { /* a row of a user list that is waiting to be printed */
     char user[MESH_ID_MAX + 1];
     char *text;
 } talk_row;
 
-typedef struct talk_mentions { /* people whose id stands behind an @ in a text */
+typedef struct talk_mentions { /* the users @mentioned in a text */
     size_t n;
-    char *users[MESH_MENTIONS_MAX]; /* into ids */
+    char *users[MESH_MENTIONS_MAX]; /* pointers into ids */
     char ids[MESH_MENTIONS_MAX][MESH_ID_MAX + 1];
 } talk_mentions;
 
@@ -55,7 +56,7 @@ typedef enum talk_ask_kind {
     TALK_ASK_NEW,
     TALK_ASK_EDIT,
     TALK_ASK_LIST,
-    TALK_ASK_AGAIN, /* the list again; shows only what has become available */
+    TALK_ASK_AGAIN, /* background refresh of the chat list; shows only chats that became available */
     TALK_ASK_OPEN,
     TALK_ASK_HISTORY,
     TALK_ASK_WHO,
@@ -64,14 +65,14 @@ typedef enum talk_ask_kind {
     TALK_ASK_BLOCKS,
     TALK_ASK_CONTACTS,
     TALK_ASK_PUSHES,
-    TALK_ASK_SAY /* when it is done, say the text */
+    TALK_ASK_SAY /* on success, print the request's text as a confirmation */
 } talk_ask_kind;
 
-typedef struct talk_ask { /* a request on its way */
+typedef struct talk_ask { /* a pending request */
     struct talk_ask *next;
     talk_ask_kind kind;
     uint64_t id;
-    char *text; /* what was typed */
+    char *text; /* input or confirmation text */
     char msg_id[33];
     char peer[MESH_ID_MAX + 1];
 } talk_ask;
@@ -83,68 +84,70 @@ struct talk_chat {
     char name[300];
     bool greeted;
     bool listed_once;
-    bool list_all;   /* the list that comes is shown to its end */
-    size_t n_hidden; /* chats of the list that were not shown */
+    bool list_all;   /* show the next chat list in full */
+    size_t n_hidden; /* number of chats omitted from the displayed list */
     bool offline;
-    char typer[MESH_ID_MAX + 1]; /* who types in the open chat; empty: nobody */
-    bool types;                  /* the others see that the user is typing */
-    mesh_ms types_at;            /* when they were last told */
-    char day[TALK_TERM_DAY];     /* of the last line shown */
-    uint64_t older;              /* seq of the first message of the open chat that was shown: /more goes on there */
-    uint64_t wall_ms;            /* the last time that the server told, and when it did; 0: in this turn */
+    char typer[MESH_ID_MAX + 1]; /* user who is typing in the open chat; empty if none */
+    bool types;                  /* this user's typing indicator is on */
+    mesh_ms types_at;            /* when the typing indicator was last sent */
+    char day[TALK_TERM_DAY];     /* date of the last line displayed */
+    uint64_t older;              /* pagination cursor for /more: the oldest seq displayed in the open chat */
+    /* last server time received; wall_at is the local time of receipt, or 0 during that turn */
+    uint64_t wall_ms;
     mesh_ms wall_at;
-    mesh_ms now;             /* of the last turn */
-    mesh_ms touched_at;      /* the last key; 0: none yet */
-    bool away;               /* nobody has touched a key for long */
-    unsigned failed;         /* lines that were not carried out */
+    mesh_ms now;             /* time of the last turn */
+    mesh_ms touched_at;      /* time of the last key press; 0 if none yet */
+    bool away;               /* the user is idle or in another window */
+    unsigned failed;         /* number of input lines that failed */
     Client__StatusShow show; /* the user's own status */
     char *status;
     uint64_t status_until_ms;
-    Client__Circle online, last_seen;             /* who may know them */
-    size_t n_except;                              /* people for whom that is otherwise */
+    Client__Circle online, last_seen;             /* presence visibility settings */
+    size_t n_except;                              /* number of exceptions to those settings */
     mesh_table *people;                           /* user -> talk_person */
-    char shown[TALK_CHAT_SHOWN][MESH_ID_MAX + 1]; /* people of the last list */
+    char shown[TALK_CHAT_SHOWN][MESH_ID_MAX + 1]; /* users in the last list */
     size_t n_shown;
-    bool watches; /* somebody */
+    bool watches; /* at least one user is watched */
     talk_row rows[TALK_CHAT_SHOWN];
     size_t n_rows;
-    mesh_ms rows_at;                 /* when they are shown at the latest; 0: not planned */
-    char open[MESH_ID_MAX + 1];      /* the open chat, empty: none, or a direct one that does not exist yet: */
-    char open_peer[MESH_ID_MAX + 1]; /* with this user */
-    mesh_table *rooms;               /* id -> talk_room */
-    mesh_table *own;                 /* client_msg_ids of lines typed here whose inbox entry has not come */
+    mesh_ms rows_at;                 /* deadline for printing rows; 0 if not scheduled */
+    char open[MESH_ID_MAX + 1];      /* ID of the open chat; empty if none is open or it does not exist yet */
+    char open_peer[MESH_ID_MAX + 1]; /* the other user, if the open direct chat does not exist yet */
+    mesh_table *rooms;               /* chat ID -> talk_room */
+    mesh_table *own;                 /* client_msg_ids of sent messages whose inbox entry has not arrived */
     talk_ask *asks;
-    char listed[TALK_CHAT_LISTED][MESH_ID_MAX + 1]; /* ids in the order of the last list */
+    char listed[TALK_CHAT_LISTED][MESH_ID_MAX + 1]; /* chat IDs in the order of the last list */
     size_t n_listed;
-    size_t n_unavailable; /* of the last list */
+    size_t n_unavailable; /* number of unavailable chats in the last list */
     bool asking_again;
-    mesh_ms again_at, again_ms; /* 0: not planned */
+    mesh_ms again_at, again_ms; /* time and backoff of the next list refresh; 0 if not scheduled */
     mesh_buf line;
 };
 
 /* chat.c */
-mesh_buf *talk_chat_begin(talk_chat *chat); /* start a line in the chat's buffer; talk_chat_end prints it */
+mesh_buf *talk_chat_begin(talk_chat *chat); /* starts an output line; talk_chat_end prints it */
 void talk_chat_end(talk_chat *chat);
 void talk_chat_say(talk_chat *chat, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/* A line was not carried out: say why, behind a "!". */
+/* Prints an error, prefixed with "!", and counts the input line as failed. */
 void talk_chat_fail(talk_chat *chat, const char *format, ...) __attribute__((format(printf, 2, 3)));
-uint64_t talk_chat_wall(const talk_chat *chat);             /* the server's clock */
-talk_room *talk_chat_room(talk_chat *chat, const char *id); /* made when it is not known */
+uint64_t talk_chat_wall(const talk_chat *chat);             /* estimated server time, in ms */
+talk_room *talk_chat_room(talk_chat *chat, const char *id); /* creates the entry if the chat is unknown */
 void talk_chat_name_room(talk_room *room, const char *name);
 talk_ask *talk_chat_ask(talk_chat *chat, talk_ask_kind kind, uint64_t id, const char *text);
 
 /* chat_show.c */
 void talk_chat_show(talk_chat *chat, const talk_room *room, const Client__Message *m, const char *mark);
-/* Who did what; m is no text. */
+/* Appends a description of a non-text entry, such as "ann added bob". */
 void talk_chat_put_event(mesh_buf *line, const Client__Message *m);
-/* A line typed here, now that it is on the server's disk. */
+/* Displays a message sent from this client, after the server has acknowledged it as stored. */
 void talk_chat_show_sent(talk_chat *chat, const talk_ask *ask, const Client__Sent *sent);
-/* Remember the message as the last one of its room. */
+/* Records the message as the chat's latest from this user or from others. */
 void talk_chat_note(const talk_chat *chat, talk_room *room, const Client__Message *m);
-/* Does the entry only change a message? Then pages, which have messages as they are now, need not show it. */
+/* Returns true if the entry only modifies another message. History pages omit such entries, because they show messages
+ * in their current state. */
 bool talk_chat_is_change(const Client__Message *m);
 
-/* Commands; rest: what stands behind the command. chat_message.c: for one message. */
+/* chat_message.c. In all command handlers, `rest` is the input after the command name. */
 bool talk_chat_do_reply(talk_chat *chat, char *rest);
 bool talk_chat_do_edit(talk_chat *chat, char *rest);
 bool talk_chat_do_delete(talk_chat *chat, char *rest);
@@ -157,36 +160,39 @@ void talk_chat_show_seen(talk_chat *chat, const Client__WhoList *list);
 void talk_chat_mentions(const char *text, talk_mentions *out);
 
 /* chat_unread.c */
-/* An entry has come through the inbox; own: it was typed here. Returns whether it is to be shown now. */
+/* Records an entry from the inbox and returns true if it should be displayed now. `own` is true if this client sent
+ * it. */
 bool talk_unread_take(talk_chat *chat, talk_room *room, const Client__Message *m, bool own);
-/* The same on a page of history, which is shown when the chat is opened. */
+/* These two do the same bookkeeping for the history page that is displayed when a chat is opened. */
 bool talk_unread_is_on_screen(const talk_chat *chat, const talk_room *room, uint64_t seq);
 void talk_unread_opened(talk_chat *chat, talk_room *room, const Client__Page *page);
-/* The chat with unread messages in which something came last, before the one with these `news`; NULL: none. */
+/* Returns the most recently active chat with unread messages whose last inbox_seq is below `before`, or NULL. */
 talk_room *talk_unread_newest(const talk_chat *chat, uint64_t before);
-void talk_unread_put(const talk_chat *chat, mesh_buf *out); /* their names; nothing if there are none */
+void talk_unread_put(const talk_chat *chat, mesh_buf *out); /* appends the unread chats, if any */
 
 /* chat_presence.c */
 void talk_people_fini(talk_chat *chat);
 void talk_people_take(talk_chat *chat, const Client__Presence *presence);
-/* Append how somebody is. False: nothing is known, or nobody is watched. */
+/* Appends a user's presence. Returns false if it is unknown or the user is not watched. */
 bool talk_people_put(const talk_chat *chat, const char *user, mesh_buf *out);
-/* Watch the other one of the open chat, and the people of the last list: begin, add each, watch. */
+/* Watches the other user of the open chat and the users in the last list. For a new list, call talk_people_begin,
+ * talk_people_add for each user, then talk_people_watch. */
 void talk_people_watch(talk_chat *chat);
 void talk_people_begin(talk_chat *chat);
 void talk_people_add(talk_chat *chat, const char *user);
-/* The same with a line for each, which is shown with how they are: begin, a row for each, end. user: may be "". */
+/* Prints a list with one row per user, followed by that user's presence. Call talk_people_begin, talk_people_row for
+ * each row, then talk_people_end. user may be "". */
 void talk_people_row(talk_chat *chat, const char *user, const char *text);
 void talk_people_end(talk_chat *chat);
-mesh_ms talk_people_turn(talk_chat *chat, mesh_ms now); /* returns the next turn's time */
+mesh_ms talk_people_turn(talk_chat *chat, mesh_ms now); /* returns the time of the next turn */
 bool talk_chat_do_contact(talk_chat *chat, char *rest);
 bool talk_chat_do_contacts(talk_chat *chat, char *rest);
 void talk_chat_show_contacts(talk_chat *chat, const Client__ContactList *list);
 
-/* chat_status.c: how others see the user */
+/* chat_status.c */
 void talk_self_take(talk_chat *chat, const Client__StateChanges *changes);
-bool talk_self_put(const talk_chat *chat, mesh_buf *out); /* false: no status is set */
-/* "90m", "2h" or "3d" at the beginning of the text is cut off. In ms; 0: there is none. */
+bool talk_self_put(const talk_chat *chat, mesh_buf *out); /* returns false if no status is set */
+/* Consumes a leading duration such as "90m", "2h" or "3d" and returns it in ms, or 0 if there is none. */
 uint64_t talk_chat_take_duration(char **rest);
 bool talk_chat_do_status(talk_chat *chat, char *rest);
 bool talk_chat_do_visible(talk_chat *chat, char *rest);
@@ -195,10 +201,11 @@ bool talk_chat_do_visible(talk_chat *chat, char *rest);
 bool talk_chat_do_push(talk_chat *chat, char *rest);
 void talk_chat_show_pushes(talk_chat *chat, const Client__PushList *list);
 
-/* chat_group.c: for groups and the people in them */
-/* Cut the @names off text; people point into it. What stands before them stays in text, without blanks at its end. */
+/* chat_group.c */
+/* Splits the @user arguments off text and returns their count. The results point into text. text keeps the part before
+ * them, without trailing spaces. */
 size_t talk_chat_take_people(char *text, char **people, size_t max);
-bool talk_chat_people_valid(talk_chat *chat, char **people, size_t n); /* if not, the user is told */
+bool talk_chat_people_valid(talk_chat *chat, char **people, size_t n); /* prints an error if an ID is invalid */
 bool talk_chat_do_new(talk_chat *chat, char *rest);
 bool talk_chat_do_add(talk_chat *chat, char *rest);
 bool talk_chat_do_remove(talk_chat *chat, char *rest);
@@ -207,7 +214,7 @@ bool talk_chat_do_rename(talk_chat *chat, char *rest);
 bool talk_chat_do_role(talk_chat *chat, char *rest);
 bool talk_chat_do_rules(talk_chat *chat, char *rest);
 
-/* chat_settings.c: for what the user decides alone */
+/* chat_settings.c */
 bool talk_chat_do_mute(talk_chat *chat, char *rest);
 bool talk_chat_do_top(talk_chat *chat, char *rest);
 bool talk_chat_do_archive(talk_chat *chat, char *rest);
@@ -218,27 +225,28 @@ bool talk_chat_do_unblock(talk_chat *chat, char *rest);
 void talk_chat_show_blocks(talk_chat *chat, const Client__BlockList *list);
 
 /* chat_commands.c */
-/* Send the request and remember it with what was typed. msg_id: its client_msg_id, or "". */
+/* Sends the request and records it as pending, with its input text. msg_id is its client_msg_id, or "". */
 void talk_chat_request(talk_chat *chat, Client__Request *r, talk_ask_kind kind, const char *text, const char *msg_id);
 void talk_chat_send(talk_chat *chat, const char *text, uint64_t reply_to);
-/* Is a chat open? If none is, the user is told. */
+/* Returns true if a chat is open. Otherwise prints an error. */
 bool talk_chat_need_open(talk_chat *chat);
-/* By its id, its name, its number in the last list, or @user; NULL: it is not known. */
+/* Finds a chat by ID, name, number in the last list, or @user. Returns NULL if it is unknown. */
 talk_room *talk_chat_find_room(talk_chat *chat, const char *what);
-void talk_chat_set_open(talk_chat *chat, const char *id); /* empty: none */
-void talk_chat_open(talk_chat *chat, talk_room *room);    /* and say so */
-/* A chat could not be opened. What a program writes next is meant for it: the chat before must not get that. A person
- * sees in the prompt where they are. */
+void talk_chat_set_open(talk_chat *chat, const char *id); /* an empty ID closes the open chat */
+void talk_chat_open(talk_chat *chat, talk_room *room);    /* also prints the chat's heading */
+/* Handles a failure to open a chat. In a pipe, closes the previous chat so that it does not receive lines meant for the
+ * new one. In interactive mode it stays open, because the prompt shows the current chat. */
 void talk_chat_leave_it(talk_chat *chat);
 void talk_chat_show_page(talk_chat *chat, const Client__Page *page, bool only_new);
 void talk_chat_show_members(talk_chat *chat, const Client__MemberList *list);
 
-const char *talk_chat_command(size_t i); /* the name of a command; NULL: there are no more */
+const char *talk_chat_command(size_t i); /* returns the name of command i, or NULL past the end */
 
 /* chat_list.c */
 void talk_chat_ask_list(talk_chat *chat, uint64_t before);
 void talk_chat_show_list(talk_chat *chat, Client__Summary **list, size_t n, bool has_more, bool first);
-void talk_chat_listed_again(talk_chat *chat, const Client__ChatList *list, bool first); /* NULL: refused */
-mesh_ms talk_chat_list_turn(talk_chat *chat, mesh_ms now); /* returns the next turn's time */
+/* list is NULL if the request failed */
+void talk_chat_listed_again(talk_chat *chat, const Client__ChatList *list, bool first);
+mesh_ms talk_chat_list_turn(talk_chat *chat, mesh_ms now); /* returns the time of the next turn */
 
 #endif

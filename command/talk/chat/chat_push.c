@@ -1,5 +1,5 @@
-/* Notifications in `parley chat`: which of the user's devices are rung, and what became of what they were to be told.
- * chat_commands.c calls the command by its table, chat.c brings the answer. */
+/* The /push command of `parley chat`: shows the user's registered push devices and the delivery results of recent
+ * notifications. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,7 +14,7 @@ bool talk_chat_do_push(talk_chat *chat, char *rest)
         char *end = rest;
         pushes.seq = rest[0] == '#' ? strtoull(rest + 1, &end, 10) : 0;
         if (pushes.seq == 0 || *end) {
-            talk_chat_fail(chat, "/push [#N]");
+            talk_chat_fail(chat, "usage: /push [#N]");
             return true;
         }
         if (!talk_chat_need_open(chat)) {
@@ -44,12 +44,12 @@ static void show_device(talk_chat *chat, const Client__RungDevice *device)
     mesh_buf_puts(line, device->sandbox ? " (sandbox)" : "");
     put_when(chat, line, "  registered ", device->registered_ms);
     if (device->rang_ms > 0) {
-        put_when(chat, line, ", rang ", device->rang_ms);
+        put_when(chat, line, ", last notified ", device->rang_ms);
     } else {
-        mesh_buf_puts(line, ", never rang");
+        mesh_buf_puts(line, ", never notified");
     }
     if (device->refusals > 0) {
-        mesh_buf_printf(line, ", refused %u times", device->refusals);
+        mesh_buf_printf(line, ", rejected %u times", device->refusals);
         put_when(chat, line, " since ", device->refused_since_ms);
     }
     talk_chat_end(chat);
@@ -85,7 +85,7 @@ void talk_chat_show_pushes(talk_chat *chat, const Client__PushList *list)
         show_fate(chat, list->fates[i]);
     }
     if (list->n_devices > 0) {
-        talk_chat_say(chat, "devices that ring:");
+        talk_chat_say(chat, "push devices:");
     }
     for (size_t i = 0; i < list->n_devices; i++) {
         show_device(chat, list->devices[i]);

@@ -1,18 +1,18 @@
-/* Commands of `parley chat` for what the user decides alone: the open chat's place in one's lists, strangers, and whom
- * one blocks. chat_commands.c calls them by its table. */
+/* Commands of `parley chat` for the user's private settings: mute, pin and archive a chat, accept or decline message
+ * requests, and block users. */
 #include <string.h>
 
 #include "command/talk/chat/chat_priv.h"
 
-#define FOR_EVER_MS 8640000000000000ull /* the last moment that browsers can name */
+#define FOR_EVER_MS 8640000000000000ull /* the latest time that a JavaScript Date can represent */
 
-/* ---- the open chat in one's lists ---- */
+/* ---- mute, pin and archive ---- */
 
-/* Is a chat open, and does nothing but "off" stand behind the command? If not, the user is told. */
+/* Returns true if a chat is open and the argument is empty or "off". Otherwise prints an error. */
 static bool is_switch(talk_chat *chat, const char *rest, const char *command)
 {
     if (rest[0] && strcmp(rest, "off") != 0) {
-        talk_chat_fail(chat, "%s [off]", command);
+        talk_chat_fail(chat, "usage: %s [off]", command);
         return false;
     }
     return talk_chat_need_open(chat);
@@ -28,7 +28,7 @@ bool talk_chat_do_mute(talk_chat *chat, char *rest)
         Client__Request r = CLIENT__REQUEST__INIT;
         r.body_case = CLIENT__REQUEST__BODY_CHAT_MUTE;
         r.chat_mute = &mute;
-        talk_chat_request(chat, &r, TALK_ASK_SAY, rest[0] ? "not muted any more" : "muted", "");
+        talk_chat_request(chat, &r, TALK_ASK_SAY, rest[0] ? "unmuted" : "muted", "");
     }
     return true;
 }
@@ -42,7 +42,7 @@ bool talk_chat_do_top(talk_chat *chat, char *rest)
         Client__Request r = CLIENT__REQUEST__INIT;
         r.body_case = CLIENT__REQUEST__BODY_CHAT_PIN;
         r.chat_pin = &pin;
-        talk_chat_request(chat, &r, TALK_ASK_SAY, pin.off ? "not pinned any more" : "pinned", "");
+        talk_chat_request(chat, &r, TALK_ASK_SAY, pin.off ? "unpinned" : "pinned", "");
     }
     return true;
 }
@@ -56,12 +56,12 @@ bool talk_chat_do_archive(talk_chat *chat, char *rest)
         Client__Request r = CLIENT__REQUEST__INIT;
         r.body_case = CLIENT__REQUEST__BODY_CHAT_ARCHIVE;
         r.chat_archive = &archive;
-        talk_chat_request(chat, &r, TALK_ASK_SAY, archive.off ? "not archived any more" : "archived", "");
+        talk_chat_request(chat, &r, TALK_ASK_SAY, archive.off ? "unarchived" : "archived", "");
     }
     return true;
 }
 
-/* ---- strangers ---- */
+/* ---- message requests ---- */
 
 static void answer(talk_chat *chat, Client__ChatVerdict verdict, const char *said)
 {
@@ -73,7 +73,7 @@ static void answer(talk_chat *chat, Client__ChatVerdict verdict, const char *sai
     r.chat_answer = &to;
     talk_chat_request(chat, &r, TALK_ASK_SAY, said, "");
     if (verdict == CLIENT__CHAT_VERDICT__CHAT_VERDICT_DECLINE) {
-        talk_chat_set_open(chat, ""); /* to write there would be to accept */
+        talk_chat_set_open(chat, ""); /* Close the chat, because writing to it would accept the request. */
     }
 }
 
@@ -95,7 +95,7 @@ bool talk_chat_do_decline(talk_chat *chat, char *rest)
     return true;
 }
 
-/* ---- blocked people ---- */
+/* ---- blocking ---- */
 
 static void block(talk_chat *chat, const char *user, bool off)
 {
@@ -105,7 +105,7 @@ static void block(talk_chat *chat, const char *user, bool off)
     Client__Request r = CLIENT__REQUEST__INIT;
     r.body_case = CLIENT__REQUEST__BODY_BLOCK;
     r.block = &to;
-    talk_chat_request(chat, &r, TALK_ASK_SAY, off ? "not blocked any more" : "blocked", "");
+    talk_chat_request(chat, &r, TALK_ASK_SAY, off ? "unblocked" : "blocked", "");
 }
 
 bool talk_chat_do_block(talk_chat *chat, char *rest)
@@ -119,7 +119,7 @@ bool talk_chat_do_block(talk_chat *chat, char *rest)
             answer(chat, CLIENT__CHAT_VERDICT__CHAT_VERDICT_DECLINE, "declined");
         }
     } else {
-        talk_chat_fail(chat, "/block @user");
+        talk_chat_fail(chat, "usage: /block @user");
     }
     return true;
 }
@@ -136,7 +136,7 @@ bool talk_chat_do_unblock(talk_chat *chat, char *rest)
         return true;
     }
     if (rest[0]) {
-        talk_chat_fail(chat, "/unblock @user");
+        talk_chat_fail(chat, "usage: /unblock @user");
         return true;
     }
     Client__Blocks blocks = CLIENT__BLOCKS__INIT;
@@ -149,7 +149,7 @@ bool talk_chat_do_unblock(talk_chat *chat, char *rest)
 
 void talk_chat_show_blocks(talk_chat *chat, const Client__BlockList *list)
 {
-    talk_chat_say(chat, list->n_users ? "blocked:" : "(nobody is blocked)");
+    talk_chat_say(chat, list->n_users ? "blocked:" : "(no blocked users)");
     for (size_t i = 0; i < list->n_users; i++) {
         talk_chat_say(chat, "  @%s", list->users[i]);
     }

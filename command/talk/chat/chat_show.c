@@ -1,4 +1,4 @@
-/* Prints messages and events of `parley chat`: chat.c brings what comes, chat_commands.c pages of history. */
+/* Formats messages and chat events for `parley chat`. */
 #include <stdio.h>
 #include <string.h>
 
@@ -6,8 +6,8 @@
 #include "command/talk/term/term.h"
 #include "mesh/num.h"
 
-#define QUOTE 40 /* bytes of the message that is answered */
-#define PLACE 30 /* bytes of the name of a chat in the prompt */
+#define QUOTE 40 /* length of the quoted excerpt in a reply, in bytes */
+#define PLACE 30 /* maximum length of the chat name in the prompt, in bytes */
 
 static const char *author(const Client__Message *m)
 {
@@ -22,16 +22,16 @@ static void put_users(mesh_buf *line, const Client__Message *m)
     }
 }
 
-/* What was done to message ref_seq. */
+/* Describes a change to message ref_seq. */
 static void put_change(mesh_buf *line, const Client__Message *m)
 {
     unsigned long long seq = m->ref_seq;
     if (m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_DELETED) {
-        mesh_buf_printf(line, " deleted #%llu%s", seq, m->n_users > 0 ? " for this user alone" : "");
+        mesh_buf_printf(line, " deleted #%llu%s", seq, m->n_users > 0 ? " for you only" : "");
     } else if (m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_PINNED) {
         mesh_buf_printf(line, " %s #%llu", m->off ? "unpinned" : "pinned", seq);
     } else if (m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_REACTED) {
-        mesh_buf_puts(line, m->off ? " takes back " : ": ");
+        mesh_buf_puts(line, m->off ? " removed the reaction " : ": ");
         talk_term_clean(m->reaction, NULL, line);
         mesh_buf_printf(line, " to #%llu", seq);
     } else {
@@ -45,18 +45,16 @@ static void put_role(mesh_buf *line, const Client__Message *m)
     bool owner = m->role == CLIENT__ROLE__ROLE_OWNER;
     mesh_buf_puts(line, " made ");
     put_users(line, m);
-    mesh_buf_puts(line, owner                                 ? " the owner"
-                        : m->role == CLIENT__ROLE__ROLE_ADMIN ? " an admin"
-                                                              : " an ordinary member");
+    mesh_buf_puts(line, owner ? " the owner" : m->role == CLIENT__ROLE__ROLE_ADMIN ? " an admin" : " a regular member");
 }
 
-/* Of a direct chat, this is all that there is. */
+/* Describes the retention period, which is the only rule of a direct chat. */
 static void put_keep(mesh_buf *line, uint32_t days)
 {
     if (days > 0) {
         mesh_buf_printf(line, " messages are kept for %u day%s", days, days == 1 ? "" : "s");
     } else {
-        mesh_buf_puts(line, " messages are kept as long as the server keeps them");
+        mesh_buf_puts(line, " messages are kept for the server's retention period");
     }
 }
 
@@ -66,7 +64,7 @@ static void put_rules(mesh_buf *line, const Client__ChatRules *rules)
                                        [CLIENT__ROLE__ROLE_ADMIN] = "admins",
                                        [CLIENT__ROLE__ROLE_MEMBER] = "all" };
     bool direct = rules != NULL && rules->post == CLIENT__ROLE__ROLE_NONE;
-    mesh_buf_puts(line, direct ? " changed the rules:" : " changed who may do what");
+    mesh_buf_puts(line, direct ? " changed the rules:" : " changed the permissions");
     if (direct) {
         put_keep(line, rules->keep_days);
     }
@@ -77,7 +75,7 @@ static void put_rules(mesh_buf *line, const Client__ChatRules *rules)
         const char *what;
         unsigned role;
     } all[] = {
-        { "write", rules->post }, { "add people", rules->add }, { "rename", rules->rename }, { "pin", rules->pin }
+        { "write", rules->post }, { "add members", rules->add }, { "rename", rules->rename }, { "pin", rules->pin }
     };
     for (size_t i = 0; i < sizeof all / sizeof *all; i++) {
         const char *may = all[i].role < sizeof who / sizeof *who && who[all[i].role] ? who[all[i].role] : "?";
@@ -94,7 +92,7 @@ void talk_chat_put_event(mesh_buf *line, const Client__Message *m)
     talk_term_clean(author(m), NULL, line);
     switch ((int)m->kind) {
     case CLIENT__ENTRY_KIND__ENTRY_KIND_CREATED:
-        mesh_buf_puts(line, m->name[0] ? " made this chat: " : " made this chat");
+        mesh_buf_puts(line, m->name[0] ? " created this chat: " : " created this chat");
         talk_term_clean(m->name, NULL, line);
         break;
     case CLIENT__ENTRY_KIND__ENTRY_KIND_ADDED:
@@ -109,7 +107,7 @@ void talk_chat_put_event(mesh_buf *line, const Client__Message *m)
         mesh_buf_puts(line, " left");
         break;
     case CLIENT__ENTRY_KIND__ENTRY_KIND_RENAMED:
-        mesh_buf_puts(line, m->n_attachments > 0 || m->off ? " changed the picture of " : " named this chat ");
+        mesh_buf_puts(line, m->n_attachments > 0 || m->off ? " changed the avatar of " : " renamed this chat to ");
         talk_term_clean(m->name, NULL, line);
         break;
     case CLIENT__ENTRY_KIND__ENTRY_KIND_ROLE:
@@ -125,12 +123,13 @@ void talk_chat_put_event(mesh_buf *line, const Client__Message *m)
         put_change(line, m);
         break;
     default:
-        mesh_buf_puts(line, " did something this version does not know");
+        mesh_buf_puts(line, " made a change that this client version cannot display");
         break;
     }
 }
 
-/* A person sees the numbers by which /reply, /edit ... name messages. What programs read stays as it was. */
+/* Appends the message number used by commands such as /reply and /edit. Omitted in a pipe, to keep that output
+ * stable. */
 static void put_number(const talk_chat *chat, mesh_buf *line, uint64_t seq)
 {
     if (chat->conf.tty) {
@@ -138,7 +137,7 @@ static void put_number(const talk_chat *chat, mesh_buf *line, uint64_t seq)
     }
 }
 
-/* Where the message comes from, and what it answers. */
+/* Appends the origin of a forwarded message and the quote of a reply. */
 static void put_context(const talk_chat *chat, mesh_buf *line, const Client__Message *m)
 {
     if (chat->conf.tty && m->forwarded != NULL) {
@@ -165,7 +164,7 @@ static void put_text(const talk_chat *chat, mesh_buf *line, const Client__Messag
     mesh_buf_puts(line, chat->conf.tty && m->edited_ms ? " (edited)" : "");
     for (size_t i = 0; i < m->n_attachments; i++) {
         if (m->attachments[i]->preview) {
-            continue; /* a small picture of the one before */
+            continue; /* a thumbnail of the previous attachment */
         }
         mesh_buf_puts(line, "\n      attached: ");
         talk_term_clean(m->attachments[i]->name, NULL, line);
@@ -198,14 +197,7 @@ void talk_chat_put_place(const talk_chat *chat, mesh_buf *out)
     }
 }
 
-void talk_chat_put_typing(const talk_chat *chat, mesh_buf *out)
-{
-    if (chat->typer[0]) {
-        mesh_buf_printf(out, "@%s is typing", chat->typer);
-    }
-}
-
-/* A person sees the day when it is another than that of the line above. */
+/* In interactive mode, prints a date separator if the day differs from that of the previous line. */
 static void show_day(talk_chat *chat, uint64_t ts_ms)
 {
     char day[TALK_TERM_DAY];
@@ -219,7 +211,7 @@ static void show_day(talk_chat *chat, uint64_t ts_ms)
 void talk_chat_show(talk_chat *chat, const talk_room *room, const Client__Message *m, const char *mark)
 {
     if (m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_UNKNOWN) {
-        return; /* it only keeps the numbers without holes */
+        return; /* a placeholder that only keeps the sequence numbers contiguous */
     }
     show_day(chat, m->ts_ms);
     mesh_buf *line = talk_chat_begin(chat);

@@ -1,5 +1,5 @@
-/* How others see the user of `parley chat`: the status, and who may know whether they are there. chat_commands.c calls
- * the commands by its table; chat.c brings what other devices have set. */
+/* The /status and /visible commands of `parley chat`: the user's own status and presence visibility. Also applies
+ * changes made on the user's other devices. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,7 +17,7 @@ static const char *const circles[] = { [CLIENT__CIRCLE__CIRCLE_KNOWN] = "known",
                                        [CLIENT__CIRCLE__CIRCLE_NOBODY] = "nobody" };
 #define COUNT(list) (sizeof(list) / sizeof *(list))
 
-/* Its place; n: it is none of them. */
+/* Returns the index of word, or n if it is not found. */
 static size_t find(const char *const *words, size_t n, const char *word)
 {
     size_t i = 0;
@@ -27,7 +27,7 @@ static size_t find(const char *const *words, size_t n, const char *word)
     return i;
 }
 
-/* Cut the first word off the text. */
+/* Consumes and returns the first word of *rest. */
 static char *take_word(char **rest)
 {
     char *word = *rest;
@@ -53,7 +53,7 @@ void talk_self_take(talk_chat *chat, const Client__StateChanges *changes)
     }
 }
 
-/* ---- the status ---- */
+/* ---- status ---- */
 
 bool talk_self_put(const talk_chat *chat, mesh_buf *out)
 {
@@ -94,7 +94,7 @@ static void show_status(talk_chat *chat)
     mesh_buf *line = talk_chat_begin(chat);
     mesh_buf_puts(line, "(others see ");
     if (!talk_self_put(chat, line)) {
-        mesh_buf_puts(line, "whether you are there");
+        mesh_buf_puts(line, "your online status");
     }
     mesh_buf_puts(line, ")");
     talk_chat_end(chat);
@@ -108,7 +108,7 @@ bool talk_chat_do_status(talk_chat *chat, char *rest)
     }
     size_t show = find(shows, COUNT(shows), take_word(&rest));
     if (show == COUNT(shows)) {
-        talk_chat_fail(chat, "/status auto|away|busy|invisible [30m|2h|3d] [TEXT]");
+        talk_chat_fail(chat, "usage: /status auto|away|busy|invisible [30m|2h|3d] [TEXT]");
         return true;
     }
     uint64_t lasts = talk_chat_take_duration(&rest);
@@ -119,19 +119,19 @@ bool talk_chat_do_status(talk_chat *chat, char *rest)
     Client__Request r = CLIENT__REQUEST__INIT;
     r.body_case = CLIENT__REQUEST__BODY_STATUS;
     r.status = &status;
-    talk_chat_request(chat, &r, TALK_ASK_SAY, "your status is set", "");
+    talk_chat_request(chat, &r, TALK_ASK_SAY, "status updated", "");
     return true;
 }
 
-/* ---- who may see it ---- */
+/* ---- presence visibility ---- */
 
 static void show_visible(talk_chat *chat)
 {
-    talk_chat_say(chat, "(that you are there: %s; when you were last seen: %s%s)", circles[chat->online],
+    talk_chat_say(chat, "(online status visible to: %s; last seen visible to: %s%s)", circles[chat->online],
                   circles[chat->last_seen], chat->n_except ? "; with exceptions" : "");
 }
 
-/* The server replaces both circles, so both are said: one word stands for both. */
+/* The server replaces both visibility settings at once, so both are always sent. A single argument sets both. */
 bool talk_chat_do_visible(talk_chat *chat, char *rest)
 {
     char *people[MESH_EXCEPT_MAX + 1];
@@ -144,7 +144,8 @@ bool talk_chat_do_visible(talk_chat *chat, char *rest)
     size_t online = find(circles, COUNT(circles), take_word(&words));
     size_t last_seen = words[0] ? find(circles, COUNT(circles), take_word(&words)) : online;
     if (online == COUNT(circles) || last_seen == COUNT(circles) || words[0]) {
-        talk_chat_fail(chat, "/visible known|contacts|nobody [known|contacts|nobody, for last seen] [@except ...]");
+        talk_chat_fail(chat,
+                       "usage: /visible known|contacts|nobody [known|contacts|nobody, for last seen] [@except ...]");
         return true;
     }
     if (!talk_chat_people_valid(chat, people, n)) {
@@ -161,6 +162,6 @@ bool talk_chat_do_visible(talk_chat *chat, char *rest)
     Client__Request r = CLIENT__REQUEST__INIT;
     r.body_case = CLIENT__REQUEST__BODY_AUDIENCE;
     r.audience = &audience;
-    talk_chat_request(chat, &r, TALK_ASK_SAY, "who may see it is set", "");
+    talk_chat_request(chat, &r, TALK_ASK_SAY, "visibility updated", "");
     return true;
 }

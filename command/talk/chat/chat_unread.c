@@ -1,23 +1,22 @@
-/* Which messages are on the screen of `parley chat`, and which are unread in other chats. chat.c asks for each entry
- * that comes, chat_commands.c for those of the page of a chat that is opened.
+/* Tracks which messages `parley chat` has displayed and how many are unread in other chats.
  *
- * On a terminal with an open chat, what comes in other chats is not shown but counted, and the chat's name stands above
- * the typed line (chat_bar.c) until it is opened. A program that reads a pipe gets every message at once. */
+ * On a terminal with an open chat, messages in other chats are counted instead of displayed. Those chats are listed in
+ * the status bar (chat_bar.c) until they are opened. In a pipe, every message is printed immediately. */
 #include <string.h>
 
 #include "command/talk/chat/chat_priv.h"
 #include "command/talk/term/term.h"
 #include "mesh/num.h"
 
-#define NAME 20 /* bytes of a chat's name */
-#define NAMES 5 /* chats that are named; of the others only the number is told */
+#define NAME 20 /* maximum length of a chat name in the status bar, in bytes */
+#define NAMES 5 /* number of unread chats listed by name; the rest are only counted */
 
 static bool is_open(const talk_chat *chat, const talk_room *room)
 {
     return strcmp(room->id, chat->open) == 0;
 }
 
-/* A program's pipe: `low` to `high` are all that it got. */
+/* Returns true if the entry has not been printed to the pipe yet. `low` to `high` is the range printed so far. */
 static bool take_for_pipe(talk_room *room, const Client__Message *m, bool own)
 {
     bool shown = own || (m->seq >= room->low && m->seq <= room->high);
@@ -37,7 +36,8 @@ static void count(const talk_chat *chat, talk_room *room, const Client__Message 
     }
 }
 
-/* A terminal: what came between `high` and this one is not on the screen. One gap is remembered, the last one. */
+/* Marks seq as displayed on the terminal. Entries between `high` and seq were skipped and form a gap. Only the latest
+ * gap is tracked. */
 static void put_on_screen(talk_room *room, uint64_t seq)
 {
     if (room->high == 0) {
@@ -56,7 +56,7 @@ bool talk_unread_take(talk_chat *chat, talk_room *room, const Client__Message *m
         return take_for_pipe(room, m, own);
     }
     if (m->seq <= room->high) {
-        return false; /* it was on a page */
+        return false; /* already displayed as part of a history page */
     }
     count(chat, room, m);
     bool elsewhere = (chat->open[0] || chat->open_peer[0]) && !is_open(chat, room);
@@ -81,16 +81,17 @@ void talk_unread_opened(talk_chat *chat, talk_room *room, const Client__Page *pa
         return;
     }
     uint64_t first = page->messages[0]->seq, last = page->messages[page->n_messages - 1]->seq;
-    uint64_t next = room->gap_high ? room->gap_low : room->high + 1; /* the first one that is not shown */
+    uint64_t next = room->gap_high ? room->gap_low : room->high + 1; /* the first seq not yet displayed */
     bool joins = room->high > 0 && (!chat->conf.tty || first <= next);
     room->low = joins ? mesh_min(room->low, first) : first;
     if (!joins || chat->conf.tty) {
         room->high = mesh_max(room->high, last);
     }
-    room->gap_low = room->gap_high = 0; /* the page has it: what came through the inbox was stored before */
+    /* The page covers the gap, because inbox entries are stored in the history first. */
+    room->gap_low = room->gap_high = 0;
 }
 
-/* ---- the list of unread chats ---- */
+/* ---- unread chats ---- */
 
 static bool is_news(const talk_chat *chat, const talk_room *room, uint64_t before)
 {

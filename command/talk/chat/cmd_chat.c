@@ -1,5 +1,5 @@
-/* `parley chat`, called from command/main.c: the shell around chat.c, and with --json around json_mode.c. Reads
- * standard input, prints, keeps the cursor in a file and runs the loop. */
+/* `parley chat`: the I/O shell around chat.c, or around json_mode.c with --json. Reads standard input, prints output,
+ * saves the inbox cursor in the state file and runs the event loop. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -20,31 +20,32 @@
 #include "mesh/num.h"
 #include "mesh/rand.h"
 
-#define STATE_SIZE 59 /* era, inbox_seq, number of the last hello; one write, so never half old */
+/* Size of the state file: era, inbox_seq and the last hello's attempt number. It is updated in a single write. */
+#define STATE_SIZE 59
 #define ATTEMPT_MAX ((1ull << 53) - 1)
-#define WAITING_MAX 1000 /* requests without an answer; at this many no more input is read */
+#define WAITING_MAX 1000 /* Input is paused while this many requests are pending. */
 #define LINE_MAX_BYTES (400u * 1024)
-#define JSON_MAX_BYTES (1280u * 1024) /* the same with each character escaped */
-#define END_WAIT_MS 30000             /* after the end of input, for answers that are still missing */
+#define JSON_MAX_BYTES (1280u * 1024) /* fits a line of LINE_MAX_BYTES after JSON escaping */
+#define END_WAIT_MS 30000             /* how long to wait for pending responses after the end of input */
 
 typedef struct shell {
     mesh_loop *loop;
-    talk_chat *chat;     /* for people, or: */
-    talk_json_mode *bot; /* for programs: --json */
+    talk_chat *chat;     /* set in text mode */
+    talk_json_mode *bot; /* set with --json */
     client_session *session;
     mesh_buf in;
-    bool watched; /* stdin can be polled: a terminal or a pipe, not a file */
+    bool watched; /* stdin can be polled: it is a terminal or a pipe, not a file */
     bool watching;
-    talk_line_editor *edit; /* NULL: not a terminal */
-    bool begun;             /* the first line is there */
+    talk_line_editor *edit; /* NULL if not on a terminal */
+    bool begun;             /* the first line has been read */
     bool eof;
-    bool ended;  /* all input was carried out, or /quit came */
-    bool failed; /* something of the input was lost */
+    bool ended;  /* all input was processed, or the user entered /quit */
+    bool failed; /* some input was discarded */
     mesh_ms end_at;
     mesh_ms linger;
     bool json;
-    int state_fd;         /* -1: none */
-    client_cursor cursor; /* as in the state file, like attempt */
+    int state_fd;         /* -1 if there is no state file */
+    client_cursor cursor; /* cursor and attempt mirror the state file */
     uint64_t attempt;
     uv_poll_t poll;
     uv_signal_t resumed, resized;
@@ -52,12 +53,12 @@ typedef struct shell {
 
 /* ---- output ---- */
 
-/* Going on would acknowledge messages that nobody has got. */
+/* Exits after a write error. Continuing would acknowledge messages that were never output. */
 static void give_up(shell *sh, const char *what)
 {
     int error = errno;
     talk_line_editor_destroy(&sh->edit);
-    fprintf(stderr, "parley: %s cannot be written: %s\n", what, strerror(error));
+    fprintf(stderr, "parley: cannot write %s: %s\n", what, strerror(error));
     exit(1);
 }
 
@@ -71,13 +72,13 @@ static void print(void *arg, const char *text)
     }
 }
 
-/* The prompt says where the line goes. */
+/* Updates the prompt, which shows the open chat, and the status bar. */
 static void set_prompt(const shell *sh)
 {
     if (sh->edit) {
         mesh_buf left = { 0 }, above = { 0 };
         talk_chat_put_place(sh->chat, &left);
-        mesh_buf_put(&left, "> ", 3); /* with its NUL */
+        mesh_buf_put(&left, "> ", 3); /* includes the terminating NUL */
         talk_chat_put_bar(sh->chat, &above);
         mesh_buf_put(&above, "", 1);
         talk_line_editor_set_prompt(sh->edit, (const char *)left.data, (const char *)above.data);
@@ -119,7 +120,8 @@ static void hello(void *arg, uint64_t attempt)
     save_state(sh);
 }
 
-/* Older state files lack the number of the hello. Era 0: there is no cursor yet. */
+/* Opens and reads the state file. Older files lack the attempt number. An era of 0 means that there is no cursor
+ * yet. */
 static bool open_state(shell *sh, const char *path)
 {
     char line[STATE_SIZE + 1] = "";
@@ -132,7 +134,7 @@ static bool open_state(shell *sh, const char *path)
         return false;
     }
     if (n > 0 && (sscanf(line, "%16llx %20llu %20llu\n", &era, &seq, &attempt) < 2 || attempt >= ATTEMPT_MAX)) {
-        cmd_args_fail("%s is no state file", path);
+        cmd_args_fail("%s is not a valid state file", path);
         return false;
     }
     if (n > 0) {
@@ -153,7 +155,7 @@ static void end_input(shell *sh)
         sh->ended = true;
         sh->end_at = mesh_clock_now().mono + sh->linger;
         if (sh->edit && client_session_waiting(sh->session) > 0) {
-            print(sh, "(waiting for the server, so that nothing is lost; Ctrl+C ends at once)\n");
+            print(sh, "(waiting for the server to acknowledge pending requests; press Ctrl+C to exit now)\n");
         }
     }
 }
@@ -167,7 +169,7 @@ static bool is_busy(const shell *sh, size_t line)
 static void take_line(shell *sh, char *line, size_t n)
 {
     for (char *nul; (nul = memchr(line, '\0', n));) {
-        *nul = '\xff'; /* the text would end there: now it is refused as no UTF-8 */
+        *nul = '\xff'; /* A NUL would truncate the line, so turn it into invalid UTF-8, which is rejected. */
     }
     for (char *at = line; sh->edit && (at = strchr(at, TALK_DRAW_BREAK));) {
         *at = '\n';
@@ -180,7 +182,7 @@ static void take_line(shell *sh, char *line, size_t n)
     }
 }
 
-/* Windows begins texts with a byte order mark, which is no part of the first line. */
+/* Skips the UTF-8 byte order mark that Windows programs write before the first line. */
 static void skip_mark(shell *sh)
 {
     if (!sh->begun && memchr(sh->in.data, '\n', sh->in.size)) {
@@ -242,7 +244,7 @@ static void read_input(shell *sh)
         end_of_input(sh);
     }
     if (sh->eof && sh->in.size > 0 && sh->in.data[sh->in.size - 1] != '\n') {
-        mesh_buf_put(&sh->in, "\n", 1); /* ends the last line */
+        mesh_buf_put(&sh->in, "\n", 1); /* terminate the last line */
     }
 }
 
@@ -251,11 +253,12 @@ static size_t line_max(const shell *sh)
     return sh->json ? JSON_MAX_BYTES : LINE_MAX_BYTES;
 }
 
-/* No more is read than the longest line needs. If it has no end then, it is none. */
+/* Ends the input if the buffer has reached the maximum line length without a newline. */
 static void end_endless_line(shell *sh)
 {
     if (!sh->edit && !sh->eof && sh->in.size >= line_max(sh) && !memchr(sh->in.data, '\n', sh->in.size)) {
-        cmd_args_fail("a line of more than %zu bytes: that is no message. Nothing from it on was sent", line_max(sh));
+        cmd_args_fail("an input line exceeds the limit of %zu bytes; it and all later lines were not sent",
+                      line_max(sh));
         mesh_buf_clear(&sh->in);
         sh->eof = sh->failed = true;
     }
@@ -297,7 +300,7 @@ static void watch_terminal(shell *sh, uv_signal_t *signal, int number)
     uv_signal_start(signal, on_terminal, number);
 }
 
-/* ---- loop ---- */
+/* ---- event loop ---- */
 
 static bool finished(const shell *sh, mesh_ms now)
 {
@@ -305,7 +308,7 @@ static bool finished(const shell *sh, mesh_ms now)
         return true;
     }
     if (sh->eof && !sh->ended && now >= sh->end_at) {
-        return true; /* the rest of the input waits for answers that do not come */
+        return true; /* timed out waiting for the responses that the remaining input depends on */
     }
     bool waiting = client_session_waiting(sh->session) > 0 && now < sh->end_at + END_WAIT_MS;
     return sh->ended && now >= sh->end_at && !waiting;
@@ -315,7 +318,7 @@ static mesh_ms turn(void *arg, mesh_time now)
 {
     shell *sh = arg;
     if (!sh->session) {
-        return MESH_NEVER; /* before the start and after the end the loop only opens and closes handles */
+        return MESH_NEVER; /* During startup and shutdown the loop only opens and closes handles. */
     }
     bool room = client_session_waiting(sh->session) < WAITING_MAX && !sh->eof && sh->in.size < line_max(sh);
     watch_input(sh, room);
@@ -334,7 +337,7 @@ static mesh_ms turn(void *arg, mesh_time now)
         mesh_loop_stop(sh->loop);
     }
     if (!sh->watched && !sh->eof) {
-        return room ? now.mono : now.mono + 10; /* libuv cannot wait for a file */
+        return room ? now.mono : now.mono + 10; /* libuv cannot poll a regular file */
     }
     return sh->ended ? mesh_earlier(next, now.mono + 20) : next;
 }
@@ -360,7 +363,8 @@ static client_conn *begin(shell *sh, client_socket *cs, const client_url *url, c
     return conn;
 }
 
-/* Was everything carried out? What was not is named on standard error. A person has seen it on the screen. */
+/* Returns true if all input was carried out, and otherwise summarizes the failures on stderr. In interactive mode,
+ * rejected lines do not count, because the user has already seen the errors. */
 static bool went_well(const shell *sh, bool person)
 {
     size_t waiting = client_session_waiting(sh->session), unsent = 0;
@@ -372,10 +376,10 @@ static bool went_well(const shell *sh, bool person)
         cmd_args_fail("%zu lines were not sent", unsent);
     }
     if (waiting > 0) {
-        cmd_args_fail("%zu requests had no answer", waiting);
+        cmd_args_fail("%zu requests received no response", waiting);
     }
     if (refused > 0) {
-        cmd_args_fail("%u lines were refused", refused);
+        cmd_args_fail("%u lines were rejected", refused);
     }
     return !sh->failed && unsent == 0 && waiting == 0 && refused == 0 &&
            client_session_state(sh->session) != CLIENT_STOPPED && (!sh->eof || sh->ended);
@@ -387,7 +391,7 @@ static int talk(shell *sh, const client_url *url, const client_session_conf *con
     sh->loop = mesh_loop_new(turn, sh);
     if (client_socket_new(mesh_loop_uv(sh->loop), 16, &cs) != MESH_OK) {
         mesh_loop_destroy(&sh->loop);
-        cmd_args_fail("libwebsockets does not start");
+        cmd_args_fail("cannot initialize libwebsockets");
         return 1;
     }
     client_conn *conn = begin(sh, cs, url, conf);
@@ -415,7 +419,7 @@ static int talk(shell *sh, const client_url *url, const client_session_conf *con
     return code;
 }
 
-/* From the place that the state file names, with a number above that of the last hello. */
+/* Builds a session config that resumes at the saved cursor, with an attempt number above that of the last hello. */
 static client_session_conf session_conf(const shell *sh, const char *token, const char *device)
 {
     static const char *const features[] = { "edits", "state", "requests", NULL };
@@ -435,21 +439,23 @@ int cmd_chat_run(int argc, char **argv)
     const char *url = NULL, *port = NULL, *dir = NULL, *token = NULL, *user = NULL, *name = NULL, *device = NULL,
                *state = NULL, *linger = NULL, *json = NULL, *app = NULL;
     const cmd_option options[] = {
-        { "user", "USER", "who you are, with the token key in --data", &user },
-        { "name", "NAME", "display name, with --user", &name },
-        { "app", NULL, "with --user: add the claim app, to act as the user of an API key", &app },
-        { "token", "TOKEN", "who you are (parley token USER makes one); @FILE: it stands there", &token },
-        { "data", "DIR", "the cluster's directory, for its token key and port (data)", &dir },
-        { "url", "URL", "where to connect: ws://HOST[:PORT] or wss://HOST[:PORT] (ws://127.0.0.1:8080)", &url },
-        { "port", "PORT", "the same on this machine", &port },
-        { "device", "ID", "one live session per device: give each its own (terminal; in a pipe: pipe)", &device },
-        { "state", "FILE", "keep the place in the inbox here, to go on from there at the next start", &state },
-        { "json", NULL, "for programs: lines are frames of the protocol, in and out (docs/terminal.md)", &json },
-        { "linger", "SECONDS", "keep listening after the end of input (0)", &linger },
+        { "user", "USER", "log in as this user, with a token signed by the key in the data directory", &user },
+        { "name", "NAME", "with --user: display name of the user", &name },
+        { "app", NULL, "with --user: add the `app` claim, which is required to act as the user of an API key", &app },
+        { "token", "TOKEN", "log in with this token (see `parley token`); @FILE reads the token from a file", &token },
+        { "data", "DIR", "cluster data directory, used for its token key and port (default: data)", &dir },
+        { "url", "URL", "server URL, ws://HOST[:PORT] or wss://HOST[:PORT] (default: ws://127.0.0.1:8080)", &url },
+        { "port", "PORT", "connect to this port on the local host instead of a URL", &port },
+        { "device", "ID", "device ID; each concurrent session needs its own (default: terminal, or pipe if piped)",
+          &device },
+        { "state", "FILE", "save the inbox cursor in this file and resume from it on the next start", &state },
+        { "json", NULL, "read and write protocol frames as JSON lines, for bots (see docs/clients/terminal.md)",
+          &json },
+        { "linger", "SECONDS", "keep receiving for this long after the end of input (default: 0)", &linger },
         { NULL, NULL, NULL, NULL },
     };
     const cmd_args args = { "parley chat --user USER | --token TOKEN [options]",
-                            "Talks in the terminal. /help there lists the commands.",
+                            "Runs the terminal chat client. Type /help in the client for a list of its commands.",
                             options,
                             NULL,
                             0,
@@ -462,16 +468,16 @@ int cmd_chat_run(int argc, char **argv)
         return code;
     }
     if ((user == NULL) == (token == NULL)) {
-        return cmd_args_fail("one of --user and --token is needed (usage: %s)", args.usage);
+        return cmd_args_fail("exactly one of --user and --token is required (usage: %s)", args.usage);
     }
     if (app != NULL && user == NULL) {
         return cmd_args_fail("--app requires --user; for --token, create the token with `parley token USER --app`");
     }
     if (user != NULL && !mesh_id_valid(user)) {
-        return cmd_args_fail("'%s' is no user id: 1 to 64 of A-Z a-z 0-9 _ . : -", user);
+        return cmd_args_fail("invalid user ID '%s': use 1 to 64 characters from A-Z a-z 0-9 _ . : -", user);
     }
     if (device != NULL && !mesh_id_valid(device)) {
-        return cmd_args_fail("'%s' is no device id: 1 to 64 of A-Z a-z 0-9 _ . : -", device);
+        return cmd_args_fail("invalid device ID '%s': use 1 to 64 characters from A-Z a-z 0-9 _ . : -", device);
     }
     if (!cmd_args_int("linger", linger, 0, 0, 1000000, &seconds) ||
         !cmd_data_target(url, port, dir ? dir : "data", &target)) {

@@ -1,5 +1,5 @@
-/* For the device: holds a lock on a file for each name that is in use; the system gives it back when the program ends,
- * however it does. The file's name is a hash, because `who` may be a token. */
+/* Chooses the token and device ID of `parley chat`. Each device ID in use is reserved with a file lock, which the
+ * kernel releases however the process exits. The lock file's name is a hash, because `who` may be a secret token. */
 #include "command/talk/chat/identity.h"
 
 #include <errno.h>
@@ -16,7 +16,7 @@
 #include "mesh/file.h"
 
 #define HASH_BYTES 16
-#define TOKEN_MAX 16384 /* bytes of a file with a token */
+#define TOKEN_MAX 16384 /* maximum size of a token file, in bytes */
 
 char *talk_identity_token(const char *given)
 {
@@ -47,7 +47,7 @@ static bool take(talk_device *device, const char *who)
              hex);
     device->lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (device->lock < 0) {
-        return true; /* no file, no lock: as if nobody had it */
+        return true; /* Without a lock file, assume that the ID is free. */
     }
     if (flock(device->lock, LOCK_EX | LOCK_NB) == 0) {
         return true;

@@ -1,24 +1,27 @@
-/* command/talk/chat/identity.h: as whom `parley chat` logs in: the token that it was given, and which device it is. */
+/* Login identity of `parley chat`: the token and the device ID. */
 #ifndef COMMAND_IDENTITY_H
 #define COMMAND_IDENTITY_H
 
 #include "mesh/id.h"
 
-#define TALK_DEVICES 16 /* programs of one user at a time that each get a name; those after them share the last one */
+/* number of concurrent clients per user that get distinct IDs; further ones share the last ID */
+#define TALK_DEVICES 16
 
 typedef struct talk_device {
     char id[MESH_ID_MAX + 1];
-    int lock; /* held until the program ends; -1: none */
+    int lock; /* lock file descriptor, held until the process exits; -1 if none */
 } talk_device;
 
-/* The token that was given, or that stands in the file of @FILE. `ps` shows command lines to every account of the host,
- * so the token is taken out of this one. NULL: one line was printed. Yours. */
+/* Returns a copy of the token argument, or the token in the file if the argument is @FILE. The caller frees it. A
+ * literal token is overwritten in argv, because `ps` shows command lines to all users on the host. Returns NULL after
+ * printing an error. */
 char *talk_identity_token(const char *given);
 
-/* For those who do not say which device they are. The server lets a device have one session, so a second program of the
- * same user must be another one, or it would end the first.
- * who: the user's id or token. base: the device's name; if another program of this account has it, a number is added.
- */
+/* Picks a default device ID. The server allows one session per device, so a second client of the same user needs a
+ * different ID or it would disconnect the first.
+ *
+ * `who` is the user's ID or token. The device ID is `base`, with a number appended if another process of the same OS
+ * user already uses it. */
 void talk_identity_device(talk_device *device, const char *who, const char *base);
 
 #endif

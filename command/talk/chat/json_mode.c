@@ -1,9 +1,8 @@
-/* The core of `parley chat --json`: cmd_chat.c brings lines, which become requests to the session (client/session.h),
- * and what the session reports is printed as the server wrote it. The edge's codec reads and writes JSON, so both ends
- * know the same fields.
+/* Core of `parley chat --json`. Input lines become session requests (client/session.h), and session events are printed
+ * as the server sent them. JSON is read and written with the edge's codec, so both sides support the same fields.
  *
- * The session numbers its requests itself: `asks` has the id that the program gave to each. `focus`, `typing`, `state`
- * and `watch` are kept by the session, which says them again after each reconnect, so they are answered here. */
+ * The session assigns its own request IDs; `asks` maps them to the IDs in the input. `focus`, `typing`, `state` and
+ * `watch` requests are acknowledged locally, because the session stores them and resends them after each reconnect. */
 #include "command/talk/chat/json_mode.h"
 
 #include <stdio.h>
@@ -17,15 +16,15 @@
 #include "mesh/table.h"
 
 typedef struct bot_ask {
-    uint64_t id;     /* the session's */
-    uint64_t typed;  /* the program's; 0: none */
-    char *new_token; /* of `refresh` */
+    uint64_t id;     /* request ID assigned by the session */
+    uint64_t typed;  /* request ID from the input; 0 if none */
+    char *new_token; /* the token of a `refresh` request */
 } bot_ask;
 
 struct talk_json_mode {
     talk_json_mode_conf conf;
     client_session *session;
-    mesh_table *asks; /* by the session's id */
+    mesh_table *asks; /* pending requests, keyed by the session's request ID */
     mesh_arena *arena;
     mesh_buf out;
     unsigned failed;
@@ -65,7 +64,7 @@ void talk_json_mode_destroy(talk_json_mode **bot_p)
 void talk_json_mode_set_session(talk_json_mode *bot, client_session *session)
 {
     bot->session = session;
-    client_session_activity(session, CLIENT__ACTIVITY__ACTIVITY_INACTIVE); /* until the program says `state` */
+    client_session_activity(session, CLIENT__ACTIVITY__ACTIVITY_INACTIVE); /* until the input sends a `state` request */
 }
 
 unsigned talk_json_mode_failed(const talk_json_mode *bot)
@@ -73,7 +72,7 @@ unsigned talk_json_mode_failed(const talk_json_mode *bot)
     return bot->failed;
 }
 
-/* ---- out ---- */
+/* ---- output ---- */
 
 static void print(talk_json_mode *bot, const Client__Event *event)
 {
@@ -106,7 +105,7 @@ static void on_state(void *arg, client_state state)
     if (state == CLIENT_HELLO) {
         bot->conf.hello(bot->conf.arg, client_session_attempt(bot->session));
     } else if (state == CLIENT_WAITING) {
-        fprintf(stderr, "parley: offline: %s; trying again\n", why);
+        fprintf(stderr, "parley: offline: %s; reconnecting\n", why);
     } else if (state == CLIENT_STOPPED && code != 1000) {
         refuse(bot, 0, code / 100 == 43 ? FAULT_UNAUTHORIZED : code == 4001 ? FAULT_REPLACED : code, why);
     }
@@ -117,7 +116,7 @@ static void stored(talk_json_mode *bot)
     bot->conf.stored(bot->conf.arg, client_session_cursor(bot->session));
 }
 
-/* The session gives what the server sent without the frame around it. */
+/* The session passes only the body of an event, so wrap it in a frame again before printing. */
 #define PRINT(bot, kind, member, from)                                                                                 \
     do {                                                                                                               \
         Client__Event event_ = CLIENT__EVENT__INIT;                                                                    \
@@ -202,9 +201,9 @@ const client_handler *talk_json_mode_handler(void)
     return &handler;
 }
 
-/* ---- in ---- */
+/* ---- input ---- */
 
-/* Where the request has its client_msg_id; NULL: it has none. */
+/* Returns a pointer to the request's client_msg_id field, or NULL if its type has none. */
 static char **msg_id_of(const Client__Request *r)
 {
     switch ((int)r->body_case) {
@@ -248,7 +247,7 @@ static void request(talk_json_mode *bot, Client__Request *r)
     }
     mesh_err err = client_session_request(bot->session, r, &id);
     if (err != MESH_OK) {
-        refuse(bot, typed, FAULT_BUSY, err == MESH_FULL ? "too much is waiting" : "the session has ended");
+        refuse(bot, typed, FAULT_BUSY, err == MESH_FULL ? "too many pending requests" : "the session is closed");
         return;
     }
     bot_ask *ask = mesh_alloc(sizeof *ask);
@@ -258,19 +257,20 @@ static void request(talk_json_mode *bot, Client__Request *r)
     mesh_table_put(bot->asks, mesh_table_u64(&ask->id), ask);
 }
 
-/* What the session keeps and says again. Returns what is wrong with it, or NULL. */
+/* Applies a request that the session stores and resends after reconnecting. Returns an error message, or NULL on
+ * success. */
 static const char *keep(client_session *session, const Client__Request *r)
 {
     switch ((int)r->body_case) {
     case CLIENT__REQUEST__BODY_FOCUS:
         if (!mesh_id_valid(r->focus->chat)) {
-            return "chat: must be an id";
+            return "chat: must be a valid ID";
         }
         client_session_focus(session, r->focus->chat, r->focus->off);
         return NULL;
     case CLIENT__REQUEST__BODY_TYPING:
         if (!mesh_id_valid(r->typing->chat)) {
-            return "chat: must be an id";
+            return "chat: must be a valid ID";
         }
         client_session_typing(session, r->typing->chat, r->typing->off);
         return NULL;
@@ -280,11 +280,11 @@ static const char *keep(client_session *session, const Client__Request *r)
     default:
         for (size_t i = 0; i < r->watch->n_users; i++) {
             if (!mesh_id_valid(r->watch->users[i])) {
-                return "users: must be ids";
+                return "users: must be valid IDs";
             }
         }
         if (r->watch->n_users > CLIENT_WATCH_MAX) {
-            return "users: at most 200";
+            return "users: the limit is 200 users";
         }
         client_session_watch(session, (const char *const *)r->watch->users, r->watch->n_users);
         return NULL;
@@ -300,7 +300,7 @@ static void take(talk_json_mode *bot, Client__Request *r)
     case CLIENT__REQUEST__BODY_HELLO:
     case CLIENT__REQUEST__BODY_ACK:
     case CLIENT__REQUEST__BODY_PING:
-        refuse(bot, r->id, FAULT_INVALID, "this frame is sent by parley chat itself");
+        refuse(bot, r->id, FAULT_INVALID, "parley chat sends this frame type automatically");
         break;
     case CLIENT__REQUEST__BODY_FOCUS:
     case CLIENT__REQUEST__BODY_TYPING:
@@ -334,7 +334,7 @@ void talk_json_mode_line(talk_json_mode *bot, mesh_slice line)
     mesh_err err = edge_codec_request(&reader, bot->arena, &r, &id, &fault, detail, sizeof detail);
     if (err == MESH_OK) {
         take(bot, r);
-    } else if (err != MESH_AGAIN) { /* an empty line */
+    } else if (err != MESH_AGAIN) { /* MESH_AGAIN means that the line is empty. */
         refuse(bot, id, fault, detail);
     }
 }

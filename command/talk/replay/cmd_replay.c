@@ -1,5 +1,5 @@
-/* `parley replay`, called from command/main.c: reads IRC logs (irc.c), plays them as the people in them (replay.c),
- * and prints what arrived, what is missing and what came twice. */
+/* `parley replay`: reads IRC logs (irc.c), replays them with one client per user (replay.c), and reports delivered,
+ * missing, duplicated and reordered messages. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,7 +23,7 @@ static mesh_ms turn(void *arg, mesh_time now)
 {
     player *p = arg;
     if (!p->replay) {
-        return MESH_NEVER; /* before the start and after the end the loop only opens and closes handles */
+        return MESH_NEVER; /* During startup and shutdown the loop only opens and closes handles. */
     }
     mesh_ms next = talk_replay_turn(p->replay, now.mono);
     if (talk_replay_done(p->replay) || mesh_loop_stopping()) {
@@ -45,10 +45,10 @@ static bool add_file(player *p, const char *path, const char *expect)
     mesh_err err = talk_irc_load(path, &log, why, sizeof why);
     if (err == MESH_OK) {
         const char *slash = strrchr(path, '/');
-        fprintf(stderr, "%s: %zu lines of %zu people, %zu renames, %zu other lines skipped\n", path, log.lines,
+        fprintf(stderr, "%s: %zu lines from %zu users, %zu renames, %zu other lines skipped\n", path, log.lines,
                 log.n_users, log.renames, log.skipped);
         if (log.converted != NULL) {
-            fprintf(stderr, "%s: it is read as %s\n", path, log.converted);
+            fprintf(stderr, "%s: decoded as %s\n", path, log.converted);
         }
         err = talk_replay_add(p->replay, &log, slash ? slash + 1 : path, expect, why, sizeof why);
     }
@@ -65,8 +65,8 @@ static int report(const talk_replay *replay, mesh_ms took)
         fprintf(stderr, "parley: %s\n", talk_replay_trouble(replay));
     }
     if (r.unsent || r.changed) {
-        fprintf(stderr, "%llu lines not acked, %llu deliveries with other content\n", (unsigned long long)r.unsent,
-                (unsigned long long)r.changed);
+        fprintf(stderr, "%llu lines not acknowledged, %llu deliveries with wrong content\n",
+                (unsigned long long)r.unsent, (unsigned long long)r.changed);
     }
     fprintf(stderr, "%.1f s, %.0f deliveries/s, %llu reconnects\n", (double)took / 1000,
             (double)r.deliveries * 1000 / (double)(took > 0 ? took : 1), (unsigned long long)r.reconnects);
@@ -94,7 +94,7 @@ static int play(player *p, talk_replay_conf *conf, const char **files, int n_fil
         talk_replay_destroy(&p->replay);
         client_socket_destroy(&conf->socket);
     } else {
-        cmd_args_fail("libwebsockets does not start");
+        cmd_args_fail("cannot initialize libwebsockets");
     }
     mesh_loop_destroy(&p->loop);
     return code;
@@ -105,7 +105,7 @@ static bool load_key(player *p, const char *dir)
     char *path = cmd_data_path(dir, "token.key");
     bool ok = edge_jwt_read_key(path, &p->key) == MESH_OK;
     if (!ok) {
-        cmd_args_fail("%s is no token key", path);
+        cmd_args_fail("cannot read a valid token key from %s", path);
     }
     free(path);
     return ok;
@@ -116,21 +116,23 @@ int cmd_replay_run(int argc, char **argv)
     const char *url = NULL, *port = NULL, *dir = "data", *speed = NULL, *seed = NULL, *expect = NULL, *cut = NULL,
                *patience = NULL;
     const cmd_option options[] = {
-        { "url", "URL", "where to connect (ws://127.0.0.1:8080/v1/ws)", &url },
-        { "port", "PORT", "the same on this machine", &port },
-        { "data", "DIR", "the cluster's directory, with its token key (data)", &dir },
-        { "speed", "N", "lines a second, 0 = as fast as acks come (0)", &speed },
-        { "expect", "FILE", "check against this list (scripts/irc-list.mjs), with one log", &expect },
-        { "seed", "N", "of the requests' ids (random)", &seed },
-        { "cut-every", "N", "break a random device's connection after every N acks (0 = never)", &cut },
-        { "patience", "SECONDS", "without progress for this long the rest is missing (60)", &patience },
+        { "url", "URL", "server URL (default: ws://127.0.0.1:8080/v1/ws)", &url },
+        { "port", "PORT", "connect to this port on the local host instead of a URL", &port },
+        { "data", "DIR", "cluster data directory, used for its token key and port (default: data)", &dir },
+        { "speed", "N", "lines per second; 0 sends as fast as they are acknowledged (default: 0)", &speed },
+        { "expect", "FILE", "verify deliveries against this list from scripts/irc-list.mjs; requires a single log",
+          &expect },
+        { "seed", "N", "random seed for the message IDs (default: random)", &seed },
+        { "cut-every", "N", "drop a random device's connection after every N acknowledgements (default: 0, never)",
+          &cut },
+        { "patience", "SECONDS",
+          "after this long without progress, count the remaining messages as missing (default: 60)", &patience },
         { NULL, NULL, NULL, NULL },
     };
     const char *files[FILES_MAX];
     const cmd_args args = { "parley replay FILE... [options]",
-                            "Plays IRC logs as the people in them and checks every delivery at every device. Logs of "
-                            "Ubuntu's channels, ZNC,\n"
-                            "irssi, WeeChat and HexChat are known.",
+                            "Replays IRC logs with one client per user and verifies every delivery on every device.\n"
+                            "Supported log formats: Ubuntu IRC archives, ZNC, irssi, WeeChat and HexChat.",
                             options,
                             files,
                             1,
@@ -149,7 +151,7 @@ int cmd_replay_run(int argc, char **argv)
         return CMD_EXIT_USAGE;
     }
     if (expect && n != 1) {
-        return cmd_args_fail("--expect goes with one log");
+        return cmd_args_fail("--expect requires exactly one log file");
     }
     player p = { .loop = NULL };
     if (!load_key(&p, dir)) {

@@ -1,5 +1,5 @@
-/* `parley wait`, called from command/main.c: waits until a message has gone through the cluster and come back
- * (client/probe.c). */
+/* `parley wait`: end-to-end readiness check. Waits until a test message has made a round trip through the cluster (see
+ * client/probe.c). */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -12,14 +12,14 @@ int cmd_wait_run(int argc, char **argv)
 {
     const char *url = NULL, *port = NULL, *dir = "data", *limit = NULL;
     const cmd_option options[] = {
-        { "url", "URL", "where clients connect (ws://127.0.0.1:8080/v1/ws)", &url },
-        { "port", "PORT", "the same on this machine", &port },
-        { "data", "DIR", "the cluster's directory, for its port and token key (data)", &dir },
-        { "limit", "SECONDS", "give up after (30)", &limit },
+        { "url", "URL", "server URL (default: ws://127.0.0.1:8080/v1/ws)", &url },
+        { "port", "PORT", "connect to this port on the local host instead of a URL", &port },
+        { "data", "DIR", "cluster data directory, used for its token key and port (default: data)", &dir },
+        { "limit", "SECONDS", "fail if the message is not delivered within this time (default: 30)", &limit },
         { NULL, NULL, NULL, NULL },
     };
     const cmd_args args = { "parley wait [options]",
-                            "Waits until a real message went through: a user sends to itself and receives it.",
+                            "Waits until the cluster is ready: a test user sends a message to itself and receives it.",
                             options,
                             NULL,
                             0,
@@ -42,7 +42,8 @@ int cmd_wait_run(int argc, char **argv)
     mesh_err err = client_probe(&target, token, seconds * 1000, why, sizeof why);
     free(token);
     if (err != MESH_OK) {
-        fprintf(stderr, "parley: no message came through %s:%d: %s\n", target.host, target.port, why);
+        fprintf(stderr, "parley: the test message was not delivered through %s:%d: %s\n", target.host, target.port,
+                why);
         return 1;
     }
     return 0;

@@ -1,5 +1,4 @@
-/* Reads IRC channel logs and turns nicks into user ids. Called by cmd_replay.c; replay.c plays the log that comes out.
- * irc.h describes the lines. */
+/* Loads IRC channel logs for replay and maps nicks to user IDs. irc.h describes the formats. */
 #include "command/talk/replay/irc.h"
 
 #include "command/talk/replay/irc_text.h"
@@ -14,7 +13,7 @@
 #include "mesh/table.h"
 #include "mesh/utf8.h"
 
-/* ---- ids ---- */
+/* ---- user IDs ---- */
 
 static bool plain(uint8_t c)
 {
@@ -80,11 +79,11 @@ mesh_err talk_irc_nick(const char *id, char out[MESH_ID_MAX + 1])
     return MESH_OK;
 }
 
-/* ---- a log ---- */
+/* ---- reading a log ---- */
 
 typedef struct nick_user {
     size_t user;
-    char nick[TALK_IRC_NICK_MAX + 1]; /* its own: entries move while the log grows */
+    char nick[TALK_IRC_NICK_MAX + 1]; /* a copy, because entries move when the log grows */
 } nick_user;
 
 typedef struct reader {
@@ -200,24 +199,23 @@ static bool is_blank(mesh_slice line)
 static mesh_err read_lines(reader *r, mesh_slice bytes, char *why, size_t why_size)
 {
     for (size_t n = 1; bytes.size > 0; n++) {
-        const uint8_t *end = memchr(bytes.data, '\n', bytes.size); /* irc_text.c ends every line with one */
+        const uint8_t *end = memchr(bytes.data, '\n', bytes.size); /* irc_text.c terminates every line */
         mesh_slice text = { bytes.data, (size_t)(end - bytes.data) };
         bytes = (mesh_slice){ end + 1, bytes.size - text.size - 1 };
         if (is_blank(text)) {
             continue;
         }
-        const char *what = "is not valid UTF-8, and of no encoding that can be told (iconv converts it)";
+        const char *what = "is not valid UTF-8 and its encoding cannot be detected (convert the file with iconv)";
         mesh_err err = MESH_MALFORMED;
         talk_irc_line line;
         if (memchr(text.data, 0, text.size) != NULL) {
-            what = "has a NUL byte";
+            what = "contains a NUL byte";
         } else if (mesh_utf8_valid(text.data, text.size, NULL)) {
-            what = "has no form of an IRC log; known are those of Ubuntu ([09:14] <ann> hi), ZNC, irssi, WeeChat and "
-                   "HexChat";
+            what = "is not in a supported IRC log format: Ubuntu ([09:14] <ann> hi), ZNC, irssi, WeeChat or HexChat";
             err = talk_irc_parse(text, &line);
         }
         if (err == MESH_OK) {
-            what = "has a nick that is too long for an id";
+            what = "contains a nick that is too long for a user ID";
             err = add_line(r, &line);
         }
         if (err != MESH_OK) {

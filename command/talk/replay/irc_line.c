@@ -1,6 +1,5 @@
-/* Reads one line of an IRC log, in any of the forms that irc.h lists. Called by irc.c.
- *
- *   line -> stamp, which tells the form -> who speaks, or an event -> kind, nick, text */
+/* Parses one line of an IRC log in any of the formats listed in irc.h. The timestamp identifies the format; the rest of
+ * the line gives the kind, nick and text. */
 #include <ctype.h>
 #include <string.h>
 
@@ -18,7 +17,7 @@ static mesh_slice cut(mesh_slice s, size_t from)
     return (mesh_slice){ s.data + from, s.size - from };
 }
 
-/* Where `what` begins in s; s.size: nowhere. */
+/* Returns the offset of `what` in s, or s.size if it is not found. */
 static size_t find(mesh_slice s, const char *what)
 {
     size_t n = strlen(what);
@@ -32,9 +31,9 @@ static bool starts(mesh_slice s, const char *what)
     return s.size >= n && memcmp(s.data, what, n) == 0;
 }
 
-/* ---- the time ---- */
+/* ---- timestamps ---- */
 
-/* Does s begin like this? 0 stands for a digit. */
+/* Returns true if s starts with the pattern `shape`, in which 0 matches any digit. */
 static bool looks_like(mesh_slice s, const char *shape)
 {
     size_t n = strlen(shape);
@@ -50,7 +49,7 @@ static size_t clock_size(mesh_slice s)
     return looks_like(s, "00:00:00") ? 8 : looks_like(s, "00:00") ? 5 : 0;
 }
 
-/* "Dec 25 ", with the month's name in any language. */
+/* Returns the length of a leading date such as "Dec 25 ", with the month name in any language, or 0. */
 static size_t month_size(mesh_slice s)
 {
     size_t word = find(s, " ");
@@ -61,7 +60,7 @@ static size_t month_size(mesh_slice s)
     return letters && looks_like(cut(s, word), " 00 ") ? word + 4 : 0;
 }
 
-/* Cut the time off the line's beginning. False: there is none. */
+/* Consumes the leading timestamp and detects the log format. Returns false if there is no timestamp. */
 static bool take_stamp(mesh_slice *line, log_form *form_p)
 {
     mesh_slice s = *line;
@@ -82,7 +81,7 @@ static bool take_stamp(mesh_slice *line, log_form *form_p)
 
 /* ---- events ---- */
 
-/* A rename, or something that is skipped. */
+/* Parses a rename. Every other event is skipped. */
 static void parse_event(mesh_slice text, talk_irc_line *out)
 {
     static const char renamed[] = " is now known as ";
@@ -91,14 +90,14 @@ static void parse_event(mesh_slice text, talk_irc_line *out)
         text.size--;
     }
     size_t at = find(text, renamed);
-    /* a nick has no blanks; with blanks it is somebody who quotes such a line */
+    /* Nicks contain no spaces. A space means that the line only quotes a rename. */
     bool rename = at > 0 && at < text.size && find((mesh_slice){ text.data, at }, " ") == at;
     if (rename && text.size > at + sizeof renamed - 1) {
         *out = (talk_irc_line){ TALK_IRC_RENAME, { text.data, at }, cut(text, at + sizeof renamed - 1) };
     }
 }
 
-/* HexChat writes events and actions alike: "*", and a text that begins with a nick or not. */
+/* Distinguishes events from actions in a HexChat log, where both start with "*", by matching known event phrases. */
 static bool is_event(mesh_slice text)
 {
     static const char *const whole[] = { "Now talking ", "Topic for ", "You are now ", "Disconnected ", "Channel " };
@@ -124,9 +123,10 @@ static bool is_event(mesh_slice text)
     return false;
 }
 
-/* ---- people ---- */
+/* ---- messages ---- */
 
-/* irssi, WeeChat and HexChat write "@" and the like before the nicks of operators, irssi a blank before all others. */
+/* Strips the channel mode prefix, such as "@" for operators, that irssi, WeeChat and HexChat write before a nick. irssi
+ * writes a space for users without a mode. */
 static mesh_slice without_mode(mesh_slice nick)
 {
     while (nick.size > 1 && strchr(" @+%&~!", nick.data[0]) != NULL) {
@@ -140,7 +140,7 @@ static void set_line(talk_irc_line *out, talk_irc_kind kind, mesh_slice nick, me
     *out = (talk_irc_line){ text.size > 0 ? kind : TALK_IRC_SKIP, nick, text };
 }
 
-/* s is "nick>" or "nick", then a blank and a text, or nothing. */
+/* Parses "nick>" (a message) or "nick" (an action), optionally followed by a space and the text. */
 static mesh_err parse_speech(log_form form, talk_irc_kind kind, mesh_slice s, talk_irc_line *out)
 {
     bool text = kind == TALK_IRC_TEXT;
@@ -157,7 +157,7 @@ static mesh_err parse_speech(log_form form, talk_irc_kind kind, mesh_slice s, ta
     return MESH_OK;
 }
 
-/* WeeChat: who or what, a tab, a text. */
+/* Parses a WeeChat line: a nick or event marker, a tab, and the text. */
 static mesh_err parse_tabs(mesh_slice s, talk_irc_line *out)
 {
     static const char *const events[] = { "-->", "<--", "--", "=!=", "" };
@@ -183,7 +183,8 @@ static mesh_err parse_tabs(mesh_slice s, talk_irc_line *out)
 
 mesh_err talk_irc_parse(mesh_slice line, talk_irc_line *out)
 {
-    static const char *const lone[] = { "--- ", "**** " }; /* irssi, HexChat: the log begins or ends, a day begins */
+    /* irssi and HexChat markers for log start, log end and day change */
+    static const char *const lone[] = { "--- ", "**** " };
     log_form form;
     *out = (talk_irc_line){ .kind = TALK_IRC_SKIP };
     if (starts(line, "===")) {

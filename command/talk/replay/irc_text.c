@@ -1,4 +1,5 @@
-/* Makes UTF-8 with newlines of a log file, for irc.c: logs are written by one program and saved again by others. */
+/* Converts a log file to UTF-8 with LF line endings. Logs are often saved again by other programs in other
+ * encodings. */
 #include "command/talk/replay/irc_text.h"
 
 #include <ctype.h>
@@ -21,8 +22,8 @@ static void put_char(mesh_buf *out, uint32_t c)
 
 /* ---- UTF-16 ---- */
 
-/* The place of the high byte in each pair of bytes: 0 or 1; -1: this is no UTF-16. Without a mark it is told by the
- * first two characters, which are ASCII in every log. */
+/* Detects UTF-16. Returns the index of the high byte in each code unit (0 or 1), or -1 if the text is not UTF-16.
+ * Without a byte order mark, checks the first two characters, which are ASCII in every log. */
 static int high_byte(mesh_slice s)
 {
     const uint8_t *d = s.data;
@@ -35,10 +36,10 @@ static int high_byte(mesh_slice s)
     return (d[0] == 0xfe && d[1] == 0xff) || (d[0] == 0 && d[1] != 0 && d[2] == 0 && d[3] != 0) ? 0 : -1;
 }
 
-/* Half of a pair, and half of a character at the end, become U+FFFD. */
+/* Converts UTF-16 to UTF-8. Unpaired surrogates and a trailing odd byte become U+FFFD. */
 static void put_utf16(mesh_buf *out, mesh_slice s, int high)
 {
-    uint32_t first = 0; /* of a surrogate pair */
+    uint32_t first = 0; /* pending high surrogate */
     for (size_t i = 0; i + 1 < s.size; i += 2) {
         uint32_t c = (uint32_t)s.data[i + (size_t)high] << 8 | s.data[i + 1 - (size_t)high];
         if (first != 0 && (c & 0xfc00) == 0xdc00) {
@@ -61,7 +62,8 @@ static void put_utf16(mesh_buf *out, mesh_slice s, int high)
 
 /* ---- Latin-1 ---- */
 
-/* What Windows has where Latin-1 has control characters, as far as logs have it. 0: anything else. */
+/* Maps the Windows-1252 characters that commonly occur in logs (control codes in Latin-1) to Unicode. Returns 0 for
+ * other bytes. */
 static uint32_t windows_char(uint8_t c)
 {
     switch (c) {
@@ -83,8 +85,8 @@ static uint32_t windows_char(uint8_t c)
     }
 }
 
-/* A letter that western languages have and whose byte is rare in the words of others: no thorn and eth (Turkish), no o
- * with a tilde (Hungarian). */
+/* Returns true for Latin-1 letters that suggest a Western European language. Excludes thorn, eth and o with tilde,
+ * whose bytes are common letters in Turkish and Hungarian encodings. */
 static bool is_letter(uint8_t c)
 {
     return c >= 0xc0 && strchr("\xd0\xd5\xd7\xdd\xde\xf0\xf5\xf7\xfd\xfe", c) == NULL;
@@ -97,8 +99,8 @@ static bool is_sign(uint8_t c)
 
 typedef enum verdict { WESTERN_NO, WESTERN_MAYBE, WESTERN_YES } verdict;
 
-/* Does the word with these bytes look western? Words of other scripts have nothing but high bytes, so a western word
- * has at most two of them in a row, and small ones behind a small letter. */
+/* Guesses whether a word is Western European text in Latin-1. Words in other scripts consist entirely of high bytes. A
+ * Western word has at most two in a row, and no uppercase letter among them follows a lowercase letter. */
 static verdict judge_word(mesh_slice word)
 {
     unsigned row = 0;
@@ -143,7 +145,8 @@ static verdict judge_line(mesh_slice line)
 
 /* ---- lines ---- */
 
-/* The next line, without its end; a line ends with \n, \r\n, or \r where the file has no \n at all. */
+/* Consumes and returns the next line, without its terminator. Lines end with \n or \r\n, or with \r if the file
+ * contains no \n. */
 static mesh_slice next_line(mesh_slice *rest, int end)
 {
     const uint8_t *at = memchr(rest->data, end, rest->size);

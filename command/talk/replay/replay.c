@@ -1,12 +1,11 @@
-/* Plays IRC logs as the people in them. Called by cmd_replay.c each turn of the loop, and by the sessions when
- * something comes; replay_check.c checks every delivery.
+/* Replays IRC logs with one client per user. replay_check.c verifies every delivery.
  *
- * The phases: CONNECT (every person's device connects) -> CREATE (the groups are made) -> PLAY (lines are sent) ->
- * DONE (everything has arrived, or nothing has for too long). A turn looks at every group and sends what may go; the
- * callbacks of the sessions only note what came.
+ * The phases are CONNECT (every user's device connects), CREATE (the groups are created), PLAY (the lines are sent) and
+ * DONE (everything has arrived, or the replay timed out). Each turn sends whatever is ready in each group; the session
+ * callbacks only record what arrives.
  *
- * A person has one display name in all groups. Before a line goes out under another nick, a profile request changes
- * the name, and only while none of the person's lines is on its way in any group. */
+ * A user has one display name across all groups. Before a line is sent under a different nick, a profile request
+ * changes the name. That request waits until the user has no line in flight in any group. */
 #include "command/talk/replay/replay.h"
 
 #include <math.h>
@@ -68,17 +67,17 @@ static void on_state(void *arg, client_state state)
 {
     talk_replay_person *p = arg;
     if (state == CLIENT_STOPPED) {
-        talk_replay_note(p->replay, "%s was turned away: %s", p->user.id, client_session_why(p->session));
+        talk_replay_note(p->replay, "%s was disconnected: %s", p->user.id, client_session_why(p->session));
         p->replay->phase = PHASE_DONE;
     }
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 static void refused(talk_replay *r, const char *what, const Client__Event *event)
 {
     const Client__Error *e = event->body_case == CLIENT__EVENT__BODY_ERROR ? event->error : NULL;
-    talk_replay_note(r, "%s was refused: %s", what, e ? e->message : "another kind of answer came");
+    talk_replay_note(r, "%s was rejected: %s", what, e ? e->message : "unexpected response type");
     r->phase = PHASE_DONE;
 }
 
@@ -92,8 +91,8 @@ static void on_line_acked(talk_replay *r, talk_replay_group *g, talk_replay_pers
     }
     if (event->ack->seq <= g->last_seq) {
         r->result.reordered++;
-        talk_replay_note(r, "line %zu has seq %llu, the one before %llu", g->sent, (unsigned long long)event->ack->seq,
-                         (unsigned long long)g->last_seq);
+        talk_replay_note(r, "line %zu has seq %llu, but the previous line has seq %llu", g->sent,
+                         (unsigned long long)event->ack->seq, (unsigned long long)g->last_seq);
     }
     g->last_seq = event->ack->seq;
     g->sent++;
@@ -120,7 +119,7 @@ static void on_answer(void *arg, uint64_t id, const Client__Event *event)
     }
     for (size_t i = 0; i < r->n_groups; i++) {
         talk_replay_group *g = &r->groups[i];
-        /* each session counts its own ids */
+        /* Request IDs are unique only per session, so also compare the user. */
         if (id == g->create_id && r->people[g->people[0]] == p) {
             g->create_id = 0;
             if (event->body_case != CLIENT__EVENT__BODY_ACK) {
@@ -148,7 +147,7 @@ static const client_handler handler = {
     .answer = on_answer,
 };
 
-/* ---- asking ---- */
+/* ---- requests ---- */
 
 static void create_group(talk_replay *r, talk_replay_group *g)
 {
@@ -168,13 +167,13 @@ static void create_group(talk_replay *r, talk_replay_group *g)
     request.chat_create = &create;
     mesh_err err = client_session_request(r->people[g->people[0]]->session, &request, &g->create_id);
     if (err != MESH_OK) {
-        talk_replay_note(r, "no request is taken: %s", mesh_err_name(err));
+        talk_replay_note(r, "cannot send the request: %s", mesh_err_name(err));
         r->phase = PHASE_DONE;
     }
     free(others);
 }
 
-/* True: the person has this name now. Otherwise the change is asked for as soon as possible. */
+/* Returns true if the user already has this display name. Otherwise requests the change as soon as that is possible. */
 static bool named(talk_replay *r, talk_replay_person *p, const char *name)
 {
     if (p->profile_id != 0) {
@@ -309,16 +308,16 @@ mesh_ms talk_replay_turn(talk_replay *r, mesh_ms now)
     }
     step(r, now);
     if (r->phase != PHASE_DONE && now - r->progress_at > r->conf.patience) {
-        talk_replay_note(r, "nothing moved for %lld s (%s)", (long long)(r->conf.patience / 1000),
+        talk_replay_note(r, "no progress for %lld s (%s)", (long long)(r->conf.patience / 1000),
                          r->phase == PHASE_CONNECT  ? "connecting"
-                         : r->phase == PHASE_CREATE ? "making groups"
+                         : r->phase == PHASE_CREATE ? "creating groups"
                                                     : "playing");
         r->phase = PHASE_DONE;
     }
     if (r->phase == PHASE_PLAY && r->conf.speed > 0) {
         double next = (double)r->started * 1000 / r->conf.speed;
         mesh_ms at = r->play_at + (mesh_ms)ceil(next);
-        return at > now ? at : now + 5; /* a line is due but waits for an answer: look again soon */
+        return at > now ? at : now + 5; /* A line is due but is waiting for a response, so check again soon. */
     }
     return now + 100;
 }
@@ -344,7 +343,7 @@ talk_replay_result talk_replay_result_get(const talk_replay *r)
     return result;
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
 talk_replay *talk_replay_new(const talk_replay_conf *conf, mesh_ms now)
 {
@@ -406,14 +405,14 @@ mesh_err talk_replay_add(talk_replay *r, talk_irc_log *log, const char *name, co
     for (size_t i = 0; i < g->log.n_users; i++) {
         g->people[i] = person_index(r, &g->log.users[i]);
         if (g->people[i] == NONE) {
-            snprintf(why, why_size, "no token for %s", g->log.users[i].id);
+            snprintf(why, why_size, "cannot create a token for %s", g->log.users[i].id);
             return MESH_MALFORMED;
         }
         g->members[i].who = r->people[g->people[i]];
         g->members[i].seen = mesh_alloc(g->log.lines / 8 + 1);
     }
     if (g->log.lines == 0) {
-        snprintf(why, why_size, "there is no message in it");
+        snprintf(why, why_size, "the log contains no messages");
         return MESH_MALFORMED;
     }
     if (expect) {

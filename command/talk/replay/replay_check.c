@@ -1,5 +1,5 @@
-/* What every member of a replayed group must receive, and whether it came. Called by replay.c: first for the list of
- * lines, then for each message. */
+/* Delivery verification for `parley replay`: builds the list of messages that every group member must receive and
+ * checks each received message against it. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,7 +11,7 @@
 
 #define NONE ((size_t)-1)
 
-/* ---- what must arrive ---- */
+/* ---- expected messages ---- */
 
 void talk_replay_expect_log(talk_replay_group *g)
 {
@@ -43,7 +43,7 @@ static char *unhex(const char *hex)
     return out;
 }
 
-/* index TAB user TAB name TAB kind TAB hex */
+/* Parses one row of the expected list: index, user, name, kind and hex-encoded body, separated by tabs. */
 static bool expect_row(talk_replay *r, talk_replay_group *g, char *row)
 {
     char *cell[5];
@@ -82,14 +82,14 @@ mesh_err talk_replay_expect_file(talk_replay *r, talk_replay_group *g, const cha
     while (err == MESH_OK && (n = getline(&row, &cap, file)) > 0) {
         row[n - (row[n - 1] == '\n')] = '\0';
         if (!expect_row(r, g, row)) {
-            snprintf(why, why_size, "%s: line %zu is not of this log", path, g->n_expect + 1);
+            snprintf(why, why_size, "%s: line %zu does not match this log", path, g->n_expect + 1);
             err = MESH_MALFORMED;
         }
     }
     if (!file) {
         snprintf(why, why_size, "%s: %s", path, strerror(errno));
     } else if (err == MESH_OK && g->n_expect != g->log.lines) {
-        snprintf(why, why_size, "%s has %zu lines, the log has %zu messages", path, g->n_expect, g->log.lines);
+        snprintf(why, why_size, "%s has %zu lines, but the log has %zu messages", path, g->n_expect, g->log.lines);
         err = MESH_MALFORMED;
     }
     free(row);
@@ -99,7 +99,7 @@ mesh_err talk_replay_expect_file(talk_replay *r, talk_replay_group *g, const cha
     return err;
 }
 
-/* ---- what arrives ---- */
+/* ---- received messages ---- */
 
 static bool line_same(const talk_replay *r, const talk_replay_line *l, const Client__Message *m)
 {
@@ -115,18 +115,18 @@ void talk_replay_take(talk_replay *r, const talk_replay_group *g, talk_replay_me
     size_t i = dash ? strtoull(dash + 1, NULL, 10) : NONE;
     if (i >= g->n_expect || !line_same(r, &g->expect[i], m)) {
         r->result.changed++;
-        talk_replay_note(r, "%s got something else as line %zu: seq %llu '%.60s'", to->who->user.id, i,
+        talk_replay_note(r, "%s received wrong content for line %zu: seq %llu '%.60s'", to->who->user.id, i,
                          (unsigned long long)m->seq, m->body);
         return;
     }
     if (to->seen[i / 8] & (1u << (i % 8))) {
         r->result.doubled++;
-        talk_replay_note(r, "%s got line %zu twice", to->who->user.id, i);
+        talk_replay_note(r, "%s received line %zu twice", to->who->user.id, i);
         return;
     }
     if (i < to->next || m->seq <= to->seq) {
         r->result.reordered++;
-        talk_replay_note(r, "%s got line %zu (seq %llu) after line %zu (seq %llu)", to->who->user.id, i,
+        talk_replay_note(r, "%s received line %zu (seq %llu) after line %zu (seq %llu)", to->who->user.id, i,
                          (unsigned long long)m->seq, to->next, (unsigned long long)to->seq);
     }
     to->seen[i / 8] = (uint8_t)(to->seen[i / 8] | 1u << (i % 8));

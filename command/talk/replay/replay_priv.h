@@ -1,5 +1,4 @@
-/* command/talk/replay/replay_priv.h: shared by command/talk/replay/replay.c (the phases) and
- * command/talk/replay/replay_check.c (what must arrive, and did it) only. */
+/* Internal state of a replay. Private to replay.c and replay_check.c. */
 #ifndef COMMAND_REPLAY_PRIV_H
 #define COMMAND_REPLAY_PRIV_H
 
@@ -16,14 +15,14 @@ typedef struct talk_replay_person {
     talk_irc_user user;
     client_conn *conn;
     client_session *session;
-    char name[TALK_IRC_NICK_MAX + 1]; /* at the server; empty: not set yet */
+    char name[TALK_IRC_NICK_MAX + 1]; /* current display name on the server; empty if not set yet */
     char new_name[TALK_IRC_NICK_MAX + 1];
-    uint64_t profile_id; /* on its way, 0: none */
-    unsigned flying;     /* lines on their way */
+    uint64_t profile_id; /* ID of the pending profile request; 0 if none */
+    unsigned flying;     /* number of lines in flight */
     bool ready;
 } talk_replay_person;
 
-typedef struct talk_replay_line { /* what every member must get */
+typedef struct talk_replay_line { /* a message that every member must receive */
     size_t person;
     bool action;
     char nick[TALK_IRC_NICK_MAX + 1];
@@ -32,23 +31,23 @@ typedef struct talk_replay_line { /* what every member must get */
 
 typedef struct talk_replay_member {
     talk_replay_person *who;
-    uint8_t *seen; /* a bit per line */
-    size_t next;   /* one above the highest line seen */
-    uint64_t seq;  /* highest seq of the chat seen */
+    uint8_t *seen; /* bitmap of received lines */
+    size_t next;   /* index of the highest line received, plus 1 */
+    uint64_t seq;  /* highest seq received in the chat */
 } talk_replay_member;
 
 typedef struct talk_replay_group {
     talk_irc_log log;
-    size_t *people; /* log's user index -> person index */
+    size_t *people; /* user index in the log -> index into talk_replay.people */
     char name[129];
     char chat[MESH_ID_MAX + 1];
-    uint64_t create_id;          /* on its way, 0: none */
-    talk_replay_member *members; /* as log.users */
-    size_t next;                 /* entry of the log to send next */
-    size_t sent;                 /* lines acked */
-    uint64_t send_id;            /* on its way, 0: none */
-    uint64_t last_seq;           /* of the last ack */
-    size_t next_line;            /* line the next message is */
+    uint64_t create_id;          /* ID of the pending create request; 0 if none */
+    talk_replay_member *members; /* in the order of log.users */
+    size_t next;                 /* index of the next log entry to send */
+    size_t sent;                 /* number of lines acknowledged */
+    uint64_t send_id;            /* ID of the pending send request; 0 if none */
+    uint64_t last_seq;           /* seq of the last acknowledged line */
+    size_t next_line;            /* line index of the next message */
     talk_replay_line *expect;
     size_t n_expect;
 } talk_replay_group;
@@ -59,28 +58,28 @@ struct talk_replay {
     mesh_rand rand;
     talk_replay_person **people;
     size_t n_people;
-    mesh_table *by_id; /* user id -> person */
+    mesh_table *by_id; /* user ID -> talk_replay_person */
     talk_replay_group *groups;
     size_t n_groups;
-    mesh_table *by_chat; /* chat id -> group */
+    mesh_table *by_chat; /* chat ID -> talk_replay_group */
     mesh_ms progress_at;
     mesh_ms play_at;
-    uint64_t started; /* lines sent, for the speed */
+    uint64_t started; /* number of lines sent; used for pacing */
     uint64_t acks;
-    bool moved; /* something came since the last turn */
+    bool moved; /* there was progress since the last turn */
     talk_replay_result result;
     char trouble[200];
 };
 
-/* replay.c: remember what went wrong first. */
+/* Records an error message. Only the first one is kept. */
 void talk_replay_note(talk_replay *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-/* replay_check.c: what must arrive, from the log itself or from a list. Errors: MESH_IO, MESH_MALFORMED; why says which
- * line. */
+/* These two build the list of expected messages, from the log itself or from a file. On MESH_IO or MESH_MALFORMED, why
+ * describes the error and its line. */
 void talk_replay_expect_log(talk_replay_group *g);
 MESH_MUST mesh_err talk_replay_expect_file(talk_replay *r, talk_replay_group *g, const char *path, char *why,
                                            size_t why_size);
-/* A message of the group has arrived at a member's device: is it the right one? */
+/* Verifies a message that arrived at a member's device and updates the result counters. */
 void talk_replay_take(talk_replay *r, const talk_replay_group *g, talk_replay_member *to, const Client__Message *m);
 
 #endif

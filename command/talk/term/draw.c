@@ -1,8 +1,7 @@
-/* Draws the line that a person types in `parley chat`. line_editor.c calls it after each change and writes what it
- * appends.
+/* Renders the input line of `parley chat` as terminal output. line_editor.c calls it after each change.
  *
- * How wide a terminal draws joined characters only the terminal knows. So the cursor gets to its place by writing the
- * text before it once more, wherever that is in doubt. */
+ * The width of combined characters varies between terminals. When it is uncertain, the cursor is positioned by
+ * rewriting the text that precedes it. */
 #define _XOPEN_SOURCE 700 /* wcwidth */
 #include "command/talk/term/draw.h"
 
@@ -33,15 +32,15 @@ bool talk_draw_begins(const char *text, size_t size, size_t at)
     return whole && !joined && mbrtowc(&c, text + at, size - at, &state) <= size - at && wcwidth(c) != 0;
 }
 
-/* Columns of c behind `before`. Terminals draw joined emoji as one; with one that does not, a row may stay on the
- * screen that should have gone, but none goes that should stay. */
+/* Returns the width of c in columns when it follows `before`. Joined emoji count as one glyph. On a terminal that draws
+ * them separately, a stale row may remain on the screen, but no other output is erased. */
 static int width_after(wchar_t before, wchar_t c)
 {
     return before == JOINER || wcwidth(c) < 0 ? 0 : wcwidth(c);
 }
 
-/* Append text to out, with control characters as ^X, until `max_rows` are full. Returns where the cursor stands then.
- */
+/* Appends text to out, with control characters shown as ^X, until `max_rows` rows are full. Returns the resulting
+ * cursor position. */
 static place put(mesh_buf *out, place at, const char *text, size_t size, int width, unsigned max_rows)
 {
     mbstate_t state = { 0 };
@@ -65,7 +64,7 @@ static place put(mesh_buf *out, place at, const char *text, size_t size, int wid
     return at;
 }
 
-/* Behind a full row the cursor waits at its end: bring it to the next one, where the text would go on. */
+/* After a full row, terminals leave the cursor in the last column. Moves it to the start of the next row. */
 static place settle(mesh_buf *out, place at, int width)
 {
     if (at.column < width) {
@@ -75,7 +74,7 @@ static place settle(mesh_buf *out, place at, int width)
     return (place){ at.row + 1, 0 };
 }
 
-/* The prompt and so many bytes of the text. */
+/* Appends the prompt and the first `size` bytes of the text. */
 static place put_line(const talk_view *view, size_t size, int width, mesh_buf *out)
 {
     place at = put(out, (place){ 0, 0 }, view->prompt, strlen(view->prompt), width, UINT_MAX);
@@ -89,7 +88,7 @@ static void up(unsigned rows, mesh_buf *out)
     }
 }
 
-/* Columns of the text, if there is no doubt how a terminal draws it; -1: there is. */
+/* Returns the width of the text in columns if it is all printable ASCII, or -1 if the width depends on the terminal. */
 static int sure_width(const char *text, size_t size)
 {
     size_t n = 0;
@@ -99,7 +98,7 @@ static int sure_width(const char *text, size_t size)
     return n == size && n < INT_MAX ? (int)n : -1;
 }
 
-/* Bring the cursor from the end of the line back to its place. */
+/* Moves the cursor from the end of the line back to the editing position. */
 static place put_cursor(const talk_view *view, place end, int width, mesh_buf *out)
 {
     size_t at = view->cursor;
@@ -112,7 +111,7 @@ static place put_cursor(const talk_view *view, place end, int width, mesh_buf *o
         return (place){ end.row, end.column - rest };
     }
     while (!talk_draw_begins(view->text, view->size, at)) {
-        at--; /* half an emoji would take the place of the whole one */
+        at--; /* Rewriting only part of a joined emoji would overwrite the complete one. */
     }
     up(end.row, out);
     mesh_buf_puts(out, "\r");

@@ -1,5 +1,5 @@
-/* command/talk/term/draw.h: how the line that a person types looks on a terminal: prompt, text and cursor, and a dim
- * line above them. Appends what has to be written to get there; calls no terminal. */
+/* Renders the input line (prompt, text and cursor) and a dimmed status line above it. The functions append terminal
+ * output to a buffer and perform no I/O. */
 #ifndef COMMAND_DRAW_H
 #define COMMAND_DRAW_H
 
@@ -7,30 +7,32 @@
 
 #include "mesh/buf.h"
 
-#define TALK_DRAW_BREAK '\v' /* in a text: here a new line begins; shown as a sign, because the text stays one line */
+#define TALK_DRAW_BREAK                                                                                                \
+    '\v' /* marks a line break in the text; drawn as a symbol, since the input stays on one line                       \
+          */
 
-typedef struct talk_view { /* borrowed; the text is UTF-8, as is the locale */
-    const char *above;     /* "": nothing stands there */
+typedef struct talk_view { /* all strings are borrowed; the text and the locale are UTF-8 */
+    const char *above;     /* status line; "" for none */
     const char *prompt;
     const char *text;
-    size_t size, cursor; /* bytes of the text, and before the cursor */
+    size_t size, cursor; /* text length and cursor offset, in bytes */
 } talk_view;
 
-typedef struct talk_draw { /* what is on the screen; zero-initialise */
+typedef struct talk_draw { /* state of the screen; zero-initialize it */
     int above_columns;
-    unsigned row; /* of the cursor, counted from the first one that was drawn */
+    unsigned row; /* cursor row, relative to the first row drawn */
 } talk_draw;
 
-/* Take off the screen what was drawn last. The cursor is where that began. */
+/* Erases what was drawn last and moves the cursor to where it began. */
 void talk_draw_wipe(talk_draw *d, mesh_buf *out);
-/* Draw the view from the cursor on, on a terminal of so many columns. */
+/* Draws the view at the cursor, on a terminal that is `width` columns wide. */
 void talk_draw_put(talk_draw *d, const talk_view *view, int width, mesh_buf *out);
-/* The terminal has another width now, and has let everything flow anew. */
+/* Updates the screen state after the terminal was resized and has reflowed its contents. */
 void talk_draw_resized(talk_draw *d, const talk_view *view, int width);
-/* Write prompt and text for good; the cursor is below them. */
+/* Writes the prompt and text as permanent output and moves the cursor to the next line. */
 void talk_draw_finished(const talk_view *view, int width, mesh_buf *out);
 
-/* Does something new begin at this byte, that no terminal joins to what is before? */
+/* Returns true if a new glyph starts at byte `at`, so that no terminal combines it with the preceding character. */
 bool talk_draw_begins(const char *text, size_t size, size_t at);
 
 #endif

@@ -1,8 +1,8 @@
-/* The line that a person is typing in `parley chat`: cmd_chat.c reads and prints through this file when both ends are a
- * terminal. libedit gets what is typed character by character and edits the line, so the loop never waits for a person.
+/* Line editor of `parley chat`, used when both stdin and stdout are a terminal. Input is fed to libedit one character
+ * at a time, so the event loop never blocks on the user.
  *
- * libedit does not draw the line, because it drops what has no width: accents, vowels of India, the joints of an emoji.
- * draw.c does. To print, the line is wiped off the screen and drawn again below the text. */
+ * draw.c renders the line instead of libedit, which drops zero-width characters such as combining accents, Indic vowel
+ * signs and emoji joiners. To print output, the editor erases the input line and redraws it below the output. */
 #include "command/talk/term/line_editor.h"
 
 #include <errno.h>
@@ -19,34 +19,33 @@
 #include "command/talk/term/draw.h"
 #include "mesh/alloc.h"
 
-#define COLUMNS 80 /* of a terminal that does not say */
+#define COLUMNS 80 /* fallback if the terminal does not report its width */
 #define CTRL_C '\x03'
 #define CTRL_D '\x04'
 #define CLEAR "\x1b[H\x1b[2J"
-/* What terminals do if they are asked to: mark what is pasted ("bracketed paste"), and say when another window is used.
- */
+/* Escape sequences for bracketed paste and for focus reporting, which signals when the window gains or loses focus. */
 #define ASK "\x1b[?2004h\x1b[?1004h"
 #define ASK_NO_MORE "\x1b[?1004l\x1b[?2004l"
 #define WINDOW_USED "\x1b[I"
 #define WINDOW_LEFT "\x1b[O"
 #define PASTE_BEGINS "\x1b[200~"
 #define PASTE_ENDS "\x1b[201~"
-#define PASTE_MAX_BYTES (1024u * 1024) /* then it has ended, whatever the terminal says */
+#define PASTE_MAX_BYTES (1024u * 1024) /* A paste is cut off at this size even without an end marker. */
 
 struct talk_line_editor {
     EditLine *el;
-    FILE *nowhere; /* what libedit draws */
+    FILE *nowhere; /* /dev/null, which receives libedit's output */
     History *history;
-    mesh_buf typed; /* bytes that libedit has not taken */
+    mesh_buf typed; /* input bytes that libedit has not consumed yet */
     char *prompt, *above;
     talk_draw drawn;
     const char *page_up;
-    bool pasting;     /* what comes is no key but text */
-    bool paged;       /* its key was pressed */
-    bool cleared;     /* that for an empty screen was pressed */
+    bool pasting;     /* input is pasted text, not key presses */
+    bool paged;       /* Page Up was pressed */
+    bool cleared;     /* Ctrl+L was pressed */
     bool given_up;    /* Ctrl+C was pressed */
-    mesh_buf choices; /* what Tab could add */
-    bool left;        /* another window is used */
+    mesh_buf choices; /* tab completion candidates to display */
+    bool left;        /* the terminal window has lost focus */
     talk_line_editor_complete *complete;
     void *arg;
 };
@@ -58,7 +57,8 @@ static talk_line_editor *edit_of(EditLine *el)
     return edit;
 }
 
-/* Ctrl+C is a key like others, and no signal. libedit sets the terminal's mode anew whenever it takes over. */
+/* Chooses whether Ctrl+C is read as a key or raises SIGINT. Must be reapplied whenever libedit resets the terminal
+ * mode. */
 static void take_ctrl_c(bool take)
 {
     struct termios mode;
@@ -68,7 +68,7 @@ static void take_ctrl_c(bool take)
     }
 }
 
-/* ---- the screen ---- */
+/* ---- screen ---- */
 
 static int width_of(void)
 {
@@ -131,7 +131,7 @@ void talk_line_editor_resized(talk_line_editor *edit)
 
 void talk_line_editor_resumed(talk_line_editor *edit)
 {
-    el_set(edit->el, EL_PREP_TERM, 0); /* otherwise libedit believes that it still has the terminal's mode */
+    el_set(edit->el, EL_PREP_TERM, 0); /* Otherwise libedit assumes that the terminal is still in its mode. */
     el_set(edit->el, EL_PREP_TERM, 1);
     take_ctrl_c(true);
     edit->drawn = (talk_draw){ 0 };
@@ -146,7 +146,7 @@ void talk_line_editor_finish(talk_line_editor *edit)
 
 /* ---- keys ---- */
 
-/* To the next beginning on the left or on the right. */
+/* Moves the cursor one glyph to the left (by = -1) or right (by = 1). */
 static unsigned char move(EditLine *el, int by)
 {
     const LineInfo *line = el_line(el);
@@ -175,13 +175,14 @@ static unsigned char on_right(EditLine *el, int key)
     return move(el, 1);
 }
 
-/* Cut the first character off what was typed. Returns 0 if there is no whole one: the rest comes with the next read. */
+/* libedit's input callback: consumes the next character of the buffered input. Returns 0 if no complete character has
+ * arrived yet. */
 static int next_char(EditLine *el, wchar_t *c)
 {
     mesh_buf *typed = &edit_of(el)->typed;
     mbstate_t state = { 0 };
     size_t n = typed->size ? mbrtowc(c, (const char *)typed->data, typed->size, &state) : (size_t)-2;
-    while (n == (size_t)-1 && typed->size > 0) { /* no character of this terminal's encoding */
+    while (n == (size_t)-1 && typed->size > 0) { /* Skip bytes that are invalid in the terminal's encoding. */
         mesh_buf_shift(typed, 1);
         state = (mbstate_t){ 0 };
         n = typed->size ? mbrtowc(c, (const char *)typed->data, typed->size, &state) : (size_t)-2;
@@ -243,7 +244,7 @@ static unsigned char on_paste(EditLine *el, int key)
     return CC_NORM;
 }
 
-/* Put what is pasted into the line as it is, once all of it has come: so several lines stay one message. */
+/* Inserts pasted text into the line once all of it has arrived, so that a multi-line paste stays one message. */
 static void take_paste(talk_line_editor *edit)
 {
     static const char end[] = PASTE_ENDS;
@@ -264,14 +265,14 @@ static void take_paste(talk_line_editor *edit)
         mesh_buf_put(&text, &c, breaks || c >= ' ');
     }
     mesh_buf_put(&text, "", 1);
-    (void)el_insertstr(edit->el, (const char *)text.data); /* an empty one is refused */
+    (void)el_insertstr(edit->el, (const char *)text.data); /* fails only if the text is empty */
     mesh_buf_fini(&text);
     mesh_buf_shift(typed, whole ? n + mark : typed->size);
     edit->pasting = false;
 }
 
-/* How long the escape sequence is that what was typed begins with. 0: it begins with none; SIZE_MAX: the rest of it has
- * not come. */
+/* Returns the length of the escape sequence at the start of the input, 0 if there is none, or SIZE_MAX if it is
+ * incomplete. */
 static size_t sequence_size(const mesh_buf *typed)
 {
     const uint8_t *p = typed->data;
@@ -285,8 +286,9 @@ static size_t sequence_size(const mesh_buf *typed)
     return i < typed->size ? i + 1 : SIZE_MAX;
 }
 
-/* A key that types no character: libedit knows some of them, and takes the end of all others for text. With Shift, Ctrl
- * or Alt a key does what it does alone, but for the arrows, which go by words. False: the rest has not come. */
+/* Normalizes a leading escape sequence, because libedit inserts the tail of unknown sequences as text. Unknown keys are
+ * dropped. Shift, Ctrl and Alt are ignored, except that Ctrl or Alt with the left and right arrows moves by words.
+ * Returns false if the sequence is incomplete. */
 static bool take_sequence(mesh_buf *typed)
 {
     static const char known[] = "ABCDHFIO", known_tilde[] = "134578";
@@ -310,19 +312,19 @@ static bool take_sequence(mesh_buf *typed)
     } else if (last != '~' && strchr(known, last) != NULL) {
         snprintf(alone, sizeof alone, "\x1b[%c", last);
     }
-    mesh_buf_shift(typed, size - strlen(alone)); /* it is shorter than what it stands for */
+    mesh_buf_shift(typed, size - strlen(alone)); /* The replacement is never longer than the original. */
     memcpy(typed->data, alone, strlen(alone));
     return true;
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
 static void bind_keys(EditLine *el)
 {
     static const struct {
-        const wchar_t *name; /* el_set would leak two copies */
+        const wchar_t *name; /* a wide string, because el_set would leak two converted copies */
         unsigned char (*run)(EditLine *el, int key);
-        const char *word; /* the same name */
+        const char *word; /* the same name as a narrow string */
         const char *keys[3];
     } all[] = {
         { L"complete", on_tab, "complete", { "^I" } },
@@ -341,7 +343,7 @@ static void bind_keys(EditLine *el)
             el_set(el, EL_BIND, all[i].keys[k], all[i].word, NULL);
         }
     }
-    /* libedit's own commands for these keys ask something on a line that nobody sees */
+    /* libedit's default commands for these keys display a prompt, which would be invisible here. */
     el_set(el, EL_BIND, "^R", "ed-search-prev-history", NULL);
     el_set(el, EL_BIND, "^S", "ed-search-next-history", NULL);
     el_set(el, EL_BIND, "\\ex", "ed-ignore", NULL);
@@ -362,7 +364,7 @@ talk_line_editor *talk_line_editor_new(talk_line_editor_complete *complete, cons
     HistEvent event;
     setlocale(LC_CTYPE, "");
     if (MB_CUR_MAX == 1) {
-        setlocale(LC_CTYPE, "C.UTF-8"); /* what people write is UTF-8 */
+        setlocale(LC_CTYPE, "C.UTF-8"); /* Messages are UTF-8. */
     }
     edit->prompt = mesh_strdup("> ");
     edit->above = mesh_strdup("");
@@ -404,7 +406,7 @@ void talk_line_editor_destroy(talk_line_editor **edit_p)
 
 /* ---- lines ---- */
 
-/* The cursor keys bring the line back. */
+/* Adds the line to the history that the arrow keys recall. */
 static void remember(talk_line_editor *edit, const char *line, size_t size)
 {
     HistEvent event;
@@ -423,13 +425,13 @@ static void begin_line(talk_line_editor *edit)
     take_ctrl_c(true);
 }
 
-/* The line stays on the screen, without what stood above it. */
+/* Submits the line and leaves it on the screen, without the status line above it. */
 static void finish_line(talk_line_editor *edit, const char *line, size_t size, mesh_buf *lines)
 {
     mesh_buf out = { 0 };
     mesh_buf_put(lines, line, size);
     remember(edit, line, size - 1);
-    talk_view view = view_of(edit); /* from here on `line` is not valid */
+    talk_view view = view_of(edit); /* invalidates `line` */
     view.size = size - 1;
     talk_draw_wipe(&edit->drawn, &out);
     talk_draw_finished(&view, width_of(), &out);
@@ -437,7 +439,7 @@ static void finish_line(talk_line_editor *edit, const char *line, size_t size, m
     begin_line(edit);
 }
 
-/* False: there is no line. */
+/* Discards the current line after Ctrl+C. Returns false if it was empty. */
 static bool give_up_line(talk_line_editor *edit)
 {
     talk_view view = view_of(edit);
@@ -447,7 +449,7 @@ static bool give_up_line(talk_line_editor *edit)
     return view.size > 0;
 }
 
-/* False: the person has ended the input. */
+/* Processes one key. Returns false if the user ended the input. */
 static bool take_key(talk_line_editor *edit, mesh_buf *lines)
 {
     int n = 0;

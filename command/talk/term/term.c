@@ -1,5 +1,4 @@
-/* Makes text from other people harmless for a terminal, and prints times. Called by chat.c and chat_list.c for
- * everything they show. */
+/* Sanitizes untrusted text for display on a terminal, and formats timestamps. */
 #include "command/talk/term/term.h"
 
 #include <stdio.h>
@@ -9,7 +8,8 @@
 
 #include "mesh/alloc.h"
 
-/* Bytes of the UTF-8 character at p; 0: it is none. Reads no further than the NUL that ends the text. */
+/* Decodes the UTF-8 character at p and returns its length in bytes, or 0 if it is invalid. Never reads past the
+ * terminating NUL. */
 static size_t decode(const unsigned char *p, uint32_t *c)
 {
     static const uint32_t least[5] = { 0, 0, 0x80, 0x800, 0x10000 };
@@ -29,7 +29,7 @@ static size_t decode(const unsigned char *p, uint32_t *c)
     return ok ? n : 0;
 }
 
-/* Joins or parts the characters beside it: in emoji, and in the scripts of Persia and India. */
+/* Returns true for the zero-width joiner and non-joiner, which emoji and Persian and Indic scripts need. */
 static bool joins(uint32_t c)
 {
     return c == 0x200c || c == 0x200d;
@@ -65,8 +65,8 @@ void talk_term_clean(const char *text, const char *indent, mesh_buf *out)
     }
 }
 
-/* May the text end before byte n? Not inside a character, and not beside a joiner or before an emoji's variant, which
- * belong to the character beside them. */
+/* Returns true if the text can be truncated before byte n: not inside a character, next to a joiner, or before an emoji
+ * variation selector. */
 static bool may_cut(const char *text, size_t n)
 {
     static const char joiner[] = "\xe2\x80\x8d", variant[] = "\xef\xb8\x8f";

@@ -1,4 +1,4 @@
-/* command/talk/term/term.h: text from others, made fit for a terminal. */
+/* Sanitizes untrusted text for display on a terminal, and formats timestamps. */
 #ifndef COMMAND_TERM_H
 #define COMMAND_TERM_H
 
@@ -8,20 +8,20 @@
 
 #define TALK_TERM_DAY 32
 
-/* Append text with every character that could move the cursor, change the screen or turn the writing direction shown as
- * "·": C0 and C1 controls, DEL, bidi controls, zero-width and line separators, broken UTF-8. Joiners stay between
- * characters beyond ASCII, as in a family emoji. With indent not NULL a
- * newline stays one, followed by indent; else it is "·" as well. */
+/* Appends text, replacing with "·" every character that could move the cursor, alter the screen or change the text
+ * direction: C0 and C1 controls, DEL, bidi controls, zero-width characters, line separators and invalid UTF-8. Joiners
+ * between non-ASCII characters are kept, as in a family emoji. If indent is not NULL, each newline is kept and followed
+ * by indent; otherwise newlines are replaced too. */
 void talk_term_clean(const char *text, const char *indent, mesh_buf *out);
 
-/* Append the beginning of text: at most max bytes, cut between characters, and "..." if more follows. */
+/* Appends at most max bytes of sanitized text, truncated at a character boundary and followed by "..." if truncated. */
 void talk_term_short(const char *text, size_t max, mesh_buf *out);
 
-/* "HH:MM" local time. */
+/* Formats the local time as "HH:MM". */
 void talk_term_time(uint64_t ts_ms, char out[6]);
-/* "Wednesday, 23 December 2026". */
+/* Formats the local date, such as "Wednesday, 23 December 2026". */
 void talk_term_day(uint64_t ts_ms, char out[TALK_TERM_DAY]);
-/* The time if it was on the day of now_ms, else "23 Dec". */
+/* Formats the time if ts_ms is on the same day as now_ms, and otherwise a short date such as "23 Dec". */
 void talk_term_when(uint64_t ts_ms, uint64_t now_ms, char out[7]);
 
 #endif
