@@ -1,4 +1,5 @@
-# Alerts for Prometheus. What each metric means and what to do stands in docs/trouble.md.
+# Prometheus alerting rules. See docs/reference/metrics.md for the metrics and docs/operations/troubleshooting.md
+# for how to respond.
 groups:
   - name: parley
     rules:
@@ -7,99 +8,99 @@ groups:
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: "{{ $labels.instance }} answers no operator"
-          next: 'trouble.md, "When a node dies"'
+          summary: "The admin port of {{ $labels.instance }} is unreachable"
+          next: "Check the node's process and log; see docs/operations/troubleshooting.md"
       - alert: ParleyNotReady
         expr: parley_ready == 0 and on (node) parley_draining == 0
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: "{{ $labels.node }} runs, but cannot do its work"
-          next: "GET /health/ready of the node says what it lacks"
+          summary: "{{ $labels.node }} is running but not ready"
+          next: "GET /health/ready on the node's admin port shows the reason"
       - alert: ParleyShardWithoutLeader
         expr: max by (shard) (parley_router_leader_known) == 0
         for: 10s
         labels: { severity: page }
         annotations:
-          summary: "Shard {{ $labels.shard }} has no leader: its messages wait"
-          next: 'trouble.md, "A shard stands still"'
+          summary: "Shard {{ $labels.shard }} has no leader, so its messages are delayed"
+          next: "Run parley cluster status; see docs/operations/troubleshooting.md"
       - alert: ParleyReplicaDoesNotCount
         expr: parley_store_votes == 0
         for: 10m
         labels: { severity: ticket }
         annotations:
-          summary: "{{ $labels.node }} is no voter of its shard"
-          next: "parley cluster status"
+          summary: "{{ $labels.node }} is not a voter in its shard"
+          next: "Run parley cluster status"
       - alert: ParleyDiskFull
         expr: parley_store_space_low == 1
         for: 10s
         labels: { severity: page }
         annotations:
-          summary: "{{ $labels.node }} refuses writes for lack of space"
-          next: "make room on the disk; the store goes on by itself"
+          summary: "{{ $labels.node }} is low on disk space and rejects writes"
+          next: "Free up disk space; the store resumes automatically"
       - alert: ParleyBadDisk
         expr: increase(parley_store_quarantines_total[1h]) > 0
         labels: { severity: ticket }
         annotations:
-          summary: "The disk of {{ $labels.node }} gave bad data; it copies another replica's"
-          next: 'rescue.md, and look at the disk'
+          summary: "{{ $labels.node }} read corrupt data from disk and is rebuilding from another replica"
+          next: "Check the disk; see docs/operations/recovery.md"
       - alert: ParleyDeliveriesHang
         expr: parley_store_outbox_age_ms > 5000
         for: 30s
         labels: { severity: page }
         annotations:
-          summary: "{{ $labels.node }} has messages that nobody takes for {{ $value }} ms"
-          next: 'trouble.md, "Deliveries are deferred"'
+          summary: "{{ $labels.node }} has had undelivered messages in its outbox for {{ $value }} ms"
+          next: "See deferred deliveries in docs/operations/troubleshooting.md"
       - alert: ParleyAnswersSlowly
         expr: histogram_quantile(0.99, sum by (le) (rate(parley_edge_answer_ms_bucket[5m]))) > 200
         for: 5m
         labels: { severity: ticket }
         annotations:
-          summary: "One request in a hundred takes more than {{ $value }} ms"
-          next: "look for the busy part on the board"
+          summary: "The p99 request latency is {{ $value }} ms"
+          next: "Find the bottleneck on the Grafana dashboard"
       - alert: ParleyOverloaded
         expr: sum(rate(parley_edge_busy_total[1m])) > 0.01 * sum(rate(parley_edge_requests_total[1m]))
         for: 2m
         labels: { severity: page }
         annotations:
-          summary: "More than one request in a hundred is refused: clients send again later"
-          next: "another shard or faster disks for the stores"
+          summary: "More than 1% of requests are rejected by load shedding; clients retry later"
+          next: "Add a shard, or give the stores faster disks"
       - alert: ParleyPhonesNotRung
         expr: parley_store_push_age_ms > 60000
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: "Nobody takes the notifications of {{ $labels.node }}"
-          next: "start a push node"
+          summary: "No push node is processing the notifications of {{ $labels.node }}"
+          next: "Start a push node"
       - alert: ParleyPushServiceRefuses
         expr: parley_push_paused > 0
         for: 10m
         labels: { severity: ticket }
         annotations:
-          summary: "A push service refuses {{ $labels.node }}"
-          next: "parley push check"
+          summary: "A push service is rejecting requests from {{ $labels.node }}"
+          next: "Run parley push check"
       - alert: ParleyHookFails
         expr: parley_store_hook_failing_ms > 600000
         labels: { severity: ticket }
         annotations:
-          summary: "Your app's backend does not take the events of a hook"
-          next: "parley hooks"
+          summary: "Webhook deliveries to your backend have been failing for over 10 minutes"
+          next: "Run parley hooks"
       - alert: ParleyBeforeHookFails
         expr: parley_edge_before_failing > 0
         for: 2m
         labels: { severity: ticket }
         annotations:
-          summary: "Your app's backend does not answer before messages, and before_default decides"
-          next: "docs/hooks.md, before a message"
+          summary: "The moderation webhook is not responding, so before_default is applied to messages"
+          next: "See docs/guides/moderation.md"
       - alert: ParleyLinksFlap
         expr: increase(parley_link_downs_total[10m]) > 10
         labels: { severity: ticket }
         annotations:
-          summary: "{{ $labels.node }} has lost its links {{ $value }} times in 10 minutes"
-          next: "the network, or a node that is out of CPU"
+          summary: "{{ $labels.node }} lost a node link {{ $value }} times in 10 minutes"
+          next: "Check the network and look for a CPU-starved node"
       - alert: ParleyStranger
         expr: increase(parley_link_refused_total[10m]) > 0
         labels: { severity: ticket }
         annotations:
-          summary: "{{ $labels.node }} has refused a node: {{ $labels.reason }}"
-          next: 'trouble.md: a wrong key, an old config, or a stranger'
+          summary: "{{ $labels.node }} rejected a connection from another node: {{ $labels.reason }}"
+          next: "Check for a wrong key, an outdated config or an unauthorized peer; see docs/operations/troubleshooting.md"

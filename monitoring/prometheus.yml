@@ -1,4 +1,5 @@
-# What Prometheus needs to watch a cluster. Give each node an `admin` port (docs/run.md), and name them here.
+# Example Prometheus config for a parley cluster. Give each node an `admin` port and list the ports under `targets`.
+# See docs/operations/monitoring.md.
 global:
   scrape_interval: 10s
 rule_files:

@@ -1,4 +1,4 @@
-# parley in a container that starts with its host: docs/run.md, "In a container".
+# Runs parley in a container that restarts with the host. See docs/operations/installation.md.
 services:
   parley:
     image: parley
@@ -10,7 +10,7 @@ services:
     stop_grace_period: 30s
     ports: ["8080:8080"]
     volumes: ["parley:/data"]
-    healthcheck: # podman keeps none in an image
+    healthcheck: # podman does not store an image's HEALTHCHECK
       test: ["CMD", "parley", "cluster", "status"]
       start_period: 60s
 volumes:

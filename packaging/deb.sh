@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Makes the packages parley, libparley0 and libparley-dev of what `make` has built. `make deb` calls it, and they are in
-# build/deb then. Needs dpkg-dev; run it on the Debian that the packages are for.
+# Builds the Debian packages parley, libparley0 and libparley-dev in build/deb from the output of `make`. Called by
+# `make deb`. Requires dpkg-dev; run it on the Debian release that the packages are for.
 set -euo pipefail
 umask 022
 cd "$(dirname "$0")/.."
@@ -9,19 +9,19 @@ stage=$out/stage
 arch=$(dpkg-architecture -qDEB_HOST_ARCH)
 libdir=/usr/lib/$(dpkg-architecture -qDEB_HOST_MULTIARCH)
 release=$(sed -n 's/.*define MESH_VERSION "\(.*\)".*/\1/p' mesh/version.h)
-# A build of the source comes before its release, and after all earlier builds.
+# The version of a development build sorts before its release and after all earlier builds.
 SOURCE_DATE_EPOCH=$(git log -1 --format=%ct 2>/dev/null || date +%s)
 export SOURCE_DATE_EPOCH
 version=${DEB_VERSION:-$release~$(date -u -d "@$SOURCE_DATE_EPOCH" +%Y%m%d.%H%M%S)}
-# Debian has another package of this name, KDE's vocabulary trainer, in versions that begin with 4: (an epoch). Without a
-# higher one the next upgrade of the host would put that in place of the chat server.
+# Debian has another package named parley (KDE's vocabulary trainer), whose versions have epoch 4. Without a higher
+# epoch, the next system upgrade would replace the chat server with it.
 epoch=10
 
 rm -rf "$out"
 mkdir -p "$stage/debian"
 make -s install DESTDIR="$PWD/$stage/all" PREFIX=/usr LIBDIR="$libdir"
 
-move() { # PACKAGE PATH…: from what was installed
+move() { # PACKAGE PATH...: moves installed files into a package
     local package=$1 path
     shift
     for path in "$@"; do
@@ -41,12 +41,12 @@ strip --strip-unneeded "$stage/parley/usr/bin/parley" "$stage/libparley0$libdir"
 strip --strip-debug "$stage/libparley-dev$libdir/libparley.a"
 find "$stage" -path '*/man/man*/*.[13]' -exec gzip -9n {} +
 
-depends() { # FILE: the packages of its libraries
+depends() { # FILE: prints the packages that provide its shared libraries
     printf 'Source: parley\n\nPackage: parley\nArchitecture: any\n' >"$stage/debian/control"
     (cd "$stage" && dpkg-shlibdeps -O "$1" 2>/dev/null) | sed 's/^shlibs:Depends=//'
 }
 
-package() { # NAME SECTION DEPENDS 'WHAT IT IS' 'MORE'
+package() { # NAME SECTION DEPENDS SYNOPSIS DESCRIPTION
     local root=$stage/$1 file
     mkdir -p "$root/DEBIAN" "$root/usr/share/doc/$1"
     cp LICENSE "$root/usr/share/doc/$1/copyright"
@@ -69,13 +69,15 @@ EOT
     dpkg-deb --root-owner-group --build "$root" "$out/${1}_${version}_$arch.deb" >/dev/null
 }
 
-# No tool finds these: what libwebsockets loads at run time, and the authorities that vouch for TLS servers.
+# Dependencies that dpkg-shlibdeps cannot detect: a plugin that libwebsockets loads at run time, and the CA
+# certificates.
 unseen='libwebsockets-evlib-uv, ca-certificates'
 package parley net "$(depends parley/usr/bin/parley), $unseen, procps, systemd | systemd-standalone-sysusers" \
-    'self-hosted chat backend' 'Edges, routers, stores and push nodes, as systemd units or in one process.'
+    'self-hosted chat backend' 'Chat server that runs as one process or as a cluster. Includes systemd units.'
 package libparley0 libs "$(depends libparley0"$libdir"/libparley.so.0), $unseen" \
-    'take part in the chats of a parley cluster' 'The shared library.'
+    'C client library for the parley chat server' 'This package contains the shared library.'
 package libparley-dev libdevel "libparley0 (= $epoch:$version)" \
-    'take part in the chats of a parley cluster, from C' 'Header, static library, man page and protocol of libparley.'
+    'C client library for the parley chat server (development files)' \
+    'Header, static library, man page and protocol definition for libparley.'
 rm -r "$stage"
 ls "$out"

@@ -1,6 +1,6 @@
-# Completion of `parley` for bash. Commands, their words and their options are read from the program's own help.
+# Bash completion for `parley`. Commands, subcommands and options are parsed from the output of `parley help`.
 
-_parley_nodes() { # DIR: the names of its cluster's nodes
+_parley_nodes() { # DIR: prints the node names of the cluster in DIR
     "${COMP_WORDS[0]}" config nodes "$1/cluster.conf" 2>/dev/null | awk '$2 != "operator" { print $1 }'
 }
 
@@ -15,7 +15,7 @@ _parley() {
     fi
     local command=${COMP_WORDS[at]}
     help=$("$parley" help "$command" 2>/dev/null) || return 0
-    # `usage: parley config check FILE | show FILE` and `parley push keys FILE: …` name words of their command
+    # Subcommands appear in help lines such as `usage: parley config check FILE | show FILE` or `parley push keys FILE: …`.
     local words
     words=$(sed -nE "s/^(usage: )?parley $command //p" <<<"$help" | sed 's/ | /\n/g' | grep -oE '^[a-z][a-z-]+')
     if [ "$COMP_CWORD" -gt $((at + 1)) ] && grep -qxF -- "${COMP_WORDS[at + 1]}" <<<"$words"; then
@@ -33,7 +33,7 @@ _parley() {
     case "$before $value" in
     '--node '* | *' NODE') choice=NODE ;;
     *' DIR' | *' FILE') choice=FILE ;;
-    *' '?*) return 0 ;; # only the user knows it
+    *' '?*) return 0 ;; # a free-form value cannot be completed
     *) [[ "$word" == -* ]] && choice='' ;;
     esac
     case "$choice" in
@@ -43,7 +43,7 @@ _parley() {
     esac
     mapfile -t COMPREPLY < <(compgen -W "$words" -- "$word")
     if [ ${#COMPREPLY[@]} -eq 0 ] && [[ "$word" != -* ]]; then
-        compopt -o default 2>/dev/null # files
+        compopt -o default 2>/dev/null # fall back to file names
     fi
 }
 

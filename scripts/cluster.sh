@@ -1,23 +1,24 @@
 #!/usr/bin/env bash
-# Runs a parley cluster on this machine, each node a process of its own: `parley init` makes it, `parley edge`, `router`,
-# `store` and `push` are the nodes. Keys, config, data, logs and process ids are in --data DIR.
+# Runs a parley cluster on the local host, with one process per node. `parley init` creates the cluster, and `parley
+# edge`, `router`, `store` and `push` run the nodes. Keys, config, data, logs and PID files are kept in --data DIR.
 set -euo pipefail
-root=$(cd "$(dirname "$(readlink -f "$0")")/.." && pwd) # also when it is called by a link
+root=$(cd "$(dirname "$(readlink -f "$0")")/.." && pwd) # also works through a symbolic link
 
 usage() {
     cat <<'EOT'
 usage: scripts/cluster.sh COMMAND [options]
-  up            install packages, build, make keys and config, start every node, wait for a real message
-  down          stop every node (drained, in order)
-  status        one line per node
+  up            install packages, build, create keys and config, start all nodes and wait until they are ready
+  down          drain and stop all nodes: edges first, stores last
+  status        print the state and key metrics of each node
   logs [NODE]   follow the logs of one node, or of all
-  kill NODE     kill -9
+  kill NODE     kill a node with SIGKILL
   start NODE    start a node that is down
-  restart NODE  drain it if it runs, start it
-  roll          restart every node, one after the other, each when all is green again
-options: --edges N (2)  --routers N (2)  --shards N (1)  --replicas N (1)  --push N (0)
-         --data DIR (data, from where you stand)  --port P (8080)  --no-build
-A shard has as many stores as --replicas says: 1, 3 or 5. store1, store2 ... are dealt out shard by shard.
+  restart NODE  drain a node if it is running, then start it
+  roll          restart all nodes one at a time, waiting for the cluster to become healthy after each
+options (defaults in parentheses):
+         --edges N (2)  --routers N (2)  --shards N (1)  --replicas N (1)  --push N (0)
+         --data DIR (./data)  --port P (8080)  --no-build
+--replicas is the number of stores per shard: 1, 3 or 5. Stores are numbered store1, store2 ... in shard order.
 EOT
 }
 
@@ -36,11 +37,11 @@ words=()
 while [ $# -gt 0 ]; do
     case "$1" in
     --edges | --routers | --shards | --replicas | --push | --data | --port)
-        [ -n "${2:-}" ] || misuse "$1 wants a value"
+        [ -n "${2:-}" ] || misuse "$1 requires a value"
         printf -v "${1#--}" %s "$2"
         shift 2
         ;;
-    --*=*) # as `parley` takes them, too
+    --*=*) # accept --name=value, as `parley` does
         word=$1
         shift
         set -- "${word%%=*}" "${word#*=}" "$@"
@@ -52,16 +53,16 @@ while [ $# -gt 0 ]; do
     esac
 done
 for number in "$edges" "$routers" "$shards" "$replicas" "${push#0}" "$port"; do
-    [[ $number =~ ^([1-9][0-9]{0,4})?$ ]] || misuse "'$number' is no number"
+    [[ $number =~ ^([1-9][0-9]{0,4})?$ ]] || misuse "'$number' is not a valid number"
 done
 set -- "${words[@]:-}"
 case "${1:-}" in
-up | down | status | roll) [ $# -eq 1 ] || misuse "what is '$2'?" ;;
-logs) [ $# -le 2 ] || misuse "what is '$3'?" ;;
-kill | start | restart) [ $# -eq 2 ] || misuse "$1 wants one NODE" ;;
+up | down | status | roll) [ $# -eq 1 ] || misuse "unexpected argument '$2'" ;;
+logs) [ $# -le 2 ] || misuse "unexpected argument '$3'" ;;
+kill | start | restart) [ $# -eq 2 ] || misuse "$1 requires exactly one NODE" ;;
 esac
 
-here() { # PATH: as it is typed from where the user stands; one that only exists below the repository is meant there
+here() { # PATH: prints it unchanged, or under the repository root if it exists only there
     if [[ $1 != /* && $root != "$PWD" && ! -e $1 && -e $root/$1 ]]; then
         echo "$root/$1"
     else
@@ -71,13 +72,13 @@ here() { # PATH: as it is typed from where the user stands; one that only exists
 
 parley=$(here "${PARLEY:-build/release/parley}")
 if [ -z "${PARLEY:-}" ] && [ "$root" != "$PWD" ]; then
-    parley=$root/build/release/parley # also when it is still to be built
+    parley=$root/build/release/parley # even if it has not been built yet
 fi
 [ -e "$data/cluster.conf" ] || [ ! -e "$root/$data/cluster.conf" ] || data=$(here "$data/cluster.conf") data=${data%/cluster.conf}
 conf=$data/cluster.conf
 node_list='' # name, role, endpoint and shard of each node
 
-quoted() { # WORD: as a shell reads it
+quoted() { # WORD: prints it quoted for the shell
     if [[ $1 =~ ^[A-Za-z0-9_./:=,@%+-]+$ ]]; then
         echo "$1"
     else
@@ -85,7 +86,7 @@ quoted() { # WORD: as a shell reads it
     fi
 }
 
-nodes() { # [ROLE]: names, in the order in which nodes start
+nodes() { # [ROLE]: prints the node names in startup order
     local role
     for role in ${1:-store router push edge}; do
         awk -v r="$role" '$2 == r { print $1 }' <<<"$node_list"
@@ -96,11 +97,11 @@ shards_of_conf() {
     stores_by_shard | wc -l
 }
 
-stores_by_shard() { # the number of stores of each shard, one per line
+stores_by_shard() { # prints the number of stores in each shard, one per line
     awk '$2 == "store" { n[$4]++ } END { for (s in n) print s, n[s] }' <<<"$node_list" | sort -n | cut -d ' ' -f 2
 }
 
-replicas_of_conf() { # 3, or 3,3,1 where the shards differ
+replicas_of_conf() { # prints the replica count, such as 3, or 3,3,1 if the shards differ
     if [ "$(stores_by_shard | sort -u | wc -l)" -eq 1 ]; then
         stores_by_shard | head -n 1
     else
@@ -122,10 +123,10 @@ role_of() {
     awk -v n="$1" '$1 == n { print $2 }' <<<"$node_list"
 }
 
-pid_of() { # NODE: its process id; prints nothing if the node does not run
+pid_of() { # NODE: prints its PID, or nothing if the node is not running
     local pid words=() i of='' node=''
     pid=$(cat "$data/run/$1.pid" 2>/dev/null) || return 0
-    # After a reboot the number may be that of any process, also of a node of another cluster.
+    # After a reboot the PID may belong to any process, including a node of another cluster.
     [[ $pid =~ ^[0-9]+$ ]] && [ -r "/proc/$pid/cmdline" ] || return 0
     mapfile -d '' -t words <"/proc/$pid/cmdline" 2>/dev/null || return 0
     for ((i = 1; i + 1 < ${#words[@]}; i++)); do
@@ -143,7 +144,7 @@ pid_of() { # NODE: its process id; prints nothing if the node does not run
 need_node() {
     local known
     known=$(nodes | tr '\n' ' ')
-    [[ " $known" == *" $1 "* ]] || die "no node '$1' in $conf, only ${known% }"
+    [[ " $known" == *" $1 "* ]] || die "no node '$1' in $conf; the nodes are ${known% }"
 }
 
 start_node() {
@@ -158,7 +159,7 @@ start_node() {
     echo $! >"$data/run/$node.pid"
 }
 
-stop_nodes() { # SIGTERM to all given, then wait
+stop_nodes() { # NODE...: sends SIGTERM to all of them, then waits for them to exit
     local node pid pids=()
     for node in "$@"; do
         pid=$(pid_of "$node")
@@ -169,19 +170,19 @@ stop_nodes() { # SIGTERM to all given, then wait
     done
 }
 
-port_taken() { # does anything listen there, as seen from this machine?
+port_taken() { # PORT: succeeds if a process is listening on this loopback port
     (: <"/dev/tcp/127.0.0.1/$1") 2>/dev/null
 }
 
-need_port() { # PORT FOR: dies when another process has it
-    ! port_taken "$1" || die "port $1 (for $2) is taken by a process that is not of this cluster: stop it, or use --port P and --data DIR"
+need_port() { # PORT PURPOSE: exits if the port is in use
+    ! port_taken "$1" || die "port $1 (for $2) is in use by a process outside this cluster: stop it, or use --port P and --data DIR"
 }
 
-hints_port() { # PORT OFFSET: where a router with this port publishes hints
+hints_port() { # PORT OFFSET: prints the port on which a router listening on PORT publishes hints
     echo $(($1 + $2 > 65535 ? $1 - $2 : $1 + $2))
 }
 
-need_ports_of_plan() { # the ports that `parley init` will give
+need_ports_of_plan() { # checks the ports that `parley init` will assign
     local base=$((port < 60000 ? port + 1000 : port - 1000)) stores=$((shards * replicas)) i
     need_port "$port" "the edges"
     for ((i = 1; i <= stores; i++)); do
@@ -196,9 +197,9 @@ need_ports_of_plan() { # the ports that `parley init` will give
     done
 }
 
-need_ports_of_conf() { # the ports of the nodes that are to start
+need_ports_of_conf() { # checks the ports of the nodes that are about to start
     local node role endpoint edge_runs=no hints
-    hints=$("$parley" config get "$conf" router.hints_offset 2>/dev/null || echo 0) # an earlier version has none
+    hints=$("$parley" config get "$conf" router.hints_offset 2>/dev/null || echo 0) # older versions lack this setting
     while read -r node role endpoint _; do
         if [ -n "$(pid_of "$node")" ]; then
             [ "$role" != edge ] || edge_runs=yes
@@ -210,11 +211,11 @@ need_ports_of_conf() { # the ports of the nodes that are to start
     [ "$edge_runs" = yes ] || need_port "$port" "the edges"
 }
 
-need_same() { # OPTION GIVEN FOUND: an existing cluster keeps its size and port
-    [ -z "$2" ] || [ "$2" = "$3" ] || die "$conf is there already with --$1 $3: leave --$1 out, or use another --data DIR"
+need_same() { # OPTION GIVEN FOUND: rejects a change to the size or port of an existing cluster
+    [ -z "$2" ] || [ "$2" = "$3" ] || die "$conf already exists with --$1 $3: omit --$1, or use another --data DIR"
 }
 
-wait_for_ring() { # until every router is in the ring, and every node knows it
+wait_for_ring() { # waits until all routers are in the ring and all nodes agree on its epoch
     local end=$((SECONDS + 10)) state=''
     while [ "$SECONDS" -lt "$end" ]; do
         state=$("$parley" status --data "$data" || true)
@@ -231,10 +232,10 @@ wait_for_ring() { # until every router is in the ring, and every node knows it
         sleep 0.2
     done
     echo "$state" >&2
-    die "not every node knows a ring with all routers; the logs are in $data/log"
+    die "timed out waiting for all nodes to see every router in the ring; the logs are in $data/log"
 }
 
-read_conf() { # once: a mistake in it is told once, and ends all
+read_conf() { # reads the node list once, so that a config error is reported once and stops the script
     node_list=$("$parley" config nodes "$conf") || exit 1
 }
 
@@ -267,7 +268,7 @@ up() {
     done
     if ! "$parley" wait --data "$data" --port "$port"; then
         tail -n 3 "$data"/log/*.log >&2
-        die "no message came through; the logs are in $data/log"
+        die "the test message was not delivered; the logs are in $data/log"
     fi
     wait_for_ring
     local ann bob
@@ -278,14 +279,15 @@ parley is up: $(nodes edge | wc -l) edges on port $port, $(nodes router | wc -l)
 
   open  http://127.0.0.1:$port/
 
-or log in by a link, which is good once, and until tomorrow
+or use a one-time login link, valid for 24 hours:
   ann   http://127.0.0.1:$port/#code=$ann
   bob   http://127.0.0.1:$port/#code=$bob
 
 next:
   $(quoted "$parley") chat --port $port --user ann --data $(quoted "$data")
   $(quoted "$parley") replay $(quoted "$(here tests/data/ubuntu-irc/2004-12-25.train-c.txt)") --port $port --data $(quoted "$data")
-  $(quoted "$(here scripts/cluster.sh)") kill $(nodes edge | head -n 1) --data $(quoted "$data")    # and watch both clients carry on
+  # the clients reconnect automatically
+  $(quoted "$(here scripts/cluster.sh)") kill $(nodes edge | head -n 1) --data $(quoted "$data")
 EOT
 }
 
@@ -322,7 +324,7 @@ kill)
     need_conf
     need_node "$2"
     pid=$(pid_of "$2")
-    [ -n "$pid" ] || die "$2 does not run"
+    [ -n "$pid" ] || die "$2 is not running"
     kill -9 "$pid"
     ;;
 start)

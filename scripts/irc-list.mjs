@@ -1,7 +1,10 @@
 #!/usr/bin/env node
-// Prints what every member of a group must receive when an IRC log is replayed, for `parley replay --expect`. One line per
-// message: index TAB user id TAB display name TAB kind TAB body as hex
-// The rules are those of command/talk/replay/irc.h for logs in UTF-8 and of the first form, written a second time on purpose.
+// Prints the messages that every group member must receive when an IRC log is replayed, for `parley replay --expect`.
+// Each line has five tab-separated fields: index, user ID, display name, kind and hex-encoded body.
+//
+// This is a deliberately independent implementation of the rules in command/talk/replay/irc.h. It supports only UTF-8
+// logs in the Ubuntu format.
+//
 // usage: irc-list.mjs FILE
 import { readFileSync } from 'node:fs';
 
@@ -11,17 +14,17 @@ if (!file) {
   process.exit(2);
 }
 const bytes = readFileSync(file);
-new TextDecoder('utf-8', { fatal: true }).decode(bytes); // throws when it is not UTF-8
+new TextDecoder('utf-8', { fatal: true }).decode(bytes); // throws on invalid UTF-8
 
-// latin1: one character per byte, so that regular expressions see bytes
+// Decode as latin1, one character per byte, so that the regular expressions match bytes.
 const lines = bytes
   .toString('latin1')
   .replace(/^\xef\xbb\xbf/, '')
   .split(/\r*\n/);
 const escape = (nick) => nick.replace(/[^A-Za-z0-9_-]/g, (c) => '.' + c.charCodeAt(0).toString(16).padStart(2, '0'));
 
-const known = new Set(); // first nicks: each is a person, and their escaped form the id
-const person = new Map(); // nick in use -> first nick of who uses it
+const known = new Set(); // the first nick of each user; its escaped form is the user ID
+const person = new Map(); // current nick -> first nick of the user who holds it
 const who = (nick) => {
   if (!person.has(nick)) {
     known.add(nick);
@@ -39,13 +42,13 @@ lines.forEach((line, i) => {
     person.delete(m[1]);
     person.set(m[2], someone);
   } else if (line.startsWith('===')) {
-    // a join, a part, a topic
+    // Skip joins, parts and topic changes.
   } else if ((m = /^\[\d\d:\d\d\] +<([^>]+)>(?: (.*))?$/s.exec(line))) {
     if (m[2]) out.push([who(m[1]), m[1], 'text', m[2]]);
   } else if ((m = /^\[\d\d:\d\d\] +\* ([^ ]+)(?: (.*))?$/s.exec(line))) {
     if (m[2]) out.push([who(m[1]), m[1], 'action', m[2]]);
   } else {
-    console.error(`${file}:${i + 1}: no form of an IRC log`);
+    console.error(`${file}:${i + 1}: unrecognized IRC log line`);
     process.exit(1);
   }
 });
