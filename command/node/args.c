@@ -60,7 +60,7 @@ static const cmd_option *find_option(const cmd_args *args, const char *name, siz
 }
 
 /* Parses the option argv[*i] and advances *i if its value is the next argument. Returns 0 or an exit status. */
-static int take_option(const cmd_args *args, int argc, char **argv, int *i)
+static int parse_option(const cmd_args *args, int argc, char **argv, int *i)
 {
     const char *name = argv[*i] + 2;
     size_t size = strcspn(name, "=");
@@ -94,7 +94,7 @@ int cmd_args_parse(const cmd_args *args, int argc, char **argv, int *exit_code)
             *exit_code = 0;
             return -1;
         } else if (!only_words && strncmp(argv[i], "--", 2) == 0) {
-            *exit_code = take_option(args, argc, argv, &i);
+            *exit_code = parse_option(args, argc, argv, &i);
             if (*exit_code != 0) {
                 return -1;
             }

@@ -18,9 +18,9 @@
 
 #define FILE_SETTING "edge.api_key_file"
 
-typedef struct key_order { /* command-line arguments */
+typedef struct key_args { /* command-line arguments */
     const char *dir, *name, *rights, *user, *tenant;
-} key_order;
+} key_args;
 
 static bool read_file(const char *path, edge_api_keys *keys)
 {
@@ -58,10 +58,10 @@ static bool replace_file(const mesh_conf *conf, const edge_api_keys *keys)
 }
 
 /* Rewrites the key file and records `action` in the audit log. */
-static bool write_file(const key_order *order, const char *action, const mesh_conf *conf, const edge_api_keys *keys)
+static bool write_file(const key_args *cli, const char *action, const mesh_conf *conf, const edge_api_keys *keys)
 {
-    return cmd_audit(order->dir, action, order->name, "asked") &&
-           cmd_audit_end(order->dir, action, order->name, replace_file(conf, keys) ? 0 : 1) == 0;
+    return cmd_audit(cli->dir, action, cli->name, "asked") &&
+           cmd_audit_end(cli->dir, action, cli->name, replace_file(conf, keys) ? 0 : 1) == 0;
 }
 
 static void today(char day[11])
@@ -72,35 +72,35 @@ static void today(char day[11])
     strftime(day, 11, "%Y-%m-%d", &parts);
 }
 
-static int make_key(const key_order *order, const mesh_conf *conf, edge_api_keys *keys)
+static int make_key(const key_args *cli, const mesh_conf *conf, edge_api_keys *keys)
 {
     edge_api_key key = { .rights = 0 };
     char text[EDGE_API_KEY_MAX + 1];
-    if (!mesh_tenant_valid(order->name)) {
-        return cmd_args_fail("invalid key name '%s': use 1 to 32 characters from a-z 0-9 -", order->name);
+    if (!mesh_tenant_valid(cli->name)) {
+        return cmd_args_fail("invalid key name '%s': use 1 to 32 characters from a-z 0-9 -", cli->name);
     }
-    if (!edge_permissions_parse(order->rights, &key.rights)) {
+    if (!edge_permissions_parse(cli->rights, &key.rights)) {
         return cmd_args_fail("--rights must list one or more of " EDGE_PERMISSIONS_ALL);
     }
-    if (!mesh_id_valid(order->user)) {
-        return cmd_args_fail("invalid user ID '%s': use 1 to 64 characters from A-Z a-z 0-9 _ . : -", order->user);
+    if (!mesh_id_valid(cli->user)) {
+        return cmd_args_fail("invalid user ID '%s': use 1 to 64 characters from A-Z a-z 0-9 _ . : -", cli->user);
     }
-    if (!mesh_conf_has_tenant(conf, order->tenant)) {
-        return cmd_args_fail("unknown tenant '%s'", order->tenant);
+    if (!mesh_conf_has_tenant(conf, cli->tenant)) {
+        return cmd_args_fail("unknown tenant '%s'", cli->tenant);
     }
-    if (edge_api_keys_named(keys, order->name) != NULL) {
-        return cmd_args_fail("key '%s' already exists: revoke it or choose another name", order->name);
+    if (edge_api_keys_named(keys, cli->name) != NULL) {
+        return cmd_args_fail("key '%s' already exists: revoke it or choose another name", cli->name);
     }
     if (keys->n == EDGE_API_KEYS_MAX) {
         return cmd_args_fail("the limit of %d API keys has been reached: revoke one first", EDGE_API_KEYS_MAX);
     }
-    strcpy(key.name, order->name);
-    strcpy(key.user, order->user);
-    strcpy(key.tenant, order->tenant);
+    strcpy(key.name, cli->name);
+    strcpy(key.user, cli->user);
+    strcpy(key.tenant, cli->tenant);
     today(key.made);
     edge_api_key_make(&key, text);
     keys->all[keys->n++] = key;
-    bool done = write_file(order, "key-make", conf, keys);
+    bool done = write_file(cli, "key-make", conf, keys);
     if (done) {
         puts(text);
     }
@@ -108,15 +108,15 @@ static int make_key(const key_order *order, const mesh_conf *conf, edge_api_keys
     return done ? 0 : 1;
 }
 
-static int revoke_key(const key_order *order, const mesh_conf *conf, edge_api_keys *keys)
+static int revoke_key(const key_args *cli, const mesh_conf *conf, edge_api_keys *keys)
 {
-    const edge_api_key *key = edge_api_keys_named(keys, order->name);
+    const edge_api_key *key = edge_api_keys_named(keys, cli->name);
     if (key == NULL) {
-        cmd_args_fail("key '%s' not found", order->name);
+        cmd_args_fail("key '%s' not found", cli->name);
         return 1;
     }
     edge_api_keys_revoke(keys, key);
-    return write_file(order, "key-revoke", conf, keys) ? 0 : 1;
+    return write_file(cli, "key-revoke", conf, keys) ? 0 : 1;
 }
 
 static int list_keys(const edge_api_keys *keys)
@@ -132,7 +132,7 @@ static int list_keys(const edge_api_keys *keys)
     return 0;
 }
 
-static int run(const char *verb, const key_order *order, const mesh_conf *conf)
+static int run(const char *verb, const key_args *cli, const mesh_conf *conf)
 {
     edge_api_keys keys = { .n = 0 };
     const char *path = mesh_conf_str(conf, FILE_SETTING);
@@ -140,7 +140,7 @@ static int run(const char *verb, const key_order *order, const mesh_conf *conf)
     if (!lists && strcmp(verb, "make") != 0 && strcmp(verb, "revoke") != 0) {
         return cmd_args_fail("unknown action '%s': use make, list or revoke", verb);
     }
-    if (lists != (order->name == NULL)) {
+    if (lists != (cli->name == NULL)) {
         return cmd_args_fail(lists ? "list does not take a key name" : "a key name is required");
     }
     if (path[0] == '\0') {
@@ -150,18 +150,18 @@ static int run(const char *verb, const key_order *order, const mesh_conf *conf)
         return 1;
     }
     return lists                       ? list_keys(&keys)
-           : strcmp(verb, "make") == 0 ? make_key(order, conf, &keys)
-                                       : revoke_key(order, conf, &keys);
+           : strcmp(verb, "make") == 0 ? make_key(cli, conf, &keys)
+                                       : revoke_key(cli, conf, &keys);
 }
 
 int cmd_key_run(int argc, char **argv)
 {
-    key_order order = { .rights = "", .user = "app", .tenant = "default" };
+    key_args cli = { .rights = "", .user = "app", .tenant = "default" };
     const char *dir = "data", *words[2] = { NULL, NULL };
     const cmd_option options[] = {
-        { "rights", "WORDS", "make: permissions of the key, one or more of " EDGE_PERMISSIONS_ALL, &order.rights },
-        { "user", "USER", "make: user that the key acts as when a request specifies none (default: app)", &order.user },
-        { "tenant", "TENANT", "make: tenant whose users the key can access (default: default)", &order.tenant },
+        { "rights", "WORDS", "make: permissions of the key, one or more of " EDGE_PERMISSIONS_ALL, &cli.rights },
+        { "user", "USER", "make: user that the key acts as when a request specifies none (default: app)", &cli.user },
+        { "tenant", "TENANT", "make: tenant whose users the key can access (default: default)", &cli.tenant },
         { "data", "DIR", "cluster data directory (default: data)", &dir },
         { NULL, NULL, NULL, NULL },
     };
@@ -178,10 +178,10 @@ int cmd_key_run(int argc, char **argv)
     if (cmd_args_parse(&args, argc, argv, &code) < 0) {
         return code;
     }
-    order.dir = dir;
-    order.name = words[1];
+    cli.dir = dir;
+    cli.name = words[1];
     mesh_conf *conf = sodium_init() >= 0 ? cmd_data_conf_of(dir) : NULL;
-    code = conf != NULL ? run(words[0], &order, conf) : 1;
+    code = conf != NULL ? run(words[0], &cli, conf) : 1;
     mesh_conf_destroy(&conf);
     return code;
 }

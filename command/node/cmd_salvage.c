@@ -37,7 +37,7 @@ static mesh_conf *find_conf(const char *path, const char *from)
 }
 
 /* If the cluster is replicated, warns up front that salvage is rarely the right way to repair a shard. */
-static void say_first(const mesh_conf *conf)
+static void warn_if_replicated(const mesh_conf *conf)
 {
     mesh_peer stores[MESH_REPLICAS_MAX];
     for (size_t shard = 0; shard < mesh_conf_shards(conf); shard++) {
@@ -62,7 +62,7 @@ static int salvage(const char *const words[2], const store_salvage_replica *repl
               "own.\n",
               stderr);
     } else {
-        say_first(replica->conf);
+        warn_if_replicated(replica->conf);
     }
     mesh_err err = store_salvage_run(words[0], words[1], replica->conf ? store_salvage_replay_replica : NULL,
                                      (void *)(uintptr_t)replica, acks, stdout);

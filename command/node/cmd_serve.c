@@ -44,7 +44,7 @@ static void *run(void *arg)
     return NULL;
 }
 
-static void greet(const char *dir, const client_url *edge, const char *program)
+static void print_banner(const char *dir, const client_url *edge, const char *program)
 {
     int port = edge->port;
     bool v6 = strchr(edge->host, ':') != NULL;
@@ -146,7 +146,7 @@ static int run_all(const char *dir, const mesh_conf *conf, mesh_admin *admin, co
     bool up = started == n && await_message(dir, conf);
     if (up) {
         client_url edge = cmd_data_edge(conf);
-        greet(dir, &edge, program);
+        print_banner(dir, &edge, program);
         await_stop();
     }
     mesh_loop_stop_all();
@@ -172,7 +172,7 @@ static const char *admin_of(const mesh_conf *conf)
 
 /* Defaults media.dir to DIR/media if that directory exists. Data directories created by older versions lack it, so file
  * storage stays disabled there until it is configured. */
-static bool keep_files(mesh_conf *conf, const char *dir)
+static bool default_media_dir(mesh_conf *conf, const char *dir)
 {
     char *media = cmd_data_path(dir, "media");
     bool ok = mesh_conf_str(conf, "media.dir")[0] != '\0' || mesh_conf_str(conf, "media.s3_url")[0] != '\0' ||
@@ -211,7 +211,7 @@ static mesh_conf *prepare(const char *dir, int64_t port)
     mesh_conf *conf = cmd_data_conf_of(dir);
     char number[24];
     snprintf(number, sizeof number, "%lld", (long long)port);
-    bool ok = conf && cmd_roles_place(conf, dir) && keep_files(conf, dir) &&
+    bool ok = conf && cmd_roles_place(conf, dir) && default_media_dir(conf, dir) &&
               mesh_conf_set(conf, "edge.drain_ms", DRAIN_MS) == MESH_OK &&
               /* Do not share the port with another process. */
               mesh_conf_set(conf, "edge.reuse_port", "0") == MESH_OK &&
@@ -262,12 +262,12 @@ int cmd_serve_run(int argc, char **argv)
     char program[PATH_MAX];
     ssize_t n = readlink("/proc/self/exe", program, sizeof program - 1);
     program[n > 0 ? n : 0] = '\0';
-    mesh_admin *door;
+    mesh_admin *admin_server;
     code = 1;
-    if (cmd_roles_admin(admin ? admin : admin_of(conf), mesh_conf_nodes(conf) - 1, true, &door)) {
-        code = run_all(dir, conf, door, n > 0 ? program : "parley");
+    if (cmd_roles_admin(admin ? admin : admin_of(conf), mesh_conf_nodes(conf) - 1, true, &admin_server)) {
+        code = run_all(dir, conf, admin_server, n > 0 ? program : "parley");
     }
-    mesh_admin_destroy(&door);
+    mesh_admin_destroy(&admin_server);
     mesh_link_teardown();
     mesh_conf_destroy(&conf);
     return code;

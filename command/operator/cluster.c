@@ -13,7 +13,7 @@
 #include "mesh/fault.h"
 #include "mesh/loop.h"
 
-#define AGAIN_MS 200
+#define RETRY_MS 200
 
 bool cmd_cluster_open(cmd_cluster *c, const char *dir)
 {
@@ -49,7 +49,7 @@ static const char *name_of(const cmd_cluster *c, mesh_peer peer)
 }
 
 /* Returns true if the deadline has passed or the user interrupted the command. */
-static bool is_over(mesh_ms end)
+static bool timed_out(mesh_ms end)
 {
     return mesh_clock_now().mono >= end || mesh_loop_stopping();
 }
@@ -97,10 +97,10 @@ int cmd_cluster_drain(cmd_cluster *c, mesh_peer peer)
         if (!n->up || n->started_ms != started) {
             break;
         }
-        if (is_over(begin + CMD_CLUSTER_DRAIN_MS)) {
+        if (timed_out(begin + CMD_CLUSTER_DRAIN_MS)) {
             return fail("drain", name, "the node accepted the command but is still running");
         }
-        cmd_operator_sleep(c->op, AGAIN_MS);
+        cmd_operator_sleep(c->op, RETRY_MS);
     }
     printf("%s drained in %.1f s\n", name, (double)(mesh_clock_now().mono - begin) / 1000);
     (void)fflush(stdout);
@@ -115,7 +115,7 @@ static mesh_peer leader_of(const cmd_cluster *c, uint32_t shard)
 }
 
 /* Sends a command to the leader of a shard. If it does not succeed, is_final decides whether to retry. */
-static cmd_answer order_leader(cmd_cluster *c, uint32_t shard, Mesh__OperateOp op, const char *node)
+static cmd_answer send_to_leader(cmd_cluster *c, uint32_t shard, Mesh__OperateOp op, const char *node)
 {
     mesh_peer leader = leader_of(c, shard);
     if (leader == MESH_NO_PEER) {
@@ -144,10 +144,10 @@ int cmd_cluster_transfer(cmd_cluster *c, uint32_t shard, const char *to)
         printf("%s leads shard %" PRIu32 " already\n", to, shard);
         return 0;
     }
-    for (bool told = false; !is_over(begin + CMD_CLUSTER_TRANSFER_MS); cmd_operator_sleep(c->op, AGAIN_MS / 4)) {
-        if (!told) {
-            answer = order_leader(c, shard, MESH__OPERATE_OP__OPERATE_TRANSFER, to);
-            told = answer.done;
+    for (bool accepted = false; !timed_out(begin + CMD_CLUSTER_TRANSFER_MS); cmd_operator_sleep(c->op, RETRY_MS / 4)) {
+        if (!accepted) {
+            answer = send_to_leader(c, shard, MESH__OPERATE_OP__OPERATE_TRANSFER, to);
+            accepted = answer.done;
         }
         if (is_final(&answer)) {
             break;
@@ -158,22 +158,22 @@ int cmd_cluster_transfer(cmd_cluster *c, uint32_t shard, const char *to)
             printf("%s leads shard %" PRIu32 " now\n", name_of(c, now), shard);
             return 0;
         }
-        if (now != MESH_NO_PEER && told && now == before) {
+        if (now != MESH_NO_PEER && accepted && now == before) {
             /* Resend the command if the leader has not changed after half of the timeout. */
-            told = mesh_clock_now().mono - begin < CMD_CLUSTER_TRANSFER_MS / 2;
+            accepted = mesh_clock_now().mono - begin < CMD_CLUSTER_TRANSFER_MS / 2;
         }
     }
     return fail(what, "transfer-leader", answer.done ? "timed out waiting for a new leader" : answer.detail);
 }
 
 /* Sends the next command needed to remove a store from its Raft group. A leader must transfer leadership first. */
-static cmd_answer push_out(cmd_cluster *c, mesh_peer store)
+static cmd_answer request_removal(cmd_cluster *c, mesh_peer store)
 {
     const mesh_node_conf *node = mesh_conf_node(c->conf, store);
     if (leader_of(c, node->shard) != store) {
-        return order_leader(c, node->shard, MESH__OPERATE_OP__OPERATE_REMOVE, node->name);
+        return send_to_leader(c, node->shard, MESH__OPERATE_OP__OPERATE_REMOVE, node->name);
     }
-    cmd_answer answer = order_leader(c, node->shard, MESH__OPERATE_OP__OPERATE_TRANSFER, "");
+    cmd_answer answer = send_to_leader(c, node->shard, MESH__OPERATE_OP__OPERATE_TRANSFER, "");
     if (is_final(&answer)) {
         snprintf(answer.detail, sizeof answer.detail, "the store is the leader and the last voter");
     }
@@ -188,7 +188,7 @@ int cmd_cluster_remove_store(cmd_cluster *c, mesh_peer store)
     /* The leader's last log index when it first reported the store as removed. The removal is final once that index is
      * committed. */
     uint64_t change = 0;
-    for (; !is_over(end); cmd_operator_sleep(c->op, AGAIN_MS)) {
+    for (; !timed_out(end); cmd_operator_sleep(c->op, RETRY_MS)) {
         cmd_cluster_look(c);
         mesh_peer leader = leader_of(c, node->shard);
         bool out = leader != MESH_NO_PEER && cmd_view_node(c->view, store)->role == CMD_TAKEN_OUT;
@@ -203,7 +203,7 @@ int cmd_cluster_remove_store(cmd_cluster *c, mesh_peer store)
             continue;
         }
         change = 0;
-        answer = push_out(c, store);
+        answer = request_removal(c, store);
         if (is_final(&answer)) {
             break;
         }
@@ -217,7 +217,7 @@ int cmd_cluster_add_store(cmd_cluster *c, mesh_peer store)
     cmd_answer answer = { 0 };
     mesh_ms end = mesh_clock_now().mono + CMD_CLUSTER_JOIN_MS;
     uint64_t shown = UINT64_MAX;
-    for (; !is_over(end); cmd_operator_sleep(c->op, AGAIN_MS)) {
+    for (; !timed_out(end); cmd_operator_sleep(c->op, RETRY_MS)) {
         cmd_cluster_look(c);
         const cmd_node_view *n = cmd_view_node(c->view, store);
         bool known = leader_of(c, node->shard) != MESH_NO_PEER;
@@ -231,7 +231,7 @@ int cmd_cluster_add_store(cmd_cluster *c, mesh_peer store)
             (void)fflush(stdout);
         }
         if (known && n->role == CMD_TAKEN_OUT) {
-            answer = order_leader(c, node->shard, MESH__OPERATE_OP__OPERATE_ADD, node->name);
+            answer = send_to_leader(c, node->shard, MESH__OPERATE_OP__OPERATE_ADD, node->name);
         }
         if (known && n->role != CMD_TAKEN_OUT && !n->up) {
             return fail("add-store", node->name,

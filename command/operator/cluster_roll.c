@@ -14,7 +14,7 @@
 #include "mesh/alloc.h"
 #include "mesh/loop.h"
 
-#define AGAIN_MS 300
+#define POLL_MS 300
 #define BEGIN_MS 5000 /* timeout for the cluster to become healthy before the first restart */
 
 char *cmd_cluster_fill(const char *command, const char *node)
@@ -44,11 +44,11 @@ static bool is_green(cmd_cluster *c, mesh_ms ms, bool all)
         if (mesh_clock_now().mono >= end || mesh_loop_stopping()) {
             return false;
         }
-        cmd_operator_sleep(c->op, AGAIN_MS);
+        cmd_operator_sleep(c->op, POLL_MS);
     }
 }
 
-static int stop_here(const cmd_cluster *c, const char *when)
+static int abort_roll(const cmd_cluster *c, const char *when)
 {
     for (size_t i = 0; i < cmd_view_problems(c->view); i++) {
         cmd_args_fail("%s", cmd_view_problem(c->view, i));
@@ -57,7 +57,7 @@ static int stop_here(const cmd_cluster *c, const char *when)
     return 1;
 }
 
-static bool start_again(const char *command, const char *node)
+static bool restart_node(const char *command, const char *node)
 {
     char *filled = cmd_cluster_fill(command, node);
     int rc = system(filled); /* NOLINT(cert-env33-c): it is what the operator asked for */
@@ -76,14 +76,14 @@ static int roll_one(cmd_cluster *c, mesh_peer peer, const char *command, mesh_ms
     if (cmd_cluster_drain(c, peer) != 0) {
         return 1;
     }
-    if (command != NULL && !start_again(command, name)) {
+    if (command != NULL && !restart_node(command, name)) {
         return 1;
     }
     mesh_ms begin = mesh_clock_now().mono;
     bool green = is_green(c, green_ms, false);
     if (!green || cmd_view_node(c->view, peer)->started_ms == before) {
         snprintf(when, sizeof when, "%d s after %s was restarted", (int)(green_ms / 1000), name);
-        return stop_here(c, when);
+        return abort_roll(c, when);
     }
     printf("%s restarted; the cluster is healthy after %.1f s\n", name, (double)(mesh_clock_now().mono - begin) / 1000);
     (void)fflush(stdout);
@@ -112,7 +112,7 @@ int cmd_cluster_roll(cmd_cluster *c, const char *command, mesh_ms green_ms)
     static const mesh_role order[] = { MESH_PUSH, MESH_ROUTER, MESH_STORE, MESH_EDGE };
     bool *done = mesh_alloc(mesh_conf_nodes(c->conf) * sizeof *done + 1);
     size_t n = 0;
-    int code = is_green(c, BEGIN_MS, false) ? 0 : stop_here(c, "before the first restart");
+    int code = is_green(c, BEGIN_MS, false) ? 0 : abort_roll(c, "before the first restart");
     for (size_t i = 0; i < sizeof order / sizeof *order && code == 0; i++) {
         mesh_peer peer;
         while (code == 0 && (peer = next_of(c, order[i], done)) != MESH_NO_PEER) {
@@ -122,7 +122,7 @@ int cmd_cluster_roll(cmd_cluster *c, const char *command, mesh_ms green_ms)
         }
     }
     if (code == 0 && !is_green(c, green_ms, true)) {
-        code = stop_here(c, "all nodes were restarted, but");
+        code = abort_roll(c, "all nodes were restarted, but");
     }
     if (code == 0) {
         printf("rolling restart complete: %zu nodes\n", n);

@@ -8,12 +8,12 @@
 #include "mesh/fault.h"
 #include "mesh/loop.h"
 
-#define AGAIN_MS 50
+#define POLL_MS 50
 #define SHOW_MS 1000
 
 /* Returns the last slot of the shard with the most slots, not counting `shard`. Ties go to the lowest shard number.
  * Returns MESH_SLOTS if no other shard has a slot. */
-static unsigned of_the_fullest(const cmd_view *view, uint32_t shard)
+static unsigned slot_of_largest_shard(const cmd_view *view, uint32_t shard)
 {
     unsigned slots[MESH_NODES_MAX] = { 0 };
     unsigned last[MESH_NODES_MAX];
@@ -37,7 +37,7 @@ static unsigned of_the_fullest(const cmd_view *view, uint32_t shard)
 unsigned cmd_cluster_next_slot(const cmd_view *view, uint32_t shard, cmd_slots slots)
 {
     if (slots.count > 0) {
-        return of_the_fullest(view, shard);
+        return slot_of_largest_shard(view, shard);
     }
     for (unsigned slot = slots.first; slot <= slots.last; slot++) {
         if (cmd_view_shard_of(view, (mesh_slot)slot) != shard) {
@@ -58,21 +58,21 @@ static bool is_final(const cmd_answer *answer)
 static bool move_one(cmd_cluster *c, mesh_slot slot, uint32_t shard, cmd_answer *answer)
 {
     mesh_ms end = mesh_clock_now().mono + CMD_CLUSTER_SLOT_MS;
-    for (bool told = false; mesh_clock_now().mono < end && !mesh_loop_stopping();) {
+    for (bool accepted = false; mesh_clock_now().mono < end && !mesh_loop_stopping();) {
         cmd_cluster_look(c);
         uint32_t at = cmd_view_shard_of(c->view, slot);
         if (at == shard) {
             return true;
         }
         mesh_peer leader = at != CMD_VIEW_NO_SHARD ? cmd_view_shard(c->view, at)->leader : MESH_NO_PEER;
-        if (!told && leader != MESH_NO_PEER) {
+        if (!accepted && leader != MESH_NO_PEER) {
             *answer = cmd_operator_move(c->op, leader, slot, shard);
-            told = answer->done;
+            accepted = answer->done;
         }
         if (is_final(answer)) {
             return false;
         }
-        cmd_operator_sleep(c->op, AGAIN_MS);
+        cmd_operator_sleep(c->op, POLL_MS);
     }
     return false;
 }

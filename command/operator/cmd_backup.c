@@ -22,14 +22,14 @@
 #include "store/recovery/restore.h"
 #include "store/replica/fetch.h"
 
-#define LEADER_MS 30000 /* timeout for every shard to have a leader; long enough for an election */
-#define LOOK_MS 300     /* poll interval while waiting for a leader */
-#define SILENT_MS 60000 /* The backup fails if no chunk arrives for this long. */
+#define LEADER_MS 30000        /* timeout for every shard to have a leader; long enough for an election */
+#define POLL_MS 300            /* poll interval while waiting for a leader */
+#define CHUNK_TIMEOUT_MS 60000 /* The backup fails if no chunk arrives for this long. */
 #define WHY_SIZE 5000
 
 typedef enum backup_state { BACKUP_COPYING, BACKUP_DONE, BACKUP_FAILED } backup_state;
 
-typedef struct copying {
+typedef struct backup_job {
     cmd_operator *op;
     const mesh_conf *conf; /* borrowed from op */
     const char *dir;
@@ -43,9 +43,9 @@ typedef struct copying {
     uint64_t chunks;
     store_fetch *fetch;
     char why[WHY_SIZE];
-} copying;
+} backup_job;
 
-static void fail(copying *c, const char *what, const char *why)
+static void fail(backup_job *c, const char *what, const char *why)
 {
     snprintf(c->why, sizeof c->why, "shard %zu: %s%s", c->shard, what, why);
     c->state = BACKUP_FAILED;
@@ -54,7 +54,7 @@ static void fail(copying *c, const char *what, const char *why)
 /* ---- choosing a source ---- */
 
 /* Lists the stores to copy from: followers first and the leader last, or only the store given by --from. */
-static size_t sources(const copying *c, mesh_peer leader, const mesh_peer *stores, size_t n, mesh_peer *peers)
+static size_t sources(const backup_job *c, mesh_peer leader, const mesh_peer *stores, size_t n, mesh_peer *peers)
 {
     size_t found = 0;
     for (size_t i = 0; i < n; i++) {
@@ -69,13 +69,13 @@ static size_t sources(const copying *c, mesh_peer leader, const mesh_peer *store
 }
 
 /* Returns the applied index of the shard's leader, or 0 if the shard has no leader. */
-static uint64_t leader_applied(const copying *c, size_t shard)
+static uint64_t leader_applied(const backup_job *c, size_t shard)
 {
     mesh_peer leader = cmd_view_shard(c->view, (uint32_t)shard)->leader;
     return leader != MESH_NO_PEER ? cmd_metrics_sum(c->texts[leader], "parley_store_applied_index", NULL) : 0;
 }
 
-static void begin_shard(copying *c, mesh_time now)
+static void begin_shard(backup_job *c, mesh_time now)
 {
     char path[STORE_BACKUP_PATH];
     mesh_peer stores[MESH_REPLICAS_MAX], peers[MESH_REPLICAS_MAX];
@@ -100,11 +100,11 @@ static void begin_shard(copying *c, mesh_time now)
     };
     c->fetch = store_fetch_new(&conf, peers, found, applied, now);
     c->chunks = 0;
-    c->until = now.mono + SILENT_MS;
+    c->until = now.mono + CHUNK_TIMEOUT_MS;
 }
 
 /* Starts copying the first selected shard whose number is at least `from`. If there is none, the copy is complete. */
-static void next_shard(copying *c, size_t from, mesh_time now)
+static void next_shard(backup_job *c, size_t from, mesh_time now)
 {
     for (c->shard = from; c->shard < c->backup->n_shards; c->shard++) {
         if (c->backup->shards[c->shard].there) {
@@ -118,7 +118,7 @@ static void next_shard(copying *c, size_t from, mesh_time now)
 
 /* ---- copying ---- */
 
-static void end_shard(copying *c, mesh_err err, mesh_time now)
+static void end_shard(backup_job *c, mesh_err err, mesh_time now)
 {
     char path[STORE_BACKUP_PATH], why[1024] = "";
     store_kv_batch *nothing = store_kv_batch_new();
@@ -139,7 +139,7 @@ static void end_shard(copying *c, mesh_err err, mesh_time now)
 
 static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_time now, mesh_out *out)
 {
-    copying *c = arg;
+    backup_job *c = arg;
     if (c->fetch != NULL && store_fetch_takes(c->fetch, msg)) {
         store_fetch_message(c->fetch, from, msg, now, out);
     }
@@ -147,7 +147,7 @@ static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_tim
 
 static bool turn(void *arg, mesh_time now, mesh_out *out)
 {
-    copying *c = arg;
+    backup_job *c = arg;
     if (c->state != BACKUP_COPYING) {
         return false;
     }
@@ -156,7 +156,7 @@ static bool turn(void *arg, mesh_time now, mesh_out *out)
     mesh_err err = store_fetch_state(c->fetch);
     if (chunks != c->chunks) {
         c->chunks = chunks;
-        c->until = now.mono + SILENT_MS;
+        c->until = now.mono + CHUNK_TIMEOUT_MS;
     }
     if (err != MESH_AGAIN) {
         end_shard(c, err, now);
@@ -167,7 +167,7 @@ static bool turn(void *arg, mesh_time now, mesh_out *out)
 }
 
 /* Returns true if every selected shard has a leader and the store given by --from responds. */
-static bool can_begin(const copying *c)
+static bool can_begin(const backup_job *c)
 {
     bool can = c->only == MESH_NO_PEER || c->texts[c->only] != NULL;
     for (size_t i = 0; i < c->backup->n_shards && can; i++) {
@@ -177,7 +177,7 @@ static bool can_begin(const copying *c)
 }
 
 /* Polls the cluster until the copy can begin, since a shard may be electing a leader or a store may be starting. */
-static void look(copying *c)
+static void wait_for_leaders(backup_job *c)
 {
     mesh_ms end = mesh_clock_now().mono + LEADER_MS;
     for (bool waits = false;; waits = true) {
@@ -190,14 +190,14 @@ static void look(copying *c)
         if (!waits) {
             fprintf(stderr, "a shard has no leader; waiting up to %d s for an election\n", LEADER_MS / 1000);
         }
-        cmd_operator_sleep(c->op, LOOK_MS);
+        cmd_operator_sleep(c->op, POLL_MS);
     }
 }
 
-static bool copy_all(copying *c)
+static bool copy_all(backup_job *c)
 {
     const cmd_operator_task task = { on_message, turn, c };
-    look(c);
+    wait_for_leaders(c);
     next_shard(c, 0, mesh_clock_now());
     cmd_operator_run(c->op, &task);
     store_fetch_destroy(&c->fetch);
@@ -222,7 +222,7 @@ static void print_shards(const store_backup *backup)
 }
 
 /* Verifies the backup by reading every row, then writes the manifest. */
-static bool finish(copying *c)
+static bool finish(backup_job *c)
 {
     mesh_err err = MESH_OK;
     bool all = true;
@@ -253,7 +253,7 @@ static int check(const char *dir)
 }
 
 /* Returns false after printing an error. */
-static bool choose(copying *c, const char *shard, const char *from)
+static bool choose(backup_job *c, const char *shard, const char *from)
 {
     int64_t number = -1;
     c->only = MESH_NO_PEER;
@@ -280,7 +280,7 @@ static bool choose(copying *c, const char *shard, const char *from)
 
 /* Returns true, after printing an error, if the directory contains unrelated files, as the cluster's own data directory
  * does. Ignores lost+found, which exists at the root of a mounted disk. */
-static bool is_among_others(const char *path)
+static bool has_other_files(const char *path)
 {
     DIR *dir = opendir(path);
     const struct dirent *entry;
@@ -299,7 +299,7 @@ static bool is_among_others(const char *path)
     return others;
 }
 
-static int make(copying *c)
+static int make(backup_job *c)
 {
     if (mkdir(c->dir, 0700) != 0 && errno != EEXIST) {
         cmd_args_fail("%s: %s", c->dir, strerror(errno));
@@ -310,7 +310,7 @@ static int make(copying *c)
         cmd_args_fail("%s already contains a backup", c->dir);
         return 1;
     }
-    if (is_among_others(c->dir)) {
+    if (has_other_files(c->dir)) {
         return 1;
     }
     if (!copy_all(c) || !finish(c)) {
@@ -355,7 +355,7 @@ int cmd_backup_run(int argc, char **argv)
         return cmd_args_fail("--to is missing or the path is too long");
     }
     mesh_loop_signals();
-    copying c = { .op = cmd_operator_open(data), .dir = to };
+    backup_job c = { .op = cmd_operator_open(data), .dir = to };
     if (c.op == NULL) {
         return 1;
     }

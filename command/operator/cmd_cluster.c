@@ -8,11 +8,11 @@
 #include "command/operator/cluster.h"
 #include "mesh/num.h"
 
-typedef struct given { /* command-line arguments */
+typedef struct cluster_args { /* command-line arguments */
     const char *dir, *json, *shard, *endpoint, *exec, *wait, *to, *count, *slots;
     const char *words[3];
     int n; /* number of positional arguments after the subcommand */
-} given;
+} cluster_args;
 
 static int no_node(const char *name, const char *what)
 {
@@ -20,12 +20,12 @@ static int no_node(const char *name, const char *what)
     return 1;
 }
 
-static int status(cmd_cluster *c, const given *g)
+static int status(cmd_cluster *c, const cluster_args *g)
 {
     return cmd_cluster_status(c, g->json != NULL);
 }
 
-static int drain(cmd_cluster *c, const given *g)
+static int drain(cmd_cluster *c, const cluster_args *g)
 {
     mesh_peer peer = cmd_cluster_node(c, g->words[1], MESH_ROLES);
     return peer != MESH_NO_PEER ? cmd_cluster_drain(c, peer) : no_node(g->words[1], "node");
@@ -36,7 +36,7 @@ static int64_t last_shard(const cmd_cluster *c)
     return (int64_t)mesh_max(mesh_conf_shards(c->conf), 1) - 1;
 }
 
-static int transfer_leader(cmd_cluster *c, const given *g)
+static int transfer_leader(cmd_cluster *c, const cluster_args *g)
 {
     int64_t shard;
     const char *to = g->n > 1 ? g->words[2] : "";
@@ -50,13 +50,13 @@ static int transfer_leader(cmd_cluster *c, const given *g)
     return cmd_cluster_transfer(c, (uint32_t)shard, to);
 }
 
-static int remove_store(cmd_cluster *c, const given *g)
+static int remove_store(cmd_cluster *c, const cluster_args *g)
 {
     mesh_peer peer = cmd_cluster_node(c, g->words[1], MESH_STORE);
     return peer != MESH_NO_PEER ? cmd_cluster_remove_store(c, peer) : no_node(g->words[1], "store");
 }
 
-static int add_store(cmd_cluster *c, const given *g)
+static int add_store(cmd_cluster *c, const cluster_args *g)
 {
     mesh_peer peer = cmd_cluster_node(c, g->words[1], MESH_STORE);
     if (peer == MESH_NO_PEER) {
@@ -66,7 +66,7 @@ static int add_store(cmd_cluster *c, const given *g)
     return cmd_cluster_add_store(c, peer);
 }
 
-static int roll(cmd_cluster *c, const given *g)
+static int roll(cmd_cluster *c, const cluster_args *g)
 {
     int64_t seconds;
     if (!cmd_args_int("wait", g->wait, CMD_CLUSTER_GREEN_S, 1, 86400, &seconds)) {
@@ -75,7 +75,7 @@ static int roll(cmd_cluster *c, const given *g)
     return cmd_cluster_roll(c, g->exec, seconds * 1000);
 }
 
-static int move_slots(cmd_cluster *c, const given *g)
+static int move_slots(cmd_cluster *c, const cluster_args *g)
 {
     int64_t shard, count;
     cmd_slots slots = { 0, MESH_SLOTS - 1, 0 };
@@ -100,7 +100,7 @@ static int move_slots(cmd_cluster *c, const given *g)
 }
 
 /* Adds a node to the config file without contacting any running node. */
-static int extend(const given *g, mesh_role role)
+static int extend(const cluster_args *g, mesh_role role)
 {
     mesh_node_conf node = { .role = role };
     const char *name = g->words[1];
@@ -130,8 +130,8 @@ static int extend(const given *g, mesh_role role)
 
 static const struct {
     const char *name;
-    int min, max;                               /* number of positional arguments */
-    int (*run)(cmd_cluster *c, const given *g); /* NULL if the subcommand only edits the config */
+    int min, max;                                      /* number of positional arguments */
+    int (*run)(cmd_cluster *c, const cluster_args *g); /* NULL if the subcommand only edits the config */
 } commands[] = {
     { "status", 0, 0, status },
     { "drain", 1, 1, drain },
@@ -161,7 +161,7 @@ static bool fits(size_t i, const char *dir)
     return fits;
 }
 
-static int run(size_t i, const given *g)
+static int run(size_t i, const cluster_args *g)
 {
     cmd_cluster c;
     if (!fits(i, g->dir)) {
@@ -184,7 +184,7 @@ static int run(size_t i, const given *g)
 
 int cmd_cluster_run(int argc, char **argv)
 {
-    given g = { .dir = "data" };
+    cluster_args g = { .dir = "data" };
     const cmd_option options[] = {
         { "data", "DIR", "cluster data directory (default: data)", &g.dir },
         { "json", NULL, "status: print the result as one JSON object", &g.json },

@@ -13,7 +13,7 @@
 #include "mesh/num.h"
 #include "mesh/wire.h"
 
-#define ANSWER_MS 3000 /* timeout for the leader's response */
+#define TIMEOUT_MS 3000 /* timeout for the leader's response */
 #define WHY_MAX 100
 
 typedef struct hook_line { /* status of one webhook, aggregated over all shards or all edges */
@@ -24,7 +24,7 @@ typedef struct hook_line { /* status of one webhook, aggregated over all shards 
     char error[WHY_MAX + 1], refused_chat[MESH_QID_MAX + 1];
 } hook_line;
 
-typedef struct asking {
+typedef struct hooks_query {
     const mesh_conf *conf;
     const char *retry;               /* name of the webhook to retry immediately; "" for none */
     hook_line lines[MESH_HOOKS_MAX]; /* in config order */
@@ -32,7 +32,7 @@ typedef struct asking {
     uint64_t corr; /* correlation ID of the pending request; 0 if none */
     mesh_ms until, wall;
     bool over, failed;
-} asking;
+} hooks_query;
 
 /* Returns true if `ms` is set and earlier than `than`. A time of 0 means unset. */
 static bool is_earlier(uint64_t ms, uint64_t than)
@@ -69,7 +69,7 @@ static void add(hook_line *line, const Mesh__HookState *state)
 
 static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_time now, mesh_out *out)
 {
-    asking *a = arg;
+    hooks_query *a = arg;
     (void)now;
     (void)out;
     if (from != a->leader || a->corr == 0 || msg->corr != a->corr) {
@@ -88,14 +88,14 @@ static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_tim
 
 static bool turn(void *arg, mesh_time now, mesh_out *out)
 {
-    asking *a = arg;
+    hooks_query *a = arg;
     a->wall = now.wall;
     if (a->corr == 0) {
         Mesh__HooksRead read = MESH__HOOKS_READ__INIT;
         read.retry = (char *)(uintptr_t)a->retry;
         MESH_MSG(msg, HOOKS_READ, hooks_read, &read);
         msg.corr = a->corr = (uint64_t)now.wall | 1;
-        a->until = now.mono + ANSWER_MS;
+        a->until = now.mono + TIMEOUT_MS;
         mesh_out_put(out, a->leader, &msg);
     }
     a->failed = a->failed || (!a->over && now.mono >= a->until);
@@ -128,7 +128,7 @@ static const char *print_span(int64_t ms, char text[32])
 }
 
 /* Prints all columns before STATE. */
-static void print_columns(const char *name, const hook_line *line, const char *owed)
+static void print_columns(const char *name, const hook_line *line, const char *backlog)
 {
     char ok[32], answer[32] = "-";
     if (line->ok_ms != 0 && line->answer_ms < 2000) {
@@ -136,10 +136,10 @@ static void print_columns(const char *name, const hook_line *line, const char *o
     } else if (line->ok_ms != 0) {
         (void)print_span((int64_t)line->answer_ms, answer);
     }
-    printf("%-20s  %-20s  %8s  %10s  ", name, print_time(line->ok_ms, ok), owed, answer);
+    printf("%-20s  %-20s  %8s  %10s  ", name, print_time(line->ok_ms, ok), backlog, answer);
 }
 
-static void print_error(const asking *a, const hook_line *line)
+static void print_error(const hooks_query *a, const hook_line *line)
 {
     char span[32];
     if (line->error_ms != 0) {
@@ -169,7 +169,7 @@ static bool add_edge(hook_line *line, const char *text)
 }
 
 /* Prints the line of the moderation webhook. Edges call this webhook, so its status comes from their metrics. */
-static void print_before(const asking *a, const mesh_hook_conf *hook, const char *const *texts)
+static void print_moderation(const hooks_query *a, const mesh_hook_conf *hook, const char *const *texts)
 {
     hook_line line = { .known = true };
     char span[32];
@@ -191,12 +191,12 @@ static void print_before(const asking *a, const mesh_hook_conf *hook, const char
     print_error(a, &line);
 }
 
-static void print_line(const asking *a, size_t i)
+static void print_line(const hooks_query *a, size_t i)
 {
     const hook_line *line = &a->lines[i];
-    char span[32], owed[32];
-    (void)snprintf(owed, sizeof owed, "%" PRIu64 "%s", line->chats, line->more ? "+" : "");
-    print_columns(mesh_conf_hook(a->conf, i)->name, line, owed);
+    char span[32], backlog[32];
+    (void)snprintf(backlog, sizeof backlog, "%" PRIu64 "%s", line->chats, line->more ? "+" : "");
+    print_columns(mesh_conf_hook(a->conf, i)->name, line, backlog);
     if (!line->known) {
         puts("not started: the stores have not loaded this config yet");
         return;
@@ -217,9 +217,9 @@ static void print_line(const asking *a, size_t i)
     print_error(a, line);
 }
 
-static int ask_all(cmd_operator *op, const cmd_view *view, const char *const *texts, const char *retry)
+static int query_shards(cmd_operator *op, const cmd_view *view, const char *const *texts, const char *retry)
 {
-    asking a = { .conf = cmd_operator_conf(op), .retry = retry };
+    hooks_query a = { .conf = cmd_operator_conf(op), .retry = retry };
     const cmd_operator_task task = { on_message, turn, &a };
     for (uint32_t shard = 0; shard < cmd_view_shards(view); shard++) {
         a.leader = cmd_view_shard(view, shard)->leader;
@@ -237,7 +237,7 @@ static int ask_all(cmd_operator *op, const cmd_view *view, const char *const *te
     for (size_t i = 0; i < mesh_conf_webhooks(a.conf); i++) {
         const mesh_hook_conf *hook = mesh_conf_hook(a.conf, i);
         if (hook->before_default != MESH_BEFORE_NONE) {
-            print_before(&a, hook, texts);
+            print_moderation(&a, hook, texts);
         } else {
             print_line(&a, i);
         }
@@ -286,7 +286,7 @@ int cmd_hooks_run(int argc, char **argv)
     } else {
         const char *const *texts = cmd_operator_look(op);
         cmd_view *view = cmd_view_new(cmd_operator_conf(op), texts);
-        status = ask_all(op, view, texts, retry);
+        status = query_shards(op, view, texts, retry);
         cmd_view_destroy(&view);
     }
     cmd_operator_close(&op);

@@ -16,11 +16,11 @@
 #include "mesh/loop.h"
 #include "mesh/wire.h"
 
-#define ANSWER_MS 3000 /* timeout for the leader's response */
-#define AGAIN_MS 500   /* poll interval for the results of a test notification */
-#define TEST_MS 20000  /* timeout for the results of a test notification */
+#define TIMEOUT_MS 3000 /* timeout for the leader's response */
+#define POLL_MS 500     /* poll interval for the results of a test notification */
+#define TEST_MS 20000   /* timeout for the results of a test notification */
 
-typedef struct question {
+typedef struct push_query {
     FILE *to; /* output stream */
     mesh_peer leader;
     Mesh__PushAsk ask;
@@ -32,7 +32,7 @@ typedef struct question {
     uint64_t since_ms;
     mesh_ms test_ends;   /* deadline for the test's results; 0 until the test is sent */
     const char *problem; /* error message; NULL on success */
-} question;
+} push_query;
 
 /* ---- output ---- */
 
@@ -55,11 +55,11 @@ static void print_line(FILE *to, const Mesh__PushLine *line)
     fprintf(to, "%s%s\n", line->reason[0] != '\0' ? ": " : "", line->reason);
 }
 
-static void print_devices(FILE *to, const Mesh__PushTold *told)
+static void print_devices(FILE *to, const Mesh__PushTold *report)
 {
     char at[32];
-    for (size_t i = 0; i < told->n_devices; i++) {
-        const Mesh__PushDevice *device = told->devices[i];
+    for (size_t i = 0; i < report->n_devices; i++) {
+        const Mesh__PushDevice *device = report->devices[i];
         fprintf(to, "%-12s %s%s%s%s, registered %s", device->device, cmd_push_platform(device->target->platform),
                 device->target->app[0] != '\0' ? " " : "", device->target->app,
                 device->target->sandbox ? " sandbox" : "", time_text(device->registered_ms, at));
@@ -72,63 +72,63 @@ static void print_devices(FILE *to, const Mesh__PushTold *told)
     }
 }
 
-static void print_told(FILE *to, const Mesh__PushTold *told, bool devices)
+static void print_report(FILE *to, const Mesh__PushTold *report, bool devices)
 {
     char until[32];
-    if (strcmp(told->why, "lines") != 0) {
-        fprintf(to, "%s", cmd_push_sentence(told->why));
-        fprintf(to, told->until_ms > 0 ? " until %s\n" : "%s\n",
-                told->until_ms > 0 ? time_text(told->until_ms, until) : "");
-    } else if (told->n_lines == 0) {
+    if (strcmp(report->why, "lines") != 0) {
+        fprintf(to, "%s", cmd_push_sentence(report->why));
+        fprintf(to, report->until_ms > 0 ? " until %s\n" : "%s\n",
+                report->until_ms > 0 ? time_text(report->until_ms, until) : "");
+    } else if (report->n_lines == 0) {
         fputs("no notifications were sent to this user in the last 7 days\n", to);
     }
-    for (size_t i = 0; i < told->n_lines; i++) {
-        print_line(to, told->lines[i]);
+    for (size_t i = 0; i < report->n_lines; i++) {
+        print_line(to, report->lines[i]);
     }
     if (devices) {
-        print_devices(to, told);
+        print_devices(to, report);
     }
 }
 
 /* ---- test notification ---- */
 
 /* Prints the test's results and returns true once there is a result for every device. */
-static bool print_fates(const question *q, const Mesh__PushTold *told)
+static bool print_test_results(const push_query *q, const Mesh__PushTold *report)
 {
     size_t n = 0;
-    while (n < told->n_lines && told->lines[n]->at_ms > q->since_ms) {
+    while (n < report->n_lines && report->lines[n]->at_ms > q->since_ms) {
         n++;
     }
-    if (n < told->n_devices || n == 0) {
+    if (n < report->n_devices || n == 0) {
         return false;
     }
     for (size_t i = 0; i < n; i++) {
-        print_line(q->to, told->lines[i]);
+        print_line(q->to, report->lines[i]);
     }
     return true;
 }
 
-static void on_test(question *q, const Mesh__PushTold *told, mesh_time now)
+static void on_test(push_query *q, const Mesh__PushTold *report, mesh_time now)
 {
     if (q->test_ends != 0) {
-        q->over = print_fates(q, told);
-    } else if (strcmp(told->why, "test") == 0) {
-        printf("sent to %zu %s\n", told->n_devices, told->n_devices == 1 ? "device" : "devices");
+        q->over = print_test_results(q, report);
+    } else if (strcmp(report->why, "test") == 0) {
+        printf("sent to %zu %s\n", report->n_devices, report->n_devices == 1 ? "device" : "devices");
         q->ask.test = false;
-        q->since_ms = told->n_lines > 0 ? told->lines[0]->at_ms : 0;
+        q->since_ms = report->n_lines > 0 ? report->lines[0]->at_ms : 0;
         q->test_ends = now.mono + TEST_MS;
     } else {
-        q->problem = cmd_push_sentence(told->why);
+        q->problem = cmd_push_sentence(report->why);
         q->over = true;
     }
-    q->until = now.mono + AGAIN_MS;
+    q->until = now.mono + POLL_MS;
 }
 
 /* ---- request and response ---- */
 
 static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_time now, mesh_out *out)
 {
-    question *q = arg;
+    push_query *q = arg;
     (void)out;
     if (from != q->leader || q->corr == 0 || msg->corr != q->corr) {
         return;
@@ -141,14 +141,14 @@ static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_tim
     } else if (q->tests) {
         on_test(q, msg->push_told, now);
     } else {
-        print_told(q->to, msg->push_told, q->ask.seq == 0);
+        print_report(q->to, msg->push_told, q->ask.seq == 0);
         q->over = true;
     }
 }
 
 static bool turn(void *arg, mesh_time now, mesh_out *out)
 {
-    question *q = arg;
+    push_query *q = arg;
     if (q->over) {
         return false;
     }
@@ -164,13 +164,13 @@ static bool turn(void *arg, mesh_time now, mesh_out *out)
         MESH_MSG(msg, PUSH_ASK, push_ask, &q->ask);
         msg.key = q->ask.user;
         msg.corr = q->corr = (uint64_t)now.wall;
-        q->until = now.mono + ANSWER_MS;
+        q->until = now.mono + TIMEOUT_MS;
         mesh_out_put(out, q->leader, &msg);
     }
     return true;
 }
 
-static void ask(cmd_operator *op, question *q)
+static void ask(cmd_operator *op, push_query *q)
 {
     cmd_view *view = cmd_view_new(cmd_operator_conf(op), cmd_operator_look(op));
     uint32_t shard = cmd_view_shard_of(view, mesh_id_slot(mesh_conf_hash_key(cmd_operator_conf(op)), q->ask.user));
@@ -186,13 +186,13 @@ static void ask(cmd_operator *op, question *q)
 
 const char *cmd_push_why(cmd_operator *op, const char *user, FILE *to)
 {
-    question q = { .to = to, .ask = MESH__PUSH_ASK__INIT };
+    push_query q = { .to = to, .ask = MESH__PUSH_ASK__INIT };
     q.ask.user = (char *)(uintptr_t)user;
     ask(op, &q);
     return q.problem;
 }
 
-static int open_and_ask(const char *dir, question *q)
+static int open_and_ask(const char *dir, push_query *q)
 {
     mesh_loop_signals();
     cmd_operator *op = cmd_operator_open(dir);
@@ -242,7 +242,7 @@ static int why(int argc, char **argv)
     int status;
     int64_t number = 0;
     mesh_qid of, in;
-    question q = { .ask = MESH__PUSH_ASK__INIT };
+    push_query q = { .ask = MESH__PUSH_ASK__INIT };
     if (cmd_args_parse(&args, argc, argv, &status) < 0) {
         return status;
     }
@@ -274,7 +274,7 @@ static int test(int argc, char **argv)
     };
     int status;
     mesh_qid of;
-    question q = { .ask = MESH__PUSH_ASK__INIT, .tests = true };
+    push_query q = { .ask = MESH__PUSH_ASK__INIT, .tests = true };
     if (cmd_args_parse(&args, argc, argv, &status) < 0) {
         return status;
     }

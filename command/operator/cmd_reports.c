@@ -15,19 +15,19 @@
 #include "mesh/loop.h"
 #include "mesh/wire.h"
 
-#define ANSWER_MS 3000 /* timeout for the leader's response */
+#define TIMEOUT_MS 3000 /* timeout for the leader's response */
 
-typedef struct asking {
+typedef struct reports_query {
     mesh_peer leader;
     uint32_t shard;
-    const Mesh__ReportDone *take_off; /* report to resolve; NULL to list reports */
-    mesh_buf after;                   /* pagination cursor: the last key printed */
-    uint64_t corr;                    /* correlation ID of the pending request; 0 if none */
+    const Mesh__ReportDone *resolve; /* report to resolve; NULL to list reports */
+    mesh_buf after;                  /* pagination cursor: the last key printed */
+    uint64_t corr;                   /* correlation ID of the pending request; 0 if none */
     mesh_ms until;
     size_t listed;
     bool over, failed;
     uint32_t fault;
-} asking;
+} reports_query;
 
 /* ---- output ---- */
 
@@ -67,35 +67,35 @@ static void print_item(const Mesh__ReportItem *item)
     print_text(entry->body.data, entry->body.len);
     putchar('\n');
     for (size_t i = 0; i < item->n_complaints; i++) {
-        const Mesh__Complaint *said = item->complaints[i];
+        const Mesh__Complaint *complaint = item->complaints[i];
         fputs("    ", stdout);
-        print_time(said->ts_ms);
-        printf("  %s  ", said->user);
-        print_text((const uint8_t *)said->reason, strlen(said->reason));
+        print_time(complaint->ts_ms);
+        printf("  %s  ", complaint->user);
+        print_text((const uint8_t *)complaint->reason, strlen(complaint->reason));
         putchar('\n');
     }
 }
 
 /* ---- querying one shard leader ---- */
 
-static void ask(asking *a, mesh_time now, mesh_out *out)
+static void ask(reports_query *a, mesh_time now, mesh_out *out)
 {
     Mesh__ReportsRead read = MESH__REPORTS_READ__INIT;
     read.after = (ProtobufCBinaryData){ a->after.size, a->after.data };
     MESH_MSG(msg, REPORTS_READ, reports_read, &read);
-    if (a->take_off != NULL) {
+    if (a->resolve != NULL) {
         msg.body_case = MESH__MSG__BODY_REPORT_DONE;
-        msg.report_done = (Mesh__ReportDone *)(uintptr_t)a->take_off;
-        msg.key = a->take_off->chat;
+        msg.report_done = (Mesh__ReportDone *)(uintptr_t)a->resolve;
+        msg.key = a->resolve->chat;
     }
     msg.corr = a->corr = (uint64_t)now.wall << 8 | (a->shard & 0xff);
-    a->until = now.mono + ANSWER_MS;
+    a->until = now.mono + TIMEOUT_MS;
     mesh_out_put(out, a->leader, &msg);
 }
 
 static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_time now, mesh_out *out)
 {
-    asking *a = arg;
+    reports_query *a = arg;
     if (from != a->leader || a->corr == 0 || msg->corr != a->corr) {
         return;
     }
@@ -120,7 +120,7 @@ static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_tim
 
 static bool turn(void *arg, mesh_time now, mesh_out *out)
 {
-    asking *a = arg;
+    reports_query *a = arg;
     if (a->corr == 0) {
         ask(a, now, out);
     }
@@ -130,10 +130,10 @@ static bool turn(void *arg, mesh_time now, mesh_out *out)
 
 /* ---- command ---- */
 
-static int ask_shard(cmd_operator *op, const cmd_view *view, uint32_t shard, const Mesh__ReportDone *take_off,
+static int ask_shard(cmd_operator *op, const cmd_view *view, uint32_t shard, const Mesh__ReportDone *resolve,
                      size_t *listed)
 {
-    asking a = { .leader = cmd_view_shard(view, shard)->leader, .shard = shard, .take_off = take_off };
+    reports_query a = { .leader = cmd_view_shard(view, shard)->leader, .shard = shard, .resolve = resolve };
     if (a.leader == MESH_NO_PEER) {
         cmd_args_fail("shard %u has no leader; try again", shard);
         return 1;
@@ -163,7 +163,7 @@ static int list(cmd_operator *op, const cmd_view *view)
     return status;
 }
 
-static int take_off(cmd_operator *op, const cmd_view *view, const char *chat, int64_t seq)
+static int resolve(cmd_operator *op, const cmd_view *view, const char *chat, int64_t seq)
 {
     size_t listed = 0;
     Mesh__ReportDone done = MESH__REPORT_DONE__INIT;
@@ -215,7 +215,7 @@ int cmd_reports_run(int argc, char **argv)
         return 1;
     }
     cmd_view *view = cmd_view_new(cmd_operator_conf(op), cmd_operator_look(op));
-    status = n == 2 ? take_off(op, view, words[0], seq) : list(op, view);
+    status = n == 2 ? resolve(op, view, words[0], seq) : list(op, view);
     cmd_view_destroy(&view);
     cmd_operator_close(&op);
     return status;

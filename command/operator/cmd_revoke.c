@@ -12,20 +12,20 @@
 #include "mesh/utf8.h"
 #include "mesh/wire.h"
 
-#define AGAIN_MS 500 /* retry interval; no router owns the user while the ring is changing */
-#define GIVE_UP_MS 10000
+#define RETRY_MS 500 /* retry interval; no router owns the user while the ring is changing */
+#define TIMEOUT_MS 10000
 
-typedef struct asking {
+typedef struct revoke_request {
     const mesh_conf *conf;
     const Mesh__Revoke *revoke;
     uint64_t corr; /* correlation ID shared by all attempts; 0 before the first */
-    mesh_ms again_at, until;
+    mesh_ms retry_at, until;
     bool over;
     bool never_came; /* the user is unknown to the server */
     uint32_t fault;  /* last error other than FAULT_NOT_OWNER */
-} asking;
+} revoke_request;
 
-static void ask(asking *a, mesh_time now, mesh_out *out)
+static void ask(revoke_request *a, mesh_time now, mesh_out *out)
 {
     MESH_MSG(msg, REVOKE, revoke, (Mesh__Revoke *)(uintptr_t)a->revoke);
     msg.key = a->revoke->user;
@@ -35,12 +35,12 @@ static void ask(asking *a, mesh_time now, mesh_out *out)
             mesh_out_put(out, (mesh_peer)i, &msg);
         }
     }
-    a->again_at = now.mono + AGAIN_MS;
+    a->retry_at = now.mono + RETRY_MS;
 }
 
 static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_time now, mesh_out *out)
 {
-    asking *a = arg;
+    revoke_request *a = arg;
     (void)from;
     (void)now;
     (void)out;
@@ -59,13 +59,13 @@ static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_tim
 
 static bool turn(void *arg, mesh_time now, mesh_out *out)
 {
-    asking *a = arg;
+    revoke_request *a = arg;
     if (a->corr == 0) {
         a->corr = (uint64_t)now.wall << 8 | 1;
-        a->until = now.mono + GIVE_UP_MS;
-        a->again_at = now.mono;
+        a->until = now.mono + TIMEOUT_MS;
+        a->retry_at = now.mono;
     }
-    if (!a->over && now.mono >= a->again_at) { /* Revocation is idempotent, so retrying is safe. */
+    if (!a->over && now.mono >= a->retry_at) { /* Revocation is idempotent, so retrying is safe. */
         ask(a, now, out);
     }
     return !a->over && now.mono < a->until;
@@ -78,7 +78,7 @@ int cmd_revoke_tokens(const char *dir, const Mesh__Revoke *revoke)
     if (op == NULL) {
         return 1;
     }
-    asking a = { .conf = cmd_operator_conf(op), .revoke = revoke };
+    revoke_request a = { .conf = cmd_operator_conf(op), .revoke = revoke };
     const cmd_operator_task task = { on_message, turn, &a };
     cmd_operator_run(op, &task);
     cmd_operator_close(&op);

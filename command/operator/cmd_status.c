@@ -24,11 +24,11 @@
 #define TRIES_PER_EDGE 24
 #define HTTP_MAX (1024 * 1024)
 
-typedef struct asked {
+typedef struct node_metrics {
     const mesh_conf *conf;
     const char **texts; /* metrics of each node in the config, borrowed; NULL if it did not respond */
     char **http;        /* metrics fetched over HTTP; owned */
-} asked;
+} node_metrics;
 
 /* ---- metrics ---- */
 
@@ -103,9 +103,9 @@ static bool http_metrics(int port, mesh_buf *out)
                          ? strstr((const char *)out->data, location)
                          : NULL;
     if (to != NULL) { /* An edge that runs as another user redirects to its admin port. */
-        int door = atoi(to + strlen(location));
+        int admin_port = atoi(to + strlen(location));
         out->size = 0;
-        ok = http_get(door, out);
+        ok = http_get(admin_port, out);
     }
     return ok && strncmp((const char *)out->data, "HTTP/1.1 200", 12) == 0;
 }
@@ -118,7 +118,7 @@ static const char *http_body(const mesh_buf *answer)
 }
 
 /* Returns the edge that served these metrics, which may also cover other nodes of the same process. */
-static mesh_peer who_answered(const mesh_conf *conf, const char *text)
+static mesh_peer responding_edge(const mesh_conf *conf, const char *text)
 {
     char name[MESH_NODE_NAME_MAX + 1];
     const char *label = strstr(text, "\nparley_edge_sockets{node=");
@@ -126,7 +126,7 @@ static mesh_peer who_answered(const mesh_conf *conf, const char *text)
                                                                                           : MESH_NO_PEER;
 }
 
-static void ask_edges(asked *a)
+static void ask_edges(node_metrics *a)
 {
     size_t missing = 0;
     for (size_t i = 0; i < mesh_conf_nodes(a->conf); i++) {
@@ -137,7 +137,7 @@ static void ask_edges(asked *a)
     for (size_t tries = missing * TRIES_PER_EDGE; ok && tries > 0 && missing > 0; tries--) {
         mesh_buf text = { 0 };
         ok = http_metrics(port, &text);
-        mesh_peer peer = ok ? who_answered(a->conf, http_body(&text)) : MESH_NO_PEER;
+        mesh_peer peer = ok ? responding_edge(a->conf, http_body(&text)) : MESH_NO_PEER;
         if (peer != MESH_NO_PEER && a->texts[peer] == NULL) {
             a->texts[peer] = a->http[peer] = mesh_strdup(http_body(&text));
             missing--;
@@ -148,7 +148,7 @@ static void ask_edges(asked *a)
 
 /* ---- command ---- */
 
-static int print_all(const asked *a)
+static int print_all(const node_metrics *a)
 {
     int down = 0;
     for (size_t i = 0; i < mesh_conf_nodes(a->conf); i++) {
@@ -168,7 +168,7 @@ static int print_all(const asked *a)
 }
 
 /* Prints a separate block of Prometheus text for each node. */
-static void print_raw(const asked *a)
+static void print_raw(const node_metrics *a)
 {
     for (size_t i = 0; i < mesh_conf_nodes(a->conf); i++) {
         if (a->texts[i]) {
@@ -180,7 +180,7 @@ static void print_raw(const asked *a)
 static int ask_and_print(const mesh_conf *conf, cmd_operator *op, bool raw)
 {
     size_t n = mesh_conf_nodes(conf);
-    asked a = { .conf = conf };
+    node_metrics a = { .conf = conf };
     a.texts = mesh_alloc(n * sizeof *a.texts + 1);
     a.http = mesh_alloc(n * sizeof *a.http + 1);
     memcpy(a.texts, cmd_operator_look(op), n * sizeof *a.texts);

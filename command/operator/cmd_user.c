@@ -11,40 +11,40 @@
 
 /* Delay between revoking the tokens and erasing, so that messages still in flight are stored first. */
 #define QUIET_MS 2000
-#define LOOK_MS 500
+#define POLL_MS 500
 
 /* ---- erase ---- */
 
-static void take_told(void *arg, const Mesh__Msg *answer)
+static void on_progress(void *arg, const Mesh__Msg *answer)
 {
     *(Mesh__EraseTold *)arg = *answer->erase_told;
 }
 
-static mesh_fault ask_erase(cmd_user *u, char *user, bool look, Mesh__EraseTold *told)
+static mesh_fault ask_erase(cmd_user *u, char *user, bool look, Mesh__EraseTold *progress)
 {
     Mesh__Erase erase = MESH__ERASE__INIT;
     MESH_MSG(msg, ERASE, erase, &erase);
     msg.key = erase.user = user;
     erase.look = look;
-    return cmd_user_request(u, &msg, take_told, told);
+    return cmd_user_request(u, &msg, on_progress, progress);
 }
 
 static int erase(cmd_user *u, char *user)
 {
-    Mesh__EraseTold told = MESH__ERASE_TOLD__INIT;
-    uint32_t said = 0;
+    Mesh__EraseTold progress = MESH__ERASE_TOLD__INIT;
+    uint32_t reported = 0;
     cmd_operator_sleep(u->cluster.op, QUIET_MS);
-    mesh_fault fault = ask_erase(u, user, false, &told);
-    while (fault == FAULT_NONE && !told.done && !mesh_loop_stopping()) {
-        cmd_operator_sleep(u->cluster.op, LOOK_MS);
-        fault = ask_erase(u, user, true, &told);
-        if (fault == FAULT_NONE && told.chats - told.left > said) {
-            said = told.chats - told.left;
-            printf("%u chats done\n", said);
+    mesh_fault fault = ask_erase(u, user, false, &progress);
+    while (fault == FAULT_NONE && !progress.done && !mesh_loop_stopping()) {
+        cmd_operator_sleep(u->cluster.op, POLL_MS);
+        fault = ask_erase(u, user, true, &progress);
+        if (fault == FAULT_NONE && progress.chats - progress.left > reported) {
+            reported = progress.chats - progress.left;
+            printf("%u chats done\n", reported);
             (void)fflush(stdout);
         }
     }
-    if (fault == FAULT_NONE && told.done) {
+    if (fault == FAULT_NONE && progress.done) {
         puts("user erased; existing backups still contain the data");
         return 0;
     }

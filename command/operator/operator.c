@@ -27,9 +27,9 @@ struct cmd_operator {
     mesh_conf *conf;
     mesh_link *link;
     mesh_out *out;
-    mesh_ms opened, looked;
+    mesh_ms opened, polled_at;
     uint64_t round; /* incremented for each poll and each command */
-    bool looking;
+    bool polling;
     bool *up;     /* indexed by node */
     char **texts; /* metrics, indexed by node */
     uint64_t order_corr;
@@ -80,7 +80,7 @@ static void ask(cmd_operator *op, mesh_peer peer)
 static void take_text(cmd_operator *op, const Mesh__Msg *msg)
 {
     size_t node = (size_t)(msg->corr & 0xffff) - 1;
-    if (op->looking && msg->corr >> 16 == op->round && node < mesh_conf_nodes(op->conf) && op->texts[node] == NULL) {
+    if (op->polling && msg->corr >> 16 == op->round && node < mesh_conf_nodes(op->conf) && op->texts[node] == NULL) {
         op->texts[node] = mesh_strdup(msg->stats_text->text);
     }
 }
@@ -116,7 +116,7 @@ static void on_up(void *arg, mesh_peer peer, uint64_t boot, mesh_time now)
     (void)now;
     cmd_operator *op = arg;
     op->up[peer] = true;
-    if (op->looking) {
+    if (op->polling) {
         ask(op, peer);
     }
 }
@@ -159,15 +159,15 @@ static bool all_up(cmd_operator *op)
     return true;
 }
 
-static bool all_told(cmd_operator *op)
+static bool all_responded(cmd_operator *op)
 {
-    bool all = true, all_up_told = true;
+    bool all = true, all_up_responded = true;
     for (size_t i = 0; i < mesh_conf_nodes(op->conf); i++) {
-        bool told = op->texts[i] != NULL || role_of(op, i) == MESH_OPERATOR;
-        all = all && told;
-        all_up_told = all_up_told && (told || !op->up[i]);
+        bool responded = op->texts[i] != NULL || role_of(op, i) == MESH_OPERATOR;
+        all = all && responded;
+        all_up_responded = all_up_responded && (responded || !op->up[i]);
     }
-    return all || (all_up_told && mesh_clock_now().mono - op->looked >= REST_MS);
+    return all || (all_up_responded && mesh_clock_now().mono - op->polled_at >= REST_MS);
 }
 
 /* Waits for the links to connect, which takes a moment after opening. */
@@ -188,8 +188,8 @@ const char *const *cmd_operator_look(cmd_operator *op)
 {
     wait_for_links(op);
     op->round++;
-    op->looked = mesh_clock_now().mono;
-    op->looking = true;
+    op->polled_at = mesh_clock_now().mono;
+    op->polling = true;
     for (size_t i = 0; i < mesh_conf_nodes(op->conf); i++) {
         free(op->texts[i]);
         op->texts[i] = NULL;
@@ -199,14 +199,14 @@ const char *const *cmd_operator_look(cmd_operator *op)
             ask(op, (mesh_peer)i);
         }
     }
-    drive(op, op->looked + CMD_OPERATOR_ASK_MS, all_told);
-    op->looking = false;
+    drive(op, op->polled_at + CMD_OPERATOR_ASK_MS, all_responded);
+    op->polling = false;
     return (const char *const *)op->texts;
 }
 
 /* ---- commands ---- */
 
-static void say_and_wait(cmd_operator *op, mesh_peer to, Mesh__Msg *msg)
+static void send_and_wait(cmd_operator *op, mesh_peer to, Mesh__Msg *msg)
 {
     op->round++;
     msg->corr = op->order_corr = corr_of(op, to);
@@ -231,7 +231,7 @@ cmd_answer cmd_operator_command(cmd_operator *op, mesh_peer to, Mesh__OperateOp 
     for (size_t i = 0; i < mesh_conf_nodes(op->conf) && !op->answer.done; i++) {
         bool takes = edge ? role_of(op, i) == MESH_ROUTER : i == to;
         if (takes && op->up[i]) {
-            say_and_wait(op, (mesh_peer)i, &msg);
+            send_and_wait(op, (mesh_peer)i, &msg);
         }
     }
     return op->answer;
@@ -243,7 +243,7 @@ cmd_answer cmd_operator_move(cmd_operator *op, mesh_peer leader, mesh_slot slot,
     move.slot = slot;
     move.shard = shard;
     MESH_MSG(msg, SLOT_MOVE, slot_move, &move);
-    say_and_wait(op, leader, &msg);
+    send_and_wait(op, leader, &msg);
     return op->answer;
 }
 
@@ -321,7 +321,7 @@ cmd_operator *cmd_operator_open(const char *dir)
 }
 
 /* Reports nodes with an incompatible link protocol version, which would otherwise just appear to be down. */
-static void tell_refusals(const cmd_operator *op)
+static void report_version_mismatch(const cmd_operator *op)
 {
     mesh_buf text = { 0 };
     mesh_link_print_stats(op->link, "operator", &text);
@@ -340,7 +340,7 @@ void cmd_operator_close(cmd_operator **op_p)
         return;
     }
     if (op->link != NULL) {
-        tell_refusals(op);
+        report_version_mismatch(op);
         mesh_link_destroy(&op->link);
         mesh_link_teardown();
     }

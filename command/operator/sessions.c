@@ -4,18 +4,18 @@
 
 #include "mesh/wire.h"
 
-typedef struct question {
+typedef struct sessions_query {
     const mesh_conf *conf;
     const char *user;
     mesh_buf *out;
     mesh_ms until; /* response deadline; 0 until the requests are sent */
     uint64_t corr;
     size_t open; /* number of routers that have not responded */
-} question;
+} sessions_query;
 
 static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_time now, mesh_out *out)
 {
-    question *q = arg;
+    sessions_query *q = arg;
     (void)from;
     (void)now;
     (void)out;
@@ -30,7 +30,7 @@ static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_tim
 
 static bool turn(void *arg, mesh_time now, mesh_out *out)
 {
-    question *q = arg;
+    sessions_query *q = arg;
     if (q->until != 0) {
         return q->open > 0 && now.mono < q->until;
     }
@@ -51,7 +51,7 @@ static bool turn(void *arg, mesh_time now, mesh_out *out)
 
 void cmd_sessions(cmd_operator *op, const char *user, mesh_buf *out)
 {
-    question q = { .conf = cmd_operator_conf(op), .user = user, .out = out };
+    sessions_query q = { .conf = cmd_operator_conf(op), .user = user, .out = out };
     const cmd_operator_task task = { on_message, turn, &q };
     mesh_buf_puts(out, "[");
     cmd_operator_run(op, &task);

@@ -8,10 +8,10 @@
 #include "mesh/loop.h"
 #include "mesh/wire.h"
 
-#define ANSWER_MS 5000
-#define AGAIN_MS 300
+#define TIMEOUT_MS 5000
+#define RETRY_MS 300
 
-typedef struct question {
+typedef struct shard_request {
     mesh_peer to;
     Mesh__Msg *msg;
     cmd_user_take *take;
@@ -19,11 +19,11 @@ typedef struct question {
     mesh_ms until; /* response deadline; 0 until the request is sent */
     bool answered;
     mesh_fault fault;
-} question;
+} shard_request;
 
 static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_time now, mesh_out *out)
 {
-    question *q = arg;
+    shard_request *q = arg;
     (void)now;
     (void)out;
     if (from != q->to || q->answered || msg->corr != q->msg->corr) {
@@ -38,9 +38,9 @@ static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_tim
 
 static bool turn(void *arg, mesh_time now, mesh_out *out)
 {
-    question *q = arg;
+    shard_request *q = arg;
     if (q->until == 0) {
-        q->until = now.mono + ANSWER_MS;
+        q->until = now.mono + TIMEOUT_MS;
         mesh_out_put(out, q->to, q->msg);
     }
     return !q->answered && now.mono < q->until;
@@ -64,7 +64,7 @@ mesh_fault cmd_user_request(cmd_user *u, Mesh__Msg *msg, cmd_user_take *take, vo
 {
     mesh_ms end = mesh_clock_now().mono + CMD_USER_GIVE_UP_MS;
     while (mesh_clock_now().mono < end && !mesh_loop_stopping()) {
-        question q = { .to = leader_of(u, msg->key), .msg = msg, .take = take, .arg = arg };
+        shard_request q = { .to = leader_of(u, msg->key), .msg = msg, .take = take, .arg = arg };
         const cmd_operator_task task = { on_message, turn, &q };
         msg->corr = ++u->corr;
         if (q.to != MESH_NO_PEER) {
@@ -73,7 +73,7 @@ mesh_fault cmd_user_request(cmd_user *u, Mesh__Msg *msg, cmd_user_take *take, vo
         if (q.answered && is_final(q.fault)) {
             return q.fault;
         }
-        cmd_operator_sleep(u->cluster.op, AGAIN_MS);
+        cmd_operator_sleep(u->cluster.op, RETRY_MS);
         cmd_cluster_look(&u->cluster);
     }
     if (!mesh_loop_stopping()) {

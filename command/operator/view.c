@@ -147,9 +147,9 @@ static void find_leader(cmd_view *view, uint32_t shard)
 
 /* ---- health checks ---- */
 
-static void say(cmd_view *view, bool serious, const char *format, ...) __attribute__((format(printf, 3, 4)));
+static void add_problem(cmd_view *view, bool serious, const char *format, ...) __attribute__((format(printf, 3, 4)));
 
-static void say(cmd_view *view, bool serious, const char *format, ...)
+static void add_problem(cmd_view *view, bool serious, const char *format, ...)
 {
     va_list args;
     view->n_serious += serious;
@@ -187,68 +187,69 @@ static bool is_fresh(const cmd_view *view, const cmd_node_view *n)
     }
 }
 
-static void judge_store(cmd_view *view, const cmd_node_view *n)
+static void check_store(cmd_view *view, const cmd_node_view *n)
 {
     const char *name = n->node->name;
     if (!n->open) {
-        say(view, true, "%s has closed its database", name);
+        add_problem(view, true, "%s has closed its database", name);
     }
     if (n->space_low) {
-        say(view, true, "%s is low on disk space and rejects writes", name);
+        add_problem(view, true, "%s is low on disk space and rejects writes", name);
     }
 }
 
-static void judge_member(cmd_view *view, const cmd_node_view *n)
+static void check_member(cmd_view *view, const cmd_node_view *n)
 {
     const char *name = n->node->name;
     uint32_t shard = n->node->shard;
     switch (n->role) {
     case CMD_NO_MEMBER:
-        say(view, !n->fresh, "%s is not a member of shard %u", name, shard);
+        add_problem(view, !n->fresh, "%s is not a member of shard %u", name, shard);
         break;
     case CMD_TAKEN_OUT:
-        say(view, true, "%s was removed from shard %u (add-store %s adds it back)", name, shard, name);
+        add_problem(view, true, "%s was removed from shard %u (add-store %s adds it back)", name, shard, name);
         break;
     case CMD_STANDBY:
-        say(view, true, "%s is not yet a voter in shard %u: %" PRIu64 " entries behind", name, shard, n->lag);
+        add_problem(view, true, "%s is not yet a voter in shard %u: %" PRIu64 " entries behind", name, shard, n->lag);
         break;
     case CMD_VOTER:
     default:
         if (n->up && n->lag > CMD_VIEW_LAG_MAX) {
-            say(view, true, "%s is %" PRIu64 " entries behind", name, n->lag);
+            add_problem(view, true, "%s is %" PRIu64 " entries behind", name, n->lag);
         }
     }
 }
 
-static void judge_ring(cmd_view *view, const cmd_node_view *n)
+static void check_ring(cmd_view *view, const cmd_node_view *n)
 {
     if (n->node->role == MESH_ROUTER && !n->live) {
-        say(view, !n->fresh, "%s is not in the ring", n->node->name);
+        add_problem(view, !n->fresh, "%s is not in the ring", n->node->name);
     } else if ((n->node->role != MESH_STORE || n->leader) && n->epoch != view->epoch) {
-        say(view, !n->fresh, "%s has ring epoch %" PRIu64 ", not %" PRIu64, n->node->name, n->epoch, view->epoch);
+        add_problem(view, !n->fresh, "%s has ring epoch %" PRIu64 ", not %" PRIu64, n->node->name, n->epoch,
+                    view->epoch);
     }
 }
 
-static void judge_node(cmd_view *view, cmd_node_view *n)
+static void check_node(cmd_view *view, cmd_node_view *n)
 {
     n->fresh = is_fresh(view, n);
     if (!n->up) {
-        say(view, !n->fresh, "%s is down", n->node->name);
+        add_problem(view, !n->fresh, "%s is down", n->node->name);
     } else if (n->node->role == MESH_STORE) {
-        judge_store(view, n);
+        check_store(view, n);
     }
     if (n->other) {
-        say(view, false, "%s runs with a different config (run parley cluster roll)", n->node->name);
+        add_problem(view, false, "%s runs with a different config (run parley cluster roll)", n->node->name);
     }
     if (n->node->role == MESH_STORE && view->shards[n->node->shard].leader != MESH_NO_PEER) {
-        judge_member(view, n);
+        check_member(view, n);
     }
     if (n->up && n->node->role != MESH_PUSH && view->shards[0].leader != MESH_NO_PEER) {
-        judge_ring(view, n);
+        check_ring(view, n);
     }
 }
 
-static void judge(cmd_view *view)
+static void check_cluster(cmd_view *view)
 {
     for (size_t i = 0; i < view->n_nodes; i++) {
         view->others = view->others || view->nodes[i].other;
@@ -256,14 +257,14 @@ static void judge(cmd_view *view)
     for (size_t i = 0; i < view->n_shards; i++) {
         const cmd_shard_view *s = &view->shards[i];
         if (s->leader == MESH_NO_PEER) {
-            say(view, !is_new_shard(view, (uint32_t)i), "shard %zu has no leader", i);
+            add_problem(view, !is_new_shard(view, (uint32_t)i), "shard %zu has no leader", i);
         } else if (s->voters > s->stores) {
-            say(view, true, "shard %zu has %u voters, but the config lists %u stores", i, s->voters, s->stores);
+            add_problem(view, true, "shard %zu has %u voters, but the config lists %u stores", i, s->voters, s->stores);
         }
     }
     for (size_t i = 0; i < view->n_nodes && view->n_shards > 0; i++) {
         if (view->nodes[i].node->role != MESH_OPERATOR) {
-            judge_node(view, &view->nodes[i]);
+            check_node(view, &view->nodes[i]);
         }
     }
 }
@@ -272,7 +273,7 @@ static void judge(cmd_view *view)
 
 /* Returns the store whose metrics describe the ring: the leader of shard 0, which maintains the ring, or else the store
  * with the highest epoch. */
-static mesh_peer ring_teller(const cmd_view *view)
+static mesh_peer ring_source(const cmd_view *view)
 {
     mesh_peer best = MESH_NO_PEER;
     if (view->n_shards > 0 && view->shards[0].leader != MESH_NO_PEER) {
@@ -311,13 +312,13 @@ cmd_view *cmd_view_new(const mesh_conf *conf, const char *const *texts)
             read_members(view, (uint32_t)i, texts[view->shards[i].leader]);
         }
     }
-    mesh_peer teller = ring_teller(view);
-    if (teller != MESH_NO_PEER) {
-        view->epoch = view->nodes[teller].epoch;
-        read_ring(view, texts[teller]);
-        read_map(view, texts[teller]);
+    mesh_peer source = ring_source(view);
+    if (source != MESH_NO_PEER) {
+        view->epoch = view->nodes[source].epoch;
+        read_ring(view, texts[source]);
+        read_map(view, texts[source]);
     }
-    judge(view);
+    check_cluster(view);
     return view;
 }
 

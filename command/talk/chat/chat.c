@@ -73,7 +73,7 @@ uint64_t talk_chat_wall(const talk_chat *chat)
     return chat->wall_ms + (chat->wall_at ? (uint64_t)(chat->now - chat->wall_at) : 0);
 }
 
-static void hear_wall(talk_chat *chat, uint64_t wall_ms)
+static void update_server_time(talk_chat *chat, uint64_t wall_ms)
 {
     if (wall_ms > talk_chat_wall(chat)) {
         chat->wall_ms = wall_ms;
@@ -94,7 +94,7 @@ void talk_chat_left(talk_chat *chat)
     client_session_activity(chat->session, CLIENT__ACTIVITY__ACTIVITY_AWAY);
 }
 
-static mesh_ms watch_the_user(talk_chat *chat, mesh_ms now)
+static mesh_ms check_idle(talk_chat *chat, mesh_ms now)
 {
     if (!chat->conf.tty || chat->away) {
         return MESH_NEVER;
@@ -111,7 +111,7 @@ mesh_ms talk_chat_turn(talk_chat *chat, mesh_ms now)
 {
     chat->now = now;
     chat->wall_at = chat->wall_at ? chat->wall_at : now;
-    mesh_ms next = mesh_earlier(watch_the_user(chat, now), talk_people_turn(chat, now));
+    mesh_ms next = mesh_earlier(check_idle(chat, now), talk_people_turn(chat, now));
     return mesh_earlier(next, talk_chat_list_turn(chat, now));
 }
 
@@ -218,7 +218,7 @@ static void on_message(void *arg, const Client__Message *m)
     }
     bool show = talk_unread_take(chat, room, m, own);
     talk_chat_note(chat, room, m);
-    hear_wall(chat, m->ts_ms);
+    update_server_time(chat, m->ts_ms);
     if (strcmp(chat->typer, m->sender) == 0) {
         chat->typer[0] = '\0'; /* Clear the typing indicator now; the server's update arrives later. */
     }
@@ -258,7 +258,7 @@ static void on_welcome(void *arg, const Client__Welcome *welcome)
     talk_chat *chat = arg;
     snprintf(chat->user, sizeof chat->user, "%s", welcome->user);
     snprintf(chat->name, sizeof chat->name, "%s", welcome->name);
-    hear_wall(chat, welcome->server_time_ms);
+    update_server_time(chat, welcome->server_time_ms);
     if (!chat->greeted) {
         chat->greeted = true;
         talk_term_day(talk_chat_wall(chat), chat->day);
@@ -470,7 +470,7 @@ const client_handler *talk_chat_handler(void)
 
 /* Returns true if this pending request must complete before the next input line is processed. On a terminal, plain text
  * only needs the open chat to be known, but a command may depend on the response. */
-static bool holds_up(const talk_chat *chat, const talk_ask *ask, bool command)
+static bool blocks_input(const talk_chat *chat, const talk_ask *ask, bool command)
 {
     if (ask->kind == TALK_ASK_AGAIN) {
         return false;
@@ -483,7 +483,7 @@ static bool holds_up(const talk_chat *chat, const talk_ask *ask, bool command)
 
 /* Returns true if the line is /open or /quit and may skip the wait, so that an unresponsive chat does not block the
  * user. */
-static bool passes(const talk_chat *chat, mesh_slice line)
+static bool bypasses_wait(const talk_chat *chat, mesh_slice line)
 {
     static const char open[] = "/open ", quit[] = "/quit";
     bool free = chat->conf.tty && chat->greeted && chat->listed_once;
@@ -498,7 +498,7 @@ bool talk_chat_busy(const talk_chat *chat, mesh_slice line)
 {
     bool busy = !chat->greeted || !chat->listed_once;
     for (const talk_ask *ask = chat->asks; ask && !busy; ask = ask->next) {
-        busy = holds_up(chat, ask, line.size > 0 && line.data[0] == '/');
+        busy = blocks_input(chat, ask, line.size > 0 && line.data[0] == '/');
     }
-    return busy && !passes(chat, line);
+    return busy && !bypasses_wait(chat, line);
 }

@@ -197,7 +197,7 @@ talk_room *talk_chat_find_room(talk_chat *chat, const char *what)
 
 /* Returns the only chat whose name starts with `what`, or NULL. Used only in interactive mode, where the user sees
  * which chat was opened. */
-static talk_room *find_beginning(talk_chat *chat, const char *what)
+static talk_room *find_by_prefix(talk_chat *chat, const char *what)
 {
     talk_room *found = NULL;
     size_t n = strlen(what);
@@ -216,7 +216,7 @@ static bool do_open(talk_chat *chat, char *rest)
 {
     bool next = !rest[0] && chat->conf.tty;
     talk_room *room = next ? talk_unread_newest(chat, UINT64_MAX) : talk_chat_find_room(chat, rest);
-    room = room || !chat->conf.tty ? room : find_beginning(chat, rest);
+    room = room || !chat->conf.tty ? room : find_by_prefix(chat, rest);
     if (room) {
         uint64_t all_unread = room->unread + OPEN_PAGE / 2;
         talk_chat_open(chat, room);

@@ -32,7 +32,7 @@ void talk_chat_ask_list(talk_chat *chat, uint64_t before)
 }
 
 /* Returns the smallest inbox_seq on a page, which is the cursor for the next page. */
-static uint64_t least_of(Client__Summary *const *list, size_t n)
+static uint64_t page_cursor(Client__Summary *const *list, size_t n)
 {
     uint64_t least = 0;
     for (size_t i = 0; i < n; i++) {
@@ -42,7 +42,7 @@ static uint64_t least_of(Client__Summary *const *list, size_t n)
 }
 
 /* Updates the local state of a chat from its summary. Returns true if the chat has just become available again. */
-static bool learn(talk_chat *chat, const Client__Summary *summary)
+static bool apply_summary(talk_chat *chat, const Client__Summary *summary)
 {
     talk_room *room = talk_chat_room(chat, summary->chat);
     bool news = room->unavailable && !summary->unavailable;
@@ -92,7 +92,7 @@ static void put_last(const talk_chat *chat, mesh_buf *line, const Client__Messag
 }
 
 /* Returns the delivery or read receipt label if the last message is the user's own, or "". */
-static const char *fate(const talk_chat *chat, const talk_room *room, const Client__Message *last)
+static const char *receipt_label(const talk_chat *chat, const talk_room *room, const Client__Message *last)
 {
     if (!chat->conf.tty || strcmp(last->sender, chat->user) != 0 || last->seq > room->own.others_delivered_seq) {
         return "";
@@ -101,20 +101,20 @@ static const char *fate(const talk_chat *chat, const talk_room *room, const Clie
 }
 
 /* Appends labels for the user's own state in the chat, such as pinned, muted or a pending message request. */
-static void put_signs(const talk_chat *chat, mesh_buf *line, const Client__ChatState *own)
+static void put_labels(const talk_chat *chat, mesh_buf *line, const Client__ChatState *own)
 {
     const struct {
         bool on;
         const char *text;
-    } signs[] = {
+    } labels[] = {
         { own->request, " (message request: /accept, /decline or /block)" },
         { own->pinned, " (pinned)" },
         { own->muted_until_ms > talk_chat_wall(chat), " (muted)" },
         { own->archived, " (archived)" },
         { own->marked_unread, " (marked as unread)" },
     };
-    for (size_t i = 0; i < sizeof signs / sizeof *signs; i++) {
-        mesh_buf_puts(line, signs[i].on ? signs[i].text : "");
+    for (size_t i = 0; i < sizeof labels / sizeof *labels; i++) {
+        mesh_buf_puts(line, labels[i].on ? labels[i].text : "");
     }
 }
 
@@ -130,10 +130,10 @@ static void put_chat(const talk_chat *chat, mesh_buf *line, const talk_room *roo
         mesh_buf_printf(line, " (%llu new%s)", (unsigned long long)summary->unread,
                         summary->mentions ? ", you are mentioned" : "");
     }
-    put_signs(chat, line, &room->own);
+    put_labels(chat, line, &room->own);
     if (summary->last) {
         put_last(chat, line, summary->last);
-        mesh_buf_puts(line, fate(chat, room, summary->last));
+        mesh_buf_puts(line, receipt_label(chat, room, summary->last));
     }
     mesh_buf_puts(line, summary->unavailable ? "  (temporarily unavailable)" : "");
 }
@@ -172,12 +172,12 @@ void talk_chat_show_list(talk_chat *chat, Client__Summary **list, size_t n, bool
         talk_chat_say(chat, n ? "chats:" : "(no chats yet: /open @user or /new NAME @user @user)");
     }
     for (size_t i = 0; i < n; i++) {
-        (void)learn(chat, list[i]);
+        (void)apply_summary(chat, list[i]);
         show_chat(chat, list[i]);
     }
     talk_people_watch(chat);
     chat->listed_once = true;
-    uint64_t least = least_of(list, n);
+    uint64_t least = page_cursor(list, n);
     if (has_more && least > 0) {
         talk_chat_ask_list(chat, least);
         return;
@@ -199,7 +199,7 @@ void talk_chat_listed_again(talk_chat *chat, const Client__ChatList *list, bool 
     chat->n_unavailable = first ? 0 : chat->n_unavailable;
     size_t n = 0;
     for (size_t i = 0; i < list->n_chats; i++) {
-        if (learn(chat, list->chats[i]) && (n++ < AT_ONCE || !chat->conf.tty)) {
+        if (apply_summary(chat, list->chats[i]) && (n++ < AT_ONCE || !chat->conf.tty)) {
             mesh_buf *line = talk_chat_begin(chat);
             mesh_buf_puts(line, "(available again: ");
             put_chat(chat, line, talk_chat_room(chat, list->chats[i]->chat), list->chats[i]);
@@ -210,7 +210,7 @@ void talk_chat_listed_again(talk_chat *chat, const Client__ChatList *list, bool 
     if (n > AT_ONCE && chat->conf.tty) {
         talk_chat_say(chat, "(and %zu more)", n - AT_ONCE);
     }
-    uint64_t least = least_of(list->chats, list->n_chats);
+    uint64_t least = page_cursor(list->chats, list->n_chats);
     if (list->has_more && least > 0) {
         ask_page(chat, TALK_ASK_AGAIN, least);
     }

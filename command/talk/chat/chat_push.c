@@ -55,16 +55,16 @@ static void show_device(talk_chat *chat, const Client__RungDevice *device)
     talk_chat_end(chat);
 }
 
-static void show_fate(talk_chat *chat, const Client__PushFate *fate)
+static void show_result(talk_chat *chat, const Client__PushFate *result)
 {
     mesh_buf *line = talk_chat_begin(chat);
-    put_when(chat, line, "  ", fate->ts_ms);
-    mesh_buf_printf(line, "  %s  %s", fate->device, cmd_push_verdict(fate->verdict));
-    if (fate->verdict == CLIENT__PUSH_VERDICT__PUSH_VERDICT_HELD) {
-        put_when(chat, line, " until ", fate->until_ms);
+    put_when(chat, line, "  ", result->ts_ms);
+    mesh_buf_printf(line, "  %s  %s", result->device, cmd_push_verdict(result->verdict));
+    if (result->verdict == CLIENT__PUSH_VERDICT__PUSH_VERDICT_HELD) {
+        put_when(chat, line, " until ", result->until_ms);
     }
-    mesh_buf_puts(line, fate->reason[0] ? ": " : "");
-    talk_term_clean(fate->reason, NULL, line);
+    mesh_buf_puts(line, result->reason[0] ? ": " : "");
+    talk_term_clean(result->reason, NULL, line);
     talk_chat_end(chat);
 }
 
@@ -82,7 +82,7 @@ void talk_chat_show_pushes(talk_chat *chat, const Client__PushList *list)
         talk_chat_say(chat, list->n_fates ? "notifications:" : "(no notifications in the last 7 days)");
     }
     for (size_t i = 0; i < list->n_fates; i++) {
-        show_fate(chat, list->fates[i]);
+        show_result(chat, list->fates[i]);
     }
     if (list->n_devices > 0) {
         talk_chat_say(chat, "push devices:");

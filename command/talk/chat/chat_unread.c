@@ -93,7 +93,7 @@ void talk_unread_opened(talk_chat *chat, talk_room *room, const Client__Page *pa
 
 /* ---- unread chats ---- */
 
-static bool is_news(const talk_chat *chat, const talk_room *room, uint64_t before)
+static bool has_unread(const talk_chat *chat, const talk_room *room, uint64_t before)
 {
     return room->unread > 0 && room->news < before && !is_open(chat, room) && !room->own.archived &&
            room->own.muted_until_ms <= talk_chat_wall(chat);
@@ -103,7 +103,7 @@ talk_room *talk_unread_newest(const talk_chat *chat, uint64_t before)
 {
     talk_room *newest = NULL;
     for (talk_room *room = mesh_table_first(chat->rooms); room; room = mesh_table_next(chat->rooms)) {
-        if (is_news(chat, room, before) && (!newest || room->news > newest->news)) {
+        if (has_unread(chat, room, before) && (!newest || room->news > newest->news)) {
             newest = room;
         }
     }
@@ -122,7 +122,7 @@ void talk_unread_put(const talk_chat *chat, mesh_buf *out)
     }
     unsigned others = 0;
     for (room = mesh_table_first(chat->rooms); room; room = mesh_table_next(chat->rooms)) {
-        others += is_news(chat, room, before);
+        others += has_unread(chat, room, before);
     }
     if (others > 0) {
         mesh_buf_printf(out, ", %u more", others);

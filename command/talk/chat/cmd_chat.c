@@ -54,7 +54,7 @@ typedef struct shell {
 /* ---- output ---- */
 
 /* Exits after a write error. Continuing would acknowledge messages that were never output. */
-static void give_up(shell *sh, const char *what)
+static void exit_on_write_error(shell *sh, const char *what)
 {
     int error = errno;
     talk_line_editor_destroy(&sh->edit);
@@ -68,7 +68,7 @@ static void print(void *arg, const char *text)
     if (sh->edit) {
         talk_line_editor_print(sh->edit, text);
     } else if (fputs(text, stdout) == EOF || fflush(stdout) != 0) {
-        give_up(sh, "the output");
+        exit_on_write_error(sh, "the output");
     }
 }
 
@@ -102,7 +102,7 @@ static void save_state(shell *sh)
     snprintf(line, sizeof line, "%016llx %020llu %020llu\n", (unsigned long long)sh->cursor.era,
              (unsigned long long)sh->cursor.inbox_seq, (unsigned long long)sh->attempt);
     if (pwrite(sh->state_fd, line, STATE_SIZE, 0) != STATE_SIZE) {
-        give_up(sh, "the state file");
+        exit_on_write_error(sh, "the state file");
     }
 }
 
@@ -183,7 +183,7 @@ static void take_line(shell *sh, char *line, size_t n)
 }
 
 /* Skips the UTF-8 byte order mark that Windows programs write before the first line. */
-static void skip_mark(shell *sh)
+static void skip_bom(shell *sh)
 {
     if (!sh->begun && memchr(sh->in.data, '\n', sh->in.size)) {
         sh->begun = true;
@@ -195,7 +195,7 @@ static void take_lines(shell *sh)
 {
     uint8_t *newline;
     if (sh->in.size > 0) {
-        skip_mark(sh);
+        skip_bom(sh);
     }
     while (!sh->ended && sh->in.size > 0 && (newline = memchr(sh->in.data, '\n', sh->in.size)) != NULL &&
            !is_busy(sh, (size_t)(newline + 1 - sh->in.data))) {
@@ -365,13 +365,13 @@ static client_conn *begin(shell *sh, client_socket *cs, const client_url *url, c
 
 /* Returns true if all input was carried out, and otherwise summarizes the failures on stderr. In interactive mode,
  * rejected lines do not count, because the user has already seen the errors. */
-static bool went_well(const shell *sh, bool person)
+static bool report_outcome(const shell *sh, bool interactive)
 {
     size_t waiting = client_session_waiting(sh->session), unsent = 0;
     for (size_t i = 0; i < sh->in.size && !sh->ended; i++) {
         unsent += sh->in.data[i] == '\n';
     }
-    unsigned refused = sh->bot ? talk_json_mode_failed(sh->bot) : person ? 0 : talk_chat_failed(sh->chat);
+    unsigned refused = sh->bot ? talk_json_mode_failed(sh->bot) : interactive ? 0 : talk_chat_failed(sh->chat);
     if (unsent > 0) {
         cmd_args_fail("%zu lines were not sent", unsent);
     }
@@ -401,9 +401,9 @@ static int talk(shell *sh, const client_url *url, const client_session_conf *con
     watch_terminal(sh, &sh->resized, SIGWINCH);
     mesh_loop_run(sh->loop);
 
-    bool person = sh->edit != NULL;
+    bool interactive = sh->edit != NULL;
     talk_line_editor_destroy(&sh->edit);
-    int code = went_well(sh, person) ? 0 : 1;
+    int code = report_outcome(sh, interactive) ? 0 : 1;
     talk_chat_destroy(&sh->chat);
     talk_json_mode_destroy(&sh->bot);
     sh->session = NULL;

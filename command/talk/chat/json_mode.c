@@ -15,11 +15,11 @@
 #include "mesh/id.h"
 #include "mesh/table.h"
 
-typedef struct bot_ask {
-    uint64_t id;     /* request ID assigned by the session */
-    uint64_t typed;  /* request ID from the input; 0 if none */
-    char *new_token; /* the token of a `refresh` request */
-} bot_ask;
+typedef struct pending_request {
+    uint64_t id;       /* request ID assigned by the session */
+    uint64_t input_id; /* request ID from the input; 0 if none */
+    char *new_token;   /* the token of a `refresh` request */
+} pending_request;
 
 struct talk_json_mode {
     talk_json_mode_conf conf;
@@ -39,7 +39,7 @@ talk_json_mode *talk_json_mode_new(const talk_json_mode_conf *conf)
     return bot;
 }
 
-static void free_ask(bot_ask *ask)
+static void free_ask(pending_request *ask)
 {
     free(ask->new_token);
     free(ask);
@@ -51,7 +51,7 @@ void talk_json_mode_destroy(talk_json_mode **bot_p)
     if (!bot) {
         return;
     }
-    for (bot_ask *ask; (ask = mesh_table_take(bot->asks));) {
+    for (pending_request *ask; (ask = mesh_table_take(bot->asks));) {
         free_ask(ask);
     }
     mesh_table_destroy(&bot->asks);
@@ -82,7 +82,7 @@ static void print(talk_json_mode *bot, const Client__Event *event)
     bot->conf.print(bot->conf.arg, (const char *)bot->out.data);
 }
 
-static void refuse(talk_json_mode *bot, uint64_t id, uint32_t code, const char *message)
+static void reject(talk_json_mode *bot, uint64_t id, uint32_t code, const char *message)
 {
     const mesh_fault_info *info = mesh_fault_get(code);
     Client__Error error = CLIENT__ERROR__INIT;
@@ -107,7 +107,7 @@ static void on_state(void *arg, client_state state)
     } else if (state == CLIENT_WAITING) {
         fprintf(stderr, "parley: offline: %s; reconnecting\n", why);
     } else if (state == CLIENT_STOPPED && code != 1000) {
-        refuse(bot, 0, code / 100 == 43 ? FAULT_UNAUTHORIZED : code == 4001 ? FAULT_REPLACED : code, why);
+        reject(bot, 0, code / 100 == 43 ? FAULT_UNAUTHORIZED : code == 4001 ? FAULT_REPLACED : code, why);
     }
 }
 
@@ -170,12 +170,12 @@ static void on_presence(void *arg, const Client__Presence *presence)
 static void on_answer(void *arg, uint64_t id, const Client__Event *event)
 {
     talk_json_mode *bot = arg;
-    bot_ask *ask = mesh_table_remove(bot->asks, mesh_table_u64(&id));
+    pending_request *ask = mesh_table_remove(bot->asks, mesh_table_u64(&id));
     Client__Event answer = *event;
     if (!ask) {
         return;
     }
-    answer.id = ask->typed;
+    answer.id = ask->input_id;
     bot->failed += event->body_case == CLIENT__EVENT__BODY_ERROR;
     if (ask->new_token && event->body_case == CLIENT__EVENT__BODY_DONE) {
         client_session_set_token(bot->session, ask->new_token);
@@ -240,19 +240,19 @@ static void request(talk_json_mode *bot, Client__Request *r)
 {
     char made[33];
     char **msg_id = msg_id_of(r);
-    uint64_t typed = r->id, id;
+    uint64_t input_id = r->id, id;
     if (msg_id && !(*msg_id)[0]) {
         client_session_msg_id(bot->session, made);
         *msg_id = made;
     }
     mesh_err err = client_session_request(bot->session, r, &id);
     if (err != MESH_OK) {
-        refuse(bot, typed, FAULT_BUSY, err == MESH_FULL ? "too many pending requests" : "the session is closed");
+        reject(bot, input_id, FAULT_BUSY, err == MESH_FULL ? "too many pending requests" : "the session is closed");
         return;
     }
-    bot_ask *ask = mesh_alloc(sizeof *ask);
+    pending_request *ask = mesh_alloc(sizeof *ask);
     ask->id = id;
-    ask->typed = typed;
+    ask->input_id = input_id;
     ask->new_token = r->body_case == CLIENT__REQUEST__BODY_REFRESH ? mesh_strdup(r->refresh->token) : NULL;
     mesh_table_put(bot->asks, mesh_table_u64(&ask->id), ask);
 }
@@ -295,20 +295,20 @@ static void take(talk_json_mode *bot, Client__Request *r)
 {
     Client__Done done = CLIENT__DONE__INIT;
     Client__Event event = CLIENT__EVENT__INIT;
-    const char *wrong;
+    const char *problem;
     switch ((int)r->body_case) {
     case CLIENT__REQUEST__BODY_HELLO:
     case CLIENT__REQUEST__BODY_ACK:
     case CLIENT__REQUEST__BODY_PING:
-        refuse(bot, r->id, FAULT_INVALID, "parley chat sends this frame type automatically");
+        reject(bot, r->id, FAULT_INVALID, "parley chat sends this frame type automatically");
         break;
     case CLIENT__REQUEST__BODY_FOCUS:
     case CLIENT__REQUEST__BODY_TYPING:
     case CLIENT__REQUEST__BODY_STATE:
     case CLIENT__REQUEST__BODY_WATCH:
-        wrong = keep(bot->session, r);
-        if (wrong) {
-            refuse(bot, r->id, FAULT_INVALID, wrong);
+        problem = keep(bot->session, r);
+        if (problem) {
+            reject(bot, r->id, FAULT_INVALID, problem);
         } else if (r->id) {
             event.id = r->id;
             event.body_case = CLIENT__EVENT__BODY_DONE;
@@ -335,6 +335,6 @@ void talk_json_mode_line(talk_json_mode *bot, mesh_slice line)
     if (err == MESH_OK) {
         take(bot, r);
     } else if (err != MESH_AGAIN) { /* MESH_AGAIN means that the line is empty. */
-        refuse(bot, id, fault, detail);
+        reject(bot, id, fault, detail);
     }
 }

@@ -101,7 +101,7 @@ typedef enum verdict { WESTERN_NO, WESTERN_MAYBE, WESTERN_YES } verdict;
 
 /* Guesses whether a word is Western European text in Latin-1. Words in other scripts consist entirely of high bytes. A
  * Western word has at most two in a row, and no uppercase letter among them follows a lowercase letter. */
-static verdict judge_word(mesh_slice word)
+static verdict classify_word(mesh_slice word)
 {
     unsigned row = 0;
     bool ascii = false, high = false;
@@ -125,7 +125,7 @@ static bool in_word(uint8_t c)
     return isalpha(c) || c >= 0x80;
 }
 
-static verdict judge_line(mesh_slice line)
+static verdict classify_line(mesh_slice line)
 {
     verdict all = WESTERN_MAYBE;
     for (size_t i = 0; i < line.size;) {
@@ -133,7 +133,7 @@ static verdict judge_line(mesh_slice line)
         while (i < line.size && in_word(line.data[i])) {
             i++;
         }
-        verdict one = judge_word((mesh_slice){ line.data + from, i - from });
+        verdict one = classify_word((mesh_slice){ line.data + from, i - from });
         if (one == WESTERN_NO) {
             return one;
         }
@@ -170,7 +170,7 @@ static bool is_western(mesh_slice text, int end)
     verdict all = WESTERN_MAYBE;
     while (text.size > 0 && all != WESTERN_NO) {
         mesh_slice line = next_line(&text, end);
-        verdict one = is_utf8(line) ? WESTERN_MAYBE : judge_line(line);
+        verdict one = is_utf8(line) ? WESTERN_MAYBE : classify_line(line);
         all = one != WESTERN_MAYBE ? one : all;
     }
     return all == WESTERN_YES;

@@ -84,7 +84,7 @@ static void refused(talk_replay *r, const char *what, const Client__Event *event
 static void on_line_acked(talk_replay *r, talk_replay_group *g, talk_replay_person *p, const Client__Event *event)
 {
     g->send_id = 0;
-    p->flying--;
+    p->in_flight--;
     if (event->body_case != CLIENT__EVENT__BODY_ACK) {
         refused(r, "a line", event);
         return;
@@ -182,7 +182,7 @@ static bool named(talk_replay *r, talk_replay_person *p, const char *name)
     if (strcmp(p->name, name) == 0) {
         return true;
     }
-    if (p->flying > 0) {
+    if (p->in_flight > 0) {
         return false;
     }
     Client__Profile profile = CLIENT__PROFILE__INIT;
@@ -212,7 +212,7 @@ static void send_line(talk_replay *r, talk_replay_group *g, talk_replay_person *
     request.send = &send;
     if (client_session_request(p->session, &request, &g->send_id) == MESH_OK) {
         g->next_line++;
-        p->flying++;
+        p->in_flight++;
         r->started++;
     } else {
         r->phase = PHASE_DONE;
@@ -260,7 +260,7 @@ static bool all_made(const talk_replay *r)
     return true;
 }
 
-static uint64_t owed(const talk_replay *r)
+static uint64_t expected_deliveries(const talk_replay *r)
 {
     uint64_t n = 0;
     for (size_t i = 0; i < r->n_groups; i++) {
@@ -294,7 +294,7 @@ static void step(talk_replay *r, mesh_ms now)
         for (size_t i = 0; i < r->n_groups; i++) {
             step_group(r, &r->groups[i], now);
         }
-        if (r->result.lines == all_lines(r) && r->result.deliveries + r->result.changed >= owed(r)) {
+        if (r->result.lines == all_lines(r) && r->result.deliveries + r->result.changed >= expected_deliveries(r)) {
             r->phase = PHASE_DONE;
         }
     }
@@ -336,7 +336,7 @@ talk_replay_result talk_replay_result_get(const talk_replay *r)
 {
     talk_replay_result result = r->result;
     result.unsent = all_lines(r) - result.lines;
-    result.missing = owed(r) - result.deliveries;
+    result.missing = expected_deliveries(r) - result.deliveries;
     for (size_t i = 0; i < r->n_people; i++) {
         result.reconnects += client_session_counts(r->people[i]->session)->connects - 1;
     }

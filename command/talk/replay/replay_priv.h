@@ -18,7 +18,7 @@ typedef struct talk_replay_person {
     char name[TALK_IRC_NICK_MAX + 1]; /* current display name on the server; empty if not set yet */
     char new_name[TALK_IRC_NICK_MAX + 1];
     uint64_t profile_id; /* ID of the pending profile request; 0 if none */
-    unsigned flying;     /* number of lines in flight */
+    unsigned in_flight;  /* number of lines in flight */
     bool ready;
 } talk_replay_person;
 

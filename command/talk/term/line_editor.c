@@ -24,10 +24,10 @@
 #define CTRL_D '\x04'
 #define CLEAR "\x1b[H\x1b[2J"
 /* Escape sequences for bracketed paste and for focus reporting, which signals when the window gains or loses focus. */
-#define ASK "\x1b[?2004h\x1b[?1004h"
-#define ASK_NO_MORE "\x1b[?1004l\x1b[?2004l"
-#define WINDOW_USED "\x1b[I"
-#define WINDOW_LEFT "\x1b[O"
+#define ENABLE_REPORTS "\x1b[?2004h\x1b[?1004h"
+#define DISABLE_REPORTS "\x1b[?1004l\x1b[?2004l"
+#define FOCUS_IN "\x1b[I"
+#define FOCUS_OUT "\x1b[O"
 #define PASTE_BEGINS "\x1b[200~"
 #define PASTE_ENDS "\x1b[201~"
 #define PASTE_MAX_BYTES (1024u * 1024) /* A paste is cut off at this size even without an end marker. */
@@ -43,7 +43,7 @@ struct talk_line_editor {
     bool pasting;     /* input is pasted text, not key presses */
     bool paged;       /* Page Up was pressed */
     bool cleared;     /* Ctrl+L was pressed */
-    bool given_up;    /* Ctrl+C was pressed */
+    bool cancelled;   /* Ctrl+C was pressed */
     mesh_buf choices; /* tab completion candidates to display */
     bool left;        /* the terminal window has lost focus */
     talk_line_editor_complete *complete;
@@ -135,7 +135,7 @@ void talk_line_editor_resumed(talk_line_editor *edit)
     el_set(edit->el, EL_PREP_TERM, 1);
     take_ctrl_c(true);
     edit->drawn = (talk_draw){ 0 };
-    redraw(edit, ASK);
+    redraw(edit, ENABLE_REPORTS);
 }
 
 void talk_line_editor_finish(talk_line_editor *edit)
@@ -227,13 +227,13 @@ static unsigned char on_clear(EditLine *el, int key)
 static unsigned char on_cancel(EditLine *el, int key)
 {
     (void)key;
-    edit_of(el)->given_up = true;
+    edit_of(el)->cancelled = true;
     return CC_NORM;
 }
 
 static unsigned char on_window(EditLine *el, int key)
 {
-    edit_of(el)->left = key == WINDOW_LEFT[2];
+    edit_of(el)->left = key == FOCUS_OUT[2];
     return CC_NORM;
 }
 
@@ -332,7 +332,7 @@ static void bind_keys(EditLine *el)
         { L"empty-screen", on_clear, "empty-screen", { "^L" } },
         { L"cancel", on_cancel, "cancel", { "^C" } },
         { L"paste", on_paste, "paste", { PASTE_BEGINS } },
-        { L"window", on_window, "window", { WINDOW_USED, WINDOW_LEFT } },
+        { L"window", on_window, "window", { FOCUS_IN, FOCUS_OUT } },
         { L"left", on_left, "left", { "^B", "\\e[D", "\\eOD" } },
         { L"right", on_right, "right", { "^F", "\\e[C", "\\eOC" } },
     };
@@ -378,7 +378,7 @@ talk_line_editor *talk_line_editor_new(talk_line_editor_complete *complete, cons
     el_set(edit->el, EL_GETCFN, next_char);
     el_set(edit->el, EL_UNBUFFERED, 1);
     take_ctrl_c(true);
-    redraw(edit, ASK);
+    redraw(edit, ENABLE_REPORTS);
     return edit;
 }
 
@@ -390,7 +390,7 @@ void talk_line_editor_destroy(talk_line_editor **edit_p)
     }
     mesh_buf out = { 0 };
     talk_draw_wipe(&edit->drawn, &out);
-    mesh_buf_puts(&out, ASK_NO_MORE);
+    mesh_buf_puts(&out, DISABLE_REPORTS);
     show(&out);
     el_set(edit->el, EL_UNBUFFERED, 0);
     el_end(edit->el);
@@ -440,10 +440,10 @@ static void finish_line(talk_line_editor *edit, const char *line, size_t size, m
 }
 
 /* Discards the current line after Ctrl+C. Returns false if it was empty. */
-static bool give_up_line(talk_line_editor *edit)
+static bool cancel_line(talk_line_editor *edit)
 {
     talk_view view = view_of(edit);
-    edit->given_up = false;
+    edit->cancelled = false;
     remember(edit, view.text, view.size);
     begin_line(edit);
     return view.size > 0;
@@ -457,8 +457,8 @@ static bool take_key(talk_line_editor *edit, mesh_buf *lines)
     if (line && n > 0 && line[n - 1] == '\n') {
         finish_line(edit, line, (size_t)n, lines);
     }
-    if (edit->given_up) {
-        return give_up_line(edit);
+    if (edit->cancelled) {
+        return cancel_line(edit);
     }
     return !(line && n == 1 && line[0] == CTRL_D);
 }
