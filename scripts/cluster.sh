@@ -286,8 +286,7 @@ or use a one-time login link, valid for 24 hours:
 next:
   $(quoted "$parley") chat --port $port --user ann --data $(quoted "$data")
   $(quoted "$parley") replay $(quoted "$(here tests/data/ubuntu-irc/2004-12-25.train-c.txt)") --port $port --data $(quoted "$data")
-  # the clients reconnect automatically
-  $(quoted "$(here scripts/cluster.sh)") kill $(nodes edge | head -n 1) --data $(quoted "$data")
+  $(quoted "$(here scripts/cluster.sh)") kill $(nodes edge | head -n 1) --data $(quoted "$data")    # and watch the clients reconnect
 EOT
 }
 

@@ -149,17 +149,17 @@ int cmd_config_run(int argc, char **argv)
 {
     const cmd_option options[] = { { NULL, NULL, NULL, NULL } };
     const char *words[3] = { NULL, NULL, NULL };
-    const cmd_args args = {
-        "parley config check FILE | show FILE | nodes FILE | get FILE SECTION.KEY | defaults",
-        "Validates and inspects a cluster config.\ncheck: validate FILE and verify that the files it refers to "
-        "exist\nshow: print the effective value of every setting\nnodes: print the name, role and endpoint of each "
-        "node, and the shard of each store\nget: print the value of one setting\n"
-        "defaults: print every setting with its default value",
-        options,
-        words,
-        1,
-        3
-    };
+    const cmd_args args = { "parley config check FILE | show FILE | nodes FILE | get FILE SECTION.KEY | defaults",
+                            "Validates and inspects a cluster config.\n"
+                            "check: validate FILE and verify that the files it refers to exist\n"
+                            "show: print the effective value of every setting\n"
+                            "nodes: print the name, role and endpoint of each node, and the shard of each store\n"
+                            "get: print the value of one setting\n"
+                            "defaults: print every setting with its default value",
+                            options,
+                            words,
+                            1,
+                            3 };
     int code;
     int n = cmd_args_parse(&args, argc, argv, &code);
     if (n < 0) {

@@ -165,15 +165,15 @@ int cmd_key_run(int argc, char **argv)
         { "data", "DIR", "cluster data directory (default: data)", &dir },
         { NULL, NULL, NULL, NULL },
     };
-    const cmd_args args = {
-        "parley key make NAME --rights WORDS | list | revoke NAME [options]",
-        "Manages the API keys of your backend.\nmake: create a key and print it; the key is shown only once\nlist: "
-        "print the name, creation date, user and permissions of each key\nrevoke: revoke a key",
-        options,
-        words,
-        1,
-        2
-    };
+    const cmd_args args = { "parley key make NAME --rights WORDS | list | revoke NAME [options]",
+                            "Manages the API keys of your backend.\n"
+                            "make: create a key and print it; the key is shown only once\n"
+                            "list: print the name, creation date, user and permissions of each key\n"
+                            "revoke: revoke a key",
+                            options,
+                            words,
+                            1,
+                            2 };
     int code;
     if (cmd_args_parse(&args, argc, argv, &code) < 0) {
         return code;

@@ -93,8 +93,8 @@ int cmd_salvage_run(int argc, char **argv)
         "Copies the directory FROM of a stopped store to TO, truncates an incomplete last record in the copy, and\n"
         "reports acknowledged messages that are missing. FROM is not modified. Use it when all replicas of a shard "
         "are\n"
-        "lost: the copy becomes a single-member group, which the other stores join with empty directories.\nA single "
-        "damaged replica does not need salvage, because the other replicas rebuild it.",
+        "lost: the copy becomes a single-member group, which the other stores join with empty directories.\n"
+        "A single damaged replica does not need salvage, because the other replicas rebuild it.",
         options,
         words,
         2,

@@ -204,8 +204,8 @@ int cmd_cluster_run(int argc, char **argv)
     const cmd_args args = {
         "parley cluster status | drain NODE | transfer-leader SHARD [NODE] | remove-store NODE | add-store NODE | "
         "add-router NODE | add-edge NODE | add-push NODE | move-slots | roll [options]",
-        "Inspects and administers a running cluster.\nstatus: show all nodes, shards and problems; exits with status 1 "
-        "if there is a problem\n"
+        "Inspects and administers a running cluster.\n"
+        "status: show all nodes, shards and problems; exits with status 1 if there is a problem\n"
         "drain: make a node hand over its work and exit, as on SIGTERM\n"
         "transfer-leader: move a shard's leadership to NODE, or to the follower with the longest log\n"
         "remove-store: remove a store from its shard's Raft group until add-store adds it back\n"

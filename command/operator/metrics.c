@@ -30,7 +30,7 @@ bool cmd_metrics_next(const char **text_p, const char *name, cmd_sample *out)
     return found;
 }
 
-/* Where the value of label="value" begins, NULL: it is not there. */
+/* Returns the start of the value in label="value", or NULL if the label is absent. */
 static const char *value_of(const cmd_sample *sample, const char *label)
 {
     size_t n = strlen(label);

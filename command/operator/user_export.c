@@ -147,9 +147,8 @@ static mesh_fault write_all(export *e)
         do {
             fault = ask_history(e, e->chats[i]);
         } while (fault == FAULT_NONE && e->more);
-        fault =
-            /* A listed chat can be missing if its shard was restored from a backup. */
-            fault == FAULT_NOT_FOUND ? FAULT_NONE : fault;
+        /* A listed chat can be missing if its shard was restored from a backup. */
+        fault = fault == FAULT_NOT_FOUND ? FAULT_NONE : fault;
     }
     return fault;
 }

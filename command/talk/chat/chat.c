@@ -283,8 +283,8 @@ static void on_changes(void *arg, const Client__StateChanges *changes)
         bool asks = changes->chats[i]->request && !room->own.request;
         room->own = *changes->chats[i];
         room->own.chat = room->own.draft = NULL;
-        room->unread =
-            room->last > 0 && room->own.read_seq >= room->last ? 0 : room->unread; /* read on another device */
+        /* The user may have read the chat on another device. */
+        room->unread = room->last > 0 && room->own.read_seq >= room->last ? 0 : room->unread;
         if (asks) {
             talk_chat_say(chat, "(%s is a message request: /open %s, then /accept, /decline or /block)", room->name,
                           room->peer[0] ? room->name : room->id);

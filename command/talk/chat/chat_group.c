@@ -117,10 +117,9 @@ bool talk_chat_do_leave(talk_chat *chat, char *rest)
         r.body_case = CLIENT__REQUEST__BODY_CHAT_LEAVE;
         r.chat_leave = &leave;
         talk_chat_request(chat, &r, TALK_ASK_EDIT, "/leave", msg_id);
-        talk_chat_set_open(chat,
-                           /* Close the chat: a former member cannot write to a group, and writing to a direct chat
-                            * would rejoin it. */
-                           "");
+        /* Close the chat: a former member cannot write to a group, and writing to a direct chat
+         * would rejoin it. */
+        talk_chat_set_open(chat, "");
     }
     return true;
 }
