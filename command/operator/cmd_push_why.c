@@ -1,5 +1,5 @@
-/* `parley push why` and `parley push test`, called from command/main.c: ask the leader of a user's shard what became of
- * the user's notifications, or have it send one. */
+/* `parley push why` fetches the delivery results of a user's push notifications from the leader of the user's shard.
+ * `parley push test` makes that leader send a test notification. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -16,25 +16,25 @@
 #include "mesh/loop.h"
 #include "mesh/wire.h"
 
-#define ANSWER_MS 3000 /* a leader that says nothing for so long is given up */
-#define AGAIN_MS 500   /* until the next look at what became of a test */
-#define TEST_MS 20000  /* a test that has no fate by then is given up */
+#define TIMEOUT_MS 3000 /* timeout for the leader's response */
+#define POLL_MS 500     /* poll interval for the results of a test notification */
+#define TEST_MS 20000   /* timeout for the results of a test notification */
 
-typedef struct question {
-    FILE *to; /* what is said is printed there */
+typedef struct push_query {
+    FILE *to; /* output stream */
     mesh_peer leader;
     Mesh__PushAsk ask;
-    uint64_t corr; /* of the open question; 0: none */
-    mesh_ms until; /* no answer by then; or the next question */
+    uint64_t corr; /* correlation ID of the pending request; 0 if none */
+    mesh_ms until; /* response deadline, or the time of the next poll */
     bool over;
-    uint32_t fault; /* of the answer; 0: none */
-    bool tests;     /* and the lines up to since_ms are not about the test */
+    uint32_t fault; /* error code of the response; 0 if none */
+    bool tests;     /* running `push test`; log lines up to since_ms predate the test */
     uint64_t since_ms;
-    mesh_ms test_ends;   /* 0: it was not sent yet */
-    const char *problem; /* NULL: it worked */
-} question;
+    mesh_ms test_ends;   /* deadline for the test's results; 0 until the test is sent */
+    const char *problem; /* error message; NULL on success */
+} push_query;
 
-/* ---- printing ---- */
+/* ---- output ---- */
 
 static const char *time_text(uint64_t ms, char text[32])
 {
@@ -55,80 +55,80 @@ static void print_line(FILE *to, const Mesh__PushLine *line)
     fprintf(to, "%s%s\n", line->reason[0] != '\0' ? ": " : "", line->reason);
 }
 
-static void print_devices(FILE *to, const Mesh__PushTold *told)
+static void print_devices(FILE *to, const Mesh__PushTold *report)
 {
     char at[32];
-    for (size_t i = 0; i < told->n_devices; i++) {
-        const Mesh__PushDevice *device = told->devices[i];
+    for (size_t i = 0; i < report->n_devices; i++) {
+        const Mesh__PushDevice *device = report->devices[i];
         fprintf(to, "%-12s %s%s%s%s, registered %s", device->device, cmd_push_platform(device->target->platform),
                 device->target->app[0] != '\0' ? " " : "", device->target->app,
                 device->target->sandbox ? " sandbox" : "", time_text(device->registered_ms, at));
-        fprintf(to, device->rang_ms > 0 ? ", rang %s" : ", never rang%s",
+        fprintf(to, device->rang_ms > 0 ? ", last notified %s" : ", never notified%s",
                 device->rang_ms > 0 ? time_text(device->rang_ms, at) : "");
         if (device->refusals > 0) {
-            fprintf(to, ", refused %u times since %s", device->refusals, time_text(device->refused_since_ms, at));
+            fprintf(to, ", rejected %u times since %s", device->refusals, time_text(device->refused_since_ms, at));
         }
         fputc('\n', to);
     }
 }
 
-static void print_told(FILE *to, const Mesh__PushTold *told, bool devices)
+static void print_report(FILE *to, const Mesh__PushTold *report, bool devices)
 {
     char until[32];
-    if (strcmp(told->why, "lines") != 0) {
-        fprintf(to, "%s", cmd_push_sentence(told->why));
-        fprintf(to, told->until_ms > 0 ? " until %s\n" : "%s\n",
-                told->until_ms > 0 ? time_text(told->until_ms, until) : "");
-    } else if (told->n_lines == 0) {
-        fputs("nothing was sent to this user in the last 7 days\n", to);
+    if (strcmp(report->why, "lines") != 0) {
+        fprintf(to, "%s", cmd_push_sentence(report->why));
+        fprintf(to, report->until_ms > 0 ? " until %s\n" : "%s\n",
+                report->until_ms > 0 ? time_text(report->until_ms, until) : "");
+    } else if (report->n_lines == 0) {
+        fputs("no notifications were sent to this user in the last 7 days\n", to);
     }
-    for (size_t i = 0; i < told->n_lines; i++) {
-        print_line(to, told->lines[i]);
+    for (size_t i = 0; i < report->n_lines; i++) {
+        print_line(to, report->lines[i]);
     }
     if (devices) {
-        print_devices(to, told);
+        print_devices(to, report);
     }
 }
 
-/* ---- a test: say what becomes of it ---- */
+/* ---- test notification ---- */
 
-/* Returns whether every device has its fate. */
-static bool print_fates(const question *q, const Mesh__PushTold *told)
+/* Prints the test's results and returns true once there is a result for every device. */
+static bool print_test_results(const push_query *q, const Mesh__PushTold *report)
 {
     size_t n = 0;
-    while (n < told->n_lines && told->lines[n]->at_ms > q->since_ms) {
+    while (n < report->n_lines && report->lines[n]->at_ms > q->since_ms) {
         n++;
     }
-    if (n < told->n_devices || n == 0) {
+    if (n < report->n_devices || n == 0) {
         return false;
     }
     for (size_t i = 0; i < n; i++) {
-        print_line(q->to, told->lines[i]);
+        print_line(q->to, report->lines[i]);
     }
     return true;
 }
 
-static void on_test(question *q, const Mesh__PushTold *told, mesh_time now)
+static void on_test(push_query *q, const Mesh__PushTold *report, mesh_time now)
 {
     if (q->test_ends != 0) {
-        q->over = print_fates(q, told);
-    } else if (strcmp(told->why, "test") == 0) {
-        printf("sent to %zu %s\n", told->n_devices, told->n_devices == 1 ? "device" : "devices");
+        q->over = print_test_results(q, report);
+    } else if (strcmp(report->why, "test") == 0) {
+        printf("sent to %zu %s\n", report->n_devices, report->n_devices == 1 ? "device" : "devices");
         q->ask.test = false;
-        q->since_ms = told->n_lines > 0 ? told->lines[0]->at_ms : 0;
+        q->since_ms = report->n_lines > 0 ? report->lines[0]->at_ms : 0;
         q->test_ends = now.mono + TEST_MS;
     } else {
-        q->problem = cmd_push_sentence(told->why);
+        q->problem = cmd_push_sentence(report->why);
         q->over = true;
     }
-    q->until = now.mono + AGAIN_MS;
+    q->until = now.mono + POLL_MS;
 }
 
-/* ---- the exchange ---- */
+/* ---- request and response ---- */
 
 static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_time now, mesh_out *out)
 {
-    question *q = arg;
+    push_query *q = arg;
     (void)out;
     if (from != q->leader || q->corr == 0 || msg->corr != q->corr) {
         return;
@@ -136,42 +136,41 @@ static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_tim
     q->corr = 0;
     if (msg->body_case != MESH__MSG__BODY_PUSH_TOLD) {
         q->fault = msg->body_case == MESH__MSG__BODY_FAULT ? msg->fault->code : 0;
-        q->problem =
-            q->fault == FAULT_NOT_FOUND ? "there is no such user" : "the user's store did not answer: try again";
+        q->problem = q->fault == FAULT_NOT_FOUND ? "user not found" : "the user's store did not respond; try again";
         q->over = true;
     } else if (q->tests) {
         on_test(q, msg->push_told, now);
     } else {
-        print_told(q->to, msg->push_told, q->ask.seq == 0);
+        print_report(q->to, msg->push_told, q->ask.seq == 0);
         q->over = true;
     }
 }
 
 static bool turn(void *arg, mesh_time now, mesh_out *out)
 {
-    question *q = arg;
+    push_query *q = arg;
     if (q->over) {
         return false;
     }
     if (q->corr != 0 && now.mono >= q->until) {
-        q->problem = "the user's store did not answer: try again";
+        q->problem = "the user's store did not respond; try again";
         return false;
     }
     if (q->test_ends != 0 && now.mono >= q->test_ends) {
-        q->problem = "no push node has said what became of it";
+        q->problem = "timed out waiting for a push node to report the result";
         return false;
     }
     if (q->corr == 0 && now.mono >= q->until) {
         MESH_MSG(msg, PUSH_ASK, push_ask, &q->ask);
         msg.key = q->ask.user;
         msg.corr = q->corr = (uint64_t)now.wall;
-        q->until = now.mono + ANSWER_MS;
+        q->until = now.mono + TIMEOUT_MS;
         mesh_out_put(out, q->leader, &msg);
     }
     return true;
 }
 
-static void ask(cmd_operator *op, question *q)
+static void ask(cmd_operator *op, push_query *q)
 {
     cmd_view *view = cmd_view_new(cmd_operator_conf(op), cmd_operator_look(op));
     uint32_t shard = cmd_view_shard_of(view, mesh_id_slot(mesh_conf_hash_key(cmd_operator_conf(op)), q->ask.user));
@@ -180,20 +179,20 @@ static void ask(cmd_operator *op, question *q)
         const cmd_operator_task task = { on_message, turn, q };
         cmd_operator_run(op, &task);
     } else {
-        q->problem = "the user's shard has no leader now: try again";
+        q->problem = "the user's shard has no leader; try again";
     }
     cmd_view_destroy(&view);
 }
 
 const char *cmd_push_why(cmd_operator *op, const char *user, FILE *to)
 {
-    question q = { .to = to, .ask = MESH__PUSH_ASK__INIT };
+    push_query q = { .to = to, .ask = MESH__PUSH_ASK__INIT };
     q.ask.user = (char *)(uintptr_t)user;
     ask(op, &q);
     return q.problem;
 }
 
-static int open_and_ask(const char *dir, question *q)
+static int open_and_ask(const char *dir, push_query *q)
 {
     mesh_loop_signals();
     cmd_operator *op = cmd_operator_open(dir);
@@ -209,9 +208,10 @@ static int open_and_ask(const char *dir, question *q)
     return q->problem != NULL ? 1 : 0;
 }
 
-/* ---- the commands ---- */
+/* ---- commands ---- */
 
-/* "bob" is a user of the default tenant. False: a line was printed. */
+/* Parses ID or TENANT/ID. An ID without a tenant belongs to the default tenant. Returns false after printing an
+ * error. */
 static bool qualify(const char *what, const char *id, mesh_qid *out)
 {
     if (id != NULL && strchr(id, '/') == NULL && mesh_qid_make("default", id, out) == MESH_OK) {
@@ -221,7 +221,7 @@ static bool qualify(const char *what, const char *id, mesh_qid *out)
         snprintf(out->s, sizeof out->s, "%s", id);
         return true;
     }
-    cmd_args_fail("--%s wants an ID, or TENANT/ID", what);
+    cmd_args_fail("--%s requires a valid ID or TENANT/ID", what);
     return false;
 }
 
@@ -229,26 +229,25 @@ static int why(int argc, char **argv)
 {
     const char *dir = "data", *user = NULL, *chat = NULL, *seq = NULL;
     const cmd_option options[] = {
-        { "data", "DIR", "the cluster's directory (data)", &dir },
-        { "user", "USER", "whose notifications", &user },
-        { "chat", "CHAT", "with --seq: only those about this message", &chat },
-        { "seq", "N", "its number in the chat", &seq },
+        { "data", "DIR", "cluster data directory (default: data)", &dir },
+        { "user", "USER", "user whose notifications to show, as ID or TENANT/ID (required)", &user },
+        { "chat", "CHAT", "show only notifications for one message in this chat; requires --seq", &chat },
+        { "seq", "N", "sequence number of the message in the chat; requires --chat", &seq },
         { 0 },
     };
     const cmd_args args = { .usage = "parley push why --user USER [--chat CHAT --seq N]",
-                            .about =
-                                "What became of the user's notifications in the last 7 days, or of the one about a "
-                                "message, also when there was none.",
+                            .about = "Shows the delivery results of a user's push notifications from the last 7 days. "
+                                     "For a single message, also explains why no notification was sent.",
                             .options = options };
     int status;
     int64_t number = 0;
     mesh_qid of, in;
-    question q = { .ask = MESH__PUSH_ASK__INIT };
+    push_query q = { .ask = MESH__PUSH_ASK__INIT };
     if (cmd_args_parse(&args, argc, argv, &status) < 0) {
         return status;
     }
     if ((chat == NULL) != (seq == NULL)) {
-        return cmd_args_fail("--chat and --seq belong together");
+        return cmd_args_fail("--chat and --seq must be used together");
     }
     if (!qualify("user", user, &of) || (chat != NULL && !qualify("chat", chat, &in)) ||
         (seq != NULL && !cmd_args_number("--seq", seq, 1, INT64_MAX, &number))) {
@@ -264,16 +263,18 @@ static int test(int argc, char **argv)
 {
     const char *dir = "data", *user = NULL;
     const cmd_option options[] = {
-        { "data", "DIR", "the cluster's directory (data)", &dir },
-        { "user", "USER", "whose devices", &user },
+        { "data", "DIR", "cluster data directory (default: data)", &dir },
+        { "user", "USER", "user whose devices to notify, as ID or TENANT/ID (required)", &user },
         { 0 },
     };
-    const cmd_args args = { .usage = "parley push test --user USER",
-                            .about = "Rings all devices of the user now, and says what became of it.",
-                            .options = options };
+    const cmd_args args = {
+        .usage = "parley push test --user USER",
+        .about = "Sends a test notification to all of a user's registered devices and prints the results.",
+        .options = options
+    };
     int status;
     mesh_qid of;
-    question q = { .ask = MESH__PUSH_ASK__INIT, .tests = true };
+    push_query q = { .ask = MESH__PUSH_ASK__INIT, .tests = true };
     if (cmd_args_parse(&args, argc, argv, &status) < 0) {
         return status;
     }

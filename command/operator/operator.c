@@ -1,9 +1,8 @@
-/* The operator's end of the node links: asks for metrics and gives commands. Called by cluster*.c, cmd_status.c and
- * cmd_backup.c.
+/* Operator client for the node links: polls metrics and sends commands.
  *
- * A look asks every node that is up, and each node that comes up while the look lasts. The operator has no link to
- * edges: every router that is up is asked about every edge, and the first answer counts. The correlation id holds the
- * number of the look or command, so that late answers to an earlier one are dropped. */
+ * A poll queries every connected node, including nodes that connect during the poll. The operator has no links to
+ * edges, so it requests each edge's metrics from every connected router and uses the first response. The correlation ID
+ * includes the round number of the poll or command, so late responses to an earlier round are dropped. */
 #include "command/operator/operator.h"
 
 #include <poll.h>
@@ -22,20 +21,20 @@
 #include "mesh/version.h"
 
 #define POLL_MS 2
-#define REST_MS 400 /* a look waits this long for nodes that are not up, if all others have answered */
+#define REST_MS 400 /* how long a poll waits for unconnected nodes if all others have responded */
 
 struct cmd_operator {
     mesh_conf *conf;
     mesh_link *link;
     mesh_out *out;
-    mesh_ms opened, looked;
-    uint64_t round; /* of looks and commands */
-    bool looking;
-    bool *up;     /* by node */
-    char **texts; /* by node */
+    mesh_ms opened, polled_at;
+    uint64_t round; /* incremented for each poll and each command */
+    bool polling;
+    bool *up;     /* indexed by node */
+    char **texts; /* metrics, indexed by node */
     uint64_t order_corr;
     cmd_answer answer;
-    const cmd_operator_task *task; /* while it runs */
+    const cmd_operator_task *task; /* set while cmd_operator_run is active */
 };
 
 static mesh_role role_of(const cmd_operator *op, size_t i)
@@ -53,7 +52,7 @@ static uint64_t corr_of(const cmd_operator *op, size_t node)
     return op->round << 16 | (node + 1);
 }
 
-/* ---- asking ---- */
+/* ---- polling metrics ---- */
 
 static void ask_edge(cmd_operator *op, mesh_peer router, size_t edge)
 {
@@ -81,7 +80,7 @@ static void ask(cmd_operator *op, mesh_peer peer)
 static void take_text(cmd_operator *op, const Mesh__Msg *msg)
 {
     size_t node = (size_t)(msg->corr & 0xffff) - 1;
-    if (op->looking && msg->corr >> 16 == op->round && node < mesh_conf_nodes(op->conf) && op->texts[node] == NULL) {
+    if (op->polling && msg->corr >> 16 == op->round && node < mesh_conf_nodes(op->conf) && op->texts[node] == NULL) {
         op->texts[node] = mesh_strdup(msg->stats_text->text);
     }
 }
@@ -117,7 +116,7 @@ static void on_up(void *arg, mesh_peer peer, uint64_t boot, mesh_time now)
     (void)now;
     cmd_operator *op = arg;
     op->up[peer] = true;
-    if (op->looking) {
+    if (op->polling) {
         ask(op, peer);
     }
 }
@@ -160,18 +159,18 @@ static bool all_up(cmd_operator *op)
     return true;
 }
 
-static bool all_told(cmd_operator *op)
+static bool all_responded(cmd_operator *op)
 {
-    bool all = true, all_up_told = true;
+    bool all = true, all_up_responded = true;
     for (size_t i = 0; i < mesh_conf_nodes(op->conf); i++) {
-        bool told = op->texts[i] != NULL || role_of(op, i) == MESH_OPERATOR;
-        all = all && told;
-        all_up_told = all_up_told && (told || !op->up[i]);
+        bool responded = op->texts[i] != NULL || role_of(op, i) == MESH_OPERATOR;
+        all = all && responded;
+        all_up_responded = all_up_responded && (responded || !op->up[i]);
     }
-    return all || (all_up_told && mesh_clock_now().mono - op->looked >= REST_MS);
+    return all || (all_up_responded && mesh_clock_now().mono - op->polled_at >= REST_MS);
 }
 
-/* Right after opening, links need a moment to come up. */
+/* Waits for the links to connect, which takes a moment after opening. */
 static void wait_for_links(cmd_operator *op)
 {
     mesh_ms end = op->opened + CMD_OPERATOR_UP_MS;
@@ -189,8 +188,8 @@ const char *const *cmd_operator_look(cmd_operator *op)
 {
     wait_for_links(op);
     op->round++;
-    op->looked = mesh_clock_now().mono;
-    op->looking = true;
+    op->polled_at = mesh_clock_now().mono;
+    op->polling = true;
     for (size_t i = 0; i < mesh_conf_nodes(op->conf); i++) {
         free(op->texts[i]);
         op->texts[i] = NULL;
@@ -200,14 +199,14 @@ const char *const *cmd_operator_look(cmd_operator *op)
             ask(op, (mesh_peer)i);
         }
     }
-    drive(op, op->looked + CMD_OPERATOR_ASK_MS, all_told);
-    op->looking = false;
+    drive(op, op->polled_at + CMD_OPERATOR_ASK_MS, all_responded);
+    op->polling = false;
     return (const char *const *)op->texts;
 }
 
 /* ---- commands ---- */
 
-static void say_and_wait(cmd_operator *op, mesh_peer to, Mesh__Msg *msg)
+static void send_and_wait(cmd_operator *op, mesh_peer to, Mesh__Msg *msg)
 {
     op->round++;
     msg->corr = op->order_corr = corr_of(op, to);
@@ -216,7 +215,7 @@ static void say_and_wait(cmd_operator *op, mesh_peer to, Mesh__Msg *msg)
     drive(op, mesh_clock_now().mono + CMD_OPERATOR_ORDER_MS, answered);
     op->order_corr = 0;
     if (!op->answer.answered) {
-        snprintf(op->answer.detail, sizeof op->answer.detail, "no answer");
+        snprintf(op->answer.detail, sizeof op->answer.detail, "no response");
     }
 }
 
@@ -227,12 +226,12 @@ cmd_answer cmd_operator_command(cmd_operator *op, mesh_peer to, Mesh__OperateOp 
     operate.op = command;
     operate.node = (char *)(uintptr_t)node;
     MESH_MSG(msg, OPERATE, operate, &operate);
-    op->answer = (cmd_answer){ .detail = "it cannot be reached" };
+    op->answer = (cmd_answer){ .detail = "the node is unreachable" };
     wait_for_links(op);
     for (size_t i = 0; i < mesh_conf_nodes(op->conf) && !op->answer.done; i++) {
         bool takes = edge ? role_of(op, i) == MESH_ROUTER : i == to;
         if (takes && op->up[i]) {
-            say_and_wait(op, (mesh_peer)i, &msg);
+            send_and_wait(op, (mesh_peer)i, &msg);
         }
     }
     return op->answer;
@@ -244,7 +243,7 @@ cmd_answer cmd_operator_move(cmd_operator *op, mesh_peer leader, mesh_slot slot,
     move.slot = slot;
     move.shard = shard;
     MESH_MSG(msg, SLOT_MOVE, slot_move, &move);
-    say_and_wait(op, leader, &msg);
+    send_and_wait(op, leader, &msg);
     return op->answer;
 }
 
@@ -253,7 +252,7 @@ void cmd_operator_sleep(cmd_operator *op, mesh_ms ms)
     drive(op, mesh_clock_now().mono + ms, NULL);
 }
 
-/* ---- something else ---- */
+/* ---- custom tasks ---- */
 
 static bool task_over(cmd_operator *op)
 {
@@ -267,9 +266,9 @@ void cmd_operator_run(cmd_operator *op, const cmd_operator_task *task)
     op->task = NULL;
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
-/* local: to `parley serve`, without keys. */
+/* `local` selects the Unix sockets of `parley serve`, which need no keys. */
 static bool open_links(cmd_operator *op, const char *dir, bool local)
 {
     static const mesh_link_handler handler = { on_message, on_up, on_down, NULL };
@@ -285,7 +284,7 @@ static bool open_links(cmd_operator *op, const char *dir, bool local)
         err = MESH_IO;
     }
     if (err != MESH_OK) {
-        cmd_args_fail("the links cannot be set up with the keys in %s: %s", keys, mesh_err_name(err));
+        cmd_args_fail("cannot set up node links with the keys in %s: %s", keys, mesh_err_name(err));
     }
     free(keys);
     return err == MESH_OK;
@@ -321,15 +320,15 @@ cmd_operator *cmd_operator_open(const char *dir)
     return op;
 }
 
-/* A node that speaks another version of the links looks as if it were down, so the user is told. */
-static void tell_refusals(const cmd_operator *op)
+/* Reports nodes with an incompatible link protocol version, which would otherwise just appear to be down. */
+static void report_version_mismatch(const cmd_operator *op)
 {
     mesh_buf text = { 0 };
     mesh_link_print_stats(op->link, "operator", &text);
     mesh_buf_put(&text, "", 1);
     if (cmd_metrics_sum((const char *)text.data, "parley_link_refused_total", "reason=\"version\"") > 0) {
-        cmd_args_fail("nodes were heard that speak other versions of node links than parley " MESH_VERSION
-                      ": use the parley that they run (their logs say which)");
+        cmd_args_fail("some nodes use a link protocol version that is incompatible with parley " MESH_VERSION
+                      ": use the parley version that they run, which is shown in their logs");
     }
     mesh_buf_fini(&text);
 }
@@ -341,7 +340,7 @@ void cmd_operator_close(cmd_operator **op_p)
         return;
     }
     if (op->link != NULL) {
-        tell_refusals(op);
+        report_version_mismatch(op);
         mesh_link_destroy(&op->link);
         mesh_link_teardown();
     }

@@ -1,20 +1,21 @@
-/* Asks all routers for a user's sessions, for the console: after a change of the ring more than one may have some. */
+/* Lists a user's sessions for the console. Queries all routers, because several may hold sessions after a ring
+ * change. */
 #include "command/operator/sessions.h"
 
 #include "mesh/wire.h"
 
-typedef struct question {
+typedef struct sessions_query {
     const mesh_conf *conf;
     const char *user;
     mesh_buf *out;
-    mesh_ms until; /* 0: nobody was asked yet */
+    mesh_ms until; /* response deadline; 0 until the requests are sent */
     uint64_t corr;
-    size_t open; /* routers that have not answered */
-} question;
+    size_t open; /* number of routers that have not responded */
+} sessions_query;
 
 static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_time now, mesh_out *out)
 {
-    question *q = arg;
+    sessions_query *q = arg;
     (void)from;
     (void)now;
     (void)out;
@@ -22,14 +23,14 @@ static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_tim
         return;
     }
     q->open--;
-    if (msg->body_case == MESH__MSG__BODY_STATS_TEXT) { /* or a fault: the router is of an earlier release */
+    if (msg->body_case == MESH__MSG__BODY_STATS_TEXT) { /* A router of an older release returns an error instead. */
         mesh_buf_printf(q->out, "%s%s", q->out->data[q->out->size - 1] == '[' ? "" : ",", msg->stats_text->text);
     }
 }
 
 static bool turn(void *arg, mesh_time now, mesh_out *out)
 {
-    question *q = arg;
+    sessions_query *q = arg;
     if (q->until != 0) {
         return q->open > 0 && now.mono < q->until;
     }
@@ -50,7 +51,7 @@ static bool turn(void *arg, mesh_time now, mesh_out *out)
 
 void cmd_sessions(cmd_operator *op, const char *user, mesh_buf *out)
 {
-    question q = { .conf = cmd_operator_conf(op), .user = user, .out = out };
+    sessions_query q = { .conf = cmd_operator_conf(op), .user = user, .out = out };
     const cmd_operator_task task = { on_message, turn, &q };
     mesh_buf_puts(out, "[");
     cmd_operator_run(op, &task);

@@ -1,5 +1,5 @@
-/* Questions to the leader of the shard that has a user or a chat: cmd_user.c and user_export.c ask one after the other.
- * If the leader fails, or the slot moves, the question goes to whoever has it then. */
+/* Sends one request at a time to the leader of the shard that owns a user or chat. After a failover or a slot move, the
+ * request is retried at the new owner. */
 #include <inttypes.h>
 
 #include "command/node/args.h"
@@ -8,22 +8,22 @@
 #include "mesh/loop.h"
 #include "mesh/wire.h"
 
-#define ANSWER_MS 5000
-#define AGAIN_MS 300
+#define TIMEOUT_MS 5000
+#define RETRY_MS 300
 
-typedef struct question {
+typedef struct shard_request {
     mesh_peer to;
     Mesh__Msg *msg;
     cmd_user_take *take;
     void *arg;
-    mesh_ms until; /* 0: not asked yet */
+    mesh_ms until; /* response deadline; 0 until the request is sent */
     bool answered;
     mesh_fault fault;
-} question;
+} shard_request;
 
 static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_time now, mesh_out *out)
 {
-    question *q = arg;
+    shard_request *q = arg;
     (void)now;
     (void)out;
     if (from != q->to || q->answered || msg->corr != q->msg->corr) {
@@ -38,9 +38,9 @@ static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_tim
 
 static bool turn(void *arg, mesh_time now, mesh_out *out)
 {
-    question *q = arg;
+    shard_request *q = arg;
     if (q->until == 0) {
-        q->until = now.mono + ANSWER_MS;
+        q->until = now.mono + TIMEOUT_MS;
         mesh_out_put(out, q->to, q->msg);
     }
     return !q->answered && now.mono < q->until;
@@ -53,7 +53,7 @@ static mesh_peer leader_of(const cmd_user *u, const char *id)
     return shard != CMD_VIEW_NO_SHARD ? cmd_view_shard(view, shard)->leader : MESH_NO_PEER;
 }
 
-/* Is the answer the same wherever and whenever one asks? */
+/* Returns true if a retry, at any node, would have the same result. */
 static bool is_final(mesh_fault fault)
 {
     return fault == FAULT_NONE || fault == FAULT_NOT_FOUND || fault == FAULT_DENIED || fault == FAULT_MALFORMED ||
@@ -64,7 +64,7 @@ mesh_fault cmd_user_request(cmd_user *u, Mesh__Msg *msg, cmd_user_take *take, vo
 {
     mesh_ms end = mesh_clock_now().mono + CMD_USER_GIVE_UP_MS;
     while (mesh_clock_now().mono < end && !mesh_loop_stopping()) {
-        question q = { .to = leader_of(u, msg->key), .msg = msg, .take = take, .arg = arg };
+        shard_request q = { .to = leader_of(u, msg->key), .msg = msg, .take = take, .arg = arg };
         const cmd_operator_task task = { on_message, turn, &q };
         msg->corr = ++u->corr;
         if (q.to != MESH_NO_PEER) {
@@ -73,11 +73,11 @@ mesh_fault cmd_user_request(cmd_user *u, Mesh__Msg *msg, cmd_user_take *take, vo
         if (q.answered && is_final(q.fault)) {
             return q.fault;
         }
-        cmd_operator_sleep(u->cluster.op, AGAIN_MS);
+        cmd_operator_sleep(u->cluster.op, RETRY_MS);
         cmd_cluster_look(&u->cluster);
     }
     if (!mesh_loop_stopping()) {
-        cmd_args_fail("the shard of %s does not answer: try again", msg->key);
+        cmd_args_fail("the shard of %s does not respond; try again", msg->key);
     }
     return FAULT_UNAVAILABLE;
 }
