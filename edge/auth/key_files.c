@@ -9,7 +9,7 @@
 
 #include "edge/auth/jwks.h"
 #include "edge/auth/jwt.h"
-#include "mesh/conf/conf_explicit.h"
+#include "mesh/conf/conf.h"
 #include "mesh/file.h"
 #include "mesh/log.h"
 

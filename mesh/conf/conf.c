@@ -1,7 +1,7 @@
-/* mesh/conf/conf.c: holds the settings of a cluster, checks each one when it is set, and answers the roles that ask.
+/* The table of all settings with their defaults, ranges and descriptions, and the functions that validate and read
+ * them.
  *
- * The settings are one table. mesh/conf/conf_file.c reads a file into it, mesh/conf/conf_check.c judges the config as a
- * whole, mesh/conf/conf_nodes.c has the nodes, and mesh/conf/conf_tenants.c what single tenants may have. */
+ * `parley config defaults` and the settings reference print the descriptions, so each must make sense on its own. */
 #include "mesh/conf/conf_priv.h"
 
 #include <assert.h>
@@ -11,7 +11,6 @@
 #include <string.h>
 
 #include "mesh/alloc.h"
-#include "mesh/conf/conf_explicit.h"
 #include "mesh/host.h"
 #include "mesh/ip_filter.h"
 #include "mesh/origin.h"
@@ -35,135 +34,216 @@
     }
 
 static const mesh_setting settings[] = {
-    { "cluster.name", MESH_SETTING_NAME, "parley", 0, 0, "Nodes of another cluster are refused." },
+    { "cluster.name", MESH_SETTING_NAME, "parley", 0, 0,
+      "Name of the cluster. Nodes reject connections from nodes with a different cluster name." },
     { "cluster.hash_key", MESH_SETTING_HEX, "00000000000000000000000000000000", 0, 0,
-      "Places users and chats in slots. Never changes; part of every backup." },
-    { "cluster.tenants", MESH_SETTING_TENANTS, "default", 0, 0, "Space separated." },
-    { "cluster.presence", MESH_SETTING_SWITCH, "on", 0, 0, "off: nobody learns who is online." },
+      "Key (32 hex digits) of the hash that assigns users and chats to slots. Never change it, and include it in every "
+      "backup." },
+    { "cluster.tenants", MESH_SETTING_TENANTS, "default", 0, 0,
+      "Space-separated list of the tenants that the cluster serves." },
+    { "cluster.presence", MESH_SETTING_SWITCH, "on", 0, 0,
+      "Whether presence (online status) is available: on or off." },
     { "cluster.users", MESH_SETTING_USERS, "any", 0, 0,
-      "any: any id is a user; known: people can be written to once they have come." },
+      "Which users can be messaged. any: every valid user ID. known: only users who are registered on this server." },
     { "cluster.accounts", MESH_SETTING_ACCOUNTS, "off", 0, 0,
-      "on: people sign up and log in with a password; known: they log in, and your backend makes the accounts." },
-    TEXT("edge.host", "127.0.0.1", "Address to listen on for clients."),
-    INT("edge.port", "8080", 0, 65535, "Port for WebSocket, the web page, health and metrics; 0 = any free one."),
-    INT("edge.reuse_port", "1", 0, 1, "1: several edges of a machine may share the port."),
+      "Built-in password accounts. off: disabled. on: users can sign up and log in. known: users can log in, but only "
+      "your backend creates accounts." },
+    TEXT("edge.host", "127.0.0.1", "Address on which edges listen for clients."),
+    INT("edge.port", "8080", 0, 65535,
+        "TCP port on which edges serve WebSocket, HTTP, the web app, health checks and metrics. 0 picks a free port."),
+    INT("edge.reuse_port", "1", 0, 1,
+        "1 lets several edges on one host share edge.port (SO_REUSEPORT); 0 disables sharing."),
     PATH("edge.tls_cert", "",
-         "File with the certificate that clients see, and those that lead to its authority (PEM); empty = no TLS."),
-    PATH("edge.tls_key", "", "File with its key (PEM); empty = it is in the same file."),
+         "PEM file with the TLS certificate chain that edges present to clients. Empty disables TLS."),
+    PATH("edge.tls_key", "",
+         "PEM file with the private key for edge.tls_cert. If empty, the key is read from the certificate file."),
     { "edge.trusted_proxies", MESH_SETTING_RANGES, "", 0, 0,
-      "Addresses or ranges (10.1.0.0/16) of proxies that are believed when they name their client, space separated." },
+      "Space-separated IP addresses or CIDR ranges (10.1.0.0/16) of reverse proxies that are trusted to report the "
+      "client's address. Empty trusts no proxy." },
     { "edge.proxy_protocol", MESH_SETTING_SWITCH, "off", 0, 0,
-      "on: all that comes from trusted proxies begins with a header of the PROXY protocol." },
-    INT("edge.rate", "100", 1, 1000000, "Ordinary messages a second one user may send for long."),
-    INT("edge.burst", "500", 1, 1000000, "Ordinary messages one user may send at once."),
-    INT("edge.lookups", "5000", 200, 1000000, "People one user may look for in 24 hours (`cards`)."),
-    INT("edge.new_chats", "5000", 0, 1000000, "Chats one user may begin in 24 hours; 0 = any number."),
-    INT("edge.invitations", "100000", 0, 1000000, "People one user may put into groups in 24 hours; 0 = any number."),
+      "If on, every connection from an address in edge.trusted_proxies must begin with a PROXY protocol header." },
+    INT("edge.rate", "100", 1, 1000000,
+        "Sustained rate limit per user, in messages per second. Long messages, large groups and large pages count as "
+        "several messages."),
+    INT("edge.burst", "500", 1, 1000000, "Burst size of the per-user rate limit (edge.rate), in messages."),
+    INT("edge.lookups", "5000", 200, 1000000,
+        "Daily quota of directory lookups (`cards`) per user, in user IDs per 24 hours."),
+    INT("edge.new_chats", "5000", 0, 1000000,
+        "Daily quota of new chats per user, in chats per 24 hours. 0 means unlimited."),
+    INT("edge.invitations", "100000", 0, 1000000,
+        "Daily quota of group invitations per user, in members added per 24 hours. 0 means unlimited."),
     INT("edge.receipts", "1", 0, 1,
-        "1: others see what one has got and read, and badges clear on all of one's devices."),
+        "1 enables delivery and read receipts, and clears unread badges on all of a user's devices; 0 disables both."),
     { "edge.origins", MESH_SETTING_ORIGINS, "", 0, 0,
-      "Origins of web pages let in besides those of the edge's own host: https://app.example; * = all." },
-    PATH("edge.web_dir", "", "Directory of the web page; empty = none is served."),
-    PATH("edge.token_key_file", "", "File with the HS256 key of the tokens, at least 32 bytes."),
+      "Space-separated web origins (https://app.example) that may connect in addition to the edge's own host. * allows "
+      "all origins; empty allows no others." },
+    PATH("edge.web_dir", "", "Directory with the files of the web app. If empty, the web app is not served."),
+    PATH("edge.token_key_file", "",
+         "File with the HS256 key that signs and verifies tokens (JWTs), at least 32 bytes long. May be empty if a JWK "
+         "Set is configured and cluster.accounts is off."),
     PATH("edge.token_previous_key_file", "",
-         "File with the previous token key during a rotation. It only verifies tokens, and it may be missing."),
+         "File with the previous HS256 key during a key rotation. It is used only to verify tokens, and the file may "
+         "be missing. Empty means no previous key."),
     { "edge.token_require_app_claim", MESH_SETTING_SWITCH, "off", 0, 0,
-      "on: only a token with the claim app = true may act as the user of an API key." },
+      "If on, only tokens with the claim app = true may act as the user of an API key." },
     PATH("edge.api_key_file", "api.keys",
-         "File with the hashes of your backend's API keys, which `parley key` writes; it may be missing."),
-    PATH("edge.token_jwks_file", "", "File with more keys of the tokens: a JWK Set (HS256, RS256, ES256, EdDSA)."),
-    TEXT("edge.token_jwks_url", "", "Where such a set is fetched every 5 minutes: an https address; empty = nowhere."),
+         "File with the hashes of your backend's API keys, written by `parley key`. The file may be missing."),
+    PATH("edge.token_jwks_file", "",
+         "File with a JWK Set of additional keys for verifying tokens (HS256, RS256, ES256, EdDSA). Empty means no "
+         "file."),
+    TEXT("edge.token_jwks_url", "",
+         "HTTPS URL of a JWK Set (JWKS) for verifying tokens, fetched every 5 minutes. Empty disables fetching."),
     { "edge.token_jwks_allow", MESH_SETTING_RANGES, "", 0, 0,
-      "Addresses or ranges (10.1.0.0/16) where it may be although they are not public, space separated." },
-    PATH("edge.token_jwks_ca_file", "", "Certificates to trust there instead of the system's, a PEM file."),
+      "Space-separated non-public IP addresses or CIDR ranges (10.1.0.0/16) that edge.token_jwks_url may resolve to. "
+      "Empty allows only public addresses." },
+    PATH("edge.token_jwks_ca_file", "",
+         "PEM file with the CA certificates to trust when fetching edge.token_jwks_url. Empty uses the system's "
+         "certificates."),
     WORDS("edge.token_jwks_file_tenants", "",
-          "Tenants for which the keys of token_jwks_file may sign tokens, space separated; empty or * = all."),
+          "Space-separated tenants for which the keys in edge.token_jwks_file may sign tokens. Empty or * means all "
+          "tenants."),
     WORDS("edge.token_jwks_url_tenants", "",
-          "Tenants for which the keys of token_jwks_url may sign tokens, space separated; empty or * = all."),
+          "Space-separated tenants for which the keys from edge.token_jwks_url may sign tokens. Empty or * means all "
+          "tenants."),
     WORDS("edge.token_issuer", "",
-          "Tokens of the set's keys must have one of these as iss, space separated; empty = iss is not looked at."),
-    TEXT("edge.token_user_claim", "sub", "Which claim of such a token is the user's id."),
-    TEXT("edge.token_name_claim", "name", "Which claim of such a token is the user's display name."),
+          "Space-separated issuers (iss claim) accepted in tokens that are signed with a JWK Set key. Empty disables "
+          "the issuer check."),
+    TEXT("edge.token_user_claim", "sub", "Claim that holds the user ID in tokens that are signed with a JWK Set key."),
+    TEXT("edge.token_name_claim", "name",
+         "Claim that holds the user's display name in tokens that are signed with a JWK Set key."),
     TEXT("edge.token_rights_claim", "rights",
-         "Which claim of such a token has words for the user's rights; read_only is the only one."),
+         "Claim that holds the user's permissions in tokens that are signed with a JWK Set key. The only supported "
+         "value is read_only."),
     WORDS("edge.token_audience", "parley",
-          "Accepted audiences, space separated; * = no check. If this is set, a provider's token must name one."),
+          "Space-separated audiences accepted in tokens; * disables the check. If set explicitly, an identity "
+          "provider's tokens must contain one of them."),
     WORDS("edge.token_audience_claims", "aud client_id azp",
-          "Claims that hold the audience of a provider's token. The first one that the token has is checked."),
-    INT("edge.token_skew_s", "60", 0, 60, "Clock difference allowed to who makes the tokens."),
-    INT("edge.max_sockets", "100000", 1, 10000000, "Sockets one edge holds."),
-    INT("edge.max_sockets_per_address", "20000", 1, 10000000, "Sockets one address may hold on an edge."),
+          "Space-separated claims that may hold the audience in an identity provider's token. The first one present in "
+          "the token is checked."),
+    INT("edge.token_skew_s", "60", 0, 60, "Clock skew tolerated between the edge and the token issuer, in seconds."),
+    INT("edge.max_sockets", "100000", 1, 10000000, "Maximum number of client connections per edge."),
+    INT("edge.max_sockets_per_address", "20000", 1, 10000000,
+        "Maximum number of connections from one IP address to one edge."),
     INT("edge.address_hellos", "200", 0, 1000000,
-        "Logins a second from one address for long, and 100 s' worth at once; 0 = no limit."),
+        "Sustained rate limit for token logins per IP address, in logins per second. Bursts of 100 times this value "
+        "are allowed. 0 means unlimited."),
     INT("edge.address_refused", "50", 0, 1000000,
-        "The same for bad tokens and API keys; beyond, only tokens that were good before are looked at."),
+        "Sustained rate limit for rejected tokens and API keys per IP address, per second, with bursts of 100 times "
+        "this value. Above it, only tokens that were valid before are checked. 0 means unlimited."),
     INT("edge.address_passwords", "2", 0, 1000000,
-        "The same for passwords (cluster.accounts); a new account counts as 5."),
+        "Sustained rate limit for password attempts (cluster.accounts) per IP address, per second, with bursts of 100 "
+        "times this value. A sign-up counts as 5 attempts. 0 means unlimited."),
     INT("edge.tenant_share", "80", 1, 100,
-        "Per cent of its sockets that an edge gives to one tenant, if there are several."),
+        "Maximum share of an edge's connections that one tenant may use, in percent. Applies only if there are several "
+        "tenants."),
     INT("edge.tenant_rate", "0", 0, 1000000,
-        "Ordinary messages a second of all users of one tenant at an edge; 0 = no limit."),
+        "Rate limit for all users of one tenant on one edge together, in messages per second. 0 means unlimited."),
     INT("edge.heartbeat_ms", "30000", 1000, 600000,
-        "A client silent for this long is pinged, and closed after 2.5 times that."),
+        "Heartbeat interval in milliseconds. The edge pings a client that has been silent for this long, and "
+        "disconnects it after 2.5 times this interval."),
     INT("edge.edit_s", "172800", 0, 2000000000,
-        "The author of a message may edit it for so long after it was sent; 0 = always."),
+        "How long after sending a message its author may edit it, in seconds. 0 means no time limit."),
     INT("edge.delete_s", "172800", 0, 2000000000,
-        "The author of a message may delete it for everyone for so long; 0 = always. Admins of a group always may."),
-    INT("edge.drain_ms", "20000", 0, 600000, "Clients are told to go within this time when the edge stops."),
-    INT("router.sessions_max", "1000000", 1, 100000000, "Sessions one router holds."),
-    INT("router.ttl_ms", "5000", 100, 60000, "A request not answered by then is unavailable."),
-    INT("router.away_s", "600", 10, 3600, "Who has not used any device for this long is away."),
+        "How long after sending a message its author may delete it for everyone, in seconds. 0 means no time limit. "
+        "Group admins can always delete messages."),
+    INT("edge.drain_ms", "20000", 0, 600000,
+        "Time within which a stopping edge asks all its clients to reconnect, in milliseconds."),
+    INT("router.sessions_max", "1000000", 1, 100000000, "Maximum number of sessions per router."),
+    INT("router.ttl_ms", "5000", 100, 60000,
+        "Request timeout at the router, in milliseconds. A request that times out fails with `unavailable`."),
+    INT("router.away_s", "600", 10, 3600, "Idle time on all devices after which a user is shown as away, in seconds."),
     INT("router.hints_offset", "1000", 0, 60000,
-        "A router's port for hints is that of its endpoint plus this; 0 = no hints: nobody sees who is typing."),
+        "Offset added to a router's endpoint port to get the port on which it publishes hints. 0 disables hints, "
+        "including typing indicators."),
     PATH("store.path", "",
-         "Directory in which each store keeps its database, under its own name; empty = the data directory."),
-    INT("store.write_buffer_mib", "64", 1, 4096, "LevelDB write buffer."),
-    INT("store.block_cache_mib", "128", 1, 65536, "LevelDB block cache."),
-    INT("store.max_open_files", "1000", 64, 100000, "LevelDB table files kept open."),
-    INT("store.free_min_mib", "256", 0, 1048576, "With less free on the disk than this, writes are refused."),
+         "Directory in which each store keeps its database, in a subdirectory named after the node. Empty uses the "
+         "data directory."),
+    INT("store.write_buffer_mib", "64", 1, 4096, "Size of the LevelDB write buffer, in MiB."),
+    INT("store.block_cache_mib", "128", 1, 65536, "Size of the LevelDB block cache, in MiB."),
+    INT("store.max_open_files", "1000", 64, 100000, "Maximum number of table files that LevelDB keeps open."),
+    INT("store.free_min_mib", "256", 0, 1048576,
+        "Minimum free disk space of a store, in MiB. Below it, the store rejects writes."),
     INT("store.log_trail_kib", "65536", 16, 67108864,
-        "Log kept for replicas that were away; one that misses more gets a copy of the rows."),
+        "Amount of Raft log kept so that lagging replicas can catch up, in KiB. A replica that is further behind "
+        "receives a snapshot."),
     INT("store.log_hold_mib", "4096", 0, 67108864,
-        "At most so much more log is kept for replicas that are getting a copy or come back; 0 = none."),
-    INT("store.election_ms", "300", 50, 60000, "A replica that hears nothing of a leader for this long seeks to lead."),
-    INT("store.heartbeat_ms", "50", 5, 10000, "A leader is heard at least this often; a fraction of election_ms."),
-    INT("store.copy_mib_s", "64", 0, 100000, "A replica gives copies of its rows no faster than this; 0 = no limit."),
-    INT("store.keep_days", "0", 0, 36500, "Messages are deleted after so many days; 0 = never."),
+        "Maximum additional Raft log kept for replicas that are receiving a snapshot or catching up, in MiB. 0 keeps "
+        "no additional log."),
+    INT("store.election_ms", "300", 50, 60000,
+        "Raft election timeout in milliseconds. A replica starts an election after this long without a message from a "
+        "leader."),
+    INT("store.heartbeat_ms", "50", 5, 10000,
+        "Raft heartbeat interval in milliseconds. Must be a fraction of store.election_ms."),
+    INT("store.copy_mib_s", "64", 0, 100000,
+        "Maximum rate at which a replica sends snapshots, in MiB per second. 0 means unlimited."),
+    INT("store.keep_days", "0", 0, 36500,
+        "Message retention period in days. Older messages are deleted. 0 keeps messages forever."),
     INT("store.forget_s", "21600", 0, 31536000,
-        "Deleted texts have left the log and LevelDB's files after this long; 0 = when enough new is written."),
-    INT("store.last_seen_step_s", "60", 1, 86400, "People learn when somebody was last seen no finer than this."),
-    INT("store.lease_ms", "2500", 500, 60000, "A router that has not renewed for this long is out of the ring."),
-    PATH("push.apns_key_file", "", "Apple's key for notifications, a .p8 file; empty = none are sent to Apple's apps."),
-    TEXT("push.apns_key_id", "", "Its id, 10 letters and digits."),
-    TEXT("push.apns_team", "", "The id of the team that the key belongs to."),
-    TEXT("push.apns_apps", "", "Bundle ids of the apps, space separated; the first is for devices that name none."),
-    TEXT("push.apns_url", "https://api.push.apple.com", "Where Apple takes notifications ..."),
-    TEXT("push.apns_sandbox_url", "https://api.sandbox.push.apple.com", "... and those for apps under development."),
-    PATH("push.fcm_account_file", "", "Firebase service account, a JSON file; empty = none are sent through Firebase."),
-    TEXT("push.fcm_url", "https://fcm.googleapis.com", "Where Firebase takes notifications."),
+        "Time within which deleted message text is purged from the Raft log and LevelDB's files, in seconds. With 0, "
+        "it remains until enough new data has been written."),
+    INT("store.last_seen_step_s", "60", 1, 86400,
+        "Granularity of the last-seen times that other users see, in seconds."),
+    INT("store.lease_ms", "2500", 500, 60000,
+        "Duration of a router's lease in milliseconds. A router that does not renew it within this time is removed "
+        "from the ring."),
+    PATH("push.apns_key_file", "",
+         "APNs authentication key from Apple, a .p8 file. Empty disables push notifications through APNs."),
+    TEXT("push.apns_key_id", "", "ID of the APNs key in push.apns_key_file (10 letters and digits)."),
+    TEXT("push.apns_team", "", "ID of the Apple developer team that owns the APNs key."),
+    TEXT("push.apns_apps", "",
+         "Space-separated bundle IDs of the apps that use APNs. The first is the default for devices that do not "
+         "specify one."),
+    TEXT("push.apns_url", "https://api.push.apple.com", "URL of the APNs production service."),
+    TEXT("push.apns_sandbox_url", "https://api.sandbox.push.apple.com",
+         "URL of the APNs sandbox service, used for development builds of apps."),
+    PATH("push.fcm_account_file", "",
+         "JSON file with the Firebase service account. Empty disables push notifications through FCM."),
+    TEXT("push.fcm_url", "https://fcm.googleapis.com", "URL of the Firebase Cloud Messaging (FCM) service."),
     PATH("push.web_key_file", "",
-         "Keys made by `parley push keys`, the newest first; empty = none are sent to browsers and UnifiedPush."),
+         "File with the Web Push (VAPID) keys created by `parley push keys`, newest first. Empty disables push "
+         "notifications to browsers and UnifiedPush."),
     TEXT("push.web_public_key", "",
-         "The public half of the newest of them: pages subscribe with it; empty = the page offers no notifications."),
-    TEXT("push.web_contact", "", "Whom a push service may ask: mailto:admin@example.com or an https address."),
+         "Public key of the newest key pair in push.web_key_file, which browsers subscribe with. If empty, the web app "
+         "does not offer notifications."),
+    TEXT("push.web_contact", "",
+         "Contact address sent to Web Push services: mailto:admin@example.com or an HTTPS URL."),
     { "push.allow", MESH_SETTING_RANGES, "", 0, 0,
-      "Addresses that are not public and that push services may have, space separated: 10.1.0.0/16 fd00::/8." },
-    PATH("push.ca_file", "", "Certificates to trust instead of the system's, a PEM file; empty = the system's."),
-    INT("push.connections", "4", 1, 100, "Connections to one push service at a time."),
-    INT("push.previews", "0", 0, 1, "1: notifications show names and texts to users who want that."),
-    INT("push.ttl_s", "604800", 60, 2419200, "A message older than this rings nobody any more."),
-    PATH("media.dir", "", "Directory for files that messages name; empty = none are kept, or in media.s3_url."),
-    INT("media.max_mib", "100", 1, 1048576, "The largest file."),
-    WORDS("media.types", "*", "Types of files that are taken, space separated: image/* application/pdf; * = all."),
-    INT("media.user_mib", "0", 0, 1048576, "What one user may upload in 24 hours; 0 = any amount."),
-    INT("media.keep_days", "0", 0, 36500, "Files are deleted after so many days; 0 = never."),
-    INT("media.free_min_mib", "1024", 0, 1048576, "An upload that would leave less free in media.dir is refused."),
-    TEXT("media.s3_url", "", "Bucket of S3-compatible storage to keep them in instead: https://bucket.s3.example."),
-    TEXT("media.s3_region", "us-east-1", "Its region."),
-    INT("media.s3_clean", "0", 0, 1, "1: what no message names any more is deleted there, and what is past its time."),
-    INT("media.s3_write_once", "0", 0, 1, "1: an upload URL cannot overwrite a file. Clients must send If-None-Match."),
-    PATH("media.s3_key_file", "", "File with two lines: the id of the access key for it, and its secret."),
-    { "log.level", MESH_SETTING_LEVEL, "info", 0, 0, "debug, info, warn or error." },
+      "Space-separated non-public IP addresses or CIDR ranges (10.1.0.0/16 fd00::/8) that push services may resolve "
+      "to. Empty allows only public addresses." },
+    PATH("push.ca_file", "",
+         "PEM file with the CA certificates to trust when connecting to push services. Empty uses the system's "
+         "certificates."),
+    INT("push.connections", "4", 1, 100, "Maximum number of concurrent connections to one push service."),
+    INT("push.previews", "0", 0, 1,
+        "1 includes names and message text in push notifications for users who enable previews; 0 never includes "
+        "them."),
+    INT("push.ttl_s", "604800", 60, 2419200,
+        "Maximum age of a message for which a push notification is still sent, in seconds."),
+    PATH("media.dir", "",
+         "Directory for uploaded files (attachments). If empty, files are stored in media.s3_url, or uploads are "
+         "disabled if that is empty too."),
+    INT("media.max_mib", "100", 1, 1048576, "Maximum size of an uploaded file, in MiB."),
+    WORDS("media.types", "*",
+          "Space-separated content types that may be uploaded, such as image/* application/pdf. * allows all types."),
+    INT("media.user_mib", "0", 0, 1048576, "Daily upload quota per user, in MiB per 24 hours. 0 means unlimited."),
+    INT("media.keep_days", "0", 0, 36500,
+        "File retention period in days. Older files are deleted. 0 keeps files forever."),
+    INT("media.free_min_mib", "1024", 0, 1048576,
+        "Minimum free disk space in media.dir, in MiB. An upload that would leave less is rejected."),
+    TEXT("media.s3_url", "",
+         "URL of an S3-compatible bucket (https://bucket.s3.example) that stores uploaded files instead of media.dir. "
+         "Empty disables S3 storage."),
+    TEXT("media.s3_region", "us-east-1", "Region of the S3 bucket in media.s3_url."),
+    INT("media.s3_clean", "0", 0, 1,
+        "1 deletes files from the S3 bucket when no message references them or media.keep_days has passed; 0 never "
+        "deletes from the bucket."),
+    INT("media.s3_write_once", "0", 0, 1,
+        "1 prevents an S3 upload URL from overwriting a file; clients must then send If-None-Match. 0 allows "
+        "overwriting."),
+    PATH("media.s3_key_file", "",
+         "File with the credentials for media.s3_url: the access key ID on the first line and the secret key on the "
+         "second."),
+    { "log.level", MESH_SETTING_LEVEL, "info", 0, 0, "Minimum level of log messages: debug, info, warn or error." },
 };
 #define SETTINGS (sizeof settings / sizeof *settings)
 
@@ -195,7 +275,7 @@ static bool parse_int(const mesh_setting *setting, const char *text, int64_t *ou
     return *out >= setting->min && *out <= setting->max;
 }
 
-/* Can a quoted ZPL value hold this text? Otherwise a dump of the config would read back differently. */
+/* Checks that a quoted ZPL value can hold this text. Otherwise a dump of the config would read back differently. */
 bool mesh_conf_text_valid(const char *text)
 {
     size_t n = strlen(text);
@@ -245,7 +325,8 @@ static bool parse_hash_key(const char *text, mesh_hash_key *out)
     return true;
 }
 
-/* The next word at *p, which moves behind it; its size goes to *n. Words are separated by spaces. NULL: no more. */
+/* Returns the next space-separated word at *p and advances *p past it. Stores its length in *n. Returns NULL at the
+ * end. */
 static const char *next_word(const char **p, size_t *n)
 {
     const char *start = *p + strspn(*p, " ");
@@ -317,7 +398,8 @@ static bool value_valid(const mesh_setting *setting, const char *text, int64_t *
     }
 }
 
-/* People separate the words of a list by commas, too; who reads the value knows spaces. */
+/* Users may also separate list items with commas. Converts them to spaces, the only separator that readers of the value
+ * handle. */
 static void put_spaces(mesh_setting_type type, char *list)
 {
     if (type != MESH_SETTING_TENANTS && type != MESH_SETTING_RANGES && type != MESH_SETTING_WORDS) {
@@ -335,7 +417,7 @@ mesh_err mesh_conf_set(mesh_conf *conf, const char *name, const char *text)
     if (i == SETTINGS) {
         return MESH_MALFORMED;
     }
-    char *copy = mesh_strdup(text); /* text may be the old value */
+    char *copy = mesh_strdup(text); /* text may point to the old value */
     put_spaces(settings[i].type, copy);
     if (!value_valid(&settings[i], copy, &number)) {
         free(copy);

@@ -1,29 +1,30 @@
-/* mesh/conf/conf.h: a cluster's config: ZPL through zconfig, then environment overrides (PARLEY_SECTION_KEY).
+/* Cluster configuration: a ZPL file (parsed by zconfig) with environment overrides (PARLEY_SECTION_KEY).
  *
  *   cluster
  *       name = "demo"
- *       hash_key = "<32 hex>"          # of the slots; never changes; part of every backup
- *       tenants = "default"            # space separated
+ *       hash_key = "<32 hex>"                # assigns IDs to slots; never changes; part of every backup
+ *       tenants = "default"                  # space-separated
  *   node
  *       <name>
  *           role = edge|router|store|push|operator
- *           endpoint = tcp://127.0.0.1:7101     # where it listens; edges and operators have none. A name or [IPv6] too
+ *           endpoint = tcp://127.0.0.1:7101  # listen address (or host name, or [IPv6]); not for edges or operators
  *           public_key = <z85, 40 chars>
- *           shard = 0                            # stores: 1, 3 or 5 of each; shards are numbered from 0
- *           url = https://eu1.chat.example           # edges: where clients reach this one; GET /v1/connect names it
- *           region = eu                              # edges: a word; clients of a region are sent to its edges first
- *           admin = 7901                         # port, or address and port, for metrics and health
- * (mesh/admin/admin.h) hook                                         # what the app's backend is told: docs/hooks.md
+ *           shard = 0                        # stores only: 1, 3 or 5 per shard; shards are numbered from 0
+ *           url = https://eu1.chat.example   # edges only: public URL, returned by GET /v1/connect
+ *           region = eu                      # edges only: clients are sent to edges of their region first
+ *           admin = 7901                     # admin port, PORT or HOST:PORT (mesh/admin/admin.h)
+ *   hook                                     # webhooks: docs/guides/webhooks.md
  *       <name>
  *           url = "https://app.example/parley"
  *           secret_file = hook.key
- *           events = "message joined left"       # of changed, chat, joined, left, message, read, reported
- *   tenant                                       # limits of single tenants: docs/limits.md
+ *           events = "message joined left"   # any of changed, chat, joined, left, message, read, reported
+ *   tenant                                   # per-tenant limits: docs/reference/limits.md
  *       <name>
  *           new_chats = 100
- *   edge / router / store / log ...              # settings, each with its default: `parley config defaults`
+ *   edge / router / store / log ...          # settings; `parley config defaults` lists them
  *
- * Node names are 1..32 of [a-z0-9-]. The secret key of a node is in <data>/keys/<name>.key (mode 0600), never here. */
+ * Node names are 1 to 32 characters from [a-z0-9-]. A node's secret key is stored in <data>/keys/<name>.key (mode
+ * 0600), never in the config. */
 #ifndef MESH_CONF_H
 #define MESH_CONF_H
 
@@ -40,11 +41,11 @@
 #define MESH_NODE_URL_MAX 200
 #define MESH_HINTS_ENDPOINT_MAX 160
 #define MESH_NO_PEER UINT16_MAX
-#define MESH_REPLICAS_MAX 5    /* stores of a shard */
-#define MESH_OPERATOR_LINKS 32 /* of one operator to one node: so many commands run side by side */
+#define MESH_REPLICAS_MAX 5    /* stores per shard */
+#define MESH_OPERATOR_LINKS 32 /* concurrent commands of one operator to one node */
 
-/* A node, as its index in the config's node list; see also mesh_conf_peers. It never leaves the process: on the wire
- * nodes have names. */
+/* Identifies a node by its index in the config's node list; see also mesh_conf_peers. Valid only within this process:
+ * messages identify nodes by name. */
 typedef uint16_t mesh_peer;
 typedef enum mesh_role { MESH_EDGE, MESH_ROUTER, MESH_STORE, MESH_OPERATOR, MESH_PUSH, MESH_ROLES } mesh_role;
 
@@ -53,11 +54,11 @@ typedef struct mesh_node_conf {
     mesh_role role;
     char endpoint[128];  /* empty for edges and operators */
     char public_key[41]; /* z85; empty with inproc */
-    char local[64];      /* not in a file: the Unix socket where operators dial it, see mesh_conf_open_local */
+    char local[64];      /* Unix socket for operators; set by mesh_conf_open_local, not by the file */
     uint32_t shard;
-    char admin[MESH_ADMIN_MAX];          /* HOST:PORT or PORT of mesh/admin/admin.h; empty: none */
-    char url[MESH_NODE_URL_MAX + 1];     /* of edges; http or https; empty: not told */
-    char region[MESH_NODE_NAME_MAX + 1]; /* of edges; like a node's name, or empty */
+    char admin[MESH_ADMIN_MAX];          /* admin port as HOST:PORT or PORT; empty if none */
+    char url[MESH_NODE_URL_MAX + 1];     /* edges only: public HTTP(S) URL; empty if not advertised */
+    char region[MESH_NODE_NAME_MAX + 1]; /* edges only: same syntax as a node name, or empty */
 } mesh_node_conf;
 
 typedef struct mesh_conf mesh_conf;
@@ -65,52 +66,57 @@ typedef struct mesh_conf mesh_conf;
 typedef enum mesh_setting_type {
     MESH_SETTING_INT,
     MESH_SETTING_TEXT,    /* up to MESH_SETTING_MAX bytes of UTF-8 without control characters */
-    MESH_SETTING_PATH,    /* the same; the name of a file or directory */
-    MESH_SETTING_WORDS,   /* the same; a list, space separated */
-    MESH_SETTING_NAME,    /* like a node's name */
+    MESH_SETTING_PATH,    /* like TEXT; a file or directory name */
+    MESH_SETTING_WORDS,   /* like TEXT; a space-separated list */
+    MESH_SETTING_NAME,    /* same syntax as a node name */
     MESH_SETTING_HEX,     /* 32 hex digits */
-    MESH_SETTING_TENANTS, /* space separated, at least one */
+    MESH_SETTING_TENANTS, /* space-separated, at least one */
     MESH_SETTING_ORIGINS, /* see mesh/origin.h */
     MESH_SETTING_RANGES,  /* see mesh_ip_filter_allow */
     MESH_SETTING_LEVEL,   /* debug, info, warn, error */
-    MESH_SETTING_SWITCH,  /* on or off; as a number 1 or 0 */
-    MESH_SETTING_USERS,   /* known or any; as a number 1 or 0 */
-    MESH_SETTING_ACCOUNTS /* off, on or known; as a number 0, 1 or 2 */
+    MESH_SETTING_SWITCH,  /* on (1) or off (0) */
+    MESH_SETTING_USERS,   /* known (1) or any (0) */
+    MESH_SETTING_ACCOUNTS /* off (0), on (1) or known (2) */
 } mesh_setting_type;
 
 #define MESH_SETTING_MAX 512
 
-#define MESH_HOOKS_MAX 8  /* Danger: it decides what a log entry does. How to raise it: proto/README.md, rule 6 */
-#define MESH_HOOK_KINDS 9 /* bits of mesh_hook_conf.events, with bit 0, which says nothing */
+/* Danger: this limit affects how log entries are applied. To raise it, see proto/README.md, rule 6. */
+#define MESH_HOOKS_MAX 8
+#define MESH_HOOK_KINDS 9 /* bits in mesh_hook_conf.events, including the unused bit 0 */
 #define MESH_HOOK_UNDELIVERED (1u << 8)
-#define MESH_BEFORE_MS 1000 /* how long a message waits for a hook, if before_ms does not say */
+#define MESH_BEFORE_MS 1000 /* default timeout of the moderation webhook (before_ms) */
 #define MESH_BEFORE_MS_MIN 50
 #define MESH_BEFORE_MS_MAX 5000
 #define MESH_UNDELIVERED_S_MIN 10
 #define MESH_UNDELIVERED_S_MAX (30 * 24 * 3600)
 
-/* What becomes of a message when the hook that is asked before does not answer. */
-typedef enum mesh_before { MESH_BEFORE_NONE /* it is not asked */, MESH_BEFORE_ALLOW, MESH_BEFORE_REFUSE } mesh_before;
+/* What happens to a message when the moderation webhook does not respond. */
+typedef enum mesh_before {
+    MESH_BEFORE_NONE, /* not a moderation webhook */
+    MESH_BEFORE_ALLOW,
+    MESH_BEFORE_REFUSE
+} mesh_before;
 
 typedef struct mesh_hook_conf {
-    char name[MESH_NODE_NAME_MAX + 1]; /* like a node's */
+    char name[MESH_NODE_NAME_MAX + 1]; /* same syntax as a node name */
     char url[MESH_SETTING_MAX + 1];    /* http or https */
     char secret_file[MESH_SETTING_MAX + 1];
-    uint32_t events; /* 1 << K for each enum HookKind K of proto/mesh.proto; 0: it is asked before a message */
+    uint32_t events; /* bit 1 << K for each HookKind K in proto/mesh.proto; 0 for the moderation webhook */
     mesh_before before_default;
     uint32_t before_ms;
-    uint32_t before_chats;            /* 1: it is also asked before a group gets a name or a picture */
-    uint32_t undelivered_s;           /* 0: not told */
-    char tenant[MESH_TENANT_MAX + 1]; /* whose chats; empty: those of all */
+    uint32_t before_chats;            /* 1: also moderates group names and avatars */
+    uint32_t undelivered_s;           /* delay of `undelivered` events; 0 disables them */
+    char tenant[MESH_TENANT_MAX + 1]; /* only this tenant's chats; empty for all tenants */
 } mesh_hook_conf;
 
-#define MESH_TENANTS_MAX 256 /* with limits of their own */
+#define MESH_TENANTS_MAX 256 /* tenants with their own limits */
 #define MESH_TENANT_UNSAID (-1)
 
 typedef enum mesh_tenant_limit {
-    MESH_TENANT_SOCKETS, /* at one edge */
-    MESH_TENANT_RATE,    /* ordinary messages a second of all its users at one edge */
-    MESH_TENANT_CHATS,   /* this and the following ones: of each user in 24 hours */
+    MESH_TENANT_SOCKETS, /* connections per edge */
+    MESH_TENANT_RATE,    /* messages per second, for all its users on one edge */
+    MESH_TENANT_CHATS,   /* this and the following: daily quotas per user */
     MESH_TENANT_PEOPLE,
     MESH_TENANT_LOOKUPS,
     MESH_TENANT_UPLOADS, /* MiB */
@@ -125,77 +131,88 @@ typedef struct mesh_setting { /* one row of the table in mesh/conf/conf.c */
     const char *comment;
 } mesh_setting;
 
-/* Row i of the table; NULL: there is none. The rows of a section stand together. */
+/* Returns row i of the settings table, or NULL past the end. The rows of a section are adjacent. */
 const mesh_setting *mesh_conf_setting(unsigned i);
 
 mesh_conf *mesh_conf_new(void); /* defaults, no nodes */
 void mesh_conf_destroy(mesh_conf **conf_p);
-/* Read the file at path over the defaults, and then the environment. One of the two must set cluster.hash_key. On an
- * error, why (of size why_size) names the place and the reason, and conf can only be destroyed.
- * Errors: MESH_IO, MESH_MALFORMED syntax, unknown or duplicate key, bad value, duplicate node. */
+/* Loads the file at path over the defaults, then applies environment overrides. One of the two must set
+ * cluster.hash_key. On error, why (why_size bytes) receives the location and reason, and conf may only be destroyed.
+ * Errors: MESH_IO; MESH_MALFORMED for a syntax error, an unknown or duplicate key, an invalid value or a duplicate
+ * node. */
 MESH_MUST mesh_err mesh_conf_load(mesh_conf *conf, const char *path, char *why, size_t why_size);
-const char *mesh_conf_path(const mesh_conf *conf); /* of that file; empty: none was read */
-/* Called once per problem. `what` is a line that begins with the node or setting; borrowed for the call. */
+const char *mesh_conf_path(const mesh_conf *conf); /* the loaded file; empty if none was loaded */
+/* Called once per problem. `what` is one line that begins with the node or setting, and is valid only during the
+ * call. */
 typedef void mesh_conf_problem(void *arg, const char *what);
-/* Check that this config can be a cluster: it has every role, 1, 3 or 5 stores per shard, shards numbered from 0
- * without a hole, and keys where links need them. Reads no file. Returns the number of problems. */
+/* Checks that the config describes a working cluster: all roles are present, each shard has 1, 3 or 5 stores, shards
+ * are numbered from 0 without gaps, and nodes have keys where links need them. Reads no files. Returns the number of
+ * problems. */
 size_t mesh_conf_check(const mesh_conf *conf, mesh_conf_problem *problem, void *arg);
-/* Find misspelt settings (PARLEY_EDGE_PROT) in a list like environ. Returns their number. */
+/* Reports misspelled settings (such as PARLEY_EDGE_PROT) in an environ-style list. Returns their number. */
 size_t mesh_conf_check_environment(char *const *environment, mesh_conf_problem *problem, void *arg);
 
-/* A checksum of the cluster's name, tenants and nodes; other settings do not count. Nodes of one cluster
- * have the same. */
+/* Returns a checksum of the cluster name, tenants and nodes, ignoring all other settings. It is the same on all nodes
+ * of a cluster. */
 uint32_t mesh_conf_sum(const mesh_conf *conf);
 
-void mesh_conf_dump(const mesh_conf *conf, FILE *to); /* every setting with its value and a comment */
+void mesh_conf_dump(const mesh_conf *conf, FILE *to); /* prints every setting with its value and description */
 
-/* The value of a setting. `name` is "section.key" and must be in the table of mesh/conf/conf.c (asserted). */
+/* Return the value of a setting. `name` is "section.key" and must be a known setting (asserted). */
 int64_t mesh_conf_int(const mesh_conf *conf, const char *name);
 const char *mesh_conf_str(const mesh_conf *conf, const char *name);                     /* borrowed */
 MESH_MUST mesh_err mesh_conf_set(mesh_conf *conf, const char *name, const char *value); /* MESH_MALFORMED */
 
+/* Returns true if the config file, the environment or mesh_conf_set has set `name`, even to its default value. */
+bool mesh_conf_is_explicit(const mesh_conf *conf, const char *name);
 const mesh_hash_key *mesh_conf_hash_key(const mesh_conf *conf);
 bool mesh_conf_has_tenant(const mesh_conf *conf, const char *tenant);
 size_t mesh_conf_nodes(const mesh_conf *conf);
-/* How many peers a link can have: the nodes, and behind them MESH_OPERATOR_LINKS - 1 more for each operator. The nodes
- * of these are the operators' own. */
+/* Returns the number of peers that a link can have: the nodes, followed by MESH_OPERATOR_LINKS - 1 extra peers per
+ * operator. For an extra peer, mesh_conf_node returns its operator. */
 size_t mesh_conf_peers(const mesh_conf *conf);
-const mesh_node_conf *mesh_conf_node(const mesh_conf *conf, mesh_peer peer); /* peer: below mesh_conf_peers */
-mesh_peer mesh_conf_find(const mesh_conf *conf, const char *name);           /* MESH_NO_PEER: there is none */
-size_t mesh_conf_shards(const mesh_conf *conf);                              /* the highest shard of a store, plus 1 */
-/* The stores of a shard, in the order of the node list, the first MESH_REPLICAS_MAX of them. Returns how many. */
+const mesh_node_conf *mesh_conf_node(const mesh_conf *conf, mesh_peer peer); /* peer < mesh_conf_peers(conf) */
+mesh_peer mesh_conf_find(const mesh_conf *conf, const char *name);           /* MESH_NO_PEER if not found */
+size_t mesh_conf_shards(const mesh_conf *conf);                              /* highest shard number + 1 */
+/* Fills `stores` with up to MESH_REPLICAS_MAX stores of a shard, in node list order. Returns their number. */
 size_t mesh_conf_stores(const mesh_conf *conf, uint32_t shard, mesh_peer stores[MESH_REPLICAS_MAX]);
-/* Copy a node to the end of the list. Errors: MESH_FULL MESH_NODES_MAX are there; MESH_MALFORMED a field is not valid;
- * MESH_CONFLICT another node has the same name, key or endpoint. */
+/* Appends a copy of node to the node list. Errors: MESH_FULL if there are already MESH_NODES_MAX nodes; MESH_MALFORMED
+ * if a field is invalid; MESH_CONFLICT if another node has the same name, key or endpoint. */
 MESH_MUST mesh_err mesh_conf_add_node(mesh_conf *conf, const mesh_node_conf *node);
-/* Where a router publishes hints (mesh/link/hint_socket.h): beside its endpoint, `router.hints_offset` above it, or
- * below it where there is no such port. False: nowhere. */
+/* Computes the endpoint on which a router publishes hints (mesh/link/hint_socket.h). Its port is the router's port plus
+ * router.hints_offset, or minus the offset if the sum exceeds 65535. Returns false if the node publishes no hints. */
 bool mesh_conf_hints(const mesh_conf *conf, const mesh_node_conf *node, char endpoint[MESH_HINTS_ENDPOINT_MAX]);
-/* All links are inproc: `parley serve` runs such a config, and other processes reach none of its nodes ... */
+/* Returns true if all links are inproc, as under `parley serve`. Other processes can reach such nodes only through
+ * mesh_conf_open_local. */
 bool mesh_conf_one_process(const mesh_conf *conf);
-/* ... but by this: add the nodes "push1", if there is no push node, and "operator", and give each node that
- * listens the socket <dir>/<name> beside its endpoint. Both processes call it, with the same directory. Errors:
- * MESH_TOO_BIG dir has more than 24 bytes; mesh_conf_add_node's. */
+/* Makes a single-process cluster reachable for operator commands. Adds the node "operator", and "push1" if there is no
+ * push node, and gives each listening node the additional Unix socket <dir>/<name>. The server and the command both
+ * call it with the same directory.
+ * Errors: MESH_TOO_BIG if dir is longer than 24 bytes; those of mesh_conf_add_node. */
 MESH_MUST mesh_err mesh_conf_open_local(mesh_conf *conf, const char *dir);
 const char *mesh_role_name(mesh_role role);
 
-/* ---- mesh/conf/conf_tenants.c ---- */
-/* Errors: MESH_NOT_FOUND there is no such key; MESH_MALFORMED the tenant's name or the value; MESH_FULL. */
+/* ---- per-tenant limits (conf_tenants.c) ---- */
+/* Errors: MESH_NOT_FOUND for an unknown key; MESH_MALFORMED for an invalid tenant name or value; MESH_FULL. */
 MESH_MUST mesh_err mesh_conf_set_tenant(mesh_conf *conf, const char *tenant, const char *key, const char *value);
-/* The tenant's own limit, or that of all. MESH_TENANT_UNSAID: sockets that nobody has limited. */
+/* Returns the tenant's own limit, or else the global setting. MESH_TENANT_SOCKETS has no global setting and returns
+ * MESH_TENANT_UNSAID if unset. */
 int64_t mesh_conf_tenant(const mesh_conf *conf, const char *tenant, mesh_tenant_limit limit);
-const char *mesh_conf_tenant_name(const mesh_conf *conf, size_t i); /* of those with their own; NULL: no more */
+/* Returns the name of tenant i among those with their own limits, or NULL past the end. */
+const char *mesh_conf_tenant_name(const mesh_conf *conf, size_t i);
 
-/* ---- mesh/conf/conf_webhooks.c ---- */
-/* Copy a hook to the end of the list. Errors: MESH_FULL MESH_HOOKS_MAX are there; MESH_MALFORMED a field is not valid;
- * MESH_CONFLICT another hook has this name, or what only one may have: before_default, undelivered. */
+/* ---- webhooks (conf_webhooks.c) ---- */
+/* Appends a copy of hook to the webhook list. Errors: MESH_FULL if there are already MESH_HOOKS_MAX webhooks;
+ * MESH_MALFORMED if a field is invalid; MESH_CONFLICT if another webhook has the same name, or if both set
+ * before_default or both set undelivered. */
 MESH_MUST mesh_err mesh_conf_add_hook(mesh_conf *conf, const mesh_hook_conf *hook);
 size_t mesh_conf_webhooks(const mesh_conf *conf);
-const mesh_hook_conf *mesh_conf_hook(const mesh_conf *conf, size_t i);                 /* NULL: there is none */
+const mesh_hook_conf *mesh_conf_hook(const mesh_conf *conf, size_t i);                 /* NULL past the end */
 MESH_MUST mesh_err mesh_conf_hook_secret(mesh_conf *conf, size_t i, const char *path); /* Errors: MESH_MALFORMED. */
-const mesh_hook_conf *mesh_conf_before(const mesh_conf *conf); /* the one that is asked before; NULL: none is */
-/* Read a list like "message joined left". Errors: MESH_MALFORMED unknown words, or none; *events_p is unchanged. */
+const mesh_hook_conf *mesh_conf_before(const mesh_conf *conf); /* the moderation webhook, or NULL */
+/* Parses an event list such as "message joined left". Errors: MESH_MALFORMED if the list is empty or has an unknown
+ * event; *events_p is then unchanged. */
 MESH_MUST mesh_err mesh_hook_parse(const char *text, uint32_t *events_p);
-const char *mesh_hook_kind(unsigned kind); /* its word; empty: it has none */
+const char *mesh_hook_kind(unsigned kind); /* the event's name in the config; empty if it has none */
 
 #endif

@@ -1,5 +1,5 @@
-/* mesh/conf/conf_check.c: finds what is wrong with a config as a whole, where no single line is to blame. `parley
- * config check` and the cluster commands report the problems to the operator. */
+/* Validates the config as a whole, finding problems that no single line causes. `parley config check` and the cluster
+ * commands report them to the operator. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -71,7 +71,7 @@ static void check_shards(check *c)
 {
     if (count(c, MESH_STORE) > 0 &&
         first_store(c, 0) == NULL) { /* a cluster without any store is reported by check_roles */
-        report(c, "node: no store has shard 0, which keeps the ring");
+        report(c, "node: no store has shard 0, which is required to store the ring");
     }
     for (size_t i = 0; i < mesh_conf_nodes(c->conf); i++) {
         const mesh_node_conf *node = mesh_conf_node(c->conf, (mesh_peer)i);
@@ -80,11 +80,11 @@ static void check_shards(check *c)
         }
         size_t n = count_stores(c, node->shard);
         if (n != 1 && n != 3 && n != MESH_REPLICAS_MAX) {
-            report(c, "node %s: shard %u has %zu stores; a shard has 1, 3 or %d", node->name, node->shard, n,
+            report(c, "node %s: shard %u has %zu stores; a shard must have 1, 3 or %d", node->name, node->shard, n,
                    MESH_REPLICAS_MAX);
         }
         if (node->shard > 1 && first_store(c, node->shard - 1) == NULL) {
-            report(c, "node %s: shard %u, but no store has shard %u; shards are numbered 0, 1, 2 ...", node->name,
+            report(c, "node %s: has shard %u, but no store has shard %u; number shards from 0 without gaps", node->name,
                    node->shard, node->shard - 1);
         }
     }
@@ -95,31 +95,34 @@ static bool is_tcp(const mesh_node_conf *node)
     return strncmp(node->endpoint, "tcp://", 6) == 0;
 }
 
-/* Can this node listen there, and others reach it? */
+/* Checks that the node can listen on its endpoint and that other nodes can reach it. */
 static void check_endpoint(check *c, const mesh_node_conf *node)
 {
     mesh_host host;
     if (mesh_host_split(node->endpoint + 6, &host) != MESH_OK || host.name[0] == '\0' ||
         strspn(host.port, "0") == strlen(host.port)) {
-        report(c, "node %s: its endpoint '%s' is not tcp://HOST:PORT or tcp://[IPv6]:PORT", node->name, node->endpoint);
+        report(c, "node %s: endpoint '%s' must be tcp://HOST:PORT or tcp://[IPv6]:PORT", node->name, node->endpoint);
     } else if (strcmp(host.name, "*") == 0 || strcmp(host.name, "0.0.0.0") == 0 || strcmp(host.name, "::") == 0) {
-        report(c, "node %s: its endpoint '%s' names no host that others can reach", node->name, node->endpoint);
+        report(c, "node %s: endpoint '%s' is a wildcard address; use a host that other nodes can reach", node->name,
+               node->endpoint);
     }
 }
 
-/* The edges' host has no port and no brackets: the port is a setting of its own. */
+/* edge.host must have neither a port nor brackets, because the port is a separate setting. */
 static void check_edge_host(check *c)
 {
     const char *host = mesh_conf_str(c->conf, "edge.host");
     const char *colon = strchr(host, ':');
     if (host[0] == '\0' || strpbrk(host, "[]/ ") != NULL || (colon != NULL && strchr(colon + 1, ':') == NULL)) {
-        report(c, "edge.host: '%s' is not a host like 10.0.0.7, 2001:db8::7 or edge1.example; its port is edge.port",
-               host);
+        report(
+            c,
+            "edge.host: '%s' is not a host such as 10.0.0.7, 2001:db8::7 or edge1.example; set the port in edge.port",
+            host);
     }
 }
 
-/* A cluster runs in one process and its links are inproc, or each node has a process and the links are tcp with keys.
- * A mixture is refused. */
+/* A cluster runs either in one process with inproc links, or in one process per node with encrypted TCP links. Mixing
+ * the two is an error. */
 static void check_links(check *c)
 {
     const char *tcp = NULL;
@@ -134,18 +137,20 @@ static void check_links(check *c)
         }
     }
     if (tcp != NULL && inproc != NULL) {
-        report(c, "node %s: its endpoint is inproc, that of %s is tcp", inproc, tcp);
+        report(c,
+               "node %s: has an inproc endpoint, but node %s has a tcp endpoint; all nodes must use the same transport",
+               inproc, tcp);
     }
     for (size_t i = 0; tcp != NULL && i < mesh_conf_nodes(c->conf); i++) {
         const mesh_node_conf *node = mesh_conf_node(c->conf, (mesh_peer)i);
         if (node->public_key[0] == '\0') {
-            report(c, "node %s: no public_key, and links over tcp are encrypted", node->name);
+            report(c, "node %s: public_key is missing; it is required because tcp links are encrypted", node->name);
         }
     }
 }
 
-/* Is this `HOST:PORT` or `PORT` the port at the end of a router's address for hints, on the same host as far as the
- * config shows? */
+/* Returns true if `address` (HOST:PORT or PORT) has the same port as a router's hint endpoint and, as far as the config
+ * shows, the same host. */
 static bool takes_port(const char *address, const char *hints)
 {
     mesh_host mine;
@@ -156,7 +161,7 @@ static bool takes_port(const char *address, const char *hints)
     return strcmp(mine.port, other.port) == 0 && (other.name[0] == '\0' || strcmp(mine.name, other.name) == 0);
 }
 
-/* A router whose port for hints is taken serves all the same, but nobody sees who is typing. */
+/* A router whose hint port is in use still works, but typing indicators are lost. */
 static void check_hints(check *c, const mesh_node_conf *router)
 {
     char hints[MESH_HINTS_ENDPOINT_MAX];
@@ -167,13 +172,13 @@ static void check_hints(check *c, const mesh_node_conf *router)
         const mesh_node_conf *node = mesh_conf_node(c->conf, (mesh_peer)i);
         if ((is_tcp(node) && takes_port(node->endpoint + 6, hints)) ||
             (node == router && node->admin[0] != '\0' && takes_port(node->admin, hints))) {
-            report(c, "node %s: its port for hints, %s, is one of node %s: set router.hints_offset", router->name,
+            report(c, "node %s: its hint port %s is already used by node %s; change router.hints_offset", router->name,
                    strrchr(hints, ':') + 1, node->name);
         }
     }
 }
 
-/* `parley serve` has all nodes in one process, and a push node that the config does not name. */
+/* `parley serve` runs all nodes in one process and adds a push node that is not in the config. */
 static bool has_push(const check *c)
 {
     bool serve = true;
@@ -186,10 +191,11 @@ static bool has_push(const check *c)
 static void check_hook(check *c, const mesh_hook_conf *hook)
 {
     if (hook->events != 0 && !has_push(c)) {
-        report(c, "hook %s: the cluster has no push node, which would call it", hook->name);
+        report(c, "hook %s: webhooks are sent by push nodes, but the cluster has no push node", hook->name);
     }
     if (hook->undelivered_s != 0 && mesh_conf_int(c->conf, "edge.receipts") == 0) {
-        report(c, "hook %s: undelivered needs edge.receipts: without it nobody knows what has arrived", hook->name);
+        report(c, "hook %s: undelivered requires edge.receipts = 1, because it relies on delivery receipts",
+               hook->name);
     }
 }
 
@@ -215,14 +221,14 @@ static void check_key_set_tenants(check *c, const char *setting)
     }
 }
 
-/* What each value alone does not show. */
+/* Checks edge settings that depend on each other. */
 static void check_edges(check *c)
 {
     const char *bucket = mesh_conf_str(c->conf, "media.s3_url");
     if (!is_set(c, "edge.token_key_file") && !is_set(c, "edge.token_jwks_file") && !is_set(c, "edge.token_jwks_url")) {
-        report(c, "edge.token_key_file: not set, and edges check tokens with it");
+        report(c, "edge.token_key_file: not set; edges need it, or a JWK Set, to verify tokens");
     } else if (!is_set(c, "edge.token_key_file") && mesh_conf_int(c->conf, "cluster.accounts") != 0) {
-        report(c, "edge.token_key_file: not set, and cluster.accounts needs it: who logs in gets a token");
+        report(c, "edge.token_key_file: not set; cluster.accounts needs it to issue tokens at login");
     }
     check_key_set_tenants(c, "edge.token_jwks_file_tenants");
     check_key_set_tenants(c, "edge.token_jwks_url_tenants");
@@ -234,10 +240,10 @@ static void check_edges(check *c)
         report(c, "media.s3_url: must begin with https:// or http://");
     }
     if (is_set(c, "media.s3_url") && is_set(c, "media.dir")) {
-        report(c, "media.dir: media.s3_url is set, too: files have one place");
+        report(c, "media.dir: media.s3_url is also set; set only one of them");
     }
     if (mesh_conf_int(c->conf, "edge.proxy_protocol") != 0 && !is_set(c, "edge.trusted_proxies")) {
-        report(c, "edge.proxy_protocol: on, but edge.trusted_proxies names no proxy that may use it");
+        report(c, "edge.proxy_protocol: is on, but edge.trusted_proxies is empty; list your proxies there");
     }
 }
 
@@ -256,7 +262,7 @@ size_t mesh_conf_check(const mesh_conf *conf, mesh_conf_problem *problem, void *
     const char *tenant;
     for (size_t i = 0; (tenant = mesh_conf_tenant_name(conf, i)) != NULL; i++) {
         if (!mesh_conf_has_tenant(conf, tenant)) {
-            report(&c, "tenant %s: cluster.tenants does not name it", tenant);
+            report(&c, "tenant %s: not listed in cluster.tenants", tenant);
         }
     }
     check_edge_host(&c);
@@ -266,7 +272,7 @@ size_t mesh_conf_check(const mesh_conf *conf, mesh_conf_problem *problem, void *
     return c.found;
 }
 
-/* ---- sum: FNV-1a ---- */
+/* ---- checksum (FNV-1a) ---- */
 
 static uint32_t add_text(uint32_t sum, const char *text)
 {
@@ -292,7 +298,7 @@ uint32_t mesh_conf_sum(const mesh_conf *conf)
 
 /* ---- environment ---- */
 
-/* Does text, the part of a variable's name after PARLEY_, begin with the name of a section and '_'? */
+/* Returns true if text, the part of a variable name after PARLEY_, begins with a section name and '_'. */
 static bool of_a_section(const char *text)
 {
     const mesh_setting *setting;
@@ -325,7 +331,7 @@ size_t mesh_conf_check_environment(char *const *environment, mesh_conf_problem *
         const char *text = *environment;
         size_t size = strcspn(text, "=");
         if (strncmp(text, "PARLEY_", 7) == 0 && of_a_section(text + 7) && !is_setting(text + 7, size - 7)) {
-            report(&c, "%.*s: in the environment, but no such setting", (int)mesh_min(size, 200), text);
+            report(&c, "%.*s: this environment variable does not match any setting", (int)mesh_min(size, 200), text);
         }
     }
     return c.found;

@@ -1,9 +1,8 @@
-/* mesh/conf/conf_file.c: reads a config file and the environment into a mesh_conf at the start of every command, and
- * prints a mesh_conf as such a file.
+/* Loads a config file and environment overrides into a mesh_conf, and prints a mesh_conf in the same format.
  *
  *   text --conf_text.c, zconfig--> tree --mesh_conf_set, mesh_conf_add_node--> config
  *
- * The first error ends the reading. Its text names the file, and the line, setting or node. */
+ * Loading stops at the first error. The message names the file and the line, setting or node. */
 #include <ctype.h>
 #include <czmq.h>
 #include <stdarg.h>
@@ -24,9 +23,9 @@ typedef struct load {
     bool has_hash_key;
 } load;
 
-static mesh_err refuse(const load *l, const char *format, ...) __attribute__((format(printf, 2, 3)));
+static mesh_err reject(const load *l, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-static mesh_err refuse(const load *l, const char *format, ...)
+static mesh_err reject(const load *l, const char *format, ...)
 {
     if (l->why_size > 0) {
         va_list args;
@@ -43,10 +42,10 @@ static mesh_err read_file(const load *l, mesh_buf *text)
 {
     mesh_err err = mesh_file_read(l->path, FILE_MAX, text);
     if (err == MESH_TOO_BIG) {
-        return refuse(l, "%s: larger than 1 MiB", l->path);
+        return reject(l, "%s: the file is larger than 1 MiB", l->path);
     }
     if (err != MESH_OK) {
-        (void)refuse(l, "%s: %s", l->path, strerror(errno));
+        (void)reject(l, "%s: %s", l->path, strerror(errno));
         return MESH_IO;
     }
     return MESH_OK;
@@ -60,14 +59,14 @@ static mesh_err parse_text(const load *l, mesh_buf *text, zconfig_t **root_p)
         zchunk_t *chunk = zchunk_new(text->data, text->size);
         *root_p = zconfig_chunk_load(chunk);
         zchunk_destroy(&chunk);
-        problem = *root_p == NULL ? "not ZPL (indent by 4 spaces; key = value)" : NULL;
+        problem = *root_p == NULL ? "invalid ZPL syntax (indent by 4 spaces and write key = value)" : NULL;
     }
-    return problem == NULL ? MESH_OK : refuse(l, "%s:%u: %s", l->path, line, problem);
+    return problem == NULL ? MESH_OK : reject(l, "%s:%u: %s", l->path, line, problem);
 }
 
 /* ---- tree to config ---- */
 
-/* Does an item of the same name stand before this one? zconfig keeps both, but finds only the first. */
+/* Returns true if an earlier sibling has the same name. zconfig keeps both items but finds only the first. */
 static bool is_duplicate(zconfig_t *first, zconfig_t *item)
 {
     for (zconfig_t *other = first; other != item; other = zconfig_next(other)) {
@@ -97,30 +96,34 @@ static mesh_err set(load *l, const mesh_setting *setting, const char *where, con
     }
     switch (setting->type) {
     case MESH_SETTING_INT:
-        return refuse(l, "%s: '%s' is not a number from %lld to %lld", where, value, (long long)setting->min,
+        return reject(l, "%s: '%s' is not a number from %lld to %lld", where, value, (long long)setting->min,
                       (long long)setting->max);
     case MESH_SETTING_NAME:
-        return refuse(l, "%s: '%s' is not 1 to %d of [a-z0-9-]", where, value, MESH_NODE_NAME_MAX);
+        return reject(l, "%s: '%s' must be 1 to %d characters from [a-z0-9-]", where, value, MESH_NODE_NAME_MAX);
     case MESH_SETTING_HEX:
-        return refuse(l, "%s: must be 32 hex digits", where);
+        return reject(l, "%s: must be 32 hex digits", where);
     case MESH_SETTING_TENANTS:
-        return refuse(l, "%s: '%s' is not a list of tenants, each 1 to %d of [a-z0-9-]", where, value, MESH_TENANT_MAX);
+        return reject(l, "%s: '%s' is not a list of tenant names, each 1 to %d characters from [a-z0-9-]", where, value,
+                      MESH_TENANT_MAX);
     case MESH_SETTING_RANGES:
-        return refuse(l, "%s: '%s' is not a list of addresses or ranges like 10.0.0.7 fd00::/8", where, value);
+        return reject(l, "%s: '%s' is not a list of IP addresses or CIDR ranges such as 10.0.0.7 fd00::/8", where,
+                      value);
     case MESH_SETTING_ORIGINS:
-        return refuse(l, "%s: '%s' is not a list of origins like https://app.example", where, value);
+        return reject(l, "%s: '%s' is not a list of origins such as https://app.example", where, value);
     case MESH_SETTING_LEVEL:
-        return refuse(l, "%s: '%s' is not debug, info, warn or error", where, value);
+        return reject(l, "%s: '%s' must be debug, info, warn or error", where, value);
     case MESH_SETTING_SWITCH:
-        return refuse(l, "%s: '%s' is neither on nor off", where, value);
+        return reject(l, "%s: '%s' must be on or off", where, value);
     case MESH_SETTING_USERS:
-        return refuse(l, "%s: '%s' is neither any nor known", where, value);
+        return reject(l, "%s: '%s' must be any or known", where, value);
     case MESH_SETTING_ACCOUNTS:
-        return refuse(l, "%s: '%s' is neither off, on nor known", where, value);
+        return reject(l, "%s: '%s' must be off, on or known", where, value);
     case MESH_SETTING_TEXT:
     case MESH_SETTING_PATH:
     default:
-        return refuse(l, "%s: longer than %d bytes, or holds what cannot be written here", where, MESH_SETTING_MAX);
+        return reject(
+            l, "%s: must be at most %d bytes of UTF-8, without control characters and with only one kind of quote",
+            where, MESH_SETTING_MAX);
     }
 }
 
@@ -135,13 +138,13 @@ static mesh_err load_section(load *l, zconfig_t *section)
         (void)snprintf(where, sizeof where, "%s: %s", l->path, name);
         const mesh_setting *setting = find_setting(name);
         if (setting == NULL) {
-            return refuse(l, "%s: unknown setting", where);
+            return reject(l, "%s: unknown setting", where);
         }
         if (is_duplicate(first, item)) {
-            return refuse(l, "%s: given twice", where);
+            return reject(l, "%s: given twice", where);
         }
         if (zconfig_child(item) != NULL) {
-            return refuse(l, "%s: has lines below it", where);
+            return reject(l, "%s: a setting cannot have indented lines below it", where);
         }
         mesh_err err = set(l, setting, where, zconfig_value(item));
         if (err != MESH_OK) {
@@ -151,7 +154,7 @@ static mesh_err load_section(load *l, zconfig_t *section)
     return MESH_OK;
 }
 
-/* Copy value into a field of size bytes; false: it does not fit. */
+/* Copies value into a field of `size` bytes. Returns false if it does not fit. */
 static bool copy_field(char *to, size_t size, const char *value)
 {
     size_t n = strlen(value);
@@ -218,16 +221,16 @@ static mesh_err add_node(load *l, const mesh_node_conf *node, const char *where)
     case MESH_OK:
         return MESH_OK;
     case MESH_CONFLICT:
-        return refuse(l, "%s: name, key or endpoint is another node's too", where);
+        return reject(l, "%s: another node has the same name, public_key or endpoint", where);
     case MESH_FULL:
-        return refuse(l, "%s: more than %d nodes", where, MESH_NODES_MAX);
+        return reject(l, "%s: more than %d nodes", where, MESH_NODES_MAX);
     default:
-        return refuse(
-            l,
-            "%s: name is 1 to %d of [a-z0-9-]; routers and stores have an endpoint (tcp:// or inproc://), "
-            "others none; public_key is 40 z85 characters in quotes; admin is a port, HOST:PORT or [IPv6]:PORT; "
-            "only edges have url (http:// or https://) and region ([a-z0-9-])",
-            where, MESH_NODE_NAME_MAX);
+        return reject(l,
+                      "%s: invalid node: the name must be 1 to %d characters from [a-z0-9-]; routers, stores and push "
+                      "nodes need an endpoint (tcp:// or inproc://), other roles must not have one; public_key must be "
+                      "40 z85 characters in quotes; admin must be PORT, HOST:PORT or [IPv6]:PORT; only edges may have "
+                      "url (http:// or https://) and region ([a-z0-9-])",
+                      where, MESH_NODE_NAME_MAX);
     }
 }
 
@@ -237,21 +240,21 @@ static mesh_err load_node(load *l, zconfig_t *item)
     (void)snprintf(where, sizeof where, "%s: node %s", l->path, zconfig_name(item));
     mesh_node_conf node = { .role = MESH_ROLES };
     if (zconfig_value(item)[0] != '\0' || !copy_field(node.name, sizeof node.name, zconfig_name(item))) {
-        return refuse(l, "%s: name too long, or has a value", where);
+        return reject(l, "%s: the name is too long, or is followed by a value", where);
     }
     zconfig_t *first = zconfig_child(item);
     for (zconfig_t *key = first; key != NULL; key = zconfig_next(key)) {
         bool known;
         if (is_duplicate(first, key)) {
-            return refuse(l, "%s: %s given twice", where, zconfig_name(key));
+            return reject(l, "%s: %s given twice", where, zconfig_name(key));
         }
         bool good = node_key(&node, zconfig_name(key), zconfig_value(key), &known);
         if (!good || zconfig_child(key) != NULL) {
-            return refuse(l, "%s: %s: %s", where, zconfig_name(key), known ? "bad value" : "unknown key");
+            return reject(l, "%s: %s: %s", where, zconfig_name(key), known ? "invalid value" : "unknown key");
         }
     }
     if (node.role == MESH_ROLES) {
-        return refuse(l, "%s: no role", where);
+        return reject(l, "%s: role is missing", where);
     }
     return add_node(l, &node, where);
 }
@@ -262,16 +265,16 @@ static mesh_err load_hook(load *l, zconfig_t *item)
     (void)snprintf(where, sizeof where, "%s: hook %s", l->path, zconfig_name(item));
     mesh_hook_conf hook = { .events = 0 };
     if (zconfig_value(item)[0] != '\0' || !copy_field(hook.name, sizeof hook.name, zconfig_name(item))) {
-        return refuse(l, "%s: name too long, or has a value", where);
+        return reject(l, "%s: the name is too long, or is followed by a value", where);
     }
     zconfig_t *first = zconfig_child(item);
     for (zconfig_t *key = first; key != NULL; key = zconfig_next(key)) {
         bool known;
         if (is_duplicate(first, key)) {
-            return refuse(l, "%s: %s given twice", where, zconfig_name(key));
+            return reject(l, "%s: %s given twice", where, zconfig_name(key));
         }
         if (!mesh_hook_key(&hook, zconfig_name(key), zconfig_value(key), &known) || zconfig_child(key) != NULL) {
-            return refuse(l, "%s: %s: %s%s", where, zconfig_name(key), known ? "bad value: " : "unknown key",
+            return reject(l, "%s: %s: %s%s", where, zconfig_name(key), known ? "invalid value: " : "unknown key",
                           known ? mesh_hook_wants(zconfig_name(key)) : "");
         }
     }
@@ -279,13 +282,16 @@ static mesh_err load_hook(load *l, zconfig_t *item)
     case MESH_OK:
         return MESH_OK;
     case MESH_CONFLICT:
-        return refuse(l, "%s: another one has the same name, or also before_default or undelivered", where);
+        return reject(
+            l, "%s: another webhook has the same name, or also sets before_default or undelivered (only one may)",
+            where);
     case MESH_FULL:
-        return refuse(l, "%s: more than %d hooks", where, MESH_HOOKS_MAX);
+        return reject(l, "%s: more than %d webhooks", where, MESH_HOOKS_MAX);
     default:
-        return refuse(l,
-                      "%s: name is 1 to %d of [a-z0-9-]; it needs url (http:// or https://), secret_file, and either "
-                      "events and undelivered, or before_default without a tenant",
+        return reject(l,
+                      "%s: invalid webhook: the name must be 1 to %d characters from [a-z0-9-]; url (http:// or "
+                      "https://) and secret_file are required; set either events or undelivered (or both), or else "
+                      "before_default without a tenant",
                       where, MESH_NODE_NAME_MAX);
     }
 }
@@ -299,10 +305,10 @@ static mesh_err load_tenant(load *l, zconfig_t *item)
                            ? MESH_CONFLICT
                            : mesh_conf_set_tenant(l->conf, zconfig_name(item), name, zconfig_value(key));
         if (err != MESH_OK) {
-            return refuse(l, "%s: tenant %s: %s: %s", l->path, zconfig_name(item), name,
+            return reject(l, "%s: tenant %s: %s: %s", l->path, zconfig_name(item), name,
                           err == MESH_NOT_FOUND   ? "unknown key"
-                          : err == MESH_CONFLICT  ? "given twice, or has lines below it"
-                          : err == MESH_MALFORMED ? "bad value, or the name is no tenant's"
+                          : err == MESH_CONFLICT  ? "given twice, or has indented lines below it"
+                          : err == MESH_MALFORMED ? "invalid value or invalid tenant name"
                                                   : "too many tenants");
         }
     }
@@ -316,10 +322,10 @@ static mesh_err load_tree(load *l, zconfig_t *root)
     for (zconfig_t *section = first; section != NULL && err == MESH_OK; section = zconfig_next(section)) {
         const char *name = zconfig_name(section);
         if (zconfig_value(section)[0] != '\0') {
-            return refuse(l, "%s: %s: a section has no value", l->path, name);
+            return reject(l, "%s: %s: a section cannot have a value", l->path, name);
         }
         if (is_duplicate(first, section)) {
-            return refuse(l, "%s: section %s given twice", l->path, name);
+            return reject(l, "%s: section %s given twice", l->path, name);
         }
         mesh_err (*load_item)(load *, zconfig_t *) = streq(name, "hook")     ? load_hook
                                                      : streq(name, "node")   ? load_node
@@ -331,14 +337,14 @@ static mesh_err load_tree(load *l, zconfig_t *root)
         }
         for (zconfig_t *item = zconfig_child(section); item != NULL && err == MESH_OK; item = zconfig_next(item)) {
             err = is_duplicate(zconfig_child(section), item) && load_item == load_tenant
-                      ? refuse(l, "%s: tenant %s given twice", l->path, zconfig_name(item))
+                      ? reject(l, "%s: tenant %s given twice", l->path, zconfig_name(item))
                       : load_item(l, item);
         }
     }
     return err;
 }
 
-/* PARLEY_EDGE_PORT for edge.port */
+/* Applies environment overrides, such as PARLEY_EDGE_PORT for edge.port. */
 static mesh_err load_environment(load *l)
 {
     const mesh_setting *setting;
@@ -374,7 +380,7 @@ mesh_err mesh_conf_load(mesh_conf *conf, const char *path, char *why, size_t why
         err = load_environment(&l);
     }
     if (err == MESH_OK && !l.has_hash_key) {
-        err = refuse(&l, "%s: cluster.hash_key is missing", path);
+        err = reject(&l, "%s: cluster.hash_key is missing", path);
     }
     free(conf->path);
     conf->path = mesh_strdup(path);

@@ -1,5 +1,4 @@
-/* The nodes of a cluster: each one is checked when it is added; who is where, and how many there are. The settings are
- * in mesh/conf/conf.c. */
+/* The node list of a config: validates nodes as they are added, and looks them up by name, role and shard. */
 #include "mesh/conf/conf_priv.h"
 
 #include <assert.h>
@@ -81,7 +80,7 @@ size_t mesh_conf_nodes(const mesh_conf *conf)
     return conf->n_nodes;
 }
 
-/* The operator number n of the list; NULL: there are fewer. */
+/* Returns operator number n (from 0) in the node list, or NULL if there are fewer operators. */
 static const mesh_node_conf *find_operator(const mesh_conf *conf, size_t n)
 {
     for (size_t i = 0; i < conf->n_nodes; i++) {
@@ -173,7 +172,7 @@ bool mesh_conf_hints(const mesh_conf *conf, const mesh_node_conf *node, char end
     return own > 0 && port > 0;
 }
 
-/* Directories that an earlier release has made name no push node. */
+/* Data directories created by earlier releases have no push node in their config. */
 static mesh_err add_push_node(mesh_conf *conf)
 {
     const mesh_node_conf push = { .name = "push1", .role = MESH_PUSH, .endpoint = "inproc://push1" };

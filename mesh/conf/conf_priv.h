@@ -1,5 +1,4 @@
-/* mesh/conf/conf_priv.h: the config itself, for mesh/conf/conf.c, mesh/conf/conf_webhooks.c, mesh/conf/conf_nodes.c and
- * mesh/conf/conf_tenants.c. */
+/* The definition of mesh_conf and the functions shared within mesh/conf/. */
 #ifndef MESH_CONF_PRIV_H
 #define MESH_CONF_PRIV_H
 
@@ -10,8 +9,8 @@
 
 typedef struct mesh_conf_value {
     char *text;
-    int64_t number;   /* of a number or a switch */
-    bool is_explicit; /* false: the built-in default */
+    int64_t number;   /* parsed value of a numeric or enumerated setting */
+    bool is_explicit; /* false for the built-in default */
 } mesh_conf_value;
 
 typedef struct mesh_tenant_conf {
@@ -26,24 +25,24 @@ struct mesh_conf {
     size_t n_nodes;
     mesh_hook_conf *hooks;
     size_t n_hooks;
-    mesh_tenant_conf *tenants; /* those with limits of their own */
+    mesh_tenant_conf *tenants; /* tenants with their own limits */
     size_t n_tenants;
-    mesh_conf_value values[]; /* by setting */
+    mesh_conf_value values[]; /* indexed like the settings table */
 };
 
-bool mesh_conf_text_valid(const char *text); /* can a quoted ZPL value hold it? */
-bool mesh_conf_name_valid(const char *name); /* of a node or a tenant */
+bool mesh_conf_text_valid(const char *text); /* true if a quoted ZPL value can hold it */
+bool mesh_conf_name_valid(const char *name); /* node or tenant name */
 bool mesh_conf_url_valid(const char *url);   /* http or https, with a host */
 
-/* conf_text.c: Make the text of a config file what zconfig reads, whatever an editor has added: a byte order mark,
- * other line ends, tabs. Lines keep their numbers. Returns NULL, or what is wrong with *line. */
+/* Normalizes the text of a config file for zconfig: removes a byte order mark and converts line endings and tabs. Line
+ * numbers are preserved. Returns NULL on success, or a description of the problem in line *line. */
 const char *mesh_conf_text_clean(mesh_buf *text, unsigned *line);
 
-/* conf_webhooks.c: one line of a hook in a file, and the lines of one. known: there is such a key. */
+/* Applies one key of a webhook section to hook. Returns false on error. Sets *known to whether the key exists. */
 bool mesh_hook_key(mesh_hook_conf *hook, const char *key, const char *value, bool *known);
-const char *mesh_hook_wants(const char *key); /* what the value of a known key must be */
+const char *mesh_hook_wants(const char *key); /* describes the valid values of a known key */
 void mesh_hook_dump(const mesh_hook_conf *hook, FILE *to);
 void mesh_conf_dump_tenants(const mesh_conf *conf, FILE *to);
-void mesh_conf_dump_value(FILE *to, const char *key, const char *value); /* conf_file.c */
+void mesh_conf_dump_value(FILE *to, const char *key, const char *value);
 
 #endif

@@ -1,5 +1,5 @@
-/* What single tenants may have, where that differs from what the settings say for all: the section `tenant` of a
- * config. mesh/conf/conf_file.c reads it, and edge/limit/rate_tenant.c asks. */
+/* Per-tenant overrides of rate limits and quotas: the `tenant` section of the config. edge/limit/rate_tenant.c enforces
+ * them. */
 #include "mesh/conf/conf_priv.h"
 
 #include <stdlib.h>
@@ -9,7 +9,7 @@
 
 #define SOCKETS_MAX 10000000
 
-/* By mesh_tenant_limit. setting: its value is that of all other tenants, and its range holds here, too. */
+/* Indexed by mesh_tenant_limit. `setting` supplies both the default and the valid range. */
 static const struct {
     const char *key, *setting;
 } limits[MESH_TENANT_LIMITS] = {

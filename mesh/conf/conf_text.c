@@ -1,14 +1,14 @@
-/* Prepares the text of a config file for zconfig, and finds the line that zconfig would refuse: zconfig itself tells
- * only the terminal. Called by mesh/conf/conf_file.c.
+/* Normalizes the text of a config file for zconfig and locates syntax errors, which zconfig itself reports only to the
+ * terminal.
  *
- * ZPL: each level is indented by 4 spaces more, a line is `name`, `key = value` or `# comment`, and a value in quotes
+ * In ZPL, each level is indented by 4 more spaces, a line is `name`, `key = value` or `# comment`, and a quoted value
  * ends at the next quote of the same kind. */
 #include <ctype.h>
 #include <string.h>
 
 #include "mesh/conf/conf_priv.h"
 
-#define INDENT 4u            /* spaces for each level */
+#define INDENT 4u            /* spaces per level */
 #define LINE_MAX_BYTES 1000u /* zconfig reads past the end of the text after a line over 1,024 bytes */
 
 static const char blank[] = " \t";
@@ -20,7 +20,7 @@ static bool is_utf16(const mesh_buf *text)
            ((b[0] == 0xff && b[1] == 0xfe) || (b[0] == 0xfe && b[1] == 0xff) || (b[0] == 0) != (b[1] == 0));
 }
 
-/* The line's indentation in spaces, where a tab is one level. *line moves behind it. */
+/* Returns the line's indentation in spaces, counting a tab as one level, and advances *line past it. */
 static size_t indentation(const char **line)
 {
     size_t n = 0;
@@ -41,23 +41,23 @@ static bool is_end(const char *rest)
     return *rest == '\0' || *rest == '#';
 }
 
-/* What is wrong with a line behind its indentation? NULL: nothing. */
-static const char *problem_of(const char *line)
+/* Returns a description of the syntax error in a line (without its indentation), or NULL if it is valid. */
+static const char *syntax_error(const char *line)
 {
     const char *p = line;
     while (isalnum((unsigned char)*p) || (*p != '\0' && strchr("$-_@.&+/", *p) != NULL)) {
         p++;
     }
     if (p == line) {
-        return *p == '[' ? "a section is its name without brackets"
-                         : "a line begins with a name, or with # if it is a comment";
+        return *p == '[' ? "write a section name without brackets"
+                         : "a line must begin with a name, or with # for a comment";
     }
     if (is_end(p)) {
         return NULL;
     }
     p += strspn(p, blank);
     if (*p != '=') {
-        return "= is missing between key and value";
+        return "missing = between key and value";
     }
     p++;
     p += strspn(p, blank);
@@ -66,29 +66,30 @@ static const char *problem_of(const char *line)
     }
     const char *end = strchr(p + 1, *p);
     if (end == NULL) {
-        return "the quote has no end";
+        return "missing closing quote";
     }
-    return is_end(end + 1) ? NULL : "there is text behind the quoted value";
+    return is_end(end + 1) ? NULL : "unexpected text after the quoted value";
 }
 
-/* Append the line to out as zconfig wants it. depth: how deep it may stand, moves to how deep the next one may. */
-static const char *take_line(const char *line, size_t *depth, mesh_buf *out)
+/* Appends the normalized line to out. *depth is the deepest level allowed for this line, and is updated for the next
+ * one. Returns NULL, or a description of the error. */
+static const char *normalize_line(const char *line, size_t *depth, mesh_buf *out)
 {
     size_t indent = indentation(&line);
     if (*line == '\0' || *line == '#') {
-        return NULL; /* wherever it stands */
+        return NULL; /* blank lines and comments may have any indentation */
     }
     if (indent % INDENT != 0) {
         return "indent by 4 spaces, or by a tab";
     }
     if (indent / INDENT > *depth) {
-        return "indented too far: by 4 spaces more than the line that it belongs to";
+        return "indented too far: indent 4 spaces more than the parent line";
     }
     if (indent + strlen(line) > LINE_MAX_BYTES) {
-        return "line too long"; /* its tabs are wider now */
+        return "line too long"; /* expanding tabs made it longer */
     }
     *depth = indent / INDENT + 1;
-    const char *problem = problem_of(line);
+    const char *problem = syntax_error(line);
     if (problem == NULL) {
         mesh_buf_printf(out, "%*s%s", (int)indent, "", line);
     }
@@ -99,7 +100,7 @@ const char *mesh_conf_text_clean(mesh_buf *text, unsigned *line)
 {
     mesh_buf out = { 0 };
     size_t depth = 0;
-    const char *problem = is_utf16(text) ? "it is in UTF-16: save it as UTF-8" : NULL;
+    const char *problem = is_utf16(text) ? "the file is UTF-16: save it as UTF-8" : NULL;
     size_t at = text->size >= 3 && memcmp(text->data, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
     for (*line = 1; problem == NULL && at < text->size; (*line)++) {
         const char *start = (const char *)text->data + at;
@@ -115,7 +116,7 @@ const char *mesh_conf_text_clean(mesh_buf *text, unsigned *line)
         }
         memcpy(copy, start, n);
         copy[n] = '\0';
-        problem = take_line(copy, &depth, &out);
+        problem = normalize_line(copy, &depth, &out);
         if (problem != NULL) {
             break;
         }

@@ -1,5 +1,4 @@
-/* The hooks of a config: what the app's backend is told, and where. The file's section is read by
- * mesh/conf/conf_file.c, and the settings are in mesh/conf/conf.c. */
+/* Webhook configuration: validates, parses and prints the `hook` section of the config. */
 #include "mesh/conf/conf_priv.h"
 
 #include <stdlib.h>
@@ -7,7 +6,8 @@
 
 #include "mesh/alloc.h"
 
-/* By bit, as enum HookKind of proto/mesh.proto. `undelivered` has no word: it is a setting with a time. */
+/* Event names, indexed by HookKind in proto/mesh.proto. `undelivered` is not listed because it is a separate key that
+ * takes a delay. */
 static const char *const kinds[MESH_HOOK_KINDS] = {
     [1] = "message", [2] = "changed", [3] = "joined", [4] = "left", [5] = "chat", [6] = "read", [7] = "reported"
 };
@@ -52,12 +52,13 @@ bool mesh_conf_url_valid(const char *url)
            mesh_conf_text_valid(url);
 }
 
-/* Such a hook is told of something, or it is asked before: never both, because their calls and answers differ. */
-static bool job_valid(const mesh_hook_conf *hook)
+/* A webhook either receives events or moderates messages. It cannot do both, because the requests and responses
+ * differ. */
+static bool purpose_valid(const mesh_hook_conf *hook)
 {
-    bool asked = hook->before_default != MESH_BEFORE_NONE;
-    return asked ? hook->events == 0 && hook->undelivered_s == 0 && hook->tenant[0] == '\0'
-                 : (hook->events != 0 || hook->undelivered_s != 0) && hook->before_chats == 0;
+    bool moderates = hook->before_default != MESH_BEFORE_NONE;
+    return moderates ? hook->events == 0 && hook->undelivered_s == 0 && hook->tenant[0] == '\0'
+                     : (hook->events != 0 || hook->undelivered_s != 0) && hook->before_chats == 0;
 }
 
 static bool are_in_conflict(const mesh_hook_conf *a, const mesh_hook_conf *b)
@@ -70,7 +71,7 @@ static bool are_in_conflict(const mesh_hook_conf *a, const mesh_hook_conf *b)
 mesh_err mesh_conf_add_hook(mesh_conf *conf, const mesh_hook_conf *hook)
 {
     if (!mesh_conf_name_valid(hook->name) || !mesh_conf_url_valid(hook->url) || hook->secret_file[0] == '\0' ||
-        !mesh_conf_text_valid(hook->secret_file) || !job_valid(hook)) {
+        !mesh_conf_text_valid(hook->secret_file) || !purpose_valid(hook)) {
         return MESH_MALFORMED;
     }
     for (size_t i = 0; i < conf->n_hooks; i++) {
@@ -120,7 +121,7 @@ mesh_err mesh_conf_hook_secret(mesh_conf *conf, size_t i, const char *path)
     return MESH_OK;
 }
 
-/* ---- to and from a file ---- */
+/* ---- parsing and printing ---- */
 
 static bool is(const char *a, const char *b)
 {
@@ -184,13 +185,13 @@ bool mesh_hook_key(mesh_hook_conf *hook, const char *key, const char *value, boo
 
 const char *mesh_hook_wants(const char *key)
 {
-    return is(key, "events")           ? "words of `message changed joined left chat read reported`, without commas"
-           : is(key, "undelivered")    ? "seconds, from 10 to 2592000"
-           : is(key, "before_ms")      ? "milliseconds, from 50 to 5000"
-           : is(key, "before_chats")   ? "0 or 1"
-           : is(key, "before_default") ? "allow or refuse"
-           : is(key, "tenant")         ? "a tenant's name"
-                                       : "too long, or has lines below it";
+    return is(key, "events") ? "expected a space-separated list from `message changed joined left chat read reported`"
+           : is(key, "undelivered")    ? "expected 10 to 2592000 seconds"
+           : is(key, "before_ms")      ? "expected 50 to 5000 milliseconds"
+           : is(key, "before_chats")   ? "expected 0 or 1"
+           : is(key, "before_default") ? "expected allow or refuse"
+           : is(key, "tenant")         ? "expected a tenant name"
+                                       : "too long, or has indented lines below it";
 }
 
 static void dump_events(FILE *to, uint32_t events)
