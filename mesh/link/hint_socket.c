@@ -1,8 +1,7 @@
-/* mesh/link/hint_socket.c: publishes the hints of a router, and receives them at an edge. The loops of router/serve.c
- * and edge/serve.c call it each turn.
+/* Publishes hints on a router and receives them on an edge. The role's loop calls it every turn.
  *
- *   router: one XPUB; an edge subscribes -> it gets the topic of its key -> frames for it are published, or dropped
- *   edge:   one SUB per router that is up; a lost connection is made anew after a pause that grows */
+ * A router has one XPUB socket. A subscribing edge is assigned the topic that belongs to its key, and frames for it are
+ * published or dropped. An edge has one SUB socket per router that is up, and reconnects with exponential backoff. */
 #include "mesh/link/hint_socket.h"
 
 #include <assert.h>
@@ -18,38 +17,37 @@
 enum { STAT_OUT, STAT_IN, STAT_BYTES, STAT_DROPPED, STAT_REFUSED, STAT_MALFORMED, STATS };
 
 static const mesh_stat_info stat_infos[STATS] = {
-    [STAT_OUT] = { "parley_hints_frames_total", "Frames of hints.", MESH_COUNTER, "way=\"out\"" },
-    [STAT_IN] = { "parley_hints_frames_total", "Frames of hints.", MESH_COUNTER, "way=\"in\"" },
-    [STAT_BYTES] = { "parley_hints_bytes_total", "Bytes of hints that were sent.", MESH_COUNTER, NULL },
-    [STAT_DROPPED] = { "parley_hints_dropped_total", "Frames of hints for edges that were too slow.", MESH_COUNTER,
+    [STAT_OUT] = { "parley_hints_frames_total", "Hint frames sent and received.", MESH_COUNTER, "way=\"out\"" },
+    [STAT_IN] = { "parley_hints_frames_total", "Hint frames sent and received.", MESH_COUNTER, "way=\"in\"" },
+    [STAT_BYTES] = { "parley_hints_bytes_total", "Bytes of hints sent.", MESH_COUNTER, NULL },
+    [STAT_DROPPED] = { "parley_hints_dropped_total", "Hint frames dropped because an edge was too slow.", MESH_COUNTER,
                        NULL },
-    [STAT_REFUSED] = { "parley_hints_refused_total", "Nodes that asked for hints and are no edges.", MESH_COUNTER,
-                       NULL },
-    [STAT_MALFORMED] = { "parley_hints_malformed_total", "Frames of hints that could not be read.", MESH_COUNTER,
-                         NULL },
+    [STAT_REFUSED] = { "parley_hints_refused_total", "Hint subscriptions rejected because the node is not an edge.",
+                       MESH_COUNTER, NULL },
+    [STAT_MALFORMED] = { "parley_hints_malformed_total", "Malformed hint frames.", MESH_COUNTER, NULL },
 };
 
-typedef struct source { /* a router, as an edge sees it; or the XPUB of this node */
+typedef struct source { /* an edge's SUB socket to one router, or a router's own XPUB */
     char endpoint[MESH_HINTS_ENDPOINT_MAX];
     const mesh_node_conf *node;
     bool wanted;
     bool connected;
-    void *socket, *monitor; /* monitor: NULL at the XPUB */
+    void *socket, *monitor; /* monitor is NULL for the XPUB */
     int fd, monitor_fd;
-    uint64_t tries; /* since it was wanted */
+    uint64_t tries; /* attempts since the last success or mesh_hint_socket_up */
     mesh_ms retry_at;
 } source;
 
 struct mesh_hint_socket {
-    mesh_loop *loop; /* NULL: the owner drives it by hand */
+    mesh_loop *loop; /* NULL if the owner drives it manually */
     const mesh_conf *conf;
     mesh_peer self;
     const mesh_node_conf *node;
     mesh_hint_socket_message *message;
     void *arg;
-    bool secure; /* over tcp */
+    bool secure; /* uses TCP and CURVE */
     mesh_link_keys keys;
-    source *sources; /* by mesh_peer; a router uses its own only */
+    source *sources; /* indexed by mesh_peer; a router uses only its own entry */
     size_t n;
     mesh_arena *arena;
     mesh_stats *stats;
@@ -83,7 +81,7 @@ static void close_source(mesh_hint_socket *hints, source *s)
     mesh_link_sock_close(&s->socket, s->monitor != NULL ? &s->monitor : NULL, 0);
 }
 
-/* Open the socket of s, and plan the next try for the case that it fails. */
+/* Opens the socket of s, and schedules a retry in case it fails. */
 static void open_source(mesh_hint_socket *hints, source *s, mesh_time now)
 {
     const mesh_link_keys *keys = hints->secure ? &hints->keys : NULL;
@@ -105,7 +103,7 @@ static void open_source(mesh_hint_socket *hints, source *s, mesh_time now)
     watch(hints, s);
 }
 
-/* Is there work that no fd will announce? See mesh/link/link.c. */
+/* Returns true if there is work that no fd will signal; see `ready` in link.c. */
 static bool ready(void *arg)
 {
     mesh_hint_socket *hints = arg;
@@ -136,7 +134,7 @@ mesh_hint_socket *mesh_hint_socket_new(mesh_loop *loop, const mesh_conf *conf, m
         hints->secure = hints->secure || strncmp(hints->sources[i].node->endpoint, "tcp://", 6) == 0;
     }
     if (hints->secure && mesh_link_auth_own(hints->node, &hints->keys) != MESH_OK) {
-        hints->n = 0; /* the link cannot start either, and says so */
+        hints->n = 0; /* the link fails for the same reason and reports it */
     }
     if (loop != NULL) {
         mesh_loop_watch_ready(loop, ready, hints);
@@ -184,15 +182,16 @@ void mesh_hint_socket_down(mesh_hint_socket *hints, mesh_peer router)
     close_source(hints, &hints->sources[router]);
 }
 
-/* ---- a router ---- */
+/* ---- router side ---- */
 
-/* Somebody subscribes. The next subscription of this socket's own is for whoever sent the last message read. */
-static void take_subscription(mesh_hint_socket *hints, void *socket, zmq_msg_t *ask)
+/* Handles a subscription request. In manual mode, ZMQ_SUBSCRIBE on the XPUB applies to the sender of the last message
+ * read. */
+static void handle_subscription(mesh_hint_socket *hints, void *socket, zmq_msg_t *ask)
 {
     const char *data = zmq_msg_data(ask);
     size_t size = zmq_msg_size(ask);
     if (size == 0 || data[0] != 1) {
-        return; /* the end of a subscription: libzmq forgets the topic together with the connection */
+        return; /* unsubscribe: libzmq drops the topic when the connection closes */
     }
     const char *name = hints->secure ? zmq_msg_gets(ask, "User-Id") : data[size - 1] == '\0' ? data + 1 : NULL;
     mesh_peer edge = name != NULL ? mesh_conf_find(hints->conf, name) : MESH_NO_PEER;
@@ -227,7 +226,7 @@ static void publish(mesh_hint_socket *hints, void *socket, const char *edge, mes
     mesh_stats_add(hints->stats, STAT_BYTES, bytes->size);
     int rc = zmq_msg_init_data(&frame, bytes->data, bytes->size, free_frame, NULL);
     assert(rc == 0);
-    do { /* there was room for the first part, so there is for the second: libzmq counts whole messages */
+    do { /* the second part fits if the first did, because libzmq counts whole messages */
         n = zmq_msg_send(&frame, socket, ZMQ_DONTWAIT);
     } while (n < 0 && zmq_errno() == EINTR);
     zmq_msg_close(&frame);
@@ -248,9 +247,9 @@ void mesh_hint_socket_send(mesh_hint_socket *hints, mesh_out *out)
     }
 }
 
-/* ---- an edge ---- */
+/* ---- edge side ---- */
 
-static void take_events(source *s)
+static void handle_events(source *s)
 {
     mesh_link_event event;
     while ((event = mesh_link_sock_event(s->monitor)) != MESH_LINK_NONE) {
@@ -262,7 +261,7 @@ static void take_events(source *s)
     }
 }
 
-static void take_frame(mesh_hint_socket *hints, mesh_peer from, mesh_slice bytes, mesh_time now)
+static void handle_frame(mesh_hint_socket *hints, mesh_peer from, mesh_slice bytes, mesh_time now)
 {
     mesh_frame_reader reader;
     Mesh__Msg *msg;
@@ -281,7 +280,7 @@ static void take_frame(mesh_hint_socket *hints, mesh_peer from, mesh_slice bytes
     }
 }
 
-/* True: there may be more. */
+/* Reads pending frames. Returns true if more may be pending. */
 static bool drain(mesh_hint_socket *hints, source *s, mesh_time now)
 {
     mesh_err err = MESH_OK;
@@ -296,10 +295,10 @@ static bool drain(mesh_hint_socket *hints, source *s, mesh_time now)
         if (err == MESH_MALFORMED) {
             mesh_stats_add(hints->stats, STAT_MALFORMED, 1);
         } else if (err == MESH_OK && publishes) {
-            take_subscription(hints, s->socket, &frame);
+            handle_subscription(hints, s->socket, &frame);
         } else if (err == MESH_OK) {
-            take_frame(hints, (mesh_peer)(s - hints->sources),
-                       (mesh_slice){ zmq_msg_data(&frame), zmq_msg_size(&frame) }, now);
+            handle_frame(hints, (mesh_peer)(s - hints->sources),
+                         (mesh_slice){ zmq_msg_data(&frame), zmq_msg_size(&frame) }, now);
         }
         zmq_msg_close(&topic);
         zmq_msg_close(&frame);
@@ -313,7 +312,7 @@ bool mesh_hint_socket_receive(mesh_hint_socket *hints, mesh_time now)
     for (size_t i = 0; i < hints->n; i++) {
         source *s = &hints->sources[i];
         if (s->monitor != NULL) {
-            take_events(s);
+            handle_events(s);
         }
         if (s->socket != NULL) {
             more = drain(hints, s, now) || more;

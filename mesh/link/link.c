@@ -1,8 +1,8 @@
-/* mesh/link/link.c: opens and closes this node's links, sends the frames of its core, and keeps the connections alive.
- * The owner's loop calls send and tick once a turn; mesh/link/link_receive.c reads what comes in.
+/* Creates and destroys a node's links, sends its core's frames and keeps connections alive. The owner's loop calls send
+ * and tick once per turn.
  *
- *   tick: broken peers go down, peers that are due get a ping or a hello, waiting frames are tried again
- *   send: the owner's frames go straight to zmq; what zmq does not take waits in mesh/link/link_queue.c */
+ *   tick: takes broken peers down, sends due pings and hellos, and retries queued frames
+ *   send: passes frames directly to ZeroMQ, and queues those it does not accept (link_queue.c) */
 #include "mesh/link/link.h"
 
 #include <assert.h>
@@ -16,44 +16,51 @@
 #include "mesh/num.h"
 #include "mesh/version.h"
 
-#define HELLO_MS 300   /* until an unanswered hello is sent again */
-#define RETRY_MS 5     /* until a frame that zmq did not take is tried again */
-#define LINGER_MS 1000 /* how long zmq still sends what is queued when a link is destroyed */
+#define HELLO_MS 300   /* retry interval for an unanswered hello */
+#define RETRY_MS 5     /* retry interval for a frame that ZeroMQ did not accept */
+#define LINGER_MS 1000 /* how long ZeroMQ keeps sending queued frames after a link is destroyed */
 
 static const mesh_stat_info stat_infos[LINK_STATS] = {
-    [LINK_STAT_FRAMES_IN] = { "parley_link_frames_total", "Frames over node links.", MESH_COUNTER, "way=\"in\"" },
-    [LINK_STAT_FRAMES_OUT] = { "parley_link_frames_total", "Frames over node links.", MESH_COUNTER, "way=\"out\"" },
-    [LINK_STAT_MSGS_IN] = { "parley_link_messages_total", "Messages over node links.", MESH_COUNTER, "way=\"in\"" },
-    [LINK_STAT_MSGS_OUT] = { "parley_link_messages_total", "Messages over node links.", MESH_COUNTER, "way=\"out\"" },
-    [LINK_STAT_BYTES_IN] = { "parley_link_bytes_total", "Bytes over node links.", MESH_COUNTER, "way=\"in\"" },
-    [LINK_STAT_BYTES_OUT] = { "parley_link_bytes_total", "Bytes over node links.", MESH_COUNTER, "way=\"out\"" },
-    [LINK_STAT_MALFORMED] = { "parley_link_malformed_total", "Frames that could not be read, dropped whole.",
-                              MESH_COUNTER, NULL },
-    [LINK_STAT_REFUSED_KEY] = { "parley_link_refused_total", "Nodes that were not let in.", MESH_COUNTER,
-                                "reason=\"key\"" },
-    [LINK_STAT_REFUSED_NAME] = { "parley_link_refused_total", "Nodes that were not let in.", MESH_COUNTER,
-                                 "reason=\"name\"" },
-    [LINK_STAT_REFUSED_CLUSTER] = { "parley_link_refused_total", "Nodes that were not let in.", MESH_COUNTER,
-                                    "reason=\"cluster\"" },
-    [LINK_STAT_REFUSED_VERSION] = { "parley_link_refused_total", "Nodes that were not let in.", MESH_COUNTER,
-                                    "reason=\"version\"" },
-    [LINK_STAT_REFUSED_LATE] = { "parley_link_refused_total", "Nodes that were not let in.", MESH_COUNTER,
-                                 "reason=\"late\"" },
-    [LINK_STAT_REFUSED_FULL] = { "parley_link_refused_total", "Nodes that were not let in.", MESH_COUNTER,
-                                 "reason=\"full\"" },
-    [LINK_STAT_DENIED] = { "parley_link_denied_total", "Messages that are not the sender's to send.", MESH_COUNTER,
-                           NULL },
-    [LINK_STAT_DROPPED_IN] = { "parley_link_dropped_total", "Messages from, frames to a peer that was not up.",
+    [LINK_STAT_FRAMES_IN] = { "parley_link_frames_total", "Frames sent and received over node links.", MESH_COUNTER,
+                              "way=\"in\"" },
+    [LINK_STAT_FRAMES_OUT] = { "parley_link_frames_total", "Frames sent and received over node links.", MESH_COUNTER,
+                               "way=\"out\"" },
+    [LINK_STAT_MSGS_IN] = { "parley_link_messages_total", "Messages sent and received over node links.", MESH_COUNTER,
+                            "way=\"in\"" },
+    [LINK_STAT_MSGS_OUT] = { "parley_link_messages_total", "Messages sent and received over node links.", MESH_COUNTER,
+                             "way=\"out\"" },
+    [LINK_STAT_BYTES_IN] = { "parley_link_bytes_total", "Bytes sent and received over node links.", MESH_COUNTER,
+                             "way=\"in\"" },
+    [LINK_STAT_BYTES_OUT] = { "parley_link_bytes_total", "Bytes sent and received over node links.", MESH_COUNTER,
+                              "way=\"out\"" },
+    [LINK_STAT_MALFORMED] = { "parley_link_malformed_total", "Malformed frames that were dropped.", MESH_COUNTER,
+                              NULL },
+    [LINK_STAT_REFUSED_KEY] = { "parley_link_refused_total", "Connections from other nodes that were rejected.",
+                                MESH_COUNTER, "reason=\"key\"" },
+    [LINK_STAT_REFUSED_NAME] = { "parley_link_refused_total", "Connections from other nodes that were rejected.",
+                                 MESH_COUNTER, "reason=\"name\"" },
+    [LINK_STAT_REFUSED_CLUSTER] = { "parley_link_refused_total", "Connections from other nodes that were rejected.",
+                                    MESH_COUNTER, "reason=\"cluster\"" },
+    [LINK_STAT_REFUSED_VERSION] = { "parley_link_refused_total", "Connections from other nodes that were rejected.",
+                                    MESH_COUNTER, "reason=\"version\"" },
+    [LINK_STAT_REFUSED_LATE] = { "parley_link_refused_total", "Connections from other nodes that were rejected.",
+                                 MESH_COUNTER, "reason=\"late\"" },
+    [LINK_STAT_REFUSED_FULL] = { "parley_link_refused_total", "Connections from other nodes that were rejected.",
+                                 MESH_COUNTER, "reason=\"full\"" },
+    [LINK_STAT_DENIED] = { "parley_link_denied_total", "Messages dropped because the sender's role may not send them.",
+                           MESH_COUNTER, NULL },
+    [LINK_STAT_DROPPED_IN] = { "parley_link_dropped_total", "Messages from, and frames to, a peer that was not up.",
                                MESH_COUNTER, "way=\"in\"" },
-    [LINK_STAT_DROPPED_OUT] = { "parley_link_dropped_total", "Messages from, frames to a peer that was not up.",
+    [LINK_STAT_DROPPED_OUT] = { "parley_link_dropped_total", "Messages from, and frames to, a peer that was not up.",
                                 MESH_COUNTER, "way=\"out\"" },
-    [LINK_STAT_WAITED] = { "parley_link_waited_total", "Frames zmq did not take at once.", MESH_COUNTER, NULL },
-    [LINK_STAT_OVERFLOWS] = { "parley_link_overflows_total", "Peers given up because their queue was full.",
+    [LINK_STAT_WAITED] = { "parley_link_waited_total", "Frames queued because ZeroMQ did not accept them immediately.",
+                           MESH_COUNTER, NULL },
+    [LINK_STAT_OVERFLOWS] = { "parley_link_overflows_total", "Peers disconnected because their send queue was full.",
                               MESH_COUNTER, NULL },
     [LINK_STAT_UPS] = { "parley_link_ups_total", "Times a peer came up.", MESH_COUNTER, NULL },
     [LINK_STAT_DOWNS] = { "parley_link_downs_total", "Times a peer went down.", MESH_COUNTER, NULL },
     [LINK_STAT_PEERS_UP] = { "parley_link_peers_up", "Peers that are up.", MESH_GAUGE, NULL },
-    [LINK_STAT_BACKLOG] = { "parley_link_backlog_bytes", "Frames that have arrived and wait for their turn.",
+    [LINK_STAT_BACKLOG] = { "parley_link_backlog_bytes", "Bytes of received frames that are waiting to be processed.",
                             MESH_GAUGE, NULL },
 };
 
@@ -81,7 +88,7 @@ void mesh_link_send(mesh_link *link, mesh_out *out, mesh_time now)
         if (peer->node->role == MESH_OPERATOR) {
             mesh_link_audit_answered(link, peer, mesh_buf_slice(&bytes));
         }
-        zmq_msg_t frame; /* takes the buffer over: nothing is copied */
+        zmq_msg_t frame; /* takes ownership of the buffer without copying */
         int rc = zmq_msg_init_data(&frame, bytes.data, bytes.size, free_frame, NULL);
         assert(rc == 0);
         mesh_link_queue_put(link, peer, &frame);
@@ -142,8 +149,8 @@ mesh_ms mesh_link_tick(mesh_link *link, mesh_time now)
     return link->urgent ? now.mono : next;
 }
 
-/* Is there work that no fd will announce? A send reads the socket's mailbox, and with it perhaps the wake-up for a
- * frame that has arrived. So the loop asks here before it sleeps. */
+/* Returns true if there is work that no fd will signal. A send reads the socket's mailbox and may consume the wake-up
+ * for a received frame, so the loop checks here before it sleeps. */
 static bool ready(void *arg)
 {
     mesh_link *link = arg;
@@ -158,14 +165,14 @@ static bool ready(void *arg)
     return false;
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
 static bool is_plain(const char *endpoint)
 {
     return strncmp(endpoint, "inproc://", 9) == 0;
 }
 
-/* One tcp endpoint in the config is enough: every node of the cluster then uses its key. */
+/* If any endpoint in the config is TCP, every node of the cluster needs its key. */
 static bool needs_keys(const mesh_conf *conf)
 {
     for (size_t i = 0; i < mesh_conf_nodes(conf); i++) {
@@ -197,7 +204,7 @@ static mesh_err start(mesh_link *link)
     }
     if (link->node->local[0] != '\0' && zmq_bind(link->listener, link->node->local) != 0) {
         mesh_log(MESH_WARN, "no_operator_socket", "endpoint=%s reason=%s", link->node->local,
-                 zmq_strerror(zmq_errno())); /* the file system may know no sockets: the node serves all the same */
+                 zmq_strerror(zmq_errno())); /* not fatal: the file system may not support sockets */
     }
     link->listener_fd = mesh_link_sock_fd(link->listener);
     if (link->loop != NULL) {
@@ -286,17 +293,17 @@ void mesh_link_print_stats(const mesh_link *link, const char *node, mesh_buf *ou
     mesh_stats_print(link->stats, node, out);
     mesh_ms uptime = mesh_clock_now().mono - link->began.mono;
     mesh_buf_printf(out,
-                    "# HELP parley_build_info Release, the versions of node links it speaks, and a sum of its config.\n"
+                    "# HELP parley_build_info Release version, supported node protocol versions and config checksum.\n"
                     "# TYPE parley_build_info gauge\n"
                     "parley_build_info{node=\"%s\",version=\"%s\",wire_min=\"%d\",wire_max=\"%d\",config=\"%08" PRIx32
                     "\"} 1\n"
-                    "# HELP parley_log_lost_total Lines of the process's log that could not be written.\n"
+                    "# HELP parley_log_lost_total Log lines that the process failed to write.\n"
                     "# TYPE parley_log_lost_total counter\n"
                     "parley_log_lost_total{node=\"%s\"} %" PRIu64 "\n"
-                    "# HELP parley_start_time_ms When the node's links were opened, since 1970.\n"
+                    "# HELP parley_start_time_ms Unix time at which the node opened its links, in milliseconds.\n"
                     "# TYPE parley_start_time_ms gauge\n"
                     "parley_start_time_ms{node=\"%s\"} %" PRId64 "\n"
-                    "# HELP parley_uptime_seconds Time since then.\n"
+                    "# HELP parley_uptime_seconds Seconds since the node opened its links.\n"
                     "# TYPE parley_uptime_seconds gauge\n"
                     "parley_uptime_seconds{node=\"%s\"} %" PRId64 "\n",
                     node, MESH_VERSION, LINK_VERSION_MIN, LINK_VERSION, mesh_conf_sum(link->conf), node,

@@ -1,22 +1,24 @@
-/* mesh/link/link.h: a node's authenticated links to other nodes over ZeroMQ.
+/* Authenticated links between nodes over ZeroMQ.
  *
- * A node that dials has one DEALER per peer; a node that listens has one ROUTER. Edges dial routers, routers dial
- * stores, and a store dials the later stores of its shard. Both sockets carry frames (mesh/wire.h) both ways.
+ * A dialing node has one DEALER socket per peer, and a listening node has one ROUTER socket. Edges dial routers,
+ * routers dial stores, and a store dials the stores of its shard that follow it in the config. Frames (mesh/wire.h)
+ * flow in both directions.
  *
- * Who is there: over tcp, CURVE is always on, also on loopback. A ZAP handler finds the node name that belongs to a key
- * in the config. A NodeHello with another name is refused and counted.
+ * Authentication: TCP links always use CURVE, even on loopback. A ZAP handler maps each key to its node name in the
+ * config. A NodeHello with a different name is rejected and counted.
  *
- * Operators: commands with one operator's key run side by side. Each is a peer of its own, told apart by its boot
- * (mesh_conf_peers). Nodes of `parley serve` are linked over inproc, and operators reach them over Unix sockets in a
- * directory of the same user (mesh_conf_open_local); a connection from there may speak for the operator only.
+ * Operators: several commands can run concurrently with one operator key. Each is a separate peer, identified by its
+ * boot ID (see mesh_conf_peers). Under `parley serve`, nodes are linked over inproc, and operators connect through Unix
+ * sockets in a directory owned by the same user (see mesh_conf_open_local). Such a connection can act only as the
+ * operator.
  *
- * Is it alive: every LINK_PING_MS the link sends a NodePing. The peer answers from the loop that does its work, so a
- * stuck node counts as dead. A peer that is silent for LINK_DEAD_MS goes down. ZMTP heartbeats are not used, because
- * libzmq 4.3.4 aborts in them.
+ * Failure detection: the link sends a NodePing every LINK_PING_MS. The peer responds from its main loop, so a stuck
+ * node counts as dead. A peer that is silent for LINK_DEAD_MS goes down. ZMTP heartbeats are not used because they make
+ * libzmq 4.3.4 abort.
  *
- * What can be lost: everything that is queued when a peer goes down. So a send proves nothing, and every request needs
- * its own id, deadline and retry. Between `up` and `down`, messages are never doubled, and never reordered but for one
- * thing: control messages go before all others (mesh/msg/control.h), so that a busy node is not taken for dead. */
+ * Delivery: everything that is queued when a peer goes down is lost, so every request needs its own ID, deadline and
+ * retry. Between `up` and `down`, messages are never duplicated and stay in order, with one exception: control messages
+ * (mesh/msg/control.h) overtake all others, so that a busy node is not mistaken for a dead one. */
 #ifndef MESH_LINK_H
 #define MESH_LINK_H
 
@@ -27,49 +29,50 @@
 
 #define LINK_PING_MS 500
 #define LINK_DEAD_MS 2000
-#define LINK_QUEUE_MAX (64u * 1024 * 1024) /* bytes that may wait for one peer; with more the peer goes down */
-#define LINK_DRAIN_FRAMES 1024             /* frames read per turn and socket: more than zmq holds for one peer */
-#define LINK_TURN_MS 100                   /* so long does a turn handle what is no control message, or one frame */
-#define LINK_BACKLOG_MAX                                                                                               \
-    (64u * 1024 * 1024) /* bytes read from all peers and not handled; with more nothing is read                        \
-                         */
+#define LINK_QUEUE_MAX (64u * 1024 * 1024) /* send queue limit per peer; exceeding it takes the peer down */
+#define LINK_DRAIN_FRAMES 1024             /* frames read per turn and socket; exceeds what ZeroMQ buffers per peer */
+#define LINK_TURN_MS 100                   /* time per turn for non-control frames; at least one frame is handled */
+
+/* Limit on bytes received from all peers but not yet handled. Reading pauses at this limit. */
+#define LINK_BACKLOG_MAX (64u * 1024 * 1024)
 
 typedef struct mesh_link mesh_link;
 
 typedef struct mesh_link_handler {
-    /* msg and packed (the same message, as it came) are borrowed for the call. The link itself answers node messages
-     * (hello, ping, pong, stats). */
+    /* msg and packed (its raw bytes) are valid only during the call. The link handles hello, ping, pong and stats
+     * messages itself. */
     void (*message)(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed, mesh_time now);
-    void (*up)(void *arg, mesh_peer peer, uint64_t boot, mesh_time now); /* boot: another one after each restart */
+    void (*up)(void *arg, mesh_peer peer, uint64_t boot, mesh_time now); /* boot changes on every restart */
     void (*down)(void *arg, mesh_peer peer, mesh_time now);
-    void (*stats)(void *arg, mesh_buf *out); /* print all metrics of the node, for a Stats request */
+    void (*stats)(void *arg, mesh_buf *out); /* prints all metrics of the node for a Stats request */
 } mesh_link_handler;
 
-/* Start the process's ZAP handler and test it: a random key must be refused. Secret keys are read from
- * keys_dir/<name>.key. Call it once, before any link. It is not needed when all endpoints are inproc.
- * Errors: MESH_IO no key file; MESH_DENIED the test's random key was let in. */
+/* Starts the process's ZAP handler and verifies that it rejects a random key. Secret keys are read from
+ * keys_dir/<name>.key. Call once, before creating any link. Not needed if all endpoints are inproc.
+ * Errors: MESH_IO if there is no key file; MESH_DENIED if the self-test's random key was accepted. */
 MESH_MUST mesh_err mesh_link_setup(const mesh_conf *conf, const char *keys_dir);
 void mesh_link_teardown(void);
 
-/* self: this node; its endpoint is bound when it has one. boot: a random number, another one at every start. loop NULL:
- * the caller drives the link by hand. Errors: MESH_IO the endpoint cannot be bound, or this node's key not be read. */
+/* Creates the link of node `self` and binds its endpoint, if it has one. boot is a random ID that differs on every
+ * start. If loop is NULL, the caller drives the link manually. Errors: MESH_IO if the endpoint cannot be bound or the
+ * node's key cannot be read. */
 MESH_MUST mesh_err mesh_link_new(mesh_loop *loop, const mesh_conf *conf, mesh_peer self, uint64_t boot,
                                  const mesh_link_handler *handler, void *arg, mesh_link **link_p);
 void mesh_link_destroy(mesh_link **link_p);
-void mesh_link_dial(mesh_link *link, mesh_peer peer); /* dials until the peer is up, and again after each `down` */
+void mesh_link_dial(mesh_link *link, mesh_peer peer); /* dials until the peer is up, and redials after each `down` */
 
-/* Call the handler for what has arrived, control messages first. True: there may be more. */
+/* Calls the handler for received messages, control messages first. Returns true if more may be pending. */
 bool mesh_link_receive(mesh_link *link, mesh_time now);
-/* Send every frame of out. Frames to a peer that is not up are dropped and counted. */
+/* Sends all frames in out. Frames for a peer that is not up are dropped and counted. */
 void mesh_link_send(mesh_link *link, mesh_out *out, mesh_time now);
-/* Send pings and hellos, and let silent peers go down. Returns when it must be called again. */
+/* Sends pings and hellos, and takes silent peers down. Returns the deadline for the next call. */
 mesh_ms mesh_link_tick(mesh_link *link, mesh_time now);
 
-/* Make a pair of keys: the secret one goes into <keys_dir>/<name>.key (mode 0600), the public one, in z85, into
+/* Generates a key pair. Writes the secret key to <keys_dir>/<name>.key (mode 0600) and the z85-encoded public key to
  * public_key. Errors: MESH_IO. */
 MESH_MUST mesh_err mesh_link_make_key(const char *keys_dir, const char *name, char public_key[41]);
 
-/* Append the link's metrics, for the owner's metrics page. */
+/* Appends the link's metrics to out. */
 void mesh_link_print_stats(const mesh_link *link, const char *node, mesh_buf *out);
 
 #endif

@@ -1,9 +1,9 @@
-/* mesh/link/link_auth.c: decides which keys may connect. libzmq asks its ZAP handler (ZeroMQ RFC 27), a thread of its
- * own, at every connection; mesh/link/link_receive.c compares the node name it answers with every frame.
+/* Authenticates nodes by their CURVE keys. libzmq consults the ZAP handler (ZeroMQ RFC 27), which runs in its own
+ * thread, for every connection. link_receive.c then checks each frame against the node name that the handler returned.
  *
- * The danger: libzmq lets every key in when a listener has no handler, no domain or no enforcement. So each listener
- * goes through mesh_link_auth_guard, and setup proves the whole chain once: it connects with a new random key, and if
- * that key is not refused, nothing starts. */
+ * libzmq accepts every key if a listener lacks the handler, the domain or domain enforcement. Every listener is
+ * therefore configured by mesh_link_auth_guard, and setup runs a self-test: it connects with a new random key, and
+ * startup fails unless that key is rejected. */
 #include "mesh/link/link_auth.h"
 
 #include <assert.h>
@@ -32,20 +32,20 @@ typedef struct known_key {
     char name[MESH_NODE_NAME_MAX + 1];
 } known_key;
 
-/* One per process: inproc needs one context for all links, and ZeroMQ allows one handler per context. */
+/* Process-wide state: inproc requires one context for all links, and ZeroMQ allows one ZAP handler per context. */
 static struct {
     pthread_mutex_t lock;
     void *context;
     pthread_t thread;
     bool running;
     char keys_dir[PATH_MAX];
-    /* the next three are written before the thread starts */
-    char node[MESH_NODE_NAME_MAX + 1]; /* the name in the handler's log lines */
+    /* The next three fields are written before the thread starts. */
+    char node[MESH_NODE_NAME_MAX + 1]; /* node name in the handler's log lines */
     known_key *known;
     size_t n_known;
     atomic_uint_fast64_t refused;
-    uint8_t stranger[RAW_KEY]; /* the self-test's key: its refusal is neither logged nor counted */
-    atomic_bool stranger_set;
+    uint8_t probe[RAW_KEY]; /* the self-test's key; its rejection is neither logged nor counted */
+    atomic_bool probe_set;
 } auth = { .lock = PTHREAD_MUTEX_INITIALIZER };
 
 void *mesh_link_auth_context(void)
@@ -67,7 +67,7 @@ uint64_t mesh_link_auth_refused(void)
     return atomic_load(&auth.refused);
 }
 
-/* ---- the handler ---- */
+/* ---- ZAP handler ---- */
 
 static const char *name_of(const uint8_t *key)
 {
@@ -79,9 +79,9 @@ static const char *name_of(const uint8_t *key)
     return NULL;
 }
 
-static bool is_stranger(const uint8_t *key)
+static bool is_probe_key(const uint8_t *key)
 {
-    return atomic_load(&auth.stranger_set) && memcmp(auth.stranger, key, RAW_KEY) == 0;
+    return atomic_load(&auth.probe_set) && memcmp(auth.probe, key, RAW_KEY) == 0;
 }
 
 static void zap_reply(void *socket, zmq_msg_t *request_id, const char *status, const char *text, const char *user)
@@ -102,25 +102,26 @@ static bool part_is(zmq_msg_t *part, const char *text)
 static void zap_answer(void *socket, zmq_msg_t parts[ZAP_PARTS], size_t n)
 {
     const char *user = NULL;
-    bool wanted = false;
+    bool is_probe = false;
     if (n == ZAP_PARTS && part_is(&parts[0], "1.0") && part_is(&parts[2], MESH_LINK_ZAP_DOMAIN) &&
         part_is(&parts[5], "CURVE") && zmq_msg_size(&parts[6]) == RAW_KEY) {
         user = name_of(zmq_msg_data(&parts[6]));
-        wanted = is_stranger(zmq_msg_data(&parts[6]));
+        is_probe = is_probe_key(zmq_msg_data(&parts[6]));
     }
     if (user != NULL) {
         zap_reply(socket, &parts[1], "200", "OK", user);
         return;
     }
-    if (!wanted) {
+    if (!is_probe) {
         mesh_log(MESH_WARN, "link_key_refused", "address=%.*s", n > 3 ? (int)zmq_msg_size(&parts[3]) : 0,
                  n > 3 ? (const char *)zmq_msg_data(&parts[3]) : "");
-        atomic_fetch_add(&auth.refused, 1); /* last: when the count is visible, the log line is written */
+        atomic_fetch_add(&auth.refused, 1); /* incremented last, so the log line exists once the count is visible */
     }
     zap_reply(socket, &parts[1], "400", "Unknown key", "");
 }
 
-/* Receive one request, whole. *n_p: how many parts it has; only ZAP_PARTS are kept. False: the context is ending. */
+/* Receives one complete request and stores its number of parts in *n_p. Only the first ZAP_PARTS are kept. Returns
+ * false if the context is shutting down. */
 static bool zap_receive(void *socket, zmq_msg_t parts[ZAP_PARTS], size_t *n_p)
 {
     size_t n = 0;
@@ -165,7 +166,7 @@ static void *zap_run(void *arg)
     return NULL;
 }
 
-/* ---- guarding a listener, and proving that the guard works ---- */
+/* ---- listener security and self-test ---- */
 
 void mesh_link_auth_guard(void *socket, const mesh_link_keys *keys)
 {
@@ -180,7 +181,7 @@ void mesh_link_auth_guard(void *socket, const mesh_link_keys *keys)
     assert(rc == 0);
 }
 
-/* Wait for the next handshake event of the monitored socket. True: the key was refused. */
+/* Waits for the next handshake event of the monitored socket. Returns true if the key was rejected. */
 static bool monitor_reports_refusal(void *monitor)
 {
     const int limit = SELF_TEST_MS;
@@ -195,7 +196,7 @@ static bool monitor_reports_refusal(void *monitor)
     return n == (int)sizeof event && kind == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH;
 }
 
-static bool stranger_is_refused(void *server, void *stranger, void *monitor)
+static bool probe_is_rejected(void *server, void *probe, void *monitor)
 {
     mesh_link_keys ours;
     mesh_link_keys theirs;
@@ -203,40 +204,40 @@ static bool stranger_is_refused(void *server, void *stranger, void *monitor)
         zmq_curve_keypair(theirs.public_key, theirs.secret_key) != 0) {
         return false;
     }
-    bool decoded = zmq_z85_decode(auth.stranger, theirs.public_key) != NULL;
+    bool decoded = zmq_z85_decode(auth.probe, theirs.public_key) != NULL;
     assert(decoded);
-    atomic_store(&auth.stranger_set, true);
+    atomic_store(&auth.probe_set, true);
     mesh_link_auth_guard(server, &ours);
-    zmq_setsockopt(stranger, ZMQ_CURVE_SERVERKEY, ours.public_key, MESH_LINK_KEY_SIZE);
-    zmq_setsockopt(stranger, ZMQ_CURVE_PUBLICKEY, theirs.public_key, MESH_LINK_KEY_SIZE);
-    zmq_setsockopt(stranger, ZMQ_CURVE_SECRETKEY, theirs.secret_key, MESH_LINK_KEY_SIZE);
+    zmq_setsockopt(probe, ZMQ_CURVE_SERVERKEY, ours.public_key, MESH_LINK_KEY_SIZE);
+    zmq_setsockopt(probe, ZMQ_CURVE_PUBLICKEY, theirs.public_key, MESH_LINK_KEY_SIZE);
+    zmq_setsockopt(probe, ZMQ_CURVE_SECRETKEY, theirs.secret_key, MESH_LINK_KEY_SIZE);
     char endpoint[64];
     size_t size = sizeof endpoint;
     return zmq_socket_monitor(server, "inproc://parley.self-test",
                               ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ_EVENT_HANDSHAKE_FAILED_AUTH |
                                   ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL) == 0 &&
            zmq_connect(monitor, "inproc://parley.self-test") == 0 && zmq_bind(server, "tcp://127.0.0.1:*") == 0 &&
-           zmq_getsockopt(server, ZMQ_LAST_ENDPOINT, endpoint, &size) == 0 && zmq_connect(stranger, endpoint) == 0 &&
+           zmq_getsockopt(server, ZMQ_LAST_ENDPOINT, endpoint, &size) == 0 && zmq_connect(probe, endpoint) == 0 &&
            monitor_reports_refusal(monitor);
 }
 
 static mesh_err self_test(void *context)
 {
     void *server = zmq_socket(context, ZMQ_ROUTER);
-    void *stranger = zmq_socket(context, ZMQ_DEALER);
+    void *probe = zmq_socket(context, ZMQ_DEALER);
     void *monitor = zmq_socket(context, ZMQ_PAIR);
-    assert(server != NULL && stranger != NULL && monitor != NULL);
+    assert(server != NULL && probe != NULL && monitor != NULL);
     const int none = 0;
-    zmq_setsockopt(stranger, ZMQ_LINGER, &none, sizeof none);
+    zmq_setsockopt(probe, ZMQ_LINGER, &none, sizeof none);
     zmq_setsockopt(server, ZMQ_LINGER, &none, sizeof none);
 
-    bool ok = stranger_is_refused(server, stranger, monitor);
-    zmq_close(stranger);
+    bool ok = probe_is_rejected(server, probe, monitor);
+    zmq_close(probe);
     zmq_socket_monitor(server, NULL, 0);
     zmq_close(server);
     zmq_close(monitor);
     if (!ok) {
-        mesh_log(MESH_ERROR, "link_self_test_failed", "reason=%s", "a key nobody knows was not refused");
+        mesh_log(MESH_ERROR, "link_self_test_failed", "reason=%s", "an unknown key was not rejected");
         return MESH_DENIED;
     }
     return MESH_OK;
@@ -244,7 +245,7 @@ static mesh_err self_test(void *context)
 
 /* ---- setup ---- */
 
-static void learn_keys(const mesh_conf *conf)
+static void load_known_keys(const mesh_conf *conf)
 {
     size_t n = mesh_conf_nodes(conf);
     auth.known = mesh_alloc((n + 1) * sizeof *auth.known);
@@ -281,8 +282,8 @@ mesh_err mesh_link_setup(const mesh_conf *conf, const char *keys_dir)
     }
     memcpy(auth.keys_dir, keys_dir, strlen(keys_dir) + 1);
     (void)snprintf(auth.node, sizeof auth.node, "%s", mesh_log_node());
-    atomic_store(&auth.stranger_set, false);
-    learn_keys(conf);
+    atomic_store(&auth.probe_set, false);
+    load_known_keys(conf);
     void *context = mesh_link_auth_context();
     void *handler = zmq_socket(context, ZMQ_REP);
     assert(handler != NULL);
@@ -325,7 +326,8 @@ mesh_err mesh_link_auth_own(const mesh_node_conf *node, mesh_link_keys *keys)
     }
     mesh_err err = mesh_link_keys_read(auth.keys_dir, node->name, keys);
     if (err == MESH_OK && strcmp(keys->public_key, node->public_key) != 0) {
-        mesh_log(MESH_ERROR, "key_refused", "node=%s reason=%s", node->name, "not the pair of the config's public key");
+        mesh_log(MESH_ERROR, "key_refused", "node=%s reason=%s", node->name,
+                 "the secret key does not match public_key in the config");
         err = MESH_IO;
     }
     return err;

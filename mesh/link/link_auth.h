@@ -1,5 +1,5 @@
-/* mesh/link/link_auth.h: the process's ZeroMQ context, the keys that may connect to it, and this machine's own keys.
- * Internal to mesh/link*.c. */
+/* The process's ZeroMQ context, authentication of connecting nodes, and the keys of local nodes. Internal to
+ * mesh/link/. */
 #ifndef MESH_LINK_AUTH_H
 #define MESH_LINK_AUTH_H
 
@@ -7,27 +7,27 @@
 
 #include "mesh/conf/conf.h"
 
-#define MESH_LINK_KEY_SIZE 41           /* z85 and its NUL */
-#define MESH_LINK_ZAP_DOMAIN "parley"   /* libzmq asks the ZAP handler only when a domain is set */
-#define MESH_LINK_ZAP_ENFORCE_DOMAIN 93 /* ZMQ_ZAP_ENFORCE_DOMAIN: only draft headers name it; every build has it */
+#define MESH_LINK_KEY_SIZE 41           /* z85 text plus NUL */
+#define MESH_LINK_ZAP_DOMAIN "parley"   /* libzmq consults the ZAP handler only if a domain is set */
+#define MESH_LINK_ZAP_ENFORCE_DOMAIN 93 /* ZMQ_ZAP_ENFORCE_DOMAIN: in every build, but only in draft headers */
 
 typedef struct mesh_link_keys { /* z85 */
     char public_key[MESH_LINK_KEY_SIZE];
     char secret_key[MESH_LINK_KEY_SIZE];
 } mesh_link_keys;
 
-/* The context, never NULL. The first call makes it, mesh_link_teardown ends it. */
+/* Returns the context, never NULL. The first call creates it, and mesh_link_teardown destroys it. */
 void *mesh_link_auth_context(void);
-/* How many connections the ZAP handler has refused since the process began. */
+/* Returns the number of connections that the ZAP handler has rejected since the process started. */
 uint64_t mesh_link_auth_refused(void);
-/* Read the keys of a node of this machine, after mesh_link_setup. Errors: MESH_IO there is no key file, others may read
- * it, it holds no key, or the key does not belong to the config's public key. A log line names the reason. */
+/* Reads the keys of a local node. Call after mesh_link_setup. Errors: MESH_IO if the key file is missing, is accessible
+ * to others, contains no key, or does not match the public key in the config. The reason is logged. */
 MESH_MUST mesh_err mesh_link_auth_own(const mesh_node_conf *node, mesh_link_keys *keys);
-/* Make socket a CURVE server with these keys, where the ZAP handler judges every connection. Call it
- * before the bind. */
+/* Configures socket as a CURVE server with these keys, with the ZAP handler authenticating every connection. Call
+ * before binding. */
 void mesh_link_auth_guard(void *socket, const mesh_link_keys *keys);
 
-/* Read a secret key file. Errors: MESH_IO; a log line names the reason. */
+/* Reads a secret key file. Errors: MESH_IO; the reason is logged. */
 MESH_MUST mesh_err mesh_link_keys_read(const char *keys_dir, const char *name, mesh_link_keys *keys);
 
 #endif

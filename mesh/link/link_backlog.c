@@ -1,5 +1,5 @@
-/* mesh/link/link_backlog.c: keeps the frames that mesh/link/link_receive.c has read and not handled yet, for each peer
- * in order. Peers take turns, frame by frame, so that one which sends much does not hold up the others. */
+/* Per-peer FIFO queues of frames that were received but not yet handled. Peers are served round-robin, one frame at a
+ * time, so that a busy peer does not delay the others. */
 #include "mesh/link/link_priv.h"
 
 static void count(mesh_link *link, size_t before, size_t after)

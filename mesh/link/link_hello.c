@@ -1,5 +1,5 @@
-/* mesh/link/link_hello.c: judges a hello for mesh/link/link_peer.c, which then lets the peer come up or not. A node's
- * name is believed only when the key, the identity and the hello all carry it. */
+/* Validates the NodeHello handshake before a peer comes up. A node's name is trusted only if the key, the socket
+ * identity and the hello all agree on it. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -21,7 +21,7 @@ bool mesh_link_hello_is(const mesh_link *link, const char *user, const char *nam
     return user != NULL ? strcmp(user, name) == 0 : !link->secure;
 }
 
-/* Is rid exactly name.boot.number? The number goes to *number_p. */
+/* Returns true if rid is exactly name.boot.number, and stores the number in *number_p. */
 static bool rid_number(const char *rid, const char *name, uint64_t boot, uint64_t *number_p)
 {
     const char *last = strrchr(rid, '.');
@@ -35,8 +35,8 @@ static bool rid_number(const char *rid, const char *name, uint64_t boot, uint64_
     return strcmp(rid, expected) == 0;
 }
 
-/* May node `from` dial node `to`? Edges dial routers, routers and push nodes dial stores, and of two stores of a shard
- * the earlier one in the node list dials the later one. An operator may dial everybody. */
+/* Returns true if node `from` may dial node `to`. Edges dial routers. Routers and push nodes dial stores. Within a
+ * shard, the store listed earlier dials the one listed later. An operator may dial any node. */
 static bool may_dial(const mesh_link *link, mesh_peer from, mesh_peer to)
 {
     const mesh_node_conf *dialer = link->peers[from].node;
@@ -73,21 +73,21 @@ static bool same_cluster(mesh_link *link, const char *user, const Mesh__NodeHell
     if (!mesh_link_hello_versions_meet(hello)) {
         char reason[128];
         snprintf(reason, sizeof reason,
-                 "it speaks versions %" PRIu32 " to %" PRIu32
-                 " of node links and this node %d to %d; upgrade the older",
+                 "the peer supports node protocol versions %" PRIu32 " to %" PRIu32
+                 " and this node %d to %d; upgrade the older one",
                  hello->min_version, hello->max_version, LINK_VERSION_MIN, LINK_VERSION);
         refuse(link, LINK_STAT_REFUSED_VERSION, hello->node, user, reason);
         return false;
     }
     if (strcmp(hello->cluster, mesh_conf_str(link->conf, "cluster.name")) != 0) {
-        refuse(link, LINK_STAT_REFUSED_CLUSTER, hello->node, user, "another cluster");
+        refuse(link, LINK_STAT_REFUSED_CLUSTER, hello->node, user, "different cluster name");
         return false;
     }
     return true;
 }
 
-/* The peer of the operator's command with this boot: the one that it had before, else a free one. NULL: none is free.
- */
+/* Returns the peer for the operator command with this boot ID: the one it used before, or else a free one. Returns NULL
+ * if none is free. */
 static mesh_link_peer *operator_peer(mesh_link *link, mesh_link_peer *first, uint64_t boot)
 {
     mesh_link_peer *spare = first->state != LINK_UP ? first : NULL;
@@ -115,16 +115,16 @@ mesh_link_peer *mesh_link_hello_inbound(mesh_link *link, const char *rid, const 
     mesh_peer index = mesh_conf_find(link->conf, hello->node);
     const char *reason = NULL;
     if (!mesh_link_hello_is(link, user, hello->node)) {
-        reason = "the key is another's";
+        reason = "the key belongs to another node";
     } else if (index == MESH_NO_PEER || index == link->self) {
         reason = "unknown node";
     } else if (strcmp(hello->role, mesh_role_name(link->peers[index].node->role)) != 0 ||
                !may_dial(link, index, link->self)) {
-        reason = "not of this role";
+        reason = "the role is wrong or may not connect to this node";
     } else if (hello->boot == 0 || !rid_number(rid, hello->node, hello->boot, number_p)) {
         reason = "identity does not match";
     } else if (link->peers[index].dialed) {
-        reason = "dialed by us";
+        reason = "this node already dials that peer";
     }
     if (reason != NULL) {
         refuse(link, LINK_STAT_REFUSED_NAME, hello->node, user, reason);
@@ -135,7 +135,7 @@ mesh_link_peer *mesh_link_hello_inbound(mesh_link *link, const char *rid, const 
         peer = operator_peer(link, peer, hello->boot);
     }
     if (peer == NULL) {
-        refuse(link, LINK_STAT_REFUSED_FULL, hello->node, user, "too many commands of this operator at once");
+        refuse(link, LINK_STAT_REFUSED_FULL, hello->node, user, "too many concurrent commands from this operator");
     }
     return peer;
 }
@@ -147,7 +147,8 @@ bool mesh_link_hello_answer(mesh_link *link, const mesh_link_peer *peer, const M
     }
     if (strcmp(hello->node, peer->node->name) != 0 || strcmp(hello->role, mesh_role_name(peer->node->role)) != 0 ||
         hello->boot == 0) {
-        refuse(link, LINK_STAT_REFUSED_NAME, hello->node, peer->node->name, "not the node that was dialed");
+        refuse(link, LINK_STAT_REFUSED_NAME, hello->node, peer->node->name,
+               "a different node responded than the one dialed");
         return false;
     }
     return true;

@@ -1,7 +1,6 @@
-/* mesh/link/link_keys.c: makes and reads the key files of this machine's nodes, for the commands that set nodes up and
- * for mesh/link/link_auth.c.
+/* Generates and reads the CURVE key files of local nodes.
  *
- * A file is one line: the secret key in z85. The public key is computed from it. */
+ * A key file has one line with the secret key in z85. The public key is derived from it. */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -60,8 +59,8 @@ mesh_err mesh_link_make_key(const char *keys_dir, const char *name, char public_
     return ok ? MESH_OK : MESH_IO;
 }
 
-/* Returns what is wrong with the key, NULL: nothing. Not by mesh/file: the mode must be that of the very file that is
- * read, and the key must not stay in memory. */
+/* Reads a key from fd. Returns NULL on success, or a description of the problem. Does not use mesh/file.h, because the
+ * mode must be checked on the descriptor that is read and no copy of the key may remain in memory. */
 static const char *read_key(int fd, mesh_link_keys *keys)
 {
     struct stat st;
@@ -69,7 +68,7 @@ static const char *read_key(int fd, mesh_link_keys *keys)
         return strerror(errno);
     }
     if ((st.st_mode & (S_IRWXG | S_IRWXO)) != 0) {
-        return "others may read it: chmod 600";
+        return "the key file is accessible to other users: run chmod 600";
     }
     char line[KEY_CHARS + 1];
     ssize_t n = read(fd, line, sizeof line);

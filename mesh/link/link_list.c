@@ -1,5 +1,4 @@
-/* mesh/link/link_list.c: lists of frames, for those that mesh/link/link_queue.c could not send yet and for those that
- * wait in mesh/link/link_backlog.c. */
+/* Linked list of frames, used for both the send queue (link_queue.c) and the receive backlog (link_backlog.c). */
 #include <assert.h>
 #include <stdlib.h>
 

@@ -1,16 +1,15 @@
-/* mesh/link/link_peer.c: moves one peer between away, hello and up. mesh/link/link_receive.c calls it for hellos,
- * mesh/link/link.c for silence and broken connections; the owner's `up` and `down` handlers learn the result.
+/* Connection state machine of one peer. It reacts to hellos, timeouts and broken connections, and calls the owner's
+ * `up` and `down` handlers.
  *
- *   dialed:   HELLO --answer--> UP --silence, lost connection, full queue--> HELLO, with a new socket and identity
- *   listener: AWAY  --hello---> UP --the same---> AWAY, and the identity is forgotten
+ *   dialer:   HELLO --response--> UP --timeout, disconnect, full queue--> HELLO, with a new socket and identity
+ *   listener: AWAY  --hello-----> UP --timeout, disconnect, full queue--> AWAY, and the identity is discarded
  *
- * The danger: a late frame of an earlier connection is taken for one of this connection. So only one socket ever uses
- * an identity, which is name.boot.number:
- *   - The dialer closes its old socket before the new one sends a hello.
- *   - The listener lets in only a higher number of the same boot, or a boot that was not replaced before.
+ * A late frame from an earlier connection must not be mistaken for one from the current connection. Each identity
+ * (name.boot.number) is therefore used by only one socket:
+ * - The dialer closes its old socket before the new one sends a hello.
+ * - The listener accepts only a higher number for the same boot ID, or a boot ID that has not been superseded.
  *
- * When only the listener has given a dialer up, the listener answers nothing any more. The dialer then notices the
- * silence and dials again. */
+ * If only the listener takes a peer down, it stops responding. The dialer then times out and redials. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -45,7 +44,7 @@ void mesh_link_peer_send(mesh_link *link, mesh_link_peer *peer, const Mesh__Msg 
     assert(rc == 0);
     memcpy(zmq_msg_data(&frame), bytes.data, bytes.size);
     mesh_buf_fini(&bytes);
-    if (peer->state == LINK_HELLO) { /* a frame that cannot be sent now is dropped: the next tick sends another hello */
+    if (peer->state == LINK_HELLO) { /* dropped if it cannot be sent now; the next tick sends another hello */
         if (peer->socket != NULL) {
             (void)mesh_link_sock_send(peer->socket, NULL, &frame);
         }
@@ -77,8 +76,7 @@ void mesh_link_peer_send_hello(mesh_link *link, mesh_link_peer *peer)
     mesh_link_peer_send(link, peer, &msg);
 }
 
-/* Send our hello to a dialer that was refused for its version. From our versions the dialer sees the reason, too, and
- * logs it. */
+/* Sends our hello to a dialer that was rejected because of its version, so that the dialer can log the reason too. */
 static void show_versions(mesh_link *link, const char *rid)
 {
     Mesh__NodeHello hello = own_hello(link);
@@ -113,7 +111,7 @@ void mesh_link_peer_redial(mesh_link *link, mesh_link_peer *peer, mesh_time now)
     bool local = link->node->role == MESH_OPERATOR && peer->node->local[0] != '\0';
     const char *endpoint = local ? peer->node->local : peer->node->endpoint;
     bool secure = strncmp(endpoint, "tcp://", 6) == 0;
-    peer->connected = strncmp(endpoint, "inproc://", 9) == 0; /* no handshake, so no event */
+    peer->connected = strncmp(endpoint, "inproc://", 9) == 0; /* inproc has no handshake, so no event will arrive */
     peer->next_hello = now.mono;
     peer->socket_n++;
     mesh_link_rid(peer->rid, link->node->name, link->boot, peer->socket_n);
@@ -170,7 +168,7 @@ void mesh_link_peer_down(mesh_link *link, mesh_link_peer *peer, mesh_time now, c
     }
 }
 
-/* Is this hello older than one that was already accepted? */
+/* Returns true if this hello is older than one that was already accepted. */
 static bool is_late(const mesh_link_peer *peer, uint64_t boot, uint64_t number)
 {
     for (unsigned i = 0; i < peer->n_old_boots && i < LINK_OLD_BOOTS; i++) {
@@ -184,7 +182,7 @@ static bool is_late(const mesh_link_peer *peer, uint64_t boot, uint64_t number)
 static mesh_link_peer *accept_hello(mesh_link *link, mesh_link_peer *peer, const char *rid, const char *by,
                                     uint64_t boot, uint64_t number, mesh_time now)
 {
-    if (peer->state == LINK_UP && strcmp(peer->rid, rid) == 0) { /* the same hello again: our answer was slow */
+    if (peer->state == LINK_UP && strcmp(peer->rid, rid) == 0) { /* a retried hello, because our response was slow */
         mesh_link_peer_send_hello(link, peer);
         return peer;
     }
@@ -193,15 +191,15 @@ static mesh_link_peer *accept_hello(mesh_link *link, mesh_link_peer *peer, const
         return NULL;
     }
     if (peer->state == LINK_UP) {
-        mesh_link_peer_down(link, peer, now, "came back with a new connection");
+        mesh_link_peer_down(link, peer, now, "replaced by a new connection");
     }
     if (peer->boot != 0 && peer->boot != boot && peer->node->role != MESH_OPERATOR) {
         peer->old_boots[peer->n_old_boots++ % LINK_OLD_BOOTS] = peer->boot;
     }
     memcpy(peer->rid, rid, strlen(rid) + 1);
-    (void)snprintf(peer->deed.by, sizeof peer->deed.by, "%s", by);
-    peer->deed.action = NULL;
-    peer->deed.corr = 0;
+    (void)snprintf(peer->audit.by, sizeof peer->audit.by, "%s", by);
+    peer->audit.action = NULL;
+    peer->audit.corr = 0;
     peer->socket_n = number;
     mesh_table_put(link->by_rid, mesh_table_str(peer->rid), peer);
     mesh_link_peer_send_hello(link, peer);
@@ -213,7 +211,7 @@ mesh_link_peer *mesh_link_peer_take_hello(mesh_link *link, mesh_link_peer *diale
                                           const Mesh__NodeHello *hello, mesh_time now)
 {
     if (dialed != NULL) {
-        /* broken: the connection of this answer is gone, and the next one will have another identity */
+        /* If the peer is broken, this response came over a lost connection. The next connection gets a new identity. */
         if (dialed->broken || !mesh_link_hello_answer(link, dialed, hello)) {
             return NULL;
         }

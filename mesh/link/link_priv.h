@@ -1,4 +1,4 @@
-/* mesh/link/link_priv.h: what mesh/link*.c share about one link. */
+/* State of a link and its peers, and the functions shared within mesh/link/. */
 #ifndef MESH_LINK_PRIV_H
 #define MESH_LINK_PRIV_H
 
@@ -10,20 +10,20 @@
 #include "mesh/table.h"
 
 #define LINK_RID_MAX (MESH_NODE_NAME_MAX + 1 + 16 + 1 + 20) /* bytes of an identity, name.boot.number */
-#define LINK_OLD_BOOTS 4                                    /* earlier boots that are remembered per peer */
-#define LINK_DEED_ON 200                                    /* of a longer name, the audit log has the beginning */
+#define LINK_OLD_BOOTS 4                                    /* earlier boot IDs remembered per peer */
+#define LINK_AUDIT_TARGET_MAX 200                           /* longer targets are truncated in the audit log */
 
 typedef enum mesh_link_state {
-    LINK_AWAY,  /* not up; this node waits for the peer's hello */
-    LINK_HELLO, /* not up; this node dials and sends hellos until one is answered */
+    LINK_AWAY,  /* down; waiting for the peer's hello */
+    LINK_HELLO, /* down; dialing and sending hellos until the peer responds */
     LINK_UP,
     LINK_STATES
 } mesh_link_state;
 
-typedef struct mesh_link_wait { /* a frame that zmq has not taken yet, or one that has arrived */
+typedef struct mesh_link_wait { /* a queued frame, outgoing or incoming */
     struct mesh_link_wait *next;
     zmq_msg_t frame;
-    size_t size; /* with this struct */
+    size_t size; /* bytes, including this struct */
     mesh_control control;
 } mesh_link_wait;
 
@@ -32,37 +32,37 @@ typedef struct mesh_link_list {
     size_t bytes;
 } mesh_link_list;
 
-typedef struct mesh_link_deed {    /* what an operator does, for the audit log */
-    char by[MESH_OS_USER_MAX + 1]; /* from the operator's hello */
-    const char *action;            /* the last one that was logged; NULL: none yet */
-    char on[LINK_DEED_ON];         /* on whom or what */
-    const char *result;            /* the last one that was logged */
-    uint64_t corr;                 /* of the request whose answer has not gone yet; 0: none */
-} mesh_link_deed;
+typedef struct mesh_link_audit_entry { /* an operator's latest action, for the audit log */
+    char by[MESH_OS_USER_MAX + 1];     /* user@host from the operator's hello */
+    const char *action;                /* last logged action; NULL if none */
+    char on[LINK_AUDIT_TARGET_MAX];    /* target of the action */
+    const char *result;                /* last logged result */
+    uint64_t corr;                     /* correlation ID of the unanswered request; 0 if none */
+} mesh_link_audit_entry;
 
 typedef struct mesh_link_peer {
     mesh_peer index;
     const mesh_node_conf *node;
     mesh_link_state state;
     bool dialed;
-    bool connected;                     /* dialed: the handshake is done, a hello can be sent */
-    bool broken;                        /* its connection is gone; the next tick lets the peer go down */
-    uint64_t boot;                      /* from the peer's last hello */
-    uint64_t socket_n;                  /* the number in the identity: it counts the dialer's sockets to the listener */
-    char rid[LINK_RID_MAX + 1];         /* the dialer's identity */
-    uint64_t old_boots[LINK_OLD_BOOTS]; /* earlier boots of the peer: their hellos are late and refused */
+    bool connected;                     /* dialed peers: the handshake is done, so a hello can be sent */
+    bool broken;                        /* the connection is lost; the next tick takes the peer down */
+    uint64_t boot;                      /* boot ID from the peer's last hello */
+    uint64_t socket_n;                  /* number in the identity; counts the dialer's sockets to this listener */
+    char rid[LINK_RID_MAX + 1];         /* the dialer's identity (ZeroMQ routing ID) */
+    uint64_t old_boots[LINK_OLD_BOOTS]; /* superseded boot IDs, whose hellos are rejected as late */
     unsigned n_old_boots;
-    void *socket; /* DEALER; NULL: not dialed, or the socket could not be made */
+    void *socket; /* DEALER; NULL if the peer is not dialed or socket creation failed */
     void *monitor;
     int fd, monitor_fd;
-    mesh_ms received_at; /* when the last message came */
+    mesh_ms received_at; /* time of the last received message */
     mesh_ms next_ping;
     mesh_ms next_hello;
-    mesh_ms dialed_at;  /* when the socket was made */
-    mesh_link_list out; /* frames that zmq has not taken yet; those of control messages come first */
-    mesh_link_list in;  /* frames that have arrived and wait for their turn */
-    unsigned mixed;     /* of these, MESH_CONTROL_SOME */
-    mesh_link_deed deed;
+    mesh_ms dialed_at;  /* time at which the socket was created */
+    mesh_link_list out; /* send queue, with control frames first */
+    mesh_link_list in;  /* received frames waiting to be handled */
+    unsigned mixed;     /* number of MESH_CONTROL_SOME frames in `in` */
+    mesh_link_audit_entry audit;
 } mesh_link_peer;
 
 enum {
@@ -92,7 +92,7 @@ enum {
 };
 
 struct mesh_link {
-    mesh_loop *loop; /* NULL: the owner drives the link by hand */
+    mesh_loop *loop; /* NULL if the owner drives the link manually */
     const mesh_conf *conf;
     mesh_peer self;
     const mesh_node_conf *node;
@@ -101,71 +101,72 @@ struct mesh_link {
     mesh_link_handler handler;
     void *arg;
     mesh_link_keys keys;
-    bool secure; /* the listener is under CURVE */
+    bool secure; /* the listener uses CURVE */
     void *listener;
     int listener_fd;
-    mesh_link_peer *peers; /* by mesh_peer; those behind the nodes are never dialed */
+    mesh_link_peer *peers; /* indexed by mesh_peer; the extra operator peers are never dialed */
     size_t n_nodes, n_peers;
-    mesh_table *by_rid; /* rid -> mesh_link_peer that is up */
+    mesh_table *by_rid; /* identity -> mesh_link_peer, for peers that are up */
     bool urgent;        /* a peer is broken: the loop must tick before it sleeps */
-    size_t backlog;     /* bytes that have arrived from all peers and wait for their turn */
-    size_t next_peer;   /* whose turn it is */
+    size_t backlog;     /* total bytes in the peers' `in` lists */
+    size_t next_peer;   /* round-robin position in the backlog */
     mesh_arena *arena;
     struct {
         Mesh__Msg *msg;
         mesh_slice packed;
-    } * inbox; /* the messages of the frame that is being read */
+    } * inbox; /* unpacked messages of the current frame */
     size_t inbox_cap;
     mesh_stats *stats;
 };
 
-/* ---- link_hello.c: is this peer the node that it claims to be? ---- */
+/* ---- link_hello.c: handshake validation ---- */
 
-/* Write the identity name.boot.number into rid, which has LINK_RID_MAX + 1 bytes. */
+/* Writes the identity name.boot.number to rid, which must hold LINK_RID_MAX + 1 bytes. */
 void mesh_link_rid(char *rid, const char *name, uint64_t boot, uint64_t number);
-/* May a connection of `user` (NULL: inproc) speak for the node with this name? */
+/* Returns true if a connection authenticated as `user` (NULL for inproc) may act as the node `name`. */
 bool mesh_link_hello_is(const mesh_link *link, const char *user, const char *name);
-/* Judge a hello that came to our listener. rid: the sender's identity; user: the node whose key the connection has,
- * NULL: inproc. Returns the peer that says hello, and the number in its identity. NULL: refused, counted and logged.
- * An operator's commands are told apart by their boots: each is a peer of its own. */
+/* Validates a hello received by the listener. rid is the sender's identity. user is the node that owns the connection's
+ * key, or NULL for inproc. Returns the peer and stores the identity's number in *number_p. A rejected hello is counted
+ * and logged, and returns NULL. Each operator command, identified by its boot ID, gets its own peer. */
 mesh_link_peer *mesh_link_hello_inbound(mesh_link *link, const char *rid, const char *user,
                                         const Mesh__NodeHello *hello, uint64_t *number_p);
-/* Do this node and the sender of hello have a version of node links in common? */
+/* Returns true if this node and the sender of hello support a common node protocol version. */
 bool mesh_link_hello_versions_meet(const Mesh__NodeHello *hello);
-/* Judge the hello with which a dialed peer answers. False: refused, counted and logged. */
+/* Validates the hello with which a dialed peer responds. A rejected hello is counted and logged, and returns false. */
 bool mesh_link_hello_answer(mesh_link *link, const mesh_link_peer *peer, const Mesh__NodeHello *hello);
 
-/* ---- link_list.c: frames that wait ---- */
+/* ---- link_list.c: frame lists ---- */
 
-/* Take frame, and put it behind all that wait; before: behind those of control messages only. */
+/* Takes ownership of frame and appends it. If `before` is set, inserts it right after the leading control frames
+ * instead. */
 void mesh_link_list_put(mesh_link_list *list, zmq_msg_t *frame, mesh_control control, bool before);
-/* Take the first frame out; it is yours, to be closed. The list must not be empty. */
+/* Removes the first frame, which the caller must close. The list must not be empty. */
 mesh_control mesh_link_list_take(mesh_link_list *list, zmq_msg_t *frame);
 void mesh_link_list_clear(mesh_link_list *list);
 
-/* ---- link_backlog.c: frames that have arrived and wait for their turn ---- */
+/* ---- link_backlog.c: received frames waiting to be handled ---- */
 
 void mesh_link_backlog_put(mesh_link *link, mesh_link_peer *peer, zmq_msg_t *frame, mesh_control control);
-mesh_link_peer *mesh_link_backlog_next(mesh_link *link); /* a peer with a waiting frame, each in turn; NULL: none */
-/* Take the peer's next frame out; it is yours, to be closed. One must wait. */
+mesh_link_peer *mesh_link_backlog_next(mesh_link *link); /* next peer with a frame, round-robin; NULL if none */
+/* Removes the peer's next frame, which the caller must close. The peer must have one. */
 void mesh_link_backlog_take(mesh_link *link, mesh_link_peer *peer, zmq_msg_t *frame);
 void mesh_link_backlog_clear(mesh_link *link, mesh_link_peer *peer);
 
-/* ---- link_queue.c: frames on their way out to one peer ---- */
+/* ---- link_queue.c: per-peer send queue ---- */
 
-/* Send frame, which is taken, behind the frames that already wait. The peer becomes broken when its connection is gone
- * or its queue is full. */
+/* Takes ownership of frame and sends it after any queued frames. Marks the peer as broken if its connection is lost or
+ * its queue is full. */
 void mesh_link_queue_put(mesh_link *link, mesh_link_peer *peer, zmq_msg_t *frame);
-void mesh_link_queue_flush(mesh_link *link, mesh_link_peer *peer); /* try the waiting frames again */
+void mesh_link_queue_flush(mesh_link *link, mesh_link_peer *peer); /* retries the queued frames */
 
-/* ---- link_audit.c: what operators do at this node, for the log ---- */
+/* ---- link_audit.c: audit log of operator actions ---- */
 
-/* Log this message of an operator, if it does something, or reads what people have written. */
+/* Logs an operator's request if it changes something or reads user content. */
 void mesh_link_audit_asked(mesh_link_peer *peer, const Mesh__Msg *msg);
-/* Log the result, if the answer is in this frame to an operator. */
+/* Logs the result if this frame to an operator contains the response to the audited request. */
 void mesh_link_audit_answered(mesh_link *link, mesh_link_peer *peer, mesh_slice frame);
 
-/* ---- link_peer.c: up, down, and the messages between two links ---- */
+/* ---- link_peer.c: peer state machine and link-level messages ---- */
 
 void mesh_link_peer_send(mesh_link *link, mesh_link_peer *peer, const Mesh__Msg *msg);
 void mesh_link_peer_send_hello(mesh_link *link, mesh_link_peer *peer);
@@ -173,8 +174,8 @@ void mesh_link_peer_redial(mesh_link *link, mesh_link_peer *peer, mesh_time now)
 void mesh_link_peer_hang_up(mesh_link *link, mesh_link_peer *peer, int linger_ms);
 
 void mesh_link_peer_down(mesh_link *link, mesh_link_peer *peer, mesh_time now, const char *reason);
-/* Take a hello. dialed: the peer that we dialed and that answers; NULL: the hello came to our listener, from rid and
- * user as in mesh_link_hello_inbound. Returns the peer if it is up now, else NULL. */
+/* Handles a hello. `dialed` is the dialed peer that responded, or NULL if the listener received the hello; rid and user
+ * are then as in mesh_link_hello_inbound. Returns the peer if it is now up, otherwise NULL. */
 mesh_link_peer *mesh_link_peer_take_hello(mesh_link *link, mesh_link_peer *dialed, const char *rid, const char *user,
                                           const Mesh__NodeHello *hello, mesh_time now);
 

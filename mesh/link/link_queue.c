@@ -1,8 +1,7 @@
-/* mesh/link/link_queue.c: hands a peer's frames to zmq, for mesh/link/link.c and mesh/link/link_peer.c, and keeps those
- * that zmq does not take yet.
+/* Per-peer send queue: passes frames to ZeroMQ and queues those that it does not accept yet.
  *
- * Order is kept by one rule: while a frame waits for a peer, every new frame waits behind it. Frames with control
- * messages wait only behind their like. */
+ * To preserve order, a new frame is queued whenever another frame is already waiting for that peer. Control frames wait
+ * only behind other control frames. */
 #include "mesh/link/link_priv.h"
 
 static void set_broken(mesh_link *link, mesh_link_peer *peer)
@@ -11,8 +10,8 @@ static void set_broken(mesh_link *link, mesh_link_peer *peer)
     link->urgent = true;
 }
 
-/* Hand a frame to zmq. It is taken only if the answer is MESH_LINK_SENT. */
-static mesh_link_sent give(mesh_link *link, mesh_link_peer *peer, zmq_msg_t *frame)
+/* Passes a frame to ZeroMQ, which takes ownership only if the result is MESH_LINK_SENT. */
+static mesh_link_sent try_send(mesh_link *link, mesh_link_peer *peer, zmq_msg_t *frame)
 {
     if (peer->dialed) {
         return peer->socket != NULL ? mesh_link_sock_send(peer->socket, NULL, frame) : MESH_LINK_GONE;
@@ -51,7 +50,7 @@ void mesh_link_queue_put(mesh_link *link, mesh_link_peer *peer, zmq_msg_t *frame
     } else {
         count_out(link, frame);
         if (peer->out.first == NULL || (before && peer->out.first->control != MESH_CONTROL_ONLY)) {
-            sent = give(link, peer, frame);
+            sent = try_send(link, peer, frame);
         }
     }
     if (sent == MESH_LINK_WAIT && peer->out.bytes + size <= LINK_QUEUE_MAX) {
@@ -70,7 +69,7 @@ void mesh_link_queue_put(mesh_link *link, mesh_link_peer *peer, zmq_msg_t *frame
 void mesh_link_queue_flush(mesh_link *link, mesh_link_peer *peer)
 {
     while (peer->out.first != NULL && !peer->broken) {
-        mesh_link_sent sent = give(link, peer, &peer->out.first->frame);
+        mesh_link_sent sent = try_send(link, peer, &peer->out.first->frame);
         if (sent == MESH_LINK_WAIT) {
             return;
         }

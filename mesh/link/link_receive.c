@@ -1,22 +1,21 @@
-/* mesh/link/link_receive.c: reads frames from all peers. The owner's loop calls it once a turn; messages for the link
- * itself are answered here, the others go to the owner's handler.
+/* Receives frames from all peers, once per turn. Link-level messages are handled here, and all others go to the owner's
+ * handler.
  *
- *   connection events -> at most LINK_DRAIN_FRAMES frames of each socket
- *     control messages (mesh/msg/control.h)  are handled at once
- *     all other frames                   wait in mesh/link/link_backlog.c, and are handled for LINK_TURN_MS in each
- * turn
+ * Each turn processes connection events and reads up to LINK_DRAIN_FRAMES frames per socket. Control frames
+ * (mesh/msg/control.h) are handled immediately. Other frames go into the backlog (link_backlog.c), which is processed
+ * for up to LINK_TURN_MS per turn.
  *
- * A frame counts only when all of it can be read. It is delivered only when its sender is up (mesh/link/link_peer.c).
- * Over CURVE, the key of the connection must also belong to the name that the sender uses. */
+ * A frame is delivered only if all of it can be parsed and its sender is up. With CURVE, the connection's key must also
+ * belong to the name that the sender uses. */
 #include <string.h>
 
 #include "mesh/alloc.h"
 #include "mesh/link/link_priv.h"
 #include "mesh/log.h"
 
-#define FRAME_MSGS 65536u /* messages in one frame; a frame with more is malformed */
+#define FRAME_MSGS 65536u /* a frame with more messages is malformed */
 
-static void take_events(mesh_link *link, mesh_link_peer *peer, mesh_time now)
+static void handle_events(mesh_link *link, mesh_link_peer *peer, mesh_time now)
 {
     mesh_link_event event;
     while ((event = mesh_link_sock_event(peer->monitor)) != MESH_LINK_NONE) {
@@ -29,7 +28,7 @@ static void take_events(mesh_link *link, mesh_link_peer *peer, mesh_time now)
             mesh_log(MESH_WARN, "key_refused_by", "peer=%s", peer->node->name);
             break;
         case MESH_LINK_DISCONNECTED:
-            /* Also when it could not connect. Frames that came before are still read; then the tick dials again. */
+            /* Also reported for a failed connect. Frames already received are still read, then the tick redials. */
             peer->broken = true;
             link->urgent = true;
             break;
@@ -40,7 +39,7 @@ static void take_events(mesh_link *link, mesh_link_peer *peer, mesh_time now)
     }
 }
 
-/* Unpack all messages of a frame into link->inbox. Returns their number; -1: the frame cannot be read. */
+/* Unpacks all messages of a frame into link->inbox. Returns their number, or -1 if the frame is malformed. */
 static long unpack_frame(mesh_link *link, mesh_slice bytes)
 {
     mesh_arena_reset(link->arena);
@@ -69,7 +68,7 @@ static void answer_stats(mesh_link *link, mesh_link_peer *peer, const Mesh__Msg 
     if (link->handler.stats != NULL) {
         link->handler.stats(link->arg, &text);
     }
-    if (text.size > MESH_MSG_MAX / 2) { /* too long for a message: keep whole lines only */
+    if (text.size > MESH_MSG_MAX / 2) { /* too long for one message: truncate at a line boundary */
         text.size = MESH_MSG_MAX / 2;
         while (text.size > 0 && text.data[text.size - 1] != '\n') {
             text.size--;
@@ -84,7 +83,7 @@ static void answer_stats(mesh_link *link, mesh_link_peer *peer, const Mesh__Msg 
     mesh_buf_fini(&text);
 }
 
-/* Answer a message that is for the link itself. False: the message is for the owner. */
+/* Handles a link-level message. Returns false if the message is for the owner. */
 static bool node_message(mesh_link *link, mesh_link_peer *peer, const Mesh__Msg *msg)
 {
     switch (msg->body_case) {
@@ -95,7 +94,7 @@ static bool node_message(mesh_link *link, mesh_link_peer *peer, const Mesh__Msg 
         mesh_link_peer_send(link, peer, &answer);
         return true;
     }
-    case MESH__MSG__BODY_NODE_PONG: /* its arrival has shown that the peer lives */
+    case MESH__MSG__BODY_NODE_PONG: /* receiving it already proved that the peer is alive */
         return true;
     case MESH__MSG__BODY_STATS:
         answer_stats(link, peer, msg);
@@ -105,10 +104,10 @@ static bool node_message(mesh_link *link, mesh_link_peer *peer, const Mesh__Msg 
     }
 }
 
-/* What the subcommands of `parley` ask of a store, besides commands: `backup` copies its rows, `reports` reads what
- * people have reported, `push why` and `push test` ask for notifications, `hooks` for what the app's backend is owed,
- * `user` reads or deletes what somebody wrote. */
-static bool asks_store(const mesh_link *link, const Mesh__Msg *msg)
+/* Returns true for the requests, other than commands, that `parley` subcommands send to a store: `backup` copies its
+ * rows, `reports` reads abuse reports, `push why` and `push test` query and send notifications, `hooks` reads the
+ * webhook backlog, and `user` exports or erases a user's data. */
+static bool is_store_request(const mesh_link *link, const Mesh__Msg *msg)
 {
     switch (msg->body_case) {
     case MESH__MSG__BODY_STATE_ASK:
@@ -127,24 +126,24 @@ static bool asks_store(const mesh_link *link, const Mesh__Msg *msg)
     }
 }
 
-/* May this peer send this message?
- *   - An operator may send commands, revoke tokens, copy a store's rows, read reports and ledgers, export and
- *     erase users, and nothing else.
- *   - A router may forward commands to an edge.
- *   - Nobody else may send commands; everything else is allowed. */
+/* Authorizes a message by the role of its sender:
+ * - An operator may only send commands, revoke tokens and send the store requests listed above.
+ * - A router may forward commands to an edge.
+ * - Apart from that, nodes may send everything except commands. */
 static bool may_send(const mesh_link *link, const mesh_link_peer *peer, const Mesh__Msg *msg)
 {
     bool command = msg->body_case == MESH__MSG__BODY_OPERATE || msg->body_case == MESH__MSG__BODY_SLOT_MOVE;
     if (peer->node->role == MESH_OPERATOR) {
-        return command || asks_store(link, msg) ||
+        return command || is_store_request(link, msg) ||
                (msg->body_case == MESH__MSG__BODY_REVOKE && link->node->role == MESH_ROUTER);
     }
     return !command || (peer->node->role == MESH_ROUTER && link->node->role == MESH_EDGE);
 }
 
-/* Take one frame. peer: the sender; NULL: unknown until its hello. rid: the sender's identity; NULL: a dialed peer. */
-static void take_frame(mesh_link *link, mesh_link_peer *peer, const char *rid, const char *user, mesh_slice bytes,
-                       mesh_time now)
+/* Handles one frame. peer is the sender, or NULL before its hello. rid is the sender's identity, or NULL for a dialed
+ * peer. */
+static void handle_frame(mesh_link *link, mesh_link_peer *peer, const char *rid, const char *user, mesh_slice bytes,
+                         mesh_time now)
 {
     mesh_link_peer *dialed = rid == NULL ? peer : NULL;
     mesh_stats_add(link->stats, LINK_STAT_FRAMES_IN, 1);
@@ -184,45 +183,45 @@ static mesh_slice slice_of(zmq_msg_t *frame)
     return (mesh_slice){ zmq_msg_data(frame), zmq_msg_size(frame) };
 }
 
-/* Whose connection is this? The node whose key it has. Over a local socket it is an operator's, for that socket is in a
- * directory of the user who runs the nodes. NULL: inproc, where nobody else can be. */
+/* Returns the node that a connection is authenticated as: the owner of its key. A Unix socket connection counts as the
+ * operator, because the socket is in a directory of the user who runs the nodes. Returns NULL for inproc, which no
+ * other process can reach. */
 static const char *user_of(const mesh_link *link, zmq_msg_t *frame)
 {
     if (link->secure) {
         return zmq_msg_gets(frame, "User-Id");
     }
-    return zmq_msg_gets(frame, "Socket-Type") != NULL ? "operator"
-                                                      : NULL; /* set by ZMTP, which inproc does not speak */
+    return zmq_msg_gets(frame, "Socket-Type") != NULL ? "operator" : NULL; /* set by ZMTP, which inproc does not use */
 }
 
-static void take_known(mesh_link *link, mesh_link_peer *peer, zmq_msg_t *frame, mesh_time now)
+static void handle_peer_frame(mesh_link *link, mesh_link_peer *peer, zmq_msg_t *frame, mesh_time now)
 {
     if (peer->dialed) {
-        take_frame(link, peer, NULL, NULL, slice_of(frame), now);
+        handle_frame(link, peer, NULL, NULL, slice_of(frame), now);
         return;
     }
     char rid[LINK_RID_MAX + 1];
     memcpy(rid, peer->rid, sizeof rid);
-    take_frame(link, peer, rid, user_of(link, frame), slice_of(frame), now);
+    handle_frame(link, peer, rid, user_of(link, frame), slice_of(frame), now);
 }
 
-/* A frame of a peer that is known. Whatever it holds, the peer lives. */
+/* Handles or queues a frame from a known peer. Any frame proves that the peer is alive. */
 static void arrived(mesh_link *link, mesh_link_peer *peer, zmq_msg_t *frame, mesh_time now)
 {
     mesh_control control = mesh_control_frame(slice_of(frame));
     peer->received_at = now.mono;
     if (peer->state != LINK_UP || (control == MESH_CONTROL_ONLY && peer->mixed == 0)) {
-        take_known(link, peer, frame, now);
+        handle_peer_frame(link, peer, frame, now);
     } else {
         mesh_link_backlog_put(link, peer, frame, control);
     }
 }
 
-static void take_from_listener(mesh_link *link, zmq_msg_t *id, zmq_msg_t *frame, mesh_time now)
+static void handle_listener_frame(mesh_link *link, zmq_msg_t *id, zmq_msg_t *frame, mesh_time now)
 {
     char rid[LINK_RID_MAX + 1];
     size_t size = zmq_msg_size(id);
-    if (size > LINK_RID_MAX || memchr(zmq_msg_data(id), '\0', size) != NULL) { /* no node has such an identity */
+    if (size > LINK_RID_MAX || memchr(zmq_msg_data(id), '\0', size) != NULL) { /* not a valid node identity */
         mesh_stats_add(link->stats, LINK_STAT_MALFORMED, 1);
         return;
     }
@@ -231,7 +230,7 @@ static void take_from_listener(mesh_link *link, zmq_msg_t *id, zmq_msg_t *frame,
     const char *user = user_of(link, frame);
     mesh_link_peer *peer = mesh_table_get(link->by_rid, mesh_table_str(rid));
     if (peer == NULL) {
-        take_frame(link, NULL, rid, user, slice_of(frame), now);
+        handle_frame(link, NULL, rid, user, slice_of(frame), now);
     } else if (mesh_link_hello_is(link, user, peer->node->name)) {
         arrived(link, peer, frame, now);
     } else {
@@ -239,7 +238,7 @@ static void take_from_listener(mesh_link *link, zmq_msg_t *id, zmq_msg_t *frame,
     }
 }
 
-/* Read frames from a dialed peer, or from the listener if peer is NULL. True: there may be more than were read. */
+/* Reads frames from a dialed peer, or from the listener if peer is NULL. Returns true if more may be pending. */
 static bool drain(mesh_link *link, mesh_link_peer *peer, mesh_time now)
 {
     mesh_err err = MESH_OK;
@@ -257,7 +256,7 @@ static bool drain(mesh_link *link, mesh_link_peer *peer, mesh_time now)
         } else if (err == MESH_OK && peer != NULL) {
             arrived(link, peer, &frame, now);
         } else if (err == MESH_OK) {
-            take_from_listener(link, &id, &frame, now);
+            handle_listener_frame(link, &id, &frame, now);
         }
         zmq_msg_close(&id);
         zmq_msg_close(&frame);
@@ -265,27 +264,27 @@ static bool drain(mesh_link *link, mesh_link_peer *peer, mesh_time now)
     return err == MESH_OK || err == MESH_MALFORMED;
 }
 
-static void take_next(mesh_link *link, mesh_link_peer *peer, mesh_time now)
+static void handle_next(mesh_link *link, mesh_link_peer *peer, mesh_time now)
 {
     zmq_msg_t frame;
     mesh_link_backlog_take(link, peer, &frame);
-    take_known(link, peer, &frame, now);
+    handle_peer_frame(link, peer, &frame, now);
     zmq_msg_close(&frame);
 }
 
-/* Handle the frames that wait. Those of a peer whose connection is gone all come now: the next tick lets it go down.
- * True: some still wait. */
-static bool work(mesh_link *link, mesh_time now)
+/* Processes the backlog. Frames of a broken peer are all handled now, because the next tick takes it down. Returns true
+ * if frames remain. */
+static bool process_backlog(mesh_link *link, mesh_time now)
 {
     for (size_t i = 0; link->backlog > 0 && i < link->n_peers; i++) {
         while (link->peers[i].broken && link->peers[i].in.first != NULL) {
-            take_next(link, &link->peers[i], now);
+            handle_next(link, &link->peers[i], now);
         }
     }
     mesh_ms until = mesh_clock_now().mono + LINK_TURN_MS;
     mesh_link_peer *peer;
     while ((peer = mesh_link_backlog_next(link)) != NULL) {
-        take_next(link, peer, now);
+        handle_next(link, peer, now);
         if (mesh_clock_now().mono >= until) {
             return link->backlog > 0;
         }
@@ -302,9 +301,9 @@ bool mesh_link_receive(mesh_link *link, mesh_time now)
     for (size_t i = 0; i < link->n_nodes; i++) {
         mesh_link_peer *peer = &link->peers[i];
         if (peer->socket != NULL) {
-            take_events(link, peer, now);
+            handle_events(link, peer, now);
             more = drain(link, peer, now) || more;
         }
     }
-    return work(link, now) || more;
+    return process_backlog(link, now) || more;
 }

@@ -1,4 +1,4 @@
-/* mesh/link/link_sock.c: makes the ZeroMQ sockets for mesh/link*.c, and sends and receives single frames over them. */
+/* Creates and configures ZeroMQ sockets, and sends and receives single frames over them. */
 #include "mesh/link/link_sock.h"
 
 #include <arpa/inet.h>
@@ -40,12 +40,12 @@ static bool is_ipv6(const char *endpoint)
 
 static int bind_one(void *socket, const char *endpoint)
 {
-    set_int(socket, ZMQ_IPV6, is_ipv6(endpoint)); /* holds for the binds that follow */
+    set_int(socket, ZMQ_IPV6, is_ipv6(endpoint)); /* applies to subsequent binds */
     return zmq_bind(socket, endpoint);
 }
 
-/* zmq listens on numbers and interfaces only. So a host's name is looked up here, and all its addresses that this
- * machine has are bound: the name may be one for several machines. */
+/* ZeroMQ binds only to numeric addresses and interfaces, so host names are resolved here. A name may cover several
+ * machines, so this binds all of its addresses that are local. */
 static int bind_name(void *socket, const char *endpoint)
 {
     mesh_host host;
@@ -84,7 +84,7 @@ static int bind_endpoint(void *socket, const char *endpoint)
     return name ? bind_name(socket, endpoint) : rc;
 }
 
-/* Bind socket, which is taken. */
+/* Binds socket and returns it. On error, closes it and returns NULL. */
 static void *open_listener(void *socket, const char *endpoint, const mesh_link_keys *keys)
 {
     if (keys != NULL) {
@@ -118,15 +118,15 @@ void *mesh_link_sock_publish(const char *endpoint, const mesh_link_keys *keys, i
     }
     set_common(socket);
     set_int(socket, ZMQ_SNDHWM, hwm);
-    set_int(socket, ZMQ_XPUB_MANUAL, 1); /* the owner decides what a subscriber gets */
-    set_int(socket, ZMQ_XPUB_NODROP, 1); /* a send for which there is no room fails, so that it can be counted */
+    set_int(socket, ZMQ_XPUB_MANUAL, 1); /* the owner controls subscriptions */
+    set_int(socket, ZMQ_XPUB_NODROP, 1); /* fail when the queue is full, so that drops can be counted */
     return open_listener(socket, endpoint, keys);
 }
 
-/* A socket from which the events of `socket` can be read. */
+/* Creates a monitor socket that receives the connection events of `socket`. */
 static void *monitor_of(void *socket)
 {
-    static atomic_uint_fast64_t number; /* each monitor gets an inproc name of its own */
+    static atomic_uint_fast64_t number; /* makes each monitor's inproc name unique */
     char endpoint[64];
     (void)snprintf(endpoint, sizeof endpoint, "inproc://parley.monitor.%llu",
                    (unsigned long long)atomic_fetch_add(&number, 1));
@@ -147,8 +147,8 @@ static void *monitor_of(void *socket)
     return monitor;
 }
 
-/* A name may have addresses of both families, of which only one leads there. zmq takes the first one of the family that
- * it is told, so the family changes with each try. */
+/* A name may have both IPv4 and IPv6 addresses, of which only one is reachable. ZeroMQ uses the first address of the
+ * requested family, so the family alternates between attempts. */
 static bool by_ipv6(const char *endpoint, uint64_t tries)
 {
     const char *end = strncmp(endpoint, "tcp://", 6) == 0 ? strrchr(endpoint, ':') : endpoint;
@@ -156,14 +156,15 @@ static bool by_ipv6(const char *endpoint, uint64_t tries)
     return is_ipv6(endpoint) || (end > endpoint && !numeric && tries % 2 == 0);
 }
 
-/* Connect socket, which is taken. */
+/* Connects socket and returns it. On error, closes it and returns NULL. */
 static void *open_dialer(void *socket, const char *endpoint, const char *server_key, uint64_t tries,
                          const mesh_link_keys *keys, void **monitor_p)
 {
-    /* One socket has one connection. When that fails or ends, link_peer.c makes a new socket, long before libzmq would
-     * connect this one again.
-     * ZMQ_IMMEDIATE stays off: with it, libzmq 4.3.4 throws away frames that have arrived and are not read yet when the
-     * connection ends. It is not needed, because nothing is sent before the handshake is done. */
+    /* Each socket is used for one connection. When it fails or ends, link_peer.c creates a new socket long before
+     * libzmq would reconnect.
+     *
+     * ZMQ_IMMEDIATE stays off, because with it libzmq 4.3.4 discards received but unread frames when the connection
+     * ends. It is not needed, since nothing is sent before the handshake completes. */
     set_int(socket, ZMQ_RECONNECT_IVL, NEVER_MS);
     set_int(socket, ZMQ_IPV6, by_ipv6(endpoint, tries));
     bool ok = true;
@@ -254,7 +255,7 @@ static int receive_part(void *socket, zmq_msg_t *part)
     return n;
 }
 
-/* Throw away the rest of a message. All parts of a message arrive together, so this never waits. */
+/* Discards the remaining parts of a message. All parts arrive together, so this never waits. */
 static void skip_parts(void *socket)
 {
     zmq_msg_t part;
@@ -311,7 +312,8 @@ mesh_link_sent mesh_link_sock_send(void *socket, const char *rid, zmq_msg_t *fra
         return MESH_LINK_SENT;
     }
     if (zmq_errno() == EAGAIN) {
-        /* There may be room again: zmq reports that through the socket's mailbox, which this send has not read. */
+        /* Space may have become available. ZeroMQ reports that through the socket's mailbox, which the failed send did
+         * not read. */
         (void)mesh_link_sock_readable(socket);
         if (try_send(socket, rid, frame) >= 0) {
             return MESH_LINK_SENT;
@@ -340,7 +342,7 @@ mesh_link_event mesh_link_sock_event(void *monitor)
         event = MESH_LINK_CONNECTED;
         break;
     case ZMQ_EVENT_DISCONNECTED:
-    case ZMQ_EVENT_CONNECT_RETRIED: /* nobody listens there; libzmq would try again after NEVER_MS */
+    case ZMQ_EVENT_CONNECT_RETRIED: /* connect failed; libzmq would retry only after NEVER_MS */
         event = MESH_LINK_DISCONNECTED;
         break;
     case ZMQ_EVENT_HANDSHAKE_FAILED_AUTH:

@@ -1,5 +1,4 @@
-/* mesh/link/link_sock.h: the ZeroMQ sockets of a link, with all their options. Nothing here blocks. Internal to
- * mesh/link*.c. */
+/* Non-blocking ZeroMQ sockets for links, with all their options. Internal to mesh/link/. */
 #ifndef MESH_LINK_SOCK_H
 #define MESH_LINK_SOCK_H
 
@@ -7,7 +6,7 @@
 
 #include "mesh/link/link_auth.h"
 
-#define MESH_LINK_HWM 256 /* frames in one pipe; bytes are bounded by LINK_QUEUE_MAX */
+#define MESH_LINK_HWM 256 /* high-water mark in frames per pipe; LINK_QUEUE_MAX limits bytes */
 
 typedef enum mesh_link_event {
     MESH_LINK_NONE,
@@ -17,35 +16,37 @@ typedef enum mesh_link_event {
 } mesh_link_event;
 
 typedef enum mesh_link_sent {
-    MESH_LINK_SENT, /* the frame is taken */
-    MESH_LINK_WAIT, /* zmq has no room now; the frame is still yours */
-    MESH_LINK_GONE  /* no connection has that identity any more; the frame is still yours */
+    MESH_LINK_SENT, /* ZeroMQ now owns the frame */
+    MESH_LINK_WAIT, /* ZeroMQ's queue is full; the caller still owns the frame */
+    MESH_LINK_GONE  /* no connection has that identity; the caller still owns the frame */
 } mesh_link_sent;
 
-/* A ROUTER bound to endpoint. The host may be a name; then looking it up blocks. keys: NULL for inproc. Returns NULL on
- * an error; zmq_errno has the reason. */
+/* Creates a ROUTER socket bound to endpoint. If the host is a name, the DNS lookup blocks. keys is NULL for inproc.
+ * Returns NULL on error, with the reason in zmq_errno. */
 void *mesh_link_sock_listen(const char *endpoint, const mesh_link_keys *keys);
-/* A DEALER that connects to endpoint under the identity rid. tries: how often that was tried before. keys: NULL without
- * CURVE; server_key: the listener's. *monitor_p: the socket from which mesh_link_sock_event reads. Returns NULL on an
- * error; zmq_errno has the reason. */
+/* Creates a DEALER socket that connects to endpoint with the identity rid. tries counts the connection attempts. keys
+ * is NULL without CURVE, and server_key is the listener's public key. *monitor_p receives the socket for
+ * mesh_link_sock_event. Returns NULL on error, with the reason in zmq_errno. */
 void *mesh_link_sock_dial(const char *endpoint, const char *server_key, const char *rid, uint64_t tries,
                           const mesh_link_keys *keys, void **monitor_p);
-/* The sockets of mesh/link/hint_socket.c. An XPUB in manual mode, with room for hwm frames for each subscriber; the
- * rest as in listen. A SUB that asks for topic and its NUL; the rest as in dial. */
+/* Sockets for hint_socket.c. `publish` creates an XPUB in manual mode that queues up to hwm frames per subscriber, and
+ * otherwise works like `listen`. `subscribe` creates a SUB for topic, including its NUL, and otherwise works like
+ * `dial`. */
 void *mesh_link_sock_publish(const char *endpoint, const mesh_link_keys *keys, int hwm);
 void *mesh_link_sock_subscribe(const char *endpoint, const char *server_key, const char *topic, uint64_t tries,
                                const mesh_link_keys *keys, void **monitor_p);
 void mesh_link_sock_close(void **socket_p, void **monitor_p, int linger_ms);
 int mesh_link_sock_fd(void *socket);
-/* Is there a frame to read? This also reads the socket's mailbox, through which zmq's own threads report to it. */
+/* Returns true if a frame can be read. Also processes the socket's mailbox, through which ZeroMQ's I/O threads notify
+ * it. */
 bool mesh_link_sock_readable(void *socket);
-mesh_link_event mesh_link_sock_event(void *monitor); /* the next event; MESH_LINK_NONE: none is waiting */
+mesh_link_event mesh_link_sock_event(void *monitor); /* next event, or MESH_LINK_NONE */
 
-/* Read the next frame into `frame`, which the caller has initialised. rid: gets the sender's identity; NULL: socket is
- * a dialer. Errors: MESH_AGAIN no frame is there; MESH_MALFORMED the message had too few or too many parts and was
- * thrown away; MESH_CLOSED the context is ending. */
+/* Reads the next frame into `frame`, which the caller has initialized. rid receives the sender's identity, and is NULL
+ * for a dialing socket. Errors: MESH_AGAIN if there is no frame; MESH_MALFORMED if the message had the wrong number of
+ * parts and was discarded; MESH_CLOSED if the context is shutting down. */
 MESH_MUST mesh_err mesh_link_sock_receive(void *socket, zmq_msg_t *rid, zmq_msg_t *frame);
-/* rid: the receiver's identity; NULL: socket is a dialer. */
+/* rid is the receiver's identity, or NULL for a dialing socket. */
 mesh_link_sent mesh_link_sock_send(void *socket, const char *rid, zmq_msg_t *frame);
 
 #endif
