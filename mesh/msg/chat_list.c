@@ -1,4 +1,4 @@
-/* mesh/msg/chat_list.c: shortens chat lists for store/apply/read/read.c and router/chats.c. */
+/* Truncates chat lists so that they fit into one message. */
 #include "mesh/msg/chat_list.h"
 
 #include <assert.h>
@@ -8,9 +8,9 @@
 
 #define LIST_BYTES (256u * 1024)
 #define LIST_ELEMENTS 4096u
-#define PREVIEW_BYTES 256u   /* of a body, where the list would pass the two limits above */
-#define SUMMARY_BYTES 3072u  /* of a summary with such a body; what a store sends is shorter */
-#define SUMMARY_ELEMENTS 14u /* of a summary with such a body, not counting its pins */
+#define PREVIEW_BYTES 256u   /* bytes kept of a body once the list exceeds a limit above */
+#define SUMMARY_BYTES 3072u  /* maximum size of a truncated summary; stores send less */
+#define SUMMARY_ELEMENTS 14u /* maximum elements of a truncated summary, excluding pins */
 #define LIST_PINS 5000u      /* A store lists at most 100 chats, with at most 50 pinned messages each. */
 static_assert(LIST_ELEMENTS <= LIST_PINS &&
                   LIST_PINS + MESH_CHAT_LIST_MAX * (SUMMARY_ELEMENTS + 1) + 1 <= MESH_WIRE_ELEMENTS,

@@ -1,4 +1,4 @@
-/* mesh/msg/chat_list.h: keeps a chat list within the limits of one message. A store applies it to the chats of its
+/* Keeps a chat list within the limits of one message. A store applies it to the chats of its
  * shard, and a router to the list that it joins from several shards. */
 #ifndef MESH_CHAT_LIST_H
 #define MESH_CHAT_LIST_H

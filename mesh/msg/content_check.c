@@ -1,6 +1,4 @@
-/* mesh/msg/content_check.c: judges texts, names and files: edge/handler/handle_message.c before it sends a request,
- * store/apply/validate_content.c before the request is committed. Whoever reads an entry to send it on mends it here.
- */
+/* Validates message text, names and attachments, and repairs invalid entries when they are read for delivery. */
 #include "mesh/msg/content_check.h"
 
 #include <string.h>
@@ -28,7 +26,7 @@ bool mesh_content_name(const char *name, size_t max)
     }
     for (size_t i = 0; i < n; i++) {
         unsigned char c = (unsigned char)name[i];
-        /* C0, DEL, and C1 as it looks in UTF-8 */
+        /* Reject C0 controls, DEL and UTF-8-encoded C1 controls. */
         if (c < 0x20 || c == 0x7f || (c == 0xc2 && (unsigned char)name[i + 1] < 0xa0)) {
             return false;
         }
@@ -54,12 +52,12 @@ bool mesh_content_type(const char *type)
 const char *mesh_content_wrong_file(const char *ref, const char *name, const char *type)
 {
     if (ref[0] == '\0' || longer(ref, MESH_ATTACHMENT_REF)) {
-        return "attachments.ref: 1 to 1024 bytes";
+        return "attachments.ref: must be 1 to 1024 bytes";
     }
     if (longer(name, MESH_ATTACHMENT_NAME) || (name[0] != '\0' && !mesh_content_name(name, MESH_ATTACHMENT_NAME))) {
-        return "attachments.name: at most 255 bytes without control characters";
+        return "attachments.name: must be at most 255 bytes without control characters";
     }
-    return mesh_content_type(type) ? NULL : "attachments.content_type: at most 64 printable ASCII characters";
+    return mesh_content_type(type) ? NULL : "attachments.content_type: must be at most 64 printable ASCII characters";
 }
 
 bool mesh_content_reaction(const char *reaction)
@@ -67,18 +65,19 @@ bool mesh_content_reaction(const char *reaction)
     return !longer(reaction, MESH_REACTION_MAX) && mesh_content_name(reaction, MESH_REACTION_MAX);
 }
 
-/* ---- mending ---- */
+/* ---- repair ---- */
 
-static bool is_good_file(const Mesh__Attachment *file)
+static bool is_valid_attachment(const Mesh__Attachment *file)
 {
     return mesh_content_wrong_file(file->ref, file->name, file->content_type) == NULL;
 }
 
-/* The old list stays as it is: it may be somebody else's. */
-static void mend_files(Mesh__Entry *entry, mesh_arena *arena)
+/* Drops invalid attachments. Builds a new list, because the old one may be shared. */
+static void drop_invalid_attachments(Mesh__Entry *entry, mesh_arena *arena)
 {
     size_t good = 0;
-    while (good < entry->n_attachments && good < MESH_ATTACHMENTS_MAX && is_good_file(entry->attachments[good])) {
+    while (good < entry->n_attachments && good < MESH_ATTACHMENTS_MAX &&
+           is_valid_attachment(entry->attachments[good])) {
         good++;
     }
     if (good == entry->n_attachments) {
@@ -89,7 +88,7 @@ static void mend_files(Mesh__Entry *entry, mesh_arena *arena)
     entry->attachments = mesh_arena_alloc(arena, MESH_ATTACHMENTS_MAX * sizeof(Mesh__Attachment *));
     entry->n_attachments = 0;
     for (size_t i = 0; i < n && entry->n_attachments < MESH_ATTACHMENTS_MAX; i++) {
-        if (is_good_file(all[i])) {
+        if (is_valid_attachment(all[i])) {
             entry->attachments[entry->n_attachments++] = all[i];
         }
     }
@@ -106,5 +105,5 @@ void mesh_content_mend(Mesh__Entry *entry, mesh_arena *arena)
     if (!mesh_content_type(entry->content_type)) {
         entry->content_type = plain;
     }
-    mend_files(entry, arena);
+    drop_invalid_attachments(entry, arena);
 }

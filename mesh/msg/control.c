@@ -1,5 +1,4 @@
-/* mesh/msg/control.c: which messages go before all others. mesh/msg/out.c asks when it puts messages into frames, and
- * mesh/link/link_receive.c when frames arrive. */
+/* Classifies messages and frames as control traffic, which has priority on links. */
 #include "mesh/msg/control.h"
 
 bool mesh_control_is(unsigned kind)

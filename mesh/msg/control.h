@@ -1,15 +1,14 @@
-/* mesh/msg/control.h: control messages keep the mesh together: hellos, pings, leases, rings, and what the stores of a
- * shard tell each other about their log. They go before all other messages of a link, or a busy node would be taken for
- * dead:
+/* Control messages keep the cluster together: hellos, pings, leases, rings, and Raft and replica status messages. They
+ * take priority over all other messages on a link, so that a busy node is not mistaken for a dead one.
  *
- *   sender    mesh/msg/out.c puts them into frames of their own, which leave first
- *   receiver  mesh/link/link_receive.c handles such a frame at once; all others wait for their turn
+ * The sender (mesh/msg/out.c) packs them into separate frames, which are sent first. The receiver
+ * (mesh/link/link_receive.c) handles such frames immediately and queues all others. Order is preserved among control
+ * messages, and among the other messages.
  *
- * Among themselves control messages keep their order, and so do all others.
- *
- * The danger: a message that overtakes one on which it rests. So a kind belongs here only if it makes sense before
- * whatever was sent earlier. Raft's messages all do, with entries or without, and a replica's status must not be
- * overtaken by them. Answers, also to a lease that is refused, and `leading` stay in order with each other. */
+ * A message must not overtake one that it depends on. A kind may therefore be a control message only if it is safe to
+ * handle before anything sent earlier. That is true of all Raft messages, with or without entries. Replica status is
+ * included because Raft messages must not overtake it. Responses (including the rejection of a lease) and `leading` are
+ * not included, so that they stay in order with each other. */
 #ifndef MESH_CONTROL_H
 #define MESH_CONTROL_H
 
@@ -19,11 +18,11 @@
 
 typedef enum mesh_control {
     MESH_CONTROL_NONE,
-    MESH_CONTROL_SOME, /* with other messages: an earlier release sends such frames, and nothing may overtake them */
+    MESH_CONTROL_SOME, /* mixed frame, as sent by an earlier release; nothing may overtake it */
     MESH_CONTROL_ONLY
 } mesh_control;
 
-bool mesh_control_is(unsigned kind); /* a member of Msg's body */
+bool mesh_control_is(unsigned kind); /* kind is the field number of a Msg.body member */
 mesh_control mesh_control_frame(mesh_slice frame);
 
 #endif

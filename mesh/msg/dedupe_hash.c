@@ -1,5 +1,8 @@
-/* mesh/msg/dedupe_hash.c: the hash by which a store knows a repeated request. Edges make the same one when a hook has
- * changed a message. Danger: hashes stand in rows, so another form of them would refuse what was sent before. */
+/* Computes the content hash with which a store recognizes a retried request. Edges compute the same hash when the
+ * moderation webhook changes a message.
+ *
+ * Danger: these hashes are stored in rows. Changing how they are computed would make retries of earlier requests
+ * fail. */
 #include "mesh/msg/dedupe_hash.h"
 
 #include <sodium.h>
@@ -47,7 +50,7 @@ uint64_t mesh_dedupe_hash(const mesh_hash_key *key, const Mesh__Msg *msg, mesh_b
     case MESH__MSG__BODY_CHANGE: {
         Mesh__Change content = *msg->change;
         content.user_name = empty;
-        content.limit_ms = 0; /* a setting of the edge */
+        content.limit_ms = 0; /* an edge setting, not part of the request */
         return mesh_dedupe_hash_all(key, msg->body_case, &content, scratch);
     }
     default:

@@ -1,5 +1,5 @@
-/* mesh/msg/out.c: packs the messages of a core into growing frames, one per peer and one more for its control messages.
- * mesh/link/link.c takes the frames out and sends them at the end of the turn. */
+/* Batches a core's outgoing messages into frames: one open frame per peer, and a second one for control messages. The
+ * link sends the frames at the end of the turn. */
 #include "mesh/msg/out.h"
 
 #include <assert.h>
@@ -15,15 +15,15 @@ typedef struct frame {
     mesh_buf bytes;
 } frame;
 
-typedef struct frames { /* of all peers, in the order in which they were begun */
-    frame **open;       /* per peer: the frame that still grows; NULL: the next message begins one */
+typedef struct frames { /* frames for all peers, in order of creation */
+    frame **open;       /* per peer: the frame being filled, or NULL */
     frame *first;
     frame **last_link;
 } frames;
 
 struct mesh_out {
     size_t n_peers;
-    frames control; /* leave first */
+    frames control; /* sent first */
     frames others;
     size_t waiting;
 };
@@ -87,7 +87,7 @@ static frame *open_frame(const mesh_out *out, frames *list, mesh_peer peer)
     return list->open[peer] != NULL ? list->open[peer] : start_frame(list, peer);
 }
 
-/* f has grown: count its new bytes, and close it when it is large enough. */
+/* Accounts for the bytes appended to f, and closes f once it reaches MESH_FRAME_SOFT_MAX. */
 static void grown(mesh_out *out, frames *list, frame *f, size_t before)
 {
     out->waiting += f->bytes.size - before;

@@ -1,6 +1,5 @@
-/* mesh/msg/out.h: the messages that a core wants to send. They are packed at once into one frame per peer; control
- * messages (mesh/msg/control.h) go into a frame of their own. At the end of the loop's turn, mesh_link_send sends the
- * frames. */
+/* A core's outgoing messages. They are packed immediately into one frame per peer, with a separate frame for control
+ * messages (mesh/msg/control.h). mesh_link_send sends the frames at the end of the turn. */
 #ifndef MESH_OUT_H
 #define MESH_OUT_H
 
@@ -12,18 +11,19 @@
 
 typedef struct mesh_out mesh_out;
 
-mesh_out *mesh_out_new(size_t n_peers); /* peers 0..n_peers-1: node indexes of the config */
+mesh_out *mesh_out_new(size_t n_peers); /* peers 0..n_peers-1 are node indexes in the config */
 void mesh_out_destroy(mesh_out **out_p);
 
-/* Queue msg for peer. Starts a new frame when the current one has reached MESH_FRAME_SOFT_MAX. A message larger than
- * MESH_MSG_MAX is logged and dropped, as if it had been lost on the way: no receiver would take it. Cores keep their
- * messages far below that, but what they pass on comes from others. */
+/* Queues msg for peer, starting a new frame if the current one has reached MESH_FRAME_SOFT_MAX. A message larger than
+ * MESH_MSG_MAX, which no receiver would accept, is logged and dropped as if lost in transit. Cores keep their own
+ * messages far below that limit, but they also forward messages from other nodes. */
 void mesh_out_put(mesh_out *out, mesh_peer peer, const Mesh__Msg *msg);
-/* The same for a message that is packed already, without corr, ttl_ms and term: these three are put before it. */
+/* Like mesh_out_put, for a message already packed without corr, ttl_ms and term. These three fields are prepended. */
 void mesh_out_put_kept(mesh_out *out, mesh_peer peer, uint64_t corr, uint32_t ttl_ms, uint64_t term, mesh_slice kept);
 
-/* Take the oldest frame with control messages out, else the oldest frame; it is yours. False: there is none. */
+/* Removes the oldest control frame, or else the oldest frame. The caller owns *frame_p. Returns false if there is
+ * none. */
 bool mesh_out_take(mesh_out *out, mesh_peer *peer_p, mesh_buf *frame_p);
-size_t mesh_out_bytes(const mesh_out *out); /* bytes of all frames */
+size_t mesh_out_bytes(const mesh_out *out); /* total bytes queued */
 
 #endif

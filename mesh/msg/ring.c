@@ -1,5 +1,4 @@
-/* mesh/msg/ring.c: answers which router and which shard a slot belongs to. Every role sets its ring from the Ring
- * messages it gets, and looks up where to send. */
+/* Maps slots to routers and shards. Every role updates its ring from Ring messages and uses it to route requests. */
 #include "mesh/msg/ring.h"
 
 #include <assert.h>
@@ -15,7 +14,7 @@ struct mesh_ring {
     bool *live;        /* per peer */
     uint64_t *boots;   /* per peer; 0 when not live */
     size_t n_live;
-    uint32_t shard[MESH_SLOTS];  /* the map */
+    uint32_t shard[MESH_SLOTS];  /* the slot map */
     mesh_peer store[MESH_SLOTS]; /* the first store of that shard */
     mesh_peer owner[MESH_SLOTS]; /* the slot's router */
 };
@@ -129,7 +128,7 @@ static bool map_valid(const Mesh__Ring *from)
     return true;
 }
 
-/* Put the map into message: one range for each run of slots of one shard. Slots of shard 0 need no range. */
+/* Encodes the slot map into message as one range per run of slots on the same shard. Slots of shard 0 need no range. */
 static void put_map(const uint32_t *shards, mesh_arena *arena, Mesh__Ring *message)
 {
     size_t runs = 0;

@@ -1,5 +1,5 @@
-/* mesh/msg/turn.h: what a step of a core works with: the time, the messages to send, and memory that lasts until the
- * step ends. A core's public functions make a turn; all functions inside take it as their first argument. */
+/* Context for one step of a core: the current time, the outgoing messages, and an arena that lasts until the step ends.
+ * A core's public functions create a turn, and its internal functions take it as their first argument. */
 #ifndef MESH_TURN_H
 #define MESH_TURN_H
 
