@@ -1,7 +1,7 @@
-/* mesh/admin/admin.c: answers operators over HTTP. command/node/ opens the door, and each role's serve.c joins it.
+/* Admin HTTP server for metrics and health checks. command/node/ starts it, and each role's serve.c registers with it.
  *
- *   request (libmicrohttpd's thread) -> every member is `asked`, its loop is woken -> the loop calls answer_door, which
- * prints into the member -> the request's thread makes the answer of all members */
+ * For each request, libmicrohttpd's thread marks every member as `asked` and wakes its loop. Each loop stores its
+ * node's metrics and readiness in the member. The HTTP thread then builds the response from all members. */
 #include "mesh/admin/admin.h"
 
 #include <arpa/inet.h>
@@ -25,10 +25,10 @@
 typedef struct member {
     mesh_admin *admin;
     mesh_admin_node node;
-    bool there;
+    bool joined;
     bool asked;
-    mesh_buf metrics;    /* of the last answer */
-    const char *missing; /* of the last answer */
+    mesh_buf metrics;    /* from the last report */
+    const char *missing; /* from the last report */
 } member;
 
 struct mesh_admin {
@@ -38,12 +38,12 @@ struct mesh_admin {
     pthread_mutex_t lock;
     pthread_cond_t answered;
     size_t n;
-    member members[]; /* `expected` of them */
+    member members[]; /* `expected` elements */
 };
 
-/* ---- in the nodes' threads ---- */
+/* ---- called in the nodes' threads ---- */
 
-static void answer_door(void *arg)
+static void report_status(void *arg)
 {
     member *m = arg;
     pthread_mutex_lock(&m->admin->lock);
@@ -67,9 +67,9 @@ void mesh_admin_join(mesh_admin *admin, const mesh_admin_node *node)
     member *m = &admin->members[admin->n++];
     m->admin = admin;
     m->node = *node;
-    m->there = true;
+    m->joined = true;
     pthread_mutex_unlock(&admin->lock);
-    mesh_loop_watch_wake(node->loop, answer_door, m);
+    mesh_loop_watch_wake(node->loop, report_status, m);
 }
 
 void mesh_admin_leave(mesh_admin *admin, mesh_loop *loop)
@@ -77,8 +77,8 @@ void mesh_admin_leave(mesh_admin *admin, mesh_loop *loop)
     for (size_t i = 0; admin != NULL && i < admin->expected; i++) {
         member *m = &admin->members[i];
         pthread_mutex_lock(&admin->lock);
-        if (m->there && m->node.loop == loop) {
-            m->there = false;
+        if (m->joined && m->node.loop == loop) {
+            m->joined = false;
             m->asked = false;
             pthread_cond_signal(&admin->answered);
             mesh_loop_watch_wake(loop, NULL, NULL);
@@ -87,7 +87,7 @@ void mesh_admin_leave(mesh_admin *admin, mesh_loop *loop)
     }
 }
 
-/* ---- in the door's thread; the lock is held ---- */
+/* ---- called in the HTTP thread, with the lock held ---- */
 
 static bool all_answered(const mesh_admin *admin)
 {
@@ -99,12 +99,13 @@ static bool all_answered(const mesh_admin *admin)
     return true;
 }
 
-/* Afterwards a member that is still `asked` does not answer. */
-static void ask_all(mesh_admin *admin)
+/* Requests a report from every node and waits up to ADMIN_ANSWER_MS. A member that is still `asked` afterwards is
+ * unresponsive. */
+static void query_nodes(mesh_admin *admin)
 {
     for (size_t i = 0; i < admin->n; i++) {
         member *m = &admin->members[i];
-        if (m->there) {
+        if (m->joined) {
             m->asked = true;
             mesh_loop_wake(m->node.loop);
         }
@@ -118,11 +119,11 @@ static void ask_all(mesh_admin *admin)
 
 static const char *state_of(const member *m)
 {
-    if (!m->there) {
-        return "has ended";
+    if (!m->joined) {
+        return "stopped";
     }
     if (m->asked) {
-        return "does not answer";
+        return "not responding";
     }
     return mesh_loop_stopping() ? "draining" : m->missing;
 }
@@ -132,7 +133,7 @@ static unsigned print_live(const mesh_admin *admin, mesh_buf *out)
     unsigned status = 200;
     for (size_t i = 0; i < admin->n; i++) {
         bool stuck = admin->members[i].asked;
-        mesh_buf_printf(out, "%s: %s\n", admin->members[i].node.name, stuck ? "does not answer" : "live");
+        mesh_buf_printf(out, "%s: %s\n", admin->members[i].node.name, stuck ? "not responding" : "live");
         status = stuck ? 503 : status;
     }
     return status;
@@ -156,16 +157,16 @@ static unsigned print_metrics(const mesh_admin *admin, mesh_buf *out)
 {
     mesh_buf pages[MESH_NODES_MAX];
     size_t n = 0;
-    mesh_buf_puts(out, "# HELP parley_ready 1: the node can do its work and is not draining.\n"
+    mesh_buf_puts(out, "# HELP parley_ready 1 if the node is ready to serve and is not draining.\n"
                        "# TYPE parley_ready gauge\n");
     for (size_t i = 0; i < admin->n; i++) {
         const member *m = &admin->members[i];
         mesh_buf_printf(out, "parley_ready{node=\"%s\"} %d\n", m->node.name, state_of(m) == NULL);
-        if (m->there && !m->asked) {
+        if (m->joined && !m->asked) {
             pages[n++] = m->metrics;
         }
     }
-    mesh_buf_puts(out, "# HELP parley_draining 1: the node is about to end.\n# TYPE parley_draining gauge\n");
+    mesh_buf_puts(out, "# HELP parley_draining 1 if the node is shutting down.\n# TYPE parley_draining gauge\n");
     for (size_t i = 0; i < admin->n; i++) {
         mesh_buf_printf(out, "parley_draining{node=\"%s\"} %d\n", admin->members[i].node.name, mesh_loop_stopping());
     }
@@ -182,13 +183,13 @@ static unsigned print_page(mesh_admin *admin, const char *path, mesh_buf *out)
     for (size_t i = 0; i < sizeof pages / sizeof *pages; i++) {
         if (strcmp(path, pages[i].path) == 0) {
             pthread_mutex_lock(&admin->lock);
-            ask_all(admin);
+            query_nodes(admin);
             unsigned status = pages[i].print(admin, out);
             pthread_mutex_unlock(&admin->lock);
             return status;
         }
     }
-    mesh_buf_puts(out, "here are /metrics, /health/live and /health/ready\n");
+    mesh_buf_puts(out, "not found; available paths are /metrics, /health/live and /health/ready\n");
     return 404;
 }
 
@@ -204,7 +205,7 @@ static enum MHD_Result on_request(void *arg, struct MHD_Connection *connection, 
     if (strcmp(method, "GET") == 0 || strcmp(method, "HEAD") == 0) {
         status = print_page(arg, path, &text);
     } else {
-        mesh_buf_puts(&text, "only GET and HEAD\n");
+        mesh_buf_puts(&text, "only GET and HEAD are allowed\n");
     }
     struct MHD_Response *response = MHD_create_response_from_buffer(text.size, text.data, MHD_RESPMEM_MUST_COPY);
     mesh_buf_fini(&text);
@@ -260,7 +261,7 @@ mesh_err mesh_admin_new(const char *at, size_t nodes, mesh_admin **admin_p)
 {
     mesh_host host;
     if (mesh_host_split(at, &host) != MESH_OK) {
-        return refuse(at, "not HOST:PORT", MESH_MALFORMED);
+        return refuse(at, "the address must be PORT or HOST:PORT", MESH_MALFORMED);
     }
     if (host.name[0] == '\0') {
         strcpy(host.name, "127.0.0.1");
@@ -286,7 +287,7 @@ mesh_err mesh_admin_new(const char *at, size_t nodes, mesh_admin **admin_p)
     if (admin->daemon == NULL) {
         close(fd);
         mesh_admin_destroy(&admin);
-        return refuse(at, "libmicrohttpd does not start", MESH_IO);
+        return refuse(at, "libmicrohttpd failed to start", MESH_IO);
     }
     mesh_log(MESH_INFO, "admin_open", "url=%s", admin->url);
     *admin_p = admin;
@@ -300,7 +301,7 @@ void mesh_admin_destroy(mesh_admin **admin_p)
         return;
     }
     if (admin->daemon != NULL) {
-        MHD_stop_daemon(admin->daemon); /* and closes the socket */
+        MHD_stop_daemon(admin->daemon); /* also closes the socket */
     }
     for (size_t i = 0; i < admin->n; i++) {
         mesh_buf_fini(&admin->members[i].metrics);

@@ -1,12 +1,11 @@
-/* mesh/admin/admin.h: the operators' door of a process: HTTP on a port of its own, with metrics and health of all its
- * nodes.
+/* Admin HTTP server: serves metrics and health checks for all nodes of this process on the admin port.
  *
- *   GET /metrics       Prometheus text of every node in this process
- *   GET /health/live   200: the loop of every node turns
- *   GET /health/ready  200: every node can do its work and none is draining
+ *   GET /metrics       metrics of every node in Prometheus text format
+ *   GET /health/live   200 if every node's event loop is responsive
+ *   GET /health/ready  200 if every node is ready to serve and none is draining
  *
- * libmicrohttpd serves it in a thread of its own. That thread asks each node's loop and waits ADMIN_ANSWER_MS at most,
- * so a stuck node is seen, and no node's state is read from another thread. */
+ * libmicrohttpd runs in its own thread, which queries each node's loop and waits up to ADMIN_ANSWER_MS. This detects
+ * stuck nodes and avoids reading a node's state from another thread. */
 #ifndef MESH_ADMIN_H
 #define MESH_ADMIN_H
 
@@ -20,25 +19,27 @@
 
 typedef struct mesh_admin mesh_admin;
 
-typedef struct mesh_admin_node { /* called in the node's own thread */
-    const char *name;            /* borrowed until the node leaves, as all here */
+typedef struct mesh_admin_node { /* the callbacks run in the node's own thread */
+    const char *name;            /* all pointers are borrowed until mesh_admin_leave */
     mesh_loop *loop;
     void (*metrics)(void *arg, mesh_buf *out);
-    const char *(*missing)(void *arg); /* what the node lacks for its work, as a constant text; NULL: nothing */
+    const char *(*missing)(void *arg); /* returns a static string with the reason for not being ready, or NULL */
     void *arg;
 } mesh_admin_node;
 
-/* at: HOST:PORT, [IPv6]:PORT, or PORT alone for 127.0.0.1; port 0: any free one. nodes: so many will join, and until
- * then the process is not ready. Errors: MESH_MALFORMED at; MESH_IO it cannot be opened; each with a log line. */
+/* Starts the server. `at` is HOST:PORT, [IPv6]:PORT, or PORT for 127.0.0.1; port 0 picks a free port. The process is
+ * not ready until `nodes` nodes have joined. Errors, which are also logged: MESH_MALFORMED if `at` is invalid; MESH_IO
+ * if the port cannot be opened. */
 MESH_MUST mesh_err mesh_admin_new(const char *at, size_t nodes, mesh_admin **admin_p);
 void mesh_admin_destroy(mesh_admin **admin_p);
-const char *mesh_admin_url(const mesh_admin *admin); /* http://127.0.0.1:7901, for programs of this machine */
+const char *mesh_admin_url(const mesh_admin *admin); /* URL for local clients, such as http://127.0.0.1:7901 */
 
-/* admin NULL: there is no door, and nothing happens. */
+/* Registers a node. Does nothing if admin is NULL, which means that there is no admin port. */
 void mesh_admin_join(mesh_admin *admin, const mesh_admin_node *node);
-void mesh_admin_leave(mesh_admin *admin, mesh_loop *loop); /* in the loop's thread, before it is destroyed */
+void mesh_admin_leave(mesh_admin *admin, mesh_loop *loop); /* call in the loop's thread before destroying the loop */
 
-/* Append several pages of Prometheus text as one: the rows of a metric stand together, under its first comments. */
+/* Merges several pages of Prometheus text and appends the result to out. The rows of each metric are grouped under its
+ * first HELP and TYPE lines. */
 void mesh_admin_merge(const mesh_buf *pages, size_t n, mesh_buf *out);
 
 #endif

@@ -1,5 +1,5 @@
-/* mesh/admin/admin_merge.c: makes one page of the metrics of several nodes, for mesh/admin/admin.c. Prometheus refuses
- * a page that describes a metric twice. */
+/* Merges the metrics of several nodes into one page, because Prometheus rejects a page that describes a metric
+ * twice. */
 #include <string.h>
 
 #include "mesh/admin/admin.h"
@@ -11,7 +11,7 @@ static mesh_slice slice(const uint8_t *from, const uint8_t *to)
     return (mesh_slice){ .data = from, .size = (size_t)(to - from) };
 }
 
-/* The next metric of a page: its comments and rows. False: there is none. */
+/* Takes the next metric, with its comments and rows, from a page. Returns false at the end. */
 static bool next_metric(mesh_slice *rest, mesh_slice *metric)
 {
     if (rest->size == 0) {
@@ -25,7 +25,7 @@ static bool next_metric(mesh_slice *rest, mesh_slice *metric)
     return true;
 }
 
-/* "# HELP name " */
+/* Returns the metric's prefix "# HELP name ". */
 static mesh_slice title(mesh_slice metric)
 {
     size_t prefix = metric.size < strlen(HELP) ? metric.size : strlen(HELP);
