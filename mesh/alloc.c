@@ -1,4 +1,4 @@
-/* mesh/alloc.c: allocates memory for every file of the program, and ends the process when there is none. */
+/* Allocation wrappers that abort the process when memory runs out. */
 #include "mesh/alloc.h"
 
 #include <stdio.h>
@@ -10,8 +10,8 @@
 static void *check(void *p, size_t size)
 {
     if (p == NULL) {
-        /* no log line: that would allocate */
-        (void)fprintf(stderr, "parley: out of memory asking for %zu bytes\n", size);
+        /* mesh_log is avoided here because logging could allocate. */
+        (void)fprintf(stderr, "parley: out of memory allocating %zu bytes\n", size);
         abort();
     }
     return p;

@@ -1,13 +1,13 @@
-/* mesh/alloc.h: allocation that cannot fail. Running out of memory ends the process. So whoever allocates a size that
- * came from the wire must check the size against a limit first. Free with free(). */
+/* Memory allocation that never returns NULL: running out of memory aborts the process. Callers must therefore check
+ * sizes received from the network against a limit first. The caller frees the result with free(). */
 #ifndef MESH_ALLOC_H
 #define MESH_ALLOC_H
 
 #include <stddef.h>
 
-void *mesh_alloc(size_t size);              /* zeroed; yours */
+void *mesh_alloc(size_t size);              /* zeroed */
 void *mesh_realloc(void *old, size_t size); /* not zeroed */
-char *mesh_strdup(const char *s);           /* yours */
-void *mesh_memdup(const void *p, size_t n); /* yours; n may be 0 */
+char *mesh_strdup(const char *s);
+void *mesh_memdup(const void *p, size_t n); /* n may be 0 */
 
 #endif

@@ -1,7 +1,6 @@
-/* mesh/arena.c: gives out memory that one step of a core uses, and takes all of it back at once when the step's owner
- * resets the arena.
+/* Arena (bump) allocator for memory that lives for one step of a core and is released all at once by a reset.
  *
- * The memory comes from a few large blocks. Under AddressSanitizer, memory that is not given out is poisoned. */
+ * Memory comes from a few large blocks. Under AddressSanitizer, unallocated memory is poisoned. */
 #include "mesh/arena.h"
 
 #include <assert.h>
@@ -13,7 +12,7 @@
 #include "mesh/num.h"
 
 #define BLOCK_SIZE (64u * 1024)
-#define KEEP_MAX (4u * 1024 * 1024) /* bytes a reset keeps for the next step; blocks beyond that are freed */
+#define KEEP_MAX (4u * 1024 * 1024) /* bytes that a reset keeps for reuse; further blocks are freed */
 #define ALIGN 16u
 
 typedef struct block {
@@ -84,8 +83,8 @@ void mesh_arena_reset(mesh_arena *arena)
     arena->current = arena->first;
 }
 
-/* Make a block with `size` free bytes the current one: the next empty block that is large enough, or else a new one. */
-static void make_room(mesh_arena *arena, size_t size)
+/* Switches to a block with at least `size` free bytes: the next empty block that is large enough, or a new one. */
+static void switch_block(mesh_arena *arena, size_t size)
 {
     block *b = arena->current;
     while (b->next != NULL) {
@@ -106,7 +105,7 @@ void *mesh_arena_grab(mesh_arena *arena, size_t size)
     size_t rounded = (size + ALIGN - 1) & ~(size_t)(ALIGN - 1);
     block *b = arena->current;
     if (b->size - b->used < rounded) {
-        make_room(arena, rounded);
+        switch_block(arena, rounded);
         b = arena->current;
     }
     void *p = b->data + b->used;

@@ -1,4 +1,4 @@
-/* mesh/arena.h: memory that is given back all at once. It holds what is decoded or built within one step of a core. */
+/* Arena allocator: memory that is released all at once. Holds everything decoded or built during one step of a core. */
 #ifndef MESH_ARENA_H
 #define MESH_ARENA_H
 
@@ -8,9 +8,9 @@ typedef struct mesh_arena mesh_arena;
 
 mesh_arena *mesh_arena_new(void);
 void mesh_arena_destroy(mesh_arena **arena_p);
-void mesh_arena_reset(mesh_arena *arena);               /* all pointers it gave out become invalid */
+void mesh_arena_reset(mesh_arena *arena);               /* invalidates all allocations */
 void *mesh_arena_alloc(mesh_arena *arena, size_t size); /* zeroed, 16-byte aligned; valid until the reset */
-void *mesh_arena_grab(mesh_arena *arena, size_t size);  /* the same, not zeroed */
+void *mesh_arena_grab(mesh_arena *arena, size_t size);  /* like mesh_arena_alloc, but not zeroed */
 char *mesh_arena_strdup(mesh_arena *arena, const char *s);
 
 #endif

@@ -1,4 +1,4 @@
-/* mesh/buf.c: collects bytes in memory that grows, for everybody who builds a frame, a row or a text. */
+/* Growable byte buffer for building frames, rows and text, and fixed-width integer encoding. */
 #include "mesh/buf.h"
 
 #include <assert.h>
@@ -70,7 +70,7 @@ void mesh_buf_printf(mesh_buf *b, const char *format, ...)
     if (size < sizeof small) {
         mesh_buf_put(b, small, size);
     } else {
-        /* vsnprintf writes a NUL, too, which is then dropped */
+        /* vsnprintf also writes a NUL, which is then dropped. */
         char *to = (char *)mesh_buf_grow(b, size + 1);
         (void)vsnprintf(to, size + 1, format, again);
         b->size--;

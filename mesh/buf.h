@@ -1,4 +1,4 @@
-/* mesh/buf.h: a growable run of bytes, and a borrowed one. */
+/* Byte containers: mesh_buf is an owned, growable buffer, and mesh_slice is a borrowed view. */
 #ifndef MESH_BUF_H
 #define MESH_BUF_H
 
@@ -24,11 +24,11 @@ void mesh_buf_put(mesh_buf *b, const void *p, size_t n); /* append */
 void mesh_buf_puts(mesh_buf *b, const char *s);          /* append without the NUL */
 void mesh_buf_printf(mesh_buf *b, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void mesh_buf_shift(mesh_buf *b, size_t n);   /* drop the first n bytes */
-mesh_slice mesh_buf_slice(const mesh_buf *b); /* borrowed until b changes */
+mesh_slice mesh_buf_slice(const mesh_buf *b); /* valid until b changes */
 
 void mesh_put_u32le(uint8_t out[4], uint32_t v);
 uint32_t mesh_get_u32le(const uint8_t in[4]);
-void mesh_put_u64be(uint8_t out[8], uint64_t v); /* these bytes sort in the order of the numbers */
+void mesh_put_u64be(uint8_t out[8], uint64_t v); /* big-endian, so the bytes sort in numeric order */
 uint64_t mesh_get_u64be(const uint8_t in[8]);
 
 #endif

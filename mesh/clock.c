@@ -1,4 +1,4 @@
-/* mesh/clock.c: reads the system's clocks. Loops call it once a turn and hand the time to the cores. */
+/* Reads the system clocks. Event loops read the time once per turn and pass it to their cores. */
 #include "mesh/clock.h"
 
 #include <assert.h>

@@ -1,15 +1,15 @@
-/* mesh/clock.h: the time. Only mesh/clock.c reads a clock; cores get the time as an argument. */
+/* Monotonic and wall-clock time. Only mesh/clock.c reads a clock; cores receive the time as an argument. */
 #ifndef MESH_CLOCK_H
 #define MESH_CLOCK_H
 
 #include <stdint.h>
 
-typedef int64_t mesh_ms; /* milliseconds; monotonic unless a name says wall */
+typedef int64_t mesh_ms; /* milliseconds; monotonic unless the name contains "wall" */
 #define MESH_NEVER INT64_MAX
 
 typedef struct mesh_time {
     mesh_ms mono; /* CLOCK_MONOTONIC: never goes back within a process; for deadlines */
-    mesh_ms wall; /* since 1970, and may jump: for time stamps that people read, never to order anything */
+    mesh_ms wall; /* Unix time, may jump: for timestamps shown to users, never for ordering */
 } mesh_time;
 
 mesh_time mesh_clock_now(void);

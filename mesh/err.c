@@ -1,4 +1,4 @@
-/* mesh/err.c: names errors, for log lines and messages to people. */
+/* Names of the mesh_err values, for logs and error messages. */
 #include "mesh/err.h"
 
 const char *mesh_err_name(mesh_err err)

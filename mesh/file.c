@@ -1,5 +1,5 @@
-/* mesh/file.c: reads, writes, copies and syncs whole files for everybody: configs, keys, marks beside a database, the
- * manifest of a backup. */
+/* Reads, atomically writes, copies and syncs whole files, such as configs, keys, database marker files and backup
+ * manifests. */
 #include "mesh/file.h"
 
 #include <errno.h>
@@ -31,7 +31,7 @@ mesh_err mesh_file_error(void)
     }
 }
 
-/* Close, and keep the errno of an earlier failure. */
+/* Closes fd, preserving the errno of an earlier failure. */
 static void close_quietly(int fd)
 {
     int why = errno;
@@ -90,10 +90,10 @@ static bool write_all(int fd, mesh_slice bytes)
     return true;
 }
 
-static bool write_draft(const char *draft, unsigned mode, mesh_slice bytes)
+static bool write_temp(const char *temp, unsigned mode, mesh_slice bytes)
 {
-    (void)unlink(draft); /* a crash may have left a draft with another mode */
-    int fd = open(draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
+    (void)unlink(temp); /* a crash may have left a temporary file with a different mode */
+    int fd = open(temp, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
     if (fd < 0) {
         return false;
     }
@@ -106,16 +106,16 @@ static bool write_draft(const char *draft, unsigned mode, mesh_slice bytes)
 
 mesh_err mesh_file_write(const char *path, unsigned mode, mesh_slice bytes)
 {
-    char draft[MESH_FILE_PATH];
-    int n = snprintf(draft, sizeof draft, "%s.new", path);
-    if (n < 0 || (size_t)n >= sizeof draft) {
+    char temp[MESH_FILE_PATH];
+    int n = snprintf(temp, sizeof temp, "%s.new", path);
+    if (n < 0 || (size_t)n >= sizeof temp) {
         errno = ENAMETOOLONG;
         return MESH_IO;
     }
-    mesh_err err = write_draft(draft, mode, bytes) ? mesh_file_rename(draft, path) : mesh_file_error();
+    mesh_err err = write_temp(temp, mode, bytes) ? mesh_file_rename(temp, path) : mesh_file_error();
     if (err != MESH_OK) {
         int why = errno;
-        (void)unlink(draft);
+        (void)unlink(temp);
         errno = why;
     }
     return err;

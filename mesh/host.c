@@ -1,4 +1,4 @@
-/* mesh/host.c: splits and looks up addresses of the config, for mesh/link/link_sock.c and mesh/admin/admin.c. */
+/* Parses and resolves the HOST:PORT addresses in the config. */
 #include "mesh/host.h"
 
 #include <arpa/inet.h>

@@ -1,4 +1,4 @@
-/* mesh/host.h: addresses as the config has them: HOST:PORT, [IPv6]:PORT, or a port alone. */
+/* Parsing and DNS resolution of addresses in the forms HOST:PORT, [IPv6]:PORT and PORT. */
 #ifndef MESH_HOST_H
 #define MESH_HOST_H
 
@@ -11,14 +11,15 @@
 #define MESH_HOST_MAX 128
 
 typedef struct mesh_host {
-    char name[MESH_HOST_MAX]; /* without brackets; empty: only a port was given */
+    char name[MESH_HOST_MAX]; /* without brackets; empty if only a port was given */
     char port[6];             /* 0 to 65535 */
 } mesh_host;
 
-/* Errors: MESH_MALFORMED no port, or an IPv6 address without brackets. */
+/* Errors: MESH_MALFORMED if the port is missing or an IPv6 address has no brackets. */
 MESH_MUST mesh_err mesh_host_split(const char *text, mesh_host *host);
-/* All addresses on which to listen, for freeaddrinfo; NULL: the name has none. Blocks while names are looked up. */
+/* Resolves host to the addresses to listen on, or returns NULL if it has none. Blocks during the DNS lookup. The caller
+ * frees the result with freeaddrinfo. */
 struct addrinfo *mesh_host_find(const mesh_host *host);
-bool mesh_host_loopback(const struct sockaddr *address); /* only this machine reaches it */
+bool mesh_host_loopback(const struct sockaddr *address); /* true for a loopback address */
 
 #endif

@@ -1,5 +1,5 @@
-/* mesh/id.c: checks ids, computes the ids of chats, and finds the slot of an id. The edge makes qualified ids with it;
- * the ring and the store's keys use the slots. */
+/* Validates IDs, derives chat IDs and maps IDs to slots. The edge builds qualified IDs with it; the ring and the
+ * store's keys use the slots. */
 #include "mesh/id.h"
 
 #include <assert.h>
@@ -11,7 +11,7 @@
 
 static void sodium_once(void)
 {
-    static _Thread_local bool done; /* any thread may call sodium_init again, but each call takes a lock */
+    static _Thread_local bool done; /* sodium_init is safe to call repeatedly, but each call takes a lock */
     if (!done) {
         int rc = sodium_init();
         assert(rc >= 0);
@@ -124,7 +124,7 @@ static void derive(const char *tenant, size_t tenant_size, char letter, const ch
     *to++ = letter;
     *to++ = ':';
     base32(digest, to);
-    *out = made; /* last: a and b may point into out */
+    *out = made; /* assigned last because a and b may point into out */
 }
 
 static size_t tenant_size_of(const char *qid)

@@ -1,7 +1,7 @@
-/* mesh/id.h: ids of users, chats and devices.
+/* IDs of users, chats and devices.
  *
- * A client sees the bare id "alice". Inside the mesh every id is qualified by its tenant: "default/alice". The edge
- * adds the tenant and takes it off again. A bare id is 1..64 bytes of [A-Za-z0-9_.:-], a tenant 1..32 bytes of
+ * Clients see bare IDs such as "alice". Inside the mesh, every ID is qualified with its tenant: "default/alice". The
+ * edge adds and removes the tenant. A bare ID is 1 to 64 bytes from [A-Za-z0-9_.:-], and a tenant is 1 to 32 bytes from
  * [a-z0-9-]. */
 #ifndef MESH_ID_H
 #define MESH_ID_H
@@ -12,44 +12,44 @@
 
 #include "mesh/err.h"
 
-#define MESH_ID_MAX 64     /* bytes of a bare id */
-#define MESH_TENANT_MAX 32 /* bytes of a tenant */
+#define MESH_ID_MAX 64     /* bytes of a bare ID */
+#define MESH_TENANT_MAX 32 /* bytes of a tenant name */
 #define MESH_QID_MAX (MESH_TENANT_MAX + 1 + MESH_ID_MAX)
-/* The user that writes to itself when `parley serve` and `parley wait` try whether messages get through. Hooks are not
- * told of it. */
+/* The user that `parley serve` and `parley wait` use to check message delivery by messaging itself. Its messages
+ * trigger no webhooks. */
 #define MESH_PROBE_USER "parley-probe"
 #define MESH_SLOTS 4096
 
-typedef struct mesh_qid { /* a qualified id by value */
+typedef struct mesh_qid { /* a qualified ID, stored by value */
     char s[MESH_QID_MAX + 1];
 } mesh_qid;
-typedef struct mesh_hash_key { /* of the cluster; belongs to its config and its backups */
+typedef struct mesh_hash_key { /* the cluster's hash key; part of its config and backups */
     uint8_t bytes[16];
 } mesh_hash_key;
 typedef uint16_t mesh_slot; /* 0..MESH_SLOTS-1 */
 
-bool mesh_id_valid(const char *id);             /* bare id */
-bool mesh_id_valid_n(const char *id, size_t n); /* the same for n bytes that may hold NUL */
+bool mesh_id_valid(const char *id);             /* validates a bare ID */
+bool mesh_id_valid_n(const char *id, size_t n); /* like mesh_id_valid, for n bytes that may contain NUL */
 bool mesh_tenant_valid(const char *tenant);
 bool mesh_qid_valid(const char *qid);
 
-/* Errors: MESH_MALFORMED tenant or id is not valid; out is unchanged. */
+/* Builds "tenant/id". Errors: MESH_MALFORMED if tenant or id is invalid; out is then unchanged. */
 MESH_MUST mesh_err mesh_qid_make(const char *tenant, const char *id, mesh_qid *out);
 const char *mesh_qid_bare(const char *qid); /* the part after '/'; borrowed from qid */
 
-/* The id of the direct chat of users a and b, the same in either order: "tenant/d:" + base32 of BLAKE2b-160(tenant 0x00
- * a 0x00 b) with a <= b. a and b are qualified ids of the same tenant. */
+/* Derives the ID of the direct chat between users a and b, regardless of their order: "tenant/d:" + base32 of
+ * BLAKE2b-160(tenant 0x00 a 0x00 b) with a <= b. a and b are qualified IDs of the same tenant. */
 void mesh_id_direct(const char *a, const char *b, mesh_qid *out);
 bool mesh_id_is_direct(const char *qid);
-/* The id of the group that this request of creator makes: "tenant/g:" + base32 of BLAKE2b-160(tenant 0x00 creator 0x00
- * client_msg_id). The same request, sent again, gets the same id. */
+/* Derives the ID of a new group from the request that creates it, so a retry gets the same ID: "tenant/g:" + base32 of
+ * BLAKE2b-160(tenant 0x00 creator 0x00 client_msg_id). */
 void mesh_id_group(const char *creator, const char *client_msg_id, mesh_qid *out);
 
-/* The id of a token of push notifications, which is as long as its provider likes: "tenant/k:" + base32 of
- * BLAKE2b-160(tenant 0x00 app 0x00 token). user: any user of the tenant. */
+/* Derives a fixed-length ID for a push token, which can have any length: "tenant/k:" + base32 of BLAKE2b-160(tenant
+ * 0x00 app 0x00 token). `user` only supplies the tenant. */
 void mesh_id_token(const char *user, const char *app, const char *token, mesh_qid *out);
 
-/* Keyed 64-bit SipHash-2-4 of a qualified id; the slot is its top 12 bits. */
+/* Returns the keyed 64-bit SipHash-2-4 of a qualified ID. Its top 12 bits are the slot. */
 uint64_t mesh_id_hash(const mesh_hash_key *key, const char *qid);
 mesh_slot mesh_id_slot(const mesh_hash_key *key, const char *qid);
 

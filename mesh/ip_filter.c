@@ -1,4 +1,4 @@
-/* Tells push/http/http.c and edge/auth/jwks_fetch.c which addresses they may open sockets to. */
+/* IP address filter for outgoing requests (SSRF protection), and parsing of address and CIDR lists. */
 #include "mesh/ip_filter.h"
 
 #include <arpa/inet.h>
@@ -9,14 +9,14 @@
 
 #define TEXT_MAX 64
 
-static const mesh_range closed[] = {
+static const mesh_range non_public[] = {
     { AF_INET, { 0 }, 8 },                        /* this network */
     { AF_INET, { 10 }, 8 },                       /* private */
-    { AF_INET, { 100, 64 }, 10 },                 /* shared by the customers of a provider */
+    { AF_INET, { 100, 64 }, 10 },                 /* shared address space (carrier-grade NAT) */
     { AF_INET, { 127 }, 8 },                      /* loopback */
-    { AF_INET, { 169, 254 }, 16 },                /* link-local, and the metadata of cloud machines */
+    { AF_INET, { 169, 254 }, 16 },                /* link-local, including cloud metadata services */
     { AF_INET, { 172, 16 }, 12 },                 /* private */
-    { AF_INET, { 192, 0, 0 }, 24 },               /* protocols */
+    { AF_INET, { 192, 0, 0 }, 24 },               /* IETF protocol assignments */
     { AF_INET, { 192, 0, 2 }, 24 },               /* documentation */
     { AF_INET, { 192, 88, 99 }, 24 },             /* 6to4 relays */
     { AF_INET, { 192, 168 }, 16 },                /* private */
@@ -24,23 +24,24 @@ static const mesh_range closed[] = {
     { AF_INET, { 198, 51, 100 }, 24 },            /* documentation */
     { AF_INET, { 203, 0, 113 }, 24 },             /* documentation */
     { AF_INET, { 224 }, 3 },                      /* multicast, reserved, broadcast */
-    { AF_INET6, { 0x20, 0x01 }, 23 },             /* protocols; Teredo stands for IPv4 */
+    { AF_INET6, { 0x20, 0x01 }, 23 },             /* IETF protocol assignments; Teredo embeds IPv4 addresses */
     { AF_INET6, { 0x20, 0x01, 0x0d, 0xb8 }, 32 }, /* documentation */
-    { AF_INET6, { 0x20, 0x02 }, 16 },             /* 6to4 stands for IPv4 */
+    { AF_INET6, { 0x20, 0x02 }, 16 },             /* 6to4 embeds IPv4 addresses */
     { AF_INET6, { 0x3f, 0xff }, 20 },             /* documentation */
 };
-/* All public IPv6 addresses. Outside are loopback, link-local, private, multicast, mapped and translated ones. */
+/* Contains all public IPv6 addresses. Loopback, link-local, private, multicast, mapped and translated addresses are
+ * outside this range. */
 static const mesh_range public6 = { AF_INET6, { 0x20 }, 3 };
 
-static const uint8_t *bytes_of(const struct sockaddr *address, mesh_range *room)
+static const uint8_t *bytes_of(const struct sockaddr *address, mesh_range *parsed)
 {
-    *room = (mesh_range){ .family = address->sa_family };
+    *parsed = (mesh_range){ .family = address->sa_family };
     if (address->sa_family == AF_INET) {
-        memcpy(room->bytes, &((const struct sockaddr_in *)(const void *)address)->sin_addr, 4);
+        memcpy(parsed->bytes, &((const struct sockaddr_in *)(const void *)address)->sin_addr, 4);
     } else if (address->sa_family == AF_INET6) {
-        memcpy(room->bytes, &((const struct sockaddr_in6 *)(const void *)address)->sin6_addr, 16);
+        memcpy(parsed->bytes, &((const struct sockaddr_in6 *)(const void *)address)->sin6_addr, 16);
     }
-    return room->bytes;
+    return parsed->bytes;
 }
 
 static bool inside(const mesh_range *range, int family, const uint8_t *bytes)
@@ -52,32 +53,32 @@ static bool inside(const mesh_range *range, int family, const uint8_t *bytes)
 
 bool mesh_ip_filter_good(const mesh_allow *allow, const struct sockaddr *address)
 {
-    mesh_range room;
-    const uint8_t *bytes = bytes_of(address, &room);
+    mesh_range parsed;
+    const uint8_t *bytes = bytes_of(address, &parsed);
     for (unsigned i = 0; i < allow->n; i++) {
-        if (inside(&allow->ranges[i], room.family, bytes)) {
+        if (inside(&allow->ranges[i], parsed.family, bytes)) {
             return true;
         }
     }
-    for (size_t i = 0; i < sizeof closed / sizeof *closed; i++) {
-        if (inside(&closed[i], room.family, bytes)) {
+    for (size_t i = 0; i < sizeof non_public / sizeof *non_public; i++) {
+        if (inside(&non_public[i], parsed.family, bytes)) {
             return false;
         }
     }
-    return room.family == AF_INET || inside(&public6, room.family, bytes);
+    return parsed.family == AF_INET || inside(&public6, parsed.family, bytes);
 }
 
 bool mesh_ip_filter_listed(const mesh_allow *allow, const struct sockaddr *address)
 {
     static const mesh_range mapped = { AF_INET6, { [10] = 0xff, [11] = 0xff }, 96 };
-    mesh_range room;
-    const uint8_t *bytes = bytes_of(address, &room);
-    if (inside(&mapped, room.family, bytes)) {
-        room.family = AF_INET;
+    mesh_range parsed;
+    const uint8_t *bytes = bytes_of(address, &parsed);
+    if (inside(&mapped, parsed.family, bytes)) {
+        parsed.family = AF_INET;
         bytes += 12;
     }
     for (unsigned i = 0; i < allow->n; i++) {
-        if (inside(&allow->ranges[i], room.family, bytes)) {
+        if (inside(&allow->ranges[i], parsed.family, bytes)) {
             return true;
         }
     }

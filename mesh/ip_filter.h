@@ -1,9 +1,10 @@
-/* mesh/ip_filter.h: which addresses are public, for requests to hosts that clients have named, and for keys of tokens.
+/* SSRF protection: restricts outgoing requests (push endpoints supplied by clients, JWKS URLs) to public IP addresses.
  *
- * A client could name a host of the operator's own network. So only public addresses are let in: no private, loopback,
- * link-local, multicast or documentation ranges, and no IPv6 address that stands for an IPv4 one. Settings name
- * exceptions: push.allow, edge.token_jwks_allow; edge.trusted_proxies is such a list, too. push/http/http.c and
- * edge/auth/jwks_fetch.c ask when they open the socket: what is checked is what is used.
+ * A client could supply a host in the operator's own network. The filter therefore rejects private, loopback,
+ * link-local, multicast and documentation ranges, and IPv6 addresses that embed an IPv4 address. The settings
+ * push.allow and edge.token_jwks_allow list exceptions; edge.trusted_proxies uses the same list format.
+ * push/http/http.c and edge/auth/jwks_fetch.c apply the filter when they open the socket, so the address checked is the
+ * address used.
  *
  * Source: the special-purpose address registries of RFC 6890, as of 2025. */
 #ifndef MESH_IP_FILTER_H
@@ -19,7 +20,7 @@
 
 typedef struct mesh_range {
     int family;
-    uint8_t bytes[16]; /* of the address, in network order; IPv4: the first four */
+    uint8_t bytes[16]; /* address in network byte order; IPv4 uses the first four bytes */
     unsigned bits;
 } mesh_range;
 typedef struct mesh_allow {
@@ -27,12 +28,14 @@ typedef struct mesh_allow {
     unsigned n;
 } mesh_allow;
 
-/* Read push.allow: addresses, or ranges as ADDRESS/BITS, separated by spaces. Errors: MESH_MALFORMED; MESH_FULL. */
+/* Parses a space-separated list of addresses and ADDRESS/BITS ranges, such as push.allow. Errors: MESH_MALFORMED;
+ * MESH_FULL. */
 MESH_MUST mesh_err mesh_ip_filter_allow(const char *text, mesh_allow *allow);
+/* Returns true if address is public or in allow. */
 bool mesh_ip_filter_good(const mesh_allow *allow, const struct sockaddr *address);
-/* Is address in allow? One of IPv4 is, too, where it came as IPv6. */
+/* Returns true if address is in allow. An IPv4-mapped IPv6 address is matched as its IPv4 address. */
 bool mesh_ip_filter_listed(const mesh_allow *allow, const struct sockaddr *address);
-/* All addresses of a name: one that is not good makes the name bad. An empty list is bad. */
+/* Returns true if the list is not empty and every address in it is public or in allow. */
 bool mesh_ip_filter_all_good(const mesh_allow *allow, const struct addrinfo *list);
 
 #endif

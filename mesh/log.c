@@ -1,6 +1,6 @@
-/* mesh/log.c: writes one log line to stderr for each mesh_log call whose level is on.
+/* Formats, rate limits and writes logfmt lines to stderr.
  *
- * A line is built in place, cut at LINE_SIZE, and written by one write. */
+ * Each line is built in a fixed buffer, truncated at LINE_SIZE and written with a single write(). */
 #include "mesh/log.h"
 
 #include <assert.h>
@@ -17,8 +17,8 @@
 #include "mesh/num.h"
 #include "mesh/utf8.h"
 
-#define LINE_SIZE 4096 /* PIPE_BUF: a write of at most this size is never mixed with another one */
-#define LOG_RATE 200   /* lines a second of one event in one thread */
+#define LINE_SIZE 4096 /* PIPE_BUF: writes up to this size are never interleaved */
+#define LOG_RATE 200   /* lines per second, per event and thread */
 #define EVENTS 128
 
 typedef struct event_rate {
@@ -64,7 +64,7 @@ mesh_level mesh_log_level_of(const char *name)
     return MESH_INFO;
 }
 
-/* ---- a line, built in place and cut at its end ---- */
+/* ---- line buffer, truncated when full ---- */
 
 typedef struct line {
     char text[LINE_SIZE];
@@ -73,7 +73,7 @@ typedef struct line {
 
 static void put(line *l, const char *bytes, size_t n)
 {
-    size_t room = LINE_SIZE - 1 - l->size; /* one kept for the newline */
+    size_t room = LINE_SIZE - 1 - l->size; /* one byte is reserved for the newline */
     n = mesh_min(n, room);
     memcpy(l->text + l->size, bytes, n);
     l->size += n;
@@ -84,7 +84,8 @@ static void puts_raw(line *l, const char *s)
     put(l, s, strlen(s));
 }
 
-/* The size of the character at s if it may stand in a quoted value as it is; 0: its first byte must be escaped. */
+/* Returns the size of the character at s if it can appear unescaped in a quoted value, or 0 if its first byte must be
+ * escaped. */
 static size_t plain(const uint8_t *s, size_t n)
 {
     uint8_t c = s[0];
@@ -137,14 +138,14 @@ static void put_value(line *l, const char *s, size_t n)
     put(l, "\"", 1);
 }
 
-/* ---- the format: its text is written as it is, strings that %s inserts are escaped ---- */
+/* ---- formatting: literal text is copied, %s arguments are escaped ---- */
 
 typedef struct args {
     va_list list;
 } args;
 
 typedef struct conversion { /* one "%...x" of a format */
-    char spec[48];          /* the same for snprintf, with numbers instead of * */
+    char spec[48];          /* the conversion for snprintf, with each * replaced by its number */
     int precision;          /* -1 = none */
     enum { PLAIN, LONG, LONG_LONG, SIZE } length;
     char kind;
@@ -255,7 +256,7 @@ static void put_conversion(line *l, const conversion *c, args *a)
     case 'o':
         put_integer(l, c, a);
         break;
-    default: /* f, e, g: the others are refused by the compiler's check of the format */
+    default: /* f, e or g; the compiler's format check rejects the others */
         (void)snprintf(text, sizeof text, c->spec, va_arg(a->list, double));
         puts_raw(l, text);
         break;
@@ -279,10 +280,10 @@ static void put_format(line *l, const char *format, args *a)
     }
 }
 
-/* ---- rate, head and write ---- */
+/* ---- rate limiting, line prefix and output ---- */
 
-/* The row of an event. Events are literals of the program, so clients cannot fill the table. Events that find it full
- * share the last row. */
+/* Returns the rate limit state of an event. Event names are string literals, so clients cannot fill the table. If it is
+ * full, further events share the last row. */
 static event_rate *rate_of(const char *event)
 {
     for (size_t i = 0; i < EVENTS; i++) {
@@ -335,7 +336,7 @@ static void put_head(line *l, mesh_ms wall, mesh_level level, const char *event)
     put_value(l, event, strlen(event));
 }
 
-/* Lines that could not be written whole, in any thread. */
+/* Number of lines, over all threads, that could not be written completely. */
 static atomic_uint_least64_t lost;
 
 static bool write_line(int fd, mesh_ms wall, mesh_level level, const char *event, uint64_t left_out, const char *format,

@@ -1,8 +1,8 @@
-/* mesh/log.h: structured log lines on stderr: time, level, node, event, then key=value pairs (logfmt). Values are
- * escaped, so that no client can forge a line. Never log a secret.
+/* Structured logging to stderr in logfmt: time, level, node and event, then key=value pairs. Values are escaped so that
+ * clients cannot forge lines. Never log a secret.
  *
- * A thread writes at most 200 lines a second of one event. The next line of the event has the number of those that were
- * left out. Debug lines are all written. */
+ * Each thread writes at most 200 lines per second for one event. The event's next line reports the number of suppressed
+ * lines as left_out. Debug lines are not rate limited. */
 #ifndef MESH_LOG_H
 #define MESH_LOG_H
 
@@ -12,10 +12,10 @@
 
 typedef enum mesh_level { MESH_DEBUG, MESH_INFO, MESH_WARN, MESH_ERROR } mesh_level;
 
-void mesh_log_setup(const char *node, mesh_level level); /* node: of this thread; level: of the process */
+void mesh_log_setup(const char *node, mesh_level level); /* node applies to this thread, level to the process */
 void mesh_log_level(mesh_level level);
 mesh_level mesh_log_level_of(const char *name); /* debug, info, warn, error; anything else is info */
-/* The node's name in this thread's lines. A helper thread of a node sets it, too. */
+/* Get and set the node name in this thread's log lines. A node's helper threads must set it too. */
 const char *mesh_log_node(void);
 void mesh_log_node_set(const char *node);
 
@@ -35,10 +35,10 @@ static inline bool mesh_log_wants(mesh_level level)
     } while (0)
 void mesh_log_write(mesh_level level, const char *event, const char *format, ...) __attribute__((format(printf, 3, 4)));
 
-/* Write a line `event=audit`: who has done what, to whom, with what result. No level and no rate leaves it out.
- * fd: STDERR_FILENO, or a file. False: not written whole; errno says why. */
+/* Writes an `event=audit` line with the actor, action, target and result, regardless of log level and rate limit. fd is
+ * STDERR_FILENO or a file. Returns false, with errno set, if the line was not written completely. */
 bool mesh_log_audit(int fd, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/* How many lines of this process could not be written to stderr: the log is not complete. */
+/* Returns the number of lines that this process failed to write to stderr. */
 uint64_t mesh_log_lost(void);
 
 #endif

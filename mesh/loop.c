@@ -1,12 +1,12 @@
-/* mesh/loop.c: runs one turn of a role per libuv iteration, and stops all loops at SIGTERM.
+/* Event loop: runs one turn of a role per libuv iteration, and stops all loops on SIGTERM.
  *
- * Order in one iteration: timers -> prepare: the turn, then every ready() -> poll, until the deadline at most -> fd
- * callbacks -> next iteration. The turn sits in `prepare`, the last step before the poll: what a timer or an fd
- * callback caused is sent before the loop may block. An active idle handle makes the poll return at once, which starts
- * the next turn.
+ * One iteration runs the timers, then `prepare` (the turn, followed by every ready callback), then the poll (until the
+ * deadline at most), then the fd callbacks. Because the turn runs last before the poll, output caused by a timer or an
+ * fd callback is sent before the loop blocks. An active idle handle makes the poll return immediately, which starts the
+ * next turn.
  *
- * Stopping: SIGTERM sets the flag and writes one byte to a pipe that nobody reads. Every loop watches the pipe, wakes
- * once, and stops watching. So no list of loops is needed, and the signal handler does nothing but write(2). */
+ * SIGTERM sets a flag and writes one byte to a pipe that is never read. Every loop watches the pipe, wakes once and
+ * stops watching it. This needs no list of loops, and the signal handler only calls write(2). */
 #include "mesh/loop.h"
 
 #include <assert.h>
@@ -44,14 +44,14 @@ struct mesh_loop {
     void *woken_arg;
     mesh_loop_turn *turn;
     void *arg;
-    mesh_loop *kept; /* after mesh_loop_destroy: the one before it that had to be kept too */
+    mesh_loop *kept; /* list of destroyed loops that could not be freed; see mesh_loop_destroy */
 };
 
 static struct {
     atomic_bool stopping;
     pthread_once_t once;
     int pipe[2];
-    bool on_terminal; /* the process was started on one */
+    bool on_terminal; /* the process was started on a terminal */
 } stop = { .once = PTHREAD_ONCE_INIT, .pipe = { -1, -1 } };
 
 static void stop_init(void)
@@ -96,7 +96,7 @@ void mesh_loop_signals(void)
     sigaction(SIGTERM, &action, NULL);
     sigaction(SIGINT, &action, NULL);
     action.sa_handler = on_hangup;
-    sigaction(SIGHUP, &action, NULL); /* an edge takes it over: it reads its keys again */
+    sigaction(SIGHUP, &action, NULL); /* an edge replaces this handler to reload its keys */
     struct sigaction ignore = { .sa_handler = SIG_IGN };
     sigemptyset(&ignore.sa_mask);
     sigaction(SIGPIPE, &ignore, NULL);
@@ -223,7 +223,7 @@ void mesh_loop_destroy(mesh_loop **loop_p)
         uv_run(&loop->uv, UV_RUN_NOWAIT);
         busy = uv_loop_close(&loop->uv);
     }
-    if (busy != 0) { /* a library has left handles open: the loop is kept for them */
+    if (busy != 0) { /* a library left handles open, so the loop must stay allocated */
         static _Atomic(mesh_loop *) kept;
         mesh_log(MESH_WARN, "loop_busy", "error=%s", uv_strerror(busy));
         loop->kept = atomic_exchange(&kept, loop);

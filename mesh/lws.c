@@ -1,4 +1,4 @@
-/* The lifetime of libwebsockets contexts, for edge/ws/ws.c and client/wire.c. */
+/* Creates and destroys libwebsockets contexts for the WebSocket server and client. */
 #include "mesh/lws.h"
 
 #include <libwebsockets.h>

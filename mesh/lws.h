@@ -1,4 +1,4 @@
-/* mesh/lws.h: creates and destroys a libwebsockets context on a libuv loop, safely in a process with other threads.
+/* Creates and destroys a libwebsockets context on a libuv loop, safely in a process with other threads.
  *
  * Use it instead of lws_create_context and lws_context_destroy. It works around two bugs of libwebsockets 4.1:
  * - Destroying a context closes the descriptor of its event pipe twice. The second close() hits any file that another
@@ -18,13 +18,13 @@ struct lws_context_creation_info;
 
 typedef struct mesh_lws {
     uv_loop_t *loop;
-    struct lws_context *context; /* NULL: not open */
-    struct lws_vhost *vhost;     /* the only one */
+    struct lws_context *context; /* NULL if not open */
+    struct lws_vhost *vhost;     /* the context's only vhost */
     struct lws *event_pipe;      /* private */
 } mesh_lws;
 
 /* Creates a context with one vhost. loop is borrowed. info needs neither the loop nor the options for libuv and
- * explicit vhosts, and must not ask for a listening port. Errors: MESH_IO libwebsockets does not start. */
+ * explicit vhosts, and must not request a listening port. Errors: MESH_IO if libwebsockets fails to start. */
 MESH_MUST mesh_err mesh_lws_open(mesh_lws *lws, uv_loop_t *loop, const struct lws_context_creation_info *info);
 
 /* Closes all connections and frees the context. Runs the loop, so it must not be called from a callback of the loop.

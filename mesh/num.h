@@ -1,4 +1,4 @@
-/* mesh/num.h: the smaller and the larger of two numbers, the earlier and the later of two times. */
+/* Minimum and maximum of sizes and of times. */
 #ifndef MESH_NUM_H
 #define MESH_NUM_H
 

@@ -1,16 +1,15 @@
-/* Reads origins: mesh/conf/conf.c checks edge.origins with it, and edge/http/http_head.c judges the Origin of a
- * WebSocket. */
+/* Parses and matches web origins, to validate edge.origins and to check the Origin header of requests. */
 #include "mesh/origin.h"
 
 #include <ctype.h>
 #include <string.h>
 #include <strings.h>
 
-typedef struct place {
-    mesh_slice scheme; /* size 0: none was given */
-    mesh_slice host;   /* with the brackets of an IPv6 address */
-    int port;          /* 0: none was given */
-} place;
+typedef struct origin_parts {
+    mesh_slice scheme; /* empty if not given */
+    mesh_slice host;   /* includes the brackets of an IPv6 address */
+    int port;          /* 0 if not given */
+} origin_parts;
 
 static bool equal(mesh_slice a, mesh_slice b)
 {
@@ -30,7 +29,7 @@ static mesh_slice take(mesh_slice *rest, size_t n)
     return taken;
 }
 
-/* How many bytes at the start of s are letters, digits or one of others. */
+/* Returns the number of leading bytes of s that are letters, digits or in `others`. */
 static size_t span(mesh_slice s, const char *others)
 {
     size_t n = 0;
@@ -68,17 +67,17 @@ static bool take_host(mesh_slice *rest, mesh_slice *host)
 }
 
 /* [scheme://]host[:port][/path] */
-static bool parse(mesh_slice text, place *out)
+static bool parse(mesh_slice text, origin_parts *out)
 {
-    *out = (place){ 0 };
+    *out = (origin_parts){ 0 };
     if (text.size == 0) {
-        return false; /* a header that is absent has no bytes at all */
+        return false; /* a missing header has no data pointer */
     }
     size_t n = span(text, "+-.");
     if (n > 0 && text.size >= n + 3 && memcmp(text.data + n, "://", 3) == 0) {
         out->scheme = take(&text, n);
         take(&text, 3);
-        if (is(out->scheme, "wss") || is(out->scheme, "ws")) { /* somebody named the socket instead of the page */
+        if (is(out->scheme, "wss") || is(out->scheme, "ws")) { /* the WebSocket URL was given instead of the page's */
             out->scheme = out->scheme.size == 3 ? (mesh_slice){ (const uint8_t *)"https", 5 }
                                                 : (mesh_slice){ (const uint8_t *)"http", 4 };
         }
@@ -88,7 +87,7 @@ static bool parse(mesh_slice text, place *out)
     return (hosted || !web) && take_port(&text, &out->port) && (text.size == 0 || text.data[0] == '/');
 }
 
-/* The next entry of a list; size 0: there is none. */
+/* Returns the next entry of a list, or an empty slice at the end. */
 static mesh_slice next_entry(const char **list)
 {
     const char *start = *list + strspn(*list, " ,");
@@ -99,7 +98,7 @@ static mesh_slice next_entry(const char **list)
 
 bool mesh_origin_list_valid(const char *list)
 {
-    place ignored;
+    origin_parts ignored;
     for (mesh_slice entry; (entry = next_entry(&list)).size > 0;) {
         if (!is(entry, "*") && !parse(entry, &ignored)) {
             return false;
@@ -108,14 +107,14 @@ bool mesh_origin_list_valid(const char *list)
     return true;
 }
 
-static int port_of(const place *p)
+static int port_of(const origin_parts *p)
 {
     return p->port != 0 ? p->port : is(p->scheme, "https") ? 443 : is(p->scheme, "http") ? 80 : 0;
 }
 
 static bool host_fits(mesh_slice entry, mesh_slice host)
 {
-    if (entry.size > 0 && entry.data[0] == '*') { /* the dot counts: *.app.example is not otherapp.example */
+    if (entry.size > 0 && entry.data[0] == '*') { /* match the dot too: *.app.example must not match otherapp.example */
         mesh_slice end = { entry.data + 1, entry.size - 1 };
         return host.size > end.size && equal(end, (mesh_slice){ host.data + host.size - end.size, end.size });
     }
@@ -124,10 +123,10 @@ static bool host_fits(mesh_slice entry, mesh_slice host)
 
 bool mesh_origin_listed(const char *list, mesh_slice origin)
 {
-    place page;
+    origin_parts page;
     bool known = parse(origin, &page) && page.scheme.size > 0;
     for (mesh_slice entry; (entry = next_entry(&list)).size > 0;) {
-        place allowed;
+        origin_parts allowed;
         if (is(entry, "*") || (is(entry, "null") && is(origin, "null"))) {
             return true;
         }
@@ -150,8 +149,8 @@ static bool is_loopback(mesh_slice host)
 
 bool mesh_origin_of_host(mesh_slice origin, mesh_slice host)
 {
-    place page;
-    place here;
+    origin_parts page;
+    origin_parts here;
     if (!parse(origin, &page) || !parse(host, &here) || here.scheme.size > 0 ||
         !(is(page.scheme, "http") || is(page.scheme, "https"))) {
         return false;

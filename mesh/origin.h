@@ -1,11 +1,10 @@
-/* mesh/origin.h: which web pages may connect: their Origin (RFC 6454, section 7) against the host they connect to, and
- * against the setting edge.origins.
+/* Origin checks: decides which web pages may connect by comparing their Origin header (RFC 6454, section 7) with the
+ * request's host and with the setting edge.origins.
  *
- * An entry of edge.origins is what people copy from the address bar: https://app.example, with a port or without, with
- * a path, which does not count, in any case. Without a scheme it stands for both, without scheme and port for all
- * ports.
- * *.app.example stands for all names below app.example, * for every page, null for pages without an origin. Entries are
- * separated by spaces or commas. */
+ * Entries of edge.origins are separated by spaces or commas. An entry can be copied from the address bar:
+ * https://app.example, with an optional port. Matching ignores the path and letter case. An entry without a scheme
+ * matches both schemes, and one without a scheme and port also matches all ports. The entry *.app.example matches all
+ * subdomains, * matches every page, and null matches pages without an origin. */
 #ifndef MESH_ORIGIN_H
 #define MESH_ORIGIN_H
 
@@ -13,11 +12,11 @@
 
 #include "mesh/buf.h"
 
-/* Does every entry mean something? */
+/* Returns true if every entry can be parsed. */
 bool mesh_origin_list_valid(const char *list);
 bool mesh_origin_listed(const char *list, mesh_slice origin);
-/* Is origin a page of this host (a Host header)? Ports do not count: proxies change them or leave them out. Nor does
- * the name by which a machine calls itself: localhost, 127.0.0.1 and [::1] are one. */
+/* Returns true if origin has the same host as `host` (a Host header). Ports are ignored because proxies change or omit
+ * them. localhost, 127.0.0.1 and [::1] count as the same host. */
 bool mesh_origin_of_host(mesh_slice origin, mesh_slice host);
 
 #endif

@@ -1,4 +1,4 @@
-/* mesh/os_user.c: finds out who runs a command, for mesh/link/link_peer.c and command/node/audit.c. */
+/* Determines the operating system user who runs a command, for audit logs. */
 #include "mesh/os_user.h"
 
 #include <inttypes.h>
@@ -9,11 +9,11 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define HOST_MAX 64 /* as Linux has it */
+#define HOST_MAX 64 /* HOST_NAME_MAX on Linux */
 
 static char who[MESH_OS_USER_MAX + 1];
 
-/* Linux remembers who has logged in, whatever they become later. UINT32_MAX: nobody. */
+/* Returns the login UID, which Linux preserves across sudo and su, or UINT32_MAX if there is none. */
 static uint32_t login_uid(void)
 {
     char text[16] = "";

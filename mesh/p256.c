@@ -1,12 +1,12 @@
-/* mesh/p256.c: checks y^2 = x^3 - 3x + b for a public key. edge/handler/handle_push.c asks. Nothing here is secret, so
- * it need not take the same time for all numbers. */
+/* Checks that a P-256 public key satisfies y^2 = x^3 - 3x + b. The input is public, so the arithmetic need not run in
+ * constant time. */
 #include "mesh/p256.h"
 
 #include <string.h>
 
 #define WORDS 8
 
-typedef struct number { /* below 2^256; the lowest word first */
+typedef struct number { /* 256 bits, least significant word first */
     uint32_t w[WORDS];
 } number;
 
@@ -34,7 +34,7 @@ static number minus(number x, const number *y)
     return x;
 }
 
-/* x and y are below p; so are all results. */
+/* Adds modulo p. x and y must be below p, as is the result. */
 static number add(number x, const number *y)
 {
     uint64_t carry = 0;

@@ -1,4 +1,4 @@
-/* mesh/rand.c: makes random numbers from a seed, for cores that must repeat a run, and makes the seeds themselves. */
+/* Seeded pseudorandom numbers (splitmix64) for deterministic cores, and random seeds from the system. */
 #include "mesh/rand.h"
 
 #include <assert.h>
@@ -16,7 +16,7 @@ uint64_t mesh_rand_next(mesh_rand *r)
 uint64_t mesh_rand_below(mesh_rand *r, uint64_t limit)
 {
     assert(limit > 0);
-    /* numbers below 2^64 mod limit are thrown away, so that every result is equally likely */
+    /* Values below 2^64 mod limit are rejected to avoid modulo bias. */
     uint64_t floor = (0 - limit) % limit;
     uint64_t v;
     do {

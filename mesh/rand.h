@@ -1,4 +1,4 @@
-/* mesh/rand.h: random numbers from a seed (splitmix64), so that a core can repeat a run, and seeds from the system. */
+/* Seeded pseudorandom numbers (splitmix64), which make a core's run reproducible, and random seeds from the system. */
 #ifndef MESH_RAND_H
 #define MESH_RAND_H
 

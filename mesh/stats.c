@@ -1,4 +1,4 @@
-/* mesh/stats.c: counts for one node, and prints the counts for its metrics page and for Stats requests. */
+/* Stores a node's metrics and prints them in Prometheus text format, for /metrics and for Stats requests. */
 #include "mesh/stats.h"
 
 #include <assert.h>
@@ -15,8 +15,8 @@ struct mesh_stats {
     uint64_t values[];
 };
 
-/* Do the rows of each name stand together? Prometheus refuses a page where they do not. */
-static bool stands_together(const mesh_stat_info *infos, unsigned n)
+/* Returns true if rows with the same name are adjacent. Prometheus rejects a page where they are not. */
+static bool names_are_adjacent(const mesh_stat_info *infos, unsigned n)
 {
     for (unsigned i = 2; i < n; i++) {
         for (unsigned k = 0; k + 1 < i; k++) {
@@ -30,7 +30,7 @@ static bool stands_together(const mesh_stat_info *infos, unsigned n)
 
 mesh_stats *mesh_stats_new(const mesh_stat_info *infos, unsigned n)
 {
-    assert(stands_together(infos, n));
+    assert(names_are_adjacent(infos, n));
     mesh_stats *stats = mesh_alloc(sizeof *stats + n * sizeof *stats->values);
     stats->infos = infos;
     stats->n = n;
@@ -61,7 +61,7 @@ uint64_t mesh_stats_get(const mesh_stats *stats, unsigned i)
     return stats->values[i];
 }
 
-/* How much of the name is the metric's: all, or what stands before the last _ in the rows of a histogram. */
+/* Returns the length of the metric family name: the whole name, or for a histogram row the part before the last '_'. */
 static int metric_size(const mesh_stat_info *info)
 {
     return (int)(info->type == MESH_HISTOGRAM ? strrchr(info->name, '_') - info->name : (ptrdiff_t)strlen(info->name));
@@ -76,7 +76,7 @@ void mesh_stats_print(const mesh_stats *stats, const char *node, mesh_buf *out)
         int size = metric_size(info);
         if (last == NULL || metric_size(last) != size || strncmp(last->name, info->name, (size_t)size) != 0) {
             mesh_buf_printf(out, "# HELP %.*s %s\n# TYPE %.*s %s\n", size, info->name, info->help, size, info->name,
-                            types[info->type]); /* one head for all rows of a metric */
+                            types[info->type]); /* one header for all rows of a metric */
             last = info;
         }
         bool more = info->labels != NULL && info->labels[0] != '\0';

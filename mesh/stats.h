@@ -1,5 +1,5 @@
-/* mesh/stats.h: counters and gauges of one node, printed in Prometheus text format. One thread owns one object. i is an
- * index into infos; the owner has an enum for it. */
+/* Metrics of one node, printed in Prometheus text format. An object belongs to one thread. The parameter i is an index
+ * into infos, for which the owner defines an enum. */
 #ifndef MESH_STATS_H
 #define MESH_STATS_H
 
@@ -10,14 +10,14 @@
 /* MESH_HISTOGRAM: rows NAME_bucket with labels le="...", then NAME_sum and NAME_count. */
 typedef enum mesh_stat_type { MESH_COUNTER, MESH_GAUGE, MESH_HISTOGRAM } mesh_stat_type;
 typedef struct mesh_stat_info {
-    const char *name; /* parley_edge_frames_total */
+    const char *name; /* for example parley_edge_frames_total */
     const char *help;
     mesh_stat_type type;
     const char *labels; /* NULL, or name="value",... */
 } mesh_stat_info;
 
 typedef struct mesh_stats mesh_stats;
-/* infos: borrowed until the end. Those with the same name must stand together (asserted). */
+/* infos is borrowed for the object's lifetime. Rows with the same name must be adjacent (asserted). */
 mesh_stats *mesh_stats_new(const mesh_stat_info *infos, unsigned n);
 void mesh_stats_destroy(mesh_stats **stats_p);
 void mesh_stats_add(mesh_stats *stats, unsigned i, uint64_t n);

@@ -1,4 +1,4 @@
-/* mesh/table.c: finds items by key and keeps their order, for every core that remembers sessions, requests or rows. */
+/* Insertion-ordered hash table with separate chaining. */
 #include "mesh/table.h"
 
 #include <assert.h>
@@ -8,26 +8,26 @@
 #include "mesh/alloc.h"
 #include "mesh/rand.h"
 
-typedef struct place { /* of one item. Places are linked by number, because they move when the table grows */
+typedef struct entry { /* holds one item; linked by index, because entries move when the table grows */
     uint64_t hash;
     const uint8_t *key;
     void *item;
     uint32_t key_size;
-    uint32_t chained;      /* the next place of the same slot; of a free place: the next free one */
-    uint32_t older, newer; /* its neighbours in the order */
-} place;
+    uint32_t chained;      /* next entry in the same bucket, or next free entry */
+    uint32_t older, newer; /* neighbors in insertion order */
+} entry;
 
-static_assert(sizeof(place) + sizeof(uint32_t) == MESH_TABLE_BYTES, "a place and a slot");
+static_assert(sizeof(entry) + sizeof(uint32_t) == MESH_TABLE_BYTES, "one entry plus one bucket");
 
 struct mesh_table {
     mesh_hash_key hash_key;
-    place *places; /* n_slots + 1. Place 0 has no item: in the order it stands before the oldest and after the newest */
-    uint32_t *slots; /* the first place of each chain; 0: the chain is empty */
+    entry *entries;  /* n_slots + 1 entries; entry 0 is the sentinel of the circular order list */
+    uint32_t *slots; /* first entry of each bucket; 0 if the bucket is empty */
     size_t n_slots;  /* a power of two */
     size_t count;
-    uint32_t used;   /* the highest place that was ever used */
-    uint32_t free;   /* the first of the free places below it; 0: there is none */
-    uint32_t cursor; /* the place that mesh_table_next returns; 0: the end */
+    uint32_t used;   /* highest entry index ever used */
+    uint32_t free;   /* head of the free list; 0 if it is empty */
+    uint32_t cursor; /* entry that mesh_table_next returns; 0 at the end */
 };
 
 mesh_table *mesh_table_new(const mesh_hash_key *key)
@@ -40,7 +40,7 @@ mesh_table *mesh_table_new(const mesh_hash_key *key)
     }
     table->n_slots = MESH_TABLE_FIRST;
     table->slots = mesh_alloc(table->n_slots * sizeof *table->slots);
-    table->places = mesh_alloc((table->n_slots + 1) * sizeof *table->places);
+    table->entries = mesh_alloc((table->n_slots + 1) * sizeof *table->entries);
     return table;
 }
 
@@ -58,7 +58,7 @@ void mesh_table_destroy(mesh_table **table_p)
 {
     mesh_table *table = *table_p;
     if (table != NULL) {
-        free(table->places);
+        free(table->entries);
         free(table->slots);
         free(table);
         *table_p = NULL;
@@ -71,7 +71,7 @@ static uint64_t hash_of(const mesh_table *table, mesh_slice key)
 {
     unsigned char bytes[crypto_shorthash_siphash24_BYTES];
     uint64_t hash;
-    static_assert(sizeof bytes == sizeof hash, "one number");
+    static_assert(sizeof bytes == sizeof hash, "the hash must be 64 bits");
     crypto_shorthash_siphash24(bytes, key.data, key.size, table->hash_key.bytes);
     memcpy(&hash, bytes, sizeof hash);
     return hash;
@@ -82,12 +82,13 @@ static uint32_t *slot_of(const mesh_table *table, uint64_t hash)
     return &table->slots[hash & (table->n_slots - 1)];
 }
 
-/* The link that holds the number of key's place. If there is no such item, it is the end of the chain and holds 0. */
+/* Returns the link that holds the index of key's entry. If the key is absent, returns the link at the end of the chain,
+ * which holds 0. */
 static uint32_t *link_of(const mesh_table *table, mesh_slice key, uint64_t hash)
 {
     uint32_t *link = slot_of(table, hash);
     while (*link != 0) {
-        place *p = &table->places[*link];
+        entry *p = &table->entries[*link];
         if (p->hash == hash && p->key_size == key.size && memcmp(p->key, key.data, key.size) == 0) {
             break;
         }
@@ -98,8 +99,8 @@ static uint32_t *link_of(const mesh_table *table, mesh_slice key, uint64_t hash)
 
 static void chain(mesh_table *table, uint32_t number)
 {
-    uint32_t *slot = slot_of(table, table->places[number].hash);
-    table->places[number].chained = *slot;
+    uint32_t *slot = slot_of(table, table->entries[number].hash);
+    table->entries[number].chained = *slot;
     *slot = number;
 }
 
@@ -107,21 +108,21 @@ static void grow(mesh_table *table)
 {
     assert(table->n_slots < MESH_TABLE_MAX);
     table->n_slots *= MESH_TABLE_GROWTH;
-    table->places = mesh_realloc(table->places, (table->n_slots + 1) * sizeof *table->places);
+    table->entries = mesh_realloc(table->entries, (table->n_slots + 1) * sizeof *table->entries);
     free(table->slots);
     table->slots = mesh_alloc(table->n_slots * sizeof *table->slots);
-    for (uint32_t i = table->places[0].newer; i != 0; i = table->places[i].newer) {
+    for (uint32_t i = table->entries[0].newer; i != 0; i = table->entries[i].newer) {
         chain(table, i);
     }
 }
 
-/* ---- order ---- */
+/* ---- insertion order ---- */
 
 static void leave_order(mesh_table *table, uint32_t number)
 {
-    const place *p = &table->places[number];
-    table->places[p->older].newer = p->newer;
-    table->places[p->newer].older = p->older;
+    const entry *p = &table->entries[number];
+    table->entries[p->older].newer = p->newer;
+    table->entries[p->newer].older = p->older;
     if (table->cursor == number) {
         table->cursor = p->newer;
     }
@@ -129,18 +130,18 @@ static void leave_order(mesh_table *table, uint32_t number)
 
 static void join_order(mesh_table *table, uint32_t number)
 {
-    place *p = &table->places[number];
-    p->older = table->places[0].older;
+    entry *p = &table->entries[number];
+    p->older = table->entries[0].older;
     p->newer = 0;
-    table->places[p->older].newer = number;
-    table->places[0].older = number;
+    table->entries[p->older].newer = number;
+    table->entries[0].older = number;
 }
 
 /* ---- items ---- */
 
 void *mesh_table_get(const mesh_table *table, mesh_slice key)
 {
-    return table->places[*link_of(table, key, hash_of(table, key))].item;
+    return table->entries[*link_of(table, key, hash_of(table, key))].item;
 }
 
 void *mesh_table_touch(mesh_table *table, mesh_slice key)
@@ -150,7 +151,7 @@ void *mesh_table_touch(mesh_table *table, mesh_slice key)
         leave_order(table, number);
         join_order(table, number);
     }
-    return table->places[number].item;
+    return table->entries[number].item;
 }
 
 void mesh_table_put(mesh_table *table, mesh_slice key, void *item)
@@ -163,11 +164,11 @@ void mesh_table_put(mesh_table *table, mesh_slice key, void *item)
     }
     uint32_t number = table->free;
     if (number != 0) {
-        table->free = table->places[number].chained;
+        table->free = table->entries[number].chained;
     } else {
         number = ++table->used;
     }
-    table->places[number] = (place){ .hash = hash, .key = key.data, .key_size = (uint32_t)key.size, .item = item };
+    table->entries[number] = (entry){ .hash = hash, .key = key.data, .key_size = (uint32_t)key.size, .item = item };
     chain(table, number);
     join_order(table, number);
     table->count++;
@@ -176,11 +177,11 @@ void mesh_table_put(mesh_table *table, mesh_slice key, void *item)
 static void *take_out(mesh_table *table, uint32_t *link)
 {
     uint32_t number = *link;
-    place *p = &table->places[number];
+    entry *p = &table->entries[number];
     void *item = p->item;
     leave_order(table, number);
     *link = p->chained;
-    *p = (place){ .chained = table->free };
+    *p = (entry){ .chained = table->free };
     table->free = number;
     table->count--;
     return item;
@@ -204,13 +205,13 @@ size_t mesh_table_room(const mesh_table *table)
 
 void *mesh_table_first(mesh_table *table)
 {
-    table->cursor = table->places[0].newer;
+    table->cursor = table->entries[0].newer;
     return mesh_table_next(table);
 }
 
 void *mesh_table_next(mesh_table *table)
 {
-    const place *p = &table->places[table->cursor];
+    const entry *p = &table->entries[table->cursor];
     if (table->cursor != 0) {
         table->cursor = p->newer;
     }
@@ -219,18 +220,18 @@ void *mesh_table_next(mesh_table *table)
 
 void *mesh_table_oldest(const mesh_table *table)
 {
-    return table->places[table->places[0].newer].item;
+    return table->entries[table->entries[0].newer].item;
 }
 
 void *mesh_table_take(mesh_table *table)
 {
-    uint32_t number = table->places[0].newer;
+    uint32_t number = table->entries[0].newer;
     if (number == 0) {
         return NULL;
     }
-    uint32_t *link = slot_of(table, table->places[number].hash);
+    uint32_t *link = slot_of(table, table->entries[number].hash);
     while (*link != number) {
-        link = &table->places[*link].chained;
+        link = &table->entries[*link].chained;
     }
     return take_out(table, link);
 }

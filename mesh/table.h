@@ -1,17 +1,14 @@
-/* mesh/table.h: a hash table that finds items by key and also keeps the order in which they were put. The whole program
- * uses this one.
+/* General-purpose hash table that preserves insertion order.
  *
- * A key is a run of bytes inside its item. The table borrows it: the key must neither change nor be freed while the
- * item is in the table. The table owns neither keys nor items. mesh_table_u64 and mesh_table_str make keys of numbers
- * and strings.
+ * The table owns neither keys nor items. A key is a byte range inside its item, and must not change or be freed while
+ * the item is in the table. mesh_table_u64 and mesh_table_str build keys from numbers and strings.
  *
- * Cost: get, put, remove and touch are O(1) on average; a put that doubles the table is O(items); first, next and take
- * are O(1). The table never shrinks. Its memory is MESH_TABLE_BYTES for each of mesh_table_room items.
+ * get, put, remove and touch are O(1) on average; a put that doubles the table is O(items); first, next and take are
+ * O(1). The table never shrinks, and uses MESH_TABLE_BYTES per item of capacity.
  *
- * The danger: clients choose ids, and could choose them so that all fall into one chain. So the hash is SipHash-2-4
- * with a key that clients do not know. czmq's zhashx has no such key, and one long chain, which happens by chance, can
- * make it grow to hundreds of megabytes. The order of iteration does not depend on the hash key, so a run can be
- * repeated. */
+ * Clients choose IDs and could pick ones that collide (hash flooding), so the hash is SipHash-2-4 with a key that they
+ * do not know. czmq's zhashx is not used because it has no such key, and one accidental long chain can make it grow to
+ * hundreds of megabytes. Iteration order does not depend on the hash key, so runs are reproducible. */
 #ifndef MESH_TABLE_H
 #define MESH_TABLE_H
 
@@ -22,15 +19,15 @@
 #include "mesh/buf.h"
 #include "mesh/id.h"
 
-#define MESH_TABLE_FIRST 8        /* items a new table has room for */
-#define MESH_TABLE_GROWTH 2       /* a full table gets this many times its room */
-#define MESH_TABLE_BYTES 44u      /* of memory for each item it has room for */
-#define MESH_TABLE_MAX (1u << 31) /* items (asserted) */
+#define MESH_TABLE_FIRST 8        /* initial capacity in items */
+#define MESH_TABLE_GROWTH 2       /* factor by which a full table grows */
+#define MESH_TABLE_BYTES 44u      /* memory per item of capacity */
+#define MESH_TABLE_MAX (1u << 31) /* maximum number of items (asserted) */
 
 typedef struct mesh_table mesh_table;
 
-mesh_table *mesh_table_new(const mesh_hash_key *key); /* key: copied; NULL: a random one */
-mesh_table *mesh_table_new_seeded(uint64_t seed);     /* for cores: the hash key comes from the seed */
+mesh_table *mesh_table_new(const mesh_hash_key *key); /* key is copied; NULL picks a random key */
+mesh_table *mesh_table_new_seeded(uint64_t seed);     /* for cores: derives the hash key from seed */
 void mesh_table_destroy(mesh_table **table_p);        /* does not free the items */
 
 static inline mesh_slice mesh_table_u64(const uint64_t *key)
@@ -43,22 +40,23 @@ static inline mesh_slice mesh_table_str(const char *key)
     return (mesh_slice){ (const uint8_t *)key, strlen(key) };
 }
 
-void *mesh_table_get(const mesh_table *table, mesh_slice key); /* NULL: there is none */
-void *mesh_table_touch(mesh_table *table, mesh_slice key);     /* get, and move the item to the end of the order */
-/* Add item, which is not NULL, at the end of the order. The table must have no item with this key (asserted). */
+void *mesh_table_get(const mesh_table *table, mesh_slice key); /* NULL if not found */
+void *mesh_table_touch(mesh_table *table, mesh_slice key);     /* like get, and makes the item the newest */
+/* Adds item, which must not be NULL, as the newest item. The key must not be in the table yet (asserted). */
 void mesh_table_put(mesh_table *table, mesh_slice key, void *item);
-/* Take the item out of the table and return it; the key may be the item's own. NULL: there is none. */
+/* Removes and returns the item with this key, or returns NULL if not found. key may point into the item. */
 void *mesh_table_remove(mesh_table *table, mesh_slice key);
 size_t mesh_table_size(const mesh_table *table);
-size_t mesh_table_room(const mesh_table *table); /* how many items it can hold without growing; for tests */
+size_t mesh_table_room(const mesh_table *table); /* capacity in items; for tests */
 
-/* All items in order, the oldest first; NULL: no more. During an iteration:
- *   - any item may be removed, and is then not returned any more;
- *   - an item that is put or touched may be returned or not;
- *   - no other iteration may begin. */
+/* Iterate over the items from oldest to newest, returning NULL at the end. During an iteration:
+ * - any item may be removed, and is then not returned;
+ * - an item that is put or touched may or may not be returned;
+ * - no other iteration may begin. */
 void *mesh_table_first(mesh_table *table);
 void *mesh_table_next(mesh_table *table);
-void *mesh_table_oldest(const mesh_table *table); /* for tests: the first item, also during an iteration; NULL: empty */
-void *mesh_table_take(mesh_table *table);         /* remove the oldest item and return it; NULL: empty */
+/* For tests: returns the oldest item, or NULL if the table is empty. Safe during an iteration. */
+void *mesh_table_oldest(const mesh_table *table);
+void *mesh_table_take(mesh_table *table); /* removes and returns the oldest item; NULL if empty */
 
 #endif

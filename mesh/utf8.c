@@ -1,4 +1,4 @@
-/* mesh/utf8.c: checks text from outside before anybody stores or prints it. */
+/* Validates and repairs untrusted UTF-8 text before it is stored or printed. */
 #include "mesh/utf8.h"
 
 #include <string.h>
@@ -10,8 +10,8 @@ static bool tail(uint8_t c)
     return (c & 0xc0) == 0x80;
 }
 
-/* The size of the sequence of two or more bytes at p; 0: it is not well formed. Limits of the second byte exclude
- * overlong forms, surrogates and what is above U+10FFFF. */
+/* Returns the size of the multibyte sequence at p, or 0 if it is ill-formed. The limits on the second byte exclude
+ * overlong forms, surrogates and code points above U+10FFFF. */
 static size_t sequence(const uint8_t *p, size_t n)
 {
     uint8_t c = p[0];
@@ -41,7 +41,7 @@ bool mesh_utf8_valid(const uint8_t *bytes, size_t n, size_t *code_points)
     size_t i = 0;
     while (i < n) {
         uint64_t eight;
-        if (n - i >= sizeof eight) { /* most text is ASCII */
+        if (n - i >= sizeof eight) { /* fast path: most text is ASCII */
             memcpy(&eight, bytes + i, sizeof eight);
             if ((eight & HIGH_BITS) == 0) {
                 i += sizeof eight;

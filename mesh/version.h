@@ -1,31 +1,29 @@
-/* mesh/version.h: all version numbers. They decide which other releases this one works with. When to raise which:
- * proto/README.md, "Versions". */
+/* All version numbers. They determine which other releases this one is compatible with. proto/README.md, "Versions",
+ * explains when to raise each. */
 #ifndef MESH_VERSION_H
 #define MESH_VERSION_H
 
-#define MESH_VERSION "0.1.0" /* this release; nothing depends on it */
+#define MESH_VERSION "0.1.0" /* this release; informational only */
 
 /* ---- between nodes ---- */
-#define LINK_VERSION 1       /* the highest version of node links that this release speaks */
-#define LINK_VERSION_MIN 1   /* the lowest one: what the release before speaks */
-#define MESH_FRAME_VERSION 1 /* the first byte of a frame; a log entry is a frame, too */
+#define LINK_VERSION 1       /* highest node protocol version that this release supports */
+#define LINK_VERSION_MIN 1   /* lowest supported version: that of the previous release */
+#define MESH_FRAME_VERSION 1 /* first byte of every frame, including log entries */
 
 /* ---- on disk ---- */
-/* Keys, rows and files. Format 3 has the Raft log in files of its own. Format 2 had it among the rows; the first start
- * moves it. Format 1 had no slot in its keys and cannot be read. */
+/* Format of keys, rows and files. Format 3 keeps the Raft log in separate files. Format 2 kept it among the rows, and
+ * is migrated on the first start. Format 1 had no slot in its keys and cannot be read. */
 #define STORE_FORMAT 3
-#define STORE_FORMAT_MIN 2 /* the lowest one that this release opens */
-/* The kinds of log entries that this release can apply. A leader writes a kind only when store_group_level, the lowest
- * level of its voters, is high enough. */
+#define STORE_FORMAT_MIN 2 /* oldest format that this release can open */
+/* Feature level: determines which kinds of log entries this release can apply. A leader writes a kind only when
+ * store_group_level, the lowest level among its voters, is high enough. */
 #define STORE_GROUP_LEVEL 5
-#define STORE_GROUP_LEVEL_ATTACH_ONCE 2 /* the level that an attach_once entry needs */
-#define STORE_GROUP_LEVEL_SPARSE                                                                                       \
-    3 /* from here on fewer rows: store/apply/model/placeholder_user.h, STORE_COPY_USERS                               \
-       */
-#define STORE_GROUP_LEVEL_CONVERSATION 4 /* from here on state feeds, marks, and changes of messages */
-#define STORE_GROUP_LEVEL_APPS 5 /* from here on users of API keys have any number of chats, and marks say more */
-#define STORE_CONF_FORMAT 1      /* a group's configuration in the log */
-#define STORE_FETCH_VERSION 1    /* the note that a replica keeps while it copies another one's rows */
-#define STORE_BACKUP_FORMAT 1    /* the manifest of a backup */
+#define STORE_GROUP_LEVEL_ATTACH_ONCE 2  /* adds attach_once entries */
+#define STORE_GROUP_LEVEL_SPARSE 3       /* writes fewer rows: placeholder users, STORE_COPY_USERS */
+#define STORE_GROUP_LEVEL_CONVERSATION 4 /* adds state feeds, receipts and message changes */
+#define STORE_GROUP_LEVEL_APPS 5         /* lifts the chat limit for API key users; extends notices */
+#define STORE_CONF_FORMAT 1              /* encoding of the Raft configuration in the log */
+#define STORE_FETCH_VERSION 1            /* progress record of a replica that is receiving a snapshot */
+#define STORE_BACKUP_FORMAT 1            /* backup manifest */
 
 #endif

@@ -1,7 +1,7 @@
-/* mesh/wire.c: packs and unpacks all protobuf messages, and puts Msgs into frames. mesh/msg/out.c and the store's log
- * write with it; mesh/link/link_receive.c and the store read with it.
+/* Packs and unpacks all protobuf messages, and reads and writes frames of Msgs for node links and the Raft log.
  *
- * Bytes from outside are first walked against the descriptor, and only then given to protobuf-c: see mesh/wire.h. */
+ * Untrusted bytes are validated against the message descriptor before protobuf-c sees them; mesh/wire.h explains
+ * why. */
 #include "mesh/wire.h"
 
 #include <assert.h>
@@ -10,13 +10,13 @@
 #include "mesh/utf8.h"
 #include "mesh/version.h"
 
-/* ---- the walk: bytes from outside are compared with a descriptor before the library gets them ---- */
+/* ---- validation: walks untrusted bytes against a descriptor ---- */
 
 typedef struct walk {
     const uint8_t *p;
     const uint8_t *end;
     unsigned depth;
-    unsigned elements; /* of the whole message so far */
+    unsigned elements; /* counted over the whole message so far */
 } walk;
 
 #define VARINT_MAX 10
@@ -42,7 +42,7 @@ static bool read_varint(walk *w, uint64_t *value)
     return false;
 }
 
-/* A length may have at most five bytes, because the library reads no more. */
+/* A length prefix may have at most five bytes, because protobuf-c reads no more. */
 static bool read_bytes(walk *w, mesh_slice *bytes)
 {
     const uint8_t *start = w->p;
@@ -102,7 +102,7 @@ static unsigned wire_type_of(ProtobufCType type)
     }
 }
 
-/* Does v fit into the field? The library would cut a number that is too large, and so make another one of it. */
+/* Returns true if v fits the field's type. protobuf-c would silently truncate a number that is too large. */
 static bool varint_fits(const ProtobufCFieldDescriptor *field, uint64_t v)
 {
     switch (field->type) {
@@ -193,12 +193,12 @@ static bool walk_field(walk *w, const ProtobufCFieldDescriptor *field, unsigned 
     return expected == PROTOBUF_C_WIRE_TYPE_LENGTH_PREFIXED ? walk_long(w, field) : walk_scalar(w, field, wire_type);
 }
 
-/* The single fields that a message has had so far. No message of proto/ has more than FIELDS_MAX fields or more than
- * one oneof. */
+/* Tracks which singular fields have appeared in a message. No message in proto/ has more than FIELDS_MAX fields or more
+ * than one oneof. */
 #define FIELDS_MAX 128u
 typedef struct seen {
-    uint64_t fields[FIELDS_MAX / 64]; /* one bit each, by their place in the descriptor */
-    unsigned oneof;                   /* offset of the oneof's case member; 0: no member of it came yet */
+    uint64_t fields[FIELDS_MAX / 64]; /* one bit per field, by descriptor index */
+    unsigned oneof;                   /* offset of the oneof's case member; 0 until a member appears */
 } seen;
 
 static bool first_time(seen *s, const ProtobufCMessageDescriptor *desc, const ProtobufCFieldDescriptor *field)
@@ -322,7 +322,7 @@ void mesh_wire_pack_to(const void *message, uint8_t *to, size_t size)
 
 #define LENGTH_SIZE 4
 
-/* Append room for a message of this size to the frame. */
+/* Appends space for a message of this size to the frame, and returns a pointer to it. */
 static uint8_t *frame_item(mesh_buf *frame, size_t size)
 {
     assert(size <= MESH_MSG_MAX);
@@ -353,7 +353,7 @@ void mesh_frame_put_packed(mesh_buf *frame, mesh_slice packed_msg)
     }
 }
 
-/* Write a varint field, unless the value is 0. Returns its size. */
+/* Writes a varint field unless the value is 0. Returns the number of bytes written. */
 static size_t put_varint(uint8_t *to, unsigned field, uint64_t value)
 {
     size_t n = 0;
@@ -368,7 +368,7 @@ static size_t put_varint(uint8_t *to, unsigned field, uint64_t value)
     return n;
 }
 
-/* Packs the three fields by hand, which is faster: the library would look at all fields that a Msg can have. */
+/* Packs the three fields by hand, which is faster because protobuf-c would visit every field of Msg. */
 void mesh_frame_put_kept(mesh_buf *frame, uint64_t corr, uint32_t ttl_ms, uint64_t term, mesh_slice kept)
 {
     uint8_t head[MESH_FRAME_KEPT_HEAD];
@@ -400,7 +400,7 @@ mesh_err mesh_frame_open(mesh_frame_reader *r, mesh_slice frame)
     return MESH_OK;
 }
 
-/* Cut the next message off the frame. */
+/* Takes the next packed message from the frame. */
 static mesh_err next_packed(mesh_frame_reader *r, mesh_slice *packed_p)
 {
     if (r->rest.size == 0) {
@@ -451,7 +451,8 @@ mesh_err mesh_frame_next_kind(mesh_frame_reader *r, unsigned *kind_p)
         if (!read_varint(&w, &tag)) {
             return MESH_MALFORMED;
         }
-        if (tag >> 3 >= MESH__MSG__BODY_NODE_HELLO) { /* the first member of the body; all other fields stand before */
+        /* body members start at node_hello; the header fields come before them */
+        if (tag >> 3 >= MESH__MSG__BODY_NODE_HELLO) {
             *kind_p = (unsigned)(tag >> 3);
             return MESH_OK;
         }
