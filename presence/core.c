@@ -1,8 +1,8 @@
-/* The states of all users whose slots a router owns. router/presence.c brings the facts, calls presence_core_turn after
- * the messages, and takes the changes.
+/* Presence state machine for the users whose slots a router owns. router/presence.c supplies the facts, calls
+ * presence_core_turn after handling messages, and collects the changes.
  *
- * What a user becomes by the passing of time alone stands on a timer wheel, in the bucket of the second in which it is
- * due. The wheel is longer than every time to wait, so a bucket never has anything for a later round. */
+ * Timed transitions are scheduled on a timer wheel with one bucket per BUCKET_MS. The wheel spans more than the longest
+ * timeout, so a bucket never holds timers for a later revolution. */
 #include "presence/core.h"
 
 #include <assert.h>
@@ -16,7 +16,7 @@
 #define BUCKET_MS 250
 #define BUCKETS 16384
 
-static_assert((BUCKETS - 1) * BUCKET_MS > PRESENCE_AWAY_MAX, "the wheel is longer than every time to wait");
+static_assert((BUCKETS - 1) * BUCKET_MS > PRESENCE_AWAY_MAX, "the wheel must span more than the longest timeout");
 
 LIST_HEAD(bucket, presence_user);
 TAILQ_HEAD(user_list, presence_user);
@@ -28,9 +28,9 @@ struct presence_core {
     presence_index *users;
     struct user_list changes;
     struct left_list left;
-    mesh_ms sure_at[MESH_SLOTS]; /* from then on who has no session is offline; MESH_NEVER: the slot is not owned */
+    mesh_ms known_at[MESH_SLOTS]; /* from this time, no session means offline; MESH_NEVER if the slot is not owned */
     mesh_ms called_at;
-    mesh_ms tick; /* of the wheel: all buckets before it are empty */
+    mesh_ms tick; /* wheel position; all earlier buckets are empty */
     size_t timed;
     struct bucket wheel[BUCKETS];
 };
@@ -47,14 +47,14 @@ presence_core *presence_core_new(const mesh_hash_key *key, mesh_ms away_ms, mesh
     TAILQ_INIT(&core->changes);
     TAILQ_INIT(&core->left);
     for (size_t i = 0; i < MESH_SLOTS; i++) {
-        core->sure_at[i] = MESH_NEVER;
+        core->known_at[i] = MESH_NEVER;
     }
     return core;
 }
 
 static presence_user *user_of(presence_item *item)
 {
-    return (presence_user *)(void *)item; /* it is the first member */
+    return (presence_user *)(void *)item; /* item is the first member */
 }
 
 void presence_core_destroy(presence_core **core_p)
@@ -70,7 +70,7 @@ void presence_core_destroy(presence_core **core_p)
     *core_p = NULL;
 }
 
-/* ---- what a user is ---- */
+/* ---- state transitions ---- */
 
 static void stop_timer(presence_core *core, presence_user *user)
 {
@@ -96,14 +96,14 @@ static void start_timer(presence_core *core, presence_user *user, mesh_ms at)
         return;
     }
     mesh_ms tick = mesh_later((at + BUCKET_MS - 1) / BUCKET_MS, core->tick);
-    tick = mesh_earlier(tick, core->tick + BUCKETS - 1); /* after a pause: looked at too early, and then again */
-    forget_leaving(core, user);                          /* they are back */
+    tick = mesh_earlier(tick, core->tick + BUCKETS - 1); /* after a stall, the timer fires early and is rescheduled */
+    forget_leaving(core, user);                          /* the user has returned */
     LIST_INSERT_HEAD(&core->wheel[tick % BUCKETS], user, timer);
     user->timed = true;
     core->timed++;
 }
 
-static void become(presence_core *core, presence_user *user, presence_state state, mesh_ms since)
+static void set_state(presence_core *core, presence_user *user, presence_state state, mesh_ms since)
 {
     if (user->state == state) {
         return;
@@ -118,11 +118,11 @@ static void become(presence_core *core, presence_user *user, presence_state stat
     presence_core_put_back(core, user);
 }
 
-/* When a user who is GONE is offline. */
+/* Returns the time at which a user who is GONE becomes offline. */
 static mesh_ms offline_at(const presence_core *core, const presence_user *user)
 {
     mesh_ms grace = user->gone_at == PRESENCE_LONG_AGO ? user->gone_at : user->gone_at + PRESENCE_GRACE_MS;
-    return mesh_later(grace, core->sure_at[user->slot]);
+    return mesh_later(grace, core->known_at[user->slot]);
 }
 
 static mesh_ms away_at(const presence_core *core, const presence_user *user)
@@ -130,23 +130,23 @@ static mesh_ms away_at(const presence_core *core, const presence_user *user)
     return user->active_at == PRESENCE_LONG_AGO ? user->active_at : user->active_at + core->away_ms;
 }
 
-/* Make the user what they are now, and plan when time alone makes them something else. */
-static void review(presence_core *core, presence_user *user, mesh_ms now)
+/* Recomputes the user's state and schedules the next timed transition. */
+static void update_state(presence_core *core, presence_user *user, mesh_ms now)
 {
     mesh_ms due = MESH_NEVER;
     if (user->fact == PRESENCE_ACTIVE) {
-        become(core, user, PRESENCE_ONLINE, now);
+        set_state(core, user, PRESENCE_ONLINE, now);
     } else if (user->fact == PRESENCE_OPEN && away_at(core, user) > now) {
-        become(core, user, PRESENCE_ONLINE, now);
+        set_state(core, user, PRESENCE_ONLINE, now);
         due = away_at(core, user);
     } else if (user->fact == PRESENCE_OPEN) {
-        become(core, user, PRESENCE_AWAY, now);
+        set_state(core, user, PRESENCE_AWAY, now);
     } else if (user->state == PRESENCE_OFFLINE) {
-        return; /* and stays so, even if for a while nobody can be heard */
+        return; /* stays offline, even during a new grace period of the slot */
     } else if (offline_at(core, user) > now) {
         due = offline_at(core, user);
     } else {
-        become(core, user, PRESENCE_OFFLINE, user->gone_at);
+        set_state(core, user, PRESENCE_OFFLINE, user->gone_at);
         user->active_at = PRESENCE_LONG_AGO;
     }
     start_timer(core, user, due);
@@ -169,7 +169,7 @@ presence_user *presence_core_get(presence_core *core, const char *id, mesh_ms no
         user->slot = mesh_id_slot(core->key, id);
         user->active_at = user->gone_at = user->since = PRESENCE_LONG_AGO;
         presence_index_put(core->users, &user->item);
-        review(core, user, now);
+        update_state(core, user, now);
     }
     return user;
 }
@@ -177,7 +177,7 @@ presence_user *presence_core_get(presence_core *core, const char *id, mesh_ms no
 void presence_core_release(presence_core *core, presence_user *user)
 {
     bool owned = presence_core_owns(core, user);
-    bool here = user->fact != PRESENCE_GONE || user->state > PRESENCE_OFFLINE; /* or a grace is not over */
+    bool here = user->fact != PRESENCE_GONE || user->state > PRESENCE_OFFLINE; /* or still in the grace period */
     if (user->watched != NULL || user->left || (owned && here)) {
         return;
     }
@@ -214,21 +214,21 @@ void presence_core_set(presence_core *core, const char *id, presence_fact fact, 
     }
     user->gone_at = fact == PRESENCE_GONE ? at : PRESENCE_LONG_AGO;
     user->fact = fact;
-    review(core, user, now);
+    update_state(core, user, now);
 }
 
 void presence_core_ring(presence_core *core, const bool own[MESH_SLOTS], mesh_ms now)
 {
     for (size_t i = 0; i < MESH_SLOTS; i++) {
-        if (own[i] != (core->sure_at[i] != MESH_NEVER)) {
-            core->sure_at[i] = own[i] ? now + PRESENCE_GRACE_MS : MESH_NEVER;
+        if (own[i] != (core->known_at[i] != MESH_NEVER)) {
+            core->known_at[i] = own[i] ? now + PRESENCE_GRACE_MS : MESH_NEVER;
         }
     }
 }
 
 bool presence_core_owns(const presence_core *core, const presence_user *user)
 {
-    return core->sure_at[user->slot] != MESH_NEVER;
+    return core->known_at[user->slot] != MESH_NEVER;
 }
 
 size_t presence_core_sweep(presence_core *core, size_t from, size_t max, presence_visit *visit, void *arg, mesh_ms now)
@@ -237,7 +237,7 @@ size_t presence_core_sweep(presence_core *core, size_t from, size_t max, presenc
     for (size_t i = from; i < end; i++) {
         for (presence_item *next, *item = presence_index_chain(core->users, i); item != NULL; item = next) {
             next = item->chained;
-            review(core, user_of(item), now);
+            update_state(core, user_of(item), now);
             visit(arg, user_of(item));
         }
     }
@@ -246,12 +246,13 @@ size_t presence_core_sweep(presence_core *core, size_t from, size_t max, presenc
 
 /* ---- changes ---- */
 
-/* Nobody was heard for a while, and who has come back meanwhile may still wait to be. */
-static void take_pause(presence_core *core, mesh_ms now)
+/* Restarts the grace period of all owned slots after a stall, because reconnects from that time may not have been
+ * processed yet. */
+static void handle_stall(presence_core *core, mesh_ms now)
 {
     for (size_t i = 0; i < MESH_SLOTS && now - core->called_at > PRESENCE_PAUSE_MS; i++) {
-        if (core->sure_at[i] != MESH_NEVER) {
-            core->sure_at[i] = now + PRESENCE_GRACE_MS;
+        if (core->known_at[i] != MESH_NEVER) {
+            core->known_at[i] = now + PRESENCE_GRACE_MS;
         }
     }
     core->called_at = now;
@@ -259,7 +260,7 @@ static void take_pause(presence_core *core, mesh_ms now)
 
 mesh_ms presence_core_turn(presence_core *core, size_t max, mesh_ms now)
 {
-    take_pause(core, now);
+    handle_stall(core, now);
     mesh_ms last = now / BUCKET_MS;
     while (core->tick <= last && max > 0) {
         presence_user *user = LIST_FIRST(&core->wheel[core->tick % BUCKETS]);
@@ -269,7 +270,7 @@ mesh_ms presence_core_turn(presence_core *core, size_t max, mesh_ms now)
             core->tick++;
         } else {
             stop_timer(core, user);
-            review(core, user, now);
+            update_state(core, user, now);
             max--;
         }
     }

@@ -1,19 +1,19 @@
-/* presence/core.h: who is online, away or offline, as a pure step: facts and the time in, changes out. The router that
- * owns a user's slot calls it; it knows nothing of edges, stores and messages.
+/* Presence (online status) as a pure state machine: it takes facts and the time, and produces state changes. The router
+ * that owns a user's slot calls it. It knows nothing about edges, stores or messages.
  *
- * Facts are about all sessions of a user together:
- *   ACTIVE  one of them is looked at and used
- *   OPEN    one is open, none is used
- *   GONE    there is none. Sessions in the background do not count.
+ * A fact summarizes all sessions of a user:
+ *   ACTIVE  at least one session is visible and in use
+ *   OPEN    a session is open, but none is in use
+ *   GONE    there is no session; background sessions do not count
  *
- * A user is
- *   online   while ACTIVE, and for away_ms after that while OPEN
- *   away     while OPEN otherwise: so a reconnect alone makes nobody online
- *   offline  after PRESENCE_GRACE_MS of GONE. Until then they are what they were, so a reconnect is not seen at all.
+ * The resulting state is:
+ *   online   while ACTIVE, and for away_ms afterwards while OPEN
+ *   away     while OPEN otherwise, so a reconnect alone does not make a user online
+ *   offline  after being GONE for PRESENCE_GRACE_MS; the state is unchanged until then, which hides reconnects
  *
- * Not known is not offline. Whoever has just taken a slot has heard of none of its sessions: of a user without any,
- * nothing is known until a grace has passed. The same goes for all slots after a pause in which nobody could be heard.
- */
+ * Unknown is different from offline. A router that has just taken over a slot does not know its sessions yet, so a user
+ * without sessions is unknown until the grace period has passed. The same applies to all slots after the router
+ * stalls. */
 #ifndef PRESENCE_CORE_H
 #define PRESENCE_CORE_H
 
@@ -24,73 +24,76 @@
 #include "presence/index.h"
 
 #define PRESENCE_GRACE_MS 15000
-#define PRESENCE_PAUSE_MS 2000    /* a core that was not called for longer has been deaf */
-#define PRESENCE_AWAY_MAX 3600000 /* the longest away_ms */
+#define PRESENCE_PAUSE_MS 2000    /* a longer gap between calls counts as a stall */
+#define PRESENCE_AWAY_MAX 3600000 /* maximum away_ms */
 
 typedef enum presence_state { PRESENCE_UNKNOWN, PRESENCE_OFFLINE, PRESENCE_AWAY, PRESENCE_ONLINE } presence_state;
 
 typedef enum presence_fact { PRESENCE_GONE, PRESENCE_OPEN, PRESENCE_ACTIVE } presence_fact;
 
 typedef struct presence_user {
-    presence_item item; /* in the index, by id */
+    presence_item item; /* entry in the index by ID */
     union {
         LIST_ENTRY(presence_user) timer;    /* while `timed` */
-        TAILQ_ENTRY(presence_user) leaving; /* while `left`: who is offline waits for nothing */
+        TAILQ_ENTRY(presence_user) leaving; /* while `left`; an offline user needs no timer */
     };
     TAILQ_ENTRY(presence_user) change; /* while `changed` */
-    struct router_watched *watched; /* the router's: who looks at them. NULL: nobody, and the user may be forgotten */
-    mesh_ms active_at;              /* when they were last active; PRESENCE_LONG_AGO: not since they came */
-    mesh_ms gone_at;                /* GONE: since when */
-    mesh_ms since;                  /* the state has been as it is */
+    struct router_watched *watched;    /* the router's watcher state; NULL if unwatched, so the user may be freed */
+    mesh_ms active_at;                 /* last activity; PRESENCE_LONG_AGO if none since connecting */
+    mesh_ms gone_at;                   /* time at which the fact became GONE */
+    mesh_ms since;                     /* time of the last state change */
     mesh_slot slot;
     presence_fact fact : 2;
     presence_state state : 2;
     bool timed : 1, changed : 1, hurried : 1;
-    bool left : 1; /* in the list of presence_core_take_left */
-    char id[];     /* right behind: there may be a million of them */
+    bool left : 1; /* queued for presence_core_take_left */
+    char id[];     /* stored inline to save memory: there may be a million users */
 } presence_user;
 
 #define PRESENCE_LONG_AGO INT64_MIN
 
 typedef struct presence_core presence_core;
 
-/* key: of the cluster, borrowed. No slot is owned yet. */
+/* key is the cluster's hash key and is borrowed. The new core owns no slots. */
 presence_core *presence_core_new(const mesh_hash_key *key, mesh_ms away_ms, mesh_ms now);
-void presence_core_destroy(presence_core **core_p); /* nobody is watched any more */
+void presence_core_destroy(presence_core **core_p); /* no user may still be watched */
 
 /* ---- facts ---- */
-/* What the sessions of a user are now; said again, a fact changes nothing. at: of OPEN, when one of them was last
- * active, or PRESENCE_LONG_AGO; of GONE, when the last one gave its last sign of life. */
+/* Sets the fact for a user. Repeating a fact changes nothing. For OPEN, `at` is the time at which a session was last
+ * active, or PRESENCE_LONG_AGO. For GONE, it is the time of the last sign of life from the last session. */
 void presence_core_set(presence_core *core, const char *id, presence_fact fact, mesh_ms at, mesh_ms now);
-/* Another ring: the slots for which `own` is true belong to the caller. Of users in the others nothing is known any
- * more: release them. Go through all users with presence_core_sweep, soon. */
+/* Applies a ring change: the caller now owns the slots for which `own` is true. Users in other slots become unknown and
+ * should be released. Call presence_core_sweep on all users soon afterwards. */
 void presence_core_ring(presence_core *core, const bool own[MESH_SLOTS], mesh_ms now);
 bool presence_core_owns(const presence_core *core, const presence_user *user);
 
 /* ---- users ---- */
-presence_user *presence_core_find(const presence_core *core, const char *id);       /* NULL: offline, or not known */
-presence_user *presence_core_get(presence_core *core, const char *id, mesh_ms now); /* the same, added if need be */
-/* Forget a user of whom nobody wants to know anything: offline, not known or of a slot that is not owned, not looked
- * at, and taken from the list of those who left. */
+presence_user *presence_core_find(const presence_core *core, const char *id);       /* NULL if offline or unknown */
+presence_user *presence_core_get(presence_core *core, const char *id, mesh_ms now); /* adds the user if missing */
+/* Frees a user who is no longer needed, and otherwise does nothing. The user must be offline, unknown or in a slot that
+ * is not owned, have no watchers, and not be queued for presence_core_take_left. */
 void presence_core_release(presence_core *core, presence_user *user);
 size_t presence_core_count(const presence_core *core);
-/* Look at some users anew, and call `visit` with each, which may release them. from: 0 at first. Returns where to go
- * on; 0: all have been visited. max: of the index's chains, with two users each at most on average. */
+/* Incremental scan: recomputes the state of a batch of users and calls `visit` for each, which may release the user.
+ * Start with from = 0. Returns the next value of `from`, or 0 when all users have been visited. max is the number of
+ * hash chains to scan, which average at most two users each. */
 typedef void presence_visit(void *arg, presence_user *user);
 size_t presence_core_sweep(presence_core *core, size_t from, size_t max, presence_visit *visit, void *arg, mesh_ms now);
-/* All users, in no order; NULL: no more. The one that was returned last may be released. */
+/* Iterates over all users in no particular order, returning NULL at the end. The user returned last may be released. */
 presence_user *presence_core_next(presence_core *core, presence_user *after);
 
 /* ---- changes ---- */
-/* What has become due: at most `max` users. Returns when to come again. */
+/* Processes due timers for at most `max` users. Returns the deadline for the next call. */
 mesh_ms presence_core_turn(presence_core *core, size_t max, mesh_ms now);
 typedef enum presence_waiting { PRESENCE_NOBODY, PRESENCE_SOMEBODY, PRESENCE_HURRIED } presence_waiting;
-presence_waiting presence_core_waiting(const presence_core *core); /* to be taken */
-/* A user who has changed since they were last taken; NULL: none. hurried: only those that are to be told at once. */
+presence_waiting presence_core_waiting(const presence_core *core); /* whether presence_core_take has changes */
+/* Dequeues a user whose state has changed, or returns NULL. If `hurried` is set, returns only users marked as urgent by
+ * presence_core_hurry. */
 presence_user *presence_core_take(presence_core *core, bool hurried);
-void presence_core_hurry(presence_core *core, presence_user *user); /* have them taken first, changed or not */
-/* A user who has gone offline and may be so still, each time once; NULL: none. What is not taken is kept. */
+void presence_core_hurry(presence_core *core, presence_user *user); /* queues the user first, even if unchanged */
+/* Dequeues a user who went offline and may still be offline, once per transition, or returns NULL. Users stay allocated
+ * while they are in this queue. */
 presence_user *presence_core_take_left(presence_core *core);
-void presence_core_put_back(presence_core *core, presence_user *user); /* have them taken again, behind all others */
+void presence_core_put_back(presence_core *core, presence_user *user); /* requeues the user at the end */
 
 #endif

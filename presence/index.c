@@ -1,5 +1,5 @@
-/* Chains of records, as many as half of the records at least: presence/core.c finds users here, edge/presence/watch.c
- * the people whom clients look at. */
+/* Intrusive chained hash table with at most two records per chain on average. presence/core.c indexes users with it,
+ * and edge/presence/watch.c the users that clients watch. */
 #include "presence/index.h"
 
 #include <assert.h>

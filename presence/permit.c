@@ -1,4 +1,4 @@
-/* Answers at places that a hash decides, four to a place: router/watch.c asks here before it asks a store. */
+/* Four-way set-associative LRU cache of presence permissions. router/watch.c checks it before querying a store. */
 #include "presence/permit.h"
 
 #include <assert.h>
@@ -9,21 +9,21 @@
 #include "mesh/alloc.h"
 
 #define WAYS 4
-#define MAY 3u /* the two low bits of an answer are what may be known */
+#define MAY 3u /* the two low bits of an entry hold the permissions */
 
 struct presence_permits {
     const mesh_hash_key *key;
-    uint64_t answers[]; /* PRESENCE_PERMITS; at each place the one that was used last stands first */
+    uint64_t entries[]; /* PRESENCE_PERMITS entries; each set is ordered most recently used first */
 };
 
-typedef struct place {
-    uint64_t pair; /* without the MAY bits */
-    uint64_t *answers;
-} place;
+typedef struct cache_set {
+    uint64_t pair; /* hash of the key, without the MAY bits */
+    uint64_t *entries;
+} cache_set;
 
 presence_permits *presence_permit_new(const mesh_hash_key *key)
 {
-    presence_permits *permits = mesh_alloc(sizeof *permits + PRESENCE_PERMITS * sizeof *permits->answers);
+    presence_permits *permits = mesh_alloc(sizeof *permits + PRESENCE_PERMITS * sizeof *permits->entries);
     permits->key = key;
     return permits;
 }
@@ -34,18 +34,18 @@ void presence_permit_destroy(presence_permits **permits_p)
     *permits_p = NULL;
 }
 
-/* period: of a no, the minute in which it was answered; 0: of a yes. */
-static place place_of(presence_permits *permits, uint64_t version, const char *watcher, uint64_t period)
+/* period is the minute in which a denial was cached, or 0 for a grant. */
+static cache_set set_of(presence_permits *permits, uint64_t version, const char *watcher, uint64_t period)
 {
     uint8_t pair[2 * sizeof(uint64_t) + MESH_QID_MAX];
     uint64_t hash[2];
     size_t size = strnlen(watcher, MESH_QID_MAX);
-    static_assert(sizeof hash == crypto_shorthash_siphashx24_BYTES, "two numbers");
+    static_assert(sizeof hash == crypto_shorthash_siphashx24_BYTES, "the hash must be 128 bits");
     memcpy(pair, &version, sizeof version);
     memcpy(pair + sizeof version, &period, sizeof period);
     memcpy(pair + 2 * sizeof version, watcher, size);
     crypto_shorthash_siphashx24((uint8_t *)hash, pair, 2 * sizeof version + size, permits->key->bytes);
-    return (place){ hash[0] & ~(uint64_t)MAY, permits->answers + hash[1] % (PRESENCE_PERMITS / WAYS) * WAYS };
+    return (cache_set){ hash[0] & ~(uint64_t)MAY, permits->entries + hash[1] % (PRESENCE_PERMITS / WAYS) * WAYS };
 }
 
 static uint64_t period_of(mesh_ms now)
@@ -53,25 +53,25 @@ static uint64_t period_of(mesh_ms now)
     return (uint64_t)(now / PRESENCE_NO_MS) + 1;
 }
 
-static void put_first(place at, unsigned way, uint64_t answer)
+static void put_first(cache_set at, unsigned way, uint64_t entry)
 {
-    memmove(at.answers + 1, at.answers, way * sizeof *at.answers);
-    at.answers[0] = answer;
+    memmove(at.entries + 1, at.entries, way * sizeof *at.entries);
+    at.entries[0] = entry;
 }
 
 void presence_permit_put(presence_permits *permits, uint64_t version, const char *watcher, unsigned may, mesh_ms now)
 {
-    place at = place_of(permits, version, watcher, may == 0 ? period_of(now) : 0);
+    cache_set at = set_of(permits, version, watcher, may == 0 ? period_of(now) : 0);
     put_first(at, WAYS - 1, at.pair | (may & MAY));
 }
 
-static bool find(place at, unsigned *may_p)
+static bool find(cache_set at, unsigned *may_p)
 {
     for (unsigned way = 0; way < WAYS; way++) {
-        uint64_t answer = at.answers[way];
-        if (answer != 0 && (answer & ~(uint64_t)MAY) == at.pair) {
-            put_first(at, way, answer);
-            *may_p = (unsigned)(answer & MAY);
+        uint64_t entry = at.entries[way];
+        if (entry != 0 && (entry & ~(uint64_t)MAY) == at.pair) {
+            put_first(at, way, entry);
+            *may_p = (unsigned)(entry & MAY);
             return true;
         }
     }
@@ -80,6 +80,6 @@ static bool find(place at, unsigned *may_p)
 
 bool presence_permit_get(presence_permits *permits, uint64_t version, const char *watcher, mesh_ms now, unsigned *may_p)
 {
-    return find(place_of(permits, version, watcher, 0), may_p) ||
-           find(place_of(permits, version, watcher, period_of(now)), may_p);
+    return find(set_of(permits, version, watcher, 0), may_p) ||
+           find(set_of(permits, version, watcher, period_of(now)), may_p);
 }

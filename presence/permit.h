@@ -1,30 +1,30 @@
-/* presence/permit.h: what the stores have answered to "what may W know of T?", so that they are not asked again when
- * somebody scrolls or reconnects.
+/* Cache of presence visibility: which parts of a user's presence a watcher may see. It avoids querying the stores again
+ * when a client scrolls or reconnects.
  *
- * Nothing is ever taken out. The asker gives each user whom somebody watches a version, and another one when who may
- * know them changes: answers of an earlier version are not found any more. A yes lasts as long as its version; a no is
- * forgotten after PRESENCE_NO_MS at the latest, because T may have written to W.
+ * Entries are never removed explicitly. The caller gives each watched user a version and changes it when their
+ * visibility changes, so older entries no longer match. A grant lasts as long as its version. A denial expires within
+ * PRESENCE_NO_MS, because the user may have written to the watcher in the meantime.
  *
- * Of a pair only a keyed hash of 62 bits is kept. Two pairs of one hash would be taken for one another: with the memory
- * full and a million questions a second, that happens once in 30,000 years. When the memory is full the answers that
- * were used least lately are forgotten, of those that would stand at the same place. */
+ * Only a 62-bit keyed hash of each (version, watcher) pair is stored, so a collision would return another pair's
+ * result. With a full cache and a million lookups per second, that happens once in 30,000 years. A full set evicts its
+ * least recently used entry. */
 #ifndef PRESENCE_PERMIT_H
 #define PRESENCE_PERMIT_H
 
 #include "mesh/clock.h"
 #include "mesh/id.h"
 
-#define PRESENCE_PERMITS (8u * 1024 * 1024) /* answers; 8 bytes each, which are used when they are needed */
+#define PRESENCE_PERMITS (8u * 1024 * 1024) /* entries of 8 bytes each; pages are committed on first use */
 #define PRESENCE_NO_MS 60000
 
 enum { PRESENCE_MAY_ONLINE = 1, PRESENCE_MAY_LAST_SEEN = 2, PRESENCE_MAY_ALL = 3 }; /* as in Permits.may */
 
 typedef struct presence_permits presence_permits;
 
-presence_permits *presence_permit_new(const mesh_hash_key *key); /* key: borrowed */
+presence_permits *presence_permit_new(const mesh_hash_key *key); /* key is borrowed */
 void presence_permit_destroy(presence_permits **permits_p);
 void presence_permit_put(presence_permits *permits, uint64_t version, const char *watcher, unsigned may, mesh_ms now);
-/* False: not known, ask. */
+/* Looks up a cached result. Returns false on a miss; the caller must then query the store. */
 bool presence_permit_get(presence_permits *permits, uint64_t version, const char *watcher, mesh_ms now,
                          unsigned *may_p);
 
