@@ -1,5 +1,5 @@
-/* WebSockets, incoming: edge/serve.c hands upgraded sockets over, libwebsockets calls back with pieces of messages, and
- * whole messages go on to edge/core/core.c. */
+/* WebSocket input and lifecycle: adopts upgraded sockets, receives chunks from libwebsockets and passes complete
+ * messages to the core. */
 #include "edge/ws/ws_priv.h"
 
 #include <stdlib.h>
@@ -9,11 +9,11 @@
 #include "mesh/fault.h"
 #include "mesh/log.h"
 
-#define RX_BUFFER 1024 /* per connection, as long as it lives: the largest part of an idle one */
+#define RX_BUFFER 1024 /* bytes per connection; most of the memory of an idle connection */
 #define TX_PACKET 65536
 
 static const mesh_stat_info STAT_INFOS[EDGE_WS_STATS] = {
-    [EDGE_WS_STAT_OPEN] = { "parley_edge_websockets", "WebSockets open.", MESH_GAUGE, NULL },
+    [EDGE_WS_STAT_OPEN] = { "parley_edge_websockets", "Open WebSockets.", MESH_GAUGE, NULL },
     [EDGE_WS_STAT_MESSAGES_IN] = { "parley_edge_ws_messages_total", "WebSocket messages.", MESH_COUNTER, "dir=\"in\"" },
     [EDGE_WS_STAT_MESSAGES_OUT] = { "parley_edge_ws_messages_total", "WebSocket messages.", MESH_COUNTER,
                                     "dir=\"out\"" },
@@ -21,24 +21,27 @@ static const mesh_stat_info STAT_INFOS[EDGE_WS_STATS] = {
                                 "dir=\"in\"" },
     [EDGE_WS_STAT_BYTES_OUT] = { "parley_edge_ws_bytes_total", "Payload bytes of WebSocket messages.", MESH_COUNTER,
                                  "dir=\"out\"" },
-    [EDGE_WS_STAT_PARTIAL] = { "parley_edge_ws_partial_bytes", "Bytes held for messages of which a part has come.",
+    [EDGE_WS_STAT_PARTIAL] = { "parley_edge_ws_partial_bytes", "Bytes allocated for partially received messages.",
                                MESH_GAUGE, NULL },
     [EDGE_WS_STAT_PARTIAL_FULL] = { "parley_edge_ws_partial_full_total",
-                                    "Messages cut because all half-received ones together held too much.", MESH_COUNTER,
+                                    "Messages rejected because partially received messages used too much memory.",
+                                    MESH_COUNTER, NULL },
+    [EDGE_WS_STAT_TOO_BIG] = { "parley_edge_ws_too_big_total", "Messages rejected by the size limit.", MESH_COUNTER,
+                               NULL },
+    [EDGE_WS_STAT_WRONG_OPCODE] = { "parley_edge_ws_wrong_opcode_total",
+                                    "Messages with the wrong frame type: text for protobuf, or binary for JSON.",
+                                    MESH_COUNTER, NULL },
+    [EDGE_WS_STAT_CLOSED_BY_US] = { "parley_edge_ws_closed_total", "WebSockets closed by the edge.", MESH_COUNTER,
                                     NULL },
-    [EDGE_WS_STAT_TOO_BIG] = { "parley_edge_ws_too_big_total", "Messages cut at the size limit.", MESH_COUNTER, NULL },
-    [EDGE_WS_STAT_WRONG_OPCODE] = { "parley_edge_ws_wrong_opcode_total", "Text for protobuf or binary for JSON.",
-                                    MESH_COUNTER, NULL },
-    [EDGE_WS_STAT_CLOSED_BY_US] = { "parley_edge_ws_closed_total", "WebSockets the edge closed.", MESH_COUNTER, NULL },
-    [EDGE_WS_STAT_BLOCKED] = { "parley_edge_ws_blocked_total", "Times a client did not take what was there for it.",
-                               MESH_COUNTER, NULL },
+    [EDGE_WS_STAT_BLOCKED] = { "parley_edge_ws_blocked_total",
+                               "Times a write blocked because the client read too slowly.", MESH_COUNTER, NULL },
     [EDGE_WS_STAT_PAUSED] = { "parley_edge_ws_paused_total",
-                              "Times a socket was not read on because the mesh was behind.", MESH_COUNTER, NULL },
-    [EDGE_WS_STAT_ADOPT_FAILED] = { "parley_edge_ws_adopt_failed_total", "Upgrades that libwebsockets did not finish.",
-                                    MESH_COUNTER, NULL },
+                              "Times reading from a socket was paused by mesh backpressure.", MESH_COUNTER, NULL },
+    [EDGE_WS_STAT_ADOPT_FAILED] = { "parley_edge_ws_adopt_failed_total",
+                                    "WebSocket upgrades that failed in libwebsockets.", MESH_COUNTER, NULL },
 };
 
-/* ---- in ---- */
+/* ---- input ---- */
 
 static void pause_reading(edge_ws *ws, edge_ws_socket *s)
 {
@@ -72,7 +75,7 @@ static void refuse(edge_ws *ws, edge_ws_socket *s, uint32_t fault, unsigned stat
     edge_core_refuse(ws->conf.core, s->id, fault, now);
 }
 
-/* The last piece of a message. A small message has only this one, and is passed on without a copy. */
+/* Handles the last chunk of a message. A message that arrives in one chunk is passed on without copying. */
 static void take_message(edge_ws *ws, edge_ws_socket *s, mesh_slice piece, mesh_time now)
 {
     mesh_slice whole = s->partial.bytes ? (mesh_slice){ .data = s->partial.bytes, .size = s->partial.size } : piece;
@@ -116,7 +119,7 @@ static void receive(edge_ws *ws, edge_ws_socket *s, const uint8_t *in, size_t si
     }
 }
 
-/* ---- libwebsockets' callback, taken apart ---- */
+/* ---- libwebsockets callbacks ---- */
 
 static int established(edge_ws *ws, struct lws *wsi, edge_ws_socket *s)
 {
@@ -132,11 +135,11 @@ static int established(edge_ws *ws, struct lws *wsi, edge_ws_socket *s)
     return 0;
 }
 
-/* The peer's close, or its answer to ours. */
+/* Handles a close frame, which either starts the closing handshake or acknowledges ours. */
 static int peer_closes(edge_ws *ws, edge_ws_socket *s)
 {
     edge_ws_leave(ws, s, mesh_clock_now());
-    return s->closing ? -1 : 0; /* 0: lws answers with the same code */
+    return s->closing ? -1 : 0; /* 0 makes lws echo the close code */
 }
 
 static int on_lws(struct lws *wsi, enum lws_callback_reasons reason, void *user, void *in, size_t size)
@@ -162,7 +165,7 @@ static int on_lws(struct lws *wsi, enum lws_callback_reasons reason, void *user,
     case LWS_CALLBACK_CLOSED:
         edge_ws_gone(ws, s, mesh_clock_now());
         return 0;
-    case LWS_CALLBACK_HTTP: /* only handshakes come here */
+    case LWS_CALLBACK_HTTP: /* only WebSocket handshakes are expected */
         return -1;
     default:
         return 0;
@@ -178,7 +181,7 @@ void edge_ws_adopt(edge_ws *ws, edge_session_id session, edge_codec_kind kind, i
     ws->adopting.address = address;
     struct lws *wsi = lws_adopt_socket_vhost_readbuf(ws->lws.vhost, fd, (const char *)request.data, request.size);
     if (!ws->adopting.pending) {
-        return; /* established; if it is closed again already, CLOSED was called */
+        return; /* established; if the socket has already closed, the CLOSED callback has cleaned up */
     }
     ws->adopting.pending = false;
     mesh_stats_add(ws->stats, EDGE_WS_STAT_ADOPT_FAILED, 1);
@@ -205,7 +208,7 @@ static void drop_lws_log(int level, const char *line)
 static void on_lws_signal(void *handle, int signum)
 {
     (void)handle;
-    (void)signum; /* mesh/loop.c handles signals; without this function lws would stop at SIGTERM */
+    (void)signum; /* mesh/loop.c handles signals; without this callback, lws would stop on SIGTERM */
 }
 
 static struct lws_protocols protocol(const char *name)
@@ -234,8 +237,8 @@ static bool start_lws(edge_ws *ws)
     };
     lws_set_log_level(LLL_ERR | LLL_WARN, on_lws_log);
     mesh_err err = mesh_lws_open(&ws->lws, ws->conf.uv, &info);
-    /* From here on lws logs only what clients do wrong, which the edge counts. The level is the process's: a client
-     * library in it may raise it again, so the lines are dropped too. */
+    /* After startup, lws logs only client errors, which the edge already counts in metrics. The log level is
+     * process-wide and a client library may raise it again, so also install a handler that discards the lines. */
     lws_set_log_level(0, drop_lws_log);
     return err == MESH_OK;
 }

@@ -1,17 +1,17 @@
-/* edge/ws/ws.h: the one door to libwebsockets: WebSocket framing between sockets and the edge core.
+/* WebSocket server: wraps libwebsockets (lws) and moves messages between client sockets and the edge core.
  *
- * In: libwebsockets brings pieces of any size. They are put together here (edge/ws/ws_reassembly.h), and the whole
- * message is passed to edge_core_input. A message is refused when it is, or declares itself, longer than
- * edge_core_input_max, or when all half-received messages hold too much: edge_core_refuse is called, and the rest is
- * read and dropped.
+ * Input: lws delivers chunks of any size. They are reassembled (edge/ws/ws_reassembly.h) and passed to edge_core_input
+ * as one message. A message is rejected if its actual or declared size exceeds edge_core_input_max, or if partial
+ * messages use too much memory in total. In that case edge_core_refuse is called and the rest of the message is
+ * discarded.
  *
- * Out: what edge_core_pending returns leaves as one WebSocket message, in pieces of EDGE_WS_PIECE. A piece is written
- * only when libwebsockets holds nothing of the piece before. So a client that does not read costs one piece here; the
- * rest waits in the core, which bounds it.
+ * Output: the data from edge_core_pending is sent as one WebSocket message, in fragments of EDGE_WS_PIECE bytes. A
+ * fragment is written only after lws has flushed the previous one. A slow client therefore costs one fragment here; the
+ * rest waits in the core's bounded queue.
  *
- * Known and accepted of lws 4.1.6:
- *   unmasked client frames are accepted: lws does not report them;
- *   pings over 125 bytes, and a second ping before the first one's pong, are dropped. */
+ * Known limitations of lws 4.1.6:
+ * - Unmasked client frames are accepted, because lws does not report them.
+ * - Pings over 125 bytes are dropped, as is a ping that arrives before the previous pong was sent. */
 #ifndef EDGE_WS_H
 #define EDGE_WS_H
 
@@ -20,36 +20,38 @@
 #include "edge/core/core.h"
 #include "edge/net/conn_limit.h"
 
-#define EDGE_WS_PIECE (64u * 1024) /* with its frame header within lws' limit of one send */
-#define EDGE_WS_PIECES_PER_TURN 8  /* of one session */
-#define EDGE_WS_CLOSE_MS 5000      /* for a close frame to get out */
+#define EDGE_WS_PIECE (64u * 1024) /* fits in one lws send, including the frame header */
+#define EDGE_WS_PIECES_PER_TURN 8  /* per session */
+#define EDGE_WS_CLOSE_MS 5000      /* timeout for the closing handshake */
 #define EDGE_WS_LOOK_MS 1000       /* how often blocked sockets are checked */
 #define EDGE_WS_KILLS_PER_TURN 256
-#define EDGE_WS_OUT_HIGH (8u * 1024 * 1024) /* bytes for the mesh in one turn; above: no socket is read again in it */
+/* Backpressure threshold, in bytes queued for the mesh. Above it, reading pauses for the rest of the turn. */
+#define EDGE_WS_OUT_HIGH (8u * 1024 * 1024)
 
 typedef struct edge_ws edge_ws;
 
 typedef struct edge_ws_conf {
-    uv_loop_t *uv; /* borrowed for the life of the edge_ws, as all below */
+    uv_loop_t *uv; /* this and all pointers below must outlive the edge_ws */
     edge_core *core;
-    mesh_out *out;                                        /* what the core wants sent */
-    void (*release)(void *arg, edge_conn_limit *address); /* an adopted socket is closed */
+    mesh_out *out;                                        /* outgoing mesh messages of the core */
+    void (*release)(void *arg, edge_conn_limit *address); /* called after an adopted socket is closed */
     void *release_arg;
 } edge_ws_conf;
 
-/* Errors: MESH_IO libwebsockets or its libuv plugin does not start (logged). */
+/* Returns MESH_IO, and logs it, if libwebsockets or its libuv plugin fails to start. */
 MESH_MUST mesh_err edge_ws_new(const edge_ws_conf *conf, edge_ws **ws_p);
-/* Closes all sockets and their sessions, and runs the loop until libwebsockets has no handle in it any more. Not to be
- * called from within the loop. */
+/* Closes all sockets and their sessions, and runs the loop until libwebsockets has released its handles. Must not be
+ * called from a loop callback. */
 void edge_ws_destroy(edge_ws **ws_p);
 
-/* Make fd the socket of session, which is ended if that fails. Takes fd and address; see edge_http_conn_handler. */
+/* Attaches the socket fd to the session, or closes the session if that fails. Takes ownership of fd and address; see
+ * edge_http_conn_handler. */
 void edge_ws_adopt(edge_ws *ws, edge_session_id session, edge_codec_kind kind, int fd, edge_conn_limit *address,
                    mesh_slice request);
-void edge_ws_flush(edge_ws *ws, mesh_time now);   /* write what is ready; once per turn */
-void edge_ws_resume(edge_ws *ws);                 /* the mesh has taken everything: read on; once per turn */
-mesh_ms edge_ws_tick(edge_ws *ws, mesh_time now); /* blocked sockets; returns the next deadline */
-size_t edge_ws_sockets(const edge_ws *ws);        /* open, also those that are being closed */
+void edge_ws_flush(edge_ws *ws, mesh_time now);   /* writes pending output; once per turn */
+void edge_ws_resume(edge_ws *ws);                 /* resumes reading after the mesh send; once per turn */
+mesh_ms edge_ws_tick(edge_ws *ws, mesh_time now); /* checks blocked sockets; returns the next deadline */
+size_t edge_ws_sockets(const edge_ws *ws);        /* open sockets, including closing ones */
 void edge_ws_print_stats(edge_ws *ws, const char *node, mesh_buf *out);
 
 #endif

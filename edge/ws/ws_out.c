@@ -1,5 +1,5 @@
-/* WebSockets, outgoing: edge/serve.c flushes each turn what edge/core/core.c has for the clients, and closed sessions
- * lose their socket here. */
+/* WebSocket output: writes the core's pending data to clients, sends pings, and closes the sockets of closed
+ * sessions. */
 #include "edge/ws/ws_priv.h"
 
 #include <netinet/in.h>
@@ -9,9 +9,9 @@
 
 #include "mesh/num.h"
 
-#define CLOSE_REASON_MAX 123 /* a control frame carries 125 bytes */
+#define CLOSE_REASON_MAX 123 /* a control frame holds 125 bytes, including the 2-byte code */
 
-/* ---- leaving ---- */
+/* ---- closing ---- */
 
 void edge_ws_leave(edge_ws *ws, edge_ws_socket *s, mesh_time now)
 {
@@ -26,7 +26,7 @@ void edge_ws_leave(edge_ws *ws, edge_ws_socket *s, mesh_time now)
     }
 }
 
-/* Put s into the list of closing sockets, which is in the order of close_at. first: close_at is now. */
+/* Adds s to the list of closing sockets, which is sorted by close_at. Set `first` if close_at is the current time. */
 static void wait_for_close(edge_ws *ws, edge_ws_socket *s, mesh_ms close_at, bool first)
 {
     s->closing = 1;
@@ -38,29 +38,31 @@ static void wait_for_close(edge_ws *ws, edge_ws_socket *s, mesh_ms close_at, boo
     }
 }
 
-/* Close s without a close frame, but not within this call: libwebsockets may be its caller. */
+/* Closes s without a close frame. The close is deferred because this may run inside a libwebsockets callback. */
 static void kill_socket(edge_ws *ws, edge_ws_socket *s, mesh_time now)
 {
     edge_ws_leave(ws, s, now);
     wait_for_close(ws, s, now.mono, true);
 }
 
-/* Debian's lws closes twice when a WRITEABLE callback returns -1 on libuv, and the second close loses the close frame.
- * So the close frame is written here, after what lws may still hold. The peer's answer or the timeout ends the socket.
- */
+/* Writes the close frame directly, after any data that lws has buffered. The socket is closed when the peer responds or
+ * the timeout expires.
+ *
+ * The usual method, returning -1 from the WRITEABLE callback, does not work: Debian's lws on libuv then closes twice
+ * and loses the close frame. */
 static void start_close(edge_ws *ws, edge_ws_socket *s, uint16_t code, const char *reason, mesh_time now)
 {
     uint8_t frame[LWS_PRE + 4 + CLOSE_REASON_MAX];
     uint8_t *at = frame + LWS_PRE;
     size_t size = strnlen(reason ? reason : "", CLOSE_REASON_MAX);
-    at[0] = 0x88; /* close, in one piece: RFC 6455 section 5.5.1 */
+    at[0] = 0x88; /* FIN and the close opcode (RFC 6455, 5.5.1) */
     at[1] = (uint8_t)(2 + size);
     at[2] = (uint8_t)(code >> 8);
     at[3] = (uint8_t)code;
     memcpy(at + 4, reason ? reason : "", size);
     edge_ws_leave(ws, s, now);
     mesh_stats_add(ws->stats, EDGE_WS_STAT_CLOSED_BY_US, 1);
-    bool sent = lws_write(s->wsi, at, 4 + size, LWS_WRITE_HTTP) >= 0; /* raw */
+    bool sent = lws_write(s->wsi, at, 4 + size, LWS_WRITE_HTTP) >= 0; /* raw write, without framing */
     wait_for_close(ws, s, sent ? now.mono + EDGE_WS_CLOSE_MS : now.mono, !sent);
 }
 
@@ -78,10 +80,12 @@ void edge_ws_gone(edge_ws *ws, edge_ws_socket *s, mesh_time now)
     ws->conf.release(ws->conf.release_arg, address);
 }
 
-/* ---- out ---- */
+/* ---- output ---- */
 
-/* The core has heard nothing of s for a heartbeat. libwebsockets answers a client's pings without telling, so look when
- * bytes came last. If none did, send a ping: browsers and libraries answer it even while the page or program sleeps. */
+/* Checks the liveness of a session that has been silent for a heartbeat interval.
+ *
+ * libwebsockets responds to client pings without reporting them, so get the time of the last received data from the
+ * kernel. Also send a ping: browsers and libraries respond to it even while the application is suspended. */
 static void look_for_life(edge_ws *ws, edge_ws_socket *s, mesh_time now)
 {
     struct tcp_info info = { 0 };
@@ -95,15 +99,15 @@ static void look_for_life(edge_ws *ws, edge_ws_socket *s, mesh_time now)
     }
     if (!lws_partial_buffered(s->wsi)) {
         uint8_t frame[LWS_PRE + 2] = { 0 };
-        frame[LWS_PRE] = 0x89;                                       /* ping, without text: RFC 6455 section 5.5.2 */
-        (void)lws_write(s->wsi, frame + LWS_PRE, 2, LWS_WRITE_HTTP); /* raw; a broken socket shows itself */
+        frame[LWS_PRE] = 0x89;                                       /* empty ping frame (RFC 6455, 5.5.2) */
+        (void)lws_write(s->wsi, frame + LWS_PRE, 2, LWS_WRITE_HTTP); /* raw write; socket errors are detected later */
     }
 }
 
-/* False: the socket is broken. */
+/* Writes one fragment. Returns false on a socket error. */
 static bool write_piece(edge_ws *ws, edge_ws_socket *s, mesh_slice pending, mesh_time now)
 {
-    /* the core returns the same message until all of it is written */
+    /* The core returns the rest of the same message until all of it is written. */
     size_t size = mesh_min(pending.size, EDGE_WS_PIECE);
     bool last = size == pending.size;
     int how = s->begun ? LWS_WRITE_CONTINUATION : s->kind == EDGE_JSON ? LWS_WRITE_TEXT : LWS_WRITE_BINARY;
@@ -156,7 +160,7 @@ void edge_ws_write(edge_ws *ws, edge_ws_socket *s, mesh_time now)
             start_close(ws, s, code, reason, now);
         } else if (pending.size == 0) {
             edge_core_wrote(ws->conf.core, s->id, 0, now,
-                            ws->conf.out); /* nothing to write: s may become ready again */
+                            ws->conf.out); /* nothing to write; lets s become ready again */
             return;
         } else if (!write_piece(ws, s, pending, now)) {
             kill_socket(ws, s, now);
@@ -164,7 +168,7 @@ void edge_ws_write(edge_ws *ws, edge_ws_socket *s, mesh_time now)
     }
 }
 
-/* A blocked socket may never become writable again. So ask the core whether it has closed the session meanwhile. */
+/* Closes blocked sockets whose session the core has closed. Such a socket might never become writable again. */
 static void check_blocked(edge_ws *ws, mesh_time now)
 {
     for (edge_ws_socket *s = mesh_table_first(ws->blocked); s; s = mesh_table_next(ws->blocked)) {
@@ -178,8 +182,8 @@ static void check_blocked(edge_ws *ws, mesh_time now)
     }
 }
 
-/* lws keeps its timeouts in one list that is searched from its start: a timeout for each of many closing sockets would
- * stop the loop for seconds. So the edge keeps these deadlines itself. */
+/* Force-closes sockets whose closing handshake timed out. The edge tracks these deadlines itself because lws searches
+ * its timeout list linearly, which would stall the loop for seconds when many sockets close. */
 static mesh_ms kill_closing(edge_ws *ws, mesh_ms now)
 {
     edge_ws_socket *s = TAILQ_FIRST(&ws->closing);
@@ -216,7 +220,7 @@ void edge_ws_flush(edge_ws *ws, mesh_time now)
             edge_core_closed(ws->conf.core, id, now, ws->conf.out);
             continue;
         }
-        if (s->turn == ws->turn) { /* once around: all that are still ready wait for their sockets */
+        if (s->turn == ws->turn) { /* full round done; the remaining sessions are waiting for their sockets */
             break;
         }
         s->turn = ws->turn;

@@ -1,4 +1,4 @@
-/* edge/ws/ws_priv.h: one WebSocket as ws.c (in, start, stop) and ws_out.c (out, leaving) share it. */
+/* WebSocket state shared by ws.c (input, lifecycle) and ws_out.c (output, closing). */
 #ifndef EDGE_WS_PRIV_H
 #define EDGE_WS_PRIV_H
 
@@ -27,18 +27,18 @@ typedef enum edge_ws_stat {
     EDGE_WS_STATS
 } edge_ws_stat;
 
-typedef struct edge_ws_socket { /* libwebsockets' per-session memory: small, there are many */
-    edge_session_id id;         /* 0: its session has ended */
+typedef struct edge_ws_socket { /* per-connection data, allocated by libwebsockets; keep it small */
+    edge_session_id id;         /* 0 after the session has ended */
     struct lws *wsi;
     edge_conn_limit *address;
-    edge_ws_reassembly partial; /* a message being put together */
-    uint32_t turn;              /* the last turn in which it was written */
+    edge_ws_reassembly partial; /* the partially received message */
+    uint32_t turn;              /* the last turn that wrote to this socket */
     uint8_t kind;
-    uint8_t begun;    /* a part of the current message was written */
-    uint8_t skipping; /* the current message was refused: drop the rest */
-    uint8_t waiting;  /* for WRITEABLE */
+    uint8_t begun;    /* part of the outgoing message has been written */
+    uint8_t skipping; /* the incoming message was rejected; discard the rest */
+    uint8_t waiting;  /* waiting for the WRITEABLE callback */
     uint8_t paused;
-    uint8_t closing; /* our close frame is out; in the list */
+    uint8_t closing; /* in the `closing` list */
     mesh_ms close_at;
     TAILQ_ENTRY(edge_ws_socket) close;
 } edge_ws_socket;
@@ -50,29 +50,29 @@ struct edge_ws {
     mesh_lws lws;
     struct lws_protocols protocols[3];
     lws_retry_bo_t no_validity_timers;
-    mesh_table *sockets; /* session id -> edge_ws_socket */
-    mesh_table *blocked; /* the same, only those that have something to write and wait for WRITEABLE */
+    mesh_table *sockets; /* session ID -> edge_ws_socket */
+    mesh_table *blocked; /* the subset of `sockets` that has pending output and waits for WRITEABLE */
     mesh_ms look_at;
-    struct edge_ws_list closing; /* by close_at */
+    struct edge_ws_list closing; /* sorted by close_at */
     size_t open;
     edge_ws_reassembly_pool partials;
-    mesh_buf paused; /* session ids */
+    mesh_buf paused; /* IDs of the sessions whose reading is paused */
     uint32_t turn;
     struct {
         bool pending;
         edge_session_id session;
         edge_codec_kind kind;
         edge_conn_limit *address;
-    } adopting; /* for established(): lws calls it within the adopt call, but passes no argument */
+    } adopting; /* arguments for established(), which lws calls during adoption without user data */
     uint8_t piece[LWS_PRE + EDGE_WS_PIECE];
     mesh_stats *stats;
 };
 
 /* ---- ws_out.c ---- */
-/* End the core's session now; the socket may close later. */
+/* Ends the session in the core immediately. The socket may close later. */
 void edge_ws_leave(edge_ws *ws, edge_ws_socket *s, mesh_time now);
-void edge_ws_gone(edge_ws *ws, edge_ws_socket *s, mesh_time now); /* libwebsockets has closed s */
-/* Write what the core holds for s until it or the socket is exhausted. */
+void edge_ws_gone(edge_ws *ws, edge_ws_socket *s, mesh_time now); /* cleans up after lws has closed s */
+/* Writes the core's pending output for s until none is left or the socket blocks. */
 void edge_ws_write(edge_ws *ws, edge_ws_socket *s, mesh_time now);
 
 #endif

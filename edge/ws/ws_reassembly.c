@@ -1,4 +1,4 @@
-/* Puts half-received WebSocket messages together: edge/ws/ws.c brings the pieces and gives the whole to the core. */
+/* Reassembles WebSocket messages that arrive in several chunks. */
 #include "edge/ws/ws_reassembly.h"
 
 #include <assert.h>
