@@ -1,5 +1,4 @@
-/* Requests to the API: edge/http/http_conn.c has read the head of one, the body is put together here, the handler
- * passes both on to edge/core/api_request.c, and its answer comes back by edge_http_conns_reply. */
+/* HTTP API transport: reads the request body, passes the request to the core and writes the core's response. */
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -36,7 +35,8 @@ static void write_call_reply(edge_http_conn *c, edge_reply *reply)
     edge_http_conn_write(c);
 }
 
-/* The core does not get the request. The connection ends: the rest of the body may still come. */
+/* Rejects a request without passing it to the core. Closes the connection afterwards, because more of the body may
+ * still arrive. */
 static void refuse_call(edge_http_conn *c, uint32_t fault, const char *detail)
 {
     edge_reply reply;
@@ -45,25 +45,25 @@ static void refuse_call(edge_http_conn *c, uint32_t fault, const char *detail)
     write_call_reply(c, &reply);
 }
 
-/* rest: what came after the request. */
+/* Passes a complete request to the core. `rest` holds any bytes received after the request. */
 static void ask(edge_http_conn *c, const edge_http_head *head, mesh_slice body, mesh_slice rest)
 {
     edge_http_conns *set = c->set;
     bool room = !set->draining && !c->refuse &&
                 set->conf.handler->ask(set->conf.handler_arg, c->call->caller, head, body) == MESH_OK;
-    set->bodies -= c->call->body.bytes.size; /* a poll may wait for long */
+    set->bodies -= c->call->body.bytes.size; /* free the body now, because a long poll may wait a long time */
     edge_http_body_close(&c->call->body);
     mesh_buf kept = { 0 };
-    mesh_buf_put(&kept, rest.data, rest.size); /* rest may be in c->in */
+    mesh_buf_put(&kept, rest.data, rest.size); /* rest may point into c->in */
     edge_http_conn_forget_input(c);
     c->in = kept;
     set->held += kept.size;
     if (!room) {
-        refuse_call(c, FAULT_BUSY, "no room, try another node");
+        refuse_call(c, FAULT_BUSY, "this node is at capacity; try another node");
         return;
     }
     edge_http_conn_move(c, EDGE_HTTP_ASKED, 0);
-    c->deadline = MESH_NEVER; /* the core's */
+    c->deadline = MESH_NEVER; /* the core enforces the timeout */
     mesh_table_put(set->callers, mesh_table_u64(&c->call->caller), c);
     edge_http_conn_watch(c, UV_DISCONNECT);
 }
@@ -115,10 +115,10 @@ static void open_call(edge_http_conn *c, const edge_http_head *head)
     c->call->polls = edge_http_head_is(name, "poll") || edge_http_head_is(name, "events");
 }
 
-/* As edge_http_head_judge has decided. */
+/* Sends the error status that edge_http_head_judge returned. */
 void edge_http_api_refuse(edge_http_conn *c, const edge_http_head *head, unsigned status)
 {
-    static const char foreign[] = "pages of this origin may not connect: edge.origins does not name it";
+    static const char foreign[] = "this origin is not allowed; add it to edge.origins";
     edge_reply reply;
     open_call(c, head);
     c->call->keep_alive = false;
@@ -130,7 +130,7 @@ void edge_http_api_refuse(edge_http_conn *c, const edge_http_head *head, unsigne
     write_call_reply(c, &reply);
 }
 
-/* head_bytes: of which head is made; rest: what came after them. */
+/* `head` points into head_bytes. `rest` holds the bytes received after the head. */
 void edge_http_api_start(edge_http_conn *c, const edge_http_head *head, mesh_slice head_bytes, mesh_slice rest)
 {
     static const char go_on[] = "HTTP/1.1 100 Continue\r\n\r\n";
@@ -153,7 +153,8 @@ void edge_http_api_start(edge_http_conn *c, const edge_http_head *head, mesh_sli
     edge_http_body_open(&c->call->body, head->length, max);
     edge_http_conn_move(c, EDGE_HTTP_BODY, EDGE_HTTP_CONN_BODY_MS);
     if (head->awaits_continue && rest.size == 0) {
-        (void)send(c->fd, go_on, sizeof go_on - 1, MSG_NOSIGNAL | MSG_DONTWAIT); /* else the client sends it unasked */
+        /* if this fails, the client sends the body anyway */
+        (void)send(c->fd, go_on, sizeof go_on - 1, MSG_NOSIGNAL | MSG_DONTWAIT);
     }
     mesh_buf first = { 0 };
     mesh_buf_put(&first, rest.data, rest.size);

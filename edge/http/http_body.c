@@ -1,4 +1,4 @@
-/* Puts the body of a request together for edge/http/http_api.c. */
+/* Reads HTTP request bodies, with Content-Length or chunked encoding. */
 #include "edge/http/http_body.h"
 
 #include <assert.h>
@@ -43,7 +43,7 @@ static const llhttp_settings_t CALLBACKS = { .on_body = on_bytes, .on_message_co
 
 void edge_http_body_open(edge_http_body *body, uint64_t length, size_t max)
 {
-    /* llhttp has no entry point for chunks alone. */
+    /* llhttp cannot parse a chunked body on its own, so feed it a synthetic head first. */
     static const char chunked[] = "POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n";
     *body = (edge_http_body){ .max = max, .length = length };
     if (length == 0) {

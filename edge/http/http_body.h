@@ -1,7 +1,7 @@
-/* edge/http/http_body.h: the body of an HTTP request, which comes in pieces, plain or chunked.
+/* Incremental reader for HTTP request bodies, with Content-Length or chunked encoding.
  *
- * The head is not parsed again: edge/http/http_head.h has decided how the body is framed. llhttp decodes chunks. A bare
- * CR or LF outside chunk data is rejected. Chunk extensions and trailers are discarded. */
+ * The caller passes the framing that edge/http/http_head.h determined; the head is not parsed again. llhttp decodes
+ * chunks. A bare CR or LF outside chunk data is rejected. Chunk extensions and trailers are discarded. */
 #ifndef EDGE_HTTP_BODY_H
 #define EDGE_HTTP_BODY_H
 
@@ -11,22 +11,23 @@
 #include "mesh/buf.h"
 #include "mesh/err.h"
 
-typedef struct edge_http_body { /* must not be moved once it is opened */
+typedef struct edge_http_body { /* must not be moved after edge_http_body_open */
     llhttp_t parser;
-    mesh_buf bytes; /* the body so far, without what chunks add */
+    mesh_buf bytes; /* the decoded body received so far */
     size_t max;
     bool too_big;
-    uint64_t length;     /* Content-Length; 0: chunked */
+    uint64_t length;     /* Content-Length, or 0 if chunked */
     const char *framing; /* during edge_http_body_take: the first byte that has not been checked */
     bool after_cr;       /* the last framing byte was a CR */
 } edge_http_body;
 
-/* length: that of a head that announces a body, so 0 means chunked. max: bytes that the body may have. */
+/* Starts reading a body of at most `max` bytes. `length` is the Content-Length, or 0 for chunked encoding. */
 void edge_http_body_open(edge_http_body *body, uint64_t length, size_t max);
 void edge_http_body_close(edge_http_body *body);
 
-/* Take the next bytes of the connection. Errors: MESH_AGAIN all were taken, and more must come; MESH_TOO_BIG;
- * MESH_MALFORMED. MESH_OK: the body is complete, and *used_p of the bytes were its own. */
+/* Consumes the next bytes of the connection. Returns MESH_OK when the body is complete, and sets *used_p to the number
+ * of bytes that belonged to it.
+ * Errors: MESH_AGAIN if all bytes were consumed and more are needed; MESH_TOO_BIG; MESH_MALFORMED. */
 MESH_MUST mesh_err edge_http_body_take(edge_http_body *body, mesh_slice bytes, size_t *used_p);
 
 #endif

@@ -1,6 +1,5 @@
-/* Sockets before they are WebSockets: edge/listener.c brings them, edge/http/http_head.c judges their request, and
- * edge/http/http_static.c answers it; or, by the handler, edge/ws/ws.c takes the socket over, or
- * edge/core/api_request.c the request. */
+/* HTTP connection state machine: reads each request head and dispatches it to the static responder, the API, a file
+ * transfer or the WebSocket server. */
 #include "edge/http/http_conn_priv.h"
 
 #include <assert.h>
@@ -16,25 +15,26 @@
 #include "mesh/log.h"
 #include "mesh/num.h"
 
-#define LINGER_READS 16 /* of 4 KiB at once */
+#define LINGER_READS 16 /* reads of 4 KiB per event */
 
 static const mesh_stat_info STAT_INFOS[EDGE_HTTP_STATS] = {
-    [EDGE_HTTP_STAT_CONNS] = { "parley_edge_callers", "Sockets that are not a WebSocket yet, or plain HTTP.",
-                               MESH_GAUGE, NULL },
-    [EDGE_HTTP_STAT_BAD_HEADS] = { "parley_edge_bad_heads_total", "Requests that are not HTTP/1.1.", MESH_COUNTER,
+    [EDGE_HTTP_STAT_CONNS] = { "parley_edge_callers",
+                               "Open HTTP connections, including those not yet upgraded to a WebSocket.", MESH_GAUGE,
+                               NULL },
+    [EDGE_HTTP_STAT_BAD_HEADS] = { "parley_edge_bad_heads_total", "Requests that are not valid HTTP/1.1.", MESH_COUNTER,
                                    NULL },
     [EDGE_HTTP_STAT_BAD_PROXIES] = { "parley_edge_bad_proxies_total",
-                                     "Connections of trusted proxies without a header of the PROXY protocol.",
+                                     "Connections from trusted proxies without a valid PROXY protocol header.",
                                      MESH_COUNTER, NULL },
     [EDGE_HTTP_STAT_ADDRESS_FULL] = { "parley_edge_forwarded_full_total",
-                                      "Requests refused: whom a proxy names as its client holds too many sockets.",
-                                      MESH_COUNTER, NULL },
-    [EDGE_HTTP_STAT_REFUSED] = { "parley_edge_refused_total", "Requests not answered with 200, 304 or 101.",
-                                 MESH_COUNTER, NULL },
+                                      "Proxied requests rejected by the per-address socket limit.", MESH_COUNTER,
+                                      NULL },
+    [EDGE_HTTP_STAT_REFUSED] = { "parley_edge_refused_total",
+                                 "Requests with a response status other than 200, 304 or 101.", MESH_COUNTER, NULL },
     [EDGE_HTTP_STAT_TIMEOUTS] = { "parley_edge_caller_timeouts_total",
-                                  "Sockets closed: request or answer took too long.", MESH_COUNTER, NULL },
-    [EDGE_HTTP_STAT_REPLIES] = { "parley_edge_http_replies_total", "Plain HTTP answers.", MESH_COUNTER, NULL },
-    [EDGE_HTTP_STAT_UPGRADES] = { "parley_edge_upgrades_total", "Sockets that became WebSockets.", MESH_COUNTER, NULL },
+                                  "Sockets closed because the request or the response timed out.", MESH_COUNTER, NULL },
+    [EDGE_HTTP_STAT_REPLIES] = { "parley_edge_http_replies_total", "HTTP responses sent.", MESH_COUNTER, NULL },
+    [EDGE_HTTP_STAT_UPGRADES] = { "parley_edge_upgrades_total", "Sockets upgraded to WebSockets.", MESH_COUNTER, NULL },
 };
 
 static void on_event(uv_poll_t *poll, int status, int events);
@@ -51,7 +51,7 @@ static void free_handle(uv_handle_t *handle)
     free(handle->data);
 }
 
-/* Free c. Its descriptor and address are the caller's now. */
+/* Frees c. The caller takes over its descriptor and address. */
 static void end(edge_http_conn *c)
 {
     edge_http_conns *set = c->set;
@@ -68,7 +68,7 @@ static void end(edge_http_conn *c)
     }
     set->count--;
     if (c->polling) {
-        uv_close((uv_handle_t *)&c->poll, free_handle); /* releases the descriptor now, frees c later */
+        uv_close((uv_handle_t *)&c->poll, free_handle); /* stops polling now and frees c later */
     } else {
         free(c);
     }
@@ -87,7 +87,7 @@ void edge_http_conn_hang_up(edge_http_conn *c)
     set->conf.release(set->conf.release_arg, address);
 }
 
-/* Have on_event called. If libuv refuses, c is hung up. */
+/* Registers on_event for the given events. Closes c if libuv fails. */
 void edge_http_conn_watch(edge_http_conn *c, int events)
 {
     if (!c->polling) {
@@ -109,7 +109,8 @@ void edge_http_conn_move(edge_http_conn *c, edge_http_conn_state state, mesh_ms 
     c->deadline = mesh_clock_now().mono + ms;
 }
 
-/* Closing with unread bytes would reset the connection, and the peer would lose the answer. So read until its end. */
+/* Discards input until EOF. Closing with unread data would reset the connection, and the peer could lose the
+ * response. */
 static void linger(edge_http_conn *c)
 {
     uint8_t waste[4096];
@@ -146,7 +147,7 @@ static ssize_t send_rest(const edge_http_conn *c)
 
 static void decide(edge_http_conn *c, mesh_slice bytes);
 
-/* The answer is written, and the client may send another request; some of it may be there. */
+/* Prepares a keep-alive connection for the next request, part of which may already be buffered. */
 static void read_next(edge_http_conn *c)
 {
     edge_http_api_end(c);
@@ -177,7 +178,7 @@ void edge_http_conn_write(edge_http_conn *c)
             return;
         }
         c->sent += (size_t)n;
-        edge_http_conn_move(c, EDGE_HTTP_REPLY, EDGE_HTTP_CONN_REPLY_MS); /* slow, but alive */
+        edge_http_conn_move(c, EDGE_HTTP_REPLY, EDGE_HTTP_CONN_REPLY_MS); /* progress resets the timeout */
     }
     if (c->reply.keep_alive || (c->call != NULL && c->call->keep_alive)) {
         read_next(c);
@@ -188,7 +189,7 @@ void edge_http_conn_write(edge_http_conn *c)
     linger(c);
 }
 
-/* more: something came behind the request. */
+/* Sends a static response. `more` is true if further bytes followed the request. */
 static void reply(edge_http_conn *c, const edge_http_head *head, unsigned status, bool more)
 {
     edge_http_conns *set = c->set;
@@ -206,7 +207,7 @@ static void reply(edge_http_conn *c, const edge_http_head *head, unsigned status
     if (status != 200) {
         mesh_stats_add(set->stats, EDGE_HTTP_STAT_REFUSED, 1);
     }
-    edge_http_conn_forget_input(c); /* and with it what head borrows */
+    edge_http_conn_forget_input(c); /* this invalidates head */
     edge_http_conn_move(c, EDGE_HTTP_REPLY, EDGE_HTTP_CONN_REPLY_MS);
     edge_http_conn_write(c);
 }
@@ -226,13 +227,13 @@ static void hand_over(edge_http_conn *c, const edge_http_head *head, mesh_slice 
     edge_codec_kind kind = head->kind;
     edge_conn_limit *address = c->address;
     int fd = c->fd;
-    end(c); /* before adopt gives the descriptor to libuv again */
+    end(c); /* must happen before adopt registers the descriptor with libuv again */
     mesh_stats_add(set->stats, EDGE_HTTP_STAT_UPGRADES, 1);
     set->conf.handler->adopt(set->conf.handler_arg, session, kind, fd, address, mesh_buf_slice(&request));
     mesh_buf_fini(&request);
 }
 
-/* bytes: the head, and what came after it. */
+/* Hands off a file transfer. `bytes` holds the head and everything received after it. */
 static void hand_over_file(edge_http_conn *c, const edge_http_head *head, mesh_slice bytes)
 {
     edge_http_conns *set = c->set;
@@ -244,12 +245,13 @@ static void hand_over_file(edge_http_conn *c, const edge_http_head *head, mesh_s
     mesh_buf_put(&request, bytes.data, bytes.size);
     edge_conn_limit *address = c->address;
     int fd = c->fd;
-    end(c); /* as above */
+    end(c); /* must happen before the handler registers the descriptor with libuv again */
     set->conf.handler->file(set->conf.handler_arg, fd, address, mesh_buf_slice(&request));
     mesh_buf_fini(&request);
 }
 
-/* Browsers show their users no reason, so the operator finds it here. The query is left out: it may hold a token. */
+/* Logs why an upgrade was rejected, because browsers do not show the reason. Omits the query, which may contain a
+ * token. */
 static void log_refusal(const edge_http_head *head, unsigned status)
 {
     mesh_log(MESH_INFO, "websocket_refused", "status=%u origin=%.*s host=%.*s forwarded_host=%.*s reason=%s", status,
@@ -260,7 +262,7 @@ static void log_refusal(const edge_http_head *head, unsigned status)
                              : "request");
 }
 
-/* bytes: as decide() has them. */
+/* Buffers incomplete input and waits for more. `bytes` is everything received so far. */
 static void wait_for_more(edge_http_conn *c, mesh_slice bytes)
 {
     edge_http_conns *set = c->set;
@@ -300,7 +302,7 @@ static void read_announcement(edge_http_conn *c, mesh_slice bytes)
     c->announced = false;
     c->trusted = edge_conn_limit_trusted(c->address);
     mesh_buf rest = { 0 };
-    mesh_buf_put(&rest, bytes.data + size, bytes.size - size); /* bytes may be in c->in */
+    mesh_buf_put(&rest, bytes.data + size, bytes.size - size); /* bytes may point into c->in */
     edge_http_conn_forget_input(c);
     c->in = rest;
     c->set->held += rest.size;
@@ -311,17 +313,18 @@ static void read_announcement(edge_http_conn *c, mesh_slice bytes)
     }
 }
 
-/* Addresses of this machine have no limits, so behind a proxy on it nobody has one. That is easily overlooked. */
+/* Warns once about an untrusted proxy on the same host. Loopback addresses are exempt from per-address limits, so none
+ * of its clients would be limited. */
 static void warn_of_proxy(edge_http_conn *c, const edge_http_head *head)
 {
     if (!c->set->warned && !c->trusted && head->n_forwarded_for > 0 && edge_conn_limit_loopback(c->address)) {
         c->set->warned = true;
         mesh_log(MESH_WARN, "proxy_not_trusted", "setting=edge.trusted_proxies reason=%s",
-                 "a proxy on this machine names its clients, but their limits do not count: name its address there");
+                 "per-address limits do not apply to clients of this local proxy; add its address to the setting");
     }
 }
 
-/* False: whom the proxy names holds too many sockets. */
+/* Applies X-Forwarded-For from a trusted proxy. Returns false if the client's address is at its socket limit. */
 static bool take_forwarded(edge_http_conn *c, const edge_http_head *head)
 {
     struct sockaddr_storage client;
@@ -336,7 +339,7 @@ static bool take_forwarded(edge_http_conn *c, const edge_http_head *head)
     return false;
 }
 
-/* bytes: all that came from c so far, in c->in or not yet. */
+/* Parses and dispatches a request. `bytes` is everything received so far, and may or may not point into c->in. */
 static void decide(edge_http_conn *c, mesh_slice bytes)
 {
     edge_http_conns *set = c->set;
@@ -408,7 +411,7 @@ static void on_event(uv_poll_t *poll, int status, int events)
         read_head(c);
     } else if (c->state == EDGE_HTTP_BODY) {
         edge_http_api_read(c);
-    } else if (c->state == EDGE_HTTP_ASKED && !c->call->polls) { /* the client has said all, or is gone */
+    } else if (c->state == EDGE_HTTP_ASKED && !c->call->polls) { /* the client has half-closed or disconnected */
         uv_poll_stop(poll);
     } else if (c->state == EDGE_HTTP_ASKED) {
         edge_http_conn_hang_up(c);
@@ -463,7 +466,7 @@ void edge_http_conns_add(edge_http_conns *set, int fd, edge_conn_limit *address,
     if (set->scan_at == MESH_NEVER) {
         set->scan_at = mesh_clock_now().mono + EDGE_HTTP_CONN_SCAN_MS;
     }
-    read_head(c); /* often the head is there already, and no watcher is needed */
+    read_head(c); /* the head has often arrived already, which saves registering a watcher */
 }
 
 void edge_http_conns_drain(edge_http_conns *set)

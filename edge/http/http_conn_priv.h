@@ -1,5 +1,4 @@
-/* edge/http/http_conn_priv.h: one connection as http_conn.c (sockets, plain HTTP) and http_api.c (requests to the API)
- * share it. */
+/* HTTP connection state shared by http_conn.c (sockets, static responses) and http_api.c (API requests). */
 #ifndef EDGE_HTTP_CONN_PRIV_H
 #define EDGE_HTTP_CONN_PRIV_H
 
@@ -28,12 +27,12 @@ typedef enum edge_http_conn_state {
     EDGE_HTTP_LINGER
 } edge_http_conn_state;
 
-typedef struct edge_http_call { /* a request to the API */
-    uint64_t caller;            /* key of the set's table while the core has the request */
-    char *origin;               /* of the page that asks; NULL: none */
+typedef struct edge_http_call { /* an API request in progress */
+    uint64_t caller;            /* key in edge_http_conns.callers while the core handles the request */
+    char *origin;               /* the Origin header, or NULL */
     bool keep_alive;
-    bool polls;    /* it may wait for long, but only for a client that is there */
-    mesh_buf head; /* while the body comes */
+    bool polls;    /* a long poll or event stream, which is cancelled if the client closes */
+    mesh_buf head; /* copy of the head, kept while the body is read */
     edge_http_body body;
 } edge_http_call;
 
@@ -46,12 +45,12 @@ typedef struct edge_http_conn {
     mesh_ms deadline;
     int fd;
     edge_http_conn_state state;
-    bool polling;         /* the libuv handle exists */
-    unsigned refuse;      /* 503: there is no room for it; 429: nor for its address; 0: there is */
-    bool announced;       /* a header of the PROXY protocol comes first */
-    bool trusted;         /* comes from a proxy whose X-Forwarded-For counts */
-    mesh_buf in;          /* an incomplete head, or what came after a request */
-    edge_http_call *call; /* NULL: not a request to the API */
+    bool polling;         /* `poll` has been initialized */
+    unsigned refuse;      /* 0, or the status to reject with: 503 (edge full) or 429 (per-address limit) */
+    bool announced;       /* a PROXY protocol header is expected next */
+    bool trusted;         /* the peer is a trusted proxy, so X-Forwarded-For applies */
+    mesh_buf in;          /* an incomplete head, or bytes that followed a request */
+    edge_http_call *call; /* NULL unless an API request is in progress */
     edge_http_static_reply reply;
     size_t sent;
 } edge_http_conn;
@@ -60,30 +59,30 @@ struct edge_http_conns {
     edge_http_conn_conf conf;
     edge_http_conn *first;
     size_t count;
-    size_t held;   /* bytes in the `in` of all connections */
-    size_t bodies; /* bytes of all incomplete bodies */
+    size_t held;   /* total size of all `in` buffers */
+    size_t bodies; /* total size of all incomplete bodies */
     uint64_t last_caller;
-    mesh_table *callers; /* connections whose request the core has, by number */
+    mesh_table *callers; /* caller ID -> connection that is waiting for the core */
     mesh_ms scan_at;
     bool draining;
-    bool warned; /* of a proxy on this machine that is not trusted */
+    bool warned; /* the warning about an untrusted local proxy has been logged */
     mesh_stats *stats;
 };
 
 /* ---- http_conn.c ---- */
-void edge_http_conn_hang_up(edge_http_conn *c); /* and free it */
-/* Have libuv call when the socket is ready. If libuv refuses, c is hung up. */
+void edge_http_conn_hang_up(edge_http_conn *c); /* closes and frees c */
+/* Waits for the given socket events. Closes and frees c if libuv fails. */
 void edge_http_conn_watch(edge_http_conn *c, int events);
 void edge_http_conn_move(edge_http_conn *c, edge_http_conn_state state, mesh_ms ms);
 void edge_http_conn_forget_input(edge_http_conn *c);
-void edge_http_conn_write(edge_http_conn *c); /* c->reply, or what is left of it; c may be gone then */
+void edge_http_conn_write(edge_http_conn *c); /* writes the rest of c->reply; may free c */
 
 /* ---- http_api.c ---- */
-/* A request to the API begins. head_bytes: of which head is made; rest: what came after them. */
+/* Starts an API request. `head` points into head_bytes, and `rest` holds the bytes received after the head. */
 void edge_http_api_start(edge_http_conn *c, const edge_http_head *head, mesh_slice head_bytes, mesh_slice rest);
-void edge_http_api_read(edge_http_conn *c); /* more of its body */
-/* As edge_http_head_judge has decided. */
+void edge_http_api_read(edge_http_conn *c); /* reads more of the body */
+/* Sends the error status that edge_http_head_judge returned. */
 void edge_http_api_refuse(edge_http_conn *c, const edge_http_head *head, unsigned status);
-void edge_http_api_end(edge_http_conn *c); /* nothing if there is none */
+void edge_http_api_end(edge_http_conn *c); /* frees c->call, if set */
 
 #endif

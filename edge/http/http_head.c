@@ -1,5 +1,4 @@
-/* Reads and judges request heads for edge/http/http_conn.c. llhttp finds the method, the target and the header lines;
- * what the edge needs of them is taken here. */
+/* Parses, validates and routes HTTP request heads, including the Origin (CORS) check and the WebSocket handshake. */
 #include "edge/http/http_head.h"
 
 #include <ctype.h>
@@ -41,7 +40,7 @@ static mesh_slice trim(mesh_slice s)
     return s;
 }
 
-/* The next piece of a list between separators, trimmed; false: the list is used up. */
+/* Removes the next element from a separated list and trims it. Returns false at the end of the list. */
 static bool next_piece(mesh_slice *list, uint8_t separator, mesh_slice *piece)
 {
     if (list->data == NULL || list->size == 0) {
@@ -65,7 +64,7 @@ static bool list_has(mesh_slice list, const char *text)
     return false;
 }
 
-/* /path?query; http://host/path?query, which a server must understand; or * (RFC 9112, 3.2). */
+/* Parses the three request target forms: /path?query, http://host/path?query and * (RFC 9112, 3.2). */
 static mesh_err parse_target(mesh_slice target, edge_http_head *head)
 {
     const uint8_t *end = target.data + target.size;
@@ -116,12 +115,12 @@ static mesh_err take_protocols(edge_http_head *head, mesh_slice list)
     return MESH_OK;
 }
 
-typedef struct reading { /* llhttp's callbacks get it */
+typedef struct reading { /* parser state for the llhttp callbacks */
     edge_http_head head;
-    mesh_slice host; /* the header; the request line may name another one */
+    mesh_slice host; /* the Host header; a host in the request target overrides it */
     mesh_slice upgrade;
     bool connection;
-    mesh_slice name; /* of the header line that is being read, and its value */
+    mesh_slice name; /* name and value of the current header line */
     mesh_slice value;
     unsigned lines;
 } reading;
@@ -135,7 +134,7 @@ static mesh_err take_bearer(edge_http_head *head, mesh_slice value)
     return token.size > EDGE_HTTP_HEAD_TOKEN_MAX ? MESH_MALFORMED : take_once(&head->token, token);
 }
 
-/* Each proxy may add a line, so the last ones count. */
+/* Keeps the last X-Forwarded-For lines, because each proxy may append one. */
 static void take_forwarded_for(edge_http_head *head, mesh_slice value)
 {
     head->forwarded = true;
@@ -194,9 +193,10 @@ static mesh_err take_header(reading *r)
     return MESH_OK;
 }
 
-/* ---- llhttp's callbacks; 0: go on ---- */
+/* ---- llhttp callbacks, which return 0 to continue ---- */
 
-/* What belongs together comes in one piece, because llhttp gets the whole head at once: only a folded line does not. */
+/* Stores a header name or value. llhttp gets the whole head at once, so a second span can only come from a folded line,
+ * which is rejected. */
 static int take_span(mesh_slice *to, const char *at, size_t size)
 {
     if (to->size > 0) {
@@ -257,13 +257,13 @@ static int on_end(llhttp_t *parser)
 {
     reading *r = parser->data;
     if ((parser->flags & (F_TRANSFER_ENCODING | F_CHUNKED)) == F_TRANSFER_ENCODING) {
-        return HPE_USER; /* nobody could say where the body ends */
+        return HPE_USER; /* the end of the body would be undefined */
     }
     r->head.method = method_of(parser);
     r->head.http10 = parser->http_minor == 0;
     r->head.length = parser->content_length;
     r->head.body = (parser->flags & F_TRANSFER_ENCODING) != 0 || parser->content_length > 0;
-    /* An HTTP/1.0 proxy may not know chunks, so nothing that follows them is trusted (RFC 9112, 6.1). */
+    /* An HTTP/1.0 proxy may not understand chunked encoding, so do not reuse the connection (RFC 9112, 6.1). */
     r->head.keep_alive = llhttp_should_keep_alive(parser) != 0 && !(r->head.http10 && (parser->flags & F_CHUNKED) != 0);
     r->head.upgrade = edge_http_head_is(r->upgrade, "websocket") && r->connection;
     if (r->head.host.data == NULL) {
@@ -278,8 +278,8 @@ static const llhttp_settings_t CALLBACKS = { .on_url = on_url,
                                              .on_header_value_complete = on_line,
                                              .on_headers_complete = on_end };
 
-/* Finds the empty line that ends the head. llhttp 8.1 also accepts a bare CR or LF as a line ending, and some folded
- * lines. They are rejected here, so that neither llhttp nor a proxy can see other lines than this function does. */
+/* Finds the empty line that ends the head. llhttp 8.1 accepts a bare CR or LF as a line ending, and some folded lines.
+ * This function rejects them, so that llhttp and proxies cannot disagree about line boundaries. */
 static mesh_err find_end(mesh_slice bytes, size_t *size_p)
 {
     size_t look = mesh_min(bytes.size, EDGE_HTTP_HEAD_MAX);
@@ -322,7 +322,7 @@ mesh_err edge_http_head_parse(mesh_slice bytes, edge_http_head *head, size_t *si
     return MESH_OK;
 }
 
-/* Secrets in URLs end up in browser histories and in the logs of proxies. */
+/* Detects credentials in the query string, which would leak into browser histories and proxy logs. */
 static bool query_has_token(mesh_slice query)
 {
     mesh_slice argument;
@@ -357,7 +357,7 @@ static bool origin_allowed(const edge_http_head *head, const char *origins)
     return false;
 }
 
-/* base64 of 16 bytes: 22 characters and "==". */
+/* A valid key is 16 bytes in base64: 22 characters and "==". */
 static bool key_valid(mesh_slice key)
 {
     if (key.size != 24 || memcmp(key.data + 22, "==", 2) != 0) {
@@ -395,10 +395,10 @@ static unsigned judge_upgrade(edge_http_head *head, const char *origins)
     }
     if (!head->offered) {
         return refuse(head, 400,
-                      "no subprotocol: ask for parley.v1.json or parley.v1.protobuf (Sec-WebSocket-Protocol)");
+                      "no supported subprotocol: set Sec-WebSocket-Protocol to parley.v1.json or parley.v1.protobuf");
     }
     if (head->body) {
-        return refuse(head, 400, "a request for a WebSocket has no body");
+        return refuse(head, 400, "a WebSocket upgrade request must not have a body");
     }
     return origin_allowed(head, origins) ? 101 : 403;
 }
@@ -411,7 +411,7 @@ mesh_slice edge_http_head_call(const edge_http_head *head)
     return api ? slice(path.data + 4, path.data + path.size) : (mesh_slice){ 0 };
 }
 
-/* A page of a foreign origin may not use the API either: its user did not ask for that. */
+/* Routes an API or file request. The Origin check also applies here, to prevent cross-site request forgery. */
 static unsigned judge_call(edge_http_head *head, const char *origins)
 {
     if (!origin_allowed(head, origins)) {
@@ -423,7 +423,9 @@ static unsigned judge_call(edge_http_head *head, const char *origins)
     bool file = starts(head->path, EDGE_MEDIA_PATH);
     bool may = file ? head->method == EDGE_PUT || head->method == EDGE_HEAD : head->method == EDGE_POST;
     if (!may && head->method != EDGE_GET) {
-        return refuse(head, 405, file ? "a file is sent by PUT, as it is, and fetched by GET" : "only GET and POST");
+        return refuse(head, 405,
+                      file ? "use PUT with the raw bytes to upload a file, and GET to download it"
+                           : "only GET and POST are allowed");
     }
     return file ? 102 : 100;
 }
@@ -433,14 +435,14 @@ unsigned edge_http_head_judge(edge_http_head *head, const char *origins)
     bool ws_path = is_path(head->path, "/v1/ws");
     head->why = NULL;
     if (!head->host.data && !head->http10) {
-        return refuse(head, 400, "no Host header");
+        return refuse(head, 400, "the Host header is missing");
     }
     if (query_has_token(head->query)) {
         return refuse(head, 400,
-                      "a token in the URL ends up in logs: send it in hello, or as the subprotocol entry token.<jwt>");
+                      "a token in the URL leaks into logs: send it in hello, or as the subprotocol entry token.<jwt>");
     }
     if (head->upgrade) {
-        return ws_path ? judge_upgrade(head, origins) : refuse(head, 404, "WebSockets are at /v1/ws");
+        return ws_path ? judge_upgrade(head, origins) : refuse(head, 404, "the WebSocket endpoint is /v1/ws");
     }
     if (edge_http_head_call(head).data != NULL) {
         return judge_call(head, origins);

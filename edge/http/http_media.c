@@ -1,8 +1,6 @@
-/* Files over HTTP: edge/http/http_conn.c hands a socket over with its request, edge/media/media_dir.c keeps the bytes,
- * and edge/http/http_media_response.c has the answers.
+/* State machine for HTTP file uploads and downloads.
  *
- * A transfer belongs to the loop or to a thread of the pool, never to both: from uv_queue_work to on_worked to the
- * thread. */
+ * A worker thread owns a transfer from uv_queue_work until on_worked. At all other times the event loop owns it. */
 #include "edge/http/http_media.h"
 
 #include <assert.h>
@@ -20,12 +18,12 @@
 enum { STAT_TRANSFERS, STAT_UPLOADS, STAT_DOWNLOADS, STAT_REFUSED, STATS };
 
 static const mesh_stat_info STAT_INFOS[STATS] = {
-    [STAT_TRANSFERS] = { "parley_edge_transfers", "Sockets that send or fetch a file now.", MESH_GAUGE, NULL },
-    [STAT_UPLOADS] = { "parley_edge_uploads_total", "Files that came whole.", MESH_COUNTER, NULL },
-    [STAT_DOWNLOADS] = { "parley_edge_downloads_total", "Files, or parts of them, that went out whole.", MESH_COUNTER,
+    [STAT_TRANSFERS] = { "parley_edge_transfers", "File uploads and downloads in progress.", MESH_GAUGE, NULL },
+    [STAT_UPLOADS] = { "parley_edge_uploads_total", "Completed file uploads.", MESH_COUNTER, NULL },
+    [STAT_DOWNLOADS] = { "parley_edge_downloads_total", "Completed downloads of a file or a range.", MESH_COUNTER,
                          NULL },
-    [STAT_REFUSED] = { "parley_edge_transfers_refused_total", "Requests for files that were answered with an error.",
-                       MESH_COUNTER, NULL },
+    [STAT_REFUSED] = { "parley_edge_transfers_refused_total", "File requests that got an error response.", MESH_COUNTER,
+                       NULL },
 };
 
 typedef struct transfer {
@@ -33,14 +31,14 @@ typedef struct transfer {
     uv_poll_t poll;
     edge_media_conns *set;
     TAILQ_ENTRY(transfer) all;
-    TAILQ_ENTRY(transfer) ready; /* while is_queued */
+    TAILQ_ENTRY(transfer) ready; /* linked while is_queued */
     edge_conn_limit *address;
     edge_http_media_io m;
-    edge_media_end end;                     /* of the last piece of work */
-    bool is_queued, is_working, is_waiting; /* for a thread, in one, for the socket */
-    bool has_room;                          /* of an upload: the disk keeps room for it, or soon does */
-    mesh_ms deadline;                       /* while is_waiting, and in LINGER */
-    mesh_buf request;                       /* head borrows from it */
+    edge_media_end end;                     /* result of the last I/O step */
+    bool is_queued, is_working, is_waiting; /* waiting for a thread; running in one; waiting for the socket */
+    bool has_room;                          /* an upload that has reserved disk space, or is about to */
+    mesh_ms deadline;                       /* applies while is_waiting, and in LINGER */
+    mesh_buf request;                       /* `head` points into this buffer */
     edge_http_head head;
 } transfer;
 
@@ -56,7 +54,7 @@ struct edge_media_conns {
     mesh_stats *stats;
 };
 
-/* ---- in a thread ---- */
+/* ---- worker threads ---- */
 
 static void work(uv_work_t *job)
 {
@@ -64,7 +62,7 @@ static void work(uv_work_t *job)
     t->end = edge_http_media_io_work(&t->m);
 }
 
-/* ---- in the loop: what comes next ---- */
+/* ---- event loop: state transitions ---- */
 
 static void on_worked(uv_work_t *job, int status);
 
@@ -101,14 +99,14 @@ static void on_closed(uv_handle_t *handle)
     free(handle->data);
 }
 
-/* The loop may wait for that only when the edge stops. */
+/* Runs the CLOSE stage synchronously. This blocks the loop, so it is used only during shutdown. */
 static void close_now(transfer *t)
 {
     t->m.stage = EDGE_MEDIA_CLOSE;
     (void)edge_http_media_io_work(&t->m);
 }
 
-/* After CLOSE. */
+/* Frees a transfer after its CLOSE stage. */
 static void end(transfer *t)
 {
     edge_media_conns *set = t->set;
@@ -116,7 +114,7 @@ static void end(transfer *t)
     set->count--;
     mesh_buf_fini(&t->request);
     mesh_buf_fini(&t->m.reply);
-    uv_close((uv_handle_t *)&t->poll, on_closed); /* releases the descriptor now, frees t later */
+    uv_close((uv_handle_t *)&t->poll, on_closed); /* stops polling now and frees t later */
     (void)close(t->m.fd);
     set->conf.release(set->conf.release_arg, t->address);
 }
@@ -153,7 +151,7 @@ static void refuse(transfer *t, uint32_t fault, unsigned status, const char *det
 static void refuse_by_disk(transfer *t)
 {
     if (t->m.err == MESH_NOT_FOUND) {
-        refuse(t, FAULT_NOT_FOUND, 0, "this file did not come yet, or was deleted");
+        refuse(t, FAULT_NOT_FOUND, 0, "this file has not been uploaded yet, or was deleted");
         return;
     }
     mesh_log(MESH_WARN, "media_failed", "id=%s error=%s", t->m.link.id, mesh_err_name(t->m.err));
@@ -165,7 +163,7 @@ static void begin_upload(transfer *t)
     static const char go_on[] = "HTTP/1.1 100 Continue\r\n\r\n";
     if (t->head.awaits_continue && t->m.early.size == 0) {
         (void)send(t->m.fd, go_on, sizeof go_on - 1,
-                   MSG_NOSIGNAL | MSG_DONTWAIT); /* else the client sends it unasked */
+                   MSG_NOSIGNAL | MSG_DONTWAIT); /* if this fails, the client sends the body anyway */
     }
     t->m.span = (edge_media_span){ 0, t->m.link.size };
     move(t, EDGE_MEDIA_TAKE);
@@ -175,7 +173,7 @@ static void begin_download(transfer *t)
 {
     edge_media_part_of part = edge_http_media_response_span(&t->head, t->m.link.id, t->m.size, &t->m.span);
     if (part == EDGE_MEDIA_NOTHING) {
-        refuse(t, FAULT_INVALID, 416, "the file ends before this range");
+        refuse(t, FAULT_INVALID, 416, "the range starts after the end of the file");
         return;
     }
     edge_http_media_response_put_file(&t->m.link, part, t->m.span, t->m.size, t->head.origin, &t->m.reply);
@@ -185,7 +183,7 @@ static void begin_download(transfer *t)
     move(t, EDGE_MEDIA_TELL);
 }
 
-/* The work of t->m.stage is done. */
+/* Advances to the next stage after t->m.stage has completed. */
 static void go_on(transfer *t)
 {
     switch (t->m.stage) {
@@ -279,9 +277,9 @@ static void judge(transfer *t)
     if (wrong != NULL) {
         refuse(t, FAULT_DENIED, 0, wrong);
     } else if (upload && t->head.length != t->m.link.size) {
-        refuse(t, FAULT_INVALID, 0, "Content-Length must be the size that the link was asked for");
+        refuse(t, FAULT_INVALID, 0, "Content-Length must equal the size given in the upload request");
     } else if (upload && count_same(t->set, t->m.link.id) >= EDGE_MEDIA_SAME) {
-        refuse(t, FAULT_BUSY, 0, "enough uploads by this link are under way");
+        refuse(t, FAULT_BUSY, 0, "too many concurrent uploads to this URL");
     } else {
         t->has_room = upload;
         move(t, EDGE_MEDIA_OPEN);
@@ -309,12 +307,12 @@ void edge_media_conns_add(edge_media_conns *set, int fd, edge_conn_limit *addres
     set->count++;
     size_t size;
     mesh_err err = edge_http_head_parse(mesh_buf_slice(&t->request), &t->head, &size);
-    assert(err == MESH_OK); /* edge/http/http_conn.c has read it before */
+    assert(err == MESH_OK); /* edge/http/http_conn.c has already parsed these bytes */
     t->m.early = (mesh_slice){ t->request.data + size, t->request.size - size };
     judge(t);
 }
 
-/* ---- the whole set ---- */
+/* ---- lifecycle ---- */
 
 edge_media_conns *edge_media_conns_new(const edge_media_conns_conf *conf)
 {

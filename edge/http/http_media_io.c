@@ -1,4 +1,4 @@
-/* Moves bytes for edge/http/http_media.c. */
+/* Blocking socket and disk I/O for file uploads and downloads. */
 #include "edge/http/http_media_io.h"
 
 #include <errno.h>
@@ -8,7 +8,7 @@
 
 #include "mesh/num.h"
 
-#define BUFFER (64 * 1024) /* bytes of a socket that are read at once */
+#define BUFFER (64 * 1024) /* bytes per socket read */
 
 static edge_media_end fail(edge_http_media_io *m, mesh_err err)
 {
@@ -79,7 +79,7 @@ static edge_media_end give_piece(edge_http_media_io *m)
         off_t from = (off_t)m->span.from;
         size_t want = mesh_min(EDGE_MEDIA_PIECE - done, (size_t)(m->span.to - m->span.from));
         ssize_t n = sendfile(m->fd, m->file, &from, want);
-        if (n <= 0) { /* 0: somebody has cut the file */
+        if (n <= 0) { /* 0 means that the file was truncated */
             return of_socket(n);
         }
         m->span.from += (uint64_t)n;

@@ -1,14 +1,14 @@
-/* edge/http/http_media_io.h: a file on its way between a socket and `media.dir`, a piece at a time. A piece may take as
- * long as the disk does, so edge/http/http_media.c has threads of libuv's pool do it; whoever has the
- * edge_http_media_io then is the only one who touches it.
+/* Blocking I/O steps of a file transfer between a socket and `media.dir`. The steps run on the libuv thread pool. Only
+ * one thread at a time accesses an edge_http_media_io.
  *
- * OPEN     an upload gets its place on the disk; of a download, the file is looked for
- * TAKE     bytes of an upload come
- * FINISH   all came: they are synced and get their name
- * TELL     the head of the answer is written, or all of it
- * GIVE     bytes of a download go
- * LINGER   waiting for the peer's end, as edge/http/http_conn.h does
- * CLOSE    files are closed; what came of half an upload is deleted */
+ * Stages:
+ * - OPEN: reserve disk space for an upload, or open the file of a download.
+ * - TAKE: receive the upload.
+ * - FINISH: sync the upload and give it its final name.
+ * - TELL: write the response head, or the whole response if there is no file to send.
+ * - GIVE: send the file.
+ * - LINGER: wait for the peer to close, as in edge/http/http_conn.h.
+ * - CLOSE: close the files and delete an incomplete upload. */
 #ifndef EDGE_HTTP_MEDIA_IO_H
 #define EDGE_HTTP_MEDIA_IO_H
 
@@ -16,7 +16,7 @@
 #include "edge/media/media_dir.h"
 #include "edge/media/media_signed_url.h"
 
-#define EDGE_MEDIA_PIECE (1024u * 1024) /* bytes in one go */
+#define EDGE_MEDIA_PIECE (1024u * 1024) /* maximum bytes per step */
 
 typedef enum edge_media_stage {
     EDGE_MEDIA_OPEN,
@@ -28,12 +28,12 @@ typedef enum edge_media_stage {
     EDGE_MEDIA_CLOSE
 } edge_media_stage;
 
-typedef enum edge_media_end {                   /* of a piece of work */
-                              EDGE_MEDIA_DONE,  /* the stage is over */
-                              EDGE_MEDIA_MORE,  /* it goes on at once */
+typedef enum edge_media_end {                   /* result of one step */
+                              EDGE_MEDIA_DONE,  /* the stage is complete */
+                              EDGE_MEDIA_MORE,  /* run another step immediately */
                               EDGE_MEDIA_WAIT,  /* the socket is not ready */
-                              EDGE_MEDIA_LOST,  /* the socket is gone */
-                              EDGE_MEDIA_FAILED /* `err` says why the disk refused */
+                              EDGE_MEDIA_LOST,  /* the connection is lost */
+                              EDGE_MEDIA_FAILED /* disk error; see `err` */
 } edge_media_end;
 
 typedef struct edge_http_media_io {
@@ -41,17 +41,17 @@ typedef struct edge_http_media_io {
     int fd; /* the socket, nonblocking */
     edge_media_stage stage;
     edge_media_signed_url link;
-    mesh_slice early;     /* bytes of an upload that came with its head; borrowed until they are written */
-    edge_media_part part; /* of an upload; fd -1: none */
-    int file;             /* of a download; -1: none */
-    uint64_t size;        /* of that file */
-    edge_media_span span; /* what has still to come or go */
+    mesh_slice early;     /* upload bytes received with the head; borrowed until written */
+    edge_media_part part; /* temporary file of an upload; its fd is -1 if there is none */
+    int file;             /* file being downloaded, or -1 */
+    uint64_t size;        /* size of `file` */
+    edge_media_span span; /* bytes still to transfer */
     mesh_buf reply;
-    size_t sent; /* of reply */
+    size_t sent; /* bytes of `reply` already written */
     mesh_err err;
 } edge_http_media_io;
 
-/* Do a piece of m->stage. */
+/* Runs one step of m->stage. */
 edge_media_end edge_http_media_io_work(edge_http_media_io *m);
 
 #endif

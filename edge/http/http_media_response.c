@@ -1,4 +1,4 @@
-/* Answers for edge/http/http_media.c. */
+/* Range parsing and response headers for file transfers. */
 #include "edge/http/http_media_response.h"
 
 #include <ctype.h>
@@ -14,7 +14,7 @@
 
 /* ---- ranges ---- */
 
-/* False: there are no digits, or too many. */
+/* Consumes a decimal number. Returns false if there are no digits or more than DIGITS_MAX. */
 static bool take_number(mesh_slice *text, uint64_t *number)
 {
     size_t n = 0;
@@ -29,7 +29,7 @@ static bool take_number(mesh_slice *text, uint64_t *number)
     return n > 0;
 }
 
-/* bytes=5-9, bytes=5- or bytes=-5 (the last five). False: something else. */
+/* Parses bytes=5-9, bytes=5- or bytes=-5 (the last five bytes). Returns false for anything else. */
 static bool parse(mesh_slice text, uint64_t size, edge_media_span *span)
 {
     uint64_t last;
@@ -74,7 +74,7 @@ edge_media_part_of edge_http_media_response_span(const edge_http_head *head, con
     return span->from >= size ? EDGE_MEDIA_NOTHING : EDGE_MEDIA_SOME;
 }
 
-/* ---- heads ---- */
+/* ---- responses ---- */
 
 void edge_http_media_response_put_file(const edge_media_signed_url *link, edge_media_part_of part, edge_media_span span,
                                        uint64_t size, mesh_slice origin, mesh_buf *out)

@@ -1,4 +1,4 @@
-/* Answers plain HTTP: edge/http/http_conn.c brings a request head and writes the answer to the socket. */
+/* Serves the web app's files, /healthz, /metrics and CORS preflights, and formats HTTP responses. */
 #include "edge/http/http_static.h"
 #include "edge/codec/json.h"
 #include "edge/net/peer_uid.h"
@@ -21,14 +21,14 @@
 
 #define PATH_LENGTH_MAX 256
 #define STORAGE_MAX 256
-#define GZIP (MAX_WBITS + 16) /* as zlib wants it said */
+#define GZIP (MAX_WBITS + 16) /* windowBits value that selects the gzip format */
 
 typedef struct web_file {
-    char *path; /* of the URL: "/chat.js" */
+    char *path; /* URL path, such as "/chat.js" */
     const char *type;
-    char etag[40]; /* quoted */
+    char etag[40]; /* includes the quotes */
     mesh_buf bytes;
-    mesh_buf packed; /* the same by gzip; empty: that would not be smaller */
+    mesh_buf packed; /* gzip-compressed bytes; empty if compression saves too little */
 } web_file;
 
 struct edge_http_static {
@@ -36,10 +36,10 @@ struct edge_http_static {
     size_t n_files;
     size_t bytes;
     web_file schemas[2];       /* OpenAPI, AsyncAPI */
-    char storage[STORAGE_MAX]; /* " https://host", as put_security has it */
+    char storage[STORAGE_MAX]; /* " https://host" with a leading space, for put_security */
 };
 
-/* storage: where the page may load files from besides the edge, and send them to; or empty. */
+/* Appends the security headers. `storage` is an additional origin for file uploads and downloads, or empty. */
 static void put_security(mesh_buf *out, const char *storage)
 {
     mesh_buf_printf(out,
@@ -77,11 +77,11 @@ static const struct {
 } STATUSES[] = {
     { 200, "OK", "ok\n", "" },
     { 204, "No Content", "", "" },
-    { 400, "Bad Request", "this is not an HTTP/1.1 request\n", "" },
+    { 400, "Bad Request", "this is not a valid HTTP/1.1 request\n", "" },
     { 401, "Unauthorized", "", "WWW-Authenticate: Bearer\r\n" },
-    { 403, "Forbidden", "pages of this origin may not connect: edge.origins does not name it\n", "" },
+    { 403, "Forbidden", "this origin is not allowed; add it to edge.origins\n", "" },
     { 404, "Not Found", "not found\n", "" },
-    { 405, "Method Not Allowed", "only GET and HEAD\n", "Allow: GET, HEAD, OPTIONS\r\n" },
+    { 405, "Method Not Allowed", "only GET and HEAD are allowed\n", "Allow: GET, HEAD, OPTIONS\r\n" },
     { 409, "Conflict", "", "" },
     { 413, "Content Too Large", "", "" },
     { 416, "Range Not Satisfiable", "", "" },
@@ -90,7 +90,7 @@ static const struct {
     { 431, "Request Header Fields Too Large", "request head too large\n", "" },
     { 429, "Too Many Requests", "", "Retry-After: 10\r\n" },
     { 501, "Not Implemented", "", "" },
-    { 503, "Service Unavailable", "no room, try another node\n", "Retry-After: 5\r\n" },
+    { 503, "Service Unavailable", "this node is unavailable or at capacity; try another node\n", "Retry-After: 5\r\n" },
     { 0, "", "", "" }, /* any other status: the reason phrase is optional (RFC 9112, 4) */
 };
 
@@ -119,7 +119,7 @@ static bool name_served(const char *name)
     return true;
 }
 
-/* Images and fonts are packed already. */
+/* Compresses a file with gzip. Drops the result if it saves less than 10%, as with images and fonts. */
 static void pack(web_file *file)
 {
     z_stream z = { 0 };
@@ -197,7 +197,7 @@ static mesh_err read_entry(edge_http_static *http, int dir_fd, const char *prefi
     if (S_ISREG(st.st_mode)) {
         err = read_file(http, fd, (size_t)st.st_size, path);
     } else if (S_ISDIR(st.st_mode) && depth < EDGE_HTTP_STATIC_DEPTH_MAX) {
-        return read_dir(http, fd, path, depth + 1); /* takes fd */
+        return read_dir(http, fd, path, depth + 1); /* takes ownership of fd */
     }
     close(fd);
     return err;
@@ -340,7 +340,7 @@ void edge_http_static_answer_call(edge_reply *from, const char *origin, bool kee
     mesh_buf_fini(&from->body);
 }
 
-/* Yes to a browser that asks whether a page of another origin may send a request. */
+/* Allows a CORS preflight request. */
 static void answer_preflight(const edge_http_head *head, mesh_buf *out)
 {
     mesh_buf_puts(out, "HTTP/1.1 204 No Content\r\nConnection: close\r\nAccess-Control-Allow-Origin: ");
@@ -350,7 +350,7 @@ static void answer_preflight(const edge_http_head *head, mesh_buf *out)
                        "Access-Control-Max-Age: 7200\r\nVary: Origin\r\n\r\n");
 }
 
-/* why: a line without its end; NULL: the status's own text. */
+/* Appends a plain text response. `why` is one line without a newline, or NULL for the status's default text. */
 static void answer_text(mesh_buf *out, unsigned status, const char *why, bool with_body)
 {
     size_t i = row_of(status);
@@ -364,7 +364,7 @@ static void answer_text(mesh_buf *out, unsigned status, const char *why, bool wi
     }
 }
 
-/* `gzip;q=0` is a no, which nobody says who could not read it. */
+/* Checks Accept-Encoding for gzip. Any value that starts with `gzip;q=0` counts as a refusal. */
 static bool takes_gzip(mesh_slice accepted)
 {
     return accepted.size > 0 && memmem(accepted.data, accepted.size, "gzip", 4) != NULL &&
@@ -378,9 +378,9 @@ static void answer_file(const edge_http_static *http, const web_file *file, cons
     bool packed = file->packed.size > 0 && takes_gzip(head->accept_encoding);
     const mesh_buf *body = packed ? &file->packed : &file->bytes;
     char etag[sizeof file->etag];
-    snprintf(etag, sizeof etag, packed ? "%.33s-z\"" : "%s", file->etag); /* each form of it has its own */
+    snprintf(etag, sizeof etag, packed ? "%.33s-z\"" : "%s", file->etag); /* each encoding has its own ETag */
     bool known = edge_http_head_is(head->if_none_match, etag);
-    /* Small programs read until the end, and do not say that they want one. */
+    /* Require an explicit keep-alive header: simple clients read until EOF without sending Connection: close. */
     reply->keep_alive = head->keep_alive && head->says_keep_alive && !head->body && asker->ready && !asker->more;
     put_start(out, known ? 304 : 200, known ? "Not Modified" : "OK", reply->keep_alive);
     mesh_buf_printf(out, "Cache-Control: no-cache\r\nETag: %s\r\nVary: Accept-Encoding\r\n", etag);
@@ -435,7 +435,8 @@ void edge_http_static_answer(const edge_http_static *http, const edge_http_head 
         answer_preflight(head, &reply->head);
     } else if (status != 200) {
         answer_text(&reply->head, status, head ? head->why : NULL, with_body);
-    } else if (edge_http_head_is(head->path, "/healthz") || head->method == EDGE_OPTIONS) { /* HAProxy checks so */
+        /* HAProxy's health check uses OPTIONS */
+    } else if (edge_http_head_is(head->path, "/healthz") || head->method == EDGE_OPTIONS) {
         answer_text(&reply->head, asker->ready ? 200 : 503, NULL, with_body);
     } else if (edge_http_head_is(head->path, "/metrics") && asker->loopback && !head->forwarded) {
         answer_metrics(asker, with_body, &reply->head);
