@@ -1,4 +1,4 @@
-/* Counts sockets by address: edge/listener.c asks it at each accept and returns the place when the socket is closed. */
+/* Counts open sockets per client address. */
 #include "edge/net/conn_limit.h"
 
 #include <arpa/inet.h>
@@ -13,7 +13,7 @@
 #include "mesh/table.h"
 
 struct edge_conn_limit {
-    char name[INET6_ADDRSTRLEN + 1]; /* of a trusted proxy: '=' and the whole address, as its /64 is not trusted */
+    char name[INET6_ADDRSTRLEN + 1]; /* a trusted IPv6 proxy is '=' plus its full address: its /64 is not trusted */
     bool loopback;
     bool trusted;
     size_t sockets;
@@ -25,7 +25,7 @@ struct edge_conn_limit_table {
     mesh_table *by_name;
     size_t max_per_address;
     const mesh_allow *proxies;
-    mesh_hash_key hash_key; /* random: nobody can choose addresses that fall together */
+    mesh_hash_key hash_key; /* random, so that clients cannot choose colliding addresses */
 };
 
 edge_conn_limit_table *edge_conn_limit_new(size_t max_per_address, const mesh_allow *proxies)
@@ -141,14 +141,14 @@ static mesh_err forward(edge_conn_limit **address_p, const struct sockaddr *clie
     }
     edge_conn_limit wanted = { .trusted = mesh_ip_filter_listed(table->proxies, client) };
     describe(client, &wanted);
-    if (strcmp(wanted.name, (*address_p)->name) == 0) { /* another request of the same client */
+    if (strcmp(wanted.name, (*address_p)->name) == 0) { /* another request from the same client */
         return MESH_OK;
     }
     mesh_err err = hold(table, client, table->max_per_address + told, &address);
     if (err != MESH_OK) {
         return err;
     }
-    if (address->loopback) { /* which has rights that nobody gets by a header */
+    if (address->loopback) { /* a header must not grant the privileges of a loopback client */
         edge_conn_limit_drop(table, address);
         return MESH_OK;
     }

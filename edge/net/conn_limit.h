@@ -1,7 +1,8 @@
-/* edge/net/conn_limit.h: how many sockets each address holds. IPv4 addresses one by one, IPv6 by /64, because one
- * subscriber has at least a /64. Loopback addresses and trusted proxies have no limit: many clients may come from
- * there. What a proxy says of its client moves the socket to the client's address. An entry exists while it holds a
- * socket. */
+/* Per-address connection limit.
+ *
+ * IPv4 addresses are counted individually, and IPv6 addresses by /64 prefix, because one subscriber has at least a /64.
+ * Loopback addresses and trusted proxies are exempt, since many clients may share them. When a trusted proxy reports
+ * its client, the socket is counted under the client's address instead. An entry exists only while it has a socket. */
 #ifndef EDGE_CONN_LIMIT_H
 #define EDGE_CONN_LIMIT_H
 
@@ -12,34 +13,33 @@
 #include "mesh/err.h"
 #include "mesh/ip_filter.h"
 
-#define EDGE_CONN_LIMIT_TOLD 16 /* sockets beyond the limit that are answered 429; others are closed */
+#define EDGE_CONN_LIMIT_TOLD 16 /* sockets over the limit that get a 429 response; further ones are closed */
 
 typedef struct edge_conn_limit edge_conn_limit;
 typedef struct edge_conn_limit_table edge_conn_limit_table;
 
-/* proxies: edge.trusted_proxies; borrowed. */
+/* `proxies` is the value of edge.trusted_proxies, and is borrowed. */
 edge_conn_limit_table *edge_conn_limit_new(size_t max_per_address, const mesh_allow *proxies);
 void edge_conn_limit_destroy(edge_conn_limit_table **table_p);
 
-/* Count one more socket from peer. Errors: MESH_FULL at max_per_address; nothing changed. */
+/* Counts a new socket from peer. Returns MESH_FULL, and changes nothing, if the address is at max_per_address. */
 MESH_MUST mesh_err edge_conn_limit_hold(edge_conn_limit_table *table, const struct sockaddr *peer,
                                         edge_conn_limit **address_p);
-void edge_conn_limit_drop(edge_conn_limit_table *table, edge_conn_limit *address); /* one socket less */
-/* The same beyond the limit, for a socket that is only told so. Errors: MESH_FULL EDGE_CONN_LIMIT_TOLD of them are
- * there.
- */
+void edge_conn_limit_drop(edge_conn_limit_table *table, edge_conn_limit *address); /* releases one socket */
+/* Counts a socket over the limit that will only receive a 429 response. Returns MESH_FULL if the address already has
+ * EDGE_CONN_LIMIT_TOLD such sockets. */
 MESH_MUST mesh_err edge_conn_limit_hold_told(edge_conn_limit_table *table, const struct sockaddr *peer,
                                              edge_conn_limit **address_p);
-/* The address as a number, for tables. 0: a loopback address or a trusted proxy, which have no limit. */
+/* Returns a hash of the address for use as a table key, or 0 for exempt addresses (loopback and trusted proxies). */
 uint64_t edge_conn_limit_key(const edge_conn_limit *address);
 bool edge_conn_limit_loopback(const edge_conn_limit *address);
-bool edge_conn_limit_trusted(const edge_conn_limit *address); /* a proxy that is believed when it names its client */
-const mesh_allow *edge_conn_limit_proxies(const edge_conn_limit *address); /* all of them */
+bool edge_conn_limit_trusted(const edge_conn_limit *address);              /* listed in edge.trusted_proxies */
+const mesh_allow *edge_conn_limit_proxies(const edge_conn_limit *address); /* the list of trusted proxies */
 
-/* The socket is client's, says the trusted proxy that it comes from. If client is of family AF_UNSPEC or on this
- * machine, the socket stays where it is. Errors: MESH_FULL as edge_conn_limit_hold; nothing changed. */
+/* Moves a socket from a trusted proxy's address to the client address that the proxy reported. Does nothing if client
+ * is AF_UNSPEC or a loopback address. Returns MESH_FULL, and changes nothing, if the client is at its limit. */
 MESH_MUST mesh_err edge_conn_limit_forward(edge_conn_limit **address_p, const struct sockaddr *client);
-/* The same beyond the limit, as edge_conn_limit_hold_told. */
+/* Like edge_conn_limit_forward, with the extra allowance of edge_conn_limit_hold_told. */
 MESH_MUST mesh_err edge_conn_limit_forward_told(edge_conn_limit **address_p, const struct sockaddr *client);
 size_t edge_conn_limit_count(const edge_conn_limit_table *table);
 

@@ -1,5 +1,5 @@
-/* Tells edge/http/http_static.c whether /metrics is asked for by a program of the edge's own user. A proxy runs as
- * another one. */
+/* Looks up the owner of the peer's socket through netlink. This keeps a local proxy, which runs as another user, from
+ * reading /metrics. */
 #include "edge/net/peer_uid.h"
 
 #include <linux/inet_diag.h>
@@ -16,7 +16,7 @@ typedef struct question {
     struct inet_diag_req_v2 body;
 } question;
 
-/* Copy an address; IPv4 as IPv4 also where it came as IPv6. Returns the family. */
+/* Copies an address and port, and converts IPv4-mapped IPv6 to IPv4. Returns the address family. */
 static uint8_t copy(const struct sockaddr_storage *from, uint32_t address[4], uint16_t *port)
 {
     if (from->ss_family == AF_INET) {
@@ -35,7 +35,7 @@ static uint8_t copy(const struct sockaddr_storage *from, uint32_t address[4], ui
     return AF_INET6;
 }
 
-/* The user of the socket that the question is about. */
+/* Queries the kernel for the UID that owns the socket described by q. */
 static bool ask_kernel(const question *q, uid_t *uid)
 {
     union {
@@ -70,7 +70,8 @@ bool edge_peer_uid_is_self(int fd)
                    .body = { .sdiag_protocol = IPPROTO_TCP, .idiag_states = UINT32_MAX } };
     q.body.id.idiag_cookie[0] = q.body.id.idiag_cookie[1] = INET_DIAG_NOCOOKIE;
     q.body.sdiag_family =
-        copy(&peer, q.body.id.idiag_src, &q.body.id.idiag_sport); /* the peer's socket: its own view */
+        /* the query describes the peer's socket, so the peer is the source */
+        copy(&peer, q.body.id.idiag_src, &q.body.id.idiag_sport);
     (void)copy(&self, q.body.id.idiag_dst, &q.body.id.idiag_dport);
     uid_t uid;
     return ask_kernel(&q, &uid) && uid == geteuid();

@@ -1,4 +1,4 @@
-/* Reads for edge/http/http_conn.c and edge/net/tls_client.c what proxies say of their clients. */
+/* Parsers for the PROXY protocol (versions 1 and 2) and X-Forwarded-For. */
 #include "edge/net/proxy_protocol.h"
 
 #include <arpa/inet.h>
@@ -8,13 +8,13 @@
 
 #include "mesh/num.h"
 
-#define LINE_MAX 107 /* of version 1, with its end */
-#define HEAD_SIZE 16 /* of version 2: what stands before the addresses */
+#define LINE_MAX 107 /* longest version 1 header, including CRLF */
+#define HEAD_SIZE 16 /* fixed part of a version 2 header, before the addresses */
 
 static const uint8_t signature[] = "\r\n\r\n\0\r\nQUIT\n";
 #define SIGNATURE_SIZE (sizeof signature - 1)
 
-/* Nothing but an address of this family. */
+/* Parses text that consists of exactly one address of the given family. */
 static bool read_address(int family, const char *text, struct sockaddr_storage *out)
 {
     struct sockaddr_storage found = { .ss_family = (sa_family_t)family };
@@ -36,7 +36,7 @@ static bool is_port(const char *text)
            strtol(text, NULL, 10) <= UINT16_MAX;
 }
 
-/* PROXY TCP4 SOURCE DESTINATION PORT PORT, or PROXY UNKNOWN and whatever follows. */
+/* Parses "PROXY TCP4|TCP6 SOURCE DESTINATION PORT PORT", or "PROXY UNKNOWN" followed by anything. */
 static mesh_err read_line(char *line, struct sockaddr_storage *client)
 {
     char *words[6] = { NULL };
@@ -124,7 +124,7 @@ mesh_err edge_proxy_protocol_read(mesh_slice bytes, struct sockaddr_storage *cli
 
 /* ---- X-Forwarded-For ---- */
 
-/* ADDRESS, and as some proxies write it: ADDRESS:PORT, [ADDRESS] or [ADDRESS]:PORT. */
+/* Parses ADDRESS, or the variants that some proxies write: ADDRESS:PORT, [ADDRESS] and [ADDRESS]:PORT. */
 static bool read_entry(mesh_slice entry, struct sockaddr_storage *out)
 {
     char text[INET6_ADDRSTRLEN + 8] = "";
@@ -173,7 +173,7 @@ bool edge_proxy_protocol_find(const mesh_allow *trusted, const mesh_slice *lines
     for (size_t i = 0; i < n; i++) {
         for (mesh_slice rest = lines[i]; rest.size > 0;) {
             if (!read_entry(next_entry(&rest), &entry)) {
-                known = false; /* whoever wrote this knows no address: what stands before is hearsay */
+                known = false; /* this hop has no valid address, so the entries before it cannot be trusted */
                 continue;
             }
             if (!known || !mesh_ip_filter_listed(trusted, (const struct sockaddr *)&entry)) {

@@ -1,5 +1,4 @@
-/* The edge's certificate: edge/listener.c hands accepted sockets over, and edge/net/tls_relay.c speaks with the
- * clients. */
+/* Loads, validates and reloads the edge's TLS certificate, and passes accepted sockets to the TLS relay. */
 #include "edge/net/tls.h"
 
 #include <errno.h>
@@ -23,28 +22,30 @@
 enum { STAT_SOCKETS, STAT_HANDSHAKES, STAT_FAILED, STAT_PLAIN, STAT_ENDS, STAT_REFUSED, STATS };
 
 static const mesh_stat_info STAT_INFOS[STATS] = {
-    [STAT_SOCKETS] = { "parley_edge_tls_sockets", "Sockets that speak TLS, or may begin to.", MESH_GAUGE, NULL },
+    [STAT_SOCKETS] = { "parley_edge_tls_sockets", "Sockets in the TLS relay, including those before the handshake.",
+                       MESH_GAUGE, NULL },
     [STAT_HANDSHAKES] = { "parley_edge_tls_handshakes_total", "TLS handshakes.", MESH_COUNTER, "result=\"ok\"" },
     [STAT_FAILED] = { "parley_edge_tls_handshakes_total", "TLS handshakes.", MESH_COUNTER, "result=\"failed\"" },
-    [STAT_PLAIN] = { "parley_edge_tls_plain_total", "Clients of this machine that spoke without TLS.", MESH_COUNTER,
+    [STAT_PLAIN] = { "parley_edge_tls_plain_total", "Loopback clients that connected without TLS.", MESH_COUNTER,
                      NULL },
-    [STAT_ENDS] = { "parley_edge_tls_certificate_ends_seconds", "When the certificate ends, in seconds since 1970.",
+    [STAT_ENDS] = { "parley_edge_tls_certificate_ends_seconds", "Expiry time of the certificate, in Unix seconds.",
                     MESH_GAUGE, NULL },
     [STAT_REFUSED] = { "parley_edge_tls_certificate_refused",
-                       "1: the files cannot be used, and an older certificate is in force.", MESH_GAUGE, NULL },
+                       "1 if the certificate files are unusable and an older certificate is still in use.", MESH_GAUGE,
+                       NULL },
 };
 
 struct edge_tls {
     const char *cert, *key;
-    mesh_file_stamp stamps[2]; /* of both files when they were read last */
+    mesh_file_stamp stamps[2]; /* state of both files at the last load */
     mesh_ms look_at;
-    mesh_ms again_at; /* read them then, even if they are the same; MESH_NEVER: they are in force */
+    mesh_ms again_at; /* when to retry a failed load; MESH_NEVER after a successful one */
     SSL_CTX *context;
     edge_tls_relay *relay;
     mesh_stats *stats;
 };
 
-/* ---- the files ---- */
+/* ---- certificate files ---- */
 
 static bool have_changed(edge_tls *tls)
 {
@@ -52,7 +53,7 @@ static bool have_changed(edge_tls *tls)
     return mesh_file_changed(tls->key, &tls->stamps[1]) || cert;
 }
 
-/* OpenSSL would ask for the password of a key on the terminal. */
+/* Prevents OpenSSL from prompting for a passphrase on the terminal. */
 static int no_password(char *to, int size, int writing, void *arg)
 {
     (void)to;
@@ -78,12 +79,13 @@ static SSL_CTX *new_context(void)
 {
     SSL_CTX *context = SSL_CTX_new(TLS_server_method());
     SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
-    SSL_CTX_set_cipher_list(context, "ECDHE+AESGCM:ECDHE+CHACHA20"); /* of TLS 1.2; those of 1.3 are all good */
+    /* TLS 1.2 only; all TLS 1.3 suites are acceptable */
+    SSL_CTX_set_cipher_list(context, "ECDHE+AESGCM:ECDHE+CHACHA20");
     SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION | SSL_OP_IGNORE_UNEXPECTED_EOF);
     SSL_CTX_set_mode(context,
                      SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS);
-    SSL_CTX_set_read_ahead(context, 1);                          /* one call for a record, not two */
-    SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF); /* clients keep their tickets themselves */
+    SSL_CTX_set_read_ahead(context, 1);                          /* one read per record instead of two */
+    SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF); /* resumption uses session tickets */
     SSL_CTX_set_num_tickets(context, 1);
     SSL_CTX_set_alpn_select_cb(context, choose_protocol, NULL);
     SSL_CTX_set_default_passwd_cb(context, no_password);
@@ -101,11 +103,11 @@ static time_t end_of(const SSL_CTX *context)
     return seconds_of(X509_get0_notAfter(SSL_CTX_get0_certificate(context)));
 }
 
-/* NULL: clients whose clock is right accept the certificate by its times. */
+/* Returns why the certificate is outside its validity period, or NULL if it is valid now. */
 static const char *wrong_time(const SSL_CTX *context, time_t now)
 {
-    return end_of(context) <= now                                                     ? "it has ended"
-           : seconds_of(X509_get0_notBefore(SSL_CTX_get0_certificate(context))) > now ? "it is not good yet"
+    return end_of(context) <= now                                                     ? "it has expired"
+           : seconds_of(X509_get0_notBefore(SSL_CTX_get0_certificate(context))) > now ? "it is not valid yet"
                                                                                       : NULL;
 }
 
@@ -206,7 +208,7 @@ mesh_err edge_tls_check(const char *cert, const char *key, edge_tls_problem *pro
 
 static mesh_err load(edge_tls *tls)
 {
-    (void)have_changed(tls); /* before: what changes while it is read is read again */
+    (void)have_changed(tls); /* record the file state first, so that a concurrent change triggers another load */
     SSL_CTX *context = new_context();
     edge_tls_problem problem;
     mesh_err err = read_files(context, tls->cert, tls->key, &problem);
@@ -222,7 +224,7 @@ static mesh_err load(edge_tls *tls)
         SSL_CTX_free(context);
         return err;
     }
-    SSL_CTX_free(tls->context); /* clients that have it hold it */
+    SSL_CTX_free(tls->context); /* existing connections hold their own reference */
     tls->context = context;
     time_t end = end_of(context);
     int64_t days = (end - now) / 86400;

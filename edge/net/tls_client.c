@@ -1,4 +1,4 @@
-/* Moves bytes between a client that speaks TLS and the edge; edge/net/tls_relay.c calls it when there may be some. */
+/* Performs the TLS handshake for one client, and relays data between it and the edge. */
 #include "edge/net/tls_client.h"
 
 #include <errno.h>
@@ -11,11 +11,11 @@
 #include "edge/net/proxy_protocol.h"
 #include "mesh/alloc.h"
 
-#define TLS_HANDSHAKE 0x16 /* the first byte of a client that speaks TLS: RFC 8446 section 5.1 */
+#define TLS_HANDSHAKE 0x16 /* first byte of a TLS connection (RFC 8446, 5.1) */
 
-/* ---- the places where bytes come from and go to ---- */
+/* ---- socket and TLS I/O ---- */
 
-enum { NOTHING = 0, END = -1 }; /* instead of a number of bytes: not now, never again */
+enum { NOTHING = 0, END = -1 }; /* I/O results other than a byte count: would block; EOF or error */
 
 static int read_plain(int fd, uint8_t *to)
 {
@@ -87,7 +87,7 @@ static void forget_rest(edge_tls_way *w)
     w->at = w->size = 0;
 }
 
-/* False: the other side takes no more now, or never again. */
+/* Flushes the buffered data. Returns false if the receiver would block or has closed. */
 static bool write_rest(edge_tls_client *c, edge_tls_way *w, write_to *give)
 {
     while (w->at < w->size) {
@@ -105,7 +105,7 @@ static bool write_rest(edge_tls_client *c, edge_tls_way *w, write_to *give)
     return true;
 }
 
-/* False: there is more to do, and others come first. */
+/* Relays up to EDGE_TLS_PIECES chunks. Returns false if it stopped at that limit and more data may be ready. */
 static bool move(edge_tls_client *c, edge_tls_way *w, read_from *take, write_to *give)
 {
     uint8_t piece[EDGE_TLS_PIECE];
@@ -129,15 +129,15 @@ static bool move(edge_tls_client *c, edge_tls_way *w, read_from *take, write_to 
     return false;
 }
 
-/* ---- the whole ---- */
+/* ---- connection lifecycle ---- */
 
-/* c has spoken plain HTTP, and may not. */
+/* Sends a 400 response to a client that used plain HTTP where TLS is required. */
 static void ask_for_tls(const edge_tls_client *c)
 {
     static const char text[] = "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nContent-Length: 35\r\n"
                                "Connection: close\r\n\r\nthis port speaks TLS: use https://\n";
     uint8_t waste[EDGE_TLS_PIECE];
-    (void)read_plain(c->outside, waste); /* closing with unread bytes would take the answer back */
+    (void)read_plain(c->outside, waste); /* closing with unread data would reset the connection */
     (void)write_plain(c->outside, (const uint8_t *)text, sizeof text - 1);
 }
 
@@ -155,8 +155,8 @@ static void shake_hands(edge_tls_client *c)
     }
 }
 
-/* Pass on what the proxy says before the client begins: edge/http/http_conn.c reads it. False: it is not there yet, or
- * broken. */
+/* Forwards the PROXY protocol header, which precedes the handshake, to the edge. Returns false if the header is
+ * incomplete or invalid. */
 static bool pass_header(edge_tls_client *c)
 {
     uint8_t bytes[EDGE_PROXY_PROTOCOL_HEADER_MAX];
@@ -170,13 +170,13 @@ static bool pass_header(edge_tls_client *c)
     if (err == MESH_AGAIN) {
         return false;
     }
-    c->how = client.ss_family == AF_UNSPEC ? c->how & EDGE_TLS_PLAIN_TOO : 0; /* the client is elsewhere */
+    c->how = client.ss_family == AF_UNSPEC ? c->how & EDGE_TLS_PLAIN_TOO : 0; /* a proxied client must use TLS */
     c->broken = err != MESH_OK || recv(c->outside, bytes, size, 0) != (ssize_t)size ||
                 write_plain(c->inside, bytes, size) != (int)size;
     return !c->broken;
 }
 
-/* The first byte tells how c speaks. */
+/* Starts a connection. If plaintext is allowed, the first byte determines whether the client uses TLS. */
 static void begin(edge_tls_client *c)
 {
     if ((c->how & EDGE_TLS_PROXY) != 0 && !pass_header(c)) {
@@ -199,7 +199,7 @@ static void begin(edge_tls_client *c)
     shake_hands(c);
 }
 
-/* Say to each side that the other one has ended, once it has all that came before. */
+/* Forwards EOF in each direction once all preceding data has been written. */
 static void tell_ends(edge_tls_client *c)
 {
     if (c->up.ended && c->up.size == 0 && !c->up.told) {

@@ -1,8 +1,7 @@
-/* Speaks TLS: edge/net/tls.c brings accepted sockets, edge/net/tls_client.c moves their bytes, and at the other end of
- * each pair edge/http/http_conn.c or libwebsockets reads and writes.
+/* Event loop of the TLS relay thread.
  *
- * Both sockets of a client are watched edge-triggered: an event means that there may be something to read, and this is
- * remembered until a read finds nothing. */
+ * Both sockets of a client use edge-triggered epoll. An event marks the socket as ready, and it stays ready until a
+ * read would block. */
 #include "edge/net/tls_relay.h"
 
 #include <assert.h>
@@ -20,11 +19,11 @@
 #include "mesh/clock.h"
 #include "mesh/num.h"
 
-#define EVENTS 64 /* looked at in one go */
+#define EVENTS 64 /* events per epoll_wait */
 
 typedef struct entry entry;
 
-typedef struct watched { /* what an event names */
+typedef struct watched { /* user data of an epoll event */
     entry *entry;
     bool inside;
 } watched;
@@ -32,12 +31,12 @@ typedef struct watched { /* what an event names */
 struct entry {
     edge_tls_client client;
     watched outside, inside;
-    bool known;       /* in `all` */
-    bool over;        /* closed; freed after the events that may still name it */
-    bool waits;       /* in `turns` */
-    bool blocked;     /* the edge does not take more: its socket is watched for room */
-    mesh_ms close_at; /* 0: not in `ending` */
-    uint64_t taken;   /* the client's, when close_at was set */
+    bool known;       /* linked in `all` */
+    bool over;        /* closed; freed after the current batch of events */
+    bool waits;       /* linked in `turns` */
+    bool blocked;     /* the socket pair is full and is watched for EPOLLOUT */
+    mesh_ms close_at; /* flush deadline; 0 unless linked in `ending` */
+    uint64_t taken;   /* client.taken when close_at was set */
     TAILQ_ENTRY(entry) all, turn, end;
 };
 
@@ -48,12 +47,12 @@ struct edge_tls_relay {
     int epoll, wake;
     atomic_bool stop;
     atomic_uint_fast64_t open, handshakes, failed, plain;
-    /* the thread's */
+    /* Accessed only by the relay thread. */
     struct entries all, turns, over;
-    struct entries ending; /* the edge has closed them; by close_at */
+    struct entries ending; /* connections that the edge has closed, sorted by close_at */
     size_t n_ending;
     mesh_ms flush_ms;
-    mesh_ms stop_at; /* MESH_NEVER: goes on */
+    mesh_ms stop_at; /* MESH_NEVER until shutdown */
 };
 
 /* ---- one client ---- */
@@ -96,7 +95,7 @@ static void watch_room(edge_tls_relay *r, entry *e)
     }
 }
 
-/* The edge has closed e. The client may take the rest as slowly as it likes, but it must take some. */
+/* Sets the flush deadline of a connection that the edge has closed. Any progress by the client extends it. */
 static void await_end(edge_tls_relay *r, entry *e)
 {
     if (e->close_at != 0 && e->taken == e->client.taken) {
@@ -145,7 +144,7 @@ static void on_event(edge_tls_relay *r, const watched *w, uint32_t events)
         e->known = true;
         TAILQ_INSERT_TAIL(&r->all, e, all);
     }
-    bool readable = (events & ~(uint32_t)EPOLLOUT) != 0; /* an end is read, too */
+    bool readable = (events & ~(uint32_t)EPOLLOUT) != 0; /* EOF and errors are also detected by reading */
     if (w->inside) {
         e->client.down.ready = e->client.down.ready || readable;
         e->client.left = e->client.left || (events & (EPOLLHUP | EPOLLERR)) != 0;
@@ -159,7 +158,7 @@ static void on_event(edge_tls_relay *r, const watched *w, uint32_t events)
     }
 }
 
-/* ---- all of them ---- */
+/* ---- relay loop ---- */
 
 static void take_turns(edge_tls_relay *r)
 {
@@ -180,7 +179,7 @@ static void free_over(edge_tls_relay *r)
     }
 }
 
-/* How long nothing needs to be done without an event; -1: for ever. */
+/* Closes connections whose flush deadline has passed. Returns the epoll timeout in milliseconds, or -1 for none. */
 static int end_late(edge_tls_relay *r, mesh_ms now)
 {
     entry *e;
@@ -199,7 +198,7 @@ static void *relay_main(void *arg)
     while (now < r->stop_at && (r->stop_at == MESH_NEVER || atomic_load(&r->open) > 0)) {
         int n = epoll_wait(r->epoll, events, EVENTS, end_late(r, now));
         for (int i = 0; i < n; i++) {
-            if (events[i].data.ptr != NULL) { /* NULL: `wake` */
+            if (events[i].data.ptr != NULL) { /* NULL is the `wake` eventfd */
                 on_event(r, events[i].data.ptr, events[i].events);
             }
         }
@@ -217,7 +216,7 @@ static void *relay_main(void *arg)
     return NULL;
 }
 
-/* ---- the other thread's side ---- */
+/* ---- called from the edge's thread ---- */
 
 edge_tls_relay *edge_tls_relay_new(mesh_ms flush_ms)
 {
@@ -234,7 +233,8 @@ edge_tls_relay *edge_tls_relay_new(mesh_ms flush_ms)
     int rc = epoll_ctl(r->epoll, EPOLL_CTL_ADD, r->wake, &event);
     assert(rc == 0);
     sigset_t all, before;
-    sigfillset(&all); /* signals are the main thread's; and no SIGPIPE when a client has left */
+    /* Block all signals in the relay thread: the main thread handles them, and SIGPIPE must be ignored. */
+    sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);
     rc = pthread_create(&r->thread, NULL, relay_main, r);
     assert(rc == 0);
@@ -264,14 +264,14 @@ void edge_tls_relay_add(edge_tls_relay *r, SSL *ssl, int client, int plain, unsi
     e->outside.entry = e->inside.entry = e;
     e->inside.inside = true;
     atomic_fetch_add(&r->open, 1);
-    /* Nothing can happen at the edge's end yet, and the client's socket has room, which is an event. So the relay
-     * begins with the second call, when all is in place. */
+    /* The order matters. The socket pair has no events yet, but the client's socket is writable and fires immediately.
+     * The relay thread therefore first sees the entry after the second call, when setup is complete. */
     struct epoll_event inside = { .events = EPOLLIN | EPOLLRDHUP | EPOLLET, .data.ptr = &e->inside };
     struct epoll_event outside = { .events = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET, .data.ptr = &e->outside };
     if (epoll_ctl(r->epoll, EPOLL_CTL_ADD, plain, &inside) != 0 ||
         epoll_ctl(r->epoll, EPOLL_CTL_ADD, client, &outside) != 0) {
         atomic_fetch_sub(&r->open, 1);
-        edge_tls_client_close(&e->client); /* the kernel watches no more sockets; the edge sees the end */
+        edge_tls_client_close(&e->client); /* out of epoll watches; the edge sees EOF */
         free(e);
     }
 }
