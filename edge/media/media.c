@@ -1,6 +1,4 @@
-/* The two places for files: edge/serve.c opens the one that the config names, and edge/handler/handle_media.c asks it
- * for links.
- */
+/* Opens the configured file storage backend, validates uploads and creates signed URLs. */
 #include "edge/media/media.h"
 
 #include <ctype.h>
@@ -21,7 +19,7 @@
 
 struct edge_media {
     uint64_t size_max;
-    const char *types; /* of the config */
+    const char *types; /* borrowed from the config */
     bool in_bucket;
     bool write_once; /* media.s3_write_once, with a bucket */
     edge_media_dir dir;
@@ -30,7 +28,7 @@ struct edge_media {
     uint8_t key[EDGE_MEDIA_MAC];
 };
 
-/* ---- the config ---- */
+/* ---- configuration ---- */
 
 static mesh_err refuse(const char *setting, const char *why)
 {
@@ -45,7 +43,7 @@ static mesh_err open_bucket(const mesh_conf *conf, edge_media *media)
     const char *region = mesh_conf_str(conf, "media.s3_region");
     media->s3.url = mesh_conf_str(conf, "media.s3_url");
     if (!edge_media_s3_url_valid(media->s3.url)) {
-        return refuse("media.s3_url", "must be the address of a bucket, without / at its end");
+        return refuse("media.s3_url", "must be a bucket URL without a trailing slash");
     }
     if (strlen(region) > EDGE_MEDIA_S3_REGION_MAX || region[0] == '\0') {
         return refuse("media.s3_region", "must have 1 to 32 characters");
@@ -58,14 +56,15 @@ static mesh_err open_bucket(const mesh_conf *conf, edge_media *media)
     }
     mesh_buf_fini(&text);
     if (err != MESH_OK) {
-        return refuse("media.s3_key_file", "must have two lines: the id of the access key, and its secret");
+        return refuse("media.s3_key_file", "must have two lines: the access key ID and the secret key");
     }
     edge_media_mac((mesh_slice){ (uint8_t *)media->s3.secret, strlen(media->s3.secret) }, purpose, sizeof purpose - 1,
                    media->key);
     media->write_once = mesh_conf_int(conf, "media.s3_write_once") != 0;
     if (!media->write_once) {
         mesh_log(MESH_WARN, "media_overwritable", "advice=%s",
-                 "a sender can replace a file for up to 30 minutes; set media.s3_write_once = 1 (docs/files.md)");
+                 "a sender can replace a file for up to 30 minutes; set media.s3_write_once = 1 "
+                 "(docs/operations/file-storage.md)");
     }
     media->bucket = edge_media_bucket_new(&media->s3, mesh_conf_int(conf, "media.s3_clean") != 0,
                                           mesh_conf_int(conf, "media.keep_days") * DAY_MS);
@@ -89,7 +88,7 @@ mesh_err edge_media_new(const mesh_conf *conf, edge_media **media_p)
     bool in_bucket = mesh_conf_str(conf, "media.s3_url")[0] != '\0';
     *media_p = NULL;
     if (in_dir && in_bucket) {
-        return refuse("media.dir", "media.s3_url is set, too: files have one place");
+        return refuse("media.dir", "media.s3_url is also set; configure only one file storage backend");
     }
     if (!in_dir && !in_bucket) {
         return MESH_OK;
@@ -145,9 +144,9 @@ mesh_slice edge_media_key(const edge_media *media)
     return (mesh_slice){ media->key, sizeof media->key };
 }
 
-/* ---- types ---- */
+/* ---- content types ---- */
 
-/* Does one of the words allow the type? image/png is one type, image/\* all pictures, and * everything. */
+/* Matches a type against space-separated patterns. A pattern is an exact type, or a prefix followed by an asterisk. */
 static bool is_listed(const char *words, const char *type)
 {
     for (const char *p = words + strspn(words, " "); *p != '\0'; p += strspn(p, " ")) {
@@ -173,12 +172,14 @@ const char *edge_media_wrong_file(const edge_media *media, const char *type, uin
 {
     const char *slash = strchr(type, '/');
     if (!mesh_content_type(type) || slash == NULL || slash == type || slash[1] == '\0' || strchr(type, ' ') != NULL) {
-        return "content_type: must be a type like image/png, without blanks";
+        return "content_type: must be a media type such as image/png, without spaces";
     }
     if (!is_listed(media->types, type)) {
-        return "content_type: files of this type are not taken here";
+        return "content_type: this server does not accept files of this type";
     }
-    return size == 0 ? "size: must be that of the file, above 0" : size > media->size_max ? "size: too big" : NULL;
+    return size == 0                ? "size: must be the file's size in bytes, greater than 0"
+           : size > media->size_max ? "size: exceeds the file size limit"
+                                    : NULL;
 }
 
 bool edge_media_is_shown(const char *type)
@@ -189,15 +190,16 @@ bool edge_media_is_shown(const char *type)
         return false;
     }
     for (const char *p = type + 6; *p != '\0'; p++) {
-        if (!isalnum((unsigned char)*p) && *p != '-' && *p != '.') { /* a "+" is that of svg+xml */
+        if (!isalnum((unsigned char)*p) && *p != '-' && *p != '.') { /* rejects "+", as in svg+xml */
             return false;
         }
     }
     return strncasecmp(type + 6, "svg", 3) != 0;
 }
 
-/* Bytes of a character that nobody sees, or that turns the direction of text: with it "gpj.exe" is shown as "exe.jpg".
- * The joiners U+200C and U+200D stay: some scripts need them. */
+/* Returns the byte length of an invisible or bidirectional control character at the start of text, or 0. Such
+ * characters can make "gpj.exe" appear as "exe.jpg". The joiners U+200C and U+200D are allowed because some scripts
+ * need them. */
 static size_t hidden_size(const char *text)
 {
     static const char *const HIDDEN[] = {
@@ -212,7 +214,7 @@ static size_t hidden_size(const char *text)
     return 0;
 }
 
-/* Old clients take the first name, all others the second one (RFC 6266). */
+/* Writes an ASCII `filename` for old clients and a UTF-8 `filename*` for all others (RFC 6266). */
 void edge_media_put_disposition(const char *type, const char *name, mesh_buf *out)
 {
     mesh_buf clean = { 0 };
@@ -233,7 +235,7 @@ void edge_media_put_disposition(const char *type, const char *name, mesh_buf *ou
     mesh_buf_fini(&clean);
 }
 
-/* ---- links ---- */
+/* ---- signed URLs ---- */
 
 bool edge_media_is_write_once(const edge_media *media)
 {

@@ -1,13 +1,10 @@
-/* edge/media/media.h: where files that messages name are kept, and how clients get there: by links that end.
+/* File storage for attachments. Clients upload and download through signed URLs that expire. There are two backends:
+ * - Directory (`media.dir`): the URLs point to the edges (edge/http/http_media.h).
+ * - S3-compatible bucket (`media.s3_url`): the URLs point to the bucket (edge/media/media_s3_presign.h), and file
+ *   contents never pass through parley.
  *
- *   a directory   `media.dir`: the links lead to the edges (edge/http/http_media.h)
- *   storage       `media.s3_url`: the links lead there (edge/media/media_s3_presign.h), and no byte of a file comes to
- * parley
- *
- * Either is cleaned by edge/media_gc.h.
- *
- * A client asks for a link with a frame (edge/handler/handle_media.h), which the core answers with the functions below:
- * they neither wait nor read a disk. */
+ * edge/media_gc.h deletes unused files from both. The core calls the functions below to handle requests for URLs
+ * (edge/handler/handle_media.h); they do not block or access the disk. */
 #ifndef EDGE_MEDIA_H
 #define EDGE_MEDIA_H
 
@@ -19,34 +16,35 @@
 typedef struct edge_media edge_media;
 typedef struct edge_media_bucket edge_media_bucket;
 
-/* *media_p: NULL if the config names no place. Errors: MESH_MALFORMED, MESH_IO, MESH_NO_SPACE; with a log line. */
+/* Opens the configured backend, or sets *media_p to NULL if there is none. Errors, all logged: MESH_MALFORMED, MESH_IO,
+ * MESH_NO_SPACE. */
 MESH_MUST mesh_err edge_media_new(const mesh_conf *conf, edge_media **media_p);
 void edge_media_destroy(edge_media **media_p);
-const edge_media_dir *edge_media_get_dir(const edge_media *media); /* NULL: the files are elsewhere */
-edge_media_bucket *edge_media_get_bucket(const edge_media *media); /* the same */
-bool edge_media_is_cleaned(const edge_media *media);               /* it is a bucket, and `media.s3_clean` is set */
-/* Has to be noted which messages name this file? */
+const edge_media_dir *edge_media_get_dir(const edge_media *media); /* NULL unless the backend is a directory */
+edge_media_bucket *edge_media_get_bucket(const edge_media *media); /* NULL unless the backend is a bucket */
+bool edge_media_is_cleaned(const edge_media *media);               /* true for a bucket with `media.s3_clean` set */
+/* Returns true if the messages that reference this file must be recorded for garbage collection. */
 bool edge_media_is_noted(const edge_media *media, const char *id);
 
-/* NULL: such a file may be uploaded. Otherwise why not, for the client. */
+/* Validates the type and size of an upload. Returns an error message for the client, or NULL if it is allowed. */
 const char *edge_media_wrong_file(const edge_media *media, const char *type, uint64_t size);
-/* What clients may upload; nothing, if media is NULL. Borrows from media. */
+/* Fills in the upload limits, unless media is NULL. The strings are borrowed from media. */
 void edge_media_put_limits(const edge_media *media, Client__Limits *limits);
-/* Signs references, and links to the directory. */
+/* Returns the key that signs file references and the URLs of the directory backend. */
 mesh_slice edge_media_key(const edge_media *media);
 
 /* Whether clients must send `If-None-Match: *` to an upload URL. */
 bool edge_media_is_write_once(const edge_media *media);
-/* Append the URL; it may be relative to that of the edge. Returns the wall time at which the link ends. */
+/* Append an upload or download URL, which may be relative to the edge's URL. Return its expiry as wall-clock time. */
 mesh_ms edge_media_put_upload(const edge_media *media, const char *id, const char *type, uint64_t size, mesh_ms wall,
                               mesh_buf *url);
 mesh_ms edge_media_put_download(const edge_media *media, const char *id, const char *type, const char *name,
                                 mesh_ms wall, mesh_buf *url);
 
-/* May a browser show files of this type by itself? Only pictures, sound and video, and no SVG, which may have scripts.
- */
+/* Returns true if a browser may display this type inline: images, audio and video, except SVG, which can contain
+ * scripts. */
 bool edge_media_is_shown(const char *type);
-/* The value of Content-Disposition. */
+/* Appends the value of the Content-Disposition header. */
 void edge_media_put_disposition(const char *type, const char *name, mesh_buf *out);
 
 #endif

@@ -1,7 +1,7 @@
-/* Cleans a bucket for edge/media_gc.c.
+/* Garbage collection for an S3-compatible bucket.
  *
- * A sweep: where did the last one end? -> lists of names -> files that have to go, and uses that have to be looked for
- * -> it is noted how far that was. */
+ * A sweep reads the stored cursor, lists the next objects, deletes expired and unreferenced files, collects the
+ * references to check, and saves the cursor. */
 #include "edge/media/media_bucket.h"
 
 #include <assert.h>
@@ -14,16 +14,16 @@
 #include "edge/media/media_s3_list.h"
 #include "mesh/alloc.h"
 
-#define LINK_S 300 /* a request is signed for so long, in case that clocks differ */
+#define LINK_S 300 /* lifetime of a request signature in seconds, allowing for clock skew */
 
 struct edge_media_bucket {
     const edge_media_s3 *s3;
     bool is_cleaned;
     mesh_ms keep_ms;
     atomic_bool give_up;
-    edge_media_s3_client *marks, *sweeps; /* of each thread */
-    long status;                          /* of the last request that was refused in a sweep; 200: none was */
-    mesh_buf gone;                        /* ids with their NUL: files to look for that have been found to be gone */
+    edge_media_s3_client *marks, *sweeps; /* one client per thread */
+    long status;                          /* HTTP status of the last failed request in this sweep, or 200 */
+    mesh_buf gone;                        /* NUL-terminated IDs of this sweep's files that have a ".gone" marker */
 };
 
 /* ---- requests ---- */
@@ -42,7 +42,7 @@ static void put_url(const edge_media_bucket *b, const char *method, const char *
     mesh_buf_put(url, "", 1);
 }
 
-/* One request of a sweep. body: NULL but for PUT. Returns the status. */
+/* Sends one request of a sweep and returns the HTTP status. `body` is NULL except for PUT. */
 static long ask(edge_media_bucket *b, edge_media_call *call, const char *method, const char *name, const char *body)
 {
     call->method = method;
@@ -71,7 +71,7 @@ static bool drop(edge_media_bucket *b, const char *name)
     return status / 100 == 2 || status == 404;
 }
 
-/* The names that begin with prefix and come after this one, in call->answer. */
+/* Lists the objects that start with `prefix` and sort after `after` into call->answer. Returns false on failure. */
 static bool list(edge_media_bucket *b, const char *prefix, const char *after, edge_media_call *call)
 {
     call->method = "GET";
@@ -81,7 +81,7 @@ static bool list(edge_media_bucket *b, const char *prefix, const char *after, ed
     return call->status == 200;
 }
 
-/* ---- marks ---- */
+/* ---- recording references ---- */
 
 void edge_media_bucket_mark(edge_media_bucket *b, const edge_media_named *named, size_t n, mesh_err *errs)
 {
@@ -109,7 +109,7 @@ static edge_media_retention judge(const edge_media_bucket *b, const edge_media_f
     return is_noted ? edge_media_judge(file, b->keep_ms, wall) : EDGE_MEDIA_STAYS;
 }
 
-/* List this file alone. False: nobody knows. */
+/* Lists the objects of one file. Returns false if the request fails or finds none. */
 static bool look(edge_media_bucket *b, const char *id, edge_media_call *call, edge_media_facts *file)
 {
     char name[EDGE_MEDIA_OBJECT_SIZE];
@@ -123,12 +123,12 @@ static bool look(edge_media_bucket *b, const char *id, edge_media_call *call, ed
     return file->id[0] != '\0';
 }
 
-/* Delete the file, which is the first name in the answer to look, and all that is noted with it; or only the notes that
- * begin so. */
+/* Deletes the file's objects whose suffix starts with `note`; an empty `note` deletes the file and all its markers.
+ * `looked` holds the listing of this file, in which the file itself comes first. */
 static bool drop_all(edge_media_bucket *b, edge_media_call *looked, const char *id, const char *note)
 {
     char name[EDGE_MEDIA_OBJECT_SIZE] = "";
-    edge_media_facts own = { 0 }; /* whatever the storage says: nothing else is touched */
+    edge_media_facts own = { 0 }; /* restricts deletion to this file, whatever the listing contains */
     bool good = edge_media_s3_list_add(&own, id);
     for (bool goes_on = true; good && goes_on;) {
         mesh_slice xml = mesh_buf_slice(&looked->answer);
@@ -171,13 +171,13 @@ void edge_media_bucket_read(edge_media_bucket *b, const edge_media_use *last, ed
 bool edge_media_bucket_settle(edge_media_bucket *b, const char *id, bool is_used, mesh_ms wall)
 {
     if (is_used && (b->gone.size == 0 || memmem(b->gone.data, b->gone.size, id, EDGE_MEDIA_ID + 1) == NULL)) {
-        return false; /* as nearly always, and the storage is not asked for it */
+        return false; /* the common case, which needs no request */
     }
     edge_media_call call = { 0 };
     edge_media_facts file;
     char name[EDGE_MEDIA_OBJECT_SIZE];
     bool deleted = false;
-    bool known = look(b, id, &call, &file) && file.is_there; /* else another edge is deleting it */
+    bool known = look(b, id, &call, &file) && file.is_there; /* otherwise another edge is deleting it */
     edge_media_found found = known ? edge_media_decide(file.gone, is_used, wall) : EDGE_MEDIA_AS_BEFORE;
     if (found == EDGE_MEDIA_FORGET_GONE) {
         (void)drop_all(b, &call, id, ".gone.");
@@ -191,7 +191,7 @@ bool edge_media_bucket_settle(edge_media_bucket *b, const char *id, bool is_used
     return deleted;
 }
 
-/* ---- a sweep ---- */
+/* ---- sweep ---- */
 
 typedef struct sweep {
     edge_media_bucket *b;
@@ -199,8 +199,8 @@ typedef struct sweep {
     edge_media_use *uses;
     size_t n_uses, max;
     size_t deleted;
-    mesh_ms begun;                      /* when all names began to be looked at */
-    char after[EDGE_MEDIA_OBJECT_SIZE]; /* up to this one they were; empty: to the end */
+    mesh_ms begun;                      /* start time of the current full scan */
+    char after[EDGE_MEDIA_OBJECT_SIZE]; /* the last object scanned; empty after a completed scan */
 } sweep;
 
 static bool read_place(sweep *s)
@@ -224,7 +224,7 @@ static void note_place(const sweep *s)
     (void)put(s->b, EDGE_MEDIA_BUCKET_PLACE, text);
 }
 
-/* False: there is no room for its uses, and it is the next sweep's. */
+/* Processes one file. Returns false if its references do not fit in the batch, which leaves it for the next sweep. */
 static bool take(sweep *s, const edge_media_facts *file)
 {
     edge_media_retention is = file->id[0] != '\0' ? judge(s->b, file, s->wall) : EDGE_MEDIA_STAYS;
@@ -241,14 +241,14 @@ static bool take(sweep *s, const edge_media_facts *file)
     return true;
 }
 
-/* Take the files of one list. The last of them may go on in the next list, which begins with it then, unless it has
- * more notes than a list has names. False: there is nothing more to do now. */
+/* Processes one page of the listing. The last file may continue on the next page, so the cursor stays before it, unless
+ * that file alone fills the page. Returns false if the sweep should stop. */
 static bool take_list(sweep *s, mesh_slice xml)
 {
     edge_media_facts file = { 0 };
     char name[EDGE_MEDIA_OBJECT_SIZE], last[EDGE_MEDIA_OBJECT_SIZE] = "";
     const bool goes_on = edge_media_s3_list_goes_on(xml);
-    bool has_ended = false; /* a file in this list */
+    bool has_ended = false; /* at least one file ended on this page */
     while (edge_media_s3_list_next(&xml, name)) {
         if (!edge_media_s3_list_add(&file, name)) {
             if (!take(s, &file)) {
@@ -299,7 +299,7 @@ size_t edge_media_bucket_sweep(edge_media_bucket *b, mesh_ms wall, edge_media_us
     return s.n_uses;
 }
 
-/* ---- the whole ---- */
+/* ---- lifecycle ---- */
 
 edge_media_bucket *edge_media_bucket_new(const edge_media_s3 *s3, bool is_cleaned, mesh_ms keep_ms)
 {

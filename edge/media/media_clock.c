@@ -1,4 +1,4 @@
-/* Keeps the calendar of `media.dir` for edge/media_gc.c. */
+/* Maintains the retention clock file of `media.dir`. */
 #include "edge/media/media_clock.h"
 
 #include <fcntl.h>
@@ -9,7 +9,7 @@
 
 #include "mesh/num.h"
 
-#define LINE 42 /* two numbers of 20 digits: always the same bytes, so that edges may write at the same time */
+#define LINE 42 /* two 20-digit numbers; the fixed size lets edges overwrite the file concurrently */
 
 edge_media_calendar edge_media_clock_tick(edge_media_calendar c, mesh_ms own, mesh_ms wall)
 {

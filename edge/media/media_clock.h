@@ -1,32 +1,34 @@
-/* edge/media/media_clock.h: the time by which files in `media.dir` are too old.
+/* Retention clock for files in `media.dir`, which protects them from jumps of the system clock.
  *
- * Danger: an edge's clock may be wrong by a month, and what was deleted does not come back. So no clock decides alone:
- * <media.dir>/clock is a calendar, and each edge moves it on when it sweeps. Uploads are dated by it, too: a host that
- * starts in 1970 and learns the time later would otherwise make files that are too old at once.
+ * A system clock can be off by a month, and deletion is permanent. Retention therefore uses a shared clock in
+ * <media.dir>/clock, which each edge advances when it sweeps. Uploads are timestamped with it too. Otherwise a host
+ * that boots in 1970 and synchronizes later would create files that expire immediately.
  *
- * The calendar follows the edge's clock, but does not go back. If the clock is off by over EDGE_MEDIA_LEAP_MS, ahead or
- * behind, the calendar goes on by the time that the edge has run. Another edge, whose clock is right, ends the doubt at
- * once. If none does for EDGE_MEDIA_DOUBT_MS, the clock is believed: the hosts were off for longer, or the calendar was
- * wrong.
+ * The retention clock follows the system clock but does not follow small steps backwards. If the two differ by more
+ * than EDGE_MEDIA_LEAP_MS in either direction, it advances only by the edge's elapsed running time. Any edge whose
+ * system clock agrees with it ends this state. If none does for EDGE_MEDIA_DOUBT_MS, the system clock is trusted:
+ * either the hosts were down that long, or the retention clock was incorrect.
  *
- * Messages have similar rules (store/apply/common/retention_clock.h). A bucket needs none of this: S3 refuses links
- * that are dated over 15 minutes ahead, or that have ended. */
+ * Messages use similar rules (store/apply/common/retention_clock.h). A bucket does not need them, because S3 rejects
+ * signatures that have expired or are dated more than 15 minutes ahead. */
 #ifndef EDGE_MEDIA_CLOCK_H
 #define EDGE_MEDIA_CLOCK_H
 
 #include "edge/media/media_dir.h"
 
-#define EDGE_MEDIA_LEAP_MS ((mesh_ms)25 * 3600 * 1000)  /* the hosts may have been off for a night */
-#define EDGE_MEDIA_DOUBT_MS ((mesh_ms)72 * 3600 * 1000) /* a weekend in which nobody has looked */
+#define EDGE_MEDIA_LEAP_MS ((mesh_ms)25 * 3600 * 1000)  /* allows for hosts that were off overnight */
+#define EDGE_MEDIA_DOUBT_MS ((mesh_ms)72 * 3600 * 1000) /* covers an unattended weekend */
 
 typedef struct edge_media_calendar {
-    mesh_ms now;          /* 0: it begins */
-    mesh_ms doubted_from; /* 0: the clock is believed */
+    mesh_ms now;          /* 0 if the clock has not been initialized */
+    mesh_ms doubted_from; /* when the system clock started to disagree; 0 while it is trusted */
 } edge_media_calendar;
 
-/* own: what it returned to this edge last, and the time that the edge has run since; 0: it is the first time. Pure. */
+/* Computes the next state, without I/O. `own` is the time last returned to this edge plus the monotonic time elapsed
+ * since, or 0 on the first call. */
 edge_media_calendar edge_media_clock_tick(edge_media_calendar c, mesh_ms own, mesh_ms wall);
-/* Move the directory's calendar on. Returns its time. If it cannot be read or written, the clock alone decides. */
+/* Advances the directory's retention clock and returns its time. Returns `wall` if the clock file cannot be read or
+ * written. */
 mesh_ms edge_media_clock_now(const edge_media_dir *dir, mesh_ms own, mesh_ms wall);
 
 #endif

@@ -1,4 +1,4 @@
-/* Keeps files for edge/http/http_media.c and edge/media_gc.c. */
+/* Stores uploaded files in `media.dir`. */
 #include "edge/media/media_dir.h"
 
 #include <dirent.h>
@@ -32,7 +32,7 @@ static mesh_err read_key(edge_media_dir *dir)
     return n == (ssize_t)sizeof dir->key ? MESH_OK : MESH_IO;
 }
 
-/* Other edges may do the same at this moment: the first name counts for all. */
+/* Creates the signing key. If several edges do this concurrently, the first to link the file wins. */
 static mesh_err make_key(edge_media_dir *dir)
 {
     uint8_t key[EDGE_MEDIA_KEY];
@@ -80,7 +80,7 @@ void edge_media_dir_close(edge_media_dir *dir)
     dir->fd = -1;
 }
 
-/* ---- names ---- */
+/* ---- paths ---- */
 
 void edge_media_dir_path(const char *id, const char *end, char name[EDGE_MEDIA_NAME_SIZE])
 {
@@ -99,7 +99,7 @@ static mesh_err sync_shelf(const edge_media_dir *dir, const char *id)
     return err;
 }
 
-/* Open a file that may be the first one of its shelf. */
+/* Opens a file for writing, and creates its subdirectory if necessary. */
 static int create(const edge_media_dir *dir, const char *name, int flags)
 {
     int all = O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW | flags;
@@ -138,7 +138,7 @@ mesh_err edge_media_dir_begin(const edge_media_dir *dir, const char *id, uint64_
     if (part->fd < 0) {
         return mesh_file_error();
     }
-    /* So uploads that come together do not fill the disk together. Some file systems cannot do that. */
+    /* Reserve the space, so that concurrent uploads cannot overfill the disk. Not all file systems support this. */
     if (size > 0 && fallocate(part->fd, FALLOC_FL_KEEP_SIZE, 0, (off_t)size) != 0 && errno == ENOSPC) {
         edge_media_dir_drop(dir, part);
         return MESH_NO_SPACE;

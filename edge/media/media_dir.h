@@ -1,20 +1,20 @@
-/* edge/media/media_dir.h: files that messages name, on a disk.
+/* File storage in a directory. The layout is:
  *
- *   <media.dir>/key              signs references and links; made by the first edge that starts
- *   <media.dir>/clock            how late it is: edge/media/media_clock.h
- *   <media.dir>/3f/<id>          a file, once all of it is on disk; 3f: the end of its id
- *   <media.dir>/3f/<id>.named    messages have named it: edge/media/media_usage.h
- *   <media.dir>/3f/<id>.part-*   an upload that is under way
+ *   <media.dir>/key              signs references and URLs; created by the first edge that starts
+ *   <media.dir>/clock            the retention clock (edge/media/media_clock.h)
+ *   <media.dir>/3f/<id>          a complete file; 3f is the last two digits of its ID
+ *   <media.dir>/3f/<id>.named    the messages that reference it (edge/media/media_usage.h)
+ *   <media.dir>/3f/<id>.part-*   an upload in progress
  *
- * All names are made of ids that were checked, below a directory that is open: no request can reach anything else.
+ * The code calls each of the 256 subdirectories a shelf. All paths are built from validated IDs, relative to an open
+ * directory descriptor, so a request cannot reach any other file.
  *
- * What is deleted (edge_media_usage_sweep, a shelf at a time, so that all are looked at every few hours):
- *   files, by the rules of edge/media/media_retention.h, and what is noted with them
- *   an upload that got nothing more for an hour: its edge died
+ * edge_media_usage_sweep scans one subdirectory at a time and covers all of them every few hours. It deletes files and
+ * their metadata by the rules of edge/media/media_retention.h. It also deletes partial uploads that have been idle for
+ * an hour, which a crashed edge leaves behind.
  *
- * Several edges may have one directory, if it is on a file system that they share. Every call but the first may block
- * for as long as the disk takes, so edge/http/http_media.c and edge/media_gc.c make them in threads of libuv's pool.
- * They share no memory but the edge_media_dir, which does not change. */
+ * Several edges can use one directory on a shared file system. The functions block on disk I/O, so after startup they
+ * are called from the libuv thread pool. The threads share only the edge_media_dir, which is immutable. */
 #ifndef EDGE_MEDIA_DIR_H
 #define EDGE_MEDIA_DIR_H
 
@@ -25,43 +25,43 @@
 
 #define EDGE_MEDIA_SHELVES 256
 #define EDGE_MEDIA_KEY 32                         /* bytes */
-#define EDGE_MEDIA_NAME_SIZE (EDGE_MEDIA_ID + 32) /* of a name below the directory: 3f/<id><end> */
+#define EDGE_MEDIA_NAME_SIZE (EDGE_MEDIA_ID + 32) /* buffer size for a relative path: 3f/<id><suffix> */
 
 typedef struct edge_media_dir {
     int fd;
-    uint64_t free_min; /* bytes; an upload that would leave less is refused */
-    mesh_ms keep_ms;   /* 0: for ever */
+    uint64_t free_min; /* minimum free bytes; an upload that would leave less is rejected */
+    mesh_ms keep_ms;   /* retention period; 0 means unlimited */
     uint8_t key[EDGE_MEDIA_KEY];
 } edge_media_dir;
 
-typedef struct edge_media_part { /* an upload that is under way */
-    int fd;                      /* -1: there is none */
+typedef struct edge_media_part { /* temporary file of an upload in progress */
+    int fd;                      /* -1 if there is none */
     char name[EDGE_MEDIA_NAME_SIZE];
 } edge_media_part;
 
-/* Make the directory if there is none, and its key. Errors: MESH_IO, MESH_NO_SPACE; with a log line. */
+/* Opens the directory, and creates it and its key if necessary. Errors, all logged: MESH_IO, MESH_NO_SPACE. */
 MESH_MUST mesh_err edge_media_dir_open(const char *path, edge_media_dir *dir);
 void edge_media_dir_close(edge_media_dir *dir);
 
-/* Begin a file of so many bytes, for which room is kept. Errors: MESH_NO_SPACE, MESH_IO. */
+/* Creates the temporary file of an upload and reserves `size` bytes for it. Errors: MESH_NO_SPACE, MESH_IO. */
 MESH_MUST mesh_err edge_media_dir_begin(const edge_media_dir *dir, const char *id, uint64_t size,
                                         edge_media_part *part);
-/* All bytes are written: sync the file and give it its name. One that is there already stays. Ends part in any case.
+/* Syncs a completed upload and gives it its final name. An existing file is never replaced. Always closes `part`.
  * Errors: MESH_NO_SPACE, MESH_IO. */
 MESH_MUST mesh_err edge_media_dir_finish(const edge_media_dir *dir, const char *id, edge_media_part *part);
-void edge_media_dir_drop(const edge_media_dir *dir, edge_media_part *part); /* nothing, if there is none */
+void edge_media_dir_drop(const edge_media_dir *dir, edge_media_part *part); /* deletes the temporary file, if any */
 
-/* Open a file for reading. Errors: MESH_NOT_FOUND, MESH_IO. */
+/* Opens a file for reading. Errors: MESH_NOT_FOUND, MESH_IO. */
 MESH_MUST mesh_err edge_media_dir_read(const edge_media_dir *dir, const char *id, int *fd, uint64_t *size);
 
-/* For edge/media/media_usage.h. */
+/* Helpers for edge/media/media_usage.c. */
 #define EDGE_MEDIA_PART ".part-"
 #define EDGE_MEDIA_NAMED ".named"
 #define EDGE_MEDIA_GONE ".gone"
 void edge_media_dir_path(const char *id, const char *end, char name[EDGE_MEDIA_NAME_SIZE]);
-/* Append the text to this file, which need not be there, and sync it. Errors: MESH_NO_SPACE, MESH_IO. */
+/* Appends text to the file <id><end>, creating it if necessary, and syncs it. Errors: MESH_NO_SPACE, MESH_IO. */
 MESH_MUST mesh_err edge_media_dir_append(const edge_media_dir *dir, const char *id, const char *end, const char *text);
-/* The names of a shelf; NULL: there are none. */
+/* Opens a subdirectory for listing. Returns NULL if it does not exist or cannot be opened. */
 DIR *edge_media_dir_list(const edge_media_dir *dir, unsigned shelf);
 
 #endif

@@ -1,5 +1,4 @@
-/* Escapes and signatures for edge/media/media_ref.c, edge/media/media_signed_url.c and edge/media/media_s3_presign.c.
- */
+/* Percent-encoding and HMAC helpers for file references and signed URLs. */
 #include "edge/media/media_escape.h"
 
 #include <ctype.h>

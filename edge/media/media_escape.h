@@ -1,4 +1,4 @@
-/* edge/media/media_escape.h: what links to files are made of: percent escapes and signatures. Pure. */
+/* Percent-encoding and HMAC helpers for signed URLs. Does no I/O. */
 #ifndef EDGE_MEDIA_ESCAPE_H
 #define EDGE_MEDIA_ESCAPE_H
 
@@ -11,9 +11,9 @@
 void edge_media_mac(mesh_slice key, const void *text, size_t size, uint8_t mac[EDGE_MEDIA_MAC]);
 void edge_media_put_hex(const uint8_t *bytes, size_t n, mesh_buf *out);
 
-/* Everything but A-Z a-z 0-9 - . _ ~ becomes %XX (RFC 3986), in the way that Signature V4 and RFC 8187 want it. */
+/* Percent-encodes everything except A-Z a-z 0-9 - . _ ~ (RFC 3986), as AWS Signature V4 and RFC 8187 require. */
 void edge_media_put_escaped(const char *text, mesh_buf *out);
-/* The reverse, as a string. False: a broken escape, a NUL, or more than size - 1 bytes. */
+/* Percent-decodes into a string. Returns false for an invalid escape, a NUL, or a result longer than size - 1 bytes. */
 bool edge_media_unescape(mesh_slice from, char *to, size_t size);
 
 #endif

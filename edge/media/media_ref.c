@@ -1,4 +1,4 @@
-/* Makes references for edge/handler/handle_media.c, and checks those that messages bring. */
+/* Creates and verifies signed file references. */
 #include "edge/media/media_ref.h"
 
 #include <inttypes.h>
@@ -12,7 +12,7 @@
 static const char START[] = MESH_CONTENT_REF;
 #define START_SIZE (sizeof START - 1)
 #define PROOF_BYTES 16
-#define CLEANED_AT 8 /* in an id */
+#define CLEANED_AT 8 /* offset of the EDGE_MEDIA_CLEANED marker in an ID */
 
 static bool is_hex(const char *text, size_t n)
 {
@@ -96,12 +96,13 @@ const char *edge_media_ref_wrong(mesh_slice key, const edge_media_file *file, co
     char id[EDGE_MEDIA_ID + 1];
     char proof[2 * PROOF_BYTES + 1];
     if (!edge_media_ref_id(ref, id)) {
-        return "attachments: this ref is not one that upload has given";
+        return "attachments: this ref was not issued by an upload request";
     }
     put_proof(key, file, id, proof);
     if (sodium_memcmp(proof, ref + START_SIZE + EDGE_MEDIA_ID + 1, 2 * PROOF_BYTES) != 0) {
-        return "attachments: this ref was given to another user, for another chat, type or size";
+        return "attachments: this ref was issued for another user, chat, type or size";
     }
-    return wall > edge_media_id_made(id) + EDGE_MEDIA_NAME_MS ? "attachments: this upload is over a day old: repeat it"
-                                                              : NULL;
+    return wall > edge_media_id_made(id) + EDGE_MEDIA_NAME_MS
+               ? "attachments: this ref expired after 24 hours; upload the file again"
+               : NULL;
 }

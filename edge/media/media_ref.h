@@ -1,14 +1,15 @@
-/* edge/media/media_ref.h: the references by which attachments name files that this server keeps. Pure.
+/* Signed references with which attachments identify files stored on this server. Does no I/O. The format is:
  *
  *   parley:<id>.<proof>
  *
- * id: 32 hex digits; the first 8 are the second in which the upload was asked for, the others are random. The ninth is
- * an EDGE_MEDIA_CLEANED instead, if the file is in a bucket that is cleaned: every edge notes then which messages name
- * it. Releases that cannot do that refuse such a message. proof: 32 hex digits of an HMAC over the id, the user, the
- * chat, the type and the size. So a client can name a file only in a message of its own, in the chat for which it
- * asked, and as what it is; nobody can name a file that was seen elsewhere, and the edge remembers nothing. A message
- * that is forwarded keeps its references: the store copies them.
- */
+ * The ID has 32 hex digits: 8 for the Unix time of the upload request in seconds, and 24 random ones. For a bucket with
+ * garbage collection, the ninth character is EDGE_MEDIA_CLEANED instead. Every edge must record the messages that
+ * reference such a file, and releases that cannot do so reject those messages.
+ *
+ * The proof is 32 hex digits of an HMAC over the ID, user, chat, content type and size. A client can therefore attach a
+ * file only to its own messages, in the chat that it requested the upload for, and with the declared type and size. A
+ * reference seen elsewhere cannot be reused, and the edge needs no state to check this. A forwarded message keeps its
+ * references because the store copies them. */
 #ifndef EDGE_MEDIA_REF_H
 #define EDGE_MEDIA_REF_H
 
@@ -16,33 +17,34 @@
 #include "mesh/clock.h"
 
 #define EDGE_MEDIA_ID 32
-#define EDGE_MEDIA_REF_SIZE 73 /* with the NUL */
-/* A message may name a file for so long after the upload was asked for. Files that none has named are deleted an hour
- * later (edge/media/media_dir.h). */
+#define EDGE_MEDIA_REF_SIZE 73 /* including the NUL */
+/* Time after the upload request during which a message can attach the file. Files that are still unreferenced are
+ * deleted EDGE_MEDIA_GRACE_MS later (edge/media/media_retention.h). */
 #define EDGE_MEDIA_NAME_MS (24 * 3600 * 1000)
 #define EDGE_MEDIA_GRACE_MS (3600 * 1000)
 #define EDGE_MEDIA_CLEANED 'm'
 
 typedef struct edge_media_file {
-    const char *user, *chat; /* qualified ids */
-    const char *type;        /* as the attachment's content_type */
+    const char *user, *chat; /* qualified IDs */
+    const char *type;        /* the attachment's content_type */
     uint64_t size;
 } edge_media_file;
 
-/* random: 96 bits of it are used. */
+/* Creates the reference for a new upload. Uses 96 bits of `random`. */
 void edge_media_ref_make(mesh_slice key, const edge_media_file *file, const uint64_t random[2], bool is_cleaned,
                          mesh_ms wall, char ref[EDGE_MEDIA_REF_SIZE]);
-bool edge_media_ref_is_one(const char *ref); /* else it is the application's own */
-/* The id in a reference; false: there is none. */
+bool edge_media_ref_is_one(const char *ref); /* false for an application-defined reference */
+/* Extracts the file ID from a reference. Returns false if the reference is malformed. */
 bool edge_media_ref_id(const char *ref, char id[EDGE_MEDIA_ID + 1]);
-/* NULL: the message may name the file. Otherwise why not, for the client. */
+/* Verifies a reference. Returns an error message for the client, or NULL if the message may attach the file. */
 const char *edge_media_ref_wrong(mesh_slice key, const edge_media_file *file, const char *ref, mesh_ms wall);
 
-bool edge_media_id_valid(const char *id);   /* nothing else becomes the name of a file */
-mesh_ms edge_media_id_made(const char *id); /* the wall time, to the second */
+bool edge_media_id_valid(const char *id);   /* only valid IDs may be used as file names */
+mesh_ms edge_media_id_made(const char *id); /* creation time (wall clock), rounded down to a second */
 bool edge_media_id_is_cleaned(const char *id);
-/* Nothing can bring the file any more, nor name it for the first time. */
+/* Returns true once the file can no longer be uploaded or attached for the first time. */
 bool edge_media_id_is_settled(const char *id, mesh_ms wall);
-bool edge_media_id_is_old(const char *id, mesh_ms keep_ms, mesh_ms wall); /* older than this; 0: nothing is */
+/* Returns true if the file is older than keep_ms; always false if keep_ms is 0. */
+bool edge_media_id_is_old(const char *id, mesh_ms keep_ms, mesh_ms wall);
 
 #endif

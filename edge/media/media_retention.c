@@ -1,4 +1,4 @@
-/* Decides about files for edge/media/media_dir.c, edge/media/media_usage.c and edge/media/media_bucket.c. */
+/* Decides when an uploaded file is deleted. */
 #include "edge/media/media_retention.h"
 
 bool edge_media_is_named(const edge_media_facts *file)

@@ -1,53 +1,53 @@
-/* edge/media/media_retention.h: when a file goes, from a directory (edge/media/media_usage.h) as from a bucket
- * (edge/media/media_bucket.h). Pure: both read what is noted with a file, ask here, and do it.
+/* Retention rules for uploaded files, shared by the directory and bucket backends. Does no I/O.
  *
- *   a file that no message has named within EDGE_MEDIA_NAME_MS and an hour, or only messages that were refused
- *   a file older than `media.keep_days`, named or not
- *   a file whose messages are all gone for EDGE_MEDIA_GONE_MS: a cluster that lost its data has no messages until its
- *   backup is restored. They are looked for every EDGE_MEDIA_LOOK_MS. */
+ * A file is deleted in these cases:
+ * - No message referenced it within EDGE_MEDIA_NAME_MS plus an hour, or all such messages were rejected.
+ * - It is older than `media.keep_days`, whether it is referenced or not.
+ * - All messages that reference it have been missing for EDGE_MEDIA_GONE_MS. The delay gives a cluster that lost its
+ *   data time to restore a backup. The messages are checked every EDGE_MEDIA_LOOK_MS. */
 #ifndef EDGE_MEDIA_RETENTION_H
 #define EDGE_MEDIA_RETENTION_H
 
 #include "edge/media/media_ref.h"
 #include "mesh/id.h"
 
-#define EDGE_MEDIA_USES 64 /* of one file that are looked for at once; if all are gone, the next ones are */
+#define EDGE_MEDIA_USES 64 /* references of one file that are checked per batch */
 #define EDGE_MEDIA_LOOK_MS ((mesh_ms)24 * 3600 * 1000)
 #define EDGE_MEDIA_GONE_MS ((mesh_ms)3 * 24 * 3600 * 1000)
 
-/* This message of the chat names file id. It is noted before it leaves the edge, so it is known by its sender and its
- * client_msg_id, and may never have been stored: the chat's store knows. Earlier releases noted what was stored, by its
- * seq. */
+/* A reference from a message to the file `id`. It is recorded before the message leaves the edge, so it identifies the
+ * message by sender and client_msg_id. The message might never have been stored; only the chat's store knows. Earlier
+ * releases recorded the seq of the stored message instead. */
 typedef struct edge_media_use {
     char id[EDGE_MEDIA_ID + 1];
     mesh_qid chat;
-    uint64_t seq; /* 0: sender and client_msg_id are set */
+    uint64_t seq; /* 0 if sender and client_msg_id identify the message */
     mesh_qid sender;
     char client_msg_id[MESH_ID_MAX + 1];
-    uint64_t next; /* of a directory: where the file's next use is noted */
+    uint64_t next; /* directory backend: offset of the next reference in <id>.named */
 } edge_media_use;
 
-typedef struct edge_media_facts { /* one file and what is noted with it; begins as zeros */
+typedef struct edge_media_facts { /* a file and its metadata; zero-initialize it */
     char id[EDGE_MEDIA_ID + 1];
     bool is_there;
-    bool is_unclear; /* a note cannot be read */
-    int open;        /* messages of which an earlier release noted only that they left, and were not refused */
-    mesh_ms gone;    /* wall time; 0: its uses were not found to be gone */
-    size_t n_uses;   /* the first ones */
+    bool is_unclear; /* some metadata is unreadable */
+    int open;        /* legacy records: messages marked as sent and not marked as rejected */
+    mesh_ms gone;    /* when all its messages were found missing (wall clock), or 0 */
+    size_t n_uses;   /* number of references read; the file may have more */
     edge_media_use uses[EDGE_MEDIA_USES];
 } edge_media_facts;
 
-/* Does some message name it? Yes, if that is not known. */
+/* Returns true if a message references the file, or if that is unknown. */
 bool edge_media_is_named(const edge_media_facts *file);
 
 typedef enum edge_media_retention {
     EDGE_MEDIA_STAYS,
-    EDGE_MEDIA_GOES, /* with its notes */
-    EDGE_MEDIA_LOOK  /* it stays, and its messages have to be looked for */
+    EDGE_MEDIA_GOES, /* delete the file and its metadata */
+    EDGE_MEDIA_LOOK  /* keep the file, and check whether its messages still exist */
 } edge_media_retention;
 edge_media_retention edge_media_judge(const edge_media_facts *file, mesh_ms keep_ms, mesh_ms wall);
 
-typedef enum edge_media_found { /* what to do when its messages were looked for */
+typedef enum edge_media_found { /* action to take after checking a file's messages */
                                 EDGE_MEDIA_AS_BEFORE,
                                 EDGE_MEDIA_NOTE_GONE,
                                 EDGE_MEDIA_FORGET_GONE,

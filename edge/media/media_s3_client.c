@@ -1,4 +1,4 @@
-/* Talks to the storage for edge/media/media_bucket.c. */
+/* Sends batches of requests to S3-compatible storage with libcurl. */
 #include "edge/media/media_s3_client.h"
 
 #include <assert.h>
@@ -8,7 +8,7 @@
 #include "mesh/alloc.h"
 #include "mesh/num.h"
 
-#define LOOK_MS 100 /* at give_up */
+#define LOOK_MS 100 /* interval between checks of give_up */
 
 struct edge_media_s3_client {
     CURLM *multi;
@@ -25,7 +25,7 @@ static size_t on_body(char *bytes, size_t one, size_t n, void *arg)
 {
     edge_media_call *call = arg;
     if (call->answer.size + one * n > EDGE_MEDIA_S3_CLIENT_MAX) {
-        return 0; /* the transfer ends with an error */
+        return 0; /* aborts the transfer */
     }
     mesh_buf_put(&call->answer, bytes, one * n);
     return one * n;
@@ -42,7 +42,7 @@ static CURL *begin(edge_media_call *call, struct curl_slist *headers)
         curl_easy_setopt(easy, CURLOPT_HTTPHEADER, headers);
     }
     curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "https,http");
-    curl_easy_setopt(easy, CURLOPT_PROXY, ""); /* also none from the environment */
+    curl_easy_setopt(easy, CURLOPT_PROXY, ""); /* also ignores proxy environment variables */
     curl_easy_setopt(easy, CURLOPT_FOLLOWLOCATION, 0L);
     curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)EDGE_MEDIA_S3_CLIENT_CONNECT_MS);
@@ -68,7 +68,8 @@ static void collect(edge_media_s3_client *http)
 static void run_some(edge_media_s3_client *http, edge_media_call *calls, size_t n)
 {
     CURL *easy[EDGE_MEDIA_S3_CLIENT_AT_ONCE];
-    struct curl_slist *headers = curl_slist_append(NULL, "Content-Type:"); /* none, instead of that of a form */
+    /* suppresses libcurl's default form content type */
+    struct curl_slist *headers = curl_slist_append(NULL, "Content-Type:");
     int running = 1;
     for (size_t i = 0; i < n; i++) {
         easy[i] = begin(&calls[i], headers);

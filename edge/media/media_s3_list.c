@@ -1,4 +1,4 @@
-/* Reads and makes the names in a bucket for edge/media/media_bucket.c. */
+/* Parses ListObjectsV2 responses, and encodes and decodes the names of marker objects. */
 #include "edge/media/media_s3_list.h"
 
 #include <inttypes.h>
@@ -8,14 +8,15 @@
 
 #include "mesh/num.h"
 
-/* ---- the answer ---- */
+/* ---- XML response ---- */
 
 static const char *find(mesh_slice xml, const char *word)
 {
     return xml.size > 0 ? memmem(xml.data, xml.size, word, strlen(word)) : NULL;
 }
 
-/* Put the character behind "&" into to, as UTF-8. Returns the bytes of text that stood for it; 0: it is none. */
+/* Decodes the XML entity that follows "&" and writes it to *to as UTF-8. Returns the number of bytes consumed, or 0 if
+ * the entity is invalid. */
 static size_t decode(const char *text, size_t size, char **to)
 {
     static const struct {
@@ -29,7 +30,7 @@ static size_t decode(const char *text, size_t size, char **to)
             return n;
         }
     }
-    static const uint8_t FIRST[] = { 0, 0xc0, 0xe0, 0xf0 }; /* byte of a character of more bytes */
+    static const uint8_t FIRST[] = { 0, 0xc0, 0xe0, 0xf0 }; /* UTF-8 lead byte, by number of continuation bytes */
     char number[12];
     char *end = number;
     snprintf(number, sizeof number, "%.*s", (int)mesh_min(size, sizeof number - 1), text);
@@ -46,7 +47,7 @@ static size_t decode(const char *text, size_t size, char **to)
     return (size_t)(end + 1 - number);
 }
 
-/* The next list begins behind the last name of this one, so names of others have to be as they are, too. */
+/* The last name is the cursor for the next page, so the names of unrelated objects must be decoded exactly too. */
 bool edge_media_s3_list_next(mesh_slice *xml, char name[EDGE_MEDIA_OBJECT_SIZE])
 {
     static const char begin[] = "<Key>", end[] = "</Key>";
@@ -78,7 +79,7 @@ bool edge_media_s3_list_goes_on(mesh_slice xml)
     return find(xml, "<IsTruncated>true</IsTruncated>") != NULL;
 }
 
-/* ---- names ---- */
+/* ---- object names ---- */
 
 void edge_media_s3_list_put_use(const edge_media_use *use, char name[EDGE_MEDIA_OBJECT_SIZE])
 {
@@ -87,7 +88,7 @@ void edge_media_s3_list_put_use(const edge_media_use *use, char name[EDGE_MEDIA_
         snprintf(name + n, EDGE_MEDIA_OBJECT_SIZE - (size_t)n, "~%s~%s", use->sender.s, use->client_msg_id);
     }
     for (char *p = name; (p = strchr(p, '/')) != NULL;) {
-        *p = '~'; /* a slash would be a folder in some storage */
+        *p = '~'; /* some services treat a slash as a folder separator */
     }
 }
 
@@ -96,14 +97,14 @@ void edge_media_s3_list_put_gone(const char *id, mesh_ms wall, char name[EDGE_ME
     snprintf(name, EDGE_MEDIA_OBJECT_SIZE, "%s.gone.%" PRId64, id, (int64_t)wall / 1000);
 }
 
-/* Two of the words that a "~" divides. False: they are no id. */
+/* Joins a tenant and an ID into a qualified ID. Returns false if the result is invalid. */
 static bool read_id(char *const words[2], mesh_qid *id)
 {
     snprintf(id->s, sizeof id->s, "%s/%s", words[0], words[1]);
     return mesh_qid_valid(id->s);
 }
 
-/* "<seq>.<chat>" or "0.<chat>~<sender>~<client_msg_id>". False: it is neither. */
+/* Parses "<seq>.<chat>" or "0.<chat>~<sender>~<client_msg_id>". Returns false for anything else. */
 static bool read_use(const char *note, edge_media_use *use)
 {
     char text[EDGE_MEDIA_OBJECT_SIZE], *words[6], *end = NULL, *rest = NULL;
@@ -126,14 +127,15 @@ static bool read_use(const char *note, edge_media_use *use)
     return true;
 }
 
-/* What follows word at the begin of text; NULL: something else is there. */
+/* Returns the text after the prefix `word`, or NULL if text does not start with it. */
 static const char *after(const char *text, const char *word)
 {
     size_t n = strlen(word);
     return strncmp(text, word, n) == 0 ? text + n : NULL;
 }
 
-/* Applications name objects by hashes, too: "d41d8cd98f00b204e9800998ecf8427e.png" is none of ours. */
+/* Checks for one of our suffixes. Other applications also use hashes as names, such as
+ * "d41d8cd98f00b204e9800998ecf8427e.png". */
 static bool is_end(const char *end)
 {
     return *end == '\0' || after(end, ".sent.") != NULL || after(end, ".refused.") != NULL ||

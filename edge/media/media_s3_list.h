@@ -1,33 +1,33 @@
-/* edge/media/media_s3_list.h: what the names in a bucket say. Pure. S3 has nothing that one could append to, so what is
- * noted with a file is in the names of empty objects beside it, which one list brings together:
+/* Parses S3 object listings and encodes file metadata in object names. Does no I/O.
  *
- *   <id>                              the file
- *   <id>.named.0.<chat>~<sender>~<client_msg_id>
- *                                     this message names it, if it was stored (edge/media/media_retention.h)
- *   <id>.gone.<second>                since then none of them does any more
+ * S3 objects cannot be appended to, so metadata is stored in the names of empty marker objects. They share the file's
+ * ID as a prefix, so one listing returns them together:
  *
- * A chat and a sender are <tenant>~<id>. Earlier releases noted these:
+ *   <id>                                           the file
+ *   <id>.named.0.<chat>~<sender>~<client_msg_id>   this message references the file, if it was stored
+ *   <id>.gone.<second>                             no message has referenced the file since this time
  *
- *   <id>.named.<seq>.<chat>           this message names it
- *   <id>.sent.<random>                a message that names it is on its way
- *   <id>.refused.<random>             such a message was refused
- */
+ * A chat and a sender are written as <tenant>~<id>. Earlier releases wrote these markers:
+ *
+ *   <id>.named.<seq>.<chat>   this message references the file
+ *   <id>.sent.<random>        a message that references the file is in flight
+ *   <id>.refused.<random>     such a message was rejected */
 #ifndef EDGE_MEDIA_S3_LIST_H
 #define EDGE_MEDIA_S3_LIST_H
 
 #include "edge/media/media_retention.h"
 
-#define EDGE_MEDIA_OBJECT_SIZE 1025 /* of a name in a bucket, with the NUL */
-#define EDGE_MEDIA_S3_LIST_MAX 1000 /* names in one answer, as S3 has it */
+#define EDGE_MEDIA_OBJECT_SIZE 1025 /* buffer size for an object name, including the NUL */
+#define EDGE_MEDIA_S3_LIST_MAX 1000 /* S3's maximum number of objects per listing */
 
-/* Take the next name out of an answer to ListObjectsV2. False: there is none any more. */
+/* Consumes the next object name from a ListObjectsV2 response. Returns false at the end. */
 bool edge_media_s3_list_next(mesh_slice *xml, char name[EDGE_MEDIA_OBJECT_SIZE]);
-bool edge_media_s3_list_goes_on(mesh_slice xml); /* there are more names in the bucket */
+bool edge_media_s3_list_goes_on(mesh_slice xml); /* true if the listing is truncated */
 
 void edge_media_s3_list_put_use(const edge_media_use *use, char name[EDGE_MEDIA_OBJECT_SIZE]);
 void edge_media_s3_list_put_gone(const char *id, mesh_ms wall, char name[EDGE_MEDIA_OBJECT_SIZE]);
 
-/* Read one more name; uses only up to EDGE_MEDIA_USES. False: it belongs to another file, or to none; nothing changed.
- */
+/* Adds an object name to the file's metadata, keeping at most EDGE_MEDIA_USES references. Returns false, and changes
+ * nothing, if the object does not belong to this file. */
 bool edge_media_s3_list_add(edge_media_facts *file, const char *name);
 #endif

@@ -1,4 +1,4 @@
-/* Signs links to a bucket for edge/media/media.c and edge/media/media_bucket.c. */
+/* AWS Signature Version 4 for presigned S3 URLs. */
 #include "edge/media/media_s3_presign.h"
 
 #include <inttypes.h>
@@ -11,9 +11,9 @@
 
 #define SCOPE_MAX (8 + EDGE_MEDIA_S3_REGION_MAX + sizeof "//s3/aws4_request")
 
-/* ---- the settings ---- */
+/* ---- settings ---- */
 
-/* The next word of text; false: there is none, or it does not fit. */
+/* Consumes the next word of text. Returns false if there is none or it does not fit. */
 static bool next_word(mesh_slice *text, char *to, size_t size)
 {
     size_t from = 0;
@@ -47,7 +47,7 @@ mesh_err edge_media_s3_read_key(mesh_slice text, edge_media_s3 *s3)
     return rest.size > 0 || next_word(&rest, more, sizeof more) ? MESH_MALFORMED : MESH_OK;
 }
 
-/* What follows http:// or https://; NULL: neither is there. */
+/* Returns the part after http:// or https://, or NULL if the URL has neither scheme. */
 static const char *host_of(const char *url)
 {
     size_t n = strncmp(url, "https://", 8) == 0 ? 8 : strncmp(url, "http://", 7) == 0 ? 7 : 0;
@@ -62,9 +62,9 @@ bool edge_media_s3_url_valid(const char *url)
            url[strspn(url, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~:/[]")] == '\0';
 }
 
-/* ---- one link ---- */
+/* ---- signing ---- */
 
-typedef struct signing { /* the words are those of the source */
+typedef struct signing { /* field names follow the AWS documentation */
     char time[sizeof "20130524T000000Z"];
     char scope[SCOPE_MAX];
     mesh_buf query;
@@ -84,7 +84,7 @@ static const char *signed_headers(const edge_media_s3_request *r)
     return r->write_once ? "content-length;content-type;host;if-none-match" : "content-length;content-type;host";
 }
 
-/* In the order of their bytes, as they are signed. */
+/* The parameters must be in byte order, as the canonical request requires. */
 static void put_query(const edge_media_s3 *s3, const edge_media_s3_request *r, signing *s)
 {
     char credential[EDGE_MEDIA_S3_ID_MAX + SCOPE_MAX + 2];

@@ -1,4 +1,4 @@
-/* Makes links for edge/media/media.c, and reads them when edge/http/http_media.c gets such a request. */
+/* Creates and verifies signed URLs for the directory backend. */
 #include "edge/media/media_signed_url.h"
 
 #include <inttypes.h>
@@ -17,7 +17,7 @@ mesh_ms edge_media_signed_url_begin(mesh_ms wall)
     return wall - wall % EDGE_MEDIA_SIGNED_URL_MS;
 }
 
-/* target: the path and the query, up to the signature. */
+/* `target` is the path and query, without the signature. */
 static void sign(mesh_slice key, bool upload, mesh_slice target, char hex[HEX_SIZE + 1])
 {
     mesh_buf text = { 0 };
@@ -46,7 +46,7 @@ void edge_media_signed_url_put(mesh_slice key, const edge_media_signed_url *link
     mesh_buf_printf(out, "%s%s", SIG, hex);
 }
 
-/* ---- reading: only what edge_media_signed_url_put writes has a good signature ---- */
+/* ---- verification: only the exact output of edge_media_signed_url_put is valid ---- */
 
 static bool signed_by_us(mesh_slice key, bool upload, mesh_slice path, mesh_slice query)
 {
@@ -65,7 +65,7 @@ static bool signed_by_us(mesh_slice key, bool upload, mesh_slice path, mesh_slic
            sodium_memcmp(query.data + size + SIG_SIZE, hex, HEX_SIZE) == 0;
 }
 
-/* The value of name=value&...; false: there is none, or it does not fit. */
+/* Decodes the query parameter `name`. Returns false if it is missing, invalid or too long. */
 static bool take(mesh_slice query, const char *name, char *to, size_t size)
 {
     size_t n = strlen(name);
@@ -89,7 +89,7 @@ const char *edge_media_signed_url_read(mesh_slice key, bool upload, mesh_slice p
     edge_media_signed_url got = { .upload = upload };
     size_t start = strlen(EDGE_MEDIA_PATH);
     if (path.size != start + EDGE_MEDIA_ID || !signed_by_us(key, upload, path, query)) {
-        return "this is not a link that upload or download has given";
+        return "this URL was not issued by an upload or download request";
     }
     memcpy(got.id, path.data + start, EDGE_MEDIA_ID);
     bool good = edge_media_id_valid(got.id) && take(query, "until", until, sizeof until);
@@ -97,12 +97,12 @@ const char *edge_media_signed_url_read(mesh_slice key, bool upload, mesh_slice p
            (upload ? take(query, "size", size, sizeof size)
                    : take(query, "type", got.type, sizeof got.type) && take(query, "name", got.name, sizeof got.name));
     if (!good) {
-        return "this link is broken";
+        return "this URL is malformed";
     }
     got.until = strtoll(until, NULL, 10);
     got.size = strtoull(size, NULL, 10);
     if (wall >= got.until) {
-        return "this link has ended: ask for another one";
+        return "this URL has expired; request a new one";
     }
     *link = got;
     return NULL;

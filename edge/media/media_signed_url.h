@@ -1,33 +1,34 @@
-/* edge/media/media_signed_url.h: links to files in `media.dir`, which lead to this edge or another one that shares the
- * directory. Pure.
+/* Signed URLs for files in `media.dir`. They work on any edge that shares the directory. Does no I/O.
  *
  *   PUT  /v1/media/<id>?until=<ms>&size=<bytes>&sig=<hmac>
  *   GET  /v1/media/<id>?until=<ms>&type=<type>&name=<name>&sig=<hmac>
  *
- * The signature covers the method and all before it. Whoever has the link needs no token until it ends. */
+ * The signature covers the method and everything before "&sig". The URL grants access without a token until it
+ * expires. */
 #ifndef EDGE_MEDIA_SIGNED_URL_H
 #define EDGE_MEDIA_SIGNED_URL_H
 
 #include "edge/media/media_ref.h"
 #include "mesh/msg/content_check.h"
 
-/* A link is good for one to two of these. Within one, the link to a file stays the same, so browsers cache the file. */
+/* A URL is valid for one to two of these intervals. A file's URL is constant within an interval, so browsers can cache
+ * the file. */
 #define EDGE_MEDIA_SIGNED_URL_MS (15 * 60 * 1000)
 #define EDGE_MEDIA_PATH "/v1/media/"
 
 typedef struct edge_media_signed_url {
     bool upload;
-    mesh_ms until; /* wall time */
+    mesh_ms until; /* expiry (wall clock) */
     char id[EDGE_MEDIA_ID + 1];
-    uint64_t size;                        /* of an upload */
-    char type[MESH_CONTENT_TYPE_MAX + 1]; /* of a download, as the next one */
+    uint64_t size;                        /* uploads only */
+    char type[MESH_CONTENT_TYPE_MAX + 1]; /* type and name apply to downloads only */
     char name[MESH_ATTACHMENT_NAME + 1];
 } edge_media_signed_url;
 
-mesh_ms
-edge_media_signed_url_begin(mesh_ms wall); /* links made now are good for 2 * EDGE_MEDIA_SIGNED_URL_MS from then on */
+mesh_ms edge_media_signed_url_begin(mesh_ms wall); /* start of the current interval; URLs expire two intervals later */
 void edge_media_signed_url_put(mesh_slice key, const edge_media_signed_url *link, mesh_buf *out);
-/* Read path and query of a request. NULL: it is a link of ours. Otherwise why not, for the client. */
+/* Verifies and parses the path and query of a request. Returns an error message for the client, or NULL if the URL is
+ * valid. */
 const char *edge_media_signed_url_read(mesh_slice key, bool upload, mesh_slice path, mesh_slice query, mesh_ms wall,
                                        edge_media_signed_url *link);
 

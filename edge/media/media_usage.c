@@ -1,4 +1,4 @@
-/* Keeps the list of messages that use a file: edge/media_gc.c adds to it, and has the messages looked for. */
+/* Records and reads the references to files in `media.dir`, and deletes unused files. */
 #include "edge/media/media_usage.h"
 
 #include <errno.h>
@@ -16,12 +16,12 @@
 mesh_err edge_media_usage_add(const edge_media_dir *dir, const edge_media_use *use)
 {
     char line[LINE_MAX + 1];
-    /* the first newline ends a line that a full disk has cut */
+    /* The leading newline terminates a previous line that was truncated by a full disk. */
     snprintf(line, sizeof line, "\n%s %s %s\n", use->chat.s, use->sender.s, use->client_msg_id);
     return edge_media_dir_append(dir, use->id, EDGE_MEDIA_NAMED, line);
 }
 
-/* Read a part of <id>.named. Returns its bytes, 0 at the end; -1: it cannot be read. */
+/* Reads part of <id>.named. Returns the number of bytes read, 0 at the end, or -1 on an error. */
 static ssize_t read_text(const edge_media_dir *dir, const char *id, uint64_t from, char text[TEXT_MAX + 1])
 {
     char name[EDGE_MEDIA_NAME_SIZE];
@@ -35,7 +35,7 @@ static ssize_t read_text(const edge_media_dir *dir, const char *id, uint64_t fro
     return n;
 }
 
-/* False: the line says nothing that is known here. */
+/* Parses one reference line. Returns false if its format is unknown. */
 static bool read_use(char *line, edge_media_use *use)
 {
     char *rest = NULL, *end = NULL;
@@ -55,7 +55,7 @@ static bool read_use(char *line, edge_media_use *use)
     return mesh_qid_valid(by) && mesh_id_valid(client_msg_id) && *rest == '\0';
 }
 
-/* Read whole lines, up to EDGE_MEDIA_USES uses. */
+/* Parses complete lines, up to EDGE_MEDIA_USES references. */
 static void read_lines(char *text, size_t size, uint64_t from, edge_media_facts *file)
 {
     char *end;
@@ -92,14 +92,14 @@ void edge_media_usage_read(const edge_media_dir *dir, const char *id, uint64_t f
     if (size > 0) {
         bool is_whole = text[size - 1] == '\n';
         read_lines(text, (size_t)size, from, file);
-        /* A line that was cut by the end of the text is read next time, if others come before it. */
+        /* A line cut off by the end of the buffer is read in the next batch, provided that this batch made progress. */
         file->is_unclear = file->is_unclear || (size < TEXT_MAX ? !is_whole : file->n_uses == 0);
     }
     file->is_unclear = file->is_unclear || size < 0;
 }
 
 typedef struct due {
-    mesh_ms looked; /* when its uses were looked for last */
+    mesh_ms looked; /* time of the last check */
     char id[EDGE_MEDIA_ID + 1];
 } due;
 
@@ -109,7 +109,7 @@ static int compare(const void *left, const void *right)
     return a->looked != b->looked ? (a->looked > b->looked) - (a->looked < b->looked) : strcmp(a->id, b->id);
 }
 
-/* The files of a shelf that are due. */
+/* Lists the files in a subdirectory that are due for a check. */
 static void list_due(const edge_media_dir *dir, unsigned shelf, mesh_ms wall, mesh_buf *files)
 {
     DIR *list = edge_media_dir_list(dir, shelf);
@@ -177,7 +177,7 @@ bool edge_media_usage_settle(const edge_media_dir *dir, const char *id, bool is_
     } else if (found == EDGE_MEDIA_NOTE_GONE) {
         const struct timespec now[2] = { { .tv_nsec = UTIME_OMIT }, { .tv_sec = wall / 1000 } };
         if (edge_media_dir_append(dir, id, EDGE_MEDIA_GONE, "") != MESH_OK) {
-            return false; /* it is looked at again soon */
+            return false; /* the next sweep retries */
         }
         (void)utimensat(dir->fd, gone, now, 0);
     }
@@ -185,7 +185,7 @@ bool edge_media_usage_settle(const edge_media_dir *dir, const char *id, bool is_
     return false;
 }
 
-/* ---- what has to go ---- */
+/* ---- deletion ---- */
 
 static bool is_over(const edge_media_dir *dir, int shelf, const char *name, mesh_ms wall)
 {
@@ -193,7 +193,7 @@ static bool is_over(const edge_media_dir *dir, int shelf, const char *name, mesh
     struct stat st;
     snprintf(id, sizeof id, "%.32s", name);
     if (!edge_media_id_valid(id)) {
-        return false; /* not ours */
+        return false; /* not a parley file */
     }
     const char *end = name + EDGE_MEDIA_ID;
     if (strncmp(end, EDGE_MEDIA_PART, sizeof EDGE_MEDIA_PART - 1) == 0) {
@@ -216,7 +216,7 @@ size_t edge_media_usage_sweep(const edge_media_dir *dir, unsigned shelf, mesh_ms
     }
     size_t n = 0;
     for (const struct dirent *entry; (entry = readdir(list)) != NULL;) {
-        const char *end = entry->d_name + EDGE_MEDIA_ID; /* only looked at when the name is one of ours */
+        const char *end = entry->d_name + EDGE_MEDIA_ID; /* dereferenced only if the name starts with a valid ID */
         if (is_over(dir, dirfd(list), entry->d_name, wall) && unlinkat(dirfd(list), entry->d_name, 0) == 0) {
             n += strcmp(end, EDGE_MEDIA_NAMED) != 0 && strcmp(end, EDGE_MEDIA_GONE) != 0;
         }
