@@ -1,5 +1,4 @@
-/* Frames to structs and back: edge/core/core.c reads client requests with it, edge/session/session.c writes events;
- * JSON is done by edge/codec/json_in.c and edge/codec/json_out.c. */
+/* Splits WebSocket messages into frames, and encodes and decodes them as protobuf or JSON. */
 #include "edge/codec/codec.h"
 
 #include <assert.h>
@@ -67,7 +66,8 @@ static bool take_line(mesh_slice *rest, mesh_slice *line)
     return false;
 }
 
-/* JSON cannot carry a number above 2^53-1. A protobuf client must not send one either: JSON clients would get it. */
+/* Checks that no uint64 field exceeds 2^53-1, the largest safe integer in JSON. The limit also applies to protobuf
+ * clients, because their values reach JSON clients. */
 static bool numbers_fit(const ProtobufCMessage *message)
 {
     const char *base = (const char *)message;
@@ -105,7 +105,7 @@ static mesh_err next_protobuf(mesh_slice *rest, const ProtobufCMessageDescriptor
     error->fault = FAULT_MALFORMED;
     if (!take_varint(rest, &size) || size > rest->size) {
         rest->size = 0; /* the start of the next frame is unknown */
-        snprintf(error->detail, error->size, "frame length beyond the message");
+        snprintf(error->detail, error->size, "the frame length exceeds the WebSocket message");
         return MESH_MALFORMED;
     }
     mesh_slice frame = { rest->data, (size_t)size };
@@ -113,11 +113,11 @@ static mesh_err next_protobuf(mesh_slice *rest, const ProtobufCMessageDescriptor
     rest->size -= (size_t)size;
     ProtobufCMessage *message;
     if (mesh_wire_unpack(desc, frame, arena, &message) != MESH_OK) {
-        snprintf(error->detail, error->size, "not protobuf of this schema");
+        snprintf(error->detail, error->size, "the frame is not valid protobuf for this schema");
         return MESH_MALFORMED;
     }
     if (!numbers_fit(message)) {
-        snprintf(error->detail, error->size, "a number is above 2^53-1");
+        snprintf(error->detail, error->size, "a number exceeds 2^53-1");
         return MESH_MALFORMED;
     }
     *message_p = message;
@@ -152,7 +152,7 @@ mesh_err edge_codec_request(edge_codec_reader *r, mesh_arena *arena, Client__Req
     *id = request->id;
     if (request->body_case == CLIENT__REQUEST__BODY__NOT_SET) {
         *fault = FAULT_UNKNOWN_TYPE;
-        snprintf(detail, detail_size, "this type is not known here");
+        snprintf(detail, detail_size, "unknown type");
         return MESH_MALFORMED;
     }
     *request_p = request;
@@ -204,7 +204,7 @@ void edge_codec_put_request(edge_codec_kind kind, const Client__Request *request
     put(kind, &request->base, out);
 }
 
-/* ---- one entry for many sessions: all but its inbox_seq is encoded once ---- */
+/* ---- fan-out: encode once, then add each session's inbox_seq ---- */
 
 void edge_codec_push_fini(edge_codec_push *push)
 {
@@ -234,7 +234,7 @@ void edge_codec_push_put(edge_codec_push *push, edge_codec_kind kind, uint64_t i
         mesh_buf_put(out, "}\n", 2);
         return;
     }
-    /* protobuf fields may have any order: inbox_seq is put last, after what all sessions share */
+    /* Protobuf allows any field order, so inbox_seq follows the bytes that all sessions share. */
     if (encoded->size == 0) {
         mesh_wire_pack(push->message, encoded);
     }

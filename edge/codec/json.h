@@ -1,4 +1,4 @@
-/* edge/codec/json.h: structs of client.pb-c.h to and from JSON, by their descriptors. Private to the codec. */
+/* Converts the structs of client.pb-c.h to and from JSON, using their protobuf descriptors. Internal to the codec. */
 #ifndef EDGE_JSON_H
 #define EDGE_JSON_H
 
@@ -8,52 +8,54 @@
 #include "mesh/wire.h"
 
 #define EDGE_JSON_DEPTH 32
-#define EDGE_JSON_ELEMENTS 8192 /* commas, brackets and braces of one frame: bounds what parsing allocates */
+#define EDGE_JSON_ELEMENTS 8192 /* commas and opening brackets per frame; bounds the parser's memory */
 #define EDGE_JSON_CALL_ID 1
 #define EDGE_JSON_INT_MAX ((UINT64_C(1) << 53) - 1)
 
 typedef struct edge_json_error {
-    uint32_t fault; /* mesh/fault.h */
-    char *detail;   /* names the field; size bytes */
+    uint32_t fault; /* a code from mesh/fault.h */
+    char *detail;   /* buffer of `size` bytes for a message that identifies the field */
     size_t size;
 } edge_json_error;
 
-/* Whom a request acts for, if an API key made it: its fields as and as_name. NULL: it has none. */
+/* The user that an API key request acts as, from the fields `as` and `as_name`. Each is NULL if absent. */
 typedef struct edge_json_as {
     const char *user, *name;
 } edge_json_as;
 
-/* One line to a message of type desc (Request or Event: `id` and a oneof `body`), borrowed from arena. *id_p is set
- * whenever it could be read, else 0. as: may be NULL. Errors: MESH_MALFORMED, error is filled in. */
+/* Parses one line into a message allocated in arena. `desc` describes Request or Event: an `id` and a oneof `body`.
+ * Sets *id_p even on an error, to 0 if the ID is unreadable. `as` may be NULL. Returns MESH_MALFORMED and fills in
+ * `error` if the line is invalid. */
 MESH_MUST mesh_err edge_json_parse(mesh_slice line, const ProtobufCMessageDescriptor *desc, mesh_arena *arena,
                                    ProtobufCMessage **message_p, uint64_t *id_p, edge_json_as *as,
                                    edge_json_error *error);
 
-/* The frame of an HTTP request to /v1/<type>, borrowed from arena; its id is EDGE_JSON_CALL_ID. get: the fields stand
- * in query, as text; else body is an object with them, and may be empty. as: may be NULL. Errors: as above. */
+/* Converts an HTTP request to /v1/<type> into a Request allocated in arena, with the ID EDGE_JSON_CALL_ID. If `get` is
+ * true, the fields come from the query string. Otherwise `body` is a JSON object or empty. `as` and errors are as for
+ * edge_json_parse. */
 MESH_MUST mesh_err edge_json_call(mesh_slice type, bool get, mesh_slice query, mesh_slice body, mesh_arena *arena,
                                   Client__Request **request_p, edge_json_as *as, edge_json_error *error);
 
-/* The id of the chat or the user that a request is about; "": it names neither. Borrowed from request. */
+/* Returns the ID of the chat or user that a request targets, or "" if there is none. Borrowed from the request. */
 const char *edge_json_about(const Client__Request *request);
-/* Is this text of a request empty because the client says so, and not because it is absent? */
+/* Returns true if the client explicitly set this string field to "", rather than omitting it. */
 bool edge_json_names_empty(const char *text);
 
-/* The member of Request.body or Event.body that JSON calls type: "chat.create" is chat_create. NULL: none. */
+/* Returns the member of Request.body or Event.body for a JSON type name ("chat.create" is chat_create), or NULL. */
 const ProtobufCFieldDescriptor *edge_json_find_body(const ProtobufCMessageDescriptor *desc, const char *type);
 
-/* Append the OpenAPI 3.1 document of /v1, the AsyncAPI 3.0 document of /v1/ws. */
+/* Append the OpenAPI 3.1 document for /v1 and the AsyncAPI 3.0 document for /v1/ws, respectively. */
 void edge_openapi(mesh_buf *out);
 void edge_asyncapi(mesh_buf *out);
 
-/* Append {"type":T,"id":N,...} and no line end. message is a Request or Event whose body is set. */
+/* Appends {"type":T,"id":N,...} without a newline. `message` is a Request or Event whose body is set. */
 void edge_json_print(const ProtobufCMessage *message, mesh_buf *out);
-/* Append `,"name":value` for each field of message that is not at its default. */
+/* Appends `,"name":value` for each field that does not have its default value. */
 void edge_json_print_fields(const ProtobufCMessage *message, mesh_buf *out);
 void edge_json_print_uint(uint64_t v, mesh_buf *out);
-void edge_json_print_string(const char *s, mesh_buf *out); /* quoted */
+void edge_json_print_string(const char *s, mesh_buf *out); /* appends s, quoted and escaped */
 
-/* How many bytes the prefix of an enum's value names has: "ENTRY_KIND_" of EntryKind. */
+/* Returns the length of the common prefix of an enum's value names, such as "ENTRY_KIND_" for EntryKind. */
 size_t edge_json_enum_prefix(const ProtobufCEnumDescriptor *desc);
 
 #endif

@@ -1,5 +1,5 @@
-/* The frame that an HTTP request stands for: edge/core/api_request.c has the path, the query and the body, and gets the
- * same struct as from a frame on a WebSocket. So there is one reader of requests, and no handler for each path. */
+/* Converts an HTTP API request (path, query and body) into the same struct as a WebSocket frame. Both transports thus
+ * share one parser, and no path needs its own handler. */
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
@@ -8,7 +8,7 @@
 #include "mesh/fault.h"
 
 #define TYPE_MAX 31
-#define UNKNOWN "no request has this name: /v1/openapi.json has all"
+#define UNKNOWN "unknown request type; see /v1/openapi.json"
 
 static mesh_err refuse(edge_json_error *error, uint32_t fault, const char *why)
 {
@@ -17,7 +17,7 @@ static mesh_err refuse(edge_json_error *error, uint32_t fault, const char *why)
     return MESH_MALFORMED;
 }
 
-/* False: the type has a character that no type has. */
+/* Copies the request type. Returns false if its length or characters are invalid. */
 static bool copy_type(mesh_slice type, char out[TYPE_MAX + 1])
 {
     if (type.size == 0 || type.size > TYPE_MAX) {
@@ -33,7 +33,7 @@ static bool copy_type(mesh_slice type, char out[TYPE_MAX + 1])
     return true;
 }
 
-/* ---- the fields in a body: type and id come last, so that errors name the bytes as the client counts them ---- */
+/* ---- fields in the body; type and id go last, so that byte offsets in errors match the client's body ---- */
 
 static size_t count_blanks(mesh_slice s, bool from_end)
 {
@@ -46,7 +46,7 @@ static size_t count_blanks(mesh_slice s, bool from_end)
 
 static mesh_err put_body(mesh_slice body, mesh_buf *out, edge_json_error *error)
 {
-    static const uint8_t mark[] = { 0xef, 0xbb, 0xbf }; /* some editors begin a file in UTF-8 so */
+    static const uint8_t mark[] = { 0xef, 0xbb, 0xbf }; /* UTF-8 byte order mark, which some editors add */
     if (body.size >= sizeof mark && memcmp(body.data, mark, sizeof mark) == 0) {
         mesh_buf_puts(out, "   ");
         body = (mesh_slice){ body.data + sizeof mark, body.size - sizeof mark };
@@ -56,7 +56,7 @@ static mesh_err put_body(mesh_slice body, mesh_buf *out, edge_json_error *error)
         mesh_buf_puts(out, "{");
         return MESH_OK;
     }
-    size_t end = body.size - count_blanks(body, true) - 1; /* its last character */
+    size_t end = body.size - count_blanks(body, true) - 1; /* index of the last non-blank byte */
     if (begin == end || body.data[begin] != '{' || body.data[end] != '}') {
         return refuse(error, FAULT_MALFORMED, "the body must be a JSON object, in UTF-8");
     }
@@ -66,14 +66,14 @@ static mesh_err put_body(mesh_slice body, mesh_buf *out, edge_json_error *error)
     return MESH_OK;
 }
 
-/* ---- the fields in a query: name=value&name=value, as HTML forms write it ---- */
+/* ---- fields in the query string (application/x-www-form-urlencoded) ---- */
 
 static int hex_value(uint8_t c)
 {
     return isdigit(c) ? c - '0' : isxdigit(c) ? tolower(c) - 'a' + 10 : -1;
 }
 
-/* A string in arena; NULL: a broken escape, or a NUL. */
+/* Percent-decodes s into arena. Returns NULL for an invalid escape or a NUL. */
 static char *unescape(mesh_slice s, mesh_arena *arena)
 {
     char *text = mesh_arena_alloc(arena, s.size + 1);
@@ -95,7 +95,7 @@ static char *unescape(mesh_slice s, mesh_arena *arena)
     return text;
 }
 
-/* Text as the JSON value that a field of this type has. */
+/* Appends a query value as JSON of the field's type. */
 static mesh_err put_value(const ProtobufCFieldDescriptor *field, const char *text, mesh_buf *out,
                           edge_json_error *error)
 {
@@ -103,7 +103,7 @@ static mesh_err put_value(const ProtobufCFieldDescriptor *field, const char *tex
     bool digits = text[0] != '\0' && text[strspn(text, "0123456789")] == '\0';
     bool truth = strcmp(text, "true") == 0 || strcmp(text, "false") == 0;
     if (field->label == PROTOBUF_C_LABEL_REPEATED || field->type == PROTOBUF_C_TYPE_MESSAGE) {
-        return refuse(error, FAULT_INVALID, "a list or an object must be sent by POST");
+        return refuse(error, FAULT_INVALID, "use POST to send an array or an object");
     }
     if ((number && !digits) || (field->type == PROTOBUF_C_TYPE_BOOL && !truth)) {
         snprintf(error->detail, error->size, "%s: must be %s", field->name, number ? "a number" : "true or false");
@@ -127,11 +127,11 @@ static mesh_err put_argument(const ProtobufCMessageDescriptor *desc, mesh_slice 
     const char *text =
         equal != NULL ? unescape((mesh_slice){ equal + 1, argument.size - n - 1 }, arena) : (const char *)"";
     if (name == NULL || text == NULL) {
-        return refuse(error, FAULT_MALFORMED, "the query has a broken escape");
+        return refuse(error, FAULT_MALFORMED, "the query has an invalid percent escape");
     }
     const ProtobufCFieldDescriptor *field = protobuf_c_message_descriptor_get_field_by_name(desc, name);
-    bool as = strcmp(name, "as") == 0 || strcmp(name, "as_name") == 0; /* edge_json_as */
-    if (field == NULL && !as) {                                        /* as in a frame */
+    bool as = strcmp(name, "as") == 0 || strcmp(name, "as_name") == 0; /* see edge_json_as */
+    if (field == NULL && !as) {                                        /* unknown fields are ignored, as in a frame */
         return MESH_OK;
     }
     edge_json_print_string(name, out);
@@ -193,7 +193,8 @@ const char *edge_json_about(const Client__Request *request)
     static const char *const names[] = { "chat", "to", "user" };
     const ProtobufCFieldDescriptor *member =
         protobuf_c_message_descriptor_get_field(&client__request__descriptor, (unsigned)request->body_case);
-    const char *body = member != NULL ? (const char *)request->hello : NULL; /* all members have one place */
+    /* all members of the union share one address */
+    const char *body = member != NULL ? (const char *)request->hello : NULL;
     for (size_t i = 0; body != NULL && i < sizeof names / sizeof *names; i++) {
         const ProtobufCFieldDescriptor *field =
             protobuf_c_message_descriptor_get_field_by_name(member->descriptor, names[i]);
@@ -208,7 +209,7 @@ const char *edge_json_about(const Client__Request *request)
     return "";
 }
 
-/* The library has one text for all that is absent. */
+/* protobuf-c points every absent string field at protobuf_c_empty_string. */
 bool edge_json_names_empty(const char *text)
 {
     return text[0] == '\0' && text != protobuf_c_empty_string;

@@ -1,5 +1,4 @@
-/* JSON to structs: edge/codec/codec.c brings one line, jansson parses it, and the protobuf descriptors say which fields
- * are expected. */
+/* JSON decoder: parses a line with jansson and fills in a protobuf struct according to its descriptor. */
 #include <assert.h>
 #include <jansson.h>
 #include <stdarg.h>
@@ -27,7 +26,7 @@ __attribute__((format(printf, 3, 4))) static bool refuse(edge_json_error *error,
     return false;
 }
 
-/* Bound depth and size before jansson parses the line: it goes 2,048 deep and spends some 170 bytes on each "{}". */
+/* Limits depth and element count before parsing. jansson allows 2,048 levels and allocates about 170 bytes per "{}". */
 static bool scan(mesh_slice line, edge_json_error *error)
 {
     unsigned depth = 0;
@@ -54,10 +53,10 @@ static bool scan(mesh_slice line, edge_json_error *error)
             elements++;
         }
         if (depth > EDGE_JSON_DEPTH) {
-            return refuse(error, FAULT_MALFORMED, "nested deeper than %d", EDGE_JSON_DEPTH);
+            return refuse(error, FAULT_MALFORMED, "the JSON is nested deeper than %d levels", EDGE_JSON_DEPTH);
         }
         if (elements > EDGE_JSON_ELEMENTS) {
-            return refuse(error, FAULT_MALFORMED, "more than %d elements", EDGE_JSON_ELEMENTS);
+            return refuse(error, FAULT_MALFORMED, "the JSON has more than %d elements", EDGE_JSON_ELEMENTS);
         }
     }
     return true;
@@ -165,7 +164,7 @@ static bool read_value(reader *r, json_t *value, const ProtobufCFieldDescriptor 
     case PROTOBUF_C_TYPE_ENUM:
         return read_enum(value, field->descriptor, at) ||
                refuse(r->error, json_is_string(value) ? FAULT_INVALID : FAULT_MALFORMED,
-                      "%s must be one of its documented words", field->name);
+                      "%s must be one of the documented values", field->name);
     case PROTOBUF_C_TYPE_MESSAGE:
         return read_message(r, value, field, at);
     default:
@@ -174,7 +173,7 @@ static bool read_value(reader *r, json_t *value, const ProtobufCFieldDescriptor 
     }
 }
 
-/* Say in which item of a list the mistake is, that detail names. */
+/* Prefixes the error detail with the array name and the index of the invalid item. */
 static bool wrong_item(reader *r, const char *list, size_t i)
 {
     char what[96];
@@ -223,8 +222,7 @@ static bool read_fields(reader *r, json_t *object, const ProtobufCMessageDescrip
     return true;
 }
 
-/* "chat.create" -> field chat_create, if it is a member of the oneof. In JSON the first "_" of a field's name is ".".
- */
+/* The first "_" of a field name is "." in JSON. Only members of the oneof match. */
 const ProtobufCFieldDescriptor *edge_json_find_body(const ProtobufCMessageDescriptor *desc, const char *type)
 {
     char name[32];
@@ -261,7 +259,7 @@ static bool read_frame(reader *r, json_t *root, const ProtobufCMessageDescriptor
     }
     const ProtobufCFieldDescriptor *field = edge_json_find_body(desc, json_string_value(type));
     if (field == NULL) {
-        return refuse(r->error, FAULT_UNKNOWN_TYPE, "this type is not known here");
+        return refuse(r->error, FAULT_UNKNOWN_TYPE, "unknown type");
     }
     ProtobufCMessage **body = (ProtobufCMessage **)(void *)(base + field->offset);
     if (!read_message(r, root, field, body)) {
@@ -271,7 +269,7 @@ static bool read_frame(reader *r, json_t *root, const ProtobufCMessageDescriptor
     return true;
 }
 
-/* *text: a string in the arena, or NULL when the object has no such key. */
+/* Sets *text to a copy in the arena, or to NULL if the key is absent. */
 static bool read_as(reader *r, const json_t *root, const char *key, const char **text)
 {
     const json_t *value = json_object_get(root, key);
@@ -280,19 +278,19 @@ static bool read_as(reader *r, const json_t *root, const char *key, const char *
            refuse(r->error, FAULT_MALFORMED, "%s must be a string", key);
 }
 
-/* Old databases have texts in Latin-1, and emojis that were cut in two: whoever brings them here must find them. */
+/* Reports a JSON syntax error. Encoding errors get specific messages because imported history often contains Latin-1
+ * text or truncated emoji. */
 static bool not_json(edge_json_error *error, const json_error_t *why)
 {
-    static const char half[] = "invalid Unicode"; /* jansson has no code for it */
-    const char *what = json_error_code(why) == json_error_invalid_utf8     ? ": a character that is not UTF-8"
-                       : json_error_code(why) == json_error_null_character ? ": \\u0000, which no text may have"
-                       : strncmp(why->text, half, sizeof half - 1) == 0    ? ": half a character, like \\ud83d"
+    static const char half[] = "invalid Unicode"; /* jansson has no error code for this case */
+    const char *what = json_error_code(why) == json_error_invalid_utf8     ? ": invalid UTF-8"
+                       : json_error_code(why) == json_error_null_character ? ": \\u0000 is not allowed"
+                       : strncmp(why->text, half, sizeof half - 1) == 0    ? ": unpaired surrogate, such as \\ud83d"
                                                                            : "";
     if (json_error_code(why) == json_error_duplicate_key) {
-        return refuse(error, FAULT_MALFORMED,
-                      "a field is there twice; the body of an HTTP request has no `type` and no `id`");
+        return refuse(error, FAULT_MALFORMED, "duplicate field; an HTTP request body must not contain `type` or `id`");
     }
-    return refuse(error, FAULT_MALFORMED, "not JSON near byte %d%s", why->position, what);
+    return refuse(error, FAULT_MALFORMED, "invalid JSON near byte %d%s", why->position, what);
 }
 
 mesh_err edge_json_parse(mesh_slice line, const ProtobufCMessageDescriptor *desc, mesh_arena *arena,

@@ -1,12 +1,12 @@
-/* Structs to JSON, driven by the protobuf descriptors: edge/codec/codec.c calls it for each event. */
+/* JSON encoder for protobuf structs, driven by their descriptors. */
 #include <assert.h>
 #include <string.h>
 
 #include "client.pb-c.h"
 #include "edge/codec/json.h"
 
-/* How a byte is written in a string. 0: as it is; 'u': as an escape with four digits; else: a backslash and this
- * character. */
+/* Escape table for strings: 0 copies the byte, 'u' writes a four-digit Unicode escape, and any other value is written
+ * after a backslash. */
 static const char escapes[256] = {
     ['\b'] = 'b', ['\t'] = 't', ['\n'] = 'n', ['\f'] = 'f', ['\r'] = 'r', ['"'] = '"', ['\\'] = '\\',
     [0] = 'u',    [1] = 'u',    [2] = 'u',    [3] = 'u',    [4] = 'u',    [5] = 'u',   [6] = 'u',
@@ -53,7 +53,7 @@ void edge_json_print_uint(uint64_t v, mesh_buf *out)
 
 size_t edge_json_enum_prefix(const ProtobufCEnumDescriptor *desc)
 {
-    size_t n = 1; /* the last "_" */
+    size_t n = 1; /* the trailing "_" */
     for (const char *s = desc->short_name; *s != '\0'; s++) {
         n += *s >= 'A' && *s <= 'Z' && s != desc->short_name ? 2 : 1;
     }
@@ -79,7 +79,7 @@ static void put_object(const ProtobufCMessage *message, mesh_buf *out)
     if (out->size == start) {
         mesh_buf_put(out, "{", 1);
     } else {
-        out->data[start] = '{'; /* over the first comma */
+        out->data[start] = '{'; /* replaces the first comma */
     }
     mesh_buf_put(out, "}", 1);
 }
@@ -146,8 +146,8 @@ static bool is_default(const ProtobufCFieldDescriptor *field, const void *at)
     }
 }
 
-/* Programs switch on some fields of chats, members and settings, and show others as they are: they are there also as 0.
- * Not in a chat that is unavailable, where nobody knows them. */
+/* Some fields of chats, members and settings are written even when they are 0, because clients branch on them or
+ * display them directly. They are omitted for an unavailable chat, where their values are unknown. */
 static bool is_always_there(const ProtobufCMessage *message, const ProtobufCFieldDescriptor *field)
 {
     static const char *const names[] = { "kind", "unread", "read_seq", "role", "to", "show" };
@@ -207,7 +207,7 @@ void edge_json_print_fields(const ProtobufCMessage *message, mesh_buf *out)
     }
 }
 
-/* The set member of the oneof; its case number is the field's. */
+/* Returns the oneof member that is set. The oneof's case value equals that member's field number. */
 static const ProtobufCFieldDescriptor *body_field(const ProtobufCMessage *message)
 {
     const ProtobufCMessageDescriptor *desc = message->descriptor;
