@@ -1,5 +1,4 @@
-/* The API keys of an edge: edge/auth/key_files.c reads them, edge/api/api_key_request.c finds the one that a request
- * comes with, and command/node/cmd_key.c makes and revokes them. */
+/* Creates, authenticates and revokes API keys, and reads and writes the key file. */
 #include "edge/auth/api_keys.h"
 
 #include <sodium.h>
@@ -13,8 +12,8 @@
 #define PREFIX_SIZE (sizeof PREFIX - 1)
 #define SECRET 32 /* random bytes */
 
-static const char HEAD[] = "# API keys: name, tenant, user, rights, day, hash. Written by `parley key`; the keys "
-                           "themselves stand nowhere.\n";
+static const char HEAD[] = "# API keys: name, tenant, user, permissions, creation date, hash. Written by `parley key`; "
+                           "the keys themselves are not stored.\n";
 
 bool edge_api_key_is_one(mesh_slice text)
 {
@@ -58,7 +57,7 @@ static bool is_reserved(const edge_api_keys *keys, const char *qid)
     return found;
 }
 
-/* qid: valid. */
+/* qid must be a valid qualified ID. */
 static void reserve(edge_api_keys *keys, const char *qid)
 {
     if (is_reserved(keys, qid)) {
@@ -107,7 +106,7 @@ const edge_api_key *edge_api_keys_find(const edge_api_keys *keys, mesh_slice tex
     return key != NULL && sodium_memcmp(key->hash, hash, sizeof hash) == 0 ? key : NULL;
 }
 
-/* ---- the file ---- */
+/* ---- key file ---- */
 
 static bool is_day(const char *day)
 {
@@ -120,7 +119,7 @@ static bool is_day(const char *day)
     return true;
 }
 
-/* line: without its end. */
+/* Parses one line, given without its newline. */
 static bool read_line(const char *line, edge_api_key *key)
 {
     char rights[65], hash[2 * EDGE_API_KEY_HASH + 1], more;
@@ -137,7 +136,7 @@ static bool read_line(const char *line, edge_api_key *key)
     return true;
 }
 
-/* text: ends with NUL. */
+/* text must be NUL-terminated. */
 static mesh_err read_lines(const char *text, edge_api_keys *keys, unsigned *line_number)
 {
     char line[512];

@@ -1,14 +1,13 @@
-/* edge/auth/api_keys.h: the API keys of the app's backend.
+/* API keys for the application backend.
  *
- * A key is text, "parley_NAME_" and 64 hex digits of 32 random bytes. The server has only its BLAKE2b-256, in a file
- * with one line for each key:
+ * A key is "parley_NAME_" followed by 32 random bytes in hex. The server stores only its BLAKE2b-256 hash, in a file
+ * with one line per key:
  *
- *   NAME TENANT USER RIGHTS MADE HASH
+ *   NAME TENANT USER PERMISSIONS CREATED HASH
  *   backend default app read,send,as 2026-01-31 9f86d0…
  *
- * USER is whom the key acts as when a request names nobody else. A slow hash would add nothing: nobody guesses 32
- * random bytes. `parley key` (command/node/cmd_key.c) writes the file, edges read it at their start and when it has
- * changed. */
+ * USER is the user that the key acts as by default. A slow hash is unnecessary because 32 random bytes cannot be
+ * guessed. `parley key` writes the file. Edges read it at startup and whenever it changes. */
 #ifndef EDGE_API_KEYS_H
 #define EDGE_API_KEYS_H
 
@@ -18,21 +17,21 @@
 #include "mesh/id.h"
 
 #define EDGE_API_KEYS_MAX 100
-#define EDGE_API_KEYS_BYTES_MAX 65536 /* of the file */
-#define EDGE_API_KEY_NAME_MAX 32      /* bytes of a name, which has the form of a tenant's */
+#define EDGE_API_KEYS_BYTES_MAX 65536 /* maximum file size */
+#define EDGE_API_KEY_NAME_MAX 32      /* bytes; a key name has the same syntax as a tenant name */
 #define EDGE_API_KEY_MAX (7 + EDGE_API_KEY_NAME_MAX + 1 + 64)
 #define EDGE_API_KEY_HASH 32 /* bytes */
 
 typedef struct edge_api_key {
     char name[EDGE_API_KEY_NAME_MAX + 1];
     char tenant[MESH_TENANT_MAX + 1];
-    char user[MESH_ID_MAX + 1]; /* bare */
-    unsigned rights;            /* edge_right bits */
-    char made[11];              /* the day, 2026-01-31 */
+    char user[MESH_ID_MAX + 1]; /* user ID without the tenant */
+    unsigned rights;            /* permission bits (edge/auth/permissions.h) */
+    char made[11];              /* creation date, such as 2026-01-31 */
     uint8_t hash[EDGE_API_KEY_HASH];
 } edge_api_key;
 
-typedef struct edge_api_keys { /* zeroed: none */
+typedef struct edge_api_keys { /* zero-initialized means empty */
     edge_api_key all[EDGE_API_KEYS_MAX];
     size_t n;
     /* Users of revoked keys, oldest first. They still own the chats that those keys created. In the file each is a line
@@ -41,12 +40,12 @@ typedef struct edge_api_keys { /* zeroed: none */
     size_t n_reserved;
 } edge_api_keys;
 
-/* Does this text look like an API key? Then it is no user's token. */
+/* Returns true if text has the prefix of an API key, and so is not a user token. */
 bool edge_api_key_is_one(mesh_slice text);
-/* The key that this text is; NULL: none of them. */
+/* Authenticates the text of a key. Returns the matching key, or NULL. */
 const edge_api_key *edge_api_keys_find(const edge_api_keys *keys, mesh_slice text);
-const edge_api_key *edge_api_keys_named(const edge_api_keys *keys, const char *name); /* NULL: none */
-/* Does one of them act as this user, if a request names nobody else? any_case: or as one whose id looks the same. */
+const edge_api_key *edge_api_keys_named(const edge_api_keys *keys, const char *name); /* NULL if not found */
+/* Returns true if qid is the default user of any key. With any_case, user IDs are compared case-insensitively. */
 bool edge_api_keys_have_user(const edge_api_keys *keys, const char *qid, bool any_case);
 /* Whether this is the user of a current or a revoked key. */
 bool edge_api_keys_reserve_user(const edge_api_keys *keys, const char *qid);
@@ -54,13 +53,14 @@ bool edge_api_keys_reserve_user(const edge_api_keys *keys, const char *qid);
  * the oldest is released. */
 void edge_api_keys_revoke(edge_api_keys *keys, const edge_api_key *key);
 
-/* Read the file into *keys. One that does not exist has no keys. Errors: MESH_IO it cannot be read; MESH_MALFORMED line
- * *line is not as above, or a name comes twice; MESH_FULL too many keys. *keys is unchanged. */
+/* Reads the key file into *keys. A missing file counts as empty.
+ * Errors: MESH_IO if it is unreadable; MESH_MALFORMED if line *line is invalid or repeats a name; MESH_FULL if there
+ * are too many keys. On an error, *keys is unchanged. */
 MESH_MUST mesh_err edge_api_keys_read(const char *path, edge_api_keys *keys, unsigned *line);
-/* Append the text of the file. */
+/* Appends the contents of the key file. */
 void edge_api_keys_print(const edge_api_keys *keys, mesh_buf *out);
 
-/* Make the text and the hash of a new key; the other fields of *key are set. */
+/* Generates a secret, writes the key to `text` and sets key->hash. The caller sets the other fields of *key first. */
 void edge_api_key_make(edge_api_key *key, char text[EDGE_API_KEY_MAX + 1]);
 
 #endif

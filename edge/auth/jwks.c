@@ -1,4 +1,4 @@
-/* Reads sets of keys for edge/auth/key_files.c. */
+/* JWK Set (JWKS) parser. */
 #include "edge/auth/jwks.h"
 
 #include <assert.h>
@@ -10,7 +10,7 @@
 
 #include "mesh/alloc.h"
 
-#define FIELD_MAX 1024 /* bytes of a number or a secret: the modulus of an RSA key of 8,192 bits */
+#define FIELD_MAX 1024 /* maximum decoded field size: the modulus of an 8,192-bit RSA key */
 
 static const char *text_of(const json_t *jwk, const char *name)
 {
@@ -18,7 +18,8 @@ static const char *text_of(const json_t *jwk, const char *name)
     return text != NULL ? text : "";
 }
 
-/* A field in base64url; empty: absent, or not in base64url, or too long. out has room for FIELD_MAX bytes. */
+/* Decodes a base64url field into `out`, which holds FIELD_MAX bytes. Returns an empty slice if the field is absent,
+ * invalid or too long. */
 static mesh_slice bytes_of(const json_t *jwk, const char *name, uint8_t *out)
 {
     const char *text = text_of(jwk, name);
@@ -30,14 +31,14 @@ static mesh_slice bytes_of(const json_t *jwk, const char *name, uint8_t *out)
     return (mesh_slice){ out, n };
 }
 
-/* Does the set mean this key for signatures of algorithm alg? */
+/* Returns true if the key's `use` and `alg` allow signatures with this algorithm. */
 static bool is_for(const json_t *jwk, const char *alg)
 {
     const char *use = text_of(jwk, "use"), *named = text_of(jwk, "alg");
     return (use[0] == '\0' || strcmp(use, "sig") == 0) && (named[0] == '\0' || strcmp(named, alg) == 0);
 }
 
-/* MESH_UNSUPPORTED: of no kind that is known here. */
+/* Returns MESH_UNSUPPORTED for an unknown key type or algorithm. */
 static mesh_err add_key(const json_t *jwk, edge_jwt_keys *keys, bool *secret)
 {
     const char *kty = text_of(jwk, "kty"), *crv = text_of(jwk, "crv"), *kid = text_of(jwk, "kid");
@@ -74,7 +75,7 @@ static mesh_err read_all(const json_t *root, edge_jwt_keys *keys, edge_jwks_foun
         } else {
             found->left_out++;
             snprintf(found->why, sizeof found->why, "key %zu: %s", i + 1,
-                     err == MESH_UNSUPPORTED ? "not for RS256, ES256, EdDSA or HS256" : "broken or too short");
+                     err == MESH_UNSUPPORTED ? "not for RS256, ES256, EdDSA or HS256" : "invalid or too short");
         }
     }
     return found->added > 0 ? MESH_OK : MESH_MALFORMED;
@@ -86,14 +87,14 @@ mesh_err edge_jwks_read(mesh_slice text, edge_jwt_keys *keys, edge_jwks_found *f
     json_error_t wrong;
     json_t *root = json_loadb((const char *)text.data, text.size, JSON_REJECT_DUPLICATES, &wrong);
     *found = (edge_jwks_found){ .added = 0 };
-    if (root == NULL) { /* jansson's own text quotes what it read */
-        snprintf(found->why, sizeof found->why, "no JSON, line %d, column %d", wrong.line, wrong.column);
+    if (root == NULL) { /* do not use jansson's error text, which quotes the input */
+        snprintf(found->why, sizeof found->why, "invalid JSON at line %d, column %d", wrong.line, wrong.column);
     } else if (!json_is_array(json_object_get(root, "keys"))) {
-        snprintf(found->why, sizeof found->why, "no list of keys: {\"keys\":[...]}");
+        snprintf(found->why, sizeof found->why, "the key list is missing: expected {\"keys\":[...]}");
     } else if (json_array_size(json_object_get(root, "keys")) == 0) {
         snprintf(found->why, sizeof found->why, "the list of keys is empty");
     }
     mesh_err err = found->why[0] != '\0' ? MESH_MALFORMED : read_all(root, keys, found);
-    json_decref(root); /* the memory of a secret is not overwritten: jansson has no such way */
+    json_decref(root); /* jansson cannot wipe secrets from the memory that it frees */
     return err;
 }

@@ -1,5 +1,5 @@
-/* Fetches keys for edge/serve.c. The thread only runs one transfer and ends; the loop starts it, joins it and looks at
- * what it has brought. */
+/* Fetches the identity provider's JWK Set. Each fetch runs in a new thread; the event loop joins it and handles the
+ * result. */
 #include "edge/auth/jwks_fetch.h"
 
 #include <assert.h>
@@ -16,7 +16,7 @@
 #include "mesh/log.h"
 
 struct edge_jwks_fetch {
-    const char *url, *ca_file; /* of the config */
+    const char *url, *ca_file; /* borrowed from the config */
     mesh_allow allow;
     edge_jwks_fetched *fetched;
     void *arg;
@@ -24,21 +24,21 @@ struct edge_jwks_fetch {
     uv_async_t ended;
     pthread_t thread;
     bool running;
-    unsigned handles; /* that are open */
+    unsigned handles; /* number of open libuv handles */
     atomic_bool give_up;
-    /* the thread's, while it runs */
+    /* Owned by the thread while it runs. */
     mesh_buf text;
     bool bad_address;
     char why[CURL_ERROR_SIZE];
 };
 
-/* ---- the thread ---- */
+/* ---- fetch thread ---- */
 
 static size_t on_body(char *bytes, size_t one, size_t n, void *arg)
 {
     edge_jwks_fetch *f = arg;
     if (f->text.size + one * n > EDGE_JWKS_BYTES_MAX) {
-        return 0; /* the transfer ends with an error */
+        return 0; /* aborts the transfer */
     }
     mesh_buf_put(&f->text, bytes, one * n);
     return one * n;
@@ -69,7 +69,7 @@ static void set_up(edge_jwks_fetch *f, CURL *easy)
 {
     curl_easy_setopt(easy, CURLOPT_URL, f->url);
     curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "https");
-    curl_easy_setopt(easy, CURLOPT_PROXY, ""); /* also none from the environment */
+    curl_easy_setopt(easy, CURLOPT_PROXY, ""); /* also ignores proxy environment variables */
     curl_easy_setopt(easy, CURLOPT_FOLLOWLOCATION, 0L);
     curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)EDGE_JWKS_CONNECT_MS);
@@ -87,7 +87,7 @@ static void set_up(edge_jwks_fetch *f, CURL *easy)
     }
 }
 
-/* f->why is empty when all is well. */
+/* Runs one fetch. Leaves f->why empty on success. */
 static void *run(void *arg)
 {
     edge_jwks_fetch *f = arg;
@@ -100,13 +100,13 @@ static void *run(void *arg)
     if (f->bad_address) {
         (void)snprintf(f->why, sizeof f->why, "its address is not public: see edge.token_jwks_allow");
     } else if (code == CURLE_WRITE_ERROR) {
-        (void)snprintf(f->why, sizeof f->why, "longer than 64 KiB");
+        (void)snprintf(f->why, sizeof f->why, "larger than 64 KiB");
     } else if (code != CURLE_OK && f->why[0] == '\0') {
         (void)snprintf(f->why, sizeof f->why, "%s", curl_easy_strerror(code));
     } else if (code == CURLE_OK) {
         f->why[0] = '\0';
         if (status != 200) {
-            (void)snprintf(f->why, sizeof f->why, "the answer is %ld, and not 200", status);
+            (void)snprintf(f->why, sizeof f->why, "the response status is %ld; expected 200", status);
         }
     }
     curl_easy_cleanup(easy);
@@ -114,7 +114,7 @@ static void *run(void *arg)
     return NULL;
 }
 
-/* ---- the loop ---- */
+/* ---- event loop ---- */
 
 void edge_jwks_fetch_now(edge_jwks_fetch *f)
 {
@@ -163,7 +163,7 @@ edge_jwks_fetch *edge_jwks_fetch_new(mesh_loop *loop, const mesh_conf *conf, edg
     f->arg = arg;
     if (mesh_ip_filter_allow(mesh_conf_str(conf, "edge.token_jwks_allow"), &f->allow) != MESH_OK) {
         mesh_log(MESH_ERROR, "token_keys_not_fetched",
-                 "setting=edge.token_jwks_allow error=addresses or ADDRESS/BITS, separated by spaces");
+                 "setting=edge.token_jwks_allow error=must be addresses or ADDRESS/BITS, separated by spaces");
         f->allow.n = 0;
     }
     int rc = uv_timer_init(mesh_loop_uv(loop), &f->timer);

@@ -1,9 +1,9 @@
-/* edge/auth/jwks_fetch.h: fetches the JWK Set of edge.token_jwks_url, at the start and every EDGE_JWKS_FETCH_MS, in a
- * thread of its own, so that a slow provider holds up nobody. The edge's door to libcurl.
+/* Fetches the JWK Set from edge.token_jwks_url at startup and every EDGE_JWKS_FETCH_MS. Runs libcurl in a separate
+ * thread, so that a slow identity provider does not block the edge.
  *
- * Never: anything but https, a certificate that does not fit, redirects, proxies, an answer other than 200 or above
- * EDGE_JWKS_BYTES_MAX, an address that is not public (mesh/ip_filter.h; edge.token_jwks_allow names exceptions). What
- * was fetched last stays in force until there is something better. */
+ * The fetch requires HTTPS with a valid certificate, status 200 and at most EDGE_JWKS_BYTES_MAX bytes. It uses no
+ * proxies or redirects. The address must be public (mesh/ip_filter.h) or listed in edge.token_jwks_allow. After a
+ * failure, the previous keys stay in use. */
 #ifndef EDGE_JWKS_FETCH_H
 #define EDGE_JWKS_FETCH_H
 
@@ -12,20 +12,19 @@
 #include "mesh/loop.h"
 
 #define EDGE_JWKS_FETCH_MS (5 * 60 * 1000)
-#define EDGE_JWKS_RETRY_MS 15000  /* after a failure */
-#define EDGE_JWKS_CONNECT_MS 5000 /* until the connection with TLS is there */
-#define EDGE_JWKS_ANSWER_MS 10000 /* for the whole answer */
+#define EDGE_JWKS_RETRY_MS 15000  /* retry delay after a failure */
+#define EDGE_JWKS_CONNECT_MS 5000 /* connect timeout, including the TLS handshake */
+#define EDGE_JWKS_ANSWER_MS 10000 /* timeout for the whole request */
 
 typedef struct edge_jwks_fetch edge_jwks_fetch;
-/* In the loop's thread: here is the set as it was fetched, borrowed for the call. False: it is of no use, fetch it
- * again soon. */
+/* Called on the event loop thread with the fetched set, which is valid during the call only. Returning false marks the
+ * set as unusable and schedules a retry. */
 typedef bool edge_jwks_fetched(void *arg, mesh_slice text);
 
-/* Begin to fetch. NULL: the config names no URL. Errors are logged: what is wrong with the settings here, what is wrong
- * with an answer each time. */
+/* Starts fetching. Returns NULL if no URL is configured. Logs invalid settings once, and each failed fetch. */
 edge_jwks_fetch *edge_jwks_fetch_new(mesh_loop *loop, const mesh_conf *conf, edge_jwks_fetched *fetched, void *arg);
-void edge_jwks_fetch_now(edge_jwks_fetch *fetch); /* nothing, if that is under way, or fetch is NULL */
-/* Before the loop is destroyed. Gives up what is under way, which takes about a second. */
+void edge_jwks_fetch_now(edge_jwks_fetch *fetch); /* does nothing if fetch is NULL or already running */
+/* Call this before destroying the loop. Aborts a fetch in progress, which can take about a second. */
 void edge_jwks_fetch_destroy(edge_jwks_fetch **fetch_p);
 
 #endif

@@ -1,5 +1,4 @@
-/* Checks tokens for edge/handler/hello.c: edge/auth/jwt_keys.c says whether the signature is good, and this file reads
- * the claims. */
+/* JWT validation: parses a token, verifies its signature with edge/auth/jwt_keys.c and checks its claims. */
 #include "edge/auth/jwt.h"
 
 #include <assert.h>
@@ -13,50 +12,51 @@
 #include "mesh/fault.h"
 #include "mesh/msg/content_check.h"
 
-#define SECONDS_MAX 1e12 /* the year 33658: a time above is in milliseconds, and the token would never end */
+#define SECONDS_MAX 1e12 /* the year 33658; larger values are milliseconds by mistake and would never expire */
 
 static const edge_jwt_refusal refusals[EDGE_JWT_REASONS] = {
     [EDGE_JWT_ABSENT] = { FAULT_UNAUTHORIZED, "absent",
-                          "no token: neither in hello, nor as a subprotocol entry, nor in the header "
-                          "`Authorization: Bearer`" },
+                          "no token: send it in hello, as a subprotocol entry, or in the `Authorization: Bearer` "
+                          "header" },
     [EDGE_JWT_API_KEY] = { FAULT_UNAUTHORIZED, "api_key",
-                           "token: an API key is for single HTTP requests; connections need a user's token" },
+                           "token: API keys work only for single HTTP requests; connections need a user token" },
     [EDGE_JWT_MALFORMED] = { FAULT_UNAUTHORIZED, "malformed",
-                             "token: not a JWT: header.claims.signature in base64url, up to 4096 bytes" },
-    [EDGE_JWT_TYPE] = { FAULT_UNAUTHORIZED, "typ", "token: typ must be JWT or at+jwt, or be left out" },
+                             "token: not a JWT: expected header.claims.signature in base64url, up to 4096 bytes" },
+    [EDGE_JWT_TYPE] = { FAULT_UNAUTHORIZED, "typ", "token: typ must be JWT or at+jwt, or be omitted" },
     [EDGE_JWT_ALGORITHM] = { FAULT_UNAUTHORIZED, "algorithm",
-                             "token: alg must be HS256, RS256, ES256 or EdDSA, and one that the server has a key "
-                             "for" },
-    [EDGE_JWT_KID] = { FAULT_UNAUTHORIZED, "kid", "token: the server has no key with its kid for its alg" },
-    [EDGE_JWT_SIGNATURE] = { FAULT_UNAUTHORIZED, "signature", "token: signed with another key than the server's" },
-    [EDGE_JWT_CRITICAL] = { FAULT_UNAUTHORIZED, "crit", "token: crit names an extension that is not known here" },
+                             "token: alg must be HS256, RS256, ES256 or EdDSA, and the server must have a key for it" },
+    [EDGE_JWT_KID] = { FAULT_UNAUTHORIZED, "kid", "token: the server has no key with this kid and alg" },
+    [EDGE_JWT_SIGNATURE] = { FAULT_UNAUTHORIZED, "signature",
+                             "token: the signature does not match any of the server's keys" },
+    [EDGE_JWT_CRITICAL] = { FAULT_UNAUTHORIZED, "crit", "token: crit lists an unsupported extension" },
     [EDGE_JWT_SUB] = { FAULT_UNAUTHORIZED, "sub",
-                       "token: sub, or the claim set instead, must be a string, the user's id: 1 to 64 of A-Z a-z "
-                       "0-9 _ . : -; ann@example.org and auth0|123 are none: let the provider add a claim with an "
-                       "id" },
+                       "token: sub (or the configured user claim) must be a string of 1 to 64 of A-Z a-z 0-9 _ . : -; "
+                       "ann@example.org and auth0|123 are invalid: have the provider add an ID claim" },
     [EDGE_JWT_RIGHTS] = { FAULT_UNAUTHORIZED, "rights",
-                          "token: the claim with the user's rights must be a string, or a list of them" },
+                          "token: the permissions claim must be a string or an array of strings" },
     [EDGE_JWT_TENANT] = { FAULT_UNAUTHORIZED, "tenant",
-                          "token: tenant must be a string of 1 to 32 of a-z 0-9 -, or be left out" },
+                          "token: tenant must be a string of 1 to 32 of a-z 0-9 -, or be omitted" },
     [EDGE_JWT_TENANT_UNKNOWN] = { FAULT_UNAUTHORIZED, "tenant_unknown", "token: this server has no such tenant" },
     [EDGE_JWT_TENANT_DENIED] = { FAULT_UNAUTHORIZED, "tenant_denied",
                                  "token: its signing key is not allowed to issue tokens for this tenant" },
     [EDGE_JWT_NO_AUDIENCE] = { FAULT_UNAUTHORIZED, "aud_missing",
-                               "token: aud is missing; a token of an identity provider must name this server's "
+                               "token: aud is missing; a token from an identity provider must include this server's "
                                "audience" },
-    [EDGE_JWT_ISSUER] = { FAULT_UNAUTHORIZED, "iss", "token: iss names nobody whose tokens this server takes" },
-    [EDGE_JWT_AUDIENCE] = { FAULT_UNAUTHORIZED, "aud", "token: aud names somebody else than this server" },
-    [EDGE_JWT_NO_EXP] = { FAULT_UNAUTHORIZED, "exp_missing", "token: exp is missing: when it ends, in seconds" },
+    [EDGE_JWT_ISSUER] = { FAULT_UNAUTHORIZED, "iss", "token: iss is not a trusted issuer" },
+    [EDGE_JWT_AUDIENCE] = { FAULT_UNAUTHORIZED, "aud", "token: aud does not include this server's audience" },
+    [EDGE_JWT_NO_EXP] = { FAULT_UNAUTHORIZED, "exp_missing",
+                          "token: exp is missing; set it to the expiry time in seconds since 1970" },
     [EDGE_JWT_EXP] = { FAULT_UNAUTHORIZED, "exp", "token: exp must be a number: seconds since 1970, not milliseconds" },
     [EDGE_JWT_NBF] = { FAULT_UNAUTHORIZED, "nbf", "token: nbf must be a number: seconds since 1970, not milliseconds" },
-    [EDGE_JWT_TOO_EARLY] = { FAULT_UNAUTHORIZED, "too_early", "token: not good yet, says its nbf" },
-    [EDGE_JWT_EXPIRED] = { FAULT_TOKEN_EXPIRED, "expired", "token: expired, says its exp" },
-    [EDGE_JWT_REVOKED] = { FAULT_UNAUTHORIZED, "revoked", "token: revoked; get a new one, with an iat" },
-    [EDGE_JWT_OTHER_DEVICE] = { FAULT_UNAUTHORIZED, "other_device", "token: for another device than this one" },
+    [EDGE_JWT_TOO_EARLY] = { FAULT_UNAUTHORIZED, "too_early", "token: not valid yet (nbf is in the future)" },
+    [EDGE_JWT_EXPIRED] = { FAULT_TOKEN_EXPIRED, "expired", "token: expired (exp is in the past)" },
+    [EDGE_JWT_REVOKED] = { FAULT_UNAUTHORIZED, "revoked", "token: revoked; get a new token that has an iat claim" },
+    [EDGE_JWT_OTHER_DEVICE] = { FAULT_UNAUTHORIZED, "other_device", "token: issued for another device" },
     [EDGE_JWT_APP] = { FAULT_UNAUTHORIZED, "app",
-                       "token: this id is the app's own; it requires a token that is signed with the server's token "
-                       "key and has the claim app = true" },
-    [EDGE_JWT_OTHER_USER] = { FAULT_UNAUTHORIZED, "other_user", "token: of another user than the session's" },
+                       "token: this user ID is reserved for the app; it requires a token that is signed with the "
+                       "server's token key and has the claim app = true" },
+    [EDGE_JWT_OTHER_USER] = { FAULT_UNAUTHORIZED, "other_user",
+                              "token: issued for a different user than the session's" },
 };
 
 const edge_jwt_refusal *edge_jwt_refusal_get(edge_jwt_reason reason)
@@ -65,8 +65,8 @@ const edge_jwt_refusal *edge_jwt_refusal_get(edge_jwt_reason reason)
     return &refusals[reason];
 }
 
-/* A copy without white space at its ends: who reads a token from a file has the file's line end too. False: too long.
- */
+/* Copies the token without surrounding whitespace, since tokens read from files often end in a newline. Returns false
+ * if it is too long or contains whitespace. */
 static bool trim(const char *token, char out[EDGE_JWT_MAX + 1])
 {
     static const char blank[] = " \t\r\n";
@@ -80,7 +80,7 @@ static bool trim(const char *token, char out[EDGE_JWT_MAX + 1])
     return true;
 }
 
-/* Before anything is decoded: three parts of base64url, none of them empty. */
+/* Checks, before any decoding, that the token consists of three non-empty base64url parts. */
 static bool well_formed(const char *token)
 {
     size_t n = strnlen(token, EDGE_JWT_MAX + 1);
@@ -100,10 +100,10 @@ static bool well_formed(const char *token)
     return n <= EDGE_JWT_MAX && dots == 2;
 }
 
-/* ---- the three parts ---- */
+/* ---- decoding and header ---- */
 
-/* One part of a token, decoded: a JSON object, yours (json_decref). NULL: it is none. A claim that stands there twice
- * would mean one thing here and another elsewhere, so it is refused. */
+/* Decodes one part of a token into a JSON object, which the caller releases with json_decref. Returns NULL if the part
+ * is invalid. Duplicate keys are rejected because other parsers might interpret them differently. */
 static json_t *decode(const char *part, size_t size)
 {
     char text[EDGE_JWT_MAX];
@@ -133,8 +133,8 @@ static bool has_word(const char *words, const char *word)
     return false;
 }
 
-/* typ is a media type, whose "application/" is usually left out (RFC 7515, 4.1.9). Tokens for other purposes have other
- * types: logout+jwt, dpop+jwt. */
+/* Checks typ, a media type whose "application/" prefix is optional (RFC 7515, 4.1.9). This rejects tokens for other
+ * purposes, such as logout+jwt and dpop+jwt. */
 static bool is_login_type(const json_t *typ)
 {
     static const char prefix[] = "application/";
@@ -145,7 +145,8 @@ static bool is_login_type(const json_t *typ)
     return typ == NULL || (name != NULL && (strcasecmp(name, "JWT") == 0 || strcasecmp(name, "at+jwt") == 0));
 }
 
-/* *ours: the application has signed it with the server's own key. Otherwise *signer describes the key. */
+/* Validates the header and the signature. Sets *ours if the application signed the token with the server's own key;
+ * otherwise *signer describes the key. */
 static edge_jwt_reason judge_head(const json_t *head, const json_t *claims, const edge_jwt_rules *rules,
                                   mesh_slice text, mesh_slice signature, bool *ours, edge_jwt_keys_signer *signer)
 {
@@ -165,7 +166,7 @@ static edge_jwt_reason judge_head(const json_t *head, const json_t *claims, cons
     edge_jwt_keys_verdict verdict =
         edge_jwt_keys_find_signer(rules->keys, alg, json_string_value(kid), text, signature, signer);
     edge_jwt_reason reason = reasons[verdict];
-    /* A provider's secret can look like a token.key too, but providers name themselves in iss. */
+    /* A provider's secret can also look like a token.key, but providers identify themselves in iss. */
     *ours = verdict == EDGE_JWT_KEYS_SIGNED_TEXT ||
             (verdict == EDGE_JWT_KEYS_SIGNED && signer->like_token_key && json_object_get(claims, "iss") == NULL);
     if (reason != EDGE_JWT_GOOD) {
@@ -178,7 +179,7 @@ static edge_jwt_reason judge_head(const json_t *head, const json_t *claims, cons
                    ? EDGE_JWT_GOOD
                    : EDGE_JWT_TYPE;
     }
-    if (crit != NULL) { /* extensions that the token calls critical: none is known here */
+    if (crit != NULL) { /* no critical extension is supported */
         return EDGE_JWT_CRITICAL;
     }
     return is_login_type(json_object_get(head, "typ")) ? EDGE_JWT_GOOD : EDGE_JWT_TYPE;
@@ -186,8 +187,8 @@ static edge_jwt_reason judge_head(const json_t *head, const json_t *claims, cons
 
 /* ---- claims ---- */
 
-/* A time in seconds, which may have a fraction (RFC 7519, NumericDate), as milliseconds.
- * Errors: MESH_NOT_FOUND absent; MESH_MALFORMED anything else. */
+/* Reads a time claim in possibly fractional seconds (RFC 7519, NumericDate) and converts it to milliseconds.
+ * Errors: MESH_NOT_FOUND if it is absent; MESH_MALFORMED if it is invalid. */
 static mesh_err get_time(const json_t *claims, const char *name, mesh_ms *out)
 {
     const json_t *value = json_object_get(claims, name);
@@ -195,14 +196,14 @@ static mesh_err get_time(const json_t *claims, const char *name, mesh_ms *out)
     if (value == NULL) {
         return MESH_NOT_FOUND;
     }
-    if (!(seconds > 0 && seconds < SECONDS_MAX)) { /* json_number_value is 0 for what is no number */
+    if (!(seconds > 0 && seconds < SECONDS_MAX)) { /* json_number_value returns 0 for other types */
         return MESH_MALFORMED;
     }
-    *out = (mesh_ms)(seconds * 1000 + 0.01); /* a double can be slightly below the millisecond that it stands for */
+    *out = (mesh_ms)(seconds * 1000 + 0.01); /* the double may be slightly below the intended millisecond */
     return MESH_OK;
 }
 
-/* aud is a string or a list of them (RFC 7519, 4.1.3). */
+/* aud is a string or an array of strings (RFC 7519, 4.1.3). */
 static bool is_for_us(const json_t *aud, const char *audience)
 {
     bool found = has_word(audience, json_string_value(aud));
@@ -224,7 +225,7 @@ static const json_t *first_claim(const json_t *claims, const char *names)
     return claim;
 }
 
-/* A provider signs tokens for many applications, so its tokens must name this one (RFC 8725, 3.9). */
+/* A provider signs tokens for many applications, so aud must identify this one (RFC 8725, 3.9). */
 static edge_jwt_reason check_audience(const json_t *claims, const char *audience, const edge_jwt_keys_signer *provider)
 {
     if (strcmp(audience, "*") == 0) {
@@ -255,8 +256,8 @@ static edge_jwt_reason read_tenant(const json_t *claim, const char *allowed, cha
     return any || has_word(allowed, tenant) ? EDGE_JWT_GOOD : EDGE_JWT_TENANT_DENIED;
 }
 
-/* The words of the claim, in a string as `scope` has them (RFC 8693, 4.2) or in a list. Only read_only is for parley:
- * the claim may have others, for other services. */
+/* Reads the permissions claim: a space-separated string like `scope` (RFC 8693, 4.2), or an array. Only read_only has
+ * an effect; other values may be meant for other services. */
 static edge_jwt_reason read_rights(const json_t *claim, unsigned *rights)
 {
     static const char read_only[] = "read_only";
@@ -293,7 +294,7 @@ static bool is_issuer(const json_t *claims, const char *issuer)
     return issuer[0] == '\0' || has_word(issuer, json_string_value(json_object_get(claims, "iss")));
 }
 
-/* provider: NULL if the application signed the token. */
+/* Validates the claims. `provider` is NULL if the application signed the token. */
 static edge_jwt_reason judge_claims(const json_t *claims, const edge_jwt_rules *rules,
                                     const edge_jwt_keys_signer *provider, mesh_ms now_ms, edge_jwt_claims *out)
 {
@@ -344,7 +345,7 @@ static edge_jwt_reason judge_claims(const json_t *claims, const edge_jwt_rules *
     return judge_times(claims, now_ms, rules->skew_s * 1000, &out->exp_ms);
 }
 
-/* token: well_formed. Nothing in it is believed before its signature is found good. */
+/* Validates a token that passed well_formed. No claim is trusted before the signature is verified. */
 static edge_jwt_reason judge(const char *token, const edge_jwt_rules *rules, mesh_ms now_ms, edge_jwt_claims *out)
 {
     const char *body = strchr(token, '.') + 1, *end = strchr(body, '.');

@@ -1,4 +1,4 @@
-/* Checks signatures for edge/auth/jwt.c. edge/auth/key_files.c and edge/auth/jwks.c bring the keys. */
+/* Stores JWT keys and verifies HS256, RS256, ES256 and EdDSA signatures. */
 #include "edge/auth/jwt_keys.h"
 
 #include <assert.h>
@@ -14,20 +14,20 @@
 
 #include "mesh/alloc.h"
 
-#define HALF 32             /* bytes of a coordinate of P-256, and of each number of its signature */
+#define HALF 32             /* bytes in a P-256 coordinate, and in each half of an ES256 signature */
 #define TOKEN_KEY_DIGITS 64 /* length of a generated token.key */
 
 typedef enum key_alg { HS256, RS256, ES256, EDDSA, UNKNOWN } key_alg;
 
 typedef struct key {
     key_alg alg;
-    bool text;     /* edge_jwt_keys_add_text */
-    bool previous; /* edge_jwt_keys_add_previous */
+    bool text;     /* added by edge_jwt_keys_add_text */
+    bool previous; /* added by edge_jwt_keys_add_previous */
     edge_jwt_keys_set set;
-    char *kid;      /* NULL: none */
+    char *kid;      /* NULL if the key has no ID */
     uint8_t *bytes; /* HS256 only */
     size_t size;
-    EVP_PKEY *public; /* of the others */
+    EVP_PKEY *public; /* all algorithms except HS256 */
 } key;
 
 struct edge_jwt_keys {
@@ -35,7 +35,8 @@ struct edge_jwt_keys {
     size_t n;
 };
 
-/* Exactly as registered: RFC 7515, 4.1.1. Ed25519 is the newer name of the only EdDSA there is here (RFC 9864). */
+/* Algorithm names are case-sensitive (RFC 7515, 4.1.1). Ed25519 is the newer name for the only supported EdDSA variant
+ * (RFC 9864). */
 static key_alg alg_of(const char *name)
 {
     static const struct {
@@ -86,9 +87,9 @@ size_t edge_jwt_keys_count(const edge_jwt_keys *keys)
     return keys->n;
 }
 
-/* ---- adding ---- */
+/* ---- adding keys ---- */
 
-/* Room for one more key; NULL: none, *err says why. */
+/* Appends an empty key. Returns NULL and sets *err on failure. */
 static key *add(edge_jwt_keys *keys, key_alg alg, const char *kid, mesh_err *err)
 {
     bool named = kid != NULL && kid[0] != '\0';
@@ -201,7 +202,7 @@ mesh_slice edge_jwt_keys_own(const edge_jwt_keys *keys)
     return i < keys->n ? (mesh_slice){ keys->all[i].bytes, keys->all[i].size } : (mesh_slice){ 0 };
 }
 
-/* NULL: OpenSSL does not take them for a key. */
+/* Builds a public key. Returns NULL if OpenSSL rejects the parameters. */
 static EVP_PKEY *make(const char *type, OSSL_PARAM_BLD *build)
 {
     EVP_PKEY *public = NULL;
@@ -246,7 +247,7 @@ mesh_err edge_jwt_keys_add_p256(edge_jwt_keys *keys, const char *kid, mesh_slice
     assert(build);
     bool good = OSSL_PARAM_BLD_push_utf8_string(build, OSSL_PKEY_PARAM_GROUP_NAME, "P-256", 0) &&
                 OSSL_PARAM_BLD_push_octet_string(build, OSSL_PKEY_PARAM_PUB_KEY, point, sizeof point);
-    EVP_PKEY *public = good ? make("EC", build) : NULL; /* only if the point is on the curve */
+    EVP_PKEY *public = good ? make("EC", build) : NULL; /* fails if the point is not on the curve */
     OSSL_PARAM_BLD_free(build);
     return add_public(keys, ES256, kid, public);
 }
@@ -259,7 +260,7 @@ mesh_err edge_jwt_keys_add_ed25519(edge_jwt_keys *keys, const char *kid, mesh_sl
     return add_public(keys, EDDSA, kid, EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, NULL, x.data, x.size));
 }
 
-/* ---- checking ---- */
+/* ---- verification ---- */
 
 static bool fits_secret(const key *k, mesh_slice text, mesh_slice signature)
 {
@@ -271,8 +272,9 @@ static bool fits_secret(const key *k, mesh_slice text, mesh_slice signature)
     return signature.size == sizeof mac && sodium_memcmp(mac, signature.data, sizeof mac) == 0;
 }
 
-/* A token has the two numbers of an ES256 signature one after the other (RFC 7518, 3.4); OpenSSL wants them in DER.
- * The size of *der, which OPENSSL_free frees; not above 0: they are no signature. */
+/* Converts an ES256 signature from two concatenated numbers (RFC 7518, 3.4) to the DER form that OpenSSL expects.
+ * Returns the size of *der, which the caller frees with OPENSSL_free, or a value below 1 if the signature is
+ * invalid. */
 static int to_der(mesh_slice signature, uint8_t **der)
 {
     if (signature.size != 2 * HALF) {
@@ -281,7 +283,7 @@ static int to_der(mesh_slice signature, uint8_t **der)
     ECDSA_SIG *pair = ECDSA_SIG_new();
     BIGNUM *r = BN_bin2bn(signature.data, HALF, NULL), *s = BN_bin2bn(signature.data + HALF, HALF, NULL);
     assert(pair && r && s);
-    int ok = ECDSA_SIG_set0(pair, r, s); /* takes both */
+    int ok = ECDSA_SIG_set0(pair, r, s); /* takes ownership of r and s */
     assert(ok == 1);
     int size = i2d_ECDSA_SIG(pair, der);
     ECDSA_SIG_free(pair);

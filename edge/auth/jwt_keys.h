@@ -1,9 +1,10 @@
-/* edge/auth/jwt_keys.h: the keys that signatures of tokens are checked with. The door to OpenSSL.
+/* The set of keys that verifies JWT signatures. Wraps OpenSSL.
  *
- * A key has one algorithm, which comes from where the key was read and never from a token. So a public key is never
- * taken for a secret, and `alg: none` fits no key. A key may have a name, its kid: it is then for tokens that bear the
- * same kid, and for tokens that bear none. A key without a name is for all tokens of its algorithm.
- * Sources: RFC 7515 (JWS), 4.1.4 (kid); RFC 7518, 3 (algorithms) and 6 (keys); RFC 8037 (EdDSA); RFC 8725, 3. */
+ * Each key has one algorithm, which is fixed when the key is loaded and never comes from a token. A public key
+ * therefore cannot be used as an HMAC secret, and `alg: none` matches no key. A key with a key ID (kid) verifies tokens
+ * that have the same kid or none. A key without a kid verifies all tokens of its algorithm.
+ *
+ * References: RFC 7515 (JWS), 4.1.4 (kid); RFC 7518, 3 (algorithms) and 6 (keys); RFC 8037 (EdDSA); RFC 8725, 3. */
 #ifndef EDGE_JWT_KEYS_H
 #define EDGE_JWT_KEYS_H
 
@@ -12,7 +13,7 @@
 #include "mesh/buf.h"
 #include "mesh/err.h"
 
-#define EDGE_JWT_KEYS_MAX 24        /* a token without kid may be tried with each; the key of a token.key counts as 4 */
+#define EDGE_JWT_KEYS_MAX 24        /* bounds the work for a token without kid; a token.key counts as 4 keys */
 #define EDGE_JWT_KEYS_SECRET_MIN 32 /* bytes of an HS256 key (RFC 7518, 3.2) */
 #define EDGE_JWT_KEYS_RSA_MIN 2048  /* bits (RFC 7518, 3.3) */
 #define EDGE_JWT_KEYS_RSA_MAX 8192
@@ -20,21 +21,20 @@
 
 typedef struct edge_jwt_keys edge_jwt_keys;
 
-edge_jwt_keys *edge_jwt_keys_new(void);                  /* none: every token is refused */
-edge_jwt_keys *edge_jwt_keys_of_text(mesh_slice secret); /* a new set with edge_jwt_keys_add_text's keys */
-void edge_jwt_keys_destroy(edge_jwt_keys **keys_p);      /* secrets are overwritten */
+edge_jwt_keys *edge_jwt_keys_new(void);                  /* an empty set, which rejects every token */
+edge_jwt_keys *edge_jwt_keys_of_text(mesh_slice secret); /* a new set, filled by edge_jwt_keys_add_text */
+void edge_jwt_keys_destroy(edge_jwt_keys **keys_p);      /* wipes the secrets */
 size_t edge_jwt_keys_count(const edge_jwt_keys *keys);
 
-/* Add a key; everything is copied. kid: NULL or empty: the key has no name.
- * Errors: MESH_MALFORMED it is no key of this kind, or too weak a one, or kid is too long; MESH_FULL. */
+/* Each function adds one key and copies its arguments. kid may be NULL or empty.
+ * Errors: MESH_MALFORMED if the key is invalid or too weak, or kid is too long; MESH_FULL if the set is full. */
 MESH_MUST mesh_err edge_jwt_keys_add_secret(edge_jwt_keys *keys, const char *kid, mesh_slice secret);        /* HS256 */
 MESH_MUST mesh_err edge_jwt_keys_add_rsa(edge_jwt_keys *keys, const char *kid, mesh_slice n, mesh_slice e);  /* RS256 */
 MESH_MUST mesh_err edge_jwt_keys_add_p256(edge_jwt_keys *keys, const char *kid, mesh_slice x, mesh_slice y); /* ES256 */
 MESH_MUST mesh_err edge_jwt_keys_add_ed25519(edge_jwt_keys *keys, const char *kid, mesh_slice x);            /* EdDSA */
 
-/* Add the key of a token.key, whose text without line end is `secret` (not empty), in all the ways in which
- * applications read that file: the text, the text with a line end, and the bytes that its hex digits stand for. Errors:
- * MESH_FULL. */
+/* Adds the key from a token.key file. `secret` is its non-empty text without the newline. Applications read that file
+ * in different ways, so this adds each form: the text alone, with LF, with CRLF, and hex-decoded. Errors: MESH_FULL. */
 MESH_MUST mesh_err edge_jwt_keys_add_text(edge_jwt_keys *keys, mesh_slice secret);
 
 /* Like edge_jwt_keys_add_text, for the previous token.key. It verifies the same tokens, but never signs one. */
@@ -53,16 +53,16 @@ void edge_jwt_keys_assign(edge_jwt_keys *keys, size_t first, edge_jwt_keys_set s
 /* Whether a local set has a key that looks like a previous token.key: see edge_jwt_keys_signer.like_token_key. */
 bool edge_jwt_keys_have_token_key_in_set(const edge_jwt_keys *keys);
 
-/* The text that edge_jwt_keys_add_text was given first, with which this server signs tokens. Borrowed; size 0: none. */
+/* Returns the current token.key, with which this server signs tokens. The slice is borrowed, and empty if there is
+ * none. */
 mesh_slice edge_jwt_keys_own(const edge_jwt_keys *keys);
 
 typedef enum edge_jwt_keys_verdict {
-    EDGE_JWT_KEYS_SIGNED,       /* with one of the keys */
-    EDGE_JWT_KEYS_SIGNED_TEXT,  /* with one that edge_jwt_keys_add_text added: by the application itself, or `parley
-                                   token` */
-    EDGE_JWT_KEYS_NO_ALGORITHM, /* there is no key for this algorithm */
-    EDGE_JWT_KEYS_NO_KID,       /* there is none of this name */
-    EDGE_JWT_KEYS_NOT_SIGNED    /* with any of those that it could be */
+    EDGE_JWT_KEYS_SIGNED,       /* verified with a key from a JWK Set */
+    EDGE_JWT_KEYS_SIGNED_TEXT,  /* verified with a token.key, as used by the application and `parley token` */
+    EDGE_JWT_KEYS_NO_ALGORITHM, /* no key has this algorithm */
+    EDGE_JWT_KEYS_NO_KID,       /* no key has this kid */
+    EDGE_JWT_KEYS_NOT_SIGNED    /* no candidate key verifies the signature */
 } edge_jwt_keys_verdict;
 
 typedef struct edge_jwt_keys_signer { /* describes the key of a set that verified a signature */
@@ -73,11 +73,12 @@ typedef struct edge_jwt_keys_signer { /* describes the key of a set that verifie
     bool like_token_key;
 } edge_jwt_keys_signer;
 
-/* Like edge_jwt_keys_verify. Also sets *signer if the verdict is EDGE_JWT_KEYS_SIGNED. */
+/* Verifies the signature of `text`. alg and kid come from the token's header, and kid may be NULL. Sets *signer if the
+ * result is EDGE_JWT_KEYS_SIGNED. */
 edge_jwt_keys_verdict edge_jwt_keys_find_signer(const edge_jwt_keys *keys, const char *alg, const char *kid,
                                                 mesh_slice text, mesh_slice signature, edge_jwt_keys_signer *signer);
 
-/* Has one of the keys signed `text`? alg and kid are the token's own words; kid: NULL, if it has none. */
+/* Like edge_jwt_keys_find_signer, without the signer. */
 edge_jwt_keys_verdict edge_jwt_keys_verify(const edge_jwt_keys *keys, const char *alg, const char *kid, mesh_slice text,
                                            mesh_slice signature);
 

@@ -1,4 +1,4 @@
-/* Makes tokens for `parley token` and the tests, with the key that the edges read, too. */
+/* Reads the token.key file, and signs HS256 tokens and one-time login codes with it. */
 #include <assert.h>
 #include <ctype.h>
 #include <errno.h>
@@ -20,7 +20,7 @@ static bool has(const uint8_t *bytes, size_t n, const char *word)
     return memmem(bytes, n, word, strlen(word)) != NULL;
 }
 
-/* Whoever knows an HS256 key can sign: a public key in its place would let everybody in (RFC 8725, 2.1). */
+/* Detects a public key. If one were used as the HS256 secret, anyone could sign tokens (RFC 8725, 2.1). */
 static bool is_public(const uint8_t *bytes, size_t n)
 {
     return has(bytes, n, "-----BEGIN PUBLIC KEY") || has(bytes, n, "-----BEGIN RSA PUBLIC KEY") ||
@@ -55,7 +55,7 @@ const char *edge_jwt_key_error(mesh_err err)
 {
     return err == MESH_IO          ? "cannot be read"
            : err == MESH_MALFORMED ? "shorter than 32 bytes"
-                                   : "a public key, which is no secret: it belongs to edge.token_jwks_file";
+                                   : "is a public key, not a secret; put it in edge.token_jwks_file";
 }
 
 char *edge_jwt_create(mesh_slice key, const char *user, const char *tenant, const char *name, int64_t now_s,

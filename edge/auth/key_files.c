@@ -1,4 +1,4 @@
-/* Brings the keys of tokens for edge/serve.c, at its start and whenever it is told to read them again. */
+/* Loads JWT keys and API keys at startup and on reload, and warns about unsafe token settings. */
 #include "edge/auth/key_files.h"
 
 #include <errno.h>
@@ -55,7 +55,7 @@ static mesh_err read_text(const char *path, edge_jwt_keys *keys)
     return err;
 }
 
-/* The file exists only during a rotation. */
+/* Loads the previous token.key. The file exists only during a key rotation. */
 static mesh_err read_previous(const char *path, edge_jwt_keys *keys)
 {
     mesh_buf key = { 0 };
@@ -88,7 +88,7 @@ static edge_jwt_keys_set set_of(const mesh_conf *conf, bool local)
     };
 }
 
-/* from: the file or the address, for the log. */
+/* Adds the keys of a JWK Set. `from` identifies its source in log lines. */
 static mesh_err take_set(const char *setting, const char *from, mesh_slice text, edge_jwt_keys *keys, bool *secret)
 {
     edge_jwks_found found;
@@ -109,7 +109,7 @@ static mesh_err read_set(const char *path, edge_jwt_keys *keys)
     bool secret = false;
     mesh_err err = mesh_file_read(path, EDGE_JWKS_BYTES_MAX, &text);
     if (err != MESH_OK) {
-        return refuse(JWKS_FILE, path, err == MESH_TOO_BIG ? "longer than 64 KiB" : "cannot be read",
+        return refuse(JWKS_FILE, path, err == MESH_TOO_BIG ? "larger than 64 KiB" : "cannot be read",
                       err == MESH_TOO_BIG ? MESH_MALFORMED : MESH_IO);
     }
     err = take_set(JWKS_FILE, path, mesh_buf_slice(&text), keys, &secret);
@@ -159,11 +159,12 @@ mesh_err edge_key_files_read_api(const mesh_conf *conf, edge_api_keys *keys)
     mesh_err err = path[0] != '\0' ? edge_api_keys_read(path, keys, &line) : MESH_OK;
     if (err == MESH_MALFORMED) {
         char why[64];
-        (void)snprintf(why, sizeof why, "line %u is not as `parley key` writes it", line);
+        (void)snprintf(why, sizeof why, "line %u is not in the format that `parley key` writes", line);
         return refuse(API_FILE, path, why, err);
     }
     if (err != MESH_OK) {
-        return refuse(API_FILE, path, err == MESH_IO ? "cannot be read" : "more than 100 keys, or 64 KiB", err);
+        return refuse(API_FILE, path, err == MESH_IO ? "cannot be read" : "more than 100 keys, or larger than 64 KiB",
+                      err);
     }
     if (keys->n > 0) {
         mesh_log(MESH_INFO, "api_keys_read", "keys=%zu", keys->n);

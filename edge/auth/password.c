@@ -1,4 +1,4 @@
-/* Checks and hashes passwords for edge/api/login.c, in the thread of edge/auth/password_worker.c. */
+/* Verifies and hashes passwords with Argon2id. */
 #include "edge/auth/password.h"
 
 #include <assert.h>
@@ -9,9 +9,10 @@
 
 #include "mesh/clock.h"
 
-static_assert(EDGE_PASSWORD_HASH == crypto_pwhash_argon2id_STRBYTES, "libsodium's hashes have another size");
+static_assert(EDGE_PASSWORD_HASH == crypto_pwhash_argon2id_STRBYTES,
+              "EDGE_PASSWORD_HASH must match libsodium's hash size");
 
-/* With the same costs as below. */
+/* The cost parameters must match those in edge_password_work. */
 const char EDGE_PASSWORD_NOBODY[] =
     "$argon2id$v=19$m=65536,t=2,p=1$1KAsg3xO3wlk0LE0WhnWHQ$rX9xIhvmUTOKmXBEZmktIqBXctFlZInhcMJcrDKkI28";
 

@@ -1,8 +1,8 @@
-/* Runs the jobs of edge/api/login.c for edge/serve.c. The thread takes a job, tells the loop that it is done, and waits
- * for the next one.
+/* Runs password jobs in a worker thread and reports their completion to the event loop.
  *
- * Messages go first, so the thread's priority is low, and it may be without a processor at any point. So the loop must
- * never wait for it: not for its end, and not in uv_async_send, for whose callers libuv's loop waits. */
+ * The thread has idle priority so that messages come first, and it can be descheduled indefinitely at any point. The
+ * loop must therefore never wait for it. That rules out one thread per job, which needs a join, and uv_async_send,
+ * because libuv's loop waits for a sender to finish. */
 #include "edge/auth/password_worker.h"
 
 #include <assert.h>
@@ -19,14 +19,14 @@
 struct edge_password_worker {
     edge_password_worked *worked;
     void *arg;
-    int ended; /* an eventfd: there is something to take */
+    int ended; /* eventfd that signals a completed job */
     uv_poll_t poll;
     pthread_t thread;
-    bool there;             /* the thread: it begins with the first job */
-    atomic_bool stop;       /* the thread is to end */
-    sem_t next;             /* there is a job, or `stop` */
-    edge_password_job *job; /* NULL: idle */
-    atomic_bool done;       /* the job is the loop's again */
+    bool there;             /* the thread exists; the first job starts it */
+    atomic_bool stop;       /* asks the thread to exit */
+    sem_t next;             /* posted for each job, and for `stop` */
+    edge_password_job *job; /* NULL while idle */
+    atomic_bool done;       /* the job is complete, and the loop owns it again */
 };
 
 static void *run(void *arg)
@@ -34,7 +34,7 @@ static void *run(void *arg)
     edge_password_worker *r = arg;
     (void)pthread_setschedparam(pthread_self(), SCHED_IDLE, &(struct sched_param){ 0 });
     for (;;) {
-        while (sem_wait(&r->next) != 0) { /* a signal came */
+        while (sem_wait(&r->next) != 0) { /* interrupted by a signal */
         }
         if (r->stop) {
             return NULL;
