@@ -1,4 +1,4 @@
-/* Makes requests to Apple for push/gateway.c. */
+/* Builds APNs requests and maintains the provider token. */
 #include "push/apns.h"
 
 #include <stdlib.h>
@@ -14,12 +14,12 @@
 
 struct push_apns {
     const mesh_conf *conf;
-    mesh_buf key; /* PEM, ends with NUL */
+    mesh_buf key; /* NUL-terminated PEM */
     char *token;
-    mesh_ms token_at; /* mono */
+    mesh_ms token_at; /* monotonic time */
 };
 
-/* Sign a token, unless the last one is still good. */
+/* Signs a new provider token unless the current one is still fresh. */
 static mesh_err refresh(push_apns *apns, mesh_time now)
 {
     if (apns->token && now.mono - apns->token_at < PUSH_APNS_TOKEN_MS) {
@@ -60,11 +60,11 @@ push_apns *push_apns_new(const mesh_conf *conf, const char **why)
         *why = "push.apns_key_file cannot be read";
     } else if (mesh_conf_str(conf, "push.apns_key_id")[0] == '\0' || mesh_conf_str(conf, "push.apns_team")[0] == '\0' ||
                mesh_conf_str(conf, "push.apns_apps")[0] == '\0') {
-        *why = "push.apns_key_id, push.apns_team and push.apns_apps must be set, too";
+        *why = "push.apns_key_id, push.apns_team and push.apns_apps must also be set";
     }
     mesh_buf_put(&apns->key, "", 1);
     if (!*why && (!is_p256_key(mesh_buf_slice(&apns->key)) || refresh(apns, mesh_clock_now()) != MESH_OK)) {
-        *why = "push.apns_key_file has no key as Apple gives them out";
+        *why = "push.apns_key_file does not contain a valid APNs key";
     }
     if (*why) {
         push_apns_destroy(&apns);
@@ -91,7 +91,8 @@ void push_apns_renew(push_apns *apns, mesh_ms made_at)
     }
 }
 
-/* The app as configured, borrowed, with its size; NULL: it is another one. */
+/* Finds an app in push.apns_apps; an empty name selects the first. Returns a pointer into the setting and sets *size,
+ * or returns NULL if the app is not listed. */
 static const char *find_app(const push_apns *apns, const char *name, size_t *size)
 {
     const char *apps = mesh_conf_str(apns->conf, "push.apns_apps");
@@ -126,7 +127,7 @@ const char *push_apns_request(push_apns *apns, const push_order *order, mesh_tim
     push_request_header(request, "authorization: bearer %s", apns->token);
     push_request_header(request, "apns-topic: %.*s", (int)size, app);
     push_request_header(request, "apns-push-type: %s", order->note.silent ? "background" : "alert");
-    push_request_header(request, "apns-priority: %d", order->note.silent ? 5 : 10); /* Apple wants it so */
+    push_request_header(request, "apns-priority: %d", order->note.silent ? 5 : 10); /* background pushes require 5 */
     push_request_header(request, "apns-expiration: %lld", (long long)(now.wall + order->note.ttl) / 1000);
     push_request_header(request, "apns-collapse-id: %s", order->note.tag);
     push_request_header(request, "content-type: application/json");

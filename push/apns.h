@@ -1,9 +1,9 @@
-/* push/apns.h: requests to the Apple Push Notification service, for apps on iOS and macOS.
+/* Builds requests for the Apple Push Notification service (APNs), for iOS and macOS apps.
  *
- * One token proves who we are, on all connections. Apple refuses tokens older than an hour, and those who make a new
- * one more often than every 20 minutes.
+ * One provider token authenticates all connections. Apple rejects tokens that are older than an hour, and tokens that
+ * are renewed more often than every 20 minutes.
  *
- * Source: Apple's "Sending notification requests to APNs" and "Establishing a token-based connection to APNs". */
+ * References: Apple's "Sending notification requests to APNs" and "Establishing a token-based connection to APNs". */
 #ifndef PUSH_APNS_H
 #define PUSH_APNS_H
 
@@ -13,16 +13,17 @@
 
 #define PUSH_APNS_TOKEN_MS (30 * 60 * 1000)
 #define PUSH_APNS_PAYLOAD_MAX 4096
-#define PUSH_APNS_DEVICE_MAX 200 /* hex digits of a device token; today they have 64 */
+#define PUSH_APNS_DEVICE_MAX 200 /* maximum hex digits of a device token; Apple currently uses 64 */
 
 typedef struct push_apns push_apns;
 
-/* NULL: it is not configured (*why NULL), or cannot be used (*why says what is wrong; constant). */
+/* Loads the APNs key. Returns NULL if APNs is not configured, with *why set to NULL, or if the configuration is
+ * invalid, with *why set to a static error message. */
 push_apns *push_apns_new(const mesh_conf *conf, const char **why);
 void push_apns_destroy(push_apns **apns_p);
-/* Fill in the request. Returns NULL, or why there can be none for this device. */
+/* Fills in the request. Returns NULL on success, or the reason why this device cannot be notified. */
 const char *push_apns_request(push_apns *apns, const push_order *order, mesh_time now, push_request *request);
-/* Sign a new token for the next request, if the last one is still the one that was made at this time (mono). */
+/* Discards the provider token if it was created at made_at (monotonic), so that the next request signs a new one. */
 void push_apns_renew(push_apns *apns, mesh_ms made_at);
 
 #endif

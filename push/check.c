@@ -1,4 +1,4 @@
-/* Tries keys for `parley push check` (command/node/cmd_push.c), with the same requests as push/gateway.c. */
+/* Implements `parley push check`, using the same requests as a push node. */
 #include "push/check.h"
 
 #include <sodium.h>
@@ -22,15 +22,15 @@ typedef struct check {
     push_apns *apns;
     push_fcm *fcm;
     push_request request;
-    unsigned open; /* requests without an answer */
+    unsigned open; /* requests in flight */
     int found, wrong;
 } check;
 
-typedef struct trial { /* one request; its ticket */
+typedef struct trial { /* one check; serves as the request's ticket */
     check *c;
     Mesh__PushPlatform platform;
     bool access;
-    char what[APP_MAX + 32]; /* for the printed line */
+    char what[APP_MAX + 32]; /* label in the output */
 } trial;
 
 static void report(check *c, const char *what, const char *wrong)
@@ -42,12 +42,12 @@ static void report(check *c, const char *what, const char *wrong)
 
 static void try_message(check *c, trial *t, const char *app);
 
-/* What is wrong with our key? NULL: nothing; at most the made-up device is. */
+/* Returns why the credentials were rejected, or NULL if they work. A rejection of the fake device counts as success. */
 static const char *judge(const trial *t, const push_reply *reply, push_meaning *meaning)
 {
     const push_facts facts = { .platform = t->platform,
                                .credentials = t->access,
-                               .accepted_lately = true, /* so that a bad device is taken for that */
+                               .accepted_lately = true, /* so that an invalid device token is blamed on the device */
                                .ttl = 1,
                                .wall = mesh_clock_now().wall };
     push_response_read(reply, &facts, meaning);
@@ -97,7 +97,7 @@ static void try_message(check *c, trial *t, const char *app)
     push_http_post(c->http, &c->request, t);
 }
 
-/* Each app of push.apns_apps. */
+/* Checks each app in push.apns_apps. */
 static void try_apple(check *c, trial trials[], size_t max)
 {
     const char *apps = mesh_conf_str(c->conf, "push.apns_apps");
@@ -123,14 +123,15 @@ static mesh_ms turn(void *arg, mesh_time now)
     return MESH_NEVER;
 }
 
-/* Edges hand push.web_public_key to pages without having seen the file. */
+/* Checks the Web Push keys. Edges give push.web_public_key to browsers without reading the key file, so the two must
+ * match. */
 static void look_at_web(check *c)
 {
     const char *wrong;
     const char *public = mesh_conf_str(c->conf, "push.web_public_key");
     push_web *web = push_web_new(c->conf, &wrong);
     if (web && public[0] != '\0' && strcmp(public, push_web_new_key(web)) != 0) {
-        wrong = "push.web_public_key is not that of the first key in push.web_key_file";
+        wrong = "push.web_public_key does not match the first key in push.web_key_file";
     }
     if (web || wrong) {
         report(c, "web push", wrong);

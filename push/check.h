@@ -1,8 +1,7 @@
-/* push/check.h: tries the keys of the config without ringing anybody.
- *
- *   Apple      a notification for a made-up device, once for each app: Apple must call the device bad, and not the key
- *   Firebase   an access token, and a message for a made-up device that is only to be checked
- *   web push   nobody can be asked without a subscription: the file of keys and the contact are looked at */
+/* Checks the configured push credentials without notifying any device.
+ * - APNs: sends a notification to a fake device for each app. Apple must reject the device, not the key.
+ * - FCM: fetches an access token and sends a validate-only message to a fake device.
+ * - Web Push: cannot be tested without a subscription, so only the key file and the contact are validated. */
 #ifndef PUSH_CHECK_H
 #define PUSH_CHECK_H
 
@@ -10,8 +9,8 @@
 
 #include "mesh/conf/conf.h"
 
-/* Print a line for each thing that was tried. Returns how many are wrong, or -1: nothing is configured. Ends early when
- * mesh_loop_stopping. */
+/* Prints one line per check. Returns the number of failed checks, or -1 if no service is configured. Stops early if
+ * mesh_loop_stopping() becomes true. */
 int push_check_run(const mesh_conf *conf, FILE *to);
 
 #endif

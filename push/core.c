@@ -1,5 +1,5 @@
-/* Runs the jobs of a push node: push/serve.c brings jobs, push/gateway.c makes requests of the orders and brings their
- * answers, and the fates go back to the store that sent the job. */
+/* Schedules push notifications: queues them per service, retries with backoff, and reports delivery results to the
+ * stores. */
 #include "push/core.h"
 
 #include <stdio.h>
@@ -23,14 +23,14 @@
 struct push_core {
     push_core_conf conf;
     push_zones *zones;
-    mesh_arena *arena; /* for one call */
+    mesh_arena *arena; /* scratch memory for one call */
     mesh_rand rand;
     push_metrics *stat;
     bool stopping;
     push_job *jobs;
     size_t n_jobs;
     push_lanes lanes;
-    size_t turn; /* the lane that sends next */
+    size_t turn; /* round-robin index of the lane that sends next */
 };
 
 push_core *push_core_new(const push_core_conf *conf)
@@ -62,7 +62,7 @@ void push_core_destroy(push_core **core_p)
     *core_p = NULL;
 }
 
-/* ---- fates ---- */
+/* ---- delivery results ---- */
 
 static void close_job(push_core *core, push_job *job, mesh_time now, mesh_out *out)
 {
@@ -72,7 +72,8 @@ static void close_job(push_core *core, push_job *job, mesh_time now, mesh_out *o
     core->n_jobs--;
 }
 
-/* The device has its fate; with the last one the job is answered. until: wall time, for HELD. */
+/* Records a device's result, and responds to the store if it was the job's last. `until` is the wall-clock retry time
+ * for HELD. */
 static void settle(push_core *core, push_ring *ring, Mesh__PushVerdict verdict, const char *reason, mesh_ms until,
                    mesh_time now, mesh_out *out)
 {
@@ -90,8 +91,8 @@ static mesh_ms jitter(push_core *core, mesh_ms most)
     return (mesh_ms)mesh_rand_below(&core->rand, (uint64_t)mesh_later(most, 0) + 1);
 }
 
-/* When what waits for a paused sender is to come again: after the pause, and not all at once. While a service is down
- * for a day, a million devices that ask for it every few minutes would keep the stores busy. */
+/* Returns the retry time for a notification whose service is paused: the end of the pause plus jitter. The jitter grows
+ * with the outage, so that a million devices retrying every few minutes do not keep the stores busy. */
 static mesh_ms after_pause(push_core *core, const push_lane *lane, mesh_time now)
 {
     mesh_ms down = lane->sender.down_at > 0 ? now.mono - lane->sender.down_at : 0;
@@ -101,7 +102,8 @@ static mesh_ms after_pause(push_core *core, const push_lane *lane, mesh_time now
 
 /* ---- jobs ---- */
 
-/* Into the queue of its push service. Returns NULL, or why not; *until: when it is to come again, 0: never. */
+/* Queues a notification for its push service. Returns NULL on success. Otherwise returns the reason and sets *until to
+ * the retry time, or to 0 for no retry. */
 static const char *queue(push_core *core, push_ring *ring, const Mesh__PushDevice *device, mesh_time now,
                          mesh_ms *until)
 {
@@ -158,7 +160,7 @@ void push_core_job(push_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_s
     const char *closed = core->stopping ? "node stops" : core->n_jobs >= PUSH_JOBS_MAX ? "busy" : NULL;
     push_job *job = push_job_new(&core->jobs, from, packed, asked->n_devices);
     core->n_jobs++;
-    job->open++; /* it must not end before all devices are judged */
+    job->open++; /* keeps the job open until all devices have been processed */
     for (size_t i = 0; i < job->n; i++) {
         if (closed) {
             settle(core, &job->rings[i], HELD, closed, now.wall + PUSH_BUSY_MS, now, out);
@@ -180,7 +182,7 @@ void push_core_down(push_core *core, mesh_peer store)
 
 /* ---- requests ---- */
 
-/* Firebase wants an access token with each request: one is fetched for all who wait. */
+/* Orders an FCM access token when one is due. All queued notifications share it. */
 static bool order_access(push_lane *lane, mesh_time now, push_order *order)
 {
     if (lane->sender.platform != FCM || lane->fetching || !lane->first || now.mono < lane->fetch_at) {
@@ -222,7 +224,7 @@ bool push_core_next(push_core *core, mesh_time now, push_order *order)
     return false;
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 static void tell_operator(const push_lane *lane, const push_meaning *meaning)
 {
@@ -233,7 +235,7 @@ static void tell_operator(const push_lane *lane, const push_meaning *meaning)
     }
 }
 
-/* How long to wait before the next try: longer after each trouble of the sender, and not the same for all. */
+/* Returns the retry delay: exponential backoff on the service's consecutive failures, with jitter. */
 static mesh_ms choose_wait(push_core *core, const push_lane *lane, const push_meaning *meaning)
 {
     mesh_ms least = meaning->wait_min << mesh_min(lane->sender.troubles, 4);
@@ -258,7 +260,8 @@ static void settle_answered(push_core *core, push_ring *ring, const push_meaning
     settle(core, ring, verdict, meaning->reason, until, now, out);
 }
 
-/* An answer to the request for an access token; it is good for `lives` ms, 0: for as long as Firebase takes it. */
+/* Handles the response to an access token request. `lives` is the token's lifetime in milliseconds; 0 means that it is
+ * used until FCM rejects it. */
 static void learn_access(push_core *core, push_lane *lane, const push_meaning *meaning, mesh_ms lives, mesh_time now)
 {
     lane->fetching = false;
@@ -271,7 +274,7 @@ static void learn_access(push_core *core, push_lane *lane, const push_meaning *m
     }
     lane->fetch_at = now.mono + (meaning->outcome == PUSH_RETRY ? choose_wait(core, lane, meaning) : PUSH_PAUSE_MS);
     lane->sender.troubles++;
-    if (now.mono >= lane->access_ends_at) { /* as long as the last token holds, all go on with it */
+    if (now.mono >= lane->access_ends_at) { /* pause only if the previous token has expired */
         lane->sender.paused_until = lane->fetch_at;
     }
 }
@@ -312,7 +315,7 @@ unsigned push_core_answered(push_core *core, void *ticket, const push_reply *rep
     }
     push_sender_learn(&lane->sender, &meaning, now.mono);
     if ((meaning.also & PUSH_NEW_TOKEN) && reply->token_at >= lane->access_came_at) {
-        lane->access_ends_at = 0; /* and not when a newer one has come since this request left */
+        lane->access_ends_at = 0; /* discard the token, since no newer one has arrived */
         lane->fetch_at = 0;
     }
     settle_answered(core, ring, &meaning, now, out);
@@ -333,7 +336,7 @@ void push_core_unfit(push_core *core, void *ticket, const char *why, mesh_time n
     settle(core, ring, DROPPED, why, 0, now, out);
 }
 
-/* ---- time ---- */
+/* ---- timers ---- */
 
 static bool is_stale(const push_core *core, const push_ring *ring, mesh_time now)
 {

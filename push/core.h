@@ -1,12 +1,13 @@
-/* push/core.h: what a push node decides. It takes jobs from stores, says which requests are to be sent, is told their
- * answers, and answers the stores with what became of each device. Pure: no socket, no clock, no key.
+/* Decision logic of a push node. It receives jobs from stores, schedules requests to push services, interprets their
+ * responses and reports a delivery result for each device. It uses no sockets, clocks or keys.
  *
- *   PushJob -> push_core_job -> judged (push/policy.h); what may ring waits for its sender (push/sender.h)
- *           -> push_core_next: an order for push/gateway.c, which makes the request
- *           -> push_core_answered: judged (push/response.h) -> PushFates, when all devices of the job have their fate
+ * 1. push_core_job applies the policy (push/policy.h) and queues notifications per service (push/sender.h).
+ * 2. push_core_next returns the next order, which push/gateway.c turns into an HTTP request.
+ * 3. push_core_answered classifies the response (push/response.h). Once every device of the job has a result, it sends
+ * PushFates to the store.
  *
- * It keeps nothing. Whatever must be done later is given back as PUSH_HELD, and the store hands it out again with the
- * content of that moment. So this node's queue is short, and if the node dies the stores go on with another one. */
+ * The node persists nothing. A notification that must wait is returned as PUSH_HELD, and the store resubmits it later
+ * with up-to-date content. The queue therefore stays short, and stores can fail over to another push node. */
 #ifndef PUSH_CORE_H
 #define PUSH_CORE_H
 
@@ -15,57 +16,58 @@
 #include "push/response.h"
 #include "push/sender.h"
 
-#define PUSH_JOBS_MAX 10000  /* unanswered, of all stores; with more, a job is given back at once */
-#define PUSH_DEVICES_MAX 64  /* of one job */
-#define PUSH_STALE_MS 5000   /* a notification that has waited for longer is given back, and comes with new content */
-#define PUSH_BUSY_MS 1000    /* what is given back for lack of room comes again after this */
-#define PUSH_JITTER_MS 30000 /* what waits for the end of a pause comes back spread over so long, ... */
-#define PUSH_JITTER_MAX_MS (10 * 60 * 1000)  /* ... and after a long outage, of which it is a quarter, over so long */
-#define PUSH_ANSWERS_MAX 200                 /* different answers that the metrics tell apart */
-#define PUSH_ACCESS_EARLY_MS (5 * 60 * 1000) /* an access token is fetched so long before the last one ends */
-#define PUSH_PLATFORMS 4                     /* of enum PushPlatform, with PUSH_NONE */
+#define PUSH_JOBS_MAX 10000                  /* open jobs from all stores; further jobs are deferred immediately */
+#define PUSH_DEVICES_MAX 64                  /* devices per job */
+#define PUSH_STALE_MS 5000                   /* maximum queue time; the store then resubmits with fresh content */
+#define PUSH_BUSY_MS 1000                    /* retry delay for a notification that was deferred by overload */
+#define PUSH_JITTER_MS 30000                 /* minimum jitter window for retries after a service pause */
+#define PUSH_JITTER_MAX_MS (10 * 60 * 1000)  /* maximum jitter window; it grows to a quarter of the outage */
+#define PUSH_ANSWERS_MAX 200                 /* distinct responses that the metrics track */
+#define PUSH_ACCESS_EARLY_MS (5 * 60 * 1000) /* refresh an access token this long before it expires */
+#define PUSH_PLATFORMS 4                     /* number of PushPlatform values, including PUSH_NONE */
 
 typedef struct push_core push_core;
 typedef struct push_core_conf {
-    bool has[PUSH_PLATFORMS]; /* there is a key for this platform */
+    bool has[PUSH_PLATFORMS]; /* credentials are configured for this platform */
     bool previews;
     mesh_ms ttl;
     const char *zone_dir;
     uint64_t seed;
 } push_core_conf;
 
-typedef struct push_order { /* a request to send; borrowed until the next call of any function here */
-    void *ticket;           /* for push_core_answered */
+typedef struct push_order { /* a request to send; valid until the next push_core call */
+    void *ticket;           /* pass this to push_core_answered */
     Mesh__PushPlatform platform;
-    const char *sender;             /* web: the origin */
-    mesh_ms renewed_at;             /* of the sender */
-    const Mesh__PushDevice *device; /* NULL: fetch an access token for Firebase */
+    const char *sender;             /* service name; the origin for Web Push */
+    mesh_ms renewed_at;             /* see push_sender.renewed_at */
+    const Mesh__PushDevice *device; /* NULL for a request for an FCM access token */
     push_payload note;
 } push_order;
 
 push_core *push_core_new(const push_core_conf *conf);
 void push_core_destroy(push_core **core_p);
 
-/* msg: a PushJob. */
+/* Accepts a job from a store. msg must be a PushJob. */
 void push_core_job(push_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed, mesh_time now,
                    mesh_out *out);
-void push_core_down(push_core *core, mesh_peer store); /* it will hand out its jobs again */
+void push_core_down(push_core *core, mesh_peer store); /* the store disconnected and will resubmit its jobs */
 
-/* The next request that may go out now. False: none. Each order must be answered once. */
+/* Gets the next request that may be sent now, or returns false. The caller must complete each order exactly once, with
+ * push_core_answered or push_core_unfit. */
 bool push_core_next(push_core *core, mesh_time now, push_order *order);
-bool push_core_is_access(const void *ticket); /* the order was for an access token */
-/* lives: of the access token that came with the answer to such an order, in ms; 0: not said. Returns what else the
- * answer means, of enum push_also. */
+bool push_core_is_access(const void *ticket); /* true if the order requests an access token */
+/* Completes an order with its response. `lives` is the lifetime of a received access token in milliseconds, or 0 if
+ * unknown. Returns a set of push_also flags. */
 unsigned push_core_answered(push_core *core, void *ticket, const push_reply *reply, mesh_ms lives, mesh_time now,
                             mesh_out *out);
-/* The order could not be made a request, for this reason. */
+/* Completes an order for which no request could be built. */
 void push_core_unfit(push_core *core, void *ticket, const char *why, mesh_time now, mesh_out *out);
 
-/* Give back what has waited for too long. Returns when it must be called again. */
+/* Returns stale notifications, and those for paused services, to their stores. Returns the next deadline. */
 mesh_ms push_core_turn(push_core *core, mesh_time now, mesh_out *out);
-/* From now on everything is given back but for what is under way. */
+/* Starts shutdown: all notifications that are not in flight are returned to their stores. */
 void push_core_stop(push_core *core);
-bool push_core_quiet(const push_core *core); /* every job is answered */
+bool push_core_quiet(const push_core *core); /* true if no job is open */
 void push_core_print_stats(const push_core *core, const char *node, mesh_buf *out);
 
 #endif

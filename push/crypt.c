@@ -1,4 +1,4 @@
-/* Encrypts notifications for push/web.c, and makes and reads the keys that say who sends them. */
+/* Encrypts Web Push payloads, and generates and validates the keys for push services. */
 #include "push/crypt.h"
 
 #include <assert.h>
@@ -17,7 +17,7 @@
 #define NONCE 12
 #define TAG 16
 
-/* ---- pairs of keys ---- */
+/* ---- key pairs ---- */
 
 push_pair *push_crypt_pair_new(void)
 {
@@ -32,7 +32,7 @@ void push_crypt_pair_destroy(push_pair **pair_p)
     *pair_p = NULL;
 }
 
-/* secret NULL: only the public half. */
+/* Builds a key pair, or only a public key if secret is NULL. */
 static push_pair *load(const uint8_t *secret, const uint8_t *point)
 {
     OSSL_PARAM_BLD *build = OSSL_PARAM_BLD_new();
@@ -131,9 +131,9 @@ void push_crypt_pair_point(const push_pair *pair, uint8_t point[PUSH_POINT])
     assert(ok && size == PUSH_POINT);
 }
 
-/* ---- sealing ---- */
+/* ---- encryption ---- */
 
-/* HMAC-SHA-256: both steps of HKDF (RFC 5869), as one block is all that is needed. */
+/* HMAC-SHA-256. It serves as both HKDF steps (RFC 5869), because only one output block is needed. */
 static void mac(const uint8_t *key, size_t key_size, const void *data, size_t size, uint8_t out[HASH])
 {
     const uint8_t *ok = HMAC(EVP_sha256(), key, (int)key_size, data, size, out, NULL);
@@ -152,7 +152,7 @@ static mesh_err agree(const push_seal *seal, uint8_t secret[PUSH_SECRET])
     return ok ? MESH_OK : MESH_MALFORMED;
 }
 
-/* RFC 8291, 3.4. */
+/* Derives the content encryption key and the nonce (RFC 8291, 3.4). */
 static mesh_err derive(const push_seal *seal, const uint8_t own[PUSH_POINT], uint8_t key[HASH], uint8_t nonce[HASH])
 {
     static const char key_info[] = "Content-Encoding: aes128gcm\0\1";
@@ -174,7 +174,7 @@ static mesh_err derive(const push_seal *seal, const uint8_t own[PUSH_POINT], uin
     return MESH_OK;
 }
 
-/* text, a 2 because this record is the last one, and zeros (RFC 8188, 2). */
+/* Encrypts the text, followed by the last-record delimiter 2 and zero padding (RFC 8188, 2). */
 static void encrypt(const uint8_t *key, const uint8_t *nonce, mesh_slice text, size_t padded, mesh_buf *out)
 {
     static const uint8_t zeros[PUSH_RECORD] = { 0 };
@@ -203,7 +203,7 @@ mesh_err push_crypt_seal(const push_seal *seal, mesh_slice text, size_t padded, 
     if (err != MESH_OK) {
         return err;
     }
-    uint8_t head[5] = { 0, 0, PUSH_RECORD >> 8, PUSH_RECORD & 0xff, PUSH_POINT }; /* size of a record, and of the key */
+    uint8_t head[5] = { 0, 0, PUSH_RECORD >> 8, PUSH_RECORD & 0xff, PUSH_POINT }; /* record size and key length */
     mesh_buf_put(out, seal->salt, PUSH_SALT);
     mesh_buf_put(out, head, sizeof head);
     mesh_buf_put(out, own, PUSH_POINT);

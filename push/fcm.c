@@ -1,4 +1,4 @@
-/* Makes requests to Firebase for push/gateway.c. */
+/* Builds FCM requests and maintains the OAuth access token. */
 #include "push/fcm.h"
 
 #include <stdlib.h>
@@ -19,7 +19,7 @@
 struct push_fcm {
     const mesh_conf *conf;
     push_json_account account;
-    char *access; /* token; NULL: none yet */
+    char *access; /* access token; NULL until one is fetched */
     mesh_ms access_at;
 };
 
@@ -47,11 +47,11 @@ push_fcm *push_fcm_new(const mesh_conf *conf, const char **why)
     if (mesh_file_read(file, ACCOUNT_MAX, &text) != MESH_OK) {
         *why = "push.fcm_account_file cannot be read";
     } else if (push_json_read_account(mesh_buf_slice(&text), &fcm->account) != MESH_OK) {
-        *why = "push.fcm_account_file is no service account";
+        *why = "push.fcm_account_file is not a service account file";
     } else if (!push_crypt_is_rsa_key(
                    (mesh_slice){ (const uint8_t *)fcm->account.private_key, strlen(fcm->account.private_key) }) ||
                make_assertion(fcm, mesh_clock_now(), &assertion) != MESH_OK) {
-        *why = "push.fcm_account_file has no private key that can sign";
+        *why = "push.fcm_account_file has no usable private key";
     }
     free(assertion);
     mesh_buf_fini(&text);

@@ -1,9 +1,9 @@
-/* push/fcm.h: requests to Firebase Cloud Messaging (HTTP v1), for apps on Android.
+/* Builds requests for Firebase Cloud Messaging (FCM, HTTP v1), for Android apps.
  *
- * Each request needs an access token, which Google gives for an assertion that the service account has signed.
- * push/core.c says when to fetch one.
+ * Each request needs an OAuth access token, which Google issues in exchange for an assertion signed by the service
+ * account. push/core.c decides when to fetch one.
  *
- * Source: Firebase's reference of projects.messages; Google's "OAuth 2.0 for server to server applications". */
+ * References: Firebase's projects.messages reference; Google's "OAuth 2.0 for server to server applications". */
 #ifndef PUSH_FCM_H
 #define PUSH_FCM_H
 
@@ -12,16 +12,18 @@
 #include "push/http/http.h"
 
 #define PUSH_FCM_TTL_MAX (28LL * 24 * 3600 * 1000)
-#define PUSH_FCM_TOKEN_MAX 4096 /* bytes of a registration token */
+#define PUSH_FCM_TOKEN_MAX 4096 /* maximum bytes of a registration token */
 
 typedef struct push_fcm push_fcm;
 
-/* As push_apns_new. */
+/* Loads the service account. Reports errors like push_apns_new. */
 push_fcm *push_fcm_new(const mesh_conf *conf, const char **why);
 void push_fcm_destroy(push_fcm **fcm_p);
-/* order->device NULL: for an access token. dry: Firebase only checks it. */
+/* Fills in a notification request, or an access token request if order->device is NULL. With `dry`, FCM only validates
+ * the message. Returns NULL on success, or the reason for failure. */
 const char *push_fcm_request(push_fcm *fcm, const push_order *order, bool dry, mesh_time now, push_request *request);
-/* Take the access token out of an answer. Returns how long it is good, in ms; 0: not said, or there is none. */
+/* Stores the access token from a response. Returns its lifetime in milliseconds, or 0 if the token or lifetime is
+ * missing. */
 mesh_ms push_fcm_take_access(push_fcm *fcm, const push_reply *reply, mesh_time now);
 
 #endif

@@ -1,5 +1,4 @@
-/* Sends what push/core.c orders, through push/apns.c, push/fcm.c and push/web.c, which write the requests, and
- * push/http/http.c, which sends them. */
+/* Sends the push core's orders to APNs, FCM and Web Push services. */
 #include "push/gateway.h"
 
 #include <stdlib.h>
@@ -14,14 +13,14 @@
 #include "push/web.h"
 
 struct push_gateway {
-    push_apns *apns; /* NULL, as the others: not configured */
+    push_apns *apns; /* apns, fcm and web are NULL if not configured */
     push_fcm *fcm;
     push_web *web;
     mesh_allow allow;
     push_http *http;
     push_core *core;
     mesh_out *out;
-    push_request request; /* for one call */
+    push_request request; /* reused for each request */
 };
 
 static void on_done(void *arg, void *ticket, const push_reply *reply)
@@ -35,7 +34,7 @@ static void on_done(void *arg, void *ticket, const push_reply *reply)
     }
 }
 
-/* why: what is wrong with the key that the setting names; NULL: nothing. */
+/* Logs `why` if it is not NULL. Otherwise warns if other users can read the key file. */
 static void report_key(const mesh_conf *conf, const char *platform, const char *setting, const char *why)
 {
     const char *file = mesh_conf_str(conf, setting);
@@ -93,7 +92,7 @@ void push_gateway_destroy(push_gateway **gateway_p)
 {
     push_gateway *gateway = *gateway_p;
     if (gateway) {
-        push_http_destroy(&gateway->http); /* before the core, whose tickets it holds */
+        push_http_destroy(&gateway->http); /* before the core, because it holds the core's tickets */
         push_core_destroy(&gateway->core);
         push_apns_destroy(&gateway->apns);
         push_fcm_destroy(&gateway->fcm);
@@ -109,7 +108,7 @@ push_core *push_gateway_core(push_gateway *gateway)
     return gateway->core;
 }
 
-/* The core orders only what has a key. */
+/* The core only issues orders for configured platforms, so the platform's object is never NULL. */
 static const char *make_request(push_gateway *gateway, const push_order *order, mesh_time now)
 {
     push_request_clear(&gateway->request);

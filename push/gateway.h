@@ -1,6 +1,5 @@
-/* push/gateway.h: between the core and the network: makes an HTTP request of each order, and brings the answer back.
- *
- * All keys are here; the core has none. */
+/* Connects the push core to the network: sends an HTTP request for each order and passes the response back. The gateway
+ * holds all credentials; the core has none. */
 #ifndef PUSH_GATEWAY_H
 #define PUSH_GATEWAY_H
 
@@ -11,12 +10,12 @@
 
 typedef struct push_gateway push_gateway;
 
-/* Make the core as conf says, and read the keys that it names; a platform whose key cannot be used is logged and left
- * out. The core's fates go to out. Borrowed until the end: conf, out.
- * Errors: MESH_MALFORMED push.allow (logged). */
+/* Creates the core and loads the configured credentials. A platform with unusable credentials is logged and disabled.
+ * Delivery results are written to `out`. conf and out must outlive the gateway. Returns MESH_MALFORMED, and logs it, if
+ * push.allow is invalid. */
 MESH_MUST mesh_err push_gateway_new(mesh_loop *loop, const mesh_conf *conf, mesh_out *out, push_gateway **gateway_p);
 void push_gateway_destroy(push_gateway **gateway_p);
 push_core *push_gateway_core(push_gateway *gateway);          /* borrowed */
-void push_gateway_send(push_gateway *gateway, mesh_time now); /* all that the core lets go */
+void push_gateway_send(push_gateway *gateway, mesh_time now); /* sends all requests that the core has ready */
 
 #endif

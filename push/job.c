@@ -1,4 +1,4 @@
-/* Keeps jobs for push/core.c as they came, in packed form, and answers them with the fates of their devices. */
+/* Keeps push jobs in encoded form and sends their delivery results to the store. */
 #include "push/job.h"
 
 #include <assert.h>
@@ -43,7 +43,7 @@ const Mesh__Msg *push_job_read(const push_job *job, mesh_arena *arena)
 {
     ProtobufCMessage *message;
     mesh_err err = mesh_wire_unpack(&mesh__msg__descriptor, (mesh_slice){ job->packed, job->size }, arena, &message);
-    assert(err == MESH_OK); /* the link has unpacked the same bytes */
+    assert(err == MESH_OK); /* the link has already decoded the same bytes */
     return (const Mesh__Msg *)message;
 }
 

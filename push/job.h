@@ -1,4 +1,4 @@
-/* push/job.h: a job of a store while a push node has it, with one ring for each of its devices. Part of push/core.c. */
+/* State of a push job on the push node, with one notification per device. Internal to push/core.c. */
 #ifndef PUSH_JOB_H
 #define PUSH_JOB_H
 
@@ -6,33 +6,33 @@
 #include "mesh/msg/out.h"
 #include "push/response.h"
 
-typedef struct push_ring {  /* one device of a job, and what became of it */
-    struct push_job *job;   /* NULL: the lane's own, for an access token */
-    struct push_lane *lane; /* push/lane.h */
-    struct push_ring *next; /* in the lane's queue */
-    mesh_ms came;           /* mono */
-    mesh_ms judged_at;      /* wall; the notification is written for this time */
-    mesh_ms ends_at;        /* wall: too old from then on */
-    push_facts facts;       /* the rest is filled in when the answer comes */
-    Mesh__PushFate fate;    /* without the strings of the job */
+typedef struct push_ring {  /* the notification for one device, and its result */
+    struct push_job *job;   /* NULL for a lane's access token request */
+    struct push_lane *lane; /* see push/lane.h */
+    struct push_ring *next; /* next in the lane's queue */
+    mesh_ms came;           /* arrival time (monotonic) */
+    mesh_ms judged_at;      /* when the policy was applied (wall clock); the payload uses this time */
+    mesh_ms ends_at;        /* expiry (wall clock) */
+    push_facts facts;       /* completed when the response arrives */
+    Mesh__PushFate fate;    /* delivery result; its strings are set when it is sent */
     char reason[PUSH_REASON_MAX + 1];
 } push_ring;
 
 typedef struct push_job {
     struct push_job *next, **link;
-    mesh_peer from; /* MESH_NO_PEER: its link went down, and nobody waits for the fates */
-    size_t open;    /* rings without a fate */
+    mesh_peer from; /* the store; MESH_NO_PEER after it disconnected */
+    size_t open;    /* devices without a result */
     uint8_t *packed;
     size_t size, n;
     push_ring rings[];
 } push_job;
 
-/* Put a job into the list. packed: the message as it came, with n devices. */
+/* Creates a job and adds it to the list. `packed` is the encoded PushJob, which has n devices. */
 push_job *push_job_new(push_job **list, mesh_peer from, mesh_slice packed, size_t n);
-void push_job_destroy(push_job **job_p); /* also out of its list */
-/* The message, borrowed from arena. */
+void push_job_destroy(push_job **job_p); /* also removes it from its list */
+/* Decodes the job's message into arena. */
 const Mesh__Msg *push_job_read(const push_job *job, mesh_arena *arena);
-/* Send all fates to the store, if it is still there. */
+/* Sends the delivery results to the store, if it is still connected. */
 void push_job_answer(const push_job *job, mesh_arena *arena, mesh_time now, mesh_out *out);
 
 #endif

@@ -1,5 +1,4 @@
-/* Reads what push services answer, for push/response.c, and writes the payloads of notifications, for push/apns.c,
- * fcm.c and web.c. */
+/* Parses the responses of push services and builds notification payloads. */
 #include "push/json.h"
 
 #include <assert.h>
@@ -12,17 +11,17 @@
 #include "mesh/alloc.h"
 #include "mesh/num.h"
 
-#define FID_SIZE 22 /* characters of a Firebase installation id; registration tokens are longer, and have a colon */
+#define FID_SIZE 22 /* length of a Firebase installation ID; registration tokens are longer and contain a colon */
 
 static json_t *parse(mesh_slice text)
 {
-    /* Answers are at most PUSH_HTTP_BODY_MAX bytes, and jansson allows 2,048 levels: both bound what it takes. */
+    /* Resource use is bounded: responses have at most PUSH_HTTP_BODY_MAX bytes, and jansson allows 2,048 levels. */
     return json_loadb((const char *)text.data, text.size, JSON_REJECT_DUPLICATES, NULL);
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
-/* Services choose these words, so they may hold anything. */
+/* Copies only printable ASCII, because the text comes from an external service. */
 static void set_code(push_json_answer *answer, const char *text)
 {
     size_t n = 0;
@@ -34,7 +33,7 @@ static void set_code(push_json_answer *answer, const char *text)
     answer->code[n] = '\0';
 }
 
-/* Firebase: a code of its own, or else the field of the message that is wrong, or else the general status. */
+/* Extracts an FCM error. Prefers the name of the invalid field, then the FCM error code, then the general status. */
 static void read_firebase(const json_t *error, push_json_answer *answer)
 {
     const char *code = NULL, *field = NULL;
@@ -85,7 +84,7 @@ mesh_err push_json_read_access(mesh_slice body, push_json_access *access)
     return token ? MESH_OK : MESH_MALFORMED;
 }
 
-/* ---- accounts ---- */
+/* ---- service accounts ---- */
 
 static char *copy(const json_t *root, const char *name)
 {
@@ -118,7 +117,7 @@ void push_json_account_fini(push_json_account *account)
 
 /* ---- payloads ---- */
 
-/* Takes root. */
+/* Appends root as JSON and releases it. */
 static void print(json_t *root, mesh_buf *out)
 {
     assert(root);
@@ -129,14 +128,14 @@ static void print(json_t *root, mesh_buf *out)
     json_decref(root);
 }
 
-/* Of what is shown: the title only if there is one. */
+/* Builds the visible text. The title is omitted if it is empty. */
 static json_t *alert(const push_payload *note)
 {
     return note->title[0] != '\0' ? json_pack("{s:s, s:s}", "title", note->title, "body", note->body)
                                   : json_pack("{s:s}", "body", note->body);
 }
 
-/* mutable-content: the app may fetch the messages and show more than is said here. */
+/* Builds the `aps` dictionary. mutable-content lets the app fetch the messages and show more detail. */
 static json_t *aps(const push_payload *note, json_t *shown)
 {
     json_t *aps = json_pack("{s:i, s:s, s:i}", "badge", (int)note->badge, "sound", "default", "mutable-content", 1);
@@ -154,7 +153,7 @@ void push_json_apns(const push_payload *note, mesh_buf *out)
           out);
 }
 
-/* Of a message without a notification, which the app gets in the background. */
+/* Builds a data-only FCM message, which the app receives in the background. */
 static json_t *silent_message(const push_payload *note, const char *ttl, const char *badge)
 {
     return json_pack("{s:{s:s, s:s}, s:{s:s, s:s, s:s}, s:{s:{s:s, s:s, s:s}, s:{s:{s:i}}}}", "data", "read", "1",

@@ -1,4 +1,4 @@
-/* Keeps the queues of push/core.c, one for each push service. */
+/* Notification queues, one per push service. */
 #include "push/lane.h"
 
 #include <stdlib.h>
@@ -11,7 +11,8 @@ static bool is_idle(const push_lane *lane)
     return !lane->first && lane->sender.flying == 0 && !lane->fetching;
 }
 
-/* Behind the others, or the place of the one that was idle for longest; PUSH_SENDERS_MAX: there is none. */
+/* Returns the index for a new lane: the next free one, or that of the least recently used idle lane. Returns
+ * PUSH_SENDERS_MAX if there is none. */
 static size_t find_place(const push_lanes *lanes)
 {
     size_t place = lanes->n;

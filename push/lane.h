@@ -1,4 +1,5 @@
-/* push/lane.h: a sender with the rings that wait for it, and the table of all senders. Part of push/core.c. */
+/* Per-service notification queues. A lane is the queue and flow control state of one push service. Internal to
+ * push/core.c. */
 #ifndef PUSH_LANE_H
 #define PUSH_LANE_H
 
@@ -7,10 +8,10 @@
 
 typedef struct push_lane {
     push_sender sender;
-    push_ring *first, **last;      /* who waits for a turn */
-    char why[PUSH_REASON_MAX + 1]; /* the last trouble, for those who wait for the end of a pause */
-    /* Firebase only: the access token, in mono time */
-    push_ring access; /* stands for the request for one */
+    push_ring *first, **last;      /* queued notifications */
+    char why[PUSH_REASON_MAX + 1]; /* the last error, reported for notifications deferred by a pause */
+    /* FCM only: access token state. Times are monotonic. */
+    push_ring access; /* ticket of the access token request */
     bool fetching;
     mesh_ms access_came_at, access_ends_at, fetch_at;
 } push_lane;
@@ -20,11 +21,11 @@ typedef struct push_lanes {
     size_t n;
 } push_lanes;
 
-/* The lane of this sender, made if need be, also in the place of the one that was idle for longest. NULL: all
- * PUSH_SENDERS_MAX are busy. */
+/* Finds or creates the lane of a service. If the table is full, evicts the least recently used idle lane. Returns NULL
+ * if all PUSH_SENDERS_MAX lanes are busy. */
 push_lane *push_lane_get(push_lanes *lanes, const char *name, Mesh__PushPlatform platform, mesh_time now);
 void push_lane_fini(push_lanes *lanes);
-void push_lane_put(push_lane *lane, push_ring *ring); /* behind all others */
-push_ring *push_lane_take(push_lane *lane);           /* the first; there must be one */
+void push_lane_put(push_lane *lane, push_ring *ring); /* appends to the queue */
+push_ring *push_lane_take(push_lane *lane);           /* removes the first; the queue must not be empty */
 
 #endif

@@ -1,4 +1,4 @@
-/* Counts for push/core.c, and prints the counts for the node's metrics page. */
+/* Counts delivery results and service responses, and prints them in Prometheus format. */
 #include "push/metrics.h"
 
 #include <inttypes.h>
@@ -47,7 +47,7 @@ void push_metrics_answer(push_metrics *stat, Mesh__PushPlatform platform, const 
         found = a->platform == platform && strcmp(a->text, text) == 0 ? a : NULL;
     }
     if (!found && stat->n_answers == PUSH_ANSWERS_MAX) {
-        found = &stat->answers[PUSH_ANSWERS_MAX - 1]; /* from then on it stands for all others */
+        found = &stat->answers[PUSH_ANSWERS_MAX - 1]; /* the last entry now counts all other reasons */
         memcpy(found->text, "other", sizeof "other");
     } else if (!found) {
         found = &stat->answers[stat->n_answers++];
@@ -70,7 +70,7 @@ static void print_platforms(const char *name, const char *help, const char *node
     }
 }
 
-/* The services choose these words, and quotes or backslashes would end the label. */
+/* Replaces quotes and backslashes, which would break the label. The text comes from an external service. */
 static void print_label(const char *text, mesh_buf *out)
 {
     for (; *text != '\0'; text++) {
@@ -81,16 +81,16 @@ static void print_label(const char *text, mesh_buf *out)
 void push_metrics_print(const push_metrics *stat, const char *node, size_t jobs, const size_t *flying,
                         const size_t *paused, mesh_buf *out)
 {
-    print_head("parley_push_jobs", "Jobs of stores that wait for their answer.", "gauge", out);
+    print_head("parley_push_jobs", "Push jobs in progress.", "gauge", out);
     mesh_buf_printf(out, "parley_push_jobs{node=\"%s\"} %zu\n", node, jobs);
-    print_platforms("parley_push_requests", "Requests under way to push services.", node, flying, out);
-    print_platforms("parley_push_paused", "Push services that take nothing from this node.", node, paused, out);
-    print_head("parley_push_fates_total", "What became of notifications.", "counter", out);
+    print_platforms("parley_push_requests", "Requests in flight to push services.", node, flying, out);
+    print_platforms("parley_push_paused", "Push services to which sending is paused.", node, paused, out);
+    print_head("parley_push_fates_total", "Push notifications by delivery result.", "counter", out);
     for (size_t i = 1; i < sizeof fates / sizeof *fates; i++) {
         mesh_buf_printf(out, "parley_push_fates_total{node=\"%s\",fate=\"%s\"} %" PRIu64 "\n", node, fates[i],
                         stat->fates[i]);
     }
-    print_head("parley_push_answers_total", "Answers of push services.", "counter", out);
+    print_head("parley_push_answers_total", "Responses from push services.", "counter", out);
     for (size_t i = 0; i < stat->n_answers; i++) {
         const answer *a = &stat->answers[i];
         mesh_buf_printf(out, "parley_push_answers_total{node=\"%s\",platform=\"%s\",answer=\"", node,

@@ -1,4 +1,4 @@
-/* push/metrics.h: the metrics of a push node. Part of push/core.c. */
+/* Prometheus metrics of a push node. Internal to push/core.c. */
 #ifndef PUSH_METRICS_H
 #define PUSH_METRICS_H
 
@@ -10,9 +10,10 @@ typedef struct push_metrics push_metrics;
 push_metrics *push_metrics_new(void);
 void push_metrics_destroy(push_metrics **stat_p);
 void push_metrics_fate(push_metrics *stat, Mesh__PushVerdict verdict);
-/* Answers are counted by what they say; the first PUSH_ANSWERS_MAX different ones are told apart. */
+/* Counts a response by its reason. Only the first PUSH_ANSWERS_MAX distinct reasons get their own label. */
 void push_metrics_answer(push_metrics *stat, Mesh__PushPlatform platform, const char *answer);
-/* jobs: that are open. flying, paused: requests under way and paused senders, by platform. */
+/* `jobs` is the number of open jobs. `flying` (requests in flight) and `paused` (paused services) are indexed by
+ * platform. */
 void push_metrics_print(const push_metrics *stat, const char *node, size_t jobs, const size_t *flying,
                         const size_t *paused, mesh_buf *out);
 

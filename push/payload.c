@@ -1,4 +1,4 @@
-/* Writes notifications for push/core.c; push/json.c makes a payload for each service of them. */
+/* Builds the service-independent content of a push notification: a preview or a message count. */
 #include "push/payload.h"
 
 #include <sodium.h>
@@ -21,13 +21,14 @@ void push_payload_hash(const char *device, const char *id, char out[PUSH_PAYLOAD
     sodium_bin2hex(out, PUSH_PAYLOAD_HASH + 1, hash, PUSH_PAYLOAD_HASH / 2);
 }
 
-/* Append text to out, which has room for max bytes, on one line and cut between characters. */
+/* Appends text to `out`, up to a total of max bytes. Replaces control characters with spaces and truncates at a
+ * character boundary. */
 static void put_text(char *out, size_t max, const char *text, size_t n)
 {
     size_t used = strlen(out);
     size_t fits = mesh_min(n, max - used);
     while (fits < n && fits > 0 && ((uint8_t)text[fits] & 0xc0) == 0x80) {
-        fits--; /* not in the middle of a character */
+        fits--; /* do not split a UTF-8 sequence */
     }
     for (size_t i = 0; i < fits; i++) {
         out[used + i] = (uint8_t)text[i] < ' ' || text[i] == 0x7f ? ' ' : text[i];
@@ -35,8 +36,8 @@ static void put_text(char *out, size_t max, const char *text, size_t n)
     out[used + fits] = '\0';
 }
 
-/* Only what is surely meant to be read as it is: not what is encrypted, and no other kind of content. Of a muted chat
- * only mentions ring, and its newest message may be another one. */
+/* Returns true if the newest message can be previewed: it must be plain text, not encrypted or structured content.
+ * Muted chats get no preview, because their newest message may not be the mention that triggered the notification. */
 static bool shows(const Mesh__PushChat *chat, mesh_ms wall)
 {
     const Mesh__Entry *entry = chat->last;

@@ -1,11 +1,12 @@
-/* push/payload.h: what a notification says. Each device has one notification of parley on its screen, and the next one
- * replaces it; so its text must say all that waits. PushJob counts every message that nobody has seen.
+/* Builds the content of a push notification.
  *
- * When everything was read elsewhere, a phone is told so by a silent one, which its app gets and nobody sees.
+ * A device shows one parley notification, and each new one replaces it. The text must therefore summarize all unseen
+ * messages, which the PushJob counts. When the user has read everything elsewhere, the device gets a silent
+ * notification instead.
  *
- * Without previews it says how many messages there are, in the user's language, and neither names nor texts. With
- * previews (push.previews, and the user's own wish) it has the newest message, if that is plain text. Ids of chats
- * leave only as hashes that are different for each device. */
+ * Without previews, the text is a message count in the user's language, with no names or content. If push.previews and
+ * the user's preference both allow it, the text is the newest message, provided that it is plain text. Chat IDs are
+ * sent only as per-device hashes. */
 #ifndef PUSH_PAYLOAD_H
 #define PUSH_PAYLOAD_H
 
@@ -13,26 +14,25 @@
 
 #include "push/policy.h"
 
-#define PUSH_PAYLOAD_TITLE_MAX 120 /* bytes, in UTF-8 */
-#define PUSH_PAYLOAD_BODY_MAX 600  /* the same */
-#define PUSH_PAYLOAD_HASH 32       /* hex digits */
-#define PUSH_PAYLOAD_SILENT_MS                                                                                         \
-    (60 * 60 * 1000) /* a phone that is off for longer need not hear that something is read */
+#define PUSH_PAYLOAD_TITLE_MAX 120              /* UTF-8 bytes */
+#define PUSH_PAYLOAD_BODY_MAX 600               /* UTF-8 bytes */
+#define PUSH_PAYLOAD_HASH 32                    /* hex digits */
+#define PUSH_PAYLOAD_SILENT_MS (60 * 60 * 1000) /* TTL of a silent notification, which is of no use later */
 
 typedef struct push_payload {
-    char title[PUSH_PAYLOAD_TITLE_MAX + 1]; /* empty: none */
+    char title[PUSH_PAYLOAD_TITLE_MAX + 1]; /* empty if there is no title */
     char body[PUSH_PAYLOAD_BODY_MAX + 1];
-    char tag[PUSH_PAYLOAD_HASH + 1];  /* the same for all notifications of this user on this device */
-    char chat[PUSH_PAYLOAD_HASH + 1]; /* the chat with the newest message; empty: a test */
-    bool silent;                      /* nothing is shown: what the device shows is read */
-    uint32_t badge;                   /* unread in all */
-    mesh_ms ttl;                      /* so long the gateway may keep it */
+    char tag[PUSH_PAYLOAD_HASH + 1];  /* collapse key; constant for a user and device */
+    char chat[PUSH_PAYLOAD_HASH + 1]; /* hash of the chat with the newest message; empty for a test */
+    bool silent;                      /* shows nothing; reports that the messages have been read */
+    uint32_t badge;                   /* total unread count */
+    mesh_ms ttl;                      /* how long the push service may keep it */
 } push_payload;
 
 void push_payload_make(const Mesh__PushJob *job, const push_count *count, const Mesh__PushDevice *device, bool previews,
                        mesh_ms ttl, mesh_ms wall, push_payload *note);
-/* The first 16 bytes of SHA-256(device 0x00 id), in hex. Both ids are bare, as clients know them, so that an app finds
- * the chat among its own. */
+/* Computes the first 16 bytes of SHA-256(device 0x00 id) in hex. Both IDs are given without the tenant, so that an app
+ * can compute the same hash for its chats. */
 void push_payload_hash(const char *device, const char *id, char out[PUSH_PAYLOAD_HASH + 1]);
 
 #endif

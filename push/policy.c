@@ -1,11 +1,11 @@
-/* Judges the devices of a job for push/core.c, which sends what may ring, and answers the store for the rest. */
+/* Applies muting, expiry, quiet hours and the per-device rate limit to push jobs. */
 #include "push/policy.h"
 
 #include "mesh/num.h"
 
 #define MINUTE 60000
 
-/* What of a chat rings: all of it, or only the messages that mention the user while the chat is muted. */
+/* Returns how many messages of a chat trigger a notification: all of them, or only mentions while the chat is muted. */
 static uint32_t ringing(const Mesh__PushChat *chat, mesh_ms wall)
 {
     return chat->muted_until_ms > (uint64_t)wall ? chat->mentions : chat->messages;
@@ -39,14 +39,14 @@ push_count push_policy_count(const Mesh__PushJob *job, mesh_ms wall)
     return count;
 }
 
-/* Minutes since Monday 0:00 by the user's clock. */
+/* Returns the minutes since Monday 00:00 in the user's time zone. */
 static uint32_t minute_of_week(const push_zone *zone, mesh_ms wall)
 {
     int64_t local = wall / MINUTE + push_zone_offset(zone, wall / 1000) / 60;
     return (uint32_t)((local + 3 * 24 * 60) % PUSH_WEEK_MIN); /* 1970 began on a Thursday */
 }
 
-/* Minutes until the window ends that holds this minute; 0: none does. */
+/* Returns the minutes left in the quiet window that contains `minute`, or 0 if there is none. */
 static uint32_t quiet_minutes(const Mesh__PushWishes *wishes, uint32_t minute)
 {
     uint32_t longest = 0;
@@ -65,17 +65,18 @@ mesh_ms push_policy_quiet_until(const Mesh__PushWishes *wishes, const push_zone 
 {
     mesh_ms at = wall;
     uint32_t minutes;
-    /* One window may begin where another ends; windows that fill the week have no end. */
+    /* Follow adjacent windows. The loop is bounded because the windows may cover the whole week. */
     for (size_t i = 0; i <= wishes->n_quiet && (minutes = quiet_minutes(wishes, minute_of_week(zone, at))) > 0; i++) {
         mesh_ms next = at - at % MINUTE + (mesh_ms)minutes * MINUTE;
         int32_t before = push_zone_offset(zone, at / 1000);
-        next += (mesh_ms)(before - push_zone_offset(zone, next / 1000)) * 1000; /* the clocks are changed in between */
+        /* adjust for a daylight saving change */
+        next += (mesh_ms)(before - push_zone_offset(zone, next / 1000)) * 1000;
         at = mesh_later(next, at + MINUTE);
     }
     return at == wall ? 0 : at;
 }
 
-/* When the device may ring again. */
+/* Returns the earliest time of the device's next notification. */
 static mesh_ms next_ring(const Mesh__PushDevice *device)
 {
     return (mesh_ms)device->rang_ms + (device->unseen >= PUSH_IGNORED ? PUSH_IGNORED_MS : PUSH_RING_MS);
@@ -84,7 +85,7 @@ static mesh_ms next_ring(const Mesh__PushDevice *device)
 push_verdict push_policy_device(const Mesh__PushJob *job, const push_count *count, const Mesh__PushDevice *device,
                                 const push_zone *zone, mesh_ms ttl, mesh_ms wall)
 {
-    if (job->test || job->clear) { /* the operator waits for it; or it makes no sound */
+    if (job->test || job->clear) { /* an operator is waiting for a test, and a clear is silent */
         return (push_verdict){ MESH__PUSH_VERDICT__PUSH_SENT, "", 0 };
     }
     if (!count->last) {
@@ -97,7 +98,7 @@ push_verdict push_policy_device(const Mesh__PushJob *job, const push_count *coun
     if (quiet > 0) {
         return (push_verdict){ MESH__PUSH_VERDICT__PUSH_HELD, "quiet hours", quiet };
     }
-    /* A time in the future was written by a clock that was wrong: it must not silence the device. */
+    /* Ignore a timestamp in the future. It came from an incorrect clock and must not silence the device. */
     if (device->rang_ms > 0 && (mesh_ms)device->rang_ms <= wall && next_ring(device) > wall) {
         return (push_verdict){ MESH__PUSH_VERDICT__PUSH_HELD, "rang a moment ago", next_ring(device) };
     }

@@ -1,11 +1,11 @@
-/* push/policy.h: decides what becomes of a PushJob, device by device: ring now, hold it until later, or drop it, each
- * with a reason. Pure: the job and the time in, a verdict out.
+/* Notification policy: decides for each device of a PushJob whether to send now, defer or drop, and gives a reason.
+ * Does no I/O.
  *
- *   which chats ring   a muted chat does not, except for messages that mention the user
- *   too old            its newest message is older than push.ttl_s: dropped
- *   quiet hours        held until they end; the store then hands out one job for all that has come
- *   too often          a device rings once in PUSH_RING_MS, and once in PUSH_IGNORED_MS when nobody has looked at
- *                      the last PUSH_IGNORED notifications; held until then */
+ * - Muting: a muted chat triggers notifications only for messages that mention the user.
+ * - Expiry: the job is dropped if its newest message is older than push.ttl_s.
+ * - Quiet hours: the job is deferred until they end. The store then submits one job for all new messages.
+ * - Rate limit: a device gets one notification per PUSH_RING_MS, or one per PUSH_IGNORED_MS if the user has ignored the
+ *   last PUSH_IGNORED. Further ones are deferred. */
 #ifndef PUSH_POLICY_H
 #define PUSH_POLICY_H
 
@@ -18,26 +18,26 @@
 #define PUSH_IGNORED_MS (3 * 60 * 1000)
 #define PUSH_WEEK_MIN (7 * 24 * 60)
 
-/* What of a job rings. */
+/* Summary of the messages in a job that trigger a notification. */
 typedef struct push_count {
-    uint32_t messages; /* of all chats that ring */
+    uint32_t messages; /* total across chats */
     uint32_t chats;
-    uint32_t mentions;          /* of these messages, those that mention the user */
-    const Mesh__PushChat *last; /* the chat with the newest message; NULL: no chat rings. Borrowed from the job */
-    mesh_ms newest;             /* wall: when that message was sent; of a test, and of what is read: now */
+    uint32_t mentions;          /* how many of them mention the user */
+    const Mesh__PushChat *last; /* the chat with the newest message, or NULL; borrowed from the job */
+    mesh_ms newest;             /* send time of that message (wall clock); now for test and clear jobs */
 } push_count;
 
 typedef struct push_verdict {
-    Mesh__PushVerdict verdict; /* PUSH_SENT: it may ring now */
-    const char *reason;        /* constant; for PUSH_HELD and PUSH_DROPPED */
-    mesh_ms until;             /* PUSH_HELD: wall time */
+    Mesh__PushVerdict verdict; /* PUSH_SENT means that it may be sent now */
+    const char *reason;        /* static string, for PUSH_HELD and PUSH_DROPPED */
+    mesh_ms until;             /* retry time for PUSH_HELD (wall clock) */
 } push_verdict;
 
 push_count push_policy_count(const Mesh__PushJob *job, mesh_ms wall);
-/* zone: of the user, NULL is UTC. ttl: in ms. */
+/* Applies the policy to one device. `zone` is the user's time zone, or NULL for UTC. ttl is in milliseconds. */
 push_verdict push_policy_device(const Mesh__PushJob *job, const push_count *count, const Mesh__PushDevice *device,
                                 const push_zone *zone, mesh_ms ttl, mesh_ms wall);
-/* When the quiet hours end that hold at this time; 0: there are none now. */
+/* Returns when the current quiet hours end, or 0 if `wall` is outside quiet hours. */
 mesh_ms push_policy_quiet_until(const Mesh__PushWishes *wishes, const push_zone *zone, mesh_ms wall);
 
 #endif

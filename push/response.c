@@ -1,5 +1,5 @@
-/* Judges answers for push/core.c. The table says what a service means; below it stand the few cases that need more than
- * the answer itself. */
+/* Classifies push service responses with one rule table per service. The functions after the tables handle the cases
+ * that depend on context. */
 #include "push/response.h"
 
 #include <limits.h>
@@ -12,34 +12,35 @@
 #include "push/json.h"
 
 #define SECOND 1000LL
-#define RETRY_AFTER_MAX_S 100000000LL /* three years: longer than anything lives, and far from any overflow */
+#define RETRY_AFTER_MAX_S 100000000LL /* about three years: longer than any TTL, and safe from overflow */
 
 typedef enum kind {
     ACCEPTED,
     OVER,
-    OURS,          /* over, because our request was wrong */
-    GONE,          /* the registration is dead */
-    DOUBTED,       /* dead, or we have the wrong key or environment: dead only if others are accepted */
-    REFUSED,       /* this device, if others are accepted; otherwise all of us */
-    CONFIG,        /* refuses us all */
-    DEVICE_CONFIG, /* refuses us for devices like this one */
-    EXPIRED,       /* the token that proves who we are */
+    OURS,          /* permanent failure caused by our request */
+    GONE,          /* the registration is no longer valid */
+    DOUBTED,       /* invalid registration or misconfiguration; removed only if others are accepted */
+    REFUSED,       /* rejects this device if others are accepted; otherwise treated as CONFIG */
+    CONFIG,        /* configuration error that affects all devices */
+    DEVICE_CONFIG, /* configuration error that affects devices of this kind */
+    EXPIRED,       /* our auth token has expired */
     RETRY
 } kind;
 
 typedef struct rule {
-    int low, high;    /* status */
-    const char *code; /* NULL: any */
+    int low, high;    /* HTTP status range */
+    const char *code; /* NULL matches any code */
     kind kind;
-    int wait_min, wait_max; /* RETRY: seconds, where the service names no time itself */
+    int wait_min, wait_max; /* retry delay in seconds, unless the response has Retry-After */
     push_course course;
     unsigned also;
 } rule;
 
-/* The first rule that fits counts. */
+/* The first matching rule applies. */
 static const rule apns[] = {
     { 200, 299, NULL, ACCEPTED, 0, 0, PUSH_GO_ON, 0 },
-    { 400, 400, "BadDeviceToken", DOUBTED, 0, 0, PUSH_GO_ON, 0 }, /* also every token of the other environment */
+    /* also returned for tokens of the other environment */
+    { 400, 400, "BadDeviceToken", DOUBTED, 0, 0, PUSH_GO_ON, 0 },
     { 400, 400, "DeviceTokenNotForTopic", DOUBTED, 0, 0, PUSH_GO_ON, 0 },
     { 400, 400, "BadTopic", CONFIG, 0, 0, PUSH_PAUSE, 0 },
     { 400, 400, "MissingTopic", CONFIG, 0, 0, PUSH_PAUSE, 0 },
@@ -58,7 +59,7 @@ static const rule apns[] = {
     { 410, 410, NULL, GONE, 0, 0, PUSH_GO_ON, 0 },
     { 413, 413, NULL, OURS, 0, 0, PUSH_GO_ON, 0 },
     { 429, 429, "TooManyProviderTokenUpdates", RETRY, 60, 1200, PUSH_GO_ON, 0 },
-    { 429, 429, NULL, RETRY, 60, 900, PUSH_GO_ON, 0 }, /* for this device only */
+    { 429, 429, NULL, RETRY, 60, 900, PUSH_GO_ON, 0 }, /* limits this device only */
     { 503, 503, "Shutdown", RETRY, 900, 1800, PUSH_GO_ON, PUSH_NEW_CONNECTION },
     { 500, 599, NULL, RETRY, 900, 1800, PUSH_GO_ON, 0 },
     { INT_MIN, INT_MAX, NULL, OVER, 0, 0, PUSH_GO_ON, 0 },
@@ -68,12 +69,13 @@ static const rule fcm[] = {
     { 400, 400, "message.token", DOUBTED, 0, 0, PUSH_GO_ON, 0 },
     { 400, 400, "message.fid", DOUBTED, 0, 0, PUSH_GO_ON, 0 },
     { 400, 400, NULL, OURS, 0, 0, PUSH_GO_ON, 0 },
-    { 401, 401, "THIRD_PARTY_AUTH_ERROR", DEVICE_CONFIG, 0, 0, PUSH_GO_ON, 0 }, /* Firebase's own key for Apple */
+    /* Firebase's APNs credentials are invalid */
+    { 401, 401, "THIRD_PARTY_AUTH_ERROR", DEVICE_CONFIG, 0, 0, PUSH_GO_ON, 0 },
     { 401, 401, NULL, EXPIRED, 0, 0, PUSH_GO_ON, 0 },
     { 403, 403, "SENDER_ID_MISMATCH", DOUBTED, 0, 0, PUSH_GO_ON, 0 },
     { 403, 403, NULL, CONFIG, 0, 0, PUSH_PAUSE, 0 },
     { 404, 404, "UNREGISTERED", GONE, 0, 0, PUSH_GO_ON, 0 },
-    { 404, 404, NULL, CONFIG, 0, 0, PUSH_PAUSE, 0 }, /* there is no such project */
+    { 404, 404, NULL, CONFIG, 0, 0, PUSH_PAUSE, 0 }, /* unknown project */
     { 429, 429, NULL, RETRY, 60, 120, PUSH_SLOWER, 0 },
     { 503, 503, NULL, RETRY, 10, 60, PUSH_SLOWER, 0 },
     { 500, 599, NULL, RETRY, 10, 60, PUSH_GO_ON, 0 },
@@ -82,22 +84,22 @@ static const rule fcm[] = {
 static const rule web[] = {
     { 200, 299, NULL, ACCEPTED, 0, 0, PUSH_GO_ON, 0 },
     { 400, 400, "VapidPkHashMismatch", DOUBTED, 0, 0, PUSH_GO_ON, 0 },
-    { 400, 400, "errno 108", DOUBTED, 0, 0, PUSH_GO_ON, 0 }, /* Mozilla: the address itself is damaged */
+    { 400, 400, "errno 108", DOUBTED, 0, 0, PUSH_GO_ON, 0 }, /* Mozilla: the endpoint URL is invalid */
     { 400, 400, NULL, OURS, 0, 0, PUSH_GO_ON, 0 },
     { 401, 403, NULL, REFUSED, 0, 0, PUSH_GO_ON, 0 },
     { 404, 404, NULL, GONE, 0, 0, PUSH_GO_ON, 0 },
-    { 406, 406, NULL, RETRY, 60, 3600, PUSH_SLOWER, 0 }, /* Microsoft's way to say 429 */
+    { 406, 406, NULL, RETRY, 60, 3600, PUSH_SLOWER, 0 }, /* Microsoft's equivalent of 429 */
     { 410, 410, NULL, GONE, 0, 0, PUSH_GO_ON, 0 },
     { 413, 413, NULL, OURS, 0, 0, PUSH_GO_ON, 0 },
     { 429, 429, "TooManyRequests", RETRY, 60, 900, PUSH_GO_ON, 0 },
     { 429, 429, NULL, RETRY, 60, 120, PUSH_GO_ON, 0 },
     { 503, 503, "errno 202", RETRY, 0, 10, PUSH_GO_ON, 0 },
-    { 507, 507, NULL, RETRY, 60, 3600, PUSH_GO_ON, 0 }, /* UnifiedPush: the phone has not been there lately */
+    { 507, 507, NULL, RETRY, 60, 3600, PUSH_GO_ON, 0 }, /* UnifiedPush: the device has not been online recently */
     { 500, 599, NULL, RETRY, 10, 60, PUSH_GO_ON, 0 },
     { INT_MIN, INT_MAX, NULL, OVER, 0, 0, PUSH_GO_ON, 0 },
 };
 static const rule access_token[] = {
-    /* to the request for an access token */
+    /* responses to an access token request */
     { 200, 299, NULL, ACCEPTED, 0, 0, PUSH_GO_ON, 0 },
     { 429, 429, NULL, RETRY, 10, 60, PUSH_GO_ON, 0 },
     { 500, 599, NULL, RETRY, 1, 60, PUSH_GO_ON, 0 },
@@ -105,7 +107,7 @@ static const rule access_token[] = {
 };
 
 static const rule troubles[] = {
-    /* by push_trouble: no answer at all */
+    /* transport errors, indexed by push_trouble */
     [PUSH_UNREACHABLE] = { 0, 0, "unreachable", RETRY, 10, 60, PUSH_GO_ON, 0 },
     [PUSH_BAD_ADDRESS] = { 0, 0, "address", OVER, 0, 0, PUSH_GO_ON, 0 },
     [PUSH_TIMEOUT] = { 0, 0, "no answer in time", RETRY, 10, 60, PUSH_GO_ON, PUSH_NEW_CONNECTION },
@@ -120,14 +122,15 @@ static const rule *find(const push_facts *facts, int status, const char *code)
                     : facts->platform == MESH__PUSH_PLATFORM__PUSH_FCM  ? fcm
                                                                         : web;
     while (status < r->low || status > r->high || (r->code && strcmp(r->code, code) != 0)) {
-        r++; /* the last rule of each table fits everything */
+        r++; /* the last rule of each table matches everything */
     }
     return r;
 }
 
 /* ---- times ---- */
 
-/* "Sun, 06 Nov 1994 08:49:37 GMT" (RFC 9110, 5.6.7) in ms since 1970; 0: it is something else. */
+/* Parses an HTTP date such as "Sun, 06 Nov 1994 08:49:37 GMT" (RFC 9110, 5.6.7). Returns Unix milliseconds, or 0 if it
+ * is invalid. */
 static mesh_ms read_date(const char *text)
 {
     static const char months[] = "JanFebMarAprMayJunJulAugSepOctNovDec";
@@ -143,7 +146,8 @@ static mesh_ms read_date(const char *text)
     return (mesh_ms)timegm(&tm) * SECOND;
 }
 
-/* Retry-After: seconds or a date. 0: absent, or neither. */
+/* Parses Retry-After, which is seconds or a date. Returns the delay in milliseconds, or 0 if it is absent or
+ * invalid. */
 static mesh_ms read_retry_after(const char *text, mesh_ms wall)
 {
     if (!text) {
@@ -160,7 +164,7 @@ static mesh_ms read_retry_after(const char *text, mesh_ms wall)
     return mesh_later(read_date(text) - wall, 0);
 }
 
-/* A web push service may keep a notification for a shorter time than it was asked to, and says so. */
+/* Notes in the reason if a Web Push service granted less than half of the requested TTL. */
 static void tell_ttl(const push_reply *reply, const push_facts *facts, push_meaning *meaning)
 {
     unsigned long seconds = reply->ttl ? strtoul(reply->ttl, NULL, 10) : ULONG_MAX;
@@ -169,7 +173,7 @@ static void tell_ttl(const push_reply *reply, const push_facts *facts, push_mean
     }
 }
 
-/* How far this machine's clock is off, if that explains why the service refuses our tokens. */
+/* Reports clock skew as the reason if the Date header shows enough of it to explain rejected tokens. */
 static void blame_clock(const push_reply *reply, const push_facts *facts, push_meaning *meaning)
 {
     mesh_ms date = read_date(reply->date);
@@ -180,7 +184,7 @@ static void blame_clock(const push_reply *reply, const push_facts *facts, push_m
     }
 }
 
-/* ---- what the answer alone does not say ---- */
+/* ---- cases that depend on context ---- */
 
 static void refuse_all(push_meaning *meaning)
 {
@@ -227,11 +231,12 @@ static void judge_retry(const rule *r, const push_reply *reply, const push_facts
         set_wait(meaning, r->wait_min * SECOND, r->wait_max * SECOND);
     }
     if (meaning->wait_min >= facts->ttl && !facts->credentials) {
-        meaning->outcome = PUSH_OVER; /* longer than the notification lives */
+        meaning->outcome = PUSH_OVER; /* the notification would expire before the retry */
     }
 }
 
-/* Of the service, and not of one device: 507 is about the device, and what was not taken goes out again at once. */
+/* Returns true for a failure of the whole service. Status 507 concerns one device, and an unprocessed request is simply
+ * retried. */
 static bool is_trouble(const push_reply *reply)
 {
     if (reply->trouble == PUSH_ANSWERED) {
@@ -262,7 +267,7 @@ void push_response_read(const push_reply *reply, const push_facts *facts, push_m
         meaning->also |= PUSH_OUR_FAULT;
         break;
     case GONE:
-        /* Apple says since when the token is dead. A registration that came later has made it alive again. */
+        /* APNs reports when the token became invalid. A later registration makes it valid again. */
         meaning->gone = body.timestamp == 0 || facts->registered_ms <= body.timestamp;
         if (!meaning->gone) {
             set_wait(meaning, 0, 60 * SECOND);

@@ -1,11 +1,11 @@
-/* push/response.h: what the answer of a push service means for the notification, for the registration and for all
- * others that go to the same service. Pure, and one table (push/response.c).
+/* Classifies the response of a push service. The result determines whether to retry the notification, remove the device
+ * registration or throttle the service. Does no I/O.
  *
- * A registration is removed only by a clear word about this very registration. What could as well be a fault of ours (a
- * wrong key, environment or project) removes it only while the service accepts others.
+ * A registration is removed only if the response clearly refers to it. An error that our own configuration could also
+ * cause (an incorrect key, environment or project) removes it only while the service accepts other notifications.
  *
- * Sources: the services' documentation; RFC 8030 (web push), RFC 8292 (VAPID), RFC 9110 10.2.3 (Retry-After).
- * tests/data/push_answers.json has the known answers, each with its source. */
+ * References: each service's documentation; RFC 8030 (Web Push), RFC 8292 (VAPID), RFC 9110, 10.2.3 (Retry-After).
+ * tests/data/push_answers.json lists the known responses and their sources. */
 #ifndef PUSH_RESPONSE_H
 #define PUSH_RESPONSE_H
 
@@ -14,48 +14,48 @@
 #include "mesh.pb-c.h"
 #include "push/http/reply.h"
 
-#define PUSH_REASON_MAX 64                          /* printable characters of what the service said */
-#define PUSH_REFUSALS_MAX 10                        /* so many refusals in a row ... */
-#define PUSH_REFUSED_MS (3LL * 24 * 60 * 60 * 1000) /* ... over so long: nobody keeps that registration alive */
-#define PUSH_TOKEN_YOUNG_MS (20 * 60 * 1000)        /* Apple: an expired token younger than this means a wrong clock */
-#define PUSH_ACCESS_YOUNG_MS (60 * 1000)            /* the same for Google's access tokens */
-#define PUSH_CLOCK_MS (5 * 60 * 1000)               /* a clock that is off by more is named as the fault */
+#define PUSH_REASON_MAX 64                          /* maximum length of a result reason */
+#define PUSH_REFUSALS_MAX 10                        /* consecutive rejections before a registration is removed */
+#define PUSH_REFUSED_MS (3LL * 24 * 60 * 60 * 1000) /* minimum period that those rejections must span */
+#define PUSH_TOKEN_YOUNG_MS (20 * 60 * 1000)        /* APNs: expiry of a younger token indicates clock skew */
+#define PUSH_ACCESS_YOUNG_MS (60 * 1000)            /* the same threshold for Google's access tokens */
+#define PUSH_CLOCK_MS (5 * 60 * 1000)               /* larger clock skew is reported as the cause */
 
-typedef struct push_facts { /* what one must know to judge an answer */
+typedef struct push_facts { /* context needed to classify a response */
     Mesh__PushPlatform platform;
-    bool credentials;     /* the request was for an access token, and for no device */
-    bool accepted_lately; /* this sender had something accepted within the last hour */
-    mesh_ms token_age;    /* of the token that proved who we are */
-    mesh_ms ttl;          /* how long the notification still lives */
+    bool credentials;     /* the request was for an access token, not a notification */
+    bool accepted_lately; /* the service accepted a notification within the last hour */
+    mesh_ms token_age;    /* age of the request's auth token */
+    mesh_ms ttl;          /* remaining lifetime of the notification */
     uint64_t registered_ms;
-    uint32_t refusals; /* before this one */
+    uint32_t refusals; /* consecutive rejections before this response */
     uint64_t refused_since_ms;
     mesh_ms wall;
 } push_facts;
 
 typedef enum push_outcome {
     PUSH_ACCEPTED,
-    PUSH_RETRY, /* again after a while */
-    PUSH_KEEP,  /* when the sender works again */
-    PUSH_OVER   /* nothing more for this device */
+    PUSH_RETRY, /* retry after a delay */
+    PUSH_KEEP,  /* retry when the service's pause ends */
+    PUSH_OVER   /* do not retry */
 } push_outcome;
-typedef enum push_course { PUSH_GO_ON, PUSH_SLOWER, PUSH_PAUSE } push_course; /* of the sender */
+typedef enum push_course { PUSH_GO_ON, PUSH_SLOWER, PUSH_PAUSE } push_course; /* effect on the service's send rate */
 
 enum push_also {
-    PUSH_OUR_FAULT = 1,    /* our request was wrong */
-    PUSH_CONFIG_FAULT = 2, /* the operator must know */
+    PUSH_OUR_FAULT = 1,    /* our request was invalid */
+    PUSH_CONFIG_FAULT = 2, /* a configuration error that the operator must fix */
     PUSH_NEW_CONNECTION = 4,
     PUSH_NEW_TOKEN = 8
 };
 
 typedef struct push_meaning {
     push_outcome outcome;
-    bool gone;    /* the registration is to be removed */
-    bool refused; /* counts as a refusal of this registration */
-    bool trouble; /* the service did not answer, or could not */
+    bool gone;    /* remove the registration */
+    bool refused; /* counts as a rejection of this registration */
+    bool trouble; /* the service did not respond, or reported a server error */
     push_course course;
-    unsigned also;              /* of enum push_also */
-    mesh_ms wait_min, wait_max; /* PUSH_RETRY */
+    unsigned also;              /* a set of push_also flags */
+    mesh_ms wait_min, wait_max; /* range of the retry delay, for PUSH_RETRY */
     char reason[PUSH_REASON_MAX + 1];
 } push_meaning;
 

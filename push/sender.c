@@ -1,4 +1,4 @@
-/* Decides for push/core.c how fast a push service is used. */
+/* Adjusts the concurrency window of a push service, and pauses the service after failures. */
 #include "push/sender.h"
 
 #include <stdio.h>
@@ -36,7 +36,7 @@ static void pause_for(push_sender *sender, mesh_ms now, mesh_ms length)
 static void learn_trouble(push_sender *sender, mesh_ms now)
 {
     if (push_sender_paused(sender, now)) {
-        return; /* requests that were under way when the pause began */
+        return; /* ignore requests that were already in flight when the pause began */
     }
     sender->window = (sender->window + 1) / 2;
     sender->troubles++;

@@ -1,5 +1,4 @@
-/* Runs a push node: dials the stores, hands their jobs to the core, the core's orders to the gateway, and the fates
- * back to the stores. Started by command/node/roles.c. */
+/* Event loop of a push node: connects to the stores, runs their push and webhook jobs, and returns the results. */
 #include "push/serve.h"
 
 #include <inttypes.h>
@@ -17,16 +16,16 @@ typedef struct serve {
     const mesh_conf *conf;
     const char *name;
     unsigned stores_up;
-    mesh_ms stop_at; /* MESH_NEVER: it runs */
+    mesh_ms stop_at; /* shutdown deadline; MESH_NEVER while running */
     mesh_loop *loop;
     mesh_link *link;
     mesh_out *out;
     push_gateway *gateway;
-    push_core *core; /* the gateway's */
+    push_core *core; /* owned by the gateway */
     push_hooks *hooks;
 } serve;
 
-/* An operator drains this node; the link lets nobody else send commands. */
+/* Handles an operator command; only drain is supported. The link accepts commands from operators only. */
 static void take_command(serve *s, mesh_peer from, const Mesh__Msg *msg)
 {
     Mesh__Done done = MESH__DONE__INIT;

@@ -1,15 +1,17 @@
-/* push/serve.h: a push node, running. */
+/* Entry point of a push node. */
 #ifndef PUSH_SERVE_H
 #define PUSH_SERVE_H
 
 #include "mesh/admin/admin.h"
 #include "mesh/conf/conf.h"
 
-#define PUSH_STOP_MS 10000 /* so long a node that stops waits for the answers to what is under way */
+#define PUSH_STOP_MS 10000 /* maximum wait for requests in flight at shutdown */
 
-/* Run node self (a push node of conf) in the calling thread until mesh_loop_stopping(), then wait for the answers that
- * are under way, and come back. Signals, the log and, with tcp endpoints, mesh_link_setup are the caller's, before. 0,
- * or 1 when it could not start. */
+/* Runs the push node `self` in the calling thread until mesh_loop_stopping() is true, then waits for requests in
+ * flight.
+ *
+ * The caller must set up signals and logging first, and call mesh_link_setup if TCP endpoints are used. Returns 0, or 1
+ * if the node could not start. */
 int push_serve_run(const mesh_conf *conf, mesh_peer self, mesh_admin *admin);
 
 #endif

@@ -1,4 +1,4 @@
-/* Signs tokens for push/apns.c, push/fcm.c and push/web.c. */
+/* Signs JWTs for APNs, FCM and Web Push with libjwt. */
 #include "push/sign.h"
 
 #include <errno.h>

@@ -1,4 +1,4 @@
-/* push/sign.h: signed tokens (JWT) that tell push services who we are. */
+/* Signs the JWTs that authenticate this server to push services. */
 #ifndef PUSH_SIGN_H
 #define PUSH_SIGN_H
 
@@ -8,13 +8,13 @@
 
 typedef enum push_sign_way { PUSH_ES256, PUSH_RS256 } push_sign_way;
 
-typedef struct push_claims { /* NULL and 0: left out */
-    const char *kid;         /* in the header */
+typedef struct push_claims { /* NULL and 0 values are omitted */
+    const char *kid;         /* goes in the JWT header */
     const char *iss, *aud, *sub, *scope;
     int64_t iat, exp; /* seconds since 1970 */
 } push_claims;
 
-/* *token_p is yours. Errors: MESH_MALFORMED pem is no private key of that kind. */
+/* Signs a token. The caller frees *token_p. Returns MESH_MALFORMED if pem is not a private key for this algorithm. */
 MESH_MUST mesh_err push_sign(push_sign_way way, const char *pem, const push_claims *claims, char **token_p);
 
 #endif

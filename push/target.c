@@ -1,4 +1,4 @@
-/* Sorts devices by their push service, for push/core.c. */
+/* Determines the push service of a device and validates Web Push endpoints. */
 #include "push/target.h"
 
 #include <ctype.h>
@@ -8,7 +8,8 @@
 
 #define SCHEME "https://"
 
-/* A bare URL: no space, no quote, nothing that is not ASCII. Where it leads is seen when the socket is opened. */
+/* Checks the length and characters of a URL: printable ASCII without spaces or quotes. Its address is checked on
+ * connect. */
 static bool plain(const char *url)
 {
     size_t n = 0;

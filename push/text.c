@@ -1,4 +1,4 @@
-/* Words notifications for push/payload.c. */
+/* Translations of the push notification texts. */
 #include "push/text.h"
 
 #include <ctype.h>
@@ -6,7 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
-/* {m}: messages, {c}: chats. Languages with more than one plural have the number behind a colon. */
+/* {m} is the message count and {c} the chat count. Languages with several plural forms put the number after a colon. */
 static const struct {
     const char *language;
     const char *texts[PUSH_TEXTS];

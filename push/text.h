@@ -1,4 +1,4 @@
-/* push/text.h: the few sentences of notifications, in the user's language. */
+/* Localized texts of push notifications. */
 #ifndef PUSH_TEXT_H
 #define PUSH_TEXT_H
 
@@ -14,7 +14,8 @@ typedef enum push_text_kind {
     PUSH_TEXTS
 } push_text_kind;
 
-/* locale: "de", "pt-BR", "zh_TW"; English where it is not known. out holds size bytes, and is cut to them. */
+/* Formats a text for a locale such as "de", "pt-BR" or "zh_TW", with English as the fallback. The result is truncated
+ * to fit `size` bytes. */
 void push_text_print(const char *locale, push_text_kind kind, uint32_t messages, uint32_t chats, char *out,
                      size_t size);
 

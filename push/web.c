@@ -1,4 +1,4 @@
-/* Makes requests to the push services of browsers for push/gateway.c. */
+/* Builds encrypted Web Push requests and caches VAPID tokens. */
 #include "push/web.h"
 
 #include <sodium.h>
@@ -10,11 +10,11 @@
 #include "push/json.h"
 #include "push/sign.h"
 
-typedef struct pass { /* a token for one push service */
+typedef struct pass { /* a cached VAPID token for one origin and key */
     char origin[PUSH_SENDER_NAME_MAX + 1];
     const push_web_key *key;
     char *token;
-    mesh_ms made_at; /* mono */
+    mesh_ms made_at; /* monotonic time */
 } pass;
 
 struct push_web {
@@ -24,7 +24,7 @@ struct push_web {
     size_t n_passes;
 };
 
-/* Push services refuse tokens without a contact, and Apple's those with localhost. */
+/* Push services reject tokens without a contact, and Apple also rejects a contact with localhost. */
 static bool contact_valid(const char *contact)
 {
     bool mail = strncmp(contact, "mailto:", 7) == 0 && strchr(contact, '@');
@@ -43,7 +43,7 @@ push_web *push_web_new(const mesh_conf *conf, const char **why)
     web->contact = mesh_conf_str(conf, "push.web_contact");
     *why = push_web_keys_read(file, &web->keys);
     if (!*why && !contact_valid(web->contact)) {
-        *why = "push.web_contact must be mailto: or https:, and lead to somebody";
+        *why = "push.web_contact must be a reachable mailto: or https: address";
     }
     if (*why) {
         push_web_destroy(&web);
@@ -80,9 +80,9 @@ static const push_web_key *find_key(const push_web *web, const char *text)
     return NULL;
 }
 
-/* ---- tokens ---- */
+/* ---- VAPID tokens ---- */
 
-/* The place for this service's token: its own, a free one, or that of the oldest token. */
+/* Returns the cache entry for an origin and key. If there is none, uses a free entry or evicts the oldest. */
 static pass *find_pass(push_web *web, const char *origin, const push_web_key *key)
 {
     pass *oldest = &web->passes[0];
@@ -100,7 +100,8 @@ static pass *find_pass(push_web *web, const char *origin, const push_web_key *ke
     return place;
 }
 
-/* Services remember tokens that they have checked, so the same one is used for hours. NULL: the key cannot sign. */
+/* Returns a VAPID token, or NULL if signing fails. A token is reused for hours because services cache its
+ * verification. */
 static const char *get_token(push_web *web, const char *origin, const push_web_key *key, mesh_time now)
 {
     pass *p = find_pass(web, origin, key);

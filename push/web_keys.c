@@ -1,4 +1,4 @@
-/* Reads the keys of web push for push/web.c, and makes new ones for command/node/cmd_push.c. */
+/* Reads and generates VAPID keys for Web Push. */
 #include "push/web_keys.h"
 
 #include <sodium.h>
@@ -22,7 +22,7 @@ static void put(push_web_keys *keys, const push_pair *pair, const char *pem, siz
     key->pem[size] = '\n';
 }
 
-/* One PEM block after the other. */
+/* Parses consecutive PEM blocks. Returns an error message, or NULL on success. */
 static const char *read_blocks(const char *text, push_web_keys *keys)
 {
     static const char end[] = "-----END PRIVATE KEY-----";
@@ -40,7 +40,7 @@ static const char *read_blocks(const char *text, push_web_keys *keys)
         put(keys, pair, at, size);
         push_crypt_pair_destroy(&pair);
     }
-    return keys->n == 0 ? "push.web_key_file has no key of `parley push keys`" : NULL;
+    return keys->n == 0 ? "push.web_key_file has no key; create one with `parley push keys`" : NULL;
 }
 
 const char *push_web_keys_read(const char *path, push_web_keys *keys)
@@ -61,7 +61,7 @@ const char *push_web_keys_add(const char *path, push_web_keys *keys)
     push_pair *pair = push_crypt_pair_new();
     push_crypt_pair_write(pair, &text);
     push_crypt_pair_destroy(&pair);
-    mesh_err err = mesh_file_read(path, FILE_MAX, &text); /* the keys that are there follow the new one */
+    mesh_err err = mesh_file_read(path, FILE_MAX, &text); /* appends the existing keys after the new one */
     const char *wrong = err == MESH_OK || err == MESH_NOT_FOUND ? NULL : "the file cannot be read";
     if (!wrong) {
         size_t size = text.size;

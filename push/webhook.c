@@ -1,5 +1,4 @@
-/* push/webhook.c: calls the app's backend. push/serve.c brings the jobs, push/http/http.c sends the requests, and the
- * answers go back to the store that sent the job. */
+/* Sends webhook requests to the application backend, and reports each result to the store that submitted the job. */
 #include "push/webhook.h"
 
 #include <stdio.h>
@@ -12,7 +11,7 @@
 
 typedef struct call {
     struct call *next, **link;
-    mesh_peer from; /* MESH_NO_PEER: its link went down */
+    mesh_peer from; /* the store; MESH_NO_PEER after it disconnected */
     uint64_t corr;
     char chat[MESH_QID_MAX + 1];
 } call;
@@ -24,8 +23,8 @@ struct push_hooks {
     push_http *http;
     call *calls;
     size_t n;
-    push_hook_secret secrets[MESH_HOOKS_MAX]; /* by place in the config */
-    push_request request;                     /* for one call */
+    push_hook_secret secrets[MESH_HOOKS_MAX]; /* indexed like the webhooks in the config */
+    push_request request;                     /* reused for each request */
 };
 
 static void answer(push_hooks *hooks, mesh_peer to, uint64_t corr, const char *chat, bool ok, bool answered,
@@ -70,7 +69,7 @@ static size_t find(const mesh_conf *conf, const char *name)
     return i;
 }
 
-/* Returns what is wrong, or NULL. */
+/* Builds the signed request. Returns an error message, or NULL on success. */
 static const char *make_request(push_hooks *hooks, size_t i, const Mesh__HookJob *job, mesh_time now)
 {
     push_request_clear(&hooks->request);
@@ -83,7 +82,7 @@ void push_hooks_job(push_hooks *hooks, mesh_peer from, const Mesh__Msg *msg, mes
     const Mesh__HookJob *job = msg->hook_job;
     size_t i = find(hooks->conf, job->hook);
     const char *why = hooks->n >= PUSH_HOOKS_MAX             ? "the push node is busy"
-                      : i == mesh_conf_webhooks(hooks->conf) ? "the push node has a config without it"
+                      : i == mesh_conf_webhooks(hooks->conf) ? "this webhook is missing from the push node's config"
                       : strlen(job->chat) > MESH_QID_MAX     ? "malformed"
                                                              : make_request(hooks, i, job, now);
     if (why != NULL) {
@@ -101,7 +100,7 @@ void push_hooks_job(push_hooks *hooks, mesh_peer from, const Mesh__Msg *msg, mes
     push_http_post(hooks->http, &hooks->request, c);
 }
 
-/* ---- the whole ---- */
+/* ---- lifecycle ---- */
 
 mesh_err push_hooks_new(mesh_loop *loop, const mesh_conf *conf, mesh_out *out, push_hooks **hooks_p)
 {

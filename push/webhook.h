@@ -1,10 +1,11 @@
-/* push/webhook.h: calls the app's backend for the stores: a POST for each HookJob, signed, to the URL that the config
- * has for the hook (docs/hooks.md). It keeps nothing: the store waits for the answer, and gives the job to another push
- * node if none comes.
+/* Webhook delivery: sends each HookJob from a store as a signed POST request to the configured URL
+ * (docs/guides/webhooks.md).
  *
- * The guard for addresses is that of push/http/http.h: what is not public must stand in push.allow.
+ * The push node persists nothing and leaves retries to the store. The store waits for the result, and submits the job
+ * to another push node if none arrives.
  *
- * Source: Standard Webhooks 1.0.0 (headers and signature). */
+ * The address filter of push/http/http.h applies: non-public addresses must be listed in push.allow. Headers and
+ * signatures follow Standard Webhooks 1.0.0. */
 #ifndef PUSH_WEBHOOK_H
 #define PUSH_WEBHOOK_H
 
@@ -12,16 +13,16 @@
 #include "mesh/loop.h"
 #include "mesh/msg/out.h"
 
-#define PUSH_HOOKS_MAX 1000       /* calls under way; with more, a job is given back */
-#define PUSH_HOOKS_CONNECTIONS 16 /* to one host */
+#define PUSH_HOOKS_MAX 1000       /* requests in flight; further jobs are rejected as busy */
+#define PUSH_HOOKS_CONNECTIONS 16 /* maximum connections per host */
 
 typedef struct push_hooks push_hooks;
 
-/* Borrowed until the end: conf, out. Errors: MESH_MALFORMED push.allow. */
+/* conf and out must outlive the result. Returns MESH_MALFORMED if push.allow is invalid. */
 MESH_MUST mesh_err push_hooks_new(mesh_loop *loop, const mesh_conf *conf, mesh_out *out, push_hooks **hooks_p);
 void push_hooks_destroy(push_hooks **hooks_p);
 void push_hooks_job(push_hooks *hooks, mesh_peer from, const Mesh__Msg *msg, mesh_time now);
-void push_hooks_down(push_hooks *hooks, mesh_peer store); /* it waits for no answer any more */
-bool push_hooks_quiet(const push_hooks *hooks);           /* nothing is under way */
+void push_hooks_down(push_hooks *hooks, mesh_peer store); /* discards the results for a disconnected store */
+bool push_hooks_quiet(const push_hooks *hooks);           /* true if no request is in flight */
 
 #endif

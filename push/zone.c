@@ -1,7 +1,7 @@
-/* Tells push/policy.c a user's own time: reads zone files, and keeps those that were read.
+/* Parses and caches TZif time zone files.
  *
- * A file has two blocks, the first for readers of 32-bit times; only the second is read. Where its transitions end, the
- * rule behind it goes on: push/zone_rule.c. */
+ * A file has two data blocks. The first has 32-bit times and is skipped. Times after the last transition use the footer
+ * rule (push/zone_rule.c). */
 #include "push/zone.h"
 
 #include <stdbool.h>
@@ -13,19 +13,19 @@
 #include "mesh/log.h"
 #include "push/zone_rule.h"
 
-#define HEAD 44                /* bytes of a block's head */
-#define OFFSET_MAX (26 * 3600) /* seconds from UTC; a file with more is damaged */
+#define HEAD 44                /* size of a block header in bytes */
+#define OFFSET_MAX (26 * 3600) /* largest valid UTC offset in seconds */
 
 struct push_zone {
     size_t n_times;
-    int64_t *times;   /* when the offset changes, ascending */
-    int32_t *offsets; /* from times[i] on */
-    int32_t first;    /* before times[0] */
+    int64_t *times;   /* transition times, ascending */
+    int32_t *offsets; /* offsets[i] applies from times[i] on */
+    int32_t first;    /* offset before times[0] */
     bool has_rule;
-    push_zone_rule rule; /* from the last of the times on */
+    push_zone_rule rule; /* applies from the last transition on */
 };
 
-typedef struct block { /* how many of each are in a block */
+typedef struct block { /* element counts from a block header */
     uint32_t isut, isstd, leaps, times, types, chars;
 } block;
 
@@ -37,7 +37,7 @@ static uint32_t get_u32be(const uint8_t *p)
 static bool read_head(mesh_slice rest, block *b)
 {
     if (rest.size < HEAD || memcmp(rest.data, "TZif", 4) != 0 || rest.data[4] < '2') {
-        return false; /* version 1 has 32-bit times only, and is written no more */
+        return false; /* version 1 is obsolete and has only 32-bit times */
     }
     uint32_t *counts[] = { &b->isut, &b->isstd, &b->leaps, &b->times, &b->types, &b->chars };
     for (size_t i = 0; i < 6; i++) {
@@ -49,7 +49,7 @@ static bool read_head(mesh_slice rest, block *b)
     return b->types > 0;
 }
 
-/* time_size: 4 in the first block, 8 in the second. */
+/* time_size is 4 for the first block and 8 for the second. */
 static size_t body_size(const block *b, size_t time_size)
 {
     return b->times * (time_size + 1) + b->types * 6u + b->chars + b->leaps * (time_size + 4) + b->isstd + b->isut;
@@ -61,7 +61,7 @@ static void skip(mesh_slice *rest, size_t n)
     rest->size -= n;
 }
 
-/* The rule is a line of its own behind the second block; an empty one means that the last offset stays. */
+/* Parses the footer, a line after the second block. If it is empty, the last offset applies indefinitely. */
 static bool read_rule(push_zone *zone, mesh_slice rest)
 {
     char text[PUSH_ZONE_RULE_MAX + 1];
@@ -154,11 +154,11 @@ int32_t push_zone_offset(const push_zone *zone, int64_t utc)
     return low == 0 ? zone->first : zone->offsets[low - 1];
 }
 
-/* ---- the zones of a directory ---- */
+/* ---- zone cache ---- */
 
 typedef struct entry {
     char name[PUSH_ZONE_NAME_MAX + 1];
-    push_zone *zone; /* NULL: the file is damaged */
+    push_zone *zone;
 } entry;
 
 struct push_zones {
@@ -187,7 +187,7 @@ void push_zones_destroy(push_zones **zones_p)
     }
 }
 
-/* Names come from users. No name may lead out of the directory, so none has a dot. */
+/* Zone names come from users. Dots and a leading slash are rejected to prevent path traversal. */
 static bool name_valid(const char *name)
 {
     size_t n = strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_+-/");
@@ -224,7 +224,7 @@ const push_zone *push_zones_get(push_zones *zones, const char *name)
     }
     push_zone *zone = load(zones->dir, name);
     if (zone == NULL || zones->n == PUSH_ZONES_MAX) {
-        push_zone_destroy(&zone); /* names that are no zones must not fill the table */
+        push_zone_destroy(&zone); /* unknown names must not fill the cache */
         return NULL;
     }
     entry *added = &zones->entries[zones->n++];

@@ -1,9 +1,9 @@
-/* push/zone.h: which time it is for a user: the offset of their IANA time zone at a moment.
+/* Time zone support for quiet hours: returns the UTC offset of an IANA time zone at a given time.
  *
- * The C library converts for the process's own zone only. So this reads the system's zone files: transitions, and
- * behind the last of them the rule at the file's end.
+ * The C library converts only for the process's own zone, so this module reads the system's TZif files itself. It uses
+ * their transition table, and the TZ rule in the footer for later times.
  *
- * Source: RFC 9636 (TZif); POSIX, environment variable TZ, for the rule. */
+ * References: RFC 9636 (TZif); the POSIX TZ environment variable. */
 #ifndef PUSH_ZONE_H
 #define PUSH_ZONE_H
 
@@ -15,23 +15,23 @@
 #define PUSH_ZONE_DIR "/usr/share/zoneinfo"
 #define PUSH_ZONE_NAME_MAX 64
 #define PUSH_ZONE_FILE_MAX (64u * 1024)
-#define PUSH_ZONE_TIMES_MAX 2000 /* transitions of a file; the longest has 250 */
-#define PUSH_ZONES_MAX 1000      /* zones kept in memory; there are 600 names */
+#define PUSH_ZONE_TIMES_MAX 2000 /* transitions per file; the largest zone has about 250 */
+#define PUSH_ZONES_MAX 1000      /* cache capacity; there are about 600 zone names */
 
 typedef struct push_zone push_zone;
 
-/* Read the content of a zone file. Errors: MESH_MALFORMED it is damaged, or no zone file; *zone_p is unchanged. */
+/* Parses the contents of a TZif file. If it is invalid, returns MESH_MALFORMED and leaves *zone_p unchanged. */
 MESH_MUST mesh_err push_zone_parse(mesh_slice file, push_zone **zone_p);
 void push_zone_destroy(push_zone **zone_p);
-/* Seconds to add to UTC for the zone's own time at `utc` (seconds since 1970). zone NULL: UTC. */
+/* Returns the zone's offset from UTC in seconds at the Unix time `utc`. A NULL zone means UTC. */
 int32_t push_zone_offset(const push_zone *zone, int64_t utc);
 
-/* The zones of a directory, each read once. */
+/* A cache of the zones in one directory. */
 typedef struct push_zones push_zones;
 push_zones *push_zones_new(const char *dir);
 void push_zones_destroy(push_zones **zones_p);
-/* The zone of this name, "Europe/Berlin"; borrowed until the end. NULL, which is UTC: the name is empty or unknown, or
- * the file is damaged; the last two with a log line. */
+/* Returns the zone with a name such as "Europe/Berlin"; the cache owns it. Returns NULL, which means UTC, if the name
+ * is empty or invalid. Also returns NULL, and logs a warning, if the file is missing or corrupt. */
 const push_zone *push_zones_get(push_zones *zones, const char *name);
 
 #endif

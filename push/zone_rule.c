@@ -1,4 +1,4 @@
-/* Computes summer time from the rule of a zone, for push/zone.c. */
+/* Parses POSIX TZ rules and computes daylight saving time. */
 #include "push/zone_rule.h"
 
 #include <ctype.h>
@@ -7,7 +7,7 @@
 
 #define DAY 86400
 
-/* ---- the calendar: days since 1970-01-01 ---- */
+/* ---- date arithmetic, in days since 1970-01-01 ---- */
 
 static bool is_leap(int64_t year)
 {
@@ -32,12 +32,12 @@ static int64_t year_of(int64_t days)
     return year;
 }
 
-static int weekday_of(int64_t days) /* 0: Sunday */
+static int weekday_of(int64_t days) /* 0 is Sunday */
 {
     return (int)(((days + 4) % 7 + 7) % 7);
 }
 
-static int month_start(int64_t year, int month) /* 0 for January; month 13 is the end of the year */
+static int month_start(int64_t year, int month) /* days before the month (1 to 12); 13 gives the year's length */
 {
     static const int starts[] = { 0, 31, 59, 90, 120, 151, 181, 212, 243, 273, 304, 334, 365 };
     return starts[month - 1] + (month > 2 && is_leap(year));
@@ -70,7 +70,7 @@ int32_t push_zone_rule_offset(const push_zone_rule *rule, int64_t utc)
     return summer ? rule->summer : rule->standard;
 }
 
-/* ---- reading: each function moves *p behind what it has read ---- */
+/* ---- parsing: each function advances *p past the text that it consumed ---- */
 
 static bool skip_name(const char **p)
 {
@@ -152,7 +152,7 @@ static bool read_day(const char **p, push_zone_day *day)
 
 bool push_zone_rule_parse(const char *text, push_zone_rule *rule)
 {
-    int32_t west; /* POSIX counts to the west */
+    int32_t west; /* POSIX offsets are positive west of Greenwich */
     *rule = (push_zone_rule){ 0 };
     if (!skip_name(&text) || !read_time(&text, &west)) {
         return false;

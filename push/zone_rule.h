@@ -1,5 +1,5 @@
-/* push/zone_rule.h: the rule at the end of a zone file, for times behind its last transition:
- * "CET-1CEST,M3.5.0,M10.5.0/3". Part of push/zone.c. Source: RFC 9636, 3.3.1; POSIX, TZ. */
+/* POSIX TZ rules such as "CET-1CEST,M3.5.0,M10.5.0/3". A zone file ends with one, for times after its last transition.
+ * Internal to push/zone.c. Reference: RFC 9636, 3.3.1. */
 #ifndef PUSH_ZONE_RULE_H
 #define PUSH_ZONE_RULE_H
 
@@ -8,16 +8,16 @@
 
 #define PUSH_ZONE_RULE_MAX 100 /* bytes */
 
-typedef struct push_zone_day { /* when summer time begins or ends */
+typedef struct push_zone_day { /* start or end of daylight saving time */
     char form;                 /* 'M': month, week, weekday; 'J': day 1..365 without 29 February; 'n': day 0..365 */
     int month, week, day;
-    int32_t time; /* seconds after midnight, by the clocks that are changed; may be negative */
+    int32_t time; /* seconds after local midnight, before the change; may be negative */
 } push_zone_day;
 
 typedef struct push_zone_rule {
     int32_t standard, summer; /* seconds to add to UTC */
     bool has_summer;
-    push_zone_day begin, end; /* of summer time; begin is after end in the south */
+    push_zone_day begin, end; /* daylight saving period; begin is after end in the southern hemisphere */
 } push_zone_rule;
 
 bool push_zone_rule_parse(const char *text, push_zone_rule *rule);

@@ -1,5 +1,5 @@
-/* Sends requests for push/gateway.c. libcurl does HTTP and TLS, and says which sockets it waits for; the role's loop
- * waits for them, and for libcurl's one timer. */
+/* Asynchronous HTTP client: runs libcurl's multi interface on the libuv loop, which watches libcurl's sockets and
+ * timer. */
 #include "push/http/http.h"
 
 #include <assert.h>
@@ -17,7 +17,7 @@
 #include "mesh/num.h"
 #include "push/http/resolve.h"
 
-#define HEADER_MAX 64 /* bytes of a header's value that are kept */
+#define HEADER_MAX 64 /* buffer size for a response header value */
 
 typedef struct transfer {
     struct transfer *next, **link;
@@ -30,12 +30,12 @@ typedef struct transfer {
     bool is_chunked, is_whole;
     mesh_buf answer;
     char retry_after[HEADER_MAX], date[HEADER_MAX], ttl[HEADER_MAX];
-    char error[CURL_ERROR_SIZE]; /* of libcurl, in words */
+    char error[CURL_ERROR_SIZE]; /* libcurl's error message */
     bool tls_failed;
 } transfer;
 
-typedef struct watch { /* a socket that libcurl waits for */
-    uv_poll_t poll;    /* first: uv gives it back */
+typedef struct watch { /* a socket that is polled for libcurl */
+    uv_poll_t poll;    /* must be first: callbacks cast it back to the watch */
     push_http *http;
     curl_socket_t fd;
 } watch;
@@ -43,7 +43,7 @@ typedef struct watch { /* a socket that libcurl waits for */
 struct push_http {
     push_http_conf conf;
     uv_loop_t *uv;
-    uv_timer_t *timer; /* allocated by itself: uv closes it later than the rest */
+    uv_timer_t *timer; /* allocated separately because libuv closes it after this struct is freed */
     CURLM *multi;
     push_resolver *resolver;
     push_http_done *done;
@@ -83,7 +83,7 @@ void push_request_header(push_request *request, const char *format, ...)
     va_end(args);
 }
 
-/* ---- the end of a request ---- */
+/* ---- request completion ---- */
 
 static void transfer_destroy(transfer *t)
 {
@@ -133,7 +133,8 @@ static push_trouble trouble_of(const transfer *t, CURLcode code)
     }
 }
 
-/* Some answers end with their connection. If such a one is empty, nobody knows whether more was to come. */
+/* Returns true if the whole body arrived. An empty body that is delimited only by the connection closing counts as
+ * incomplete, because it may have been truncated. */
 static bool came_whole(const transfer *t, CURLcode code, long status)
 {
     curl_off_t length = -1;
@@ -157,7 +158,7 @@ static void collect(push_http *http)
         curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
         curl_multi_remove_handle(http->multi, easy);
         t->is_whole = came_whole(t, code, status);
-        /* With a status the answer to a notification is clear, even if its body is too long or does not end. */
+        /* The status alone decides the result of a notification, even if the body is too long or incomplete. */
         push_trouble trouble = status >= 200 ? PUSH_ANSWERED : trouble_of(t, code);
         t->tls_failed = code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CONNECT_ERROR;
         if (trouble != PUSH_ANSWERED) {
@@ -167,7 +168,7 @@ static void collect(push_http *http)
     }
 }
 
-/* ---- libcurl and the loop ---- */
+/* ---- libuv integration ---- */
 
 static void on_socket(uv_poll_t *poll, int status, int events)
 {
@@ -176,7 +177,7 @@ static void on_socket(uv_poll_t *poll, int status, int events)
     int running;
     int flags = (status < 0 ? CURL_CSELECT_ERR : 0) | (events & UV_READABLE ? CURL_CSELECT_IN : 0) |
                 (events & UV_WRITABLE ? CURL_CSELECT_OUT : 0);
-    curl_multi_socket_action(http->multi, w->fd, flags, &running); /* w may be closed now */
+    curl_multi_socket_action(http->multi, w->fd, flags, &running); /* this may close w */
     collect(http);
 }
 
@@ -230,14 +231,14 @@ static int set_socket(CURL *easy, curl_socket_t fd, int what, void *arg, void *s
     return 0;
 }
 
-/* ---- one request ---- */
+/* ---- request setup ---- */
 
 static size_t on_body(char *data, size_t size, size_t n, void *arg)
 {
     transfer *t = arg;
     size_t fits = mesh_min(n * size, t->http->conf.body_max - t->answer.size);
     mesh_buf_put(&t->answer, data, fits);
-    return fits; /* less than was given: libcurl ends the request */
+    return fits; /* a short count makes libcurl abort the request */
 }
 
 static size_t on_header(char *data, size_t size, size_t n, void *arg)
@@ -266,7 +267,7 @@ static size_t on_header(char *data, size_t size, size_t n, void *arg)
     return n * size;
 }
 
-/* What is checked here is what is used: libcurl connects this very socket to this very address. */
+/* Applies the address filter to the exact address that libcurl is about to connect to, which prevents DNS rebinding. */
 static curl_socket_t open_foreign(void *arg, curlsocktype purpose, struct curl_sockaddr *address)
 {
     transfer *t = arg;
@@ -278,7 +279,7 @@ static curl_socket_t open_foreign(void *arg, curlsocktype purpose, struct curl_s
     return socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
 }
 
-/* A connection whose other end is gone without a word must not swallow requests until they time out. */
+/* Sets TCP_USER_TIMEOUT, so that a silently dropped connection fails before its requests time out. */
 static int set_up_socket(void *arg, curl_socket_t fd, curlsocktype purpose)
 {
     unsigned ms = PUSH_HTTP_CONNECT_MS;
@@ -291,10 +292,10 @@ static int set_up_socket(void *arg, curl_socket_t fd, curlsocktype purpose)
 static void set_connection(CURL *easy, const push_http *http)
 {
     curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, http->conf.plain ? "https,http" : "https");
-    curl_easy_setopt(easy, CURLOPT_PROXY, ""); /* also none from the environment */
+    curl_easy_setopt(easy, CURLOPT_PROXY, ""); /* also ignores proxy environment variables */
     curl_easy_setopt(easy, CURLOPT_FOLLOWLOCATION, 0L);
     curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_2TLS);
-    curl_easy_setopt(easy, CURLOPT_PIPEWAIT, 1L); /* rather one more stream than one more connection */
+    curl_easy_setopt(easy, CURLOPT_PIPEWAIT, 1L); /* prefer multiplexing to opening another connection */
     curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)PUSH_HTTP_CONNECT_MS);
     curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)http->conf.answer_ms);
@@ -361,7 +362,7 @@ static void start_foreign(transfer *t, const char *url)
     if (!ok) {
         finish(t, PUSH_BAD_ADDRESS, 0);
     } else if (host[0] == '[') {
-        start(t); /* an IPv6 address is no name; open_foreign looks at it */
+        start(t); /* an IPv6 literal needs no DNS lookup; open_foreign checks it */
     } else {
         push_resolve(t->http->resolver, host, port, on_resolved, t);
     }
@@ -396,7 +397,7 @@ void push_http_post(push_http *http, const push_request *request, void *ticket)
     free(url);
 }
 
-/* ---- the whole ---- */
+/* ---- lifecycle ---- */
 
 push_http *push_http_new(mesh_loop *loop, const push_http_conf *conf, push_http_done *done, void *arg)
 {

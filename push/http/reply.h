@@ -1,4 +1,4 @@
-/* push/http/reply.h: what became of a request to somebody else's server. */
+/* The result of an outgoing HTTP request. */
 #ifndef PUSH_REPLY_H
 #define PUSH_REPLY_H
 
@@ -6,23 +6,23 @@
 #include "mesh/clock.h"
 
 typedef enum push_trouble {
-    PUSH_ANSWERED,    /* none: there is a status */
-    PUSH_UNREACHABLE, /* no address, no connection, or a wrong certificate */
-    PUSH_BAD_ADDRESS, /* mesh/ip_filter.h does not let it in */
+    PUSH_ANSWERED,    /* no transport error; `status` is set */
+    PUSH_UNREACHABLE, /* DNS, connection or certificate failure */
+    PUSH_BAD_ADDRESS, /* blocked by the address filter (mesh/ip_filter.h) */
     PUSH_TIMEOUT,
-    PUSH_CUT,      /* the connection ended, and nobody knows whether the service took the request */
-    PUSH_NOT_TAKEN /* the service says that it has not looked at the request */
+    PUSH_CUT,      /* connection lost; the server may or may not have processed the request */
+    PUSH_NOT_TAKEN /* the server reported that it did not process the request */
 } push_trouble;
 
-typedef struct push_reply { /* borrowed for the call */
+typedef struct push_reply { /* valid during the callback only */
     push_trouble trouble;
     int status;
-    const char *tls;         /* what is wrong with the server's certificate; NULL: nothing that is known */
-    bool is_whole;           /* the body came to its end, and none of it is missing */
-    mesh_ms token_at;        /* mono: when the token was made that the request had */
-    const char *retry_after; /* header; NULL: none */
-    const char *date;        /* the same */
-    const char *ttl;         /* the same: for so many seconds the service keeps the notification */
+    const char *tls;         /* TLS or certificate error message, or NULL */
+    bool is_whole;           /* the complete body was received */
+    mesh_ms token_at;        /* creation time of the request's auth token (monotonic) */
+    const char *retry_after; /* Retry-After header, or NULL */
+    const char *date;        /* Date header, or NULL */
+    const char *ttl;         /* TTL header, or NULL: seconds that the service keeps the notification */
     mesh_slice body;
 } push_reply;
 

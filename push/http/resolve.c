@@ -1,4 +1,4 @@
-/* Looks up names for push/http/http.c, in threads of libuv. */
+/* DNS lookups on the libuv thread pool, with a cache and address filtering. */
 #include "push/http/resolve.h"
 
 #include <arpa/inet.h>
@@ -11,16 +11,16 @@
 
 typedef struct name {
     char pins[PUSH_RESOLVE_PINS_MAX]; /* begins with "+HOST:PORT:" */
-    size_t head;                      /* bytes of that; 0: the place is free */
-    mesh_ms found_at;                 /* mono */
+    size_t head;                      /* length of that prefix; 0 if the entry is unused */
+    mesh_ms found_at;                 /* monotonic time */
 } name;
 
 typedef struct lookup {
     uv_getaddrinfo_t request;
-    push_resolver *resolver; /* NULL: it is gone */
+    push_resolver *resolver; /* NULL after the resolver was destroyed */
     struct lookup *next, **link;
     char head[PUSH_RESOLVE_HOST_MAX + 9];
-    push_resolve_done *done; /* NULL: the name is remembered, and only looked up again */
+    push_resolve_done *done; /* NULL for a background refresh of a cached name */
     void *arg;
 } lookup;
 
@@ -29,7 +29,7 @@ struct push_resolver {
     const mesh_allow *allow;
     lookup *lookups;
     size_t n_lookups;
-    size_t next; /* place for the next name; the oldest is forgotten */
+    size_t next; /* next cache entry to use; the oldest is evicted */
     name names[PUSH_RESOLVE_NAMES];
 };
 
@@ -46,7 +46,7 @@ void push_resolver_destroy(push_resolver **resolver_p)
     push_resolver *resolver = *resolver_p;
     if (resolver) {
         for (lookup *l = resolver->lookups; l; l = l->next) {
-            l->resolver = NULL; /* on_found frees it when its thread is done */
+            l->resolver = NULL; /* on_found frees the lookup when its thread finishes */
             (void)uv_cancel((uv_req_t *)&l->request);
         }
         free(resolver);
@@ -54,7 +54,7 @@ void push_resolver_destroy(push_resolver **resolver_p)
     }
 }
 
-/* ---- names that are known ---- */
+/* ---- cache ---- */
 
 static name *find(push_resolver *resolver, const char *head)
 {
@@ -78,7 +78,7 @@ static void print_pins(const char *head, const struct addrinfo *list, char pins[
                                : (const void *)&((struct sockaddr_in *)(void *)one->ai_addr)->sin_addr;
         inet_ntop(one->ai_family, from, text, sizeof text);
         if (n + strlen(text) + 4 > PUSH_RESOLVE_PINS_MAX) {
-            break; /* enough addresses */
+            break; /* the buffer is full; skip the remaining addresses */
         }
         n += (size_t)snprintf(pins + n, PUSH_RESOLVE_PINS_MAX - n, six ? "%s[%s]" : "%s%s", one == list ? "" : ",",
                               text);
@@ -95,7 +95,7 @@ static const char *remember(push_resolver *resolver, const char *head, const str
     return place->pins;
 }
 
-/* ---- looking up ---- */
+/* ---- lookups ---- */
 
 static void conclude(lookup *l, int status, const struct addrinfo *list)
 {
@@ -103,7 +103,7 @@ static void conclude(lookup *l, int status, const struct addrinfo *list)
     push_trouble trouble = PUSH_ANSWERED;
     const char *pins = NULL;
     if (status != 0) {
-        trouble = PUSH_UNREACHABLE; /* a name that was good stays so until it is too old */
+        trouble = PUSH_UNREACHABLE; /* a cached result stays valid until it expires */
     } else if (mesh_ip_filter_all_good(resolver->allow, list)) {
         pins = remember(resolver, l->head, list);
     } else {

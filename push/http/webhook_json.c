@@ -1,5 +1,5 @@
-/* push/http/webhook_json.c: writes what the app's backend gets, with the names that the frame `message` has for
- * clients, and reads what it says to a question. push/webhook.c and edge/moderation_client.c send it. */
+/* Builds webhook payloads and parses moderation responses. Field names match those of the client protocol's `message`
+ * event. */
 #include "push/http/webhook_json.h"
 
 #include <assert.h>
@@ -11,11 +11,11 @@
 #include "mesh/alloc.h"
 #include "mesh/id.h"
 
-/* What is empty or 0 is left out. */
+/* The put_* helpers omit empty and zero values. */
 static void put_text(json_t *to, const char *name, const char *text, size_t size)
 {
     if (size > 0) {
-        json_object_set_new(to, name, json_stringn(text, size)); /* nothing, if it is no UTF-8 */
+        json_object_set_new(to, name, json_stringn(text, size)); /* omitted if it is not valid UTF-8 */
     }
 }
 
@@ -56,7 +56,7 @@ static void put_users(json_t *to, const char *name, char *const *users, size_t n
     put_list(to, name, list);
 }
 
-/* Who deletes a message for themselves is named by the entry. Everybody else still has the message. */
+/* A deletion that lists a user hides the message for that user only, so it is reported as "hidden". */
 static const char *kind_name(const Mesh__Entry *entry)
 {
     static const char *const names[] = { "unknown", "text",    "created", "added",  "removed", "left", "renamed",
@@ -85,7 +85,7 @@ static void put_attachments(json_t *to, Mesh__Attachment *const *attachments, si
     put_list(to, "attachments", list);
 }
 
-/* A number that may be above 2^53. */
+/* Writes a number as a string, because it may exceed 2^53. */
 static void put_id(json_t *to, const char *name, uint64_t id)
 {
     char text[24];
@@ -119,7 +119,7 @@ static void put_forwarded(json_t *to, const Mesh__Forwarded *from)
     json_object_set_new(to, "forwarded", forwarded);
 }
 
-/* By place, so an empty one stays. */
+/* Names correspond to `users` by index, so empty names are kept. */
 static void put_user_names(json_t *to, char *const *names, size_t n)
 {
     json_t *list = json_array();
@@ -140,7 +140,7 @@ static void put_quote(json_t *to, const Mesh__Quote *from)
     json_object_set_new(to, "quote", quote);
 }
 
-/* The message that an event is about, if the store has said which one that was. */
+/* Adds the message that an event refers to, if the store included it in the job. */
 static void put_about(json_t *to, const Mesh__HookJob *job, uint64_t seq)
 {
     size_t i = 0;
@@ -275,7 +275,7 @@ void push_webhook_json(const Mesh__HookJob *job, mesh_buf *out)
     finish(root, out);
 }
 
-/* ---- before a message ---- */
+/* ---- moderation webhook ---- */
 
 static json_t *question_of_send(const Mesh__Send *send)
 {

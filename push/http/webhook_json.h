@@ -1,4 +1,5 @@
-/* push/http/webhook_json.h: the body of a call to the app's backend, of a HookJob. docs/hooks.md has its form. */
+/* JSON payloads of webhook requests, and parsing of moderation responses. See docs/guides/webhooks.md for the
+ * format. */
 #ifndef PUSH_WEBHOOK_JSON_H
 #define PUSH_WEBHOOK_JSON_H
 
@@ -6,13 +7,13 @@
 #include "mesh/buf.h"
 #include "mesh/err.h"
 
-void push_webhook_json(const Mesh__HookJob *job, mesh_buf *out); /* append it */
-/* The question before a message: a Msg with a send, a change, a chat_edit or a chat_create. */
+void push_webhook_json(const Mesh__HookJob *job, mesh_buf *out); /* appends the request body for a job */
+/* Appends the request body of the moderation webhook. `msg` is a send, change, chat_edit or chat_create. */
 void push_webhook_json_before(const char *hook, const Mesh__Msg *msg, mesh_buf *out);
 
-typedef struct push_hook_verdict { /* yours; both NULL: the message may go on */
-    char *body;                    /* the text instead */
-    char *refuse;                  /* the reason, which may be empty */
+typedef struct push_hook_verdict { /* the caller frees body and refuse; both NULL allows the message */
+    char *body;                    /* replacement text */
+    char *refuse;                  /* rejection reason, which may be empty */
     const char *invalid;           /* static: why the response was not understood */
 } push_hook_verdict;
 /* Parses the backend's response. null and "" mean absent, and a rejection wins over every other field.

@@ -1,4 +1,4 @@
-/* push/http/webhook_request.c: signs calls of the app's backend with a secret that may change while the node runs. */
+/* Signs webhook requests with a periodically reloaded secret, and describes delivery failures. */
 #include "push/http/webhook_request.h"
 
 #include <stdio.h>
@@ -14,7 +14,7 @@ void push_hook_secret_fini(push_hook_secret *secret)
     mesh_buf_fini(&secret->text);
 }
 
-/* The text of the hook's secret file. If it cannot be read now, what it had before goes on. */
+/* Returns the contents of the webhook's secret file. If it cannot be read, the previous contents are used. */
 static mesh_slice read_secret(const mesh_hook_conf *hook, push_hook_secret *secret, mesh_time now)
 {
     mesh_buf text = { 0 };
@@ -48,7 +48,7 @@ const char *push_webhook_request(const mesh_hook_conf *hook, push_hook_secret *s
         push_request_header(request, "webhook-signature: %.*s", (int)signature.size, (const char *)signature.data);
     }
     mesh_buf_fini(&signature);
-    return err == MESH_OK ? NULL : "its secret_file cannot be read, or has no secret";
+    return err == MESH_OK ? NULL : "its secret_file is unreadable or has no valid secret";
 }
 
 static const char *trouble_in_words(push_trouble trouble)
@@ -59,17 +59,17 @@ static const char *trouble_in_words(push_trouble trouble)
     case PUSH_TIMEOUT:
         return "no answer in time";
     case PUSH_CUT:
-        return "the connection broke";
+        return "the connection was lost";
     default:
         return "cannot connect";
     }
 }
 
-/* What a status mostly means when it comes from an app's backend. */
+/* Returns a hint about the most likely cause of an HTTP status from the backend. */
 static const char *hint_of(int status)
 {
-    return status == 401 || status == 403   ? ": does it know the hook's secret?"
-           : status == 404 || status == 405 ? ": is the hook's url right?"
+    return status == 401 || status == 403   ? ": check that the backend has the webhook secret"
+           : status == 404 || status == 405 ? ": check the webhook URL"
            : status >= 300 && status < 400  ? ": redirects are not followed"
                                             : "";
 }
@@ -79,7 +79,7 @@ const char *push_hook_why(const push_reply *reply, char text[PUSH_HOOK_WHY + 1])
     if (reply->trouble == PUSH_ANSWERED) {
         (void)snprintf(text, PUSH_HOOK_WHY + 1, "answered %d%s", reply->status, hint_of(reply->status));
     } else if (reply->tls != NULL) {
-        (void)snprintf(text, PUSH_HOOK_WHY + 1, "no TLS with it: %s", reply->tls);
+        (void)snprintf(text, PUSH_HOOK_WHY + 1, "TLS failed: %s", reply->tls);
     } else {
         (void)snprintf(text, PUSH_HOOK_WHY + 1, "%s", trouble_in_words(reply->trouble));
     }

@@ -1,4 +1,4 @@
-/* push/http/webhook_sign.c: signs what push/webhook.c sends to the app's backend. */
+/* Computes webhook IDs and HMAC signatures. */
 #include "push/http/webhook_sign.h"
 
 #include <inttypes.h>
@@ -7,7 +7,7 @@
 #include <string.h>
 
 #define PREFIX "whsec_"
-#define MAC_TEXT 45 /* 32 bytes in base64, with the NUL */
+#define MAC_TEXT 45 /* 32 bytes in base64, including the NUL */
 
 void push_hook_id(mesh_slice body, char id[PUSH_HOOK_ID])
 {
