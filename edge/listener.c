@@ -1,6 +1,4 @@
-/* Accepts sockets: edge/serve.c opens it, and each accepted socket goes on to edge/http/http_conn.c, or first to
- * edge/net/tls.c.
- */
+/* Accepts client sockets and passes them to the HTTP server, through the TLS relay if TLS is enabled. */
 #include "edge/listener.h"
 
 #include <assert.h>
@@ -19,27 +17,27 @@
 #include "mesh/log.h"
 #include "mesh/num.h"
 
-#define RETRY_ACCEPT_MS 1000 /* until the edge comes back to its port after accept4 found no descriptor or memory */
+#define RETRY_ACCEPT_MS 1000 /* delay before listening again after running out of descriptors or memory */
 
 enum { STAT_ACCEPTED, STAT_SOCKETS, STAT_ADDRESSES, STAT_ADDRESS_FULL, STAT_STOPPED, STATS };
 
 static const mesh_stat_info STAT_INFOS[STATS] = {
     [STAT_ACCEPTED] = { "parley_edge_accepted_total", "Sockets accepted.", MESH_COUNTER, NULL },
-    [STAT_SOCKETS] = { "parley_edge_sockets", "Sockets open.", MESH_GAUGE, NULL },
-    [STAT_ADDRESSES] = { "parley_edge_addresses", "Addresses with a socket here.", MESH_GAUGE, NULL },
-    [STAT_ADDRESS_FULL] = { "parley_edge_address_full_total", "Sockets refused: their address holds too many.",
+    [STAT_SOCKETS] = { "parley_edge_sockets", "Open sockets.", MESH_GAUGE, NULL },
+    [STAT_ADDRESSES] = { "parley_edge_addresses", "Client addresses with at least one open socket.", MESH_GAUGE, NULL },
+    [STAT_ADDRESS_FULL] = { "parley_edge_address_full_total", "Sockets rejected by the per-address limit.",
                             MESH_COUNTER, NULL },
-    [STAT_STOPPED] = { "parley_edge_accept_stopped_total", "Times accepting stopped for lack of room.", MESH_COUNTER,
-                       NULL },
+    [STAT_STOPPED] = { "parley_edge_accept_stopped_total",
+                       "Times the edge stopped accepting because it was at capacity.", MESH_COUNTER, NULL },
 };
 
 struct edge_listener {
     edge_listener_conf conf;
     edge_http_conns *conns;
-    edge_tls *tls;   /* NULL: clients speak plain HTTP */
-    uv_poll_t *poll; /* heap: closes after the listener */
+    edge_tls *tls;   /* NULL if TLS is disabled */
+    uv_poll_t *poll; /* allocated separately because it is closed after the listener is freed */
     int fd;
-    struct sockaddr_storage self; /* where fd is bound */
+    struct sockaddr_storage self; /* local address of fd */
     socklen_t self_size;
     int port;
     bool paused;
@@ -59,7 +57,7 @@ static bool has_room(const edge_listener *l)
     return l->sockets < l->conf.max_sockets;
 }
 
-/* refuse: 503: the socket is above max_sockets, and gets this instead of a WebSocket; or 0. */
+/* Accepts one socket. `refuse` is 0, or 503 to respond with that status instead of upgrading to a WebSocket. */
 static accepted accept_one(edge_listener *l, unsigned refuse)
 {
     struct sockaddr_storage peer;
@@ -91,16 +89,16 @@ static accepted accept_one(edge_listener *l, unsigned refuse)
     return ACCEPT_ONE;
 }
 
-/* Leave the port, so that nobody waits for an edge that does not accept: another edge on the port gets the new
- * connections, or the kernel refuses them. Those that wait already, up to `answers`, are answered 503. The socket
- * stays bound, so no other program can take the port meanwhile. */
+/* Stops listening, so that clients do not wait for an edge that is not accepting. New connections go to another edge on
+ * the port, or the kernel refuses them. Up to `answers` connections in the backlog get a 503 response. The socket stays
+ * bound, so no other program can take the port in the meantime. */
 static void leave_port(edge_listener *l, int answers)
 {
     for (int i = 0; i < answers && accept_one(l, 503) == ACCEPT_ONE; i++) {
     }
     uv_poll_stop(l->poll);
     shutdown(l->fd, SHUT_RD);
-    int rc = bind(l->fd, (struct sockaddr *)&l->self, l->self_size); /* the kernel took back a port of its choice */
+    int rc = bind(l->fd, (struct sockaddr *)&l->self, l->self_size); /* shutdown releases an ephemeral port */
     (void)rc;
 }
 
@@ -149,7 +147,7 @@ static mesh_err open_socket(edge_listener *l, const struct addrinfo *info)
         return MESH_IO;
     }
     setsockopt(l->fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-    setsockopt(l->fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on); /* accepted sockets inherit both */
+    setsockopt(l->fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on); /* accepted sockets inherit both options */
     setsockopt(l->fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
     if (info->ai_family == AF_INET6) {
         setsockopt(l->fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);
@@ -238,7 +236,7 @@ mesh_err edge_listener_new(const edge_listener_conf *conf, const edge_http_conn_
 
 static void free_poll(uv_handle_t *handle)
 {
-    free(handle); /* the handle is the first and only thing in its block */
+    free(handle); /* the handle is an allocation of its own */
 }
 
 void edge_listener_stop(edge_listener *l)
@@ -299,7 +297,7 @@ void edge_listener_release(edge_listener *l, edge_conn_limit *address)
 {
     edge_conn_limit_drop(l->addresses, address);
     l->sockets--;
-    /* only with 1% of room, so that a single socket that comes and goes does not stop and resume accepting each time */
+    /* Resume only when 1% of the capacity is free, so that a single socket cannot toggle the listener on and off. */
     if (l->paused && !l->stopped && l->retry_at == MESH_NEVER &&
         l->sockets < l->conf.max_sockets - l->conf.max_sockets / 100) {
         resume_accepting(l);

@@ -1,49 +1,54 @@
-/* edge/listener.h: the port. Accepts and counts sockets; each begins as an HTTP connection (edge/http/http_conn.h),
- * through edge/net/tls.h if there is a certificate. libwebsockets 4.1 cannot share a port, so the edge listens by
- * itself.
+/* TCP listener of the edge: accepts client sockets and enforces the connection limits.
  *
- * At max_sockets, and without descriptors, the edge leaves the port until there is room again: another edge on the
- * same port gets all new connections; without one they are refused at once. At max_per_address (edge/net/conn_limit.h)
- * the new socket is answered 429, and with many of these closed at once. One loop thread. */
+ * Every socket starts as an HTTP connection (edge/http/http_conn.h), behind TLS (edge/net/tls.h) if a certificate is
+ * configured. The edge opens the port itself because libwebsockets 4.1 cannot share a port.
+ *
+ * At max_sockets, or when file descriptors run out, the edge stops listening until it has capacity again. Another edge
+ * on the same port then gets all new connections; without one, the kernel refuses them immediately. A socket that
+ * exceeds max_per_address (edge/net/conn_limit.h) gets a 429 response, or is closed if its address already has many
+ * such sockets. All functions run on the event loop thread. */
 #ifndef EDGE_LISTENER_H
 #define EDGE_LISTENER_H
 
 #include "edge/http/http_conn.h"
 
 #define EDGE_LISTENER_BACKLOG 4096
-#define EDGE_LISTENER_BUDGET 256 /* accepts in one go: a storm of new sockets must not starve the connected ones */
+#define EDGE_LISTENER_BUDGET 256 /* accepts per event, so that new sockets cannot starve existing ones */
 
 typedef struct edge_listener edge_listener;
 
 typedef struct edge_listener_conf {
-    uv_loop_t *uv;    /* borrowed for the listener's life, as all below */
+    uv_loop_t *uv;    /* this and all pointers below must outlive the listener */
     const char *host; /* "::" = all addresses of both families */
-    int port;         /* 0: any free one */
+    int port;         /* 0 picks a free port */
     bool reuse_port;  /* several edges may share the port */
     size_t max_sockets;
     size_t max_per_address;
-    const char *tls_cert, *tls_key; /* see edge_tls_new; tls_cert NULL or empty: the port speaks no TLS */
+    const char *tls_cert, *tls_key; /* see edge_tls_new; a NULL or empty tls_cert disables TLS */
     mesh_allow proxies;             /* edge.trusted_proxies */
-    bool proxy_protocol;            /* what comes from there begins with a header of the PROXY protocol */
-    const char *origins;            /* see edge_http_head_judge */
+    bool proxy_protocol;            /* connections from trusted proxies start with a PROXY protocol header */
+    const char *origins;            /* allowed origins; see edge_http_head_judge */
     const edge_http_static *http;
-    const char *admin_url; /* of this process's door for operators; NULL: there is none */
+    const char *admin_url; /* URL of this process's admin port, or NULL */
 } edge_listener_conf;
 
-/* Errors: MESH_CONFLICT the port is in use; MESH_IO no such address here, or no right to that port; those of
- * edge_tls_new; each with a log line. */
+/* Opens the port. Errors, all logged: MESH_CONFLICT if the port is in use; MESH_IO if the address is not local or
+ * binding is not permitted; those of edge_tls_new. */
 MESH_MUST mesh_err edge_listener_new(const edge_listener_conf *conf, const edge_http_conn_handler *handler, void *arg,
                                      edge_listener **listener_p);
-/* All adopted sockets must have been released. Handles of libuv close with the loop's next turns. */
+/* The caller must release all adopted sockets first. The libuv handles close in later loop iterations. */
 void edge_listener_destroy(edge_listener **listener_p);
 
 int edge_listener_port(const edge_listener *listener);
-bool edge_listener_accepts(const edge_listener *listener); /* false: full, without descriptors, or stopped */
-void edge_listener_stop(edge_listener *listener); /* no new sockets; the port is free; HTTP connections are finished */
-void edge_listener_reload(edge_listener *listener);                   /* read the certificate again */
-void edge_listener_reply(edge_listener *listener, edge_reply *reply); /* to a request to the API; takes its body */
-void edge_listener_release(edge_listener *listener, edge_conn_limit *address); /* an adopted socket is closed */
-mesh_ms edge_listener_tick(edge_listener *listener, mesh_ms now);              /* deadlines; returns the next one */
+bool edge_listener_accepts(const edge_listener *listener); /* false if full, out of descriptors or stopped */
+void edge_listener_stop(edge_listener *listener); /* Closes the port. Open HTTP connections are served to completion. */
+void edge_listener_reload(edge_listener *listener); /* reloads the TLS certificate */
+/* Sends the response to an API request. Takes ownership of reply->body. */
+void edge_listener_reply(edge_listener *listener, edge_reply *reply);
+/* Call this after closing an adopted socket. */
+void edge_listener_release(edge_listener *listener, edge_conn_limit *address);
+/* Handles timeouts. Returns the next deadline. */
+mesh_ms edge_listener_tick(edge_listener *listener, mesh_ms now);
 void edge_listener_print_stats(edge_listener *listener, const char *node, mesh_buf *out);
 
 #endif

@@ -1,9 +1,8 @@
-/* Looks after the files in `media.dir` or a bucket: edge/serve.c calls it in every turn, edge/handler/handle_media.c
- * has the files to be marked and the stores' answers.
+/* Garbage collection of uploaded files in `media.dir` or in an S3 bucket.
  *
- * A shelf: SWEEP (thread) -> its uses are asked for -> all were answered, or time is up -> SETTLE (thread) -> further
- * uses of files whose first ones are gone are asked for, and so on. Files are marked by a thread of their own, because
- * a sweep may take long and clients wait for their acks. */
+ * One cycle: sweep (worker thread), query the stores about the references until all respond or the timeout expires,
+ * then settle (worker thread). The last two steps repeat for files that have more references to check. New references
+ * are recorded in a separate job, because a sweep can be slow and clients are waiting for their acks. */
 #include "edge/media_gc.h"
 
 #include <assert.h>
@@ -20,42 +19,43 @@
 
 #define CONNECT_MS 1000
 
-typedef enum word { NOTHING, USED, NOT_USED } word; /* of a store on a use */
+typedef enum word { NOTHING, USED, NOT_USED } word; /* a store's response about one reference */
 
 struct edge_media_gc {
     uv_loop_t *uv;
-    const edge_media_dir *dir; /* one of these two is NULL */
+    const edge_media_dir *dir; /* exactly one of dir and bucket is set */
     edge_media_bucket *bucket;
     edge_core *core;
     mesh_out *out;
     bool is_marking, is_sweeping, stopping;
-    bool doubts; /* the clock */
+    bool doubts; /* the system clock disagrees with the retention clock */
     mesh_ms sweep_at;
-    mesh_time calendar; /* edge/media/media_clock.h: when a sweep began; wall 0: there is none */
-    mesh_ms ask_until;  /* 0: nothing is asked */
+    /* retention clock (edge/media/media_clock.h) at the start of the last sweep; wall is 0 if unset */
+    mesh_time calendar;
+    mesh_ms ask_until; /* deadline of the store queries; 0 if none are in flight */
     size_t n_heard;
-    unsigned shelf; /* the next one */
-    /* the thread's that marks, while it works */
+    unsigned shelf; /* the subdirectory that the current sweep scans */
+    /* Owned by the job that records references, while it runs. */
     uv_work_t marking;
     edge_media_named named[EDGE_MEDIA_MARKS];
     mesh_err errs[EDGE_MEDIA_MARKS];
     size_t n_named;
-    /* the other thread's: SWEEP or SETTLE */
+    /* Owned by the sweep or settle job, while it runs. */
     uv_work_t sweeping;
-    mesh_ms wall;                          /* of the sweep; in a directory the calendar's (edge/media/media_clock.h) */
-    mesh_ms clock;                         /* the edge's, when the sweep began */
-    mesh_ms own;                           /* as edge_media_clock_now has it */
-    edge_media_use uses[EDGE_MEDIA_LOOKS]; /* those of one file stand together */
-    uint64_t corrs[EDGE_MEDIA_LOOKS];      /* of the questions for them; 0: it was not asked */
+    mesh_ms wall;                          /* time of the sweep; for a directory, by the retention clock */
+    mesh_ms clock;                         /* system clock at the start of the sweep */
+    mesh_ms own;                           /* the `own` argument of edge_media_clock_now */
+    edge_media_use uses[EDGE_MEDIA_LOOKS]; /* references to the same file are adjacent */
+    uint64_t corrs[EDGE_MEDIA_LOOKS];      /* correlation IDs of the queries; 0 if not sent */
     word words[EDGE_MEDIA_LOOKS];
     size_t n_uses;
-    edge_media_use more[EDGE_MEDIA_LOOKS]; /* what has to be asked for next */
+    edge_media_use more[EDGE_MEDIA_LOOKS]; /* references to check in the next round */
     size_t n_more;
     size_t n_deleted;
-    long status; /* of a bucket */
+    long status; /* HTTP status of a bucket sweep */
 };
 
-/* ---- in the thread ---- */
+/* ---- worker threads ---- */
 
 static void mark(uv_work_t *request)
 {
@@ -69,7 +69,8 @@ static void mark(uv_work_t *request)
     }
 }
 
-/* All uses up to this one are gone. True: there are more, which are asked for next. */
+/* Queues the file's references after `last`; the messages up to `last` no longer exist. Returns true if it queued any.
+ * Sets *is_clear to false if they are unreadable or do not fit in the batch. */
 static bool goes_on(edge_media_gc *keep, const edge_media_use *last, bool *is_clear)
 {
     edge_media_facts file;
@@ -86,7 +87,8 @@ static bool goes_on(edge_media_gc *keep, const edge_media_use *last, bool *is_cl
     return *is_clear && file.n_uses > 0;
 }
 
-/* A file of which not every use was heard of is looked at another time, unless one of them was found. */
+/* Applies the stores' responses. A file with a missing response is checked again later, unless another response shows
+ * that it is in use. */
 static void settle(uv_work_t *request)
 {
     edge_media_gc *keep = request->data;
@@ -127,7 +129,7 @@ static void sweep(uv_work_t *request)
     keep->n_uses = edge_media_usage_due(keep->dir, keep->shelf, keep->wall, keep->uses, EDGE_MEDIA_LOOKS);
 }
 
-/* ---- in the loop ---- */
+/* ---- event loop ---- */
 
 static void tell_doubt(edge_media_gc *keep, mesh_ms wall)
 {
@@ -135,8 +137,8 @@ static void tell_doubt(edge_media_gc *keep, mesh_ms wall)
     bool doubts = ahead > EDGE_MEDIA_LEAP_MS || ahead < -EDGE_MEDIA_LEAP_MS;
     if (doubts && !keep->doubts) {
         mesh_log(MESH_WARN, "clock_leapt", "ahead_h=%" PRId64 " reason=%s next=%s", (int64_t)(ahead / 3600000),
-                 "the edge's clock shows a much later or earlier time than media.dir/clock",
-                 "if it is wrong, set it right within three days: until then no file is deleted because of it");
+                 "the system clock is far ahead of or behind media.dir/clock",
+                 "if the system clock is incorrect, fix it within three days; until then the jump deletes no files");
     }
     keep->doubts = doubts;
 }
@@ -250,14 +252,14 @@ mesh_ms edge_media_gc_turn(edge_media_gc *keep, mesh_time now)
     if (keep == NULL) {
         return MESH_NEVER;
     }
-    if (keep->dir != NULL && keep->calendar.wall == 0) { /* the first turn: nothing was uploaded yet */
+    if (keep->dir != NULL && keep->calendar.wall == 0) { /* first turn, before any upload */
         keep->calendar = (mesh_time){ now.mono, edge_media_clock_now(keep->dir, 0, now.wall) };
         edge_handle_media_date(keep->core, keep->calendar);
     }
     if (!keep->is_marking) {
         start_marks(keep);
     }
-    if (keep->is_sweeping) { /* its end begins a turn, as that of the marks */
+    if (keep->is_sweeping) { /* the job's completion triggers the next turn */
         return MESH_NEVER;
     }
     hear(keep);
@@ -266,7 +268,7 @@ mesh_ms edge_media_gc_turn(edge_media_gc *keep, mesh_time now)
         keep->is_sweeping = true;
         start(keep, &keep->sweeping, settle, on_settled);
     } else if (keep->ask_until == 0 && now.mono >= keep->sweep_at) {
-        if (!edge_core_connected(keep->core)) { /* nobody would say who uses a file */
+        if (!edge_core_connected(keep->core)) { /* the stores cannot be queried */
             return now.mono + CONNECT_MS;
         }
         keep->sweep_at = now.mono + EDGE_MEDIA_SWEEP_MS;
@@ -289,7 +291,7 @@ edge_media_gc *edge_media_gc_new(uv_loop_t *uv, const edge_media *media, edge_co
     keep->sweep_at = keep->bucket == NULL || edge_media_is_cleaned(media) ? 0 : MESH_NEVER;
     keep->core = core;
     keep->out = out;
-    /* Edges that start often, or together, begin at different shelves. */
+    /* Derive the first subdirectory from the time, so that an edge that restarts often still scans all of them. */
     keep->shelf = (unsigned)(mesh_clock_now().wall / EDGE_MEDIA_SWEEP_MS % EDGE_MEDIA_SHELVES);
     return keep;
 }

@@ -1,11 +1,16 @@
-/* edge/media_gc.h: marks the files that messages name, and deletes what has to go. In a directory
- * (edge/media/media_dir.h, edge/media/media_usage.h) that is a shelf every EDGE_MEDIA_SWEEP_MS, all 256 in about four
- * hours; in a bucket (edge/media/media_bucket.h) the next names, all in a day.
+/* Garbage collection of uploaded files: records which messages reference each file, and deletes unreferenced and
+ * expired files.
  *
- * This is done in threads of libuv's pool: one for the marks, for which clients wait, and one for all else. After a
- * shelf was swept, the stores are asked for the messages that use its files, and what they said within
- * EDGE_MEDIA_ASK_MS is noted. If none of them uses a file any more, the next EDGE_MEDIA_USES of it are asked for, until
- * one does or there are no more. */
+ * A sweep runs every EDGE_MEDIA_SWEEP_MS. In a directory (edge/media/media_dir.h), it scans one of the 256
+ * subdirectories, so a full pass takes about four hours. In a bucket (edge/media/media_bucket.h), it continues the
+ * object listing, and a full pass runs once a day.
+ *
+ * After a sweep, the edge queries the stores for the messages that reference the scanned files, and applies the
+ * responses that arrive within EDGE_MEDIA_ASK_MS. If none of a file's messages exists any more, it checks the next
+ * EDGE_MEDIA_USES references, until it finds a message or runs out of references.
+ *
+ * I/O runs in two jobs on the libuv thread pool. One records references, which clients wait for. The other does
+ * everything else. */
 #ifndef EDGE_MEDIA_GC_H
 #define EDGE_MEDIA_GC_H
 
@@ -16,15 +21,15 @@
 
 #define EDGE_MEDIA_SWEEP_MS 60000
 #define EDGE_MEDIA_ASK_MS 10000
-#define EDGE_MEDIA_MARKS 64  /* at once */
-#define EDGE_MEDIA_LOOKS 256 /* uses that are looked for at once: of 360,000 files a day */
+#define EDGE_MEDIA_MARKS 64  /* references recorded per batch */
+#define EDGE_MEDIA_LOOKS 256 /* references checked per batch, enough for 360,000 files a day */
 
 typedef struct edge_media_gc edge_media_gc;
 
-/* All are borrowed for the life of the edge_media_gc. */
+/* All arguments must outlive the returned object. */
 edge_media_gc *edge_media_gc_new(uv_loop_t *uv, const edge_media *media, edge_core *core, mesh_out *out);
-void edge_media_gc_destroy(edge_media_gc **keep_p); /* waits for the thread */
-/* Once per turn; keep may be NULL. Returns when it has to be called again. */
+void edge_media_gc_destroy(edge_media_gc **keep_p); /* waits for running jobs */
+/* Call this once per turn; keep may be NULL. Returns the next deadline. */
 mesh_ms edge_media_gc_turn(edge_media_gc *keep, mesh_time now);
 
 #endif

@@ -1,5 +1,4 @@
-/* edge/moderation_client.c: calls the app's backend for edge/handler/moderation.c. edge/serve.c runs it; push/http/
- * makes the request. */
+/* Sends moderation webhook requests and passes the backend's decisions to edge/handler/moderation.c. */
 #include "edge/moderation_client.h"
 
 #include <stdlib.h>
@@ -35,7 +34,7 @@ static void on_done(void *arg, void *number, const push_reply *reply)
     if (reply->trouble != PUSH_ANSWERED || reply->status < 200 || reply->status > 299) {
         answered(call, ticket, EDGE_VERDICT_NONE, push_hook_why(reply, why));
     } else if (!reply->is_whole) {
-        answered(call, ticket, EDGE_VERDICT_NONE, "its answer was cut off");
+        answered(call, ticket, EDGE_VERDICT_NONE, "the response was truncated");
     } else if (push_webhook_json_read(reply->body, &said) != MESH_OK) {
         answered(call, ticket, EDGE_VERDICT_NONE, said.invalid);
     } else if (said.refuse != NULL) {
@@ -60,7 +59,8 @@ void edge_moderation_client_turn(edge_moderation_client *call, mesh_time now)
         if (wrong != NULL) {
             answered(call, ticket, EDGE_VERDICT_NONE, wrong);
         } else {
-            push_http_post(call->http, &call->request, (void *)(uintptr_t)ticket); /* a number: it may end before */
+            /* Pass the ticket by value: the held message may be freed before the response arrives. */
+            push_http_post(call->http, &call->request, (void *)(uintptr_t)ticket);
         }
     }
 }
@@ -78,7 +78,7 @@ edge_moderation_client *edge_moderation_client_new(mesh_loop *loop, const mesh_c
     call->out = out;
     if (mesh_ip_filter_allow(mesh_conf_str(conf, "push.allow"), &call->allow) != MESH_OK) {
         mesh_log(MESH_ERROR, "before_hook_failing", "hook=%s reason=%s next=%s", hook->name, "push.allow is malformed",
-                 "only public addresses are called");
+                 "requests go to public addresses only");
         call->allow.n = 0;
     }
     const push_http_conf http = { .ca_file = mesh_conf_str(conf, "push.ca_file"),

@@ -1,21 +1,23 @@
-/* edge/moderation_client.h: asks the app's backend about messages that edge/handler/moderation.h holds: a signed POST
- * for each, as push nodes make them for other hooks, with the same guard for addresses (push.allow). */
+/* HTTP client for the moderation webhook.
+ *
+ * Sends a signed POST request to the application backend for each message that edge/handler/moderation.h is holding.
+ * Requests use the same signature and the same address filter (push.allow) as other webhooks. */
 #ifndef EDGE_MODERATION_CLIENT_H
 #define EDGE_MODERATION_CLIENT_H
 
 #include "edge/core/core.h"
 #include "mesh/loop.h"
 
-#define EDGE_BEFORE_CONNECTIONS 64           /* to the backend */
-#define EDGE_BEFORE_ANSWER_MAX (1280 * 1024) /* bytes: a text of MESH_TEXT_MAX code points, as JSON may write it */
+#define EDGE_BEFORE_CONNECTIONS 64           /* maximum connections to the backend */
+#define EDGE_BEFORE_ANSWER_MAX (1280 * 1024) /* bytes; fits MESH_TEXT_MAX JSON-escaped code points */
 
 typedef struct edge_moderation_client edge_moderation_client;
 
-/* NULL: the config has no such hook. Borrowed until the end: conf, core, out. */
+/* Returns NULL if no moderation webhook is configured. conf, core and out must outlive the client. */
 edge_moderation_client *edge_moderation_client_new(mesh_loop *loop, const mesh_conf *conf, edge_core *core,
                                                    mesh_out *out);
-void edge_moderation_client_destroy(edge_moderation_client **call_p); /* before the core */
+void edge_moderation_client_destroy(edge_moderation_client **call_p); /* Call this before destroying the core. */
 void edge_moderation_client_turn(edge_moderation_client *call,
-                                 mesh_time now); /* ask what the core has; call may be NULL */
+                                 mesh_time now); /* sends queued requests; call may be NULL */
 
 #endif

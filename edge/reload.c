@@ -1,5 +1,4 @@
-/* Reads keys and limits again: edge/serve.c makes one of these for its edge, and SIGHUP and edge/auth/jwks_fetch.c
- * call. */
+/* Reloads keys, limits and the TLS certificate on SIGHUP, and applies JWK Sets fetched from the identity provider. */
 #include "edge/reload.h"
 
 #include <assert.h>
@@ -19,13 +18,13 @@
 struct edge_reload {
     uv_signal_t hangup;
     const mesh_conf *conf;
-    mesh_conf *limits; /* the config as it was read last; NULL: at the start */
+    mesh_conf *limits; /* the most recently reloaded config; NULL before the first reload */
     edge_core *core;
-    edge_listener *listener; /* NULL: not yet */
-    edge_jwks_fetch *fetch;  /* NULL: no URL is set */
-    mesh_buf fetched;        /* the last good set from there */
+    edge_listener *listener; /* NULL until the port is open */
+    edge_jwks_fetch *fetch;  /* NULL if edge.token_jwks_url is not set */
+    mesh_buf fetched;        /* the last valid JWK Set that was fetched */
     mesh_file_stamp api_file;
-    bool api_changed; /* at the last look */
+    bool api_changed; /* the last check found the API key file changed */
     mesh_ms look_at;
 };
 
@@ -42,12 +41,12 @@ mesh_err edge_reload_api_keys(edge_reload *r)
     return err;
 }
 
-/* False: the keys that were in force stay. */
+/* Returns false, and keeps the current API keys, if the reload fails. */
 static bool read_api_keys(edge_reload *r)
 {
     bool read = edge_reload_api_keys(r) == MESH_OK;
     if (!read) {
-        mesh_log(MESH_ERROR, "token_keys_kept", "reason=%s", "the line before says it");
+        mesh_log(MESH_ERROR, "token_keys_kept", "reason=%s", "see the previous log line");
     }
     return read;
 }
@@ -65,12 +64,12 @@ mesh_ms edge_reload_tick(edge_reload *r, mesh_ms now)
     return r->look_at;
 }
 
-/* False: the keys that were in force stay. */
+/* Returns false, and keeps the current JWT keys, if the reload fails. */
 static bool read_keys(edge_reload *r, mesh_slice fetched)
 {
     edge_jwt_keys *keys;
     if (edge_key_files_read(r->conf, fetched, &keys) != MESH_OK) {
-        mesh_log(MESH_ERROR, "token_keys_kept", "reason=%s", "the line before says it");
+        mesh_log(MESH_ERROR, "token_keys_kept", "reason=%s", "see the previous log line");
         return false;
     }
     edge_core_set_keys(r->core, &keys);
@@ -91,7 +90,7 @@ static bool on_fetched(void *arg, mesh_slice text)
     return text.size > 0;
 }
 
-/* False: the limits that were in force stay. */
+/* Returns false, and keeps the current limits, if the reload fails. */
 static bool read_limits(edge_reload *r)
 {
     char why[512] = "";

@@ -1,9 +1,11 @@
-/* edge/reload.h: what an edge reads again while it runs: on SIGHUP the keys of tokens and of the app's backend, the
- * limits in the config, and the certificate; from edge.token_jwks_url also at other times. No session is dropped. What
- * cannot be read stays as it was, and the log says why.
+/* Configuration reload without a restart.
  *
- * The keys of the app's backend are also read when their file has changed: a revoked one must not work for as long as
- * somebody forgets to send a signal. */
+ * On SIGHUP, the edge reloads the JWT keys, the API keys, the configured limits and the TLS certificate. It also
+ * refreshes the keys from edge.token_jwks_url periodically. No session is dropped. If a reload fails, the edge logs the
+ * reason and keeps the previous value.
+ *
+ * The API keys are also reloaded whenever their file changes, so that revoking a key does not depend on the operator
+ * sending a signal. */
 #ifndef EDGE_RELOAD_H
 #define EDGE_RELOAD_H
 
@@ -11,18 +13,21 @@
 #include "edge/listener.h"
 #include "mesh/loop.h"
 
-/* How often the edge looks whether the file of API keys is another one. It reads the file one look later, if it is
- * still the same then: nobody may be writing it. So a revoked key ends within 4 s. */
+/* Interval between checks of the API key file. A changed file is read at the next check that finds it unchanged, so
+ * that a partly written file is not loaded. A revoked key therefore stops working within 4 seconds. */
 #define EDGE_RELOAD_LOOK_MS 2000
 
 typedef struct edge_reload edge_reload;
 
-/* SIGHUP is this edge's from now on. loop, conf and core are borrowed. */
+/* Installs the SIGHUP handler. loop, conf and core are borrowed. */
 edge_reload *edge_reload_new(mesh_loop *loop, const mesh_conf *conf, edge_core *core);
-void edge_reload_destroy(edge_reload **reload_p); /* the core is gone, and the loop's last turns are to come */
-/* Errors: as of edge_api_keys_read; then the keys that were in force stay. */
+/* Call this after destroying the core and before destroying the loop. */
+void edge_reload_destroy(edge_reload **reload_p);
+/* Reloads the API keys. On an error (see edge_api_keys_read), the current keys are kept. */
 MESH_MUST mesh_err edge_reload_api_keys(edge_reload *reload);
-mesh_ms edge_reload_tick(edge_reload *reload, mesh_ms now); /* look at that file; returns the next deadline */
-void edge_reload_set_listener(edge_reload *reload, edge_listener *listener); /* the certificate is there */
+/* Checks the API key file for changes. Returns the next deadline. */
+mesh_ms edge_reload_tick(edge_reload *reload, mesh_ms now);
+/* Sets the listener whose certificate is reloaded on SIGHUP. */
+void edge_reload_set_listener(edge_reload *reload, edge_listener *listener);
 
 #endif

@@ -1,7 +1,8 @@
-/* The process of an edge: the `parley` command runs it, and it connects links, sockets and the core.
+/* Event loop of an edge node: connects the mesh links and the client sockets to the core.
  *
- * One turn: receive from the links -> let the core act on the time -> write to the clients -> send to the mesh. The
- * sockets were read before, in the poll. So everything since the last turn leaves in one frame per peer. */
+ * Client sockets are read in the loop's poll phase. Each turn then receives from the links, runs the core's timers,
+ * writes to the clients and sends to the mesh. Everything produced since the previous turn is batched into one frame
+ * per peer. */
 #include "edge/serve.h"
 
 #include <assert.h>
@@ -29,8 +30,9 @@
 #include "mesh/num.h"
 #include "mesh/rand.h"
 
-#define FILES_MAX 1000000 /* libwebsockets' tables have a row for each possible descriptor, and break above 10 M */
-#define SPARE_FILES 900   /* or a tenth, if that is less: for links, and for a store in the same process */
+#define FILES_MAX 1000000 /* libwebsockets allocates a table row per possible descriptor and fails above 10 million */
+/* Descriptors reserved for links and for a store in the same process; at most a tenth of the limit. */
+#define SPARE_FILES 900
 
 typedef enum serve_state { SERVE_RUN, SERVE_DRAIN, SERVE_STOPPED } serve_state;
 
@@ -41,26 +43,26 @@ typedef struct serve {
     mesh_ms stop_at;
     edge_reload *reload;
     edge_timezones zones;
-    edge_media *media;       /* NULL: no files are kept */
-    edge_media_conns *files; /* NULL: they are not in a directory */
-    edge_media_gc *keep;     /* NULL: there are none */
+    edge_media *media;       /* NULL if file storage is disabled */
+    edge_media_conns *files; /* NULL unless files are stored in a directory */
+    edge_media_gc *keep;     /* NULL if file storage is disabled */
     mesh_loop *loop;
     edge_password_worker *passwords;
-    edge_moderation_client *before; /* NULL: no hook is asked before a message */
+    edge_moderation_client *before; /* NULL if there is no moderation webhook */
     mesh_link *link;
     mesh_hint_socket *hints;
     mesh_out *out;
     edge_core *core;
     edge_http_static *http;
-    edge_http_conn_handler handler; /* of the listener */
+    edge_http_conn_handler handler; /* callbacks for the listener */
     edge_listener *listener;
     edge_ws *ws;
-    const mesh_admin *admin; /* NULL: no door */
+    const mesh_admin *admin; /* NULL if there is no admin port */
 } serve;
 
-/* ---- between link and core ---- */
+/* ---- mesh link callbacks ---- */
 
-/* An operator's command, which a router passed on. */
+/* Handles an operator command forwarded by a router. */
 static void take_command(serve *s, mesh_peer from, const Mesh__Msg *msg)
 {
     bool drain = msg->operate->op == MESH__OPERATE_OP__OPERATE_DRAIN && strcmp(msg->operate->node, s->name) == 0;
@@ -126,10 +128,10 @@ static const char *missing(void *arg)
     if (!edge_core_connected(s->core)) {
         return "no router of the ring is up";
     }
-    return edge_listener_accepts(s->listener) ? NULL : "no room for more sockets";
+    return edge_listener_accepts(s->listener) ? NULL : "the socket limit is reached";
 }
 
-/* ---- between sockets and core ---- */
+/* ---- client socket callbacks ---- */
 
 static bool is_ready(void *arg)
 {
@@ -165,11 +167,11 @@ static void on_file(void *arg, int fd, edge_conn_limit *address, mesh_slice requ
     edge_media_conns_add(s->files, fd, address, request);
 }
 
-/* Strangers get as little memory as before hello. */
+/* Limits the request body of an unauthenticated client to the size of a hello frame. */
 static size_t body_max(void *arg, const edge_http_head *head)
 {
     const serve *s = arg;
-    bool small = head->length > 0 && head->length <= EDGE_HELLO_FRAME_MAX; /* 0: it does not say */
+    bool small = head->length > 0 && head->length <= EDGE_HELLO_FRAME_MAX; /* length is 0 if it was not declared */
     return !small && edge_api_request_knows(s->core, head->token, head->address, mesh_clock_now())
                ? EDGE_FRAME_MAX
                : EDGE_HELLO_FRAME_MAX;
@@ -225,7 +227,7 @@ static void on_release(void *arg, edge_conn_limit *address)
     edge_listener_release(s->listener, address);
 }
 
-/* ---- the loop ---- */
+/* ---- event loop ---- */
 
 static void start_drain(serve *s, mesh_time now)
 {
@@ -240,7 +242,7 @@ static void start_drain(serve *s, mesh_time now)
 static mesh_ms turn(void *arg, mesh_time now)
 {
     serve *s = arg;
-    if (s->state == SERVE_STOPPED) { /* the last turns only close handles */
+    if (s->state == SERVE_STOPPED) { /* the remaining turns only close handles */
         return MESH_NEVER;
     }
     if (s->state == SERVE_RUN && mesh_loop_stopping()) {
@@ -301,7 +303,7 @@ static mesh_err start_http(serve *s)
 {
     const char *web_dir = mesh_conf_str(s->conf, "edge.web_dir");
     mesh_err err = edge_http_static_new(web_dir, &s->http);
-    if (err == MESH_IO) { /* the edge serves chats without the web page too */
+    if (err == MESH_IO) { /* the edge can run without the web app */
         mesh_log(MESH_WARN, "web_dir_unreadable", "dir=%s", web_dir);
         err = edge_http_static_new("", &s->http);
     }
@@ -351,7 +353,7 @@ static mesh_err start_sockets(serve *s)
                                 .admin_url = s->admin != NULL ? mesh_admin_url(s->admin) : NULL };
     edge_core_set_sockets(s->core, conf.max_sockets);
     mesh_err err = mesh_ip_filter_allow(mesh_conf_str(s->conf, "edge.trusted_proxies"), &conf.proxies);
-    assert(err == MESH_OK); /* the config has checked it */
+    assert(err == MESH_OK); /* validated when the config was loaded */
     err = edge_ws_new(&ws_conf, &s->ws);
     if (err == MESH_OK) {
         err = edge_listener_new(&conf, &s->handler, s, &s->listener);
@@ -424,7 +426,7 @@ static void stop(serve *s)
     if (s->core) {
         edge_media_gc_destroy(&s->keep);
         edge_media_conns_destroy(&s->files);
-        edge_ws_destroy(&s->ws); /* sockets go first: they belong to the core and to the listener's count */
+        edge_ws_destroy(&s->ws); /* Close the WebSockets first: they refer to the core and to the listener. */
         edge_listener_destroy(&s->listener);
         if (s->link) {
             mesh_link_send(s->link, s->out, mesh_clock_now());
