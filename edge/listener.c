@@ -48,11 +48,11 @@ struct edge_listener {
     mesh_stats *stats;
 };
 
-typedef enum accepted { ACCEPT_ONE, ACCEPT_NONE, ACCEPT_NO_ROOM } accepted;
+typedef enum accepted { ACCEPT_ONE, ACCEPT_NONE, ACCEPT_EXHAUSTED } accepted;
 
 static void on_accept(uv_poll_t *poll, int status, int events);
 
-static bool has_room(const edge_listener *l)
+static bool has_capacity(const edge_listener *l)
 {
     return l->sockets < l->conf.max_sockets;
 }
@@ -64,8 +64,8 @@ static accepted accept_one(edge_listener *l, unsigned refuse)
     socklen_t size = sizeof peer;
     int fd = accept4(l->fd, (struct sockaddr *)&peer, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (fd < 0) {
-        bool none_left = errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM;
-        return none_left ? ACCEPT_NO_ROOM : errno == ECONNABORTED || errno == EINTR ? ACCEPT_ONE : ACCEPT_NONE;
+        bool exhausted = errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM;
+        return exhausted ? ACCEPT_EXHAUSTED : errno == ECONNABORTED || errno == EINTR ? ACCEPT_ONE : ACCEPT_NONE;
     }
     mesh_stats_add(l->stats, STAT_ACCEPTED, 1);
     edge_conn_limit *address;
@@ -82,7 +82,7 @@ static accepted accept_one(edge_listener *l, unsigned refuse)
     if (l->tls != NULL && edge_tls_accept(l->tls, fd, how, &fd) != MESH_OK) {
         edge_conn_limit_drop(l->addresses, address);
         close(fd);
-        return ACCEPT_NO_ROOM;
+        return ACCEPT_EXHAUSTED;
     }
     l->sockets++;
     edge_http_conns_add(l->conns, fd, address, refuse);
@@ -90,11 +90,11 @@ static accepted accept_one(edge_listener *l, unsigned refuse)
 }
 
 /* Stops listening, so that clients do not wait for an edge that is not accepting. New connections go to another edge on
- * the port, or the kernel refuses them. Up to `answers` connections in the backlog get a 503 response. The socket stays
- * bound, so no other program can take the port in the meantime. */
-static void leave_port(edge_listener *l, int answers)
+ * the port, or the kernel refuses them. Up to `max_replies` connections in the backlog get a 503 response. The socket
+ * stays bound, so no other program can take the port in the meantime. */
+static void stop_listening(edge_listener *l, int max_replies)
 {
-    for (int i = 0; i < answers && accept_one(l, 503) == ACCEPT_ONE; i++) {
+    for (int i = 0; i < max_replies && accept_one(l, 503) == ACCEPT_ONE; i++) {
     }
     uv_poll_stop(l->poll);
     shutdown(l->fd, SHUT_RD);
@@ -108,7 +108,7 @@ static void pause_accepting(edge_listener *l, mesh_ms retry_at)
     l->retry_at = retry_at;
     mesh_stats_add(l->stats, STAT_STOPPED, 1);
     mesh_log(MESH_WARN, "accept_stopped", "sockets=%zu max=%zu", l->sockets, l->conf.max_sockets);
-    leave_port(l, EDGE_LISTENER_BUDGET);
+    stop_listening(l, EDGE_LISTENER_BUDGET);
 }
 
 static void resume_accepting(edge_listener *l)
@@ -128,12 +128,12 @@ static void on_accept(uv_poll_t *poll, int status, int events)
     (void)events;
     edge_listener *l = poll->data;
     accepted last = ACCEPT_ONE;
-    for (int i = 0; i < EDGE_LISTENER_BUDGET && last == ACCEPT_ONE && has_room(l); i++) {
+    for (int i = 0; i < EDGE_LISTENER_BUDGET && last == ACCEPT_ONE && has_capacity(l); i++) {
         last = accept_one(l, 0);
     }
-    if (last == ACCEPT_NO_ROOM) {
+    if (last == ACCEPT_EXHAUSTED) {
         pause_accepting(l, mesh_clock_now().mono + RETRY_ACCEPT_MS);
-    } else if (!has_room(l)) {
+    } else if (!has_capacity(l)) {
         pause_accepting(l, MESH_NEVER);
     }
 }
@@ -246,7 +246,7 @@ void edge_listener_stop(edge_listener *l)
     }
     edge_http_conns_drain(l->conns);
     if (!l->paused) {
-        leave_port(l, EDGE_LISTENER_BACKLOG);
+        stop_listening(l, EDGE_LISTENER_BACKLOG);
     }
     l->stopped = true;
     l->retry_at = MESH_NEVER;

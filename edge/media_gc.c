@@ -19,7 +19,7 @@
 
 #define CONNECT_MS 1000
 
-typedef enum word { NOTHING, USED, NOT_USED } word; /* a store's response about one reference */
+typedef enum use_status { UNKNOWN, USED, NOT_USED } use_status; /* a store's response about one reference */
 
 struct edge_media_gc {
     uv_loop_t *uv;
@@ -28,12 +28,12 @@ struct edge_media_gc {
     edge_core *core;
     mesh_out *out;
     bool is_marking, is_sweeping, stopping;
-    bool doubts; /* the system clock disagrees with the retention clock */
+    bool clock_jumped; /* the system clock disagrees with the retention clock */
     mesh_ms sweep_at;
     /* retention clock (edge/media/media_clock.h) at the start of the last sweep; wall is 0 if unset */
-    mesh_time calendar;
-    mesh_ms ask_until; /* deadline of the store queries; 0 if none are in flight */
-    size_t n_heard;
+    mesh_time retention_clock;
+    mesh_ms query_deadline; /* deadline of the store queries; 0 if none are in flight */
+    size_t n_responses;
     unsigned shelf; /* the subdirectory that the current sweep scans */
     /* Owned by the job that records references, while it runs. */
     uv_work_t marking;
@@ -47,7 +47,7 @@ struct edge_media_gc {
     mesh_ms own;                           /* the `own` argument of edge_media_clock_now */
     edge_media_use uses[EDGE_MEDIA_LOOKS]; /* references to the same file are adjacent */
     uint64_t corrs[EDGE_MEDIA_LOOKS];      /* correlation IDs of the queries; 0 if not sent */
-    word words[EDGE_MEDIA_LOOKS];
+    use_status statuses[EDGE_MEDIA_LOOKS];
     size_t n_uses;
     edge_media_use more[EDGE_MEDIA_LOOKS]; /* references to check in the next round */
     size_t n_more;
@@ -59,30 +59,30 @@ struct edge_media_gc {
 
 static void mark(uv_work_t *request)
 {
-    edge_media_gc *keep = request->data;
-    if (keep->bucket != NULL) {
-        edge_media_bucket_mark(keep->bucket, keep->named, keep->n_named, keep->errs);
+    edge_media_gc *gc = request->data;
+    if (gc->bucket != NULL) {
+        edge_media_bucket_mark(gc->bucket, gc->named, gc->n_named, gc->errs);
         return;
     }
-    for (size_t i = 0; i < keep->n_named; i++) {
-        keep->errs[i] = edge_media_usage_add(keep->dir, &keep->named[i].use);
+    for (size_t i = 0; i < gc->n_named; i++) {
+        gc->errs[i] = edge_media_usage_add(gc->dir, &gc->named[i].use);
     }
 }
 
 /* Queues the file's references after `last`; the messages up to `last` no longer exist. Returns true if it queued any.
  * Sets *is_clear to false if they are unreadable or do not fit in the batch. */
-static bool goes_on(edge_media_gc *keep, const edge_media_use *last, bool *is_clear)
+static bool queue_more_uses(edge_media_gc *gc, const edge_media_use *last, bool *is_clear)
 {
     edge_media_facts file;
-    if (keep->dir != NULL) {
-        edge_media_usage_read(keep->dir, last->id, last->next, &file);
+    if (gc->dir != NULL) {
+        edge_media_usage_read(gc->dir, last->id, last->next, &file);
     } else {
-        edge_media_bucket_read(keep->bucket, last, &file);
+        edge_media_bucket_read(gc->bucket, last, &file);
     }
-    *is_clear = !file.is_unclear && keep->n_more + file.n_uses <= EDGE_MEDIA_LOOKS;
+    *is_clear = !file.is_unclear && gc->n_more + file.n_uses <= EDGE_MEDIA_LOOKS;
     if (*is_clear) {
-        memcpy(keep->more + keep->n_more, file.uses, file.n_uses * sizeof *file.uses);
-        keep->n_more += file.n_uses;
+        memcpy(gc->more + gc->n_more, file.uses, file.n_uses * sizeof *file.uses);
+        gc->n_more += file.n_uses;
     }
     return *is_clear && file.n_uses > 0;
 }
@@ -91,223 +91,223 @@ static bool goes_on(edge_media_gc *keep, const edge_media_use *last, bool *is_cl
  * that it is in use. */
 static void settle(uv_work_t *request)
 {
-    edge_media_gc *keep = request->data;
-    keep->n_more = 0;
-    for (size_t i = 0, next; i < keep->n_uses; i = next) {
-        const char *id = keep->uses[i].id;
+    edge_media_gc *gc = request->data;
+    gc->n_more = 0;
+    for (size_t i = 0, next; i < gc->n_uses; i = next) {
+        const char *id = gc->uses[i].id;
         bool is_used = false;
         bool is_known = true;
-        for (next = i; next < keep->n_uses && strcmp(keep->uses[next].id, id) == 0; next++) {
-            is_used = is_used || keep->words[next] == USED;
-            is_known = is_known && keep->words[next] != NOTHING;
+        for (next = i; next < gc->n_uses && strcmp(gc->uses[next].id, id) == 0; next++) {
+            is_used = is_used || gc->statuses[next] == USED;
+            is_known = is_known && gc->statuses[next] != UNKNOWN;
         }
-        if (!is_used && is_known && goes_on(keep, &keep->uses[next - 1], &is_known)) {
+        if (!is_used && is_known && queue_more_uses(gc, &gc->uses[next - 1], &is_known)) {
             continue;
         }
         if (!is_used && !is_known) {
-            if (keep->dir != NULL) {
-                edge_media_usage_postpone(keep->dir, id, keep->wall);
+            if (gc->dir != NULL) {
+                edge_media_usage_postpone(gc->dir, id, gc->wall);
             }
-        } else if (keep->dir != NULL) {
-            keep->n_deleted += edge_media_usage_settle(keep->dir, id, is_used, keep->wall);
+        } else if (gc->dir != NULL) {
+            gc->n_deleted += edge_media_usage_settle(gc->dir, id, is_used, gc->wall);
         } else {
-            keep->n_deleted += edge_media_bucket_settle(keep->bucket, id, is_used, keep->wall);
+            gc->n_deleted += edge_media_bucket_settle(gc->bucket, id, is_used, gc->wall);
         }
     }
 }
 
 static void sweep(uv_work_t *request)
 {
-    edge_media_gc *keep = request->data;
-    if (keep->bucket != NULL) {
-        keep->n_uses = edge_media_bucket_sweep(keep->bucket, keep->wall, keep->uses, EDGE_MEDIA_LOOKS, &keep->n_deleted,
-                                               &keep->status);
+    edge_media_gc *gc = request->data;
+    if (gc->bucket != NULL) {
+        gc->n_uses =
+            edge_media_bucket_sweep(gc->bucket, gc->wall, gc->uses, EDGE_MEDIA_LOOKS, &gc->n_deleted, &gc->status);
         return;
     }
-    keep->wall = edge_media_clock_now(keep->dir, keep->own, keep->wall);
-    keep->n_deleted = edge_media_usage_sweep(keep->dir, keep->shelf, keep->wall);
-    keep->n_uses = edge_media_usage_due(keep->dir, keep->shelf, keep->wall, keep->uses, EDGE_MEDIA_LOOKS);
+    gc->wall = edge_media_clock_now(gc->dir, gc->own, gc->wall);
+    gc->n_deleted = edge_media_usage_sweep(gc->dir, gc->shelf, gc->wall);
+    gc->n_uses = edge_media_usage_due(gc->dir, gc->shelf, gc->wall, gc->uses, EDGE_MEDIA_LOOKS);
 }
 
 /* ---- event loop ---- */
 
-static void tell_doubt(edge_media_gc *keep, mesh_ms wall)
+static void warn_clock_jump(edge_media_gc *gc, mesh_ms wall)
 {
-    mesh_ms ahead = wall - keep->wall;
-    bool doubts = ahead > EDGE_MEDIA_LEAP_MS || ahead < -EDGE_MEDIA_LEAP_MS;
-    if (doubts && !keep->doubts) {
+    mesh_ms ahead = wall - gc->wall;
+    bool clock_jumped = ahead > EDGE_MEDIA_LEAP_MS || ahead < -EDGE_MEDIA_LEAP_MS;
+    if (clock_jumped && !gc->clock_jumped) {
         mesh_log(MESH_WARN, "clock_leapt", "ahead_h=%" PRId64 " reason=%s next=%s", (int64_t)(ahead / 3600000),
                  "the system clock is far ahead of or behind media.dir/clock",
                  "if the system clock is incorrect, fix it within three days; until then the jump deletes no files");
     }
-    keep->doubts = doubts;
+    gc->clock_jumped = clock_jumped;
 }
 
-static void start(edge_media_gc *keep, uv_work_t *request, uv_work_cb work, uv_after_work_cb done)
+static void start(edge_media_gc *gc, uv_work_t *request, uv_work_cb work, uv_after_work_cb done)
 {
-    request->data = keep;
-    int rc = uv_queue_work(keep->uv, request, work, done);
+    request->data = gc;
+    int rc = uv_queue_work(gc->uv, request, work, done);
     assert(rc == 0);
 }
 
 static void on_marked(uv_work_t *request, int status)
 {
     (void)status;
-    edge_media_gc *keep = request->data;
+    edge_media_gc *gc = request->data;
     mesh_time now = mesh_clock_now();
     size_t failed = 0, last = 0;
-    keep->is_marking = false;
-    for (size_t i = 0; i < keep->n_named && !keep->stopping; i++) {
-        if (keep->errs[i] == MESH_OK) {
-            edge_response_marked(keep->core, &keep->named[i], now, keep->out);
+    gc->is_marking = false;
+    for (size_t i = 0; i < gc->n_named && !gc->stopping; i++) {
+        if (gc->errs[i] == MESH_OK) {
+            edge_response_marked(gc->core, &gc->named[i], now, gc->out);
         } else {
-            edge_response_not_marked(keep->core, &keep->named[i], now, keep->out);
+            edge_response_not_marked(gc->core, &gc->named[i], now, gc->out);
             failed++;
             last = i;
         }
     }
     if (failed > 0) {
-        mesh_log(MESH_WARN, "media_not_marked", "files=%zu id=%s error=%s", failed, keep->named[last].use.id,
-                 mesh_err_name(keep->errs[last]));
+        mesh_log(MESH_WARN, "media_not_marked", "files=%zu id=%s error=%s", failed, gc->named[last].use.id,
+                 mesh_err_name(gc->errs[last]));
     }
 }
 
-static void start_marks(edge_media_gc *keep)
+static void start_marks(edge_media_gc *gc)
 {
-    edge_media_named *named = keep->named;
-    keep->n_named = 0;
-    while (keep->n_named < EDGE_MEDIA_MARKS && edge_handle_media_next(keep->core, &named[keep->n_named])) {
-        keep->n_named++;
+    edge_media_named *named = gc->named;
+    gc->n_named = 0;
+    while (gc->n_named < EDGE_MEDIA_MARKS && edge_handle_media_next(gc->core, &named[gc->n_named])) {
+        gc->n_named++;
     }
-    if (keep->n_named > 0) {
-        keep->is_marking = true;
-        start(keep, &keep->marking, mark, on_marked);
+    if (gc->n_named > 0) {
+        gc->is_marking = true;
+        start(gc, &gc->marking, mark, on_marked);
     }
 }
 
-static void ask(edge_media_gc *keep)
+static void query_stores(edge_media_gc *gc)
 {
-    memset(keep->words, 0, sizeof keep->words);
-    keep->n_heard = 0;
-    keep->ask_until = keep->n_uses > 0 ? mesh_clock_now().mono + EDGE_MEDIA_ASK_MS : 0;
-    for (size_t i = 0; i < keep->n_uses; i++) {
-        keep->corrs[i] = edge_handle_media_use(keep->core, &keep->uses[i], keep->out);
+    memset(gc->statuses, 0, sizeof gc->statuses);
+    gc->n_responses = 0;
+    gc->query_deadline = gc->n_uses > 0 ? mesh_clock_now().mono + EDGE_MEDIA_ASK_MS : 0;
+    for (size_t i = 0; i < gc->n_uses; i++) {
+        gc->corrs[i] = edge_handle_media_use(gc->core, &gc->uses[i], gc->out);
     }
 }
 
-static void tell_deleted(edge_media_gc *keep)
+static void finish_job(edge_media_gc *gc)
 {
-    keep->is_sweeping = false;
-    if (keep->n_deleted > 0) {
-        mesh_log(MESH_INFO, "media_deleted", "files=%zu", keep->n_deleted);
+    gc->is_sweeping = false;
+    if (gc->n_deleted > 0) {
+        mesh_log(MESH_INFO, "media_deleted", "files=%zu", gc->n_deleted);
     }
-    keep->n_deleted = 0;
+    gc->n_deleted = 0;
 }
 
 static void on_settled(uv_work_t *request, int status)
 {
     (void)status;
-    edge_media_gc *keep = request->data;
-    tell_deleted(keep);
-    if (!keep->stopping) {
-        memcpy(keep->uses, keep->more, keep->n_more * sizeof *keep->uses);
-        keep->n_uses = keep->n_more;
-        ask(keep);
+    edge_media_gc *gc = request->data;
+    finish_job(gc);
+    if (!gc->stopping) {
+        memcpy(gc->uses, gc->more, gc->n_more * sizeof *gc->uses);
+        gc->n_uses = gc->n_more;
+        query_stores(gc);
     }
 }
 
 static void on_swept(uv_work_t *request, int status)
 {
     (void)status;
-    edge_media_gc *keep = request->data;
-    tell_deleted(keep);
-    if (keep->dir != NULL && !keep->stopping) {
-        tell_doubt(keep, keep->clock);
-        keep->calendar.wall = keep->wall;
-        edge_handle_media_date(keep->core, keep->calendar);
+    edge_media_gc *gc = request->data;
+    finish_job(gc);
+    if (gc->dir != NULL && !gc->stopping) {
+        warn_clock_jump(gc, gc->clock);
+        gc->retention_clock.wall = gc->wall;
+        edge_handle_media_date(gc->core, gc->retention_clock);
     }
-    if (keep->bucket != NULL && keep->status != 200 && !keep->stopping) {
-        mesh_log(MESH_WARN, "media_not_cleaned", "status=%ld", keep->status);
+    if (gc->bucket != NULL && gc->status != 200 && !gc->stopping) {
+        mesh_log(MESH_WARN, "media_not_cleaned", "status=%ld", gc->status);
     }
-    if (!keep->stopping) {
-        ask(keep);
+    if (!gc->stopping) {
+        query_stores(gc);
     }
 }
 
-static void hear(edge_media_gc *keep)
+static void collect_responses(edge_media_gc *gc)
 {
-    edge_media_told told;
-    while (edge_handle_media_heard(keep->core, &told)) {
-        for (size_t i = 0; i < keep->n_uses; i++) {
-            if (keep->words[i] == NOTHING && keep->corrs[i] == told.corr) {
-                keep->words[i] = told.is_used ? USED : NOT_USED;
-                keep->n_heard++;
+    edge_media_told response;
+    while (edge_handle_media_heard(gc->core, &response)) {
+        for (size_t i = 0; i < gc->n_uses; i++) {
+            if (gc->statuses[i] == UNKNOWN && gc->corrs[i] == response.corr) {
+                gc->statuses[i] = response.is_used ? USED : NOT_USED;
+                gc->n_responses++;
             }
         }
     }
 }
 
-mesh_ms edge_media_gc_turn(edge_media_gc *keep, mesh_time now)
+mesh_ms edge_media_gc_turn(edge_media_gc *gc, mesh_time now)
 {
-    if (keep == NULL) {
+    if (gc == NULL) {
         return MESH_NEVER;
     }
-    if (keep->dir != NULL && keep->calendar.wall == 0) { /* first turn, before any upload */
-        keep->calendar = (mesh_time){ now.mono, edge_media_clock_now(keep->dir, 0, now.wall) };
-        edge_handle_media_date(keep->core, keep->calendar);
+    if (gc->dir != NULL && gc->retention_clock.wall == 0) { /* first turn, before any upload */
+        gc->retention_clock = (mesh_time){ now.mono, edge_media_clock_now(gc->dir, 0, now.wall) };
+        edge_handle_media_date(gc->core, gc->retention_clock);
     }
-    if (!keep->is_marking) {
-        start_marks(keep);
+    if (!gc->is_marking) {
+        start_marks(gc);
     }
-    if (keep->is_sweeping) { /* the job's completion triggers the next turn */
+    if (gc->is_sweeping) { /* the job's completion triggers the next turn */
         return MESH_NEVER;
     }
-    hear(keep);
-    if (keep->ask_until != 0 && (keep->n_heard == keep->n_uses || now.mono >= keep->ask_until)) {
-        keep->ask_until = 0;
-        keep->is_sweeping = true;
-        start(keep, &keep->sweeping, settle, on_settled);
-    } else if (keep->ask_until == 0 && now.mono >= keep->sweep_at) {
-        if (!edge_core_connected(keep->core)) { /* the stores cannot be queried */
+    collect_responses(gc);
+    if (gc->query_deadline != 0 && (gc->n_responses == gc->n_uses || now.mono >= gc->query_deadline)) {
+        gc->query_deadline = 0;
+        gc->is_sweeping = true;
+        start(gc, &gc->sweeping, settle, on_settled);
+    } else if (gc->query_deadline == 0 && now.mono >= gc->sweep_at) {
+        if (!edge_core_connected(gc->core)) { /* the stores cannot be queried */
             return now.mono + CONNECT_MS;
         }
-        keep->sweep_at = now.mono + EDGE_MEDIA_SWEEP_MS;
-        keep->wall = keep->clock = now.wall;
-        keep->own = keep->calendar.wall + now.mono - keep->calendar.mono;
-        keep->calendar.mono = now.mono;
-        keep->shelf = (keep->shelf + 1) % EDGE_MEDIA_SHELVES;
-        keep->is_sweeping = true;
-        start(keep, &keep->sweeping, sweep, on_swept);
+        gc->sweep_at = now.mono + EDGE_MEDIA_SWEEP_MS;
+        gc->wall = gc->clock = now.wall;
+        gc->own = gc->retention_clock.wall + now.mono - gc->retention_clock.mono;
+        gc->retention_clock.mono = now.mono;
+        gc->shelf = (gc->shelf + 1) % EDGE_MEDIA_SHELVES;
+        gc->is_sweeping = true;
+        start(gc, &gc->sweeping, sweep, on_swept);
     }
-    return keep->ask_until != 0 ? keep->ask_until : keep->sweep_at;
+    return gc->query_deadline != 0 ? gc->query_deadline : gc->sweep_at;
 }
 
 edge_media_gc *edge_media_gc_new(uv_loop_t *uv, const edge_media *media, edge_core *core, mesh_out *out)
 {
-    edge_media_gc *keep = mesh_alloc(sizeof *keep);
-    keep->uv = uv;
-    keep->dir = edge_media_get_dir(media);
-    keep->bucket = edge_media_get_bucket(media);
-    keep->sweep_at = keep->bucket == NULL || edge_media_is_cleaned(media) ? 0 : MESH_NEVER;
-    keep->core = core;
-    keep->out = out;
+    edge_media_gc *gc = mesh_alloc(sizeof *gc);
+    gc->uv = uv;
+    gc->dir = edge_media_get_dir(media);
+    gc->bucket = edge_media_get_bucket(media);
+    gc->sweep_at = gc->bucket == NULL || edge_media_is_cleaned(media) ? 0 : MESH_NEVER;
+    gc->core = core;
+    gc->out = out;
     /* Derive the first subdirectory from the time, so that an edge that restarts often still scans all of them. */
-    keep->shelf = (unsigned)(mesh_clock_now().wall / EDGE_MEDIA_SWEEP_MS % EDGE_MEDIA_SHELVES);
-    return keep;
+    gc->shelf = (unsigned)(mesh_clock_now().wall / EDGE_MEDIA_SWEEP_MS % EDGE_MEDIA_SHELVES);
+    return gc;
 }
 
-void edge_media_gc_destroy(edge_media_gc **keep_p)
+void edge_media_gc_destroy(edge_media_gc **gc_p)
 {
-    edge_media_gc *keep = *keep_p;
-    if (keep != NULL) {
-        keep->stopping = true;
-        if (keep->bucket != NULL) {
-            edge_media_bucket_give_up(keep->bucket);
+    edge_media_gc *gc = *gc_p;
+    if (gc != NULL) {
+        gc->stopping = true;
+        if (gc->bucket != NULL) {
+            edge_media_bucket_give_up(gc->bucket);
         }
-        while (keep->is_marking || keep->is_sweeping) {
-            uv_run(keep->uv, UV_RUN_ONCE);
+        while (gc->is_marking || gc->is_sweeping) {
+            uv_run(gc->uv, UV_RUN_ONCE);
         }
-        free(keep);
-        *keep_p = NULL;
+        free(gc);
+        *gc_p = NULL;
     }
 }

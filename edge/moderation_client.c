@@ -19,48 +19,48 @@ struct edge_moderation_client {
     push_request request;
 };
 
-static void answered(edge_moderation_client *call, uint64_t ticket, edge_verdict_kind kind, const char *text)
+static void report_verdict(edge_moderation_client *client, uint64_t ticket, edge_verdict_kind kind, const char *text)
 {
     const edge_verdict verdict = { kind, text };
-    edge_moderation_answered(call->core, ticket, &verdict, mesh_clock_now(), call->out);
+    edge_moderation_answered(client->core, ticket, &verdict, mesh_clock_now(), client->out);
 }
 
 static void on_done(void *arg, void *number, const push_reply *reply)
 {
-    edge_moderation_client *call = arg;
+    edge_moderation_client *client = arg;
     uint64_t ticket = (uintptr_t)number;
-    push_hook_verdict said = { 0 };
+    push_hook_verdict verdict = { 0 };
     char why[PUSH_HOOK_WHY + 1];
     if (reply->trouble != PUSH_ANSWERED || reply->status < 200 || reply->status > 299) {
-        answered(call, ticket, EDGE_VERDICT_NONE, push_hook_why(reply, why));
+        report_verdict(client, ticket, EDGE_VERDICT_NONE, push_hook_why(reply, why));
     } else if (!reply->is_whole) {
-        answered(call, ticket, EDGE_VERDICT_NONE, "the response was truncated");
-    } else if (push_webhook_json_read(reply->body, &said) != MESH_OK) {
-        answered(call, ticket, EDGE_VERDICT_NONE, said.invalid);
-    } else if (said.refuse != NULL) {
-        answered(call, ticket, EDGE_VERDICT_REFUSE, said.refuse);
-    } else if (said.body != NULL) {
-        answered(call, ticket, EDGE_VERDICT_CHANGE, said.body);
+        report_verdict(client, ticket, EDGE_VERDICT_NONE, "the response was truncated");
+    } else if (push_webhook_json_read(reply->body, &verdict) != MESH_OK) {
+        report_verdict(client, ticket, EDGE_VERDICT_NONE, verdict.invalid);
+    } else if (verdict.refuse != NULL) {
+        report_verdict(client, ticket, EDGE_VERDICT_REFUSE, verdict.refuse);
+    } else if (verdict.body != NULL) {
+        report_verdict(client, ticket, EDGE_VERDICT_CHANGE, verdict.body);
     } else {
-        answered(call, ticket, EDGE_VERDICT_ALLOW, "");
+        report_verdict(client, ticket, EDGE_VERDICT_ALLOW, "");
     }
-    free(said.refuse);
-    free(said.body);
+    free(verdict.refuse);
+    free(verdict.body);
 }
 
-void edge_moderation_client_turn(edge_moderation_client *call, mesh_time now)
+void edge_moderation_client_turn(edge_moderation_client *client, mesh_time now)
 {
     uint64_t ticket;
     const Mesh__Msg *msg;
-    while (call != NULL && edge_moderation_next(call->core, &ticket, &msg)) {
-        push_request_clear(&call->request);
-        push_webhook_json_before(call->hook->name, msg, &call->request.body);
-        const char *wrong = push_webhook_request(call->hook, &call->secret, now, &call->request);
-        if (wrong != NULL) {
-            answered(call, ticket, EDGE_VERDICT_NONE, wrong);
+    while (client != NULL && edge_moderation_next(client->core, &ticket, &msg)) {
+        push_request_clear(&client->request);
+        push_webhook_json_before(client->hook->name, msg, &client->request.body);
+        const char *error = push_webhook_request(client->hook, &client->secret, now, &client->request);
+        if (error != NULL) {
+            report_verdict(client, ticket, EDGE_VERDICT_NONE, error);
         } else {
             /* Pass the ticket by value: the held message may be freed before the response arrives. */
-            push_http_post(call->http, &call->request, (void *)(uintptr_t)ticket);
+            push_http_post(client->http, &client->request, (void *)(uintptr_t)ticket);
         }
     }
 }
@@ -72,35 +72,35 @@ edge_moderation_client *edge_moderation_client_new(mesh_loop *loop, const mesh_c
     if (hook == NULL) {
         return NULL;
     }
-    edge_moderation_client *call = mesh_alloc(sizeof *call);
-    call->hook = hook;
-    call->core = core;
-    call->out = out;
-    if (mesh_ip_filter_allow(mesh_conf_str(conf, "push.allow"), &call->allow) != MESH_OK) {
+    edge_moderation_client *client = mesh_alloc(sizeof *client);
+    client->hook = hook;
+    client->core = core;
+    client->out = out;
+    if (mesh_ip_filter_allow(mesh_conf_str(conf, "push.allow"), &client->allow) != MESH_OK) {
         mesh_log(MESH_ERROR, "before_hook_failing", "hook=%s reason=%s next=%s", hook->name, "push.allow is malformed",
                  "requests go to public addresses only");
-        call->allow.n = 0;
+        client->allow.n = 0;
     }
     const push_http_conf http = { .ca_file = mesh_conf_str(conf, "push.ca_file"),
-                                  .allow = &call->allow,
+                                  .allow = &client->allow,
                                   .connections = EDGE_BEFORE_CONNECTIONS,
                                   .plain = true,
                                   .answer_ms = hook->before_ms,
                                   .body_max = EDGE_BEFORE_ANSWER_MAX };
-    call->http = push_http_new(loop, &http, on_done, call);
+    client->http = push_http_new(loop, &http, on_done, client);
     push_hook_check_file(hook);
-    return call;
+    return client;
 }
 
-void edge_moderation_client_destroy(edge_moderation_client **call_p)
+void edge_moderation_client_destroy(edge_moderation_client **client_p)
 {
-    edge_moderation_client *call = *call_p;
-    if (call == NULL) {
+    edge_moderation_client *client = *client_p;
+    if (client == NULL) {
         return;
     }
-    push_http_destroy(&call->http);
-    push_hook_secret_fini(&call->secret);
-    push_request_fini(&call->request);
-    free(call);
-    *call_p = NULL;
+    push_http_destroy(&client->http);
+    push_hook_secret_fini(&client->secret);
+    push_request_fini(&client->request);
+    free(client);
+    *client_p = NULL;
 }

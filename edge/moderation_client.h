@@ -16,8 +16,8 @@ typedef struct edge_moderation_client edge_moderation_client;
 /* Returns NULL if no moderation webhook is configured. conf, core and out must outlive the client. */
 edge_moderation_client *edge_moderation_client_new(mesh_loop *loop, const mesh_conf *conf, edge_core *core,
                                                    mesh_out *out);
-void edge_moderation_client_destroy(edge_moderation_client **call_p); /* Call this before destroying the core. */
-void edge_moderation_client_turn(edge_moderation_client *call,
-                                 mesh_time now); /* sends queued requests; call may be NULL */
+void edge_moderation_client_destroy(edge_moderation_client **client_p); /* Call this before destroying the core. */
+void edge_moderation_client_turn(edge_moderation_client *client,
+                                 mesh_time now); /* sends queued requests; client may be NULL */
 
 #endif

@@ -25,7 +25,7 @@ struct edge_reload {
     mesh_buf fetched;        /* the last valid JWK Set that was fetched */
     mesh_file_stamp api_file;
     bool api_changed; /* the last check found the API key file changed */
-    mesh_ms look_at;
+    mesh_ms check_at;
 };
 
 mesh_err edge_reload_api_keys(edge_reload *r)
@@ -53,15 +53,15 @@ static bool read_api_keys(edge_reload *r)
 
 mesh_ms edge_reload_tick(edge_reload *r, mesh_ms now)
 {
-    if (now >= r->look_at) {
+    if (now >= r->check_at) {
         bool changed = mesh_file_changed(mesh_conf_str(r->conf, "edge.api_key_file"), &r->api_file);
         if (r->api_changed && !changed) {
             (void)read_api_keys(r);
         }
         r->api_changed = changed;
-        r->look_at = now + EDGE_RELOAD_LOOK_MS;
+        r->check_at = now + EDGE_RELOAD_LOOK_MS;
     }
-    return r->look_at;
+    return r->check_at;
 }
 
 /* Returns false, and keeps the current JWT keys, if the reload fails. */

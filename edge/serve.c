@@ -45,10 +45,10 @@ typedef struct serve {
     edge_timezones zones;
     edge_media *media;       /* NULL if file storage is disabled */
     edge_media_conns *files; /* NULL unless files are stored in a directory */
-    edge_media_gc *keep;     /* NULL if file storage is disabled */
+    edge_media_gc *media_gc; /* NULL if file storage is disabled */
     mesh_loop *loop;
     edge_password_worker *passwords;
-    edge_moderation_client *before; /* NULL if there is no moderation webhook */
+    edge_moderation_client *moderation; /* NULL if there is no moderation webhook */
     mesh_link *link;
     mesh_hint_socket *hints;
     mesh_out *out;
@@ -63,7 +63,7 @@ typedef struct serve {
 /* ---- mesh link callbacks ---- */
 
 /* Handles an operator command forwarded by a router. */
-static void take_command(serve *s, mesh_peer from, const Mesh__Msg *msg)
+static void handle_command(serve *s, mesh_peer from, const Mesh__Msg *msg)
 {
     bool drain = msg->operate->op == MESH__OPERATE_OP__OPERATE_DRAIN && strcmp(msg->operate->node, s->name) == 0;
     Mesh__Done done = MESH__DONE__INIT;
@@ -84,7 +84,7 @@ static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_sli
 {
     serve *s = arg;
     if (msg->body_case == MESH__MSG__BODY_OPERATE) {
-        take_command(s, from, msg);
+        handle_command(s, from, msg);
         return;
     }
     edge_core_message(s->core, from, msg, packed, now, s->out);
@@ -122,7 +122,7 @@ static void print_stats(void *arg, mesh_buf *out)
     mesh_link_print_stats(s->link, s->name, out);
 }
 
-static const char *missing(void *arg)
+static const char *not_ready_reason(void *arg)
 {
     const serve *s = arg;
     if (!edge_core_connected(s->core)) {
@@ -177,7 +177,7 @@ static size_t body_max(void *arg, const edge_http_head *head)
                : EDGE_HELLO_FRAME_MAX;
 }
 
-static mesh_err on_ask(void *arg, uint64_t caller, const edge_http_head *head, mesh_slice body)
+static mesh_err on_api_request(void *arg, uint64_t caller, const edge_http_head *head, mesh_slice body)
 {
     serve *s = arg;
     edge_api_request call = { .caller = caller,
@@ -199,7 +199,7 @@ static void on_gone(void *arg, uint64_t caller)
     edge_api_request_gone(s->core, caller, mesh_clock_now(), s->out);
 }
 
-static void answer_calls(serve *s, mesh_time now)
+static void send_api_responses(serve *s, mesh_time now)
 {
     edge_reply reply;
     while (edge_api_request_next(s->core, now, s->out, &reply)) {
@@ -251,9 +251,9 @@ static mesh_ms turn(void *arg, mesh_time now)
     bool more = mesh_link_receive(s->link, now);
     more = mesh_hint_socket_receive(s->hints, now) || more;
     mesh_ms next = edge_core_turn(s->core, now, s->out);
-    edge_moderation_client_turn(s->before, now);
+    edge_moderation_client_turn(s->moderation, now);
     edge_ws_flush(s->ws, now);
-    answer_calls(s, now);
+    send_api_responses(s, now);
     check_passwords(s);
     mesh_link_send(s->link, s->out, now);
     edge_ws_resume(s->ws);
@@ -262,7 +262,7 @@ static mesh_ms turn(void *arg, mesh_time now)
     next = mesh_earlier(next, edge_listener_tick(s->listener, now.mono));
     next = mesh_earlier(next, edge_ws_tick(s->ws, now));
     next = mesh_earlier(next, edge_media_conns_tick(s->files, now.mono));
-    next = mesh_earlier(next, edge_media_gc_turn(s->keep, now));
+    next = mesh_earlier(next, edge_media_gc_turn(s->media_gc, now));
     next = mesh_earlier(next, edge_reload_tick(s->reload, now.mono));
     if (s->state == SERVE_DRAIN) {
         size_t left = edge_ws_sockets(s->ws) + edge_core_sessions(s->core) + edge_media_conns_count(s->files);
@@ -318,7 +318,7 @@ static void start_files(serve *s)
     uv_loop_t *uv = mesh_loop_uv(s->loop);
     edge_handle_media_open(s->core, s->media);
     if (s->media != NULL) {
-        s->keep = edge_media_gc_new(uv, s->media, s->core, s->out);
+        s->media_gc = edge_media_gc_new(uv, s->media, s->core, s->out);
     }
     if (edge_media_get_dir(s->media) != NULL) {
         edge_media_conns_conf conf = { .uv = uv, .media = s->media, .release = on_release, .release_arg = s };
@@ -332,7 +332,7 @@ static mesh_err start_sockets(serve *s)
                                            .adopt = on_adopt,
                                            .file = s->files != NULL ? on_file : NULL,
                                            .body_max = body_max,
-                                           .ask = on_ask,
+                                           .ask = on_api_request,
                                            .gone = on_gone,
                                            .metrics = print_stats,
                                            .ready = is_ready };
@@ -402,7 +402,7 @@ static mesh_err start(serve *s, mesh_peer self)
     s->core = edge_core_new(&core_conf, mesh_clock_now());
     s->reload = edge_reload_new(s->loop, s->conf, s->core);
     s->passwords = edge_password_worker_new(s->loop, on_password, s);
-    s->before = edge_moderation_client_new(s->loop, s->conf, s->core, s->out);
+    s->moderation = edge_moderation_client_new(s->loop, s->conf, s->core, s->out);
     start_files(s);
     s->hints = mesh_hint_socket_new(s->loop, s->conf, self, on_hints, s);
     err = mesh_link_new(s->loop, s->conf, self, mesh_rand_seed(), &handler, s, &s->link);
@@ -424,7 +424,7 @@ static void stop(serve *s)
 {
     s->state = SERVE_STOPPED;
     if (s->core) {
-        edge_media_gc_destroy(&s->keep);
+        edge_media_gc_destroy(&s->media_gc);
         edge_media_conns_destroy(&s->files);
         edge_ws_destroy(&s->ws); /* Close the WebSockets first: they refer to the core and to the listener. */
         edge_listener_destroy(&s->listener);
@@ -433,7 +433,7 @@ static void stop(serve *s)
             mesh_link_destroy(&s->link);
         }
         mesh_hint_socket_destroy(&s->hints);
-        edge_moderation_client_destroy(&s->before);
+        edge_moderation_client_destroy(&s->moderation);
         edge_core_destroy(&s->core);
         edge_reload_destroy(&s->reload);
         edge_password_worker_destroy(&s->passwords);
@@ -450,7 +450,7 @@ int edge_serve_run(const mesh_conf *conf, mesh_peer self, mesh_admin *admin)
     serve s = { .conf = conf, .name = mesh_conf_node(conf, self)->name, .state = SERVE_RUN, .admin = admin };
     mesh_err err = start(&s, self);
     if (err == MESH_OK) {
-        mesh_admin_node node = { s.name, s.loop, print_stats, missing, &s };
+        mesh_admin_node node = { s.name, s.loop, print_stats, not_ready_reason, &s };
         mesh_admin_join(admin, &node);
         mesh_loop_run(s.loop);
         mesh_admin_leave(admin, s.loop);

@@ -43,7 +43,7 @@ static void report(check *c, const char *what, const char *wrong)
 static void try_message(check *c, trial *t, const char *app);
 
 /* Returns why the credentials were rejected, or NULL if they work. A rejection of the fake device counts as success. */
-static const char *judge(const trial *t, const push_reply *reply, push_meaning *meaning)
+static const char *credential_error(const trial *t, const push_reply *reply, push_meaning *meaning)
 {
     const push_facts facts = { .platform = t->platform,
                                .credentials = t->access,
@@ -59,7 +59,7 @@ static void on_done(void *arg, void *ticket, const push_reply *reply)
     check *c = arg;
     trial *t = ticket;
     push_meaning meaning;
-    const char *wrong = judge(t, reply, &meaning);
+    const char *wrong = credential_error(t, reply, &meaning);
     c->open--;
     if (t->access && !wrong) {
         (void)push_fcm_take_access(c->fcm, reply, mesh_clock_now());
@@ -73,7 +73,7 @@ static void on_done(void *arg, void *ticket, const push_reply *reply)
 
 static void try_message(check *c, trial *t, const char *app)
 {
-    static char made_up[] = "made-up:0000000000000000000000000000000000000000000000000000000000000000";
+    static char fake_token[] = "made-up:0000000000000000000000000000000000000000000000000000000000000000";
     static char device[65];
     Mesh__PushTarget target = MESH__PUSH_TARGET__INIT;
     Mesh__PushDevice to = MESH__PUSH_DEVICE__INIT;
@@ -83,7 +83,7 @@ static void try_message(check *c, trial *t, const char *app)
     sodium_bin2hex(device, sizeof device, random, sizeof random);
     memcpy(order.note.tag, device, PUSH_PAYLOAD_HASH);
     to.target = &target;
-    target.token = t->platform == APNS ? device : made_up;
+    target.token = t->platform == APNS ? device : fake_token;
     target.app = (char *)(uintptr_t)app;
     mesh_time now = mesh_clock_now();
     push_request_clear(&c->request);
@@ -125,7 +125,7 @@ static mesh_ms turn(void *arg, mesh_time now)
 
 /* Checks the Web Push keys. Edges give push.web_public_key to browsers without reading the key file, so the two must
  * match. */
-static void look_at_web(check *c)
+static void check_web_push(check *c)
 {
     const char *wrong;
     const char *public = mesh_conf_str(c->conf, "push.web_public_key");
@@ -163,7 +163,7 @@ int push_check_run(const mesh_conf *conf, FILE *to)
     } else if (wrong) {
         report(&c, "Firebase", wrong);
     }
-    look_at_web(&c);
+    check_web_push(&c);
     mesh_loop_run(c.loop);
     push_http_destroy(&c.http);
     push_apns_destroy(&c.apns);

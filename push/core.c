@@ -74,15 +74,15 @@ static void close_job(push_core *core, push_job *job, mesh_time now, mesh_out *o
 
 /* Records a device's result, and responds to the store if it was the job's last. `until` is the wall-clock retry time
  * for HELD. */
-static void settle(push_core *core, push_ring *ring, Mesh__PushVerdict verdict, const char *reason, mesh_ms until,
-                   mesh_time now, mesh_out *out)
+static void settle(push_core *core, push_ring *notification, Mesh__PushVerdict verdict, const char *reason,
+                   mesh_ms until, mesh_time now, mesh_out *out)
 {
-    ring->fate.verdict = verdict;
-    ring->fate.until_ms = verdict == HELD ? (uint64_t)until : 0;
-    snprintf(ring->reason, sizeof ring->reason, "%s", reason);
+    notification->fate.verdict = verdict;
+    notification->fate.until_ms = verdict == HELD ? (uint64_t)until : 0;
+    snprintf(notification->reason, sizeof notification->reason, "%s", reason);
     push_metrics_fate(core->stat, verdict);
-    if (--ring->job->open == 0) {
-        close_job(core, ring->job, now, out);
+    if (--notification->job->open == 0) {
+        close_job(core, notification->job, now, out);
     }
 }
 
@@ -104,7 +104,7 @@ static mesh_ms after_pause(push_core *core, const push_lane *lane, mesh_time now
 
 /* Queues a notification for its push service. Returns NULL on success. Otherwise returns the reason and sets *until to
  * the retry time, or to 0 for no retry. */
-static const char *queue(push_core *core, push_ring *ring, const Mesh__PushDevice *device, mesh_time now,
+static const char *queue(push_core *core, push_ring *notification, const Mesh__PushDevice *device, mesh_time now,
                          mesh_ms *until)
 {
     char name[PUSH_SENDER_NAME_MAX + 1];
@@ -122,50 +122,50 @@ static const char *queue(push_core *core, push_ring *ring, const Mesh__PushDevic
         *until = now.wall + PUSH_BUSY_MS;
         return "busy";
     }
-    push_lane_put(lane, ring);
+    push_lane_put(lane, notification);
     return NULL;
 }
 
-static void begin(push_core *core, push_ring *ring, const Mesh__PushJob *asked, const Mesh__PushDevice *device,
-                  mesh_time now, mesh_out *out)
+static void begin(push_core *core, push_ring *notification, const Mesh__PushJob *message,
+                  const Mesh__PushDevice *device, mesh_time now, mesh_out *out)
 {
-    push_count count = push_policy_count(asked, now.wall);
-    const push_zone *zone = push_zones_get(core->zones, asked->wishes ? asked->wishes->zone : "");
-    push_verdict verdict = push_policy_device(asked, &count, device, zone, core->conf.ttl, now.wall);
+    push_count count = push_policy_count(message, now.wall);
+    const push_zone *zone = push_zones_get(core->zones, message->wishes ? message->wishes->zone : "");
+    push_verdict verdict = push_policy_device(message, &count, device, zone, core->conf.ttl, now.wall);
     if (verdict.verdict != SENT) {
-        settle(core, ring, verdict.verdict, verdict.reason, verdict.until, now, out);
+        settle(core, notification, verdict.verdict, verdict.reason, verdict.until, now, out);
         return;
     }
-    ring->came = now.mono;
-    ring->judged_at = now.wall;
-    ring->ends_at = count.newest + core->conf.ttl;
-    ring->facts.registered_ms = device->registered_ms;
-    ring->facts.refusals = device->refusals;
-    ring->facts.refused_since_ms = device->refused_since_ms;
+    notification->queued_at = now.mono;
+    notification->decided_at = now.wall;
+    notification->expires_at = count.newest + core->conf.ttl;
+    notification->facts.registered_ms = device->registered_ms;
+    notification->facts.refusals = device->refusals;
+    notification->facts.refused_since_ms = device->refused_since_ms;
     mesh_ms until;
-    const char *why = queue(core, ring, device, now, &until);
+    const char *why = queue(core, notification, device, now, &until);
     if (why) {
-        settle(core, ring, until > 0 ? HELD : DROPPED, why, until, now, out);
+        settle(core, notification, until > 0 ? HELD : DROPPED, why, until, now, out);
     }
 }
 
 void push_core_job(push_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed, mesh_time now,
                    mesh_out *out)
 {
-    const Mesh__PushJob *asked = msg->push_job;
-    if (asked->n_devices > PUSH_DEVICES_MAX) {
-        mesh_log(MESH_WARN, "push_job_malformed", "devices=%zu", asked->n_devices);
+    const Mesh__PushJob *message = msg->push_job;
+    if (message->n_devices > PUSH_DEVICES_MAX) {
+        mesh_log(MESH_WARN, "push_job_malformed", "devices=%zu", message->n_devices);
         return;
     }
     const char *closed = core->stopping ? "node stops" : core->n_jobs >= PUSH_JOBS_MAX ? "busy" : NULL;
-    push_job *job = push_job_new(&core->jobs, from, packed, asked->n_devices);
+    push_job *job = push_job_new(&core->jobs, from, packed, message->n_devices);
     core->n_jobs++;
     job->open++; /* keeps the job open until all devices have been processed */
     for (size_t i = 0; i < job->n; i++) {
         if (closed) {
-            settle(core, &job->rings[i], HELD, closed, now.wall + PUSH_BUSY_MS, now, out);
+            settle(core, &job->notifications[i], HELD, closed, now.wall + PUSH_BUSY_MS, now, out);
         } else {
-            begin(core, &job->rings[i], asked, asked->devices[i], now, out);
+            begin(core, &job->notifications[i], message, message->devices[i], now, out);
         }
     }
     if (--job->open == 0) {
@@ -193,20 +193,21 @@ static bool order_access(push_lane *lane, mesh_time now, push_order *order)
     return true;
 }
 
-static bool order_ring(push_core *core, push_lane *lane, mesh_time now, push_order *order)
+static bool order_notification(push_core *core, push_lane *lane, mesh_time now, push_order *order)
 {
     bool access = lane->sender.platform != FCM || now.mono < lane->access_ends_at;
     if (!lane->first || !access || !push_sender_may_send(&lane->sender, now.mono)) {
         return false;
     }
-    push_ring *ring = push_lane_take(lane);
+    push_ring *notification = push_lane_take(lane);
     mesh_arena_reset(core->arena);
-    const Mesh__PushJob *asked = push_job_read(ring->job, core->arena)->push_job;
-    const Mesh__PushDevice *device = asked->devices[ring - ring->job->rings];
-    push_count count = push_policy_count(asked, ring->judged_at);
-    *order =
-        (push_order){ ring, lane->sender.platform, lane->sender.name, lane->sender.renewed_at, device, { .badge = 0 } };
-    push_payload_make(asked, &count, device, core->conf.previews, core->conf.ttl, ring->judged_at, &order->note);
+    const Mesh__PushJob *message = push_job_read(notification->job, core->arena)->push_job;
+    const Mesh__PushDevice *device = message->devices[notification - notification->job->notifications];
+    push_count count = push_policy_count(message, notification->decided_at);
+    *order = (push_order){ notification, lane->sender.platform, lane->sender.name, lane->sender.renewed_at,
+                           device,       { .badge = 0 } };
+    push_payload_make(message, &count, device, core->conf.previews, core->conf.ttl, notification->decided_at,
+                      &order->note);
     lane->sender.flying++;
     lane->sender.used_at = now.mono;
     return true;
@@ -216,7 +217,7 @@ bool push_core_next(push_core *core, mesh_time now, push_order *order)
 {
     for (size_t tried = 0; tried < core->lanes.n; tried++) {
         push_lane *lane = core->lanes.all[core->turn % core->lanes.n];
-        if (order_access(lane, now, order) || order_ring(core, lane, now, order)) {
+        if (order_access(lane, now, order) || order_notification(core, lane, now, order)) {
             return true;
         }
         core->turn++;
@@ -226,7 +227,7 @@ bool push_core_next(push_core *core, mesh_time now, push_order *order)
 
 /* ---- responses ---- */
 
-static void tell_operator(const push_lane *lane, const push_meaning *meaning)
+static void log_service_error(const push_lane *lane, const push_meaning *meaning)
 {
     if (meaning->course == PUSH_PAUSE) {
         mesh_log(MESH_ERROR, "push_paused", "sender=%s reason=%s", lane->sender.name, meaning->reason);
@@ -236,33 +237,35 @@ static void tell_operator(const push_lane *lane, const push_meaning *meaning)
 }
 
 /* Returns the retry delay: exponential backoff on the service's consecutive failures, with jitter. */
-static mesh_ms choose_wait(push_core *core, const push_lane *lane, const push_meaning *meaning)
+static mesh_ms retry_delay(push_core *core, const push_lane *lane, const push_meaning *meaning)
 {
     mesh_ms least = meaning->wait_min << mesh_min(lane->sender.troubles, 4);
     least = mesh_earlier(least, meaning->wait_min + (meaning->wait_max - meaning->wait_min) / 2);
     return least + jitter(core, mesh_earlier(meaning->wait_max - least, mesh_later(least / 2, 1000)));
 }
 
-static void settle_answered(push_core *core, push_ring *ring, const push_meaning *meaning, mesh_time now, mesh_out *out)
+static void settle_answered(push_core *core, push_ring *notification, const push_meaning *meaning, mesh_time now,
+                            mesh_out *out)
 {
     Mesh__PushVerdict verdict = HELD;
     mesh_ms until = 0;
     if (meaning->outcome == PUSH_ACCEPTED) {
         verdict = SENT;
     } else if (meaning->outcome == PUSH_RETRY) {
-        until = now.wall + choose_wait(core, ring->lane, meaning);
+        until = now.wall + retry_delay(core, notification->lane, meaning);
     } else if (meaning->outcome == PUSH_KEEP) {
-        until = after_pause(core, ring->lane, now);
+        until = after_pause(core, notification->lane, now);
     } else {
         verdict = meaning->gone ? REMOVED : DROPPED;
     }
-    ring->fate.refused = meaning->refused;
-    settle(core, ring, verdict, meaning->reason, until, now, out);
+    notification->fate.refused = meaning->refused;
+    settle(core, notification, verdict, meaning->reason, until, now, out);
 }
 
 /* Handles the response to an access token request. `lives` is the token's lifetime in milliseconds; 0 means that it is
  * used until FCM rejects it. */
-static void learn_access(push_core *core, push_lane *lane, const push_meaning *meaning, mesh_ms lives, mesh_time now)
+static void handle_access_response(push_core *core, push_lane *lane, const push_meaning *meaning, mesh_ms lives,
+                                   mesh_time now)
 {
     lane->fetching = false;
     if (meaning->outcome == PUSH_ACCEPTED) {
@@ -272,7 +275,7 @@ static void learn_access(push_core *core, push_lane *lane, const push_meaning *m
         lane->sender.troubles = 0;
         return;
     }
-    lane->fetch_at = now.mono + (meaning->outcome == PUSH_RETRY ? choose_wait(core, lane, meaning) : PUSH_PAUSE_MS);
+    lane->fetch_at = now.mono + (meaning->outcome == PUSH_RETRY ? retry_delay(core, lane, meaning) : PUSH_PAUSE_MS);
     lane->sender.troubles++;
     if (now.mono >= lane->access_ends_at) { /* pause only if the previous token has expired */
         lane->sender.paused_until = lane->fetch_at;
@@ -284,19 +287,20 @@ bool push_core_is_access(const void *ticket)
     return ((const push_ring *)ticket)->job == NULL;
 }
 
-static void judge(push_core *core, push_ring *ring, const push_reply *reply, mesh_time now, push_meaning *meaning)
+static void classify_response(push_core *core, push_ring *notification, const push_reply *reply, mesh_time now,
+                              push_meaning *meaning)
 {
-    push_lane *lane = ring->lane;
-    push_facts *facts = &ring->facts;
+    push_lane *lane = notification->lane;
+    push_facts *facts = &notification->facts;
     facts->platform = lane->sender.platform;
-    facts->credentials = ring->job == NULL;
+    facts->credentials = notification->job == NULL;
     facts->accepted_lately = push_sender_accepted_lately(&lane->sender, now.mono);
     facts->token_age = now.mono - reply->token_at;
-    facts->ttl = ring->ends_at - now.wall;
+    facts->ttl = notification->expires_at - now.wall;
     facts->wall = now.wall;
     push_response_read(reply, facts, meaning);
     push_metrics_answer(core->stat, lane->sender.platform, meaning->reason);
-    tell_operator(lane, meaning);
+    log_service_error(lane, meaning);
     if (meaning->outcome != PUSH_ACCEPTED) {
         memcpy(lane->why, meaning->reason, sizeof lane->why);
     }
@@ -305,12 +309,12 @@ static void judge(push_core *core, push_ring *ring, const push_reply *reply, mes
 unsigned push_core_answered(push_core *core, void *ticket, const push_reply *reply, mesh_ms lives, mesh_time now,
                             mesh_out *out)
 {
-    push_ring *ring = ticket;
-    push_lane *lane = ring->lane;
+    push_ring *notification = ticket;
+    push_lane *lane = notification->lane;
     push_meaning meaning;
-    judge(core, ring, reply, now, &meaning);
-    if (!ring->job) {
-        learn_access(core, lane, &meaning, lives, now);
+    classify_response(core, notification, reply, now, &meaning);
+    if (!notification->job) {
+        handle_access_response(core, lane, &meaning, lives, now);
         return 0;
     }
     push_sender_learn(&lane->sender, &meaning, now.mono);
@@ -318,29 +322,30 @@ unsigned push_core_answered(push_core *core, void *ticket, const push_reply *rep
         lane->access_ends_at = 0; /* discard the token, since no newer one has arrived */
         lane->fetch_at = 0;
     }
-    settle_answered(core, ring, &meaning, now, out);
+    settle_answered(core, notification, &meaning, now, out);
     return meaning.also;
 }
 
 void push_core_unfit(push_core *core, void *ticket, const char *why, mesh_time now, mesh_out *out)
 {
-    push_ring *ring = ticket;
-    push_lane *lane = ring->lane;
-    if (!ring->job) {
+    push_ring *notification = ticket;
+    push_lane *lane = notification->lane;
+    if (!notification->job) {
         const push_meaning meaning = { .outcome = PUSH_KEEP };
         snprintf(lane->why, sizeof lane->why, "%s", why);
-        learn_access(core, lane, &meaning, 0, now);
+        handle_access_response(core, lane, &meaning, 0, now);
         return;
     }
     lane->sender.flying--;
-    settle(core, ring, DROPPED, why, 0, now, out);
+    settle(core, notification, DROPPED, why, 0, now, out);
 }
 
 /* ---- timers ---- */
 
-static bool is_stale(const push_core *core, const push_ring *ring, mesh_time now)
+static bool is_stale(const push_core *core, const push_ring *notification, mesh_time now)
 {
-    return core->stopping || ring->job->from == MESH_NO_PEER || ring->came + PUSH_STALE_MS <= now.mono;
+    return core->stopping || notification->job->from == MESH_NO_PEER ||
+           notification->queued_at + PUSH_STALE_MS <= now.mono;
 }
 
 mesh_ms push_core_turn(push_core *core, mesh_time now, mesh_out *out)
@@ -353,7 +358,7 @@ mesh_ms push_core_turn(push_core *core, mesh_time now, mesh_out *out)
             mesh_ms until = paused ? after_pause(core, lane, now) : now.wall;
             settle(core, push_lane_take(lane), HELD, paused ? lane->why : "waited", until, now, out);
         }
-        next = lane->first ? mesh_earlier(next, lane->first->came + PUSH_STALE_MS) : next;
+        next = lane->first ? mesh_earlier(next, lane->first->queued_at + PUSH_STALE_MS) : next;
     }
     return next;
 }

@@ -8,15 +8,15 @@
 
 push_job *push_job_new(push_job **list, mesh_peer from, mesh_slice packed, size_t n)
 {
-    push_job *job = mesh_alloc(sizeof *job + n * sizeof *job->rings);
+    push_job *job = mesh_alloc(sizeof *job + n * sizeof *job->notifications);
     job->from = from;
     job->packed = mesh_memdup(packed.data, packed.size);
     job->size = packed.size;
     job->n = n;
     job->open = n;
     for (size_t i = 0; i < n; i++) {
-        job->rings[i].job = job;
-        mesh__push_fate__init(&job->rings[i].fate);
+        job->notifications[i].job = job;
+        mesh__push_fate__init(&job->notifications[i].fate);
     }
     job->next = *list;
     job->link = list;
@@ -64,10 +64,10 @@ void push_job_answer(const push_job *job, mesh_arena *arena, mesh_time now, mesh
     fates.fates = mesh_arena_alloc(arena, (job->n + 1) * sizeof(Mesh__PushFate *));
     for (size_t i = 0; i < job->n; i++) {
         fates.fates[i] = mesh_arena_alloc(arena, sizeof(Mesh__PushFate));
-        *fates.fates[i] = job->rings[i].fate;
+        *fates.fates[i] = job->notifications[i].fate;
         fates.fates[i]->device = asked->devices[i]->device;
         fates.fates[i]->number = asked->devices[i]->number;
-        fates.fates[i]->reason = (char *)job->rings[i].reason;
+        fates.fates[i]->reason = (char *)job->notifications[i].reason;
     }
     MESH_MSG(answer, PUSH_FATES, push_fates, &fates);
     answer.corr = msg->corr;

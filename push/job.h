@@ -10,9 +10,9 @@ typedef struct push_ring {  /* the notification for one device, and its result *
     struct push_job *job;   /* NULL for a lane's access token request */
     struct push_lane *lane; /* see push/lane.h */
     struct push_ring *next; /* next in the lane's queue */
-    mesh_ms came;           /* arrival time (monotonic) */
-    mesh_ms judged_at;      /* when the policy was applied (wall clock); the payload uses this time */
-    mesh_ms ends_at;        /* expiry (wall clock) */
+    mesh_ms queued_at;      /* arrival time (monotonic) */
+    mesh_ms decided_at;     /* when the policy was applied (wall clock); the payload uses this time */
+    mesh_ms expires_at;     /* expiry (wall clock) */
     push_facts facts;       /* completed when the response arrives */
     Mesh__PushFate fate;    /* delivery result; its strings are set when it is sent */
     char reason[PUSH_REASON_MAX + 1];
@@ -24,7 +24,7 @@ typedef struct push_job {
     size_t open;    /* devices without a result */
     uint8_t *packed;
     size_t size, n;
-    push_ring rings[];
+    push_ring notifications[];
 } push_job;
 
 /* Creates a job and adds it to the list. `packed` is the encoded PushJob, which has n devices. */

@@ -54,20 +54,20 @@ void push_lane_fini(push_lanes *lanes)
     lanes->n = 0;
 }
 
-void push_lane_put(push_lane *lane, push_ring *ring)
+void push_lane_put(push_lane *lane, push_ring *notification)
 {
-    ring->lane = lane;
-    ring->next = NULL;
-    *lane->last = ring;
-    lane->last = &ring->next;
+    notification->lane = lane;
+    notification->next = NULL;
+    *lane->last = notification;
+    lane->last = &notification->next;
 }
 
 push_ring *push_lane_take(push_lane *lane)
 {
-    push_ring *ring = lane->first;
-    lane->first = ring->next;
+    push_ring *notification = lane->first;
+    lane->first = notification->next;
     if (!lane->first) {
         lane->last = &lane->first;
     }
-    return ring;
+    return notification;
 }

@@ -25,7 +25,7 @@ typedef struct push_lanes {
  * if all PUSH_SENDERS_MAX lanes are busy. */
 push_lane *push_lane_get(push_lanes *lanes, const char *name, Mesh__PushPlatform platform, mesh_time now);
 void push_lane_fini(push_lanes *lanes);
-void push_lane_put(push_lane *lane, push_ring *ring); /* appends to the queue */
-push_ring *push_lane_take(push_lane *lane);           /* removes the first; the queue must not be empty */
+void push_lane_put(push_lane *lane, push_ring *notification); /* appends to the queue */
+push_ring *push_lane_take(push_lane *lane);                   /* removes the first; the queue must not be empty */
 
 #endif

@@ -6,7 +6,7 @@
 #define MINUTE 60000
 
 /* Returns how many messages of a chat trigger a notification: all of them, or only mentions while the chat is muted. */
-static uint32_t ringing(const Mesh__PushChat *chat, mesh_ms wall)
+static uint32_t notifiable_messages(const Mesh__PushChat *chat, mesh_ms wall)
 {
     return chat->muted_until_ms > (uint64_t)wall ? chat->mentions : chat->messages;
 }
@@ -21,7 +21,7 @@ push_count push_policy_count(const Mesh__PushJob *job, mesh_ms wall)
     push_count count = { 0 };
     for (size_t i = 0; i < job->n_chats; i++) {
         const Mesh__PushChat *chat = job->chats[i];
-        uint32_t messages = ringing(chat, wall);
+        uint32_t messages = notifiable_messages(chat, wall);
         if (messages == 0) {
             continue;
         }
@@ -77,7 +77,7 @@ mesh_ms push_policy_quiet_until(const Mesh__PushWishes *wishes, const push_zone 
 }
 
 /* Returns the earliest time of the device's next notification. */
-static mesh_ms next_ring(const Mesh__PushDevice *device)
+static mesh_ms next_allowed_at(const Mesh__PushDevice *device)
 {
     return (mesh_ms)device->rang_ms + (device->unseen >= PUSH_IGNORED ? PUSH_IGNORED_MS : PUSH_RING_MS);
 }
@@ -99,8 +99,8 @@ push_verdict push_policy_device(const Mesh__PushJob *job, const push_count *coun
         return (push_verdict){ MESH__PUSH_VERDICT__PUSH_HELD, "quiet hours", quiet };
     }
     /* Ignore a timestamp in the future. It came from an incorrect clock and must not silence the device. */
-    if (device->rang_ms > 0 && (mesh_ms)device->rang_ms <= wall && next_ring(device) > wall) {
-        return (push_verdict){ MESH__PUSH_VERDICT__PUSH_HELD, "rang a moment ago", next_ring(device) };
+    if (device->rang_ms > 0 && (mesh_ms)device->rang_ms <= wall && next_allowed_at(device) > wall) {
+        return (push_verdict){ MESH__PUSH_VERDICT__PUSH_HELD, "rang a moment ago", next_allowed_at(device) };
     }
     return (push_verdict){ MESH__PUSH_VERDICT__PUSH_SENT, "", 0 };
 }

@@ -19,7 +19,7 @@ typedef enum kind {
     OVER,
     OURS,          /* permanent failure caused by our request */
     GONE,          /* the registration is no longer valid */
-    DOUBTED,       /* invalid registration or misconfiguration; removed only if others are accepted */
+    MAYBE_GONE,    /* invalid registration or misconfiguration; removed only if others are accepted */
     REFUSED,       /* rejects this device if others are accepted; otherwise treated as CONFIG */
     CONFIG,        /* configuration error that affects all devices */
     DEVICE_CONFIG, /* configuration error that affects devices of this kind */
@@ -40,8 +40,8 @@ typedef struct rule {
 static const rule apns[] = {
     { 200, 299, NULL, ACCEPTED, 0, 0, PUSH_GO_ON, 0 },
     /* also returned for tokens of the other environment */
-    { 400, 400, "BadDeviceToken", DOUBTED, 0, 0, PUSH_GO_ON, 0 },
-    { 400, 400, "DeviceTokenNotForTopic", DOUBTED, 0, 0, PUSH_GO_ON, 0 },
+    { 400, 400, "BadDeviceToken", MAYBE_GONE, 0, 0, PUSH_GO_ON, 0 },
+    { 400, 400, "DeviceTokenNotForTopic", MAYBE_GONE, 0, 0, PUSH_GO_ON, 0 },
     { 400, 400, "BadTopic", CONFIG, 0, 0, PUSH_PAUSE, 0 },
     { 400, 400, "MissingTopic", CONFIG, 0, 0, PUSH_PAUSE, 0 },
     { 400, 400, "TopicDisallowed", CONFIG, 0, 0, PUSH_PAUSE, 0 },
@@ -66,13 +66,13 @@ static const rule apns[] = {
 };
 static const rule fcm[] = {
     { 200, 299, NULL, ACCEPTED, 0, 0, PUSH_GO_ON, 0 },
-    { 400, 400, "message.token", DOUBTED, 0, 0, PUSH_GO_ON, 0 },
-    { 400, 400, "message.fid", DOUBTED, 0, 0, PUSH_GO_ON, 0 },
+    { 400, 400, "message.token", MAYBE_GONE, 0, 0, PUSH_GO_ON, 0 },
+    { 400, 400, "message.fid", MAYBE_GONE, 0, 0, PUSH_GO_ON, 0 },
     { 400, 400, NULL, OURS, 0, 0, PUSH_GO_ON, 0 },
     /* Firebase's APNs credentials are invalid */
     { 401, 401, "THIRD_PARTY_AUTH_ERROR", DEVICE_CONFIG, 0, 0, PUSH_GO_ON, 0 },
     { 401, 401, NULL, EXPIRED, 0, 0, PUSH_GO_ON, 0 },
-    { 403, 403, "SENDER_ID_MISMATCH", DOUBTED, 0, 0, PUSH_GO_ON, 0 },
+    { 403, 403, "SENDER_ID_MISMATCH", MAYBE_GONE, 0, 0, PUSH_GO_ON, 0 },
     { 403, 403, NULL, CONFIG, 0, 0, PUSH_PAUSE, 0 },
     { 404, 404, "UNREGISTERED", GONE, 0, 0, PUSH_GO_ON, 0 },
     { 404, 404, NULL, CONFIG, 0, 0, PUSH_PAUSE, 0 }, /* unknown project */
@@ -83,8 +83,8 @@ static const rule fcm[] = {
 };
 static const rule web[] = {
     { 200, 299, NULL, ACCEPTED, 0, 0, PUSH_GO_ON, 0 },
-    { 400, 400, "VapidPkHashMismatch", DOUBTED, 0, 0, PUSH_GO_ON, 0 },
-    { 400, 400, "errno 108", DOUBTED, 0, 0, PUSH_GO_ON, 0 }, /* Mozilla: the endpoint URL is invalid */
+    { 400, 400, "VapidPkHashMismatch", MAYBE_GONE, 0, 0, PUSH_GO_ON, 0 },
+    { 400, 400, "errno 108", MAYBE_GONE, 0, 0, PUSH_GO_ON, 0 }, /* Mozilla: the endpoint URL is invalid */
     { 400, 400, NULL, OURS, 0, 0, PUSH_GO_ON, 0 },
     { 401, 403, NULL, REFUSED, 0, 0, PUSH_GO_ON, 0 },
     { 404, 404, NULL, GONE, 0, 0, PUSH_GO_ON, 0 },
@@ -165,7 +165,7 @@ static mesh_ms read_retry_after(const char *text, mesh_ms wall)
 }
 
 /* Notes in the reason if a Web Push service granted less than half of the requested TTL. */
-static void tell_ttl(const push_reply *reply, const push_facts *facts, push_meaning *meaning)
+static void report_short_ttl(const push_reply *reply, const push_facts *facts, push_meaning *meaning)
 {
     unsigned long seconds = reply->ttl ? strtoul(reply->ttl, NULL, 10) : ULONG_MAX;
     if (seconds < (unsigned long)(mesh_later(facts->ttl, 0) / SECOND) / 2) {
@@ -174,7 +174,7 @@ static void tell_ttl(const push_reply *reply, const push_facts *facts, push_mean
 }
 
 /* Reports clock skew as the reason if the Date header shows enough of it to explain rejected tokens. */
-static void blame_clock(const push_reply *reply, const push_facts *facts, push_meaning *meaning)
+static void report_clock_skew(const push_reply *reply, const push_facts *facts, push_meaning *meaning)
 {
     mesh_ms date = read_date(reply->date);
     mesh_ms ahead = facts->wall - date;
@@ -200,7 +200,7 @@ static void set_wait(push_meaning *meaning, mesh_ms from, mesh_ms to)
     meaning->wait_max = to;
 }
 
-static void judge_refusal(const push_facts *facts, push_meaning *meaning)
+static void classify_rejection(const push_facts *facts, push_meaning *meaning)
 {
     if (!facts->accepted_lately) {
         refuse_all(meaning);
@@ -211,7 +211,7 @@ static void judge_refusal(const push_facts *facts, push_meaning *meaning)
         facts->refusals + 1 >= PUSH_REFUSALS_MAX && facts->wall - (mesh_ms)facts->refused_since_ms >= PUSH_REFUSED_MS;
 }
 
-static void judge_expired(const push_facts *facts, push_meaning *meaning)
+static void classify_expired(const push_facts *facts, push_meaning *meaning)
 {
     bool apple = facts->platform == MESH__PUSH_PLATFORM__PUSH_APNS;
     if (facts->token_age < (apple ? PUSH_TOKEN_YOUNG_MS : PUSH_ACCESS_YOUNG_MS)) {
@@ -222,7 +222,7 @@ static void judge_expired(const push_facts *facts, push_meaning *meaning)
     meaning->also |= PUSH_NEW_TOKEN;
 }
 
-static void judge_retry(const rule *r, const push_reply *reply, const push_facts *facts, push_meaning *meaning)
+static void classify_retry(const rule *r, const push_reply *reply, const push_facts *facts, push_meaning *meaning)
 {
     mesh_ms asked = read_retry_after(reply->retry_after, facts->wall);
     if (asked > 0) {
@@ -261,7 +261,7 @@ void push_response_read(const push_reply *reply, const push_facts *facts, push_m
     switch (r->kind) {
     case ACCEPTED:
         meaning->outcome = PUSH_ACCEPTED;
-        tell_ttl(reply, facts, meaning);
+        report_short_ttl(reply, facts, meaning);
         break;
     case OURS:
         meaning->also |= PUSH_OUR_FAULT;
@@ -273,12 +273,12 @@ void push_response_read(const push_reply *reply, const push_facts *facts, push_m
             set_wait(meaning, 0, 60 * SECOND);
         }
         break;
-    case DOUBTED:
+    case MAYBE_GONE:
         meaning->gone = facts->accepted_lately;
         meaning->refused = !meaning->gone;
         break;
     case REFUSED:
-        judge_refusal(facts, meaning);
+        classify_rejection(facts, meaning);
         break;
     case CONFIG:
         refuse_all(meaning);
@@ -287,16 +287,16 @@ void push_response_read(const push_reply *reply, const push_facts *facts, push_m
         meaning->also |= PUSH_CONFIG_FAULT;
         break;
     case EXPIRED:
-        judge_expired(facts, meaning);
+        classify_expired(facts, meaning);
         break;
     case RETRY:
-        judge_retry(r, reply, facts, meaning);
+        classify_retry(r, reply, facts, meaning);
         break;
     case OVER:
     default:
         break;
     }
     if (meaning->course == PUSH_PAUSE) {
-        blame_clock(reply, facts, meaning);
+        report_clock_skew(reply, facts, meaning);
     }
 }

@@ -26,7 +26,7 @@ typedef struct serve {
 } serve;
 
 /* Handles an operator command; only drain is supported. The link accepts commands from operators only. */
-static void take_command(serve *s, mesh_peer from, const Mesh__Msg *msg)
+static void handle_command(serve *s, mesh_peer from, const Mesh__Msg *msg)
 {
     Mesh__Done done = MESH__DONE__INIT;
     Mesh__Fault fault = MESH__FAULT__INIT;
@@ -51,7 +51,7 @@ static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_sli
     } else if (msg->body_case == MESH__MSG__BODY_HOOK_JOB) {
         push_hooks_job(s->hooks, from, msg, now);
     } else if (msg->body_case == MESH__MSG__BODY_OPERATE) {
-        take_command(s, from, msg);
+        handle_command(s, from, msg);
     }
 }
 
@@ -79,7 +79,7 @@ static void print_stats(void *arg, mesh_buf *out)
     mesh_link_print_stats(s->link, s->name, out);
 }
 
-static const char *missing(void *arg)
+static const char *not_ready_reason(void *arg)
 {
     const serve *s = arg;
     return s->stores_up > 0 ? NULL : "no store";
@@ -150,7 +150,7 @@ int push_serve_run(const mesh_conf *conf, mesh_peer self, mesh_admin *admin)
     serve s = { .conf = conf, .name = mesh_conf_node(conf, self)->name, .stop_at = MESH_NEVER };
     mesh_err err = start(&s, self);
     if (err == MESH_OK) {
-        mesh_admin_node node = { s.name, s.loop, print_stats, missing, &s };
+        mesh_admin_node node = { s.name, s.loop, print_stats, not_ready_reason, &s };
         mesh_admin_join(admin, &node);
         mesh_loop_run(s.loop);
         mesh_admin_leave(admin, s.loop);

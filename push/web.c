@@ -10,18 +10,18 @@
 #include "push/json.h"
 #include "push/sign.h"
 
-typedef struct pass { /* a cached VAPID token for one origin and key */
+typedef struct cached_token { /* a cached VAPID token for one origin and key */
     char origin[PUSH_SENDER_NAME_MAX + 1];
     const push_web_key *key;
     char *token;
     mesh_ms made_at; /* monotonic time */
-} pass;
+} cached_token;
 
 struct push_web {
     const char *contact;
     push_web_keys keys;
-    pass passes[PUSH_SENDERS_MAX];
-    size_t n_passes;
+    cached_token tokens[PUSH_SENDERS_MAX];
+    size_t n_tokens;
 };
 
 /* Push services reject tokens without a contact, and Apple also rejects a contact with localhost. */
@@ -57,8 +57,8 @@ void push_web_destroy(push_web **web_p)
     if (!web) {
         return;
     }
-    for (size_t i = 0; i < web->n_passes; i++) {
-        free(web->passes[i].token);
+    for (size_t i = 0; i < web->n_tokens; i++) {
+        free(web->tokens[i].token);
     }
     push_web_keys_fini(&web->keys);
     free(web);
@@ -83,19 +83,19 @@ static const push_web_key *find_key(const push_web *web, const char *text)
 /* ---- VAPID tokens ---- */
 
 /* Returns the cache entry for an origin and key. If there is none, uses a free entry or evicts the oldest. */
-static pass *find_pass(push_web *web, const char *origin, const push_web_key *key)
+static cached_token *find_token(push_web *web, const char *origin, const push_web_key *key)
 {
-    pass *oldest = &web->passes[0];
-    for (size_t i = 0; i < web->n_passes; i++) {
-        pass *p = &web->passes[i];
+    cached_token *oldest = &web->tokens[0];
+    for (size_t i = 0; i < web->n_tokens; i++) {
+        cached_token *p = &web->tokens[i];
         if (p->key == key && strcmp(p->origin, origin) == 0) {
             return p;
         }
         oldest = p->made_at < oldest->made_at ? p : oldest;
     }
-    pass *place = web->n_passes < PUSH_SENDERS_MAX ? &web->passes[web->n_passes++] : oldest;
+    cached_token *place = web->n_tokens < PUSH_SENDERS_MAX ? &web->tokens[web->n_tokens++] : oldest;
     free(place->token);
-    *place = (pass){ .key = key };
+    *place = (cached_token){ .key = key };
     memcpy(place->origin, origin, strlen(origin) + 1);
     return place;
 }
@@ -104,7 +104,7 @@ static pass *find_pass(push_web *web, const char *origin, const push_web_key *ke
  * verification. */
 static const char *get_token(push_web *web, const char *origin, const push_web_key *key, mesh_time now)
 {
-    pass *p = find_pass(web, origin, key);
+    cached_token *p = find_token(web, origin, key);
     if (!p->token || now.mono - p->made_at >= PUSH_WEB_TOKEN_MS) {
         const push_claims claims = { .aud = origin,
                                      .sub = web->contact,

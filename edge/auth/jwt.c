@@ -147,8 +147,8 @@ static bool is_login_type(const json_t *typ)
 
 /* Validates the header and the signature. Sets *ours if the application signed the token with the server's own key;
  * otherwise *signer describes the key. */
-static edge_jwt_reason judge_head(const json_t *head, const json_t *claims, const edge_jwt_rules *rules,
-                                  mesh_slice text, mesh_slice signature, bool *ours, edge_jwt_keys_signer *signer)
+static edge_jwt_reason validate_header(const json_t *head, const json_t *claims, const edge_jwt_rules *rules,
+                                       mesh_slice text, mesh_slice signature, bool *ours, edge_jwt_keys_signer *signer)
 {
     static const edge_jwt_reason reasons[] = { [EDGE_JWT_KEYS_SIGNED] = EDGE_JWT_GOOD,
                                                [EDGE_JWT_KEYS_SIGNED_TEXT] = EDGE_JWT_GOOD,
@@ -273,7 +273,7 @@ static edge_jwt_reason read_rights(const json_t *claim, unsigned *rights)
     return claim == NULL || json_is_string(claim) || json_is_array(claim) ? EDGE_JWT_GOOD : EDGE_JWT_RIGHTS;
 }
 
-static edge_jwt_reason judge_times(const json_t *claims, mesh_ms now_ms, mesh_ms skew_ms, mesh_ms *exp_ms)
+static edge_jwt_reason validate_times(const json_t *claims, mesh_ms now_ms, mesh_ms skew_ms, mesh_ms *exp_ms)
 {
     mesh_ms nbf_ms = 0;
     mesh_err exp = get_time(claims, "exp", exp_ms);
@@ -295,8 +295,8 @@ static bool is_issuer(const json_t *claims, const char *issuer)
 }
 
 /* Validates the claims. `provider` is NULL if the application signed the token. */
-static edge_jwt_reason judge_claims(const json_t *claims, const edge_jwt_rules *rules,
-                                    const edge_jwt_keys_signer *provider, mesh_ms now_ms, edge_jwt_claims *out)
+static edge_jwt_reason validate_claims(const json_t *claims, const edge_jwt_rules *rules,
+                                       const edge_jwt_keys_signer *provider, mesh_ms now_ms, edge_jwt_claims *out)
 {
     bool ours = provider == NULL;
     /* Any secret in a local set may be a previous token.key, so the claims that restrict our tokens apply to it. */
@@ -342,11 +342,11 @@ static edge_jwt_reason judge_claims(const json_t *claims, const edge_jwt_rules *
     if (get_time(claims, "iat", &out->issued_ms) != MESH_OK || out->issued_ms > now_ms + rules->skew_s * 1000) {
         out->issued_ms = 0;
     }
-    return judge_times(claims, now_ms, rules->skew_s * 1000, &out->exp_ms);
+    return validate_times(claims, now_ms, rules->skew_s * 1000, &out->exp_ms);
 }
 
 /* Validates a token that passed well_formed. No claim is trusted before the signature is verified. */
-static edge_jwt_reason judge(const char *token, const edge_jwt_rules *rules, mesh_ms now_ms, edge_jwt_claims *out)
+static edge_jwt_reason validate(const char *token, const edge_jwt_rules *rules, mesh_ms now_ms, edge_jwt_claims *out)
 {
     const char *body = strchr(token, '.') + 1, *end = strchr(body, '.');
     uint8_t signature[EDGE_JWT_MAX];
@@ -360,8 +360,8 @@ static edge_jwt_reason judge(const char *token, const edge_jwt_rules *rules, mes
         mesh_slice text = { (const uint8_t *)token, (size_t)(end - token) };
         bool ours = false;
         edge_jwt_keys_signer signer = { 0 };
-        reason = judge_head(head, claims, rules, text, (mesh_slice){ signature, n }, &ours, &signer);
-        reason = reason == EDGE_JWT_GOOD ? judge_claims(claims, rules, ours ? NULL : &signer, now_ms, out) : reason;
+        reason = validate_header(head, claims, rules, text, (mesh_slice){ signature, n }, &ours, &signer);
+        reason = reason == EDGE_JWT_GOOD ? validate_claims(claims, rules, ours ? NULL : &signer, now_ms, out) : reason;
     }
     json_decref(head);
     json_decref(claims);
@@ -375,7 +375,7 @@ mesh_err edge_jwt_check(const edge_jwt_rules *rules, const char *token, mesh_ms 
     char trimmed[EDGE_JWT_MAX + 1];
     bool sound = trim(token, trimmed) && well_formed(trimmed);
     mesh_slice text = { (const uint8_t *)token, strlen(token) };
-    *reason = sound                       ? judge(trimmed, rules, now_ms, &claims)
+    *reason = sound                       ? validate(trimmed, rules, now_ms, &claims)
               : edge_api_key_is_one(text) ? EDGE_JWT_API_KEY
                                           : EDGE_JWT_MALFORMED;
     if (*reason != EDGE_JWT_GOOD) {

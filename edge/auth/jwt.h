@@ -102,16 +102,15 @@ const char *edge_jwt_key_error(mesh_err err); /* describes an error of edge_jwt_
 /* Signs the claims as an HS256 token, which the caller frees. issued_ms and exp_ms keep millisecond precision. key must
  * not be empty, and claims->user must be a valid ID. */
 char *edge_jwt_sign(mesh_slice key, const edge_jwt_claims *claims);
-/* Create a one-time code for a login link, or an HS256 token. A code cannot authenticate a session, but an edge
- * exchanges it for a token (edge/api/login.h). tenant and name may be NULL. The caller frees the result. */
-char *edge_jwt_create_code(mesh_slice key, const char *user, const char *tenant, const char *name, mesh_ms now_ms,
-                           int64_t ttl_s);
+/* Creates an HS256 token, which the caller frees. tenant and name may be NULL. */
 char *edge_jwt_create(mesh_slice key, const char *user, const char *tenant, const char *name, int64_t now_s,
                       int64_t ttl_s);
 
 enum { EDGE_JWT_AS_CODE = 1 << 0, EDGE_JWT_AS_APP = 1 << 1 };
 /* Creates a token or a one-time code, which the caller frees. `flags` is a set of EDGE_JWT_AS_* bits; EDGE_JWT_AS_APP
- * adds the claim `app`. tenant and name may be NULL. */
+ * adds the claim `app`. tenant and name may be NULL.
+ * A code is meant for a login link. It cannot authenticate a session, but an edge exchanges it for a token
+ * (edge/api/login.h). */
 char *edge_jwt_issue(mesh_slice key, const char *user, const char *tenant, const char *name, mesh_ms now_ms,
                      int64_t ttl_s, unsigned flags);
 

@@ -262,7 +262,7 @@ mesh_err edge_jwt_keys_add_ed25519(edge_jwt_keys *keys, const char *kid, mesh_sl
 
 /* ---- verification ---- */
 
-static bool fits_secret(const key *k, mesh_slice text, mesh_slice signature)
+static bool verify_hmac(const key *k, mesh_slice text, mesh_slice signature)
 {
     crypto_auth_hmacsha256_state state;
     uint8_t mac[crypto_auth_hmacsha256_BYTES];
@@ -290,7 +290,7 @@ static int to_der(mesh_slice signature, uint8_t **der)
     return size;
 }
 
-static bool fits_public(const key *k, mesh_slice text, mesh_slice signature)
+static bool verify_public(const key *k, mesh_slice text, mesh_slice signature)
 {
     uint8_t *der = NULL;
     if (k->alg == ES256) {
@@ -311,13 +311,6 @@ static bool fits_public(const key *k, mesh_slice text, mesh_slice signature)
     return good;
 }
 
-edge_jwt_keys_verdict edge_jwt_keys_verify(const edge_jwt_keys *keys, const char *alg, const char *kid, mesh_slice text,
-                                           mesh_slice signature)
-{
-    edge_jwt_keys_signer signer;
-    return edge_jwt_keys_find_signer(keys, alg, kid, text, signature, &signer);
-}
-
 edge_jwt_keys_verdict edge_jwt_keys_find_signer(const edge_jwt_keys *keys, const char *alg, const char *kid,
                                                 mesh_slice text, mesh_slice signature, edge_jwt_keys_signer *signer)
 {
@@ -332,7 +325,7 @@ edge_jwt_keys_verdict edge_jwt_keys_find_signer(const edge_jwt_keys *keys, const
             verdict = verdict == EDGE_JWT_KEYS_NO_ALGORITHM ? EDGE_JWT_KEYS_NO_KID : verdict;
             continue;
         }
-        if (k->public != NULL ? fits_public(k, text, signature) : fits_secret(k, text, signature)) {
+        if (k->public != NULL ? verify_public(k, text, signature) : verify_hmac(k, text, signature)) {
             *signer = (edge_jwt_keys_signer){ k->set, k->alg == HS256, is_like_token_key(k) };
             return k->text ? EDGE_JWT_KEYS_SIGNED_TEXT : EDGE_JWT_KEYS_SIGNED;
         }

@@ -78,8 +78,4 @@ typedef struct edge_jwt_keys_signer { /* describes the key of a set that verifie
 edge_jwt_keys_verdict edge_jwt_keys_find_signer(const edge_jwt_keys *keys, const char *alg, const char *kid,
                                                 mesh_slice text, mesh_slice signature, edge_jwt_keys_signer *signer);
 
-/* Like edge_jwt_keys_find_signer, without the signer. */
-edge_jwt_keys_verdict edge_jwt_keys_verify(const edge_jwt_keys *keys, const char *alg, const char *kid, mesh_slice text,
-                                           mesh_slice signature);
-
 #endif

@@ -115,12 +115,6 @@ char *edge_jwt_sign(mesh_slice key, const edge_jwt_claims *claims)
     return sign(key, claims, false);
 }
 
-char *edge_jwt_create_code(mesh_slice key, const char *user, const char *tenant, const char *name, mesh_ms now_ms,
-                           int64_t ttl_s)
-{
-    return edge_jwt_issue(key, user, tenant, name, now_ms, ttl_s, EDGE_JWT_AS_CODE);
-}
-
 char *edge_jwt_issue(mesh_slice key, const char *user, const char *tenant, const char *name, mesh_ms now_ms,
                      int64_t ttl_s, unsigned flags)
 {

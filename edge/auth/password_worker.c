@@ -22,7 +22,7 @@ struct edge_password_worker {
     int ended; /* eventfd that signals a completed job */
     uv_poll_t poll;
     pthread_t thread;
-    bool there;             /* the thread exists; the first job starts it */
+    bool started;           /* the thread exists; the first job starts it */
     atomic_bool stop;       /* asks the thread to exit */
     sem_t next;             /* posted for each job, and for `stop` */
     edge_password_job *job; /* NULL while idle */
@@ -88,7 +88,7 @@ void edge_password_worker_destroy(edge_password_worker **run_p)
     if (r == NULL) {
         return;
     }
-    if (r->there) {
+    if (r->started) {
         r->stop = true;
         (void)sem_post(&r->next);
         (void)pthread_join(r->thread, NULL);
@@ -108,10 +108,10 @@ void edge_password_worker_start(edge_password_worker *r, edge_password_job *job)
 {
     assert(r->job == NULL);
     r->job = job;
-    if (!r->there) {
+    if (!r->started) {
         int rc = pthread_create(&r->thread, NULL, run, r);
         assert(rc == 0);
-        r->there = true;
+        r->started = true;
     }
     (void)sem_post(&r->next);
 }

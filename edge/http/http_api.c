@@ -46,11 +46,11 @@ static void refuse_call(edge_http_conn *c, uint32_t fault, const char *detail)
 }
 
 /* Passes a complete request to the core. `rest` holds any bytes received after the request. */
-static void ask(edge_http_conn *c, const edge_http_head *head, mesh_slice body, mesh_slice rest)
+static void submit_request(edge_http_conn *c, const edge_http_head *head, mesh_slice body, mesh_slice rest)
 {
     edge_http_conns *set = c->set;
-    bool room = !set->draining && !c->refuse &&
-                set->conf.handler->ask(set->conf.handler_arg, c->call->caller, head, body) == MESH_OK;
+    bool accepted = !set->draining && !c->refuse &&
+                    set->conf.handler->ask(set->conf.handler_arg, c->call->caller, head, body) == MESH_OK;
     set->bodies -= c->call->body.bytes.size; /* free the body now, because a long poll may wait a long time */
     edge_http_body_close(&c->call->body);
     mesh_buf kept = { 0 };
@@ -58,7 +58,7 @@ static void ask(edge_http_conn *c, const edge_http_head *head, mesh_slice body, 
     edge_http_conn_forget_input(c);
     c->in = kept;
     set->held += kept.size;
-    if (!room) {
+    if (!accepted) {
         refuse_call(c, FAULT_BUSY, "this node is at capacity; try another node");
         return;
     }
@@ -68,7 +68,7 @@ static void ask(edge_http_conn *c, const edge_http_head *head, mesh_slice body, 
     edge_http_conn_watch(c, UV_DISCONNECT);
 }
 
-static void take_body(edge_http_conn *c, mesh_slice bytes)
+static void consume_body(edge_http_conn *c, mesh_slice bytes)
 {
     edge_http_conns *set = c->set;
     edge_http_call *call = c->call;
@@ -82,8 +82,8 @@ static void take_body(edge_http_conn *c, mesh_slice bytes)
         err = edge_http_head_parse(mesh_buf_slice(&call->head), &head, &size);
         assert(err == MESH_OK);
         head.address = edge_conn_limit_key(c->address);
-        ask(c, &head, mesh_buf_slice(&call->body.bytes),
-            (mesh_slice){ .data = bytes.data + used, .size = bytes.size - used });
+        submit_request(c, &head, mesh_buf_slice(&call->body.bytes),
+                       (mesh_slice){ .data = bytes.data + used, .size = bytes.size - used });
     } else if (err != MESH_AGAIN) {
         refuse_call(c, err == MESH_TOO_BIG ? FAULT_TOO_BIG : FAULT_MALFORMED, NULL);
     } else if (set->bodies > EDGE_HTTP_CONN_BODIES_MAX) {
@@ -102,7 +102,7 @@ void edge_http_api_read(edge_http_conn *c)
     } else if (n <= 0) {
         edge_http_conn_hang_up(c);
     } else {
-        take_body(c, (mesh_slice){ .data = piece, .size = (size_t)n });
+        consume_body(c, (mesh_slice){ .data = piece, .size = (size_t)n });
     }
 }
 
@@ -133,7 +133,7 @@ void edge_http_api_refuse(edge_http_conn *c, const edge_http_head *head, unsigne
 /* `head` points into head_bytes. `rest` holds the bytes received after the head. */
 void edge_http_api_start(edge_http_conn *c, const edge_http_head *head, mesh_slice head_bytes, mesh_slice rest)
 {
-    static const char go_on[] = "HTTP/1.1 100 Continue\r\n\r\n";
+    static const char continue_100[] = "HTTP/1.1 100 Continue\r\n\r\n";
     edge_http_conns *set = c->set;
     open_call(c, head);
     if (head->origin.data != NULL) {
@@ -141,7 +141,7 @@ void edge_http_api_start(edge_http_conn *c, const edge_http_head *head, mesh_sli
         memcpy(c->call->origin, head->origin.data, head->origin.size);
     }
     if (!head->body) {
-        ask(c, head, (mesh_slice){ 0 }, rest);
+        submit_request(c, head, (mesh_slice){ 0 }, rest);
         return;
     }
     size_t max = set->conf.handler->body_max(set->conf.handler_arg, head);
@@ -154,12 +154,12 @@ void edge_http_api_start(edge_http_conn *c, const edge_http_head *head, mesh_sli
     edge_http_conn_move(c, EDGE_HTTP_BODY, EDGE_HTTP_CONN_BODY_MS);
     if (head->awaits_continue && rest.size == 0) {
         /* if this fails, the client sends the body anyway */
-        (void)send(c->fd, go_on, sizeof go_on - 1, MSG_NOSIGNAL | MSG_DONTWAIT);
+        (void)send(c->fd, continue_100, sizeof continue_100 - 1, MSG_NOSIGNAL | MSG_DONTWAIT);
     }
     mesh_buf first = { 0 };
     mesh_buf_put(&first, rest.data, rest.size);
     edge_http_conn_forget_input(c);
-    take_body(c, mesh_buf_slice(&first));
+    consume_body(c, mesh_buf_slice(&first));
     mesh_buf_fini(&first);
 }
 

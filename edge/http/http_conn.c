@@ -113,9 +113,9 @@ void edge_http_conn_move(edge_http_conn *c, edge_http_conn_state state, mesh_ms 
  * response. */
 static void linger(edge_http_conn *c)
 {
-    uint8_t waste[4096];
+    uint8_t discard[4096];
     for (int i = 0; i < LINGER_READS; i++) {
-        ssize_t n = recv(c->fd, waste, sizeof waste, 0);
+        ssize_t n = recv(c->fd, discard, sizeof discard, 0);
         if (n < 0 && (errno == EAGAIN || errno == EINTR)) {
             break;
         }
@@ -145,7 +145,7 @@ static ssize_t send_rest(const edge_http_conn *c)
     return sendmsg(c->fd, &msg, MSG_NOSIGNAL | MSG_DONTWAIT);
 }
 
-static void decide(edge_http_conn *c, mesh_slice bytes);
+static void dispatch_request(edge_http_conn *c, mesh_slice bytes);
 
 /* Prepares a keep-alive connection for the next request, part of which may already be buffered. */
 static void read_next(edge_http_conn *c)
@@ -156,7 +156,7 @@ static void read_next(edge_http_conn *c)
     c->sent = 0;
     edge_http_conn_move(c, EDGE_HTTP_HEAD, EDGE_HTTP_CONN_IDLE_MS);
     if (c->in.size > 0) {
-        decide(c, mesh_buf_slice(&c->in));
+        dispatch_request(c, mesh_buf_slice(&c->in));
     } else {
         edge_http_conn_watch(c, UV_READABLE);
     }
@@ -277,7 +277,7 @@ static void wait_for_more(edge_http_conn *c, mesh_slice bytes)
     }
 }
 
-static void read_announcement(edge_http_conn *c, mesh_slice bytes)
+static void read_proxy_header(edge_http_conn *c, mesh_slice bytes)
 {
     struct sockaddr_storage client;
     size_t size;
@@ -299,7 +299,7 @@ static void read_announcement(edge_http_conn *c, mesh_slice bytes)
         edge_http_conn_hang_up(c);
         return;
     }
-    c->announced = false;
+    c->expects_proxy_header = false;
     c->trusted = edge_conn_limit_trusted(c->address);
     mesh_buf rest = { 0 };
     mesh_buf_put(&rest, bytes.data + size, bytes.size - size); /* bytes may point into c->in */
@@ -307,7 +307,7 @@ static void read_announcement(edge_http_conn *c, mesh_slice bytes)
     c->in = rest;
     c->set->held += rest.size;
     if (rest.size > 0) {
-        decide(c, mesh_buf_slice(&c->in));
+        dispatch_request(c, mesh_buf_slice(&c->in));
     } else {
         edge_http_conn_watch(c, UV_READABLE);
     }
@@ -325,7 +325,7 @@ static void warn_of_proxy(edge_http_conn *c, const edge_http_head *head)
 }
 
 /* Applies X-Forwarded-For from a trusted proxy. Returns false if the client's address is at its socket limit. */
-static bool take_forwarded(edge_http_conn *c, const edge_http_head *head)
+static bool apply_forwarded_for(edge_http_conn *c, const edge_http_head *head)
 {
     struct sockaddr_storage client;
     warn_of_proxy(c, head);
@@ -340,13 +340,13 @@ static bool take_forwarded(edge_http_conn *c, const edge_http_head *head)
 }
 
 /* Parses and dispatches a request. `bytes` is everything received so far, and may or may not point into c->in. */
-static void decide(edge_http_conn *c, mesh_slice bytes)
+static void dispatch_request(edge_http_conn *c, mesh_slice bytes)
 {
     edge_http_conns *set = c->set;
     edge_http_head head;
     size_t size;
-    if (c->announced) {
-        read_announcement(c, bytes);
+    if (c->expects_proxy_header) {
+        read_proxy_header(c, bytes);
         return;
     }
     mesh_err err = edge_http_head_parse(bytes, &head, &size);
@@ -360,9 +360,9 @@ static void decide(edge_http_conn *c, mesh_slice bytes)
         return;
     }
     unsigned verdict = edge_http_head_judge(&head, set->conf.origins);
-    bool welcome = take_forwarded(c, &head) && c->refuse != 429;
+    bool within_limit = apply_forwarded_for(c, &head) && c->refuse != 429;
     head.address = edge_conn_limit_key(c->address);
-    if (!welcome) {
+    if (!within_limit) {
         head.why = "too many connections from this address";
         verdict = 429;
     }
@@ -393,11 +393,11 @@ static void read_head(edge_http_conn *c)
     } else if (n <= 0) {
         edge_http_conn_hang_up(c);
     } else if (c->in.size == 0) {
-        decide(c, (mesh_slice){ .data = piece, .size = (size_t)n });
+        dispatch_request(c, (mesh_slice){ .data = piece, .size = (size_t)n });
     } else {
         mesh_buf_put(&c->in, piece, (size_t)n);
         c->set->held += (size_t)n;
-        decide(c, mesh_buf_slice(&c->in));
+        dispatch_request(c, mesh_buf_slice(&c->in));
     }
 }
 
@@ -454,7 +454,7 @@ void edge_http_conns_add(edge_http_conns *set, int fd, edge_conn_limit *address,
     c->address = address;
     c->refuse = refuse;
     c->trusted = edge_conn_limit_trusted(address);
-    c->announced = c->trusted && set->conf.proxy_protocol;
+    c->expects_proxy_header = c->trusted && set->conf.proxy_protocol;
     mesh_buf_init(&c->in);
     edge_http_conn_move(c, EDGE_HTTP_HEAD, EDGE_HTTP_CONN_HEAD_MS);
     c->next = set->first;

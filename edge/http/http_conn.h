@@ -4,8 +4,8 @@
  * Connection states:
  * - HEAD: reading the request head, for up to EDGE_HTTP_CONN_HEAD_MS. Upgrades are handed off from here.
  * - BODY: reading the body of an API request, for up to EDGE_HTTP_CONN_BODY_MS.
- * - ASKED: waiting for the core to call edge_http_conns_reply. A client that half-closes the connection still gets the
- *   response, but a long poll is cancelled.
+ * - WAITING: waiting for the core to call edge_http_conns_reply. A client that half-closes the connection still gets
+ * the response, but a long poll is cancelled.
  * - REPLY: writing the response. The client must read some data every EDGE_HTTP_CONN_REPLY_MS. A keep-alive connection
  *   then returns to HEAD, with the timeout EDGE_HTTP_CONN_IDLE_MS.
  * - LINGER: waiting up to EDGE_HTTP_CONN_LINGER_MS for the peer to close. Closing earlier could reset the connection

@@ -45,12 +45,12 @@ typedef struct edge_http_conn {
     mesh_ms deadline;
     int fd;
     edge_http_conn_state state;
-    bool polling;         /* `poll` has been initialized */
-    unsigned refuse;      /* 0, or the status to reject with: 503 (edge full) or 429 (per-address limit) */
-    bool announced;       /* a PROXY protocol header is expected next */
-    bool trusted;         /* the peer is a trusted proxy, so X-Forwarded-For applies */
-    mesh_buf in;          /* an incomplete head, or bytes that followed a request */
-    edge_http_call *call; /* NULL unless an API request is in progress */
+    bool polling;              /* `poll` has been initialized */
+    unsigned refuse;           /* 0, or the status to reject with: 503 (edge full) or 429 (per-address limit) */
+    bool expects_proxy_header; /* a PROXY protocol header is expected next */
+    bool trusted;              /* the peer is a trusted proxy, so X-Forwarded-For applies */
+    mesh_buf in;               /* an incomplete head, or bytes that followed a request */
+    edge_http_call *call;      /* NULL unless an API request is in progress */
     edge_http_static_reply reply;
     size_t sent;
 } edge_http_conn;

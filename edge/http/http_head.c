@@ -87,7 +87,7 @@ static mesh_err parse_target(mesh_slice target, edge_http_head *head)
     return good ? MESH_OK : MESH_MALFORMED;
 }
 
-static mesh_err take_once(mesh_slice *field, mesh_slice value)
+static mesh_err set_once(mesh_slice *field, mesh_slice value)
 {
     if (field->data) {
         return MESH_MALFORMED;
@@ -131,7 +131,7 @@ static mesh_err take_bearer(edge_http_head *head, mesh_slice value)
         return MESH_OK;
     }
     mesh_slice token = trim(slice(value.data + 7, value.data + value.size));
-    return token.size > EDGE_HTTP_HEAD_TOKEN_MAX ? MESH_MALFORMED : take_once(&head->token, token);
+    return token.size > EDGE_HTTP_HEAD_TOKEN_MAX ? MESH_MALFORMED : set_once(&head->token, token);
 }
 
 /* Keeps the last X-Forwarded-For lines, because each proxy may append one. */
@@ -151,21 +151,21 @@ static mesh_err take_header(reading *r)
     mesh_slice name = r->name;
     mesh_slice value = trim(r->value);
     if (edge_http_head_is(name, "host")) {
-        return take_once(&r->host, value);
+        return set_once(&r->host, value);
     } else if (edge_http_head_is(name, "x-forwarded-host")) {
         head->forwarded_host = value;
     } else if (edge_http_head_is(name, "origin")) {
-        return take_once(&head->origin, value);
+        return set_once(&head->origin, value);
     } else if (edge_http_head_is(name, "authorization")) {
         return take_bearer(head, value);
     } else if (edge_http_head_is(name, "content-type")) {
-        return take_once(&head->content_type, value);
+        return set_once(&head->content_type, value);
     } else if (edge_http_head_is(name, "last-event-id")) {
         head->last_event = value;
     } else if (edge_http_head_is(name, "range")) {
-        return take_once(&head->range, value);
+        return set_once(&head->range, value);
     } else if (edge_http_head_is(name, "if-range")) {
-        return take_once(&head->if_range, value);
+        return set_once(&head->if_range, value);
     } else if (edge_http_head_is(name, "expect")) {
         head->awaits_continue = edge_http_head_is(value, "100-continue");
     } else if (edge_http_head_is(name, "access-control-request-method")) {
@@ -175,13 +175,13 @@ static mesh_err take_header(reading *r)
     } else if (edge_http_head_is(name, "accept-encoding")) {
         head->accept_encoding = value;
     } else if (edge_http_head_is(name, "sec-websocket-key")) {
-        return take_once(&head->ws_key, value);
+        return set_once(&head->ws_key, value);
     } else if (edge_http_head_is(name, "sec-websocket-version")) {
         head->version13 = edge_http_head_is(value, "13");
     } else if (edge_http_head_is(name, "sec-websocket-protocol")) {
         return take_protocols(head, value);
     } else if (edge_http_head_is(name, "upgrade")) {
-        return take_once(&r->upgrade, value);
+        return set_once(&r->upgrade, value);
     } else if (edge_http_head_is(name, "connection")) {
         r->connection = r->connection || list_has(value, "upgrade");
         head->says_keep_alive = head->says_keep_alive || list_has(value, "keep-alive");
@@ -382,7 +382,7 @@ static bool is_path(mesh_slice path, const char *text)
     return path.size == strlen(text) && memcmp(path.data, text, path.size) == 0;
 }
 
-static unsigned judge_upgrade(edge_http_head *head, const char *origins)
+static unsigned route_upgrade(edge_http_head *head, const char *origins)
 {
     if (head->method != EDGE_GET) {
         return 405;
@@ -412,7 +412,7 @@ mesh_slice edge_http_head_call(const edge_http_head *head)
 }
 
 /* Routes an API or file request. The Origin check also applies here, to prevent cross-site request forgery. */
-static unsigned judge_call(edge_http_head *head, const char *origins)
+static unsigned route_api_request(edge_http_head *head, const char *origins)
 {
     if (!origin_allowed(head, origins)) {
         return 403;
@@ -442,10 +442,10 @@ unsigned edge_http_head_judge(edge_http_head *head, const char *origins)
                       "a token in the URL leaks into logs: send it in hello, or as the subprotocol entry token.<jwt>");
     }
     if (head->upgrade) {
-        return ws_path ? judge_upgrade(head, origins) : refuse(head, 404, "the WebSocket endpoint is /v1/ws");
+        return ws_path ? route_upgrade(head, origins) : refuse(head, 404, "the WebSocket endpoint is /v1/ws");
     }
     if (edge_http_head_call(head).data != NULL) {
-        return judge_call(head, origins);
+        return route_api_request(head, origins);
     }
     if (head->method == EDGE_OTHER_METHOD || head->method == EDGE_POST || head->method == EDGE_PUT) {
         return 405;

@@ -36,7 +36,7 @@ typedef struct transfer {
     edge_http_media_io m;
     edge_media_end end;                     /* result of the last I/O step */
     bool is_queued, is_working, is_waiting; /* waiting for a thread; running in one; waiting for the socket */
-    bool has_room;                          /* an upload that has reserved disk space, or is about to */
+    bool reserves_space;                    /* an upload that has reserved disk space, or is about to */
     mesh_ms deadline;                       /* applies while is_waiting, and in LINGER */
     mesh_buf request;                       /* `head` points into this buffer */
     edge_http_head head;
@@ -160,9 +160,9 @@ static void refuse_by_disk(transfer *t)
 
 static void begin_upload(transfer *t)
 {
-    static const char go_on[] = "HTTP/1.1 100 Continue\r\n\r\n";
+    static const char continue_100[] = "HTTP/1.1 100 Continue\r\n\r\n";
     if (t->head.awaits_continue && t->m.early.size == 0) {
-        (void)send(t->m.fd, go_on, sizeof go_on - 1,
+        (void)send(t->m.fd, continue_100, sizeof continue_100 - 1,
                    MSG_NOSIGNAL | MSG_DONTWAIT); /* if this fails, the client sends the body anyway */
     }
     t->m.span = (edge_media_span){ 0, t->m.link.size };
@@ -184,7 +184,7 @@ static void begin_download(transfer *t)
 }
 
 /* Advances to the next stage after t->m.stage has completed. */
-static void go_on(transfer *t)
+static void advance(transfer *t)
 {
     switch (t->m.stage) {
     case EDGE_MEDIA_OPEN:
@@ -194,7 +194,7 @@ static void go_on(transfer *t)
         move(t, EDGE_MEDIA_FINISH);
         break;
     case EDGE_MEDIA_FINISH:
-        t->has_room = false;
+        t->reserves_space = false;
         mesh_stats_add(t->set->stats, STAT_UPLOADS, 1);
         edge_http_media_response_put_done(t->head.origin, &t->m.reply);
         t->m.span = (edge_media_span){ 0 };
@@ -235,7 +235,7 @@ static void on_worked(uv_work_t *job, int status)
     }
     switch (t->end) {
     case EDGE_MEDIA_DONE:
-        go_on(t);
+        advance(t);
         break;
     case EDGE_MEDIA_MORE: {
         bool late = t->m.stage == EDGE_MEDIA_LINGER && mesh_clock_now().mono >= t->deadline;
@@ -258,30 +258,30 @@ static void on_worked(uv_work_t *job, int status)
 
 /* ---- requests ---- */
 
-static unsigned count_same(const edge_media_conns *set, const char *id)
+static unsigned count_uploads(const edge_media_conns *set, const char *id)
 {
     const transfer *t;
     unsigned n = 0;
     TAILQ_FOREACH(t, &set->all, all)
     {
-        n += t->has_room && strcmp(t->m.link.id, id) == 0;
+        n += t->reserves_space && strcmp(t->m.link.id, id) == 0;
     }
     return n;
 }
 
-static void judge(transfer *t)
+static void validate_request(transfer *t)
 {
     bool upload = t->head.method == EDGE_PUT;
-    const char *wrong = edge_media_signed_url_read(edge_media_key(t->set->conf.media), upload, t->head.path,
+    const char *error = edge_media_signed_url_read(edge_media_key(t->set->conf.media), upload, t->head.path,
                                                    t->head.query, mesh_clock_now().wall, &t->m.link);
-    if (wrong != NULL) {
-        refuse(t, FAULT_DENIED, 0, wrong);
+    if (error != NULL) {
+        refuse(t, FAULT_DENIED, 0, error);
     } else if (upload && t->head.length != t->m.link.size) {
         refuse(t, FAULT_INVALID, 0, "Content-Length must equal the size given in the upload request");
-    } else if (upload && count_same(t->set, t->m.link.id) >= EDGE_MEDIA_SAME) {
+    } else if (upload && count_uploads(t->set, t->m.link.id) >= EDGE_MEDIA_SAME) {
         refuse(t, FAULT_BUSY, 0, "too many concurrent uploads to this URL");
     } else {
-        t->has_room = upload;
+        t->reserves_space = upload;
         move(t, EDGE_MEDIA_OPEN);
     }
 }
@@ -309,7 +309,7 @@ void edge_media_conns_add(edge_media_conns *set, int fd, edge_conn_limit *addres
     mesh_err err = edge_http_head_parse(mesh_buf_slice(&t->request), &t->head, &size);
     assert(err == MESH_OK); /* edge/http/http_conn.c has already parsed these bytes */
     t->m.early = (mesh_slice){ t->request.data + size, t->request.size - size };
-    judge(t);
+    validate_request(t);
 }
 
 /* ---- lifecycle ---- */

@@ -40,7 +40,7 @@ static mesh_err write_all(edge_http_media_io *m, const uint8_t *bytes, size_t si
     return MESH_OK;
 }
 
-static edge_media_end take_piece(edge_http_media_io *m)
+static edge_media_end receive_piece(edge_http_media_io *m)
 {
     uint8_t bytes[BUFFER];
     mesh_err err = write_all(m, m->early.data, mesh_min(m->early.size, (size_t)(m->span.to - m->span.from)));
@@ -61,7 +61,7 @@ static edge_media_end finish_piece(edge_http_media_io *m)
     return fail(m, edge_media_dir_finish(m->dir, m->link.id, &m->part));
 }
 
-static edge_media_end tell_piece(edge_http_media_io *m)
+static edge_media_end respond_piece(edge_http_media_io *m)
 {
     while (m->sent < m->reply.size) {
         ssize_t n = send(m->fd, m->reply.data + m->sent, m->reply.size - m->sent, MSG_NOSIGNAL);
@@ -73,7 +73,7 @@ static edge_media_end tell_piece(edge_http_media_io *m)
     return EDGE_MEDIA_DONE;
 }
 
-static edge_media_end give_piece(edge_http_media_io *m)
+static edge_media_end send_piece(edge_http_media_io *m)
 {
     for (size_t done = 0; done < EDGE_MEDIA_PIECE && m->span.from < m->span.to;) {
         off_t from = (off_t)m->span.from;
@@ -90,9 +90,9 @@ static edge_media_end give_piece(edge_http_media_io *m)
 
 static edge_media_end linger_piece(edge_http_media_io *m)
 {
-    uint8_t waste[BUFFER];
+    uint8_t discard[BUFFER];
     for (size_t done = 0; done < EDGE_MEDIA_PIECE;) {
-        ssize_t n = recv(m->fd, waste, sizeof waste, 0);
+        ssize_t n = recv(m->fd, discard, sizeof discard, 0);
         if (n <= 0) {
             return of_socket(n);
         }
@@ -114,8 +114,8 @@ static edge_media_end close_piece(edge_http_media_io *m)
 edge_media_end edge_http_media_io_work(edge_http_media_io *m)
 {
     static edge_media_end (*const pieces[])(edge_http_media_io *) = {
-        [EDGE_MEDIA_OPEN] = open_piece,   [EDGE_MEDIA_TAKE] = take_piece, [EDGE_MEDIA_FINISH] = finish_piece,
-        [EDGE_MEDIA_TELL] = tell_piece,   [EDGE_MEDIA_GIVE] = give_piece, [EDGE_MEDIA_LINGER] = linger_piece,
+        [EDGE_MEDIA_OPEN] = open_piece,    [EDGE_MEDIA_TAKE] = receive_piece, [EDGE_MEDIA_FINISH] = finish_piece,
+        [EDGE_MEDIA_TELL] = respond_piece, [EDGE_MEDIA_GIVE] = send_piece,    [EDGE_MEDIA_LINGER] = linger_piece,
         [EDGE_MEDIA_CLOSE] = close_piece,
     };
     return pieces[m->stage](m);

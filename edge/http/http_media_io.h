@@ -3,10 +3,10 @@
  *
  * Stages:
  * - OPEN: reserve disk space for an upload, or open the file of a download.
- * - TAKE: receive the upload.
+ * - RECEIVE: receive the upload.
  * - FINISH: sync the upload and give it its final name.
- * - TELL: write the response head, or the whole response if there is no file to send.
- * - GIVE: send the file.
+ * - RESPOND: write the response head, or the whole response if there is no file to send.
+ * - SEND: send the file.
  * - LINGER: wait for the peer to close, as in edge/http/http_conn.h.
  * - CLOSE: close the files and delete an incomplete upload. */
 #ifndef EDGE_HTTP_MEDIA_IO_H

@@ -28,7 +28,7 @@ typedef struct web_file {
     const char *type;
     char etag[40]; /* includes the quotes */
     mesh_buf bytes;
-    mesh_buf packed; /* gzip-compressed bytes; empty if compression saves too little */
+    mesh_buf gzipped; /* gzip-compressed bytes; empty if compression saves too little */
 } web_file;
 
 struct edge_http_static {
@@ -120,7 +120,7 @@ static bool name_served(const char *name)
 }
 
 /* Compresses a file with gzip. Drops the result if it saves less than 10%, as with images and fonts. */
-static void pack(web_file *file)
+static void compress_file(web_file *file)
 {
     z_stream z = { 0 };
     if (deflateInit2(&z, Z_BEST_COMPRESSION, Z_DEFLATED, GZIP, 8, Z_DEFAULT_STRATEGY) != Z_OK) {
@@ -128,20 +128,20 @@ static void pack(web_file *file)
     }
     z.next_in = file->bytes.data;
     z.avail_in = (uInt)file->bytes.size;
-    z.next_out = mesh_buf_grow(&file->packed, file->bytes.size);
+    z.next_out = mesh_buf_grow(&file->gzipped, file->bytes.size);
     z.avail_out = (uInt)file->bytes.size;
     bool smaller = deflate(&z, Z_FINISH) == Z_STREAM_END;
-    file->packed.size -= z.avail_out;
+    file->gzipped.size -= z.avail_out;
     (void)deflateEnd(&z);
-    if (!smaller || file->packed.size > file->bytes.size * 9 / 10) {
-        mesh_buf_fini(&file->packed);
+    if (!smaller || file->gzipped.size > file->bytes.size * 9 / 10) {
+        mesh_buf_fini(&file->gzipped);
     }
 }
 
 static void describe_file(web_file *file, const char *path)
 {
     uint8_t hash[16];
-    pack(file);
+    compress_file(file);
     crypto_generichash(hash, sizeof hash, file->bytes.data, file->bytes.size, NULL, 0);
     file->etag[0] = '"';
     sodium_bin2hex(file->etag + 1, 33, hash, sizeof hash);
@@ -255,12 +255,12 @@ void edge_http_static_destroy(edge_http_static **http_p)
         for (size_t i = 0; i < http->n_files; i++) {
             free(http->files[i].path);
             mesh_buf_fini(&http->files[i].bytes);
-            mesh_buf_fini(&http->files[i].packed);
+            mesh_buf_fini(&http->files[i].gzipped);
         }
         for (size_t i = 0; i < 2; i++) {
             free(http->schemas[i].path);
             mesh_buf_fini(&http->schemas[i].bytes);
-            mesh_buf_fini(&http->schemas[i].packed);
+            mesh_buf_fini(&http->schemas[i].gzipped);
         }
         free(http);
         *http_p = NULL;
@@ -365,7 +365,7 @@ static void answer_text(mesh_buf *out, unsigned status, const char *why, bool wi
 }
 
 /* Checks Accept-Encoding for gzip. Any value that starts with `gzip;q=0` counts as a refusal. */
-static bool takes_gzip(mesh_slice accepted)
+static bool accepts_gzip(mesh_slice accepted)
 {
     return accepted.size > 0 && memmem(accepted.data, accepted.size, "gzip", 4) != NULL &&
            memmem(accepted.data, accepted.size, "gzip;q=0", 8) == NULL;
@@ -375,10 +375,10 @@ static void answer_file(const edge_http_static *http, const web_file *file, cons
                         const edge_http_static_asker *asker, edge_http_static_reply *reply)
 {
     mesh_buf *out = &reply->head;
-    bool packed = file->packed.size > 0 && takes_gzip(head->accept_encoding);
-    const mesh_buf *body = packed ? &file->packed : &file->bytes;
+    bool gzipped = file->gzipped.size > 0 && accepts_gzip(head->accept_encoding);
+    const mesh_buf *body = gzipped ? &file->gzipped : &file->bytes;
     char etag[sizeof file->etag];
-    snprintf(etag, sizeof etag, packed ? "%.33s-z\"" : "%s", file->etag); /* each encoding has its own ETag */
+    snprintf(etag, sizeof etag, gzipped ? "%.33s-z\"" : "%s", file->etag); /* each encoding has its own ETag */
     bool known = edge_http_head_is(head->if_none_match, etag);
     /* Require an explicit keep-alive header: simple clients read until EOF without sending Connection: close. */
     reply->keep_alive = head->keep_alive && head->says_keep_alive && !head->body && asker->ready && !asker->more;
@@ -386,7 +386,7 @@ static void answer_file(const edge_http_static *http, const web_file *file, cons
     mesh_buf_printf(out, "Cache-Control: no-cache\r\nETag: %s\r\nVary: Accept-Encoding\r\n", etag);
     if (!known) {
         mesh_buf_printf(out, "Content-Type: %s\r\nContent-Length: %zu\r\n%s", file->type, body->size,
-                        packed ? "Content-Encoding: gzip\r\n" : "");
+                        gzipped ? "Content-Encoding: gzip\r\n" : "");
     }
     put_security(out, http->storage);
     mesh_buf_puts(out, "\r\n");
@@ -395,7 +395,7 @@ static void answer_file(const edge_http_static *http, const web_file *file, cons
     }
 }
 
-static void answer_elsewhere(const char *url, bool with_body, mesh_buf *out)
+static void redirect_metrics(const char *url, bool with_body, mesh_buf *out)
 {
     char text[256];
     char header[256];
@@ -411,7 +411,7 @@ static void answer_metrics(const edge_http_static_asker *asker, bool with_body, 
         if (asker->admin_url == NULL) {
             answer_text(out, 404, NULL, with_body);
         } else {
-            answer_elsewhere(asker->admin_url, with_body, out);
+            redirect_metrics(asker->admin_url, with_body, out);
         }
         return;
     }

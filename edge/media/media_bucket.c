@@ -14,7 +14,7 @@
 #include "edge/media/media_s3_list.h"
 #include "mesh/alloc.h"
 
-#define LINK_S 300 /* lifetime of a request signature in seconds, allowing for clock skew */
+#define SIGNATURE_S 300 /* lifetime of a request signature in seconds, allowing for clock skew */
 
 struct edge_media_bucket {
     const edge_media_s3 *s3;
@@ -34,7 +34,7 @@ static void put_url(const edge_media_bucket *b, const char *method, const char *
     const edge_media_s3_request request = { .method = method,
                                             .name = name,
                                             .wall = mesh_clock_now().wall,
-                                            .seconds = LINK_S,
+                                            .seconds = SIGNATURE_S,
                                             .list = list,
                                             .list_after = after };
     mesh_buf_clear(url);
@@ -43,7 +43,8 @@ static void put_url(const edge_media_bucket *b, const char *method, const char *
 }
 
 /* Sends one request of a sweep and returns the HTTP status. `body` is NULL except for PUT. */
-static long ask(edge_media_bucket *b, edge_media_call *call, const char *method, const char *name, const char *body)
+static long send_request(edge_media_bucket *b, edge_media_call *call, const char *method, const char *name,
+                         const char *body)
 {
     call->method = method;
     call->body = body;
@@ -58,7 +59,7 @@ static long ask(edge_media_bucket *b, edge_media_call *call, const char *method,
 static bool put(edge_media_bucket *b, const char *name, const char *body)
 {
     edge_media_call call = { 0 };
-    bool good = ask(b, &call, "PUT", name, body) / 100 == 2;
+    bool good = send_request(b, &call, "PUT", name, body) / 100 == 2;
     edge_media_call_fini(&call);
     return good;
 }
@@ -66,7 +67,7 @@ static bool put(edge_media_bucket *b, const char *name, const char *body)
 static bool drop(edge_media_bucket *b, const char *name)
 {
     edge_media_call call = { 0 };
-    long status = ask(b, &call, "DELETE", name, NULL);
+    long status = send_request(b, &call, "DELETE", name, NULL);
     edge_media_call_fini(&call);
     return status / 100 == 2 || status == 404;
 }
@@ -103,14 +104,14 @@ void edge_media_bucket_mark(edge_media_bucket *b, const edge_media_named *named,
 
 /* ---- one file ---- */
 
-static edge_media_retention judge(const edge_media_bucket *b, const edge_media_facts *file, mesh_ms wall)
+static edge_media_retention decide_retention(const edge_media_bucket *b, const edge_media_facts *file, mesh_ms wall)
 {
     bool is_noted = edge_media_id_is_cleaned(file->id) || edge_media_id_is_old(file->id, b->keep_ms, wall);
     return is_noted ? edge_media_judge(file, b->keep_ms, wall) : EDGE_MEDIA_STAYS;
 }
 
 /* Lists the objects of one file. Returns false if the request fails or finds none. */
-static bool look(edge_media_bucket *b, const char *id, edge_media_call *call, edge_media_facts *file)
+static bool list_file(edge_media_bucket *b, const char *id, edge_media_call *call, edge_media_facts *file)
 {
     char name[EDGE_MEDIA_OBJECT_SIZE];
     *file = (edge_media_facts){ 0 };
@@ -124,32 +125,32 @@ static bool look(edge_media_bucket *b, const char *id, edge_media_call *call, ed
 }
 
 /* Deletes the file's objects whose suffix starts with `note`; an empty `note` deletes the file and all its markers.
- * `looked` holds the listing of this file, in which the file itself comes first. */
-static bool drop_all(edge_media_bucket *b, edge_media_call *looked, const char *id, const char *note)
+ * `listing` holds the listing of this file, in which the file itself comes first. */
+static bool drop_all(edge_media_bucket *b, edge_media_call *listing, const char *id, const char *note)
 {
     char name[EDGE_MEDIA_OBJECT_SIZE] = "";
     edge_media_facts own = { 0 }; /* restricts deletion to this file, whatever the listing contains */
     bool good = edge_media_s3_list_add(&own, id);
-    for (bool goes_on = true; good && goes_on;) {
-        mesh_slice xml = mesh_buf_slice(&looked->answer);
-        goes_on = edge_media_s3_list_goes_on(xml);
+    for (bool has_more = true; good && has_more;) {
+        mesh_slice xml = mesh_buf_slice(&listing->answer);
+        has_more = edge_media_s3_list_goes_on(xml);
         while (good && edge_media_s3_list_next(&xml, name)) {
             if (edge_media_s3_list_add(&own, name) && strncmp(name + EDGE_MEDIA_ID, note, strlen(note)) == 0) {
                 good = drop(b, name);
             }
         }
-        mesh_buf_clear(&looked->answer);
-        good = good && (!goes_on || list(b, id, name, looked));
+        mesh_buf_clear(&listing->answer);
+        good = good && (!has_more || list(b, id, name, listing));
     }
     return good;
 }
 
-static bool drop_if_over(edge_media_bucket *b, const char *id, mesh_ms wall)
+static bool delete_if_expired(edge_media_bucket *b, const char *id, mesh_ms wall)
 {
     edge_media_call call = { 0 };
     edge_media_facts file;
-    bool gone = look(b, id, &call, &file) && judge(b, &file, wall) == EDGE_MEDIA_GOES && drop_all(b, &call, id, "") &&
-                file.is_there;
+    bool gone = list_file(b, id, &call, &file) && decide_retention(b, &file, wall) == EDGE_MEDIA_GOES &&
+                drop_all(b, &call, id, "") && file.is_there;
     edge_media_call_fini(&call);
     return gone;
 }
@@ -177,7 +178,7 @@ bool edge_media_bucket_settle(edge_media_bucket *b, const char *id, bool is_used
     edge_media_facts file;
     char name[EDGE_MEDIA_OBJECT_SIZE];
     bool deleted = false;
-    bool known = look(b, id, &call, &file) && file.is_there; /* otherwise another edge is deleting it */
+    bool known = list_file(b, id, &call, &file) && file.is_there; /* otherwise another edge is deleting it */
     edge_media_found found = known ? edge_media_decide(file.gone, is_used, wall) : EDGE_MEDIA_AS_BEFORE;
     if (found == EDGE_MEDIA_FORGET_GONE) {
         (void)drop_all(b, &call, id, ".gone.");
@@ -203,10 +204,10 @@ typedef struct sweep {
     char after[EDGE_MEDIA_OBJECT_SIZE]; /* the last object scanned; empty after a completed scan */
 } sweep;
 
-static bool read_place(sweep *s)
+static bool read_cursor(sweep *s)
 {
     edge_media_call call = { 0 };
-    long status = ask(s->b, &call, "GET", EDGE_MEDIA_BUCKET_PLACE, NULL);
+    long status = send_request(s->b, &call, "GET", EDGE_MEDIA_BUCKET_PLACE, NULL);
     mesh_buf_put(&call.answer, "", 1);
     if (status == 200) {
         char *rest = NULL;
@@ -217,7 +218,7 @@ static bool read_place(sweep *s)
     return status == 200 || status == 404;
 }
 
-static void note_place(const sweep *s)
+static void save_cursor(const sweep *s)
 {
     char text[EDGE_MEDIA_OBJECT_SIZE + 24];
     snprintf(text, sizeof text, "%" PRId64 " %s", (int64_t)s->begun, s->after);
@@ -225,11 +226,11 @@ static void note_place(const sweep *s)
 }
 
 /* Processes one file. Returns false if its references do not fit in the batch, which leaves it for the next sweep. */
-static bool take(sweep *s, const edge_media_facts *file)
+static bool scan_file(sweep *s, const edge_media_facts *file)
 {
-    edge_media_retention is = file->id[0] != '\0' ? judge(s->b, file, s->wall) : EDGE_MEDIA_STAYS;
+    edge_media_retention is = file->id[0] != '\0' ? decide_retention(s->b, file, s->wall) : EDGE_MEDIA_STAYS;
     if (is == EDGE_MEDIA_GOES) {
-        s->deleted += drop_if_over(s->b, file->id, s->wall);
+        s->deleted += delete_if_expired(s->b, file->id, s->wall);
     } else if (is == EDGE_MEDIA_LOOK) {
         if (s->n_uses + file->n_uses > s->max) {
             return false;
@@ -243,15 +244,15 @@ static bool take(sweep *s, const edge_media_facts *file)
 
 /* Processes one page of the listing. The last file may continue on the next page, so the cursor stays before it, unless
  * that file alone fills the page. Returns false if the sweep should stop. */
-static bool take_list(sweep *s, mesh_slice xml)
+static bool scan_page(sweep *s, mesh_slice xml)
 {
     edge_media_facts file = { 0 };
     char name[EDGE_MEDIA_OBJECT_SIZE], last[EDGE_MEDIA_OBJECT_SIZE] = "";
-    const bool goes_on = edge_media_s3_list_goes_on(xml);
+    const bool has_more = edge_media_s3_list_goes_on(xml);
     bool has_ended = false; /* at least one file ended on this page */
     while (edge_media_s3_list_next(&xml, name)) {
         if (!edge_media_s3_list_add(&file, name)) {
-            if (!take(s, &file)) {
+            if (!scan_file(s, &file)) {
                 return false;
             }
             has_ended = true;
@@ -261,15 +262,15 @@ static bool take_list(sweep *s, mesh_slice xml)
         }
         memcpy(last, name, sizeof last);
     }
-    if ((!goes_on || !has_ended) && !take(s, &file)) {
+    if ((!has_more || !has_ended) && !scan_file(s, &file)) {
         return false;
     }
-    if (!goes_on) {
+    if (!has_more) {
         s->after[0] = '\0';
     } else if (!has_ended) {
         snprintf(s->after, sizeof s->after, "%s~", file.id);
     }
-    return goes_on;
+    return has_more;
 }
 
 size_t edge_media_bucket_sweep(edge_media_bucket *b, mesh_ms wall, edge_media_use *uses, size_t max, size_t *deleted,
@@ -279,18 +280,18 @@ size_t edge_media_bucket_sweep(edge_media_bucket *b, mesh_ms wall, edge_media_us
     edge_media_call call = { 0 };
     b->status = 200;
     mesh_buf_clear(&b->gone);
-    bool goes_on = read_place(&s) && (s.after[0] != '\0' || wall - s.begun >= EDGE_MEDIA_LOOK_MS);
-    if (goes_on) {
+    bool has_more = read_cursor(&s) && (s.after[0] != '\0' || wall - s.begun >= EDGE_MEDIA_LOOK_MS);
+    if (has_more) {
         bool listed = false;
         s.begun = s.after[0] == '\0' ? wall : s.begun;
-        for (int i = 0; i < EDGE_MEDIA_BUCKET_PAGES && goes_on; i++) {
+        for (int i = 0; i < EDGE_MEDIA_BUCKET_PAGES && has_more; i++) {
             mesh_buf_clear(&call.answer);
-            goes_on = list(b, "", s.after, &call);
-            listed = listed || goes_on;
-            goes_on = goes_on && take_list(&s, mesh_buf_slice(&call.answer));
+            has_more = list(b, "", s.after, &call);
+            listed = listed || has_more;
+            has_more = has_more && scan_page(&s, mesh_buf_slice(&call.answer));
         }
         if (listed) {
-            note_place(&s);
+            save_cursor(&s);
         }
     }
     edge_media_call_fini(&call);

@@ -119,7 +119,7 @@ static int create(const edge_media_dir *dir, const char *name, int flags)
 
 /* ---- uploads ---- */
 
-static bool has_room(const edge_media_dir *dir, uint64_t size)
+static bool has_free_space(const edge_media_dir *dir, uint64_t size)
 {
     struct statvfs fs;
     return fstatvfs(dir->fd, &fs) != 0 || (uint64_t)fs.f_bavail * fs.f_frsize >= dir->free_min + size;
@@ -129,7 +129,7 @@ mesh_err edge_media_dir_begin(const edge_media_dir *dir, const char *id, uint64_
 {
     char end[sizeof PART + 16];
     part->fd = -1;
-    if (!has_room(dir, size)) {
+    if (!has_free_space(dir, size)) {
         return MESH_NO_SPACE;
     }
     snprintf(end, sizeof end, "%s%016" PRIx64, PART, mesh_rand_seed());

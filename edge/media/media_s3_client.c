@@ -8,7 +8,7 @@
 #include "mesh/alloc.h"
 #include "mesh/num.h"
 
-#define LOOK_MS 100 /* interval between checks of give_up */
+#define ABORT_CHECK_MS 100 /* interval between checks of give_up */
 
 struct edge_media_s3_client {
     CURLM *multi;
@@ -78,7 +78,7 @@ static void run_some(edge_media_s3_client *http, edge_media_call *calls, size_t 
     while (running > 0 && !atomic_load(http->give_up) && curl_multi_perform(http->multi, &running) == CURLM_OK) {
         collect(http);
         if (running > 0) {
-            curl_multi_poll(http->multi, NULL, 0, LOOK_MS, NULL);
+            curl_multi_poll(http->multi, NULL, 0, ABORT_CHECK_MS, NULL);
         }
     }
     for (size_t i = 0; i < n; i++) {

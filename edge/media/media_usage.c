@@ -99,14 +99,15 @@ void edge_media_usage_read(const edge_media_dir *dir, const char *id, uint64_t f
 }
 
 typedef struct due {
-    mesh_ms looked; /* time of the last check */
+    mesh_ms checked_at; /* time of the last check */
     char id[EDGE_MEDIA_ID + 1];
 } due;
 
 static int compare(const void *left, const void *right)
 {
     const due *a = left, *b = right;
-    return a->looked != b->looked ? (a->looked > b->looked) - (a->looked < b->looked) : strcmp(a->id, b->id);
+    return a->checked_at != b->checked_at ? (a->checked_at > b->checked_at) - (a->checked_at < b->checked_at)
+                                          : strcmp(a->id, b->id);
 }
 
 /* Lists the files in a subdirectory that are due for a check. */
@@ -120,8 +121,8 @@ static void list_due(const edge_media_dir *dir, unsigned shelf, mesh_ms wall, me
         bool ours = edge_media_id_valid(file.id) && strcmp(entry->d_name + EDGE_MEDIA_ID, EDGE_MEDIA_NAMED) == 0;
         if (ours && edge_media_id_is_settled(file.id, wall) &&
             fstatat(dirfd(list), entry->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0) {
-            file.looked = (mesh_ms)st.st_mtim.tv_sec * 1000;
-            mesh_buf_put(files, &file, wall - file.looked >= EDGE_MEDIA_LOOK_MS ? sizeof file : 0);
+            file.checked_at = (mesh_ms)st.st_mtim.tv_sec * 1000;
+            mesh_buf_put(files, &file, wall - file.checked_at >= EDGE_MEDIA_LOOK_MS ? sizeof file : 0);
         }
     }
     if (list != NULL) {
@@ -187,7 +188,7 @@ bool edge_media_usage_settle(const edge_media_dir *dir, const char *id, bool is_
 
 /* ---- deletion ---- */
 
-static bool is_over(const edge_media_dir *dir, int shelf, const char *name, mesh_ms wall)
+static bool should_delete(const edge_media_dir *dir, int shelf, const char *name, mesh_ms wall)
 {
     char id[EDGE_MEDIA_ID + 1];
     struct stat st;
@@ -217,7 +218,7 @@ size_t edge_media_usage_sweep(const edge_media_dir *dir, unsigned shelf, mesh_ms
     size_t n = 0;
     for (const struct dirent *entry; (entry = readdir(list)) != NULL;) {
         const char *end = entry->d_name + EDGE_MEDIA_ID; /* dereferenced only if the name starts with a valid ID */
-        if (is_over(dir, dirfd(list), entry->d_name, wall) && unlinkat(dirfd(list), entry->d_name, 0) == 0) {
+        if (should_delete(dir, dirfd(list), entry->d_name, wall) && unlinkat(dirfd(list), entry->d_name, 0) == 0) {
             n += strcmp(end, EDGE_MEDIA_NAMED) != 0 && strcmp(end, EDGE_MEDIA_GONE) != 0;
         }
     }

@@ -132,7 +132,7 @@ const mesh_allow *edge_conn_limit_proxies(const edge_conn_limit *address)
     return address->table->proxies;
 }
 
-static mesh_err forward(edge_conn_limit **address_p, const struct sockaddr *client, size_t told)
+static mesh_err forward(edge_conn_limit **address_p, const struct sockaddr *client, size_t extra)
 {
     edge_conn_limit_table *table = (*address_p)->table;
     edge_conn_limit *address;
@@ -144,7 +144,7 @@ static mesh_err forward(edge_conn_limit **address_p, const struct sockaddr *clie
     if (strcmp(wanted.name, (*address_p)->name) == 0) { /* another request from the same client */
         return MESH_OK;
     }
-    mesh_err err = hold(table, client, table->max_per_address + told, &address);
+    mesh_err err = hold(table, client, table->max_per_address + extra, &address);
     if (err != MESH_OK) {
         return err;
     }

@@ -11,10 +11,10 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-typedef struct question {
+typedef struct diag_request {
     struct nlmsghdr head;
     struct inet_diag_req_v2 body;
-} question;
+} diag_request;
 
 /* Copies an address and port, and converts IPv4-mapped IPv6 to IPv4. Returns the address family. */
 static uint8_t copy(const struct sockaddr_storage *from, uint32_t address[4], uint16_t *port)
@@ -36,7 +36,7 @@ static uint8_t copy(const struct sockaddr_storage *from, uint32_t address[4], ui
 }
 
 /* Queries the kernel for the UID that owns the socket described by q. */
-static bool ask_kernel(const question *q, uid_t *uid)
+static bool query_socket_uid(const diag_request *q, uid_t *uid)
 {
     union {
         struct nlmsghdr head;
@@ -66,13 +66,15 @@ bool edge_peer_uid_is_self(int fd)
         (self.ss_family != AF_INET && self.ss_family != AF_INET6)) {
         return false;
     }
-    question q = { .head = { .nlmsg_len = sizeof q, .nlmsg_type = SOCK_DIAG_BY_FAMILY, .nlmsg_flags = NLM_F_REQUEST },
-                   .body = { .sdiag_protocol = IPPROTO_TCP, .idiag_states = UINT32_MAX } };
+    diag_request q = {
+        .head = { .nlmsg_len = sizeof q, .nlmsg_type = SOCK_DIAG_BY_FAMILY, .nlmsg_flags = NLM_F_REQUEST },
+        .body = { .sdiag_protocol = IPPROTO_TCP, .idiag_states = UINT32_MAX }
+    };
     q.body.id.idiag_cookie[0] = q.body.id.idiag_cookie[1] = INET_DIAG_NOCOOKIE;
     q.body.sdiag_family =
         /* the query describes the peer's socket, so the peer is the source */
         copy(&peer, q.body.id.idiag_src, &q.body.id.idiag_sport);
     (void)copy(&self, q.body.id.idiag_dst, &q.body.id.idiag_dport);
     uid_t uid;
-    return ask_kernel(&q, &uid) && uid == geteuid();
+    return query_socket_uid(&q, &uid) && uid == geteuid();
 }

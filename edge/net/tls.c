@@ -38,8 +38,8 @@ static const mesh_stat_info STAT_INFOS[STATS] = {
 struct edge_tls {
     const char *cert, *key;
     mesh_file_stamp stamps[2]; /* state of both files at the last load */
-    mesh_ms look_at;
-    mesh_ms again_at; /* when to retry a failed load; MESH_NEVER after a successful one */
+    mesh_ms check_at;
+    mesh_ms retry_at; /* when to retry a failed load; MESH_NEVER after a successful one */
     SSL_CTX *context;
     edge_tls_relay *relay;
     mesh_stats *stats;
@@ -98,15 +98,15 @@ static time_t seconds_of(const ASN1_TIME *time)
     return ASN1_TIME_to_tm(time, &tm) == 1 ? timegm(&tm) : 0;
 }
 
-static time_t end_of(const SSL_CTX *context)
+static time_t expiry_of(const SSL_CTX *context)
 {
     return seconds_of(X509_get0_notAfter(SSL_CTX_get0_certificate(context)));
 }
 
 /* Returns why the certificate is outside its validity period, or NULL if it is valid now. */
-static const char *wrong_time(const SSL_CTX *context, time_t now)
+static const char *validity_error(const SSL_CTX *context, time_t now)
 {
-    return end_of(context) <= now                                                     ? "it has expired"
+    return expiry_of(context) <= now                                                  ? "it has expired"
            : seconds_of(X509_get0_notBefore(SSL_CTX_get0_certificate(context))) > now ? "it is not valid yet"
                                                                                       : NULL;
 }
@@ -213,8 +213,8 @@ static mesh_err load(edge_tls *tls)
     edge_tls_problem problem;
     mesh_err err = read_files(context, tls->cert, tls->key, &problem);
     time_t now = mesh_clock_now().wall / 1000;
-    if (err == MESH_OK && tls->context != NULL && wrong_time(tls->context, now) == NULL) {
-        const char *wrong = wrong_time(context, now);
+    if (err == MESH_OK && tls->context != NULL && validity_error(tls->context, now) == NULL) {
+        const char *wrong = validity_error(context, now);
         err = wrong != NULL ? refuse(&problem, tls->cert, wrong, "the certificate is not valid at this time") : MESH_OK;
     }
     mesh_stats_set(tls->stats, STAT_REFUSED, err != MESH_OK);
@@ -226,7 +226,7 @@ static mesh_err load(edge_tls *tls)
     }
     SSL_CTX_free(tls->context); /* existing connections hold their own reference */
     tls->context = context;
-    time_t end = end_of(context);
+    time_t end = expiry_of(context);
     int64_t days = (end - now) / 86400;
     mesh_log(days < 7 ? MESH_WARN : MESH_INFO, "tls_certificate", "file=%s days_left=%lld", tls->cert, (long long)days);
     mesh_stats_set(tls->stats, STAT_ENDS, (uint64_t)end);
@@ -235,22 +235,22 @@ static mesh_err load(edge_tls *tls)
 
 void edge_tls_reload(edge_tls *tls)
 {
-    tls->again_at = MESH_NEVER;
+    tls->retry_at = MESH_NEVER;
     if (load(tls) != MESH_OK) {
-        tls->again_at = mesh_clock_now().mono + EDGE_TLS_AGAIN_MS;
-        mesh_log(MESH_ERROR, "tls_certificate_kept", "reason=%s", "the line before says it");
+        tls->retry_at = mesh_clock_now().mono + EDGE_TLS_AGAIN_MS;
+        mesh_log(MESH_ERROR, "tls_certificate_kept", "reason=%s", "see the previous log line");
     }
 }
 
 mesh_ms edge_tls_tick(edge_tls *tls, mesh_ms now)
 {
-    if (now >= tls->look_at) {
-        if (have_changed(tls) || now >= tls->again_at) {
+    if (now >= tls->check_at) {
+        if (have_changed(tls) || now >= tls->retry_at) {
             edge_tls_reload(tls);
         }
-        tls->look_at = now + EDGE_TLS_LOOK_MS;
+        tls->check_at = now + EDGE_TLS_LOOK_MS;
     }
-    return tls->look_at;
+    return tls->check_at;
 }
 
 /* ---- clients ---- */
@@ -260,7 +260,7 @@ mesh_err edge_tls_new(const char *cert, const char *key, edge_tls **tls_p)
     edge_tls *tls = mesh_alloc(sizeof *tls);
     tls->cert = cert;
     tls->key = key;
-    tls->again_at = MESH_NEVER;
+    tls->retry_at = MESH_NEVER;
     tls->stats = mesh_stats_new(STAT_INFOS, STATS);
     mesh_err err = load(tls);
     if (err != MESH_OK) {

@@ -29,7 +29,7 @@ static int write_plain(int fd, const uint8_t *from, size_t size)
     return n >= 0 ? (int)n : errno == EAGAIN ? NOTHING : END;
 }
 
-static int judge(edge_tls_client *c, int rc)
+static int handle_ssl_error(edge_tls_client *c, int rc)
 {
     int why = SSL_get_error(c->ssl, rc);
     if (why == SSL_ERROR_WANT_READ || why == SSL_ERROR_WANT_WRITE) {
@@ -46,7 +46,7 @@ static int read_client(edge_tls_client *c, uint8_t *to)
     }
     ERR_clear_error();
     int n = SSL_read(c->ssl, to, EDGE_TLS_PIECE);
-    return n > 0 ? n : judge(c, n);
+    return n > 0 ? n : handle_ssl_error(c, n);
 }
 
 static int write_client(edge_tls_client *c, const uint8_t *from, size_t size)
@@ -60,7 +60,7 @@ static int write_client(edge_tls_client *c, const uint8_t *from, size_t size)
     ERR_clear_error();
     int n = SSL_write(c->ssl, from, (int)size);
     c->taken += n > 0 ? (uint64_t)n : 0;
-    return n > 0 ? n : judge(c, n);
+    return n > 0 ? n : handle_ssl_error(c, n);
 }
 
 static int read_edge(edge_tls_client *c, uint8_t *to)
@@ -80,7 +80,7 @@ static int write_edge(edge_tls_client *c, const uint8_t *from, size_t size)
 typedef int read_from(edge_tls_client *c, uint8_t *to);
 typedef int write_to(edge_tls_client *c, const uint8_t *from, size_t size);
 
-static void forget_rest(edge_tls_way *w)
+static void clear_buffer(edge_tls_way *w)
 {
     free(w->rest);
     w->rest = NULL;
@@ -93,7 +93,7 @@ static bool write_rest(edge_tls_client *c, edge_tls_way *w, write_to *give)
     while (w->at < w->size) {
         int n = give(c, w->rest + w->at, w->size - w->at);
         if (n == END) {
-            forget_rest(w);
+            clear_buffer(w);
             w->ended = true;
         }
         if (n <= 0) {
@@ -101,7 +101,7 @@ static bool write_rest(edge_tls_client *c, edge_tls_way *w, write_to *give)
         }
         w->at += (size_t)n;
     }
-    forget_rest(w);
+    clear_buffer(w);
     return true;
 }
 
@@ -136,18 +136,18 @@ static void ask_for_tls(const edge_tls_client *c)
 {
     static const char text[] = "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nContent-Length: 35\r\n"
                                "Connection: close\r\n\r\nthis port speaks TLS: use https://\n";
-    uint8_t waste[EDGE_TLS_PIECE];
-    (void)read_plain(c->outside, waste); /* closing with unread data would reset the connection */
+    uint8_t discard[EDGE_TLS_PIECE];
+    (void)read_plain(c->outside, discard); /* closing with unread data would reset the connection */
     (void)write_plain(c->outside, (const uint8_t *)text, sizeof text - 1);
 }
 
-static void shake_hands(edge_tls_client *c)
+static void handshake(edge_tls_client *c)
 {
     ERR_clear_error();
     int rc = SSL_accept(c->ssl);
     if (rc == 1) {
         c->open = c->up.ready = true;
-    } else if (judge(c, rc) == END) {
+    } else if (handle_ssl_error(c, rc) == END) {
         c->broken = true;
         if (ERR_GET_REASON(ERR_peek_error()) == SSL_R_HTTP_REQUEST) {
             ask_for_tls(c);
@@ -196,11 +196,11 @@ static void begin(edge_tls_client *c)
             return;
         }
     }
-    shake_hands(c);
+    handshake(c);
 }
 
 /* Forwards EOF in each direction once all preceding data has been written. */
-static void tell_ends(edge_tls_client *c)
+static void forward_eof(edge_tls_client *c)
 {
     if (c->up.ended && c->up.size == 0 && !c->up.told) {
         c->up.told = true;
@@ -209,7 +209,7 @@ static void tell_ends(edge_tls_client *c)
     if (c->down.ended && c->down.size == 0 && !c->down.told && !c->broken) {
         ERR_clear_error();
         int rc = c->ssl != NULL ? SSL_shutdown(c->ssl) : 0;
-        c->down.told = rc >= 0 || judge(c, rc) == END;
+        c->down.told = rc >= 0 || handle_ssl_error(c, rc) == END;
         if (c->down.told) {
             shutdown(c->outside, SHUT_WR);
         }
@@ -225,7 +225,7 @@ edge_tls_next edge_tls_client_go_on(edge_tls_client *c)
     if (c->open) {
         done = move(c, &c->up, read_client, write_edge);
         done = move(c, &c->down, read_edge, write_client) && done;
-        tell_ends(c);
+        forward_eof(c);
     }
     bool served = c->down.told && (c->up.told || c->left);
     if (c->broken || served || (c->left && !c->open)) {
@@ -239,6 +239,6 @@ void edge_tls_client_close(edge_tls_client *c)
     SSL_free(c->ssl);
     close(c->outside);
     close(c->inside);
-    forget_rest(&c->up);
-    forget_rest(&c->down);
+    clear_buffer(&c->up);
+    clear_buffer(&c->down);
 }

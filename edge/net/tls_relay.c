@@ -83,7 +83,7 @@ static void wait_for_turn(edge_tls_relay *r, entry *e)
     }
 }
 
-static void watch_room(edge_tls_relay *r, entry *e)
+static void watch_writable(edge_tls_relay *r, entry *e)
 {
     bool blocked = e->client.up.size > 0;
     if (blocked != e->blocked) {
@@ -114,7 +114,7 @@ static void await_end(edge_tls_relay *r, entry *e)
     }
 }
 
-static void go_on(edge_tls_relay *r, entry *e)
+static void serve_client(edge_tls_relay *r, entry *e)
 {
     bool was_open = e->client.open;
     edge_tls_next next = edge_tls_client_go_on(&e->client);
@@ -125,7 +125,7 @@ static void go_on(edge_tls_relay *r, entry *e)
         end_client(r, e);
         return;
     }
-    watch_room(r, e);
+    watch_writable(r, e);
     if (next == EDGE_TLS_MORE) {
         wait_for_turn(r, e);
     }
@@ -152,7 +152,7 @@ static void on_event(edge_tls_relay *r, const watched *w, uint32_t events)
         e->client.up.ready = e->client.up.ready || readable;
     }
     if (e->client.open) {
-        go_on(r, e);
+        serve_client(r, e);
     } else {
         wait_for_turn(r, e);
     }
@@ -166,7 +166,7 @@ static void take_turns(edge_tls_relay *r)
         entry *e = TAILQ_FIRST(&r->turns);
         TAILQ_REMOVE(&r->turns, e, turn);
         e->waits = false;
-        go_on(r, e);
+        serve_client(r, e);
     }
 }
 
@@ -180,7 +180,7 @@ static void free_over(edge_tls_relay *r)
 }
 
 /* Closes connections whose flush deadline has passed. Returns the epoll timeout in milliseconds, or -1 for none. */
-static int end_late(edge_tls_relay *r, mesh_ms now)
+static int expire_clients(edge_tls_relay *r, mesh_ms now)
 {
     entry *e;
     while ((e = TAILQ_FIRST(&r->ending)) != NULL && now >= e->close_at) {
@@ -196,7 +196,7 @@ static void *relay_main(void *arg)
     struct epoll_event events[EVENTS];
     mesh_ms now = mesh_clock_now().mono;
     while (now < r->stop_at && (r->stop_at == MESH_NEVER || atomic_load(&r->open) > 0)) {
-        int n = epoll_wait(r->epoll, events, EVENTS, end_late(r, now));
+        int n = epoll_wait(r->epoll, events, EVENTS, expire_clients(r, now));
         for (int i = 0; i < n; i++) {
             if (events[i].data.ptr != NULL) { /* NULL is the `wake` eventfd */
                 on_event(r, events[i].data.ptr, events[i].events);

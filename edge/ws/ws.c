@@ -76,7 +76,7 @@ static void refuse(edge_ws *ws, edge_ws_socket *s, uint32_t fault, unsigned stat
 }
 
 /* Handles the last chunk of a message. A message that arrives in one chunk is passed on without copying. */
-static void take_message(edge_ws *ws, edge_ws_socket *s, mesh_slice piece, mesh_time now)
+static void deliver_message(edge_ws *ws, edge_ws_socket *s, mesh_slice piece, mesh_time now)
 {
     mesh_slice whole = s->partial.bytes ? (mesh_slice){ .data = s->partial.bytes, .size = s->partial.size } : piece;
     mesh_stats_add(ws->stats, EDGE_WS_STAT_MESSAGES_IN, 1);
@@ -103,13 +103,13 @@ static void receive(edge_ws *ws, edge_ws_socket *s, const uint8_t *in, size_t si
     } else if (lws_frame_is_binary(s->wsi) != (s->kind == EDGE_PROTOBUF)) {
         refuse(ws, s, FAULT_MALFORMED, EDGE_WS_STAT_WRONG_OPCODE, now);
     } else if (final && !s->partial.bytes && size <= max) {
-        take_message(ws, s, piece, now);
+        deliver_message(ws, s, piece, now);
     } else {
         mesh_err err = edge_ws_reassembly_put(&ws->partials, &s->partial, piece, declared, max);
         if (err != MESH_OK) {
             refuse(ws, s, FAULT_TOO_BIG, err == MESH_FULL ? EDGE_WS_STAT_PARTIAL_FULL : EDGE_WS_STAT_TOO_BIG, now);
         } else if (final) {
-            take_message(ws, s, piece, now);
+            deliver_message(ws, s, piece, now);
         } else {
             edge_core_pong(ws->conf.core, s->id, now);
         }
@@ -250,7 +250,7 @@ mesh_err edge_ws_new(const edge_ws_conf *conf, edge_ws **ws_p)
     ws->sockets = mesh_table_new(NULL);
     ws->blocked = mesh_table_new(NULL);
     TAILQ_INIT(&ws->closing);
-    ws->look_at = MESH_NEVER;
+    ws->check_at = MESH_NEVER;
     ws->partials.max = EDGE_WS_REASSEMBLY_MAX;
     ws->stats = mesh_stats_new(STAT_INFOS, EDGE_WS_STATS);
     mesh_buf_init(&ws->paused);

@@ -86,7 +86,7 @@ void edge_ws_gone(edge_ws *ws, edge_ws_socket *s, mesh_time now)
  *
  * libwebsockets responds to client pings without reporting them, so get the time of the last received data from the
  * kernel. Also send a ping: browsers and libraries respond to it even while the application is suspended. */
-static void look_for_life(edge_ws *ws, edge_ws_socket *s, mesh_time now)
+static void check_liveness(edge_ws *ws, edge_ws_socket *s, mesh_time now)
 {
     struct tcp_info info = { 0 };
     socklen_t size = sizeof info;
@@ -145,7 +145,7 @@ static void unblock(edge_ws *ws, edge_ws_socket *s)
 void edge_ws_write(edge_ws *ws, edge_ws_socket *s, mesh_time now)
 {
     unblock(ws, s);
-    look_for_life(ws, s, now);
+    check_liveness(ws, s, now);
     for (int i = 0; s->id != 0; i++) {
         bool stuck = lws_partial_buffered(s->wsi) != 0;
         if (stuck || i == EDGE_WS_PIECES_PER_TURN) {
@@ -174,7 +174,7 @@ static void check_blocked(edge_ws *ws, mesh_time now)
     for (edge_ws_socket *s = mesh_table_first(ws->blocked); s; s = mesh_table_next(ws->blocked)) {
         uint16_t code = 0;
         const char *reason = NULL;
-        look_for_life(ws, s, now);
+        check_liveness(ws, s, now);
         mesh_slice pending = edge_core_pending(ws->conf.core, s->id, &code, &reason);
         if (pending.size == 0 && code != 0) {
             start_close(ws, s, code, reason, now);
@@ -200,14 +200,14 @@ mesh_ms edge_ws_tick(edge_ws *ws, mesh_time now)
 {
     mesh_ms next = kill_closing(ws, now.mono);
     if (mesh_table_size(ws->blocked) == 0) {
-        ws->look_at = MESH_NEVER;
-    } else if (ws->look_at == MESH_NEVER) {
-        ws->look_at = now.mono + EDGE_WS_LOOK_MS;
-    } else if (now.mono >= ws->look_at) {
+        ws->check_at = MESH_NEVER;
+    } else if (ws->check_at == MESH_NEVER) {
+        ws->check_at = now.mono + EDGE_WS_LOOK_MS;
+    } else if (now.mono >= ws->check_at) {
         check_blocked(ws, now);
-        ws->look_at = now.mono + EDGE_WS_LOOK_MS;
+        ws->check_at = now.mono + EDGE_WS_LOOK_MS;
     }
-    return mesh_earlier(next, ws->look_at);
+    return mesh_earlier(next, ws->check_at);
 }
 
 void edge_ws_flush(edge_ws *ws, mesh_time now)

@@ -52,7 +52,7 @@ struct edge_ws {
     lws_retry_bo_t no_validity_timers;
     mesh_table *sockets; /* session ID -> edge_ws_socket */
     mesh_table *blocked; /* the subset of `sockets` that has pending output and waits for WRITEABLE */
-    mesh_ms look_at;
+    mesh_ms check_at;
     struct edge_ws_list closing; /* sorted by close_at */
     size_t open;
     edge_ws_reassembly_pool partials;

@@ -277,92 +277,92 @@ void push_webhook_json(const Mesh__HookJob *job, mesh_buf *out)
 
 /* ---- moderation webhook ---- */
 
-static json_t *question_of_send(const Mesh__Send *send)
+static json_t *moderation_of_send(const Mesh__Send *send)
 {
-    json_t *question = json_object();
-    put_string(question, "kind", "text");
-    put_string(question, "sender", mesh_qid_bare(send->user));
-    put_string(question, "sender_name", send->user_name);
-    put_string(question, "to", send->peer[0] != '\0' ? mesh_qid_bare(send->peer) : "");
-    put_string(question, "client_msg_id", send->client_msg_id);
-    put_string(question, "content_type", send->content_type);
-    put_text(question, "body", (const char *)send->body.data, send->body.len);
-    put_attachments(question, send->attachments, send->n_attachments);
-    put_number(question, "reply_to", send->reply_to);
-    put_users(question, "mentions", send->mentions, send->n_mentions);
-    put_true(question, "mention_all", send->mention_all);
+    json_t *payload = json_object();
+    put_string(payload, "kind", "text");
+    put_string(payload, "sender", mesh_qid_bare(send->user));
+    put_string(payload, "sender_name", send->user_name);
+    put_string(payload, "to", send->peer[0] != '\0' ? mesh_qid_bare(send->peer) : "");
+    put_string(payload, "client_msg_id", send->client_msg_id);
+    put_string(payload, "content_type", send->content_type);
+    put_text(payload, "body", (const char *)send->body.data, send->body.len);
+    put_attachments(payload, send->attachments, send->n_attachments);
+    put_number(payload, "reply_to", send->reply_to);
+    put_users(payload, "mentions", send->mentions, send->n_mentions);
+    put_true(payload, "mention_all", send->mention_all);
     if (send->forwarded != NULL) {
         json_t *from = json_object();
         put_string(from, "chat", mesh_qid_bare(send->forwarded->chat));
         put_number(from, "seq", send->forwarded->seq);
-        json_object_set_new(question, "forward", from);
+        json_object_set_new(payload, "forward", from);
     }
-    return question;
+    return payload;
 }
 
-static json_t *question_of_edit(const Mesh__Change *change)
+static json_t *moderation_of_edit(const Mesh__Change *change)
 {
-    json_t *question = json_object();
-    put_string(question, "kind", "edited");
-    put_string(question, "sender", mesh_qid_bare(change->user));
-    put_string(question, "sender_name", change->user_name);
-    put_string(question, "client_msg_id", change->client_msg_id);
-    put_number(question, "ref_seq", change->seq);
-    put_text(question, "body", (const char *)change->body.data, change->body.len);
-    put_users(question, "mentions", change->mentions, change->n_mentions);
-    put_true(question, "mention_all", change->mention_all);
-    return question;
+    json_t *payload = json_object();
+    put_string(payload, "kind", "edited");
+    put_string(payload, "sender", mesh_qid_bare(change->user));
+    put_string(payload, "sender_name", change->user_name);
+    put_string(payload, "client_msg_id", change->client_msg_id);
+    put_number(payload, "ref_seq", change->seq);
+    put_text(payload, "body", (const char *)change->body.data, change->body.len);
+    put_users(payload, "mentions", change->mentions, change->n_mentions);
+    put_true(payload, "mention_all", change->mention_all);
+    return payload;
 }
 
-static json_t *question_of_name(const Mesh__ChatEdit *edit)
+static json_t *moderation_of_rename(const Mesh__ChatEdit *edit)
 {
-    json_t *question = json_object();
-    put_string(question, "kind", "renamed");
-    put_string(question, "sender", mesh_qid_bare(edit->user));
-    put_string(question, "sender_name", edit->user_name);
-    put_string(question, "client_msg_id", edit->client_msg_id);
-    put_string(question, "name", edit->name);
-    put_attachments(question, &edit->picture, edit->picture != NULL);
-    return question;
+    json_t *payload = json_object();
+    put_string(payload, "kind", "renamed");
+    put_string(payload, "sender", mesh_qid_bare(edit->user));
+    put_string(payload, "sender_name", edit->user_name);
+    put_string(payload, "client_msg_id", edit->client_msg_id);
+    put_string(payload, "name", edit->name);
+    put_attachments(payload, &edit->picture, edit->picture != NULL);
+    return payload;
 }
 
-static json_t *question_of_group(const Mesh__ChatCreate *create)
+static json_t *moderation_of_create(const Mesh__ChatCreate *create)
 {
-    json_t *question = json_object();
-    put_string(question, "kind", "created");
-    put_string(question, "sender", mesh_qid_bare(create->user));
-    put_string(question, "sender_name", create->user_name);
-    put_string(question, "client_msg_id", create->client_msg_id);
-    put_string(question, "name", create->name);
-    put_users(question, "users", create->members, create->n_members);
-    return question;
+    json_t *payload = json_object();
+    put_string(payload, "kind", "created");
+    put_string(payload, "sender", mesh_qid_bare(create->user));
+    put_string(payload, "sender_name", create->user_name);
+    put_string(payload, "client_msg_id", create->client_msg_id);
+    put_string(payload, "name", create->name);
+    put_users(payload, "users", create->members, create->n_members);
+    return payload;
 }
 
 void push_webhook_json_before(const char *hook, const Mesh__Msg *msg, mesh_buf *out)
 {
     const char *chat;
-    json_t *question;
+    json_t *payload;
     switch (msg->body_case) {
     case MESH__MSG__BODY_CHANGE:
         chat = msg->change->chat;
-        question = question_of_edit(msg->change);
+        payload = moderation_of_edit(msg->change);
         break;
     case MESH__MSG__BODY_CHAT_EDIT:
     case MESH__MSG__BODY_CHAT_EDIT_MORE:
         chat = msg->chat_edit->chat;
-        question = question_of_name(msg->chat_edit);
+        payload = moderation_of_rename(msg->chat_edit);
         break;
     case MESH__MSG__BODY_CHAT_CREATE:
         chat = msg->chat_create->chat;
-        question = question_of_group(msg->chat_create);
+        payload = moderation_of_create(msg->chat_create);
         break;
     default:
         chat = msg->send->chat;
-        question = question_of_send(msg->send);
+        payload = moderation_of_send(msg->send);
         break;
     }
     json_t *root = begin(hook, chat);
-    json_object_set_new(root, "before", question);
+    json_object_set_new(root, "before", payload);
     finish(root, out);
 }
 

@@ -51,7 +51,7 @@ const char *push_webhook_request(const mesh_hook_conf *hook, push_hook_secret *s
     return err == MESH_OK ? NULL : "its secret_file is unreadable or has no valid secret";
 }
 
-static const char *trouble_in_words(push_trouble trouble)
+static const char *describe_failure(push_trouble trouble)
 {
     switch (trouble) {
     case PUSH_BAD_ADDRESS:
@@ -81,7 +81,7 @@ const char *push_hook_why(const push_reply *reply, char text[PUSH_HOOK_WHY + 1])
     } else if (reply->tls != NULL) {
         (void)snprintf(text, PUSH_HOOK_WHY + 1, "TLS failed: %s", reply->tls);
     } else {
-        (void)snprintf(text, PUSH_HOOK_WHY + 1, "%s", trouble_in_words(reply->trouble));
+        (void)snprintf(text, PUSH_HOOK_WHY + 1, "%s", describe_failure(reply->trouble));
     }
     return text;
 }
