@@ -1,7 +1,8 @@
-/* The process of an edge: the `parley` command runs it, and it connects links, sockets and the core.
+/* Event loop of an edge node: connects the mesh links and the client sockets to the core.
  *
- * One turn: receive from the links -> let the core act on the time -> write to the clients -> send to the mesh. The
- * sockets were read before, in the poll. So everything since the last turn leaves in one frame per peer. */
+ * Client sockets are read in the loop's poll phase. Each turn then receives from the links, runs the core's timers,
+ * writes to the clients and sends to the mesh. Everything produced since the previous turn is batched into one frame
+ * per peer. */
 #include "edge/serve.h"
 
 #include <assert.h>
@@ -29,8 +30,9 @@
 #include "mesh/num.h"
 #include "mesh/rand.h"
 
-#define FILES_MAX 1000000 /* libwebsockets' tables have a row for each possible descriptor, and break above 10 M */
-#define SPARE_FILES 900   /* or a tenth, if that is less: for links, and for a store in the same process */
+#define FILES_MAX 1000000 /* libwebsockets allocates a table row per possible descriptor and fails above 10 million */
+/* Descriptors reserved for links and for a store in the same process; at most a tenth of the limit. */
+#define SPARE_FILES 900
 
 typedef enum serve_state { SERVE_RUN, SERVE_DRAIN, SERVE_STOPPED } serve_state;
 
@@ -41,27 +43,27 @@ typedef struct serve {
     mesh_ms stop_at;
     edge_reload *reload;
     edge_timezones zones;
-    edge_media *media;       /* NULL: no files are kept */
-    edge_media_conns *files; /* NULL: they are not in a directory */
-    edge_media_gc *keep;     /* NULL: there are none */
+    edge_media *media;       /* NULL if file storage is disabled */
+    edge_media_conns *files; /* NULL unless files are stored in a directory */
+    edge_media_gc *media_gc; /* NULL if file storage is disabled */
     mesh_loop *loop;
     edge_password_worker *passwords;
-    edge_moderation_client *before; /* NULL: no hook is asked before a message */
+    edge_moderation_client *moderation; /* NULL if there is no moderation webhook */
     mesh_link *link;
     mesh_hint_socket *hints;
     mesh_out *out;
     edge_core *core;
     edge_http_static *http;
-    edge_http_conn_handler handler; /* of the listener */
+    edge_http_conn_handler handler; /* callbacks for the listener */
     edge_listener *listener;
     edge_ws *ws;
-    const mesh_admin *admin; /* NULL: no door */
+    const mesh_admin *admin; /* NULL if there is no admin port */
 } serve;
 
-/* ---- between link and core ---- */
+/* ---- mesh link callbacks ---- */
 
-/* An operator's command, which a router passed on. */
-static void take_command(serve *s, mesh_peer from, const Mesh__Msg *msg)
+/* Handles an operator command forwarded by a router. */
+static void handle_command(serve *s, mesh_peer from, const Mesh__Msg *msg)
 {
     bool drain = msg->operate->op == MESH__OPERATE_OP__OPERATE_DRAIN && strcmp(msg->operate->node, s->name) == 0;
     Mesh__Done done = MESH__DONE__INIT;
@@ -82,7 +84,7 @@ static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_sli
 {
     serve *s = arg;
     if (msg->body_case == MESH__MSG__BODY_OPERATE) {
-        take_command(s, from, msg);
+        handle_command(s, from, msg);
         return;
     }
     edge_core_message(s->core, from, msg, packed, now, s->out);
@@ -120,16 +122,16 @@ static void print_stats(void *arg, mesh_buf *out)
     mesh_link_print_stats(s->link, s->name, out);
 }
 
-static const char *missing(void *arg)
+static const char *not_ready_reason(void *arg)
 {
     const serve *s = arg;
     if (!edge_core_connected(s->core)) {
         return "no router of the ring is up";
     }
-    return edge_listener_accepts(s->listener) ? NULL : "no room for more sockets";
+    return edge_listener_accepts(s->listener) ? NULL : "the socket limit is reached";
 }
 
-/* ---- between sockets and core ---- */
+/* ---- client socket callbacks ---- */
 
 static bool is_ready(void *arg)
 {
@@ -165,17 +167,17 @@ static void on_file(void *arg, int fd, edge_conn_limit *address, mesh_slice requ
     edge_media_conns_add(s->files, fd, address, request);
 }
 
-/* Strangers get as little memory as before hello. */
+/* Limits the request body of an unauthenticated client to the size of a hello frame. */
 static size_t body_max(void *arg, const edge_http_head *head)
 {
     const serve *s = arg;
-    bool small = head->length > 0 && head->length <= EDGE_HELLO_FRAME_MAX; /* 0: it does not say */
+    bool small = head->length > 0 && head->length <= EDGE_HELLO_FRAME_MAX; /* length is 0 if it was not declared */
     return !small && edge_api_request_knows(s->core, head->token, head->address, mesh_clock_now())
                ? EDGE_FRAME_MAX
                : EDGE_HELLO_FRAME_MAX;
 }
 
-static mesh_err on_ask(void *arg, uint64_t caller, const edge_http_head *head, mesh_slice body)
+static mesh_err on_api_request(void *arg, uint64_t caller, const edge_http_head *head, mesh_slice body)
 {
     serve *s = arg;
     edge_api_request call = { .caller = caller,
@@ -197,7 +199,7 @@ static void on_gone(void *arg, uint64_t caller)
     edge_api_request_gone(s->core, caller, mesh_clock_now(), s->out);
 }
 
-static void answer_calls(serve *s, mesh_time now)
+static void send_api_responses(serve *s, mesh_time now)
 {
     edge_reply reply;
     while (edge_api_request_next(s->core, now, s->out, &reply)) {
@@ -225,7 +227,7 @@ static void on_release(void *arg, edge_conn_limit *address)
     edge_listener_release(s->listener, address);
 }
 
-/* ---- the loop ---- */
+/* ---- event loop ---- */
 
 static void start_drain(serve *s, mesh_time now)
 {
@@ -240,7 +242,7 @@ static void start_drain(serve *s, mesh_time now)
 static mesh_ms turn(void *arg, mesh_time now)
 {
     serve *s = arg;
-    if (s->state == SERVE_STOPPED) { /* the last turns only close handles */
+    if (s->state == SERVE_STOPPED) { /* the remaining turns only close handles */
         return MESH_NEVER;
     }
     if (s->state == SERVE_RUN && mesh_loop_stopping()) {
@@ -249,9 +251,9 @@ static mesh_ms turn(void *arg, mesh_time now)
     bool more = mesh_link_receive(s->link, now);
     more = mesh_hint_socket_receive(s->hints, now) || more;
     mesh_ms next = edge_core_turn(s->core, now, s->out);
-    edge_moderation_client_turn(s->before, now);
+    edge_moderation_client_turn(s->moderation, now);
     edge_ws_flush(s->ws, now);
-    answer_calls(s, now);
+    send_api_responses(s, now);
     check_passwords(s);
     mesh_link_send(s->link, s->out, now);
     edge_ws_resume(s->ws);
@@ -260,7 +262,7 @@ static mesh_ms turn(void *arg, mesh_time now)
     next = mesh_earlier(next, edge_listener_tick(s->listener, now.mono));
     next = mesh_earlier(next, edge_ws_tick(s->ws, now));
     next = mesh_earlier(next, edge_media_conns_tick(s->files, now.mono));
-    next = mesh_earlier(next, edge_media_gc_turn(s->keep, now));
+    next = mesh_earlier(next, edge_media_gc_turn(s->media_gc, now));
     next = mesh_earlier(next, edge_reload_tick(s->reload, now.mono));
     if (s->state == SERVE_DRAIN) {
         size_t left = edge_ws_sockets(s->ws) + edge_core_sessions(s->core) + edge_media_conns_count(s->files);
@@ -301,7 +303,7 @@ static mesh_err start_http(serve *s)
 {
     const char *web_dir = mesh_conf_str(s->conf, "edge.web_dir");
     mesh_err err = edge_http_static_new(web_dir, &s->http);
-    if (err == MESH_IO) { /* the edge serves chats without the web page too */
+    if (err == MESH_IO) { /* the edge can run without the web app */
         mesh_log(MESH_WARN, "web_dir_unreadable", "dir=%s", web_dir);
         err = edge_http_static_new("", &s->http);
     }
@@ -316,7 +318,7 @@ static void start_files(serve *s)
     uv_loop_t *uv = mesh_loop_uv(s->loop);
     edge_handle_media_open(s->core, s->media);
     if (s->media != NULL) {
-        s->keep = edge_media_gc_new(uv, s->media, s->core, s->out);
+        s->media_gc = edge_media_gc_new(uv, s->media, s->core, s->out);
     }
     if (edge_media_get_dir(s->media) != NULL) {
         edge_media_conns_conf conf = { .uv = uv, .media = s->media, .release = on_release, .release_arg = s };
@@ -330,7 +332,7 @@ static mesh_err start_sockets(serve *s)
                                            .adopt = on_adopt,
                                            .file = s->files != NULL ? on_file : NULL,
                                            .body_max = body_max,
-                                           .ask = on_ask,
+                                           .ask = on_api_request,
                                            .gone = on_gone,
                                            .metrics = print_stats,
                                            .ready = is_ready };
@@ -351,7 +353,7 @@ static mesh_err start_sockets(serve *s)
                                 .admin_url = s->admin != NULL ? mesh_admin_url(s->admin) : NULL };
     edge_core_set_sockets(s->core, conf.max_sockets);
     mesh_err err = mesh_ip_filter_allow(mesh_conf_str(s->conf, "edge.trusted_proxies"), &conf.proxies);
-    assert(err == MESH_OK); /* the config has checked it */
+    assert(err == MESH_OK); /* validated when the config was loaded */
     err = edge_ws_new(&ws_conf, &s->ws);
     if (err == MESH_OK) {
         err = edge_listener_new(&conf, &s->handler, s, &s->listener);
@@ -400,7 +402,7 @@ static mesh_err start(serve *s, mesh_peer self)
     s->core = edge_core_new(&core_conf, mesh_clock_now());
     s->reload = edge_reload_new(s->loop, s->conf, s->core);
     s->passwords = edge_password_worker_new(s->loop, on_password, s);
-    s->before = edge_moderation_client_new(s->loop, s->conf, s->core, s->out);
+    s->moderation = edge_moderation_client_new(s->loop, s->conf, s->core, s->out);
     start_files(s);
     s->hints = mesh_hint_socket_new(s->loop, s->conf, self, on_hints, s);
     err = mesh_link_new(s->loop, s->conf, self, mesh_rand_seed(), &handler, s, &s->link);
@@ -422,16 +424,16 @@ static void stop(serve *s)
 {
     s->state = SERVE_STOPPED;
     if (s->core) {
-        edge_media_gc_destroy(&s->keep);
+        edge_media_gc_destroy(&s->media_gc);
         edge_media_conns_destroy(&s->files);
-        edge_ws_destroy(&s->ws); /* sockets go first: they belong to the core and to the listener's count */
+        edge_ws_destroy(&s->ws); /* Close the WebSockets first: they refer to the core and to the listener. */
         edge_listener_destroy(&s->listener);
         if (s->link) {
             mesh_link_send(s->link, s->out, mesh_clock_now());
             mesh_link_destroy(&s->link);
         }
         mesh_hint_socket_destroy(&s->hints);
-        edge_moderation_client_destroy(&s->before);
+        edge_moderation_client_destroy(&s->moderation);
         edge_core_destroy(&s->core);
         edge_reload_destroy(&s->reload);
         edge_password_worker_destroy(&s->passwords);
@@ -448,7 +450,7 @@ int edge_serve_run(const mesh_conf *conf, mesh_peer self, mesh_admin *admin)
     serve s = { .conf = conf, .name = mesh_conf_node(conf, self)->name, .state = SERVE_RUN, .admin = admin };
     mesh_err err = start(&s, self);
     if (err == MESH_OK) {
-        mesh_admin_node node = { s.name, s.loop, print_stats, missing, &s };
+        mesh_admin_node node = { s.name, s.loop, print_stats, not_ready_reason, &s };
         mesh_admin_join(admin, &node);
         mesh_loop_run(s.loop);
         mesh_admin_leave(admin, s.loop);

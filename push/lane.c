@@ -1,4 +1,4 @@
-/* Keeps the queues of push/core.c, one for each push service. */
+/* Notification queues, one per push service. */
 #include "push/lane.h"
 
 #include <stdlib.h>
@@ -11,7 +11,8 @@ static bool is_idle(const push_lane *lane)
     return !lane->first && lane->sender.flying == 0 && !lane->fetching;
 }
 
-/* Behind the others, or the place of the one that was idle for longest; PUSH_SENDERS_MAX: there is none. */
+/* Returns the index for a new lane: the next free one, or that of the least recently used idle lane. Returns
+ * PUSH_SENDERS_MAX if there is none. */
 static size_t find_place(const push_lanes *lanes)
 {
     size_t place = lanes->n;
@@ -53,20 +54,20 @@ void push_lane_fini(push_lanes *lanes)
     lanes->n = 0;
 }
 
-void push_lane_put(push_lane *lane, push_ring *ring)
+void push_lane_put(push_lane *lane, push_ring *notification)
 {
-    ring->lane = lane;
-    ring->next = NULL;
-    *lane->last = ring;
-    lane->last = &ring->next;
+    notification->lane = lane;
+    notification->next = NULL;
+    *lane->last = notification;
+    lane->last = &notification->next;
 }
 
 push_ring *push_lane_take(push_lane *lane)
 {
-    push_ring *ring = lane->first;
-    lane->first = ring->next;
+    push_ring *notification = lane->first;
+    lane->first = notification->next;
     if (!lane->first) {
         lane->last = &lane->first;
     }
-    return ring;
+    return notification;
 }

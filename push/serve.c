@@ -1,5 +1,4 @@
-/* Runs a push node: dials the stores, hands their jobs to the core, the core's orders to the gateway, and the fates
- * back to the stores. Started by command/node/roles.c. */
+/* Event loop of a push node: connects to the stores, runs their push and webhook jobs, and returns the results. */
 #include "push/serve.h"
 
 #include <inttypes.h>
@@ -17,17 +16,17 @@ typedef struct serve {
     const mesh_conf *conf;
     const char *name;
     unsigned stores_up;
-    mesh_ms stop_at; /* MESH_NEVER: it runs */
+    mesh_ms stop_at; /* shutdown deadline; MESH_NEVER while running */
     mesh_loop *loop;
     mesh_link *link;
     mesh_out *out;
     push_gateway *gateway;
-    push_core *core; /* the gateway's */
+    push_core *core; /* owned by the gateway */
     push_hooks *hooks;
 } serve;
 
-/* An operator drains this node; the link lets nobody else send commands. */
-static void take_command(serve *s, mesh_peer from, const Mesh__Msg *msg)
+/* Handles an operator command; only drain is supported. The link accepts commands from operators only. */
+static void handle_command(serve *s, mesh_peer from, const Mesh__Msg *msg)
 {
     Mesh__Done done = MESH__DONE__INIT;
     Mesh__Fault fault = MESH__FAULT__INIT;
@@ -52,7 +51,7 @@ static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_sli
     } else if (msg->body_case == MESH__MSG__BODY_HOOK_JOB) {
         push_hooks_job(s->hooks, from, msg, now);
     } else if (msg->body_case == MESH__MSG__BODY_OPERATE) {
-        take_command(s, from, msg);
+        handle_command(s, from, msg);
     }
 }
 
@@ -80,7 +79,7 @@ static void print_stats(void *arg, mesh_buf *out)
     mesh_link_print_stats(s->link, s->name, out);
 }
 
-static const char *missing(void *arg)
+static const char *not_ready_reason(void *arg)
 {
     const serve *s = arg;
     return s->stores_up > 0 ? NULL : "no store";
@@ -151,7 +150,7 @@ int push_serve_run(const mesh_conf *conf, mesh_peer self, mesh_admin *admin)
     serve s = { .conf = conf, .name = mesh_conf_node(conf, self)->name, .stop_at = MESH_NEVER };
     mesh_err err = start(&s, self);
     if (err == MESH_OK) {
-        mesh_admin_node node = { s.name, s.loop, print_stats, missing, &s };
+        mesh_admin_node node = { s.name, s.loop, print_stats, not_ready_reason, &s };
         mesh_admin_join(admin, &node);
         mesh_loop_run(s.loop);
         mesh_admin_leave(admin, s.loop);

@@ -1,4 +1,4 @@
-/* Moves bytes between a client that speaks TLS and the edge; edge/net/tls_relay.c calls it when there may be some. */
+/* Performs the TLS handshake for one client, and relays data between it and the edge. */
 #include "edge/net/tls_client.h"
 
 #include <errno.h>
@@ -11,11 +11,11 @@
 #include "edge/net/proxy_protocol.h"
 #include "mesh/alloc.h"
 
-#define TLS_HANDSHAKE 0x16 /* the first byte of a client that speaks TLS: RFC 8446 section 5.1 */
+#define TLS_HANDSHAKE 0x16 /* first byte of a TLS connection (RFC 8446, 5.1) */
 
-/* ---- the places where bytes come from and go to ---- */
+/* ---- socket and TLS I/O ---- */
 
-enum { NOTHING = 0, END = -1 }; /* instead of a number of bytes: not now, never again */
+enum { NOTHING = 0, END = -1 }; /* I/O results other than a byte count: would block; EOF or error */
 
 static int read_plain(int fd, uint8_t *to)
 {
@@ -29,7 +29,7 @@ static int write_plain(int fd, const uint8_t *from, size_t size)
     return n >= 0 ? (int)n : errno == EAGAIN ? NOTHING : END;
 }
 
-static int judge(edge_tls_client *c, int rc)
+static int handle_ssl_error(edge_tls_client *c, int rc)
 {
     int why = SSL_get_error(c->ssl, rc);
     if (why == SSL_ERROR_WANT_READ || why == SSL_ERROR_WANT_WRITE) {
@@ -46,7 +46,7 @@ static int read_client(edge_tls_client *c, uint8_t *to)
     }
     ERR_clear_error();
     int n = SSL_read(c->ssl, to, EDGE_TLS_PIECE);
-    return n > 0 ? n : judge(c, n);
+    return n > 0 ? n : handle_ssl_error(c, n);
 }
 
 static int write_client(edge_tls_client *c, const uint8_t *from, size_t size)
@@ -60,7 +60,7 @@ static int write_client(edge_tls_client *c, const uint8_t *from, size_t size)
     ERR_clear_error();
     int n = SSL_write(c->ssl, from, (int)size);
     c->taken += n > 0 ? (uint64_t)n : 0;
-    return n > 0 ? n : judge(c, n);
+    return n > 0 ? n : handle_ssl_error(c, n);
 }
 
 static int read_edge(edge_tls_client *c, uint8_t *to)
@@ -80,20 +80,20 @@ static int write_edge(edge_tls_client *c, const uint8_t *from, size_t size)
 typedef int read_from(edge_tls_client *c, uint8_t *to);
 typedef int write_to(edge_tls_client *c, const uint8_t *from, size_t size);
 
-static void forget_rest(edge_tls_way *w)
+static void clear_buffer(edge_tls_way *w)
 {
     free(w->rest);
     w->rest = NULL;
     w->at = w->size = 0;
 }
 
-/* False: the other side takes no more now, or never again. */
+/* Flushes the buffered data. Returns false if the receiver would block or has closed. */
 static bool write_rest(edge_tls_client *c, edge_tls_way *w, write_to *give)
 {
     while (w->at < w->size) {
         int n = give(c, w->rest + w->at, w->size - w->at);
         if (n == END) {
-            forget_rest(w);
+            clear_buffer(w);
             w->ended = true;
         }
         if (n <= 0) {
@@ -101,11 +101,11 @@ static bool write_rest(edge_tls_client *c, edge_tls_way *w, write_to *give)
         }
         w->at += (size_t)n;
     }
-    forget_rest(w);
+    clear_buffer(w);
     return true;
 }
 
-/* False: there is more to do, and others come first. */
+/* Relays up to EDGE_TLS_PIECES chunks. Returns false if it stopped at that limit and more data may be ready. */
 static bool move(edge_tls_client *c, edge_tls_way *w, read_from *take, write_to *give)
 {
     uint8_t piece[EDGE_TLS_PIECE];
@@ -129,25 +129,25 @@ static bool move(edge_tls_client *c, edge_tls_way *w, read_from *take, write_to 
     return false;
 }
 
-/* ---- the whole ---- */
+/* ---- connection lifecycle ---- */
 
-/* c has spoken plain HTTP, and may not. */
+/* Sends a 400 response to a client that used plain HTTP where TLS is required. */
 static void ask_for_tls(const edge_tls_client *c)
 {
     static const char text[] = "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nContent-Length: 35\r\n"
                                "Connection: close\r\n\r\nthis port speaks TLS: use https://\n";
-    uint8_t waste[EDGE_TLS_PIECE];
-    (void)read_plain(c->outside, waste); /* closing with unread bytes would take the answer back */
+    uint8_t discard[EDGE_TLS_PIECE];
+    (void)read_plain(c->outside, discard); /* closing with unread data would reset the connection */
     (void)write_plain(c->outside, (const uint8_t *)text, sizeof text - 1);
 }
 
-static void shake_hands(edge_tls_client *c)
+static void handshake(edge_tls_client *c)
 {
     ERR_clear_error();
     int rc = SSL_accept(c->ssl);
     if (rc == 1) {
         c->open = c->up.ready = true;
-    } else if (judge(c, rc) == END) {
+    } else if (handle_ssl_error(c, rc) == END) {
         c->broken = true;
         if (ERR_GET_REASON(ERR_peek_error()) == SSL_R_HTTP_REQUEST) {
             ask_for_tls(c);
@@ -155,8 +155,8 @@ static void shake_hands(edge_tls_client *c)
     }
 }
 
-/* Pass on what the proxy says before the client begins: edge/http/http_conn.c reads it. False: it is not there yet, or
- * broken. */
+/* Forwards the PROXY protocol header, which precedes the handshake, to the edge. Returns false if the header is
+ * incomplete or invalid. */
 static bool pass_header(edge_tls_client *c)
 {
     uint8_t bytes[EDGE_PROXY_PROTOCOL_HEADER_MAX];
@@ -170,13 +170,13 @@ static bool pass_header(edge_tls_client *c)
     if (err == MESH_AGAIN) {
         return false;
     }
-    c->how = client.ss_family == AF_UNSPEC ? c->how & EDGE_TLS_PLAIN_TOO : 0; /* the client is elsewhere */
+    c->how = client.ss_family == AF_UNSPEC ? c->how & EDGE_TLS_PLAIN_TOO : 0; /* a proxied client must use TLS */
     c->broken = err != MESH_OK || recv(c->outside, bytes, size, 0) != (ssize_t)size ||
                 write_plain(c->inside, bytes, size) != (int)size;
     return !c->broken;
 }
 
-/* The first byte tells how c speaks. */
+/* Starts a connection. If plaintext is allowed, the first byte determines whether the client uses TLS. */
 static void begin(edge_tls_client *c)
 {
     if ((c->how & EDGE_TLS_PROXY) != 0 && !pass_header(c)) {
@@ -196,11 +196,11 @@ static void begin(edge_tls_client *c)
             return;
         }
     }
-    shake_hands(c);
+    handshake(c);
 }
 
-/* Say to each side that the other one has ended, once it has all that came before. */
-static void tell_ends(edge_tls_client *c)
+/* Forwards EOF in each direction once all preceding data has been written. */
+static void forward_eof(edge_tls_client *c)
 {
     if (c->up.ended && c->up.size == 0 && !c->up.told) {
         c->up.told = true;
@@ -209,7 +209,7 @@ static void tell_ends(edge_tls_client *c)
     if (c->down.ended && c->down.size == 0 && !c->down.told && !c->broken) {
         ERR_clear_error();
         int rc = c->ssl != NULL ? SSL_shutdown(c->ssl) : 0;
-        c->down.told = rc >= 0 || judge(c, rc) == END;
+        c->down.told = rc >= 0 || handle_ssl_error(c, rc) == END;
         if (c->down.told) {
             shutdown(c->outside, SHUT_WR);
         }
@@ -225,7 +225,7 @@ edge_tls_next edge_tls_client_go_on(edge_tls_client *c)
     if (c->open) {
         done = move(c, &c->up, read_client, write_edge);
         done = move(c, &c->down, read_edge, write_client) && done;
-        tell_ends(c);
+        forward_eof(c);
     }
     bool served = c->down.told && (c->up.told || c->left);
     if (c->broken || served || (c->left && !c->open)) {
@@ -239,6 +239,6 @@ void edge_tls_client_close(edge_tls_client *c)
     SSL_free(c->ssl);
     close(c->outside);
     close(c->inside);
-    forget_rest(&c->up);
-    forget_rest(&c->down);
+    clear_buffer(&c->up);
+    clear_buffer(&c->down);
 }
