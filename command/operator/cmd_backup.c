@@ -244,9 +244,9 @@ static int check(const char *dir)
     err = err == MESH_OK ? store_backup_check(backup, dir, why, sizeof why) : err;
     if (err == MESH_OK) {
         print_shards(backup);
-        printf("backup is valid: %s, cluster %s, taken %s\n", dir, backup->cluster, backup->time);
+        printf("backup good: %s, cluster %s, taken %s\n", dir, backup->cluster, backup->time);
     } else {
-        cmd_args_fail("backup is invalid: %s", why);
+        cmd_args_fail("backup bad: %s", why);
     }
     store_backup_destroy(&backup);
     return err == MESH_OK ? 0 : 1;
