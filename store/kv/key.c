@@ -1,4 +1,4 @@
-/* store/kv/key.c: builds the keys of all rows, for everybody who reads or writes the store's database. */
+/* Builds the keys of all rows in the store's database. */
 #include "store/kv/key.h"
 
 #include <assert.h>

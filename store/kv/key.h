@@ -1,10 +1,10 @@
-/* store/kv/key.h: the keys of the store's rows. docs/architecture.md lists them all; the values are in
- * proto/store.proto.
+/* Builds the keys of the store's rows. docs/internals/storage-format.md lists all keys, and proto/store.proto defines
+ * the values.
  *
- * A key begins with the byte of its table. In rows of a chat or a user, the slot of the id follows (2 bytes,
- * big-endian). So the rows of a slot stand together in each table, and a slot can move as it is
- * (store/apply/model/slot.h). Then come ids and big-endian numbers. An id with something behind it ends with 0x00,
- * which no id contains: so the keys of "ann" and "anna" never mix. */
+ * A key starts with one byte that identifies its table. In chat and user rows, the slot of the ID follows (2 bytes,
+ * big-endian). The rows of a slot are therefore contiguous in each table, and a slot can move to another shard without
+ * changing its keys (store/apply/model/slot.h). IDs and big-endian numbers follow. An ID that is not the last part of
+ * the key is terminated by 0x00, which no ID contains, so the keys of "ann" and "anna" never interleave. */
 #ifndef STORE_KEY_H
 #define STORE_KEY_H
 
@@ -25,7 +25,7 @@ void store_key_applied(store_key *key);
 void store_key_shard(store_key *key);
 void store_key_ring(store_key *key);
 void store_key_fence(store_key *key, mesh_slot slot);
-void store_key_fences(store_key *key); /* the prefix of all fences; the other plurals likewise */
+void store_key_fences(store_key *key); /* the prefix of all fence keys; the other plural names also build prefixes */
 void store_key_chat(store_key *key, mesh_slot slot, const char *chat);
 void store_key_entry(store_key *key, mesh_slot slot, const char *chat, uint64_t seq);
 void store_key_entries(store_key *key, mesh_slot slot, const char *chat);
@@ -39,11 +39,11 @@ void store_key_user_chats(store_key *key, mesh_slot slot, const char *user);
 void store_key_device(store_key *key, mesh_slot slot, const char *user, const char *device);
 void store_key_devices(store_key *key, mesh_slot slot, const char *user);
 void store_key_user(store_key *key, mesh_slot slot, const char *user);
-/* name: of the key in the state feed (store/apply/common/state_feed.h) */
+/* name is the key's name in the state feed (store/apply/common/state_feed.h). */
 void store_key_state(store_key *key, mesh_slot slot, const char *user, const char *name);
 void store_key_change(store_key *key, mesh_slot slot, const char *user, uint64_t state_seq);
 void store_key_changes(store_key *key, mesh_slot slot, const char *user);
-void store_key_blocker(store_key *key, mesh_slot slot, const char *user, const char *person); /* who blocks the user */
+void store_key_blocker(store_key *key, mesh_slot slot, const char *user, const char *person); /* person blocks user */
 void store_key_slot(store_key *key, mesh_slot slot);
 void store_key_slots(store_key *key);
 void store_key_slot_rows(store_key *key, char table, mesh_slot slot); /* the prefix of a slot's rows in a table */
@@ -61,20 +61,20 @@ void store_key_targets(store_key *key);
 void store_key_token(store_key *key, mesh_slot slot, const char *token);
 void store_key_fate(store_key *key, mesh_slot slot, const char *user, uint64_t number);
 void store_key_fates(store_key *key, mesh_slot slot, const char *user);
-/* What a hook is owed of a chat; also the prefix of the news behind it, which store/apply/common/webhook_queue.h
- * explains. */
+/* The key of a chat's pending deliveries for one webhook. It is also the prefix of the queued updates that follow it;
+ * see store/apply/common/webhook_queue.h. */
 void store_key_hook(store_key *key, mesh_slot slot, const char *chat, const char *hook);
 void store_key_hook_news(store_key *key, mesh_slot slot, const char *chat, const char *hook, unsigned kind,
                          const char *user, uint64_t seq);
-void store_key_hooked(store_key *key); /* the prefix of all of them */
-void store_key_hooks(store_key *key);  /* which hooks there are */
+void store_key_hooked(store_key *key); /* the prefix of all webhook queue rows */
+void store_key_hooks(store_key *key);  /* the list of webhooks */
 void store_key_person(store_key *key, mesh_slot slot, const char *user);
 void store_key_outbox(store_key *key, uint64_t index);
 void store_key_outboxes(store_key *key);
 
-/* The last 8 bytes of a key that ends in a number. */
+/* Returns the number stored in the last 8 bytes of a key. */
 uint64_t store_key_number(mesh_slice key);
-/* The part of key behind prefix. */
+/* Returns the part of key that follows prefix. */
 mesh_slice store_key_rest(mesh_slice key, const store_key *prefix);
 
 #endif

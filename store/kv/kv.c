@@ -1,10 +1,9 @@
-/* store/kv/kv.c: opens, closes and reads a store's rows, for everybody who uses store/kv/kv.h. store/kv/kv_queue.c
- * writes them.
+/* Opens and closes the LevelDB-backed database and serves point reads. Writes are in store/kv/kv_queue.c.
  *
- * Entries of the Raft log are what acks wait for. They go into files of their own (store/kv/kv_log.h), one fdatasync
- * for all that waits; store/kv/kv_writer.c does that. All other rows follow from the entries: after a crash they can be
- * made again. So nobody waits for them. They are held in memory, where most of them are replaced or deleted again, and
- * go to LevelDB a second later; store/kv/kv_flush.c does that. */
+ * Acknowledgements wait only for Raft log entries. The writer thread (store/kv/kv_writer.c) appends these to separate
+ * files (store/kv/kv_log.h), with one fdatasync for all queued entries. All other rows are derived from the log and can
+ * be rebuilt after a crash, so no request waits for them. They are buffered in memory, where most are overwritten or
+ * deleted again, and the flush thread (store/kv/kv_flush.c) writes them to LevelDB a second later. */
 #include <assert.h>
 #include <errno.h>
 #include <stdio.h>
@@ -28,7 +27,7 @@ void store_kv_fail(store_kv *kv, mesh_err err)
 
 /* ---- open and close ---- */
 
-/* Free everything. The threads have ended, or were never started. */
+/* Frees the handle. The threads must have exited or never have started. */
 static void destroy(store_kv *kv)
 {
     store_kv_database_close(&kv->base);
@@ -82,7 +81,7 @@ mesh_err store_kv_open(const char *path, const store_kv_options *options, store_
         err = store_kv_purge_open(kv, why, why_size);
     }
     if (err == MESH_OK && (kv->fd < 0 || store_kv_start_threads(kv) != MESH_OK)) {
-        snprintf(why, why_size, "no descriptor or thread for the writer: %s", strerror(errno));
+        snprintf(why, why_size, "cannot create the writer's descriptor or thread: %s", strerror(errno));
         err = MESH_IO;
     }
     if (err != MESH_OK) {
@@ -100,7 +99,7 @@ void store_kv_close(store_kv **kv_p)
         return;
     }
     assert(kv->iterators == 0 && kv->views == 0);
-    (void)!store_kv_wait(kv, kv->next_ticket - 1); /* after an error the rest is lost, as after a crash */
+    (void)!store_kv_wait(kv, kv->next_ticket - 1); /* after an error, queued writes are lost, as in a crash */
     store_kv_stop_threads(kv);
     destroy(kv);
     *kv_p = NULL;
@@ -156,7 +155,7 @@ mesh_err store_kv_get(store_kv *kv, mesh_slice key, mesh_buf *out)
     return MESH_OK;
 }
 
-/* ---- how it is ---- */
+/* ---- status ---- */
 
 bool store_kv_full(const store_kv *kv)
 {
@@ -165,7 +164,7 @@ bool store_kv_full(const store_kv *kv)
 
 mesh_err store_kv_error(const store_kv *kv)
 {
-    pthread_mutex_t *lock = (pthread_mutex_t *)&kv->lock; /* locking changes nothing that a caller can see */
+    pthread_mutex_t *lock = (pthread_mutex_t *)&kv->lock; /* locking does not change observable state */
     pthread_mutex_lock(lock);
     mesh_err err = kv->error;
     pthread_mutex_unlock(lock);

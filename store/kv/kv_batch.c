@@ -1,5 +1,5 @@
-/* store/kv/kv_batch.c: collects the rows of one write in one buffer, for everybody who calls store_kv_write, and reads
- * them again for the two implementations of store/kv/kv.h. */
+/* Write batches: encodes the rows of one store_kv_write call into a single buffer, and decodes them for the two
+ * implementations of store/kv/kv.h. */
 #include "store/kv/kv_batch.h"
 
 #include <assert.h>
@@ -8,7 +8,7 @@
 
 #include "mesh/alloc.h"
 
-/* In the size of a value. The numbers are in the machine's byte order, because a batch does not leave the process. */
+/* Flags in the value size field. Sizes use native byte order, because a batch never leaves the process. */
 #define KV_DELETED UINT32_MAX
 #define KV_ADDED (1u << 31)
 

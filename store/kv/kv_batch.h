@@ -1,5 +1,4 @@
-/* store/kv/kv_batch.h: the rows of one store_kv_batch in one buffer. Internal to the two implementations of
- * store/kv/kv.h. */
+/* The in-memory layout of a write batch. Private to the two implementations of store/kv/kv.h. */
 #ifndef STORE_KV_BATCH_H
 #define STORE_KV_BATCH_H
 
@@ -8,16 +7,16 @@
 struct store_kv_batch {
     mesh_buf rows; /* per row: u32 key size, u32 value size with KV_ADDED or KV_DELETED, key, value */
     size_t count;
-    bool forgets; /* store_kv_batch_forgets */
+    bool forgets; /* set by store_kv_batch_forgets */
 };
 
 typedef struct store_kv_row {
     mesh_slice key, value; /* borrowed from the buffer */
     bool deleted;
-    bool added; /* no row had this key */
+    bool added; /* the key did not exist before */
 } store_kv_row;
 
-/* Read the row at *at, and move *at behind it. False: there is no more. */
+/* Reads the row at offset *at and advances *at past it. Returns false at the end of the batch. */
 bool store_kv_batch_next(const mesh_buf *rows, size_t *at, store_kv_row *row);
 
 #endif

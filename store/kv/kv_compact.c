@@ -1,13 +1,14 @@
-/* store/kv/kv_compact.c: the thread that gives the space of deleted rows back to the disk, for store_kv_deleted.
+/* The compaction thread, which reclaims the disk space of deleted rows (store_kv_deleted).
  *
- * LevelDB writes a deletion beside the rows that it deletes. Both stay on disk until LevelDB merges the tables that
- * have them, and it only does that where new rows come. So what was deleted once in a quiet store would stay for ever.
+ * LevelDB deletes a row by writing a tombstone. Both stay on disk until a compaction merges their SSTables, and LevelDB
+ * compacts only key ranges that receive new writes. An idle store would never reclaim the space.
  *
- * The thread waits until nothing more is deleted, then merges the tables of one range of keys after the other. A range
- * has KV_TIDY_BYTES, so that LevelDB can do other merging in between, and a close need not wait for long. Where less
- * than one in KV_TIDY_SHARE bytes was deleted it merges nothing yet: it would write more than it gains.
+ * This thread waits until deletions stop and then compacts one key range at a time. A range is limited to about
+ * KV_TIDY_BYTES, so that LevelDB can run its own compactions in between and a close does not wait long. A range in
+ * which less than 1/KV_TIDY_SHARE of the bytes were deleted is postponed, because compacting it would write more than
+ * it frees.
  *
- * It also does what store/kv/kv_purge.c wants merged. */
+ * The thread also runs the compactions that store/kv/kv_purge.c requests. */
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -19,7 +20,7 @@
 #define KV_TIDY_QUIET_US (5u * 1000 * 1000)
 #define KV_TIDY_SHARE 8
 
-/* ---- what was deleted ---- */
+/* ---- tracking deletions ---- */
 
 static uint32_t prefix_of(mesh_slice key)
 {
@@ -30,7 +31,7 @@ static uint32_t prefix_of(mesh_slice key)
     return prefix;
 }
 
-/* Ascending, each prefix once. */
+/* Adds bytes to the total for prefix. The list stays sorted, with one item per prefix. */
 static void add(kv_deleted_list *list, uint32_t prefix, uint64_t bytes)
 {
     size_t at = list->n;
@@ -90,7 +91,7 @@ void store_kv_merge(store_kv *kv, uint32_t first, uint32_t last)
     leveldb_compact_range(kv->base.db, from, sizeof from, to, sizeof to);
 }
 
-/* Merge the next range of the list, from *at on. Where too little was deleted, note it again. */
+/* Compacts the next range of the list, starting at *at. A prefix with too few deleted bytes is queued again. */
 static void tidy_some(store_kv *kv, const kv_deleted_list *list, size_t *at)
 {
     uint64_t bytes = 0;
@@ -113,7 +114,8 @@ static void tidy_some(store_kv *kv, const kv_deleted_list *list, size_t *at)
     }
 }
 
-/* True: something was deleted, and nothing more for a while. The caller holds the lock. */
+/* Returns true if rows were deleted and KV_TIDY_QUIET_US has passed since the last deletion. Otherwise waits and
+ * returns false. The caller holds the lock. */
 static bool is_quiet(store_kv *kv)
 {
     if (kv->deleted_at == 0) {
@@ -125,7 +127,7 @@ static bool is_quiet(store_kv *kv)
     if (mesh_clock_us() >= until_us) {
         return true;
     }
-    pthread_cond_timedwait(&kv->tidy, &kv->lock, &until); /* more may have been deleted meanwhile */
+    pthread_cond_timedwait(&kv->tidy, &kv->lock, &until); /* the caller checks again for new deletions */
     return false;
 }
 
@@ -138,7 +140,7 @@ void *store_kv_compact_main(void *arg)
             pthread_mutex_unlock(&kv->lock);
             store_kv_purge_merge(kv);
             pthread_mutex_lock(&kv->lock);
-            kv->merge = KV_MERGE_DONE; /* when it was cut off, the handle is closing, and the row on disk stays */
+            kv->merge = KV_MERGE_DONE; /* if interrupted, the handle is closing and the purge record stays on disk */
             continue;
         }
         if (!is_quiet(kv) || kv->closing) {

@@ -1,7 +1,7 @@
-/* CRC-32C, eight bytes at a time. kv_files.c checks LevelDB's files with it, kv_log.c the log's.
+/* CRC-32C using the slicing-by-8 algorithm.
  *
- * Source: Kounavis, Berry: A Systematic Approach to Building High Performance, Software-based, CRC Generators (2005).
- */
+ * Source: Kounavis, Berry: A Systematic Approach to Building High Performance, Software-based, CRC Generators
+ * (2005). */
 #include "store/kv/kv_crc.h"
 
 #include "mesh/buf.h"

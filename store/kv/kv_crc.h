@@ -1,4 +1,4 @@
-/* store/kv/kv_crc.h: CRC-32C, as LevelDB's files and the log's have it. */
+/* CRC-32C, the checksum of LevelDB's files and of the Raft log files. */
 #ifndef STORE_KV_CRC_H
 #define STORE_KV_CRC_H
 
@@ -10,7 +10,7 @@ typedef struct store_kv_crc {
 } store_kv_crc;
 
 void store_kv_crc_init(store_kv_crc *crc);
-/* Of n bytes that follow those whose sum is before (0: of none). */
+/* Extends the checksum `before` by n bytes. Pass 0 to start a new checksum. */
 uint32_t store_kv_crc_of(const store_kv_crc *crc, uint32_t before, const void *bytes, size_t n);
 
 #endif

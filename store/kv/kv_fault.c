@@ -1,9 +1,9 @@
-/* store/kv/kv_fault.c: ends the process with words when a table that LevelDB has mapped cannot be read, and lets the
- * next open refuse that database. store/kv/kv_open.c calls it.
+/* The SIGBUS handler for unreadable memory-mapped SSTables. It logs the file, exits, and leaves a marker that makes the
+ * next open reject the database.
  *
- * The danger: taking a fault of our own for a bad disk. So the handler takes only errors of the kernel (BUS_ADRERR) at
- * an address where a table file is mapped. For everything else it puts the handler back that was there before, and the
- * instruction fails again. It calls nothing but system calls, because it may interrupt anything. */
+ * A bug in this program must not be mistaken for a disk failure. The handler therefore acts only on kernel-generated
+ * errors (BUS_ADRERR) at an address where an SSTable is mapped. For any other SIGBUS it reinstalls the previous
+ * handler, and the instruction faults again. It uses only async-signal-safe calls. */
 #include "store/kv/kv_fault.h"
 
 #include <errno.h>
@@ -23,7 +23,7 @@
 
 static struct sigaction before;
 
-/* ---- the mark ---- */
+/* ---- the marker file ---- */
 
 void store_kv_fault_mark(const char *file)
 {
@@ -38,13 +38,13 @@ void store_kv_fault_mark(const char *file)
     int fd = open(mark, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     if (fd >= 0) {
         ssize_t n = write(fd, file + dir, strlen(file + dir));
-        (void)n; /* without the mark the next reader finds the same error */
+        (void)n; /* without the marker, the next read hits the same error */
         (void)fsync(fd);
         (void)close(fd);
     }
 }
 
-/* Put the path of the marked file into file. */
+/* Writes the path of the file recorded in the marker to file. Returns false if there is no marker. */
 static bool read_mark(const char *path, char file[NAME_SIZE])
 {
     mesh_buf name = { 0 };
@@ -81,13 +81,13 @@ mesh_err store_kv_fault_check(const char *path, char *why, size_t why_size)
         return MESH_CORRUPT;
     }
     snprintf(file, sizeof file, "%s/" MARK, path);
-    (void)unlink(file); /* it is tried again at the next open */
+    (void)unlink(file); /* if this fails, the next open retries */
     return MESH_OK;
 }
 
-/* ---- the signal ---- */
+/* ---- the signal handler ---- */
 
-/* One line of /proc/self/maps: "from-to rights offset device inode   file". */
+/* One line of /proc/self/maps: "from-to perms offset device inode file". */
 typedef struct map_line {
     uintptr_t from, to;
     unsigned field;
@@ -103,7 +103,7 @@ static void read_hex(uintptr_t *number, char c)
 static void take_char(map_line *line, char c)
 {
     if (line->size == 0 && (c == ' ' || (c == '-' && line->field == 0))) {
-        line->field++; /* the spaces before the file's name count, too */
+        line->field++; /* also counts the padding before the file name */
     } else if (line->field == 0) {
         read_hex(&line->from, c);
     } else if (line->field == 1) {
@@ -123,7 +123,7 @@ static bool is_table(map_line *line)
     return strcmp(end, ".ldb") == 0 || strcmp(end, ".sst") == 0;
 }
 
-/* Is a table mapped at this address? line then holds its name. */
+/* Returns true if an SSTable is mapped at this address, and stores its name in line. */
 static bool find_table(uintptr_t at, map_line *line)
 {
     char chunk[1024];
@@ -165,12 +165,12 @@ static void on_sigbus(int number, siginfo_t *info, void *context)
         store_kv_fault_mark(line.file);
         say("level=error event=table_unreadable file=\"");
         say(line.file);
-        say("\" next=\"the next start puts the data aside, or refuses it; look at the disk\"\n");
+        say("\" next=\"the next start quarantines or rejects the data; check the disk\"\n");
         _exit(1);
     }
     int was = errno;
     (void)sigaction(number, &before, NULL);
-    if (info->si_code <= 0) { /* a process sent it: it does not come again by itself */
+    if (info->si_code <= 0) { /* sent by a process, so it will not recur on return */
         (void)raise(number);
     }
     errno = was;

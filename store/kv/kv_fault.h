@@ -1,10 +1,11 @@
-/* store/kv/kv_fault.h: files of a database that the disk does not give back. Internal to store/kv/, but for
- * store_kv_unreadable (store/kv/kv.h).
+/* Handles database files that the disk cannot read. Private to store/kv/, except for store_kv_unreadable
+ * (store/kv/kv.h).
  *
- * LevelDB maps most tables into memory. Where such a page cannot be read, because the disk fails or the file was cut
- * short, the kernel sends SIGBUS. Nobody can go on then: LevelDB believes pages that it checked once, and a compaction
- * would drop their rows. So the process ends with status 1, after it has written the file's name to stderr and into the
- * mark UNREADABLE beside the file. The next open tries that file again, and refuses the database if it still fails. */
+ * LevelDB memory-maps most SSTables. If a mapped page cannot be read, because the disk is failing or the file was
+ * truncated, the kernel sends SIGBUS. It is not safe to continue: LevelDB trusts pages that it has verified once, and a
+ * compaction would drop their rows. The handler therefore writes the file's name to stderr and to the marker file
+ * UNREADABLE in the same directory, and exits with status 1. The next open reads that file again and rejects the
+ * database if the read still fails. */
 #ifndef STORE_KV_FAULT_H
 #define STORE_KV_FAULT_H
 
@@ -12,13 +13,13 @@
 
 #include "mesh/err.h"
 
-/* From now on SIGBUS for a page of a table does that; any other SIGBUS does what it did before. It may be called again.
- * Threads that read tables must not block SIGBUS. */
+/* Installs the SIGBUS handler for mapped SSTables. Any other SIGBUS keeps its previous behavior. Repeated calls are
+ * harmless. Threads that read SSTables must not block SIGBUS. */
 void store_kv_fault_watch(void);
-/* Write the mark for this file. It calls nothing but system calls, because a signal handler calls it. */
+/* Records file in the UNREADABLE marker. Async-signal-safe, because the signal handler calls it. */
 void store_kv_fault_mark(const char *file);
-/* Try to read the file that the mark in path names, and delete the mark if that works. Errors: MESH_CORRUPT it cannot
- * be read; why names it. */
+/* Tries to read the file recorded in the marker in path, and deletes the marker on success. Errors: MESH_CORRUPT if the
+ * file is still unreadable; why contains its name. */
 MESH_MUST mesh_err store_kv_fault_check(const char *path, char *why, size_t why_size);
 
 #endif

@@ -1,5 +1,5 @@
-/* store/kv/kv_files.c: reads LevelDB's log files and manifests, and finds damage that LevelDB would overlook.
- * store_kv_open calls it before LevelDB opens a database; salvage calls it before it cuts off a torn end. */
+/* Parses LevelDB's write-ahead logs and manifests to find corruption that LevelDB would miss. Used by store_kv_open
+ * before LevelDB opens a database, and by salvage before it truncates a torn write. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -29,45 +29,46 @@ static size_t block_end(size_t at, size_t size)
     return mesh_min((at / BLOCK + 1) * BLOCK, size);
 }
 
-/* Do the bytes behind the header at `at`, so many, have its checksum? */
+/* Returns true if the `length` bytes after the header at `at` match the header's checksum. */
 static bool has_checksum(const scanner *s, size_t at, size_t length)
 {
     uint32_t masked = mesh_get_u32le(s->file.data + at) - 0xa282ead8u;
     return store_kv_crc_of(&s->crc, 0, s->file.data + at + 6, length + 1) == ((masked >> 17) | (masked << 15));
 }
 
-/* Is the rest of the file a whole record, whatever its header says of its length? Then a crash has not torn it. */
+/* Returns true if the rest of the file is a complete record, ignoring the length in its header. Such a record was not
+ * torn by a crash. */
 static bool is_whole(const scanner *s, size_t at)
 {
     return has_checksum(s, at, s->file.size - at - HEADER);
 }
 
-/* The reason why the physical record at `at` is bad; NULL: it is good. */
+/* Returns why the physical record at `at` is invalid, or NULL if it is valid. */
 static const char *check_record(const scanner *s, size_t at, size_t *length_p, unsigned *type_p)
 {
     const uint8_t *p = s->file.data + at;
     size_t room = block_end(at, s->file.size) - at;
     if (room < HEADER) {
-        return "a record's header is cut off";
+        return "truncated record header";
     }
     size_t length = (size_t)(p[4] | p[5] << 8);
     unsigned type = p[6];
     *length_p = length;
     *type_p = type;
     if (type == ZERO && length == 0) {
-        return NULL; /* LevelDB takes this for preallocated space and skips the rest of the block */
+        return NULL; /* LevelDB treats this as preallocated space and skips the rest of the block */
     }
     if (HEADER + length > room) {
         bool last = block_end(at, s->file.size) == s->file.size;
-        return last && !is_whole(s, at) ? "a record is cut off" : "a record's length is wrong";
+        return last && !is_whole(s, at) ? "truncated record" : "invalid record length";
     }
     if (type > LAST || type == ZERO) {
-        return "a record of unknown type";
+        return "unknown record type";
     }
-    return has_checksum(s, at, length) ? NULL : "a record's checksum is wrong";
+    return has_checksum(s, at, length) ? NULL : "record checksum mismatch";
 }
 
-/* Does the file end inside the record at `at`? LevelDB accepts that only in a block that is not full. */
+/* Returns true if the file ends inside the record at `at`. LevelDB accepts this only in a partial last block. */
 static bool is_cut(const scanner *s, size_t at, size_t length)
 {
     size_t end = block_end(at, s->file.size);
@@ -75,9 +76,9 @@ static bool is_cut(const scanner *s, size_t at, size_t length)
            (end - at < HEADER || !is_whole(s, at));
 }
 
-/* Does a good record at `at` begin a logical one? Every write is synced before the next one begins. So if one of these
- * stands behind a bad record, the bad one was on disk once. A middle or last piece proves nothing: it may belong to the
- * torn write itself. */
+/* Returns true if a valid logical record starts at `at`. Every write is synced before the next one starts, so finding
+ * one after a bad record proves that the bad record was once durable. A middle or last fragment proves nothing, because
+ * it may belong to the torn write itself. */
 static bool begins_record(const scanner *s, size_t at)
 {
     size_t length;
@@ -85,7 +86,8 @@ static bool begins_record(const scanner *s, size_t at)
     return (type == FULL || type == FIRST) && check_record(s, at, &length, &type) == NULL;
 }
 
-/* Does a good record follow behind `at`? Starts of blocks are tried first, because most often one is found there. */
+/* Returns true if a valid record starts anywhere after `at`. Block boundaries are the most likely positions and are
+ * tried first. */
 static bool valid_behind(const scanner *s, size_t at)
 {
     for (size_t b = (at / BLOCK + 1) * BLOCK; b < s->file.size; b += BLOCK) {
@@ -103,12 +105,12 @@ static bool valid_behind(const scanner *s, size_t at)
 
 typedef void record_fn(void *arg, mesh_slice record);
 
-/* Join pieces to logical records, as LevelDB does, up to the first bad one. Each whole record goes to `each`, if that
- * is not NULL. */
+/* Reassembles fragments into logical records, as LevelDB does, and stops at the first bad one. Passes each complete
+ * record to `each` unless that is NULL. */
 static void walk(scanner *s, store_kv_files_found *found, record_fn *each, void *arg)
 {
     mesh_buf whole = { 0 };
-    bool open = false; /* inside a record of several pieces */
+    bool open = false; /* inside a fragmented record */
     size_t begun = 0;
     size_t at = 0;
     size_t size = s->file.size;
@@ -122,7 +124,7 @@ static void walk(scanner *s, store_kv_files_found *found, record_fn *each, void 
         unsigned type = ZERO;
         const char *reason = check_record(s, at, &length, &type);
         if (reason == NULL && open != (type == MIDDLE || type == LAST)) {
-            reason = open ? "a record ends in the middle" : "a record without its beginning";
+            reason = open ? "record without its last fragment" : "record without its first fragment";
             reason = open || type != ZERO ? reason : NULL;
         }
         if (reason != NULL) {
@@ -155,7 +157,7 @@ static void walk(scanner *s, store_kv_files_found *found, record_fn *each, void 
     if (!found->bad && open) {
         found->bad = true;
         found->bad_offset = begun;
-        found->reason = "the last record has no end";
+        found->reason = "incomplete last record";
         found->cut = true;
     }
     mesh_buf_fini(&whole);
@@ -209,9 +211,9 @@ static bool skip_bytes(mesh_slice *in)
     return true;
 }
 
-typedef struct table_file { /* what a manifest says of a table */
-    uint64_t number, size;  /* size 0: it is deleted */
-    size_t at;              /* position in the manifest; the last one counts */
+typedef struct table_file { /* a manifest's record of an SSTable */
+    uint64_t number, size;  /* size is 0 if the file was deleted */
+    size_t at;              /* position in the manifest; the last record wins */
 } table_file;
 
 typedef struct manifest {
@@ -225,7 +227,7 @@ static void note_table(manifest *m, uint64_t number, uint64_t size)
     mesh_buf_put(&m->tables, &file, sizeof file);
 }
 
-/* A record_fn: keep what the edit says of log files and tables in *arg, a manifest. */
+/* A record_fn that collects the log number and the SSTables of a VersionEdit in *arg, a manifest. */
 static void read_edit(void *arg, mesh_slice edit)
 {
     manifest *m = arg;
@@ -267,7 +269,7 @@ static void read_edit(void *arg, mesh_slice edit)
     }
 }
 
-/* Read the manifest that the database uses, as far as it is good. Free m->tables. */
+/* Reads the current manifest up to its first bad record. The caller frees m->tables. */
 static void read_manifest(const char *path, manifest *m)
 {
     char file[4096];
@@ -285,7 +287,7 @@ static void read_manifest(const char *path, manifest *m)
     }
 }
 
-/* The number of the first log file that the database still needs, by its manifest; 0: unknown. */
+/* Returns the number of the first write-ahead log that the manifest still needs, or 0 if unknown. */
 static uint64_t manifest_log_number(const char *path)
 {
     manifest m;
@@ -301,7 +303,8 @@ static int compare_tables(const void *a, const void *b)
                                   : (x->at > y->at) - (x->at < y->at);
 }
 
-/* Is a table shorter than the manifest says? LevelDB looks only when it reads that part. Missing tables it finds. */
+/* Returns true if an SSTable is shorter than the manifest records. LevelDB detects missing SSTables at open, but a
+ * truncated one only when it reads the missing part. */
 static bool find_cut_table(const char *path, char *why, size_t why_size)
 {
     manifest m;
@@ -320,7 +323,7 @@ static bool find_cut_table(const char *path, char *why, size_t why_size)
         }
         snprintf(file, sizeof file, "%s/%06llu.ldb", path, (unsigned long long)t[i].number);
         if (stat(file, &st) == 0 && (uint64_t)st.st_size < t[i].size) {
-            snprintf(why, why_size, "%s: only %llu of %llu bytes are there", file, (unsigned long long)st.st_size,
+            snprintf(why, why_size, "%s: truncated to %llu of %llu bytes", file, (unsigned long long)st.st_size,
                      (unsigned long long)t[i].size);
             found = true;
         }
@@ -401,11 +404,11 @@ static void describe(const char *file, const store_kv_files_found *found, char *
 {
     snprintf(why, why_size, "%s: %s at offset %llu of %llu%s", file, found->reason,
              (unsigned long long)found->bad_offset, (unsigned long long)found->size,
-             found->valid_after ? ", good records follow" : ", nothing good follows");
+             found->valid_after ? ", valid records follow" : ", no valid records follow");
 }
 
-/* Scan the needed log files and the manifests until one is bad. fatal_only: look at log files only, and accept that the
- * newest one ends inside its last record. */
+/* Scans the live write-ahead logs and the manifests until it finds a corrupt one. With fatal_only, skips the manifests
+ * and accepts a torn last record in the newest log. */
 static bool find_bad(const char *path, bool fatal_only, char *why, size_t why_size)
 {
     store_kv_files_range logs;

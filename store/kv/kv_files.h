@@ -1,10 +1,10 @@
-/* store/kv/kv_files.h: finds damage in the files of a LevelDB database, before LevelDB opens them.
+/* Detects corruption in the files of a LevelDB database before LevelDB opens them.
  *
- * LevelDB's log files and manifests are sequences of records in blocks of 32 KiB. Each record has a checksum. There are
- * two kinds of bad records:
- *   - The last record of the newest log file is torn: a crash can do that. The record was never acknowledged, and the
- *     file simply ends before it.
- *   - Good records follow the bad one: acknowledged rows are lost, and the database is refused.
+ * LevelDB's write-ahead logs ("log files") and manifests are sequences of checksummed records in blocks of 32 KiB.
+ * There are two kinds of bad record:
+ *   - The last record of the newest log file is torn, which a crash can cause. The record was never
+ *     acknowledged, so the file is treated as ending before it.
+ *   - Valid records follow the bad one. Acknowledged rows are lost, so the database is rejected.
  *
  * Source: leveldb doc/log_format.md, doc/impl.md. */
 #ifndef STORE_KV_FILES_H
@@ -17,46 +17,47 @@
 #include "mesh/err.h"
 
 typedef struct store_kv_files_found {
-    uint64_t size;       /* of the file */
-    uint64_t records;    /* whole logical records before the first bad one */
-    uint64_t good_end;   /* offset behind the last of them */
+    uint64_t size;       /* file size */
+    uint64_t records;    /* complete logical records before the first bad one */
+    uint64_t good_end;   /* offset just past the last complete record */
     bool bad;            /* there is a bad record; the fields below describe it */
-    uint64_t bad_offset; /* of the bad physical record */
+    uint64_t bad_offset; /* offset of the bad physical record */
     const char *reason;  /* static text */
-    bool cut;            /* the file ends inside this record: LevelDB accepts that as the end of the file */
-    bool valid_after;    /* a later record, or the first piece of one, has a right checksum */
+    bool cut;            /* the file ends inside this record, which LevelDB treats as a normal end of file */
+    bool valid_after;    /* a later record, or its first fragment, has a valid checksum */
 } store_kv_files_found;
 
-/* Read a log file or manifest. Errors: MESH_IO it cannot be read. */
+/* Scans a write-ahead log or manifest. Errors: MESH_IO if it cannot be read. */
 MESH_MUST mesh_err store_kv_files_scan(const char *file, store_kv_files_found *found);
 
-/* The numbers of the log files that a database needs. */
+/* The range of write-ahead log files that a database needs, by file number. */
 typedef struct store_kv_files_range {
-    uint64_t first;  /* files with lower numbers are not needed any more; 0: unknown */
-    uint64_t newest; /* the last one that is not empty; only this one may have a torn end; 0: none */
+    uint64_t first;  /* files with lower numbers are obsolete; 0 if unknown */
+    uint64_t newest; /* the last non-empty file, the only one that may end in a torn write; 0 if none */
 } store_kv_files_range;
 void store_kv_files_logs(const char *path, store_kv_files_range *logs);
-uint64_t store_kv_files_log_of(const char *name); /* "000012.log" -> 12; 0: it is no log file */
+uint64_t store_kv_files_log_of(const char *name); /* "000012.log" -> 12; 0 if it is not a write-ahead log */
 
-/* Does the file of this name hold rows or log entries of a database? */
+/* Returns true if a file with this name holds database rows or log entries. */
 bool store_kv_files_is_data(const char *name);
-/* Is there such a file in directory path? name is then set to the first one. */
+/* Returns true if directory path contains a data file, and writes the first one found to name. */
 bool store_kv_files_any(const char *path, char *name, size_t name_size);
 
-/* Does another process have the database in path open? LevelDB then holds a lock on its file LOCK. */
+/* Returns true if another process has the database open, that is, holds LevelDB's lock on <path>/LOCK. */
 bool store_kv_files_in_use(const char *path);
 
-/* Is a log file or manifest of the database in path bad? why then names the first one, with offset and reason. */
+/* Returns true if a write-ahead log or manifest in path is corrupt, and writes the first such file, the offset and the
+ * reason to why. */
 bool store_kv_files_find_bad(const char *path, char *why, size_t why_size);
 
-/* Refuse a database that LevelDB would open although rows are lost, even with paranoid_checks:
- *   - A log file is missing: LevelDB treats it as empty.
- *   - A record in a log file's last block has a wrong length: LevelDB treats it as the torn end, whatever follows. The
- *     last record is refused, too, if it is whole but for its length.
- *   - An older log file has a torn end.
- *   - A table is shorter than the manifest says.
- * All other damage in log files is refused here, too, because LevelDB changes files before it finds the damage. Damaged
- * manifests are left to LevelDB. Errors: MESH_CORRUPT; why names file and offset. */
+/* Rejects a database that has lost rows but that LevelDB would open even with paranoid_checks:
+ *   - A write-ahead log is missing. LevelDB treats it as empty.
+ *   - A record in the last block of a write-ahead log has an invalid length. LevelDB treats it as a torn write,
+ *     regardless of what follows. The last record is also rejected if only its length is damaged.
+ *   - A write-ahead log other than the newest ends in a torn write.
+ *   - An SSTable is shorter than the manifest records.
+ * Any other corruption of a write-ahead log is also rejected here, because LevelDB modifies files before it detects it.
+ * Corrupt manifests are left for LevelDB to detect. Errors: MESH_CORRUPT; why contains the file and offset. */
 MESH_MUST mesh_err store_kv_files_check(const char *path, char *why, size_t why_size);
 
 #endif

@@ -1,14 +1,12 @@
-/* store/kv/kv_flush.c: the thread that brings rows to LevelDB, for store/kv/kv_queue.c: all but the entries of the Raft
- * log.
+/* The flush thread, which writes buffered rows (everything except Raft log entries) to LevelDB.
  *
- * It writes a whole part as one synced batch, in the order of the keys, where LevelDB finds their places fastest. A
- * part waits until the entries that were queued before its rows are on disk: rows must never stand for more than the
- * log.
+ * Each part is written as one synced batch in key order, which is the fastest order for LevelDB. A part waits until the
+ * log entries queued before its rows are durable, so that the rows on disk are never ahead of the log.
  *
- * The danger: LevelDB does not sync a log file when it goes on to the next one. An unsynced write could be lost while
- * later rows survive. So every LevelDB write is synced.
+ * Every LevelDB write is synced, because LevelDB does not sync a write-ahead log when it rotates to the next one. An
+ * unsynced write could be lost while later rows survive.
  *
- * After a failed write the thread writes nothing more, and no later ticket becomes durable. */
+ * After a failed write the thread stops, and no later ticket becomes durable. */
 #include <errno.h>
 #include <time.h>
 
@@ -33,7 +31,8 @@ static mesh_err write_part(store_kv *kv, const kv_part *part)
     return err == MESH_OK && part->log_file != 0 ? kv_log_delete_before(kv->path, part->log_file) : err;
 }
 
-/* Tell the loop thread when rows have waited for STORE_KV_HOLD_MS: it then sends them. The caller holds the lock. */
+/* Waits for work. Once buffered rows are STORE_KV_HOLD_MS old, wakes the loop thread so that it submits them for
+ * flushing. The caller holds the lock. */
 static void wait_for_rows(store_kv *kv)
 {
     if (kv->held_since == 0 || kv->ripe) {

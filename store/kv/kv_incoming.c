@@ -1,8 +1,8 @@
-/* store/kv/kv_incoming.c: fills a database in a directory of the live one, for a replica that copies the rows of
- * another one, and for a restore. store/kv/kv_switch.c then puts it in the place of the live one.
+/* Writes the incoming database, which receives a snapshot from another replica or a backup in a subdirectory of the
+ * live database. store/kv/kv_switch.c then replaces the live database with it.
  *
- * Each put is one synced batch, written on the caller's thread. So after a crash the database holds all puts up to one
- * of them, and the note of that one. */
+ * Each put is one synced batch, written on the caller's thread. After a crash, the database therefore contains a prefix
+ * of the puts and the progress note of the last of them. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,13 +16,13 @@
 #include "store/kv/kv_rows.h"
 
 struct store_kv_incoming {
-    char *path; /* of the live database */
+    char *path; /* directory of the live database */
     kv_database base;
     leveldb_writebatch_t *group;
     mesh_buf note, last_key;
 };
 
-static const uint8_t note_key[2] = { 0, 'I' }; /* a row with this key is refused */
+static const uint8_t note_key[2] = { 0, 'I' }; /* reserved: incoming rows must not use this key */
 
 static bool is_note(mesh_slice key)
 {
@@ -37,7 +37,7 @@ static void keep(mesh_buf *buf, mesh_slice bytes)
     }
 }
 
-/* Load the last key and the note that an earlier process has put. */
+/* Loads the last key and the progress note written by an earlier process. */
 static mesh_err load(store_kv_incoming *in)
 {
     char *message = NULL;
@@ -70,7 +70,7 @@ mesh_err store_kv_incoming_open(const char *path, const store_kv_options *option
     char beside[STORE_KV_PATH];
     store_kv_path_beside(beside, path, KV_INCOMING);
     if (store_kv_is_finished(path)) {
-        snprintf(why, why_size, "%s is finished", beside);
+        snprintf(why, why_size, "%s is already finished", beside);
         return MESH_CONFLICT;
     }
     if (mkdir(path, 0700) != 0 && errno != EEXIST) {

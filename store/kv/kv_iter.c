@@ -1,9 +1,8 @@
-/* store/kv/kv_iter.c: walks over rows in the order of their keys, for every read of more than one row. The rows come
- * from the two parts that are not in LevelDB yet, from the Raft log and from LevelDB, merged into one sequence.
+/* A merging iterator over four sources: the two write buffers that are not in LevelDB yet, the Raft log, and LevelDB.
  *
- * Each source has a cursor, and all of them walk in the same direction. The current row is the one with the smallest
- * key; walking back, with the largest. When several sources have the same key, the newest one counts, and a deletion
- * there hides the others. When the direction changes, all cursors seek again from the current key. */
+ * Each source has a cursor, and all cursors move in the same direction. The current row is the one with the smallest
+ * key, or the largest when moving backward. If several sources have the same key, the newest wins, and a tombstone in
+ * it hides the others. When the direction changes, all cursors seek again from the current key. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,19 +15,19 @@ enum { FILLING, LEAVING, LOG, DB, SOURCES, NOTHING = SOURCES }; /* the newest fi
 
 struct store_kv_iter {
     store_kv *kv;
-    store_omap *maps[2]; /* of FILLING and LEAVING; NULL: there is none */
+    store_omap *maps[2]; /* the maps of FILLING and LEAVING; NULL if absent */
     const store_omap_node *nodes[2];
     bool with_log;
-    uint64_t entry; /* 0: the log's cursor is at none */
+    uint64_t entry; /* log index at the cursor; 0 if the cursor is not valid */
     uint8_t entry_key[KV_LOG_KEY_SIZE];
     mesh_buf entry_value;
     mesh_err entry_error;
     leveldb_iterator_t *db;
     mesh_buf prefix;
-    mesh_buf past;   /* the first possible key behind all that begin with prefix; empty: there is none */
+    mesh_buf past;   /* the smallest key above all keys with this prefix; empty if there is none */
     mesh_buf turned; /* the key at which the direction changed */
     bool backward;
-    unsigned at; /* a source */
+    unsigned at; /* the source of the current row */
 };
 
 /* ---- the log's cursor ---- */
@@ -47,7 +46,7 @@ static mesh_slice key_of_entry(uint64_t index, uint8_t bytes[KV_LOG_KEY_SIZE])
     return (mesh_slice){ bytes, KV_LOG_KEY_SIZE };
 }
 
-/* To the first entry >= key; backward: to the last one <= key. */
+/* Seeks to the first entry >= key, or to the last entry <= key when moving backward. */
 static void seek_entry(store_kv_iter *it, mesh_slice key)
 {
     uint8_t bytes[KV_LOG_KEY_SIZE];
@@ -60,7 +59,7 @@ static void seek_entry(store_kv_iter *it, mesh_slice key)
         stand_at_entry(it, it->backward ? 0 : first);
     } else if (store_omap_compare(key, key_of_entry(last, bytes)) > 0) {
         stand_at_entry(it, it->backward ? last : 0);
-    } else { /* it begins like the key of an entry, but may be longer or shorter */
+    } else { /* key has the log prefix but may be longer or shorter than a log key */
         memset(bytes, 0, sizeof bytes);
         memcpy(bytes, key.data, mesh_min(key.size, sizeof bytes));
         uint64_t index = mesh_get_u64be(bytes + 2);
@@ -106,7 +105,7 @@ static void step_source(store_kv_iter *it, unsigned source)
     }
 }
 
-/* To the first key >= key; backward: to the last one <= key. */
+/* Seeks to the first key >= key, or to the last key <= key when moving backward. */
 static void seek_db(store_kv_iter *it, mesh_slice key)
 {
     leveldb_iter_seek(it->db, (const char *)key.data, key.size);
@@ -128,7 +127,7 @@ static bool in_range(const store_kv_iter *it, mesh_slice key)
            (it->prefix.size == 0 || memcmp(key.data, it->prefix.data, it->prefix.size) == 0);
 }
 
-/* The source that has the next key; of several, the newest. All older ones with the same key go on. */
+/* Returns the source with the next key, preferring the newest. Advances older sources that have the same key. */
 static unsigned choose(store_kv_iter *it)
 {
     unsigned best = NOTHING;
@@ -153,7 +152,7 @@ static bool read_entry(store_kv_iter *it)
     return it->entry_error == MESH_OK;
 }
 
-/* All cursors stand at the wanted key or beyond it. Find the row that is the next one. */
+/* Selects the next visible row, skipping tombstones. All cursors must be at or beyond the target key. */
 static void settle(store_kv_iter *it)
 {
     it->at = choose(it);
@@ -166,7 +165,8 @@ static void settle(store_kv_iter *it)
     }
 }
 
-/* Place all cursors at the first key >= key; backward: at the last one <= key. beyond: not at key itself. */
+/* Moves all cursors to the first key >= key, or to the last key <= key when moving backward. With beyond, skips key
+ * itself. */
 static void place(store_kv_iter *it, mesh_slice key, bool backward, bool beyond)
 {
     it->backward = backward;
@@ -185,7 +185,7 @@ static void place(store_kv_iter *it, mesh_slice key, bool backward, bool beyond)
     settle(it);
 }
 
-/* Go to the next row; backward: to the one before. */
+/* Moves to the next row, or to the previous row if backward is set. */
 static void step(store_kv_iter *it, bool backward)
 {
     assert(it->at != NOTHING);
@@ -200,7 +200,7 @@ static void step(store_kv_iter *it, bool backward)
     settle(it);
 }
 
-/* ---- what others call ---- */
+/* ---- public functions ---- */
 
 store_kv_iter *store_kv_iter_new(store_kv *kv, mesh_slice prefix)
 {
@@ -230,8 +230,8 @@ void store_kv_iter_destroy(store_kv_iter **it_p)
     if (it == NULL) {
         return;
     }
-    /* LevelDB skips a block that it cannot read. A caller may not have asked for the status: then the error still ends
-     * the handle. */
+    /* LevelDB skips blocks that it cannot read. Check the status here so that such an error fails the handle even if
+     * the caller did not check it. */
     (void)!store_kv_iter_status(it);
     leveldb_iter_destroy(it->db);
     it->kv->iterators--;

@@ -1,4 +1,4 @@
-/* store/kv/kv_leveldb.h: the structs and functions that the files of store/kv/ share. Internal to store/kv/. */
+/* Types and functions shared by the LevelDB implementation of store/kv/kv.h. Private to store/kv/. */
 #ifndef STORE_KV_LEVELDB_H
 #define STORE_KV_LEVELDB_H
 
@@ -13,7 +13,7 @@
 
 #define STORE_KV_PATH 4096
 
-typedef struct kv_database { /* an open LevelDB database, with the objects that must live as long */
+typedef struct kv_database { /* an open LevelDB database and the objects that share its lifetime */
     leveldb_t *db;
     leveldb_options_t *options;
     leveldb_cache_t *cache;
@@ -24,31 +24,32 @@ typedef struct kv_database { /* an open LevelDB database, with the objects that 
 
 typedef struct kv_pending { /* one queued batch */
     struct kv_pending *next;
-    mesh_buf rows; /* maps and kv_log_places borrow keys and values from here */
+    mesh_buf rows; /* owns the keys and values that the maps and kv_log_places point to */
     uint64_t ticket;
-    /* only of a batch for the log: */
-    uint64_t from;        /* the first entry, or the first one that is cut off */
-    size_t entries;       /* 0: the log's end is cut off */
-    bool new_file;        /* the log goes on in a new file */
-    kv_log_place *places; /* of the entries, as the writer has put them */
+    /* used only for batches of Raft log entries: */
+    uint64_t from;        /* index of the first entry written or truncated */
+    size_t entries;       /* 0 if the batch only truncates the log */
+    bool new_file;        /* start a new log file before writing */
+    kv_log_place *places; /* file positions of the entries, set by the writer thread */
     size_t places_cap;
 } kv_pending;
 
-/* Rows that go to LevelDB together. The loop thread fills a part; then nobody changes it any more. */
+/* A write buffer whose rows are flushed to LevelDB together. The loop thread fills a part; it is immutable after
+ * that. */
 typedef struct kv_part {
     struct kv_part *next;
-    store_omap *map;      /* the last version of each row */
-    kv_pending *batches;  /* whose rows are in the map */
-    size_t bytes;         /* of these batches */
-    uint64_t first, last; /* tickets; 0: the part is empty */
-    uint64_t after;       /* the entries up to this ticket must be on disk before the rows */
-    uint64_t log_file;    /* once the part is on disk, the log needs no files below this number; 0: nothing new */
+    store_omap *map;      /* the latest version of each row */
+    kv_pending *batches;  /* the batches that own the rows in the map */
+    size_t bytes;         /* total size of these batches */
+    uint64_t first, last; /* range of tickets; 0 if the part is empty */
+    uint64_t after;       /* log entries up to this ticket must be durable before the part is flushed */
+    uint64_t log_file;    /* log files below this number can be deleted after the flush; 0 if unchanged */
 } kv_part;
 
-#define KV_TIDY_PREFIX 3                  /* bytes of a key: table and slot */
-#define KV_TIDY_BYTES (16u * 1024 * 1024) /* of tables that are merged at once */
+#define KV_TIDY_PREFIX 3                  /* length of a key prefix: table and slot */
+#define KV_TIDY_BYTES (16u * 1024 * 1024) /* SSTable bytes per compaction step */
 
-typedef struct kv_deleted { /* rows whose keys begin so */
+typedef struct kv_deleted { /* bytes deleted under one key prefix */
     uint32_t prefix;
     uint64_t bytes;
 } kv_deleted;
@@ -58,7 +59,7 @@ typedef struct kv_deleted_list {
     kv_deleted *items;
 } kv_deleted_list;
 
-/* A slot is in the second and third byte of a key (store/kv/key.h). */
+/* A bitmap of slots. The slot is the second and third byte of a key (store/kv/key.h). */
 typedef struct kv_slots {
     uint8_t bits[MESH_SLOTS / 8];
 } kv_slots;
@@ -68,102 +69,103 @@ typedef enum kv_merge { KV_MERGE_NONE, KV_MERGE_RUNS, KV_MERGE_DONE } kv_merge;
 struct store_kv {
     /* used by the loop thread only */
     char *path;
-    kv_database base;      /* the flusher uses its write options */
-    kv_part *filling;      /* reads look here first ... */
-    kv_part *leaving;      /* ... then here: its rows are being written; NULL: nothing is */
-    kv_part *left;         /* on disk, but an iterator may stand on their rows */
-    kv_part *spare_part;   /* empty, or NULL */
-    kv_log_places *places; /* the Raft log */
-    uint64_t log_file;     /* the first file that the log needs; 0: entries are rows of LevelDB (kv_log_begin.c) */
+    kv_database base;      /* the flush thread also uses its write options */
+    kv_part *filling;      /* receives new rows; reads check it first */
+    kv_part *leaving;      /* being flushed, or NULL; reads check it second */
+    kv_part *left;         /* flushed parts that an iterator may still reference */
+    kv_part *spare_part;   /* an empty part for reuse, or NULL */
+    kv_log_places *places; /* index of the Raft log */
+    uint64_t log_file;     /* first log file still needed; 0 if entries are LevelDB rows (kv_log_begin.c) */
     bool new_file;         /* the next entry goes into a new file */
-    kv_slots forgotten;    /* slots with texts that must leave the files; kv_purge.c */
-    uint64_t forgot;       /* the last ticket that has such rows */
-    kv_pending *entries;   /* batches for the log that are not known to be synced, oldest first */
+    kv_slots forgotten;    /* slots with deleted text to purge (kv_purge.c) */
+    uint64_t forgot;       /* last ticket that deleted such text */
+    kv_pending *entries;   /* log batches not yet known to be synced, oldest first */
     kv_pending *entries_last;
-    kv_pending *spare; /* empty batches, to be used again */
+    kv_pending *spare; /* empty batches for reuse */
     size_t spare_bytes;
     unsigned iterators, views;
-    uint64_t viewed, merge_viewed; /* how many views there ever were: now, and when merging began */
-    uint64_t merge_ms;             /* merging is to take no longer */
+    uint64_t viewed, merge_viewed; /* number of views ever created: now, and when the purge started */
+    uint64_t merge_ms;             /* time budget of the purge */
     uint64_t next_ticket;
-    uint64_t wanted;        /* somebody waits for the rows of this ticket */
-    store_kv_counts counts; /* all but the syncs */
+    uint64_t wanted;        /* highest ticket for which a flush was requested */
+    store_kv_counts counts; /* all counters except syncs */
     int fd;
     pthread_t writer, flusher, tidier;
-    /* used by the writer thread; by the loop thread only while the writer has nothing to do */
+    /* used by the writer thread; the loop thread may use it only while the writer is idle */
     kv_log *log;
-    /* used by the flusher thread; by the loop thread only while nothing is leaving */
+    /* used by the flush thread; the loop thread may use it only while no part is being flushed */
     leveldb_writebatch_t *group;
-    /* used by all, under lock */
+    /* shared by all threads, protected by lock */
     pthread_mutex_t lock;
-    pthread_cond_t wake;     /* for the writer: there are entries */
-    pthread_cond_t flush;    /* for the flusher: there are rows, or the entries before them are on disk */
-    pthread_cond_t progress; /* for the loop thread: synced, flushed or error has changed */
-    kv_pending *todo;        /* the first batch that the writer has not taken yet */
+    pthread_cond_t wake;     /* wakes the writer thread: entries are queued */
+    pthread_cond_t flush;    /* wakes the flush thread: rows are queued, or the entries before them are durable */
+    pthread_cond_t progress; /* wakes the loop thread: a sync or flush has completed or failed */
+    kv_pending *todo;        /* first batch that the writer has not started */
     uint64_t synced;         /* last ticket that the writer has synced */
-    uint64_t queued;         /* last ticket that was given to the writer */
-    kv_part *to_flush;       /* what is leaving, until it is on disk */
-    uint64_t held_since;     /* microseconds; 0: no rows wait for the next write */
-    bool ripe;               /* they have waited long enough */
+    uint64_t queued;         /* last ticket queued for the writer */
+    kv_part *to_flush;       /* the `leaving` part, until it is durable */
+    uint64_t held_since;     /* when the oldest buffered row was queued, in microseconds; 0 if none */
+    bool ripe;               /* buffered rows have waited for STORE_KV_HOLD_MS */
     bool closing;
-    kv_deleted_list deleted; /* whose space has not come back */
-    uint64_t deleted_at;     /* microseconds, of the last of them; 0: nothing was deleted since the tidier looked */
-    pthread_cond_t tidy;     /* for the tidier: something was deleted */
-    kv_merge merge;          /* of the tables in which `merging` is */
-    kv_slots merging;        /* while it runs, nobody changes it */
+    kv_deleted_list deleted; /* deletions whose space is not reclaimed yet */
+    uint64_t deleted_at;     /* time of the last deletion, in microseconds; 0 if none since the last compaction pass */
+    pthread_cond_t tidy;     /* wakes the compaction thread */
+    kv_merge merge;          /* state of the purge of the slots in `merging` */
+    kv_slots merging;        /* immutable while the purge runs */
     uint64_t syncs;
     mesh_err error;
 };
 
-/* path: of the directory. Errors: as store_kv_open. */
+/* Opens the LevelDB database in directory path. Errors: as store_kv_open. */
 MESH_MUST mesh_err store_kv_database_open(kv_database *base, const char *path, const store_kv_options *options,
                                           char *why, size_t why_size);
 void store_kv_database_close(kv_database *base);
-/* The error for a message from LevelDB, MESH_OK for NULL. Frees the message. */
+/* Converts a LevelDB error message to an error code and frees the message. Returns MESH_OK for NULL. */
 MESH_MUST mesh_err store_kv_leveldb_take(char *message);
-/* Finish or undo a switch that was cut off: store/kv/kv_plan.h. why holds the reason on an error. Errors: MESH_IO. */
+/* Completes or rolls back an interrupted switch (store/kv/kv_plan.h). Errors: MESH_IO, with the reason in why. */
 MESH_MUST mesh_err store_kv_settle(const char *path, char *why, size_t why_size);
-/* Mark <path>/incoming as finished. Errors: MESH_IO. */
+/* Marks <path>/incoming as finished. Errors: MESH_IO. */
 MESH_MUST mesh_err store_kv_mark_finished(const char *path);
 bool store_kv_is_finished(const char *path);
 void store_kv_path_beside(char out[STORE_KV_PATH], const char *path, const char *suffix); /* out = path + suffix */
-/* End the handle with err, unless an earlier error has ended it. */
+/* Fails the handle with err, unless it has already failed. */
 void store_kv_fail(store_kv *kv, mesh_err err);
 
-/* ---- the threads ---- */
+/* ---- background threads ---- */
 
 MESH_MUST mesh_err store_kv_start_threads(store_kv *kv); /* kv_writer.c */
-void store_kv_stop_threads(store_kv *kv);                /* they write what they were given, then end */
+void store_kv_stop_threads(store_kv *kv);                /* they finish their current writes, then exit */
 void *store_kv_flush_main(void *kv);                     /* kv_flush.c */
 void *store_kv_compact_main(void *kv);                   /* kv_compact.c */
-void store_kv_tell_loop(store_kv *kv);                   /* with the lock held: synced, flushed or error has changed */
+void store_kv_tell_loop(store_kv *kv);                   /* wakes the loop thread; call with the lock held */
 
 /* ---- kv_compact.c ---- */
 
 void store_kv_put_prefix(char out[KV_TIDY_PREFIX], uint32_t prefix);
-/* Merge the tables that have the rows from the first to the last prefix of a key: KV_TIDY_PREFIX bytes. */
+/* Compacts the key range from prefix first through prefix last. A prefix is KV_TIDY_PREFIX bytes long. */
 void store_kv_merge(store_kv *kv, uint32_t first, uint32_t last);
-uint64_t store_kv_size(store_kv *kv, uint32_t first, uint32_t last); /* bytes on disk of these rows */
+uint64_t store_kv_size(store_kv *kv, uint32_t first, uint32_t last); /* approximate size of the range on disk */
 
 /* ---- kv_purge.c ---- */
 
 MESH_MUST mesh_err store_kv_purge_open(store_kv *kv, char *why, size_t why_size); /* Errors: as store_kv_open */
-/* If the batch forgets something, note where, and add the row that says so. */
+/* If the batch deletes text, records the affected slots and adds that record to the batch. */
 void store_kv_purge_note(store_kv *kv, store_kv_batch *batch);
-/* Bytes a second with which so many are merged in time; 0 ms: as slowly as others like it. */
+/* Returns the compaction rate, in bytes per second, that purges `bytes` in time. If within_ms is 0, returns the default
+ * background rate. */
 uint64_t store_kv_purge_rate(uint64_t bytes, uint64_t within_ms);
-void store_kv_purge_merge(store_kv *kv); /* for the tidier: merge what kv->merging says */
+void store_kv_purge_merge(store_kv *kv); /* compacts kv->merging; runs on the compaction thread */
 
 /* ---- kv_queue.c ---- */
 
 void store_kv_queue_open(store_kv *kv);
-void store_kv_queue_close(store_kv *kv); /* the threads have ended */
+void store_kv_queue_close(store_kv *kv); /* call after the threads have exited */
 
 /* ---- kv_log_begin.c ---- */
 
-/* Open the log, if it was begun. Errors: as store_kv_open. */
+/* Opens the Raft log, if it has been initialized. Errors: as store_kv_open. */
 MESH_MUST mesh_err store_kv_log_open(store_kv *kv, char *why, size_t why_size);
-/* Add the row that says which file the log begins with. */
+/* Adds the row that records the number of the first log file. */
 void store_kv_log_put_file(store_kv_batch *batch, uint64_t number);
 
 #endif

@@ -1,5 +1,5 @@
-/* store/kv/kv_log.c: appends entries to the Raft log's files, for the writer thread (store/kv/kv_writer.c), and deletes
- * old files. The loop thread reads the entries through store/kv/kv_log_places.c. */
+/* Appends entries to the Raft log files and deletes old files. The writer thread (store/kv/kv_writer.c) appends; the
+ * loop thread reads entries through store/kv/kv_log_places.c. */
 #include "store/kv/kv_log.h"
 
 #include <dirent.h>
@@ -17,11 +17,11 @@
 struct kv_log {
     char *dir;
     store_kv_crc crc;
-    uint64_t number;  /* of the file that is written to, or will be */
-    int fd;           /* of that file; -1: it is not open yet */
-    size_t end;       /* of what is in it */
-    mesh_buf frame;   /* that is being made; empty: none */
-    kv_log_head head; /* of that frame */
+    uint64_t number;  /* the current file, or the next one if none is open */
+    int fd;           /* -1 if the file is not open yet */
+    size_t end;       /* append offset in the file */
+    mesh_buf frame;   /* the frame being built; empty if none */
+    kv_log_head head; /* header of that frame */
 };
 
 bool kv_log_path(char path[KV_LOG_PATH], const char *dir, uint64_t number)
@@ -50,8 +50,8 @@ static uint64_t get_u64le(const uint8_t *from)
     return mesh_get_u32le(from) | (uint64_t)mesh_get_u32le(from + 4) << 32;
 }
 
-/* The sum over the frame's head and the heads of its entries, each of which has the sum of its bytes. False: the
- * entries do not fit into the frame. */
+/* Computes the checksum of the frame header and the entry headers, which contain the checksums of their payloads.
+ * Returns false if the entries overrun the frame. */
 static bool sum_up(const store_kv_crc *crc, const uint8_t *frame, const kv_log_head *head, uint32_t *sum)
 {
     *sum = store_kv_crc_of(crc, 0, frame + 4, KV_LOG_HEAD - 4);
@@ -77,7 +77,7 @@ void kv_log_frame_write(const store_kv_crc *crc, uint8_t *frame, const kv_log_he
     mesh_put_u32le(frame, sum);
 }
 
-/* Are the bytes of the entries what their heads say, and is the end behind them? */
+/* Returns true if every payload matches its checksum and valid padding follows the last one. */
 static bool are_whole(const store_kv_crc *crc, const uint8_t *frame, const kv_log_head *head)
 {
     size_t at = KV_LOG_HEAD;
@@ -120,14 +120,14 @@ static int open_file(const kv_log *log, uint64_t number)
     return kv_log_path(path, log->dir, number) ? open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600) : -1;
 }
 
-/* Make the file with this number, if it is not there. */
+/* Creates the file with this number if it does not exist. */
 static mesh_err make_file(const kv_log *log, uint64_t number)
 {
     int fd = open_file(log, number);
     return fd >= 0 && close(fd) == 0 ? mesh_file_sync(log->dir) : mesh_file_error();
 }
 
-/* Open the file that is written to. The one behind it must be there before. */
+/* Opens the current file for writing, after first creating its empty successor. */
 static mesh_err begin_file(kv_log *log)
 {
     mesh_err err = make_file(log, log->number + 1);
@@ -160,7 +160,7 @@ static mesh_err begin_frame(kv_log *log, uint64_t index)
     return err;
 }
 
-/* Write and sync log->frame at log->end. */
+/* Writes log->frame at offset log->end and syncs it. */
 static mesh_err write_frame(kv_log *log)
 {
     const uint8_t *from = log->frame.data;
@@ -192,8 +192,8 @@ mesh_err kv_log_sync(kv_log *log)
     return err;
 }
 
-/* A frame goes on while the indexes do. Two frames are never on their way at once: the second one could be whole on
- * disk while the first one is not. */
+/* Extends the current frame if index is consecutive; otherwise syncs it and starts a new one. Two frames are never in
+ * flight together, because a crash could leave the second complete and the first torn. */
 static mesh_err continue_at(kv_log *log, uint64_t index)
 {
     if (log->frame.size > 0 && index != log->head.index + log->head.count) {
@@ -268,8 +268,9 @@ mesh_err kv_log_delete_before(const char *dir, uint64_t first)
 
 /* ---- open and close ---- */
 
-/* Go on behind the last whole frame. The danger: it may never have come to disk, because the process before was killed,
- * or because its sync failed; then the kernel has forgotten that the bytes are not there. So they are written again. */
+/* Resumes appending after the last complete frame, and rewrites that frame first. It may exist only in the page cache,
+ * because the previous process was killed or its sync failed. After a failed sync the kernel no longer treats the pages
+ * as dirty. */
 static mesh_err continue_file(kv_log *log, const kv_log_end *end, char *why, size_t why_size)
 {
     log->number = end->number;

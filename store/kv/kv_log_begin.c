@@ -1,8 +1,9 @@
-/* store/kv/kv_log_begin.c: begins the Raft log's files, once for each database, for store/consensus/. In a database of
- * an earlier version the entries are rows of LevelDB; they move into the files.
+/* Initializes the Raft log files, once per database. Older versions stored log entries as LevelDB rows; these are
+ * migrated to the files.
  *
- * The row \0F says which file the log begins with. Without it no file counts. So everything happens in the one write
- * that puts this row: after a crash before it, the database is as it was, and all begins again. */
+ * The row \0F holds the number of the first log file. Without it, all log files are ignored. The write that adds this
+ * row is therefore the commit point: after a crash before it, the database is unchanged and the migration starts
+ * over. */
 #include <assert.h>
 #include <errno.h>
 #include <stdio.h>
@@ -10,7 +11,7 @@
 
 #include "store/kv/kv_leveldb.h"
 
-#define SYNC_BYTES (1024u * 1024) /* one frame */
+#define SYNC_BYTES (1024u * 1024) /* payload bytes per frame */
 
 static const uint8_t file_key[2] = { 0, 'F' };
 
@@ -26,8 +27,8 @@ mesh_err store_kv_log_open(store_kv *kv, char *why, size_t why_size)
     char *message = NULL;
     size_t size = 0;
     char *value = leveldb_get(kv->base.db, kv->base.read, (const char *)file_key, sizeof file_key, &size, &message);
-    snprintf(why, why_size, "%s: where the log begins cannot be read: %s", kv->path,
-             message != NULL ? message : "a row of the wrong size");
+    snprintf(why, why_size, "%s: cannot read the number of the first log file: %s", kv->path,
+             message != NULL ? message : "invalid row size");
     mesh_err err = store_kv_leveldb_take(message);
     if (err != MESH_OK || (value != NULL && size != 8)) {
         err = err != MESH_OK ? err : MESH_CORRUPT;
@@ -67,7 +68,7 @@ static mesh_err move_entry(conversion *m, uint64_t index, mesh_slice value)
     return kv_log_sync(m->kv->log);
 }
 
-/* The entries that an earlier version has written. They are deleted with kv->group. */
+/* Copies the entries that an older version stored in LevelDB to the log files, and adds their deletion to kv->group. */
 static mesh_err move_old_entries(conversion *m)
 {
     static const uint8_t prefix[2] = { 0, KV_LOG_KEY_SECOND };
@@ -116,9 +117,9 @@ mesh_err store_kv_log_begin(store_kv *kv, store_kv_batch *batch)
     conversion m = { .kv = kv };
     uint64_t first = 1;
     assert(kv->log_file == 0 && kv->iterators == 0);
-    mesh_err err = store_kv_wait(kv, kv->next_ticket - 1); /* the other threads have nothing to do now */
+    mesh_err err = store_kv_wait(kv, kv->next_ticket - 1); /* the other threads are idle after this */
     if (err == MESH_OK) {
-        err = kv_log_delete_before(kv->path, UINT64_MAX); /* from a time when this was cut off */
+        err = kv_log_delete_before(kv->path, UINT64_MAX); /* leftovers of an interrupted attempt */
     }
     leveldb_writebatch_clear(kv->group);
     err = err == MESH_OK ? move_old_entries(&m) : err;

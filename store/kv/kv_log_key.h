@@ -1,4 +1,4 @@
-/* store/kv/kv_log_key.h: the keys of the Raft log's rows: 0, 'L', u64be index. */
+/* The key format of Raft log entries: 0, 'L', u64be index. */
 #ifndef STORE_KV_LOG_KEY_H
 #define STORE_KV_LOG_KEY_H
 
@@ -7,7 +7,7 @@
 #define KV_LOG_KEY_SECOND 'L'
 #define KV_LOG_KEY_SIZE 10
 
-/* The index of the row with this key; 0: it is no row of the log. */
+/* Returns the log index encoded in key, or 0 if key is not a log key. */
 static inline uint64_t kv_log_index(mesh_slice key)
 {
     return key.size == KV_LOG_KEY_SIZE && key.data[0] == 0 && key.data[1] == KV_LOG_KEY_SECOND

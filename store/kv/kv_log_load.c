@@ -1,5 +1,4 @@
-/* store/kv/kv_log_load.c: reads and checks the Raft log's files when a store opens its database, for store/kv/kv_log.c,
- * and notes where the entries are. */
+/* Reads and verifies the Raft log files when the database is opened, and builds the index of entry positions. */
 #include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
@@ -12,16 +11,16 @@
 #include "mesh/num.h"
 #include "store/kv/kv_log_priv.h"
 
-#define SECTOR 512u /* bytes that a disk writes as a whole */
+#define SECTOR 512u /* the unit that a disk writes atomically */
 
 typedef struct loader {
     const store_kv_crc *crc;
-    kv_log_places *places; /* NULL: the files are only checked */
+    kv_log_places *places; /* NULL to only verify the files */
     mesh_buf file;
     char path[KV_LOG_PATH];
     uint64_t number;
-    size_t last; /* where the last whole frame begins */
-    size_t end;  /* behind it */
+    size_t last; /* offset of the last complete frame */
+    size_t end;  /* offset just past that frame */
     char *why;
     size_t why_size;
 } loader;
@@ -44,7 +43,8 @@ static bool read_frame(const loader *l, size_t at, kv_log_head *head)
     return kv_log_frame_read(l->crc, l->number, rest, head);
 }
 
-/* Does a good frame follow? Every frame is synced before the next one begins. So the bad one was on disk once. */
+/* Returns true if a valid frame follows the bad one. Every frame is synced before the next is written, so this proves
+ * that the bad frame was once durable. */
 static bool good_behind(const loader *l)
 {
     kv_log_head head;
@@ -56,7 +56,8 @@ static bool good_behind(const loader *l)
     return false;
 }
 
-/* Does the file end inside the frame at l->end? Not when the rest of the file is a whole frame but for its size. */
+/* Returns true if the file ends inside the frame at l->end. A frame that is complete except for a corrupt size field
+ * does not count as truncated. */
 static bool is_cut(const loader *l)
 {
     size_t left = l->file.size - l->end;
@@ -69,8 +70,9 @@ static bool is_cut(const loader *l)
     return !read_frame(l, l->end, &head);
 }
 
-/* Has a sector of the last frame never been written? After a power cut the file may have its new length, and zeros in
- * place of some bytes. Head and end of a frame are not zeros, and no entry has so many. */
+/* Returns true if a sector of the last frame was never written. After a power failure, a file can have its new length
+ * but contain zeros in place of some data. A frame's header and padding are nonzero, and no entry contains a whole
+ * sector of zeros. */
 static bool has_blank_sector(const loader *l)
 {
     for (size_t at = l->end, end; at < l->file.size; at = end) {
@@ -92,7 +94,7 @@ static mesh_err refuse(const loader *l, const char *reason, const char *more)
     return MESH_CORRUPT;
 }
 
-/* After an error of the disk the bytes are gone, as after a flipped bit. */
+/* Reads the whole file. A disk error (EIO) means that the data is lost, so it is reported as corruption. */
 static mesh_err read_file(loader *l)
 {
     mesh_buf_clear(&l->file);
@@ -116,14 +118,14 @@ static bool follows(const kv_log_places *places, uint64_t index)
     return kv_log_places_file(places, last) == 0 || index <= last + 1;
 }
 
-/* newest: no later file has entries. Only this one may end in a frame that a crash has torn. */
+/* Loads one file. newest means that no later file has entries; only that file may end in a frame torn by a crash. */
 static mesh_err load_file(loader *l, bool newest)
 {
     kv_log_head head;
     mesh_err err = read_file(l);
     while (err == MESH_OK && read_frame(l, l->end, &head)) {
         if (l->places != NULL && !follows(l->places, head.index)) {
-            return refuse(l, "entries are missing", "");
+            return refuse(l, "missing entries", "");
         }
         if (l->places != NULL) {
             take_frame(l, &head);
@@ -135,13 +137,13 @@ static mesh_err load_file(loader *l, bool newest)
         return err;
     }
     if (good_behind(l)) {
-        return refuse(l, "a damaged frame", ", good records follow");
+        return refuse(l, "corrupt frame", ", valid records follow");
     }
     return newest && (is_cut(l) || has_blank_sector(l)) ? MESH_OK
-                                                        : refuse(l, "a damaged frame", ", nothing good follows");
+                                                        : refuse(l, "corrupt frame", ", no valid records follow");
 }
 
-/* The highest number of a file that is not empty; 0: there is none. */
+/* Finds the highest number of a non-empty log file, or 0 if there is none. */
 static mesh_err find_used(const char *dir, uint64_t *used_p)
 {
     DIR *names = opendir(dir);
@@ -201,7 +203,7 @@ mesh_err kv_log_mend(const char *dir, char *cut, size_t cut_size)
     }
     if (err == MESH_OK && l.end < l.file.size && !good_behind(&l)) {
         err = truncate(l.path, (off_t)l.end) == 0 ? MESH_OK : mesh_file_error();
-        snprintf(cut, cut_size, "%s: a damaged frame at offset %zu; the rest of %zu bytes", l.path, l.end, l.file.size);
+        snprintf(cut, cut_size, "%s: corrupt frame at offset %zu; the rest of %zu bytes", l.path, l.end, l.file.size);
     }
     mesh_buf_fini(&l.file);
     return err;
@@ -217,7 +219,7 @@ mesh_err kv_log_load(const char *dir, uint64_t first, const store_kv_crc *crc, k
         snprintf(why, why_size, "%s: %s", dir, strerror(errno));
         return err;
     }
-    /* the file behind the last used one is always there */
+    /* the successor of the last used file must exist */
     uint64_t last = used >= first ? used + 1 : first;
     for (l.number = first; err == MESH_OK && l.number <= last; l.number++) {
         err = kv_log_path(l.path, dir, l.number) ? load_file(&l, l.number == used) : MESH_IO;

@@ -1,4 +1,4 @@
-/* store/kv/kv_log_places.c: knows where each entry of the Raft log is, in memory or in a file, and reads entries, for
+/* The in-memory index of the Raft log. It records where each entry is, in memory or in a file, and reads entries for
  * store_kv_get and iterators. Only the loop thread uses it. */
 #include <errno.h>
 #include <fcntl.h>
@@ -11,7 +11,7 @@
 #include "store/kv/kv_fault.h"
 #include "store/kv/kv_log_priv.h"
 
-#define SLACK 4096 /* places at the front that may stand empty before the others move up */
+#define SLACK 4096 /* unused items allowed at the front before the array is shifted */
 
 struct kv_log_places {
     char *dir;
@@ -19,7 +19,7 @@ struct kv_log_places {
     kv_log_place *items; /* entry first + i is at items[gone + i] */
     uint64_t first;
     size_t gone, n, cap;
-    uint64_t file; /* that is open for reading; 0: none */
+    uint64_t file; /* number of the file that is open for reading; 0 if none */
     int fd;
 };
 
@@ -90,7 +90,7 @@ void kv_log_places_cut_head(kv_log_places *places, uint64_t first)
     places->gone += cut;
     places->n -= cut;
     places->first = first;
-    close_file(places); /* it may be deleted, and its space comes back when nobody has it open */
+    close_file(places); /* the file may be deleted, and an open descriptor would pin its disk space */
     if (places->gone > SLACK && places->gone > places->n) {
         memmove(places->items, places->items + places->gone, places->n * sizeof *places->items);
         places->gone = 0;
@@ -140,7 +140,7 @@ static bool open_file(kv_log_places *places, uint64_t file, char path[KV_LOG_PAT
     return places->fd >= 0;
 }
 
-/* False: errno says why; 0: the file ends before. */
+/* Returns false on failure. errno is 0 if the file is too short. */
 static bool read_at(int fd, uint8_t *to, size_t size, off_t at)
 {
     while (size > 0) {
@@ -157,8 +157,8 @@ static bool read_at(int fd, uint8_t *to, size_t size, off_t at)
     return true;
 }
 
-/* The disk did not give the bytes. Unless this process lacks something (descriptors, memory), the file is damaged; the
- * next open must know. */
+/* Classifies a failed read. Unless the process ran out of a resource (descriptors, memory), the file is damaged and is
+ * marked as unreadable for the next open. */
 static mesh_err cannot_read(const char *path)
 {
     if (errno != EIO && errno != ENOENT && errno != 0) {

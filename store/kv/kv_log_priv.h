@@ -1,13 +1,13 @@
-/* store/kv/kv_log_priv.h: the form of the log's files, for store/kv/kv_log*.c only. */
+/* The file format of the Raft log. Private to store/kv/kv_log*.c. */
 #ifndef STORE_KV_LOG_PRIV_H
 #define STORE_KV_LOG_PRIV_H
 
 #include "store/kv/kv_crc.h"
 #include "store/kv/kv_log.h"
 
-#define KV_LOG_HEAD 28u      /* bytes before the entries of a frame */
-#define KV_LOG_ENTRY_HEAD 8u /* bytes before those of an entry */
-#define KV_LOG_END 0xff      /* fills a frame's end: a sector that was written is never blank */
+#define KV_LOG_HEAD 28u      /* size of a frame header */
+#define KV_LOG_ENTRY_HEAD 8u /* size of an entry header */
+#define KV_LOG_END 0xff      /* frame padding; nonzero so that a written sector is never all zeros */
 #define KV_LOG_PATH 4096
 
 typedef struct kv_log_head {
@@ -16,22 +16,24 @@ typedef struct kv_log_head {
     uint32_t count;
 } kv_log_head;
 
-/* Read the head of the frame at the beginning of bytes. False: the frame is damaged, cut off, or of another file. */
+/* Verifies the frame at the start of bytes and reads its header. Returns false if the frame is corrupt, truncated or
+ * belongs to another file. */
 bool kv_log_frame_read(const store_kv_crc *crc, uint64_t number, mesh_slice bytes, kv_log_head *head);
 void kv_log_frame_write(const store_kv_crc *crc, uint8_t *frame, const kv_log_head *head);
 
-bool kv_log_path(char path[KV_LOG_PATH], const char *dir, uint64_t number); /* false: it is too long */
-uint64_t kv_log_number(const char *name);                                   /* of a file; 0: it is none of the log's */
+bool kv_log_path(char path[KV_LOG_PATH], const char *dir, uint64_t number); /* false if the path is too long */
+/* parses a file name; 0 if it is not a log file */
+uint64_t kv_log_number(const char *name);
 
 kv_log_places *kv_log_places_new(const char *dir);
 
-typedef struct kv_log_end { /* where writing goes on */
-    uint64_t number;        /* of the last file that has bytes; 0: none has */
-    size_t at;              /* behind its last whole frame, which may be before the file's end */
-    mesh_buf frame;         /* that frame; empty: the file has none */
+typedef struct kv_log_end { /* the position at which appending resumes */
+    uint64_t number;        /* the last non-empty file; 0 if none */
+    size_t at;              /* offset after its last complete frame, which may be before the end of the file */
+    mesh_buf frame;         /* a copy of that frame; empty if the file has none */
 } kv_log_end;
 
-/* Read the files from number `first` on. Free end->frame, after an error too. Errors: as kv_log_open. */
+/* Loads the files starting with number `first`. The caller frees end->frame, even on error. Errors: as kv_log_open. */
 MESH_MUST mesh_err kv_log_load(const char *dir, uint64_t first, const store_kv_crc *crc, kv_log_places *places,
                                kv_log_end *end, char *why, size_t why_size);
 

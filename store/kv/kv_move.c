@@ -1,8 +1,7 @@
-/* store/kv/kv_move.c: moves the files of a database out of a store's directory and into it, for store/kv/kv_switch.c
- * and store/kv/kv_quarantine.c.
+/* Moves database files out of and into a store's directory, for a switch or a quarantine.
  *
- * The file CURRENT makes a directory a database. So it leaves before all other files and arrives after them, with syncs
- * in between: whoever finds it finds all the others. */
+ * The file CURRENT is what makes a directory a database. It is moved out first and moved in last, with syncs in
+ * between, so a directory that contains CURRENT always contains all other files. */
 #include "store/kv/kv_move.h"
 
 #include <dirent.h>
@@ -37,7 +36,7 @@ static mesh_err mark(const char *path, const char *suffix)
 {
     char name[STORE_KV_PATH];
     store_kv_path_beside(name, path, suffix);
-    int fd = open(name, O_WRONLY | O_CREAT | O_CLOEXEC, 0600); /* the name alone counts */
+    int fd = open(name, O_WRONLY | O_CREAT | O_CLOEXEC, 0600); /* the marker has no content */
     return fd >= 0 && close(fd) == 0 ? mesh_file_sync_parent(name) : mesh_file_error();
 }
 

@@ -1,10 +1,9 @@
-/* store/kv/kv_move.h: moves the files of a database between a store's directory and the directories in it. Internal to
- * store/kv/.
+/* Moves database files between a store's directory and its subdirectories in a crash-safe way. Private to store/kv/.
  *
- * The store's directory itself never moves: it may be a mount point, or a symbolic link to another disk. So its files
- * are renamed one by one, whatever they are called; directories stay. A mark on disk lets the next open go on after a
- * crash (store/kv/kv_plan.h). The marks' names end in .log. So a version that does not know them takes a directory
- * without CURRENT for damaged, and not for new.
+ * The store's directory itself is never renamed, because it may be a mount point or a symbolic link to another disk.
+ * Instead, all of its files are renamed one by one; subdirectories stay. A marker file lets the next open resume after
+ * a crash (store/kv/kv_plan.h). Marker names end in .log so that an older version, which does not know them, treats a
+ * directory without CURRENT as corrupt rather than new.
  *
  * Errors: MESH_IO, MESH_NO_SPACE; errno holds the reason. */
 #ifndef STORE_KV_MOVE_H
@@ -17,13 +16,13 @@
 #define KV_OUTGOING "/outgoing"
 
 kv_moving store_kv_move_state(const char *path);
-/* Move all files from path to <path>/outgoing. Files are then leaving. */
+/* Moves all files from path to <path>/outgoing. The state becomes KV_LEAVING. */
 MESH_MUST mesh_err store_kv_move_out(const char *path);
-/* All files have left, and those in <path>/incoming take their place: files are arriving from now on. */
+/* Changes the state from KV_LEAVING to KV_ARRIVING. Call it after all old files have been moved out. */
 MESH_MUST mesh_err store_kv_move_turn(const char *path);
-/* Move all files from <path><from> to path. Files are then still. When no files are moving yet, path must have no data.
- * Errors: also MESH_CORRUPT there is data, without the file CURRENT. */
+/* Moves all files from <path><from> to path. The state becomes KV_STILL. If no move is in progress, path must not
+ * contain data. Also returns MESH_CORRUPT if path has data files but no CURRENT. */
 MESH_MUST mesh_err store_kv_move_in(const char *path, const char *from);
-MESH_MUST mesh_err store_kv_move_stop(const char *path); /* delete the marks */
+MESH_MUST mesh_err store_kv_move_stop(const char *path); /* deletes the marker files */
 
 #endif

@@ -1,5 +1,4 @@
-/* store/kv/kv_open.c: opens a LevelDB database with the store's options and checks, for store/kv/kv.c and
- * store/kv/kv_incoming.c. */
+/* Opens a LevelDB database, live or incoming, with the store's options and integrity checks. */
 #include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
@@ -13,8 +12,9 @@
 
 #define KV_BLOOM_BITS 10
 
-/* "IO error: FILE: REASON". Is FILE there, and does the disk not give its bytes? That is damage, as a flipped bit is. A
- * file that could not be written can still be read. A mapped table that is too short gives "Invalid argument". */
+/* Returns true if a message of the form "IO error: FILE: REASON" refers to an existing file that the disk cannot read,
+ * which counts as corruption. The file is read again to rule out a write error. A truncated memory-mapped SSTable
+ * produces "Invalid argument". */
 static bool cannot_be_read(const char *message)
 {
     static const char begin[] = "IO error: ";
@@ -55,9 +55,8 @@ mesh_err store_kv_leveldb_take(char *message)
     return err;
 }
 
-/* Refuse a damaged database that LevelDB would open. Without the file CURRENT, LevelDB makes a new database, and all
- * data that is there would be hidden. The other kinds of damage: store/kv/kv_files.h and kv_log.h. Errors:
- * MESH_CORRUPT, MESH_IO. */
+/* Rejects a corrupt database that LevelDB would open. If CURRENT is missing, LevelDB would create a new database and
+ * hide the existing data. store/kv/kv_files.h and kv_log.h describe the other checks. Errors: MESH_CORRUPT, MESH_IO. */
 static mesh_err check_files(const char *path, char *why, size_t why_size)
 {
     char name[STORE_KV_PATH];
@@ -68,14 +67,15 @@ static mesh_err check_files(const char *path, char *why, size_t why_size)
     }
     char found[256];
     if (store_kv_files_any(path, found, sizeof found)) {
-        snprintf(why, why_size, "%s/CURRENT is missing, %s is there", path, found);
+        snprintf(why, why_size, "%s/CURRENT is missing, but %s exists", path, found);
         return MESH_CORRUPT;
     }
-    return MESH_OK; /* a new database; any other error LevelDB will find, too */
+    return MESH_OK; /* a new database; LevelDB reports any other error */
 }
 
-/* What LevelDB needs: to write into the directory and the file LOCK, and to read all others. With files of another
- * user, or a disk that is mounted for reading only, it would fail later and with other words. */
+/* Checks the permissions that LevelDB needs: write access to the directory and LOCK, and read access to the other
+ * files. With files owned by another user or a read-only mount, LevelDB would fail later with a less helpful
+ * message. */
 static mesh_err check_rights(const char *path, char *why, size_t why_size)
 {
     char file[STORE_KV_PATH + 256];

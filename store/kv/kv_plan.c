@@ -1,16 +1,16 @@
-/* store/kv/kv_plan.c: decides the next step when a switch of databases was cut off. store/kv/kv_switch.c does the step
- * on disk, the simulator does it in memory. */
+/* Chooses the next recovery step for an interrupted database switch. store/kv/kv_switch.c executes the step on disk,
+ * and the simulator executes it in memory. */
 #include "store/kv/kv_plan.h"
 
 static kv_step next_while_moving(const kv_places *places, bool finished)
 {
     if (places->db) {
-        return KV_STOP_MOVING; /* CURRENT leaves first and arrives last */
+        return KV_STOP_MOVING; /* CURRENT is moved out first and moved in last */
     }
     if (places->moving == KV_ARRIVING) {
         return KV_MOVE_IN;
     }
-    return finished ? KV_MOVE_OUT : KV_MOVE_BACK; /* nothing comes in its place: a quarantine was cut off */
+    return finished ? KV_MOVE_OUT : KV_MOVE_BACK; /* no replacement means an interrupted quarantine */
 }
 
 kv_step store_kv_plan_next(const kv_places *places)
@@ -20,10 +20,10 @@ kv_step store_kv_plan_next(const kv_places *places)
         return next_while_moving(places, finished);
     }
     if (places->db && places->old) {
-        return KV_DROP_OLD; /* the switch is done but for this */
+        return KV_DROP_OLD; /* only the cleanup remains */
     }
     if (places->db) {
-        return finished ? KV_DROP_INCOMING : KV_SETTLED; /* the switch had not begun, and db may have new rows since */
+        return finished ? KV_DROP_INCOMING : KV_SETTLED; /* the switch never started, and db may have newer rows */
     }
     if (finished) {
         return KV_MOVE_IN;

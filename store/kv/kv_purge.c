@@ -1,15 +1,16 @@
-/* store/kv/kv_purge.c: brings texts that were deleted out of LevelDB's files, for store_kv_purge.
+/* Purges deleted message text from LevelDB's files by forcing compactions (store_kv_purge).
  *
- * LevelDB writes a new version of a row beside the old one, and a deletion beside the row. It drops what is old when it
- * merges the tables that have both, and that is where new rows come. So the loop thread notes the slots in which a text
- * was replaced or deleted. The tidier (store/kv/kv_compact.c) then merges all tables where these slots may have texts.
- * The text may also be in rows that this very batch does not touch: in a draft, or in an inbox row that was deleted
- * before. That is why whole slots are merged.
+ * LevelDB keeps an overwritten or deleted value until a compaction merges it with the newer version or tombstone, and
+ * it compacts only key ranges that receive new writes. The loop thread therefore records the slots in which text was
+ * replaced or deleted, and the compaction thread (store/kv/kv_compact.c) compacts every table that can hold text for
+ * these slots. Whole slots are compacted because the text may also be in rows that the deleting batch does not touch,
+ * such as a draft or a previously deleted inbox row.
  *
- * The row \0D has the slots, one bit for each, until their tables are merged. A crash in between only merges again.
+ * The row \0D stores the bitmap of these slots until their compaction completes. After a crash, the compaction is
+ * repeated.
  *
- * LevelDB keeps what is old as long as a snapshot is alive that may see it. So nothing is merged while there is a view:
- * a copy for a replica, or a backup. */
+ * LevelDB retains old values while a snapshot can see them. The purge therefore does not start while a view exists for
+ * a snapshot transfer or a backup. */
 #include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,19 +22,20 @@
 #include "store/kv/key.h"
 #include "store/kv/kv_leveldb.h"
 
-/* Tables whose rows may have what people wrote, or their names, ascending (docs/architecture.md). */
+/* The tables that can contain user-written text or names, in ascending order (docs/internals/storage-format.md). */
 #define TEXT_TABLES "Hchikmopqxz"
-#define OUTBOX 'o' /* its keys have no slot: all begin as if it were 0 */
+#define OUTBOX 'o' /* outbox keys have no slot; their prefix looks like slot 0 */
 
-/* What the tidier merges, in bytes a second: the disk is for those who write. More only if it would be late. */
+/* The purge rate in bytes per second. It is low to leave disk bandwidth for writes, and is exceeded only to meet the
+ * deadline. */
 #define KV_FORGET_RATE (4u * 1024 * 1024)
-#define KV_FORGET_LEAST (4u * 1024 * 1024) /* that a merge writes besides: LevelDB merges whole tables */
+#define KV_FORGET_LEAST (4u * 1024 * 1024) /* estimated overhead per compaction: LevelDB rewrites whole SSTables */
 
 #define KV_TABLE_TRIES 1000
 
 static const uint8_t slots_key[2] = { 0, 'D' };
 
-/* ---- which slots ---- */
+/* ---- slots to purge ---- */
 
 static bool has(const kv_slots *slots, unsigned slot)
 {
@@ -46,7 +48,7 @@ static bool is_empty(const kv_slots *slots)
     return memcmp(slots, &none, sizeof none) == 0;
 }
 
-/* Add the slot of this key. False: it was there, or the key has none. */
+/* Adds the slot of key. Returns false if the slot was already set or the key has no slot. */
 static bool add(kv_slots *slots, mesh_slice key)
 {
     unsigned slot = key.size >= STORE_KEY_SLOT ? (unsigned)key.data[1] << 8 | key.data[2] : MESH_SLOTS;
@@ -77,7 +79,7 @@ mesh_err store_kv_purge_open(store_kv *kv, char *why, size_t why_size)
     if (err == MESH_OK && value.size == sizeof kv->forgotten.bits) {
         memcpy(kv->forgotten.bits, value.data, value.size);
     } else if (err != MESH_NOT_FOUND) {
-        snprintf(why, why_size, "%s: the row of slots with deleted texts cannot be read", kv->path);
+        snprintf(why, why_size, "%s: cannot read the list of slots to purge", kv->path);
         err = err == MESH_OK ? MESH_CORRUPT : err;
     }
     mesh_buf_fini(&value);
@@ -102,11 +104,11 @@ void store_kv_purge_note(store_kv *kv, store_kv_batch *batch)
     batch->forgets = false;
 }
 
-/* ---- merging ---- */
+/* ---- compaction ---- */
 
 static kv_merge merge_state(const store_kv *kv)
 {
-    pthread_mutex_t *lock = (pthread_mutex_t *)&kv->lock; /* locking changes nothing that a caller can see */
+    pthread_mutex_t *lock = (pthread_mutex_t *)&kv->lock; /* locking does not change observable state */
     pthread_mutex_lock(lock);
     kv_merge state = kv->merge;
     pthread_mutex_unlock(lock);
@@ -136,7 +138,7 @@ static void end_merge(store_kv *kv)
     store_kv_batch_destroy(&batch);
 }
 
-/* A view that came meanwhile has kept files that were there before: then they are merged once more. */
+/* A view that was created during the compaction may have pinned old files, so the compaction is then repeated. */
 bool store_kv_purge(store_kv *kv, uint64_t within_ms)
 {
     kv_merge state = merge_state(kv);
@@ -159,7 +161,7 @@ bool store_kv_purge(store_kv *kv, uint64_t within_ms)
     return false;
 }
 
-/* The number of the file that LevelDB logs its rows in. */
+/* Returns the number of LevelDB's current write-ahead log. */
 static uint64_t row_log(const store_kv *kv)
 {
     uint64_t newest = 0;
@@ -175,8 +177,9 @@ static uint64_t row_log(const store_kv *kv)
     return newest;
 }
 
-/* Have LevelDB write what it has in memory into a table, and begin a new log. The danger: LevelDB 1.23 forgets this
- * wish when somebody else writes at the same moment. So look whether it was done. No row has the keys of this range. */
+/* Flushes LevelDB's memtable to an SSTable, which starts a new write-ahead log, by compacting an empty key range.
+ * LevelDB 1.23 drops this request if another thread writes at the same moment, so retry until the log number
+ * changes. */
 static void write_table(store_kv *kv)
 {
     uint64_t before = row_log(kv);
@@ -186,15 +189,15 @@ static void write_table(store_kv *kv)
             return;
         }
     }
-    store_kv_fail(kv, MESH_IO); /* LevelDB writes nothing any more */
+    store_kv_fail(kv, MESH_IO); /* LevelDB has stopped writing */
 }
 
-/* Have every table written anew that has rows of this range.
+/* Forces LevelDB to rewrite every SSTable that has rows in this range.
  *
- * The danger: LevelDB merges a table only with one above it that overlaps. If the text and its deletion came into the
- * same table, and nothing of the range came later, that table would stay as it is. So there must be a newer table that
- * covers the range, with two deletions of keys that no row has. LevelDB drops these at once as useless, unless there is
- * a snapshot from before them. That snapshot keeps no text: it was made after the texts had gone. */
+ * LevelDB compacts an SSTable only together with an overlapping one from the level above. If the text and its tombstone
+ * are in the same SSTable and nothing newer overlaps it, the file would never be rewritten. To create a newer SSTable
+ * that covers the range, delete two unused keys at its ends. LevelDB would discard these tombstones immediately unless
+ * an older snapshot exists, so hold one. That snapshot pins no text, because it is taken after the text was deleted. */
 static void write_anew(store_kv *kv, uint32_t first, uint32_t last)
 {
     char from[KV_TIDY_PREFIX], to[KV_TIDY_PREFIX], *message = NULL;
@@ -238,7 +241,8 @@ static uint64_t rate_of(store_kv *kv)
     return store_kv_purge_rate(bytes, kv->merge_ms);
 }
 
-/* Then leave the disk to others for as long as the rate says. False: the handle is closing. */
+/* Compacts the range, then sleeps long enough to respect the rate limit. Returns false if the handle is closing or has
+ * failed. */
 static bool merge(store_kv *kv, uint32_t first, uint32_t last, uint64_t rate)
 {
     uint64_t bytes = store_kv_size(kv, first, last) + KV_FORGET_LEAST;
@@ -256,7 +260,7 @@ static bool merge(store_kv *kv, uint32_t first, uint32_t last, uint64_t rate)
 
 void store_kv_purge_merge(store_kv *kv)
 {
-    uint32_t first = 0, last = 0; /* of the range that is merged next; 0: there is none */
+    uint32_t first = 0, last = 0; /* the next range to compact; 0 if none */
     write_table(kv);
     uint64_t rate = rate_of(kv);
     for (const char *table = TEXT_TABLES; *table != '\0'; table++) {
@@ -276,5 +280,5 @@ void store_kv_purge_merge(store_kv *kv)
         }
     }
     write_anew(kv, first, last);
-    write_table(kv); /* a file that an iterator was reading is still there: LevelDB deletes it with the next table */
+    write_table(kv); /* LevelDB deletes files that an iterator had pinned only at the next flush */
 }

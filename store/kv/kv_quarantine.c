@@ -1,9 +1,9 @@
-/* store/kv/kv_quarantine.c: moves a database away that cannot be trusted any more. The store then begins empty and gets
- * its rows from another replica; a person may look at the old database.
+/* Quarantines a corrupt or stale database. The store then starts empty and recovers its rows from another replica, and
+ * an operator can inspect the old files.
  *
- * The danger: a crash in between, after which an empty place looks like a first start. So the mark LOST is on disk
- * before anything moves. After a crash the next open moves the files back and finds the same bad database, and
- * everything begins again. */
+ * A crash during the move must not leave an empty directory that looks like a first start, so the LOST marker is made
+ * durable before any file moves. After such a crash, the next open moves the files back, finds the same bad database,
+ * and the quarantine starts over. */
 #include <assert.h>
 #include <dirent.h>
 #include <errno.h>
@@ -19,12 +19,12 @@
 #include "store/kv/kv_move.h"
 
 #define LOST "/LOST"
-#define LOST_BESIDE ".lost" /* where the version before looks */
+#define LOST_BESIDE ".lost" /* where the previous version expects the marker */
 #define QUARANTINE "quarantine-"
 #define SAME_STAMP_MAX 10
 
-/* How many names in directory dir begin with prefix? What an unfinished switch had left, and moved with a database,
- * does not count. */
+/* Counts the directory entries that start with prefix. Names ending in ".old" are not counted: they hold the leftovers
+ * of an unfinished switch that were quarantined together with a database. */
 static size_t count_names(const char *dir_name, const char *prefix)
 {
     size_t n = 0;
@@ -40,7 +40,7 @@ static size_t count_names(const char *dir_name, const char *prefix)
     return n;
 }
 
-/* Earlier versions kept them beside path. */
+/* Counts the quarantines in path, and those next to path, where older versions put them. */
 static size_t count_quarantines(const char *path)
 {
     char parent[STORE_KV_PATH], prefix[STORE_KV_PATH];
@@ -58,12 +58,12 @@ static mesh_err mark_lost(const char *path)
     char name[STORE_KV_PATH];
     store_kv_path_beside(name, path, LOST_BESIDE);
     mesh_err beside = mesh_file_write(name, 0600, (mesh_slice){ 0 });
-    (void)beside; /* the directory above may belong to somebody else */
+    (void)beside; /* best effort: the parent directory may not be writable */
     store_kv_path_beside(name, path, LOST);
     return mesh_file_write(name, 0600, (mesh_slice){ 0 });
 }
 
-/* Find a name that is free: <path>/quarantine-<stamp>, or the same with -1, -2 ... behind it. */
+/* Finds an unused name: <path>/quarantine-<stamp>, with the suffix -1, -2 ... if necessary. */
 static bool choose_name(const char *path, const char *stamp, char name[STORE_KV_PATH])
 {
     for (int i = 0; i < SAME_STAMP_MAX; i++) {
@@ -82,7 +82,7 @@ static bool choose_name(const char *path, const char *stamp, char name[STORE_KV_
     return false;
 }
 
-/* Rename <path>/outgoing to `to`, if it is there. */
+/* Renames <path>/outgoing to `to`, if it exists. */
 static mesh_err keep_outgoing(const char *path, const char *to)
 {
     char outgoing[STORE_KV_PATH];
@@ -104,7 +104,7 @@ mesh_err store_kv_quarantine(const char *path, const char *stamp, char *kept, si
     if (err == MESH_OK) {
         err = store_kv_incoming_discard(path);
     }
-    if (err == MESH_OK) { /* left by a switch that could not be finished */
+    if (err == MESH_OK) { /* keep the leftovers of an unfinished switch */
         snprintf(old_name, sizeof old_name, "%s.old", name);
         err = keep_outgoing(path, old_name);
     }

@@ -1,9 +1,8 @@
-/* store/kv/kv_queue.c: takes the batches that the loop thread writes, and sees how far the disk is, for everybody who
- * uses store/kv/kv.h. The entries of the Raft log in them go on to store/kv/kv_writer.c, all other rows to
- * store/kv/kv_flush.c.
+/* The write queue. It accepts batches from the loop thread and tracks which of them are durable. Raft log entries go to
+ * the writer thread (store/kv/kv_writer.c), and all other rows go to the flush thread (store/kv/kv_flush.c).
  *
- * Rows gather in the part `filling`. When it is due, and nothing else is on its way to LevelDB, it becomes `leaving`,
- * and a new part begins. What LevelDB has is therefore always what the rows were after some batch. */
+ * Rows accumulate in the part `filling`. When a flush is due and no other flush is in progress, that part becomes
+ * `leaving` and a new one is started. LevelDB therefore always holds the state as of a batch boundary. */
 #include <assert.h>
 #include <stdlib.h>
 
@@ -12,7 +11,7 @@
 #include "mesh/num.h"
 #include "store/kv/kv_leveldb.h"
 
-#define SPARE_BYTES_MAX (32u * 1024 * 1024) /* buffers of old batches that are kept for the next ones */
+#define SPARE_BYTES_MAX (32u * 1024 * 1024) /* limit on batch buffers kept for reuse */
 
 /* ---- batches and parts ---- */
 
@@ -77,7 +76,7 @@ static void part_free(kv_part *part)
     free(part);
 }
 
-/* No iterator stands on these rows any more. */
+/* Recycles a flushed part. No iterator may reference its rows. */
 static void part_release(store_kv *kv, kv_part *part)
 {
     part_empty(kv, part);
@@ -122,9 +121,9 @@ void store_kv_queue_close(store_kv *kv)
     free_all(kv->spare);
 }
 
-/* ---- how far the disk is ---- */
+/* ---- durability tracking ---- */
 
-/* These entries are on disk: from now on they are read there. */
+/* Switches reads of synced entries from memory to the log files, and releases their batches. */
 static void settle_entries(store_kv *kv, uint64_t synced)
 {
     while (kv->entries != NULL && kv->entries->ticket <= synced) {
@@ -165,7 +164,7 @@ static void send_if_due(store_kv *kv, bool ripe)
     }
 }
 
-/* Take note of what the other threads have done, and give the flusher the next part when it is due. */
+/* Processes the work that the background threads have completed, and starts the next flush if one is due. */
 static void collect(store_kv *kv)
 {
     pthread_mutex_lock(&kv->lock);
@@ -211,7 +210,7 @@ uint64_t store_kv_logged(store_kv *kv)
     return logged(kv);
 }
 
-/* Wait until another thread has done something that collect has not seen yet. */
+/* Waits until a background thread has completed work that collect has not processed yet. */
 static void wait_for_progress(store_kv *kv)
 {
     pthread_mutex_lock(&kv->lock);
@@ -246,12 +245,11 @@ mesh_err store_kv_wait(store_kv *kv, uint64_t ticket)
 
 /* ---- writing ---- */
 
-/* What a batch does to the log. Entries that are put replace all from the first of them on. */
+/* The effect of a batch on the Raft log. New entries replace all existing entries from the first new index onward. */
 typedef struct log_change {
-    uint64_t put, gone,
-        gone_last;  /* the first entry that is put; the first and the last one that are deleted; 0: none */
-    size_t entries; /* that are put */
-    bool rows;      /* there are other rows */
+    uint64_t put, gone, gone_last; /* first index written; first and last index deleted; 0 if none */
+    size_t entries;                /* number of entries written */
+    bool rows;                     /* the batch also has rows that are not log entries */
 } log_change;
 
 static log_change see_log(const store_kv *kv, const store_kv_batch *batch)
@@ -267,7 +265,7 @@ static log_change see_log(const store_kv *kv, const store_kv_batch *batch)
             c.gone = c.gone == 0 ? index : c.gone;
             c.gone_last = index;
         } else {
-            assert(kv->log_file != 0); /* store_kv_log_begin comes first */
+            assert(kv->log_file != 0); /* store_kv_log_begin must be called first */
             c.put = c.put == 0 ? index : c.put;
             assert(index == c.put + c.entries);
             c.entries++;
@@ -276,7 +274,7 @@ static log_change see_log(const store_kv *kv, const store_kv_batch *batch)
     return c;
 }
 
-/* Give a batch of entries to the writer. */
+/* Queues a batch of log entries for the writer thread. */
 static void put_entries(store_kv *kv, kv_pending *p, const log_change *c)
 {
     size_t at = 0;
@@ -296,7 +294,8 @@ static void put_entries(store_kv *kv, kv_pending *p, const log_change *c)
             kv_log_places_put(kv->places, index++, place);
         }
     }
-    pthread_mutex_lock(&kv->lock); /* the writer goes from one batch to the next one: it must not see this one twice */
+    /* link under the lock: the writer follows `next` and must not see this batch twice */
+    pthread_mutex_lock(&kv->lock);
     *(kv->entries_last != NULL ? &kv->entries_last->next : &kv->entries) = p;
     kv->entries_last = p;
     kv->todo = kv->todo == NULL ? p : kv->todo;
@@ -310,7 +309,7 @@ static void put_row(store_kv *kv, const store_kv_row *row)
     bool added;
     store_omap_node *node = store_omap_put(kv->filling->map, row->key, &added);
     if (row->deleted && node->alone && kv->iterators == 0) {
-        store_omap_delete(kv->filling->map, node); /* LevelDB need not know that it was there */
+        store_omap_delete(kv->filling->map, node); /* the row never reached LevelDB, so no tombstone is needed */
         return;
     }
     node->alone = added ? row->added : node->alone;
@@ -341,7 +340,7 @@ static void put_rows(store_kv *kv, kv_pending *p)
     }
 }
 
-/* Entries at the front are not needed any more. Their files go when the row that says so is on disk. */
+/* Drops the entries before first. Their files are deleted once the row with the new first file number is durable. */
 static void cut_head(store_kv *kv, store_kv_batch *batch, uint64_t first)
 {
     uint64_t file = kv_log_places_file(kv->places, first);
@@ -352,11 +351,11 @@ static void cut_head(store_kv *kv, store_kv_batch *batch, uint64_t first)
     }
 }
 
-/* All entries go, and the next one may have any index. */
+/* Drops all entries. The next entry may have any index. */
 static void clear_log(store_kv *kv, store_kv_batch *batch)
 {
     uint64_t file;
-    mesh_err err = store_kv_wait(kv, kv->next_ticket - 1); /* the writer has nothing to do now */
+    mesh_err err = store_kv_wait(kv, kv->next_ticket - 1); /* the writer is idle after this */
     err = err == MESH_OK ? kv_log_restart(kv->log, &file) : err;
     if (err != MESH_OK) {
         store_kv_fail(kv, err);
@@ -395,7 +394,7 @@ uint64_t store_kv_write(store_kv *kv, store_kv_batch *batch, bool sync)
     batch->rows = rows;
     batch->count = 0;
     if (c.entries > 0 || (cut && !front)) {
-        assert(!c.rows); /* they would come to disk later than the entries */
+        assert(!c.rows); /* such rows would become durable later than the entries */
         put_entries(kv, p, &c);
     } else {
         put_rows(kv, p);
@@ -406,7 +405,7 @@ uint64_t store_kv_write(store_kv *kv, store_kv_batch *batch, bool sync)
         }
     }
     if (clear) {
-        (void)!store_kv_wait(kv, p->ticket); /* no entry may follow before; store_kv_error has an error */
+        (void)!store_kv_wait(kv, p->ticket); /* must precede new entries; see store_kv_error for errors */
     }
     return kv->next_ticket - 1;
 }

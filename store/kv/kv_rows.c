@@ -1,5 +1,4 @@
-/* store/kv/kv_rows.c: writes rows into one run of bytes, and reads and checks such runs. Copies between replicas,
- * moving slots and backups send rows in this form. */
+/* Encodes, decodes and validates serialized rows. Snapshot transfers, slot moves and backups use this format. */
 #include "store/kv/kv_rows.h"
 
 #include <assert.h>

@@ -1,11 +1,11 @@
-/* store/kv/kv_switch.c: puts a copied or restored database in the place of the live one, and at every open finishes a
- * switch that was cut off. store/kv/kv_plan.c decides the steps, store/kv/kv_move.c moves the files.
+/* Replaces the live database with a fetched or restored one, and completes an interrupted switch at every open.
+ * store/kv/kv_plan.c chooses the steps, and store/kv/kv_move.c moves the files.
  *
- * An incoming database is complete when the file FINISHED is in it. When its directory is deleted, that file goes
- * first, so half a database never looks complete.
+ * An incoming database is complete if it contains the file FINISHED. That file is removed first when the directory is
+ * deleted, so a partly deleted database never looks complete.
  *
- * Earlier versions kept the other databases beside the store's directory, not in it. What they left there is brought in
- * first; then the same steps settle it. */
+ * Older versions kept the incoming and outgoing databases next to the store's directory. Such leftovers are first moved
+ * inside and then handled by the same steps. */
 #include <assert.h>
 #include <errno.h>
 #include <ftw.h>
@@ -69,7 +69,7 @@ static int delete_one(const char *name, const struct stat *st, int type, struct 
     return remove(name) == 0 || errno == ENOENT ? 0 : -1;
 }
 
-/* Delete the directory <path><suffix>, or what else has that name. */
+/* Recursively deletes <path><suffix>, whether or not it is a directory. */
 static mesh_err delete_tree(const char *path, const char *suffix)
 {
     char name[STORE_KV_PATH];
@@ -101,7 +101,7 @@ mesh_err store_kv_incoming_discard(const char *path)
     return delete_tree(path, KV_INCOMING);
 }
 
-/* ---- what earlier versions left beside path ---- */
+/* ---- leftovers of older versions next to path ---- */
 
 static mesh_err bring_in(const char *path, const char *beside, const char *inside)
 {
@@ -117,11 +117,12 @@ static mesh_err bring_in(const char *path, const char *beside, const char *insid
     if (rename(from, to) == 0) {
         return mesh_file_sync(path) == MESH_OK ? mesh_file_sync_parent(path) : MESH_IO;
     }
-    /* On another disk. With a database in path it is only a copy: another one can be made. */
+    /* The leftover is on another file system. If path has a database, the leftover is only a copy and can be
+     * deleted. */
     return errno == EXDEV && is_there(path, "/CURRENT") ? delete_tree(path, beside) : mesh_file_error();
 }
 
-/* ---- settling ---- */
+/* ---- recovering an interrupted switch ---- */
 
 static kv_places look(const char *path)
 {
@@ -164,12 +165,12 @@ static mesh_err refuse_in_use(const char *path, char *why, size_t why_size)
 mesh_err store_kv_settle(const char *path, char *why, size_t why_size)
 {
     static const char *const what[] = {
-        [KV_DROP_OLD] = "outgoing cannot be deleted",
-        [KV_DROP_INCOMING] = "incoming cannot be deleted",
-        [KV_MOVE_OUT] = "its files cannot be moved to outgoing",
-        [KV_MOVE_IN] = "the files of incoming cannot be moved to their place",
-        [KV_MOVE_BACK] = "the files of outgoing cannot be moved back to their place",
-        [KV_STOP_MOVING] = "moving-*.log cannot be deleted",
+        [KV_DROP_OLD] = "cannot delete outgoing/",
+        [KV_DROP_INCOMING] = "cannot delete incoming/",
+        [KV_MOVE_OUT] = "cannot move the files to outgoing/",
+        [KV_MOVE_IN] = "cannot move the files from incoming/ into place",
+        [KV_MOVE_BACK] = "cannot move the files back from outgoing/",
+        [KV_STOP_MOVING] = "cannot delete moving-*.log",
     };
     if (is_there(path, BESIDE_OLD) || is_there(path, BESIDE_INCOMING)) {
         if (store_kv_files_in_use(path)) {
@@ -188,13 +189,13 @@ mesh_err store_kv_settle(const char *path, char *why, size_t why_size)
         if (step == KV_SETTLED) {
             return MESH_OK;
         }
-        if (store_kv_files_in_use(path)) { /* that process may be filling the incoming database */
+        if (store_kv_files_in_use(path)) { /* the other process may be writing the incoming database */
             return refuse_in_use(path, why, why_size);
         }
         mesh_err err = take_step(path, step);
         if (err != MESH_OK) {
             snprintf(why, why_size, "%s: %s: %s", path, what[step],
-                     err == MESH_CORRUPT ? "CURRENT is missing, other files are there" : strerror(errno));
+                     err == MESH_CORRUPT ? "CURRENT is missing, but other files exist" : strerror(errno));
             return err;
         }
     }
@@ -206,7 +207,7 @@ mesh_err store_kv_switch(const char *path, char *why, size_t why_size)
     kv_places places = look(path);
     store_kv_path_beside(incoming, path, KV_INCOMING);
     if (!places.finished) {
-        snprintf(why, why_size, "%s is not there, or not finished", incoming);
+        snprintf(why, why_size, "%s is missing or not finished", incoming);
         return MESH_NOT_FOUND;
     }
     mesh_err err = store_kv_files_check(incoming, why, why_size);
@@ -220,7 +221,7 @@ mesh_err store_kv_switch(const char *path, char *why, size_t why_size)
         err = take_step(path, KV_MOVE_OUT);
     }
     if (err != MESH_OK) {
-        snprintf(why, why_size, "%s: its files cannot be moved to outgoing: %s", path, strerror(errno));
+        snprintf(why, why_size, "%s: cannot move the files to outgoing/: %s", path, strerror(errno));
         return err;
     }
     return store_kv_settle(path, why, why_size);

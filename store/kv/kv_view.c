@@ -1,8 +1,6 @@
-/* store/kv/kv_view.c: reads the database as it was at one moment, for copies that take long: to another replica, into a
- * backup, out of one.
+/* Point-in-time views of the database for long scans: snapshot transfer, backup and restore.
  *
- * It is a LevelDB snapshot with an iterator. Rows that are only queued are not in LevelDB, so they are written first.
- */
+ * A view is a LevelDB snapshot with an iterator. Queued rows are not in LevelDB yet, so they are flushed first. */
 #include <stdlib.h>
 
 #include "mesh/alloc.h"
@@ -19,7 +17,7 @@ struct store_kv_view {
 store_kv_view *store_kv_view_new(store_kv *kv)
 {
     store_kv_view *view = mesh_alloc(sizeof *view);
-    (void)!store_kv_wait(kv, kv->next_ticket - 1); /* after an error the view has what is on disk */
+    (void)!store_kv_wait(kv, kv->next_ticket - 1); /* after an error, the view shows what is on disk */
     view->kv = kv;
     view->snapshot = leveldb_create_snapshot(kv->base.db);
     view->read = leveldb_readoptions_create();
@@ -70,7 +68,7 @@ static mesh_slice it_key(const store_kv_view *view)
     return (mesh_slice){ (const uint8_t *)key, size };
 }
 
-/* Move the iterator to the first row with a key > after. */
+/* Moves the iterator to the first row with a key greater than after. */
 static void place(store_kv_view *view, mesh_slice after)
 {
     if (after.size == 0) {

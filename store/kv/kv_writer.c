@@ -1,10 +1,9 @@
-/* store/kv/kv_writer.c: the thread that brings entries of the Raft log to disk, for store/kv/kv_queue.c. The loop
- * thread then tells whoever waits for them.
+/* The writer thread, which makes Raft log entries durable using group commit.
  *
- * It takes all batches that wait, up to KV_GROUP_BYTES, and puts their entries into one frame of the log's files, with
- * one fdatasync. The next group grows meanwhile: no timer, no added delay.
+ * It takes all queued batches, up to KV_GROUP_BYTES, writes their entries as one frame with one fdatasync, and wakes
+ * the loop thread. The next group accumulates during the sync, so batching needs no timer and adds no delay.
  *
- * After a failed write the thread writes nothing more, and no later ticket becomes durable. */
+ * After a failed write the thread stops, and no later ticket becomes durable. */
 #include <assert.h>
 #include <errno.h>
 #include <signal.h>
@@ -12,7 +11,7 @@
 
 #include "store/kv/kv_leveldb.h"
 
-#define KV_GROUP_BYTES (1024u * 1024) /* one write; more would only add latency */
+#define KV_GROUP_BYTES (1024u * 1024) /* limit for one write; larger groups would only add latency */
 
 void store_kv_tell_loop(store_kv *kv)
 {
@@ -37,8 +36,8 @@ static mesh_err write_entries(kv_log *log, const kv_pending *p)
     return err;
 }
 
-/* Write the batches from first to that with the ticket `last`. This needs no lock: a queued batch does not change, and
- * the loop thread sets `next` only in the last batch of the queue, where it is not read here. */
+/* Writes the batches from first through ticket `last`. No lock is needed: queued batches are immutable, and the loop
+ * thread sets `next` only on the tail of the queue, whose `next` is not read here. */
 static mesh_err write_group(kv_log *log, const kv_pending *first, uint64_t last)
 {
     const kv_pending *p = first;
@@ -50,7 +49,7 @@ static mesh_err write_group(kv_log *log, const kv_pending *first, uint64_t last)
     return err == MESH_OK ? kv_log_sync(log) : err;
 }
 
-/* Take the next group off the queue. Returns its last ticket. The caller holds the lock. */
+/* Dequeues the next group of batches and returns its last ticket. The caller holds the lock. */
 static uint64_t take_group(store_kv *kv)
 {
     size_t bytes = 0;
@@ -84,7 +83,7 @@ static void *writer_main(void *arg)
             kv->error = err;
         }
         if (kv->to_flush != NULL) {
-            pthread_cond_signal(&kv->flush); /* rows may wait for these entries */
+            pthread_cond_signal(&kv->flush); /* the flush may be waiting for these entries */
         }
         store_kv_tell_loop(kv);
     }
@@ -113,8 +112,8 @@ mesh_err store_kv_start_threads(store_kv *kv)
     pthread_t *const threads[] = { &kv->writer, &kv->flusher, &kv->tidier };
     sigset_t all, before;
     size_t n = 0;
-    sigfillset(&all);        /* the main thread takes all signals */
-    sigdelset(&all, SIGBUS); /* but this one is for the thread that reads (store/kv/kv_fault.h) */
+    sigfillset(&all);        /* the main thread handles all signals */
+    sigdelset(&all, SIGBUS); /* except SIGBUS, which goes to the faulting thread (store/kv/kv_fault.h) */
     pthread_sigmask(SIG_SETMASK, &all, &before);
     while (n < sizeof mains / sizeof *mains && (errno = pthread_create(threads[n], NULL, mains[n], kv)) == 0) {
         n++;

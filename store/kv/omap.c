@@ -1,5 +1,5 @@
-/* store/kv/omap.c: keeps keys and values in order in memory. store/kv/kv.c has the rows in it that are not on disk yet;
- * the simulator has whole databases in it. */
+/* The ordered map (a treap). store/kv/kv.c uses it to buffer rows that are not on disk yet, and the simulator uses it
+ * for whole databases. */
 #include "store/kv/omap.h"
 
 #include <assert.h>
@@ -11,7 +11,7 @@
 #include "mesh/rand.h"
 
 #define SLAB_NODES 256
-#define SERIES 1024 /* series of keys whose last node is remembered; a power of two */
+#define SERIES 1024 /* size of the cache of last nodes per key series; a power of two */
 #define NUMBER 8    /* bytes at the end of a key that differ within a series */
 
 typedef struct slab {
@@ -21,12 +21,12 @@ typedef struct slab {
 
 struct store_omap {
     store_omap_node *root;
-    store_omap_node *free; /* linked through right */
-    slab *slabs, *slab;    /* all; that from which nodes are taken when none is free */
-    size_t used;           /* nodes taken from it */
+    store_omap_node *free; /* free list, linked through `right` */
+    slab *slabs, *slab;    /* all slabs; the slab to allocate from when the free list is empty */
+    size_t used;           /* nodes allocated from that slab */
     size_t count;
     mesh_rand rand;
-    store_omap_node *last[SERIES]; /* may have been deleted since, or used for another key */
+    store_omap_node *last[SERIES]; /* hints only: a node may since have been deleted or reused */
 };
 
 store_omap *store_omap_new(uint64_t seed)
@@ -66,7 +66,7 @@ int store_omap_compare(mesh_slice a, mesh_slice b)
     return a.size < b.size ? -1 : a.size > b.size;
 }
 
-/* Two keys whose numbers differ are in the order of their numbers. */
+/* Returns the first 8 key bytes as a number. If the numbers of two keys differ, they sort like the keys. */
 static uint64_t begin_of(mesh_slice key)
 {
     uint8_t bytes[8] = { 0 };
@@ -78,7 +78,7 @@ static uint64_t begin_of(mesh_slice key)
     return mesh_get_u64be(bytes);
 }
 
-/* As store_omap_compare of the node's key and `key`, which begins with begin. */
+/* Compares the node's key with `key`, like store_omap_compare. begin must be begin_of(key). */
 static int compare_node(const store_omap_node *node, uint64_t begin, mesh_slice key)
 {
     if (node->begin != begin) {
@@ -214,7 +214,7 @@ store_omap_node *store_omap_prev(const store_omap_node *node)
     return node->parent;
 }
 
-/* Let `with` (or nothing, when NULL) take the place of node below node's parent. */
+/* Replaces node in its parent with `with`, which may be NULL. */
 static void replace_child(store_omap *map, store_omap_node *node, store_omap_node *with)
 {
     if (node->parent == NULL) {
@@ -229,7 +229,7 @@ static void replace_child(store_omap *map, store_omap_node *node, store_omap_nod
     }
 }
 
-/* Let child and its parent change places. The order of the keys stays the same. */
+/* Rotates child above its parent, preserving key order. */
 static void rotate_up(store_omap *map, store_omap_node *child)
 {
     store_omap_node *parent = child->parent;
@@ -250,7 +250,7 @@ static void rotate_up(store_omap *map, store_omap_node *child)
     parent->parent = child;
 }
 
-/* Where the last node of the key's series is remembered. Different series may share a place. */
+/* Returns the cache cell for the last node of the key's series. Different series may share a cell. */
 static store_omap_node **last_of_series(store_omap *map, mesh_slice key)
 {
     uint64_t h = key.size, part;
@@ -262,12 +262,12 @@ static store_omap_node **last_of_series(store_omap *map, mesh_slice key)
     return &map->last[h % SERIES];
 }
 
-typedef struct spot {        /* in the tree, for a key */
-    store_omap_node *parent; /* the key's node itself, when link is NULL */
-    store_omap_node **link;  /* in parent, or the root: nothing is there yet */
+typedef struct spot {        /* the position of a key in the tree */
+    store_omap_node *parent; /* the key's own node if link is NULL */
+    store_omap_node **link;  /* the empty child link, or root link, at which to insert the key */
 } spot;
 
-/* Is the key's place at the last node of its series, or right behind it? */
+/* Fast path: finds the key's position if it is at, or immediately after, the last node of its series. */
 static bool find_behind(store_omap_node *last, uint64_t begin, mesh_slice key, spot *at)
 {
     if (last == NULL || key.size <= NUMBER || last->key.size != key.size || last->begin != begin) {

@@ -1,11 +1,11 @@
-/* store/kv/omap.h: an ordered map from byte strings to byte strings, in memory.
+/* An in-memory ordered map from byte strings to byte strings.
  *
- * It is a treap with parent links. The priorities come from a seed, so the same calls give the same tree. The map
- * borrows the bytes of keys and values: they must stay valid until the node is deleted or gets other bytes. A node
- * never moves in memory, so a pointer to it stays a good cursor while other nodes come and go.
+ * The map is a treap with parent links. Priorities come from a seeded generator, so the same calls always build the
+ * same tree. The map borrows keys and values: they must stay valid until the node is deleted or points to other bytes.
+ * Nodes never move in memory, so a node pointer remains a valid cursor while other nodes are inserted and deleted.
  *
- * Most new keys differ from an earlier one in their last 8 bytes only: the next message of a chat, the next entry of an
- * inbox. So the map remembers where it put the last key of each such series, and the next one needs no search.
+ * Most new keys differ from an earlier key only in their last 8 bytes, for example the next message of a chat or the
+ * next entry of an inbox. The map caches the last node of each such series, so inserting the next key needs no search.
  *
  * Source: Seidel, Aragon: Randomized Search Trees (1996). */
 #ifndef STORE_OMAP_H
@@ -19,14 +19,14 @@ typedef struct store_omap store_omap;
 
 typedef struct store_omap_node {
     mesh_slice key; /* borrowed; may be replaced by a copy of the same bytes */
-    /* for the user of the map, which does not look at them */
+    /* owned by the caller; the map does not read these fields */
     mesh_slice value; /* borrowed */
     uint64_t tag;
-    bool gone;  /* the key was deleted, and the node hides older rows with this key */
-    bool alone; /* there is no older row with this key anywhere */
-    /* for the map only */
+    bool gone;  /* tombstone: hides older rows with this key */
+    bool alone; /* no older row with this key exists anywhere */
+    /* private to the map */
     uint32_t priority;
-    uint64_t begin; /* the key's first 8 bytes as a number: most comparisons need no look at the key itself */
+    uint64_t begin; /* the first 8 key bytes as a number; decides most comparisons without reading the key */
     struct store_omap_node *parent, *left, *right;
 } store_omap_node;
 
@@ -34,7 +34,7 @@ store_omap *store_omap_new(uint64_t seed);
 void store_omap_destroy(store_omap **map_p);
 size_t store_omap_count(const store_omap *map); /* for tests */
 
-/* < 0, 0 or > 0, like memcmp. A key comes before longer keys that begin with it. */
+/* Returns < 0, 0 or > 0, like memcmp. A key sorts before longer keys that start with it. */
 int store_omap_compare(mesh_slice a, mesh_slice b);
 
 /* All of these return NULL when there is no such node. */
@@ -46,10 +46,10 @@ store_omap_node *store_omap_last(const store_omap *map);
 store_omap_node *store_omap_next(const store_omap_node *node);
 store_omap_node *store_omap_prev(const store_omap_node *node);
 
-/* Find the node of key, or make one with an empty value and tag 0. *added_p: it was made. From now on the node borrows
- * its key from `key`. */
+/* Returns the node for key, creating it with an empty value and tag 0 if needed. Sets *added_p if it was created. In
+ * both cases the node now borrows its key from `key`. */
 store_omap_node *store_omap_put(store_omap *map, mesh_slice key, bool *added_p);
 void store_omap_delete(store_omap *map, store_omap_node *node);
-void store_omap_clear(store_omap *map); /* delete all nodes; their memory is kept for new ones */
+void store_omap_clear(store_omap *map); /* deletes all nodes but keeps their memory for reuse */
 
 #endif
