@@ -1,10 +1,9 @@
-/* store/consensus/consensus.c: gives the store's new entries to the Raft core, reports to the core what has reached the
- * disk, cuts off the old end of the log, and answers how this replica stands. The store's core calls it in every turn;
- * store/consensus/consensus_step.c carries out what the Raft core then wants.
+/* Drives the Raft core: submits new entries, reports completed disk writes, compacts the log and exposes the replica's
+ * status. The store's core calls it in every turn.
  *
- * After a kv error nothing is stepped any more. So an entry that is not on disk never commits here. The same holds
- * while this replica wants a copy of the state: the Raft core would neither vote nor append until it learns that it has
- * the copy. */
+ * After a kv error the Raft core is no longer stepped, so an entry that is not durable never commits here. It is also
+ * not stepped while this replica waits for a snapshot, because it would neither vote nor append until the snapshot is
+ * installed. */
 #include "store/consensus/consensus.h"
 
 #include <assert.h>
@@ -15,8 +14,8 @@
 #include "mesh/num.h"
 #include "store/consensus/consensus_priv.h"
 
-#define TRIM_ENTRIES 4096  /* trim when more can go than this, or more bytes than the trail */
-#define TRIM_AT_ONCE 16384 /* entries: one write deletes them, and others wait for it */
+#define TRIM_ENTRIES 4096  /* compact when more entries than this, or more bytes than the trail, can be removed */
+#define TRIM_AT_ONCE 16384 /* entries deleted per write; other writes wait behind it */
 
 /* ---- running ---- */
 
@@ -36,7 +35,7 @@ mesh_err store_consensus_submit(store_consensus *cons, mesh_slice payload, mesh_
     consensus_own *own = mesh_alloc(sizeof *own);
     own->term = raft_current_term(&cons->raft);
     own->size = payload.size;
-    own->payload = raft_malloc(payload.size + 1); /* + 1: never NULL, which would mean "no batch" to the core */
+    own->payload = raft_malloc(payload.size + 1); /* + 1 avoids NULL, which the core reads as "no batch" */
     assert(own->payload != NULL);
     memcpy(own->payload, payload.data, payload.size);
     struct raft_entry entry = { .term = own->term, .type = RAFT_COMMAND, .batch = own->payload };
@@ -55,7 +54,7 @@ mesh_err store_consensus_submit(store_consensus *cons, mesh_slice payload, mesh_
     return MESH_OK;
 }
 
-/* Report to the core up to which entry the log is on disk. */
+/* Reports the last durable log index to the core. */
 static void report_persisted(store_consensus *cons, mesh_time now)
 {
     uint64_t logged = store_kv_logged(cons->kv);
@@ -75,7 +74,7 @@ static void report_persisted(store_consensus *cons, mesh_time now)
     }
 }
 
-/* When a trim is on disk, report it to the core, which then forgets the deleted entries. */
+/* Once a log compaction is durable, reports it to the core, which then drops the deleted entries. */
 static void report_trimmed(store_consensus *cons, mesh_time now)
 {
     if (cons->snapshot_ticket == 0 || cons->snapshot_ticket > store_kv_durable(cons->kv)) {
@@ -93,15 +92,15 @@ static void report_trimmed(store_consensus *cons, mesh_time now)
     assert(err == MESH_OK || consensus_failed(cons));
 }
 
-/* When the core must get its next timeout event; it can lie in the past.
+/* Returns when the core needs its next timeout event, which may be in the past.
  *
- * The core of a leader also counts members to which it sends nothing, and would want a timeout all the time. Then it
- * would take slow followers for lost ones. So a leader gets one per heartbeat at most. */
+ * On a leader, the core also counts members to which it sends nothing, so it would request timeouts continuously and
+ * then treat slow followers as unreachable. A leader therefore gets at most one timeout per heartbeat interval. */
 static mesh_ms due(const store_consensus *cons)
 {
     bool leads = store_consensus_leader(cons);
     if (stopped(cons) || (leads && cons->raft.configuration.n == 1)) {
-        return MESH_NEVER; /* the only member sends no heartbeats */
+        return MESH_NEVER; /* a single member sends no heartbeats */
     }
     mesh_ms t = (mesh_ms)raft_timeout(&cons->raft);
     mesh_ms least = cons->last_timeout + cons->heartbeat_ms;
@@ -138,14 +137,15 @@ mesh_ms store_consensus_deadline(const store_consensus *cons)
     return mesh_later(mesh_earlier(due(cons), save), cons->now + 1);
 }
 
-/* Can the log be cut, with all entries up to applied in the rows on disk? One cut at a time. */
+/* Returns true if the log can be compacted, given that the rows up to applied are durable. Only one compaction runs at
+ * a time. */
 static bool may_cut(const store_consensus *cons, uint64_t applied)
 {
     return !stopped(cons) && cons->snapshot_ticket == 0 && applied > cons->snapshot.index && applied <= cons->passed &&
            applied >= cons->raft.configuration_committed_index;
 }
 
-/* The core gets its event from report_trimmed, when the deletion is on disk. */
+/* Writes the snapshot metadata and deletes the entries. report_trimmed notifies the core once this is durable. */
 static void cut_log(store_consensus *cons, consensus_cut cut, uint64_t applied)
 {
     struct raft_buffer buf;
@@ -162,8 +162,9 @@ static void cut_log(store_consensus *cons, consensus_cut cut, uint64_t applied)
     cons->snapshot_ticket = store_kv_write(cons->kv, cons->batch, true);
 }
 
-/* Danger: the core takes only one snapshot at an index, so each cut needs an entry that the cut before did not use up.
- * A quiet store writes none, and a deleted text that is still in the log would stay. So leave the last n entries. */
+/* Limits applied so that the last n entries stay above the snapshot index. The core accepts only one snapshot per
+ * index, so every compaction needs a higher index than the previous one. An idle store writes no new entries, and
+ * without this reserve it could not purge deleted text from the log. */
 static uint64_t spare(const store_consensus *cons, uint64_t n, uint64_t applied)
 {
     return mesh_min(applied, cons->log.last - mesh_min(n, cons->log.last));
@@ -172,7 +173,7 @@ static uint64_t spare(const store_consensus *cons, uint64_t n, uint64_t applied)
 void store_consensus_trim(store_consensus *cons, uint64_t applied, mesh_time now)
 {
     (void)now;
-    applied = spare(cons, 2, applied); /* for two calls of store_consensus_cut */
+    applied = spare(cons, 2, applied); /* reserve indexes for two calls of store_consensus_cut */
     if (!may_cut(cons, applied)) {
         return;
     }
@@ -203,9 +204,9 @@ bool store_consensus_cut(store_consensus *cons, uint64_t first, uint64_t applied
     if (first <= cons->log.first) {
         return true;
     }
-    /* The entries behind the first may have another deleted text. If the last one changed the group, there is no
-     * choice: a snapshot has the newest configuration. Then the next cut waits for a new entry, which comes within the
-     * hour. */
+    /* Reserve one index, because the entries after first may also contain deleted text. This is not possible if the
+     * last entry is a membership change, since a snapshot must include the newest configuration. The next compaction
+     * then waits for a new entry, which is written within an hour. */
     uint64_t spared = first < cons->log.last ? spare(cons, 1, applied) : applied;
     applied = may_cut(cons, spared) ? spared : applied;
     if (first > applied || !may_cut(cons, applied)) {
@@ -215,7 +216,7 @@ bool store_consensus_cut(store_consensus *cons, uint64_t first, uint64_t applied
     return true;
 }
 
-/* ---- how it is ---- */
+/* ---- status ---- */
 
 uint64_t store_consensus_first(const store_consensus *cons)
 {

@@ -1,5 +1,4 @@
-/* store/consensus/consensus_cache.c: keeps the last entries of the log in memory. Sending and applying look here before
- * they read the disk. */
+/* Caches the most recent log entries, so that replicating and applying them needs no disk read. */
 #include "store/consensus/consensus_cache.h"
 
 #include <stdlib.h>

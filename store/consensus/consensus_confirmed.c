@@ -1,11 +1,11 @@
-/* store/consensus/consensus_confirmed.c: remembers, over restarts, how far each replica has confirmed the log. The
- * store's replicas tell each other, and so notice one whose disk has gone back in time (store/replica/group.h).
+/* Tracks and persists the confirmed index of each replica. Replicas exchange these indexes to detect a disk that was
+ * rolled back (store/replica/group.h).
  *
- *   \0C  Store__ConfirmedRow  raft id and index of each member
+ *   \0C   Store__ConfirmedRow   Raft ID and confirmed index of each member
  *
- * The row may be older than the truth: it is written every STORE_CONFIRMED_SAVE_MS at most. That does no harm, because
- * a replica that has confirmed an index has also confirmed all lower ones. The row belongs to this replica, so copies
- * of the rows do not contain it. A replica that installs a copy writes its own knowledge into it. */
+ * The row is written at most once per STORE_CONFIRMED_SAVE_MS and may lag. This is safe, because confirming an index
+ * implies confirming all lower ones. The row is local to this replica and is not part of a snapshot. A replica that
+ * installs a snapshot adds its own list to it. */
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
@@ -48,7 +48,7 @@ bool store_consensus_forgot(const store_consensus *cons)
     return store_consensus_confirmed(cons, cons->raft.id) > store_consensus_last_index(cons);
 }
 
-/* Make room for one more member, by dropping replicas that are no members any more. */
+/* Allocates a list item for a member, after dropping the replicas that are no longer members. */
 static store_confirmed *add(store_consensus *cons)
 {
     size_t kept = 0;

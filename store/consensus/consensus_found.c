@@ -1,5 +1,5 @@
-/* store/consensus/consensus_found.c: writes the rows with which existing data becomes a new group of one voter, for a
- * restore and for salvage, and reads what a stopped replica's database says of its old group, for salvage. */
+/* Disaster recovery support: turns existing data into a new single-voter group (restore and salvage), and reads the
+ * Raft state of a stopped replica (salvage). */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -24,7 +24,7 @@ void store_consensus_found_put(const store_consensus_conf *conf, uint64_t index,
     mesh_buf_fini(&snapshot.conf);
 }
 
-/* ---- what is left of an old group ---- */
+/* ---- inspecting a stopped replica ---- */
 
 static void read_members(const consensus_log *log, const consensus_snapshot *snapshot, store_remains *remains)
 {
@@ -45,8 +45,8 @@ static void read_members(const consensus_log *log, const consensus_snapshot *sna
     raft_configuration_close(&c);
 }
 
-/* Up to which entry the log itself proves that all is committed. A leader appends a configuration only when the one
- * before it is committed. The first entry needs no commit. */
+/* Returns the highest index that the log alone proves to be committed. A leader appends a configuration only after the
+ * previous one is committed, and entry 1 is committed by definition. */
 static uint64_t proven_by_log(const consensus_log *log)
 {
     const consensus_notes *changes = &log->changes;
@@ -59,10 +59,10 @@ static mesh_err read_log(store_kv *kv, uint64_t applied, store_remains *remains,
     consensus_snapshot snapshot = { 0 };
     consensus_log_init(&log, STORE_LOG_TRAIL);
     mesh_err err = consensus_log_load(kv, &log, &snapshot, why, why_size);
-    /* Rows of entries beyond the log are good: they were committed. A copy has such rows, and so has a log whose
-     * damaged end was cut off. */
+    /* An applied index beyond the end of the log is valid, because only committed entries are applied. It occurs after
+     * a snapshot install or after a damaged log tail was truncated. */
     if (err == MESH_OK && applied < snapshot.index) {
-        snprintf(why, why_size, "rows of entry %llu do not fit the log %llu..%llu with snapshot %llu",
+        snprintf(why, why_size, "applied index %llu is inconsistent with log %llu..%llu and snapshot %llu",
                  (unsigned long long)applied, (unsigned long long)log.first, (unsigned long long)log.last,
                  (unsigned long long)snapshot.index);
         err = MESH_CORRUPT;
@@ -86,7 +86,7 @@ mesh_err store_consensus_remains(store_kv *kv, uint64_t applied, store_remains *
     mesh_err err = consensus_hard_get(kv, &hard, &cluster, why, why_size);
     free(cluster);
     if (err == MESH_NOT_FOUND) {
-        snprintf(why, why_size, "no hard state: this is no store, or nothing of it is left");
+        snprintf(why, why_size, "no hard state: this is not a store's database, or all its data is lost");
         return MESH_CORRUPT;
     }
     remains->raft_id = hard.raft_id;

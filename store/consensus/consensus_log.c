@@ -1,5 +1,4 @@
-/* store/consensus/consensus_log.c: reads and writes the rows of the log, the hard state and the snapshot, for the other
- * files of store/consensus/ and for salvage. */
+/* Reads and writes Raft's persistent state: the log entries, the hard state and the snapshot metadata. */
 #include "store/consensus/consensus_log.h"
 
 #include <assert.h>
@@ -13,7 +12,7 @@
 #include "mesh/wire.h"
 #include "store.pb-c.h"
 
-#define TYPE_COMMAND 1 /* numbers of libraft's enum raft_entry_type */
+#define TYPE_COMMAND 1 /* values of libraft's enum raft_entry_type */
 #define TYPE_CHANGE 3
 #define ROW_HEAD 9 /* bytes of term and type */
 
@@ -35,7 +34,7 @@ static log_key key_of(uint64_t index)
     return k;
 }
 
-/* ---- notes ---- */
+/* ---- in-memory log metadata ---- */
 
 static consensus_note *note_add(consensus_notes *notes, uint64_t index, uint64_t value)
 {
@@ -48,7 +47,7 @@ static consensus_note *note_add(consensus_notes *notes, uint64_t index, uint64_t
     return note;
 }
 
-/* The last note with an index <= this one; NULL: there is none. */
+/* Returns the last note at or before index, or NULL if there is none. */
 static const consensus_note *note_at(const consensus_notes *notes, uint64_t index)
 {
     size_t lo = 0, hi = notes->n;
@@ -81,7 +80,8 @@ static void notes_cut_tail(consensus_notes *notes, uint64_t from)
     }
 }
 
-/* Drop the notes before `first`. cover: a note is valid until the next one, so keep the last of them, for `first`. */
+/* Drops the notes before `first`. With cover, each note applies until the next one, so the last dropped note is kept
+ * and moved to `first`. */
 static void notes_cut_head(consensus_notes *notes, uint64_t first, bool cover)
 {
     size_t n = 0;
@@ -110,7 +110,7 @@ void consensus_log_fini(consensus_log *log)
     consensus_log_init(log, log->trail);
 }
 
-/* The log has one more entry: count it, and make the notes that it needs. */
+/* Updates the metadata for one appended entry. */
 static void note_entry(consensus_log *log, uint64_t term, uint8_t type, mesh_slice payload)
 {
     uint64_t index = ++log->last;
@@ -289,14 +289,15 @@ mesh_err consensus_hard_get(store_kv *kv, consensus_hard *hard, char **cluster_p
         const Store__HardRow *row = (const Store__HardRow *)message;
         *hard = (consensus_hard){ row->term, row->voted_for, row->raft_id };
         if (row->format > STORE_FORMAT) {
-            snprintf(
-                why, why_size,
-                "it was written by a later version (format %u, this one knows up to %u); downgrade is not possible",
-                row->format, (unsigned)STORE_FORMAT);
+            snprintf(why, why_size,
+                     "it was written by a later version (format %u; this version supports up to %u); downgrade is not "
+                     "possible",
+                     row->format, (unsigned)STORE_FORMAT);
             err = MESH_UNSUPPORTED;
         } else if (row->format < STORE_FORMAT_MIN) {
             snprintf(why, why_size,
-                     "it was written by an earlier version (format %u, this one knows %u to %u) whose keys are others",
+                     "it was written by an earlier version with a different key layout (format %u; this version "
+                     "supports %u to %u)",
                      row->format, (unsigned)STORE_FORMAT_MIN, (unsigned)STORE_FORMAT);
             err = MESH_UNSUPPORTED;
         } else if (row->term == 0 || row->raft_id == 0) {
@@ -375,7 +376,7 @@ void consensus_log_clear(store_kv *kv, store_kv_batch *batch)
         store_kv_batch_delete(batch, store_kv_iter_key(it));
     }
     mesh_err err = store_kv_iter_status(it);
-    (void)err; /* if a row could not be read and stays, the next start refuses the database */
+    (void)err; /* if an unreadable entry remains, the next start rejects the database */
     store_kv_iter_destroy(&it);
 }
 
@@ -391,32 +392,33 @@ bool consensus_log_is_empty(store_kv *kv)
     return empty;
 }
 
-/* Take the row under the iterator as the log's next entry. Returns what is wrong with it; NULL: nothing. */
+/* Loads the row at the iterator as the next log entry. Returns a description of the problem, or NULL if the row is
+ * valid. */
 static const char *load_row(const store_kv_iter *it, consensus_log *log, uint64_t snapshot_index)
 {
     mesh_slice key = store_kv_iter_key(it);
     consensus_entry entry;
     if (key.size != sizeof(log_key)) {
-        return "a key of the wrong size";
+        return "a key with an invalid size";
     }
     uint64_t index = mesh_get_u64be(key.data + sizeof log_prefix);
     if (log->terms.n == 0) {
         if (index == 0 || index > snapshot_index + 1) {
-            return "the first entry is missing";
+            return "a missing first entry";
         }
         log->first = index;
         log->last = index - 1;
     } else if (index != log->last + 1) {
-        return "a hole";
+        return "a gap";
     }
     if (!parse_row(store_kv_iter_value(it), &entry)) {
-        return "a row that is no entry";
+        return "a malformed entry";
     }
     if (log->terms.n > 0 && entry.term < log->terms.items[log->terms.n - 1].value) {
-        return "a term that goes back";
+        return "a decreasing term";
     }
     if (index == 1 && entry.type != TYPE_CHANGE) {
-        return "the first entry is no configuration";
+        return "a first entry that is not a configuration";
     }
     note_entry(log, entry.term, entry.type, entry.payload);
     return NULL;
@@ -426,7 +428,7 @@ mesh_err consensus_log_load(store_kv *kv, consensus_log *log, consensus_snapshot
 {
     mesh_err err = snapshot_get(kv, snapshot);
     if (err != MESH_OK) {
-        snprintf(why, why_size, "the snapshot's row cannot be read");
+        snprintf(why, why_size, "the snapshot metadata cannot be read");
         return err == MESH_MALFORMED ? MESH_CORRUPT : err;
     }
     log->first = snapshot->index + 1;
@@ -442,9 +444,9 @@ mesh_err consensus_log_load(store_kv *kv, consensus_log *log, consensus_snapshot
     err = store_kv_iter_status(it);
     store_kv_iter_destroy(&it);
     if (err != MESH_OK) {
-        wrong = "rows that cannot be read";
+        wrong = "unreadable rows";
     } else if (wrong == NULL && log->last < snapshot->index) {
-        wrong = "entries up to the snapshot are missing";
+        wrong = "missing entries before the snapshot index";
     }
     if (wrong != NULL) {
         snprintf(why, why_size, "the log has %s after index %llu", wrong, (unsigned long long)log->last);

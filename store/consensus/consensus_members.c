@@ -1,6 +1,5 @@
-/* store/consensus/consensus_members.c: changes the members of the group and hands the leadership over, when
- * store/replica/ and the store's commands ask for it. It also encodes and checks configurations, and keeps the wish for
- * a copy of the state. */
+/* Raft membership changes and leadership transfer. Also encodes and validates configurations, and records a pending
+ * snapshot install. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,16 +8,16 @@
 #include "mesh/version.h"
 #include "store/consensus/consensus_priv.h"
 
-#define CONF_PAD 8 /* the encoding's size is a multiple of it */
+#define CONF_PAD 8 /* the encoded size is a multiple of this */
 
-/* ---- encoded: u8 format, u64le n, n times: u64le id, address with its NUL, u8 role; padded with 0 ---- */
+/* ---- encoding: u8 format, u64le n, n times (u64le ID, NUL-terminated address, u8 role), zero padding ---- */
 
 static uint64_t get_u64le(const uint8_t *p)
 {
     return mesh_get_u32le(p) | (uint64_t)mesh_get_u32le(p + 4) << 32;
 }
 
-/* The size of the member at the start of rest; 0: it is not valid. */
+/* Returns the encoded size of the member at the start of rest, or 0 if it is invalid. */
 static size_t check_server(mesh_slice rest)
 {
     if (rest.size < 11 || get_u64le(rest.data) == 0) {
@@ -54,7 +53,7 @@ bool consensus_conf_check(mesh_slice bytes)
         rest = (mesh_slice){ rest.data + size, rest.size - size };
     }
     struct raft_buffer buf = { (void *)(uintptr_t)bytes.data, bytes.size };
-    if (!ok || !is_padding(rest) || raft_configuration_decode(&buf, &c) != 0) { /* refuses members that come twice */
+    if (!ok || !is_padding(rest) || raft_configuration_decode(&buf, &c) != 0) { /* rejects duplicate members */
         return false;
     }
     unsigned voters = 0;
@@ -94,7 +93,7 @@ struct raft_buffer consensus_conf_first(const store_consensus_conf *conf)
     assert(conf->n_group <= STORE_MEMBERS_MAX);
     uint64_t last = 0;
     bool has_own = false;
-    for (size_t i = 0; i < conf->n_group; i++) { /* in order of the raft ids: all replicas must make the same bytes */
+    for (size_t i = 0; i < conf->n_group; i++) { /* sort by Raft ID: all replicas must produce identical bytes */
         const store_replica *next = NULL;
         for (size_t j = 0; j < conf->n_group; j++) {
             const store_replica *r = &conf->group[j];
@@ -109,7 +108,7 @@ struct raft_buffer consensus_conf_first(const store_consensus_conf *conf)
     return encode(&c);
 }
 
-/* ---- how it is ---- */
+/* ---- status ---- */
 
 const struct raft_server *consensus_member(const store_consensus *cons, uint64_t raft_id)
 {
@@ -150,7 +149,7 @@ uint64_t store_consensus_match(const store_consensus *cons, uint64_t raft_id)
     return raft_match_index(&cons->raft, raft_id, &index) == 0 ? index : 0;
 }
 
-/* ---- a change ---- */
+/* ---- membership changes ---- */
 
 static const store_replica_role *find(const store_replica_role *list, size_t n, uint64_t raft_id)
 {
@@ -181,8 +180,8 @@ static bool is_configuration(const store_replica_role *list, size_t n)
     return n <= STORE_MEMBERS_MAX && voters > 0;
 }
 
-/* How many members differ from the configuration in force: 0 or 1. SIZE_MAX: more, or a difference that
- * is not allowed. */
+/* Returns the number of members that differ from the current configuration, 0 or 1. Returns SIZE_MAX if more differ or
+ * the change is not allowed. */
 static size_t steps(const store_consensus *cons, const store_replica_role *list, size_t n)
 {
     size_t differ = 0, voters = 0;
@@ -193,7 +192,7 @@ static size_t steps(const store_consensus *cons, const store_replica_role *list,
             return SIZE_MAX;
         }
         if (r == NULL || (int)r->role != s->role) {
-            differ += s->id == cons->raft.id ? 2 : 1; /* the leader itself must hand the leadership over first */
+            differ += s->id == cons->raft.id ? 2 : 1; /* the leader must transfer leadership first */
         }
     }
     for (size_t i = 0; i < n; i++) {
@@ -205,7 +204,7 @@ static size_t steps(const store_consensus *cons, const store_replica_role *list,
             differ++;
         }
     }
-    /* If one voter stays, it elects itself without a new term. So it must be the replica that leads this term. */
+    /* A sole remaining voter elects itself without starting a new term, so it must be the current leader. */
     const store_replica_role *own = find(list, n, cons->raft.id);
     bool stays = voters > 1 || (own != NULL && own->role == STORE_VOTER);
     return differ <= 1 && stays ? differ : SIZE_MAX;
@@ -218,12 +217,13 @@ static mesh_err submit_own(store_consensus *cons, enum raft_entry_type type, str
     event.submit.entries = &entry;
     event.submit.n = 1;
     mesh_err err = consensus_step(cons, &event, now);
-    raft_free(buf.base); /* the entry is in the log now, or was refused */
+    raft_free(buf.base); /* the entry was copied to the log or rejected */
     return err;
 }
 
-/* The danger: two leaders change the members from different configurations, and two majorities do not overlap. So a
- * leader must have committed an entry of its own term first. MESH_AGAIN: that is under way. */
+/* A leader must commit an entry of its own term before it changes the membership. Otherwise two leaders could start
+ * from different configurations and form majorities that do not overlap. Returns MESH_AGAIN while that entry is
+ * uncommitted. */
 static mesh_err commit_own_first(store_consensus *cons, mesh_time now)
 {
     uint64_t term = raft_current_term(&cons->raft);
@@ -238,8 +238,8 @@ static mesh_err commit_own_first(store_consensus *cons, mesh_time now)
     return MESH_AGAIN;
 }
 
-/* Has each new voter got the configuration in force? Without it, the replica does not know that it is a member, and
- * would not vote at all. */
+/* Returns true if every new voter has received the current configuration. Without it, the replica does not know that it
+ * is a member and would never vote. */
 static bool knows_of_itself(const store_consensus *cons, const store_replica_role *list, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
@@ -274,7 +274,7 @@ mesh_err store_consensus_change(store_consensus *cons, const store_replica_role 
     if (err != MESH_OK || differ == 0) {
         return err;
     }
-    struct raft_configuration c; /* members must keep their order, because the core finds them by their place */
+    struct raft_configuration c; /* keep the order of members, because the core addresses them by position */
     raft_configuration_init(&c);
     for (unsigned i = 0; i < cons->raft.configuration.n; i++) {
         const struct raft_server *s = &cons->raft.configuration.servers[i];
@@ -292,7 +292,7 @@ mesh_err store_consensus_change(store_consensus *cons, const store_replica_role 
     return submit_own(cons, RAFT_CHANGE, encode(&c), now);
 }
 
-/* ---- catching up, transfer ---- */
+/* ---- catch-up and leadership transfer ---- */
 
 mesh_err store_consensus_catch_up(store_consensus *cons, uint64_t raft_id, mesh_time now)
 {
@@ -308,7 +308,7 @@ mesh_err store_consensus_catch_up(store_consensus *cons, uint64_t raft_id, mesh_
     }
     cons->caught_up = 0;
     if (store_consensus_match(cons, raft_id) == raft_last_index(&cons->raft)) {
-        cons->caught_up = raft_id; /* the core would wait until it confirms a new entry */
+        cons->caught_up = raft_id; /* the core would wait for it to acknowledge a new entry */
         return MESH_OK;
     }
     struct raft_event event = { .type = RAFT_CATCH_UP };
@@ -346,14 +346,14 @@ mesh_err store_consensus_transfer(store_consensus *cons, uint64_t raft_id, mesh_
     return consensus_step(cons, &event, now);
 }
 
-/* ---- a copy of the state ---- */
+/* ---- snapshot install ---- */
 
 void consensus_want_state(store_consensus *cons, struct raft_snapshot_metadata *metadata)
 {
     raft_id id = 0;
     const char *address = NULL;
     raft_leader(&cons->raft, &id, &address);
-    struct raft_buffer buf = encode(&metadata->configuration); /* closes it, too */
+    struct raft_buffer buf = encode(&metadata->configuration); /* also closes the configuration */
     cons->wants_state = true;
     cons->wanted.index = metadata->index;
     cons->wanted.term = metadata->term;

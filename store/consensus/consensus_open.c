@@ -1,5 +1,4 @@
-/* store/consensus/consensus_open.c: loads this replica's log, or makes a new one, and starts the Raft core on it. The
- * store's core opens it once per start. */
+/* Loads or creates this replica's Raft log and starts the Raft core on it. */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,7 +7,7 @@
 #include "mesh/alloc.h"
 #include "store/consensus/consensus_priv.h"
 
-#define INSTALL_TIMES 2 /* election timeouts until a leader asks again whether a replica has its copy */
+#define INSTALL_TIMES 2 /* election timeouts before the leader repeats a snapshot offer */
 
 static mesh_err write_hard(store_consensus *cons, const consensus_hard *hard)
 {
@@ -16,15 +15,15 @@ static mesh_err write_hard(store_consensus *cons, const consensus_hard *hard)
     return store_kv_wait(cons->kv, store_kv_write(cons->kv, cons->batch, true));
 }
 
-/* The hard state says which version can read the database, so it goes to disk together with the log's beginning. */
+/* The hard state contains the format version, so it is written atomically with the initialization of the log files. */
 static mesh_err begin_log(store_consensus *cons, const consensus_hard *hard)
 {
     consensus_hard_put(cons->batch, hard, cons->cluster);
     return store_kv_log_begin(cons->kv, cons->batch);
 }
 
-/* Write a new database. Entry 1 is the group's first configuration, with the same bytes on all replicas. The log of a
- * replica that joins a group is empty. */
+/* Initializes a new database. Entry 1 is the group's initial configuration and is byte-identical on all replicas. A
+ * replica that joins an existing group starts with an empty log. */
 static mesh_err bootstrap(store_consensus *cons, const store_consensus_conf *conf, const consensus_hard *hard)
 {
     if (conf->n_group > 0) {
@@ -35,8 +34,8 @@ static mesh_err bootstrap(store_consensus *cons, const store_consensus_conf *con
     return begin_log(cons, hard);
 }
 
-/* The entries of the log for the core's start: term and type of each one, and the payload of configurations. Free them
- * with free_entries. */
+/* Builds the entries for the core's start event: the term and type of every entry, and the payload of configurations
+ * only. Free the result with free_entries. */
 static struct raft_entry *start_entries(store_consensus *cons)
 {
     uint64_t n = cons->log.last + 1 - cons->log.first;
@@ -84,29 +83,29 @@ static mesh_err start(store_consensus *cons, const consensus_hard *hard, mesh_ti
     event.start.start_index = cons->log.first;
     event.start.entries = start_entries(cons);
     event.start.n_entries = (unsigned)n;
-    /* entry 1 needs no commit: all members begin with it */
+    /* entry 1 is committed by definition: all members start with it */
     cons->passed = cons->snapshot.index > 0 ? cons->snapshot.index : cons->log.last > 0 ? 1 : 0;
     mesh_err err = consensus_step(cons, &event, now);
     free_entries(event.start.entries, n);
     return err;
 }
 
-/* What is wrong with the rows of an existing database; NULL: nothing. */
+/* Checks the Raft state of an existing database. Returns a description of the problem, or NULL if it is consistent. */
 static const char *check_loaded(const store_consensus *cons, const consensus_hard *hard, uint64_t applied)
 {
     bool has_log = cons->log.last >= cons->log.first || cons->snapshot.index > 0;
-    if (!has_log && (hard->voted_for != 0 || applied > 0)) { /* only a replica that has just joined has no log */
-        return "there is no log at all";
+    if (!has_log && (hard->voted_for != 0 || applied > 0)) { /* only a newly joined replica has no log */
+        return "the log is missing";
     }
     if (consensus_log_last_term(&cons->log, &cons->snapshot) > hard->term) {
-        return "the log is of a later term than the hard state";
+        return "the log has a later term than the hard state";
     }
     if (store_consensus_confirmed(cons, hard->raft_id) > cons->log.last) {
-        return "the log ends before what this replica has confirmed";
+        return "the log ends before this replica's confirmed index";
     }
     for (size_t i = 0; i < cons->log.changes.n; i++) {
         if (!consensus_conf_check(mesh_buf_slice(&cons->log.changes.items[i].bytes))) {
-            return "the log has a configuration that is none";
+            return "the log contains an invalid configuration";
         }
     }
     return NULL;
@@ -116,7 +115,7 @@ static mesh_err check_applied(store_consensus *cons, uint64_t applied, char *why
 {
     mesh_err err = consensus_ahead_get(cons->kv, &cons->ahead);
     if (err == MESH_OK && ((applied > cons->log.last && !cons->ahead) || applied < cons->snapshot.index)) {
-        snprintf(why, why_size, "applied index %llu does not fit the log %llu..%llu with snapshot %llu",
+        snprintf(why, why_size, "applied index %llu is inconsistent with log %llu..%llu and snapshot %llu",
                  (unsigned long long)applied, (unsigned long long)cons->log.first, (unsigned long long)cons->log.last,
                  (unsigned long long)cons->snapshot.index);
         err = MESH_CORRUPT;
@@ -124,7 +123,7 @@ static mesh_err check_applied(store_consensus *cons, uint64_t applied, char *why
     return err;
 }
 
-/* Is this replica the only voter of the last configuration? */
+/* Returns true if this replica is the only voter in the last configuration. */
 static bool votes_alone(const store_consensus *cons, uint64_t raft_id)
 {
     struct raft_configuration c;
@@ -142,9 +141,9 @@ static bool votes_alone(const store_consensus *cons, uint64_t raft_id)
     return alone && voters == 1;
 }
 
-/* The danger: the core lets a group's only voter lead again in the same term. But before the crash, other members may
- * have got entries of that term that were not on this disk yet, and new entries would get the same index and term. So
- * an only voter begins a new term at every start. */
+/* Makes a sole voter start a new term at every start. The core would let it lead again in the same term. But before a
+ * crash, other members may have received entries of that term that never reached this disk, and new entries would reuse
+ * their index and term. */
 static mesh_err next_term(store_consensus *cons, consensus_hard *hard)
 {
     if (!votes_alone(cons, hard->raft_id)) {
@@ -159,7 +158,7 @@ static mesh_err load_old(store_consensus *cons, consensus_hard *hard, uint64_t a
 {
     mesh_err err = consensus_log_load(cons->kv, &cons->log, &cons->snapshot, why, why_size);
     if (err == MESH_OK && (err = consensus_confirmed_load(cons)) != MESH_OK) {
-        snprintf(why, why_size, "what replicas have confirmed cannot be read");
+        snprintf(why, why_size, "the confirmed indexes cannot be read");
     }
     const char *wrong = err == MESH_OK ? check_loaded(cons, hard, applied) : NULL;
     if (wrong != NULL) {
@@ -167,7 +166,7 @@ static mesh_err load_old(store_consensus *cons, consensus_hard *hard, uint64_t a
         err = MESH_CORRUPT;
     }
     err = err == MESH_OK ? check_applied(cons, applied, why, why_size) : err;
-    if (err == MESH_OK && !store_kv_log_begun(cons->kv)) { /* an earlier version's, a restored one or a copy */
+    if (err == MESH_OK && !store_kv_log_begun(cons->kv)) { /* written by an older version, restored, or a snapshot */
         err = begin_log(cons, hard);
         snprintf(why, why_size, "cannot write: %s", mesh_err_name(err));
     }
@@ -178,7 +177,7 @@ static mesh_err load_new(store_consensus *cons, const store_consensus_conf *conf
                          size_t why_size)
 {
     if (!consensus_log_is_empty(cons->kv)) {
-        snprintf(why, why_size, "log rows without the row that says whose they are");
+        snprintf(why, why_size, "the log exists, but the hard state is missing");
         return MESH_CORRUPT;
     }
     *hard = (consensus_hard){ 1, 0, conf->raft_id };
@@ -189,7 +188,7 @@ static mesh_err load_new(store_consensus *cons, const store_consensus_conf *conf
     return err;
 }
 
-/* Load the log and the snapshot, or make a new replica when the database is empty. */
+/* Loads the log and the snapshot metadata, or creates a new replica if the database is empty. */
 static mesh_err load(store_consensus *cons, const store_consensus_conf *conf, uint64_t applied, consensus_hard *hard,
                      char *why, size_t why_size)
 {
@@ -198,7 +197,7 @@ static mesh_err load(store_consensus *cons, const store_consensus_conf *conf, ui
     if (err == MESH_NOT_FOUND) {
         err = load_new(cons, conf, hard, why, why_size);
     } else if (err == MESH_OK && strcmp(cluster, conf->cluster) != 0) {
-        snprintf(why, why_size, "the data is of cluster %s", cluster);
+        snprintf(why, why_size, "the data belongs to cluster %s", cluster);
         err = MESH_CONFLICT;
     } else if (err == MESH_OK) {
         err = load_old(cons, hard, applied, why, why_size);
@@ -215,8 +214,8 @@ static void init_core(store_consensus *cons, const store_consensus_conf *conf, u
     raft_seed(&cons->raft, (unsigned)conf->seed);
     raft_set_election_timeout(&cons->raft, (unsigned)election_ms);
     raft_set_heartbeat_timeout(&cons->raft, (unsigned)cons->heartbeat_ms);
-    /* Until this time has passed, the leader ignores a replica that comes back with a copy older than the last trim. It
-     * can be short, because only a small manifest is sent again. */
+    /* Until this timeout expires, the leader ignores a replica that returns with a snapshot older than the last log
+     * compaction. It can be short, because only the small manifest is resent. */
     raft_set_install_snapshot_timeout(&cons->raft, (unsigned)(INSTALL_TIMES * election_ms));
     raft_set_max_inflight_entries(&cons->raft, STORE_APPEND_ENTRIES);
     raft_set_pre_vote(&cons->raft, true);
@@ -246,7 +245,7 @@ mesh_err store_consensus_open(const store_consensus_conf *conf, store_kv *kv, ui
         init_core(cons, conf, hard.raft_id);
         err = start(cons, &hard, now);
         if (err != MESH_OK) {
-            snprintf(why, why_size, "raft does not start on this log: %s", mesh_err_name(err));
+            snprintf(why, why_size, "Raft cannot start from this log: %s", mesh_err_name(err));
         }
     }
     if (err != MESH_OK) {

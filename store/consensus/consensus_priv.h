@@ -1,16 +1,16 @@
-/* store/consensus/consensus_priv.h: what the files of store/consensus/ share. Nobody else knows libraft. "The core" is
- * libraft's raft_step here.
+/* Private declarations of store/consensus/, the only code that depends on libraft. In these files, "the core" means
+ * libraft's raft_step.
  *
- *   consensus_open.c       load or make the log, start, close
- *   consensus.c            submit, step, trim, and how this replica stands
- *   consensus_step.c       give one event to the core, and do what the core then wants
- *   consensus_send.c       messages to other replicas
- *   consensus_receive.c    messages from other replicas: checked before the core gets them
- *   consensus_members.c    members, their changes, transfer of leadership, the wish for a copy of the state
- *   consensus_confirmed.c  how far each replica has confirmed the log
- *   consensus_found.c      a new group on existing rows, and what is left of an old group
+ *   consensus_open.c       loads or creates the log; start and close
+ *   consensus.c            submit, step, log compaction and status
+ *   consensus_step.c       passes one event to the core and executes the resulting update
+ *   consensus_send.c       outgoing messages
+ *   consensus_receive.c    incoming messages, validated before they reach the core
+ *   consensus_members.c    membership changes, leadership transfer and snapshot requests
+ *   consensus_confirmed.c  the confirmed index of each replica
+ *   consensus_found.c      founding a group on existing rows; inspecting a stopped replica
  *   consensus_log.c        the rows on disk
- *   consensus_cache.c      the last entries in memory */
+ *   consensus_cache.c      the cache of recent entries */
 #ifndef STORE_CONSENSUS_PRIV_H
 #define STORE_CONSENSUS_PRIV_H
 
@@ -22,24 +22,24 @@
 #include "store/consensus/consensus_log.h"
 
 #if !defined(RAFT_VERSION_NUMBER) || RAFT_VERSION_NUMBER != 2201
-#error "store/consensus/*.c are written for libraft 0.22.1: other versions have other rules for who frees memory"
+#error "store/consensus/*.c require libraft 0.22.1: other versions have different memory ownership rules"
 #endif
 
-typedef struct consensus_flight { /* entries on their way to the disk */
+typedef struct consensus_flight { /* a log write in flight */
     struct consensus_flight *next;
-    uint64_t ticket, last; /* last: the index of the last entry */
+    uint64_t ticket, last; /* last is the index of the last entry written */
 } consensus_flight;
 
-typedef struct consensus_own { /* an entry that was submitted here and that the owner has not got back yet */
+typedef struct consensus_own { /* a locally submitted entry that has not been delivered yet */
     struct consensus_own *next;
     uint64_t index, term;
     size_t size;
-    uint8_t *payload; /* from raft_malloc, because the core could free it */
+    uint8_t *payload; /* allocated with raft_malloc, because the core may free it */
 } consensus_own;
 
 struct store_consensus {
     struct raft raft;
-    struct raft_update update; /* it stays here between calls: raft_close writes to it */
+    struct raft_update update; /* must outlive each call, because raft_close writes to it */
     store_kv *kv;
     store_kv_batch *batch;
     char *cluster;
@@ -51,27 +51,27 @@ struct store_consensus {
     consensus_own *own, *own_last;
     consensus_log log;
     consensus_cache cache;
-    mesh_arena *arena;        /* for one message that is sent */
-    uint64_t passed, applied; /* the two cursors of consensus_deliver: see store/consensus/consensus_step.c */
-    uint64_t snapshot_ticket; /* of a trim that is being written; 0: none */
+    mesh_arena *arena;        /* scratch memory for one outgoing message */
+    uint64_t passed, applied; /* the two cursors of consensus_deliver; see store/consensus/consensus_step.c */
+    uint64_t snapshot_ticket; /* ticket of the log compaction being written; 0 if none */
     consensus_snapshot snapshot;
-    bool follows;     /* at some time since the open, this replica had all that its leader called committed */
-    bool ahead;       /* the applied index may be above the log's end: the row \0I is there */
-    bool delivering;  /* consensus_deliver runs */
-    size_t delivered; /* bytes of entries that the owner got since the last step */
+    bool follows;     /* has caught up with the leader's commit index at least once since the open */
+    bool ahead;       /* the row \0I exists: the applied index may exceed the last log index */
+    bool delivering;  /* consensus_deliver is running */
+    size_t delivered; /* entry bytes delivered since the last step */
     mesh_ms now, last_timeout, heartbeat_ms;
-    mesh_ms leader_sent_at; /* when the last message of a leader of this term came */
-    uint64_t leadership;    /* grows when this replica begins to lead, and when it stops */
-    uint64_t ready_at;      /* leader: when `passed` is here, the owner has all entries of earlier leaders */
-    bool led;               /* after the last event, this replica led */
-    uint64_t caught_up;     /* a member that had the whole log when its catch-up was asked for; 0: none */
+    mesh_ms leader_sent_at; /* when the last message from the current term's leader arrived */
+    uint64_t leadership;    /* increases when this replica gains or loses leadership */
+    uint64_t ready_at;      /* leader only: all entries of earlier leaders are delivered once `passed` reaches this */
+    bool led;               /* this replica was the leader after the last event */
+    uint64_t caught_up;     /* a member that already had the whole log when its catch-up was requested; 0 if none */
     bool wants_state;
-    consensus_snapshot wanted; /* what the copy must stand for */
+    consensus_snapshot wanted; /* metadata of the snapshot to install */
     char *wanted_from;         /* the address of the leader that offered it */
     store_confirmed confirmed[STORE_MEMBERS_MAX];
     size_t n_confirmed;
-    uint64_t learnt, learnt_saved; /* how many changes `confirmed` has had, and how many of them are written */
-    mesh_ms save_at;               /* the next change is written at this time or later */
+    uint64_t learnt, learnt_saved; /* number of changes to `confirmed`, and how many of them are persisted */
+    mesh_ms save_at;               /* earliest time of the next write of `confirmed` */
 };
 
 static inline bool consensus_failed(const store_consensus *cons)
@@ -81,46 +81,47 @@ static inline bool consensus_failed(const store_consensus *cons)
 
 static inline struct raft *consensus_core(const store_consensus *cons)
 {
-    return (struct raft *)(uintptr_t)&cons->raft; /* libraft's getters change nothing, but take no const pointer */
+    return (struct raft *)(uintptr_t)&cons->raft; /* libraft's getters are read-only but take non-const pointers */
 }
 
 /* ---- consensus_step.c ---- */
 
-/* Give one event to the core, and do what the core then wants. Errors: MESH_STALE the core refuses the event, because
- * this replica does not lead; the error that ended the kv. */
+/* Passes one event to the core and executes the resulting update. Errors: MESH_STALE if the core rejects the event
+ * because this replica is not the leader; the error that failed the kv. */
 MESH_MUST mesh_err consensus_step(store_consensus *cons, struct raft_event *event, mesh_time now);
-/* Hand committed entries over to the owner, until it has got `most` bytes since the last step. */
+/* Delivers committed entries to the owner until `most` bytes have been delivered since the last step. */
 void consensus_deliver(store_consensus *cons, size_t most);
 void consensus_own_add(store_consensus *cons, consensus_own *own);
 void consensus_own_drop_all(store_consensus *cons);
-/* The term of the entry at index; 0: it is neither in the log nor the snapshot's entry. */
+/* Returns the term of the entry at index, or 0 if the index is neither in the log nor the snapshot index. */
 uint64_t consensus_term_of(const store_consensus *cons, uint64_t index);
-/* Get an entry from the cache or the log. entry borrows from the cache, or from row, which then holds the entry's row.
+/* Reads an entry from the cache or the log. entry points into the cache, or into row if it was read from the log.
  * Errors: MESH_NOT_FOUND, MESH_CORRUPT. */
 MESH_MUST mesh_err consensus_entry_get(store_consensus *cons, uint64_t index, mesh_buf *row, consensus_entry *entry);
 
 /* ---- consensus_send.c ---- */
 
-void consensus_send_messages(store_consensus *cons); /* the messages of cons->update */
+void consensus_send_messages(store_consensus *cons); /* sends the messages in cons->update */
 
 /* ---- consensus_confirmed.c ---- */
 
 void consensus_confirmed_put(const store_consensus *cons, store_kv_batch *batch);
 MESH_MUST mesh_err consensus_confirmed_load(store_consensus *cons);  /* Errors: MESH_CORRUPT, MESH_IO */
 mesh_ms consensus_confirmed_due(const store_consensus *cons);        /* when consensus_confirmed_save must be called */
-void consensus_confirmed_save(store_consensus *cons, mesh_time now); /* write the row, if it is time */
+void consensus_confirmed_save(store_consensus *cons, mesh_time now); /* writes the row if it is due */
 
 /* ---- consensus_members.c ---- */
 
-/* Are these bytes a valid configuration? The core itself would read past the end of bad ones. */
+/* Returns true if bytes is a valid encoded configuration. The core's decoder would read past the end of an invalid
+ * one. */
 bool consensus_conf_check(mesh_slice bytes);
-/* Check and decode a configuration. The caller closes it, or gives it to the core. False: it is not valid. */
+/* Validates and decodes a configuration. Returns false if it is invalid. The caller closes *out or passes it to the
+ * core. */
 bool consensus_conf_decode(mesh_slice bytes, struct raft_configuration *out);
-const struct raft_server *consensus_member(const store_consensus *cons, uint64_t raft_id); /* NULL: no member */
-/* The encoded first configuration of a group. Free it with raft_free. */
+const struct raft_server *consensus_member(const store_consensus *cons, uint64_t raft_id); /* NULL if not a member */
+/* Returns the encoded initial configuration of a group. Free it with raft_free. */
 struct raft_buffer consensus_conf_first(const store_consensus_conf *conf);
-/* The core has accepted an offer of a copy of the state: note what it must stand for.
- * Closes metadata's configuration. */
+/* Records the metadata of a snapshot offer that the core has accepted. Closes the configuration in metadata. */
 void consensus_want_state(store_consensus *cons, struct raft_snapshot_metadata *metadata);
 
 #endif

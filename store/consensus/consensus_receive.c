@@ -1,27 +1,27 @@
-/* store/consensus/consensus_receive.c: checks messages from other replicas and gives them to the Raft core.
+/* Validates messages from other replicas and passes them to the Raft core.
  *
- * The danger: the core believes its peers. It asserts on messages that make no sense, and on some that are only late.
- * So every message is checked here first, and some are changed:
+ * The core trusts its peers: it asserts on invalid messages and on some that are merely late. Every message is
+ * therefore validated here first, and some cases are adjusted:
  *
- *   - The core gets no entry again that is known to be committed: an append that begins below the commit index is made
- *     to begin there.
- *   - A refusal is dropped when its sender has confirmed that index since.
- *   - The core has room for one configuration that is not committed. So before it gets another one, the first is
- *     committed and handed over.
- *   - This replica also votes when it is no voter by its own log, because its log may be old.
- *   - A leader of an earlier term is answered here, because the core leaves a field of that answer unset.
- *   - While a trim is being written, an offer of a copy of the state is refused. */
+ *   - Entries known to be committed are not passed again. An AppendEntries that starts below the commit index is
+ *     changed to start there.
+ *   - A rejection is dropped if its sender has since acknowledged that index.
+ *   - The core supports only one uncommitted configuration, so the previous one is committed and delivered before
+ *     the core receives the next.
+ *   - This replica votes even if its own log says that it is not a voter, because its log may be outdated.
+ *   - A leader of an earlier term gets its response from this file, because the core leaves a field of it unset.
+ *   - An InstallSnapshot is rejected while a log compaction is being written. */
 #include <string.h>
 
 #include "mesh/num.h"
 #include "store/consensus/consensus_priv.h"
 
-#define TERM_MAX (1ull << 48) /* no group ever reaches these; beyond them numbers could overflow */
+#define TERM_MAX (1ull << 48) /* unreachable in practice; larger values could overflow */
 #define INDEX_MAX (1ull << 56)
 #define RESULT_VERSION 2 /* the versions that libraft 0.22.1 writes into its own messages */
 #define VOTE_VERSION 2
 
-/* ---- does the message make sense? ---- */
+/* ---- stateless validation ---- */
 
 static bool is_from_leader(const Mesh__Raft *msg)
 {
@@ -79,11 +79,11 @@ static bool well_formed(const Mesh__Raft *msg)
            (msg->kind == MESH__RAFT_KIND__RAFT_APPEND || msg->n_entries == 0) && well_formed_kind(msg);
 }
 
-/* ---- does it fit this replica's state? ---- */
+/* ---- validation against this replica's state ---- */
 
-/* A member must send from its own address. A sender that is no member here may be one by now, in entries that this
- * replica has not got yet. It may send what leaders and candidates send, but no answers: this replica
- * never asked it. */
+/* A member must send from its own address. An unknown sender may have been added by entries that this replica has not
+ * received yet. It may send the requests of a leader or candidate, but not responses, because this replica never sent
+ * it a request. */
 static mesh_err check_sender(const store_consensus *cons, const Mesh__Raft *msg)
 {
     const struct raft_server *member = consensus_member(cons, msg->from);
@@ -98,7 +98,7 @@ static mesh_err check_voted(const store_consensus *cons, const Mesh__Raft *msg)
     if (raft_state(consensus_core(cons)) != RAFT_CANDIDATE) {
         return MESH_STALE;
     }
-    /* a candidate asks for votes in its own term or, before that, in the next one */
+    /* a candidate requests votes for its current term, or pre-votes for the next one */
     return msg->granted && msg->term > raft_current_term(&cons->raft) + 1 ? MESH_MALFORMED : MESH_OK;
 }
 
@@ -113,7 +113,8 @@ static mesh_err check_appended(const store_consensus *cons, const Mesh__Raft *ms
                : MESH_OK;
 }
 
-/* Is another entry committed here at this index? Then somebody's disk or program is broken. */
+/* Returns true if a different entry is committed at this index, which means that a replica has a corrupt disk or a
+ * bug. */
 static bool contradicts(const store_consensus *cons, uint64_t index, uint64_t term)
 {
     uint64_t known = index <= raft_commit_index(&cons->raft) ? consensus_term_of(cons, index) : 0;
@@ -123,10 +124,10 @@ static bool contradicts(const store_consensus *cons, uint64_t index, uint64_t te
 static mesh_err check_from_leader(const store_consensus *cons, const Mesh__Raft *msg)
 {
     if (msg->term == raft_current_term(&cons->raft) && store_consensus_leader(cons)) {
-        return MESH_MALFORMED; /* two leaders of one term */
+        return MESH_MALFORMED; /* two leaders in the same term */
     }
     if (msg->term < raft_current_term(&cons->raft)) {
-        return MESH_OK; /* a deposed leader: take() answers it */
+        return MESH_OK; /* a deposed leader; see answer_deposed */
     }
     if (msg->index > 0 && contradicts(cons, msg->index, msg->index_term)) {
         return MESH_MALFORMED;
@@ -165,7 +166,7 @@ static mesh_err check(const store_consensus *cons, const Mesh__Raft *msg)
     }
 }
 
-/* ---- into the core ---- */
+/* ---- passing messages to the core ---- */
 
 static mesh_err feed(store_consensus *cons, const Mesh__Raft *msg, struct raft_message *m, mesh_time now)
 {
@@ -176,8 +177,8 @@ static mesh_err feed(store_consensus *cons, const Mesh__Raft *msg, struct raft_m
     return consensus_step(cons, &event, now);
 }
 
-/* Copy the entries from `skip` on in the form that the core wants: all payloads are in one block of memory, which is
- * returned. */
+/* Copies the entries from `skip` onward into the core's format, with all payloads in one allocation. Returns that
+ * allocation. */
 static void *copy_entries(const Mesh__Raft *msg, size_t skip, struct raft_entry entries[STORE_APPEND_ENTRIES])
 {
     size_t bytes = 0;
@@ -199,7 +200,7 @@ static void *copy_entries(const Mesh__Raft *msg, size_t skip, struct raft_entry 
     return batch;
 }
 
-/* The same append, but beginning after entry `from`, and without entries. */
+/* Returns msg as an empty AppendEntries whose previous log index is `from`. */
 static struct raft_message append_from(const store_consensus *cons, const Mesh__Raft *msg, uint64_t from)
 {
     struct raft_message m = { .type = RAFT_APPEND_ENTRIES };
@@ -223,14 +224,14 @@ static mesh_err feed_entries(store_consensus *cons, const Mesh__Raft *msg, uint6
     }
     mesh_err err = feed(cons, msg, &m, now);
     if (batch != NULL && (cons->update.flags & (unsigned)(RAFT_UPDATE_ENTRIES)) != 0) {
-        raft_free(batch); /* the entries are in the log; when the core does not take them, it frees the block itself */
+        raft_free(batch); /* the entries were copied to the log; if the core rejects them, it frees batch itself */
     }
     return err;
 }
 
-/* Commit and hand over the configuration that this replica still has uncommitted, before it gets another one. That is
- * safe: a leader proposes a configuration only when the one before it is committed. The leader's commit index may not
- * show it yet, if the leader has just started. */
+/* Commits and delivers this replica's uncommitted configuration before the next one is appended. This is safe because a
+ * leader proposes a configuration only after the previous one is committed, although the commit index of a newly
+ * started leader may not show that yet. */
 static mesh_err settle_pending(store_consensus *cons, const Mesh__Raft *msg, uint64_t from, mesh_time now)
 {
     struct raft_message m = append_from(cons, msg, from);
@@ -251,7 +252,7 @@ static mesh_err on_append(store_consensus *cons, const Mesh__Raft *msg, mesh_tim
     if (change && from > 0) {
         mesh_err err = settle_pending(cons, msg, from, now);
         if (err != MESH_OK || consensus_term_of(cons, from) != msg->index_term) {
-            return err; /* refused: the core would also refuse the append with its entries */
+            return err; /* rejected; the core would also reject the full message */
         }
     }
     mesh_err err = feed_entries(cons, msg, from, now);
@@ -268,7 +269,8 @@ static mesh_err on_install(store_consensus *cons, const Mesh__Raft *msg, mesh_ti
     i->last_index = msg->index;
     i->last_term = msg->index_term;
     i->conf_index = msg->conf_index;
-    bool ok = consensus_conf_decode((mesh_slice){ msg->conf.data, msg->conf.len }, &i->conf); /* the core takes it */
+    /* the core takes ownership */
+    bool ok = consensus_conf_decode((mesh_slice){ msg->conf.data, msg->conf.len }, &i->conf);
     return ok ? feed(cons, msg, &m, now) : MESH_MALFORMED;
 }
 
@@ -280,7 +282,7 @@ static mesh_err on_appended(store_consensus *cons, const Mesh__Raft *msg, mesh_t
     r->term = msg->term;
     r->rejected = msg->rejected;
     r->last_log_index = msg->index;
-    if (msg->rejected > 0) { /* a late refusal: the replica may have confirmed more since */
+    if (msg->rejected > 0) { /* a late rejection: the replica may have acknowledged more since */
         r->last_log_index = mesh_max(msg->index, store_consensus_match(cons, msg->from));
     }
     return feed(cons, msg, &m, now);
@@ -297,17 +299,17 @@ static mesh_err on_vote(store_consensus *cons, const Mesh__Raft *msg, mesh_time 
     v->last_log_term = msg->index_term;
     v->disrupt_leader = msg->disrupt;
     v->pre_vote = msg->pre_vote;
-    /* The danger: a new voter has not yet got the configuration that gives it a vote, so its core would refuse to vote,
-     * and would trust a silent leader for ever. Then the group may have no majority and stand still. So this replica
-     * always votes as a voter. That is safe: the candidate knows who votes, and it only gets the vote if its log is at
-     * least as long as this one. */
+    /* Always vote as a voter. A newly promoted voter may not have received the configuration that promotes it. Its core
+     * would refuse to vote and would follow a silent leader indefinitely, which could leave the group without a
+     * majority. Voting is safe: the candidate knows who the voters are, and it gets the vote only if its log is at
+     * least as up to date as this one. */
     struct raft_server *self = (struct raft_server *)(uintptr_t)consensus_member(cons, cons->raft.id);
     int role = self != NULL ? self->role : RAFT_VOTER;
     if (self != NULL) {
         self->role = RAFT_VOTER;
     }
     if (role != RAFT_VOTER && now.mono - cons->leader_sent_at >= cons->raft.election_timeout) {
-        v->disrupt_leader = true; /* vote although the core still trusts its leader, which is silent */
+        v->disrupt_leader = true; /* the leader is silent, so vote although the core still follows it */
     }
     mesh_err err = feed(cons, msg, &m, now);
     if (self != NULL) {
@@ -336,7 +338,7 @@ static mesh_err on_elect_now(store_consensus *cons, const Mesh__Raft *msg, mesh_
     return feed(cons, msg, &m, now);
 }
 
-/* Answer a deposed leader with the term in force, so that it stops leading. */
+/* Sends the current term to a deposed leader so that it steps down. */
 static mesh_err answer_deposed(store_consensus *cons, const Mesh__Raft *msg)
 {
     Mesh__Raft answer = MESH__RAFT__INIT;

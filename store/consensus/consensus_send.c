@@ -1,10 +1,9 @@
-/* store/consensus/consensus_send.c: turns the Raft core's messages into Mesh__Raft messages, and gives them to the
- * store's core, which sends them to the other replicas.
+/* Converts the Raft core's outgoing messages to Mesh__Raft messages and passes them to the send callback.
  *
- * The Raft core wants all entries of an append sent in one message. They leave in several messages, each of which makes
- * sense alone. A message ends at STORE_APPEND_SOFT_MAX. It also ends before a configuration, so that a configuration is
- * always the first entry of its message: a receiving core miscounts the index of any other one. Entries beyond
- * STORE_APPEND_BURST are not sent. The receiver then refuses what follows them, and the core sends them again. */
+ * The core produces one AppendEntries for all pending entries. It is split here into several self-contained messages of
+ * up to STORE_APPEND_SOFT_MAX bytes. A configuration always starts a new message, because the receiving core computes
+ * the wrong index for a configuration in any other position. Entries beyond STORE_APPEND_BURST are not sent. The
+ * receiver then rejects the next AppendEntries, and the core resends them. */
 #include <string.h>
 
 #include "store/consensus/consensus_priv.h"
@@ -14,7 +13,8 @@ static void send_one(const store_consensus *cons, const struct raft_message *m, 
     cons->send(cons->arg, m->server_id, m->server_address, msg);
 }
 
-/* Put the entries after msg->index into msg, at most n. Returns how many there are now. *bytes_p: of their payloads. */
+/* Fills msg with up to n entries that follow msg->index. Returns their number and sets *bytes_p to their payload
+ * size. */
 static size_t put_entries(store_consensus *cons, Mesh__Raft *msg, uint64_t n, size_t *bytes_p)
 {
     mesh_buf row = { 0 };
@@ -24,7 +24,7 @@ static size_t put_entries(store_consensus *cons, Mesh__Raft *msg, uint64_t n, si
     while (k < n && k < STORE_APPEND_ENTRIES) {
         consensus_entry entry;
         if (consensus_entry_get(cons, msg->index + 1 + k, &row, &entry) != MESH_OK) {
-            break; /* trimmed meanwhile: the core notices it by the receiver's answer */
+            break; /* already compacted; the core learns this from the receiver's response */
         }
         if (k > 0 && (entry.type == RAFT_CHANGE || bytes + entry.payload.size > STORE_APPEND_SOFT_MAX)) {
             break;
@@ -76,7 +76,7 @@ static void send_install(store_consensus *cons, const struct raft_message *m, Me
 {
     const struct raft_install_snapshot *i = &m->install_snapshot;
     if (i->last_index != cons->snapshot.index) {
-        return; /* a newer snapshot is being written. When it is on disk, the core offers that one */
+        return; /* a newer snapshot is being written; the core offers it once it is durable */
     }
     msg->kind = MESH__RAFT_KIND__RAFT_INSTALL;
     msg->term = i->term;
@@ -100,9 +100,9 @@ static void send_vote(store_consensus *cons, const struct raft_message *m, Mesh_
     send_one(cons, m, msg);
 }
 
-/* The term in a vote's answer. The core answers a pre-vote with the term that the candidate asked for. But when this
- * replica refuses and knows a later term, it must name that one: the candidate may be the only replica that can be
- * elected, and would not learn the later term from anybody else. */
+/* Returns the term for a RequestVote response. The core responds to a pre-vote with the term that the candidate
+ * requested. A replica that refuses and knows a later term must report that term instead: the candidate may be the only
+ * electable replica and may have no other way to learn it. */
 static uint64_t voted_term(const store_consensus *cons, const struct raft_request_vote_result *v)
 {
     uint64_t term = raft_current_term(&cons->raft);

@@ -1,16 +1,16 @@
-/* store/consensus/consensus_step.c: gives one event to the Raft core and does what the core then wants, for all other
- * files of store/consensus/. Committed entries go to the store's state machine.
+/* Passes one event to the Raft core, executes the resulting update, and delivers committed entries to the state
+ * machine.
  *
- * What the core wants is done in this order:
- *   1. term and vote are written, synced and waited for
- *   2. log entries are queued with sync; `flights` remembers their ticket and last index
- *   3. messages are sent
- *   4. the wish for a copy of the state is noted
+ * An update is executed in this order:
+ *   1. The term and vote are written and synced (blocking).
+ *   2. Log entries are queued with sync; `flights` records their ticket and last index.
+ *   3. Messages are sent.
+ *   4. A snapshot to install is recorded.
  *
- * consensus_deliver then hands over what is committed. It has two cursors. `passed` is how far Raft is: the core must
- * get each committed configuration back, or the members could never change again. `applied` is how far the owner's rows
- * are: they are ahead after a restart, or when they were copied. Payloads that were submitted here wait in `own` until
- * they are handed over. All others come from the cache or the log. */
+ * consensus_deliver then delivers committed entries, using two cursors. `passed` is Raft's position: every committed
+ * configuration must be fed back to the core, or the membership could never change again. `applied` is the position of
+ * the owner's rows, which is ahead after a restart or a snapshot install. Locally submitted payloads wait in `own`
+ * until they are delivered. All others are read from the cache or the log. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -31,12 +31,11 @@ static mesh_err save_hard(store_consensus *cons)
     return store_kv_wait(cons->kv, store_kv_write(cons->kv, cons->batch, true));
 }
 
-/* Write the entries of the update into the log. If the log already has entries from that index on, the new ones replace
- * them. */
+/* Writes the update's entries to the log, replacing any existing entries from that index onward. */
 static void save_entries(store_consensus *cons)
 {
     uint64_t index = cons->update.entries.index;
-    bool keep = cons->raft.configuration.n > 1; /* the only member sends them to nobody */
+    bool keep = cons->raft.configuration.n > 1; /* a single member does not replicate, so it needs no cache */
     consensus_log_cut_tail(&cons->log, index, cons->batch);
     consensus_cache_cut(&cons->cache, index);
     for (unsigned i = 0; i < cons->update.entries.n; i++) {
@@ -47,8 +46,7 @@ static void save_entries(store_consensus *cons)
             consensus_cache_put(&cons->cache, index + i, e->term, (uint8_t)e->type, payload);
         }
     }
-    for (consensus_flight *f = cons->flights; f != NULL;
-         f = f->next) { /* replaced entries are never reported as being on disk */
+    for (consensus_flight *f = cons->flights; f != NULL; f = f->next) { /* never report replaced entries as durable */
         f->last = mesh_min(f->last, index - 1);
     }
     consensus_flight *f = mesh_alloc(sizeof *f);
@@ -58,7 +56,7 @@ static void save_entries(store_consensus *cons)
     cons->flights_last = f;
 }
 
-/* Has the event made this replica a leader, or ended its leadership? */
+/* Records whether the event made this replica gain or lose leadership. */
 static void note_role(store_consensus *cons)
 {
     bool leads = raft_state(&cons->raft) == RAFT_LEADER;
@@ -91,14 +89,14 @@ static mesh_err carry_out(store_consensus *cons)
 
 mesh_err consensus_step(store_consensus *cons, struct raft_event *event, mesh_time now)
 {
-    assert(!cons->wants_state); /* the core believes that a copy is being installed, and must not be stepped */
+    assert(!cons->wants_state); /* the core must not be stepped during a snapshot install */
     cons->now = mesh_later(cons->now, now.mono);
     event->time = (raft_time)cons->now;
     cons->update = (struct raft_update){ 0 };
     int rc = raft_step(&cons->raft, event, &cons->update);
-    mesh_err err = carry_out(cons); /* also after a refusal, which may have raised the term */
+    mesh_err err = carry_out(cons); /* also after a rejection, which may have raised the term */
     if (asks(cons, RAFT_UPDATE_ENTRIES) && cons->update.entries.batch == &cons->raft.barrier) {
-        raft_free(cons->raft.barrier.batch); /* an entry that the core made itself; all others are the caller's */
+        raft_free(cons->raft.barrier.batch); /* an entry created by the core; the caller owns all others */
     }
     note_role(cons);
     if (asks(cons, RAFT_UPDATE_SNAPSHOT)) {
@@ -125,7 +123,7 @@ mesh_err consensus_entry_get(store_consensus *cons, uint64_t index, mesh_buf *ro
     return consensus_log_read(cons->kv, index, row, entry);
 }
 
-/* ---- entries that were submitted here ---- */
+/* ---- locally submitted entries ---- */
 
 void consensus_own_add(store_consensus *cons, consensus_own *own)
 {
@@ -156,7 +154,7 @@ void consensus_own_drop_all(store_consensus *cons)
 
 /* ---- committed entries ---- */
 
-/* Give a committed configuration back to the core. */
+/* Feeds a committed configuration back to the core. */
 static void feed_configuration(store_consensus *cons, uint64_t index, mesh_slice payload)
 {
     if (index <= cons->raft.configuration_committed_index) {
@@ -164,20 +162,20 @@ static void feed_configuration(store_consensus *cons, uint64_t index, mesh_slice
     }
     struct raft_event event = { .type = RAFT_CONFIGURATION };
     event.configuration.index = index;
-    bool ok = consensus_conf_decode(payload, &event.configuration.conf); /* the core takes it */
+    bool ok = consensus_conf_decode(payload, &event.configuration.conf); /* the core takes ownership */
     assert(ok);
     mesh_err err = consensus_step(cons, &event, (mesh_time){ cons->now, 0 });
     assert(err == MESH_OK || consensus_failed(cons));
 }
 
-/* Hand the entry at index over to the owner. False: it cannot be read, and that has ended the kv. */
+/* Delivers the entry at index to the owner. Returns false if it cannot be read, which has failed the kv. */
 static bool deliver_one(store_consensus *cons, uint64_t index)
 {
     while (cons->own != NULL && cons->own->index < index) {
         own_free(own_take_first(cons));
     }
     if (cons->own != NULL && cons->own->index == index) {
-        consensus_own *own = own_take_first(cons); /* the owner may submit from inside */
+        consensus_own *own = own_take_first(cons); /* dequeue first: the callback may submit */
         cons->applied = index;
         cons->delivered += own->size;
         cons->committed(cons->arg, index, own->term, (mesh_slice){ own->payload, own->size }, true);
@@ -187,7 +185,7 @@ static bool deliver_one(store_consensus *cons, uint64_t index)
     mesh_buf row = { 0 };
     consensus_entry entry;
     bool ok = consensus_entry_get(cons, index, &row, &entry) == MESH_OK;
-    if (ok && row.size == 0) { /* copy an entry of the cache, which may change while the owner works */
+    if (ok && row.size == 0) { /* copy a cached entry, because the callback may change the cache */
         mesh_buf_put(&row, entry.payload.data, entry.payload.size);
         entry.payload = mesh_buf_slice(&row);
     }
@@ -205,7 +203,8 @@ static bool deliver_one(store_consensus *cons, uint64_t index)
     return ok;
 }
 
-/* The log has reached the applied index of the copied rows. From now on that index must be in the log again. */
+/* Called when the log reaches the applied index of an installed snapshot. From now on, the applied index must not
+ * exceed the last log index. */
 static void no_longer_ahead(store_consensus *cons)
 {
     cons->ahead = false;
@@ -221,12 +220,12 @@ bool store_consensus_is_behind(const store_consensus *cons)
 void consensus_deliver(store_consensus *cons, size_t most)
 {
     if (cons->delivering) {
-        return; /* the owner has submitted an entry from inside `committed`; the loop that called it continues */
+        return; /* reentered by a submit inside `committed`; the outer loop continues */
     }
     cons->delivering = true;
     while (store_consensus_is_behind(cons) && cons->delivered < most && !consensus_failed(cons)) {
         uint64_t index = cons->passed + 1;
-        /* of the entries that are applied already, only configurations are needed: the core must get them */
+        /* skip entries that are already applied, except configurations, which the core needs */
         if ((index > cons->applied || consensus_log_is_change(&cons->log, index)) && !deliver_one(cons, index)) {
             break;
         }
