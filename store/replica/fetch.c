@@ -1,9 +1,11 @@
-/* store/replica/fetch.c: requests a copy of the rows chunk by chunk, checks each chunk and puts it on disk.
- * store/snapshot.c calls it at a replica that is too far behind, `parley backup` at an operator.
+/* Fetches a snapshot chunk by chunk, verifies each chunk and writes it to disk. Used by a replica that has fallen too
+ * far behind (store/snapshot.c) and by `parley backup`.
  *
- * The note is written in the same batch as the rows of a chunk. It holds what the next request and check need:
- *   u8 STORE_FETCH_VERSION, u64be session, u64be next chunk (0: all are here), u64be index, digest so far, peer's name
- * If the giver has closed the session since, the next request is answered FAULT_NOT_FOUND, and the copy begins anew. */
+ * The progress note is written in the same batch as the rows of a chunk. It contains everything needed to request and
+ * verify the next one:
+ *   u8 STORE_FETCH_VERSION, u64be session, u64be next chunk (0 if complete), u64be index, running digest, peer name
+ * If the sender has closed the session in the meantime, the next request fails with FAULT_NOT_FOUND and the fetch
+ * starts over. */
 #include "store/replica/fetch.h"
 
 #include <assert.h>
@@ -24,30 +26,30 @@ typedef enum fetch_state { FETCH_ASKING, FETCH_RESTING, FETCH_COMPLETE, FETCH_FI
 
 #define TO(state) (1u << (state))
 static const uint32_t moves[] = {
-    [FETCH_ASKING] = TO(FETCH_RESTING) | TO(FETCH_COMPLETE) | TO(FETCH_FAILED), /* a chunk is requested */
-    [FETCH_RESTING] = TO(FETCH_ASKING) | TO(FETCH_FAILED),                      /* every peer refused */
+    [FETCH_ASKING] = TO(FETCH_RESTING) | TO(FETCH_COMPLETE) | TO(FETCH_FAILED), /* waiting for a chunk */
+    [FETCH_RESTING] = TO(FETCH_ASKING) | TO(FETCH_FAILED),                      /* backing off: every peer failed */
     [FETCH_COMPLETE] = TO(FETCH_FINISHED),                                      /* all chunks are on disk */
     [FETCH_FINISHED] = 0,
-    [FETCH_FAILED] = 0, /* this disk failed */
+    [FETCH_FAILED] = 0, /* the local disk failed */
 };
 
 struct store_fetch {
-    store_fetch_conf conf; /* conf.path is a copy, freed at the end */
+    store_fetch_conf conf; /* owns a copy of conf.path */
     mesh_peer peers[STORE_FETCH_PEERS];
-    size_t n, at;    /* at: the peer in use */
-    size_t refusals; /* peers that gave nothing since the last good chunk */
+    size_t n, at;    /* peers[at] is the current source */
+    size_t refusals; /* peers that have failed since the last valid chunk */
     uint64_t wanted;
     mesh_rand rand;
     fetch_state state;
     mesh_err error;
-    mesh_ms deadline; /* of the answer, or of the rest */
+    mesh_ms deadline; /* response timeout, or end of the backoff */
     unsigned tries;   /* requests sent for this chunk */
-    uint64_t corr;    /* the same in all of them */
-    /* the copy */
-    uint64_t session;                   /* 0: none yet */
-    uint64_t chunk;                     /* requested */
-    uint64_t index;                     /* of the log, that the rows stand for */
-    uint8_t digest[STORE_TRANSFER_SUM]; /* of the chunks so far */
+    uint64_t corr;    /* correlation ID, shared by all retries */
+    /* transfer progress */
+    uint64_t session;                   /* 0 until the sender assigns one */
+    uint64_t chunk;                     /* number of the chunk being requested */
+    uint64_t index;                     /* the snapshot's applied index */
+    uint8_t digest[STORE_TRANSFER_SUM]; /* running digest of the chunks received */
     store_kv_incoming *in;
     store_fetch_counts counts;
 };
@@ -73,7 +75,7 @@ static mesh_err open_incoming(store_fetch *fetch)
     return store_kv_incoming_open(fetch->conf.path, &fetch->conf.options, &fetch->in, why, sizeof why);
 }
 
-/* Make sure that the incoming database is open and empty. */
+/* Ensures that the incoming database is open and empty. */
 static void open_empty(store_fetch *fetch)
 {
     if (fetch->in != NULL && store_kv_incoming_note(fetch->in).size == 0 &&
@@ -99,7 +101,8 @@ static void put_note(const store_fetch *fetch, mesh_buf *note)
     mesh_buf_puts(note, name);
 }
 
-/* Continue from the note. False: it is of another version, its rows are too old, or its peer is not in the list. */
+/* Resumes from the progress note. Returns false if the note has another version, the snapshot is too old, or its source
+ * is not in the peer list. */
 static bool take_note(store_fetch *fetch, mesh_slice note)
 {
     if (note.size <= NOTE_HEAD || note.data[0] != STORE_FETCH_VERSION ||
@@ -130,7 +133,7 @@ static void new_ask(store_fetch *fetch, mesh_time now)
     fetch->deadline = now.mono;
 }
 
-/* From the first chunk, with the peer in use. */
+/* Starts from the first chunk with the current peer. */
 static void begin(store_fetch *fetch, mesh_time now)
 {
     fetch->session = 0;
@@ -152,7 +155,7 @@ static void end_session(const store_fetch *fetch, mesh_out *out)
     }
 }
 
-/* The next peer; a rest instead, when none of the peers gave anything. */
+/* Moves on to the next peer, or backs off if all peers have failed. */
 static void next_peer(store_fetch *fetch, mesh_time now, mesh_out *out)
 {
     end_session(fetch, out);
@@ -218,7 +221,7 @@ store_fetch *store_fetch_new(const store_fetch_conf *conf, const mesh_peer *peer
     } else if (err == MESH_NO_SPACE || err == MESH_IO) {
         fail(fetch, err);
     } else {
-        fetch->at = 0; /* there is no copy, or none that can be continued */
+        fetch->at = 0; /* nothing to resume */
         begin(fetch, now);
     }
     return fetch;
@@ -250,9 +253,10 @@ mesh_ms store_fetch_turn(store_fetch *fetch, mesh_time now, mesh_out *out)
     return fetch->state == FETCH_ASKING || fetch->state == FETCH_RESTING ? fetch->deadline : MESH_NEVER;
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
-/* May all these rows be copied, and is the applied row, with the right index, the first row of the first chunk? */
+/* Checks that all rows belong in a snapshot and that the first chunk starts with the applied row, with a matching
+ * index. */
 static bool rows_are_good(const store_fetch *fetch, const Mesh__StateChunk *chunk)
 {
     mesh_slice rest = { chunk->rows.data, chunk->rows.len }, key, value;
@@ -275,7 +279,8 @@ static bool is_sum(ProtobufCBinaryData bytes, const uint8_t sum[STORE_TRANSFER_S
     return bytes.len == STORE_TRANSFER_SUM && memcmp(bytes.data, sum, STORE_TRANSFER_SUM) == 0;
 }
 
-/* Is this the chunk that was requested, unchanged? digest: of all chunks up to this one. */
+/* Checks that this is the requested chunk and that it is intact. Writes the running digest, including this chunk, to
+ * digest. */
 static bool chunk_is_good(const store_fetch *fetch, const Mesh__StateChunk *chunk, uint8_t digest[STORE_TRANSFER_SUM])
 {
     uint8_t sum[STORE_TRANSFER_SUM];
@@ -297,7 +302,7 @@ static void put_chunk(store_fetch *fetch, const Mesh__StateChunk *chunk, mesh_ti
     mesh_err err =
         store_kv_incoming_put(fetch->in, (mesh_slice){ chunk->rows.data, chunk->rows.len }, mesh_buf_slice(&note));
     mesh_buf_fini(&note);
-    if (err == MESH_MALFORMED) { /* its keys do not ascend */
+    if (err == MESH_MALFORMED) { /* the keys are not ascending */
         fetch->counts.rows_bad++;
         next_peer(fetch, now, out);
         return;
@@ -337,7 +342,7 @@ static void take_chunk(store_fetch *fetch, const Mesh__StateChunk *chunk, mesh_t
 static void take_fault(store_fetch *fetch, const Mesh__Fault *fault, mesh_time now, mesh_out *out)
 {
     bool lost = fault->code == FAULT_NOT_FOUND && fetch->session != 0;
-    fetch->session = 0; /* the peer has opened none, or has closed it */
+    fetch->session = 0; /* the peer has no open session for this receiver */
     if (lost) {
         begin(fetch, now);
     } else {
@@ -366,7 +371,7 @@ void store_fetch_message(store_fetch *fetch, mesh_peer from, const Mesh__Msg *ms
     (void)store_fetch_turn(fetch, now, out);
 }
 
-/* ---- the end ---- */
+/* ---- completion ---- */
 
 mesh_err store_fetch_state(const store_fetch *fetch)
 {

@@ -1,5 +1,5 @@
-/* store/replica/group.c: decides how this replica begins and, at the leader, which change of membership comes next.
- * store/core.c calls it in each turn; a change goes into the log by store_consensus_change. */
+/* Decides whether a replica without data founds or joins a group. On the leader, drives the membership changes that add
+ * and replace replicas, and executes operator commands. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -88,7 +88,7 @@ mesh_err store_group_receive(store_group *group, mesh_peer peer, const Mesh__Rep
     r->low_space = msg->low_space;
     r->wants_status = r->wants_status || msg->asks;
     if (has_no_data(msg->state) && group->sent_state == MESH__REPLICA_STATE__REPLICA_MEMBER) {
-        group->sent = false; /* it was restarted, maybe without a new link, and has forgotten this replica's status */
+        group->sent = false; /* it restarted, possibly on the same link, and needs our status again */
     }
     return MESH_OK;
 }
@@ -105,7 +105,7 @@ store_group_choice store_group_decide(const store_group *group)
             (r->state == MESH__REPLICA_STATE__REPLICA_MEMBER || r->state == MESH__REPLICA_STATE__REPLICA_FORMER)) {
             return STORE_GROUP_JOIN;
         }
-        /* a store that is joining is not empty: it has found another one with data */
+        /* a joining store does not count as empty: it has found a peer with data */
         all_empty = all_empty && r->known && !r->lost && r->state == MESH__REPLICA_STATE__REPLICA_EMPTY;
     }
     return all_empty && group->peers[0] == group->self ? STORE_GROUP_FOUND : STORE_GROUP_WAIT;
@@ -125,7 +125,7 @@ bool store_group_all_lost(const store_group *group, const store_consensus *cons)
     return lost && !data;
 }
 
-/* ---- how it is ---- */
+/* ---- status ---- */
 
 bool store_group_votes(const store_consensus *cons)
 {
@@ -140,8 +140,8 @@ bool store_group_is_former(const store_consensus *cons)
     return state_of(cons, false) == MESH__REPLICA_STATE__REPLICA_FORMER;
 }
 
-/* The store r claims that its raft id is a member, or was one. The configuration in force is committed and does not
- * have that id: send r that its data is stale. */
+/* Tells r that its data is stale if it claims to be a current or former member. The caller has checked that the current
+ * configuration is committed and does not contain r's Raft ID. */
 static void notify_stranger(const store_group *group, const store_consensus *cons, size_t at, replica *r, mesh_time now,
                             mesh_out *out)
 {
@@ -152,7 +152,7 @@ static void notify_stranger(const store_group *group, const store_consensus *con
     }
 }
 
-/* ---- leading ---- */
+/* ---- membership changes by the leader ---- */
 
 static void change(store_consensus *cons, const store_replica_role *list, size_t n, const char *what, const char *who,
                    mesh_time now)
@@ -160,7 +160,7 @@ static void change(store_consensus *cons, const store_replica_role *list, size_t
     mesh_err err = store_consensus_change(cons, list, n, now);
     if (err == MESH_OK) {
         mesh_log(MESH_INFO, "membership", "%s=%s", what, who);
-    } /* else a later turn tries again: there is one change at a time */
+    } /* otherwise a later turn retries; only one change runs at a time */
 }
 
 static bool is_of(const store_replica_role *member, const char *node)
@@ -169,7 +169,7 @@ static bool is_of(const store_replica_role *member, const char *node)
     return strcmp(store_group_node(member->address, name), node) == 0;
 }
 
-/* The first member of the group that is of this node and has this role; NULL: none. */
+/* Returns the first member on this node with this role, or NULL. */
 static store_replica_role *find_member(store_replica_role *list, size_t n, const char *node, store_member_role role)
 {
     for (size_t i = 0; i < n; i++) {
@@ -180,8 +180,8 @@ static store_replica_role *find_member(store_replica_role *list, size_t n, const
     return NULL;
 }
 
-/* A spare alone does not tell that an operator removed the node: while a new replica takes the place of the node's old
- * one, the old one is a spare, too. But then the new one is a voter. */
+/* Returns true if an operator removed the node. A spare alone does not prove this, because an old replica is also a
+ * spare while it is being replaced. In that case the node also has a voter. */
 static bool is_removed(store_replica_role *list, size_t n, const char *node)
 {
     return find_member(list, n, node, STORE_SPARE) != NULL && find_member(list, n, node, STORE_VOTER) == NULL;
@@ -194,7 +194,7 @@ bool store_group_removed(const store_consensus *cons, const char *node)
     return is_removed(list, n, node);
 }
 
-/* The node is removed, and had begun to join before that: remove its standby. False: it has none. */
+/* Removes the standby of a node that was removed while it was joining. Returns false if it has none. */
 static bool keep_out(store_consensus *cons, const char *node, mesh_time now)
 {
     store_replica_role list[STORE_MEMBERS_MAX];
@@ -207,8 +207,8 @@ static bool keep_out(store_consensus *cons, const char *node, mesh_time now)
     return standby != NULL;
 }
 
-/* The next step that makes the replica `id` of this node a voter. False: it is one, or it is no member and is not to be
- * added. */
+/* Performs the next step toward making replica `id` of this node a voter. Returns false if it already is one, or if it
+ * is not a member and should not be added. */
 static bool help_join(store_consensus *cons, const char *node, uint64_t id, bool joining, mesh_time now)
 {
     char address[STORE_GROUP_ADDRESS];
@@ -234,13 +234,13 @@ static bool help_join(store_consensus *cons, const char *node, uint64_t id, bool
     case STORE_CATCH_UP_RUNNING:
         break;
     default:
-        (void)!store_consensus_catch_up(cons, id, now); /* refused while another one runs: the next turn asks again */
+        (void)!store_consensus_catch_up(cons, id, now); /* fails while another catch-up runs; the next turn retries */
     }
     return true;
 }
 
-/* `id` votes for this node now. Any other member of the node is its former replica: take its vote first, then remove
- * it. False: there is none. */
+/* Removes the node's previous replica now that `id` is its voter, by first demoting and then deleting it. Returns false
+ * if there is none. */
 static bool remove_others(store_consensus *cons, const char *node, uint64_t id, mesh_time now)
 {
     store_replica_role list[STORE_MEMBERS_MAX];
@@ -332,7 +332,7 @@ uint32_t store_group_level(const store_group *group, const store_consensus *cons
     return lowest;
 }
 
-/* ---- commands of an operator ---- */
+/* ---- operator commands ---- */
 
 static mesh_err change_by_operator(store_consensus *cons, store_replica_role *member, store_member_role role,
                                    const store_replica_role *list, size_t n, const char *what, const char *node,

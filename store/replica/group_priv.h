@@ -1,43 +1,43 @@
-/* store/replica/group_priv.h: what the files of the group share. Private to store/replica/group*.c.
+/* Private declarations of store/replica/group*.c.
  *
- *   group.c        how a replica begins, joins and is replaced; commands of an operator
- *   group_stale.c  what replicas send each other, and who may vote */
+ *   group.c        bootstrapping, joining and replacing replicas; operator commands
+ *   group_stale.c  status exchange, stale replica detection and vote filtering */
 #ifndef STORE_GROUP_PRIV_H
 #define STORE_GROUP_PRIV_H
 
 #include "store/replica/group.h"
 
-typedef struct replica { /* another store of the shard, by its last status */
-    bool up;             /* the link */
-    bool known;          /* its status has arrived over this link; what follows is from it */
+typedef struct replica { /* the last known status of another store of the shard */
+    bool up;             /* the link is up */
+    bool known;          /* a status has arrived on this link; the following fields come from it */
     bool lost, low_space;
     Mesh__ReplicaState state;
     uint64_t raft_id, term;
     uint32_t level;
-    mesh_ms next_notice_at; /* not before: the next notice that its raft id is not in the configuration */
-    mesh_ms up_at;          /* ran_ms when the link came up; 0: not noted yet */
-    bool wants_status;      /* send it this replica's status */
+    mesh_ms next_notice_at; /* earliest time of the next notice that its Raft ID is not a member */
+    mesh_ms up_at;          /* ran_ms when the link came up; 0 if not recorded yet */
+    bool wants_status;      /* it needs this replica's status */
 } replica;
 
 struct store_group {
     const mesh_conf *conf;
     mesh_peer self;
     size_t n;
-    mesh_peer peers[MESH_REPLICAS_MAX]; /* stores of the shard, this one among them, in the config's order */
+    mesh_peer peers[MESH_REPLICAS_MAX]; /* all stores of the shard, including this one, in config order */
     replica replicas[MESH_REPLICAS_MAX];
-    bool lost, low_space; /* this replica */
-    /* this replica's status */
-    bool sent; /* the others have the present one */
+    bool lost, low_space; /* state of this replica */
+    /* sending this replica's status */
+    bool sent; /* the peers have the current status */
     Mesh__ReplicaState sent_state;
-    uint64_t sent_learnt; /* at the leader: store_consensus_learnt when it was sent */
+    uint64_t sent_learnt; /* leader only: store_consensus_learnt at the last send */
     mesh_ms next_send_at;
     /* votes */
-    mesh_ms ran_ms;  /* how long this process has run; while it is stopped, the count stands still */
-    mesh_ms ran_at;  /* when ran_ms was last counted */
-    bool vote_waits; /* this replica started with data and does not vote yet */
-    bool no_vote;    /* a leader sent that this replica is a spare, and no leader has sent entries since */
-    /* without data */
-    mesh_ms silent_since; /* since when this replica has no data and receives none; 0: that is not so */
+    mesh_ms ran_ms;  /* running time of this process, excluding time while suspended */
+    mesh_ms ran_at;  /* when ran_ms was last updated */
+    bool vote_waits; /* this replica started with data and must not vote yet */
+    bool no_vote;    /* a leader reported this replica as a spare, and no leader has sent entries since */
+    /* waiting for data */
+    mesh_ms silent_since; /* since when this replica has been waiting for data; 0 if it is not */
     bool silence_logged;
 };
 
@@ -85,9 +85,8 @@ static inline Mesh__ReplicaState state_of(const store_consensus *cons, bool lost
                                                                 : MESH__REPLICA_STATE__REPLICA_FORMER;
 }
 
-bool group_confirmed_valid(const Mesh__Replica *msg); /* the confirmed indexes in it are possible */
-/* Send this replica's status to the peer at this place in group->peers. stale: the raft id that must put its data
- * aside; 0: none. */
+bool group_confirmed_valid(const Mesh__Replica *msg); /* checks the bounds of its confirmed indexes */
+/* Sends this replica's status to group->peers[at]. stale is the Raft ID that must quarantine its data, or 0. */
 void group_send_status(const store_group *group, const store_consensus *cons, size_t at, uint64_t stale, mesh_out *out);
 
 #endif

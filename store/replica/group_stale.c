@@ -1,6 +1,5 @@
-/* store/replica/group_stale.c: sends this replica's status to the other stores of the shard, judges theirs, and decides
- * who may vote. store/core.c calls it in each turn, store/core_message.c with what arrives. The reasons are in
- * store/replica/group.h. */
+/* Exchanges status with the other stores of the shard, detects stale replicas, and decides when voting is safe.
+ * store/replica/group.h explains the design. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -10,11 +9,11 @@
 #include "mesh/version.h"
 #include "store/replica/group_priv.h"
 
-#define INDEX_MAX (1ull << 56) /* no log is so long: a higher number is malformed */
+#define INDEX_MAX (1ull << 56) /* unreachable in practice; a higher index is malformed */
 
 /* ---- sending ---- */
 
-typedef struct status { /* a Replica message and what it points to */
+typedef struct status { /* a Replica message and the storage that it points to */
     Mesh__Replica replica;
     Mesh__Confirmed items[STORE_MEMBERS_MAX], *confirmed[STORE_MEMBERS_MAX];
 } status;
@@ -49,8 +48,8 @@ static void describe(const store_group *group, const store_consensus *cons, stat
     }
 }
 
-/* The raft id of the peer at this place, if it is a spare; 0: it is none, or this replica cannot be sure, because it
- * does not lead or a change is not committed. */
+/* Returns the Raft ID of peer `at` if it is a spare. Returns 0 if it is not, or if that is uncertain because this
+ * replica is not the leader or a membership change is uncommitted. */
 static uint64_t spare_of(const store_group *group, const store_consensus *cons, size_t at)
 {
     store_replica_role list[STORE_MEMBERS_MAX];
@@ -73,7 +72,7 @@ void group_send_status(const store_group *group, const store_consensus *cons, si
     mesh_out_put(out, group->peers[at], &msg);
 }
 
-/* This replica leads, and a member has confirmed more since the last status was sent. */
+/* Returns true if this replica is the leader and a confirmed index has grown since the last status was sent. */
 static bool learnt_more(const store_group *group, store_consensus *cons)
 {
     if (cons == NULL || !store_consensus_leader(cons)) {
@@ -83,14 +82,14 @@ static bool learnt_more(const store_group *group, store_consensus *cons)
     return store_consensus_learnt(cons) != group->sent_learnt;
 }
 
-/* Its link is new, and its status may still arrive. */
+/* Returns true if the link to r is new and the wait for its status has not timed out. */
 static bool is_awaited(const store_group *group, const replica *r)
 {
     return !r->known && group->ran_ms < r->up_at + STORE_GROUP_VOTE_WAIT_MS;
 }
 
-/* Send the status to all, or only to those that want it and, when it is due, to those whose own status is awaited.
- * True: the status of at least one peer is awaited. */
+/* Sends the status to all peers if `all` is set. Otherwise sends it to peers that need it and, if `due` is set, to
+ * peers whose own status is awaited. Returns true if any status is still awaited. */
 static bool send_to_peers(store_group *group, const store_consensus *cons, bool all, bool due, mesh_out *out)
 {
     bool awaits = false;
@@ -110,8 +109,8 @@ static bool send_to_peers(store_group *group, const store_consensus *cons, bool 
     return awaits;
 }
 
-/* A process that was stopped, or slow to begin, could receive nothing meanwhile. So a turn counts for
- * STORE_GROUP_SEND_MS at most. */
+/* Advances ran_ms by at most STORE_GROUP_SEND_MS per turn, because a process that was suspended or slow to start could
+ * not receive messages during that time. */
 static void count_time(store_group *group, mesh_time now)
 {
     mesh_ms passed = group->ran_at > 0 ? now.mono - group->ran_at : 1;
@@ -128,7 +127,7 @@ mesh_ms store_group_send(store_group *group, store_consensus *cons, mesh_time no
     }
     count_time(group, now);
     if (group->lost && cons != NULL && store_group_votes(cons)) {
-        group->lost = false; /* it votes again */
+        group->lost = false; /* it is a voter again */
     }
     Mesh__ReplicaState state = state_of(cons, group->lost);
     bool settled = state == MESH__REPLICA_STATE__REPLICA_MEMBER;
@@ -147,12 +146,12 @@ mesh_ms store_group_send(store_group *group, store_consensus *cons, mesh_time no
     log_silence(group, cons, now);
     mesh_ms next = settled && !awaits && !learnt ? MESH_NEVER : group->next_send_at;
     if (store_group_waits(group, cons)) {
-        next = mesh_earlier(next, now.mono + STORE_GROUP_SEND_MS); /* so that ran_ms is counted */
+        next = mesh_earlier(next, now.mono + STORE_GROUP_SEND_MS); /* keep ran_ms advancing */
     }
     return next;
 }
 
-/* ---- judging ---- */
+/* ---- detecting stale replicas ---- */
 
 bool group_confirmed_valid(const Mesh__Replica *msg)
 {
@@ -193,7 +192,7 @@ void store_group_judge(store_group *group, store_consensus *cons, mesh_peer peer
         msg->last_index < store_consensus_match(cons, msg->raft_id)) {
         report_stale(group, cons, peer, msg, out);
     } else if (msg->last_index < store_consensus_confirmed(cons, msg->raft_id)) {
-        find(group, peer)->wants_status = true; /* our status has the confirmed index: the peer finds out by itself */
+        find(group, peer)->wants_status = true; /* the peer detects it from the confirmed index in our status */
     }
 }
 
@@ -211,7 +210,7 @@ void store_group_started(store_group *group, const store_consensus *cons)
     group->vote_waits = store_consensus_voters(cons) > 1;
 }
 
-/* The status of every other store that has a voter is known. */
+/* Returns true if the status of every other voter is known. */
 static bool all_voters_known(const store_group *group, const store_consensus *cons)
 {
     store_replica_role list[STORE_MEMBERS_MAX];
@@ -249,7 +248,7 @@ bool store_group_may_receive(store_group *group, const store_consensus *cons, me
         return may_vote_with(group, cons, from);
     case MESH__RAFT_KIND__RAFT_APPEND:
     case MESH__RAFT_KIND__RAFT_INSTALL:
-        group->no_vote = false; /* a leader sends a spare neither of these */
+        group->no_vote = false; /* a leader sends neither of these to a spare */
         return true;
     default:
         return true;
@@ -261,7 +260,7 @@ bool store_group_may_send(store_group *group, const store_consensus *cons, mesh_
     return msg->kind != MESH__RAFT_KIND__RAFT_VOTE || (!group->no_vote && may_vote_with(group, cons, to));
 }
 
-/* ---- silence ---- */
+/* ---- warning about a replica that receives no data ---- */
 
 static const char *name_of(const replica *r)
 {
@@ -273,7 +272,7 @@ static const char *name_of(const replica *r)
     return r->known ? names[r->state] : "not_heard";
 }
 
-/* What an operator can do about it. */
+/* Returns advice for the operator. */
 static const char *advice(const store_group *group)
 {
     bool all_known = true, member = false;
@@ -282,18 +281,19 @@ static const char *advice(const store_group *group)
         all_known = all_known && (r->known || group->peers[i] == group->self);
         member = member || (r->known && r->state == MESH__REPLICA_STATE__REPLICA_MEMBER);
     }
-    return member       ? "no leader takes it in: a majority of the members must run and hear each other"
-           : !all_known ? "start the stores that are not heard, and look at their links: they may have data"
-                        : "no store has data, but one was told that another had: restore a backup; if nothing was ever "
+    return member ? "no leader has added this replica: a majority of the members must be running and able to reach "
+                    "each other"
+           : !all_known ? "start the unreachable stores and check their links: they may have data"
+                        : "no store has data, but one has seen a peer with data: restore a backup; if nothing was ever "
                           "stored, stop the stores of the shard, remove their directories and start them";
 }
 
-/* This replica has no data or an empty log, and no copy is on its way. */
+/* Returns true if this replica has no data or an empty log, and is not fetching a snapshot. */
 static bool is_silent(const store_group *group, const store_consensus *cons)
 {
     bool nothing =
         cons == NULL || (store_consensus_last_index(cons) == 0 && store_consensus_role(cons) != STORE_WANTS_STATE);
-    return nothing && !store_group_all_lost(group, cons); /* store/core.c logs that */
+    return nothing && !store_group_all_lost(group, cons); /* store/core.c logs the all-lost case */
 }
 
 static void log_silence(store_group *group, const store_consensus *cons, mesh_time now)

@@ -1,5 +1,5 @@
-/* store/replica/retain.c: sends the other stores which log this replica needs, and remembers what they sent.
- * store/snapshot.c calls it in each turn and trims the log by what it returns. */
+/* Sends this replica's log hold to the other stores and tracks theirs. store/snapshot.c uses the holds to limit log
+ * compaction. */
 #include "store/replica/retain.h"
 
 #include <stdlib.h>
@@ -7,7 +7,7 @@
 #include "mesh/alloc.h"
 #include "store/replica/transfer.h"
 
-typedef struct need { /* what one other store sent */
+typedef struct need { /* the hold of one other store */
     uint64_t index;   /* 0: none */
     mesh_ms until;
 } need;
@@ -16,10 +16,10 @@ struct store_retain {
     const mesh_conf *conf;
     mesh_peer self;
     size_t n;
-    mesh_peer peers[MESH_REPLICAS_MAX]; /* stores of the shard, this one among them */
-    need needs[MESH_REPLICAS_MAX];      /* by place in peers */
-    /* what this replica sent last */
-    uint64_t sent_index; /* 0: nothing was sent, or that it needs no log */
+    mesh_peer peers[MESH_REPLICAS_MAX]; /* all stores of the shard, including this one */
+    need needs[MESH_REPLICAS_MAX];      /* parallel to peers */
+    /* the last hold that this replica sent */
+    uint64_t sent_index; /* 0 if none was sent or it was released */
     bool sent_copies;
     mesh_ms next_send_at;
 };

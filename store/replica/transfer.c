@@ -1,8 +1,7 @@
-/* store/replica/transfer.c: gives this replica's rows to receivers of copies (store/replica/fetch.c). store/snapshot.c
- * calls it in each turn, store/core_message.c for an operator's backup.
+/* Sends snapshots of this replica's rows to other replicas and to backups (store/replica/fetch.c).
  *
- * A request marks its session as waiting. A turn gives one chunk, to the session that has waited longest. The last
- * chunk of each session is kept, in case the receiver requests it again. Sessions are few, so finding one is a loop. */
+ * A request marks its session as waiting. Each turn sends one chunk, to the session that has waited longest. The most
+ * recent chunk of each session is kept for retransmission. There are few sessions, so lookups are linear. */
 #include "store/replica/transfer.h"
 
 #include <assert.h>
@@ -18,37 +17,37 @@
 #include "store/kv/kv_rows.h"
 
 typedef struct session {
-    uint64_t id; /* 0: free */
+    uint64_t id; /* 0 if this session is unused */
     mesh_peer peer;
-    bool replica;       /* the peer is one, and will need the log after these rows; a backup does not */
-    uint64_t opened_by; /* corr of the request that opened the session: that request may arrive twice */
+    bool replica;       /* the peer is a replica and will need the log after the snapshot; a backup does not */
+    uint64_t opened_by; /* correlation ID of the opening request, which may arrive twice */
     store_kv_view *view;
-    uint64_t index; /* of the log, that the rows stand for */
-    /* the chunk given last */
-    uint64_t chunk; /* its number; 0: none was given */
-    bool last;      /* it was the last one of the copy */
+    uint64_t index; /* the snapshot's applied index */
+    /* the most recently sent chunk */
+    uint64_t chunk; /* its number; 0 if none was sent */
+    bool last;      /* it is the final chunk */
     mesh_buf rows;
-    mesh_buf key; /* of the last row of a table in it */
+    mesh_buf key; /* its last table key, after which reading continues */
     uint8_t sum[STORE_TRANSFER_SUM], digest[STORE_TRANSFER_SUM];
-    /* the open request */
-    uint64_t asked, corr; /* asked: chunk or chunk + 1; 0: there is none */
-    uint64_t order;       /* of requests, as they arrived */
-    mesh_ms used_at;      /* the last request or chunk */
+    /* the pending request */
+    uint64_t asked, corr; /* asked is chunk or chunk + 1, or 0 if no request is pending */
+    uint64_t order;       /* arrival order of the request */
+    mesh_ms used_at;      /* time of the last request or chunk */
 } session;
 
 struct store_transfer {
     store_transfer_conf conf;
     store_kv *kv;
     session sessions[STORE_TRANSFER_SESSIONS];
-    uint64_t opened, orders; /* sessions opened, requests that waited */
-    mesh_ms free_at;         /* the rate allows no chunk before */
-    /* copies that were given completely: their receivers still need the log */
-    uint64_t given; /* the lowest index they stand for; STORE_TRANSFER_NONE: there is none */
+    uint64_t opened, orders; /* counters of sessions opened and requests queued */
+    mesh_ms free_at;         /* rate limit: earliest time of the next chunk */
+    /* completed transfers whose receivers still need the log */
+    uint64_t given; /* their lowest applied index; STORE_TRANSFER_NONE if there are none */
     mesh_ms given_until;
     store_transfer_counts counts;
 };
 
-/* ---- what both sides agree on ---- */
+/* ---- shared by sender and receiver ---- */
 
 void store_transfer_sum(const Mesh__StateChunk *chunk, uint8_t sum[STORE_TRANSFER_SUM])
 {
@@ -132,8 +131,8 @@ void store_transfer_destroy(store_transfer **transfer_p)
     }
 }
 
-/* The receiver has sent StateDone, or nothing for too long. If it was given the last chunk, it may have all rows in
- * both cases, and need the log after them. */
+/* Ends a session after StateDone or an idle timeout. In both cases, a receiver that was sent the final chunk may have
+ * the whole snapshot and need the log after it. */
 static void session_end(store_transfer *transfer, session *s, mesh_time now)
 {
     if (s->last && s->replica) {
@@ -175,7 +174,7 @@ static void refuse(store_transfer *transfer, mesh_peer to, uint64_t corr, mesh_f
     mesh_out_put(out, to, &answer);
 }
 
-/* The log index that the view's rows stand for; 0 when nothing was ever applied. */
+/* Reads the applied index of the view, which is 0 if nothing was ever applied. */
 static mesh_err view_index(store_kv_view *view, uint64_t *index_p)
 {
     store_key key;
@@ -190,16 +189,16 @@ static mesh_err view_index(store_kv_view *view, uint64_t *index_p)
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-/* Open a session for peer. NULL: the request was refused. */
+/* Opens a session for peer. Returns NULL if the request was rejected. */
 static session *open_session(store_transfer *transfer, mesh_peer peer, uint64_t corr, uint64_t wanted, mesh_out *out)
 {
     session *s = find(transfer, peer);
     if (s != NULL) {
-        session_close(s); /* the receiver has begun anew */
+        session_close(s); /* the receiver has started over */
     }
     s = find_free(transfer);
     if (s == NULL) {
-        refuse(transfer, peer, corr, FAULT_BUSY, "enough sessions", out);
+        refuse(transfer, peer, corr, FAULT_BUSY, "too many sessions", out);
         return NULL;
     }
     store_kv_view *view = store_kv_view_new(transfer->kv);
@@ -271,15 +270,17 @@ void store_transfer_message(store_transfer *transfer, mesh_peer from, const Mesh
         transfer->counts.bad++;
     } else if (!known || ask->shard != mesh_conf_node(conf, transfer->conf.self)->shard ||
                strcmp(ask->cluster, mesh_conf_str(conf, "cluster.name")) != 0) {
-        refuse(transfer, from, msg->corr, FAULT_DENIED, "neither a replica of this shard nor an operator", out);
+        refuse(transfer, from, msg->corr, FAULT_DENIED, "the sender is neither a replica of this shard nor an operator",
+               out);
     } else {
         take_ask(transfer, from, msg->corr, ask, now, out);
     }
 }
 
-/* ---- giving chunks ---- */
+/* ---- sending chunks ---- */
 
-/* The first chunk begins with the applied row. Then come all tables: their keys are above all that begin with 0x00. */
+/* Reads the rows of the next chunk. The first chunk starts with the applied row. The tables follow; their keys sort
+ * after all keys that start with 0x00. */
 static mesh_err read_rows(session *s)
 {
     static const uint8_t before_tables[2] = { 0, 0xff };
@@ -325,7 +326,7 @@ static void fill(const session *s, Mesh__StateChunk *chunk)
     }
 }
 
-/* Read the next chunk. */
+/* Reads the next chunk and updates the checksum and digest. */
 static mesh_err advance(session *s)
 {
     mesh_err err = read_rows(s);
@@ -372,7 +373,7 @@ static void give(store_transfer *transfer, session *s, mesh_time now, mesh_out *
     }
 }
 
-/* The session whose request arrived first; NULL: none waits. */
+/* Returns the session with the oldest pending request, or NULL. */
 static session *next_waiting(store_transfer *transfer)
 {
     session *first = NULL;
@@ -385,7 +386,7 @@ static session *next_waiting(store_transfer *transfer)
     return first;
 }
 
-/* When the session has to be looked at: to give a chunk, or to close it. */
+/* Returns when the session next needs attention, either to send a chunk or to time out. */
 static mesh_ms session_due(const store_transfer *transfer, const session *s, mesh_time now)
 {
     if (s->asked == 0) {
