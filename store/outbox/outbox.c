@@ -1,5 +1,5 @@
-/* Takes what each applied log entry owes, or reads it from rows after a start, and gives it to the routes
- * (store/outbox/outbox_route.c). Called by store/leader.c. */
+/* Feeds pending items to the routes (store/outbox/outbox_route.c). The items come from each applied log entry or, on a
+ * new leader, from the stored outbox rows. */
 #include "store/outbox/outbox.h"
 
 #include <stdlib.h>
@@ -11,17 +11,18 @@
 #include "store/apply/model/metrics.h"
 #include "store/outbox/outbox_state.h"
 
-#define LOAD_ITEMS 1024 /* given to their routes in one turn, from rows */
+#define LOAD_ITEMS 1024 /* items loaded from stored rows per turn */
 
-/* ---- what a log entry owes ---- */
+/* ---- items of a newly applied entry ---- */
 
-/* Does anybody have to hear of the item? */
+/* Removes an item from the backlog if it has no recipients. */
 static void skip_unowed(store_outbox *ob, const store_outbox_row *row, size_t position)
 {
     ob->backlog -= row->routes[position] == 0 ? 1 : 0;
 }
 
-/* The item is new: it goes out where nothing waits before it. */
+/* Dispatches a new item. It is sent immediately on routes that have an empty queue and an open window, and queued on
+ * the others. */
 static void give(store_outbox *ob, store_outbox_row *row, size_t position, const store_owed *owed, mesh_time now,
                  mesh_out *out)
 {
@@ -91,7 +92,7 @@ mesh_err store_outbox_start(store_outbox *ob)
     return err;
 }
 
-/* 0: not known. */
+/* Returns the item's timestamp, or 0 if unknown. */
 static uint64_t time_of(store_outbox *ob, const Store__OutboxItem *item)
 {
     Mesh__Entry *entry;
@@ -106,7 +107,7 @@ static uint64_t time_of(store_outbox *ob, const Store__OutboxItem *item)
                : 0;
 }
 
-/* The item's routes have it wait. */
+/* Queues a stored item on each of its routes. */
 static void queue(store_outbox *ob, store_outbox_row *row, size_t position, const Store__OutboxItem *item)
 {
     size_t n = 0;
@@ -116,7 +117,7 @@ static void queue(store_outbox *ob, store_outbox_row *row, size_t position, cons
     const Mesh__Entry *marks = item->marks.len > 0 ? store_outbox_notices(ob, item) : NULL;
     if (marks != NULL) {
         shares = store_outbox_share_marks(ob, marks, STORE_SPLIT_ALL, &n);
-    } else if (store_fsm_owns_id(ob->fsm, item->chat)) { /* else another shard delivers it */
+    } else if (store_fsm_owns_id(ob->fsm, item->chat)) { /* otherwise another shard delivers it */
         shares = store_outbox_share(ob, item->chat, item->seq, STORE_SPLIT_ALL, NULL, &n);
     }
     for (size_t i = 0; i < n; i++) {
@@ -126,7 +127,7 @@ static void queue(store_outbox *ob, store_outbox_row *row, size_t position, cons
     skip_unowed(ob, row, position);
 }
 
-/* Its items, from where it was left, as far as left goes. True: all were read. */
+/* Continues loading the row's items, up to the budget in *left. Returns true if the row is fully loaded. */
 static bool load_row(store_outbox *ob, uint64_t index, const Store__OutboxRow *stored, size_t *left)
 {
     if (ob->part == NULL) {
@@ -145,7 +146,7 @@ static bool load_row(store_outbox *ob, uint64_t index, const Store__OutboxRow *s
     return true;
 }
 
-/* The oldest rows that no route knows of. True: there are more. */
+/* Loads the oldest rows that are not loaded yet. Returns true if more remain. */
 static bool load(store_outbox *ob)
 {
     store_key key;
@@ -205,7 +206,7 @@ void store_outbox_slots(store_outbox *ob)
         store_delivery *next;
         for (store_delivery *d = ob->routes[i].oldest; d != NULL; d = next) {
             next = d->after;
-            if (d->seq != 0 && !store_fsm_owns_id(ob->fsm, d->chat)) { /* marks stay owed by this shard */
+            if (d->seq != 0 && !store_fsm_owns_id(ob->fsm, d->chat)) { /* notices do not move with a slot */
                 store_outbox_confirm(ob, d);
             }
         }
@@ -216,7 +217,7 @@ void store_outbox_ring(store_outbox *ob, mesh_time now, mesh_out *out)
 {
     if (ob->started) {
         store_outbox_routes_ring(ob);
-        store_outbox_hurry(ob, now); /* a router may have waited for this very ring */
+        store_outbox_hurry(ob, now); /* a router may have been waiting for this ring */
         store_outbox_send_due(ob, now, out);
         (void)store_outbox_advance(ob, now, out);
     }
@@ -289,7 +290,7 @@ store_outbox *store_outbox_new(store_fsm *fsm)
     ob->split = store_split_new(fsm->ring, ob->n_routers, fsm->eras);
     ob->next_due = MESH_NEVER;
     ob->next_look = MESH_NEVER;
-    ob->last_number = (uint32_t)(fsm->applied << 12); /* no answer to what an earlier leader sent fits one of this */
+    ob->last_number = (uint32_t)(fsm->applied << 12); /* avoids matching responses to an earlier leader */
     ob->arena = mesh_arena_new();
     ob->row_arena = mesh_arena_new();
     return ob;

@@ -1,21 +1,24 @@
-/* store/outbox/outbox.h: what committed entries still have to cause: each member's inbox must get them.
+/* The transactional outbox: delivers each committed chat entry to the inbox of every member (fan-out).
  *
- * One row per log entry lists its items (chat, seq); the row is deleted by OutboxDone in the log when every item is
- * delivered. Whoever gets an item is served by a route: the router that owns their slot and the shard that stores their
- * inbox. Each route delivers what it has in the order of the log: an item that was just committed goes out at once, one
- * that has to wait is an id in memory and is read from its row when its turn comes. Order and exactly-once do not rest
- * on the outbox: the inbox compares `prev`. So a delivery may go out again, late or twice.
+ * Each log entry writes one outbox row that lists its items (chat, seq). Once all of them are delivered, an OutboxDone
+ * in the log deletes the row. Recipients are grouped by route: the router that owns their slot together with the shard
+ * that stores their inbox. Each route delivers in log order. A newly committed item is sent immediately. An item that
+ * must wait is kept in memory as an ID only and is read from its row later. Ordering and exactly-once delivery do not
+ * depend on the outbox, because the inbox checks `prev`. Deliveries may therefore be retried, delayed or duplicated.
  *
- * What waits, and for how long: the router is down -> all of the route; one router has STORE_OUTBOX_FLIGHT_MAX bytes
- * unanswered -> what comes after them; the route has confirmed nothing for STORE_OUTBOX_SICK_MS -> all but
- * STORE_OUTBOX_PROBES deliveries, which are tried later and later. Other routes do not wait for it. When it confirms
- * again, it has its full speed back after a few round trips.
+ * Flow control. A blocked route does not delay the others:
+ *   - While a router is down, all deliveries on its routes wait.
+ *   - While a router has STORE_OUTBOX_FLIGHT_MAX bytes in flight, further deliveries to it wait.
+ *   - A route without an acknowledgement for STORE_OUTBOX_SICK_MS is stalled. It keeps only STORE_OUTBOX_PROBES
+ *     deliveries open and retries them with backoff. Once it recovers, it regains full speed in a few round trips.
  *
- * What goes wrong: no answer -> the delivery is sent again, after twice the time; the router is busy -> again, later
- * and later; a gap -> an older open delivery of the chat closes it, else the missing entries go first, then the
- * delivery again; the router died, or users moved -> their new route delivers what the old one still had to; this store
- * dies -> the next leader reads all rows again. Who is stored here and has a later entry of the chat is left out then,
- * because the delivery of the later one says all; who is stored elsewhere and has the entry answers DUP. */
+ * Failure handling:
+ *   - No response, or the router is busy: retry with exponential backoff.
+ *   - The inbox reports a gap: an older open delivery of the chat will fill it. If there is none, send the missing
+ *     entries and then repeat the delivery.
+ *   - A router crashes or users move: their new route takes over the old route's pending deliveries.
+ *   - This store crashes: the next leader reloads all rows. It skips local users who already have a later entry of
+ *     the chat, because that entry's delivery supersedes this one. Remote users who have the entry respond with DUP. */
 #ifndef STORE_OUTBOX_H
 #define STORE_OUTBOX_H
 
@@ -24,38 +27,40 @@
 #include "store/apply/model/fsm_state.h"
 
 #define STORE_OUTBOX_BACKLOG_MAX                                                                                       \
-    1000000 /* items owed: beyond, sends are answered FAULT_BUSY; ids that wait in memory */
-#define STORE_OUTBOX_FLIGHT_MAX (8u * 1024 * 1024) /* bytes of deliveries that one router has not answered */
-#define STORE_OUTBOX_OPEN_MAX 16384                /* deliveries of one route that are not confirmed */
-#define STORE_OUTBOX_START 256 /* the same when the router's link has just come up; each one confirmed adds one */
-#define STORE_OUTBOX_PROBES 4  /* the same when the route has confirmed nothing for so long: */
+    1000000 /* pending items at which sends get FAULT_BUSY; also limits the IDs queued in memory */
+#define STORE_OUTBOX_FLIGHT_MAX (8u * 1024 * 1024) /* delivery bytes in flight per router */
+#define STORE_OUTBOX_OPEN_MAX 16384                /* window: unacknowledged deliveries per route */
+#define STORE_OUTBOX_START 256 /* initial window after a router connects; grows by one per acknowledgement */
+#define STORE_OUTBOX_PROBES 4  /* window of a route that has been stalled for STORE_OUTBOX_SICK_MS */
 #define STORE_OUTBOX_SICK_MS 1500
-#define STORE_OUTBOX_SICK_FULL_MS 500 /* while other routes wait for the room it takes at its router */
-#define STORE_RESEND_MS 1000          /* a delivery without answer is sent again; doubles up to 8 times this */
+#define STORE_OUTBOX_SICK_FULL_MS 500 /* shorter stall timeout while the route blocks others at its router */
+#define STORE_RESEND_MS 1000          /* response timeout of a delivery; doubles up to 8 times this value */
 
 typedef struct store_outbox store_outbox;
 
-store_outbox *store_outbox_new(store_fsm *fsm); /* borrowed; nothing is sent before start */
+store_outbox *store_outbox_new(store_fsm *fsm); /* fsm is borrowed; sends nothing until started */
 void store_outbox_destroy(store_outbox **ob_p);
 
-/* Count what is owed and begin. Errors: MESH_CORRUPT. */
+/* Counts the pending items in the stored rows and starts delivering. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_outbox_start(store_outbox *ob);
-/* The entry of log index was applied: fsm->owed is what it owes. Before start nothing happens. */
+/* Queues the items in fsm->owed, which the just-applied log entry at index has produced. Does nothing before
+ * store_outbox_start. */
 void store_outbox_owe(store_outbox *ob, uint64_t index, mesh_time now, mesh_out *out);
-/* Answers to deliveries that are not open are ignored. */
+/* Handles a router's response to a delivery. Responses to deliveries that are no longer open are ignored. */
 void store_outbox_delivered(store_outbox *ob, mesh_peer from, const Mesh__Delivered *delivered, mesh_time now,
                             mesh_out *out);
 void store_outbox_up(store_outbox *ob, mesh_peer router, mesh_time now, mesh_out *out);
 void store_outbox_down(store_outbox *ob, mesh_peer router);
-/* A slot left: what is owed of its chats goes with it. What waits of them is dropped when its turn comes. */
+/* Call after a slot has left this shard; the pending deliveries of its chats move with it. Open deliveries are dropped
+ * now, and queued ones when they reach the front. */
 void store_outbox_slots(store_outbox *ob);
 void store_outbox_ring(store_outbox *ob, mesh_time now, mesh_out *out); /* fsm->ring changed */
-/* Read rows, send what waits and what is due again. Returns the next deadline. */
+/* Loads rows, sends queued deliveries and retries those that are due. Returns the next deadline. */
 mesh_ms store_outbox_turn(store_outbox *ob, mesh_time now, mesh_out *out);
 
-/* Rows that are done since the last call: at most max log indexes. */
+/* Moves up to max log indexes of fully delivered rows to indexes. Returns their number. */
 size_t store_outbox_take_done(store_outbox *ob, uint64_t *indexes, size_t max);
 size_t store_outbox_done(const store_outbox *ob);
-uint64_t store_outbox_items(const store_outbox *ob); /* owed to anybody */
+uint64_t store_outbox_items(const store_outbox *ob); /* number of pending items */
 
 #endif

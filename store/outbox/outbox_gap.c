@@ -1,6 +1,6 @@
-/* Closes the gap of an inbox that lacks entries which the outbox does not owe any more, for store/outbox/outbox_send.c:
- * they are read from the chat. Such an inbox has lost what it had confirmed: its shard was restored or salvaged. What
- * fills a gap is not tracked: the delivery after it proves that it came. */
+/* Backfills an inbox that is missing entries which are no longer in the outbox, by reading them from the chat. This
+ * happens when the inbox's shard was restored or salvaged and lost entries that it had acknowledged. Backfilled entries
+ * are not tracked: the success of the delivery that follows them proves that they arrived. */
 #include <string.h>
 
 #include "mesh/num.h"
@@ -8,12 +8,12 @@
 #include "store/apply/read/read.h"
 #include "store/outbox/outbox_state.h"
 
-#define GAP_ENTRIES 256 /* sent at once to fill gaps */
+#define GAP_ENTRIES 256 /* entries backfilled per round */
 
 typedef struct lagging {
     const store_member *member;
-    Mesh__Recipient *recipient; /* of the delivery */
-    uint64_t have;              /* the last seq in this user's inbox, once what was sent here has come */
+    Mesh__Recipient *recipient; /* this user in the delivery's share */
+    uint64_t have;              /* the last seq in this user's inbox once the entries sent so far have arrived */
     uint64_t next;              /* seq this user needs next; UINT64_MAX: none */
 } lagging;
 
@@ -41,8 +41,7 @@ static size_t find_lagging(const store_share *share, const store_chat *chat, con
         Mesh__Recipient *recipient = recipient_of(share, gap->user);
         if (recipient != NULL) {
             const store_member *member = store_chat_member(chat, gap->user);
-            uint64_t after =
-                mesh_max(gap->expected, chat->gone); /* what was deleted because of its age, nobody needs */
+            uint64_t after = mesh_max(gap->expected, chat->gone); /* skip entries deleted by retention */
             who[n++] = (lagging){ member, recipient, gap->expected, next_of(member, after) };
         }
     }
@@ -58,8 +57,8 @@ static uint64_t lowest_next(const lagging *who, size_t n, uint64_t end)
     return seq;
 }
 
-/* One entry to all of them who need it next. One that is not there (store_fsm_absent) is passed over: what follows it
- * then names what came before it. Returns the bytes sent. */
+/* Sends one entry to all users who need it next. A missing entry (store_fsm_absent) is skipped, and the next entry's
+ * `prev` then points to the one before it. Returns the bytes sent. */
 static size_t fill_one(store_outbox *ob, const store_delivery *d, uint64_t seq, lagging *who, size_t n, mesh_out *out)
 {
     Mesh__Recipient *users = mesh_arena_alloc(ob->arena, n * sizeof *users);
@@ -90,7 +89,7 @@ static size_t fill_one(store_outbox *ob, const store_delivery *d, uint64_t seq, 
     return mesh_wire_size(&msg);
 }
 
-/* True: nothing is missing any more once this has come. */
+/* Sends one round of missing entries. Returns true if they close the gap completely. */
 static bool fill(store_outbox *ob, const store_delivery *d, lagging *who, size_t n, mesh_out *out)
 {
     size_t bytes = 0;

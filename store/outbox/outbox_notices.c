@@ -1,5 +1,5 @@
-/* Reads items with marks back and sorts their addressees by route, for the rest of store/outbox/. Such an item names no
- * entry of a chat: it has all that is to be said, so it is delivered from here even when a slot has moved away. */
+/* Reads outbox items that carry notices, such as read receipts, and groups their recipients by route. Such an item is
+ * self-contained and refers to no chat entry, so this shard delivers it even if a slot has moved away. */
 #include <string.h>
 
 #include "store/outbox/outbox_state.h"

@@ -1,13 +1,13 @@
-/* Decides which deliveries of a route may be open, and defers the others.
+/* Per-route queues and flow control for the outbox.
  *
- * A route is one router and one destination shard. It goes through what it has to deliver in order: the ids behind its
- * cursor wait, those before it are open, which means sent and not confirmed. store/outbox/outbox.c adds ids at the end,
- * store/outbox/outbox_send.c sends what the cursor passes.
+ * A route is one router and one destination shard. It sends its items in order, like a sliding window: items before its
+ * cursor are open (sent but not acknowledged), and items after it are queued.
  *
- * What goes wrong: nothing is confirmed for STORE_OUTBOX_SICK_MS -> the cursor goes back, and only
- * STORE_OUTBOX_PROBES deliveries stay open until one of them gets through; then one more for each that is confirmed,
- * which doubles them every round trip. The link is lost -> the cursor goes back to the oldest open delivery. Users get
- * another router or shard -> their new route has to deliver, too, whatever the old one still had to. */
+ * Failure handling:
+ *   - No acknowledgement for STORE_OUTBOX_SICK_MS: the cursor rewinds, and only STORE_OUTBOX_PROBES deliveries stay
+ *     open. Each acknowledgement then widens the window by one, which doubles it every round trip (slow start).
+ *   - The link goes down: the cursor rewinds to the oldest open delivery.
+ *   - Users move to another router or shard: their new route also takes over the old route's pending items. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,7 +16,7 @@
 #include "mesh/num.h"
 #include "store/outbox/outbox_state.h"
 
-#define READ_ITEMS 512 /* read back in one turn */
+#define READ_ITEMS 512 /* queued items read and sent per turn */
 
 typedef store_outbox_route route;
 
@@ -54,7 +54,7 @@ bool store_outbox_may_send(const store_outbox *ob, size_t which)
            ob->routers[store_outbox_router_of(ob, which)].flight < STORE_OUTBOX_FLIGHT_MAX;
 }
 
-/* ---- what waits ---- */
+/* ---- the queue ---- */
 
 void store_outbox_wait(store_outbox *ob, size_t which, uint64_t id)
 {
@@ -85,7 +85,7 @@ static uint64_t take_first(store_outbox *ob, route *r)
     return id;
 }
 
-/* These wait as well, each in its place and once. They ascend and are held. */
+/* Merges ids into the route's queue and drops duplicates. ids must be ascending and held. */
 static void join(store_outbox *ob, size_t which, const uint64_t *ids, size_t n)
 {
     route *r = &ob->routes[which];
@@ -118,7 +118,7 @@ static int compare_ids(const void *a, const void *b)
     return x < y ? -1 : x > y ? 1 : 0;
 }
 
-/* Of the open deliveries from this one on; yours. */
+/* Returns the sorted item IDs of d and all later open deliveries. The caller frees the array. */
 static uint64_t *open_ids(const store_delivery *d, size_t most, size_t *n_p)
 {
     uint64_t *ids = mesh_alloc((most + 1) * sizeof *ids);
@@ -148,7 +148,7 @@ void store_outbox_go_back(store_outbox *ob, size_t which, size_t kept)
     free(ids);
 }
 
-/* ---- health ---- */
+/* ---- stall detection ---- */
 
 void store_outbox_progress(store_outbox *ob, size_t which, mesh_time now)
 {
@@ -170,7 +170,7 @@ static void fall_sick(store_outbox *ob, size_t which)
     }
 }
 
-/* Does another route wait for the room that this one takes at their router? */
+/* Returns true if the router's in-flight limit is reached and another of its routes has queued items. */
 static bool is_in_the_way(const store_outbox *ob, size_t which)
 {
     if (ob->routers[store_outbox_router_of(ob, which)].flight < STORE_OUTBOX_FLIGHT_MAX) {
@@ -275,8 +275,8 @@ static void drop_all(store_outbox *ob, size_t which)
     r->limit = STORE_OUTBOX_OPEN_MAX;
 }
 
-/* Each route that has slots of this one now gets all that this one has: which ids are its users' is seen when it reads
- * them. */
+/* Copies all pending items of route `from` to every route that has taken over one of its slots. Each route filters the
+ * items for its own users when it reads them. */
 static void hand_over(store_outbox *ob, size_t from, const size_t *before)
 {
     route *r = &ob->routes[from];

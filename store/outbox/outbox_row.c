@@ -1,5 +1,5 @@
-/* Keeps count of what is still owed of each row, and reads rows and entries back, for the rest of store/outbox/. A row
- * that is delivered is handed to store/leader.c, whose log entry deletes it. */
+/* Counts the pending items of each outbox row, and reads rows and entries from the database. Fully delivered rows are
+ * reported to store/leader.c, which deletes them through the log. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,7 +10,7 @@
 
 #define POSITION(id) ((id) & ((1u << STORE_OUTBOX_ROW_SHIFT) - 1))
 
-/* ---- what is owed ---- */
+/* ---- reference counts ---- */
 
 store_outbox_row *store_outbox_row_new(store_outbox *ob, uint64_t index, size_t n)
 {
@@ -59,7 +59,7 @@ void store_outbox_release(store_outbox *ob, store_outbox_row *row, uint64_t id)
     }
 }
 
-/* ---- read back ---- */
+/* ---- database reads ---- */
 
 mesh_err store_outbox_unpack(store_outbox *ob, uint64_t index, mesh_slice value, const Store__OutboxRow **row_p)
 {
@@ -74,7 +74,7 @@ mesh_err store_outbox_unpack(store_outbox *ob, uint64_t index, mesh_slice value,
     return MESH_OK;
 }
 
-/* The row last read is still at hand: what waits mostly follows one another. */
+/* Caches the most recently read row, because consecutive queued items are usually in the same one. */
 const Store__OutboxItem *store_outbox_item(store_outbox *ob, uint64_t id)
 {
     const Store__OutboxRow *row = ob->read_row;
@@ -116,7 +116,7 @@ Mesh__Entry *store_outbox_entry(store_outbox *ob, const char *chat, uint64_t seq
     return err == MESH_OK ? entry : NULL;
 }
 
-/* ---- who gets it ---- */
+/* ---- recipients ---- */
 
 store_share *store_outbox_share(store_outbox *ob, const char *chat_id, uint64_t seq, size_t only,
                                 const uint64_t *inbox_seqs, size_t *n_p)
@@ -141,7 +141,7 @@ store_share *store_outbox_share(store_outbox *ob, const char *chat_id, uint64_t 
     return shares;
 }
 
-/* Does this user, stored here, still have to hear of the entry? */
+/* Returns true if the user still needs this delivery. Only users stored on this shard can be ruled out. */
 static bool is_news(store_outbox *ob, const char *chat, uint64_t seq, Mesh__Recipient *user)
 {
     uint64_t last, inbox_seq;

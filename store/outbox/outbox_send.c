@@ -1,7 +1,6 @@
-/* Sends deliveries to routers and takes their answers, for store/outbox/outbox.c and outbox_route.c. A delivery whose
- * answer is late is sent again, after twice the time each time; so is one that the router could not do now. Its users
- * are found anew for each try: a ring change may have moved some, and who has a later entry of the chat needs no more.
- */
+/* Sends deliveries to routers and handles their responses. A delivery that times out or is temporarily rejected is
+ * retried with exponential backoff. Its recipients are recomputed for each attempt, because a ring change may have
+ * moved some of them, and those who have a later entry of the chat no longer need it. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,7 +9,7 @@
 #include "store/apply/model/metrics.h"
 #include "store/outbox/outbox_state.h"
 
-#define RETRY_MS 50 /* after a gap, or when the router asked for a retry; doubles while that goes on */
+#define RETRY_MS 50 /* initial backoff after a gap or a retry request; doubles each time */
 #define WAIT_MAX (8 * STORE_RESEND_MS)
 
 /* ---- open deliveries ---- */
@@ -20,7 +19,7 @@ static mesh_slice key_of(const store_delivery *d)
     return (mesh_slice){ (const uint8_t *)&d->key, sizeof d->key };
 }
 
-/* It is on its way no more, whatever became of it. */
+/* Removes d from its router's in-flight bytes, whatever its outcome. */
 static void land(store_outbox *ob, store_delivery *d)
 {
     if (d->flight > 0) {
@@ -102,8 +101,8 @@ void store_outbox_put(store_outbox *ob, store_delivery *d, const store_share *sh
     MESH_MSG(msg, DELIVER, deliver, &deliver);
     msg.trace = d->trace;
     msg.epoch = mesh_ring_epoch(ob->fsm->ring);
-    /* A router of a newer ring than ours has attached users here. It must learn of new heads, and only an append, which
-     * its fence refuses to the owner that we know, makes sure of that. */
+    /* Omit the era if a router with a newer ring has attached users here. That router must learn of new inbox heads.
+     * Only an append ensures this, because the fence rejects it when it comes from the outdated owner. */
     deliver.era = msg.epoch >= ob->fsm->fence_max ? ob->fsm->era : 0;
     mesh_out_put(out, router, &msg);
     mesh_stats_add(ob->fsm->stats, d->timeout == 0 ? STORE_M_PARCELS : STORE_M_RESENT, 1);
@@ -141,7 +140,7 @@ void store_outbox_send_again(store_outbox *ob, store_delivery *d, mesh_time now,
     if (share != NULL) {
         store_outbox_put(ob, d, share, entry, now, out);
     } else {
-        store_outbox_confirm(ob, d); /* its users have it, or are another route's, or it is not there */
+        store_outbox_confirm(ob, d); /* its users have it or have moved, or the entry is gone */
     }
 }
 
@@ -177,9 +176,9 @@ void store_outbox_hurry(store_outbox *ob, mesh_time now)
     }
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
-/* The next entry of the chat, if it was refused for the lack of this one. */
+/* Returns the chat's next open delivery if it was rejected because d was missing. */
 static store_delivery *waits_for(const store_outbox *ob, const store_delivery *d)
 {
     store_delivery *next = ob->routes[d->route].n_gaps > 0 ? d->after : NULL;
@@ -200,7 +199,7 @@ static void done(store_outbox *ob, store_delivery *d, mesh_time now, mesh_out *o
     }
 }
 
-/* Does an open delivery close the gap by itself when it gets through? */
+/* Returns true if an older open delivery of the same chat will close the gap when it succeeds. */
 static bool is_owed_before(const store_delivery *d)
 {
     const store_delivery *older = d->before;
@@ -210,7 +209,7 @@ static bool is_owed_before(const store_delivery *d)
     return older != NULL;
 }
 
-/* Its users have more than at the last gap. */
+/* Returns true if the recipients have advanced since the last gap. */
 static bool got_further(store_delivery *d, const Mesh__Delivered *delivered)
 {
     uint64_t least = UINT64_MAX;
@@ -222,11 +221,11 @@ static bool got_further(store_delivery *d, const Mesh__Delivered *delivered)
     return further;
 }
 
-/* The next try comes soon while tries get further, else later and later. */
+/* Schedules a retry: soon while attempts make progress, otherwise with exponential backoff. */
 static void retry_later(store_outbox *ob, store_delivery *d, bool further, mesh_time now)
 {
     d->retry = further || d->retry == 0 ? RETRY_MS : twice(d->retry);
-    d->timeout = STORE_RESEND_MS / 2; /* it answers: the next wait for an answer is a short one */
+    d->timeout = STORE_RESEND_MS / 2; /* the router is responsive, so reset the timeout */
     due_at(ob, d, now.mono + d->retry);
 }
 
@@ -248,7 +247,7 @@ void store_outbox_delivered(store_outbox *ob, mesh_peer from, const Mesh__Delive
         store_outbox_progress(ob, d->route, now);
     }
     retry_later(ob, d, further, now);
-    set_gap(ob, d, delivered->n_gaps > 0 && d->seq != 0); /* marks have none before them */
+    set_gap(ob, d, delivered->n_gaps > 0 && d->seq != 0); /* notices have no predecessors */
     if (d->gap && !is_owed_before(d)) {
         bool again = !delivered->retry && (further || !d->filled);
         d->filled = d->filled || again;

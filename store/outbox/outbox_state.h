@@ -1,6 +1,7 @@
-/* store/outbox/outbox_state.h: what the outbox keeps in memory, for store/outbox/ only. An item is one entry of a chat,
- * its id is its row's log index << STORE_OUTBOX_ROW_SHIFT | its position in the row. A delivery is an item on its way
- * by one route. */
+/* The in-memory state of the outbox. Private to store/outbox/.
+ *
+ * An item is one entry of a chat. Its ID is (log index of its row << STORE_OUTBOX_ROW_SHIFT) | position in the row. A
+ * delivery is an item being sent on one route. It is open from when it is first sent until it is acknowledged. */
 #ifndef STORE_OUTBOX_STATE_H
 #define STORE_OUTBOX_STATE_H
 
@@ -10,40 +11,40 @@
 
 #define STORE_OUTBOX_ROW_SHIFT 16
 
-/* A row of which something is owed. It is deleted when left is 0. */
+/* An outbox row with pending items. It is deleted when `left` reaches 0. */
 typedef struct store_outbox_row {
     uint64_t index;
-    uint64_t ts_ms;    /* of its first entry */
-    size_t left;       /* items that some route still has to deliver; one more while the row is being read */
-    uint32_t routes[]; /* by item: how many have to */
+    uint64_t ts_ms;    /* timestamp of its first entry */
+    size_t left;       /* items still pending on some route, plus one while the row is being loaded */
+    uint32_t routes[]; /* per item: the number of routes on which it is pending */
 } store_outbox_row;
 
 typedef struct store_delivery store_delivery;
 struct store_delivery {
     struct {
         uint64_t item, number;
-    } key; /* the number is unique: an answer to an older delivery fits none */
+    } key; /* number is unique, so a response to an older delivery never matches */
     store_outbox_row *row;
-    store_delivery *before, *after; /* of the route, in the order they were sent */
+    store_delivery *before, *after; /* the route's open deliveries, in send order */
     size_t route;
-    uint64_t seq, trace; /* seq 0: marks */
-    size_t flight;       /* bytes sent and not answered */
-    mesh_ms due;         /* when it is sent again */
-    mesh_ms timeout;     /* how long to wait for an answer */
-    mesh_ms retry;       /* the last wait after an answer that was not a yes; 0: none */
-    uint64_t reached;    /* its users had all up to here at the last gap, + 1; 0: there was no gap */
-    bool gap;            /* the last answer was a gap */
-    bool filled;         /* the last try followed what fills it */
+    uint64_t seq, trace; /* seq is 0 for notices */
+    size_t flight;       /* bytes in flight */
+    mesh_ms due;         /* time of the next retry */
+    mesh_ms timeout;     /* current response timeout */
+    mesh_ms retry;       /* current backoff after a negative response; 0 if none */
+    uint64_t reached;    /* 1 + the seq that all recipients had at the last gap; 0 if there was no gap */
+    bool gap;            /* the last response reported a gap */
+    bool filled;         /* the last attempt was preceded by the missing entries */
     char chat[];
 };
 
-/* One router and one destination shard. Ids that wait are ascending; first and n say which part of the array is left.
- */
+/* A route: one router and one destination shard. The queued IDs are in ascending order, in waiting[first .. first +
+ * n). */
 typedef struct store_outbox_route {
-    store_delivery *oldest, *newest; /* sent and not confirmed */
+    store_delivery *oldest, *newest; /* open deliveries */
     size_t n_open;
-    size_t limit;  /* of those; STORE_OUTBOX_PROBES after the route has confirmed nothing for too long */
-    mesh_ms since; /* the last progress while something is open */
+    size_t limit;  /* window for n_open; STORE_OUTBOX_PROBES while the route is stalled */
+    mesh_ms since; /* time of the last progress, while deliveries are open */
     size_t n_gaps; /* deliveries with gap set */
     uint64_t *waiting;
     size_t first, n, cap;
@@ -51,7 +52,7 @@ typedef struct store_outbox_route {
 
 typedef struct store_outbox_router {
     bool up;
-    size_t flight; /* bytes sent and not answered, over all routes */
+    size_t flight; /* bytes in flight across all of its routes */
 } store_outbox_router;
 
 struct store_outbox {
@@ -63,14 +64,14 @@ struct store_outbox {
     store_outbox_router *routers; /* by peer */
     size_t n_routes;
     store_outbox_route *routes;
-    size_t *slot_route; /* by slot, as the routes know them */
-    size_t next_route;  /* whose turn it is to read what waits */
-    size_t n_waiting;   /* in all routes */
+    size_t *slot_route; /* the route of each slot, as of the last ring that was processed */
+    size_t next_route;  /* round-robin position for sending queued items */
+    size_t n_waiting;   /* queued IDs across all routes */
     size_t n_open;
-    uint64_t backlog;       /* items owed, whether their rows were read or not */
-    uint64_t unread;        /* rows that no route knows of yet */
-    uint64_t next_row;      /* the first of them is not below this index */
-    store_outbox_row *part; /* the row that is read in part; the next of its items */
+    uint64_t backlog;       /* pending items, including those in rows that are not loaded */
+    uint64_t unread;        /* rows that are not loaded yet */
+    uint64_t next_row;      /* lower bound for the index of the first of them */
+    store_outbox_row *part; /* the partly loaded row; next_item is its next position */
     size_t next_item;
     uint32_t last_number;
     mesh_ms next_due, next_look;
@@ -78,83 +79,88 @@ struct store_outbox {
     size_t n_done, cap_done;
     store_split *split;
     mesh_buf value;
-    mesh_arena *arena;     /* of entries read back */
-    mesh_arena *row_arena; /* of the row last read back */
+    mesh_arena *arena;     /* for entries read from the database */
+    mesh_arena *row_arena; /* for read_row */
     uint64_t read_index;
-    const Store__OutboxRow *read_row; /* NULL: none */
+    const Store__OutboxRow *read_row; /* the most recently read row, or NULL */
 };
 
-/* ---- outbox_row.c: rows, and what is read back ---- */
+/* ---- outbox_row.c: reference counts and database reads ---- */
 
 store_outbox_row *store_outbox_row_new(store_outbox *ob, uint64_t index, size_t n);
 store_outbox_row *store_outbox_row_of(store_outbox *ob, uint64_t id);
-void store_outbox_row_read(store_outbox *ob, store_outbox_row *row); /* all of its items were given to their routes */
-void store_outbox_hold(store_outbox_row *row, uint64_t id);          /* one more route has to deliver the item */
+void store_outbox_row_read(store_outbox *ob, store_outbox_row *row); /* all of its items have been assigned to routes */
+void store_outbox_hold(store_outbox_row *row, uint64_t id);          /* the item is pending on one more route */
 void store_outbox_release(store_outbox *ob, store_outbox_row *row, uint64_t id);
 
-/* Errors: MESH_CORRUPT. It borrows from the arena of rows. */
+/* Decodes a stored outbox row into row_arena. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_outbox_unpack(store_outbox *ob, uint64_t index, mesh_slice value,
                                        const Store__OutboxRow **row_p);
-/* What the id stands for, until another row is read. NULL: rows are broken, and fsm->error says so. */
+/* Returns the item with this ID, valid until another row is read. On corruption, returns NULL and sets fsm->error. */
 const Store__OutboxItem *store_outbox_item(store_outbox *ob, uint64_t id);
-/* The entry, in the arena. NULL: rows are broken, and fsm->error says so; or it is not there. */
+/* Reads a chat entry into the arena. Returns NULL if it does not exist, or on corruption, which also sets
+ * fsm->error. */
 Mesh__Entry *store_outbox_entry(store_outbox *ob, const char *chat, uint64_t seq);
-/* Who gets the entry, by route or of one route only. inbox_seqs: NULL, or by position in the chat's members. */
+/* Returns the recipients of an entry grouped by route, for all routes (STORE_SPLIT_ALL) or for route `only`. inbox_seqs
+ * is NULL or parallel to the chat's members. */
 store_share *store_outbox_share(store_outbox *ob, const char *chat, uint64_t seq, size_t only,
                                 const uint64_t *inbox_seqs, size_t *n_p);
-/* The share of one route of an entry that was there before: without those whose inbox has a later entry of the chat,
- * whose delivery says all that this one could. NULL: it is nobody's, or rows are broken. */
+/* Returns one route's recipients for a delayed or repeated delivery. It omits users whose inbox already has a later
+ * entry of the chat, because that entry's delivery supersedes this one. Returns NULL if no recipient is left, or on
+ * corruption. */
 store_share *store_outbox_share_again(store_outbox *ob, const char *chat, uint64_t seq, size_t route);
 
-/* ---- outbox_notices.c: items that have marks for users and chats of other shards (store/apply/common/notice.h) ----
- */
+/* ---- outbox_notices.c: items with notices for users and chats of other shards (store/apply/common/notice.h) ---- */
 
-/* In the arena. NULL: the row is broken, and fsm->error says so. */
+/* Decodes the item's notices into the arena. On corruption, returns NULL and sets fsm->error. */
 Mesh__Entry *store_outbox_notices(store_outbox *ob, const Store__OutboxItem *item);
-/* The addressees by route, one for each mark. */
+/* Returns the recipients grouped by route, with one recipient per notice. */
 store_share *store_outbox_share_marks(store_outbox *ob, const Mesh__Entry *entry, size_t only, size_t *n_p);
-/* The entry as one route gets it: with the marks of its addressees. One without marks stays as it is. */
+/* Returns the entry with only the notices for this route's recipients. An entry without notices is returned
+ * unchanged. */
 Mesh__Entry *store_outbox_notices_of(store_outbox *ob, Mesh__Entry *entry, size_t route);
-/* What the route still has to deliver of an item that was there before, with its entry. NULL: nothing, or rows are
- * broken. */
+/* Returns the route's remaining recipients for a delayed or repeated item, and sets *entry_p. Returns NULL if there are
+ * none, or on corruption. */
 const store_share *store_outbox_again(store_outbox *ob, const Store__OutboxItem *item, size_t route,
                                       Mesh__Entry **entry_p);
 
-/* ---- outbox_route.c: cursors ---- */
+/* ---- outbox_route.c: queues and flow control ---- */
 
 mesh_peer store_outbox_router_of(const store_outbox *ob, size_t route); /* MESH_NO_PEER: none */
-void store_outbox_route_make(store_outbox *ob, size_t route); /* so that it can be used; others may move in memory */
+/* creates the route if needed; may reallocate ob->routes */
+void store_outbox_route_make(store_outbox *ob, size_t route);
 bool store_outbox_reachable(const store_outbox *ob, size_t route);
 bool store_outbox_may_send(const store_outbox *ob, size_t route);
-void store_outbox_wait(store_outbox *ob, size_t route, uint64_t id); /* the id is above all that wait, and held */
-/* All but the oldest `kept` open deliveries go back to where they wait. */
+void store_outbox_wait(store_outbox *ob, size_t route, uint64_t id); /* queues id, which must be held and the highest */
+/* Moves all but the oldest `kept` open deliveries back to the route's queue. */
 void store_outbox_go_back(store_outbox *ob, size_t route, size_t kept);
 void store_outbox_progress(store_outbox *ob, size_t route, mesh_time now);
-void store_outbox_look(store_outbox *ob, mesh_time now); /* for routes that confirm nothing */
-/* Send what waits and has room. True: there is more. */
+void store_outbox_look(store_outbox *ob, mesh_time now); /* detects stalled routes */
+/* Sends queued items as far as the windows allow. Returns true if the per-turn limit was reached and more may
+ * remain. */
 bool store_outbox_advance(store_outbox *ob, mesh_time now, mesh_out *out);
-void store_outbox_routes_start(store_outbox *ob);             /* the ring is as it is */
-void store_outbox_routes_ring(store_outbox *ob);              /* it has changed */
-uint64_t store_outbox_oldest(store_outbox *ob, bool waiting); /* ts_ms of what waits, or is open; 0: nothing */
+void store_outbox_routes_start(store_outbox *ob);             /* builds the routes from the current ring */
+void store_outbox_routes_ring(store_outbox *ob);              /* updates them after a ring change */
+uint64_t store_outbox_oldest(store_outbox *ob, bool waiting); /* ts_ms of the oldest queued or open item; 0 if none */
 
 /* ---- outbox_send.c: deliveries ---- */
 
-/* The row holds the item for this delivery. */
+/* Opens and sends a delivery. The caller must already hold the item for it (store_outbox_hold). */
 void store_outbox_send(store_outbox *ob, const store_share *share, store_outbox_row *row, uint64_t id,
                        Mesh__Entry *entry, uint64_t trace, mesh_time now, mesh_out *out);
 void store_outbox_send_again(store_outbox *ob, store_delivery *d, mesh_time now, mesh_out *out);
 void store_outbox_send_due(store_outbox *ob, mesh_time now, mesh_out *out);
-void store_outbox_hurry(store_outbox *ob, mesh_time now);       /* whatever was refused is due */
-void store_outbox_forget(store_outbox *ob, store_delivery *d);  /* its item is still held */
-void store_outbox_confirm(store_outbox *ob, store_delivery *d); /* it is not */
-/* Send it with these users now. */
+void store_outbox_hurry(store_outbox *ob, mesh_time now);       /* makes all rejected deliveries due now */
+void store_outbox_forget(store_outbox *ob, store_delivery *d);  /* closes d but keeps its item held */
+void store_outbox_confirm(store_outbox *ob, store_delivery *d); /* closes d and releases its item */
+/* Sends d to the recipients in share. */
 void store_outbox_put(store_outbox *ob, store_delivery *d, const store_share *share, Mesh__Entry *entry, mesh_time now,
                       mesh_out *out);
 
 /* ---- outbox_gap.c ---- */
 
-/* Send what is missing before the delivery, oldest first, as far as it is sent at once; and if that is all, and again
- * is true, the delivery itself. */
+/* Sends the entries that are missing before d, oldest first, up to a batch limit. If that fills the gap and `again` is
+ * set, also resends d. */
 void store_outbox_fill(store_outbox *ob, store_delivery *d, const Mesh__Delivered *delivered, bool again, mesh_time now,
                        mesh_out *out);
 

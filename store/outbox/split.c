@@ -1,4 +1,4 @@
-/* Sorts the recipients of an entry by route, for store/outbox/outbox.c, which sends each route its share. */
+/* Groups the recipients of an entry by route, so that the outbox can send each route its share. */
 #include "store/outbox/split.h"
 
 #include <stdlib.h>
@@ -17,10 +17,10 @@ struct store_split {
     const uint64_t *eras;
     size_t only;
     address *addresses;
-    Mesh__Recipient **list; /* of all shares, one after the other */
+    Mesh__Recipient **list; /* the recipients of all shares, concatenated */
     size_t n, cap;
     size_t n_routes;
-    size_t *share_of; /* by route: its share's number + 1 */
+    size_t *share_of; /* by route: 1 + the index of its share, or 0 */
     store_share *shares;
     size_t n_shares;
 };

@@ -1,5 +1,5 @@
-/* store/outbox/split.h: who gets an entry, by route: the router that owns a user's slot and the shard that stores their
- * inbox. The router makes one append of what one route gets. */
+/* Groups the recipients of an entry by route: the router that owns a user's slot together with the shard that stores
+ * the user's inbox. The router turns each route's share into one append. */
 #ifndef STORE_SPLIT_H
 #define STORE_SPLIT_H
 
@@ -8,28 +8,29 @@
 
 #include "mesh/msg/ring.h"
 
-typedef struct store_share { /* of one route */
+typedef struct store_share { /* the recipients on one route */
     size_t route;
     size_t n_users;
-    Mesh__Recipient **users; /* by id, if they were added so */
+    Mesh__Recipient **users; /* in the order in which they were added */
 } store_share;
 
 typedef struct store_split store_split;
 
-/* Both are borrowed. eras: of inboxes, by slot; 0: the shard's own. */
+/* ring and eras are borrowed. eras holds the inbox era of each slot; 0 means the shard's own era. */
 store_split *store_split_new(const mesh_ring *ring, size_t n_peers, const uint64_t *eras);
 void store_split_destroy(store_split **split_p);
 
-/* The number of the route by this router (MESH_NO_PEER: nobody owns the slot now) to this shard. Numbers are dense: all
- * routes to shard 0 come first, then those to shard 1. */
+/* Returns the number of the route through router to shard. router is MESH_NO_PEER if no router owns the slot. Route
+ * numbers are dense: all routes to shard 0 come first, then those to shard 1, and so on. */
 size_t store_split_route(const store_split *split, mesh_peer router, uint32_t shard);
-size_t store_split_route_of(const store_split *split, mesh_slot slot); /* by the ring as it is */
+size_t store_split_route_of(const store_split *split, mesh_slot slot); /* according to the current ring */
 
 #define STORE_SPLIT_ALL SIZE_MAX
-void store_split_begin(store_split *split, size_t only); /* users of other routes are left out */
-/* user: borrowed as long as the shares are used. inbox_seq: where the entry is in this user's inbox; 0: not yet. */
+void store_split_begin(store_split *split, size_t only); /* keeps only this route's users, or STORE_SPLIT_ALL */
+/* Adds a recipient. user must stay valid while the shares are in use. inbox_seq is the entry's position in the user's
+ * inbox, or 0 if it is not there yet. */
 void store_split_add(store_split *split, const char *user, uint64_t prev, uint64_t inbox_seq);
-/* One share for each route that got a user, borrowed until the next begin. */
+/* Returns one share per route that has recipients. The result is valid until the next store_split_begin. */
 store_share *store_split_end(store_split *split, size_t *n_p);
 
 #endif
