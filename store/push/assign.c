@@ -1,5 +1,4 @@
-/* store/push/assign.c: makes the jobs of users who are due, and gives them to push nodes, whichever has fewest.
- * store/push/pusher.c calls it in each turn. */
+/* Builds push notification jobs for the users who are due, and assigns each job to the least loaded push node. */
 #include "mesh/num.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/user/push.h"
@@ -40,7 +39,7 @@ static void send_job(store_pusher *p, push_user *user, mesh_peer to, Mesh__PushJ
     mesh_stats_add(p->fsm->stats, STORE_M_PUSH_JOBS, 1);
 }
 
-/* Send the user's job to the node, if something is owed now. The user is in no list. */
+/* Sends the user's job to the node if a notification is due. The user must not be in any list. */
 static void hand_out(store_pusher *p, push_user *user, mesh_peer to, mesh_time now, mesh_arena *arena, mesh_out *out)
 {
     Mesh__PushJob *job;
@@ -55,7 +54,7 @@ static void hand_out(store_pusher *p, push_user *user, mesh_peer to, mesh_time n
         send_job(p, user, to, job, now, out);
     } else if (later_ms != 0) {
         store_push_wait(p, user, now.mono + mesh_later((mesh_ms)later_ms - now.wall, 1), now);
-    } else { /* somebody has seen it, or it may not ring */
+    } else { /* the message was seen, or notifications are not allowed */
         user->state = PUSH_LOGGED;
         user->held = MESH_NEVER;
         user->again = false;
@@ -63,8 +62,8 @@ static void hand_out(store_pusher *p, push_user *user, mesh_peer to, mesh_time n
     }
 }
 
-/* A job that must be alone goes to an idle node. If none is idle for STORE_PUSH_ALONE_MS, one node is kept for it: that
- * one gets no other jobs until it has answered all. */
+/* Assigns a job that must run in isolation to an idle node. If no node becomes idle within STORE_PUSH_ALONE_MS, one is
+ * reserved: it gets no other jobs until it has finished its current ones. */
 static void hand_out_alone(store_pusher *p, const uint64_t *up, mesh_time now, mesh_arena *arena, mesh_out *out)
 {
     push_user *user = TAILQ_FIRST(&p->alone);
@@ -87,7 +86,7 @@ mesh_ms store_push_hand_out(store_pusher *p, const uint64_t *up, mesh_time now, 
     for (size_t n = 0; n < STORE_PUSH_TURN && !TAILQ_EMPTY(&p->ready); n++) {
         mesh_peer node = store_push_choose_node(p, up, false);
         if (node == MESH_NO_PEER) {
-            return MESH_NEVER; /* an answer or a link brings the next turn */
+            return MESH_NEVER; /* a response or a new link triggers the next turn */
         }
         push_user *user = TAILQ_FIRST(&p->ready);
         TAILQ_REMOVE(&p->ready, user, link);

@@ -1,5 +1,4 @@
-/* store/push/heap.c: users by the time when something is to be done for them, the earliest first. store/push/pusher.c
- * uses it. */
+/* A binary min-heap of users, ordered by their next deadline. */
 #include "mesh/alloc.h"
 #include "store/push/state.h"
 

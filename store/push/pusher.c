@@ -1,5 +1,5 @@
-/* store/push/pusher.c: who is to be rung, and when. store/leader.c tells it of new messages and of the answers of
- * routers and push nodes; the jobs go out in store/push/assign.c. */
+/* The per-user state machine that schedules push notifications. It reacts to new messages and to responses from routers
+ * and push nodes. store/push/assign.c sends the jobs. */
 #include "store/push/pusher.h"
 
 #include <stdlib.h>
@@ -49,9 +49,9 @@ void store_pusher_destroy(store_pusher **p_p)
     *p_p = NULL;
 }
 
-/* ---- moves ---- */
+/* ---- state transitions ---- */
 
-/* A message has come: ask the user's router who is active. */
+/* Starts the wait after a new message, and queues a query to the user's router for active sessions. */
 static void begin(store_pusher *p, push_user *user, mesh_time now)
 {
     user->state = PUSH_WAITS;
@@ -99,11 +99,11 @@ void store_pusher_add(store_pusher *p, const char *id, mesh_time now)
     } else if (user->state == PUSH_OUT || user->state == PUSH_LOGGED) {
         user->again = true;
     } else if (user->state == PUSH_WAITS && user->due > now.mono + STORE_PUSH_ACTIVE_MS) {
-        begin(p, user, now); /* some devices are held; others may ring */
+        begin(p, user, now); /* some devices are deferred, but others may be notified now */
     }
 }
 
-/* ---- what others say ---- */
+/* ---- incoming events ---- */
 
 void store_pusher_noted(store_pusher *p, mesh_time now)
 {
@@ -123,7 +123,8 @@ void store_pusher_asleep(store_pusher *p, const Mesh__PushAwake *awake)
     }
 }
 
-/* The user is due, and in no list. A job that killed nodes goes out alone, or not at all (store_pusher_aside). */
+/* Queues a user who is due and is not in any list. A job that has crashed push nodes runs in isolation or is suspended
+ * (store_pusher_aside). */
 static void make_ready(store_pusher *p, push_user *user, mesh_time now)
 {
     struct push_list *list = user->deaths < 2 ? &p->ready : user->deaths == 2 ? &p->alone : &p->aside;
@@ -132,7 +133,7 @@ static void make_ready(store_pusher *p, push_user *user, mesh_time now)
     TAILQ_INSERT_TAIL(list, user, link);
 }
 
-/* The user is not at a node any more. */
+/* Removes the user's job from its push node. */
 static void take_back(store_pusher *p, push_user *user)
 {
     push_node *node = &p->nodes[user->node];
@@ -142,7 +143,8 @@ static void take_back(store_pusher *p, push_user *user)
     node->alone = false;
 }
 
-/* Does the fate belong into the log? late: the job has gone out again, and only what cannot be undone still counts. */
+/* Returns true if this delivery result must be logged. late means that the job has been reassigned, so only
+ * irreversible results still count. */
 static bool is_logged(const Mesh__PushFate *fate, mesh_ms more, bool late)
 {
     switch (fate->verdict) {
@@ -158,7 +160,8 @@ static bool is_logged(const Mesh__PushFate *fate, mesh_ms more, bool late)
     }
 }
 
-/* Sort the fates: what moves marks goes into the log. Of the others, return when the earliest may ring. */
+/* Copies the results that must be logged to log. Returns the earliest time at which a deferred device may be
+ * notified. */
 static mesh_ms sort_fates(const Mesh__PushFates *fates, bool late, mesh_time now, Mesh__PushFates *log)
 {
     mesh_ms held = MESH_NEVER;
@@ -186,13 +189,13 @@ bool store_pusher_answered(store_pusher *p, mesh_peer from, uint64_t corr, const
     log->fates = mesh_arena_alloc(arena, (fates->n_fates + 1) * sizeof *log->fates);
     log->looked = open && user->looked;
     mesh_ms held = sort_fates(fates, !open, now, log);
-    if (!open) { /* it went out again since, but what has rung has rung */
+    if (!open) { /* the job was reassigned, but notifications that were sent must still be recorded */
         return log->n_fates > 0;
     }
     take_back(p, user);
     user->deaths = 0;
     user->blamed = MESH_NO_PEER;
-    if (fates->n_fates < user->devices) { /* nothing is said of some */
+    if (fates->n_fates < user->devices) { /* some devices have no result */
         held = mesh_earlier(held, now.mono + STORE_PUSH_BACK_MS);
     }
     user->held = held;
@@ -289,7 +292,7 @@ bool store_pusher_aside(store_pusher *p, mesh_time now, mesh_arena *arena, Mesh_
         fate->reason = (char *)(uintptr_t) "push_nodes_died";
         fate->until_ms = (uint64_t)(now.wall + STORE_PUSH_ASIDE_MS);
     }
-    user->deaths = 2; /* then it may try once more, alone */
+    user->deaths = 2; /* allows one more attempt, in isolation, after the suspension */
     user->blamed = MESH_NO_PEER;
     store_push_wait(p, user, now.mono + STORE_PUSH_ASIDE_MS, now);
     return log->n_fates > 0;
@@ -309,7 +312,7 @@ bool store_pusher_idle(store_pusher *p, mesh_time now, mesh_arena *arena, Mesh__
 
 /* ---- the turn ---- */
 
-/* Ask each router for its users, all of this turn in one message. */
+/* Asks each router which of its users have an active session, batching the users of this turn. */
 static void ask_routers(store_pusher *p, const uint64_t *up, mesh_arena *arena, mesh_out *out)
 {
     while (!TAILQ_EMPTY(&p->asks)) {
@@ -333,7 +336,7 @@ static void ask_routers(store_pusher *p, const uint64_t *up, mesh_arena *arena, 
     }
 }
 
-/* Whose time has come is ready, or has waited for an answer in vain. */
+/* Marks as ready all users whose wait has ended or whose job has timed out. */
 static void take_due(store_pusher *p, mesh_time now)
 {
     while (p->heap.n > 0 && p->heap.users[0]->due <= now.mono) {

@@ -1,23 +1,25 @@
-/* store/push/pusher.h: has sleeping devices rung, at the leader of a shard. store/leader.c owns it.
+/* Schedules push notifications for offline devices. Runs on the shard leader.
  *
- * What is owed stands in rows (store/apply/user/push.h). Here is only when to look at whom, and who is at it:
- *   - waits: a message came. The user's router says whether a session of the user is active. If none is, the user is
- *     due after STORE_PUSH_WAIT_MS. If one is, or nobody says, after STORE_PUSH_ACTIVE_MS: until then that session may
- *     ack the message, and nothing is owed any more.
- *   - ready: due. As soon as a push node has room, it gets a PushJob, with what the rows say at that moment.
- *   - out: at a push node, for STORE_PUSH_ANSWER_MS at most.
- *   - logged: the node has answered. Its PushFates are in the log and move the marks.
+ * Pending notifications are stored in rows (store/apply/user/push.h). This module only tracks when to check each user
+ * and which push node has the job. A user is in one of these states:
+ *   - waiting: a message has arrived, and the user's router is asked whether the user has an active session. If not,
+ *     the user is due after STORE_PUSH_WAIT_MS. If so, or without a response, the delay is STORE_PUSH_ACTIVE_MS, so
+ *     that the session can acknowledge the message and make the notification unnecessary.
+ *   - ready: the user is due. As soon as a push node has capacity, it gets a PushJob built from the current rows.
+ *   - out: a push node has the job, for at most STORE_PUSH_ANSWER_MS.
+ *   - logged: the node has responded. Its results (PushFates) are in the log and will advance the devices' cursors.
  *
- * Nothing of this survives the leader, and nothing has to: a new one goes through all registrations, STORE_PUSH_SWEEP
- * in a turn (store/push/scan.c). It does the same when slots came from another shard, and when more than
- * STORE_PUSH_USERS users were due at once and some had to be left out. So the memory is bounded, and an outage of all
- * push nodes costs messages nothing.
+ * This state is not persistent. A new leader rebuilds it by scanning all device registrations, STORE_PUSH_SWEEP per
+ * turn (store/push/scan.c). It also scans after slots arrive from another shard, and after users were dropped because
+ * more than STORE_PUSH_USERS were due at once. Memory is therefore bounded, and an outage of all push nodes does not
+ * affect messaging.
  *
- * What goes wrong:
- *   a push node does not answer, or dies -> its jobs go out again. A device may ring twice for the same; the second
+ * Failure handling:
+ *   - A push node times out or crashes: its jobs are reassigned. A device may be notified twice; the second
  *     notification replaces the first on the screen.
- *   the node died with the job twice -> the job may be what kills it: it goes out alone from then on.
- *   three times -> the devices of this user are left alone for STORE_PUSH_ASIDE_MS, and the ledger says so. */
+ *   - Nodes have crashed twice with the same job: the job may be the cause, so it runs in isolation from then on.
+ *   - After a third crash, the user's notifications are suspended for STORE_PUSH_ASIDE_MS, and the notification log
+ *     records this. */
 #ifndef STORE_PUSHER_H
 #define STORE_PUSHER_H
 
@@ -27,45 +29,49 @@
 #define STORE_PUSH_WAIT_MS 2000
 #define STORE_PUSH_ACTIVE_MS 10000
 #define STORE_PUSH_ANSWER_MS 60000
-#define STORE_PUSH_OUT_MAX 1000  /* jobs that one push node has not answered */
-#define STORE_PUSH_USERS 100000  /* users in memory */
-#define STORE_PUSH_SWEEP 100     /* registrations that one turn looks at */
-#define STORE_PUSH_TURN 4        /* users whom one turn looks at to make jobs: messages do not wait for more */
-#define STORE_PUSH_ASK 1000      /* users in one PushAwake */
-#define STORE_PUSH_HOLD_MS 60000 /* a longer hold goes into the log: other leaders need not ask again */
-#define STORE_PUSH_BACK_MS 1000  /* a job that was given back goes out again after this */
-#define STORE_PUSH_ALONE_MS 5000 /* a job that must go out alone waits so long for an idle node */
+#define STORE_PUSH_OUT_MAX 1000  /* jobs in flight per push node */
+#define STORE_PUSH_USERS 100000  /* maximum users in memory */
+#define STORE_PUSH_SWEEP 100     /* registrations scanned per turn */
+#define STORE_PUSH_TURN 4        /* jobs built per turn; kept low so that messages are not delayed */
+#define STORE_PUSH_ASK 1000      /* users per PushAwake query */
+#define STORE_PUSH_HOLD_MS 60000 /* longer deferrals are logged, so that later leaders know of them */
+#define STORE_PUSH_BACK_MS 1000  /* retry delay for a job that a push node returned */
+#define STORE_PUSH_ALONE_MS 5000 /* how long an isolated job waits for an idle node before reserving one */
 #define STORE_PUSH_ASIDE_MS (24LL * 3600 * 1000)
 
 typedef struct store_pusher store_pusher;
 
-store_pusher *store_pusher_new(store_fsm *fsm, uint64_t seed); /* fsm is borrowed; seed: of the jobs' corr */
+store_pusher *store_pusher_new(store_fsm *fsm, uint64_t seed); /* fsm is borrowed; seed is for correlation IDs */
 void store_pusher_destroy(store_pusher **p_p);
 
-void store_pusher_sweep(store_pusher *p); /* go through all registrations, from the first one on */
-/* A log entry of this leadership was applied: look later at the users that it has noted (fsm->rings). */
+void store_pusher_sweep(store_pusher *p); /* starts a scan of all registrations */
+/* Schedules a check of the users in fsm->rings. Call it after applying a locally submitted entry. */
 void store_pusher_noted(store_pusher *p, mesh_time now);
-/* A router's answer: these users have no active session. */
+/* Handles a router's response, which lists the users that have no active session. */
 void store_pusher_asleep(store_pusher *p, const Mesh__PushAwake *awake);
-/* What push node `from` did with job `corr`. True: log has what belongs into the log; it borrows from arena and fates.
- */
+/* Handles the results of job `corr` from push node `from`. Returns true if there are results to log, and stores them in
+ * log, which points into arena and fates. */
 bool store_pusher_answered(store_pusher *p, mesh_peer from, uint64_t corr, const Mesh__PushFates *fates, mesh_time now,
                            mesh_arena *arena, Mesh__PushFates *log);
-/* The log entry with these fates was applied. */
+/* Call after the log entry with these results was applied. */
 void store_pusher_applied(store_pusher *p, const Mesh__PushFates *fates, mesh_time now);
-/* Ring all devices of the user now, whatever they are owed. Returns a word: what will come of it. */
+/* Sends a test notification to all of the user's devices now, whether or not one is pending. Returns a status
+ * keyword. */
 const char *store_pusher_test(store_pusher *p, const char *user, const uint64_t *up, mesh_time now);
-/* The link of a push node is up or down. If it comes up with the boot that it had, the node had not died. */
+/* These two report the link state of a push node. If a node reconnects with the same boot ID, it did not crash. */
 void store_pusher_up(store_pusher *p, mesh_peer node, uint64_t boot);
 void store_pusher_down(store_pusher *p, mesh_peer node, uint64_t boot, mesh_time now);
-/* The devices of a user are set aside: log has what belongs into the log. False: nobody's are. */
+/* Suspends the next user whose job has repeatedly crashed push nodes. Returns true if log contains results to append to
+ * the Raft log. */
 bool store_pusher_aside(store_pusher *p, mesh_time now, mesh_arena *arena, Mesh__PushFates *log);
-/* The same for a user to whom nothing is owed. Call it after each store_pusher_turn until it returns false. */
+/* Returns true and fills log if a user had nothing pending and its cursors lag far enough to be worth advancing.
+ * Call it after each
+ * store_pusher_turn until it returns false. */
 bool store_pusher_idle(store_pusher *p, mesh_time now, mesh_arena *arena, Mesh__PushFates *log);
 
-/* Hand out what is due, ask routers, go on with the sweep. up: boot by peer, 0: the link is down. Returns the next
- * deadline. Sets fsm->error if rows do not read back. */
+/* Continues the scan, queries routers and assigns the jobs that are due. up holds the boot ID of each peer, or 0 if its
+ * link is down. Returns the next deadline. Sets fsm->error if a row cannot be read. */
 mesh_ms store_pusher_turn(store_pusher *p, const uint64_t *up, mesh_time now, mesh_arena *arena, mesh_out *out);
-void store_pusher_count(const store_pusher *p, mesh_time now); /* set the gauges */
+void store_pusher_count(const store_pusher *p, mesh_time now); /* updates the gauges */
 
 #endif

@@ -1,5 +1,5 @@
-/* store/push/scan.c: finds who is owed something by going through the registrations, some in each turn. A new leader
- * begins with it; store/push/pusher.c calls it. */
+/* Finds users with pending push notifications by scanning the device registrations, a few per turn. A new leader starts
+ * with this scan. */
 #include <string.h>
 
 #include "mesh/num.h"
@@ -9,7 +9,7 @@
 void store_pusher_sweep(store_pusher *p)
 {
     if (p->sweeps && p->after.size > 0) {
-        p->sweep_again = true; /* not from the beginning each time, or it might never come to the end */
+        p->sweep_again = true; /* finish the current scan first; restarting could starve it */
         return;
     }
     p->sweeps = true;
@@ -18,7 +18,7 @@ void store_pusher_sweep(store_pusher *p)
     mesh_buf_clear(&p->after);
 }
 
-/* The user of a registration's key. Borrowed: a NUL follows the id. */
+/* Returns the user ID in a registration key. It points into the key, where the ID is NUL-terminated. */
 static const char *user_of(mesh_slice key)
 {
     return (const char *)key.data + STORE_KEY_SLOT;
@@ -43,7 +43,7 @@ static void go_on(store_pusher *p, mesh_time now)
     char last[MESH_QID_MAX + 1] = "";
     size_t n = 0;
     if (p->after.size > 0) {
-        store_kv_iter_seek(it, mesh_buf_slice(&p->after)); /* the same one again, if it is still there */
+        store_kv_iter_seek(it, mesh_buf_slice(&p->after)); /* revisits the last key if it still exists */
     } else {
         store_kv_iter_first(it);
     }
@@ -73,7 +73,7 @@ mesh_ms store_pusher_sweep_turn(store_pusher *p, mesh_time now)
     if (p->sweeps && room) {
         go_on(p, now);
         store_fsm_evict(p->fsm);
-        return p->sweeps ? now.mono + 1 : MESH_NEVER; /* messages come first */
+        return p->sweeps ? now.mono + 1 : MESH_NEVER; /* yield to message traffic */
     }
     return room ? p->sweep_at : MESH_NEVER;
 }

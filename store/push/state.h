@@ -1,4 +1,4 @@
-/* store/push/state.h: what the files of store/push/ share. */
+/* The state and internal functions of the push scheduler. Private to store/push/. */
 #ifndef STORE_PUSH_STATE_H
 #define STORE_PUSH_STATE_H
 
@@ -11,68 +11,70 @@ typedef enum push_state { PUSH_WAITS, PUSH_READY, PUSH_OUT, PUSH_LOGGED } push_s
 
 typedef struct push_user {
     push_state state;
-    size_t place;                /* in the heap, from 1 on; 0: not there */
-    mesh_ms due;                 /* WAITS: look then; OUT: no answer by then */
-    mesh_ms since;               /* WAITS: the message came; READY: it was due */
-    mesh_peer node;              /* OUT */
-    uint64_t corr;               /* OUT: of the job */
-    size_t devices;              /* OUT: in the job */
-    mesh_ms held;                /* LOGGED: some devices may ring from then on; MESH_NEVER: none is held */
-    unsigned deaths;             /* push nodes that went down with the job ... */
-    mesh_peer blamed;            /* ... and the last one of them; MESH_NO_PEER: none, or it was only the link */
-    bool again;                  /* OUT, LOGGED: another message came */
-    bool looked;                 /* OUT: store_push_job */
-    bool test;                   /* WAITS, READY: the next job is an operator's test */
-    bool unasked;                /* WAITS: the router is to be asked; it stands in `asks` */
-    TAILQ_ENTRY(push_user) link; /* unasked: asks; READY: ready or alone; OUT: its node's; LOGGED: none, or aside */
+    size_t place;                /* 1-based heap position; 0 if not in the heap */
+    mesh_ms due;                 /* WAITS: end of the wait; OUT: response timeout */
+    mesh_ms since;               /* WAITS: when the message arrived; READY: when the user became due */
+    mesh_peer node;              /* OUT: the node that has the job */
+    uint64_t corr;               /* OUT: correlation ID of the job */
+    size_t devices;              /* OUT: number of devices in the job */
+    mesh_ms held;                /* LOGGED: when deferred devices may be notified; MESH_NEVER if none */
+    unsigned deaths;             /* number of push nodes that went down with this job */
+    mesh_peer blamed;            /* the last of them; MESH_NO_PEER if none, or if only its link failed */
+    bool again;                  /* OUT, LOGGED: another message has arrived */
+    bool looked;                 /* OUT: set by store_push_job */
+    bool test;                   /* WAITS, READY: the next job is an operator's test notification */
+    bool unasked;                /* WAITS: in `asks`, because the router has not been queried yet */
+    TAILQ_ENTRY(push_user) link; /* list: `asks` if unasked; READY: `ready`, `alone` or `aside`; OUT: the node's */
     char id[];
 } push_user;
 TAILQ_HEAD(push_list, push_user);
 
-typedef struct push_node { /* a peer */
-    uint64_t boot;         /* when its link was up last */
+typedef struct push_node { /* a push node */
+    uint64_t boot;         /* boot ID of its last connection */
     struct push_list out;
     size_t n;
-    bool alone; /* it has a job that must be alone */
+    bool alone; /* it is running an isolated job */
 } push_node;
 
-typedef struct push_heap { /* by due, the earliest first */
+typedef struct push_heap { /* min-heap by `due` */
     push_user **users;
     size_t n, cap;
 } push_heap;
 
 struct store_pusher {
     store_fsm *fsm;
-    mesh_table *users; /* by id; owns them */
+    mesh_table *users; /* owns the users, keyed by ID */
     push_heap heap;
     struct push_list asks, ready, alone, aside;
-    struct push_list idle; /* nothing is owed: store_pusher_idle */
+    struct push_list idle; /* users with nothing pending; see store_pusher_idle */
     push_node *nodes;      /* by peer */
     size_t n_nodes;
     uint64_t corr;
-    mesh_peer kept; /* for a job that must be alone; MESH_NO_PEER: none is */
+    mesh_peer kept; /* the node reserved for an isolated job; MESH_NO_PEER if none */
     mesh_ms keep_at;
     /* scan.c */
-    bool sweeps;      /* one is under way */
-    bool sweep_again; /* somebody was left out */
-    mesh_ms sweep_at; /* begin one then: somebody who is held was left out */
-    mesh_buf after;   /* the last key that was looked at */
+    bool sweeps;      /* a scan is in progress */
+    bool sweep_again; /* users may have been missed, so another scan is needed */
+    mesh_ms sweep_at; /* when to scan for deferred users that were evicted from memory */
+    mesh_buf after;   /* the last key scanned */
 };
 
 /* heap.c */
-void store_push_heap_put(push_heap *heap, push_user *user, mesh_ms due); /* or move it */
+void store_push_heap_put(push_heap *heap, push_user *user, mesh_ms due); /* inserts or repositions */
 void store_push_heap_remove(push_heap *heap, push_user *user);
 
 /* pusher.c */
-void store_pusher_add(store_pusher *p, const char *user, mesh_time now); /* a message came: look at the user later */
-/* Look at the user then. The user is in no list, and may be forgotten: a sweep finds who waits long. */
+void store_pusher_add(store_pusher *p, const char *user, mesh_time now); /* schedules a check after a new message */
+/* Schedules a check of the user at `until`. The user must not be in any list. For a long wait the user may be freed,
+ * and a later scan finds it again. */
 void store_push_wait(store_pusher *p, push_user *user, mesh_ms until, mesh_time now);
-void store_push_forget(store_pusher *p, push_user *user); /* the user is in no list but `asks` */
+void store_push_forget(store_pusher *p, push_user *user); /* frees the user, who may be in no list except `asks` */
 
 /* assign.c */
-/* The push node with the fewest jobs, if it may have another one. idle: it must have none. */
+/* Returns the push node with the fewest jobs among those with capacity, or MESH_NO_PEER. With idle, the node must have
+ * no jobs. */
 mesh_peer store_push_choose_node(const store_pusher *p, const uint64_t *up, bool idle);
-/* Returns the next deadline. */
+/* Assigns the jobs of ready users. Returns the next deadline. */
 mesh_ms store_push_hand_out(store_pusher *p, const uint64_t *up, mesh_time now, mesh_arena *arena, mesh_out *out);
 
 /* scan.c: returns the next deadline */
