@@ -1,5 +1,5 @@
-/* store/webhooks/webhooks.c: gives push nodes the jobs of hooks, and learns from their answers. store/core_webhooks.c
- * calls it; push/webhook.c calls the backend. */
+/* The webhook scheduler. It assigns webhook jobs to push nodes and retries failures with exponential backoff.
+ * push/webhook.c makes the HTTP requests. */
 #include "store/webhooks/webhooks.h"
 
 #include <stdio.h>
@@ -31,7 +31,8 @@ static struct hook_list *list_of(hook_queue *q, const hook_chat *chat)
     }
 }
 
-/* The one function that moves a chat. due: of WAITS and OUT. */
+/* Changes a chat's state and moves it to the matching list. All transitions use this function. due applies to WAITS and
+ * OUT. */
 static void move(hook_queue *q, hook_chat *chat, hook_state state, mesh_ms due)
 {
     struct hook_list *list = list_of(q, chat);
@@ -69,7 +70,7 @@ void store_webhooks_add(store_webhooks *h, hook_queue *q, const char *id)
 {
     (void)h;
     if (mesh_table_get(q->chats, mesh_table_str(id)) != NULL) {
-        return; /* its rows are looked at again before it is forgotten */
+        return; /* its rows are checked again before it is dropped */
     }
     if (mesh_table_size(q->chats) >= STORE_WEBHOOKS_CHATS) {
         q->sweep_again = true;
@@ -116,7 +117,7 @@ static hook_queue *find(store_webhooks *h, const char *name)
     return NULL;
 }
 
-/* There is a queue for each hook of the log, and no other one. */
+/* Opens and closes queues so that there is exactly one for each webhook recorded in the log. */
 static void follow_list(store_webhooks *h)
 {
     for (size_t i = 0; i < MESH_HOOKS_MAX; i++) {
@@ -169,13 +170,13 @@ void store_webhooks_noted(store_webhooks *h)
 {
     for (const store_hooked *hooked = h->fsm->hooked; hooked != NULL; hooked = hooked->next) {
         hook_queue *q = find(h, hooked->hook);
-        if (q != NULL) { /* else the next turn opens it, and finds this row */
+        if (q != NULL) { /* otherwise the next turn opens the queue and its scan finds this row */
             store_webhooks_add(h, q, hooked->chat);
         }
     }
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 static mesh_ms pause_of(store_webhooks *h, const hook_queue *q, unsigned failures, mesh_time now)
 {
@@ -185,7 +186,8 @@ static mesh_ms pause_of(store_webhooks *h, const hook_queue *q, unsigned failure
     return pause + (mesh_ms)mesh_rand_below(&h->rand, (uint64_t)pause / 4 + 1);
 }
 
-/* The backend takes things again: whoever waited because it did not need not wait longer. */
+/* Resets the failure state after a successful delivery. If the webhook was paused, its waiting chats are retried
+ * immediately. */
 static void recover(hook_queue *q)
 {
     hook_chat *chat;
@@ -200,8 +202,7 @@ static void recover(hook_queue *q)
     q->paused_until = 0;
 }
 
-/* The number of failures stays: one job finds out whether the hook is back, and if not, the pause is as long as before.
- */
+/* The failure count is kept: a single job probes the backend, and if it fails, the backoff continues where it was. */
 void store_webhooks_retry(store_webhooks *h, const char *name)
 {
     hook_queue *q = name[0] != '\0' ? find(h, name) : NULL;
@@ -214,8 +215,9 @@ void store_webhooks_retry(store_webhooks *h, const char *name)
     }
 }
 
-/* Does this failure say something new of the hook? A chat that is refused again and again says nothing of the others.
- * Once the hook is paused, jobs from before the pause say nothing, and the one after it does. */
+/* Returns true if this failure counts against the webhook as a whole. Repeated rejections of one chat say nothing about
+ * the other chats. While the webhook is paused, jobs sent before the pause do not count, but the probe after it
+ * does. */
 static bool counts(const hook_queue *q, const hook_chat *chat, const Mesh__HookAnswer *answer, mesh_time now)
 {
     if (q->failures >= STORE_WEBHOOKS_FAILURES) {
@@ -238,13 +240,13 @@ static void fail(store_webhooks *h, hook_queue *q, hook_chat *chat, const Mesh__
     if (says && q->failures >= STORE_WEBHOOKS_FAILURES) {
         if (q->failures == STORE_WEBHOOKS_FAILURES) {
             mesh_log(MESH_WARN, "hook_failing", "hook=%s reason=%s next=%s", q->name, q->error,
-                     "nothing is lost: it is tried again, later and later; see parley hooks");
+                     "no events are lost: delivery is retried with exponential backoff; see parley hooks");
         }
         q->paused_until = now.mono + pause_of(h, q, q->failures - STORE_WEBHOOKS_FAILURES + 1, now);
     }
 }
 
-/* It has taken something after so many ms. */
+/* Records a successful delivery that took `took` ms. */
 static void note_answer(hook_queue *q, mesh_ms took, mesh_time now)
 {
     q->answer_ms = q->ok_at == 0 ? took : (7 * q->answer_ms + took) / 8;
@@ -292,7 +294,7 @@ bool store_webhooks_log(store_webhooks *h, mesh_slice *packed_p)
 {
     if (h->gone.size > 0) {
         *packed_p = mesh_buf_slice(&h->gone);
-        h->gone.size = 0; /* the bytes stay until the next sweep */
+        h->gone.size = 0; /* the bytes stay valid until the next scan step */
         return true;
     }
     if (h->n_missed > 0) {
@@ -322,7 +324,7 @@ void store_webhooks_applied(store_webhooks *h, const Mesh__HookDone *done)
 
 /* ---- the turn ---- */
 
-/* Push nodes take turns. MESH_NO_PEER: none is up. */
+/* Chooses a push node, round-robin. Returns MESH_NO_PEER if none is connected. */
 static mesh_peer choose_node(store_webhooks *h, const uint64_t *up)
 {
     size_t n = mesh_conf_nodes(h->fsm->conf);
@@ -349,7 +351,7 @@ static void send_job(store_webhooks *h, hook_queue *q, hook_chat *chat, mesh_pee
     mesh_stats_add(h->fsm->stats, STORE_M_HOOK_JOBS, 1);
 }
 
-/* Send the first chat that is ready to the node, if something is owed now. */
+/* Sends the first ready chat's job to the node if the chat has pending events. */
 static void hand_out(store_webhooks *h, hook_queue *q, mesh_peer to, mesh_time now, mesh_arena *arena, mesh_out *out)
 {
     hook_chat *chat = TAILQ_FIRST(&q->ready);
@@ -375,7 +377,7 @@ static void hand_out(store_webhooks *h, hook_queue *q, mesh_peer to, mesh_time n
 
 static void take_due(store_webhooks *h, hook_queue *q, mesh_time now)
 {
-    static char why[] = "no push node answers";
+    static char why[] = "no response from a push node";
     hook_chat *chat;
     Mesh__HookAnswer silence = MESH__HOOK_ANSWER__INIT;
     silence.reason = why;
@@ -404,11 +406,11 @@ static mesh_ms turn_queue(store_webhooks *h, hook_queue *q, const uint64_t *up, 
     for (; n < STORE_WEBHOOKS_TURN && !TAILQ_EMPTY(&q->ready) && now.mono >= q->paused_until && q->n_out < limit; n++) {
         mesh_peer node = choose_node(h, up);
         if (node == MESH_NO_PEER) {
-            return mesh_earlier(next, next_due(q)); /* a link brings the next turn */
+            return mesh_earlier(next, next_due(q)); /* a new link triggers the next turn */
         }
         hand_out(h, q, node, now, arena, out);
     }
-    if (!TAILQ_EMPTY(&q->ready) && q->n_out < limit) { /* else an answer brings the next turn */
+    if (!TAILQ_EMPTY(&q->ready) && q->n_out < limit) { /* otherwise a response triggers the next turn */
         next = mesh_earlier(next, mesh_later(now.mono, q->paused_until));
     }
     return mesh_earlier(next, next_due(q));

@@ -1,70 +1,76 @@
-/* store/webhooks/webhooks.h: has the app's backend told what it asked for, at the leader of a shard. store/leader.c
- * owns it.
+/* Schedules webhook deliveries to the application's backend, with retries and exponential backoff. Runs on the shard
+ * leader.
  *
- * What is owed stands in rows (store/apply/common/webhook_queue.h). Here is only which chats to look at next. A chat is
- *   - ready: it may be owed something. As soon as a push node and the hook have room, it gets a HookJob, with what the
- *     rows say at that moment.
- *   - out: at a push node, for STORE_WEBHOOKS_ANSWER_MS at most. No other job of this chat goes out: so the backend
- * gets its events in order.
- *   - logged: the backend has taken the job, and HookDone is in the log. Then the chat is ready again, and forgotten if
- *     nothing more is owed.
- *   - waiting: the backend did not take it. It is ready again after a pause that grows each time.
+ * Pending events are stored in rows (store/apply/common/webhook_queue.h). This module only tracks which chats to check
+ * next. A chat is in one of these states:
+ *   - ready: it may have pending events. As soon as a push node and the webhook have capacity, the node gets a
+ *     HookJob built from the current rows.
+ *   - out: a push node has the job, for at most STORE_WEBHOOKS_ANSWER_MS. No other job is sent for this chat, so the
+ *     backend receives its events in order.
+ *   - logged: the backend has accepted the job, and HookDone is in the log. The chat then becomes ready again and is
+ *     dropped if nothing more is pending.
+ *   - waiting: the delivery failed. The chat becomes ready again after an exponential backoff.
  *
- * Each hook has queues, a limit and pauses of its own: a dead one holds up no other one, and no message waits for any
- * of this. One event that a backend never takes holds up its own chat only.
+ * Each webhook has its own queues, concurrency limit and backoff. A failing webhook does not delay the others, and
+ * messages never wait for webhooks. An event that the backend always rejects blocks only its own chat.
  *
- * Nothing of this survives the leader, and nothing has to: a new one goes through all rows, STORE_HOOKS_SWEEP in a
- * turn. The same is done when slots came from another shard, and when more than STORE_WEBHOOKS_CHATS chats were owed to
- * one hook, so that some had to be left out.
+ * This state is not persistent. A new leader rebuilds it by scanning all rows, STORE_HOOKS_SWEEP per turn. It also
+ * scans after slots arrive from another shard, and after chats were dropped because a webhook had more than
+ * STORE_WEBHOOKS_CHATS pending.
  *
- * What goes wrong:
- *   a push node dies with a job -> another one gets it. The backend may get the same events twice.
- *   the backend refuses STORE_WEBHOOKS_FAILURES chats in a row, or cannot be reached -> the hook is paused, and one job
- * at a time finds out whether it is back. it has taken nothing for STORE_WEBHOOKS_DEAD_MS -> it is set aside: tried
- * once an hour. It still misses nothing. */
+ * Failure handling:
+ *   - A push node crashes with a job: the job is reassigned. The backend may receive the same events twice.
+ *   - STORE_WEBHOOKS_FAILURES chats in a row are rejected, or the backend is unreachable: the webhook is paused, and
+ *     one job at a time probes for recovery (circuit breaker).
+ *   - No delivery succeeds for STORE_WEBHOOKS_DEAD_MS: the webhook is suspended and retried once an hour. Even then
+ *     no events are lost. */
 #ifndef STORE_WEBHOOKS_H
 #define STORE_WEBHOOKS_H
 
 #include "mesh/msg/out.h"
 #include "store/apply/model/fsm_state.h"
 
-#define STORE_WEBHOOKS_CHATS 10000 /* chats in memory, for each hook */
-#define STORE_WEBHOOKS_OUT 16      /* jobs of one hook that are not answered */
-#define STORE_HOOKS_SWEEP 100      /* rows that one turn looks at, for each hook */
-#define STORE_WEBHOOKS_TURN 4      /* jobs that one turn makes, for each hook: messages do not wait for more */
-#define STORE_HOOKS_MISSED_PART 20 /* after each such part of `undelivered` it is looked who has not got a message */
-#define STORE_WEBHOOKS_ANSWER_MS 60000 /* a push node gives up after 20 s */
+#define STORE_WEBHOOKS_CHATS 10000     /* chats in memory per webhook */
+#define STORE_WEBHOOKS_OUT 16          /* jobs in flight per webhook */
+#define STORE_HOOKS_SWEEP 100          /* rows scanned per turn and webhook */
+#define STORE_WEBHOOKS_TURN 4          /* jobs built per turn and webhook; kept low so that messages are not delayed */
+#define STORE_HOOKS_MISSED_PART 20     /* scans for undelivered messages per `undelivered` period */
+#define STORE_WEBHOOKS_ANSWER_MS 60000 /* job timeout; the push node's own request times out after 20 s */
 #define STORE_WEBHOOKS_FAILURES 3
-#define STORE_WEBHOOKS_PAUSE_MS 1000 /* after the first failure; doubles up to ... */
+#define STORE_WEBHOOKS_PAUSE_MS 1000 /* backoff after the first failure; doubles up to the next value */
 #define STORE_WEBHOOKS_PAUSE_MAX_MS (5 * 60 * 1000)
 #define STORE_WEBHOOKS_DEAD_MS (3LL * 24 * 3600 * 1000)
 #define STORE_WEBHOOKS_DEAD_PAUSE_MS (3600 * 1000)
 
 typedef struct store_webhooks store_webhooks;
 
-store_webhooks *store_webhooks_new(store_fsm *fsm, uint64_t seed); /* fsm is borrowed; seed: of the jobs' corr */
+store_webhooks *store_webhooks_new(store_fsm *fsm, uint64_t seed); /* fsm is borrowed; seed is for correlation IDs */
 void store_webhooks_destroy(store_webhooks **h_p);
 
-void store_webhooks_scan(store_webhooks *h); /* go through all rows */
-/* A log entry of this leadership was applied: fsm->hooked has the chats that it owes to hooks. */
+void store_webhooks_scan(store_webhooks *h); /* starts a scan of all rows */
+/* Queues the chats in fsm->hooked, which have new events. Call it after applying a locally submitted entry. */
 void store_webhooks_noted(store_webhooks *h);
-/* What a push node did with job `corr`. */
+/* Handles a push node's result for job `corr`. */
 void store_webhooks_answered(store_webhooks *h, mesh_peer from, uint64_t corr, const Mesh__HookAnswer *answer,
                              mesh_time now);
-void store_webhooks_applied(store_webhooks *h, const Mesh__HookDone *done); /* by the log */
-void store_webhooks_down(store_webhooks *h, mesh_peer node);                /* the link of a push node is down */
-/* Does the config have other hooks than the log? log: those of the config, borrowed from arena. tenants: every voter
- * knows what a hook's tenant is. Until then such a hook is not there: it would get the chats of all. */
+void store_webhooks_applied(store_webhooks *h, const Mesh__HookDone *done); /* call when a HookDone was applied */
+/* reassigns the jobs of a disconnected push node */
+void store_webhooks_down(store_webhooks *h, mesh_peer node);
+/* Returns true if the configured webhooks differ from those in the log. Stores the configured ones in log, allocated
+ * from arena. tenants is true if all voters support per-tenant webhooks. Until then such webhooks are omitted, because
+ * they would receive the events of all tenants. */
 bool store_webhooks_differ(const store_webhooks *h, bool tenants, mesh_arena *arena, Mesh__Hooks *log);
-/* The next packed Msg that belongs into the log, borrowed until the next call of any function here. False: none does.
- */
+/* Returns the next packed Msg to append to the log in *packed_p, or false if there is none. The bytes are valid until
+ * the next call to this module. */
 bool store_webhooks_log(store_webhooks *h, mesh_slice *packed_p);
 
-/* Hand out what is ready, and go on with the sweep. up: boot by peer, 0: the link is down. Returns the next deadline.
- * Sets fsm->error if rows do not read back. */
+/* Assigns the jobs that are ready and continues the scan. up holds the boot ID of each peer, or 0 if its link is down.
+ * Returns the next deadline. Sets fsm->error if a row cannot be read. */
 mesh_ms store_webhooks_turn(store_webhooks *h, const uint64_t *up, mesh_time now, mesh_arena *arena, mesh_out *out);
-void store_webhooks_retry(store_webhooks *h, const char *name); /* what waits because of failures goes out now */
-void store_webhooks_read(const store_webhooks *h, mesh_arena *arena, mesh_time now, Mesh__Msg *answer); /* hooks_read */
-void store_webhooks_count(const store_webhooks *h, mesh_time now); /* set the gauges */
+/* retries failed deliveries now, skipping the backoff */
+void store_webhooks_retry(store_webhooks *h, const char *name);
+/* serves hooks_read */
+void store_webhooks_read(const store_webhooks *h, mesh_arena *arena, mesh_time now, Mesh__Msg *answer);
+void store_webhooks_count(const store_webhooks *h, mesh_time now); /* updates the gauges */
 
 #endif

@@ -1,5 +1,5 @@
-/* store/webhooks/webhooks_read.c: how the hooks are doing, for `parley hooks` and for the metrics; and which hooks the
- * config has. Called by store/core_webhooks.c. */
+/* Reports webhook delivery status for `parley hooks` and the metrics, and compares the configured webhooks with those
+ * in the log. */
 #include "mesh/num.h"
 #include "store/apply/model/metrics.h"
 #include "store/webhooks/webhooks_state.h"
@@ -20,7 +20,7 @@ bool store_webhooks_differ(const store_webhooks *h, bool tenants, mesh_arena *ar
     log->hooks = mesh_arena_alloc(arena, MESH_HOOKS_MAX * sizeof *log->hooks);
     for (size_t i = 0; i < mesh_conf_webhooks(conf); i++) {
         const mesh_hook_conf *hook = mesh_conf_hook(conf, i);
-        if (hook->before_default != MESH_BEFORE_NONE || /* edges ask it: edge/handler/moderation.h */
+        if (hook->before_default != MESH_BEFORE_NONE || /* edges call moderation webhooks: edge/handler/moderation.h */
             (hook->tenant[0] != '\0' && !tenants)) {
             continue;
         }
@@ -35,7 +35,7 @@ bool store_webhooks_differ(const store_webhooks *h, bool tenants, mesh_arena *ar
     return differ || log->n_hooks != h->fsm->n_hooks;
 }
 
-/* Chats whose events the backend does not take. One that has never failed waits for nothing. */
+/* Counts the chats whose deliveries are failing, and finds the one that has been failing longest. */
 static void read_refused(const struct hook_list *list, Mesh__HookState *state)
 {
     for (const hook_chat *chat = TAILQ_FIRST(list); chat != NULL; chat = TAILQ_NEXT(chat, link)) {

@@ -1,6 +1,5 @@
-/* store/webhooks/webhooks_scan.c: finds the chats that are owed to a hook by going through the rows, some in each turn.
- * A new leader begins with it; store/webhooks/webhooks.c calls it. Rows of hooks that are gone are deleted by the way.
- */
+/* Finds chats with pending webhook events by scanning the queue rows, a few per turn. A new leader starts with this
+ * scan. Also deletes the rows of webhooks that have been removed. */
 #include <string.h>
 
 #include "mesh/num.h"
@@ -9,7 +8,7 @@
 void store_webhooks_scan(store_webhooks *h)
 {
     for (size_t i = 0; i < MESH_HOOKS_MAX; i++) {
-        h->queues[i].sweep_again = true; /* after the one that is under way */
+        h->queues[i].sweep_again = true; /* starts after the current scan */
     }
     h->cleans = true;
     mesh_buf_clear(&h->clean_after);
@@ -36,7 +35,7 @@ store_kv_iter *store_hooks_rows_after(const store_webhooks *h, const mesh_buf *a
     store_key_hooked(&all);
     store_kv_iter *it = store_kv_iter_new(h->fsm->kv, store_key_slice(&all));
     if (after->size > 0) {
-        store_kv_iter_seek(it, mesh_buf_slice(after)); /* the same one again, if it is still there */
+        store_kv_iter_seek(it, mesh_buf_slice(after)); /* revisits the last key if it still exists */
     } else {
         store_kv_iter_first(it);
     }
@@ -62,7 +61,7 @@ void store_hooks_remember(mesh_buf *after, mesh_slice key)
 mesh_ms store_webhooks_scan_turn(store_webhooks *h, hook_queue *q, mesh_time now)
 {
     if (mesh_table_size(q->chats) >= STORE_WEBHOOKS_CHATS / 2) {
-        return MESH_NEVER; /* whoever makes room brings the next turn */
+        return MESH_NEVER; /* the event that frees capacity triggers the next turn */
     }
     if (!q->sweeps && q->sweep_again) {
         q->sweeps = true;
@@ -82,10 +81,10 @@ mesh_ms store_webhooks_scan_turn(store_webhooks *h, hook_queue *q, mesh_time now
         store_hooks_remember(&q->after, store_kv_iter_key(it));
     }
     q->sweeps = !store_hooks_close_rows(h, &it);
-    return q->sweeps || q->sweep_again ? now.mono + 1 : MESH_NEVER; /* messages come first */
+    return q->sweeps || q->sweep_again ? now.mono + 1 : MESH_NEVER; /* yield to message traffic */
 }
 
-/* What the hook was owed of this chat is deleted by the log. */
+/* Prepares the log message that deletes a removed webhook's pending events for this chat. */
 static void log_gone(store_webhooks *h, const char *chat, const char *hook)
 {
     Mesh__HookDone done = MESH__HOOK_DONE__INIT;
@@ -113,12 +112,12 @@ mesh_ms store_hooks_clean_turn(store_webhooks *h, mesh_time now)
             log_gone(h, chat, hook);
             h->cleaned = true;
             h->clean_after.size = (size_t)(hook + strlen(hook) + 1 - (const char *)key.data);
-            mesh_buf_put(&h->clean_after, "\xff", 1); /* behind all rows of this chat and hook */
+            mesh_buf_put(&h->clean_after, "\xff", 1); /* skip all rows of this chat and webhook */
         }
         store_kv_iter_next(it);
     }
     h->cleans = !store_hooks_close_rows(h, &it);
-    if (!h->cleans && h->cleaned) { /* one log entry deletes so many, and the next sweep comes after it */
+    if (!h->cleans && h->cleaned) { /* a log entry deletes a limited number of rows, so scan again */
         h->cleaned = false;
         h->cleans = true;
         mesh_buf_clear(&h->clean_after);

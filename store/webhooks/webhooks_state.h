@@ -1,4 +1,4 @@
-/* store/webhooks/webhooks_state.h: what the files of store/webhooks/ share. */
+/* The state and internal functions of the webhook scheduler. Private to store/webhooks/. */
 #ifndef STORE_WEBHOOKS_STATE_H
 #define STORE_WEBHOOKS_STATE_H
 
@@ -9,72 +9,74 @@
 #include "store/apply/common/webhook_queue.h"
 #include "store/webhooks/webhooks.h"
 
-#define STORE_HOOKS_WHY 100 /* bytes of an error that are kept */
+#define STORE_HOOKS_WHY 100 /* maximum length of a stored error text */
 
 typedef enum hook_state { HOOK_READY, HOOK_WAITS, HOOK_OUT, HOOK_TO_LOG, HOOK_LOGGED } hook_state;
 
 typedef struct hook_chat {
     hook_state state;
-    mesh_ms due;                 /* WAITS: ready again; OUT: no answer by then */
-    mesh_peer node;              /* OUT */
-    uint64_t corr;               /* OUT: of the job */
-    unsigned failures;           /* in a row */
-    mesh_ms failing_since;       /* wall: the first of these */
-    mesh_buf done;               /* OUT, TO_LOG: the Msg for the log */
-    size_t events;               /* OUT: in the job */
-    TAILQ_ENTRY(hook_chat) link; /* one list for each state; LOGGED: none */
+    mesh_ms due;                 /* WAITS: end of the backoff; OUT: response timeout */
+    mesh_peer node;              /* OUT: the node that has the job */
+    uint64_t corr;               /* OUT: correlation ID of the job */
+    unsigned failures;           /* consecutive failures */
+    mesh_ms failing_since;       /* wall time of the first of them */
+    mesh_buf done;               /* OUT, TO_LOG: the packed HookDone to log */
+    size_t events;               /* OUT: number of events in the job */
+    TAILQ_ENTRY(hook_chat) link; /* in the list for its state; LOGGED has no list */
     char id[];
 } hook_chat;
 TAILQ_HEAD(hook_list, hook_chat);
 
-typedef struct hook_queue {                     /* of one hook */
-    char name[MESH_NODE_NAME_MAX + 1];          /* empty: there is no hook in this place */
-    mesh_table *chats;                          /* by id; owns them */
-    struct hook_list ready, waits, out, to_log; /* waits and out: by due, the earliest first */
+typedef struct hook_queue {                     /* the state of one webhook */
+    char name[MESH_NODE_NAME_MAX + 1];          /* empty if this queue is unused */
+    mesh_table *chats;                          /* owns the chats, keyed by ID */
+    struct hook_list ready, waits, out, to_log; /* waits and out are sorted by `due` */
     size_t n_out;
-    unsigned failures;       /* in a row, of different chats or without any answer */
-    mesh_ms paused_until;    /* mono */
-    mesh_ms failing_since;   /* wall: the first failure since it took something; 0: none */
-    mesh_ms ok_at, error_at; /* wall; 0: not in this leadership */
-    mesh_ms answer_ms;       /* how long the backend takes, smoothed */
+    unsigned failures;       /* consecutive failures of different chats, or without any response */
+    mesh_ms paused_until;    /* monotonic time */
+    mesh_ms failing_since;   /* wall time of the first failure since the last success; 0 if none */
+    mesh_ms ok_at, error_at; /* wall time; 0 if none during this leadership */
+    mesh_ms answer_ms;       /* moving average of the backend's response time */
     char error[STORE_HOOKS_WHY + 1];
     /* webhooks_scan.c */
     bool sweeps, sweep_again;
-    mesh_buf after; /* the last key that was looked at */
+    mesh_buf after; /* the last key scanned */
 } hook_queue;
 
 struct store_webhooks {
     store_fsm *fsm;
     uint64_t corr;
     mesh_rand rand;
-    size_t turn; /* which push node is next */
+    size_t turn; /* round-robin position among the push nodes */
     hook_queue queues[MESH_HOOKS_MAX];
-    /* webhooks_scan.c: rows of hooks that are gone */
-    bool cleans, cleaned; /* cleaned: this sweep has found some, and another one looks whether all are deleted */
+    /* webhooks_scan.c: cleanup of removed webhooks */
+    bool cleans, cleaned; /* cleaned: this scan found rows, so another must verify that all are deleted */
     mesh_buf clean_after;
-    mesh_buf gone; /* a Msg for the log */
+    mesh_buf gone; /* a packed Msg to log */
     /* webhooks_undelivered.c */
-    mesh_ms missed_at;                    /* look again then */
-    mesh_buf missed_after;                /* as `after` */
-    mesh_buf missed[STORE_WEBHOOKS_TURN]; /* Msgs for the log */
+    mesh_ms missed_at;                    /* time of the next scan */
+    mesh_buf missed_after;                /* scan position */
+    mesh_buf missed[STORE_WEBHOOKS_TURN]; /* packed Msgs to log */
     size_t n_missed;
 };
 
 /* webhooks.c */
-void store_webhooks_add(store_webhooks *h, hook_queue *q, const char *chat); /* it may be owed something */
+/* queues a chat that may have pending events */
+void store_webhooks_add(store_webhooks *h, hook_queue *q, const char *chat);
 
 /* webhooks_scan.c: returns the next deadline */
 mesh_ms store_webhooks_scan_turn(store_webhooks *h, hook_queue *q, mesh_time now);
 mesh_ms store_hooks_clean_turn(store_webhooks *h, mesh_time now);
-/* The chat of a row's key, and its hook. Borrowed: NULs follow both. */
+/* Returns the chat ID in a row's key and sets *hook_p to the webhook name. Both are NUL-terminated strings inside the
+ * key. */
 const char *store_hooks_chat_of(mesh_slice key, const char **hook_p);
-unsigned store_hooks_kind_of(mesh_slice key); /* of news; 0: the row is of the chat's entries */
-/* All rows from `after` on; empty: from the first. */
+unsigned store_hooks_kind_of(mesh_slice key); /* the kind of update; 0 for the row that tracks the chat's entries */
+/* Returns an iterator over the webhook queue rows, starting at `after`, or at the first row if `after` is empty. */
 store_kv_iter *store_hooks_rows_after(const store_webhooks *h, const mesh_buf *after);
-bool store_hooks_close_rows(store_webhooks *h, store_kv_iter **it_p); /* true: the iterator has come to the end */
+bool store_hooks_close_rows(store_webhooks *h, store_kv_iter **it_p); /* true if the iterator had reached the end */
 void store_hooks_remember(mesh_buf *after, mesh_slice key);
 
-/* webhooks_undelivered.c: the same */
+/* webhooks_undelivered.c: returns the next deadline */
 mesh_ms store_webhooks_undelivered_turn(store_webhooks *h, mesh_time now);
 
 #endif

@@ -1,13 +1,13 @@
-/* store/webhooks/webhooks_undelivered.c: finds chats with messages that are old enough for `undelivered`
- * (docs/hooks.md), by going through the rows from time to time. So there is no timer that a restart could lose.
- * store/webhooks/webhooks.c calls it; who lacks a message, the log decides (store/apply/chat/webhook_undelivered.c). */
+/* Finds chats with messages that are old enough for the `undelivered` webhook event (docs/guides/webhooks.md). It scans
+ * the rows periodically, so there is no timer that a restart could lose. Which users are missing a message is decided
+ * when the log entry is applied (store/apply/chat/webhook_undelivered.c). */
 #include <string.h>
 
 #include "mesh/num.h"
 #include "store/webhooks/webhooks_state.h"
 
-/* The chat of a row STORE_WEBHOOK_QUEUE_DUE of this hook that is old enough; NULL: it is another one. Borrowed from the
- * key. */
+/* Returns the chat ID if the iterator is on a STORE_WEBHOOK_QUEUE_DUE row of this webhook that is due, or NULL
+ * otherwise. The result points into the key. */
 static const char *due_chat(const store_webhooks *h, const store_webhook_queue *hook, store_kv_iter *it, mesh_time now)
 {
     const char *name;
@@ -48,11 +48,11 @@ mesh_ms store_webhooks_undelivered_turn(store_webhooks *h, mesh_time now)
             log_missed(h, chat);
         }
         store_hooks_remember(&h->missed_after, store_kv_iter_key(it));
-        mesh_buf_put(&h->missed_after, "", 1); /* just behind this row */
+        mesh_buf_put(&h->missed_after, "", 1); /* resume just after this row */
         store_kv_iter_next(it);
     }
     if (!store_hooks_close_rows(h, &it)) {
-        return now.mono + 1; /* messages come first */
+        return now.mono + 1; /* yield to message traffic */
     }
     mesh_buf_clear(&h->missed_after);
     h->missed_at = now.mono + mesh_later(1000 * (mesh_ms)hook->undelivered_s / STORE_HOOKS_MISSED_PART, 1000);
