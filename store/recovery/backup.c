@@ -1,5 +1,5 @@
-/* store/recovery/backup.c: writes, reads and checks the manifest of a backup, and reads its databases. `parley backup`
- * calls it, and store/recovery/restore.c before it restores. */
+/* Writes and parses the backup manifest, and verifies a backup's databases against it. Used by `parley backup` and by
+ * restore. */
 #include "store/recovery/backup.h"
 
 #include <errno.h>
@@ -25,7 +25,7 @@
 #define READ_BYTES (1024u * 1024)
 #define HEX (2 * STORE_BACKUP_DIGEST + 1)
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
 store_backup *store_backup_new(const mesh_conf *conf)
 {
@@ -58,7 +58,7 @@ void store_backup_destroy(store_backup **backup_p)
 
 /* ---- databases ---- */
 
-/* A path that is too long becomes empty: no file has either. */
+/* Replaces a truncated path with an empty one, which matches no file. */
 static void check_path(char out[STORE_BACKUP_PATH], int n)
 {
     if (n >= STORE_BACKUP_PATH) {
@@ -78,8 +78,8 @@ mesh_err store_backup_open(const char *dir, size_t shard, store_kv **kv_p, char 
     store_kv_options options = { .write_buffer = 4u << 20, .block_cache = 16u << 20, .max_open_files = 500 };
     store_backup_path(path, dir, shard);
     snprintf(file, sizeof file, "%s/CURRENT", path);
-    if (access(file, F_OK) != 0) { /* an open would make a new database */
-        snprintf(why, why_size, "%s holds no database", path);
+    if (access(file, F_OK) != 0) { /* opening would create a new database */
+        snprintf(why, why_size, "%s does not contain a database", path);
         return MESH_NOT_FOUND;
     }
     return store_kv_open(path, &options, kv_p, why, why_size);
@@ -167,8 +167,8 @@ mesh_err store_backup_check(const store_backup *backup, const char *dir, char *w
         if (err == MESH_OK &&
             (found.rows != want->rows || found.bytes != want->bytes || found.index != want->index ||
              found.era != want->era || memcmp(found.digest, want->digest, sizeof found.digest) != 0)) {
-            snprintf(why, why_size, "%s/shard-%zu is not what the manifest says: %" PRIu64 " of %" PRIu64 " rows", dir,
-                     i, found.rows, want->rows);
+            snprintf(why, why_size, "%s/shard-%zu does not match the manifest: %" PRIu64 " of %" PRIu64 " rows", dir, i,
+                     found.rows, want->rows);
             err = MESH_CORRUPT;
         }
     }
@@ -232,8 +232,7 @@ bool store_backup_is_saved(const char *dir)
     return access(path, F_OK) == 0;
 }
 
-/* Read the file, and put a NUL behind its text. Errors: MESH_NOT_FOUND, MESH_IO, MESH_MALFORMED the file
- * is too long. */
+/* Reads the file and NUL-terminates it. Errors: MESH_NOT_FOUND, MESH_IO, MESH_MALFORMED if the file is too large. */
 static mesh_err read_manifest(const char *path, mesh_buf *text)
 {
     mesh_err err = mesh_file_read(path, STORE_BACKUP_MANIFEST_MAX, text);
@@ -241,7 +240,8 @@ static mesh_err read_manifest(const char *path, mesh_buf *text)
     return err == MESH_TOO_BIG ? MESH_MALFORMED : err;
 }
 
-/* Cut off the last line. False: it is not an "end" line with the right digest of the lines before it. */
+/* Verifies and removes the last line. Returns false unless it is an "end" line with the digest of the preceding
+ * lines. */
 static bool take_end(char *text)
 {
     char hex[HEX], want[HEX];
@@ -281,7 +281,7 @@ static bool take_shards(store_backup *backup, const char *rest)
     return true;
 }
 
-/* Take one line, without its newline. Unknown words come from a later version, and can be ignored. */
+/* Parses one line, given without its newline. Unknown keywords come from later versions and are ignored. */
 static bool take_line(store_backup *backup, char *line)
 {
     char *rest = strchr(line, ' ');
@@ -347,9 +347,9 @@ mesh_err store_backup_load(const char *dir, store_backup **backup_p, char *why, 
     mesh_buf_fini(&text);
     if (err != MESH_OK) {
         snprintf(why, why_size, "%s %s", path,
-                 err == MESH_NOT_FOUND     ? "is not there: no backup, or one that was not finished"
-                 : err == MESH_UNSUPPORTED ? "is of a format that this program does not know"
-                 : err == MESH_MALFORMED   ? "is not as it was written"
+                 err == MESH_NOT_FOUND     ? "is missing: this is not a backup, or the backup did not complete"
+                 : err == MESH_UNSUPPORTED ? "has a format that this version does not support"
+                 : err == MESH_MALFORMED   ? "is truncated or was modified"
                                            : "cannot be read");
         store_backup_destroy(&backup);
         return err;

@@ -1,16 +1,16 @@
-/* store/recovery/backup.h: a backup of a cluster. It is a directory with a database per shard, shard-0, shard-1 ...,
- * and the file "manifest". The manifest is written last: a directory without it is no backup. The databases hold the
- * rows that a replica copies from another one (store/replica/transfer.h): the applied row and all tables, but no log.
+/* The backup format. A backup is a directory with one database per shard (shard-0, shard-1 ...) and a file named
+ * "manifest". The manifest is written last, so a directory without one is not a complete backup. Each database holds a
+ * snapshot (store/replica/transfer.h): the applied row and all tables, but no Raft log.
  *
- * Each line of the manifest is a word and its value:
- *   parley-backup 1                  STORE_BACKUP_FORMAT
- *   version 0.1.0                    of the program that made the backup
- *   time 2030-01-31T12:00:00Z        when the backup was finished
- *   cluster, hash_key, tenants       from the cluster's config. Without the same hash key no row can be found
- *   data_format 3                    STORE_FORMAT
- *   shards 2                         of the cluster
- *   shard 0 index 1234 era 0123456789abcdef rows 99 bytes 9999 digest <64 hex>     for each shard in the backup
- *   end <64 hex>                     BLAKE2b of all lines before */
+ * Each line of the manifest is a keyword and its value:
+ *   parley-backup 1                 STORE_BACKUP_FORMAT
+ *   version 0.1.0                   the version that created the backup
+ *   time 2030-01-31T12:00:00Z       when the backup completed
+ *   cluster, hash_key, tenants      from the cluster's config; rows can be found only with the same hash key
+ *   data_format 3                   STORE_FORMAT
+ *   shards 2                        number of shards in the cluster
+ *   shard 0 index 1234 era 0123456789abcdef rows 99 bytes 9999 digest <64 hex>     one line per shard in the backup
+ *   end <64 hex>                    BLAKE2b of all preceding lines */
 #ifndef STORE_BACKUP_H
 #define STORE_BACKUP_H
 
@@ -24,9 +24,9 @@
 typedef struct store_backup_shard {
     bool there;     /* the shard is in the backup */
     uint64_t index; /* the applied index of its rows */
-    uint64_t era;   /* the shard's era when it was copied */
+    uint64_t era;   /* the shard's era at the time of the backup */
     uint64_t rows, bytes;
-    uint8_t digest[STORE_BACKUP_DIGEST]; /* BLAKE2b of all rows, in order, in the form of store/kv/kv_rows.h */
+    uint8_t digest[STORE_BACKUP_DIGEST]; /* BLAKE2b of all rows in key order, encoded as in store/kv/kv_rows.h */
 } store_backup_shard;
 
 typedef struct store_backup {
@@ -36,27 +36,27 @@ typedef struct store_backup {
     store_backup_shard *shards;
 } store_backup;
 
-/* A manifest for a backup of conf's cluster. It has no shard yet. */
+/* Creates a manifest for a backup of conf's cluster, with no shards marked as present. */
 store_backup *store_backup_new(const mesh_conf *conf);
 void store_backup_destroy(store_backup **backup_p);
 
-/* Write dir/shard-N, the path of a shard's database, into out. Returns out. */
+/* Writes the path of a shard's database, dir/shard-N, to out. Returns out. */
 char *store_backup_path(char out[STORE_BACKUP_PATH], const char *dir, size_t shard);
-/* Open the database of a shard. Errors: MESH_NOT_FOUND there is none; as store_kv_open. why names the reason. */
+/* Opens a shard's database. Errors: MESH_NOT_FOUND if it does not exist; others as store_kv_open. why contains the
+ * reason. */
 MESH_MUST mesh_err store_backup_open(const char *dir, size_t shard, store_kv **kv_p, char *why, size_t why_size);
-/* Read the whole database of a shard, and put what it holds into found. Errors: as store_backup_open; MESH_CORRUPT the
- * rows are damaged, or no store's. */
+/* Reads a shard's whole database and stores its summary in found. Errors: as store_backup_open; MESH_CORRUPT if the
+ * rows are damaged or are not a store's. */
 MESH_MUST mesh_err store_backup_read(const char *dir, size_t shard, store_backup_shard *found, char *why,
                                      size_t why_size);
-/* Read all databases and compare them with the manifest. Errors: as store_backup_read; MESH_CORRUPT
- * one is different. */
+/* Verifies all databases against the manifest. Errors: as store_backup_read; MESH_CORRUPT on a mismatch. */
 MESH_MUST mesh_err store_backup_check(const store_backup *backup, const char *dir, char *why, size_t why_size);
 
-/* Write the manifest, whole or not at all. Errors: as mesh_file_write. */
+/* Writes the manifest atomically. Errors: as mesh_file_write. */
 MESH_MUST mesh_err store_backup_save(const store_backup *backup, const char *dir, char *why, size_t why_size);
 bool store_backup_is_saved(const char *dir);
-/* Read the manifest. Errors: MESH_NOT_FOUND there is none, so dir is no backup; MESH_MALFORMED it was cut off or
- * changed; MESH_UNSUPPORTED it has another format; MESH_IO. */
+/* Reads the manifest. Errors: MESH_NOT_FOUND if there is none, so dir is not a backup; MESH_MALFORMED if it was
+ * truncated or modified; MESH_UNSUPPORTED if it has another format; MESH_IO. */
 MESH_MUST mesh_err store_backup_load(const char *dir, store_backup **backup_p, char *why, size_t why_size);
 
 #endif

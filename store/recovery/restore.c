@@ -1,8 +1,8 @@
-/* store/recovery/restore.c: makes the databases of a new cluster's stores from a backup, for `parley restore`. The
- * stores find them at their first start.
+/* Implements `parley restore`: creates the databases of a new cluster's stores from a backup, ready for their first
+ * start.
  *
- * It first reads and checks the whole backup. Then it fills a database beside the place of each shard's first store.
- * Only when all are filled does it put them in place. */
+ * It first verifies the whole backup. It then writes an incoming database for the first store of each shard, and
+ * switches them into place only after all of them are complete. */
 #include "store/recovery/restore.h"
 
 #include <dirent.h>
@@ -20,16 +20,16 @@
 
 #define READ_BYTES (256u * 1024)
 
-/* ---- checks before anything is read ---- */
+/* ---- preliminary checks ---- */
 
-/* Write the path of a store's data into path. NULL: it is too long. */
+/* Writes a store's data directory to path. Returns NULL if it is too long. */
 static char *place_of(const restore *r, const char *store, char path[STORE_BACKUP_PATH])
 {
     int n = snprintf(path, STORE_BACKUP_PATH, "%s/%s", mesh_conf_str(r->conf, "store.path"), store);
     return n > 0 && n + 16 < STORE_BACKUP_PATH ? path : NULL;
 }
 
-/* Is there anything in path but what a file system or a restore that was cut off leaves? */
+/* Returns true if path contains anything other than file system entries or the leftovers of an interrupted restore. */
 static bool has_anything(const char *path)
 {
     static const char *const ignored[] = { ".", "..", "lost+found", "incoming" };
@@ -59,7 +59,8 @@ static mesh_err check_places(restore *r)
             return restore_refuse(r, MESH_IO, "the path is too long", node->name);
         }
         if (has_anything(path)) {
-            return restore_refuse(r, MESH_CONFLICT, "there is data; a restore is for new stores only", path);
+            return restore_refuse(r, MESH_CONFLICT,
+                                  "the directory already contains data; restore requires empty stores", path);
         }
     }
     return MESH_OK;
@@ -68,22 +69,23 @@ static mesh_err check_places(restore *r)
 static mesh_err check_manifest(restore *r, const store_backup *backup)
 {
     if (strcmp(backup->hash_key, mesh_conf_str(r->conf, "cluster.hash_key")) != 0) {
-        return restore_refuse(r, MESH_CONFLICT, "the config has another cluster.hash_key than the backup's manifest",
+        return restore_refuse(r, MESH_CONFLICT, "cluster.hash_key in the config differs from the backup's manifest",
                               r->dir);
     }
     if (backup->n_shards != mesh_conf_shards(r->conf)) {
-        return restore_refuse(r, MESH_CONFLICT, "the config has another number of shards than the backup", r->dir);
+        return restore_refuse(r, MESH_CONFLICT, "the number of shards in the config differs from the backup", r->dir);
     }
     if (backup->data_format < STORE_FORMAT_MIN || backup->data_format > STORE_FORMAT) {
         return restore_refuse(r, MESH_UNSUPPORTED,
-                              "its data is of another format; restore it with the version that made it", r->dir);
+                              "the backup has an unsupported data format; restore it with the version that created it",
+                              r->dir);
     }
     for (size_t i = 0; i < backup->n_shards; i++) {
         if (restore_first_store(r->conf, i) == NULL) {
             return restore_refuse(r, MESH_CONFLICT, "the config has a shard without stores", r->dir);
         }
         if (!backup->shards[i].there) {
-            return restore_refuse(r, MESH_CONFLICT, "not all shards are in the backup", r->dir);
+            return restore_refuse(r, MESH_CONFLICT, "the backup does not contain all shards", r->dir);
         }
     }
     return MESH_OK;
@@ -104,7 +106,7 @@ static mesh_err open_all(restore *r)
 
 static mesh_err copy_rows(restore *r, restore_shard *shard, store_kv_incoming *in)
 {
-    static const uint8_t note[1] = { 'R' }; /* a store that finds it does not continue this copy */
+    static const uint8_t note[1] = { 'R' }; /* not a valid progress note, so a store will not resume this copy */
     store_kv_view *view = store_kv_view_new(shard->kv);
     mesh_buf rows = { 0 }, last = { 0 };
     bool end = false;
@@ -135,7 +137,7 @@ static mesh_err fill(restore *r, size_t i)
     store_kv_options options = { .write_buffer = 64u << 20, .block_cache = 4u << 20, .max_open_files = 500 };
     store_kv_incoming *in = NULL;
     (void)place_of(r, restore_first_store(r->conf, i), path);
-    mesh_err err = store_kv_incoming_discard(path); /* left by a restore that was cut off */
+    mesh_err err = store_kv_incoming_discard(path); /* left by an interrupted restore */
     err = err == MESH_OK ? store_kv_incoming_open(path, &options, &in, r->why, r->why_size) : err;
     err = err == MESH_OK ? copy_rows(r, &r->shards[i], in) : err;
     if (err == MESH_OK) {

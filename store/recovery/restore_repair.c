@@ -1,8 +1,7 @@
-/* store/recovery/restore_repair.c: makes shards fit that were copied at different times. store/recovery/restore.c calls
- * it before it writes the rows.
+/* Reconciles shards that were backed up at different times, before a restore writes them.
  *
- * It walks twice over each shard: first over the inbox positions of its users, to compare them with the chats of other
- * shards; then over the members of its chats, to compare them with the inboxes of other shards. */
+ * It makes two passes over each shard. The first compares its users' inbox positions with the chats on other shards.
+ * The second compares its chats' members with the inboxes on other shards. */
 #include "store/recovery/restore_repair.h"
 
 #include <stdlib.h>
@@ -23,19 +22,19 @@
 typedef struct mender {
     const mesh_ring *ring;
     restore_shard *shards;
-    size_t n, at; /* at: the shard that is being walked */
+    size_t n, at; /* at is the shard being scanned */
     store_restore_counts *counts;
     mesh_arena *arena; /* for one row */
     mesh_buf value, key;
-    /* first walk: the user whose inbox positions come now */
+    /* first pass: the current user */
     mesh_buf user;
-    uint64_t left;            /* how many chats have left this user's list */
-    uint32_t answered, asked; /* of these: store/apply/user/blocks.h */
-    /* second walk: the chat whose members come now */
+    uint64_t left;            /* chats removed from this user's list */
+    uint32_t answered, asked; /* those among them in each standing (store/apply/user/blocks.h) */
+    /* second pass: the current chat */
     mesh_buf chat;
-    uint64_t head, *ends; /* ends: the entries that its members lack, ascending, each once */
+    uint64_t head, *ends; /* ends: the last missing seq of each lagging member, sorted and unique */
     size_t n_ends, cap_ends;
-    /* entries that are owed again, and are in no outbox row yet */
+    /* entries to redeliver that are not in an outbox row yet */
     mesh_arena *owed_arena;
     Store__OutboxItem *owed[OWED_ROW];
     size_t n_owed;
@@ -61,7 +60,7 @@ void restore_put_row(restore_shard *shard, const store_key *key, const void *row
     mesh_buf_fini(&value);
 }
 
-/* Get seq and count of the chat's last entry. Errors: MESH_NOT_FOUND there is none. */
+/* Reads the seq and count of the chat's last entry. Errors: MESH_NOT_FOUND if it has none. */
 static mesh_err last_entry(mender *m, const restore_shard *shard, const char *chat, uint64_t *seq_p, uint64_t *count_p)
 {
     store_key prefix;
@@ -85,7 +84,7 @@ static mesh_err last_entry(mender *m, const restore_shard *shard, const char *ch
     return err;
 }
 
-/* The last entry, up to head, that the member may read; 0: there is none. */
+/* Returns the last seq, up to head, that the member may read, or 0 if there is none. */
 static uint64_t end_of(const Store__MemberRow *member, uint64_t head)
 {
     for (size_t i = member->n_spans; i-- > 0;) {
@@ -100,7 +99,7 @@ static uint64_t end_of(const Store__MemberRow *member, uint64_t head)
 
 typedef mesh_err row_fn(mender *m, const char *id, const char *second, const ProtobufCMessage *row);
 
-/* Call fn for each row of a table whose keys have two ids, in order. */
+/* Calls fn, in key order, for each row of a table whose keys contain two IDs. */
 static mesh_err each_row(mender *m, char table, const ProtobufCMessageDescriptor *desc, row_fn *fn)
 {
     mesh_err err = MESH_OK;
@@ -118,7 +117,7 @@ static mesh_err each_row(mender *m, char table, const ProtobufCMessageDescriptor
             mesh_wire_unpack(desc, store_kv_iter_value(it), m->arena, &row) != MESH_OK) {
             err = MESH_CORRUPT;
         } else if (mesh_ring_shard_of(m->ring, id) ==
-                   m->at) { /* otherwise the slot has moved away, and its rows are not all deleted yet */
+                   m->at) { /* otherwise the slot has moved away and its rows are still being deleted */
             err = fn(m, id, id + size + 1, row);
         }
     }
@@ -138,9 +137,9 @@ static void set_current(mesh_buf *current, const char *id)
     mesh_buf_put(current, id, strlen(id) + 1);
 }
 
-/* ---- first walk: inbox positions that are ahead of their chats ---- */
+/* ---- first pass: inbox positions that are ahead of their chats ---- */
 
-/* All positions of a user are done: lower the number of chats in the user's row. */
+/* Finishes the current user by subtracting the removed chats from the counts in the user's row. */
 static mesh_err end_user(mender *m)
 {
     restore_shard *shard = &m->shards[m->at];
@@ -164,7 +163,7 @@ static mesh_err end_user(mender *m)
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-/* *end_p: the last entry of the chat that this user may read; 0: there is none. */
+/* Sets *end_p to the last seq of the chat that this user may read, or to 0 if there is none. */
 static mesh_err end_for(mender *m, const char *chat, const char *user, uint64_t *end_p, uint64_t *count_p)
 {
     const restore_shard *shard = &m->shards[mesh_ring_shard_of(m->ring, chat)];
@@ -191,8 +190,8 @@ static uint32_t mentions_up_to(const Store__UserChatRow *row, uint64_t end)
     return (uint32_t)n;
 }
 
-/* The user's state with a chat of another shard names nothing that the chat does not have: it would hold for messages
- * that are still to come. */
+/* Clamps the user's read position, receipts and mentions for a chat on another shard to the entries that exist. Higher
+ * values would wrongly apply to future messages. */
 static mesh_err mend_state(mender *m, const char *user, const char *chat, uint64_t end, uint64_t count,
                            uint32_t mentions)
 {
@@ -246,7 +245,7 @@ static mesh_err on_position(mender *m, const char *user, const char *chat, const
     return MESH_OK;
 }
 
-/* ---- second walk: chats that are ahead of their members' inboxes ---- */
+/* ---- second pass: chats that are ahead of their members' inboxes ---- */
 
 static void write_owed(mender *m)
 {
@@ -264,7 +263,8 @@ static void write_owed(mender *m)
     mesh_arena_reset(m->owed_arena);
 }
 
-/* All members of a chat are done: the entries that they lack are owed, in ascending order, as the outbox wants them. */
+/* Finishes the current chat by queuing the entries that its members are missing, in the ascending order that the outbox
+ * requires. */
 static void end_chat(mender *m)
 {
     for (size_t i = 0; i < m->n_ends; i++) {
@@ -328,7 +328,7 @@ static mesh_err on_member(mender *m, const char *chat, const char *user, const P
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-/* ---- all ---- */
+/* ---- both passes ---- */
 
 static mesh_err mend_shard(mender *m)
 {

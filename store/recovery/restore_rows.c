@@ -1,5 +1,5 @@
-/* store/recovery/restore_rows.c: checks that the shards of a backup fit together, and makes the rows in which the
- * restored ones differ from them. store/recovery/restore.c copies all other rows. */
+/* Checks that the shards of a backup are compatible, and builds the rows in which the restored shards differ from the
+ * backup. store/recovery/restore.c copies all other rows. */
 #include "store/recovery/restore_rows.h"
 
 #include <stdio.h>
@@ -58,7 +58,7 @@ static mesh_err load_shard(restore *r, size_t i)
         shard->level = applied->level;
     }
     if (err == MESH_OK && shard->level > STORE_GROUP_LEVEL) {
-        snprintf(r->why, r->why_size, "shard %zu: a later version wrote its log; restore it with that version", i);
+        snprintf(r->why, r->why_size, "shard %zu was written by a later version; restore it with that version", i);
         return MESH_UNSUPPORTED;
     }
     if (err == MESH_NOT_FOUND || (err == MESH_OK && (shard->index == 0 || shard->term == 0))) {
@@ -70,7 +70,7 @@ static mesh_err load_shard(restore *r, size_t i)
     return err;
 }
 
-/* Raise *epoch to the highest one in the shard's fences. */
+/* Raises *epoch to the highest epoch among the shard's fences. */
 static mesh_err fences_epoch(restore *r, size_t i, uint64_t *epoch)
 {
     store_key prefix;
@@ -86,7 +86,7 @@ static mesh_err fences_epoch(restore *r, size_t i, uint64_t *epoch)
     return err;
 }
 
-/* Does every slot belong to the same shard in both? */
+/* Returns true if both rings assign every slot to the same shard. */
 static bool agree(const mesh_ring *a, const mesh_ring *b)
 {
     for (unsigned slot = 0; slot < MESH_SLOTS; slot++) {
@@ -118,10 +118,10 @@ static mesh_err load_ring(restore *r, size_t i, uint64_t *epoch)
     mesh_ring *ring = i == 0 ? r->ring : mesh_ring_new(r->conf);
     err = mesh_ring_set(ring, (const Mesh__Ring *)row) == MESH_OK ? MESH_OK : MESH_CORRUPT;
     if (err == MESH_OK && i == 0 && !knows_all_shards(r)) {
-        err = restore_refuse(r, MESH_CONFLICT, "the config has fewer shards than its map", r->dir);
+        err = restore_refuse(r, MESH_CONFLICT, "the config has fewer shards than the backup's slot map", r->dir);
     }
     if (err == MESH_OK && i > 0 && !agree(r->ring, ring)) {
-        err = restore_refuse(r, MESH_CONFLICT, "slots were moving between shards while it was made; make another one",
+        err = restore_refuse(r, MESH_CONFLICT, "slots were moving between shards during the backup; take a new backup",
                              r->dir);
     }
     *epoch = mesh_max(*epoch, mesh_ring_epoch(ring));
@@ -131,8 +131,8 @@ static mesh_err load_ring(restore *r, size_t i, uint64_t *epoch)
     return err;
 }
 
-/* Refuse a shard with slots that were moving. While a slot moves, or if it moved between the copies of two shards, its
- * rows may be in both shards or in none. So each slot must be settled, in the shard that the map names. */
+/* Rejects a shard with slots that were moving. If a slot was moving, or moved between the snapshots of two shards, its
+ * rows may be in both shards or in neither. Every slot must therefore be at rest in the shard that the map names. */
 static mesh_err check_slots(restore *r, size_t i)
 {
     store_key prefix;
@@ -154,7 +154,7 @@ static mesh_err check_slots(restore *r, size_t i)
             state == STORE_SLOT_BY_MAP || (state == STORE_SLOT_HELD && mine) || (state == STORE_SLOT_GONE && !mine);
         if (!settled) {
             err = restore_refuse(r, MESH_CONFLICT,
-                                 "slots were moving between shards while it was made; make another one", r->dir);
+                                 "slots were moving between shards during the backup; take a new backup", r->dir);
         }
     }
     err = err == MESH_OK ? store_kv_iter_status(it) : err;
@@ -204,7 +204,7 @@ static void put_applied(restore_shard *shard)
     restore_put_row(shard, &key, &row);
 }
 
-/* Put era, ring, applied index and the rows of a new group with one voter into the shard's extra rows. */
+/* Adds the era, the ring, the applied index and a new single-voter group to the shard's extra rows. */
 static mesh_err put_own(restore *r, size_t i, uint64_t epoch)
 {
     restore_shard *shard = &r->shards[i];

@@ -1,5 +1,5 @@
-/* store/recovery/restore_rows.h: a restore between the open databases of a backup and those of the new stores. It knows
- * no files: the simulator restores on its fake disks by it, too. Internal to restore. */
+/* The part of a restore that works on open databases. It does not access the file system, so the simulator also uses it
+ * on its simulated disks. Private to restore. */
 #ifndef STORE_RESTORE_ROWS_H
 #define STORE_RESTORE_ROWS_H
 
@@ -9,26 +9,26 @@
 
 typedef struct restore {
     const mesh_conf *conf;
-    const char *dir; /* of the backup, for `why` */
+    const char *dir; /* the backup directory, for error messages */
     size_t n;
-    restore_shard *shards; /* with open databases */
-    mesh_ring *ring;       /* of shard 0; epoch 0: the cluster never had a ring */
+    restore_shard *shards; /* their databases are open */
+    mesh_ring *ring;       /* shard 0's ring; its epoch is 0 if the cluster never had one */
     mesh_arena *arena;
-    mesh_rand rand; /* for the eras and the ids of the new groups */
+    mesh_rand rand; /* for the eras and Raft IDs of the new groups */
     store_restore_counts *counts;
     char *why;
     size_t why_size;
 } restore;
 
-const char *restore_first_store(const mesh_conf *conf, size_t shard); /* its name; NULL: there is none */
-/* Put what and of into `why`. Returns err. */
+const char *restore_first_store(const mesh_conf *conf, size_t shard); /* its name; NULL if the shard has no store */
+/* Writes "<of>: <what>" to r->why. Returns err. */
 mesh_err restore_refuse(restore *r, mesh_err err, const char *what, const char *of);
 
-/* Check that the shards can be restored together. Makes shards[i].extra; *epoch: the highest one that any shard knows.
- * Errors: as store_restore_fits. */
+/* Checks that the shards can be restored together. Creates shards[i].extra and sets *epoch to the highest epoch in any
+ * shard. Errors: as store_restore_fits. */
 MESH_MUST mesh_err restore_rows_check(restore *r, uint64_t *epoch);
-/* Then put the rows in which each restored shard differs from its database into shards[i].extra. Errors: MESH_CORRUPT,
- * MESH_IO. */
+/* Call after restore_rows_check. Fills shards[i].extra with the rows in which each restored shard differs from the
+ * backup. Errors: MESH_CORRUPT, MESH_IO. */
 MESH_MUST mesh_err restore_rows_make(restore *r, uint64_t epoch);
 
 #endif

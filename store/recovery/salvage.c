@@ -1,8 +1,8 @@
-/* store/recovery/salvage.c: makes a usable copy of a damaged database, for `parley store salvage`. The operator then
- * puts the copy in the place of the store's data.
+/* Implements `parley store salvage`: creates a usable copy of a damaged database, with which the operator then replaces
+ * the store's data.
  *
- * The steps: copy the files, cut off a torn end, open the copy, apply the end of its log, check the rows, write a new
- * era. */
+ * It copies the files, truncates a torn last write, opens the copy, applies the rest of its log, checks the rows and
+ * writes a new era. */
 #include "store/recovery/salvage.h"
 
 #include <dirent.h>
@@ -61,10 +61,11 @@ static mesh_err copy_database(const char *from, const char *to, FILE *report)
 static void refuse_file(FILE *report, const char *file, const store_kv_files_found *found)
 {
     fprintf(report, "refused: %s: %s at offset %" PRIu64 " of %" PRIu64 "%s\n", file, found->reason, found->bad_offset,
-            found->size, found->valid_after ? ", good records follow" : "");
+            found->size, found->valid_after ? ", valid records follow" : "");
 }
 
-/* Check one file of the copy. If it is the newest log file and only its end is torn, cut that off. */
+/* Checks one file of the copy. If it is the newest write-ahead log and only its last record is torn, truncates that
+ * record. */
 static mesh_err mend_file(const char *file, bool newest, FILE *report)
 {
     store_kv_files_found found;
@@ -90,7 +91,7 @@ static mesh_err mend_file(const char *file, bool newest, FILE *report)
     return MESH_OK;
 }
 
-/* The same for the Raft log. Its last entries may have rows already: these stay. */
+/* Truncates a damaged last frame of the Raft log. Rows that its entries have already produced are kept. */
 static mesh_err mend_raft_log(const char *path, FILE *report)
 {
     char cut[PATH_MAX_HERE + 128];
@@ -166,7 +167,8 @@ static mesh_err check_copy(const char *path, FILE *acks, FILE *report)
     }
     if (totals.unapplied > 0) {
         fprintf(report,
-                "unapplied: %" PRIu64 " log entries at the end have no rows yet: a store writes them when it starts\n",
+                "unapplied: %" PRIu64
+                " entries at the end of the log are not applied yet; the store applies them at startup\n",
                 totals.unapplied);
     }
     fprintf(report, "salvaged: %" PRIu64 " rows, %" PRIu64 " missing\n", totals.rows, totals.missing);
@@ -180,7 +182,7 @@ mesh_err store_salvage_run(const char *from, const char *to, store_salvage_repla
     store_kv *kv = NULL;
     mesh_err err = copy_database(from, to, report);
     err = err == MESH_OK ? mend(to, report) : err;
-    /* before replay, so that a refusal by LevelDB is reported as such */
+    /* open before the replay, so that a LevelDB error is reported as such */
     err = err == MESH_OK ? open_copy(to, &kv, report) : err;
     store_kv_close(&kv);
     if (err == MESH_OK && replay != NULL) {

@@ -1,5 +1,5 @@
-/* store/recovery/salvage.h: makes a usable copy of a damaged database, or of the only replica that is left. Damage in
- * the files themselves: store/kv/kv_files.h. */
+/* Salvage: creates a usable copy of a damaged database or of the last surviving replica. store/kv/kv_files.h describes
+ * damage at the file level. */
 #ifndef STORE_SALVAGE_H
 #define STORE_SALVAGE_H
 
@@ -12,69 +12,70 @@
 #include "mesh/err.h"
 #include "store/kv/kv.h"
 
-/* Bring the rows of the copy in path up to the end of its log. */
+/* A callback that applies the rest of the log to the rows of the copy in path. */
 typedef mesh_err store_salvage_replay(void *arg, const char *path, char *why, size_t why_size);
-/* The replica from which a copy was made. */
+/* Describes the replica from which the copy was made. */
 typedef struct store_salvage_replica {
-    const mesh_conf *conf; /* of the cluster; borrowed */
-    const char *node;      /* the store's name; NULL: find it out from the copy, or else from `from` */
-    const char *from;      /* a path whose last part begins with the store's name; may be NULL */
-    bool cut;              /* drop the entries that may not have been committed, instead of applying them */
-    FILE *report;          /* gets a line for everything that was found and done; may be NULL */
+    const mesh_conf *conf; /* the cluster's config; borrowed */
+    const char *node;      /* the store's name; if NULL, it is derived from the copy or else from `from` */
+    const char *from;      /* a path whose last component starts with the store's name; may be NULL */
+    bool cut;              /* discard possibly uncommitted entries instead of applying them */
+    FILE *report;          /* receives one line per finding and action; may be NULL */
 } store_salvage_replica;
 
-/* A store_salvage_replay. arg: a store_salvage_replica.
- *   1. The log is applied. If the replica was the only voter, all of it is committed. Otherwise its disk proves that
- *      only for a part of the log: the rest is applied, too, unless r->cut.
- *   2. The copy becomes the database of a new group with one voter, with a new raft id and without a log. The shard's
- *      other stores must begin empty; they join the group and copy its rows.
- *   3. A core starts on the copy and leads.
- *   4. The epoch of shard 0's ring and all fences are raised (store_salvage_raise_epoch).
- * Errors: as store_core_new; MESH_MALFORMED the config has no such store, or the copy does not show which one it is
- * from; MESH_CONFLICT node belongs to another shard than the copy; MESH_CORRUPT the log has a hole, an entry cannot be
- * applied, or the copy has no rows at all; MESH_IO the log could not be applied. */
+/* A store_salvage_replay whose arg is a store_salvage_replica. It does the following:
+ *   1. Applies the log. If the replica was the only voter, the whole log is committed. Otherwise only part of it is
+ *      provably committed, and the rest is also applied unless r->cut is set.
+ *   2. Turns the copy into a new single-voter group with a new Raft ID and no log. The shard's other stores must
+ *      start empty; they then join the group and fetch a snapshot.
+ *   3. Starts a core on the copy and waits until it is the leader.
+ *   4. Raises the epoch of shard 0's ring and of all fences (store_salvage_raise_epoch).
+ * Errors: as store_core_new; MESH_MALFORMED if the store is not in the config or cannot be identified; MESH_CONFLICT if
+ * node belongs to a different shard than the copy; MESH_CORRUPT if the log has a gap, an entry cannot be applied or the
+ * copy has no rows; MESH_IO if the log could not be applied. */
 MESH_MUST mesh_err store_salvage_replay_replica(void *arg, const char *path, char *why, size_t why_size);
-/* The same, when only the config is known; for tests. arg: a const mesh_conf. */
+/* Like store_salvage_replay_replica, but arg is only a const mesh_conf. For tests. */
 MESH_MUST mesh_err store_salvage_replay_core(void *arg, const char *path, char *why, size_t why_size);
 
-/* Make a usable copy of a database.
- *   1. Copy the files from `from`, which is only read and must not be open, to `to`, which must not exist.
- *   2. If the newest log file of the copy ends with a torn record, cut that off.
- *   3. Open the copy with all checks, and call replay, which may be NULL.
- *   4. Check that nothing is missing: the Raft log, every chat and every inbox have no holes, and every entry that a
- *      row refers to exists. acks, which may be NULL, has lines "chat seq" of messages that were acknowledged: these
- *      must exist, too. A chat without a tenant there means default/chat.
- *   5. Write a new era.
+/* Creates a usable copy of a database:
+ *   1. Copies the files from `from`, which is only read and must not be open, to `to`, which must not exist.
+ *   2. Truncates a torn record at the end of the copy's newest log file.
+ *   3. Opens the copy with all checks and calls replay, unless it is NULL.
+ *   4. Checks that the Raft log, the chats and the inboxes have no gaps, and that every referenced entry exists.
+ *      acks may be NULL or contain lines "chat seq" of acknowledged messages, which must also exist. A chat ID
+ *      without a tenant means default/chat.
+ *   5. Writes a new era.
  *
- * report gets a line "missing chat=… seq=…" or "missing user=… inbox_seq=…" for each missing entry, and at the end
- * "salvaged: N rows, M missing". Errors: MESH_CORRUPT there is damage that is not a torn end: report names file and
- * offset, and the copy stays as it is; MESH_CONFLICT `to` exists, or `from` is open; MESH_MALFORMED a line of acks;
- * MESH_IO; MESH_NO_SPACE. */
+ * report receives a line "missing chat=… seq=…" or "missing user=… inbox_seq=…" for each missing entry, and finally
+ * "salvaged: N rows, M missing". Errors: MESH_CORRUPT for damage other than a torn last write (report names the file
+ * and offset, and the copy is left as it is); MESH_CONFLICT if `to` exists or `from` is open; MESH_MALFORMED for an
+ * invalid line in acks; MESH_IO; MESH_NO_SPACE. */
 MESH_MUST mesh_err store_salvage_run(const char *from, const char *to, store_salvage_replay *replay, void *arg,
                                      FILE *acks, FILE *report);
 
-/* How far the epoch is raised: more than the number of rings that a copy can lack. Each change of the routers and each
- * slot that moves makes one ring. */
+/* The amount by which salvage raises the epoch. It must exceed the number of rings that a copy can be missing. Each
+ * router change and each slot move creates one ring. */
 #define STORE_SALVAGE_EPOCHS 1000000
 
-/* Raise the epochs of a copy that takes the place of a store's data while routers, edges and other shards go on. Then
- * no two rings share an epoch, and a router with a ring from before cannot decide anything in this shard.
- *   - Shard 0: the ring's epoch rises by STORE_SALVAGE_EPOCHS, above every epoch that anybody can know. If the copy may
- *     lack entries (whole is false), the ring also loses its routers: the first router that renews its lease begins the
- *     next ring, and every session attaches again.
- *   - Other shards: the ring stays, because shard 0 makes it. The store gets the newest one when it starts.
- *   - All fences rise to the highest epoch that the copy then knows.
- * *epoch_p: that epoch; 0: the shard never had a ring. Errors: MESH_CORRUPT; the error that ended the kv. */
+/* Raises the epochs in a copy that will replace a store's data while routers, edges and other shards keep running. This
+ * ensures that no two rings share an epoch, and fences off routers that have an older ring.
+ *   - Shard 0: the ring's epoch increases by STORE_SALVAGE_EPOCHS, past any epoch in use. If the copy may be missing
+ *     entries (whole is false), the ring's routers are also cleared. The first router to renew its lease then starts
+ *     the next ring, and every session attaches again.
+ *   - Other shards: the ring is unchanged, because shard 0 owns it. The store receives the newest ring at startup.
+ *   - All fences are raised to the highest epoch in the copy.
+ * Sets *epoch_p to that epoch, or to 0 if the shard never had a ring. Errors: MESH_CORRUPT; the error that failed the
+ * kv. */
 MESH_MUST mesh_err store_salvage_raise_epoch(store_kv *kv, uint32_t shard, bool whole, uint64_t *epoch_p);
 
-/* Give the database in path, which must not be open, a new era. Do this with a copy that takes the place of a store's
- * data, because clients may have cursors beyond its end: they then get a resync. A salvaged copy has a new era already.
- * Errors: MESH_NOT_FOUND path has no store's database; as store_kv_open. why names the reason. */
+/* Assigns a new era to the database in path, which must not be open. Use it on any copy that replaces a store's data:
+ * clients may have cursors beyond the end of the copy, and the new era makes them resync. A salvaged copy already has a
+ * new era. Errors: MESH_NOT_FOUND if path has no store database; others as store_kv_open. why contains the reason. */
 MESH_MUST mesh_err store_salvage_new_era(const char *path, uint64_t *era_p, char *why, size_t why_size);
-/* The same for an open database. Errors: MESH_NOT_FOUND, MESH_CORRUPT, the error that ended the kv. */
+/* Sets the era of an open database. Errors: MESH_NOT_FOUND, MESH_CORRUPT, the error that failed the kv. */
 MESH_MUST mesh_err store_salvage_put_era(store_kv *kv, uint64_t era);
-/* Put the rows of a new era into batch, which is for a database with the rows of kv. cluster: the new cluster's name;
- * NULL: it stays. Errors: MESH_NOT_FOUND kv is no store's database; MESH_CORRUPT. */
+/* Adds the rows that set a new era to batch, which is meant for a database with the same rows as kv. cluster is the new
+ * cluster name, or NULL to keep it. Errors: MESH_NOT_FOUND if kv is not a store database; MESH_CORRUPT. */
 MESH_MUST mesh_err store_salvage_era_row(store_kv *kv, uint64_t era, const char *cluster, store_kv_batch *batch);
 
 #endif

@@ -1,9 +1,8 @@
-/* store/recovery/salvage_check.c: looks for rows that are missing in a copy, for store/recovery/salvage.c, and reports
- * each one.
+/* Finds and reports the rows that are missing from a salvaged copy.
  *
- * It reads each table once, in order, and looks up what a row refers to. A missing thing is reported once, however many
- * rows refer to it. Chats of other shards cannot be looked up here. The cluster's hash key may not be known, so the
- * slot of a chat can only be seen in the keys: therefore all chats are noted first. */
+ * It scans each table in key order and looks up everything that a row references. Each missing entry is reported once,
+ * however many rows reference it. Chats of other shards cannot be checked. The cluster's hash key may be unknown, so a
+ * chat's slot can only be read from its keys; all chats are therefore indexed first. */
 #include "store/recovery/salvage_check.h"
 
 #include <czmq.h>
@@ -21,16 +20,16 @@
 #include "store/consensus/consensus_log.h"
 #include "store/kv/key.h"
 
-#define MISSING_PER_GAP_MAX 10000 /* lines for one gap; what is missing beyond them is only counted */
+#define MISSING_PER_GAP_MAX 10000 /* report lines per gap; further missing entries are only counted */
 
 typedef struct checker {
     store_kv *kv;
-    store_kv_iter *seek; /* over all keys, to look things up */
+    store_kv_iter *seek; /* an iterator over all keys, for lookups */
     FILE *report;
     mesh_arena *arena;
-    mesh_table *reported;    /* the lines that were written */
-    mesh_table *chats;       /* noted, by id: every chat that has a row or an entry here */
-    bool moving[MESH_SLOTS]; /* slots that were moving to or from this shard: some of their rows are elsewhere */
+    mesh_table *reported;    /* the report lines already written */
+    mesh_table *chats;       /* `noted` by ID, for every chat with a row or an entry in this shard */
+    bool moving[MESH_SLOTS]; /* slots in migration, some of whose rows are on another shard */
     salvage_totals *totals;
     char *why;
     size_t why_size;
@@ -38,7 +37,7 @@ typedef struct checker {
 
 typedef struct noted {
     mesh_slot slot;
-    uint64_t gone; /* entries up to here were deleted because of their age (store/apply/chat/message_retention.h) */
+    uint64_t gone; /* entries up to this seq were deleted by retention (store/apply/chat/message_retention.h) */
     char id[];
 } noted;
 
@@ -53,7 +52,7 @@ static bool has_key(checker *c, const store_key *key)
     return got.size == want.size && memcmp(got.data, want.data, want.size) == 0;
 }
 
-/* The number at the end of the last key with this prefix; 0: there is no such key. */
+/* Returns the number at the end of the last key with this prefix, or 0 if there is no such key. */
 static uint64_t last_number(checker *c, const store_key *prefix)
 {
     uint64_t number = 0;
@@ -104,7 +103,7 @@ static void need_entry(checker *c, const char *chat, uint64_t seq)
     }
 }
 
-/* Does the chat belong to this shard? Then it has a row or an entry here. */
+/* Returns true if the chat belongs to this shard, that is, has a row or an entry here. */
 static bool is_here(checker *c, const char *chat)
 {
     return mesh_table_get(c->chats, mesh_table_str(chat)) != NULL;
@@ -127,7 +126,7 @@ static uint64_t trimmed_up_to(checker *c, mesh_slot slot, const char *user)
 
 /* ---- one table at a time ---- */
 
-typedef struct row_key { /* id and second borrow from a copy of the key */
+typedef struct row_key { /* id and second point into a copy of the key */
     mesh_slot slot;
     const char *id, *second;
     uint64_t number;
@@ -135,8 +134,8 @@ typedef struct row_key { /* id and second borrow from a copy of the key */
 
 typedef mesh_err row_fn(checker *c, const row_key *key, const ProtobufCMessage *row);
 
-/* Call fn for each row of a table, in order. Its keys are: table byte, slot, id, and behind the id nothing, 0x00 and a
- * number, or 0x00 and more. Keys of the outbox are: table byte, number. */
+/* Calls fn for each row of a table, in key order. A key consists of the table byte, the slot and an ID, optionally
+ * followed by 0x00 and a number or further fields. Outbox keys consist of the table byte and a number. */
 static mesh_err each_row(checker *c, char table, const ProtobufCMessageDescriptor *desc, row_fn *fn)
 {
     mesh_buf key = { 0 };
@@ -175,7 +174,7 @@ static mesh_err each_row(checker *c, char table, const ProtobufCMessageDescripto
     }
     mesh_err status = store_kv_iter_status(it);
     if (status != MESH_OK) {
-        snprintf(c->why, c->why_size, "table %c cannot be read to its end", table);
+        snprintf(c->why, c->why_size, "table %c cannot be read completely", table);
         err = status;
     }
     store_kv_iter_destroy(&it);
@@ -183,7 +182,7 @@ static mesh_err each_row(checker *c, char table, const ProtobufCMessageDescripto
     return err;
 }
 
-/* Entries are numbered 1, 2, 3 ...: every entry but the first that is kept must have the one before it. */
+/* Entries are numbered consecutively from 1, so every entry except the oldest retained one must have a predecessor. */
 static mesh_err check_entry(checker *c, const row_key *at, const ProtobufCMessage *row)
 {
     (void)row;
@@ -234,7 +233,7 @@ static mesh_err check_inbox(checker *c, const row_key *at, const ProtobufCMessag
     return MESH_OK;
 }
 
-/* Users who never came have positions, and no inbox (store/apply/model/placeholder_user.h). */
+/* Returns true for a placeholder user, who has chat positions but no inbox (store/apply/model/placeholder_user.h). */
 static bool is_asleep(checker *c, mesh_slot slot, const char *user)
 {
     store_key row, inbox, devices;
@@ -274,7 +273,7 @@ static mesh_err check_device(checker *c, const row_key *at, const ProtobufCMessa
     return MESH_OK;
 }
 
-/* Devices find each item of a state feed by the number of its last change. */
+/* Every state feed item must be indexed under the sequence number of its last change, which is how devices find it. */
 static mesh_err check_state(checker *c, const row_key *at, const ProtobufCMessage *row)
 {
     store_key key;
@@ -288,7 +287,7 @@ static mesh_err check_state(checker *c, const row_key *at, const ProtobufCMessag
 
 static mesh_err note_chat(checker *c, const row_key *at, const ProtobufCMessage *row)
 {
-    if (!is_here(c, at->id)) { /* its own row comes before its entries */
+    if (!is_here(c, at->id)) { /* the chat row is scanned before its entries */
         size_t size = strlen(at->id) + 1;
         noted *n = mesh_alloc(sizeof *n + size);
         n->slot = at->slot;
@@ -304,7 +303,7 @@ static mesh_err check_outbox(checker *c, const row_key *at, const ProtobufCMessa
     (void)at;
     const Store__OutboxRow *o = (const Store__OutboxRow *)row;
     for (size_t i = 0; i < o->n_items; i++) {
-        if (is_here(c, o->items[i]->chat)) { /* if its slot has moved away, another shard owes the entry */
+        if (is_here(c, o->items[i]->chat)) { /* if its slot has moved away, another shard delivers the entry */
             need_entry(c, o->items[i]->chat, o->items[i]->seq);
         }
     }
@@ -318,7 +317,7 @@ static mesh_err note_slot(checker *c, const row_key *at, const ProtobufCMessage 
     return MESH_OK;
 }
 
-/* ---- the log, and the acknowledged messages that somebody has recorded ---- */
+/* ---- the Raft log, and the operator's list of acknowledged messages ---- */
 
 static mesh_err check_log(checker *c)
 {
@@ -333,7 +332,7 @@ static mesh_err check_log(checker *c)
     consensus_log_init(&log, STORE_LOG_TRAIL);
     mesh_err err = consensus_hard_get(c->kv, &hard, &cluster, c->why, c->why_size);
     if (err == MESH_NOT_FOUND) {
-        snprintf(c->why, c->why_size, "no hard state: this is no store, or nothing of it is left");
+        snprintf(c->why, c->why_size, "no hard state: this is not a store's database, or all its data is lost");
         err = MESH_CORRUPT;
     }
     err = err == MESH_OK ? consensus_log_load(c->kv, &log, &snapshot, c->why, c->why_size) : err;
@@ -343,11 +342,11 @@ static mesh_err check_log(checker *c)
         applied = ((const Store__AppliedRow *)row)->index;
     }
     if (err == MESH_OK && applied > log.last) {
-        snprintf(c->why, c->why_size, "rows of entry %" PRIu64 " are there, the log ends at %" PRIu64, applied,
+        snprintf(c->why, c->why_size, "the applied index is %" PRIu64 ", but the log ends at %" PRIu64, applied,
                  log.last);
         err = MESH_CORRUPT;
     }
-    applied = mesh_max(applied, 1); /* the first entry is the configuration: it has no rows */
+    applied = mesh_max(applied, 1); /* entry 1 is the configuration and produces no rows */
     c->totals->unapplied = err == MESH_OK ? log.last - applied : 0;
     mesh_buf_fini(&value);
     mesh_buf_fini(&snapshot.conf);
@@ -368,7 +367,7 @@ static mesh_err check_acks(checker *c, FILE *acks)
         }
         snprintf(qualified, sizeof qualified, "%s%s", strchr(id, '/') != NULL ? "" : "default/", id);
         if (!mesh_qid_valid(qualified)) {
-            snprintf(c->why, c->why_size, "line %u of the acks has no valid chat", number);
+            snprintf(c->why, c->why_size, "line %u of the acks has an invalid chat ID", number);
             return MESH_MALFORMED;
         }
         need_entry(c, qualified, seq);
@@ -384,7 +383,7 @@ static mesh_err count_rows(checker *c)
     }
     mesh_err err = store_kv_iter_status(it);
     if (err != MESH_OK) {
-        snprintf(c->why, c->why_size, "the rows cannot be read to their end");
+        snprintf(c->why, c->why_size, "the rows cannot be read completely");
     }
     store_kv_iter_destroy(&it);
     return err;

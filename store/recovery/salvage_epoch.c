@@ -1,9 +1,8 @@
-/* store/recovery/salvage_epoch.c: raises the ring's epoch and the fences of a copy, for
- * store/recovery/salvage_replay.c.
+/* Raises the ring epoch and the fences in a salvaged copy.
  *
- * The danger: routers, edges and other shards go on with the newest ring they know. The copy may lack the last rings of
- * its shard, and the fences that the last attaches wrote. Then it would give the same epoch to another ring, and obey
- * routers that are not in charge any more. */
+ * Routers, edges and other shards keep running with the newest ring that they know. The copy may be missing its shard's
+ * latest rings and the fences written by the latest attaches. Without this step it could reuse an epoch for a different
+ * ring and obey routers that no longer own their slots. */
 #include <inttypes.h>
 #include <string.h>
 

@@ -1,8 +1,7 @@
-/* store/recovery/salvage_era.c: gives a database a new era, for salvage, restore and `parley store new-era`.
+/* Assigns a new era to a database, for salvage, restore and `parley store new-era`.
  *
- * The danger: a copy that takes the place of a database may lack entries that clients have already got. The same
- * numbers would then be given to new entries, and clients would skip them. With a new era no old cursor is valid, and
- * every client starts from a resync. */
+ * A copy that replaces a database may be missing entries that clients have already received. New entries would reuse
+ * their sequence numbers, and clients would skip them. A new era invalidates all cursors, so every client resyncs. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -25,7 +24,7 @@ static mesh_err read_row(store_kv *kv, mesh_slice key, const ProtobufCMessageDes
     return err;
 }
 
-/* Get the shard's row. If it is not there yet, because the log's Genesis entry is not applied, make one: the store then
+/* Reads the shard row. If it does not exist because the Genesis entry is not applied yet, creates one. The store then
  * keeps this row and ignores the era in the log. */
 static mesh_err shard_row(store_kv *kv, mesh_arena *arena, Store__ShardRow *row)
 {
@@ -45,8 +44,8 @@ static mesh_err shard_row(store_kv *kv, mesh_arena *arena, Store__ShardRow *row)
     return err;
 }
 
-/* A slot that came from another shard has the era it had there. Put rows into batch that delete it, so that the shard's
- * new era counts. */
+/* A slot received from another shard keeps the era that it had there. Adds rows to batch that clear these eras, so that
+ * the shard's new era applies to all slots. */
 static mesh_err forget_slot_eras(store_kv *kv, mesh_arena *arena, store_kv_batch *batch)
 {
     store_key prefix;
@@ -110,8 +109,8 @@ mesh_err store_salvage_new_era(const char *path, uint64_t *era_p, char *why, siz
     store_kv *kv = NULL;
     store_kv_options options = { .write_buffer = 64u << 20, .block_cache = 64u << 20, .max_open_files = 500 };
     snprintf(file, sizeof file, "%s/CURRENT", path);
-    if (access(file, F_OK) != 0) { /* an open would make a new database */
-        snprintf(why, why_size, "%s holds no database", path);
+    if (access(file, F_OK) != 0) { /* opening would create a new database */
+        snprintf(why, why_size, "%s does not contain a database", path);
         return MESH_NOT_FOUND;
     }
     mesh_err err = store_kv_open(path, &options, &kv, why, why_size);
@@ -123,7 +122,7 @@ mesh_err store_salvage_new_era(const char *path, uint64_t *era_p, char *why, siz
     store_kv_close(&kv);
     if (err != MESH_OK) {
         snprintf(why, why_size, "%s: %s", path,
-                 err == MESH_NOT_FOUND ? "a database, but no store's" : "the era's row cannot be read or written");
+                 err == MESH_NOT_FOUND ? "not a store's database" : "the era cannot be read or written");
         return err;
     }
     *era_p = era;

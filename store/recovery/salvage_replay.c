@@ -1,10 +1,9 @@
-/* store/recovery/salvage_replay.c: brings the rows of a copy up to the end of its log, for store/recovery/salvage.c.
- * The last entries of a log can be on disk when their rows are not.
+/* Applies the rest of a salvaged copy's log, whose last entries can be on disk without their rows.
  *
- * A core does this at every start. But the copy of one replica of several would wait for the other replicas for ever.
- * So store/recovery/salvage_single.c first makes the copy a group of its own, whose only voter elects itself. A copy
- * that was the only voter goes the same way: its rows get an era and an epoch that its log does not have, and a replica
- * that joins later must not get the log from its beginning. */
+ * A core does this at every start, but a copy of one of several replicas would wait indefinitely for its peers.
+ * store/recovery/salvage_single.c therefore first turns the copy into a single-voter group, which elects itself. A copy
+ * that was already the only voter is treated the same way: its rows get an era and an epoch that are not in its log, so
+ * a replica that joins later must receive a snapshot rather than replay that log. */
 #include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
@@ -21,7 +20,7 @@
 #define REPLAY_MS 60000
 #define MIB (1024 * 1024)
 
-/* ---- which store the copy is from ---- */
+/* ---- identifying the store ---- */
 
 static mesh_peer find_store(const mesh_conf *conf, const char *name)
 {
@@ -43,8 +42,8 @@ static mesh_peer only_store(const mesh_conf *conf)
     return only;
 }
 
-/* The store that a path names: "data/store2", "data/store2/", "data/store2/quarantine-20260102T030405Z" and
- * "data/store2.quarantine-20260102T030405Z" are store2. */
+/* Derives the store from a path. "data/store2", "data/store2/", "data/store2/quarantine-20260102T030405Z" and
+ * "data/store2.quarantine-20260102T030405Z" all yield store2. */
 static mesh_peer store_of_path(const mesh_conf *conf, const char *path)
 {
     char name[MESH_NODE_NAME_MAX + 1];
@@ -78,7 +77,7 @@ static mesh_err find_self(const store_salvage_replica *r, const store_remains *r
     }
     if (self != MESH_NO_PEER && named != MESH_NO_PEER &&
         mesh_conf_node(r->conf, self)->shard != mesh_conf_node(r->conf, named)->shard) {
-        snprintf(why, why_size, "this is data of %s, which is of another shard than %s", name, r->node);
+        snprintf(why, why_size, "this data belongs to %s, which is in a different shard than %s", name, r->node);
         return MESH_CONFLICT;
     }
     if (self == MESH_NO_PEER && r->from != NULL) {
@@ -86,14 +85,14 @@ static mesh_err find_self(const store_salvage_replica *r, const store_remains *r
     }
     self = self != MESH_NO_PEER ? self : only_store(r->conf);
     if (self == MESH_NO_PEER) {
-        snprintf(why, why_size, "it cannot be told which store of the config this is: name it (--node)");
+        snprintf(why, why_size, "cannot determine which store this data belongs to; specify it with --node");
         return MESH_MALFORMED;
     }
     *self_p = self;
     return MESH_OK;
 }
 
-/* ---- a core on the copy ---- */
+/* ---- running a core on the copy ---- */
 
 static void drop_frames(mesh_out *out)
 {
@@ -104,7 +103,7 @@ static void drop_frames(mesh_out *out)
     }
 }
 
-/* Let the core run until it leads and has nothing more to do. It leads when its log is committed. */
+/* Runs the core until it is the leader and idle, at which point its log is committed. */
 static mesh_err settle(store_core *core, store_kv *kv, mesh_out *out)
 {
     mesh_ms until = mesh_clock_now().mono + REPLAY_MS;
@@ -148,8 +147,7 @@ static mesh_err raise_epoch(const store_salvage_replica *r, uint32_t shard, bool
     if (err != MESH_OK) {
         snprintf(why, why_size, "the ring or a fence cannot be read or written: %s", mesh_err_name(err));
     } else if (epoch > 0 && r->report != NULL) {
-        fprintf(r->report, "epoch: what routers decided on a ring before %" PRIu64 " counts no more in this shard\n",
-                epoch);
+        fprintf(r->report, "epoch: routers with a ring older than %" PRIu64 " are now rejected by this shard\n", epoch);
     }
     return err;
 }

@@ -1,9 +1,8 @@
-/* store/recovery/salvage_single.c: makes the copy of one replica the database of a new group with one voter.
- * store/recovery/salvage_replay.c calls it before it starts a core on the copy.
+/* Turns a copy of one replica into a new single-voter Raft group, before salvage starts a core on it.
  *
- * It applies the entries of the log as a replica does when they are committed, because nobody is there to say what is
- * committed. Then the log is deleted, and the rows of the new group are written, in one batch. So after a crash the
- * copy is either the old replica's database or the new group's. */
+ * No quorum is available to say which entries are committed, so the log is applied directly, as if they were. The log
+ * is then deleted and the new group's rows are written in one batch. After a crash, the copy is therefore either the
+ * old replica's database or the new group's. */
 #include "store/recovery/salvage_single.h"
 
 #include <inttypes.h>
@@ -18,7 +17,7 @@
 #include "store/kv/key.h"
 #include "store/replica/group.h"
 
-#define ENTRY_COMMAND 1 /* TYPE_COMMAND of store/consensus/consensus_log.c: other types have nothing to apply */
+#define ENTRY_COMMAND 1 /* TYPE_COMMAND in store/consensus/consensus_log.c; other types have nothing to apply */
 
 mesh_err store_salvage_remains(store_kv *kv, store_remains *remains, char *why, size_t why_size)
 {
@@ -47,7 +46,7 @@ mesh_err store_salvage_remains(store_kv *kv, store_remains *remains, char *why, 
 }
 
 typedef struct replayed {
-    uint64_t proven, unproven; /* how many entries with something to apply are known to be committed, and are not */
+    uint64_t proven, unproven; /* numbers of command entries that are, and are not, provably committed */
 } replayed;
 
 static void no_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *answer)
@@ -58,7 +57,7 @@ static void no_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *ans
     (void)answer;
 }
 
-/* Apply the log. Each entry is waited for, so that the queue stays small. */
+/* Applies the log, waiting for each entry to be durable so that the write queue stays small. */
 static mesh_err apply(store_fsm *fsm, const store_remains *remains, bool cut, replayed *n, char *why, size_t why_size)
 {
     mesh_buf row = { 0 };
@@ -85,14 +84,14 @@ static mesh_err apply(store_fsm *fsm, const store_remains *remains, bool cut, re
     return err;
 }
 
-/* Write the rows of the new group, in one batch.
+/* Writes the rows of the new group in one batch.
  *
- * The group begins with the highest term that the old replica knew. Otherwise an old replica that comes back could have
- * a higher term, and would not believe the new leader that it is no member any more. */
+ * The group starts from the highest term that the old replica knew. Otherwise a returning old replica could have a
+ * higher term and would ignore the new leader's notice that it is no longer a member. */
 static mesh_err put_group(const mesh_conf *conf, const char *node, const store_remains *remains, store_fsm *fsm)
 {
     char address[STORE_GROUP_ADDRESS];
-    uint64_t index = mesh_max(fsm->applied, 1); /* nothing applied: the configuration was entry 1 */
+    uint64_t index = mesh_max(fsm->applied, 1); /* if nothing was applied, use entry 1, the configuration */
     store_consensus_conf founder = { .raft_id = mesh_rand_seed() | 1, .cluster = mesh_conf_str(conf, "cluster.name") };
     founder.address = store_group_address(node, founder.raft_id, address);
     store_kv_batch *batch = store_kv_batch_new();
@@ -125,7 +124,7 @@ static void report_all(const store_salvage_replica *r, const char *node, uint32_
     fprintf(out, "replica: %s, one of %u voters of shard %u; its log goes up to %" PRIu64 "\n", node, remains->voters,
             shard, remains->last);
     if (n->proven > 0) {
-        fprintf(out, "applied: %" PRIu64 " committed entries of the log had no rows yet\n", n->proven);
+        fprintf(out, "applied: %" PRIu64 " committed log entries that had not been applied yet\n", n->proven);
     }
     fprintf(out, "unproven: %" PRIu64 " entries of the log that may or may not have been committed%s\n", n->unproven,
             n->unproven == 0 ? ""
@@ -133,7 +132,7 @@ static void report_all(const store_salvage_replica *r, const char *node, uint32_
                              : ": applied");
     fprintf(out,
             "founded: the copy is a group of one voter, %s, at entry %" PRIu64
-            ". Put it in the place of the data of %s; the other stores of shard %u must begin with empty directories\n",
+            ". Replace the data of %s with it; the other stores of shard %u must start with empty directories\n",
             node, index, node, shard);
 }
 
@@ -145,7 +144,7 @@ mesh_err store_salvage_single(const store_salvage_replica *r, mesh_peer self, co
     store_fsm *fsm = NULL;
     replayed n = { 0 };
     if (remains->last == 0) {
-        snprintf(why, why_size, "this replica had just joined its group: it had got nothing yet");
+        snprintf(why, why_size, "this replica had just joined its group and had not received any data yet");
         mesh_stats_destroy(&stats);
         return MESH_CORRUPT;
     }
