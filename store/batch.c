@@ -1,5 +1,4 @@
-/* store/batch.c: collects the messages of one or more turns into log entries. store/core_message.c and store/leader.c
- * add messages; store/leader.c submits the entries and sends the answers to those who wait. */
+/* Collects the write requests of one or more turns into log entries, which store/leader.c submits. */
 #include "store/batch.h"
 
 #include <assert.h>
@@ -12,12 +11,12 @@
 #include "store/apply/model/fsm_state.h"
 #include "store/core.h"
 
-#define HEAD_SIZE (STORE_STAMP_SIZE + 1) /* stamp and the frame's version */
+#define HEAD_SIZE (STORE_STAMP_SIZE + 1) /* timestamp and frame version */
 #define SPARE_ENTRIES 8
 
 struct store_batch {
-    zlistx_t *open, *submitted; /* of store_batch_entry, oldest first */
-    zlistx_t *spare;            /* entries that are done: their memory is used again */
+    zlistx_t *open, *submitted; /* lists of store_batch_entry, oldest first */
+    zlistx_t *spare;            /* released entries, kept for reuse */
     size_t bytes;
 };
 
@@ -105,12 +104,12 @@ bool store_batch_empty(const store_batch *batch)
     return zlistx_size(batch->open) == 0 && zlistx_size(batch->submitted) == 0;
 }
 
-/* Keep only the messages that somebody still waits for. */
+/* Removes the messages whose requests have timed out, and returns their number. */
 static size_t expire_entry(store_batch_entry *entry, mesh_ms now)
 {
     size_t kept = 0, from = HEAD_SIZE, to = HEAD_SIZE;
     for (size_t i = 0; i < entry->n; i++) {
-        size_t size = 4 + mesh_get_u32le(entry->payload.data + from); /* its length stands before it */
+        size_t size = 4 + mesh_get_u32le(entry->payload.data + from); /* includes the length prefix */
         if (entry->waiters[i].until > now) {
             memmove(entry->payload.data + to, entry->payload.data + from, size);
             entry->waiters[kept++] = entry->waiters[i];

@@ -1,7 +1,6 @@
-/* store/command.c: commands of an operator to the leader (transfer the leadership, remove or add a store), and the
- * metrics that show what became of them. store/core_message.c calls it; a change of membership goes into the log. The
- * answer means that the step was submitted. Whether it was done, the metrics show; if not, the operator repeats the
- * command. */
+/* Operator commands handled by the leader (transfer leadership, remove or add a store), and the metrics that show their
+ * result. A successful response means only that the step was submitted to the log. The operator checks the metrics and
+ * repeats the command if it has not taken effect. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -50,7 +49,7 @@ void store_core_command(store_core *core, mesh_peer from, const Mesh__Msg *msg)
         return;
     }
     if (!(transfer && command->node[0] == '\0') && !is_store_here(core, command->node)) {
-        refuse(core, from, msg, FAULT_NOT_FOUND, "the leader's config has no such store in this shard");
+        refuse(core, from, msg, FAULT_NOT_FOUND, "the leader's config does not list this store in this shard");
         return;
     }
     switch (execute(core, command)) {
@@ -60,20 +59,20 @@ void store_core_command(store_core *core, mesh_peer from, const Mesh__Msg *msg)
         break;
     case MESH_NOT_FOUND:
         refuse(core, from, msg, FAULT_NOT_FOUND,
-               transfer ? "no other voter could take over" : "it is no member of the group");
+               transfer ? "no other voter can take over leadership" : "the node is not a member of the Raft group");
         break;
     case MESH_DENIED:
-        refuse(core, from, msg, FAULT_DENIED, "it leads, or is the last voter");
+        refuse(core, from, msg, FAULT_DENIED, "the node is the leader or the last voter");
         break;
     case MESH_UNSUPPORTED:
-        refuse(core, from, msg, FAULT_UNKNOWN_TYPE, "a store does not know this order");
+        refuse(core, from, msg, FAULT_UNKNOWN_TYPE, "stores do not support this command");
         break;
     default:
-        refuse(core, from, msg, FAULT_BUSY, "another change is under way");
+        refuse(core, from, msg, FAULT_BUSY, "another change is in progress");
     }
 }
 
-/* ---- the group as text ---- */
+/* ---- group metrics ---- */
 
 static const char *role_name(store_member_role role)
 {
@@ -85,8 +84,8 @@ static void print_members(const store_core *core, mesh_buf *out)
     store_replica_role list[STORE_MEMBERS_MAX];
     char name[MESH_NODE_NAME_MAX + 1];
     size_t n = core->cons != NULL ? store_consensus_configuration(core->cons, list, STORE_MEMBERS_MAX) : 0;
-    mesh_buf_puts(out, "# HELP parley_store_member_index Members of the group; what the leader knows them to have on "
-                       "disk, 0: nothing known.\n# TYPE parley_store_member_index gauge\n");
+    mesh_buf_puts(out, "# HELP parley_store_member_index Last log index that the leader knows each member to have on "
+                       "disk; 0 if unknown.\n# TYPE parley_store_member_index gauge\n");
     for (size_t i = 0; i < n; i++) {
         bool self = list[i].raft_id == store_consensus_id(core->cons);
         uint64_t index =
@@ -104,17 +103,18 @@ static void print_slots(const store_core *core, mesh_buf *out)
         uint32_t shard = mesh_ring_shard(core->fsm->ring, (mesh_slot)slot);
         slots[shard < MESH_NODES_MAX ? shard : 0]++;
     }
-    mesh_buf_puts(out, "# HELP parley_store_slots Slots of each shard, by the map this store has.\n"
+    mesh_buf_puts(out, "# HELP parley_store_slots Number of slots per shard in this store's slot map.\n"
                        "# TYPE parley_store_slots gauge\n");
     for (size_t i = 0; i < shards; i++) {
         mesh_buf_printf(out, "parley_store_slots{node=\"%s\",shard=\"%zu\"} %" PRIu32 "\n", core->name, i, slots[i]);
     }
 }
 
-/* One line for each run of slots in the same shard: the first and last slot as labels, their number as the value. */
+/* Prints one line per range of consecutive slots in the same shard. The labels are the first and last slot, and the
+ * value is the number of slots. */
 static void print_map(const store_core *core, mesh_buf *out)
 {
-    mesh_buf_puts(out, "# HELP parley_store_map Slots in a row that are in one shard, by the map this store has.\n"
+    mesh_buf_puts(out, "# HELP parley_store_map Size of each range of consecutive slots in this store's slot map.\n"
                        "# TYPE parley_store_map gauge\n");
     for (unsigned first = 0, slot = 1; slot <= MESH_SLOTS; slot++) {
         uint32_t shard = mesh_ring_shard(core->fsm->ring, (mesh_slot)first);
@@ -131,7 +131,7 @@ void store_core_print_group(const store_core *core, mesh_buf *out)
     print_members(core, out);
     print_slots(core, out);
     print_map(core, out);
-    mesh_buf_puts(out, "# HELP parley_store_router_live 1: the router is in the ring this store has.\n"
+    mesh_buf_puts(out, "# HELP parley_store_router_live 1 if the router is in this store's ring.\n"
                        "# TYPE parley_store_router_live gauge\n");
     for (size_t i = 0; i < mesh_conf_nodes(core->conf); i++) {
         const mesh_node_conf *node = mesh_conf_node(core->conf, (mesh_peer)i);

@@ -1,20 +1,19 @@
-/* store/core.c: the turn and the life of one replica. store/database.c calls it; what it puts into `out` goes by
- * store/serve.c to routers and to the other stores of the shard.
+/* The lifecycle and the turn of one replica.
  *
- * The happy path of a write:
- *   core_message.c checks it and adds its packed bytes to the batch.
- *   At the end of the turn, leader.c submits the batch as one log entry. While STORE_PIPELINE entries wait for their
- *     commit, the batch grows instead: that is the group commit.
- *   The kv's writer syncs the entry, and consensus commits it on a majority.
- *   store_fsm_apply applies it on every replica.
- *   The leader sends each answer to the router that waits at that position of the entry.
+ * The path of a write:
+ *   1. core_message.c validates it and adds its packed bytes to the batch.
+ *   2. At the end of the turn, leader.c submits the batch as one log entry. While STORE_PIPELINE entries are
+ *      uncommitted, the batch keeps growing instead (group commit).
+ *   3. The kv's writer thread syncs the entry, and Raft commits it on a majority.
+ *   4. store_fsm_apply applies it on every replica.
+ *   5. The leader sends each response to the router that is waiting for that position in the entry.
  *
- * The other cases:
- *   A replica without data waits until it is decided how it begins (store/replica/group.h).
- *   A replica that does not lead refuses requests and names the leader.
- *   A new leader refuses everything with FAULT_UNAVAILABLE until its first entry is applied. Before that it may lack
- *     writes that were acked, and a read would go back in time.
- *   A router that goes down gets no answer. Its request stays in the log, and the same request again finds it there. */
+ * Other cases:
+ *   - A replica without data waits until it can found or join a group (store/replica/group.h).
+ *   - A follower rejects requests and names the leader.
+ *   - A new leader rejects all requests with FAULT_UNAVAILABLE until its first entry is applied. Until then its rows
+ *     may be missing acknowledged writes, and a read could return stale data.
+ *   - A router that goes down gets no response. Its request stays in the log, and a retry is deduplicated. */
 #include "store/core.h"
 
 #include <stdlib.h>
@@ -25,8 +24,8 @@
 #include "store/apply/model/metrics.h"
 #include "store/core_state.h"
 
-#define TRIM_EVERY 64         /* consensus is asked to trim the log whenever so many more entries can go */
-#define HANDOVER_EVERY_MS 500 /* a leader that is about to stop tries to hand over this often */
+#define TRIM_EVERY 64         /* attempt log compaction each time this many more entries become removable */
+#define HANDOVER_EVERY_MS 500 /* retry interval of the leadership transfer during shutdown */
 
 /* ---- links ---- */
 
@@ -53,7 +52,7 @@ void store_core_up(store_core *core, mesh_peer peer, uint64_t boot, mesh_time no
         return;
     }
     if (core->up[peer] != 0) {
-        store_core_down(core, peer, now, out); /* it was restarted, and waits for no earlier answer */
+        store_core_down(core, peer, now, out); /* the peer restarted and no longer expects earlier responses */
     }
     core->up[peer] = boot != 0 ? boot : 1;
     store_group_up(core->group, peer);
@@ -76,7 +75,8 @@ void store_core_up(store_core *core, mesh_peer peer, uint64_t boot, mesh_time no
 
 /* ---- the turn ---- */
 
-/* A restart needs only the log entries whose rows are not on disk yet. A replica that is behind may need more. */
+/* Compacts the log. A restart needs only the entries whose rows are not durable yet, but a lagging replica may need
+ * more. */
 static void trim_log(store_core *core)
 {
     if (core->sample_ticket != 0 && store_kv_durable(core->kv) >= core->sample_ticket) {
@@ -87,8 +87,9 @@ static void trim_log(store_core *core)
         core->sample_applied = core->fsm->applied;
         core->sample_ticket = core->fsm->ticket;
     }
-    /* With a short trail, a second of rows is too long: another replica, which may lead next, has trimmed more by then,
-     * and whoever gets a copy from this one would need another copy from that one. */
+    /* With a short trail, waiting a second for the regular flush is too long. Another replica, possibly the next
+     * leader, would have compacted further by then, and a replica that fetched a snapshot from this one would need a
+     * second snapshot from that one. */
     if (core->sample_ticket != 0 && store_consensus_log_is_long(core->cons, core->safe_applied)) {
         store_kv_want(core->kv, core->sample_ticket);
     }
@@ -113,7 +114,8 @@ static void on_send(void *arg, uint64_t to, const char *to_address, const Mesh__
     }
 }
 
-/* found: if the database is new, make a group of this replica alone. Otherwise a new one waits to be added. */
+/* Opens consensus. For a new database, `found` creates a single-member group; without it, the replica waits to be added
+ * to an existing group. */
 static mesh_err open_consensus(store_core *core, bool found, char *why, size_t why_size)
 {
     char address[STORE_GROUP_ADDRESS];
@@ -142,8 +144,8 @@ static void log_all_lost(store_core *core)
     bool all = store_group_all_lost(core->group, core->cons);
     if (all && !core->lost_logged) {
         mesh_log(MESH_ERROR, "all_replicas_lost", "shard=%u next=%s", core->fsm->shard,
-                 "nothing is begun anew, or all that was acked would be gone; restore a backup, or see what the "
-                 "quarantined directories still hold with: parley store salvage");
+                 "not starting an empty group, which would drop all acknowledged data; restore a backup, or recover "
+                 "the quarantined directories with: parley store salvage");
     }
     core->lost_logged = all;
 }
@@ -162,9 +164,9 @@ static void begin(store_core *core)
     }
 }
 
-/* Hand over the leadership, when there is a reason:
- *   the process is about to stop -> to any voter
- *   this disk is short of space -> to a voter whose disk is not; if there is none, this replica stays leader */
+/* Transfers leadership if there is a reason to:
+ *   - The process is stopping: transfer to any voter.
+ *   - The disk is low on space: transfer to a voter with enough space. If there is none, remain the leader. */
 static void hand_over(store_core *core)
 {
     if (core->now.mono < core->next_handover || store_consensus_voters(core->cons) < 2) {
@@ -222,10 +224,10 @@ mesh_ms store_core_turn(store_core *core, mesh_time now, mesh_out *out)
     return next;
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
-/* The only store of a shard begins at once, and so does a store that has data. Otherwise the status of the others
- * decides (begin). */
+/* Starts Raft immediately if this store has data or is the only store of its shard. Otherwise `begin` decides later,
+ * based on the status of the other stores. */
 static mesh_err begin_or_wait(store_core *core, char *why, size_t why_size)
 {
     if (store_group_stores(core->group) > 1 && store_consensus_stored_id(core->kv) == 0) {

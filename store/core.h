@@ -1,22 +1,24 @@
-/* store/core.h: one replica of one shard, as a pure step over a store_kv: messages and time in, messages out. Its owner
- * is store/database.c; tests and `parley store salvage` run it without a process.
+/* The core of a store: one replica of one shard, as a pure state machine over a store_kv. It takes messages and time as
+ * input and produces messages as output. store/database.c owns it; tests and `parley store salvage` run it without a
+ * server process.
  *
- * The replicas of a shard are a Raft group (store/consensus/consensus.h, store/replica/group.h). The leader does what
- * follows. The others apply the same log, and answer routers with the leader's name.
+ * The replicas of a shard form a Raft group (store/consensus/consensus.h, store/replica/group.h). The leader serves
+ * requests as described below. Followers apply the same log and redirect routers to the leader.
  *
- * Writes (STORE_KIND_WRITE in store/apply/validate.c, and the store's own messages) are collected in a batch as they
- * arrive. The batch of a turn becomes one log entry: a time stamp and a mesh frame of the packed messages. When the
- * entry is committed, its messages are applied in order and each is answered. Applying is deterministic: only the
- * entry's bytes and the rows decide, so a replay after a crash gives the same rows.
+ * Writes (STORE_KIND_WRITE in store/apply/validate.c, and the store's internal messages) are batched as they arrive.
+ * The batch of a turn becomes one log entry: a timestamp and a mesh frame of the packed messages. When the entry
+ * commits, its messages are applied in order and each gets a response. Applying is deterministic: it depends only on
+ * the entry and the rows, so a replay after a crash produces the same rows.
  *
- * Reads (STORE_KIND_READ) are answered when it is certain that this replica still leads: see store/leader.c.
+ * Reads (STORE_KIND_READ) are served once this replica has confirmed that it is still the leader; see store/leader.c.
  *
- * What goes wrong:
- *   this replica does not lead -> FAULT_NOT_LEADER
- *   the batch is full -> FAULT_BUSY
- *   free space is below the watermark -> FAULT_DISK_FULL for writes; the leadership goes to a replica with more space
- *   the kv failed -> store_core_error; nothing is answered any more. The owner also drops what the core has put into
- *     `out` since its last turn: it may be based on rows that could not be read. */
+ * Failure handling:
+ *   - Not the leader: FAULT_NOT_LEADER.
+ *   - The batch is full: FAULT_BUSY.
+ *   - Free disk space is below the watermark: writes get FAULT_DISK_FULL, and leadership moves to a replica with
+ *     more space.
+ *   - The kv has failed: store_core_error returns the error, and the core stops responding. The owner must also
+ *     discard the output queued since the last turn, because it may be based on rows that could not be read. */
 #ifndef STORE_CORE_H
 #define STORE_CORE_H
 
@@ -26,60 +28,60 @@
 #include "mesh/stats.h"
 #include "store/kv/kv.h"
 
-#define STORE_READS_MAX (4u * 1024 * 1024) /* bytes of reads that wait (store/leader.c); beyond: FAULT_BUSY */
-#define STORE_MSG_MAX (1000u * 1024)       /* one message from a router; with its frame it fits a log entry */
-#define STORE_SPACE_HANDOVER_MS 10000      /* a leader short of space hands over at most once in this time */
+#define STORE_READS_MAX (4u * 1024 * 1024) /* limit on the bytes of waiting reads (store/leader.c); then FAULT_BUSY */
+#define STORE_MSG_MAX (1000u * 1024)       /* maximum message from a router; with its frame it fits in a log entry */
+#define STORE_SPACE_HANDOVER_MS 10000      /* minimum interval between leadership transfers due to low disk space */
 
 typedef struct store_core store_core;
 
 typedef struct store_core_conf {
-    const mesh_conf *conf; /* borrowed for the core's life */
+    const mesh_conf *conf; /* borrowed; must outlive the core */
     mesh_peer self;
-    uint64_t seed;            /* era and raft id of a new database, election jitter */
-    const char *path;         /* of the kv: a copy is made beside it; NULL: this replica can take none. Copied */
-    bool lost;                /* store_kv_is_lost: this replica's data was put aside, and it has not voted since */
-    store_kv_options options; /* of a copy */
-    mesh_stats *stats; /* store_metrics_new; borrowed, so that counters continue in the next core. NULL: its own */
+    uint64_t seed;            /* seeds the era and Raft ID of a new database, and the election jitter */
+    const char *path;         /* directory of the kv, copied; if NULL, this replica cannot fetch snapshots */
+    bool lost;                /* store_kv_is_lost: the data was quarantined and the replica is not a voter again yet */
+    store_kv_options options; /* for the incoming database of a snapshot */
+    mesh_stats *stats; /* from store_metrics_new, borrowed so that counters survive a reopen; NULL creates new ones */
 } store_core_conf;
 
-/* What the owner has to do with the database. */
+/* The action that the owner must take on the database. */
 typedef enum store_verdict {
     STORE_GO_ON,
-    STORE_REOPEN,       /* destroy this core, close the kv, open both again */
-    STORE_REOPEN_LATER, /* the same after a while: this disk could not take a copy */
-    STORE_SWITCH,       /* the same, with store_kv_switch in between: a copy of another replica's rows is complete */
-    STORE_QUARANTINE /* the same, with store_kv_quarantine in between: another replica knows that this data is stale */
+    STORE_REOPEN,       /* destroy the core, close the kv, and reopen both */
+    STORE_REOPEN_LATER, /* the same after a delay: the disk could not store a snapshot */
+    STORE_SWITCH,       /* reopen, with store_kv_switch in between: a fetched snapshot is complete */
+    STORE_QUARANTINE    /* reopen, with store_kv_quarantine in between: a peer has shown that the data is stale */
 } store_verdict;
 
-/* Start on an open kv (borrowed for the core's life): load the state, then apply what the log has after it. why: what
- * was refused. Errors: MESH_CORRUPT; MESH_CONFLICT another cluster's data; MESH_UNSUPPORTED data of a later version;
- * what ended the kv. */
+/* Starts a core on an open kv, which must outlive it. Loads the state and applies the log entries that follow it. On
+ * error, why contains the reason. Errors: MESH_CORRUPT; MESH_CONFLICT for another cluster's data; MESH_UNSUPPORTED for
+ * data written by a later version; the error that failed the kv. */
 MESH_MUST mesh_err store_core_new(const store_core_conf *conf, store_kv *kv, mesh_time now, store_core **core_p,
                                   char *why, size_t why_size);
 void store_core_destroy(store_core **core_p);
 
-/* One message from a router, an operator or another store of the shard. packed: the same message, as it came. A
- * malformed one is counted and refused. msg and packed are borrowed for the call. */
+/* Handles one message from a router, an operator or another store of the shard. packed is the same message in its wire
+ * encoding. A malformed message is counted and rejected. msg and packed are not retained. */
 void store_core_message(store_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed, mesh_time now,
                         mesh_out *out);
 void store_core_up(store_core *core, mesh_peer peer, uint64_t boot, mesh_time now, mesh_out *out);
 void store_core_down(store_core *core, mesh_peer peer, mesh_time now, mesh_out *out);
-/* End of turn: submit the batch, apply what is committed, send deliveries again, expire leases. Returns the next
+/* Ends a turn: submits the batch, applies committed entries, retries deliveries and expires leases. Returns the next
  * deadline. */
 mesh_ms store_core_turn(store_core *core, mesh_time now, mesh_out *out);
-bool store_core_follows(const store_core *core);          /* this replica leads its group, or knows who does */
-store_verdict store_core_verdict(const store_core *core); /* read it after each turn */
-bool store_core_votes(const store_core *core);            /* this replica is a voter of its group: not lost any more */
-/* Before the core is destroyed: answer everybody who waits with FAULT_NOT_LEADER. */
+bool store_core_follows(const store_core *core);          /* this replica is the leader or knows the leader */
+store_verdict store_core_verdict(const store_core *core); /* check it after each turn */
+bool store_core_votes(const store_core *core);            /* this replica is a voter, so it is no longer lost */
+/* Rejects all waiting requests with FAULT_NOT_LEADER. Call it before destroying the core. */
 void store_core_refuse_all(store_core *core, mesh_out *out);
-void store_core_leave(store_core *core);                  /* the process is about to stop: hand over the leadership */
-void store_core_set_space(store_core *core, bool enough); /* is free space above the watermark? */
-mesh_err store_core_error(const store_core *core);        /* MESH_OK, or why this core does nothing any more */
-/* Nobody waits for a write or a read, and there is no leadership to hand over: the process may stop. */
+void store_core_leave(store_core *core);                  /* the process is stopping: transfers leadership */
+void store_core_set_space(store_core *core, bool enough); /* enough: free space is above the watermark */
+mesh_err store_core_error(const store_core *core);        /* MESH_OK, or the error that stopped the core */
+/* Returns true if the process can stop: no write or read is pending and no leadership transfer remains. */
 bool store_core_quiet(const store_core *core);
 mesh_stats *store_core_stats(store_core *core); /* borrowed */
-/* The metrics whose labels depend on the config, as Prometheus text: members of the group with the end of their logs,
- * slots of each shard, live routers. */
+/* Prints, in Prometheus text format, the metrics whose labels depend on the config: the group's members and their last
+ * log indexes, the slots of each shard, and the live routers. */
 void store_core_print_group(const store_core *core, mesh_buf *out);
 
 #endif

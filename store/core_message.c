@@ -1,6 +1,6 @@
-/* store/core_message.c: every message that arrives: checks who sent it, and passes it on by its kind. A write goes into
- * the batch (store/batch.c), a read to store/leader.c or store/apply/read/read.c, Raft to store/consensus/, an
- * operator's command to store/command.c, what is about copies to store/snapshot.c. store/database.c calls it. */
+/* Dispatches incoming messages after checking the sender. Writes go to the batch (store/batch.c), reads to
+ * store/leader.c or store/apply/read/read.c, Raft messages to store/consensus/, operator commands to store/command.c,
+ * and snapshot messages to store/snapshot.c. */
 #include <string.h>
 
 #include "mesh/log.h"
@@ -12,10 +12,10 @@
 #include "store/apply/validate.h"
 #include "store/core_state.h"
 
-#define TELL_AGAIN_MS 100 /* a router that does not know this leadership is told at most so often */
+#define TELL_AGAIN_MS 100 /* minimum interval between leader announcements to an outdated router */
 
-/* Every voter knows what this level brought: all say so, or an applied entry has needed it. So a voter that is down
- * changes nothing. */
+/* Returns the feature level that all voters support: either all of them report it, or an applied entry has already
+ * required it. A voter that is down therefore does not lower the level. */
 static uint32_t known_level(const store_core *core)
 {
     uint32_t said = store_group_level(core->group, core->cons);
@@ -25,7 +25,7 @@ static uint32_t known_level(const store_core *core)
 static mesh_fault may_write(const store_core *core, const Mesh__Msg *msg)
 {
     bool sends = false;
-    bool grows = true; /* false: allowed even when space is short, because people cannot read on without it */
+    bool grows = true; /* false allows the write on a nearly full disk: users need it to keep reading */
     switch (msg->body_case) {
     case MESH__MSG__BODY_SEND:
     case MESH__MSG__BODY_CHAT_CREATE:
@@ -54,7 +54,7 @@ static mesh_fault may_write(const store_core *core, const Mesh__Msg *msg)
         break;
     }
     if (store_fsm_level_of(msg) > known_level(core)) {
-        return FAULT_UNAVAILABLE; /* a voter is of an earlier release, or has not said its own */
+        return FAULT_UNAVAILABLE; /* a voter runs an older release or has not reported its level */
     }
     if (grows && !core->enough_space) {
         return FAULT_DISK_FULL;
@@ -87,9 +87,9 @@ static void on_other(store_core *core, mesh_peer from, const Mesh__Msg *msg)
     }
 }
 
-/* Is the key's slot in another shard? Then it is moving, or the router has another map. An entry that is in the log and
- * not applied may change the answer, so applying checks again. An append has users of several slots: only applying
- * checks them. */
+/* Returns true if the key's slot belongs to another shard, because it is moving or the router has a different map. An
+ * unapplied entry may change this, so the check is repeated when the request is applied. An append has users in several
+ * slots and is checked only then. */
 static bool stored_elsewhere(const store_core *core, store_kind kind, const Mesh__Msg *msg)
 {
     return kind != STORE_KIND_OTHER && msg->key[0] != '\0' && msg->body_case != MESH__MSG__BODY_APPEND &&
@@ -103,7 +103,7 @@ static void refuse_elsewhere(store_core *core, mesh_peer from, const Mesh__Msg *
     store_core_response(core, from, msg, msg->corr, &answer);
 }
 
-/* Is a slot to move to a shard that the config does not have? */
+/* Returns true for a slot move to a shard that is not in the config. */
 static bool goes_nowhere(const store_core *core, const Mesh__Msg *msg)
 {
     return msg->body_case == MESH__MSG__BODY_SLOT_MOVE && msg->slot_move->shard >= mesh_conf_shards(core->conf);
@@ -118,9 +118,9 @@ static void on_read(store_core *core, mesh_peer from, const Mesh__Msg *msg, mesh
     }
 }
 
-/* The message as it goes into the log. What only later versions do is asked for when every voter knows it. If every
- * voter knows attach_once, an attach becomes one: it may be repeated. It also says what else every voter knows, which
- * begins with it. */
+/* Returns the message in the form in which it is logged. Features of newer versions are enabled only if all voters
+ * support them. If all voters support attach_once, an attach is converted to that idempotent form. An attach also
+ * records the voters' feature level, which activates that level. */
 static mesh_slice log_form(store_core *core, const Mesh__Msg *msg, mesh_slice packed)
 {
     Mesh__Msg form = *msg;
@@ -129,7 +129,8 @@ static mesh_slice log_form(store_core *core, const Mesh__Msg *msg, mesh_slice pa
     Mesh__InboxAck ack;
     Mesh__Begin begin;
     uint32_t level = store_group_level(core->group, core->cons);
-    /* The level is 0 while a voter is silent. What the log has already, every voter knows: no mark may be lost then. */
+    /* The reported level is 0 while a voter is unreachable. Fall back to the level in the log, which all voters
+     * support, so that no receipt is lost. */
     bool marks = level >= STORE_GROUP_LEVEL_CONVERSATION || core->fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
     if (msg->body_case == MESH__MSG__BODY_ATTACH) {
         attach = *msg->attach;
@@ -162,8 +163,8 @@ static mesh_slice log_form(store_core *core, const Mesh__Msg *msg, mesh_slice pa
     return mesh_buf_slice(&core->scratch);
 }
 
-/* Done without an entry. While a voter is of an earlier release, nothing is counted of a user's day, and nobody waits.
- */
+/* Returns true if the request succeeds without a log entry. This includes daily quota charges while a voter runs an
+ * older release: they are skipped so that the user is not blocked. */
 static bool needs_no_entry(const store_core *core, const Mesh__Msg *msg)
 {
     return (msg->body_case == MESH__MSG__BODY_INBOX_ACK && store_push_ack_is_old(core->fsm, msg->inbox_ack)) ||
@@ -191,8 +192,8 @@ static void on_write(store_core *core, mesh_peer from, const Mesh__Msg *msg, mes
     }
 }
 
-/* Does the router act on an epoch, or send a ring, that no ring can have reached? An attach would make it the fence of
- * the user's slot, and no true router could serve that user again. */
+/* Returns true if the message carries an epoch that is implausibly far ahead of the ring. An attach would store it as
+ * the fence of the user's slot, and no legitimate router could serve that user again. */
 static bool is_leap(const store_core *core, const Mesh__Msg *msg)
 {
     const mesh_ring *ring = core->fsm->ring;
@@ -201,9 +202,9 @@ static bool is_leap(const store_core *core, const Mesh__Msg *msg)
            (msg->body_case == MESH__MSG__BODY_SLOT_ROWS && mesh_ring_is_leap(ring, msg->slot_rows->fence));
 }
 
-/* A request for an earlier leadership. Its router sends again what is still open, as soon as it knows of this
- * leadership. It was told when this replica became ready, and is told again in case that was lost; but not once per
- * request, of which there may be thousands. */
+/* Drops a request addressed to an earlier leader's term. The router resends its pending requests as soon as it learns
+ * of the current leader. It was notified when this replica became ready, and is notified again here in case that was
+ * lost. The notification is rate limited, because there may be thousands of such requests. */
 static void on_late(store_core *core, mesh_peer from)
 {
     mesh_stats_add(core->stats, STORE_M_LATE, 1);
@@ -250,7 +251,7 @@ static void from_push(store_core *core, mesh_peer from, const Mesh__Msg *msg)
         mesh_stats_add(core->stats, STORE_M_BAD_MESSAGES, 1);
     } else if (core->leads && core->ready) {
         hook ? store_core_hook_answer(core, from, msg) : store_core_push_fates(core, from, msg);
-    } /* else the next leader hands the job out again */
+    } /* otherwise the next leader reassigns the job */
 }
 
 static mesh_err on_replica(store_core *core, mesh_peer from, const Mesh__Replica *msg)
@@ -295,7 +296,7 @@ static bool is_write_of_operator(const Mesh__Msg *msg)
            msg->body_case == MESH__MSG__BODY_ERASE;
 }
 
-/* `parley user export` */
+/* The reads that `parley user export` sends. */
 static bool is_read_of_operator(const Mesh__Msg *msg)
 {
     return msg->body_case == MESH__MSG__BODY_HISTORY || msg->body_case == MESH__MSG__BODY_USER_CHATS ||
@@ -311,7 +312,7 @@ static void on_reports(store_core *core, mesh_peer from, const Mesh__Msg *msg)
     }
     store_reports_read(core->fsm, core->arena, msg->reports_read, &answer);
     store_core_response(core, from, msg, msg->corr, &answer);
-    store_leader_check(core); /* rows may not have read back */
+    store_leader_check(core); /* the read may have hit unreadable rows */
 }
 
 static void on_push_ask(store_core *core, mesh_peer from, const Mesh__Msg *msg)

@@ -1,6 +1,5 @@
-/* store/core_push.c: push notifications, as far as they need the log: what push nodes have done goes into it, and a
- * user whose job kills push nodes is set aside by it. store/core_message.c and store/leader.c call it; who is rung when
- * decides store/push/pusher.c. */
+/* Connects push notifications to the Raft log. It logs the delivery results from push nodes, and the suspension of a
+ * user whose job crashes push nodes. store/push/pusher.c decides which users to notify and when. */
 #include "store/apply/user/push.h"
 #include "store/core_state.h"
 
@@ -38,7 +37,7 @@ mesh_ms store_core_push_turn(store_core *core)
     if (store_pusher_aside(core->pusher, core->now, core->arena, &log)) {
         log_fates(core, &log);
     }
-    /* What has rung must be written down, or it would ring again: without space nobody is rung. */
+    /* A notification must be recorded or it would be sent again, so send none while writes are not possible. */
     if (!core->enough_space || store_kv_full(core->kv)) {
         return MESH_NEVER;
     }

@@ -1,5 +1,4 @@
-/* store/core_response.c: the answers, faults and notices that the core sends to routers. The other files of the core
- * call it. */
+/* Builds the responses, faults and notifications that the core sends to routers. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -38,7 +37,7 @@ void store_core_refuse(store_core *core, mesh_peer to, const Mesh__Msg *msg, mes
     fault.after_ms = mesh_fault_get(fault.code)->after_ms;
     if (code == FAULT_NOT_LEADER && core->cons != NULL) {
         store_group_node(store_consensus_leader_address(core->cons), leader);
-        /* This replica itself is no use as a hint: its leadership has just ended, or has not begun. */
+        /* Never name this replica as the leader: its leadership has just ended or has not started yet. */
         if (strcmp(leader, core->name) != 0) {
             fault.leader = leader;
         }
@@ -81,7 +80,7 @@ void store_core_notify_routers(store_core *core)
     }
 }
 
-/* Of one user. The router knows whether anybody wants it. */
+/* Sends one user's state feed updates. The router decides whether any session needs them. */
 static void send_news(store_core *core, const store_state *state, mesh_peer router)
 {
     size_t n = 0;
@@ -110,7 +109,7 @@ static void send_watcher(store_core *core, const store_presence_news *news, mesh
     Mesh__Permit permit = MESH__PERMIT__INIT;
     char *user = news->user;
     permit.user = user;
-    permit.watchers = &user; /* as a sign that somebody may only know more */
+    permit.watchers = &user; /* a non-empty list means that visibility only increased */
     permit.n_watchers = news->more ? 1 : 0;
     MESH_MSG(msg, PERMIT, permit, &permit);
     msg.key = news->user;

@@ -1,5 +1,5 @@
-/* store/core_state.h: what the files of the store's core share. Private to store/core*.c, store/leader.c,
- * store/command.c and store/snapshot.c. */
+/* The state and internal functions of the store's core. Private to store/core*.c, store/leader.c, store/command.c,
+ * store/purge.c and store/snapshot.c. */
 #ifndef STORE_CORE_STATE_H
 #define STORE_CORE_STATE_H
 
@@ -21,9 +21,9 @@
 #include "store/slot_move.h"
 #include "store/webhooks/webhooks.h"
 
-typedef struct store_read_waiting { /* a read that waits until it is certain that this replica still leads */
+typedef struct store_read_waiting { /* a read waiting for confirmation that this replica is still the leader */
     struct store_read_waiting *next;
-    uint64_t index; /* of the entry whose commit answers the read; 0: that entry is not submitted yet */
+    uint64_t index; /* the entry whose commit releases the read; 0 if not submitted yet */
     mesh_peer from;
     size_t size;
     uint8_t packed[];
@@ -32,115 +32,116 @@ typedef struct store_read_waiting { /* a read that waits until it is certain tha
 struct store_core {
     const mesh_conf *conf;
     mesh_peer self;
-    const char *name;         /* of this node */
-    char *path;               /* of the database; NULL: this replica cannot take a copy */
-    store_kv_options options; /* of such a copy */
+    const char *name;         /* this node's name */
+    char *path;               /* database directory; NULL if this replica cannot fetch snapshots */
+    store_kv_options options; /* for the incoming database of a snapshot */
     store_kv *kv;
     mesh_stats *stats;
     bool own_stats;
     store_fsm *fsm;
-    store_consensus *cons; /* NULL: this replica has no data, and it is not decided yet how it begins */
+    store_consensus *cons; /* NULL until a replica without data has decided to found or join a group */
     store_group *group;
     store_transfer *transfer;
-    store_fetch *fetch; /* NULL: no copy is under way */
+    store_fetch *fetch; /* NULL unless a snapshot is being fetched */
     store_retain *retain;
-    bool retain_dropped;         /* another replica needs more of the log than may be kept */
-    store_transfer_counts given; /* copies, as they were last added to the stats */
+    bool retain_dropped;         /* another replica's log hold exceeds the limit */
+    store_transfer_counts given; /* snapshot counters already added to the stats */
     store_fetch_counts taken;
     store_verdict verdict;
     mesh_rand rand;
-    mesh_arena *arena; /* of one message or turn */
-    uint64_t *up;      /* boot by peer, 0: the link is down */
-    mesh_ms *told_at;  /* by router: when it last got `Leading` in answer to a late request */
+    mesh_arena *arena; /* scratch memory for one message or turn */
+    uint64_t *up;      /* boot ID by peer; 0 if the link is down */
+    mesh_ms *told_at;  /* by router: when `Leading` was last sent in response to a late request */
     bool enough_space, leaving, lost_logged;
     mesh_ms next_handover;
-    /* how much of the log can be trimmed */
-    uint64_t safe_applied;                  /* the rows up to this index are on disk */
-    uint64_t sample_applied, sample_ticket; /* once this ticket is durable, safe_applied is sample_applied */
-    uint64_t trimmed;                       /* the index the log was last trimmed with */
+    /* log compaction */
+    uint64_t safe_applied;                  /* the rows up to this index are durable */
+    uint64_t sample_applied, sample_ticket; /* once this ticket is durable, safe_applied becomes sample_applied */
+    uint64_t trimmed;                       /* the index passed to the last store_consensus_trim */
     mesh_ms forget_ms;                      /* store.forget_s */
     store_forgetting forgetting;
     mesh_err error;
     mesh_buf scratch;
-    /* the present leadership; leader.c begins all of it anew when the leadership changes */
+    /* leader state; leader.c resets all of it when leadership changes */
     uint64_t leadership; /* store_consensus_leadership */
     bool leads;          /* this replica is the leader */
-    bool opening_sent;   /* its first own entry is in the batch or in the log */
-    bool ready;          /* and applied */
-    bool ring_pending;   /* a RingSet is in the log and not applied */
-    mesh_ms done_since;  /* since when a finished outbox row waits to be deleted; MESH_NEVER: none does */
+    bool opening_sent;   /* the leader's first entry is in the batch or in the log */
+    bool ready;          /* that entry is applied, so requests can be served */
+    bool ring_pending;   /* a RingSet is in the log but not applied yet */
+    mesh_ms done_since;  /* since when a delivered outbox row has awaited deletion; MESH_NEVER if none */
     store_batch *batch;
     store_outbox *outbox;
     store_slot_move *slot_move;
     store_pusher *pusher;
     store_webhooks *hooks;
     store_expiry *expiry;
-    store_leases *leases; /* NULL: not shard 0 */
+    store_leases *leases; /* NULL except on shard 0 */
     store_read_waiting *reads, **reads_end;
     size_t reads_bytes;
-    uint32_t hooks_logged; /* those of the config were put into the batch, as this level knows them */
-    bool level_logged;     /* every voter knows the conversation's level, and that was put into the batch */
-    uint64_t ring_logged;  /* not shard 0: epoch of the newest ring that was put into the batch */
-    /* while store_core_message or store_core_turn runs */
+    uint32_t hooks_logged; /* the feature level at which the configured webhooks were logged */
+    bool level_logged;     /* the entry that records STORE_GROUP_LEVEL_CONVERSATION is in the batch or log */
+    uint64_t ring_logged;  /* shards other than 0: epoch of the newest ring added to the batch */
+    /* valid only during store_core_message and store_core_turn */
     mesh_time now;
     mesh_out *out;
-    store_batch_entry *applying; /* an entry of this leadership, with those who wait for its answers; NULL: none */
+    store_batch_entry *applying; /* the locally submitted entry being applied, with its waiters; or NULL */
 };
 
 /* ---- core_response.c ---- */
 void store_core_response(store_core *core, mesh_peer to, const Mesh__Msg *msg, uint64_t corr, Mesh__Msg *answer);
 void store_core_refuse(store_core *core, mesh_peer to, const Mesh__Msg *msg, mesh_fault code);
 void store_core_response_ring(store_core *core, mesh_peer to, uint64_t corr);
-/* Send every router that is up the ring (shard 0 only), and that this replica leads. */
+/* Announces this replica's leadership to every connected router. Shard 0 also sends the ring. */
 void store_core_notify_routers(store_core *core);
 void store_core_notify_router(store_core *core, mesh_peer router);
-/* Before the answer to `from`: tell it, and the user's router if that is another one, that somebody else has changed
- * who may know what of a user (store/apply/user/presence.h). */
+/* Reports that a user's presence visibility was changed by another user (store/apply/user/presence.h). Notifies `from`
+ * and, if it is a different one, the user's router. Call it before responding to `from`. */
 void store_core_watchers(store_core *core, mesh_peer from);
-/* A log entry of this leadership was applied: tell the routers what it changed in state feeds. */
+/* Sends routers the state feed updates caused by the locally submitted entry that was just applied. */
 void store_core_news(store_core *core);
-/* Answer a read now. The caller knows that this replica still leads. */
+/* Serves a read immediately. The caller has confirmed that this replica is still the leader. */
 void store_core_read(store_core *core, mesh_peer from, const Mesh__Msg *msg);
 
 /* ---- command.c ---- */
-void store_core_command(store_core *core, mesh_peer from, const Mesh__Msg *msg); /* of an operator */
+void store_core_command(store_core *core, mesh_peer from, const Mesh__Msg *msg); /* from an operator */
 
-/* ---- core_push.c: while this replica leads and is ready ---- */
-void store_core_push_fates(store_core *core, mesh_peer from, const Mesh__Msg *msg); /* of a push node */
-void store_core_push_ask(store_core *core, mesh_peer from, const Mesh__Msg *msg);   /* of an operator */
+/* ---- core_push.c: call only on a leader that is ready ---- */
+void store_core_push_fates(store_core *core, mesh_peer from, const Mesh__Msg *msg); /* from a push node */
+void store_core_push_ask(store_core *core, mesh_peer from, const Mesh__Msg *msg);   /* from an operator */
 mesh_ms store_core_push_turn(store_core *core);                                     /* returns the next deadline */
 
-/* ---- core_webhooks.c: the same ---- */
-void store_core_hook_answer(store_core *core, mesh_peer from, const Mesh__Msg *msg);   /* of a push node */
-void store_core_webhooks_read(store_core *core, mesh_peer from, const Mesh__Msg *msg); /* of an operator */
+/* ---- core_webhooks.c: call only on a leader that is ready ---- */
+void store_core_hook_answer(store_core *core, mesh_peer from, const Mesh__Msg *msg);   /* from a push node */
+void store_core_webhooks_read(store_core *core, mesh_peer from, const Mesh__Msg *msg); /* from an operator */
 mesh_ms store_core_webhooks_turn(store_core *core);                                    /* returns the next deadline */
 
 /* ---- leader.c ---- */
-void store_leader_log(store_core *core, const Mesh__Msg *msg); /* put a message of this store's own into the batch */
-void store_leader_log_nothing(store_core *core);               /* an entry that changes no row */
-/* Begin or end this replica's leadership, if consensus did. Call it whenever consensus may have been stepped. */
+void store_leader_log(store_core *core, const Mesh__Msg *msg); /* adds an internal message to the batch */
+void store_leader_log_nothing(store_core *core);               /* adds a no-op message */
+/* Starts or ends the leader role if Raft's leadership has changed. Call it whenever consensus may have been stepped. */
 void store_leader_check(store_core *core);
-void store_leader_refuse(store_core *core); /* answer everybody who waits with FAULT_NOT_LEADER */
-/* A store_committed: apply the entry, and send the answers if it was submitted here. */
+void store_leader_refuse(store_core *core); /* rejects all waiting requests with FAULT_NOT_LEADER */
+/* The store_committed callback. Applies the entry, and sends the responses if it was submitted by this replica. */
 void store_leader_committed(void *arg, uint64_t index, uint64_t term, mesh_slice payload, bool own);
-/* Add this store's own entries to the batch and submit the batch. Returns the next deadline. */
+/* Adds the store's internal messages to the batch and submits it. Returns the next deadline. */
 mesh_ms store_leader_turn(store_core *core);
-void store_leader_ring(store_core *core, const Mesh__Ring *ring); /* not shard 0: a ring that a router sent */
-/* Let a read wait until it is certain that this replica still leads. Errors: MESH_FULL STORE_READS_MAX bytes wait. */
+void store_leader_ring(store_core *core, const Mesh__Ring *ring); /* shards other than 0: logs a ring from a router */
+/* Queues a read until this replica has confirmed that it is still the leader. Errors: MESH_FULL if the queue would
+ * exceed STORE_READS_MAX bytes. */
 MESH_MUST mesh_err store_leader_wait(store_core *core, mesh_peer from, mesh_slice packed);
-void store_leader_forget(store_core *core, mesh_peer peer); /* the peer is down: it waits for no answer any more */
+void store_leader_forget(store_core *core, mesh_peer peer); /* cancels all responses to a peer that is down */
 
 /* ---- purge.c ---- */
-mesh_ms store_purge_turn(store_core *core); /* while cons is open; returns the next deadline */
+mesh_ms store_purge_turn(store_core *core); /* requires cons; returns the next deadline */
 
-/* ---- snapshot.c: a copy of another replica's rows instead of the log ---- */
+/* ---- snapshot.c ---- */
 mesh_ms store_snapshot_turn(store_core *core);
-/* A message between stores of the shard that is about copies. Errors: MESH_MALFORMED it is not, or its fields are
- * impossible. */
+/* Handles a snapshot transfer or log hold message from another store of the shard. Errors: MESH_MALFORMED if it has
+ * another type or invalid fields. */
 MESH_MUST mesh_err store_snapshot_message(store_core *core, mesh_peer from, const Mesh__Msg *msg);
-/* The log above this index is kept for replicas that are behind; STORE_RETAIN_NONE: none needs it. cons is open. */
+/* Returns the index above which the log must be retained for lagging replicas, or STORE_RETAIN_NONE. Requires cons. */
 uint64_t store_snapshot_retain(store_core *core);
-/* Add the counts of copies to the stats. Call it before the stats are shown and before fetch is destroyed. */
+/* Adds the snapshot counters to the stats. Call it before printing the stats and before destroying fetch. */
 void store_snapshot_count(store_core *core);
 
 #endif

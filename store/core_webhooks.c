@@ -1,10 +1,10 @@
-/* store/core_webhooks.c: hooks, as far as they need the log: which ones there are, and what the backend has taken.
- * store/core_message.c and store/leader.c call it; what goes out when decides store/webhooks/webhooks.c. */
+/* Connects webhooks to the Raft log. It logs the configured webhooks and the deliveries that the backend has accepted.
+ * store/webhooks/webhooks.c decides what to send and when. */
 #include "mesh/version.h"
 #include "store/apply/model/metrics.h"
 #include "store/core_state.h"
 
-/* The config has other hooks than the log. Once every voter knows what hooks are, the log gets them. */
+/* Logs the configured webhooks if they differ from those in the log and all voters support webhooks. */
 static void log_hooks(store_core *core)
 {
     Mesh__Hooks hooks;
@@ -42,7 +42,7 @@ mesh_ms store_core_webhooks_turn(store_core *core)
 {
     mesh_slice packed;
     log_hooks(core);
-    /* What the backend has taken must be written down, or it would go out again: without space nothing does. */
+    /* A delivery must be recorded or it would be sent again, so send none while writes are not possible. */
     if (!core->enough_space || store_kv_full(core->kv)) {
         return MESH_NEVER;
     }

@@ -1,5 +1,4 @@
-/* store/database.c: opens and closes the database of one store, and passes the link's events to the core on it.
- * store/serve.c calls it; what the core puts into `out` goes to the link. */
+/* Opens, closes and reopens a store's database, handles disk failures, and forwards link events to the core. */
 #include "store/database.h"
 
 #include <errno.h>
@@ -23,20 +22,22 @@
 
 #define MIB (1024 * 1024)
 #define WHY_SIZE 1024
-#define BESIDE_MAX 64 /* bytes of the longest name that store/kv/ puts behind the path */
+#define BESIDE_MAX 64 /* longest suffix that store/kv/ appends to the path */
 
 enum { STAT_FREE, STAT_LOW, STAT_OPEN, STAT_FULLS, STAT_ANSWERED_FULL, STAT_QUARANTINES, STAT_LOST, STATS };
 
 static const mesh_stat_info stat_infos[STATS] = {
-    [STAT_FREE] = { "parley_store_free_bytes", "Free space where the database lives.", MESH_GAUGE, NULL },
-    [STAT_LOW] = { "parley_store_space_low", "1: writes are refused until there is more space.", MESH_GAUGE, NULL },
-    [STAT_OPEN] = { "parley_store_open", "1: the database is open.", MESH_GAUGE, NULL },
-    [STAT_FULLS] = { "parley_store_disk_fulls_total", "Times a write found the disk full.", MESH_COUNTER, NULL },
-    [STAT_ANSWERED_FULL] = { "parley_store_refused_closed_total", "Refused while closed.", MESH_COUNTER, NULL },
-    [STAT_QUARANTINES] = { "parley_store_quarantines_total", "Times this replica's data was put aside.", MESH_COUNTER,
+    [STAT_FREE] = { "parley_store_free_bytes", "Free space on the database's disk.", MESH_GAUGE, NULL },
+    [STAT_LOW] = { "parley_store_space_low", "1 if writes are rejected due to low disk space.", MESH_GAUGE, NULL },
+    [STAT_OPEN] = { "parley_store_open", "1 if the database is open.", MESH_GAUGE, NULL },
+    [STAT_FULLS] = { "parley_store_disk_fulls_total", "Writes that failed because the disk was full.", MESH_COUNTER,
+                     NULL },
+    [STAT_ANSWERED_FULL] = { "parley_store_refused_closed_total", "Requests rejected while the database was closed.",
+                             MESH_COUNTER, NULL },
+    [STAT_QUARANTINES] = { "parley_store_quarantines_total", "Times this replica's data was quarantined.", MESH_COUNTER,
                            NULL },
-    [STAT_LOST] = { "parley_store_lost", "1: its data was put aside, and it is not back in its group yet.", MESH_GAUGE,
-                    NULL },
+    [STAT_LOST] = { "parley_store_lost",
+                    "1 if the data was quarantined and the replica has not rejoined its group yet.", MESH_GAUGE, NULL },
 };
 
 struct store_database {
@@ -46,24 +47,25 @@ struct store_database {
     mesh_loop *loop;
     int status;
     char path[PATH_MAX];
-    uint64_t opens;  /* times a database was opened */
+    uint64_t opens;  /* number of successful opens */
     bool alone;      /* no other store in the shard */
-    bool lost;       /* this replica's data was put aside, and it has not voted since */
-    uint64_t *boots; /* by peer, 0: the link is down */
+    bool lost;       /* the data was quarantined and the replica is not a voter again yet */
+    uint64_t *boots; /* boot ID by peer; 0 if the link is down */
     mesh_out *out;
-    store_kv *kv;     /* NULL, as core: the database is closed */
-    store_core *core; /* on kv */
-    mesh_ms retry_at; /* while the database is closed: when to try to open it */
-    bool disk_full;   /* while it is closed: why */
-    mesh_ms space_at; /* when to look at the free space */
+    store_kv *kv;     /* NULL while the database is closed */
+    store_core *core; /* NULL while the database is closed */
+    mesh_ms retry_at; /* while closed: time of the next attempt to open */
+    bool disk_full;   /* the database is closed because the disk is full */
+    mesh_ms space_at; /* time of the next free space check */
     bool space_low;
     mesh_stats *stats;
-    mesh_stats *core_stats; /* the cores use it one after the other */
+    mesh_stats *core_stats; /* shared by successive cores */
 };
 
-/* ---- open and closed ---- */
+/* ---- opening and closing ---- */
 
-/* The links stay up. So everybody who waits in the core must be refused first, or would wait in vain. */
+/* Rejects all waiting requests before closing. The links stay up, so their senders would otherwise wait until they time
+ * out. */
 static void close_database(store_database *d)
 {
     if (d->core != NULL) {
@@ -115,7 +117,7 @@ static mesh_err open_core(store_database *d, mesh_time now, char *why)
     return store_core_new(&conf, d->kv, now, &d->core, why, WHY_SIZE);
 }
 
-/* why: WHY_SIZE bytes. After an error all is closed. */
+/* Makes one attempt to open the database. why must hold WHY_SIZE bytes. On error, everything is closed. */
 static mesh_err open_once(store_database *d, mesh_time now, char *why)
 {
     store_kv_options options = kv_options(d);
@@ -123,7 +125,7 @@ static mesh_err open_once(store_database *d, mesh_time now, char *why)
     d->lost = !d->alone && store_kv_is_lost(d->path);
     mesh_stats_set(d->stats, STAT_LOST, d->lost);
     if (!d->lost && store_kv_is_half_restored(d->path)) {
-        snprintf(why, WHY_SIZE, "a restore into it was cut off");
+        snprintf(why, WHY_SIZE, "a restore into this directory was interrupted");
         return MESH_NOT_FOUND;
     }
     mesh_err err = store_kv_open(d->path, &options, &d->kv, why, WHY_SIZE);
@@ -137,7 +139,7 @@ static mesh_err open_once(store_database *d, mesh_time now, char *why)
     mesh_stats_set(d->stats, STAT_OPEN, 1);
     d->opens++;
     check_space(d, now);
-    for (size_t i = 0; i < mesh_conf_peers(d->conf); i++) { /* links that came up before this core was there */
+    for (size_t i = 0; i < mesh_conf_peers(d->conf); i++) { /* replay the links that are already up */
         if (d->boots[i] != 0) {
             store_core_up(d->core, (mesh_peer)i, d->boots[i], now, d->out);
         }
@@ -147,19 +149,19 @@ static mesh_err open_once(store_database *d, mesh_time now, char *why)
     return MESH_OK;
 }
 
-/* Log why the database does not open. Returns the exit status. */
+/* Logs why the database cannot be opened. Returns the exit status. */
 static int log_refused(const store_database *d, mesh_err err, const char *why)
 {
-    const char *next = NULL; /* what an operator can do about refused data */
+    const char *next = NULL; /* advice for the operator if the data was rejected */
     if (err == MESH_FULL) {
-        return 2; /* there are too many quarantined directories: quarantine has logged it */
+        return 2; /* too many quarantines; already logged */
     }
     if (err == MESH_CORRUPT) {
-        next = "nothing was changed; restore a backup, or see what can be saved into a copy with: parley store salvage";
+        next = "nothing was changed; restore a backup, or recover the data into a copy with: parley store salvage";
     } else if (err == MESH_NOT_FOUND) {
-        next = "nothing was changed; give the same parley restore again, or delete the directory to begin without data";
+        next = "nothing was changed; run the same parley restore again, or delete the directory to start without data";
     } else if (err == MESH_CONFLICT) {
-        next = "nothing was changed; this is not the database of this node in this cluster";
+        next = "nothing was changed; this database belongs to another node or cluster";
     } else if (err == MESH_UNSUPPORTED) {
         next = "nothing was changed; run that version again, or restore a backup";
         why = why[0] != '\0' ? why : "a later version wrote it; downgrade is not possible";
@@ -170,13 +172,14 @@ static int log_refused(const store_database *d, mesh_err err, const char *why)
     }
     if (strstr(why, STORE_KV_IN_USE) != NULL) {
         mesh_log(MESH_ERROR, "database_in_use", "path=%s reason=%s next=%s", d->path, why,
-                 "another process runs this store; stop it first");
+                 "another process is running this store; stop it first");
         return 1;
     }
     mesh_log(MESH_ERROR, "database_not_open", "path=%s error=%s reason=%s next=%s", d->path, mesh_err_name(err), why,
-             strstr(why, strerror(EACCES)) != NULL  ? "give all files of the directory to the user that runs the store"
-             : strstr(why, strerror(EROFS)) != NULL ? "look at the disk; then mount it for writing"
-                                                    : "look at the disk");
+             strstr(why, strerror(EACCES)) != NULL
+                 ? "make the user that runs the store the owner of all files in the directory"
+             : strstr(why, strerror(EROFS)) != NULL ? "check the disk, then mount it read-write"
+                                                    : "check the disk");
     return 1;
 }
 
@@ -186,7 +189,7 @@ static void drop_out(store_database *d)
     d->out = mesh_out_new(mesh_conf_peers(d->conf));
 }
 
-/* Put the closed database aside. Errors: as store_kv_quarantine. */
+/* Quarantines the closed database. Errors: as store_kv_quarantine. */
 static mesh_err quarantine(store_database *d, mesh_time now, const char *found)
 {
     char stamp[32], kept[PATH_MAX + 64] = "";
@@ -197,21 +200,22 @@ static mesh_err quarantine(store_database *d, mesh_time now, const char *found)
     mesh_err err = store_kv_quarantine(d->path, stamp, kept, sizeof kept);
     if (err == MESH_OK) {
         mesh_stats_add(d->stats, STAT_QUARANTINES, 1);
-        mesh_log(
-            MESH_ERROR, "data_quarantined", "path=%s reason=%s kept=%s next=%s", d->path, found, kept,
-            "it begins without data and gets it from the other replicas; look at the disk, then delete what is kept");
+        mesh_log(MESH_ERROR, "data_quarantined", "path=%s reason=%s kept=%s next=%s", d->path, found, kept,
+                 "the store starts empty and recovers from the other replicas; check the disk, then delete the kept "
+                 "directory");
     } else if (err == MESH_FULL) {
         mesh_log(MESH_ERROR, "quarantine_full", "path=%s reason=%s max=%d next=%s", d->path, found,
                  STORE_QUARANTINES_MAX,
-                 "nothing was changed; this disk goes bad again and again: replace it, or delete what is kept in "
-                 "quarantine-*, then start again");
+                 "nothing was changed; this disk has failed repeatedly: replace it, or delete the quarantine-* "
+                 "directories, then start again");
     } else {
         mesh_log(MESH_ERROR, "quarantine_failed", "path=%s reason=%s error=%s", d->path, found, mesh_err_name(err));
     }
     return err;
 }
 
-/* Opening may take longer than STORE_REOPEN_MS, and nobody is answered meanwhile. So the pause begins at its end. */
+/* Schedules the next attempt, counted from now. Opening can take longer than STORE_REOPEN_MS, and no requests are
+ * answered during it. */
 static void try_later(store_database *d)
 {
     d->retry_at = mesh_clock_now().mono + STORE_REOPEN_MS;
@@ -221,7 +225,7 @@ static void wait_for_space(store_database *d, const char *why)
 {
     mesh_stats_add(d->stats, STAT_FULLS, 1);
     mesh_log(MESH_ERROR, "disk_full", "path=%s reason=%s next=%s", d->path, why,
-             "nothing acked is lost; every request is refused until there is space");
+             "no acknowledged data is lost; all requests are rejected until disk space is freed");
     close_database(d);
     d->disk_full = true;
     try_later(d);
@@ -233,8 +237,8 @@ static void fail(store_database *d, int status)
     mesh_loop_stop(d->loop);
 }
 
-/* As open_once. But if the data is corrupt and there are other replicas, put it aside and open an empty database.
- * Errors: also MESH_FULL there are too many quarantined directories (logged). */
+/* Like open_once, but if the data is corrupt and other replicas exist, quarantines it and opens an empty database. Also
+ * returns MESH_FULL if there are too many quarantines (logged). */
 static mesh_err open_whole(store_database *d, mesh_time now, char *why)
 {
     mesh_err err = open_once(d, now, why);
@@ -257,7 +261,7 @@ static void open_again(store_database *d, mesh_time now)
     }
 }
 
-/* The database in use is corrupt or stale: put it aside and begin without data. If that fails, end the process. */
+/* Quarantines the open database, which is corrupt or stale, and starts empty. Stops the process if that fails. */
 static void abandon(store_database *d, mesh_time now, const char *found)
 {
     drop_out(d);
@@ -270,20 +274,20 @@ static void abandon(store_database *d, mesh_time now, const char *found)
     }
 }
 
-/* The log has an entry of a kind that this version does not know. All entries before it are applied, and nothing of
- * that entry: the data is good, for a later version. */
+/* Stops at a log entry of a type that this version does not support. All earlier entries are applied and no part of
+ * this one is, so a later version can still use the data. */
 static void stop_at_entry(store_database *d)
 {
     mesh_log(MESH_ERROR, "data_refused", "path=%s reason=%s next=%s", d->path,
-             "a later version wrote an entry of its log; downgrade is not possible",
-             "nothing of that entry was done; run that version again, or restore a backup");
+             "the log contains an entry written by a later version; downgrade is not possible",
+             "the entry was not applied; run that version again, or restore a backup");
     fail(d, 2);
 }
 
-/* What to say of a row that does not read back. why: WHY_SIZE bytes. */
+/* Describes an unreadable row for the log. why must hold WHY_SIZE bytes. */
 static const char *what_is_bad(const store_database *d, char *why)
 {
-    return store_kv_unreadable(d->path, why, WHY_SIZE) ? why : "a row does not read back";
+    return store_kv_unreadable(d->path, why, WHY_SIZE) ? why : "a row cannot be read";
 }
 
 static void check_error(store_database *d, mesh_time now)
@@ -297,7 +301,7 @@ static void check_error(store_database *d, mesh_time now)
         abandon(d, now, what_is_bad(d, why));
     } else if (err == MESH_CORRUPT) {
         mesh_log(MESH_ERROR, "data_refused", "path=%s reason=%s next=%s", d->path, what_is_bad(d, why),
-                 "look at the disk; restore a backup, or see what can be saved into a copy with: parley store salvage");
+                 "check the disk; restore a backup, or recover the data into a copy with: parley store salvage");
         fail(d, 2);
     } else if (err == MESH_NO_SPACE) {
         wait_for_space(d, "a write failed");
@@ -306,12 +310,12 @@ static void check_error(store_database *d, mesh_time now)
     } else if (err != MESH_OK) {
         mesh_log(MESH_ERROR, "disk_failed", "path=%s error=%s free_mib=%" PRIu64 " next=%s", d->path,
                  mesh_err_name(err), store_kv_free_bytes(d->kv) / MIB,
-                 "nothing is acked any more; stopping, look at the disk");
+                 "writes can no longer be acknowledged; stopping, check the disk");
         fail(d, 1);
     }
 }
 
-/* Do with the database what the core's verdict calls for. */
+/* Performs the action that the core's verdict requires. */
 static void check_verdict(store_database *d, mesh_time now)
 {
     char why[WHY_SIZE] = "";
@@ -320,7 +324,7 @@ static void check_verdict(store_database *d, mesh_time now)
         return;
     }
     if (verdict == STORE_QUARANTINE) {
-        abandon(d, now, "it is out of date, says another replica");
+        abandon(d, now, "another replica reports that the data is stale");
         return;
     }
     close_database(d);
@@ -331,10 +335,11 @@ static void check_verdict(store_database *d, mesh_time now)
     mesh_err err = verdict == STORE_SWITCH ? store_kv_switch(d->path, why, sizeof why) : MESH_OK;
     mesh_log(err == MESH_OK ? MESH_INFO : MESH_ERROR, "database_replaced", "path=%s copy=%d error=%s reason=%s",
              d->path, verdict == STORE_SWITCH, mesh_err_name(err), why);
-    open_again(d, now); /* after a switch that failed half-way, too: store_kv_open finishes or undoes it */
+    open_again(d, now); /* also after a failed switch, which store_kv_open completes or rolls back */
 }
 
-/* A replica that was lost and votes again has all the data that its group relies on. */
+/* Clears the lost state once the replica is a voter again, because it then has all the data that its group relies
+ * on. */
 static void check_lost(store_database *d)
 {
     if (d->lost && d->core != NULL && store_core_votes(d->core)) {
@@ -346,7 +351,7 @@ static void check_lost(store_database *d)
     }
 }
 
-/* ---- events of the link ---- */
+/* ---- link events ---- */
 
 static void refuse(store_database *d, mesh_peer to, const Mesh__Msg *msg)
 {
@@ -436,7 +441,7 @@ mesh_ms store_database_turn(store_database *d, mesh_time now)
     check_error(d, now);
     check_verdict(d, now);
     check_lost(d);
-    next = d->opens != before ? now.mono : next; /* a new core has had no turn yet */
+    next = d->opens != before ? now.mono : next; /* a new core needs its first turn immediately */
     return mesh_earlier(next, d->core != NULL ? d->space_at : d->retry_at);
 }
 
@@ -448,9 +453,9 @@ static bool find_path(store_database *d)
     int n = snprintf(d->path, sizeof d->path, "%s/%s", dir, d->node->name);
     const char *reason = NULL;
     if (dir[0] == '\0') {
-        reason = "it is empty";
+        reason = "the path is empty";
     } else if (n <= 0 || (size_t)n + BESIDE_MAX >= sizeof d->path) {
-        reason = "too long";
+        reason = "the path is too long";
     } else if (mesh_file_make_dirs(dir) != MESH_OK) {
         reason = strerror(errno);
     }

@@ -1,5 +1,5 @@
-/* store/expiry.c: goes through the rows of a shard and finds what is too old. store/leader.c calls it in each turn and
- * puts what it finds into the log. */
+/* The retention scan. It finds expired entries in a shard and returns the Expire messages that store/leader.c appends
+ * to the log. */
 #include "store/expiry.h"
 
 #include <stdlib.h>
@@ -11,24 +11,24 @@
 #include "store/apply/common/retention_clock.h"
 #include "store/apply/user/inbox_retention.h"
 
-/* An Expire that changes nothing is repeated so often: other messages of its log entry had prevented it. */
+/* Attempts for an Expire that has no effect, which happens when other messages in the same log entry prevent it. */
 #define TRIES 3
 
 static const char tables[] = "chx"; /* chats, users, copies; in the order of Mesh__ExpireWhat */
 
 struct store_expiry {
     store_fsm *fsm;
-    uint32_t keep_days; /* by the config */
-    size_t table;       /* that it goes through; at the end of `tables`: none, until `due` */
-    mesh_ms due;        /* by the wall clock, because a day of sleep is a day */
-    mesh_ms look;       /* when to look further */
-    mesh_ms ticked;     /* when the last tick was made; at first: when the leadership began */
-    mesh_ms tick_due;   /* by the wall clock, as `due` */
-    store_key at;       /* the last key that was looked at */
-    bool again;         /* what is there was too old, so look at it again */
-    bool logging;       /* what the last turn gave is not applied yet */
-    uint64_t first;     /* the first row of what that is about; the same again: it has changed nothing */
-    unsigned tries;     /* that changed nothing */
+    uint32_t keep_days; /* the setting store.keep_days */
+    size_t table;       /* index into `tables`; at its terminator, the scan is idle until `due` */
+    mesh_ms due;        /* start of the next scan, in wall time so that time spent suspended counts */
+    mesh_ms look;       /* time of the next scan step */
+    mesh_ms ticked;     /* time of the last tick; initially the start of the leadership */
+    mesh_ms tick_due;   /* in wall time, like `due` */
+    store_key at;       /* the last key scanned */
+    bool again;         /* that key had expired entries, so check it again */
+    bool logging;       /* the message from the last turn is not applied yet */
+    uint64_t first;     /* first row targeted by that Expire; if it is unchanged, the Expire had no effect */
+    unsigned tries;     /* consecutive attempts without effect */
 };
 
 static void begin_table(store_expiry *e, size_t table)
@@ -62,14 +62,14 @@ void store_expiry_applied(store_expiry *e)
     e->logging = false;
 }
 
-/* ---- is it too old? ---- */
+/* ---- expiry checks ---- */
 
 typedef struct found {
     const store_expiry *e;
     mesh_arena *arena;
     uint64_t now_ms;
     char id[MESH_QID_MAX + 1];
-    uint64_t first; /* the number of its first row */
+    uint64_t first; /* sequence number of its oldest row */
     bool read;      /* that row was read */
 } found;
 
@@ -83,7 +83,8 @@ static ProtobufCMessage *unpack(const found *f, const ProtobufCMessageDescriptor
     return row;
 }
 
-/* Is the first row from `from` on of before that time, and no mute last one? from: a key that ends in a number. */
+/* Returns true if the first row at or after `from` was stored before `before`. If that row is the last one and has no
+ * content left to delete, it does not count. `from` must be a key that ends in a number. */
 static bool is_old(found *f, const store_key *from, uint64_t before)
 {
     bool old = false;
@@ -144,7 +145,7 @@ static bool is_old_copy(found *f, mesh_slice value)
     return entry != NULL && store_message_retention_is_old_copy(entry, f->now_ms, f->e->keep_days);
 }
 
-/* Look at one row of the table. */
+/* Returns true if this row of the table has expired data. */
 static bool look_at(found *f, char table, mesh_slice key, mesh_slice value)
 {
     mesh_slot slot = (mesh_slot)(key.data[1] << 8 | key.data[2]);
@@ -160,9 +161,9 @@ static bool look_at(found *f, char table, mesh_slice key, mesh_slice value)
     return store_fsm_owns(f->e->fsm, slot) && (table == 'c' ? is_old_chat : is_old_inbox)(f, slot, value);
 }
 
-/* ---- going through the rows ---- */
+/* ---- the scan ---- */
 
-/* Stand on the next row to look at. */
+/* Positions the iterator on the next row to check. */
 static void seek(const store_expiry *e, store_kv_iter *it)
 {
     store_kv_iter_seek(it, store_key_slice(&e->at));
@@ -172,7 +173,7 @@ static void seek(const store_expiry *e, store_kv_iter *it)
     }
 }
 
-/* Is it worth a log entry? Not if the last ones have changed nothing. */
+/* Returns true if an Expire is worth logging, that is, unless the last TRIES attempts had no effect. */
 static bool makes_sense(store_expiry *e, const found *f)
 {
     e->tries = e->again && e->first == f->first ? e->tries + 1 : 0;
@@ -180,11 +181,12 @@ static bool makes_sense(store_expiry *e, const found *f)
     return e->tries < TRIES;
 }
 
-/* True: f is too old. False: enough was looked at, or (*end) all of the table. */
+/* Runs one scan step. Returns true if it found expired data, which f describes. Otherwise the step's budget is used up
+ * or, if *end is set, the table is finished. */
 static bool scan(store_expiry *e, found *f, bool *end)
 {
     size_t looks = 0, rows = 0;
-    bool due = false; /* also when the row that was too old was the last one */
+    bool due = false; /* also clears `again` if the expired row was the last one */
     const char table = tables[e->table];
     store_kv_iter *it = store_kv_iter_new(e->fsm->kv, (mesh_slice){ (const uint8_t *)&table, 1 });
     seek(e, it);
@@ -216,7 +218,8 @@ static void ask(const store_expiry *e, const found *f, Mesh__Msg *msg)
     msg->expire->from = f->first;
 }
 
-/* How long this replica has led since the last one (store/apply/common/retention_clock.h). */
+/* Builds a tick with the time that this replica has been the leader since the previous one
+ * (store/apply/common/retention_clock.h). */
 static void tick(store_expiry *e, mesh_time now, mesh_arena *arena, Mesh__Msg *msg)
 {
     msg->body_case = MESH__MSG__BODY_TICK;
@@ -227,7 +230,7 @@ static void tick(store_expiry *e, mesh_time now, mesh_arena *arena, Mesh__Msg *m
     e->tick_due = now.wall + STORE_EXPIRY_EVERY_MS;
 }
 
-/* When to look next, or to write the next tick. */
+/* Returns the time of the next scan step or tick. */
 static mesh_ms next_look(store_expiry *e, mesh_time now)
 {
     mesh_ms latest = now.wall + STORE_EXPIRY_EVERY_MS; /* the clock may have been set back */
@@ -246,13 +249,13 @@ mesh_ms store_expiry_turn(store_expiry *e, mesh_time now, mesh_arena *arena, Mes
     bool end;
     mesh__msg__init(msg);
     if (e->logging) {
-        return MESH_NEVER; /* when it is applied, there is another turn */
+        return MESH_NEVER; /* applying it triggers another turn */
     }
     mesh_ms next = next_look(e, now);
     if (now.mono < next) {
         return next;
     }
-    if (e->tick_due <= now.wall) { /* also while it looks: that may take hours */
+    if (e->tick_due <= now.wall) { /* also during a scan, which may take hours */
         tick(e, now, arena, msg);
         e->logging = true;
         return MESH_NEVER;

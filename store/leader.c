@@ -1,19 +1,17 @@
-/* store/leader.c: what this replica does while it leads its group: submits the batch, applies what is committed, sends
- * the answers, and lets reads wait until they are safe. store/core.c calls it in each turn.
+/* The leader role: submits the batch, applies committed entries, sends responses and serves linearizable reads.
  *
- * A leadership begins with an entry of its own (Genesis, if the database is new). When that entry is applied,
- * everything that was ever acked is applied too. Then the replica is ready: the outbox starts from its rows, leases
- * begin anew, and every router receives `Leading`.
+ * A new leader first appends an entry of its own (Genesis for a new database, otherwise a no-op). Once that entry is
+ * applied, so is every write that was ever acknowledged. The leader is then ready: it loads the outbox from its rows,
+ * grants fresh leases, and sends `Leading` to every router.
  *
- * When a leadership ends, everybody who waits is answered FAULT_NOT_LEADER. What was submitted may be lost or may still
- * be committed. The same request to the next leader finds out which.
+ * When leadership ends, all waiting requests get FAULT_NOT_LEADER. Submitted entries may be lost or may still commit.
+ * Retrying the request on the next leader resolves this.
  *
- * Danger: a leader that was stopped or cut off does not know that another replica leads now.
- *   Its new writes reach no majority, so it never answers them.
- *   Its reads could miss newer writes. So a read waits for an entry that was submitted after the read arrived. If that
- *     entry is committed, nobody else led before it, and the read sees all that was acked when it was requested.
- * All reads of a turn wait for the same entry, which also has the turn's writes. In a group of one voter there is no
- * other leader, and reads are answered at once. */
+ * A leader that was suspended or partitioned may not know that it has been replaced. Its writes cannot reach a majority
+ * and are never acknowledged, but its reads could miss newer writes. A read therefore waits for an entry that was
+ * submitted after the read arrived. If that entry commits, there was no newer leader before it, and the read sees every
+ * write acknowledged before it was sent. All reads of a turn wait for the same entry, which also carries the turn's
+ * writes. A single-voter group cannot have another leader, so it serves reads immediately. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -24,7 +22,7 @@
 #include "store/apply/model/metrics.h"
 #include "store/core_state.h"
 
-#define DONE_WAIT_MS 200 /* an OutboxDone waits so long for an entry that it can join */
+#define DONE_WAIT_MS 200 /* how long an OutboxDone waits to piggyback on another entry */
 
 void store_leader_log(store_core *core, const Mesh__Msg *msg)
 {
@@ -40,7 +38,7 @@ void store_leader_log_nothing(store_core *core)
     store_leader_log(core, &msg);
 }
 
-/* ---- reads that wait ---- */
+/* ---- waiting reads ---- */
 
 mesh_err store_leader_wait(store_core *core, mesh_peer from, mesh_slice packed)
 {
@@ -63,10 +61,10 @@ static const Mesh__Msg *read_message(store_core *core, const store_read_waiting 
     mesh_arena_reset(core->arena);
     mesh_slice packed = { r->packed, r->size };
     mesh_err err = mesh_wire_unpack(&mesh__msg__descriptor, packed, core->arena, &message);
-    return err == MESH_OK ? (const Mesh__Msg *)message : NULL; /* it was unpacked before */
+    return err == MESH_OK ? (const Mesh__Msg *)message : NULL; /* cannot fail: it was unpacked before */
 }
 
-/* Take the first read out of the list. */
+/* Removes and returns the oldest waiting read. */
 static store_read_waiting *read_take(store_core *core)
 {
     store_read_waiting *r = core->reads;
@@ -124,7 +122,7 @@ void store_leader_forget(store_core *core, mesh_peer peer)
     }
 }
 
-/* ---- beginning and end ---- */
+/* ---- gaining and losing leadership ---- */
 
 static void refuse_entry(store_core *core, store_batch_entry *entry)
 {
@@ -194,7 +192,7 @@ void store_leader_check(store_core *core)
     }
 }
 
-/* The first own entry of this leadership. */
+/* Appends the first entry of this leadership. */
 static void log_opening(store_core *core)
 {
     core->opening_sent = true;
@@ -215,7 +213,7 @@ static void become_ready(store_core *core)
 {
     core->ready = true;
     core->error = store_outbox_start(core->outbox);
-    store_slot_move_applied(core->slot_move); /* a move that an earlier leader began is in the rows now */
+    store_slot_move_applied(core->slot_move); /* resume a move that an earlier leader started */
     store_pusher_sweep(core->pusher);
     store_webhooks_scan(core->hooks);
     for (size_t i = 0; i < mesh_conf_nodes(core->conf); i++) {
@@ -229,7 +227,7 @@ static void become_ready(store_core *core)
     store_core_notify_routers(core);
 }
 
-/* ---- committed ---- */
+/* ---- committed entries ---- */
 
 static void on_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
@@ -259,15 +257,15 @@ static void on_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *ans
     }
 }
 
-/* An entry of this leadership was applied: pass on what it changed. */
+/* Propagates the effects of a locally submitted entry that was just applied. */
 static void applied_own(store_core *core, uint64_t index)
 {
     if (!core->ready) {
-        become_ready(core); /* the outbox starts from its rows: that of this entry, if there is one, is among them */
+        become_ready(core); /* loads the outbox from its rows, including any row of this entry */
     } else {
         store_outbox_owe(core->outbox, index, core->now, core->out);
     }
-    store_core_watchers(core, MESH_NO_PEER); /* inboxes are written when all messages of the entry are answered */
+    store_core_watchers(core, MESH_NO_PEER); /* inboxes are written after all responses, and may add notifications */
     store_core_news(core);
     store_pusher_noted(core->pusher, core->now);
     store_webhooks_noted(core->hooks);
@@ -320,8 +318,9 @@ void store_leader_ring(store_core *core, const Mesh__Ring *ring)
     store_leader_log(core, &msg);
 }
 
-/* Every voter has said that it knows the conversation's level. In the log that holds for ever, also while one is
- * silent: without it, what a silent voter may not know would not be done. A leader that votes alone always knows. */
+/* Records in the log that all voters support STORE_GROUP_LEVEL_CONVERSATION. Without this record, the features of that
+ * level would be disabled whenever a voter is unreachable. A single voter always knows the level and needs no
+ * record. */
 static void log_level(store_core *core)
 {
     const uint32_t level = STORE_GROUP_LEVEL_CONVERSATION;
@@ -357,7 +356,7 @@ static void log_move(store_core *core)
     }
 }
 
-/* Once every voter knows how, delete what is too old. */
+/* Runs the retention scan, provided that all voters support it. */
 static mesh_ms log_expired(store_core *core)
 {
     const uint32_t level = STORE_GROUP_LEVEL_CONVERSATION;
@@ -373,7 +372,7 @@ static mesh_ms log_expired(store_core *core)
     return next;
 }
 
-/* Put the finished outbox rows into the log, to be deleted: with the next entry or, after DONE_WAIT_MS, alone. */
+/* Logs the deletion of fully delivered outbox rows, together with the next entry or, after DONE_WAIT_MS, on its own. */
 static void log_done(store_core *core)
 {
     uint64_t indexes[STORE_ENTRY_OPS];
@@ -394,15 +393,16 @@ static void log_done(store_core *core)
     core->done_since = store_outbox_done(core->outbox) > 0 ? core->now.mono : MESH_NEVER;
 }
 
-/* Is there an entry to submit? What was given up while it waited for its turn is left out: it would cost a commit, and
- * nobody would hear the answer. It is not stored, so the same request may come again. */
+/* Drops requests that timed out in the batch, and returns true if there is still an entry to submit. Such a request
+ * would cost a commit although its sender is no longer waiting. It is not stored, so it can be retried safely. */
 static bool gathered(store_core *core)
 {
     mesh_stats_add(core->stats, STORE_M_GIVEN_UP, store_batch_expire(core->batch, core->now.mono));
     return store_batch_waits(core->batch);
 }
 
-/* May one more entry go into the log? Those that are committed and not applied count too: else they would pile up. */
+/* Returns true if another entry can be submitted. Committed entries that are not applied yet also count, or they would
+ * accumulate. */
 static bool has_room(const store_core *core)
 {
     uint64_t open = store_consensus_last_index(core->cons) - store_consensus_done(core->cons);
@@ -421,7 +421,7 @@ static void submit(store_core *core)
         uint64_t index;
         mesh_slice payload = store_batch_submit(core->batch, core->now.wall);
         if (store_consensus_submit(core->cons, payload, core->now, &index) != MESH_OK) {
-            store_batch_recall(core->batch); /* the leadership is being handed over: when it ends, these are refused */
+            store_batch_recall(core->batch); /* leadership is being transferred; these are rejected when it ends */
             break;
         }
         stamp_reads(core, index);

@@ -1,5 +1,4 @@
-/* store/leases.c: keeps the routers' leases and compares them with the ring. store/core_message.c renews them;
- * store/leader.c puts a changed ring into the log. */
+/* Tracks router leases and compares them with the ring. store/leader.c logs the resulting ring changes. */
 #include "store/leases.h"
 
 #include <stdlib.h>
@@ -8,7 +7,7 @@
 #include "mesh/alloc.h"
 #include "mesh/num.h"
 
-#define STALL_MS 500 /* so long between two ticks: this store did not run */
+#define STALL_MS 500 /* a gap this long between ticks means that this store stalled */
 
 typedef struct lease {
     bool live;
@@ -19,7 +18,7 @@ typedef struct lease {
 struct store_leases {
     const mesh_conf *conf;
     const mesh_ring *ring;
-    mesh_ms length; /* of a lease */
+    mesh_ms length; /* lease duration */
     mesh_ms last_tick;
     size_t n;
     lease *of; /* by peer */
@@ -128,7 +127,7 @@ mesh_ms store_leases_deadline(const store_leases *leases)
             next = leases->of[i].until;
         }
     }
-    /* an idle store must not sleep for STALL_MS, or it would look stopped */
+    /* wake up early, or an idle sleep of STALL_MS would look like a stall */
     mesh_ms tick = leases->last_tick == MESH_NEVER ? MESH_NEVER : leases->last_tick + STALL_MS / 2;
     return next != MESH_NEVER ? mesh_earlier(next, tick) : next;
 }

@@ -1,8 +1,8 @@
-/* store/leases.h: which routers are live. The leader of shard 0 decides it.
+/* Router leases: the failure detector that decides which routers are in the ring. Runs on the leader of shard 0.
  *
- * Every router renews its lease. The ring changes, through the log, when a router does not renew in time, when it
- * leaves, and when it returns with another boot number. Time in which this store itself did not run (a stopped process,
- * a slow disk) extends every lease: no router could have renewed meanwhile. */
+ * Every router periodically renews its lease. The ring is changed, through the log, when a lease expires, when a router
+ * leaves, and when a router returns with a different boot ID. If this store itself stalls (a suspended process, a slow
+ * disk), all leases are extended by that time, because no router could have renewed. */
 #ifndef STORE_LEASES_H
 #define STORE_LEASES_H
 
@@ -14,14 +14,14 @@ typedef struct store_leases store_leases;
 store_leases *store_leases_new(const mesh_conf *conf, const mesh_ring *ring); /* both borrowed */
 void store_leases_destroy(store_leases **leases_p);
 
-void store_leases_start(store_leases *leases, mesh_time now); /* every router of the ring gets a full lease */
-/* This store runs now. Call it first in each turn and for each message: a long time between two calls extends the
- * leases. */
+void store_leases_start(store_leases *leases, mesh_time now); /* grants a full lease to every router in the ring */
+/* Records that this store is running. Call it at the start of each turn and for each message. A long gap between two
+ * calls extends the leases. */
 void store_leases_tick(store_leases *leases, mesh_time now);
-/* Errors: MESH_MALFORMED from is no router, or the lease names another node. */
+/* Renews a router's lease. Errors: MESH_MALFORMED if from is not a router or the lease names another node. */
 MESH_MUST mesh_err store_leases_renew(store_leases *leases, mesh_peer from, const Mesh__Lease *lease, mesh_time now);
-/* Does the ring have to change? Then set gets the live routers, by name; it borrows from arena. If there was no ring
- * yet, set also gets the map: the slots divided evenly among the shards of the config. */
+/* Returns true if the ring must change, and then fills set with the live routers, sorted by name and allocated from
+ * arena. For the first ring, set also gets the slot map, which divides the slots evenly among the configured shards. */
 bool store_leases_differ(store_leases *leases, mesh_time now, mesh_arena *arena, Mesh__RingSet *set);
 mesh_ms store_leases_deadline(const store_leases *leases); /* when to call store_leases_differ again */
 

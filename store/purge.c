@@ -1,19 +1,19 @@
-/* store/purge.c: cuts the log when deleted texts must leave it, and has LevelDB's tables merged. store/core.c calls it
- * in each turn; nothing is sent to anybody. */
+/* Purges deleted text by compacting the Raft log and LevelDB's files, following the steps in store/purge.h. Each
+ * replica runs it locally, without sending messages. */
 #include "store/purge.h"
 
 #include "mesh/num.h"
 #include "store/core_state.h"
 
-#define AGAIN_MS 1000 /* when something was not possible yet */
+#define AGAIN_MS 1000 /* retry delay for a step that is not possible yet */
 
 static bool log_remembers(const store_core *core)
 {
     return core->fsm->forgot >= store_consensus_first(core->cons);
 }
 
-/* Write the last entry into a new file, and begin to merge tables. Returns when to go on. The leader writes an empty
- * entry first, so that all replicas have one that may come first. */
+/* Step 2: rewrites the last entry into a new file and starts the LevelDB compaction. The leader first appends a no-op,
+ * so that every replica has an entry that can become the start of its log. Returns the delay until the next step. */
 static mesh_ms renew(store_core *core, mesh_ms step)
 {
     store_forgetting *f = &core->forgetting;
@@ -28,11 +28,11 @@ static mesh_ms renew(store_core *core, mesh_ms step)
         f->merging = true;
         return step;
     }
-    f->asked = false; /* a text was deleted after the empty entry: it takes another one */
+    f->asked = false; /* more text was deleted after the no-op, so another one is needed */
     return AGAIN_MS;
 }
 
-/* Let the log begin with that entry. Returns when to go on. */
+/* Step 3: compacts the log up to the rewritten entry. Returns the delay until the next step. */
 static mesh_ms cut(store_core *core, mesh_ms step)
 {
     store_forgetting *f = &core->forgetting;

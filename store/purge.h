@@ -1,21 +1,22 @@
-/* store/purge.h: deleted texts leave the files of a store within `store.forget_s`, also when nothing new is written.
+/* Purges deleted message text from a store's files within `store.forget_s`, even if the store is idle.
  *
- * A text stands in the log entry that brought it, and in LevelDB's files: store/kv/kv.h (store_kv_purge) sees to
- * these. Of the log, everything up to the entry that deleted the text must go. For replicas that were away a part of
- * the log is kept (`store.log_trail_kib`), which in a quiet store reaches back for months. So when a text was deleted,
- * or replaced by an edit, each replica does this for itself, in steps of a STORE_PURGE_STEPS-th of `store.forget_s`:
- *   1. It waits one step, for more that is deleted.
- *   2. It writes the log's last entry once more, into a new file, and has LevelDB merge the tables. There must be an
- *      entry behind the one that deleted, so the leader writes an empty one.
- *   3. It keeps the log for another step, and then lets it begin with that entry. The files before are deleted.
- * Texts that are deleted after 2. are for the next time.
+ * A text exists in LevelDB's files, which store_kv_purge (store/kv/kv.h) handles, and in the Raft log entry that added
+ * it. The log must be compacted up to and including the entry that deleted the text. Normal compaction retains
+ * `store.log_trail_kib` for lagging replicas, which can span months in an idle store. After a text is deleted or
+ * replaced by an edit, each replica therefore runs these steps independently, at intervals of `store.forget_s` /
+ * STORE_PURGE_STEPS:
+ *   1. Wait one interval, to batch further deletions.
+ *   2. Rewrite the last log entry into a new file and start the LevelDB compaction. This needs an entry after the
+ *      deleting one, so the leader appends a no-op.
+ *   3. Wait another interval, then compact the log so that it starts at that entry, and delete the earlier files.
+ * Text deleted after step 2 is purged in the next round.
  *
- * Who needs the log: every replica that is up has the entries long before 3. One that was down since 2. gets a copy of
- * the rows when it comes back, and its old files are deleted. One that is getting a copy at 3., or has just come back,
- * and says which entries it needs, has one more step; then it begins again with another copy.
+ * Running replicas have the entries long before step 3. A replica that has been down since step 2 receives a snapshot
+ * when it returns, which replaces its old files. If a replica holds the log at step 3, because it is fetching a
+ * snapshot or has just returned, it gets one more interval. After that it must start over with a new snapshot.
  *
- * After a crash the rows say which entry was the last to delete a text (Store__AppliedRow.forgot). If the log still has
- * entries up to there, the replica begins with 2. */
+ * Store__AppliedRow.forgot records the last entry that deleted text. If the log still contains that entry after a
+ * crash, the replica resumes at step 2. */
 #ifndef STORE_PURGE_H
 #define STORE_PURGE_H
 
@@ -23,17 +24,17 @@
 
 #include "mesh/clock.h"
 
-/* A text that is deleted right after 2. waits for five steps at most, if a replica needs the log. */
+/* The worst case is five intervals: a text deleted right after step 2, with a replica holding the log. */
 #define STORE_PURGE_STEPS 6
 
 typedef struct store_forgetting {
-    bool pending;     /* the files may have deleted texts */
-    bool asked;       /* the leader has written an empty entry */
-    bool held;        /* a replica has had one more step */
-    uint64_t first;   /* 2. is done: the log will begin here */
-    mesh_ms due;      /* of the next step; after a start: now */
-    bool merging;     /* store_kv_purge is called until it is done ... */
-    mesh_ms merge_at; /* ... next at this time */
+    bool pending;     /* the files may contain deleted text */
+    bool asked;       /* the leader has appended the no-op */
+    bool held;        /* step 3 was already postponed once for a replica */
+    uint64_t first;   /* the future first log index; 0 until step 2 is done */
+    mesh_ms due;      /* time of the next step; immediately after a start */
+    bool merging;     /* a LevelDB purge is running and must be polled */
+    mesh_ms merge_at; /* time of the next store_kv_purge call */
 } store_forgetting;
 
 #endif

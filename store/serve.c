@@ -1,13 +1,13 @@
-/* store/serve.c: the loop of one store: passes messages from the link (mesh/link/link.c) to the database
- * (store/database.c), and what the database wants sent back to the link. command/node/ calls it.
+/* The event loop of one store. It passes messages between the link (mesh/link/link.c) and the database
+ * (store/database.c).
  *
- * How it stops:
- *   RUN
- *   GRACE   still serves
- *   FINISH  ignores routers and operators; commits what is in the log, together with the other stores of the shard
+ * Graceful shutdown goes through these states:
+ *   RUN     normal operation
+ *   GRACE   stop requested; still serves requests
+ *   FINISH  ignores routers and operators, and commits the remaining log entries with the other stores of the shard
  *
- * While the database is closed (store/database.h), the links stay up and every request is refused, reads too.
- * Everything that was acked is on the disk, and is there when the database opens again. */
+ * While the database is closed (store/database.h), the links stay up and all requests are rejected, including reads.
+ * All acknowledged data is on disk and is available again when the database reopens. */
 #include "store/serve.h"
 
 #include <inttypes.h>
@@ -40,10 +40,11 @@ typedef struct serve {
 
 /* ---- between link and core ---- */
 
-/* A command of an operator that needs no database: drain. While the database is closed, every other one is refused. */
+/* Handles drain, the only operator command that needs no database. Other commands get here only while the database is
+ * closed, and are rejected. */
 static void on_command(serve *s, mesh_peer from, const Mesh__Msg *msg)
 {
-    static char closed[] = "its database is closed";
+    static char closed[] = "the database is closed";
     bool drain = msg->operate->op == MESH__OPERATE_OP__OPERATE_DRAIN;
     Mesh__Done done = MESH__DONE__INIT;
     Mesh__Fault fault = MESH__FAULT__INIT;
@@ -104,9 +105,9 @@ static const char *missing(void *arg)
     const serve *s = arg;
     const store_core *core = store_database_core(s->database);
     if (core == NULL) {
-        return "its database is closed";
+        return "the database is closed";
     }
-    return store_core_follows(core) ? NULL : "neither leads nor follows";
+    return store_core_follows(core) ? NULL : "no leader is known";
 }
 
 /* ---- the loop ---- */
@@ -116,7 +117,7 @@ static bool is_inproc(const serve *s)
     return strncmp(s->node->endpoint, "inproc://", 9) == 0;
 }
 
-/* In `parley serve` all nodes stop together. The routers drain through this store, so the store stops last. */
+/* In `parley serve`, all nodes stop together. The routers need this store while they drain, so it stops last. */
 static void check_stop(serve *s, mesh_time now)
 {
     if (s->state == SERVE_RUN && mesh_loop_stopping()) {
@@ -161,7 +162,8 @@ static mesh_ms turn(void *arg, mesh_time now)
 
 /* ---- start and stop ---- */
 
-/* Of two stores of a shard, the one that is earlier in the node list opens the connection. */
+/* Connects to the other stores of the shard. Of any two, the one that is earlier in the node list opens the
+ * connection. */
 static void dial_peers(serve *s)
 {
     mesh_peer stores[MESH_REPLICAS_MAX];
@@ -173,7 +175,7 @@ static void dial_peers(serve *s)
     }
 }
 
-/* Returns an exit status, 0: running. A disk that is full at start is no failure: the database waits for space. */
+/* Returns 0 on success, or an exit status. A full disk at startup is not fatal: the database waits for space. */
 static int start(serve *s)
 {
     static const mesh_link_handler handler = {

@@ -1,5 +1,5 @@
-/* store/slot_move.c: decides the next step of a slot's move. store/leader.c calls it in each turn: the messages for
- * this shard go into its log, those for other shards to a router. */
+/* Chooses the next step of a slot migration. Steps for this shard are appended to its log, and requests for other
+ * shards are sent through a router. */
 #include "store/slot_move.h"
 
 #include <stdlib.h>
@@ -10,28 +10,28 @@
 #include "mesh/version.h"
 #include "store/apply/model/slot.h"
 
-#define MAP_WAIT_MS 1000    /* after shard 0 has set the map: if the new ring is not here by then, it is sent again */
-#define REFUSED_MAX_MS 1000 /* a refused request is repeated after this time, even if the fault has a longer one */
+#define MAP_WAIT_MS 1000    /* resend an acknowledged MapSet if the new ring has not arrived by then */
+#define REFUSED_MAX_MS 1000 /* upper limit on the retry delay that a fault can request */
 
 struct store_slot_move {
     store_fsm *fsm;
     mesh_arena *arena;
     mesh_buf rows;
-    /* the slot that leaves this shard */
-    mesh_slot slot; /* MESH_SLOTS: none leaves */
-    uint64_t move;  /* the number of its move (store/apply/model/slot.h) */
-    mesh_buf after; /* the new shard has all rows up to this key */
-    bool whole;     /* the new shard has all rows */
-    uint64_t corr;  /* of the request that waits for an answer, 0: none does */
+    /* the outgoing slot */
+    mesh_slot slot; /* MESH_SLOTS if none */
+    uint64_t move;  /* its move number (store/apply/model/slot.h) */
+    mesh_buf after; /* the target shard has all rows up to this key */
+    bool whole;     /* the target shard has all rows */
+    uint64_t corr;  /* correlation ID of the pending request; 0 if none */
     uint64_t next_corr;
     mesh_peer via; /* the router that the last request went to */
     mesh_ms due;   /* when to send the next request */
     bool logging;  /* a message for this shard's log is not applied yet */
-    bool owed;     /* there may be rows 'w' that the outbox has to take over */
-    /* slots that came to this shard, compared with the map */
-    mesh_ms map_due;    /* when to compare next; MESH_NEVER: not compared yet */
-    uint64_t map_epoch; /* of the map that was compared last */
-    mesh_slot map_at;   /* where the next comparison begins */
+    bool owed;     /* table 'w' may have pending deliveries to move into the outbox */
+    /* checking received slots against the map */
+    mesh_ms map_due;    /* time of the next check; MESH_NEVER before the first turn */
+    uint64_t map_epoch; /* ring epoch at the last check */
+    mesh_slot map_at;   /* the slot at which the next check starts */
     mesh_peer map_via;  /* the router that the last MapSet went to */
 };
 
@@ -84,7 +84,8 @@ void store_slot_move_applied(store_slot_move *slot_move)
 
 /* ---- this shard's own log ---- */
 
-/* The first slot of this shard that has rows 'w': deliveries that came with it. MESH_SLOTS: there is none. */
+/* Returns the first slot of this shard that has rows in table 'w', the pending deliveries that arrived with it. Returns
+ * MESH_SLOTS if there is none. */
 static mesh_slot find_owed(store_slot_move *slot_move)
 {
     mesh_slot found = MESH_SLOTS;
@@ -96,7 +97,7 @@ static mesh_slot find_owed(store_slot_move *slot_move)
         unsigned slot = key.size > STORE_KEY_SLOT ? (unsigned)key.data[1] << 8 | key.data[2] : MESH_SLOTS;
         if (slot < MESH_SLOTS && store_fsm_owns(slot_move->fsm, (mesh_slot)slot)) {
             found = (mesh_slot)slot;
-        } else if (slot + 1 < MESH_SLOTS) { /* the slot is leaving or arriving: go to the next one */
+        } else if (slot + 1 < MESH_SLOTS) { /* skip a slot that is leaving or arriving */
             store_key next;
             store_key_slot_rows(&next, 'w', (mesh_slot)(slot + 1));
             store_kv_iter_seek(it, store_key_slice(&next));
@@ -111,9 +112,9 @@ static mesh_slot find_owed(store_slot_move *slot_move)
     return found;
 }
 
-/* Does the map have the slot that leaves in another shard?
- * Danger: this alone does not allow to delete the rows. Shard 0 may be salvaged from an old copy, and the rows may be
- * nowhere else. So they are deleted only when the new shard has also confirmed that it has all of them (whole). */
+/* Returns true if the map assigns the outgoing slot to another shard. This alone does not make it safe to delete the
+ * rows: shard 0 may have been salvaged from an old copy, and the rows may exist nowhere else. They are deleted only
+ * after the target shard has also confirmed that it has all of them (`whole`). */
 static bool is_mapped(const store_slot_move *slot_move)
 {
     return mesh_ring_shard(slot_move->fsm->ring, slot_move->slot) != slot_move->fsm->shard;
@@ -150,7 +151,7 @@ bool store_slot_move_next(store_slot_move *slot_move, mesh_arena *arena, Mesh__M
 
 /* ---- other shards ---- */
 
-/* Set via to the next router that is up, after the one it has. False: none is up. */
+/* Advances *via to the next connected router, round-robin. Returns false if there is none. */
 static bool next_router(const store_slot_move *slot_move, const uint64_t *up, mesh_peer *via)
 {
     const mesh_conf *conf = slot_move->fsm->conf;
@@ -213,8 +214,8 @@ static void send_map(store_slot_move *slot_move, mesh_time now, mesh_out *out)
     send(slot_move, &msg, now, out);
 }
 
-/* Send shard 0 a MapSet for each slot that came to this shard and that the map has elsewhere. Nobody waits for the
- * answer: the next ring shows it. If the former shard is still sending the same MapSet, this one changes nothing. */
+/* Sends shard 0 a MapSet for each slot that this shard has received but that the map assigns elsewhere. The responses
+ * are ignored, because the next ring shows the result. A duplicate of the source shard's MapSet has no effect. */
 static void repeat_maps(store_slot_move *slot_move, const uint64_t *up, mesh_out *out)
 {
     const store_fsm *fsm = slot_move->fsm;
@@ -244,7 +245,7 @@ static void repeat_maps(store_slot_move *slot_move, const uint64_t *up, mesh_out
 
 static mesh_ms turn_maps(store_slot_move *slot_move, const uint64_t *up, mesh_time now, mesh_out *out)
 {
-    bool first = slot_move->map_due == MESH_NEVER; /* do not send yet: the right map may be on its way here */
+    bool first = slot_move->map_due == MESH_NEVER; /* do not send yet: the updated map may be in flight */
     uint64_t epoch = mesh_ring_epoch(slot_move->fsm->ring);
     if (first || now.mono >= slot_move->map_due || epoch != slot_move->map_epoch) {
         slot_move->map_epoch = epoch;
@@ -265,7 +266,7 @@ static mesh_ms turn_leaving(store_slot_move *slot_move, const uint64_t *up, mesh
         return slot_move->due;
     }
     if (!next_router(slot_move, up, &slot_move->via)) {
-        return MESH_NEVER; /* no router is up; when one comes up, there is another turn */
+        return MESH_NEVER; /* a router that connects triggers another turn */
     }
     if (slot_move->whole) {
         send_map(slot_move, now, out);

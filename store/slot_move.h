@@ -1,42 +1,44 @@
-/* store/slot_move.h: drives the moves of slots, at the leader of a shard. The steps are in store/apply/model/slot.h.
+/* Drives slot migration between shards (rebalancing). Runs on the shard leader. store/apply/model/slot.h describes the
+ * steps.
  *
- * At the shard that a slot leaves: it sends the slot's rows to the new shard, then the new map to shard 0, and has the
- * rows deleted.
- * At the shard that a slot came to: it has the deliveries that came with the slot put into the outbox.
- * It has no state that a later leader would need: the rows and the other shards' answers tell how far a move is.
+ * On the source shard, it sends the slot's rows to the target shard, sends the new slot map to shard 0, and then
+ * deletes the rows. On the target shard, it moves the pending deliveries that arrived with the slot into the outbox. It
+ * keeps no state that a later leader needs: the rows and the other shards' responses show how far a move has
+ * progressed.
  *
- * The requests of a move go to any router that is up, one at a time.
- *   no answer -> the same request by way of the next router
- *   refused -> the same request after the time that the fault has
- * It never gives up: a slot that has left must arrive.
+ * Requests are sent one at a time through any connected router. After a timeout, a request is retried through the next
+ * router. After a rejection, it is retried after the delay given in the fault. A move is never abandoned, because a
+ * slot that has left must arrive.
  *
- * Danger: shard 0 may be salvaged from an old copy (store/recovery/salvage.h), whose map has the slot at its former
- * shard. That shard does nothing about it, because its part of the move is over. So the leader of the shard that has
- * the slot compares the map every STORE_SLOT_MOVE_MAP_MS, and sends shard 0 a MapSet if the map is wrong. The MapSet
- * has the number of the move, so that an older one changes nothing. */
+ * Shard 0 may be salvaged from an old copy (store/recovery/salvage.h) whose map still assigns a slot to its former
+ * shard. That shard has finished its part and will not correct this. The leader of the slot's current shard therefore
+ * checks the map every STORE_SLOT_MOVE_MAP_MS and sends shard 0 a MapSet if it is outdated. The MapSet carries the move
+ * number, so an older one has no effect. */
 #ifndef STORE_SLOT_MOVE_H
 #define STORE_SLOT_MOVE_H
 
 #include "mesh/msg/out.h"
 #include "store/apply/model/fsm_state.h"
 
-#define STORE_SLOT_MOVE_TRY_MS 2000 /* a request waits so long for its answer */
-#define STORE_SLOT_MOVE_MAP_MS 5000 /* between two comparisons of the slots that came with the map */
-#define STORE_SLOT_MOVE_MAPS 64     /* MapSets that one comparison sends at most */
+#define STORE_SLOT_MOVE_TRY_MS 2000 /* request timeout */
+#define STORE_SLOT_MOVE_MAP_MS 5000 /* interval between checks of the received slots against the map */
+#define STORE_SLOT_MOVE_MAPS 64     /* maximum MapSets sent per check */
 
 typedef struct store_slot_move store_slot_move;
 
-store_slot_move *store_slot_move_new(store_fsm *fsm, uint64_t seed); /* fsm is borrowed; seed: of its requests' corr */
+store_slot_move *store_slot_move_new(store_fsm *fsm, uint64_t seed); /* fsm is borrowed; seed is for correlation IDs */
 void store_slot_move_destroy(store_slot_move **slot_move_p);
 
-/* An entry was applied that may have changed a slot: find out again what is to be done. */
+/* Recomputes the next step. Call it after applying an entry that may have changed a slot. */
 void store_slot_move_applied(store_slot_move *slot_move);
-/* Is there a message to put into this shard's own log? Then msg is filled; it borrows from arena. */
+/* Returns true and fills msg, allocated from arena, if there is a message to append to this shard's log. */
 bool store_slot_move_next(store_slot_move *slot_move, mesh_arena *arena, Mesh__Msg *msg);
-/* Send a request to another shard, if one is due. up: boot by peer, 0: the link is down. Returns the next deadline. */
+/* Sends a request to another shard if one is due. up holds the boot ID of each peer, or 0 if its link is down. Returns
+ * the next deadline. */
 mesh_ms store_slot_move_turn(store_slot_move *slot_move, const uint64_t *up, mesh_time now, mesh_out *out);
-/* An answer that a router brought: slot_taken, done or fault. */
+/* Handles a response relayed by a router: slot_taken, done or fault. */
 void store_slot_move_answered(store_slot_move *slot_move, const Mesh__Msg *msg, mesh_time now);
-void store_slot_move_down(store_slot_move *slot_move, mesh_peer router); /* a request sent by it goes to the next one */
+/* retries its request through the next router */
+void store_slot_move_down(store_slot_move *slot_move, mesh_peer router);
 
 #endif

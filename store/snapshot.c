@@ -1,12 +1,11 @@
-/* store/snapshot.c: copies of the rows, for a replica that needs older entries than the log still has. store/core.c
- * calls it in each turn; messages go to the other stores of the shard.
+/* Coordinates snapshot transfers for replicas that need entries which the log no longer contains.
  *
- * Giving (store/replica/transfer.h): any replica gives its rows, and keeps the log after them.
+ * Sending (store/replica/transfer.h): any replica can send a snapshot, and retains the log that follows it.
  *
- * Receiving (store/replica/fetch.h): consensus wants the state and does nothing more. The copy fills another database
- * beside this one. The end is a verdict for store/database.c:
- *   the copy is complete -> STORE_SWITCH: it closes this core and its database, and opens the copy in their place
- *   this disk cannot take the copy -> STORE_REOPEN_LATER: it opens the old database again, and the copy begins anew */
+ * Receiving (store/replica/fetch.h): consensus requests a snapshot and pauses. The snapshot is written to the incoming
+ * database, and the outcome is a verdict for store/database.c:
+ *   STORE_SWITCH        the snapshot is complete: close the core and the database, and open the snapshot instead
+ *   STORE_REOPEN_LATER  the disk cannot store the snapshot: reopen the old database, and the fetch starts over */
 #include <string.h>
 
 #include "mesh/log.h"
@@ -14,7 +13,7 @@
 #include "store/apply/model/metrics.h"
 #include "store/core_state.h"
 
-/* Whom to request the copy from: the stores that are up, and the leader last, because it has the most work. */
+/* Lists the snapshot sources: the connected stores first, and the leader last because it is the busiest. */
 static size_t sources(const store_core *core, const char *leader_address, mesh_peer *peers)
 {
     mesh_peer stores[MESH_REPLICAS_MAX];
@@ -47,12 +46,12 @@ static void begin(store_core *core)
     if (!store_consensus_wants_state(core->cons, &manifest, &leader)) {
         return;
     }
-    if (core->fsm->applied >= manifest.index) { /* this replica lacks the log only, not the rows */
+    if (core->fsm->applied >= manifest.index) { /* the rows are recent enough; only the log is missing */
         store_kv_batch *batch = store_kv_batch_new();
         store_consensus_install_put(core->cons, core->kv, batch);
         mesh_err err = store_kv_wait(core->kv, store_kv_write(core->kv, batch, true));
         store_kv_batch_destroy(&batch);
-        core->verdict = err == MESH_OK ? STORE_REOPEN : STORE_GO_ON; /* after an error, store_core_error has it */
+        core->verdict = err == MESH_OK ? STORE_REOPEN : STORE_GO_ON; /* store_core_error reports an error */
         return;
     }
     if (core->path == NULL) {
@@ -60,7 +59,7 @@ static void begin(store_core *core)
     }
     size_t n = sources(core, leader, peers);
     if (n == 0) {
-        return; /* nobody is up: the next turn tries again */
+        return; /* no source is connected; the next turn retries */
     }
     store_fetch_conf conf = { .conf = core->conf,
                               .self = core->self,
@@ -88,9 +87,9 @@ static void end(store_core *core, mesh_err err)
     store_fetch_destroy(&core->fetch);
 }
 
-/* ---- the log that is needed after a copy ---- */
+/* ---- log retention for lagging replicas ---- */
 
-/* This replica needs the log after this index from the others; 0: it needs none. */
+/* Returns the index after which this replica needs the other stores to retain the log, or 0 if it needs none. */
 static uint64_t needed_log(const store_core *core, bool *copies_p)
 {
     store_manifest manifest;
@@ -98,10 +97,10 @@ static uint64_t needed_log(const store_core *core, bool *copies_p)
     *copies_p = false;
     if (core->cons != NULL && store_consensus_wants_state(core->cons, &manifest, &leader)) {
         *copies_p = true;
-        return manifest.index; /* the copy is installed at this index, even if its rows are newer */
+        return manifest.index; /* the snapshot is installed at this index, even if its rows are newer */
     }
-    /* Danger: a copy may be older than the membership of this replica, so its configuration proves nothing. Send the
-     * index anyway; the others check that this replica belongs to the shard. */
+    /* Do not check this replica's membership: a snapshot may predate it, so its configuration proves nothing. The other
+     * stores check that the sender belongs to the shard. */
     bool none = core->cons == NULL || store_consensus_follows(core->cons);
     return none ? 0 : store_consensus_last_index(core->cons);
 }
@@ -116,7 +115,7 @@ static mesh_ms send_needed(store_core *core)
 static mesh_err receive_needed(store_core *core, mesh_peer from, const Mesh__StateHold *msg)
 {
     if (core->cons != NULL && store_group_removed(core->cons, mesh_conf_node(core->conf, from)->name)) {
-        return MESH_OK; /* a removed replica receives no log, so it would need this for ever */
+        return MESH_OK; /* a removed replica never catches up, so its hold would never end */
     }
     uint64_t first = core->cons != NULL ? store_consensus_goes_on_from(core->cons) : 0;
     return store_retain_receive(core->retain, from, msg, first, core->now);
@@ -137,7 +136,7 @@ static void log_dropped(store_core *core, uint64_t index, bool dropped)
         mesh_log(MESH_WARN, "log_hold_dropped", "shard=%u index=%llu held_mib=%llu reason=%s next=%s", core->fsm->shard,
                  (unsigned long long)index, (unsigned long long)(store_consensus_log_bytes(core->cons, index) >> 20),
                  core->enough_space ? "store.log_hold_mib" : "space",
-                 "the replica that needs this part of the log begins again with another copy");
+                 "the replica that needs these entries will start over with a new snapshot");
     }
     core->retain_dropped = dropped;
 }
@@ -157,7 +156,7 @@ uint64_t store_snapshot_retain(store_core *core)
     return kept;
 }
 
-/* ---- both ---- */
+/* ---- metrics, turn and messages ---- */
 
 void store_snapshot_count(store_core *core)
 {
