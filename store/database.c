@@ -216,7 +216,7 @@ static mesh_err quarantine(store_database *d, mesh_time now, const char *found)
 
 /* Schedules the next attempt, counted from now. Opening can take longer than STORE_REOPEN_MS, and no requests are
  * answered during it. */
-static void try_later(store_database *d)
+static void schedule_reopen(store_database *d)
 {
     d->retry_at = mesh_clock_now().mono + STORE_REOPEN_MS;
 }
@@ -228,7 +228,7 @@ static void wait_for_space(store_database *d, const char *why)
              "no acknowledged data is lost; all requests are rejected until disk space is freed");
     close_database(d);
     d->disk_full = true;
-    try_later(d);
+    schedule_reopen(d);
 }
 
 static void fail(store_database *d, int status)
@@ -239,7 +239,7 @@ static void fail(store_database *d, int status)
 
 /* Like open_once, but if the data is corrupt and other replicas exist, quarantines it and opens an empty database. Also
  * returns MESH_FULL if there are too many quarantines (logged). */
-static mesh_err open_whole(store_database *d, mesh_time now, char *why)
+static mesh_err open_or_quarantine(store_database *d, mesh_time now, char *why)
 {
     mesh_err err = open_once(d, now, why);
     if (err == MESH_CORRUPT && !d->alone) {
@@ -252,17 +252,17 @@ static mesh_err open_whole(store_database *d, mesh_time now, char *why)
 static void open_again(store_database *d, mesh_time now)
 {
     char why[WHY_SIZE];
-    mesh_err err = open_whole(d, now, why);
+    mesh_err err = open_or_quarantine(d, now, why);
     d->disk_full = err == MESH_NO_SPACE;
     if (d->disk_full) {
-        try_later(d);
+        schedule_reopen(d);
     } else if (err != MESH_OK) {
         fail(d, log_refused(d, err, why));
     }
 }
 
 /* Quarantines the open database, which is corrupt or stale, and starts empty. Stops the process if that fails. */
-static void abandon(store_database *d, mesh_time now, const char *found)
+static void quarantine_and_reopen(store_database *d, mesh_time now, const char *found)
 {
     drop_out(d);
     close_database(d);
@@ -285,7 +285,7 @@ static void stop_at_entry(store_database *d)
 }
 
 /* Describes an unreadable row for the log. why must hold WHY_SIZE bytes. */
-static const char *what_is_bad(const store_database *d, char *why)
+static const char *describe_corruption(const store_database *d, char *why)
 {
     return store_kv_unreadable(d->path, why, WHY_SIZE) ? why : "a row cannot be read";
 }
@@ -298,9 +298,9 @@ static void check_error(store_database *d, mesh_time now)
         drop_out(d);
     }
     if (err == MESH_CORRUPT && !d->alone) {
-        abandon(d, now, what_is_bad(d, why));
+        quarantine_and_reopen(d, now, describe_corruption(d, why));
     } else if (err == MESH_CORRUPT) {
-        mesh_log(MESH_ERROR, "data_refused", "path=%s reason=%s next=%s", d->path, what_is_bad(d, why),
+        mesh_log(MESH_ERROR, "data_refused", "path=%s reason=%s next=%s", d->path, describe_corruption(d, why),
                  "check the disk; restore a backup, or recover the data into a copy with: parley store salvage");
         fail(d, 2);
     } else if (err == MESH_NO_SPACE) {
@@ -324,7 +324,7 @@ static void check_verdict(store_database *d, mesh_time now)
         return;
     }
     if (verdict == STORE_QUARANTINE) {
-        abandon(d, now, "another replica reports that the data is stale");
+        quarantine_and_reopen(d, now, "another replica reports that the data is stale");
         return;
     }
     close_database(d);
@@ -468,7 +468,7 @@ static bool find_path(store_database *d)
 int store_database_open(store_database *d, mesh_time now)
 {
     char why[WHY_SIZE];
-    mesh_err err = open_whole(d, now, why);
+    mesh_err err = open_or_quarantine(d, now, why);
     if (err == MESH_NO_SPACE) {
         wait_for_space(d, why);
         return 0;

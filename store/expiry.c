@@ -85,7 +85,7 @@ static ProtobufCMessage *unpack(const found *f, const ProtobufCMessageDescriptor
 
 /* Returns true if the first row at or after `from` was stored before `before`. If that row is the last one and has no
  * content left to delete, it does not count. `from` must be a key that ends in a number. */
-static bool is_old(found *f, const store_key *from, uint64_t before)
+static bool is_expired(found *f, const store_key *from, uint64_t before)
 {
     bool old = false;
     store_kv_iter *it = store_kv_iter_new(f->e->fsm->kv, (mesh_slice){ from->data, from->size - sizeof(uint64_t) });
@@ -95,8 +95,8 @@ static bool is_old(found *f, const store_key *from, uint64_t before)
         const Mesh__Entry *entry = (const Mesh__Entry *)unpack(f, &mesh__entry__descriptor, store_kv_iter_value(it));
         f->first = store_key_number(store_kv_iter_key(it));
         old = entry != NULL && store_message_retention_stored_ms(entry) < before;
-        bool speaks = old && store_message_retention_speaks(entry);
-        if (old && !speaks) {
+        bool has_content = old && store_message_retention_speaks(entry);
+        if (old && !has_content) {
             store_kv_iter_next(it);
             old = store_kv_iter_valid(it);
         }
@@ -106,7 +106,7 @@ static bool is_old(found *f, const store_key *from, uint64_t before)
     return old;
 }
 
-static bool is_old_chat(found *f, mesh_slot slot, mesh_slice value)
+static bool chat_has_expired(found *f, mesh_slot slot, mesh_slice value)
 {
     store_key key;
     const Store__ChatRow *row = (const Store__ChatRow *)unpack(f, &store__chat_row__descriptor, value);
@@ -119,10 +119,10 @@ static bool is_old_chat(found *f, mesh_slot slot, mesh_slice value)
         return false;
     }
     store_key_entry(&key, slot, f->id, row->gone + 1);
-    return is_old(f, &key, before);
+    return is_expired(f, &key, before);
 }
 
-static bool is_old_inbox(found *f, mesh_slot slot, mesh_slice value)
+static bool inbox_has_expired(found *f, mesh_slot slot, mesh_slice value)
 {
     store_key key;
     const Store__UserRow *row = (const Store__UserRow *)unpack(f, &store__user_row__descriptor, value);
@@ -135,10 +135,10 @@ static bool is_old_inbox(found *f, mesh_slot slot, mesh_slice value)
         return false;
     }
     store_key_inbox(&key, slot, f->id, row->trimmed + 1);
-    return is_old(f, &key, before);
+    return is_expired(f, &key, before);
 }
 
-static bool is_old_copy(found *f, mesh_slice value)
+static bool copy_is_expired(found *f, mesh_slice value)
 {
     const Mesh__Entry *entry = (const Mesh__Entry *)unpack(f, &mesh__entry__descriptor, value);
     f->read = true;
@@ -146,7 +146,7 @@ static bool is_old_copy(found *f, mesh_slice value)
 }
 
 /* Returns true if this row of the table has expired data. */
-static bool look_at(found *f, char table, mesh_slice key, mesh_slice value)
+static bool check_row(found *f, char table, mesh_slice key, mesh_slice value)
 {
     mesh_slot slot = (mesh_slot)(key.data[1] << 8 | key.data[2]);
     size_t size = table == 'x' ? key.size - STORE_KEY_SLOT - 1 - sizeof(uint64_t) : key.size - STORE_KEY_SLOT;
@@ -156,9 +156,9 @@ static bool look_at(found *f, char table, mesh_slice key, mesh_slice value)
     f->read = false;
     f->first = store_key_number(key);
     if (table == 'x') {
-        return is_old_copy(f, value);
+        return copy_is_expired(f, value);
     }
-    return store_fsm_owns(f->e->fsm, slot) && (table == 'c' ? is_old_chat : is_old_inbox)(f, slot, value);
+    return store_fsm_owns(f->e->fsm, slot) && (table == 'c' ? chat_has_expired : inbox_has_expired)(f, slot, value);
 }
 
 /* ---- the scan ---- */
@@ -174,7 +174,7 @@ static void seek(const store_expiry *e, store_kv_iter *it)
 }
 
 /* Returns true if an Expire is worth logging, that is, unless the last TRIES attempts had no effect. */
-static bool makes_sense(store_expiry *e, const found *f)
+static bool should_log(store_expiry *e, const found *f)
 {
     e->tries = e->again && e->first == f->first ? e->tries + 1 : 0;
     e->first = f->first;
@@ -193,7 +193,7 @@ static bool scan(store_expiry *e, found *f, bool *end)
     for (; store_kv_iter_valid(it) && !due && looks < STORE_EXPIRY_LOOKS && rows < STORE_EXPIRY_ROWS; rows++) {
         mesh_slice key = store_kv_iter_key(it);
         mesh_arena_reset(f->arena);
-        due = look_at(f, table, key, store_kv_iter_value(it)) && makes_sense(e, f);
+        due = check_row(f, table, key, store_kv_iter_value(it)) && should_log(e, f);
         looks += f->read ? 1 : 0;
         e->again = due;
         e->at.size = key.size;
@@ -207,7 +207,7 @@ static bool scan(store_expiry *e, found *f, bool *end)
     return due;
 }
 
-static void ask(const store_expiry *e, const found *f, Mesh__Msg *msg)
+static void build_expire(const store_expiry *e, const found *f, Mesh__Msg *msg)
 {
     msg->body_case = MESH__MSG__BODY_EXPIRE;
     msg->expire = mesh_arena_alloc(f->arena, sizeof *msg->expire);
@@ -231,7 +231,7 @@ static void tick(store_expiry *e, mesh_time now, mesh_arena *arena, Mesh__Msg *m
 }
 
 /* Returns the time of the next scan step or tick. */
-static mesh_ms next_look(store_expiry *e, mesh_time now)
+static mesh_ms next_deadline(store_expiry *e, mesh_time now)
 {
     mesh_ms latest = now.wall + STORE_EXPIRY_EVERY_MS; /* the clock may have been set back */
     e->tick_due = mesh_earlier(e->tick_due, latest);
@@ -251,7 +251,7 @@ mesh_ms store_expiry_turn(store_expiry *e, mesh_time now, mesh_arena *arena, Mes
     if (e->logging) {
         return MESH_NEVER; /* applying it triggers another turn */
     }
-    mesh_ms next = next_look(e, now);
+    mesh_ms next = next_deadline(e, now);
     if (now.mono < next) {
         return next;
     }
@@ -264,12 +264,12 @@ mesh_ms store_expiry_turn(store_expiry *e, mesh_time now, mesh_arena *arena, Mes
         begin_table(e, 0);
     }
     if (scan(e, &f, &end)) {
-        ask(e, &f, msg);
+        build_expire(e, &f, msg);
         e->logging = true;
     } else if (end) {
         begin_table(e, e->table + 1);
         e->due = now.wall + STORE_EXPIRY_EVERY_MS;
     }
     e->look = now.mono + (e->keep_days > 0 || e->again ? STORE_EXPIRY_STEP_MS : STORE_EXPIRY_SLOW_MS);
-    return next_look(e, now);
+    return next_deadline(e, now);
 }

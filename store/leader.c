@@ -395,7 +395,7 @@ static void log_done(store_core *core)
 
 /* Drops requests that timed out in the batch, and returns true if there is still an entry to submit. Such a request
  * would cost a commit although its sender is no longer waiting. It is not stored, so it can be retried safely. */
-static bool gathered(store_core *core)
+static bool has_open_entry(store_core *core)
 {
     mesh_stats_add(core->stats, STORE_M_GIVEN_UP, store_batch_expire(core->batch, core->now.mono));
     return store_batch_waits(core->batch);
@@ -403,7 +403,7 @@ static bool gathered(store_core *core)
 
 /* Returns true if another entry can be submitted. Committed entries that are not applied yet also count, or they would
  * accumulate. */
-static bool has_room(const store_core *core)
+static bool can_submit(const store_core *core)
 {
     uint64_t open = store_consensus_last_index(core->cons) - store_consensus_done(core->cons);
     return store_consensus_uncommitted(core->cons) < STORE_PIPELINE && open < 2 * STORE_PIPELINE;
@@ -411,13 +411,13 @@ static bool has_room(const store_core *core)
 
 static void submit(store_core *core)
 {
-    if (!has_room(core)) {
+    if (!can_submit(core)) {
         return;
     }
-    if (!gathered(core) && reads_unstamped(core)) {
+    if (!has_open_entry(core) && reads_unstamped(core)) {
         store_leader_log_nothing(core);
     }
-    while (has_room(core) && gathered(core)) {
+    while (can_submit(core) && has_open_entry(core)) {
         uint64_t index;
         mesh_slice payload = store_batch_submit(core->batch, core->now.wall);
         if (store_consensus_submit(core->cons, payload, core->now, &index) != MESH_OK) {

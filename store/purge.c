@@ -5,9 +5,9 @@
 #include "mesh/num.h"
 #include "store/core_state.h"
 
-#define AGAIN_MS 1000 /* retry delay for a step that is not possible yet */
+#define RETRY_MS 1000 /* retry delay for a step that is not possible yet */
 
-static bool log_remembers(const store_core *core)
+static bool log_has_deleted_text(const store_core *core)
 {
     return core->fsm->forgot >= store_consensus_first(core->cons);
 }
@@ -17,11 +17,11 @@ static bool log_remembers(const store_core *core)
 static mesh_ms renew(store_core *core, mesh_ms step)
 {
     store_forgetting *f = &core->forgetting;
-    bool log = log_remembers(core);
+    bool log = log_has_deleted_text(core);
     if (log && core->leads && core->ready && !f->asked) {
         f->asked = true;
         store_leader_log_nothing(core);
-        return AGAIN_MS;
+        return RETRY_MS;
     }
     f->first = log ? store_consensus_renew(core->cons, core->fsm->forgot) : 0;
     if (!log || f->first != 0) {
@@ -29,7 +29,7 @@ static mesh_ms renew(store_core *core, mesh_ms step)
         return step;
     }
     f->asked = false; /* more text was deleted after the no-op, so another one is needed */
-    return AGAIN_MS;
+    return RETRY_MS;
 }
 
 /* Step 3: compacts the log up to the rewritten entry. Returns the delay until the next step. */
@@ -41,7 +41,7 @@ static mesh_ms cut(store_core *core, mesh_ms step)
         return step;
     }
     if (!store_consensus_cut(core->cons, f->first, core->safe_applied)) {
-        return AGAIN_MS;
+        return RETRY_MS;
     }
     f->first = 0;
     f->asked = f->held = false;
@@ -53,7 +53,7 @@ static mesh_ms merge(store_core *core)
     store_forgetting *f = &core->forgetting;
     if (f->merging && core->now.mono >= f->merge_at) {
         f->merging = !store_kv_purge(core->kv, (uint64_t)core->forget_ms / 3);
-        f->merge_at = core->now.mono + AGAIN_MS;
+        f->merge_at = core->now.mono + RETRY_MS;
     }
     return f->merging ? f->merge_at : MESH_NEVER;
 }
@@ -62,7 +62,7 @@ mesh_ms store_purge_turn(store_core *core)
 {
     store_forgetting *f = &core->forgetting;
     mesh_ms now = core->now.mono, step = core->forget_ms / STORE_PURGE_STEPS;
-    f->pending = log_remembers(core) || store_kv_remembers(core->kv);
+    f->pending = log_has_deleted_text(core) || store_kv_remembers(core->kv);
     if (step == 0 || !f->pending) {
         *f = (store_forgetting){ .pending = f->pending, .due = MESH_NEVER };
         return MESH_NEVER;

@@ -86,7 +86,7 @@ void store_slot_move_applied(store_slot_move *slot_move)
 
 /* Returns the first slot of this shard that has rows in table 'w', the pending deliveries that arrived with it. Returns
  * MESH_SLOTS if there is none. */
-static mesh_slot find_owed(store_slot_move *slot_move)
+static mesh_slot find_pending_deliveries(store_slot_move *slot_move)
 {
     mesh_slot found = MESH_SLOTS;
     static const uint8_t table = 'w';
@@ -136,7 +136,7 @@ bool store_slot_move_next(store_slot_move *slot_move, mesh_arena *arena, Mesh__M
     }
     mesh_slot owed = MESH_SLOTS;
     if (slot_move->owed) {
-        owed = find_owed(slot_move);
+        owed = find_pending_deliveries(slot_move);
     }
     slot_move->owed = false;
     if (owed == MESH_SLOTS) {

@@ -240,7 +240,7 @@ static mesh_err commit_own_first(store_consensus *cons, mesh_time now)
 
 /* Returns true if every new voter has received the current configuration. Without it, the replica does not know that it
  * is a member and would never vote. */
-static bool knows_of_itself(const store_consensus *cons, const store_replica_role *list, size_t n)
+static bool new_voters_have_configuration(const store_consensus *cons, const store_replica_role *list, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
         const struct raft_server *s = consensus_member(cons, list[i].raft_id);
@@ -267,7 +267,7 @@ mesh_err store_consensus_change(store_consensus *cons, const store_replica_role 
     if (differ == SIZE_MAX) {
         return MESH_DENIED;
     }
-    if (!knows_of_itself(cons, list, n)) {
+    if (!new_voters_have_configuration(cons, list, n)) {
         return MESH_AGAIN;
     }
     mesh_err err = differ == 1 ? commit_own_first(cons, now) : MESH_OK;

@@ -124,7 +124,7 @@ static mesh_err check_applied(store_consensus *cons, uint64_t applied, char *why
 }
 
 /* Returns true if this replica is the only voter in the last configuration. */
-static bool votes_alone(const store_consensus *cons, uint64_t raft_id)
+static bool is_sole_voter(const store_consensus *cons, uint64_t raft_id)
 {
     struct raft_configuration c;
     if (!consensus_conf_decode(consensus_log_last_change(&cons->log, &cons->snapshot), &c)) {
@@ -146,7 +146,7 @@ static bool votes_alone(const store_consensus *cons, uint64_t raft_id)
  * their index and term. */
 static mesh_err next_term(store_consensus *cons, consensus_hard *hard)
 {
-    if (!votes_alone(cons, hard->raft_id)) {
+    if (!is_sole_voter(cons, hard->raft_id)) {
         return MESH_OK;
     }
     hard->term++;

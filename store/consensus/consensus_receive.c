@@ -127,7 +127,7 @@ static mesh_err check_from_leader(const store_consensus *cons, const Mesh__Raft 
         return MESH_MALFORMED; /* two leaders in the same term */
     }
     if (msg->term < raft_current_term(&cons->raft)) {
-        return MESH_OK; /* a deposed leader; see answer_deposed */
+        return MESH_OK; /* a deposed leader; see reject_deposed_leader */
     }
     if (msg->index > 0 && contradicts(cons, msg->index, msg->index_term)) {
         return MESH_MALFORMED;
@@ -232,7 +232,7 @@ static mesh_err feed_entries(store_consensus *cons, const Mesh__Raft *msg, uint6
 /* Commits and delivers this replica's uncommitted configuration before the next one is appended. This is safe because a
  * leader proposes a configuration only after the previous one is committed, although the commit index of a newly
  * started leader may not show that yet. */
-static mesh_err settle_pending(store_consensus *cons, const Mesh__Raft *msg, uint64_t from, mesh_time now)
+static mesh_err commit_pending_configuration(store_consensus *cons, const Mesh__Raft *msg, uint64_t from, mesh_time now)
 {
     struct raft_message m = append_from(cons, msg, from);
     uint64_t pending = cons->raft.configuration_uncommitted_index;
@@ -250,7 +250,7 @@ static mesh_err on_append(store_consensus *cons, const Mesh__Raft *msg, mesh_tim
     uint64_t from = mesh_max(msg->index, commit);
     bool change = from == msg->index && msg->n_entries > 0 && msg->entries[0]->type == RAFT_CHANGE;
     if (change && from > 0) {
-        mesh_err err = settle_pending(cons, msg, from, now);
+        mesh_err err = commit_pending_configuration(cons, msg, from, now);
         if (err != MESH_OK || consensus_term_of(cons, from) != msg->index_term) {
             return err; /* rejected; the core would also reject the full message */
         }
@@ -339,7 +339,7 @@ static mesh_err on_elect_now(store_consensus *cons, const Mesh__Raft *msg, mesh_
 }
 
 /* Sends the current term to a deposed leader so that it steps down. */
-static mesh_err answer_deposed(store_consensus *cons, const Mesh__Raft *msg)
+static mesh_err reject_deposed_leader(store_consensus *cons, const Mesh__Raft *msg)
 {
     Mesh__Raft answer = MESH__RAFT__INIT;
     answer.shard = cons->shard;
@@ -357,7 +357,7 @@ static mesh_err answer_deposed(store_consensus *cons, const Mesh__Raft *msg)
 static mesh_err take(store_consensus *cons, const Mesh__Raft *msg, mesh_time now)
 {
     if (is_from_leader(msg) && msg->term < raft_current_term(&cons->raft)) {
-        return answer_deposed(cons, msg);
+        return reject_deposed_leader(cons, msg);
     }
     cons->leader_sent_at = is_from_leader(msg) ? now.mono : cons->leader_sent_at;
     switch (msg->kind) {

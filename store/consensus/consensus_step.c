@@ -70,7 +70,7 @@ static void note_role(store_consensus *cons)
     consensus_own_drop_all(cons);
 }
 
-static mesh_err carry_out(store_consensus *cons)
+static mesh_err execute_update(store_consensus *cons)
 {
     if (asks(cons, RAFT_UPDATE_CURRENT_TERM | RAFT_UPDATE_VOTED_FOR)) {
         mesh_err err = save_hard(cons);
@@ -94,7 +94,7 @@ mesh_err consensus_step(store_consensus *cons, struct raft_event *event, mesh_ti
     event->time = (raft_time)cons->now;
     cons->update = (struct raft_update){ 0 };
     int rc = raft_step(&cons->raft, event, &cons->update);
-    mesh_err err = carry_out(cons); /* also after a rejection, which may have raised the term */
+    mesh_err err = execute_update(cons); /* also after a rejection, which may have raised the term */
     if (asks(cons, RAFT_UPDATE_ENTRIES) && cons->update.entries.batch == &cons->raft.barrier) {
         raft_free(cons->raft.barrier.batch); /* an entry created by the core; the caller owns all others */
     }

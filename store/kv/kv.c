@@ -37,7 +37,7 @@ static void destroy(store_kv *kv)
     store_kv_queue_close(kv);
     pthread_cond_destroy(&kv->progress);
     pthread_cond_destroy(&kv->flush);
-    pthread_cond_destroy(&kv->tidy);
+    pthread_cond_destroy(&kv->compact_wake);
     free(kv->deleted.items);
     pthread_cond_destroy(&kv->wake);
     pthread_mutex_destroy(&kv->lock);
@@ -57,7 +57,7 @@ static store_kv *new (const char *path)
     pthread_mutex_init(&kv->lock, NULL);
     pthread_cond_init(&kv->wake, NULL);
     pthread_cond_init(&kv->flush, &attr);
-    pthread_cond_init(&kv->tidy, &attr);
+    pthread_cond_init(&kv->compact_wake, &attr);
     pthread_cond_init(&kv->progress, NULL);
     pthread_condattr_destroy(&attr);
     kv->path = mesh_strdup(path);

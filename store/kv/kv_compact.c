@@ -5,8 +5,8 @@
  *
  * This thread waits until deletions stop and then compacts one key range at a time. A range is limited to about
  * KV_TIDY_BYTES, so that LevelDB can run its own compactions in between and a close does not wait long. A range in
- * which less than 1/KV_TIDY_SHARE of the bytes were deleted is postponed, because compacting it would write more than
- * it frees.
+ * which less than 1/KV_COMPACT_SHARE of the bytes were deleted is postponed, because compacting it would write more
+ * than it frees.
  *
  * The thread also runs the compactions that store/kv/kv_purge.c requests. */
 #include <stdlib.h>
@@ -17,8 +17,8 @@
 #include "mesh/clock.h"
 #include "store/kv/kv_leveldb.h"
 
-#define KV_TIDY_QUIET_US (5u * 1000 * 1000)
-#define KV_TIDY_SHARE 8
+#define KV_COMPACT_QUIET_US (5u * 1000 * 1000)
+#define KV_COMPACT_SHARE 8
 
 /* ---- tracking deletions ---- */
 
@@ -56,7 +56,7 @@ void store_kv_deleted(store_kv *kv, mesh_slice key, uint64_t bytes)
     pthread_mutex_lock(&kv->lock);
     add(&kv->deleted, prefix_of(key), bytes);
     if (kv->deleted_at == 0) {
-        pthread_cond_signal(&kv->tidy);
+        pthread_cond_signal(&kv->compact_wake);
     }
     kv->deleted_at = mesh_clock_us();
     pthread_mutex_unlock(&kv->lock);
@@ -92,14 +92,14 @@ void store_kv_merge(store_kv *kv, uint32_t first, uint32_t last)
 }
 
 /* Compacts the next range of the list, starting at *at. A prefix with too few deleted bytes is queued again. */
-static void tidy_some(store_kv *kv, const kv_deleted_list *list, size_t *at)
+static void compact_next_range(store_kv *kv, const kv_deleted_list *list, size_t *at)
 {
     uint64_t bytes = 0;
     size_t from = *at;
     bool worth = true;
     while (*at < list->n && worth && bytes < KV_TIDY_BYTES) {
         uint64_t size = store_kv_size(kv, list->items[*at].prefix, list->items[*at].prefix);
-        worth = list->items[*at].bytes >= size / KV_TIDY_SHARE;
+        worth = list->items[*at].bytes >= size / KV_COMPACT_SHARE;
         bytes += size;
         *at += worth ? 1 : 0;
     }
@@ -114,20 +114,20 @@ static void tidy_some(store_kv *kv, const kv_deleted_list *list, size_t *at)
     }
 }
 
-/* Returns true if rows were deleted and KV_TIDY_QUIET_US has passed since the last deletion. Otherwise waits and
+/* Returns true if rows were deleted and KV_COMPACT_QUIET_US has passed since the last deletion. Otherwise waits and
  * returns false. The caller holds the lock. */
 static bool is_quiet(store_kv *kv)
 {
     if (kv->deleted_at == 0) {
-        pthread_cond_wait(&kv->tidy, &kv->lock);
+        pthread_cond_wait(&kv->compact_wake, &kv->lock);
         return false;
     }
-    uint64_t until_us = kv->deleted_at + KV_TIDY_QUIET_US;
+    uint64_t until_us = kv->deleted_at + KV_COMPACT_QUIET_US;
     struct timespec until = { (time_t)(until_us / 1000000), (long)(until_us % 1000000) * 1000 };
     if (mesh_clock_us() >= until_us) {
         return true;
     }
-    pthread_cond_timedwait(&kv->tidy, &kv->lock, &until); /* the caller checks again for new deletions */
+    pthread_cond_timedwait(&kv->compact_wake, &kv->lock, &until); /* the caller checks again for new deletions */
     return false;
 }
 
@@ -151,7 +151,7 @@ void *store_kv_compact_main(void *arg)
         kv->deleted_at = 0;
         for (size_t at = 0; at < list.n && !kv->closing && kv->error == MESH_OK;) {
             pthread_mutex_unlock(&kv->lock);
-            tidy_some(kv, &list, &at);
+            compact_next_range(kv, &list, &at);
             pthread_mutex_lock(&kv->lock);
         }
         free(list.items);

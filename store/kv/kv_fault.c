@@ -151,7 +151,7 @@ static bool find_table(uintptr_t at, map_line *line)
     return found && is_table(line);
 }
 
-static void say(const char *words)
+static void write_stderr(const char *words)
 {
     ssize_t n = write(STDERR_FILENO, words, strlen(words));
     (void)n;
@@ -163,9 +163,9 @@ static void on_sigbus(int number, siginfo_t *info, void *context)
     map_line line;
     if (info->si_code == BUS_ADRERR && find_table((uintptr_t)info->si_addr, &line)) {
         store_kv_fault_mark(line.file);
-        say("level=error event=table_unreadable file=\"");
-        say(line.file);
-        say("\" next=\"the next start quarantines or rejects the data; check the disk\"\n");
+        write_stderr("level=error event=table_unreadable file=\"");
+        write_stderr(line.file);
+        write_stderr("\" next=\"the next start quarantines or rejects the data; check the disk\"\n");
         _exit(1);
     }
     int was = errno;

@@ -88,7 +88,7 @@ static bool begins_record(const scanner *s, size_t at)
 
 /* Returns true if a valid record starts anywhere after `at`. Block boundaries are the most likely positions and are
  * tried first. */
-static bool valid_behind(const scanner *s, size_t at)
+static bool valid_record_after(const scanner *s, size_t at)
 {
     for (size_t b = (at / BLOCK + 1) * BLOCK; b < s->file.size; b += BLOCK) {
         if (begins_record(s, b)) {
@@ -132,7 +132,7 @@ static void walk(scanner *s, store_kv_files_found *found, record_fn *each, void 
             found->bad_offset = at;
             found->reason = reason;
             found->cut = is_cut(s, at, length);
-            found->valid_after = begins_record(s, at) || valid_behind(s, at);
+            found->valid_after = begins_record(s, at) || valid_record_after(s, at);
             break;
         }
         if (type == ZERO) {

@@ -35,15 +35,15 @@ static mesh_err write_part(store_kv *kv, const kv_part *part)
  * flushing. The caller holds the lock. */
 static void wait_for_rows(store_kv *kv)
 {
-    if (kv->held_since == 0 || kv->ripe) {
+    if (kv->held_since == 0 || kv->flush_due) {
         pthread_cond_wait(&kv->flush, &kv->lock);
         return;
     }
     uint64_t until_us = kv->held_since + STORE_KV_HOLD_MS * 1000;
     struct timespec until = { (time_t)(until_us / 1000000), (long)(until_us % 1000000) * 1000 };
     if (mesh_clock_us() >= until_us || pthread_cond_timedwait(&kv->flush, &kv->lock, &until) == ETIMEDOUT) {
-        kv->ripe = kv->held_since != 0 && mesh_clock_us() >= kv->held_since + STORE_KV_HOLD_MS * 1000;
-        if (kv->ripe) {
+        kv->flush_due = kv->held_since != 0 && mesh_clock_us() >= kv->held_since + STORE_KV_HOLD_MS * 1000;
+        if (kv->flush_due) {
             store_kv_tell_loop(kv);
         }
     }

@@ -32,7 +32,7 @@ struct store_kv_iter {
 
 /* ---- the log's cursor ---- */
 
-static void stand_at_entry(store_kv_iter *it, uint64_t index)
+static void set_log_cursor(store_kv_iter *it, uint64_t index)
 {
     const kv_log_places *log = it->kv->places;
     bool there = index >= kv_log_places_first(log) && index <= kv_log_places_last(log);
@@ -56,21 +56,21 @@ static void seek_entry(store_kv_iter *it, mesh_slice key)
         return;
     }
     if (store_omap_compare(key, key_of_entry(first, bytes)) < 0) {
-        stand_at_entry(it, it->backward ? 0 : first);
+        set_log_cursor(it, it->backward ? 0 : first);
     } else if (store_omap_compare(key, key_of_entry(last, bytes)) > 0) {
-        stand_at_entry(it, it->backward ? last : 0);
+        set_log_cursor(it, it->backward ? last : 0);
     } else { /* key has the log prefix but may be longer or shorter than a log key */
         memset(bytes, 0, sizeof bytes);
         memcpy(bytes, key.data, mesh_min(key.size, sizeof bytes));
         uint64_t index = mesh_get_u64be(bytes + 2);
         bool behind = key.size > sizeof bytes, before = key.size < sizeof bytes;
-        stand_at_entry(it, it->backward ? index - before : index + behind);
+        set_log_cursor(it, it->backward ? index - before : index + behind);
     }
 }
 
 /* ---- the cursor of any source ---- */
 
-static bool stands(const store_kv_iter *it, unsigned source)
+static bool cursor_valid(const store_kv_iter *it, unsigned source)
 {
     return source == DB ? leveldb_iter_valid(it->db) : source == LOG ? it->entry != 0 : it->nodes[source] != NULL;
 }
@@ -99,7 +99,7 @@ static void step_source(store_kv_iter *it, unsigned source)
     if (source == DB) {
         step_db(it);
     } else if (source == LOG) {
-        stand_at_entry(it, it->backward ? it->entry - 1 : it->entry + 1);
+        set_log_cursor(it, it->backward ? it->entry - 1 : it->entry + 1);
     } else {
         it->nodes[source] = it->backward ? store_omap_prev(it->nodes[source]) : store_omap_next(it->nodes[source]);
     }
@@ -132,7 +132,7 @@ static unsigned choose(store_kv_iter *it)
 {
     unsigned best = NOTHING;
     for (unsigned i = 0; i < SOURCES; i++) {
-        if (!stands(it, i) || !in_range(it, key_at(it, i))) {
+        if (!cursor_valid(it, i) || !in_range(it, key_at(it, i))) {
             continue;
         }
         int c = best == NOTHING ? -1 : store_omap_compare(key_at(it, i), key_at(it, best));
@@ -178,7 +178,7 @@ static void place(store_kv_iter *it, mesh_slice key, bool backward, bool beyond)
     seek_entry(it, key);
     seek_db(it, key);
     for (unsigned i = 0; beyond && i < SOURCES; i++) {
-        if (stands(it, i) && store_omap_compare(key_at(it, i), key) == 0) {
+        if (cursor_valid(it, i) && store_omap_compare(key_at(it, i), key) == 0) {
             step_source(it, i);
         }
     }
@@ -258,7 +258,7 @@ void store_kv_iter_last(store_kv_iter *it)
     for (unsigned i = 0; i < 2; i++) {
         it->nodes[i] = it->maps[i] != NULL ? store_omap_last(it->maps[i]) : NULL;
     }
-    stand_at_entry(it, it->with_log ? kv_log_places_last(it->kv->places) : 0);
+    set_log_cursor(it, it->with_log ? kv_log_places_last(it->kv->places) : 0);
     leveldb_iter_seek_to_last(it->db);
     settle(it);
 }

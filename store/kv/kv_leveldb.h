@@ -77,7 +77,7 @@ struct store_kv {
     kv_log_places *places; /* index of the Raft log */
     uint64_t log_file;     /* first log file still needed; 0 if entries are LevelDB rows (kv_log_begin.c) */
     bool new_file;         /* the next entry goes into a new file */
-    kv_slots forgotten;    /* slots with deleted text to purge (kv_purge.c) */
+    kv_slots purge_slots;  /* slots with deleted text to purge (kv_purge.c) */
     uint64_t forgot;       /* last ticket that deleted such text */
     kv_pending *entries;   /* log batches not yet known to be synced, oldest first */
     kv_pending *entries_last;
@@ -90,7 +90,7 @@ struct store_kv {
     uint64_t wanted;        /* highest ticket for which a flush was requested */
     store_kv_counts counts; /* all counters except syncs */
     int fd;
-    pthread_t writer, flusher, tidier;
+    pthread_t writer, flusher, compactor;
     /* used by the writer thread; the loop thread may use it only while the writer is idle */
     kv_log *log;
     /* used by the flush thread; the loop thread may use it only while no part is being flushed */
@@ -105,13 +105,13 @@ struct store_kv {
     uint64_t queued;         /* last ticket queued for the writer */
     kv_part *to_flush;       /* the `leaving` part, until it is durable */
     uint64_t held_since;     /* when the oldest buffered row was queued, in microseconds; 0 if none */
-    bool ripe;               /* buffered rows have waited for STORE_KV_HOLD_MS */
+    bool flush_due;          /* buffered rows have waited for STORE_KV_HOLD_MS */
     bool closing;
     kv_deleted_list deleted; /* deletions whose space is not reclaimed yet */
     uint64_t deleted_at;     /* time of the last deletion, in microseconds; 0 if none since the last compaction pass */
-    pthread_cond_t tidy;     /* wakes the compaction thread */
-    kv_merge merge;          /* state of the purge of the slots in `merging` */
-    kv_slots merging;        /* immutable while the purge runs */
+    pthread_cond_t compact_wake; /* wakes the compaction thread */
+    kv_merge merge;              /* state of the purge of the slots in `merging` */
+    kv_slots merging;            /* immutable while the purge runs */
     uint64_t syncs;
     mesh_err error;
 };

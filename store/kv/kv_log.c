@@ -52,7 +52,7 @@ static uint64_t get_u64le(const uint8_t *from)
 
 /* Computes the checksum of the frame header and the entry headers, which contain the checksums of their payloads.
  * Returns false if the entries overrun the frame. */
-static bool sum_up(const store_kv_crc *crc, const uint8_t *frame, const kv_log_head *head, uint32_t *sum)
+static bool header_checksum(const store_kv_crc *crc, const uint8_t *frame, const kv_log_head *head, uint32_t *sum)
 {
     *sum = store_kv_crc_of(crc, 0, frame + 4, KV_LOG_HEAD - 4);
     size_t at = KV_LOG_HEAD;
@@ -73,12 +73,12 @@ void kv_log_frame_write(const store_kv_crc *crc, uint8_t *frame, const kv_log_he
     put_u64le(frame + 8, head->number);
     put_u64le(frame + 16, head->index);
     mesh_put_u32le(frame + 24, head->count);
-    (void)sum_up(crc, frame, head, &sum);
+    (void)header_checksum(crc, frame, head, &sum);
     mesh_put_u32le(frame, sum);
 }
 
 /* Returns true if every payload matches its checksum and valid padding follows the last one. */
-static bool are_whole(const store_kv_crc *crc, const uint8_t *frame, const kv_log_head *head)
+static bool payloads_valid(const store_kv_crc *crc, const uint8_t *frame, const kv_log_head *head)
 {
     size_t at = KV_LOG_HEAD;
     for (uint32_t i = 0; i < head->count; i++) {
@@ -109,7 +109,7 @@ bool kv_log_frame_read(const store_kv_crc *crc, uint64_t number, mesh_slice byte
         .count = mesh_get_u32le(bytes.data + 24),
     };
     return head->size >= KV_LOG_HEAD && head->size <= bytes.size && head->size % 8 == 0 && head->index > 0 &&
-           sum_up(crc, bytes.data, head, &sum) && sum == head->crc && are_whole(crc, bytes.data, head);
+           header_checksum(crc, bytes.data, head, &sum) && sum == head->crc && payloads_valid(crc, bytes.data, head);
 }
 
 /* ---- files ---- */

@@ -45,7 +45,7 @@ static bool read_frame(const loader *l, size_t at, kv_log_head *head)
 
 /* Returns true if a valid frame follows the bad one. Every frame is synced before the next is written, so this proves
  * that the bad frame was once durable. */
-static bool good_behind(const loader *l)
+static bool valid_frame_after(const loader *l)
 {
     kv_log_head head;
     for (size_t at = l->end + 8; at + KV_LOG_HEAD <= l->file.size; at += 8) {
@@ -136,7 +136,7 @@ static mesh_err load_file(loader *l, bool newest)
     if (err != MESH_OK || l->end == l->file.size) {
         return err;
     }
-    if (good_behind(l)) {
+    if (valid_frame_after(l)) {
         return refuse(l, "corrupt frame", ", valid records follow");
     }
     return newest && (is_cut(l) || has_blank_sector(l)) ? MESH_OK
@@ -201,7 +201,7 @@ mesh_err kv_log_mend(const char *dir, char *cut, size_t cut_size)
     while (err == MESH_OK && read_frame(&l, l.end, &head)) {
         l.end += head.size;
     }
-    if (err == MESH_OK && l.end < l.file.size && !good_behind(&l)) {
+    if (err == MESH_OK && l.end < l.file.size && !valid_frame_after(&l)) {
         err = truncate(l.path, (off_t)l.end) == 0 ? MESH_OK : mesh_file_error();
         snprintf(cut, cut_size, "%s: corrupt frame at offset %zu; the rest of %zu bytes", l.path, l.end, l.file.size);
     }

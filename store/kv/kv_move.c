@@ -20,7 +20,7 @@
 #define LEAVING "/moving-out.log"
 #define ARRIVING "/moving-in.log"
 
-static bool is_there(const char *path, const char *suffix)
+static bool exists(const char *path, const char *suffix)
 {
     char name[STORE_KV_PATH];
     store_kv_path_beside(name, path, suffix);
@@ -29,7 +29,7 @@ static bool is_there(const char *path, const char *suffix)
 
 kv_moving store_kv_move_state(const char *path)
 {
-    return is_there(path, ARRIVING) ? KV_ARRIVING : is_there(path, LEAVING) ? KV_LEAVING : KV_STILL;
+    return exists(path, ARRIVING) ? KV_ARRIVING : exists(path, LEAVING) ? KV_LEAVING : KV_STILL;
 }
 
 static mesh_err mark(const char *path, const char *suffix)
@@ -136,7 +136,7 @@ mesh_err store_kv_move_in(const char *path, const char *from)
         }
         err = mark(path, strcmp(from, KV_INCOMING) == 0 ? ARRIVING : LEAVING);
     }
-    if (err == MESH_OK && is_there(path, from)) {
+    if (err == MESH_OK && exists(path, from)) {
         err = move_others(dir, path);
         err = err == MESH_OK ? move_current(dir, path) : err;
     }

@@ -76,7 +76,7 @@ static mesh_err check_files(const char *path, char *why, size_t why_size)
 /* Checks the permissions that LevelDB needs: write access to the directory and LOCK, and read access to the other
  * files. With files owned by another user or a read-only mount, LevelDB would fail later with a less helpful
  * message. */
-static mesh_err check_rights(const char *path, char *why, size_t why_size)
+static mesh_err check_permissions(const char *path, char *why, size_t why_size)
 {
     char file[STORE_KV_PATH + 256];
     mesh_err err = MESH_OK;
@@ -122,7 +122,7 @@ mesh_err store_kv_database_open(kv_database *base, const char *path, const store
                                 size_t why_size)
 {
     *base = (kv_database){ 0 };
-    mesh_err err = check_rights(path, why, why_size);
+    mesh_err err = check_permissions(path, why, why_size);
     err = err == MESH_OK ? store_kv_fault_check(path, why, why_size) : err;
     err = err == MESH_OK ? check_files(path, why, why_size) : err;
     if (err != MESH_OK) {

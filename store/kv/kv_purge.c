@@ -28,8 +28,8 @@
 
 /* The purge rate in bytes per second. It is low to leave disk bandwidth for writes, and is exceeded only to meet the
  * deadline. */
-#define KV_FORGET_RATE (4u * 1024 * 1024)
-#define KV_FORGET_LEAST (4u * 1024 * 1024) /* estimated overhead per compaction: LevelDB rewrites whole SSTables */
+#define KV_PURGE_RATE (4u * 1024 * 1024)
+#define KV_PURGE_OVERHEAD (4u * 1024 * 1024) /* estimated overhead per compaction: LevelDB rewrites whole SSTables */
 
 #define KV_TABLE_TRIES 1000
 
@@ -61,7 +61,7 @@ static bool add(kv_slots *slots, mesh_slice key)
 
 static void put_slots(const store_kv *kv, store_kv_batch *batch)
 {
-    kv_slots all = kv->forgotten;
+    kv_slots all = kv->purge_slots;
     for (size_t i = 0; i < sizeof all.bits; i++) {
         all.bits[i] |= kv->merging.bits[i];
     }
@@ -76,8 +76,8 @@ mesh_err store_kv_purge_open(store_kv *kv, char *why, size_t why_size)
 {
     mesh_buf value = { 0 };
     mesh_err err = store_kv_get(kv, (mesh_slice){ slots_key, sizeof slots_key }, &value);
-    if (err == MESH_OK && value.size == sizeof kv->forgotten.bits) {
-        memcpy(kv->forgotten.bits, value.data, value.size);
+    if (err == MESH_OK && value.size == sizeof kv->purge_slots.bits) {
+        memcpy(kv->purge_slots.bits, value.data, value.size);
     } else if (err != MESH_NOT_FOUND) {
         snprintf(why, why_size, "%s: cannot read the list of slots to purge", kv->path);
         err = err == MESH_OK ? MESH_CORRUPT : err;
@@ -95,7 +95,7 @@ void store_kv_purge_note(store_kv *kv, store_kv_batch *batch)
         return;
     }
     while (store_kv_batch_next(&batch->rows, &at, &row)) {
-        more = add(&kv->forgotten, row.key) || more;
+        more = add(&kv->purge_slots, row.key) || more;
     }
     if (more) {
         put_slots(kv, batch);
@@ -119,13 +119,13 @@ static void set_merge(store_kv *kv, kv_merge state)
 {
     pthread_mutex_lock(&kv->lock);
     kv->merge = state;
-    pthread_cond_signal(&kv->tidy);
+    pthread_cond_signal(&kv->compact_wake);
     pthread_mutex_unlock(&kv->lock);
 }
 
 bool store_kv_remembers(const store_kv *kv)
 {
-    return merge_state(kv) != KV_MERGE_NONE || !is_empty(&kv->forgotten);
+    return merge_state(kv) != KV_MERGE_NONE || !is_empty(&kv->purge_slots);
 }
 
 static void end_merge(store_kv *kv)
@@ -146,14 +146,14 @@ bool store_kv_purge(store_kv *kv, uint64_t within_ms)
         end_merge(kv);
         return true;
     }
-    if (state == KV_MERGE_NONE && is_empty(&kv->forgotten)) {
+    if (state == KV_MERGE_NONE && is_empty(&kv->purge_slots)) {
         return true;
     }
     if (state != KV_MERGE_RUNS && kv->views == 0 && store_kv_durable(kv) >= kv->forgot) {
         for (size_t i = 0; i < sizeof kv->merging.bits; i++) {
-            kv->merging.bits[i] |= kv->forgotten.bits[i];
+            kv->merging.bits[i] |= kv->purge_slots.bits[i];
         }
-        memset(&kv->forgotten, 0, sizeof kv->forgotten);
+        memset(&kv->purge_slots, 0, sizeof kv->purge_slots);
         kv->merge_viewed = kv->viewed;
         kv->merge_ms = within_ms;
         set_merge(kv, KV_MERGE_RUNS);
@@ -162,7 +162,7 @@ bool store_kv_purge(store_kv *kv, uint64_t within_ms)
 }
 
 /* Returns the number of LevelDB's current write-ahead log. */
-static uint64_t row_log(const store_kv *kv)
+static uint64_t current_wal(const store_kv *kv)
 {
     uint64_t newest = 0;
     DIR *names = opendir(kv->path);
@@ -180,12 +180,12 @@ static uint64_t row_log(const store_kv *kv)
 /* Flushes LevelDB's memtable to an SSTable, which starts a new write-ahead log, by compacting an empty key range.
  * LevelDB 1.23 drops this request if another thread writes at the same moment, so retry until the log number
  * changes. */
-static void write_table(store_kv *kv)
+static void flush_memtable(store_kv *kv)
 {
-    uint64_t before = row_log(kv);
+    uint64_t before = current_wal(kv);
     for (unsigned tries = 0; tries < KV_TABLE_TRIES; tries++) {
         store_kv_merge(kv, 0, 0);
-        if (row_log(kv) != before) {
+        if (current_wal(kv) != before) {
             return;
         }
     }
@@ -198,7 +198,7 @@ static void write_table(store_kv *kv)
  * are in the same SSTable and nothing newer overlaps it, the file would never be rewritten. To create a newer SSTable
  * that covers the range, delete two unused keys at its ends. LevelDB would discard these tombstones immediately unless
  * an older snapshot exists, so hold one. That snapshot pins no text, because it is taken after the text was deleted. */
-static void write_anew(store_kv *kv, uint32_t first, uint32_t last)
+static void rewrite_range(store_kv *kv, uint32_t first, uint32_t last)
 {
     char from[KV_TIDY_PREFIX], to[KV_TIDY_PREFIX], *message = NULL;
     const leveldb_snapshot_t *snapshot = leveldb_create_snapshot(kv->base.db);
@@ -211,7 +211,7 @@ static void write_anew(store_kv *kv, uint32_t first, uint32_t last)
     leveldb_writebatch_destroy(ends);
     mesh_err err = store_kv_leveldb_take(message);
     if (err == MESH_OK) {
-        write_table(kv);
+        flush_memtable(kv);
         store_kv_merge(kv, first, last);
     } else {
         store_kv_fail(kv, err);
@@ -226,7 +226,7 @@ static bool may_have(const store_kv *kv, char table, unsigned slot)
 
 uint64_t store_kv_purge_rate(uint64_t bytes, uint64_t within_ms)
 {
-    return mesh_max(KV_FORGET_RATE, within_ms > 0 ? bytes * 1000 / within_ms : 0);
+    return mesh_max(KV_PURGE_RATE, within_ms > 0 ? bytes * 1000 / within_ms : 0);
 }
 
 static uint64_t rate_of(store_kv *kv)
@@ -245,13 +245,13 @@ static uint64_t rate_of(store_kv *kv)
  * failed. */
 static bool merge(store_kv *kv, uint32_t first, uint32_t last, uint64_t rate)
 {
-    uint64_t bytes = store_kv_size(kv, first, last) + KV_FORGET_LEAST;
+    uint64_t bytes = store_kv_size(kv, first, last) + KV_PURGE_OVERHEAD;
     uint64_t until_us = mesh_clock_us() + bytes * 1000000 / rate;
-    write_anew(kv, first, last);
+    rewrite_range(kv, first, last);
     struct timespec until = { (time_t)(until_us / 1000000), (long)(until_us % 1000000) * 1000 };
     pthread_mutex_lock(&kv->lock);
     while (!kv->closing && kv->error == MESH_OK && mesh_clock_us() < until_us) {
-        pthread_cond_timedwait(&kv->tidy, &kv->lock, &until);
+        pthread_cond_timedwait(&kv->compact_wake, &kv->lock, &until);
     }
     bool more = !kv->closing && kv->error == MESH_OK;
     pthread_mutex_unlock(&kv->lock);
@@ -261,7 +261,7 @@ static bool merge(store_kv *kv, uint32_t first, uint32_t last, uint64_t rate)
 void store_kv_purge_merge(store_kv *kv)
 {
     uint32_t first = 0, last = 0; /* the next range to compact; 0 if none */
-    write_table(kv);
+    flush_memtable(kv);
     uint64_t rate = rate_of(kv);
     for (const char *table = TEXT_TABLES; *table != '\0'; table++) {
         for (unsigned slot = 0; slot < MESH_SLOTS; slot++) {
@@ -279,6 +279,6 @@ void store_kv_purge_merge(store_kv *kv)
             last = prefix;
         }
     }
-    write_anew(kv, first, last);
-    write_table(kv); /* LevelDB deletes files that an iterator had pinned only at the next flush */
+    rewrite_range(kv, first, last);
+    flush_memtable(kv); /* LevelDB deletes files that an iterator had pinned only at the next flush */
 }

@@ -121,7 +121,7 @@ mesh_err store_kv_quarantine(const char *path, const char *stamp, char *kept, si
     return err;
 }
 
-static bool is_there(const char *path, const char *suffix)
+static bool exists(const char *path, const char *suffix)
 {
     char name[STORE_KV_PATH];
     store_kv_path_beside(name, path, suffix);
@@ -130,7 +130,7 @@ static bool is_there(const char *path, const char *suffix)
 
 bool store_kv_is_lost(const char *path)
 {
-    return is_there(path, LOST) || is_there(path, LOST_BESIDE);
+    return exists(path, LOST) || exists(path, LOST_BESIDE);
 }
 
 static mesh_err unmark(const char *path, const char *suffix)

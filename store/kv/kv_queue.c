@@ -150,16 +150,16 @@ static void send_part(store_kv *kv)
     kv->leaving->after = kv->queued;
     kv->to_flush = kv->leaving;
     kv->held_since = 0;
-    kv->ripe = false;
+    kv->flush_due = false;
     pthread_cond_signal(&kv->flush);
     pthread_mutex_unlock(&kv->lock);
 }
 
-static void send_if_due(store_kv *kv, bool ripe)
+static void send_if_due(store_kv *kv, bool flush_due)
 {
     const kv_part *part = kv->filling;
     if (kv->leaving == NULL && part->first != 0 &&
-        (ripe || part->bytes >= STORE_KV_HOLD_BYTES || kv->wanted >= part->first)) {
+        (flush_due || part->bytes >= STORE_KV_HOLD_BYTES || kv->wanted >= part->first)) {
         send_part(kv);
     }
 }
@@ -170,7 +170,7 @@ static void collect(store_kv *kv)
     pthread_mutex_lock(&kv->lock);
     uint64_t synced = kv->synced;
     bool flushed = kv->leaving != NULL && kv->to_flush == NULL;
-    bool ripe = kv->ripe;
+    bool flush_due = kv->flush_due;
     pthread_mutex_unlock(&kv->lock);
     settle_entries(kv, synced);
     if (flushed) {
@@ -183,7 +183,7 @@ static void collect(store_kv *kv)
         kv->left = part->next;
         part_release(kv, part);
     }
-    send_if_due(kv, ripe);
+    send_if_due(kv, flush_due);
 }
 
 static uint64_t logged(const store_kv *kv)
@@ -252,7 +252,7 @@ typedef struct log_change {
     bool rows;                     /* the batch also has rows that are not log entries */
 } log_change;
 
-static log_change see_log(const store_kv *kv, const store_kv_batch *batch)
+static log_change inspect_log_change(const store_kv *kv, const store_kv_batch *batch)
 {
     log_change c = { 0 };
     size_t at = 0;
@@ -374,7 +374,7 @@ void store_kv_log_next_file(store_kv *kv)
 uint64_t store_kv_write(store_kv *kv, store_kv_batch *batch, bool sync)
 {
     store_kv_purge_note(kv, batch);
-    log_change c = see_log(kv, batch);
+    log_change c = inspect_log_change(kv, batch);
     bool cut = kv->log_file != 0 && c.gone != 0 && c.entries == 0;
     bool front = cut && c.gone <= kv_log_places_first(kv->places);
     bool clear = front && c.gone_last >= kv_log_places_last(kv->places);

@@ -30,7 +30,7 @@ void store_kv_path_beside(char out[STORE_KV_PATH], const char *path, const char 
     assert(n > 0 && n < STORE_KV_PATH);
 }
 
-static bool is_there(const char *path, const char *suffix)
+static bool exists(const char *path, const char *suffix)
 {
     char name[STORE_KV_PATH];
     store_kv_path_beside(name, path, suffix);
@@ -39,7 +39,7 @@ static bool is_there(const char *path, const char *suffix)
 
 bool store_kv_is_finished(const char *path)
 {
-    return is_there(path, FINISHED);
+    return exists(path, FINISHED);
 }
 
 mesh_err store_kv_mark_finished(const char *path)
@@ -57,7 +57,7 @@ mesh_err store_kv_mark_finished(const char *path)
 bool store_kv_is_half_restored(const char *path)
 {
     char found[256];
-    return is_there(path, KV_INCOMING) && !store_kv_is_finished(path) && !is_there(path, KV_OUTGOING) &&
+    return exists(path, KV_INCOMING) && !store_kv_is_finished(path) && !exists(path, KV_OUTGOING) &&
            store_kv_move_state(path) == KV_STILL && !store_kv_files_any(path, found, sizeof found);
 }
 
@@ -81,10 +81,10 @@ static mesh_err delete_tree(const char *path, const char *suffix)
 mesh_err store_kv_incoming_discard(const char *path)
 {
     char name[STORE_KV_PATH];
-    if (is_there(path, BESIDE_INCOMING) && delete_tree(path, BESIDE_INCOMING) != MESH_OK) {
+    if (exists(path, BESIDE_INCOMING) && delete_tree(path, BESIDE_INCOMING) != MESH_OK) {
         return MESH_IO;
     }
-    if (!is_there(path, KV_INCOMING)) {
+    if (!exists(path, KV_INCOMING)) {
         return MESH_OK;
     }
     if (store_kv_is_finished(path)) {
@@ -103,15 +103,15 @@ mesh_err store_kv_incoming_discard(const char *path)
 
 /* ---- leftovers of older versions next to path ---- */
 
-static mesh_err bring_in(const char *path, const char *beside, const char *inside)
+static mesh_err move_inside(const char *path, const char *beside, const char *inside)
 {
     char from[STORE_KV_PATH], to[STORE_KV_PATH];
-    if (!is_there(path, beside)) {
+    if (!exists(path, beside)) {
         return MESH_OK;
     }
     store_kv_path_beside(from, path, beside);
     store_kv_path_beside(to, path, inside);
-    if ((mkdir(path, 0700) != 0 && errno != EEXIST) || (is_there(path, inside) && delete_tree(path, inside) != 0)) {
+    if ((mkdir(path, 0700) != 0 && errno != EEXIST) || (exists(path, inside) && delete_tree(path, inside) != 0)) {
         return mesh_file_error();
     }
     if (rename(from, to) == 0) {
@@ -119,16 +119,16 @@ static mesh_err bring_in(const char *path, const char *beside, const char *insid
     }
     /* The leftover is on another file system. If path has a database, the leftover is only a copy and can be
      * deleted. */
-    return errno == EXDEV && is_there(path, "/CURRENT") ? delete_tree(path, beside) : mesh_file_error();
+    return errno == EXDEV && exists(path, "/CURRENT") ? delete_tree(path, beside) : mesh_file_error();
 }
 
 /* ---- recovering an interrupted switch ---- */
 
 static kv_places look(const char *path)
 {
-    return (kv_places){ .db = is_there(path, "/CURRENT"),
-                        .old = is_there(path, KV_OUTGOING),
-                        .incoming = is_there(path, KV_INCOMING),
+    return (kv_places){ .db = exists(path, "/CURRENT"),
+                        .old = exists(path, KV_OUTGOING),
+                        .incoming = exists(path, KV_INCOMING),
                         .finished = store_kv_is_finished(path),
                         .moving = store_kv_move_state(path) };
 }
@@ -172,12 +172,12 @@ mesh_err store_kv_settle(const char *path, char *why, size_t why_size)
         [KV_MOVE_BACK] = "cannot move the files back from outgoing/",
         [KV_STOP_MOVING] = "cannot delete moving-*.log",
     };
-    if (is_there(path, BESIDE_OLD) || is_there(path, BESIDE_INCOMING)) {
+    if (exists(path, BESIDE_OLD) || exists(path, BESIDE_INCOMING)) {
         if (store_kv_files_in_use(path)) {
             return refuse_in_use(path, why, why_size);
         }
-        mesh_err err = bring_in(path, BESIDE_OLD, KV_OUTGOING);
-        err = err == MESH_OK ? bring_in(path, BESIDE_INCOMING, KV_INCOMING) : err;
+        mesh_err err = move_inside(path, BESIDE_OLD, KV_OUTGOING);
+        err = err == MESH_OK ? move_inside(path, BESIDE_INCOMING, KV_INCOMING) : err;
         if (err != MESH_OK) {
             snprintf(why, why_size, "%s.old or .incoming cannot be moved into %s: %s", path, path, strerror(errno));
             return err;

@@ -99,7 +99,7 @@ static void end_threads(store_kv *kv, pthread_t *const *threads, size_t n)
     kv->closing = true;
     pthread_cond_signal(&kv->wake);
     pthread_cond_signal(&kv->flush);
-    pthread_cond_signal(&kv->tidy);
+    pthread_cond_signal(&kv->compact_wake);
     pthread_mutex_unlock(&kv->lock);
     for (size_t i = 0; i < n; i++) {
         pthread_join(*threads[i], NULL);
@@ -109,7 +109,7 @@ static void end_threads(store_kv *kv, pthread_t *const *threads, size_t n)
 mesh_err store_kv_start_threads(store_kv *kv)
 {
     void *(*const mains[])(void *) = { writer_main, store_kv_flush_main, store_kv_compact_main };
-    pthread_t *const threads[] = { &kv->writer, &kv->flusher, &kv->tidier };
+    pthread_t *const threads[] = { &kv->writer, &kv->flusher, &kv->compactor };
     sigset_t all, before;
     size_t n = 0;
     sigfillset(&all);        /* the main thread handles all signals */
@@ -130,6 +130,6 @@ mesh_err store_kv_start_threads(store_kv *kv)
 
 void store_kv_stop_threads(store_kv *kv)
 {
-    pthread_t *const threads[] = { &kv->writer, &kv->flusher, &kv->tidier };
+    pthread_t *const threads[] = { &kv->writer, &kv->flusher, &kv->compactor };
     end_threads(kv, threads, sizeof threads / sizeof *threads);
 }

@@ -16,15 +16,15 @@
 /* ---- items of a newly applied entry ---- */
 
 /* Removes an item from the backlog if it has no recipients. */
-static void skip_unowed(store_outbox *ob, const store_outbox_row *row, size_t position)
+static void skip_if_no_recipients(store_outbox *ob, const store_outbox_row *row, size_t position)
 {
     ob->backlog -= row->routes[position] == 0 ? 1 : 0;
 }
 
 /* Dispatches a new item. It is sent immediately on routes that have an empty queue and an open window, and queued on
  * the others. */
-static void give(store_outbox *ob, store_outbox_row *row, size_t position, const store_owed *owed, mesh_time now,
-                 mesh_out *out)
+static void dispatch(store_outbox *ob, store_outbox_row *row, size_t position, const store_owed *owed, mesh_time now,
+                     mesh_out *out)
 {
     size_t n;
     uint64_t id = row->index << STORE_OUTBOX_ROW_SHIFT | position;
@@ -59,9 +59,9 @@ void store_outbox_owe(store_outbox *ob, uint64_t index, mesh_time now, mesh_out 
     row->ts_ms = store_message_retention_stored_ms(fsm->owed[0].entry);
     for (size_t i = 0; i < fsm->n_owed && fsm->error == MESH_OK; i++) {
         if (fsm->owed[i].entry->n_marks > 0 || store_fsm_owns_id(fsm, fsm->owed[i].entry->chat)) {
-            give(ob, row, i, &fsm->owed[i], now, out);
+            dispatch(ob, row, i, &fsm->owed[i], now, out);
         }
-        skip_unowed(ob, row, i);
+        skip_if_no_recipients(ob, row, i);
     }
     store_outbox_row_read(ob, row);
     ob->next_row = index + 1;
@@ -124,7 +124,7 @@ static void queue(store_outbox *ob, store_outbox_row *row, size_t position, cons
         store_outbox_hold(row, id);
         store_outbox_wait(ob, shares[i].route, id);
     }
-    skip_unowed(ob, row, position);
+    skip_if_no_recipients(ob, row, position);
 }
 
 /* Continues loading the row's items, up to the budget in *left. Returns true if the row is fully loaded. */

@@ -26,8 +26,8 @@
 #include "mesh/msg/out.h"
 #include "store/apply/model/fsm_state.h"
 
-#define STORE_OUTBOX_BACKLOG_MAX                                                                                       \
-    1000000 /* pending items at which sends get FAULT_BUSY; also limits the IDs queued in memory */
+/* With this many pending items, sends get FAULT_BUSY. It also limits the IDs queued in memory. */
+#define STORE_OUTBOX_BACKLOG_MAX 1000000
 #define STORE_OUTBOX_FLIGHT_MAX (8u * 1024 * 1024) /* delivery bytes in flight per router */
 #define STORE_OUTBOX_OPEN_MAX 16384                /* window: unacknowledged deliveries per route */
 #define STORE_OUTBOX_START 256 /* initial window after a router connects; grows by one per acknowledgement */

@@ -158,7 +158,7 @@ void store_outbox_progress(store_outbox *ob, size_t which, mesh_time now)
     ob->next_look = mesh_earlier(ob->next_look, now.mono + STORE_OUTBOX_SICK_MS);
 }
 
-static void fall_sick(store_outbox *ob, size_t which)
+static void mark_stalled(store_outbox *ob, size_t which)
 {
     size_t before = ob->n_waiting;
     mesh_peer router = store_outbox_router_of(ob, which);
@@ -171,7 +171,7 @@ static void fall_sick(store_outbox *ob, size_t which)
 }
 
 /* Returns true if the router's in-flight limit is reached and another of its routes has queued items. */
-static bool is_in_the_way(const store_outbox *ob, size_t which)
+static bool blocks_other_routes(const store_outbox *ob, size_t which)
 {
     if (ob->routers[store_outbox_router_of(ob, which)].flight < STORE_OUTBOX_FLIGHT_MAX) {
         return false;
@@ -203,9 +203,9 @@ void store_outbox_look(store_outbox *ob, mesh_time now)
         if (r->n_open == 0 || r->limit == STORE_OUTBOX_PROBES) {
             continue;
         }
-        mesh_ms end = r->since + (is_in_the_way(ob, i) ? STORE_OUTBOX_SICK_FULL_MS : STORE_OUTBOX_SICK_MS);
+        mesh_ms end = r->since + (blocks_other_routes(ob, i) ? STORE_OUTBOX_SICK_FULL_MS : STORE_OUTBOX_SICK_MS);
         if (now.mono >= end) {
-            fall_sick(ob, i);
+            mark_stalled(ob, i);
         } else {
             ob->next_look = mesh_earlier(ob->next_look, end);
         }

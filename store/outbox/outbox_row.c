@@ -142,7 +142,7 @@ store_share *store_outbox_share(store_outbox *ob, const char *chat_id, uint64_t 
 }
 
 /* Returns true if the user still needs this delivery. Only users stored on this shard can be ruled out. */
-static bool is_news(store_outbox *ob, const char *chat, uint64_t seq, Mesh__Recipient *user)
+static bool needs_delivery(store_outbox *ob, const char *chat, uint64_t seq, Mesh__Recipient *user)
 {
     uint64_t last, inbox_seq;
     mesh_slot slot = mesh_ring_slot(ob->fsm->ring, user->user);
@@ -168,7 +168,7 @@ store_share *store_outbox_share_again(store_outbox *ob, const char *chat, uint64
     if (route / (ob->n_routers + 1) == ob->fsm->shard) {
         size_t kept = 0;
         for (size_t i = 0; i < share->n_users && ob->fsm->error == MESH_OK; i++) {
-            if (is_news(ob, chat, seq, share->users[i])) {
+            if (needs_delivery(ob, chat, seq, share->users[i])) {
                 share->users[kept++] = share->users[i];
             }
         }

@@ -20,7 +20,7 @@ static mesh_slice key_of(const store_delivery *d)
 }
 
 /* Removes d from its router's in-flight bytes, whatever its outcome. */
-static void land(store_outbox *ob, store_delivery *d)
+static void clear_in_flight(store_outbox *ob, store_delivery *d)
 {
     if (d->flight > 0) {
         ob->routers[store_outbox_router_of(ob, d->route)].flight -= d->flight;
@@ -63,7 +63,7 @@ static store_delivery *open_one(store_outbox *ob, size_t route, store_outbox_row
 void store_outbox_forget(store_outbox *ob, store_delivery *d)
 {
     store_outbox_route *r = &ob->routes[d->route];
-    land(ob, d);
+    clear_in_flight(ob, d);
     set_gap(ob, d, false);
     *(d->before != NULL ? &d->before->after : &r->oldest) = d->after;
     *(d->after != NULL ? &d->after->before : &r->newest) = d->before;
@@ -83,7 +83,7 @@ void store_outbox_confirm(store_outbox *ob, store_delivery *d)
 
 /* ---- sending ---- */
 
-static mesh_ms twice(mesh_ms wait)
+static mesh_ms backoff(mesh_ms wait)
 {
     return mesh_earlier(2 * wait, WAIT_MAX);
 }
@@ -106,7 +106,7 @@ void store_outbox_put(store_outbox *ob, store_delivery *d, const store_share *sh
     deliver.era = msg.epoch >= ob->fsm->fence_max ? ob->fsm->era : 0;
     mesh_out_put(out, router, &msg);
     mesh_stats_add(ob->fsm->stats, d->timeout == 0 ? STORE_M_PARCELS : STORE_M_RESENT, 1);
-    d->timeout = d->timeout == 0 ? STORE_RESEND_MS : twice(d->timeout);
+    d->timeout = d->timeout == 0 ? STORE_RESEND_MS : backoff(d->timeout);
     d->flight = mesh_wire_size(&msg);
     ob->routers[router].flight += d->flight;
     set_gap(ob, d, false);
@@ -123,7 +123,7 @@ void store_outbox_send(store_outbox *ob, const store_share *share, store_outbox_
 
 void store_outbox_send_again(store_outbox *ob, store_delivery *d, mesh_time now, mesh_out *out)
 {
-    land(ob, d);
+    clear_in_flight(ob, d);
     if (!store_outbox_reachable(ob, d->route) ||
         ob->routers[store_outbox_router_of(ob, d->route)].flight >= STORE_OUTBOX_FLIGHT_MAX) {
         due_at(ob, d, now.mono + RETRY_MS);
@@ -200,7 +200,7 @@ static void done(store_outbox *ob, store_delivery *d, mesh_time now, mesh_out *o
 }
 
 /* Returns true if an older open delivery of the same chat will close the gap when it succeeds. */
-static bool is_owed_before(const store_delivery *d)
+static bool has_older_open_delivery(const store_delivery *d)
 {
     const store_delivery *older = d->before;
     while (older != NULL && (older->seq >= d->seq || strcmp(older->chat, d->chat) != 0)) {
@@ -210,7 +210,7 @@ static bool is_owed_before(const store_delivery *d)
 }
 
 /* Returns true if the recipients have advanced since the last gap. */
-static bool got_further(store_delivery *d, const Mesh__Delivered *delivered)
+static bool made_progress(store_delivery *d, const Mesh__Delivered *delivered)
 {
     uint64_t least = UINT64_MAX;
     for (size_t g = 0; g < delivered->n_gaps; g++) {
@@ -224,7 +224,7 @@ static bool got_further(store_delivery *d, const Mesh__Delivered *delivered)
 /* Schedules a retry: soon while attempts make progress, otherwise with exponential backoff. */
 static void retry_later(store_outbox *ob, store_delivery *d, bool further, mesh_time now)
 {
-    d->retry = further || d->retry == 0 ? RETRY_MS : twice(d->retry);
+    d->retry = further || d->retry == 0 ? RETRY_MS : backoff(d->retry);
     d->timeout = STORE_RESEND_MS / 2; /* the router is responsive, so reset the timeout */
     due_at(ob, d, now.mono + d->retry);
 }
@@ -237,18 +237,18 @@ void store_outbox_delivered(store_outbox *ob, mesh_peer from, const Mesh__Delive
     if (d == NULL || store_outbox_router_of(ob, d->route) != from) {
         return;
     }
-    land(ob, d);
+    clear_in_flight(ob, d);
     if (delivered->n_gaps == 0 && !delivered->retry) {
         done(ob, d, now, out);
         return;
     }
-    bool further = got_further(d, delivered);
+    bool further = made_progress(d, delivered);
     if (further) {
         store_outbox_progress(ob, d->route, now);
     }
     retry_later(ob, d, further, now);
     set_gap(ob, d, delivered->n_gaps > 0 && d->seq != 0); /* notices have no predecessors */
-    if (d->gap && !is_owed_before(d)) {
+    if (d->gap && !has_older_open_delivery(d)) {
         bool again = !delivered->retry && (further || !d->filled);
         d->filled = d->filled || again;
         store_outbox_fill(ob, d, delivered, again, now, out);

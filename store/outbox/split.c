@@ -64,7 +64,7 @@ void store_split_begin(store_split *split, size_t only)
     split->only = only;
 }
 
-static void make_room(store_split *split, size_t route)
+static void reserve(store_split *split, size_t route)
 {
     if (split->n == split->cap) {
         split->cap = split->cap == 0 ? 64 : 2 * split->cap;
@@ -96,7 +96,7 @@ void store_split_add(store_split *split, const char *user, uint64_t prev, uint64
     if (split->only != STORE_SPLIT_ALL && split->only != route) {
         return;
     }
-    make_room(split, route);
+    reserve(split, route);
     address *a = &split->addresses[split->n++];
     a->route = route;
     mesh__recipient__init(&a->recipient);

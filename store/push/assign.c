@@ -29,7 +29,7 @@ static void send_job(store_pusher *p, push_user *user, mesh_peer to, Mesh__PushJ
     user->again = false;
     TAILQ_INSERT_TAIL(&node->out, user, link);
     node->n++;
-    node->alone = user->deaths > 1;
+    node->alone = user->crashes > 1;
     store_push_heap_put(&p->heap, user, now.mono + STORE_PUSH_ANSWER_MS);
     MESH_MSG(msg, PUSH_JOB, push_job, job);
     msg.corr = user->corr;
@@ -40,7 +40,7 @@ static void send_job(store_pusher *p, push_user *user, mesh_peer to, Mesh__PushJ
 }
 
 /* Sends the user's job to the node if a notification is due. The user must not be in any list. */
-static void hand_out(store_pusher *p, push_user *user, mesh_peer to, mesh_time now, mesh_arena *arena, mesh_out *out)
+static void assign_job(store_pusher *p, push_user *user, mesh_peer to, mesh_time now, mesh_arena *arena, mesh_out *out)
 {
     Mesh__PushJob *job;
     uint64_t later_ms;
@@ -64,13 +64,13 @@ static void hand_out(store_pusher *p, push_user *user, mesh_peer to, mesh_time n
 
 /* Assigns a job that must run in isolation to an idle node. If no node becomes idle within STORE_PUSH_ALONE_MS, one is
  * reserved: it gets no other jobs until it has finished its current ones. */
-static void hand_out_alone(store_pusher *p, const uint64_t *up, mesh_time now, mesh_arena *arena, mesh_out *out)
+static void assign_isolated_job(store_pusher *p, const uint64_t *up, mesh_time now, mesh_arena *arena, mesh_out *out)
 {
     push_user *user = TAILQ_FIRST(&p->alone);
     mesh_peer node = user != NULL ? store_push_choose_node(p, up, true) : MESH_NO_PEER;
     if (node != MESH_NO_PEER) {
         TAILQ_REMOVE(&p->alone, user, link);
-        hand_out(p, user, node, now, arena, out);
+        assign_job(p, user, node, now, arena, out);
     }
     if (user == NULL || node != MESH_NO_PEER) {
         p->kept = MESH_NO_PEER;
@@ -82,7 +82,7 @@ static void hand_out_alone(store_pusher *p, const uint64_t *up, mesh_time now, m
 
 mesh_ms store_push_hand_out(store_pusher *p, const uint64_t *up, mesh_time now, mesh_arena *arena, mesh_out *out)
 {
-    hand_out_alone(p, up, now, arena, out);
+    assign_isolated_job(p, up, now, arena, out);
     for (size_t n = 0; n < STORE_PUSH_TURN && !TAILQ_EMPTY(&p->ready); n++) {
         mesh_peer node = store_push_choose_node(p, up, false);
         if (node == MESH_NO_PEER) {
@@ -90,7 +90,7 @@ mesh_ms store_push_hand_out(store_pusher *p, const uint64_t *up, mesh_time now, 
         }
         push_user *user = TAILQ_FIRST(&p->ready);
         TAILQ_REMOVE(&p->ready, user, link);
-        hand_out(p, user, node, now, arena, out);
+        assign_job(p, user, node, now, arena, out);
     }
     store_fsm_evict(p->fsm);
     return !TAILQ_EMPTY(&p->ready) ? now.mono : MESH_NEVER;

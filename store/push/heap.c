@@ -2,31 +2,31 @@
 #include "mesh/alloc.h"
 #include "store/push/state.h"
 
-static void stand(push_heap *heap, size_t i, push_user *user)
+static void set_at(push_heap *heap, size_t i, push_user *user)
 {
     heap->users[i] = user;
     user->place = i + 1;
 }
 
-static void rise(push_heap *heap, size_t i, push_user *user)
+static void sift_up(push_heap *heap, size_t i, push_user *user)
 {
     for (; i > 0 && user->due < heap->users[(i - 1) / 2]->due; i = (i - 1) / 2) {
-        stand(heap, i, heap->users[(i - 1) / 2]);
+        set_at(heap, i, heap->users[(i - 1) / 2]);
     }
-    stand(heap, i, user);
+    set_at(heap, i, user);
 }
 
-static void sink(push_heap *heap, size_t i, push_user *user)
+static void sift_down(push_heap *heap, size_t i, push_user *user)
 {
     for (size_t child = 2 * i + 1; child < heap->n; child = 2 * i + 1) {
         child += child + 1 < heap->n && heap->users[child + 1]->due < heap->users[child]->due ? 1 : 0;
         if (user->due <= heap->users[child]->due) {
             break;
         }
-        stand(heap, i, heap->users[child]);
+        set_at(heap, i, heap->users[child]);
         i = child;
     }
-    stand(heap, i, user);
+    set_at(heap, i, user);
 }
 
 void store_push_heap_remove(push_heap *heap, push_user *user)
@@ -38,8 +38,8 @@ void store_push_heap_remove(push_heap *heap, push_user *user)
     push_user *last = heap->users[--heap->n];
     user->place = 0;
     if (last != user) {
-        sink(heap, i, last);
-        rise(heap, last->place - 1, last);
+        sift_down(heap, i, last);
+        sift_up(heap, last->place - 1, last);
     }
 }
 
@@ -51,5 +51,5 @@ void store_push_heap_put(push_heap *heap, push_user *user, mesh_ms due)
         heap->users = mesh_realloc(heap->users, heap->cap * sizeof *heap->users);
     }
     user->due = due;
-    rise(heap, heap->n++, user);
+    sift_up(heap, heap->n++, user);
 }

@@ -27,7 +27,7 @@ store_pusher *store_pusher_new(store_fsm *fsm, uint64_t seed)
     TAILQ_INIT(&p->alone);
     TAILQ_INIT(&p->aside);
     TAILQ_INIT(&p->idle);
-    p->sweep_at = MESH_NEVER;
+    p->scan_at = MESH_NEVER;
     p->kept = MESH_NO_PEER;
     return p;
 }
@@ -65,7 +65,7 @@ static void begin(store_pusher *p, push_user *user, mesh_time now)
 void store_push_wait(store_pusher *p, push_user *user, mesh_ms until, mesh_time now)
 {
     if (until > now.mono + STORE_PUSH_HOLD_MS && mesh_table_size(p->users) > STORE_PUSH_USERS / 2) {
-        p->sweep_at = mesh_earlier(p->sweep_at, until);
+        p->scan_at = mesh_earlier(p->scan_at, until);
         store_push_forget(p, user);
         return;
     }
@@ -88,7 +88,7 @@ void store_pusher_add(store_pusher *p, const char *id, mesh_time now)
 {
     push_user *user = mesh_table_get(p->users, mesh_table_str(id));
     if (user == NULL && mesh_table_size(p->users) >= STORE_PUSH_USERS) {
-        p->sweep_again = true;
+        p->rescan = true;
     } else if (user == NULL) {
         size_t size = strlen(id) + 1;
         user = mesh_alloc(sizeof *user + size);
@@ -127,7 +127,7 @@ void store_pusher_asleep(store_pusher *p, const Mesh__PushAwake *awake)
  * (store_pusher_aside). */
 static void make_ready(store_pusher *p, push_user *user, mesh_time now)
 {
-    struct push_list *list = user->deaths < 2 ? &p->ready : user->deaths == 2 ? &p->alone : &p->aside;
+    struct push_list *list = user->crashes < 2 ? &p->ready : user->crashes == 2 ? &p->alone : &p->aside;
     user->state = PUSH_READY;
     user->since = now.mono;
     TAILQ_INSERT_TAIL(list, user, link);
@@ -162,7 +162,7 @@ static bool is_logged(const Mesh__PushFate *fate, mesh_ms more, bool late)
 
 /* Copies the results that must be logged to log. Returns the earliest time at which a deferred device may be
  * notified. */
-static mesh_ms sort_fates(const Mesh__PushFates *fates, bool late, mesh_time now, Mesh__PushFates *log)
+static mesh_ms filter_results(const Mesh__PushFates *fates, bool late, mesh_time now, Mesh__PushFates *log)
 {
     mesh_ms held = MESH_NEVER;
     for (size_t i = 0; i < fates->n_fates; i++) {
@@ -188,12 +188,12 @@ bool store_pusher_answered(store_pusher *p, mesh_peer from, uint64_t corr, const
     log->n_fates = 0;
     log->fates = mesh_arena_alloc(arena, (fates->n_fates + 1) * sizeof *log->fates);
     log->looked = open && user->looked;
-    mesh_ms held = sort_fates(fates, !open, now, log);
+    mesh_ms held = filter_results(fates, !open, now, log);
     if (!open) { /* the job was reassigned, but notifications that were sent must still be recorded */
         return log->n_fates > 0;
     }
     take_back(p, user);
-    user->deaths = 0;
+    user->crashes = 0;
     user->blamed = MESH_NO_PEER;
     if (fates->n_fates < user->devices) { /* some devices have no result */
         held = mesh_earlier(held, now.mono + STORE_PUSH_BACK_MS);
@@ -248,7 +248,7 @@ void store_pusher_down(store_pusher *p, mesh_peer node, uint64_t boot, mesh_time
     p->nodes[node].boot = boot;
     for (push_user *user; (user = TAILQ_FIRST(&p->nodes[node].out)) != NULL;) {
         take_back(p, user);
-        user->deaths++;
+        user->crashes++;
         user->blamed = node;
         make_ready(p, user, now);
     }
@@ -260,7 +260,7 @@ void store_pusher_up(store_pusher *p, mesh_peer node, uint64_t boot)
     for (push_user *user = lived ? mesh_table_first(p->users) : NULL; user != NULL; user = mesh_table_next(p->users)) {
         if (user->blamed == node) {
             user->blamed = MESH_NO_PEER;
-            user->deaths--;
+            user->crashes--;
         }
     }
 }
@@ -292,7 +292,7 @@ bool store_pusher_aside(store_pusher *p, mesh_time now, mesh_arena *arena, Mesh_
         fate->reason = (char *)(uintptr_t) "push_nodes_died";
         fate->until_ms = (uint64_t)(now.wall + STORE_PUSH_ASIDE_MS);
     }
-    user->deaths = 2; /* allows one more attempt, in isolation, after the suspension */
+    user->crashes = 2; /* allows one more attempt, in isolation, after the suspension */
     user->blamed = MESH_NO_PEER;
     store_push_wait(p, user, now.mono + STORE_PUSH_ASIDE_MS, now);
     return log->n_fates > 0;

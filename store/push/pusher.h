@@ -65,8 +65,7 @@ void store_pusher_down(store_pusher *p, mesh_peer node, uint64_t boot, mesh_time
  * the Raft log. */
 bool store_pusher_aside(store_pusher *p, mesh_time now, mesh_arena *arena, Mesh__PushFates *log);
 /* Returns true and fills log if a user had nothing pending and its cursors lag far enough to be worth advancing.
- * Call it after each
- * store_pusher_turn until it returns false. */
+ * Call it after each store_pusher_turn until it returns false. */
 bool store_pusher_idle(store_pusher *p, mesh_time now, mesh_arena *arena, Mesh__PushFates *log);
 
 /* Continues the scan, queries routers and assigns the jobs that are due. up holds the boot ID of each peer, or 0 if its

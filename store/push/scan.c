@@ -8,13 +8,13 @@
 
 void store_pusher_sweep(store_pusher *p)
 {
-    if (p->sweeps && p->after.size > 0) {
-        p->sweep_again = true; /* finish the current scan first; restarting could starve it */
+    if (p->scanning && p->after.size > 0) {
+        p->rescan = true; /* finish the current scan first; restarting could starve it */
         return;
     }
-    p->sweeps = true;
-    p->sweep_again = false;
-    p->sweep_at = MESH_NEVER;
+    p->scanning = true;
+    p->rescan = false;
+    p->scan_at = MESH_NEVER;
     mesh_buf_clear(&p->after);
 }
 
@@ -34,7 +34,7 @@ static mesh_err look(store_pusher *p, const char *user, mesh_time now)
     return err;
 }
 
-static void go_on(store_pusher *p, mesh_time now)
+static void scan_step(store_pusher *p, mesh_time now)
 {
     store_key all;
     store_key_targets(&all);
@@ -58,7 +58,7 @@ static void go_on(store_pusher *p, mesh_time now)
     }
     if (err == MESH_OK && !store_kv_iter_valid(it)) {
         err = store_kv_iter_status(it);
-        p->sweeps = false;
+        p->scanning = false;
     }
     store_kv_iter_destroy(&it);
     p->fsm->error = err == MESH_OK ? p->fsm->error : MESH_CORRUPT;
@@ -67,13 +67,13 @@ static void go_on(store_pusher *p, mesh_time now)
 mesh_ms store_pusher_sweep_turn(store_pusher *p, mesh_time now)
 {
     bool room = mesh_table_size(p->users) < STORE_PUSH_USERS / 2;
-    if (!p->sweeps && room && (p->sweep_again || now.mono >= p->sweep_at)) {
+    if (!p->scanning && room && (p->rescan || now.mono >= p->scan_at)) {
         store_pusher_sweep(p);
     }
-    if (p->sweeps && room) {
-        go_on(p, now);
+    if (p->scanning && room) {
+        scan_step(p, now);
         store_fsm_evict(p->fsm);
-        return p->sweeps ? now.mono + 1 : MESH_NEVER; /* yield to message traffic */
+        return p->scanning ? now.mono + 1 : MESH_NEVER; /* yield to message traffic */
     }
-    return room ? p->sweep_at : MESH_NEVER;
+    return room ? p->scan_at : MESH_NEVER;
 }

@@ -18,7 +18,7 @@ typedef struct push_user {
     uint64_t corr;               /* OUT: correlation ID of the job */
     size_t devices;              /* OUT: number of devices in the job */
     mesh_ms held;                /* LOGGED: when deferred devices may be notified; MESH_NEVER if none */
-    unsigned deaths;             /* number of push nodes that went down with this job */
+    unsigned crashes;            /* number of push nodes that went down with this job */
     mesh_peer blamed;            /* the last of them; MESH_NO_PEER if none, or if only its link failed */
     bool again;                  /* OUT, LOGGED: another message has arrived */
     bool looked;                 /* OUT: set by store_push_job */
@@ -53,10 +53,10 @@ struct store_pusher {
     mesh_peer kept; /* the node reserved for an isolated job; MESH_NO_PEER if none */
     mesh_ms keep_at;
     /* scan.c */
-    bool sweeps;      /* a scan is in progress */
-    bool sweep_again; /* users may have been missed, so another scan is needed */
-    mesh_ms sweep_at; /* when to scan for deferred users that were evicted from memory */
-    mesh_buf after;   /* the last key scanned */
+    bool scanning;   /* a scan is in progress */
+    bool rescan;     /* users may have been missed, so another scan is needed */
+    mesh_ms scan_at; /* when to scan for deferred users that were evicted from memory */
+    mesh_buf after;  /* the last key scanned */
 };
 
 /* heap.c */

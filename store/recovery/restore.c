@@ -23,7 +23,7 @@
 /* ---- preliminary checks ---- */
 
 /* Writes a store's data directory to path. Returns NULL if it is too long. */
-static char *place_of(const restore *r, const char *store, char path[STORE_BACKUP_PATH])
+static char *data_dir_of(const restore *r, const char *store, char path[STORE_BACKUP_PATH])
 {
     int n = snprintf(path, STORE_BACKUP_PATH, "%s/%s", mesh_conf_str(r->conf, "store.path"), store);
     return n > 0 && n + 16 < STORE_BACKUP_PATH ? path : NULL;
@@ -47,7 +47,7 @@ static bool has_anything(const char *path)
     return any;
 }
 
-static mesh_err check_places(restore *r)
+static mesh_err check_data_dirs(restore *r)
 {
     for (size_t i = 0; i < mesh_conf_nodes(r->conf); i++) {
         const mesh_node_conf *node = mesh_conf_node(r->conf, (mesh_peer)i);
@@ -55,7 +55,7 @@ static mesh_err check_places(restore *r)
         if (node->role != MESH_STORE) {
             continue;
         }
-        if (place_of(r, node->name, path) == NULL) {
+        if (data_dir_of(r, node->name, path) == NULL) {
             return restore_refuse(r, MESH_IO, "the path is too long", node->name);
         }
         if (has_anything(path)) {
@@ -136,7 +136,7 @@ static mesh_err fill(restore *r, size_t i)
     char path[STORE_BACKUP_PATH];
     store_kv_options options = { .write_buffer = 64u << 20, .block_cache = 4u << 20, .max_open_files = 500 };
     store_kv_incoming *in = NULL;
-    (void)place_of(r, restore_first_store(r->conf, i), path);
+    (void)data_dir_of(r, restore_first_store(r->conf, i), path);
     mesh_err err = store_kv_incoming_discard(path); /* left by an interrupted restore */
     err = err == MESH_OK ? store_kv_incoming_open(path, &options, &in, r->why, r->why_size) : err;
     err = err == MESH_OK ? copy_rows(r, &r->shards[i], in) : err;
@@ -153,7 +153,7 @@ static mesh_err fill(restore *r, size_t i)
 static mesh_err put_in_place(restore *r, size_t i)
 {
     char path[STORE_BACKUP_PATH];
-    (void)place_of(r, restore_first_store(r->conf, i), path);
+    (void)data_dir_of(r, restore_first_store(r->conf, i), path);
     return store_kv_switch(path, r->why, r->why_size);
 }
 
@@ -202,7 +202,7 @@ static void end(restore *r)
 mesh_err store_restore_is_new(const mesh_conf *conf, char *why, size_t why_size)
 {
     restore r = { .conf = conf, .why = why, .why_size = why_size };
-    return check_places(&r);
+    return check_data_dirs(&r);
 }
 
 mesh_err store_restore_fits(const mesh_conf *conf, const char *dir, char *why, size_t why_size)
@@ -226,7 +226,7 @@ mesh_err store_restore_run(const mesh_conf *conf, const char *dir, store_restore
     why[0] = '\0';
     mesh_err err = store_backup_load(dir, &backup, why, why_size);
     err = err == MESH_OK ? check_manifest(&r, backup) : err;
-    err = err == MESH_OK ? check_places(&r) : err;
+    err = err == MESH_OK ? check_data_dirs(&r) : err;
     err = err == MESH_OK ? store_backup_check(backup, dir, why, why_size) : err;
     if (err == MESH_OK) {
         begin(&r, backup->n_shards);

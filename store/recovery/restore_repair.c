@@ -14,12 +14,12 @@
 #include "store/apply/user/blocks.h"
 #include "store/kv/key.h"
 
-#define OWED_ROW 1024 /* items in one outbox row */
+#define REDELIVERIES_PER_ROW 1024 /* items in one outbox row */
 #define TABLE_POSITIONS 'u'
 #define TABLE_MEMBERS 'p'
 #define KEY_HEAD STORE_KEY_SLOT /* bytes of a key before its first id */
 
-typedef struct mender {
+typedef struct repairer {
     const mesh_ring *ring;
     restore_shard *shards;
     size_t n, at; /* at is the shard being scanned */
@@ -35,14 +35,14 @@ typedef struct mender {
     uint64_t head, *ends; /* ends: the last missing seq of each lagging member, sorted and unique */
     size_t n_ends, cap_ends;
     /* entries to redeliver that are not in an outbox row yet */
-    mesh_arena *owed_arena;
-    Store__OutboxItem *owed[OWED_ROW];
+    mesh_arena *redelivery_arena;
+    Store__OutboxItem *owed[REDELIVERIES_PER_ROW];
     size_t n_owed;
-} mender;
+} repairer;
 
 /* ---- rows ---- */
 
-static mesh_err get_row(mender *m, const restore_shard *shard, const store_key *key,
+static mesh_err get_row(repairer *m, const restore_shard *shard, const store_key *key,
                         const ProtobufCMessageDescriptor *desc, ProtobufCMessage **row_p)
 {
     mesh_err err = store_kv_get(shard->kv, store_key_slice(key), &m->value);
@@ -61,7 +61,8 @@ void restore_put_row(restore_shard *shard, const store_key *key, const void *row
 }
 
 /* Reads the seq and count of the chat's last entry. Errors: MESH_NOT_FOUND if it has none. */
-static mesh_err last_entry(mender *m, const restore_shard *shard, const char *chat, uint64_t *seq_p, uint64_t *count_p)
+static mesh_err last_entry(repairer *m, const restore_shard *shard, const char *chat, uint64_t *seq_p,
+                           uint64_t *count_p)
 {
     store_key prefix;
     store_key_entries(&prefix, mesh_ring_slot(m->ring, chat), chat);
@@ -97,10 +98,10 @@ static uint64_t end_of(const Store__MemberRow *member, uint64_t head)
     return 0;
 }
 
-typedef mesh_err row_fn(mender *m, const char *id, const char *second, const ProtobufCMessage *row);
+typedef mesh_err row_fn(repairer *m, const char *id, const char *second, const ProtobufCMessage *row);
 
 /* Calls fn, in key order, for each row of a table whose keys contain two IDs. */
-static mesh_err each_row(mender *m, char table, const ProtobufCMessageDescriptor *desc, row_fn *fn)
+static mesh_err each_row(repairer *m, char table, const ProtobufCMessageDescriptor *desc, row_fn *fn)
 {
     mesh_err err = MESH_OK;
     store_kv_iter *it = store_kv_iter_new(m->shards[m->at].kv, (mesh_slice){ (const uint8_t *)&table, 1 });
@@ -140,7 +141,7 @@ static void set_current(mesh_buf *current, const char *id)
 /* ---- first pass: inbox positions that are ahead of their chats ---- */
 
 /* Finishes the current user by subtracting the removed chats from the counts in the user's row. */
-static mesh_err end_user(mender *m)
+static mesh_err end_user(repairer *m)
 {
     restore_shard *shard = &m->shards[m->at];
     ProtobufCMessage *message;
@@ -164,7 +165,7 @@ static mesh_err end_user(mender *m)
 }
 
 /* Sets *end_p to the last seq of the chat that this user may read, or to 0 if there is none. */
-static mesh_err end_for(mender *m, const char *chat, const char *user, uint64_t *end_p, uint64_t *count_p)
+static mesh_err end_for(repairer *m, const char *chat, const char *user, uint64_t *end_p, uint64_t *count_p)
 {
     const restore_shard *shard = &m->shards[mesh_ring_shard_of(m->ring, chat)];
     ProtobufCMessage *member;
@@ -192,8 +193,8 @@ static uint32_t mentions_up_to(const Store__UserChatRow *row, uint64_t end)
 
 /* Clamps the user's read position, receipts and mentions for a chat on another shard to the entries that exist. Higher
  * values would wrongly apply to future messages. */
-static mesh_err mend_state(mender *m, const char *user, const char *chat, uint64_t end, uint64_t count,
-                           uint32_t mentions)
+static mesh_err repair_state(repairer *m, const char *user, const char *chat, uint64_t end, uint64_t count,
+                             uint32_t mentions)
 {
     ProtobufCMessage *message;
     store_key key;
@@ -211,7 +212,7 @@ static mesh_err mend_state(mender *m, const char *user, const char *chat, uint64
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-static mesh_err on_position(mender *m, const char *user, const char *chat, const ProtobufCMessage *stored)
+static mesh_err on_position(repairer *m, const char *user, const char *chat, const ProtobufCMessage *stored)
 {
     Store__UserChatRow row = *(const Store__UserChatRow *)stored;
     uint64_t end, count;
@@ -225,7 +226,7 @@ static mesh_err on_position(mender *m, const char *user, const char *chat, const
     }
     err = end_for(m, chat, user, &end, &count);
     row.n_mentions = err == MESH_OK ? mentions_up_to(&row, end) : 0;
-    err = err == MESH_OK ? mend_state(m, user, chat, end, count, (uint32_t)row.n_mentions) : err;
+    err = err == MESH_OK ? repair_state(m, user, chat, end, count, (uint32_t)row.n_mentions) : err;
     if (err != MESH_OK || row.last_seq <= end) {
         return err;
     }
@@ -247,7 +248,7 @@ static mesh_err on_position(mender *m, const char *user, const char *chat, const
 
 /* ---- second pass: chats that are ahead of their members' inboxes ---- */
 
-static void write_owed(mender *m)
+static void flush_redeliveries(repairer *m)
 {
     restore_shard *shard = &m->shards[m->at];
     Store__OutboxRow row = STORE__OUTBOX_ROW__INIT;
@@ -260,27 +261,27 @@ static void write_owed(mender *m)
         m->counts->owed += m->n_owed;
     }
     m->n_owed = 0;
-    mesh_arena_reset(m->owed_arena);
+    mesh_arena_reset(m->redelivery_arena);
 }
 
 /* Finishes the current chat by queuing the entries that its members are missing, in the ascending order that the outbox
  * requires. */
-static void end_chat(mender *m)
+static void end_chat(repairer *m)
 {
     for (size_t i = 0; i < m->n_ends; i++) {
-        Store__OutboxItem *item = mesh_arena_alloc(m->owed_arena, sizeof *item);
+        Store__OutboxItem *item = mesh_arena_alloc(m->redelivery_arena, sizeof *item);
         store__outbox_item__init(item);
-        item->chat = mesh_arena_strdup(m->owed_arena, (const char *)m->chat.data);
+        item->chat = mesh_arena_strdup(m->redelivery_arena, (const char *)m->chat.data);
         item->seq = m->ends[i];
         m->owed[m->n_owed++] = item;
-        if (m->n_owed == OWED_ROW) {
-            write_owed(m);
+        if (m->n_owed == REDELIVERIES_PER_ROW) {
+            flush_redeliveries(m);
         }
     }
     m->n_ends = 0;
 }
 
-static void add_end(mender *m, uint64_t end)
+static void add_end(repairer *m, uint64_t end)
 {
     size_t at = m->n_ends;
     while (at > 0 && m->ends[at - 1] > end) {
@@ -298,7 +299,7 @@ static void add_end(mender *m, uint64_t end)
     m->n_ends++;
 }
 
-static mesh_err on_member(mender *m, const char *chat, const char *user, const ProtobufCMessage *stored)
+static mesh_err on_member(repairer *m, const char *chat, const char *user, const ProtobufCMessage *stored)
 {
     const Store__MemberRow *member = (const Store__MemberRow *)stored;
     uint32_t shard = mesh_ring_shard_of(m->ring, user);
@@ -330,7 +331,7 @@ static mesh_err on_member(mender *m, const char *chat, const char *user, const P
 
 /* ---- both passes ---- */
 
-static mesh_err mend_shard(mender *m)
+static mesh_err repair_shard(repairer *m)
 {
     mesh_buf_clear(&m->user);
     mesh_buf_clear(&m->chat);
@@ -339,7 +340,7 @@ static mesh_err mend_shard(mender *m)
     err = err == MESH_OK ? each_row(m, TABLE_MEMBERS, &store__member_row__descriptor, on_member) : err;
     if (err == MESH_OK) {
         end_chat(m);
-        write_owed(m);
+        flush_redeliveries(m);
     }
     return err;
 }
@@ -347,18 +348,18 @@ static mesh_err mend_shard(mender *m)
 mesh_err restore_mend(const mesh_ring *ring, restore_shard *shards, size_t n, store_restore_counts *counts)
 {
     mesh_err err = MESH_OK;
-    mender *m = mesh_alloc(sizeof *m);
+    repairer *m = mesh_alloc(sizeof *m);
     m->ring = ring;
     m->shards = shards;
     m->n = n;
     m->counts = counts;
     m->arena = mesh_arena_new();
-    m->owed_arena = mesh_arena_new();
+    m->redelivery_arena = mesh_arena_new();
     for (m->at = 0; m->at < n && n > 1 && err == MESH_OK; m->at++) {
-        err = mend_shard(m);
+        err = repair_shard(m);
     }
     mesh_arena_destroy(&m->arena);
-    mesh_arena_destroy(&m->owed_arena);
+    mesh_arena_destroy(&m->redelivery_arena);
     mesh_buf_fini(&m->value);
     mesh_buf_fini(&m->key);
     mesh_buf_fini(&m->user);

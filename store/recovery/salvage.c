@@ -66,7 +66,7 @@ static void refuse_file(FILE *report, const char *file, const store_kv_files_fou
 
 /* Checks one file of the copy. If it is the newest write-ahead log and only its last record is torn, truncates that
  * record. */
-static mesh_err mend_file(const char *file, bool newest, FILE *report)
+static mesh_err repair_file(const char *file, bool newest, FILE *report)
 {
     store_kv_files_found found;
     mesh_err err = store_kv_files_scan(file, &found);
@@ -92,7 +92,7 @@ static mesh_err mend_file(const char *file, bool newest, FILE *report)
 }
 
 /* Truncates a damaged last frame of the Raft log. Rows that its entries have already produced are kept. */
-static mesh_err mend_raft_log(const char *path, FILE *report)
+static mesh_err repair_raft_log(const char *path, FILE *report)
 {
     char cut[PATH_MAX_HERE + 128];
     mesh_err err = kv_log_mend(path, cut, sizeof cut);
@@ -104,7 +104,7 @@ static mesh_err mend_raft_log(const char *path, FILE *report)
     return err;
 }
 
-static mesh_err mend(const char *path, FILE *report)
+static mesh_err repair(const char *path, FILE *report)
 {
     char file[PATH_MAX_HERE], why[PATH_MAX_HERE + 64];
     store_kv_files_range logs;
@@ -117,14 +117,14 @@ static mesh_err mend(const char *path, FILE *report)
         uint64_t number = store_kv_files_log_of(name);
         if (err == MESH_OK && (number > 0 ? number >= logs.first : strncmp(name, "MANIFEST-", 9) == 0)) {
             snprintf(file, sizeof file, "%s/%s", path, name);
-            err = mend_file(file, number > 0 && number == logs.newest, report);
+            err = repair_file(file, number > 0 && number == logs.newest, report);
         }
         free(names[i]);
     }
     if (n >= 0) {
         free(names);
     }
-    err = err == MESH_OK ? mend_raft_log(path, report) : err;
+    err = err == MESH_OK ? repair_raft_log(path, report) : err;
     if (err == MESH_OK) {
         err = store_kv_files_check(path, why, sizeof why);
         if (err != MESH_OK) {
@@ -181,7 +181,7 @@ mesh_err store_salvage_run(const char *from, const char *to, store_salvage_repla
     char why[512] = "";
     store_kv *kv = NULL;
     mesh_err err = copy_database(from, to, report);
-    err = err == MESH_OK ? mend(to, report) : err;
+    err = err == MESH_OK ? repair(to, report) : err;
     /* open before the replay, so that a LevelDB error is reported as such */
     err = err == MESH_OK ? open_copy(to, &kv, report) : err;
     store_kv_close(&kv);

@@ -234,7 +234,7 @@ static mesh_err check_inbox(checker *c, const row_key *at, const ProtobufCMessag
 }
 
 /* Returns true for a placeholder user, who has chat positions but no inbox (store/apply/model/placeholder_user.h). */
-static bool is_asleep(checker *c, mesh_slot slot, const char *user)
+static bool is_placeholder_user(checker *c, mesh_slot slot, const char *user)
 {
     store_key row, inbox, devices;
     store_key_user(&row, slot, user);
@@ -254,7 +254,7 @@ static mesh_err check_user_chat(checker *c, const row_key *at, const ProtobufCMe
     }
     store_key_inbox(&key, at->slot, user, u->inbox_seq);
     if (u->inbox_seq > 0 && !has_key(c, &key) && u->inbox_seq > trimmed_up_to(c, at->slot, user) &&
-        !is_asleep(c, at->slot, user)) {
+        !is_placeholder_user(c, at->slot, user)) {
         missing(c, "user", user, "inbox_seq", u->inbox_seq);
     }
     return MESH_OK;

@@ -22,13 +22,13 @@
 
 #define NOTE_HEAD (1 + 8 + 8 + 8 + STORE_TRANSFER_SUM)
 
-typedef enum fetch_state { FETCH_ASKING, FETCH_RESTING, FETCH_COMPLETE, FETCH_FINISHED, FETCH_FAILED } fetch_state;
+typedef enum fetch_state { FETCH_REQUESTING, FETCH_BACKOFF, FETCH_COMPLETE, FETCH_FINISHED, FETCH_FAILED } fetch_state;
 
 #define TO(state) (1u << (state))
 static const uint32_t moves[] = {
-    [FETCH_ASKING] = TO(FETCH_RESTING) | TO(FETCH_COMPLETE) | TO(FETCH_FAILED), /* waiting for a chunk */
-    [FETCH_RESTING] = TO(FETCH_ASKING) | TO(FETCH_FAILED),                      /* backing off: every peer failed */
-    [FETCH_COMPLETE] = TO(FETCH_FINISHED),                                      /* all chunks are on disk */
+    [FETCH_REQUESTING] = TO(FETCH_BACKOFF) | TO(FETCH_COMPLETE) | TO(FETCH_FAILED), /* waiting for a chunk */
+    [FETCH_BACKOFF] = TO(FETCH_REQUESTING) | TO(FETCH_FAILED),                      /* backing off: every peer failed */
+    [FETCH_COMPLETE] = TO(FETCH_FINISHED),                                          /* all chunks are on disk */
     [FETCH_FINISHED] = 0,
     [FETCH_FAILED] = 0, /* the local disk failed */
 };
@@ -103,7 +103,7 @@ static void put_note(const store_fetch *fetch, mesh_buf *note)
 
 /* Resumes from the progress note. Returns false if the note has another version, the snapshot is too old, or its source
  * is not in the peer list. */
-static bool take_note(store_fetch *fetch, mesh_slice note)
+static bool resume_from_note(store_fetch *fetch, mesh_slice note)
 {
     if (note.size <= NOTE_HEAD || note.data[0] != STORE_FETCH_VERSION ||
         mesh_get_u64be(note.data + 17) < fetch->wanted) {
@@ -125,7 +125,7 @@ static bool take_note(store_fetch *fetch, mesh_slice note)
 
 /* ---- requests ---- */
 
-static void new_ask(store_fetch *fetch, mesh_time now)
+static void new_request(store_fetch *fetch, mesh_time now)
 {
     fetch->tries = 0;
     fetch->corr = mesh_rand_next(&fetch->rand);
@@ -142,7 +142,7 @@ static void begin(store_fetch *fetch, mesh_time now)
     memset(fetch->digest, 0, sizeof fetch->digest);
     fetch->counts.begun++;
     open_empty(fetch);
-    new_ask(fetch, now);
+    new_request(fetch, now);
 }
 
 static void end_session(const store_fetch *fetch, mesh_out *out)
@@ -164,7 +164,7 @@ static void next_peer(store_fetch *fetch, mesh_time now, mesh_out *out)
     if (++fetch->refusals >= fetch->n) {
         fetch->refusals = 0;
         fetch->deadline = now.mono + STORE_FETCH_REST_MS;
-        move(fetch, FETCH_RESTING);
+        move(fetch, FETCH_BACKOFF);
     } else {
         begin(fetch, now);
     }
@@ -182,7 +182,7 @@ void store_fetch_offer(store_fetch *fetch, mesh_peer peer)
     }
 }
 
-static void send_ask(store_fetch *fetch, mesh_time now, mesh_out *out)
+static void send_request(store_fetch *fetch, mesh_time now, mesh_out *out)
 {
     const mesh_conf *conf = fetch->conf.conf;
     Mesh__StateAsk ask = MESH__STATE_ASK__INIT;
@@ -210,11 +210,11 @@ store_fetch *store_fetch_new(const store_fetch_conf *conf, const mesh_peer *peer
     fetch->n = n;
     fetch->wanted = wanted;
     fetch->rand.state = conf->seed;
-    fetch->state = FETCH_ASKING;
+    fetch->state = FETCH_REQUESTING;
     mesh_err err = open_incoming(fetch);
-    if (err == MESH_OK && take_note(fetch, store_kv_incoming_note(fetch->in))) {
+    if (err == MESH_OK && resume_from_note(fetch, store_kv_incoming_note(fetch->in))) {
         fetch->counts.resumed = 1;
-        new_ask(fetch, now);
+        new_request(fetch, now);
         if (fetch->chunk == 0) {
             move(fetch, FETCH_COMPLETE);
         }
@@ -240,24 +240,24 @@ void store_fetch_destroy(store_fetch **fetch_p)
 
 mesh_ms store_fetch_turn(store_fetch *fetch, mesh_time now, mesh_out *out)
 {
-    if (fetch->state == FETCH_RESTING && now.mono >= fetch->deadline) {
-        move(fetch, FETCH_ASKING);
+    if (fetch->state == FETCH_BACKOFF && now.mono >= fetch->deadline) {
+        move(fetch, FETCH_REQUESTING);
         begin(fetch, now);
     }
-    if (fetch->state == FETCH_ASKING && now.mono >= fetch->deadline && fetch->tries >= STORE_FETCH_TRIES) {
+    if (fetch->state == FETCH_REQUESTING && now.mono >= fetch->deadline && fetch->tries >= STORE_FETCH_TRIES) {
         next_peer(fetch, now, out);
     }
-    if (fetch->state == FETCH_ASKING && now.mono >= fetch->deadline) {
-        send_ask(fetch, now, out);
+    if (fetch->state == FETCH_REQUESTING && now.mono >= fetch->deadline) {
+        send_request(fetch, now, out);
     }
-    return fetch->state == FETCH_ASKING || fetch->state == FETCH_RESTING ? fetch->deadline : MESH_NEVER;
+    return fetch->state == FETCH_REQUESTING || fetch->state == FETCH_BACKOFF ? fetch->deadline : MESH_NEVER;
 }
 
 /* ---- responses ---- */
 
 /* Checks that all rows belong in a snapshot and that the first chunk starts with the applied row, with a matching
  * index. */
-static bool rows_are_good(const store_fetch *fetch, const Mesh__StateChunk *chunk)
+static bool rows_valid(const store_fetch *fetch, const Mesh__StateChunk *chunk)
 {
     mesh_slice rest = { chunk->rows.data, chunk->rows.len }, key, value;
     mesh_err err;
@@ -281,7 +281,7 @@ static bool is_sum(ProtobufCBinaryData bytes, const uint8_t sum[STORE_TRANSFER_S
 
 /* Checks that this is the requested chunk and that it is intact. Writes the running digest, including this chunk, to
  * digest. */
-static bool chunk_is_good(const store_fetch *fetch, const Mesh__StateChunk *chunk, uint8_t digest[STORE_TRANSFER_SUM])
+static bool chunk_valid(const store_fetch *fetch, const Mesh__StateChunk *chunk, uint8_t digest[STORE_TRANSFER_SUM])
 {
     uint8_t sum[STORE_TRANSFER_SUM];
     store_transfer_sum(chunk, sum);
@@ -289,7 +289,7 @@ static bool chunk_is_good(const store_fetch *fetch, const Mesh__StateChunk *chun
     store_transfer_chain(digest, sum);
     return is_sum(chunk->sum, sum) && (!chunk->last || is_sum(chunk->digest, digest)) && chunk->session != 0 &&
            chunk->chunk == fetch->chunk && (fetch->session == 0 || chunk->session == fetch->session) &&
-           (fetch->chunk == 1 || chunk->index == fetch->index) && rows_are_good(fetch, chunk);
+           (fetch->chunk == 1 || chunk->index == fetch->index) && rows_valid(fetch, chunk);
 }
 
 static void put_chunk(store_fetch *fetch, const Mesh__StateChunk *chunk, mesh_time now, mesh_out *out)
@@ -320,14 +320,14 @@ static void put_chunk(store_fetch *fetch, const Mesh__StateChunk *chunk, mesh_ti
         move(fetch, FETCH_COMPLETE);
         return;
     }
-    new_ask(fetch, now);
-    send_ask(fetch, now, out);
+    new_request(fetch, now);
+    send_request(fetch, now, out);
 }
 
-static void take_chunk(store_fetch *fetch, const Mesh__StateChunk *chunk, mesh_time now, mesh_out *out)
+static void on_chunk(store_fetch *fetch, const Mesh__StateChunk *chunk, mesh_time now, mesh_out *out)
 {
     uint8_t digest[STORE_TRANSFER_SUM];
-    if (!chunk_is_good(fetch, chunk, digest)) {
+    if (!chunk_valid(fetch, chunk, digest)) {
         fetch->counts.rows_bad++;
         next_peer(fetch, now, out);
     } else if (chunk->index < fetch->wanted) {
@@ -339,7 +339,7 @@ static void take_chunk(store_fetch *fetch, const Mesh__StateChunk *chunk, mesh_t
     }
 }
 
-static void take_fault(store_fetch *fetch, const Mesh__Fault *fault, mesh_time now, mesh_out *out)
+static void on_fault(store_fetch *fetch, const Mesh__Fault *fault, mesh_time now, mesh_out *out)
 {
     bool lost = fault->code == FAULT_NOT_FOUND && fetch->session != 0;
     fetch->session = 0; /* the peer has no open session for this receiver */
@@ -353,20 +353,20 @@ static void take_fault(store_fetch *fetch, const Mesh__Fault *fault, mesh_time n
 bool store_fetch_takes(const store_fetch *fetch, const Mesh__Msg *msg)
 {
     return msg->body_case == MESH__MSG__BODY_STATE_CHUNK ||
-           (msg->body_case == MESH__MSG__BODY_FAULT && fetch->state == FETCH_ASKING && msg->corr == fetch->corr);
+           (msg->body_case == MESH__MSG__BODY_FAULT && fetch->state == FETCH_REQUESTING && msg->corr == fetch->corr);
 }
 
 void store_fetch_message(store_fetch *fetch, mesh_peer from, const Mesh__Msg *msg, mesh_time now, mesh_out *out)
 {
     assert(msg->body_case == MESH__MSG__BODY_STATE_CHUNK || msg->body_case == MESH__MSG__BODY_FAULT);
-    if (fetch->state != FETCH_ASKING || from != fetch->peers[fetch->at] || msg->corr != fetch->corr ||
+    if (fetch->state != FETCH_REQUESTING || from != fetch->peers[fetch->at] || msg->corr != fetch->corr ||
         fetch->tries == 0) {
         return;
     }
     if (msg->body_case == MESH__MSG__BODY_STATE_CHUNK) {
-        take_chunk(fetch, msg->state_chunk, now, out);
+        on_chunk(fetch, msg->state_chunk, now, out);
     } else {
-        take_fault(fetch, msg->fault, now, out);
+        on_fault(fetch, msg->fault, now, out);
     }
     (void)store_fetch_turn(fetch, now, out);
 }
@@ -376,8 +376,8 @@ void store_fetch_message(store_fetch *fetch, mesh_peer from, const Mesh__Msg *ms
 mesh_err store_fetch_state(const store_fetch *fetch)
 {
     switch (fetch->state) {
-    case FETCH_ASKING:
-    case FETCH_RESTING:
+    case FETCH_REQUESTING:
+    case FETCH_BACKOFF:
         return MESH_AGAIN;
     default:
         return fetch->error;

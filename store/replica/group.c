@@ -142,8 +142,8 @@ bool store_group_is_former(const store_consensus *cons)
 
 /* Tells r that its data is stale if it claims to be a current or former member. The caller has checked that the current
  * configuration is committed and does not contain r's Raft ID. */
-static void notify_stranger(const store_group *group, const store_consensus *cons, size_t at, replica *r, mesh_time now,
-                            mesh_out *out)
+static void notify_non_member(const store_group *group, const store_consensus *cons, size_t at, replica *r,
+                              mesh_time now, mesh_out *out)
 {
     bool claims = r->state == MESH__REPLICA_STATE__REPLICA_MEMBER || r->state == MESH__REPLICA_STATE__REPLICA_FORMER;
     if (claims && r->term <= store_consensus_term(cons) && now.mono >= r->next_notice_at) {
@@ -195,7 +195,7 @@ bool store_group_removed(const store_consensus *cons, const char *node)
 }
 
 /* Removes the standby of a node that was removed while it was joining. Returns false if it has none. */
-static bool keep_out(store_consensus *cons, const char *node, mesh_time now)
+static bool remove_standby(store_consensus *cons, const char *node, mesh_time now)
 {
     store_replica_role list[STORE_MEMBERS_MAX];
     size_t n = members(cons, list);
@@ -209,7 +209,7 @@ static bool keep_out(store_consensus *cons, const char *node, mesh_time now)
 
 /* Performs the next step toward making replica `id` of this node a voter. Returns false if it already is one, or if it
  * is not a member and should not be added. */
-static bool help_join(store_consensus *cons, const char *node, uint64_t id, bool joining, mesh_time now)
+static bool advance_join(store_consensus *cons, const char *node, uint64_t id, bool joining, mesh_time now)
 {
     char address[STORE_GROUP_ADDRESS];
     store_replica_role list[STORE_MEMBERS_MAX + 1];
@@ -275,20 +275,20 @@ void store_group_lead(store_group *group, store_consensus *cons, mesh_time now, 
             continue;
         }
         if (store_group_removed(cons, node)) {
-            if (keep_out(cons, node, now)) {
+            if (remove_standby(cons, node, now)) {
                 return;
             }
             continue;
         }
         bool joining = r->state == MESH__REPLICA_STATE__REPLICA_JOINING;
-        if (help_join(cons, node, id, joining, now)) {
+        if (advance_join(cons, node, id, joining, now)) {
             return; /* one change at a time */
         }
         store_replica_role list[STORE_MEMBERS_MAX];
         size_t n = members(cons, list);
         const store_replica_role *member = member_of(list, n, id);
         if (member == NULL) {
-            notify_stranger(group, cons, i, r, now, out);
+            notify_non_member(group, cons, i, r, now, out);
         }
         if (member != NULL && member->role == STORE_VOTER && remove_others(cons, node, id, now)) {
             return;

@@ -217,8 +217,8 @@ static session *open_session(store_transfer *transfer, mesh_peer peer, uint64_t 
     return s;
 }
 
-static void take_ask(store_transfer *transfer, mesh_peer from, uint64_t corr, const Mesh__StateAsk *ask, mesh_time now,
-                     mesh_out *out)
+static void on_request(store_transfer *transfer, mesh_peer from, uint64_t corr, const Mesh__StateAsk *ask,
+                       mesh_time now, mesh_out *out)
 {
     session *s = find(transfer, from);
     bool opens = ask->session == 0;
@@ -273,7 +273,7 @@ void store_transfer_message(store_transfer *transfer, mesh_peer from, const Mesh
         refuse(transfer, from, msg->corr, FAULT_DENIED, "the sender is neither a replica of this shard nor an operator",
                out);
     } else {
-        take_ask(transfer, from, msg->corr, ask, now, out);
+        on_request(transfer, from, msg->corr, ask, now, out);
     }
 }
 
@@ -349,7 +349,7 @@ static mesh_err advance(session *s)
     return MESH_OK;
 }
 
-static void give(store_transfer *transfer, session *s, mesh_time now, mesh_out *out)
+static void send_chunk(store_transfer *transfer, session *s, mesh_time now, mesh_out *out)
 {
     bool again = s->asked == s->chunk;
     mesh_err err = again ? MESH_OK : advance(s);
@@ -399,7 +399,7 @@ mesh_ms store_transfer_turn(store_transfer *transfer, mesh_time now, mesh_out *o
 {
     session *s = next_waiting(transfer);
     if (s != NULL && now.mono >= transfer->free_at) {
-        give(transfer, s, now, out);
+        send_chunk(transfer, s, now, out);
     }
     mesh_ms next = MESH_NEVER;
     for (size_t i = 0; i < STORE_TRANSFER_SESSIONS; i++) {

@@ -73,7 +73,7 @@ void store_webhooks_add(store_webhooks *h, hook_queue *q, const char *id)
         return; /* its rows are checked again before it is dropped */
     }
     if (mesh_table_size(q->chats) >= STORE_WEBHOOKS_CHATS) {
-        q->sweep_again = true;
+        q->rescan = true;
         return;
     }
     size_t size = strlen(id) + 1;
@@ -86,7 +86,7 @@ void store_webhooks_add(store_webhooks *h, hook_queue *q, const char *id)
 
 static void queue_open(store_webhooks *h, hook_queue *q, const char *name)
 {
-    *q = (hook_queue){ .sweeps = true };
+    *q = (hook_queue){ .scanning = true };
     (void)snprintf(q->name, sizeof q->name, "%s", name);
     q->chats = mesh_table_new_seeded(mesh_rand_next(&h->rand));
     TAILQ_INIT(&q->ready);
@@ -118,7 +118,7 @@ static hook_queue *find(store_webhooks *h, const char *name)
 }
 
 /* Opens and closes queues so that there is exactly one for each webhook recorded in the log. */
-static void follow_list(store_webhooks *h)
+static void sync_queues(store_webhooks *h)
 {
     for (size_t i = 0; i < MESH_HOOKS_MAX; i++) {
         if (h->queues[i].name[0] != '\0' && store_webhook_queue_find(h->fsm, h->queues[i].name) == NULL) {
@@ -178,7 +178,7 @@ void store_webhooks_noted(store_webhooks *h)
 
 /* ---- responses ---- */
 
-static mesh_ms pause_of(store_webhooks *h, const hook_queue *q, unsigned failures, mesh_time now)
+static mesh_ms backoff_ms(store_webhooks *h, const hook_queue *q, unsigned failures, mesh_time now)
 {
     bool dead = q->failing_since != 0 && now.wall - q->failing_since >= STORE_WEBHOOKS_DEAD_MS;
     mesh_ms doubled = (mesh_ms)STORE_WEBHOOKS_PAUSE_MS << mesh_min(failures - 1, 20);
@@ -236,13 +236,13 @@ static void fail(store_webhooks *h, hook_queue *q, hook_chat *chat, const Mesh__
     chat->failing_since = chat->failures == 0 ? now.wall : chat->failing_since;
     chat->failures++;
     mesh_stats_add(h->fsm->stats, STORE_M_HOOK_FAILED, 1);
-    move(q, chat, HOOK_WAITS, now.mono + pause_of(h, q, chat->failures, now));
+    move(q, chat, HOOK_WAITS, now.mono + backoff_ms(h, q, chat->failures, now));
     if (says && q->failures >= STORE_WEBHOOKS_FAILURES) {
         if (q->failures == STORE_WEBHOOKS_FAILURES) {
             mesh_log(MESH_WARN, "hook_failing", "hook=%s reason=%s next=%s", q->name, q->error,
                      "no events are lost: delivery is retried with exponential backoff; see parley hooks");
         }
-        q->paused_until = now.mono + pause_of(h, q, q->failures - STORE_WEBHOOKS_FAILURES + 1, now);
+        q->paused_until = now.mono + backoff_ms(h, q, q->failures - STORE_WEBHOOKS_FAILURES + 1, now);
     }
 }
 
@@ -352,7 +352,7 @@ static void send_job(store_webhooks *h, hook_queue *q, hook_chat *chat, mesh_pee
 }
 
 /* Sends the first ready chat's job to the node if the chat has pending events. */
-static void hand_out(store_webhooks *h, hook_queue *q, mesh_peer to, mesh_time now, mesh_arena *arena, mesh_out *out)
+static void assign_job(store_webhooks *h, hook_queue *q, mesh_peer to, mesh_time now, mesh_arena *arena, mesh_out *out)
 {
     hook_chat *chat = TAILQ_FIRST(&q->ready);
     Mesh__HookJob *job;
@@ -408,7 +408,7 @@ static mesh_ms turn_queue(store_webhooks *h, hook_queue *q, const uint64_t *up, 
         if (node == MESH_NO_PEER) {
             return mesh_earlier(next, next_due(q)); /* a new link triggers the next turn */
         }
-        hand_out(h, q, node, now, arena, out);
+        assign_job(h, q, node, now, arena, out);
     }
     if (!TAILQ_EMPTY(&q->ready) && q->n_out < limit) { /* otherwise a response triggers the next turn */
         next = mesh_earlier(next, mesh_later(now.mono, q->paused_until));
@@ -418,7 +418,7 @@ static mesh_ms turn_queue(store_webhooks *h, hook_queue *q, const uint64_t *up, 
 
 mesh_ms store_webhooks_turn(store_webhooks *h, const uint64_t *up, mesh_time now, mesh_arena *arena, mesh_out *out)
 {
-    follow_list(h);
+    sync_queues(h);
     mesh_ms next = mesh_earlier(store_hooks_clean_turn(h, now), store_webhooks_undelivered_turn(h, now));
     for (size_t i = 0; i < MESH_HOOKS_MAX; i++) {
         if (h->queues[i].name[0] != '\0') {

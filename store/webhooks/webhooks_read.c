@@ -56,7 +56,7 @@ static void read_queue(const store_webhooks *h, const hook_queue *q, mesh_time n
     state->name = (char *)(uintptr_t)q->name;
     state->ok_ms = mesh_max((uint64_t)q->ok_at, hook != NULL ? hook->ok_ms : 0);
     state->chats = mesh_table_size(q->chats);
-    state->more = q->sweeps || q->sweep_again;
+    state->more = q->scanning || q->rescan;
     state->failing_ms = q->failures >= STORE_WEBHOOKS_FAILURES ? (uint64_t)q->failing_since : 0;
     state->next_ms = q->paused_until > now.mono ? (uint64_t)(now.wall + q->paused_until - now.mono) : 0;
     state->error = (char *)(uintptr_t)q->error;
@@ -86,15 +86,15 @@ void store_webhooks_read(const store_webhooks *h, mesh_arena *arena, mesh_time n
 
 void store_webhooks_count(const store_webhooks *h, mesh_time now)
 {
-    size_t owed = 0;
+    size_t pending = 0;
     mesh_ms failing = 0;
     for (size_t i = 0; i < MESH_HOOKS_MAX; i++) {
         const hook_queue *q = &h->queues[i];
         if (q->name[0] != '\0') {
-            owed += mesh_table_size(q->chats);
+            pending += mesh_table_size(q->chats);
             failing = mesh_later(failing, q->failing_since != 0 ? now.wall - q->failing_since : 0);
         }
     }
-    mesh_stats_set(h->fsm->stats, STORE_M_HOOK_OWED, owed);
+    mesh_stats_set(h->fsm->stats, STORE_M_HOOK_OWED, pending);
     mesh_stats_set(h->fsm->stats, STORE_M_HOOK_FAILING_MS, (uint64_t)failing);
 }

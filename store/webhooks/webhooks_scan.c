@@ -8,7 +8,7 @@
 void store_webhooks_scan(store_webhooks *h)
 {
     for (size_t i = 0; i < MESH_HOOKS_MAX; i++) {
-        h->queues[i].sweep_again = true; /* starts after the current scan */
+        h->queues[i].rescan = true; /* starts after the current scan */
     }
     h->cleans = true;
     mesh_buf_clear(&h->clean_after);
@@ -63,12 +63,12 @@ mesh_ms store_webhooks_scan_turn(store_webhooks *h, hook_queue *q, mesh_time now
     if (mesh_table_size(q->chats) >= STORE_WEBHOOKS_CHATS / 2) {
         return MESH_NEVER; /* the event that frees capacity triggers the next turn */
     }
-    if (!q->sweeps && q->sweep_again) {
-        q->sweeps = true;
-        q->sweep_again = false;
+    if (!q->scanning && q->rescan) {
+        q->scanning = true;
+        q->rescan = false;
         mesh_buf_clear(&q->after);
     }
-    if (!q->sweeps) {
+    if (!q->scanning) {
         return MESH_NEVER;
     }
     store_kv_iter *it = store_hooks_rows_after(h, &q->after);
@@ -80,8 +80,8 @@ mesh_ms store_webhooks_scan_turn(store_webhooks *h, hook_queue *q, mesh_time now
         }
         store_hooks_remember(&q->after, store_kv_iter_key(it));
     }
-    q->sweeps = !store_hooks_close_rows(h, &it);
-    return q->sweeps || q->sweep_again ? now.mono + 1 : MESH_NEVER; /* yield to message traffic */
+    q->scanning = !store_hooks_close_rows(h, &it);
+    return q->scanning || q->rescan ? now.mono + 1 : MESH_NEVER; /* yield to message traffic */
 }
 
 /* Prepares the log message that deletes a removed webhook's pending events for this chat. */

@@ -39,7 +39,7 @@ typedef struct hook_queue {                     /* the state of one webhook */
     mesh_ms answer_ms;       /* moving average of the backend's response time */
     char error[STORE_HOOKS_WHY + 1];
     /* webhooks_scan.c */
-    bool sweeps, sweep_again;
+    bool scanning, rescan;
     mesh_buf after; /* the last key scanned */
 } hook_queue;
 
