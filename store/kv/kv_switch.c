@@ -1,11 +1,11 @@
-/* store/kv/kv_switch.c: puts a copied or restored database in the place of the live one, and at every open finishes a
- * switch that was cut off. store/kv/kv_plan.c decides the steps, store/kv/kv_move.c moves the files.
+/* Replaces the live database with a fetched or restored one, and completes an interrupted switch at every open.
+ * store/kv/kv_plan.c chooses the steps, and store/kv/kv_move.c moves the files.
  *
- * An incoming database is complete when the file FINISHED is in it. When its directory is deleted, that file goes
- * first, so half a database never looks complete.
+ * An incoming database is complete if it contains the file FINISHED. That file is removed first when the directory is
+ * deleted, so a partly deleted database never looks complete.
  *
- * Earlier versions kept the other databases beside the store's directory, not in it. What they left there is brought in
- * first; then the same steps settle it. */
+ * Older versions kept the incoming and outgoing databases next to the store's directory. Such leftovers are first moved
+ * inside and then handled by the same steps. */
 #include <assert.h>
 #include <errno.h>
 #include <ftw.h>
@@ -30,7 +30,7 @@ void store_kv_path_beside(char out[STORE_KV_PATH], const char *path, const char 
     assert(n > 0 && n < STORE_KV_PATH);
 }
 
-static bool is_there(const char *path, const char *suffix)
+static bool exists(const char *path, const char *suffix)
 {
     char name[STORE_KV_PATH];
     store_kv_path_beside(name, path, suffix);
@@ -39,7 +39,7 @@ static bool is_there(const char *path, const char *suffix)
 
 bool store_kv_is_finished(const char *path)
 {
-    return is_there(path, FINISHED);
+    return exists(path, FINISHED);
 }
 
 mesh_err store_kv_mark_finished(const char *path)
@@ -57,7 +57,7 @@ mesh_err store_kv_mark_finished(const char *path)
 bool store_kv_is_half_restored(const char *path)
 {
     char found[256];
-    return is_there(path, KV_INCOMING) && !store_kv_is_finished(path) && !is_there(path, KV_OUTGOING) &&
+    return exists(path, KV_INCOMING) && !store_kv_is_finished(path) && !exists(path, KV_OUTGOING) &&
            store_kv_move_state(path) == KV_STILL && !store_kv_files_any(path, found, sizeof found);
 }
 
@@ -69,7 +69,7 @@ static int delete_one(const char *name, const struct stat *st, int type, struct 
     return remove(name) == 0 || errno == ENOENT ? 0 : -1;
 }
 
-/* Delete the directory <path><suffix>, or what else has that name. */
+/* Recursively deletes <path><suffix>, whether or not it is a directory. */
 static mesh_err delete_tree(const char *path, const char *suffix)
 {
     char name[STORE_KV_PATH];
@@ -81,10 +81,10 @@ static mesh_err delete_tree(const char *path, const char *suffix)
 mesh_err store_kv_incoming_discard(const char *path)
 {
     char name[STORE_KV_PATH];
-    if (is_there(path, BESIDE_INCOMING) && delete_tree(path, BESIDE_INCOMING) != MESH_OK) {
+    if (exists(path, BESIDE_INCOMING) && delete_tree(path, BESIDE_INCOMING) != MESH_OK) {
         return MESH_IO;
     }
-    if (!is_there(path, KV_INCOMING)) {
+    if (!exists(path, KV_INCOMING)) {
         return MESH_OK;
     }
     if (store_kv_is_finished(path)) {
@@ -101,33 +101,34 @@ mesh_err store_kv_incoming_discard(const char *path)
     return delete_tree(path, KV_INCOMING);
 }
 
-/* ---- what earlier versions left beside path ---- */
+/* ---- leftovers of older versions next to path ---- */
 
-static mesh_err bring_in(const char *path, const char *beside, const char *inside)
+static mesh_err move_inside(const char *path, const char *beside, const char *inside)
 {
     char from[STORE_KV_PATH], to[STORE_KV_PATH];
-    if (!is_there(path, beside)) {
+    if (!exists(path, beside)) {
         return MESH_OK;
     }
     store_kv_path_beside(from, path, beside);
     store_kv_path_beside(to, path, inside);
-    if ((mkdir(path, 0700) != 0 && errno != EEXIST) || (is_there(path, inside) && delete_tree(path, inside) != 0)) {
+    if ((mkdir(path, 0700) != 0 && errno != EEXIST) || (exists(path, inside) && delete_tree(path, inside) != 0)) {
         return mesh_file_error();
     }
     if (rename(from, to) == 0) {
         return mesh_file_sync(path) == MESH_OK ? mesh_file_sync_parent(path) : MESH_IO;
     }
-    /* On another disk. With a database in path it is only a copy: another one can be made. */
-    return errno == EXDEV && is_there(path, "/CURRENT") ? delete_tree(path, beside) : mesh_file_error();
+    /* The leftover is on another file system. If path has a database, the leftover is only a copy and can be
+     * deleted. */
+    return errno == EXDEV && exists(path, "/CURRENT") ? delete_tree(path, beside) : mesh_file_error();
 }
 
-/* ---- settling ---- */
+/* ---- recovering an interrupted switch ---- */
 
 static kv_places look(const char *path)
 {
-    return (kv_places){ .db = is_there(path, "/CURRENT"),
-                        .old = is_there(path, KV_OUTGOING),
-                        .incoming = is_there(path, KV_INCOMING),
+    return (kv_places){ .db = exists(path, "/CURRENT"),
+                        .old = exists(path, KV_OUTGOING),
+                        .incoming = exists(path, KV_INCOMING),
                         .finished = store_kv_is_finished(path),
                         .moving = store_kv_move_state(path) };
 }
@@ -164,19 +165,19 @@ static mesh_err refuse_in_use(const char *path, char *why, size_t why_size)
 mesh_err store_kv_settle(const char *path, char *why, size_t why_size)
 {
     static const char *const what[] = {
-        [KV_DROP_OLD] = "outgoing cannot be deleted",
-        [KV_DROP_INCOMING] = "incoming cannot be deleted",
-        [KV_MOVE_OUT] = "its files cannot be moved to outgoing",
-        [KV_MOVE_IN] = "the files of incoming cannot be moved to their place",
-        [KV_MOVE_BACK] = "the files of outgoing cannot be moved back to their place",
-        [KV_STOP_MOVING] = "moving-*.log cannot be deleted",
+        [KV_DROP_OLD] = "cannot delete outgoing/",
+        [KV_DROP_INCOMING] = "cannot delete incoming/",
+        [KV_MOVE_OUT] = "cannot move the files to outgoing/",
+        [KV_MOVE_IN] = "cannot move the files from incoming/ into place",
+        [KV_MOVE_BACK] = "cannot move the files back from outgoing/",
+        [KV_STOP_MOVING] = "cannot delete moving-*.log",
     };
-    if (is_there(path, BESIDE_OLD) || is_there(path, BESIDE_INCOMING)) {
+    if (exists(path, BESIDE_OLD) || exists(path, BESIDE_INCOMING)) {
         if (store_kv_files_in_use(path)) {
             return refuse_in_use(path, why, why_size);
         }
-        mesh_err err = bring_in(path, BESIDE_OLD, KV_OUTGOING);
-        err = err == MESH_OK ? bring_in(path, BESIDE_INCOMING, KV_INCOMING) : err;
+        mesh_err err = move_inside(path, BESIDE_OLD, KV_OUTGOING);
+        err = err == MESH_OK ? move_inside(path, BESIDE_INCOMING, KV_INCOMING) : err;
         if (err != MESH_OK) {
             snprintf(why, why_size, "%s.old or .incoming cannot be moved into %s: %s", path, path, strerror(errno));
             return err;
@@ -188,13 +189,13 @@ mesh_err store_kv_settle(const char *path, char *why, size_t why_size)
         if (step == KV_SETTLED) {
             return MESH_OK;
         }
-        if (store_kv_files_in_use(path)) { /* that process may be filling the incoming database */
+        if (store_kv_files_in_use(path)) { /* the other process may be writing the incoming database */
             return refuse_in_use(path, why, why_size);
         }
         mesh_err err = take_step(path, step);
         if (err != MESH_OK) {
             snprintf(why, why_size, "%s: %s: %s", path, what[step],
-                     err == MESH_CORRUPT ? "CURRENT is missing, other files are there" : strerror(errno));
+                     err == MESH_CORRUPT ? "CURRENT is missing, but other files exist" : strerror(errno));
             return err;
         }
     }
@@ -206,7 +207,7 @@ mesh_err store_kv_switch(const char *path, char *why, size_t why_size)
     kv_places places = look(path);
     store_kv_path_beside(incoming, path, KV_INCOMING);
     if (!places.finished) {
-        snprintf(why, why_size, "%s is not there, or not finished", incoming);
+        snprintf(why, why_size, "%s is missing or not finished", incoming);
         return MESH_NOT_FOUND;
     }
     mesh_err err = store_kv_files_check(incoming, why, why_size);
@@ -220,7 +221,7 @@ mesh_err store_kv_switch(const char *path, char *why, size_t why_size)
         err = take_step(path, KV_MOVE_OUT);
     }
     if (err != MESH_OK) {
-        snprintf(why, why_size, "%s: its files cannot be moved to outgoing: %s", path, strerror(errno));
+        snprintf(why, why_size, "%s: cannot move the files to outgoing/: %s", path, strerror(errno));
         return err;
     }
     return store_kv_settle(path, why, why_size);

@@ -1,4 +1,4 @@
-/* Sorts the recipients of an entry by route, for store/outbox/outbox.c, which sends each route its share. */
+/* Groups the recipients of an entry by route, so that the outbox can send each route its share. */
 #include "store/outbox/split.h"
 
 #include <stdlib.h>
@@ -17,10 +17,10 @@ struct store_split {
     const uint64_t *eras;
     size_t only;
     address *addresses;
-    Mesh__Recipient **list; /* of all shares, one after the other */
+    Mesh__Recipient **list; /* the recipients of all shares, concatenated */
     size_t n, cap;
     size_t n_routes;
-    size_t *share_of; /* by route: its share's number + 1 */
+    size_t *share_of; /* by route: 1 + the index of its share, or 0 */
     store_share *shares;
     size_t n_shares;
 };
@@ -64,7 +64,7 @@ void store_split_begin(store_split *split, size_t only)
     split->only = only;
 }
 
-static void make_room(store_split *split, size_t route)
+static void reserve(store_split *split, size_t route)
 {
     if (split->n == split->cap) {
         split->cap = split->cap == 0 ? 64 : 2 * split->cap;
@@ -96,7 +96,7 @@ void store_split_add(store_split *split, const char *user, uint64_t prev, uint64
     if (split->only != STORE_SPLIT_ALL && split->only != route) {
         return;
     }
-    make_room(split, route);
+    reserve(split, route);
     address *a = &split->addresses[split->n++];
     a->route = route;
     mesh__recipient__init(&a->recipient);

@@ -1,5 +1,4 @@
-/* store/push/assign.c: makes the jobs of users who are due, and gives them to push nodes, whichever has fewest.
- * store/push/pusher.c calls it in each turn. */
+/* Builds push notification jobs for the users who are due, and assigns each job to the least loaded push node. */
 #include "mesh/num.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/user/push.h"
@@ -30,7 +29,7 @@ static void send_job(store_pusher *p, push_user *user, mesh_peer to, Mesh__PushJ
     user->again = false;
     TAILQ_INSERT_TAIL(&node->out, user, link);
     node->n++;
-    node->alone = user->deaths > 1;
+    node->alone = user->crashes > 1;
     store_push_heap_put(&p->heap, user, now.mono + STORE_PUSH_ANSWER_MS);
     MESH_MSG(msg, PUSH_JOB, push_job, job);
     msg.corr = user->corr;
@@ -40,8 +39,8 @@ static void send_job(store_pusher *p, push_user *user, mesh_peer to, Mesh__PushJ
     mesh_stats_add(p->fsm->stats, STORE_M_PUSH_JOBS, 1);
 }
 
-/* Send the user's job to the node, if something is owed now. The user is in no list. */
-static void hand_out(store_pusher *p, push_user *user, mesh_peer to, mesh_time now, mesh_arena *arena, mesh_out *out)
+/* Sends the user's job to the node if a notification is due. The user must not be in any list. */
+static void assign_job(store_pusher *p, push_user *user, mesh_peer to, mesh_time now, mesh_arena *arena, mesh_out *out)
 {
     Mesh__PushJob *job;
     uint64_t later_ms;
@@ -55,7 +54,7 @@ static void hand_out(store_pusher *p, push_user *user, mesh_peer to, mesh_time n
         send_job(p, user, to, job, now, out);
     } else if (later_ms != 0) {
         store_push_wait(p, user, now.mono + mesh_later((mesh_ms)later_ms - now.wall, 1), now);
-    } else { /* somebody has seen it, or it may not ring */
+    } else { /* the message was seen, or notifications are not allowed */
         user->state = PUSH_LOGGED;
         user->held = MESH_NEVER;
         user->again = false;
@@ -63,15 +62,15 @@ static void hand_out(store_pusher *p, push_user *user, mesh_peer to, mesh_time n
     }
 }
 
-/* A job that must be alone goes to an idle node. If none is idle for STORE_PUSH_ALONE_MS, one node is kept for it: that
- * one gets no other jobs until it has answered all. */
-static void hand_out_alone(store_pusher *p, const uint64_t *up, mesh_time now, mesh_arena *arena, mesh_out *out)
+/* Assigns a job that must run in isolation to an idle node. If no node becomes idle within STORE_PUSH_ALONE_MS, one is
+ * reserved: it gets no other jobs until it has finished its current ones. */
+static void assign_isolated_job(store_pusher *p, const uint64_t *up, mesh_time now, mesh_arena *arena, mesh_out *out)
 {
     push_user *user = TAILQ_FIRST(&p->alone);
     mesh_peer node = user != NULL ? store_push_choose_node(p, up, true) : MESH_NO_PEER;
     if (node != MESH_NO_PEER) {
         TAILQ_REMOVE(&p->alone, user, link);
-        hand_out(p, user, node, now, arena, out);
+        assign_job(p, user, node, now, arena, out);
     }
     if (user == NULL || node != MESH_NO_PEER) {
         p->kept = MESH_NO_PEER;
@@ -83,15 +82,15 @@ static void hand_out_alone(store_pusher *p, const uint64_t *up, mesh_time now, m
 
 mesh_ms store_push_hand_out(store_pusher *p, const uint64_t *up, mesh_time now, mesh_arena *arena, mesh_out *out)
 {
-    hand_out_alone(p, up, now, arena, out);
+    assign_isolated_job(p, up, now, arena, out);
     for (size_t n = 0; n < STORE_PUSH_TURN && !TAILQ_EMPTY(&p->ready); n++) {
         mesh_peer node = store_push_choose_node(p, up, false);
         if (node == MESH_NO_PEER) {
-            return MESH_NEVER; /* an answer or a link brings the next turn */
+            return MESH_NEVER; /* a response or a new link triggers the next turn */
         }
         push_user *user = TAILQ_FIRST(&p->ready);
         TAILQ_REMOVE(&p->ready, user, link);
-        hand_out(p, user, node, now, arena, out);
+        assign_job(p, user, node, now, arena, out);
     }
     store_fsm_evict(p->fsm);
     return !TAILQ_EMPTY(&p->ready) ? now.mono : MESH_NEVER;

@@ -1,8 +1,7 @@
-/* store/recovery/restore_repair.c: makes shards fit that were copied at different times. store/recovery/restore.c calls
- * it before it writes the rows.
+/* Reconciles shards that were backed up at different times, before a restore writes them.
  *
- * It walks twice over each shard: first over the inbox positions of its users, to compare them with the chats of other
- * shards; then over the members of its chats, to compare them with the inboxes of other shards. */
+ * It makes two passes over each shard. The first compares its users' inbox positions with the chats on other shards.
+ * The second compares its chats' members with the inboxes on other shards. */
 #include "store/recovery/restore_repair.h"
 
 #include <stdlib.h>
@@ -15,35 +14,35 @@
 #include "store/apply/user/blocks.h"
 #include "store/kv/key.h"
 
-#define OWED_ROW 1024 /* items in one outbox row */
+#define REDELIVERIES_PER_ROW 1024 /* items in one outbox row */
 #define TABLE_POSITIONS 'u'
 #define TABLE_MEMBERS 'p'
 #define KEY_HEAD STORE_KEY_SLOT /* bytes of a key before its first id */
 
-typedef struct mender {
+typedef struct repairer {
     const mesh_ring *ring;
     restore_shard *shards;
-    size_t n, at; /* at: the shard that is being walked */
+    size_t n, at; /* at is the shard being scanned */
     store_restore_counts *counts;
     mesh_arena *arena; /* for one row */
     mesh_buf value, key;
-    /* first walk: the user whose inbox positions come now */
+    /* first pass: the current user */
     mesh_buf user;
-    uint64_t left;            /* how many chats have left this user's list */
-    uint32_t answered, asked; /* of these: store/apply/user/blocks.h */
-    /* second walk: the chat whose members come now */
+    uint64_t left;            /* chats removed from this user's list */
+    uint32_t answered, asked; /* those among them in each standing (store/apply/user/blocks.h) */
+    /* second pass: the current chat */
     mesh_buf chat;
-    uint64_t head, *ends; /* ends: the entries that its members lack, ascending, each once */
+    uint64_t head, *ends; /* ends: the last missing seq of each lagging member, sorted and unique */
     size_t n_ends, cap_ends;
-    /* entries that are owed again, and are in no outbox row yet */
-    mesh_arena *owed_arena;
-    Store__OutboxItem *owed[OWED_ROW];
+    /* entries to redeliver that are not in an outbox row yet */
+    mesh_arena *redelivery_arena;
+    Store__OutboxItem *owed[REDELIVERIES_PER_ROW];
     size_t n_owed;
-} mender;
+} repairer;
 
 /* ---- rows ---- */
 
-static mesh_err get_row(mender *m, const restore_shard *shard, const store_key *key,
+static mesh_err get_row(repairer *m, const restore_shard *shard, const store_key *key,
                         const ProtobufCMessageDescriptor *desc, ProtobufCMessage **row_p)
 {
     mesh_err err = store_kv_get(shard->kv, store_key_slice(key), &m->value);
@@ -61,8 +60,9 @@ void restore_put_row(restore_shard *shard, const store_key *key, const void *row
     mesh_buf_fini(&value);
 }
 
-/* Get seq and count of the chat's last entry. Errors: MESH_NOT_FOUND there is none. */
-static mesh_err last_entry(mender *m, const restore_shard *shard, const char *chat, uint64_t *seq_p, uint64_t *count_p)
+/* Reads the seq and count of the chat's last entry. Errors: MESH_NOT_FOUND if it has none. */
+static mesh_err last_entry(repairer *m, const restore_shard *shard, const char *chat, uint64_t *seq_p,
+                           uint64_t *count_p)
 {
     store_key prefix;
     store_key_entries(&prefix, mesh_ring_slot(m->ring, chat), chat);
@@ -85,7 +85,7 @@ static mesh_err last_entry(mender *m, const restore_shard *shard, const char *ch
     return err;
 }
 
-/* The last entry, up to head, that the member may read; 0: there is none. */
+/* Returns the last seq, up to head, that the member may read, or 0 if there is none. */
 static uint64_t end_of(const Store__MemberRow *member, uint64_t head)
 {
     for (size_t i = member->n_spans; i-- > 0;) {
@@ -98,10 +98,10 @@ static uint64_t end_of(const Store__MemberRow *member, uint64_t head)
     return 0;
 }
 
-typedef mesh_err row_fn(mender *m, const char *id, const char *second, const ProtobufCMessage *row);
+typedef mesh_err row_fn(repairer *m, const char *id, const char *second, const ProtobufCMessage *row);
 
-/* Call fn for each row of a table whose keys have two ids, in order. */
-static mesh_err each_row(mender *m, char table, const ProtobufCMessageDescriptor *desc, row_fn *fn)
+/* Calls fn, in key order, for each row of a table whose keys contain two IDs. */
+static mesh_err each_row(repairer *m, char table, const ProtobufCMessageDescriptor *desc, row_fn *fn)
 {
     mesh_err err = MESH_OK;
     store_kv_iter *it = store_kv_iter_new(m->shards[m->at].kv, (mesh_slice){ (const uint8_t *)&table, 1 });
@@ -118,7 +118,7 @@ static mesh_err each_row(mender *m, char table, const ProtobufCMessageDescriptor
             mesh_wire_unpack(desc, store_kv_iter_value(it), m->arena, &row) != MESH_OK) {
             err = MESH_CORRUPT;
         } else if (mesh_ring_shard_of(m->ring, id) ==
-                   m->at) { /* otherwise the slot has moved away, and its rows are not all deleted yet */
+                   m->at) { /* otherwise the slot has moved away and its rows are still being deleted */
             err = fn(m, id, id + size + 1, row);
         }
     }
@@ -138,10 +138,10 @@ static void set_current(mesh_buf *current, const char *id)
     mesh_buf_put(current, id, strlen(id) + 1);
 }
 
-/* ---- first walk: inbox positions that are ahead of their chats ---- */
+/* ---- first pass: inbox positions that are ahead of their chats ---- */
 
-/* All positions of a user are done: lower the number of chats in the user's row. */
-static mesh_err end_user(mender *m)
+/* Finishes the current user by subtracting the removed chats from the counts in the user's row. */
+static mesh_err end_user(repairer *m)
 {
     restore_shard *shard = &m->shards[m->at];
     ProtobufCMessage *message;
@@ -164,8 +164,8 @@ static mesh_err end_user(mender *m)
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-/* *end_p: the last entry of the chat that this user may read; 0: there is none. */
-static mesh_err end_for(mender *m, const char *chat, const char *user, uint64_t *end_p, uint64_t *count_p)
+/* Sets *end_p to the last seq of the chat that this user may read, or to 0 if there is none. */
+static mesh_err end_for(repairer *m, const char *chat, const char *user, uint64_t *end_p, uint64_t *count_p)
 {
     const restore_shard *shard = &m->shards[mesh_ring_shard_of(m->ring, chat)];
     ProtobufCMessage *member;
@@ -191,10 +191,10 @@ static uint32_t mentions_up_to(const Store__UserChatRow *row, uint64_t end)
     return (uint32_t)n;
 }
 
-/* The user's state with a chat of another shard names nothing that the chat does not have: it would hold for messages
- * that are still to come. */
-static mesh_err mend_state(mender *m, const char *user, const char *chat, uint64_t end, uint64_t count,
-                           uint32_t mentions)
+/* Clamps the user's read position, receipts and mentions for a chat on another shard to the entries that exist. Higher
+ * values would wrongly apply to future messages. */
+static mesh_err repair_state(repairer *m, const char *user, const char *chat, uint64_t end, uint64_t count,
+                             uint32_t mentions)
 {
     ProtobufCMessage *message;
     store_key key;
@@ -212,7 +212,7 @@ static mesh_err mend_state(mender *m, const char *user, const char *chat, uint64
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-static mesh_err on_position(mender *m, const char *user, const char *chat, const ProtobufCMessage *stored)
+static mesh_err on_position(repairer *m, const char *user, const char *chat, const ProtobufCMessage *stored)
 {
     Store__UserChatRow row = *(const Store__UserChatRow *)stored;
     uint64_t end, count;
@@ -226,7 +226,7 @@ static mesh_err on_position(mender *m, const char *user, const char *chat, const
     }
     err = end_for(m, chat, user, &end, &count);
     row.n_mentions = err == MESH_OK ? mentions_up_to(&row, end) : 0;
-    err = err == MESH_OK ? mend_state(m, user, chat, end, count, (uint32_t)row.n_mentions) : err;
+    err = err == MESH_OK ? repair_state(m, user, chat, end, count, (uint32_t)row.n_mentions) : err;
     if (err != MESH_OK || row.last_seq <= end) {
         return err;
     }
@@ -246,9 +246,9 @@ static mesh_err on_position(mender *m, const char *user, const char *chat, const
     return MESH_OK;
 }
 
-/* ---- second walk: chats that are ahead of their members' inboxes ---- */
+/* ---- second pass: chats that are ahead of their members' inboxes ---- */
 
-static void write_owed(mender *m)
+static void flush_redeliveries(repairer *m)
 {
     restore_shard *shard = &m->shards[m->at];
     Store__OutboxRow row = STORE__OUTBOX_ROW__INIT;
@@ -261,26 +261,27 @@ static void write_owed(mender *m)
         m->counts->owed += m->n_owed;
     }
     m->n_owed = 0;
-    mesh_arena_reset(m->owed_arena);
+    mesh_arena_reset(m->redelivery_arena);
 }
 
-/* All members of a chat are done: the entries that they lack are owed, in ascending order, as the outbox wants them. */
-static void end_chat(mender *m)
+/* Finishes the current chat by queuing the entries that its members are missing, in the ascending order that the outbox
+ * requires. */
+static void end_chat(repairer *m)
 {
     for (size_t i = 0; i < m->n_ends; i++) {
-        Store__OutboxItem *item = mesh_arena_alloc(m->owed_arena, sizeof *item);
+        Store__OutboxItem *item = mesh_arena_alloc(m->redelivery_arena, sizeof *item);
         store__outbox_item__init(item);
-        item->chat = mesh_arena_strdup(m->owed_arena, (const char *)m->chat.data);
+        item->chat = mesh_arena_strdup(m->redelivery_arena, (const char *)m->chat.data);
         item->seq = m->ends[i];
         m->owed[m->n_owed++] = item;
-        if (m->n_owed == OWED_ROW) {
-            write_owed(m);
+        if (m->n_owed == REDELIVERIES_PER_ROW) {
+            flush_redeliveries(m);
         }
     }
     m->n_ends = 0;
 }
 
-static void add_end(mender *m, uint64_t end)
+static void add_end(repairer *m, uint64_t end)
 {
     size_t at = m->n_ends;
     while (at > 0 && m->ends[at - 1] > end) {
@@ -298,7 +299,7 @@ static void add_end(mender *m, uint64_t end)
     m->n_ends++;
 }
 
-static mesh_err on_member(mender *m, const char *chat, const char *user, const ProtobufCMessage *stored)
+static mesh_err on_member(repairer *m, const char *chat, const char *user, const ProtobufCMessage *stored)
 {
     const Store__MemberRow *member = (const Store__MemberRow *)stored;
     uint32_t shard = mesh_ring_shard_of(m->ring, user);
@@ -328,9 +329,9 @@ static mesh_err on_member(mender *m, const char *chat, const char *user, const P
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-/* ---- all ---- */
+/* ---- both passes ---- */
 
-static mesh_err mend_shard(mender *m)
+static mesh_err repair_shard(repairer *m)
 {
     mesh_buf_clear(&m->user);
     mesh_buf_clear(&m->chat);
@@ -339,7 +340,7 @@ static mesh_err mend_shard(mender *m)
     err = err == MESH_OK ? each_row(m, TABLE_MEMBERS, &store__member_row__descriptor, on_member) : err;
     if (err == MESH_OK) {
         end_chat(m);
-        write_owed(m);
+        flush_redeliveries(m);
     }
     return err;
 }
@@ -347,18 +348,18 @@ static mesh_err mend_shard(mender *m)
 mesh_err restore_mend(const mesh_ring *ring, restore_shard *shards, size_t n, store_restore_counts *counts)
 {
     mesh_err err = MESH_OK;
-    mender *m = mesh_alloc(sizeof *m);
+    repairer *m = mesh_alloc(sizeof *m);
     m->ring = ring;
     m->shards = shards;
     m->n = n;
     m->counts = counts;
     m->arena = mesh_arena_new();
-    m->owed_arena = mesh_arena_new();
+    m->redelivery_arena = mesh_arena_new();
     for (m->at = 0; m->at < n && n > 1 && err == MESH_OK; m->at++) {
-        err = mend_shard(m);
+        err = repair_shard(m);
     }
     mesh_arena_destroy(&m->arena);
-    mesh_arena_destroy(&m->owed_arena);
+    mesh_arena_destroy(&m->redelivery_arena);
     mesh_buf_fini(&m->value);
     mesh_buf_fini(&m->key);
     mesh_buf_fini(&m->user);

@@ -1,8 +1,8 @@
-/* store/recovery/salvage.c: makes a usable copy of a damaged database, for `parley store salvage`. The operator then
- * puts the copy in the place of the store's data.
+/* Implements `parley store salvage`: creates a usable copy of a damaged database, with which the operator then replaces
+ * the store's data.
  *
- * The steps: copy the files, cut off a torn end, open the copy, apply the end of its log, check the rows, write a new
- * era. */
+ * It copies the files, truncates a torn last write, opens the copy, applies the rest of its log, checks the rows and
+ * writes a new era. */
 #include "store/recovery/salvage.h"
 
 #include <dirent.h>
@@ -61,11 +61,12 @@ static mesh_err copy_database(const char *from, const char *to, FILE *report)
 static void refuse_file(FILE *report, const char *file, const store_kv_files_found *found)
 {
     fprintf(report, "refused: %s: %s at offset %" PRIu64 " of %" PRIu64 "%s\n", file, found->reason, found->bad_offset,
-            found->size, found->valid_after ? ", good records follow" : "");
+            found->size, found->valid_after ? ", valid records follow" : "");
 }
 
-/* Check one file of the copy. If it is the newest log file and only its end is torn, cut that off. */
-static mesh_err mend_file(const char *file, bool newest, FILE *report)
+/* Checks one file of the copy. If it is the newest write-ahead log and only its last record is torn, truncates that
+ * record. */
+static mesh_err repair_file(const char *file, bool newest, FILE *report)
 {
     store_kv_files_found found;
     mesh_err err = store_kv_files_scan(file, &found);
@@ -90,8 +91,8 @@ static mesh_err mend_file(const char *file, bool newest, FILE *report)
     return MESH_OK;
 }
 
-/* The same for the Raft log. Its last entries may have rows already: these stay. */
-static mesh_err mend_raft_log(const char *path, FILE *report)
+/* Truncates a damaged last frame of the Raft log. Rows that its entries have already produced are kept. */
+static mesh_err repair_raft_log(const char *path, FILE *report)
 {
     char cut[PATH_MAX_HERE + 128];
     mesh_err err = kv_log_mend(path, cut, sizeof cut);
@@ -103,7 +104,7 @@ static mesh_err mend_raft_log(const char *path, FILE *report)
     return err;
 }
 
-static mesh_err mend(const char *path, FILE *report)
+static mesh_err repair(const char *path, FILE *report)
 {
     char file[PATH_MAX_HERE], why[PATH_MAX_HERE + 64];
     store_kv_files_range logs;
@@ -116,14 +117,14 @@ static mesh_err mend(const char *path, FILE *report)
         uint64_t number = store_kv_files_log_of(name);
         if (err == MESH_OK && (number > 0 ? number >= logs.first : strncmp(name, "MANIFEST-", 9) == 0)) {
             snprintf(file, sizeof file, "%s/%s", path, name);
-            err = mend_file(file, number > 0 && number == logs.newest, report);
+            err = repair_file(file, number > 0 && number == logs.newest, report);
         }
         free(names[i]);
     }
     if (n >= 0) {
         free(names);
     }
-    err = err == MESH_OK ? mend_raft_log(path, report) : err;
+    err = err == MESH_OK ? repair_raft_log(path, report) : err;
     if (err == MESH_OK) {
         err = store_kv_files_check(path, why, sizeof why);
         if (err != MESH_OK) {
@@ -166,7 +167,8 @@ static mesh_err check_copy(const char *path, FILE *acks, FILE *report)
     }
     if (totals.unapplied > 0) {
         fprintf(report,
-                "unapplied: %" PRIu64 " log entries at the end have no rows yet: a store writes them when it starts\n",
+                "unapplied: %" PRIu64
+                " entries at the end of the log are not applied yet; the store applies them at startup\n",
                 totals.unapplied);
     }
     fprintf(report, "salvaged: %" PRIu64 " rows, %" PRIu64 " missing\n", totals.rows, totals.missing);
@@ -179,8 +181,8 @@ mesh_err store_salvage_run(const char *from, const char *to, store_salvage_repla
     char why[512] = "";
     store_kv *kv = NULL;
     mesh_err err = copy_database(from, to, report);
-    err = err == MESH_OK ? mend(to, report) : err;
-    /* before replay, so that a refusal by LevelDB is reported as such */
+    err = err == MESH_OK ? repair(to, report) : err;
+    /* open before the replay, so that a LevelDB error is reported as such */
     err = err == MESH_OK ? open_copy(to, &kv, report) : err;
     store_kv_close(&kv);
     if (err == MESH_OK && replay != NULL) {

@@ -1,9 +1,11 @@
-/* store/replica/fetch.c: requests a copy of the rows chunk by chunk, checks each chunk and puts it on disk.
- * store/snapshot.c calls it at a replica that is too far behind, `parley backup` at an operator.
+/* Fetches a snapshot chunk by chunk, verifies each chunk and writes it to disk. Used by a replica that has fallen too
+ * far behind (store/snapshot.c) and by `parley backup`.
  *
- * The note is written in the same batch as the rows of a chunk. It holds what the next request and check need:
- *   u8 STORE_FETCH_VERSION, u64be session, u64be next chunk (0: all are here), u64be index, digest so far, peer's name
- * If the giver has closed the session since, the next request is answered FAULT_NOT_FOUND, and the copy begins anew. */
+ * The progress note is written in the same batch as the rows of a chunk. It contains everything needed to request and
+ * verify the next one:
+ *   u8 STORE_FETCH_VERSION, u64be session, u64be next chunk (0 if complete), u64be index, running digest, peer name
+ * If the sender has closed the session in the meantime, the next request fails with FAULT_NOT_FOUND and the fetch
+ * starts over. */
 #include "store/replica/fetch.h"
 
 #include <assert.h>
@@ -20,34 +22,34 @@
 
 #define NOTE_HEAD (1 + 8 + 8 + 8 + STORE_TRANSFER_SUM)
 
-typedef enum fetch_state { FETCH_ASKING, FETCH_RESTING, FETCH_COMPLETE, FETCH_FINISHED, FETCH_FAILED } fetch_state;
+typedef enum fetch_state { FETCH_REQUESTING, FETCH_BACKOFF, FETCH_COMPLETE, FETCH_FINISHED, FETCH_FAILED } fetch_state;
 
 #define TO(state) (1u << (state))
 static const uint32_t moves[] = {
-    [FETCH_ASKING] = TO(FETCH_RESTING) | TO(FETCH_COMPLETE) | TO(FETCH_FAILED), /* a chunk is requested */
-    [FETCH_RESTING] = TO(FETCH_ASKING) | TO(FETCH_FAILED),                      /* every peer refused */
-    [FETCH_COMPLETE] = TO(FETCH_FINISHED),                                      /* all chunks are on disk */
+    [FETCH_REQUESTING] = TO(FETCH_BACKOFF) | TO(FETCH_COMPLETE) | TO(FETCH_FAILED), /* waiting for a chunk */
+    [FETCH_BACKOFF] = TO(FETCH_REQUESTING) | TO(FETCH_FAILED),                      /* backing off: every peer failed */
+    [FETCH_COMPLETE] = TO(FETCH_FINISHED),                                          /* all chunks are on disk */
     [FETCH_FINISHED] = 0,
-    [FETCH_FAILED] = 0, /* this disk failed */
+    [FETCH_FAILED] = 0, /* the local disk failed */
 };
 
 struct store_fetch {
-    store_fetch_conf conf; /* conf.path is a copy, freed at the end */
+    store_fetch_conf conf; /* owns a copy of conf.path */
     mesh_peer peers[STORE_FETCH_PEERS];
-    size_t n, at;    /* at: the peer in use */
-    size_t refusals; /* peers that gave nothing since the last good chunk */
+    size_t n, at;    /* peers[at] is the current source */
+    size_t refusals; /* peers that have failed since the last valid chunk */
     uint64_t wanted;
     mesh_rand rand;
     fetch_state state;
     mesh_err error;
-    mesh_ms deadline; /* of the answer, or of the rest */
+    mesh_ms deadline; /* response timeout, or end of the backoff */
     unsigned tries;   /* requests sent for this chunk */
-    uint64_t corr;    /* the same in all of them */
-    /* the copy */
-    uint64_t session;                   /* 0: none yet */
-    uint64_t chunk;                     /* requested */
-    uint64_t index;                     /* of the log, that the rows stand for */
-    uint8_t digest[STORE_TRANSFER_SUM]; /* of the chunks so far */
+    uint64_t corr;    /* correlation ID, shared by all retries */
+    /* transfer progress */
+    uint64_t session;                   /* 0 until the sender assigns one */
+    uint64_t chunk;                     /* number of the chunk being requested */
+    uint64_t index;                     /* the snapshot's applied index */
+    uint8_t digest[STORE_TRANSFER_SUM]; /* running digest of the chunks received */
     store_kv_incoming *in;
     store_fetch_counts counts;
 };
@@ -73,7 +75,7 @@ static mesh_err open_incoming(store_fetch *fetch)
     return store_kv_incoming_open(fetch->conf.path, &fetch->conf.options, &fetch->in, why, sizeof why);
 }
 
-/* Make sure that the incoming database is open and empty. */
+/* Ensures that the incoming database is open and empty. */
 static void open_empty(store_fetch *fetch)
 {
     if (fetch->in != NULL && store_kv_incoming_note(fetch->in).size == 0 &&
@@ -99,8 +101,9 @@ static void put_note(const store_fetch *fetch, mesh_buf *note)
     mesh_buf_puts(note, name);
 }
 
-/* Continue from the note. False: it is of another version, its rows are too old, or its peer is not in the list. */
-static bool take_note(store_fetch *fetch, mesh_slice note)
+/* Resumes from the progress note. Returns false if the note has another version, the snapshot is too old, or its source
+ * is not in the peer list. */
+static bool resume_from_note(store_fetch *fetch, mesh_slice note)
 {
     if (note.size <= NOTE_HEAD || note.data[0] != STORE_FETCH_VERSION ||
         mesh_get_u64be(note.data + 17) < fetch->wanted) {
@@ -122,7 +125,7 @@ static bool take_note(store_fetch *fetch, mesh_slice note)
 
 /* ---- requests ---- */
 
-static void new_ask(store_fetch *fetch, mesh_time now)
+static void new_request(store_fetch *fetch, mesh_time now)
 {
     fetch->tries = 0;
     fetch->corr = mesh_rand_next(&fetch->rand);
@@ -130,7 +133,7 @@ static void new_ask(store_fetch *fetch, mesh_time now)
     fetch->deadline = now.mono;
 }
 
-/* From the first chunk, with the peer in use. */
+/* Starts from the first chunk with the current peer. */
 static void begin(store_fetch *fetch, mesh_time now)
 {
     fetch->session = 0;
@@ -139,7 +142,7 @@ static void begin(store_fetch *fetch, mesh_time now)
     memset(fetch->digest, 0, sizeof fetch->digest);
     fetch->counts.begun++;
     open_empty(fetch);
-    new_ask(fetch, now);
+    new_request(fetch, now);
 }
 
 static void end_session(const store_fetch *fetch, mesh_out *out)
@@ -152,7 +155,7 @@ static void end_session(const store_fetch *fetch, mesh_out *out)
     }
 }
 
-/* The next peer; a rest instead, when none of the peers gave anything. */
+/* Moves on to the next peer, or backs off if all peers have failed. */
 static void next_peer(store_fetch *fetch, mesh_time now, mesh_out *out)
 {
     end_session(fetch, out);
@@ -161,7 +164,7 @@ static void next_peer(store_fetch *fetch, mesh_time now, mesh_out *out)
     if (++fetch->refusals >= fetch->n) {
         fetch->refusals = 0;
         fetch->deadline = now.mono + STORE_FETCH_REST_MS;
-        move(fetch, FETCH_RESTING);
+        move(fetch, FETCH_BACKOFF);
     } else {
         begin(fetch, now);
     }
@@ -179,7 +182,7 @@ void store_fetch_offer(store_fetch *fetch, mesh_peer peer)
     }
 }
 
-static void send_ask(store_fetch *fetch, mesh_time now, mesh_out *out)
+static void send_request(store_fetch *fetch, mesh_time now, mesh_out *out)
 {
     const mesh_conf *conf = fetch->conf.conf;
     Mesh__StateAsk ask = MESH__STATE_ASK__INIT;
@@ -207,18 +210,18 @@ store_fetch *store_fetch_new(const store_fetch_conf *conf, const mesh_peer *peer
     fetch->n = n;
     fetch->wanted = wanted;
     fetch->rand.state = conf->seed;
-    fetch->state = FETCH_ASKING;
+    fetch->state = FETCH_REQUESTING;
     mesh_err err = open_incoming(fetch);
-    if (err == MESH_OK && take_note(fetch, store_kv_incoming_note(fetch->in))) {
+    if (err == MESH_OK && resume_from_note(fetch, store_kv_incoming_note(fetch->in))) {
         fetch->counts.resumed = 1;
-        new_ask(fetch, now);
+        new_request(fetch, now);
         if (fetch->chunk == 0) {
             move(fetch, FETCH_COMPLETE);
         }
     } else if (err == MESH_NO_SPACE || err == MESH_IO) {
         fail(fetch, err);
     } else {
-        fetch->at = 0; /* there is no copy, or none that can be continued */
+        fetch->at = 0; /* nothing to resume */
         begin(fetch, now);
     }
     return fetch;
@@ -237,23 +240,24 @@ void store_fetch_destroy(store_fetch **fetch_p)
 
 mesh_ms store_fetch_turn(store_fetch *fetch, mesh_time now, mesh_out *out)
 {
-    if (fetch->state == FETCH_RESTING && now.mono >= fetch->deadline) {
-        move(fetch, FETCH_ASKING);
+    if (fetch->state == FETCH_BACKOFF && now.mono >= fetch->deadline) {
+        move(fetch, FETCH_REQUESTING);
         begin(fetch, now);
     }
-    if (fetch->state == FETCH_ASKING && now.mono >= fetch->deadline && fetch->tries >= STORE_FETCH_TRIES) {
+    if (fetch->state == FETCH_REQUESTING && now.mono >= fetch->deadline && fetch->tries >= STORE_FETCH_TRIES) {
         next_peer(fetch, now, out);
     }
-    if (fetch->state == FETCH_ASKING && now.mono >= fetch->deadline) {
-        send_ask(fetch, now, out);
+    if (fetch->state == FETCH_REQUESTING && now.mono >= fetch->deadline) {
+        send_request(fetch, now, out);
     }
-    return fetch->state == FETCH_ASKING || fetch->state == FETCH_RESTING ? fetch->deadline : MESH_NEVER;
+    return fetch->state == FETCH_REQUESTING || fetch->state == FETCH_BACKOFF ? fetch->deadline : MESH_NEVER;
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
-/* May all these rows be copied, and is the applied row, with the right index, the first row of the first chunk? */
-static bool rows_are_good(const store_fetch *fetch, const Mesh__StateChunk *chunk)
+/* Checks that all rows belong in a snapshot and that the first chunk starts with the applied row, with a matching
+ * index. */
+static bool rows_valid(const store_fetch *fetch, const Mesh__StateChunk *chunk)
 {
     mesh_slice rest = { chunk->rows.data, chunk->rows.len }, key, value;
     mesh_err err;
@@ -275,8 +279,9 @@ static bool is_sum(ProtobufCBinaryData bytes, const uint8_t sum[STORE_TRANSFER_S
     return bytes.len == STORE_TRANSFER_SUM && memcmp(bytes.data, sum, STORE_TRANSFER_SUM) == 0;
 }
 
-/* Is this the chunk that was requested, unchanged? digest: of all chunks up to this one. */
-static bool chunk_is_good(const store_fetch *fetch, const Mesh__StateChunk *chunk, uint8_t digest[STORE_TRANSFER_SUM])
+/* Checks that this is the requested chunk and that it is intact. Writes the running digest, including this chunk, to
+ * digest. */
+static bool chunk_valid(const store_fetch *fetch, const Mesh__StateChunk *chunk, uint8_t digest[STORE_TRANSFER_SUM])
 {
     uint8_t sum[STORE_TRANSFER_SUM];
     store_transfer_sum(chunk, sum);
@@ -284,7 +289,7 @@ static bool chunk_is_good(const store_fetch *fetch, const Mesh__StateChunk *chun
     store_transfer_chain(digest, sum);
     return is_sum(chunk->sum, sum) && (!chunk->last || is_sum(chunk->digest, digest)) && chunk->session != 0 &&
            chunk->chunk == fetch->chunk && (fetch->session == 0 || chunk->session == fetch->session) &&
-           (fetch->chunk == 1 || chunk->index == fetch->index) && rows_are_good(fetch, chunk);
+           (fetch->chunk == 1 || chunk->index == fetch->index) && rows_valid(fetch, chunk);
 }
 
 static void put_chunk(store_fetch *fetch, const Mesh__StateChunk *chunk, mesh_time now, mesh_out *out)
@@ -297,7 +302,7 @@ static void put_chunk(store_fetch *fetch, const Mesh__StateChunk *chunk, mesh_ti
     mesh_err err =
         store_kv_incoming_put(fetch->in, (mesh_slice){ chunk->rows.data, chunk->rows.len }, mesh_buf_slice(&note));
     mesh_buf_fini(&note);
-    if (err == MESH_MALFORMED) { /* its keys do not ascend */
+    if (err == MESH_MALFORMED) { /* the keys are not ascending */
         fetch->counts.rows_bad++;
         next_peer(fetch, now, out);
         return;
@@ -315,14 +320,14 @@ static void put_chunk(store_fetch *fetch, const Mesh__StateChunk *chunk, mesh_ti
         move(fetch, FETCH_COMPLETE);
         return;
     }
-    new_ask(fetch, now);
-    send_ask(fetch, now, out);
+    new_request(fetch, now);
+    send_request(fetch, now, out);
 }
 
-static void take_chunk(store_fetch *fetch, const Mesh__StateChunk *chunk, mesh_time now, mesh_out *out)
+static void on_chunk(store_fetch *fetch, const Mesh__StateChunk *chunk, mesh_time now, mesh_out *out)
 {
     uint8_t digest[STORE_TRANSFER_SUM];
-    if (!chunk_is_good(fetch, chunk, digest)) {
+    if (!chunk_valid(fetch, chunk, digest)) {
         fetch->counts.rows_bad++;
         next_peer(fetch, now, out);
     } else if (chunk->index < fetch->wanted) {
@@ -334,10 +339,10 @@ static void take_chunk(store_fetch *fetch, const Mesh__StateChunk *chunk, mesh_t
     }
 }
 
-static void take_fault(store_fetch *fetch, const Mesh__Fault *fault, mesh_time now, mesh_out *out)
+static void on_fault(store_fetch *fetch, const Mesh__Fault *fault, mesh_time now, mesh_out *out)
 {
     bool lost = fault->code == FAULT_NOT_FOUND && fetch->session != 0;
-    fetch->session = 0; /* the peer has opened none, or has closed it */
+    fetch->session = 0; /* the peer has no open session for this receiver */
     if (lost) {
         begin(fetch, now);
     } else {
@@ -348,31 +353,31 @@ static void take_fault(store_fetch *fetch, const Mesh__Fault *fault, mesh_time n
 bool store_fetch_takes(const store_fetch *fetch, const Mesh__Msg *msg)
 {
     return msg->body_case == MESH__MSG__BODY_STATE_CHUNK ||
-           (msg->body_case == MESH__MSG__BODY_FAULT && fetch->state == FETCH_ASKING && msg->corr == fetch->corr);
+           (msg->body_case == MESH__MSG__BODY_FAULT && fetch->state == FETCH_REQUESTING && msg->corr == fetch->corr);
 }
 
 void store_fetch_message(store_fetch *fetch, mesh_peer from, const Mesh__Msg *msg, mesh_time now, mesh_out *out)
 {
     assert(msg->body_case == MESH__MSG__BODY_STATE_CHUNK || msg->body_case == MESH__MSG__BODY_FAULT);
-    if (fetch->state != FETCH_ASKING || from != fetch->peers[fetch->at] || msg->corr != fetch->corr ||
+    if (fetch->state != FETCH_REQUESTING || from != fetch->peers[fetch->at] || msg->corr != fetch->corr ||
         fetch->tries == 0) {
         return;
     }
     if (msg->body_case == MESH__MSG__BODY_STATE_CHUNK) {
-        take_chunk(fetch, msg->state_chunk, now, out);
+        on_chunk(fetch, msg->state_chunk, now, out);
     } else {
-        take_fault(fetch, msg->fault, now, out);
+        on_fault(fetch, msg->fault, now, out);
     }
     (void)store_fetch_turn(fetch, now, out);
 }
 
-/* ---- the end ---- */
+/* ---- completion ---- */
 
 mesh_err store_fetch_state(const store_fetch *fetch)
 {
     switch (fetch->state) {
-    case FETCH_ASKING:
-    case FETCH_RESTING:
+    case FETCH_REQUESTING:
+    case FETCH_BACKOFF:
         return MESH_AGAIN;
     default:
         return fetch->error;

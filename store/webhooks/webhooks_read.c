@@ -1,5 +1,5 @@
-/* store/webhooks/webhooks_read.c: how the hooks are doing, for `parley hooks` and for the metrics; and which hooks the
- * config has. Called by store/core_webhooks.c. */
+/* Reports webhook delivery status for `parley hooks` and the metrics, and compares the configured webhooks with those
+ * in the log. */
 #include "mesh/num.h"
 #include "store/apply/model/metrics.h"
 #include "store/webhooks/webhooks_state.h"
@@ -20,7 +20,7 @@ bool store_webhooks_differ(const store_webhooks *h, bool tenants, mesh_arena *ar
     log->hooks = mesh_arena_alloc(arena, MESH_HOOKS_MAX * sizeof *log->hooks);
     for (size_t i = 0; i < mesh_conf_webhooks(conf); i++) {
         const mesh_hook_conf *hook = mesh_conf_hook(conf, i);
-        if (hook->before_default != MESH_BEFORE_NONE || /* edges ask it: edge/handler/moderation.h */
+        if (hook->before_default != MESH_BEFORE_NONE || /* edges call moderation webhooks: edge/handler/moderation.h */
             (hook->tenant[0] != '\0' && !tenants)) {
             continue;
         }
@@ -35,7 +35,7 @@ bool store_webhooks_differ(const store_webhooks *h, bool tenants, mesh_arena *ar
     return differ || log->n_hooks != h->fsm->n_hooks;
 }
 
-/* Chats whose events the backend does not take. One that has never failed waits for nothing. */
+/* Counts the chats whose deliveries are failing, and finds the one that has been failing longest. */
 static void read_refused(const struct hook_list *list, Mesh__HookState *state)
 {
     for (const hook_chat *chat = TAILQ_FIRST(list); chat != NULL; chat = TAILQ_NEXT(chat, link)) {
@@ -56,7 +56,7 @@ static void read_queue(const store_webhooks *h, const hook_queue *q, mesh_time n
     state->name = (char *)(uintptr_t)q->name;
     state->ok_ms = mesh_max((uint64_t)q->ok_at, hook != NULL ? hook->ok_ms : 0);
     state->chats = mesh_table_size(q->chats);
-    state->more = q->sweeps || q->sweep_again;
+    state->more = q->scanning || q->rescan;
     state->failing_ms = q->failures >= STORE_WEBHOOKS_FAILURES ? (uint64_t)q->failing_since : 0;
     state->next_ms = q->paused_until > now.mono ? (uint64_t)(now.wall + q->paused_until - now.mono) : 0;
     state->error = (char *)(uintptr_t)q->error;
@@ -86,15 +86,15 @@ void store_webhooks_read(const store_webhooks *h, mesh_arena *arena, mesh_time n
 
 void store_webhooks_count(const store_webhooks *h, mesh_time now)
 {
-    size_t owed = 0;
+    size_t pending = 0;
     mesh_ms failing = 0;
     for (size_t i = 0; i < MESH_HOOKS_MAX; i++) {
         const hook_queue *q = &h->queues[i];
         if (q->name[0] != '\0') {
-            owed += mesh_table_size(q->chats);
+            pending += mesh_table_size(q->chats);
             failing = mesh_later(failing, q->failing_since != 0 ? now.wall - q->failing_since : 0);
         }
     }
-    mesh_stats_set(h->fsm->stats, STORE_M_HOOK_OWED, owed);
+    mesh_stats_set(h->fsm->stats, STORE_M_HOOK_OWED, pending);
     mesh_stats_set(h->fsm->stats, STORE_M_HOOK_FAILING_MS, (uint64_t)failing);
 }
