@@ -244,7 +244,7 @@ static int check(const char *dir)
     err = err == MESH_OK ? store_backup_check(backup, dir, why, sizeof why) : err;
     if (err == MESH_OK) {
         print_shards(backup);
-        printf("backup good: %s, cluster %s, taken %s\n", dir, backup->cluster, backup->time);
+        printf("backup good: %s, cluster %s of %s\n", dir, backup->cluster, backup->time);
     } else {
         cmd_args_fail("backup bad: %s", why);
     }

@@ -22,7 +22,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     for (size_t i = 0; i < sizeof algorithms / sizeof *algorithms; i++) {
         for (size_t j = 0; j < sizeof sizes / sizeof *sizes; j++) {
             mesh_slice text = { (const uint8_t *)"a.b", 3 }, forged = { signature, sizes[j] };
-            assert(edge_jwt_keys_verify(keys, algorithms[i], NULL, text, forged) != EDGE_JWT_KEYS_SIGNED);
+            edge_jwt_keys_signer signer;
+            assert(edge_jwt_keys_find_signer(keys, algorithms[i], NULL, text, forged, &signer) != EDGE_JWT_KEYS_SIGNED);
         }
     }
     edge_jwt_keys_destroy(&keys);

@@ -106,7 +106,7 @@ TEST(a_code_is_good_once_in_the_whole_mesh)
 {
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = 2, .replicas = 3, .seed = 912 });
     const mesh_slice key = { (const uint8_t *)SIM_TOKEN_KEY, strlen(SIM_TOKEN_KEY) };
-    char *code = edge_jwt_create_code(key, "ann", NULL, "Ann", SIM_WALL_MS, 3600);
+    char *code = edge_jwt_issue(key, "ann", NULL, "Ann", SIM_WALL_MS, 3600, EDGE_JWT_AS_CODE);
     char first[1000], second[1000];
     snprintf(first, sizeof first, "{\"code\":\"%s\",\"client_msg_id\":\"first\"}", code);
     snprintf(second, sizeof second, "{\"code\":\"%s\",\"client_msg_id\":\"second\"}", code);

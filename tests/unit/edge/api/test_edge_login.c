@@ -337,7 +337,7 @@ static void judge(world *w, const Mesh__Msg *use, mesh_fault code)
 EDGE_TEST(a_code_is_exchanged_for_a_token)
 {
     world *w = *state;
-    char *code = edge_jwt_create_code(world_key, "alice", NULL, "Alice", w->now.wall, 60);
+    char *code = edge_jwt_issue(world_key, "alice", NULL, "Alice", w->now.wall, 60, EDGE_JWT_AS_CODE);
     enter(w, 1, code);
     const Mesh__Msg *use = edge_only(w, ROUTER1, MESH__MSG__BODY_CODE_USE);
     assert_string_equal(use->code_use->user, "default/alice");
@@ -363,7 +363,7 @@ EDGE_TEST(a_code_is_exchanged_for_a_token)
 EDGE_TEST(a_code_is_no_token_and_a_token_no_code)
 {
     world *w = *state;
-    char *code = edge_jwt_create_code(world_key, "alice", NULL, NULL, w->now.wall, 60);
+    char *code = edge_jwt_issue(world_key, "alice", NULL, NULL, w->now.wall, 60, EDGE_JWT_AS_CODE);
     edge_api_request ping = { .caller = 1, .name = text("ping"), .token = text(code) };
     assert_int_equal(edge_api_request_take(w->core, &ping, w->now, w->out), MESH_OK);
     expect_reply(w, 1, 401, "crit");
