@@ -18,6 +18,7 @@
 #include "mesh/alloc.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
+#include "mesh/stats.h"
 
 #define RETRY_ACCEPT_MS 1000 /* until the edge comes back to its port after accept4 found no descriptor or memory */
 

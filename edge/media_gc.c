@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "edge/core/core.h"
 #include "edge/core/response.h"
 #include "edge/media/media_bucket.h"
 #include "edge/media/media_clock.h"

@@ -9,7 +9,6 @@
 
 #include "edge/session/session.h"
 
-#define EDGE_IMPORT_MAX 200             /* messages in one request */
 #define EDGE_IMPORT_BYTES (900u * 1024) /* of all together; beyond: FAULT_TOO_BIG */
 
 void edge_import_take(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,

@@ -18,10 +18,11 @@
 
 void edge_login_init(edge_core *core, mesh_time now)
 {
-    TAILQ_INIT(&core->signins.jobs);
-    core->signins.each_ms = 100;
+    core->signins = mesh_alloc(sizeof *core->signins);
+    TAILQ_INIT(&core->signins->jobs);
+    core->signins->each_ms = 100;
     for (size_t i = 0; i < EDGE_LOGIN_ROWS; i++) {
-        edge_token_bucket_init(&core->signins.tries[i], EDGE_LOGIN_TRIES * EDGE_LOGIN_TRY_S, now.mono);
+        edge_token_bucket_init(&core->signins->tries[i], EDGE_LOGIN_TRIES * EDGE_LOGIN_TRY_S, now.mono);
     }
 }
 
@@ -31,6 +32,7 @@ void edge_login_fini(edge_core *core)
     while ((job = edge_login_next(core)) != NULL) {
         edge_password_free(job);
     }
+    free(core->signins);
 }
 
 bool edge_login_is_first(mesh_slice name, bool get)
@@ -48,7 +50,7 @@ void edge_login_drop(edge_core *core, edge_session *s)
 {
     struct edge_signin *in = s->web->signin;
     if (in != NULL) {
-        core->signins.n -= in->worked ? 0 : 1;
+        core->signins->n -= in->worked ? 0 : 1;
         edge_password_wipe(&in->password);
         edge_password_wipe(&in->fresh);
         free(in->device);
@@ -86,10 +88,10 @@ static char *copy(const char *text)
 /* More are waiting than can be served soon. They come back spread over the time that it takes. */
 static bool refuse_storm(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
-    if (core->signins.n < EDGE_LOGIN_MAX) {
+    if (core->signins->n < EDGE_LOGIN_MAX) {
         return false;
     }
-    uint32_t all_ms = EDGE_LOGIN_MAX * core->signins.each_ms;
+    uint32_t all_ms = EDGE_LOGIN_MAX * core->signins->each_ms;
     uint32_t after_ms = all_ms / 2 + (uint32_t)mesh_rand_below(&core->rand, all_ms + 1);
     mesh_stats_add(core->stats, EDGE_METRIC_BUSY, 1);
     edge_session_error_after(turn, core, s, EDGE_JSON_CALL_ID, FAULT_BUSY, after_ms);
@@ -101,7 +103,7 @@ static bool refuse_guess(const mesh_turn *turn, edge_core *core, edge_session *s
 {
     uint32_t after_ms;
     uint64_t row = mesh_id_hash(mesh_conf_hash_key(core->conf), s->user) % EDGE_LOGIN_ROWS;
-    if (edge_token_bucket_take(&core->signins.tries[row], 1, EDGE_LOGIN_TRIES * EDGE_LOGIN_TRY_S,
+    if (edge_token_bucket_take(&core->signins->tries[row], 1, EDGE_LOGIN_TRIES * EDGE_LOGIN_TRY_S,
                                EDGE_LOGIN_TRY_S * EDGE_TOKEN_BUCKET_REQUEST, turn->now.mono, &after_ms)) {
         return false;
     }
@@ -154,7 +156,7 @@ static void begin(const mesh_turn *turn, edge_core *core, edge_session *s, const
         return;
     }
     struct edge_signin *own = s->web->signin = mesh_alloc(sizeof *own);
-    core->signins.n++;
+    core->signins->n++;
     own->kind = in->kind;
     own->resets = resets;
     own->password = copy(in->password);

@@ -19,7 +19,7 @@ struct edge_signin { /* of a request with a password */
     char hash[EDGE_PASSWORD_HASH];
     bool exists; /* there is an account */
     bool resets; /* the app's backend asks, and names no password of before */
-    bool worked; /* its job counts for it in core->signins.n, or has */
+    bool worked; /* its job counts for it in core->signins->n, or has */
     mesh_ms voided_ms;
     edge_jwt_claims code; /* of the one-time code that is being exchanged */
 };

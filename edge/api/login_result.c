@@ -38,7 +38,7 @@ static void put_job(edge_core *core, edge_session *s)
     const char *fresh = makes ? in->password : in->fresh;
     job->fresh = fresh != NULL ? mesh_strdup(fresh) : NULL;
     memcpy(job->hash, in->hash, sizeof job->hash);
-    TAILQ_INSERT_TAIL(&core->signins.jobs, job, next);
+    TAILQ_INSERT_TAIL(&core->signins->jobs, job, next);
 }
 
 /* The store was asked about the id in lower case. If capitals were typed, it is always asked about that id, too: an
@@ -66,9 +66,9 @@ static void on_account(const mesh_turn *turn, edge_core *core, edge_session *s, 
 
 edge_password_job *edge_login_next(edge_core *core)
 {
-    edge_password_job *job = TAILQ_FIRST(&core->signins.jobs);
+    edge_password_job *job = TAILQ_FIRST(&core->signins->jobs);
     if (job != NULL) {
-        TAILQ_REMOVE(&core->signins.jobs, job, next);
+        TAILQ_REMOVE(&core->signins->jobs, job, next);
     }
     return job;
 }
@@ -174,7 +174,7 @@ void edge_login_worked(edge_core *core, edge_password_job **job_p, mesh_time now
     const mesh_turn turn = { now, out, core->arena };
     mesh_arena_reset(core->arena);
     edge_session *s = edge_session_find(core, job->session);
-    core->signins.each_ms = (3 * core->signins.each_ms + job->took_ms) / 4 + 1;
+    core->signins->each_ms = (3 * core->signins->each_ms + job->took_ms) / 4 + 1;
     if (s != NULL && s->state == EDGE_ASKING) { /* else nobody waits any more */
         const struct edge_signin *in = s->web->signin;
         if (job->starved) {
@@ -198,7 +198,7 @@ void edge_login_worked(edge_core *core, edge_password_job **job_p, mesh_time now
             change_account(&turn, core, s, job->made);
         }
     }
-    core->signins.n--;
+    core->signins->n--;
     edge_password_free(job);
     *job_p = NULL;
 }

@@ -2,32 +2,23 @@
  * edge/core/response.c brings the store's word. */
 #include "edge/api/revocation_check.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "edge/codec/json.h"
 #include "edge/session/core_state.h"
+#include "edge/session/token_cache.h"
 #include "edge/upstream/pending.h"
 #include "edge/upstream/upstream.h"
 #include "mesh/alloc.h"
 
-struct edge_held { /* a call, and then the bytes of name, query and body */
+struct edge_held_request { /* a call, and then the bytes of name, query and body */
     edge_api_request call;
     char *user_name; /* as the store says; NULL: it has none */
     size_t size;
     uint8_t bytes[];
 };
-
-static edge_admitted *row_of(edge_core *core, const edge_session *s, uint64_t *token)
-{
-    char text[MESH_QID_MAX + MESH_ID_MAX + MESH_JTI_MAX + 32];
-    (void)snprintf(text, sizeof text, "%s %" PRId64 " %s %s", s->user, s->issued_ms,
-                   s->token_device != NULL ? s->token_device : "", s->jti != NULL ? s->jti : "");
-    *token = mesh_id_hash(mesh_conf_hash_key(core->conf), text);
-    return &core->admitted[*token % EDGE_REVOCATION_CHECK_TOKENS];
-}
 
 /* A message bears the name that the user has now. A token says the one of when it was made, and `as_name` goes first.
  */
@@ -40,7 +31,7 @@ static void take_name(edge_session *s, const char *name)
     }
 }
 
-static mesh_slice copy(struct edge_held *held, mesh_slice from)
+static mesh_slice copy(struct edge_held_request *held, mesh_slice from)
 {
     uint8_t *to = held->bytes + held->size;
     if (from.size > 0) {
@@ -52,7 +43,7 @@ static mesh_slice copy(struct edge_held *held, mesh_slice from)
 
 static void hold(edge_core *core, edge_session *s, const edge_api_request *call)
 {
-    struct edge_held *held = mesh_alloc(sizeof *held + call->name.size + call->query.size + call->body.size);
+    struct edge_held_request *held = mesh_alloc(sizeof *held + call->name.size + call->query.size + call->body.size);
     held->call = (edge_api_request){ .caller = call->caller, .get = call->get, .codec = call->codec };
     held->call.name = copy(held, call->name);
     held->call.query = copy(held, call->query);
@@ -78,10 +69,9 @@ bool edge_revocation_check_adds(const edge_core *core)
 
 bool edge_revocation_check_ask(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_request *call)
 {
-    uint64_t token;
-    const edge_admitted *row = row_of(core, s, &token);
-    if (row->token == token && turn->now.mono < row->until) {
-        take_name(s, row->name);
+    const edge_token_cache_entry *cached = edge_token_cache_find(core, s, turn->now.mono);
+    if (cached != NULL) {
+        take_name(s, cached->name);
         return true;
     }
     Mesh__Token about = MESH__TOKEN__INIT;
@@ -105,7 +95,7 @@ bool edge_revocation_check_ask(const mesh_turn *turn, edge_core *core, edge_sess
 }
 
 /* To repeat it must not bring the user back. */
-static bool ends_account(const struct edge_held *held)
+static bool ends_account(const struct edge_held_request *held)
 {
     static const char name[] = "account.delete";
     return held->call.name.size == sizeof name - 1 && memcmp(held->call.name.data, name, sizeof name - 1) == 0;
@@ -137,14 +127,10 @@ bool edge_revocation_check_add(const mesh_turn *turn, edge_core *core, edge_sess
 
 edge_api_request edge_revocation_check_take(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
-    uint64_t token;
-    edge_admitted *row = row_of(core, s, &token);
-    struct edge_held *held = s->web->held;
+    struct edge_held_request *held = s->web->held;
     edge_api_request call = held->call;
-    free(row->name);
-    *row = (edge_admitted){ token, turn->now.mono + EDGE_REVOCATION_CHECK_MS, held->user_name };
-    held->user_name = NULL;
-    take_name(s, row->name);
+    take_name(s, held->user_name);
+    edge_token_cache_put(core, s, turn->now.mono + EDGE_REVOCATION_CHECK_MS, &held->user_name);
     uint8_t *bytes = mesh_arena_alloc(turn->arena, held->size + 1);
     memcpy(bytes, held->bytes, held->size);
     call.name.data = bytes;
@@ -161,22 +147,5 @@ void edge_revocation_check_drop(edge_core *core, edge_session *s)
         free(s->web->held->user_name);
         free(s->web->held);
         s->web->held = NULL;
-    }
-}
-
-void edge_revocation_check_renamed(edge_core *core, const edge_session *s)
-{
-    uint64_t token;
-    edge_admitted *row = row_of(core, s, &token);
-    if (row->token == token) {
-        free(row->name);
-        row->name = mesh_strdup(s->name);
-    }
-}
-
-void edge_revocation_check_fini(edge_core *core)
-{
-    for (size_t i = 0; i < EDGE_REVOCATION_CHECK_TOKENS; i++) {
-        free(core->admitted[i].name);
     }
 }

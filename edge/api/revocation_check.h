@@ -14,15 +14,7 @@
 #include "edge/session/http_types.h"
 #include "edge/session/session.h"
 
-#define EDGE_REVOCATION_CHECK_MS 4000     /* so a revoked token is good for less than 5 s */
-#define EDGE_REVOCATION_CHECK_TOKENS 4096 /* admitted ones that are known; a further one replaces another */
-#define EDGE_REVOCATION_CHECK_HELD_MAX (64u * 1024 * 1024) /* bytes of calls that wait; beyond: FAULT_BUSY */
-
-typedef struct edge_admitted { /* a row of the core's table */
-    uint64_t token;            /* a hash of user and token */
-    mesh_ms until;
-    char *name; /* how the user is called; NULL: the store has no name */
-} edge_admitted;
+#define EDGE_REVOCATION_CHECK_MS 4000 /* so a revoked token is good for less than 5 s */
 
 /* Do first calls make their users known? Then those with an API key are asked about, too. */
 bool edge_revocation_check_adds(const edge_core *core);
@@ -33,8 +25,6 @@ bool edge_revocation_check_ask(const mesh_turn *turn, edge_core *core, edge_sess
 bool edge_revocation_check_add(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *answer);
 /* The store has admitted s. The call that waited, valid for this turn. */
 edge_api_request edge_revocation_check_take(const mesh_turn *turn, edge_core *core, edge_session *s);
-void edge_revocation_check_drop(edge_core *core, edge_session *s);          /* the session ends */
-void edge_revocation_check_renamed(edge_core *core, const edge_session *s); /* s has given its user another name */
-void edge_revocation_check_fini(edge_core *core);
+void edge_revocation_check_drop(edge_core *core, edge_session *s); /* the session ends */
 
 #endif

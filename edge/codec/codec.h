@@ -7,7 +7,8 @@
 #define EDGE_CODEC_H
 
 #include "client.pb-c.h"
-#include "edge/core/core.h"
+#include "edge/common/types.h"
+#include "mesh/buf.h"
 #include "mesh/wire.h"
 
 /* Walks the frames of one WebSocket message. */

@@ -10,17 +10,23 @@
 #include <stdlib.h>
 
 #include "edge/api/api_audit.h"
+#include "edge/api/login.h"
 #include "edge/common/metrics.h"
 #include "edge/core/dispatch.h"
 #include "edge/core/session_cleanup.h"
+#include "edge/handler/discovery.h"
+#include "edge/handler/moderation.h"
 #include "edge/inbox/attach.h"
 #include "edge/limit/auth_throttle.h"
+#include "edge/limit/load_shed.h"
 #include "edge/limit/rate_tenant.h"
 #include "edge/limit/rate_user.h"
+#include "edge/presence/focus.h"
 #include "edge/presence/presence.h"
 #include "edge/session/auth_gate.h"
 #include "edge/session/core_state.h"
 #include "edge/session/hint_source.h"
+#include "edge/session/token_cache.h"
 #include "edge/upstream/backpressure.h"
 #include "edge/upstream/pending.h"
 #include "mesh/alloc.h"
@@ -68,12 +74,13 @@ edge_core *edge_core_new(const edge_core_conf *conf, mesh_time now)
     core->last_corr = mesh_rand_next(&core->rand);
     core->leave = edge_session_cleanup_closed;
     edge_login_init(core, now);
+    edge_token_cache_init(core);
     edge_moderation_init(core);
     edge_auth_throttle_init(core);
     core->tenants = mesh_table_new(NULL);
     edge_core_set_limits(core, conf->conf);
     edge_discovery_init(core, now);
-    edge_focus_init(&core->focuses);
+    edge_focus_init(core);
     edge_watch_init(core);
     edge_timer_wheel_init(&core->wheel, now.mono);
     TAILQ_INIT(&core->all);
@@ -114,12 +121,12 @@ void edge_core_destroy(edge_core **core_p)
     }
     edge_rate_user_fini(core);
     edge_login_fini(core);
-    edge_revocation_check_fini(core);
+    edge_token_cache_fini(core);
     edge_moderation_fini(core);
     edge_auth_throttle_fini(core);
     edge_rate_tenant_fini(core);
     edge_discovery_fini(core);
-    edge_focus_fini(&core->focuses);
+    edge_focus_fini(core);
     edge_watch_fini(core);
     free(core->sources);
     mesh_buf_fini(&core->named);
@@ -164,7 +171,7 @@ bool edge_core_connected(const edge_core *core)
 
 size_t edge_core_sessions(const edge_core *core)
 {
-    return mesh_table_size(core->sessions);
+    return edge_session_count(core);
 }
 
 mesh_stats *edge_core_stats(edge_core *core)

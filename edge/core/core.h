@@ -13,33 +13,13 @@
 
 #include "edge/auth/api_keys.h"
 #include "edge/auth/jwt_keys.h"
+#include "edge/common/types.h"
 #include "mesh/clock.h"
 #include "mesh/conf/conf.h"
 #include "mesh/msg/out.h"
 #include "mesh/msg/ring.h"
 #include "mesh/stats.h"
 #include "mesh/table.h"
-
-/* One WebSocket message: MESH_TEXT_MAX code points as JSON may write them, 12 bytes each (\ud83d\ude00), and 10
- * attachments. */
-#define EDGE_FRAME_MAX (1280u * 1024)
-#define EDGE_HELLO_FRAME_MAX (8u * 1024) /* the same before hello: strangers get little memory; a token is 4 KiB */
-#define EDGE_FRAMES_PER_MESSAGE 256      /* lines in one */
-/* Bytes that wait for one socket. Above it, new inbox entries are dropped, and read again from the store when half of
- * the queue is written; answers have EDGE_ANSWERS_MAX. */
-#define EDGE_SENDQ_MAX (1024u * 1024)
-#define EDGE_HELLO_MS 10000
-#define EDGE_REQUESTS_MAX 128    /* of one session without an answer; beyond: FAULT_BUSY */
-#define EDGE_ATTACH_PER_TURN 256 /* re-attaches after a ring change, paced */
-#define EDGE_DRAIN_EACH_MS 250
-#define EDGE_PAGE_MAX 200
-
-/* Close codes: edge/common/close_codes.h. */
-
-typedef enum edge_codec_kind { EDGE_JSON, EDGE_PROTOBUF } edge_codec_kind;
-typedef uint64_t edge_session_id; /* random; unique over boots */
-
-typedef struct edge_core edge_core;
 
 typedef struct edge_core_conf {
     const mesh_conf *conf; /* borrowed for the core's life */

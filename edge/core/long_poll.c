@@ -10,6 +10,7 @@
 
 #include "edge/common/features.h"
 #include "edge/common/metrics.h"
+#include "edge/core/core.h"
 #include "edge/core/sse.h"
 #include "edge/handler/hello.h"
 #include "edge/session/core_state.h"

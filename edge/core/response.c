@@ -11,6 +11,7 @@
 #include "edge/api/export.h"
 #include "edge/api/import.h"
 #include "edge/api/login.h"
+#include "edge/api/revocation_check.h"
 #include "edge/common/metrics.h"
 #include "edge/core/api_request.h"
 #include "edge/core/dispatch.h"
@@ -23,6 +24,7 @@
 #include "edge/limit/rate_user.h"
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
+#include "edge/session/token_cache.h"
 #include "edge/upstream/pending.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
@@ -365,7 +367,7 @@ void edge_response_take(const mesh_turn *turn, edge_core *core, mesh_peer from, 
         free(s->name);
         s->name = r->name;
         r->name = NULL;
-        edge_revocation_check_renamed(core, s);
+        edge_token_cache_rename(core, s);
     }
     if (!fault || (msg->fault->code != FAULT_BUSY && msg->fault->code != FAULT_UNAVAILABLE)) {
         edge_pending_served(turn, core, r);

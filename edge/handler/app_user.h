@@ -8,7 +8,7 @@
 
 #include "edge/auth/api_keys.h"
 #include "edge/auth/jwt.h"
-#include "edge/core/core.h"
+#include "edge/common/types.h"
 
 /* Whether only credentials with the claim app may act as `user`, a qualified ID. */
 bool edge_app_user_needs_claim(const edge_core *core, const char *user);

@@ -8,6 +8,7 @@
 #include "edge/handler/handle_media.h"
 #include "edge/handler/moderation.h"
 #include "edge/limit/daily_quota.h"
+#include "edge/presence/focus.h"
 #include "edge/session/core_state.h"
 #include "edge/upstream/pending.h"
 #include "edge/upstream/upstream.h"

@@ -6,7 +6,6 @@
 #include "edge/session/session.h"
 #include "mesh/fault.h"
 
-#define EDGE_CHATS_MAX 100               /* chats of one page */
 #define EDGE_PAGE_DEFAULT 50             /* chats or messages, when the client names no limit */
 #define EDGE_UPLINK_PAST_MS 100000000000 /* March 1973: an older message than this has a time in seconds */
 #define EDGE_UPLINK_SKEW_MS 5000         /* the clocks of hosts differ by less: the store decides of old messages */

@@ -5,8 +5,6 @@
 
 #include "edge/session/session.h"
 
-#define EDGE_REASON_MAX 500 /* code points of a report's reason */
-
 void edge_handle_block(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                        const Client__Block *block);
 void edge_handle_blocks(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,

@@ -18,7 +18,7 @@
 #include "mesh/msg/dedupe_hash.h"
 #include "mesh/num.h"
 
-struct edge_held {
+struct edge_held_message {
     edge_session *session;
     uint64_t id;      /* of the client's request */
     mesh_buf msg;     /* packed, as it would go to the mesh */
@@ -26,15 +26,15 @@ struct edge_held {
     mesh_ms deadline; /* of the verdict */
     bool called;      /* the shell has it */
     edge_verdict_kind kind;
-    char *text;                        /* of the verdict */
-    TAILQ_ENTRY(edge_held) of_session; /* always */
-    TAILQ_ENTRY(edge_held) asked;      /* without a verdict */
-    TAILQ_ENTRY(edge_held) call;       /* not called yet */
+    char *text;                                /* of the verdict */
+    TAILQ_ENTRY(edge_held_message) of_session; /* always */
+    TAILQ_ENTRY(edge_held_message) asked;      /* without a verdict */
+    TAILQ_ENTRY(edge_held_message) call;       /* not called yet */
 };
 
 void edge_moderation_init(edge_core *core)
 {
-    edge_moderation *b = &core->before;
+    edge_moderation *b = core->moderation = mesh_alloc(sizeof *b);
     b->hook = mesh_conf_before(core->conf);
     b->tickets = mesh_table_new(mesh_conf_hash_key(core->conf));
     TAILQ_INIT(&b->asked);
@@ -43,7 +43,7 @@ void edge_moderation_init(edge_core *core)
 
 void edge_moderation_print(const edge_core *core, const char *node, mesh_buf *out)
 {
-    const edge_moderation *b = &core->before;
+    const edge_moderation *b = core->moderation;
     char why[EDGE_MODERATION_WHY + 1];
     if (b->error_at == 0) {
         return;
@@ -61,9 +61,10 @@ void edge_moderation_print(const edge_core *core, const char *node, mesh_buf *ou
 
 void edge_moderation_fini(edge_core *core)
 {
-    assert(core->before.n == 0);
-    mesh_table_destroy(&core->before.tickets);
-    mesh_buf_fini(&core->before.scratch);
+    assert(core->moderation->n == 0);
+    mesh_table_destroy(&core->moderation->tickets);
+    mesh_buf_fini(&core->moderation->scratch);
+    free(core->moderation);
 }
 
 static bool is_change(const Mesh__Msg *msg)
@@ -96,7 +97,7 @@ static bool may_ask(const edge_moderation *b, mesh_ms now)
 
 static void report_error(edge_core *core, const char *why, mesh_time now)
 {
-    edge_moderation *b = &core->before;
+    edge_moderation *b = core->moderation;
     mesh_stats_add(core->stats, EDGE_METRIC_BEFORE_FAILED, 1);
     b->error_at = now.wall;
     (void)snprintf(b->error, sizeof b->error, "%s", why);
@@ -106,7 +107,7 @@ static void report_error(edge_core *core, const char *why, mesh_time now)
 
 static void fail(edge_core *core, const char *why, mesh_time now)
 {
-    edge_moderation *b = &core->before;
+    edge_moderation *b = core->moderation;
     report_error(core, why, now);
     if (mesh_stats_get(core->stats, EDGE_METRIC_BEFORE_FAILS_FROM) == 0) {
         mesh_stats_set(core->stats, EDGE_METRIC_BEFORE_FAILS_FROM, (uint64_t)now.wall / 1000);
@@ -127,7 +128,7 @@ static void fail(edge_core *core, const char *why, mesh_time now)
 /* asked_at: mono, of the question that it has answered now. */
 static void recover(edge_core *core, mesh_ms asked_at, mesh_time now)
 {
-    edge_moderation *b = &core->before;
+    edge_moderation *b = core->moderation;
     uint64_t took = (uint64_t)(now.mono - asked_at), before = mesh_stats_get(core->stats, EDGE_METRIC_BEFORE_MS);
     bool first = mesh_stats_get(core->stats, EDGE_METRIC_BEFORE_OK_AT) == 0;
     mesh_stats_set(core->stats, EDGE_METRIC_BEFORE_MS, first ? took : (7 * before + took) / 8);
@@ -175,14 +176,14 @@ static edge_request *refuse_chat(const mesh_turn *turn, edge_core *core, edge_se
         send.user = said.user;
         send.chat = said.chat;
         send.client_msg_id = said.client_msg_id;
-        send.said = mesh_dedupe_hash_all(key, msg->body_case, &said, &core->before.scratch);
+        send.said = mesh_dedupe_hash_all(key, msg->body_case, &said, &core->moderation->scratch);
     } else {
         Mesh__ChatCreate said = *msg->chat_create;
         said.user_name = none;
         send.user = said.user;
         send.chat = said.chat;
         send.client_msg_id = said.client_msg_id;
-        send.said = mesh_dedupe_hash_all(key, msg->body_case, &said, &core->before.scratch);
+        send.said = mesh_dedupe_hash_all(key, msg->body_case, &said, &core->moderation->scratch);
     }
     return pass_refused(turn, core, s, id, &send);
 }
@@ -194,7 +195,7 @@ static edge_request *pass_judged(const mesh_turn *turn, edge_core *core, edge_se
     if (is_of_chat(msg)) {
         return refuse_chat(turn, core, s, id, msg);
     }
-    uint64_t said = mesh_dedupe_hash(mesh_conf_hash_key(core->conf), msg, &core->before.scratch);
+    uint64_t said = mesh_dedupe_hash(mesh_conf_hash_key(core->conf), msg, &core->moderation->scratch);
     ProtobufCBinaryData text = { body != NULL ? strlen(body) : 0, (uint8_t *)(uintptr_t)body };
     if (!is_change(msg)) {
         Mesh__Send send = MESH__SEND__INIT;
@@ -222,7 +223,7 @@ static edge_request *pass_judged(const mesh_turn *turn, edge_core *core, edge_se
 
 static void decide_by_default(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, Mesh__Msg *msg)
 {
-    const edge_moderation *b = &core->before;
+    const edge_moderation *b = core->moderation;
     mesh_stats_add(core->stats, EDGE_METRIC_BEFORE_DEFAULT, 1);
     if (b->hook->before_default == MESH_BEFORE_ALLOW) {
         (void)pass(turn, core, s, id, msg);
@@ -261,9 +262,9 @@ static void carry_out(const mesh_turn *turn, edge_core *core, edge_session *s, u
 
 /* ---- what is held ---- */
 
-static void settle(edge_core *core, edge_held *held, edge_verdict_kind kind, const char *text)
+static void settle(edge_core *core, edge_held_message *held, edge_verdict_kind kind, const char *text)
 {
-    edge_moderation *b = &core->before;
+    edge_moderation *b = core->moderation;
     mesh_table_remove(b->tickets, mesh_table_u64(&held->ticket));
     TAILQ_REMOVE(&b->asked, held, asked);
     if (!held->called) {
@@ -274,9 +275,9 @@ static void settle(edge_core *core, edge_held *held, edge_verdict_kind kind, con
     held->text = mesh_strdup(text);
 }
 
-static void drop(edge_core *core, edge_held *held)
+static void drop(edge_core *core, edge_held_message *held)
 {
-    edge_moderation *b = &core->before;
+    edge_moderation *b = core->moderation;
     if (held->ticket != 0) {
         settle(core, held, EDGE_VERDICT_NONE, "");
     }
@@ -292,13 +293,13 @@ static void drop(edge_core *core, edge_held *held)
 
 void edge_moderation_forget(edge_core *core, edge_session *s)
 {
-    edge_held *held;
+    edge_held_message *held;
     while ((held = TAILQ_FIRST(&s->held)) != NULL) {
         drop(core, held);
     }
 }
 
-static Mesh__Msg *unpack(const edge_held *held, mesh_arena *arena)
+static Mesh__Msg *unpack(const edge_held_message *held, mesh_arena *arena)
 {
     ProtobufCMessage *message = NULL;
     mesh_err err = mesh_wire_unpack(&mesh__msg__descriptor, mesh_buf_slice(&held->msg), arena, &message);
@@ -309,7 +310,7 @@ static Mesh__Msg *unpack(const edge_held *held, mesh_arena *arena)
 /* Send on what has a verdict, as long as nothing earlier waits. An error may close s, which drops the rest. */
 static void release(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
-    edge_held *held;
+    edge_held_message *held;
     while ((held = TAILQ_FIRST(&s->held)) != NULL && held->ticket == 0) {
         Mesh__Msg *msg = unpack(held, turn->arena);
         uint64_t id = held->id;
@@ -321,8 +322,8 @@ static void release(const mesh_turn *turn, edge_core *core, edge_session *s)
 
 static void hold(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Mesh__Msg *msg)
 {
-    edge_moderation *b = &core->before;
-    edge_held *held = mesh_alloc(sizeof *held);
+    edge_moderation *b = core->moderation;
+    edge_held_message *held = mesh_alloc(sizeof *held);
     bool asks = may_ask(b, turn->now.mono);
     held->session = s;
     held->id = id;
@@ -359,19 +360,19 @@ static bool writes_something(const edge_core *core, const Mesh__Msg *msg)
     if (!is_of_chat(msg)) {
         return true;
     }
-    return core->before.hook->before_chats != 0 &&
+    return core->moderation->hook->before_chats != 0 &&
            (is_edit(msg) ? msg->chat_edit->name[0] != '\0' || msg->chat_edit->picture != NULL
                          : msg->chat_create->name[0] != '\0');
 }
 
 static bool is_asked_about(const edge_core *core, const edge_session *s, const Mesh__Msg *msg)
 {
-    return core->before.hook != NULL && !s->by_key && writes_something(core, msg) && !is_probe(msg);
+    return core->moderation->hook != NULL && !s->by_key && writes_something(core, msg) && !is_probe(msg);
 }
 
 void edge_moderation_ask(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, Mesh__Msg *msg)
 {
-    edge_moderation *b = &core->before;
+    edge_moderation *b = core->moderation;
     if (!edge_upstream_pay(turn, core, s, id, msg)) {
         return;
     }
@@ -402,7 +403,7 @@ void edge_moderation_answered(edge_core *core, uint64_t ticket, const edge_verdi
                               mesh_out *out)
 {
     const mesh_turn turn = { now, out, core->arena };
-    edge_held *held = mesh_table_get(core->before.tickets, mesh_table_u64(&ticket));
+    edge_held_message *held = mesh_table_get(core->moderation->tickets, mesh_table_u64(&ticket));
     edge_verdict taken = *verdict;
     if (held == NULL) {
         return; /* too late, or the client is gone */
@@ -416,7 +417,7 @@ void edge_moderation_answered(edge_core *core, uint64_t ticket, const edge_verdi
     if (taken.kind == EDGE_VERDICT_REFUSE && !mesh_content_name(taken.text, EDGE_MODERATION_REASON)) {
         taken.text = "";
     }
-    mesh_ms asked_at = held->deadline - core->before.hook->before_ms;
+    mesh_ms asked_at = held->deadline - core->moderation->hook->before_ms;
     settle(core, held, taken.kind, taken.text);
     if (unusable) {
         /* A user can provoke this by forwarding a text that the hook censors, so it must not pause the hook. */
@@ -431,11 +432,11 @@ void edge_moderation_answered(edge_core *core, uint64_t ticket, const edge_verdi
 
 bool edge_moderation_next(edge_core *core, uint64_t *ticket_p, const Mesh__Msg **msg_p)
 {
-    edge_held *held = TAILQ_FIRST(&core->before.calls);
+    edge_held_message *held = TAILQ_FIRST(&core->moderation->calls);
     if (held == NULL) {
         return false;
     }
-    TAILQ_REMOVE(&core->before.calls, held, call);
+    TAILQ_REMOVE(&core->moderation->calls, held, call);
     held->called = true;
     mesh_stats_add(core->stats, EDGE_METRIC_BEFORE_ASKED, 1);
     mesh_arena_reset(core->arena);
@@ -446,8 +447,8 @@ bool edge_moderation_next(edge_core *core, uint64_t *ticket_p, const Mesh__Msg *
 
 mesh_ms edge_moderation_turn(const mesh_turn *turn, edge_core *core)
 {
-    edge_held *held;
-    while ((held = TAILQ_FIRST(&core->before.asked)) != NULL && held->deadline <= turn->now.mono) {
+    edge_held_message *held;
+    while ((held = TAILQ_FIRST(&core->moderation->asked)) != NULL && held->deadline <= turn->now.mono) {
         edge_session *s = held->session;
         settle(core, held, EDGE_VERDICT_NONE, "");
         fail(core, "no answer in time", turn->now);

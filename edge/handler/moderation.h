@@ -32,14 +32,14 @@
 #define EDGE_MODERATION_REASON 200 /* code points of the reason that a client is shown */
 #define EDGE_MODERATION_WHY 100    /* bytes of an error that are kept */
 
-typedef struct edge_held edge_held;
-TAILQ_HEAD(edge_held_list, edge_held);
+typedef struct edge_held_message edge_held_message;
+TAILQ_HEAD(edge_held_message_list, edge_held_message);
 
-typedef struct edge_moderation {       /* of a core */
-    const struct mesh_hook_conf *hook; /* NULL: none is asked, and all below is empty */
-    mesh_table *tickets;               /* of those asked about */
-    struct edge_held_list asked;       /* the same, by deadline */
-    struct edge_held_list calls;       /* of these, those that the shell has not got yet */
+typedef struct edge_moderation {         /* of a core */
+    const struct mesh_hook_conf *hook;   /* NULL: none is asked, and all below is empty */
+    mesh_table *tickets;                 /* of those asked about */
+    struct edge_held_message_list asked; /* the same, by deadline */
+    struct edge_held_message_list calls; /* of these, those that the shell has not got yet */
     uint64_t last_ticket;
     size_t n, bytes;   /* held */
     unsigned failures; /* in a row */

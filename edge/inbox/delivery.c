@@ -5,6 +5,7 @@
 #include "edge/common/metrics.h"
 #include "edge/inbox/attach.h"
 #include "edge/inbox/state_feed.h"
+#include "edge/presence/focus.h"
 #include "edge/session/auth_gate.h"
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"

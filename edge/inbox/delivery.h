@@ -2,7 +2,7 @@
 #ifndef EDGE_DELIVERY_H
 #define EDGE_DELIVERY_H
 
-#include "edge/core/core.h"
+#include "edge/common/types.h"
 #include "mesh/msg/turn.h"
 
 void edge_delivery_live(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__Live *live);

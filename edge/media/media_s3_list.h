@@ -18,7 +18,6 @@
 #include "edge/media/media_retention.h"
 
 #define EDGE_MEDIA_OBJECT_SIZE 1025 /* of a name in a bucket, with the NUL */
-#define EDGE_MEDIA_S3_LIST_MAX 1000 /* names in one answer, as S3 has it */
 
 /* Take the next name out of an answer to ListObjectsV2. False: there is none any more. */
 bool edge_media_s3_list_next(mesh_slice *xml, char name[EDGE_MEDIA_OBJECT_SIZE]);

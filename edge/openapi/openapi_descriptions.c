@@ -5,10 +5,7 @@
 
 #include <string.h>
 
-#include "edge/api/import.h"
-#include "edge/core/core.h"
-#include "edge/handler/handle_message.h"
-#include "edge/handler/handle_users.h"
+#include "edge/common/types.h"
 #include "mesh/msg/content_check.h"
 
 static const edge_openapi_descriptions requests[] = {

@@ -14,8 +14,9 @@
 
 enum { SAY_FOCUS = 1, SAY_TYPING = 2, SAY_OFF = 4 };
 
-void edge_focus_init(edge_focuses *all)
+void edge_focus_init(edge_core *core)
 {
+    edge_focuses *all = core->focuses = mesh_alloc(sizeof *all);
     TAILQ_INIT(&all->all);
     TAILQ_INIT(&all->queue);
     TAILQ_INIT(&all->telling);
@@ -30,17 +31,19 @@ static void destroy(edge_focuses *all, edge_focus *f)
     free(f);
 }
 
-void edge_focus_fini(edge_focuses *all)
+void edge_focus_fini(edge_core *core)
 {
+    edge_focuses *all = core->focuses;
     while (!TAILQ_EMPTY(&all->all)) {
         destroy(all, TAILQ_FIRST(&all->all));
     }
+    free(all);
 }
 
 static void say(edge_core *core, edge_focus *f, unsigned what)
 {
     if (f->say == 0) {
-        TAILQ_INSERT_TAIL(&core->focuses.queue, f, queue);
+        TAILQ_INSERT_TAIL(&core->focuses->queue, f, queue);
     }
     f->say |= what;
 }
@@ -69,7 +72,7 @@ static edge_focus *add(edge_core *core, edge_session *s, const char *chat)
     f->id = s->id;
     f->router = MESH_NO_PEER;
     TAILQ_INSERT_TAIL(&s->focuses, f, of_session);
-    TAILQ_INSERT_TAIL(&core->focuses.all, f, all);
+    TAILQ_INSERT_TAIL(&core->focuses->all, f, all);
     s->n_focuses++;
     return f;
 }
@@ -77,8 +80,8 @@ static edge_focus *add(edge_core *core, edge_session *s, const char *chat)
 void edge_focus_drop_hints(edge_core *core, edge_focus *f)
 {
     if (f->has_hints) {
-        TAILQ_REMOVE(&core->focuses.telling, f, telling);
-        core->focuses.n_telling--;
+        TAILQ_REMOVE(&core->focuses->telling, f, telling);
+        core->focuses->n_telling--;
         f->has_hints = false;
     }
     for (int i = 0; i < EDGE_HINT_KINDS; i++) {
@@ -94,7 +97,7 @@ static void end(edge_core *core, edge_focus *f)
     TAILQ_REMOVE(&f->session->focuses, f, of_session);
     f->session = NULL;
     if (f->router == MESH_NO_PEER) {
-        destroy(&core->focuses, f); /* nobody was told of it */
+        destroy(core->focuses, f); /* nobody was told of it */
     } else {
         say(core, f, SAY_OFF);
     }
@@ -139,7 +142,7 @@ void edge_focus_take(const mesh_turn *turn, edge_core *core, edge_session *s, ui
         if (s->n_focuses == EDGE_FOCUS_MAX) {
             end(core, TAILQ_FIRST(&s->focuses));
         }
-        if (TAILQ_EMPTY(&core->focuses.all)) {
+        if (TAILQ_EMPTY(&core->focuses->all)) {
             edge_hint_source_begin(core, turn->now);
         }
         say(core, add(core, s, chat), SAY_FOCUS);
@@ -201,7 +204,7 @@ void edge_focus_blocked(edge_core *core, edge_session *s, const char *person)
 
 void edge_focus_owners(edge_core *core)
 {
-    for (edge_focus *f = TAILQ_FIRST(&core->focuses.all); f != NULL; f = TAILQ_NEXT(f, all)) {
+    for (edge_focus *f = TAILQ_FIRST(&core->focuses->all); f != NULL; f = TAILQ_NEXT(f, all)) {
         if (edge_pending_router(core, f->chat) != f->router) {
             say(core, f, SAY_FOCUS);
         }
@@ -210,7 +213,7 @@ void edge_focus_owners(edge_core *core)
 
 void edge_focus_again(edge_core *core, mesh_peer router)
 {
-    for (edge_focus *f = TAILQ_FIRST(&core->focuses.all); f != NULL; f = TAILQ_NEXT(f, all)) {
+    for (edge_focus *f = TAILQ_FIRST(&core->focuses->all); f != NULL; f = TAILQ_NEXT(f, all)) {
         if (f->router == router) {
             say(core, f, SAY_FOCUS);
         }
@@ -246,7 +249,7 @@ static void tell(const mesh_turn *turn, edge_core *core, edge_focus *f)
 {
     mesh_peer owner = edge_pending_router(core, f->chat);
     unsigned what = f->say;
-    TAILQ_REMOVE(&core->focuses.queue, f, queue);
+    TAILQ_REMOVE(&core->focuses->queue, f, queue);
     f->say = 0;
     f->router = owner;
     if (owner != MESH_NO_PEER && (what & (SAY_FOCUS | SAY_OFF)) != 0) {
@@ -256,13 +259,13 @@ static void tell(const mesh_turn *turn, edge_core *core, edge_focus *f)
         put_typing(turn, core, f);
     }
     if (f->session == NULL) {
-        destroy(&core->focuses, f);
+        destroy(core->focuses, f);
     }
 }
 
 mesh_ms edge_focus_turn(const mesh_turn *turn, edge_core *core)
 {
-    edge_focuses *all = &core->focuses;
+    edge_focuses *all = core->focuses;
     if (TAILQ_EMPTY(&all->queue)) {
         return MESH_NEVER;
     }

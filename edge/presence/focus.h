@@ -44,8 +44,8 @@ typedef struct edge_focuses { /* part of the core's state */
     mesh_ms next;       /* when routers may be told more */
 } edge_focuses;
 
-void edge_focus_init(edge_focuses *all);
-void edge_focus_fini(edge_focuses *all); /* no session is left */
+void edge_focus_init(edge_core *core);
+void edge_focus_fini(edge_core *core); /* no session is left */
 
 /* ---- what clients say ---- */
 void edge_focus_take(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Focus *focus);

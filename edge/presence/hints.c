@@ -31,16 +31,16 @@ static void tell(edge_core *core, edge_focus *f, edge_hint_kind kind, const Clie
     edge_codec_put_event(f->session->codec, event, &f->hints[kind]);
     if (!f->has_hints) {
         f->has_hints = true;
-        TAILQ_INSERT_TAIL(&core->focuses.telling, f, telling);
-        core->focuses.n_telling++;
+        TAILQ_INSERT_TAIL(&core->focuses->telling, f, telling);
+        core->focuses->n_telling++;
     }
 }
 
 static void tell_some(const mesh_turn *turn, edge_core *core)
 {
-    size_t n = edge_pacer_take(&core->focuses.portion, core->focuses.n_telling, turn->now.mono);
+    size_t n = edge_pacer_take(&core->focuses->portion, core->focuses->n_telling, turn->now.mono);
     edge_focus *f;
-    for (; n > 0 && (f = TAILQ_FIRST(&core->focuses.telling)) != NULL; n--) {
+    for (; n > 0 && (f = TAILQ_FIRST(&core->focuses->telling)) != NULL; n--) {
         mesh_buf ready = { 0 };
         edge_session *s = f->session;
         for (int i = 0; i < EDGE_HINT_KINDS; i++) {
@@ -131,7 +131,7 @@ static void forward(const mesh_turn *turn, edge_core *core, const Mesh__Hints *h
 static void end_typing(const mesh_turn *turn, edge_core *core, mesh_peer router)
 {
     const Mesh__TypingNow nobody = MESH__TYPING_NOW__INIT;
-    for (edge_focus *f = TAILQ_FIRST(&core->focuses.all); f != NULL; f = TAILQ_NEXT(f, all)) {
+    for (edge_focus *f = TAILQ_FIRST(&core->focuses->all); f != NULL; f = TAILQ_NEXT(f, all)) {
         if (f->router == router && f->session != NULL && f->shown) {
             put_typing(turn, core, f, &nobody);
         }
@@ -180,7 +180,7 @@ void edge_hints_take(const mesh_turn *turn, edge_core *core, mesh_peer from, con
 /* Does any session have a chat of this router open? */
 static bool is_used(const edge_core *core, mesh_peer router)
 {
-    for (const edge_focus *f = TAILQ_FIRST(&core->focuses.all); f != NULL; f = TAILQ_NEXT(f, all)) {
+    for (const edge_focus *f = TAILQ_FIRST(&core->focuses->all); f != NULL; f = TAILQ_NEXT(f, all)) {
         if (f->router == router) {
             return true;
         }
@@ -204,7 +204,7 @@ static void check_silence(const mesh_turn *turn, edge_core *core, mesh_peer rout
 mesh_ms edge_hints_turn(const mesh_turn *turn, edge_core *core)
 {
     mesh_ms next = MESH_NEVER;
-    if (TAILQ_EMPTY(&core->focuses.all) && !edge_watch_is_used(core)) {
+    if (TAILQ_EMPTY(&core->focuses->all) && !edge_watch_is_used(core)) {
         return next; /* nobody waits for a hint */
     }
     for (mesh_peer i = 0; i < mesh_conf_nodes(core->conf); i++) {
@@ -224,5 +224,5 @@ mesh_ms edge_hints_turn(const mesh_turn *turn, edge_core *core)
         next = mesh_earlier(next, mesh_earlier(source->again_at, source->heard_at + source->silent_ms));
     }
     tell_some(turn, core);
-    return core->focuses.n_telling == 0 ? next : mesh_earlier(next, core->focuses.portion.next);
+    return core->focuses->n_telling == 0 ? next : mesh_earlier(next, core->focuses->portion.next);
 }

@@ -32,8 +32,8 @@ static bool is_sayable(const edge_core *core, const edge_look *look)
 static void tell_later(edge_core *core, edge_watch *watch)
 {
     watch->tells = true;
-    TAILQ_INSERT_TAIL(&core->watches.telling, watch, telling);
-    core->watches.n_telling++;
+    TAILQ_INSERT_TAIL(&core->watches->telling, watch, telling);
+    core->watches->n_telling++;
 }
 
 static void add_news(edge_core *core, edge_look *look)
@@ -120,22 +120,22 @@ void edge_presence_go_on(edge_core *core, edge_session *s)
 mesh_ms edge_presence_turn(const mesh_turn *turn, edge_core *core)
 {
     edge_watch *watch;
-    size_t n = edge_pacer_take(&core->watches.portion, core->watches.n_telling, turn->now.mono);
-    for (; n > 0 && (watch = TAILQ_FIRST(&core->watches.telling)) != NULL; n--) {
+    size_t n = edge_pacer_take(&core->watches->portion, core->watches->n_telling, turn->now.mono);
+    for (; n > 0 && (watch = TAILQ_FIRST(&core->watches->telling)) != NULL; n--) {
         edge_watch_untell(core, watch);
         watch->slow = edge_sendq_size(&watch->session->queue) > EDGE_HINTS_QUEUE_MAX;
         if (!watch->slow) { /* else edge_presence_go_on, with what is so then */
             put_presence(turn, core, watch, 0, false);
         }
     }
-    return core->watches.n_telling == 0 ? MESH_NEVER : core->watches.portion.next;
+    return core->watches->n_telling == 0 ? MESH_NEVER : core->watches->portion.next;
 }
 
 /* ---- from routers ---- */
 
 static bool is_of(const edge_core *core, const edge_person *person, mesh_peer router)
 {
-    return core->watches.slots[person->slot].router == router;
+    return core->watches->slots[person->slot].router == router;
 }
 
 static void take_may_know(edge_core *core, mesh_peer from, const Mesh__MayKnow *answer)
@@ -151,7 +151,7 @@ static void take_may_know(edge_core *core, mesh_peer from, const Mesh__MayKnow *
             continue;
         }
         bool same = look->told && look->may == answer->may.data[i];
-        look->known = core->watches.slots[look->person->slot].round;
+        look->known = core->watches->slots[look->person->slot].round;
         look->may = answer->may.data[i] & PRESENCE_MAY_ALL;
         look->person->may = (look->person->may | look->may) & PRESENCE_MAY_ALL;
         if (!same) {
@@ -223,7 +223,7 @@ static void take_person(const mesh_turn *turn, edge_core *core, mesh_peer from, 
 
 void edge_presence_take(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__Hints *hints)
 {
-    if (core->watches.people == NULL) {
+    if (core->watches->people == NULL) {
         return;
     }
     for (size_t i = 0; i < hints->n_may_know; i++) {

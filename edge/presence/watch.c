@@ -20,14 +20,14 @@ void edge_watch_untell(edge_core *core, edge_watch *watch)
 {
     if (watch->tells) {
         watch->tells = false;
-        TAILQ_REMOVE(&core->watches.telling, watch, telling);
-        core->watches.n_telling--;
+        TAILQ_REMOVE(&core->watches->telling, watch, telling);
+        core->watches->n_telling--;
     }
 }
 
 void edge_watch_init(edge_core *core)
 {
-    edge_watches *all = &core->watches;
+    edge_watches *all = core->watches = mesh_alloc(sizeof *all);
     TAILQ_INIT(&all->asking);
     TAILQ_INIT(&all->telling);
     if (mesh_conf_int(core->conf, "cluster.presence") == 0) {
@@ -43,7 +43,7 @@ void edge_watch_init(edge_core *core)
 
 edge_person *edge_watch_find(const edge_core *core, const char *id)
 {
-    return (edge_person *)(void *)presence_index_get(core->watches.people, id);
+    return (edge_person *)(void *)presence_index_get(core->watches->people, id);
 }
 
 edge_watch *edge_watch_of(edge_look *look)
@@ -53,7 +53,7 @@ edge_watch *edge_watch_of(edge_look *look)
 
 bool edge_watch_knows(const edge_core *core, const edge_look *look)
 {
-    return look->known == core->watches.slots[look->person->slot].round;
+    return look->known == core->watches->slots[look->person->slot].round;
 }
 
 /* ---- people ---- */
@@ -66,26 +66,27 @@ static edge_person *find_or_add(edge_core *core, const char *id)
         person = mesh_alloc(mesh_max(offsetof(edge_person, id) + size, sizeof *person));
         memcpy(person->id, id, size);
         person->slot = mesh_ring_slot(core->ring, id);
-        presence_index_put(core->watches.people, &person->item);
-        mesh_stats_set(core->stats, EDGE_METRIC_WATCHED, presence_index_size(core->watches.people));
-        core->watches.slots[person->slot].people++;
+        presence_index_put(core->watches->people, &person->item);
+        mesh_stats_set(core->stats, EDGE_METRIC_WATCHED, presence_index_size(core->watches->people));
+        core->watches->slots[person->slot].people++;
     }
     return person;
 }
 
 void edge_watch_remove(edge_core *core, edge_person *person)
 {
-    core->watches.slots[person->slot].people--;
-    presence_index_remove(core->watches.people, &person->item);
-    mesh_stats_set(core->stats, EDGE_METRIC_WATCHED, presence_index_size(core->watches.people));
+    core->watches->slots[person->slot].people--;
+    presence_index_remove(core->watches->people, &person->item);
+    mesh_stats_set(core->stats, EDGE_METRIC_WATCHED, presence_index_size(core->watches->people));
     edge_watch_say(core, person, "", 0);
     free(person);
 }
 
 void edge_watch_fini(edge_core *core)
 {
-    edge_watches *all = &core->watches;
+    edge_watches *all = core->watches;
     if (all->people == NULL) {
+        free(all);
         return;
     }
     for (presence_item *next, *item = presence_index_next(all->people, NULL); item != NULL; item = next) {
@@ -97,6 +98,7 @@ void edge_watch_fini(edge_core *core)
     free(all->lists);
     free(all->slots);
     free(all->less);
+    free(all);
 }
 
 /* ---- lists ---- */
@@ -111,8 +113,8 @@ void edge_watch_ask(edge_core *core, edge_look *look)
 static void end(edge_core *core, edge_watch *watch)
 {
     if (watch->asks) {
-        TAILQ_REMOVE(&core->watches.asking, watch, asking);
-        core->watches.n_asking--;
+        TAILQ_REMOVE(&core->watches->asking, watch, asking);
+        core->watches->n_asking--;
     }
     edge_watch_untell(core, watch);
     for (unsigned i = 0; i < watch->n; i++) {
@@ -203,7 +205,7 @@ bool edge_watch_take(const mesh_turn *turn, edge_core *core, edge_session *s, ui
 {
     uint32_t after_ms;
     char *ids[EDGE_WATCH_MAX];
-    if (core->watches.people == NULL) {
+    if (core->watches->people == NULL) {
         edge_session_error(turn, core, s, id, FAULT_UNKNOWN_TYPE, NULL);
         return false;
     }

@@ -16,7 +16,7 @@ static_assert(EDGE_WATCH_MAX < PLACES, "a number has room for each place");
 
 void edge_watch_number(edge_core *core, edge_watch *watch)
 {
-    edge_watches *all = &core->watches;
+    edge_watches *all = core->watches;
     if (all->free_list == 0) {
         uint32_t first = all->n_lists > 0 ? all->n_lists : 1; /* 0 is no list */
         all->n_lists = 2 * first;
@@ -34,13 +34,13 @@ void edge_watch_number(edge_core *core, edge_watch *watch)
 
 void edge_watch_unnumber(edge_core *core, edge_watch *watch)
 {
-    core->watches.lists[watch->at].next_free = core->watches.free_list;
-    core->watches.free_list = watch->at;
+    core->watches->lists[watch->at].next_free = core->watches->free_list;
+    core->watches->free_list = watch->at;
 }
 
 static edge_look *look_of(const edge_core *core, edge_look_number number)
 {
-    return number == 0 ? NULL : &core->watches.lists[number / PLACES].watch->looks[number % PLACES];
+    return number == 0 ? NULL : &core->watches->lists[number / PLACES].watch->looks[number % PLACES];
 }
 
 /* ---- looks ---- */
@@ -80,13 +80,13 @@ void edge_watch_take_look(edge_core *core, edge_look *look)
 
 const edge_words *edge_watch_words(const edge_core *core, const edge_person *person)
 {
-    return person->speaks ? mesh_table_get(core->watches.words, mesh_table_str(person->id)) : NULL;
+    return person->speaks ? mesh_table_get(core->watches->words, mesh_table_str(person->id)) : NULL;
 }
 
 void edge_watch_say(edge_core *core, edge_person *person, const char *text, uint64_t until_ms)
 {
     if (person->speaks) {
-        free(mesh_table_remove(core->watches.words, mesh_table_str(person->id)));
+        free(mesh_table_remove(core->watches->words, mesh_table_str(person->id)));
     }
     person->speaks = text[0] != '\0';
     if (person->speaks) {
@@ -94,6 +94,6 @@ void edge_watch_say(edge_core *core, edge_person *person, const char *text, uint
         edge_words *words = mesh_alloc(sizeof *words + size);
         words->until_ms = until_ms;
         memcpy(words->text, text, size);
-        mesh_table_put(core->watches.words, mesh_table_str(person->id), words);
+        mesh_table_put(core->watches->words, mesh_table_str(person->id), words);
     }
 }

@@ -12,7 +12,7 @@
 
 static mesh_peer router_of(const edge_core *core, const edge_person *person)
 {
-    return core->watches.slots[person->slot].router;
+    return core->watches->slots[person->slot].router;
 }
 
 /* People of one router: those at whom nobody looks, or those of whom nobody may know as much as before; or whom a
@@ -59,7 +59,7 @@ static unsigned may_of(const edge_core *core, const edge_person *person)
 
 void edge_watch_check(edge_core *core, edge_person *person)
 {
-    edge_watches *all = &core->watches;
+    edge_watches *all = core->watches;
     bool nobody = person->newest == 0;
     if (person->less_due || (!nobody && (may_of(core, person) & person->may) == person->may)) {
         return;
@@ -109,7 +109,7 @@ static void tell_less(const mesh_turn *turn, edge_core *core, bundle **open, edg
 
 static void tell_all_less(const mesh_turn *turn, edge_core *core)
 {
-    edge_watches *all = &core->watches;
+    edge_watches *all = core->watches;
     size_t routers = mesh_conf_nodes(core->conf);
     size_t n = mesh_min(all->n_less, EDGE_WATCH_LESS);
     bundle **open = mesh_arena_alloc(turn->arena, 2 * routers * sizeof(bundle *));
@@ -144,15 +144,15 @@ void edge_watch_queue(edge_core *core, edge_watch *watch)
 {
     if (!watch->asks) {
         watch->asks = true;
-        TAILQ_INSERT_TAIL(&core->watches.asking, watch, asking);
-        core->watches.n_asking++;
+        TAILQ_INSERT_TAIL(&core->watches->asking, watch, asking);
+        core->watches->n_asking++;
     }
 }
 
 /* The router that is to be asked about this person; MESH_NO_PEER: none. */
 static mesh_peer to_ask(const edge_core *core, const edge_look *look)
 {
-    const edge_watch_slot *slot = &core->watches.slots[look->person->slot];
+    const edge_watch_slot *slot = &core->watches->slots[look->person->slot];
     return look->known != slot->round && look->asked != slot->round ? slot->router : MESH_NO_PEER;
 }
 
@@ -172,7 +172,7 @@ static void ask(const mesh_turn *turn, edge_core *core, edge_watch *watch)
         for (unsigned i = first; i < watch->n && router != MESH_NO_PEER; i++) {
             edge_look *look = &watch->looks[i];
             if (to_ask(core, look) == router) {
-                look->asked = core->watches.slots[look->person->slot].round;
+                look->asked = core->watches->slots[look->person->slot].round;
                 add(what, look->person, i);
             }
         }
@@ -185,7 +185,7 @@ static void ask(const mesh_turn *turn, edge_core *core, edge_watch *watch)
 
 static void ask_some(const mesh_turn *turn, edge_core *core)
 {
-    edge_watches *all = &core->watches;
+    edge_watches *all = core->watches;
     edge_watch *watch;
     for (size_t n = 0; n < all->per_tick && (watch = TAILQ_FIRST(&all->asking)) != NULL; n++) {
         TAILQ_REMOVE(&all->asking, watch, asking);
@@ -198,7 +198,7 @@ static void ask_some(const mesh_turn *turn, edge_core *core)
 
 mesh_ms edge_watch_turn(const mesh_turn *turn, edge_core *core)
 {
-    edge_watches *all = &core->watches;
+    edge_watches *all = core->watches;
     if (all->n_less > 0 && turn->now.mono >= all->next_less) {
         tell_all_less(turn, core);
     }
@@ -214,7 +214,7 @@ mesh_ms edge_watch_turn(const mesh_turn *turn, edge_core *core)
 
 bool edge_watch_uses(const edge_core *core, mesh_peer router)
 {
-    const edge_watch_slot *slots = core->watches.slots;
+    const edge_watch_slot *slots = core->watches->slots;
     size_t i = 0;
     while (slots != NULL && i < MESH_SLOTS && (slots[i].router != router || slots[i].people == 0)) {
         i++;
@@ -224,7 +224,7 @@ bool edge_watch_uses(const edge_core *core, mesh_peer router)
 
 bool edge_watch_is_used(const edge_core *core)
 {
-    return core->watches.people != NULL && presence_index_size(core->watches.people) > 0;
+    return core->watches->people != NULL && presence_index_size(core->watches->people) > 0;
 }
 
 static void next_round(edge_watch_slot *slot)
@@ -234,16 +234,16 @@ static void next_round(edge_watch_slot *slot)
 
 void edge_watch_missed(edge_core *core, mesh_peer router)
 {
-    for (size_t i = 0; core->watches.slots != NULL && i < MESH_SLOTS; i++) {
-        if (core->watches.slots[i].router == router) {
-            next_round(&core->watches.slots[i]);
+    for (size_t i = 0; core->watches->slots != NULL && i < MESH_SLOTS; i++) {
+        if (core->watches->slots[i].router == router) {
+            next_round(&core->watches->slots[i]);
         }
     }
 }
 
 void edge_watch_again(edge_core *core)
 {
-    edge_watches *all = &core->watches;
+    edge_watches *all = core->watches;
     if (!edge_watch_is_used(core)) {
         return;
     }
@@ -259,8 +259,8 @@ void edge_watch_again(edge_core *core)
 void edge_watch_owners(edge_core *core)
 {
     bool changed = false;
-    for (mesh_slot i = 0; core->watches.slots != NULL && i < MESH_SLOTS; i++) {
-        edge_watch_slot *slot = &core->watches.slots[i];
+    for (mesh_slot i = 0; core->watches->slots != NULL && i < MESH_SLOTS; i++) {
+        edge_watch_slot *slot = &core->watches->slots[i];
         mesh_peer owner = mesh_ring_router(core->ring, i);
         owner = owner != MESH_NO_PEER && core->up[owner] ? owner : MESH_NO_PEER;
         if (owner != slot->router) {

@@ -9,20 +9,16 @@
 #ifndef EDGE_CORE_STATE_H
 #define EDGE_CORE_STATE_H
 
-#include "edge/api/login.h"
-#include "edge/api/revocation_check.h"
 #include "edge/auth/api_keys.h"
 #include "edge/auth/jwt.h"
 #include "edge/codec/codec.h"
-#include "edge/handler/discovery.h"
-#include "edge/handler/moderation.h"
-#include "edge/limit/load_shed.h"
-#include "edge/presence/focus.h"
-#include "edge/presence/watch.h"
 #include "edge/session/hint_source.h"
+#include "edge/session/http_types.h"
 #include "edge/session/session.h"
 #include "edge/session/timer_wheel.h"
+#include "mesh/msg/ring.h"
 #include "mesh/rand.h"
+#include "mesh/stats.h"
 #include "mesh/table.h"
 
 TAILQ_HEAD(edge_account_list, edge_rate_user);
@@ -62,22 +58,22 @@ struct edge_core {
     struct edge_account_list idle;      /* accounts without a session */
     struct edge_request_list waiting;   /* of clients, oldest first, which is also by deadline */
     struct edge_request_list attaching; /* attaches, oldest first */
-    edge_load_shed *window;             /* how many may be in `waiting` */
-    edge_focuses focuses;               /* chats that sessions have open */
-    edge_watches watches;               /* people at whom clients look */
+    struct edge_load_shed *window;      /* how many may be in `waiting` */
+    struct edge_focuses *focuses;       /* chats that sessions have open: edge/presence/focus.h */
+    struct edge_watches *watches;       /* presence subscriptions: edge/presence/watch.h */
     edge_hint_source *sources;          /* of hints, by peer */
     uint64_t last_corr;
     bool draining;
     void (*leave)(const mesh_turn *turn, edge_core *core, edge_session *s); /* edge_session_cleanup_closed */
-    edge_admitted admitted[EDGE_REVOCATION_CHECK_TOKENS];
-    size_t
-        held_bytes; /* of requests that wait for a token check: edge/api/revocation_check.h, edge/session/auth_gate.h */
-    edge_signins signins;
-    edge_moderation before;
+    struct edge_token_cache_entry *token_cache;                             /* edge/session/token_cache.h */
+    /* Size of all requests that wait for a token check: edge/api/revocation_check.h, edge/session/auth_gate.h */
+    size_t held_bytes;
+    struct edge_signins *signins;             /* password checks in progress: edge/api/login.h */
+    struct edge_moderation *moderation;       /* edge/handler/moderation.h */
     struct edge_address_rates *address_rates; /* edge/limit/auth_throttle.h */
     uint64_t *known_tokens;
-    mesh_table *tenants; /* edge/limit/rate_tenant.h */
-    edge_others others;  /* edges that clients may use */
+    mesh_table *tenants;        /* edge/limit/rate_tenant.h */
+    struct edge_others *others; /* load of the other edges: edge/handler/discovery.h */
 };
 
 #endif

@@ -2,7 +2,9 @@
 #ifndef EDGE_HINT_SOURCE_H
 #define EDGE_HINT_SOURCE_H
 
-#include "edge/core/core.h"
+#include "edge/common/types.h"
+#include "mesh/clock.h"
+#include "mesh/conf/conf.h"
 
 #define EDGE_HINTS_QUEUE_MAX (64u * 1024) /* bytes that wait for a session; with more it gets no hints */
 

@@ -9,7 +9,7 @@
 
 bool edge_http_session_has_room(const edge_core *core)
 {
-    return !core->draining && edge_core_sessions(core) < core->max_sessions;
+    return !core->draining && edge_session_count(core) < core->max_sessions;
 }
 
 const char *edge_http_session_token(const mesh_turn *turn, const edge_api_request *call)
@@ -27,7 +27,7 @@ edge_session *edge_http_session_open(const mesh_turn *turn, edge_core *core, con
     s->web = mesh_alloc(sizeof *s->web);
     s->web->until = MESH_NEVER;
     edge_http_session_await(core, s, call->caller);
-    mesh_stats_set(core->stats, EDGE_METRIC_SESSIONS, edge_core_sessions(core));
+    mesh_stats_set(core->stats, EDGE_METRIC_SESSIONS, edge_session_count(core));
     return s;
 }
 

@@ -3,7 +3,11 @@
 #ifndef EDGE_HTTP_TYPES_H
 #define EDGE_HTTP_TYPES_H
 
-#include "edge/core/core.h"
+#include <stdbool.h>
+
+#include "edge/common/types.h"
+#include "mesh/buf.h"
+#include "mesh/clock.h"
 
 #define EDGE_CALL_TOKEN_MAX 4096
 #define EDGE_CALL_MS 60000 /* an answer takes so long at most; the mesh's own deadline, router.ttl_ms, is shorter */
@@ -50,11 +54,11 @@ typedef struct edge_web {  /* of a session whose socket is HTTP requests */
     bool unverified;       /* polls: the store has not accepted the token of the waiting poll, so it gets no events */
     size_t greeting;       /* polls: bytes of the queue that wait so; 0: whatever is there is told */
     mesh_ms token_ends_ms; /* calls: of the token, wall time */
-    struct edge_held *held;     /* a call that waits: edge/api/revocation_check.h */
-    struct edge_api_deed *deed; /* of an API key, for the audit log: edge/api/api_audit.h */
-    struct edge_signin *signin; /* a request with a password: edge/api/login.h */
-    bool as_other;              /* an API key acts for somebody else than its own user */
-    char *erase;                /* whom to erase at erase_at (edge/api/api_users.h); NULL: nobody */
+    struct edge_held_request *held; /* a call that waits: edge/api/revocation_check.h */
+    struct edge_api_deed *deed;     /* of an API key, for the audit log: edge/api/api_audit.h */
+    struct edge_signin *signin;     /* a request with a password: edge/api/login.h */
+    bool as_other;                  /* an API key acts for somebody else than its own user */
+    char *erase;                    /* whom to erase at erase_at (edge/api/api_users.h); NULL: nobody */
     mesh_ms erase_at;
 } edge_web;
 

@@ -3,7 +3,8 @@
 #ifndef EDGE_SENDQ_H
 #define EDGE_SENDQ_H
 
-#include "edge/core/core.h"
+#include "edge/common/types.h"
+#include "mesh/buf.h"
 
 #define EDGE_CHUNK (64u * 1024) /* bytes of one WebSocket message, unless a single frame is longer */
 

@@ -7,6 +7,7 @@
 
 #include "edge/common/metrics.h"
 #include "edge/session/core_state.h"
+#include "edge/session/http_types.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 #include "mesh/num.h"
@@ -32,6 +33,11 @@ edge_session *edge_session_new(edge_core *core, edge_codec_kind codec, const cha
     TAILQ_INSERT_TAIL(&core->all, s, all);
     edge_timer_wheel_put(&core->wheel, s, s->opened_at + EDGE_HELLO_MS);
     return s;
+}
+
+size_t edge_session_count(const edge_core *core)
+{
+    return mesh_table_size(core->sessions);
 }
 
 edge_session *edge_session_find(const edge_core *core, edge_session_id id)

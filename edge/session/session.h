@@ -19,9 +19,11 @@
 #include "client.pb-c.h"
 #include "edge/common/close_codes.h"
 #include "edge/common/token_bucket.h"
-#include "edge/core/core.h"
+#include "edge/common/types.h"
 #include "edge/session/sendq.h"
+#include "mesh/conf/conf.h"
 #include "mesh/msg/turn.h"
+#include "mesh/table.h"
 
 /* Bytes queued with answers: one of the longest pages, in JSON, above EDGE_SENDQ_MAX. Only a client that sends without
  * reading can get there, by the short answers; beyond: closed as slow. */
@@ -97,9 +99,10 @@ struct edge_session {
     struct edge_watch *watch; /* the people it shows; NULL: none yet */
     edge_activity activity;
     struct edge_request_list requests;
-    unsigned n_requests;          /* with those postponed */
-    unsigned n_unsent;            /* of these, those that wait until files are marked: edge/handler/handle_media.h */
-    TAILQ_HEAD(, edge_held) held; /* messages that wait for a hook (edge/handler/moderation.h), the oldest first */
+    unsigned n_requests; /* with those postponed */
+    unsigned n_unsent;   /* of these, those that wait until files are marked: edge/handler/handle_media.h */
+    TAILQ_HEAD(, edge_held_message)
+    held; /* messages that wait for a hook (edge/handler/moderation.h), the oldest first */
     unsigned n_held;
     unsigned n_postponed; /* reads that wait for the client to take its queue: edge/upstream/backpressure.h */
     uint16_t bucket;
@@ -179,6 +182,7 @@ edge_session *edge_session_new(edge_core *core, edge_codec_kind codec, const cha
 /* A client that gives no sign of life for so long is closed. It was asked for one after a heartbeat, and then
  * EDGE_ASKS_PER_HEARTBEAT times in each. */
 mesh_ms edge_session_silence(const edge_core *core);
+size_t edge_session_count(const edge_core *core);
 edge_session *edge_session_find(const edge_core *core, edge_session_id id); /* NULL: not here */
 /* The session, if it is attached at router `from`, which has just named it. NULL: it is not; counted as a stray. */
 edge_session *edge_session_fed_by(const mesh_turn *turn, edge_core *core, mesh_peer from, edge_session_id id);

@@ -3,8 +3,9 @@
 #ifndef EDGE_ATTACHMENTS_H
 #define EDGE_ATTACHMENTS_H
 
-#include "edge/core/core.h"
+#include "edge/common/types.h"
 #include "edge/media/media_usage.h"
+#include "mesh/wire.h"
 
 /* Files that wait to be marked. What is above that is not marked, while the disk or the storage hangs: its messages are
  * not sent, so their clients send them again. */

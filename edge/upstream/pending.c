@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "edge/common/metrics.h"
+#include "edge/limit/load_shed.h"
 #include "edge/session/core_state.h"
 #include "edge/upstream/attachments.h"
 #include "mesh/alloc.h"

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "edge/common/metrics.h"
+#include "edge/limit/load_shed.h"
 #include "edge/limit/rate_user.h"
 #include "edge/session/core_state.h"
 #include "mesh/id.h"

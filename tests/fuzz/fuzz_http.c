@@ -6,6 +6,7 @@
 
 #include "edge/auth/jwt.h"
 #include "edge/core/api_request.h"
+#include "edge/core/core.h"
 #include "edge/http/http_body.h"
 #include "edge/http/http_head.h"
 #include "tests/fuzz/fuzz.h"

@@ -1,4 +1,5 @@
 /* Of two hellos of a device the later one wins, even when the earlier one's attach is still on its way to the store. */
+#include "edge/core/core.h"
 #include "scenario.h"
 
 /* The phone's first attach is lost on the way to the leader, and its router would send it to the next one. By then the

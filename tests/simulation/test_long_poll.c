@@ -1,4 +1,5 @@
 /* People without a WebSocket: they have the same guarantees over POST /v1/poll, whatever dies between two polls. */
+#include "edge/core/core.h"
 #include "scenario.h"
 
 static sim_client *poller(sim *s, const char *user, const char *edge)

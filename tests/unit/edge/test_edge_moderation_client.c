@@ -48,7 +48,7 @@ static mesh_ms turn(void *arg, mesh_time now)
     backend *b = arg;
     serve(b);
     edge_moderation_client_turn(b->call, now);
-    if (TAILQ_EMPTY(&b->w->core->before.asked)) {
+    if (TAILQ_EMPTY(&b->w->core->moderation->asked)) {
         mesh_loop_stop(b->loop);
     }
     return now.mono + 5;
@@ -74,7 +74,7 @@ static backend *begin(world *w)
     snprintf(hook.secret_file, sizeof hook.secret_file, "%s", b->secret_file);
     assert_int_equal(mesh_conf_add_hook(w->conf, &hook), MESH_OK);
     assert_int_equal(mesh_conf_set(w->conf, "push.allow", "127.0.0.0/8"), MESH_OK);
-    w->core->before.hook = mesh_conf_before(w->conf);
+    w->core->moderation->hook = mesh_conf_before(w->conf);
     b->loop = mesh_loop_new(turn, b);
     b->call = edge_moderation_client_new(b->loop, w->conf, w->core, w->out);
     fixture_keep(b, end);
@@ -94,7 +94,7 @@ static bool allows(backend *b, edge_session_id id, const char *answer)
     } else {
         assert_error(b->w, id, 1, FAULT_UNAVAILABLE);
     }
-    b->w->core->before.failures = 0;
+    b->w->core->moderation->failures = 0;
     return passed;
 }
 

@@ -14,14 +14,14 @@ static int setup(void **state)
     int failed = world_setup(state);
     world *w = *state;
     assert_int_equal(mesh_conf_add_hook(w->conf, &hook), MESH_OK);
-    w->core->before.hook = mesh_conf_before(w->conf);
+    w->core->moderation->hook = mesh_conf_before(w->conf);
     return failed;
 }
 
 /* The config says so instead of allow. */
 static void refuse_by_default(world *w)
 {
-    mesh_hook_conf *hook = (mesh_hook_conf *)(uintptr_t)w->core->before.hook;
+    mesh_hook_conf *hook = (mesh_hook_conf *)(uintptr_t)w->core->moderation->hook;
     hook->before_default = MESH_BEFORE_REFUSE;
 }
 
@@ -280,10 +280,10 @@ TEST_WITH(more_than_the_limit_is_busy, setup, world_teardown)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    w->core->before.n = EDGE_MODERATION_MAX;
+    w->core->moderation->n = EDGE_MODERATION_MAX;
     send(w, id, 1, "hi");
     assert_error(w, id, 1, FAULT_BUSY);
-    w->core->before.n = 0;
+    w->core->moderation->n = 0;
     for (unsigned i = 0; i < EDGE_REQUESTS_MAX; i++) {
         send(w, id, 2, "hi");
     }
@@ -323,7 +323,7 @@ TEST_WITH(names_and_pictures_of_groups_are_asked_about_if_the_hook_wants_them, s
     (void)edge_only(w, ROUTER1, MESH__MSG__BODY_CHAT_EDIT);
     assert_false(is_asked(w));
 
-    ((mesh_hook_conf *)(uintptr_t)w->core->before.hook)->before_chats = 1;
+    ((mesh_hook_conf *)(uintptr_t)w->core->moderation->hook)->before_chats = 1;
     says(w, id, rename);
     quiet(w);
     Mesh__ChatEdit edit = *next_of(w, MESH__MSG__BODY_CHAT_EDIT, &ticket)->chat_edit;
