@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "edge/auth/request_types.h"
 #include "edge/session/http_types.h"
 #include "mesh/alloc.h"
 #include "mesh/log.h"
@@ -24,9 +25,10 @@ void edge_api_audit_begin(edge_session *s, const edge_api_key *key, const edge_j
     struct edge_api_deed *d = mesh_alloc(sizeof *d);
     const char *user = as->user != NULL ? as->user : key->user;
     bool itself = strcmp(user, key->user) == 0;
-    bool reads = edge_api_kind_of(request->body_case) == EDGE_API_READS &&
-                 request->body_case != CLIENT__REQUEST__BODY_USER_EXPORT;
-    d->ordinary = itself && (reads || request->body_case == CLIENT__REQUEST__BODY_SEND);
+    const edge_request_type *row = edge_request_types_get(request->body_case);
+    bool routine = row->request_class == EDGE_REQUEST_READ ? (row->flags & EDGE_REQUEST_AUDIT_ALWAYS) == 0
+                                                           : (row->flags & EDGE_REQUEST_AUDIT_AS_READ) != 0;
+    d->ordinary = itself && routine;
     memcpy(d->key, key->name, sizeof d->key);
     (void)snprintf(d->user, sizeof d->user, "%s/%s", key->tenant, user);
     (void)snprintf(d->action, sizeof d->action, "%.*s", (int)type.size, (const char *)type.data);

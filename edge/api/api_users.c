@@ -8,23 +8,23 @@
 #include "edge/codec/json.h"
 #include "edge/handler/handle_users.h"
 #include "edge/session/core_state.h"
+#include "edge/session/handlers.h"
 #include "edge/upstream/multi_step.h"
 #include "edge/upstream/upstream.h"
 #include "mesh/alloc.h"
 #include "mesh/msg/content_check.h"
 
 /* NULL: it is no id; that was answered. */
-static char *person(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const char *user)
+static char *person(const edge_ctx *ctx, const char *user)
 {
-    char *qid = edge_upstream_qualify(turn, s, user);
+    char *qid = edge_upstream_qualify(ctx, user);
     if (qid == NULL) {
-        edge_upstream_invalid(turn, core, s, id, "user: " EDGE_ID_IS);
+        edge_upstream_invalid(ctx, "user: " EDGE_ID_IS);
     }
     return qid;
 }
 
-void edge_api_users_set(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                        const Client__UserSet *set)
+void edge_api_users_set(const edge_ctx *ctx, const Client__UserSet *set)
 {
     Client__CardSet card = CLIENT__CARD_SET__INIT;
     card.avatar = set->avatar;
@@ -32,9 +32,9 @@ void edge_api_users_set(const mesh_turn *turn, edge_core *core, edge_session *s,
     card.zone = set->zone;
     const char *wrong = set->name[0] != '\0' && !mesh_content_name(set->name, MESH_USER_NAME_MAX)
                             ? "name: 1 to 64 characters without control characters"
-                            : edge_handle_wrong_card(core, &card);
+                            : edge_handle_wrong_card(ctx->core, &card);
     if (wrong != NULL) {
-        edge_upstream_invalid(turn, core, s, id, wrong);
+        edge_upstream_invalid(ctx, wrong);
         return;
     }
     Mesh__Card fields = MESH__CARD__INIT;
@@ -42,7 +42,7 @@ void edge_api_users_set(const mesh_turn *turn, edge_core *core, edge_session *s,
     fields.locale = set->locale;
     fields.zone = set->zone;
     Mesh__UserAdd to = MESH__USER_ADD__INIT;
-    to.user = person(turn, core, s, id, set->user);
+    to.user = person(ctx, set->user);
     to.name = set->name;
     to.card = &fields;
     to.no_avatar = edge_json_names_empty(set->avatar);
@@ -53,62 +53,66 @@ void edge_api_users_set(const mesh_turn *turn, edge_core *core, edge_session *s,
         msg.body_case = MESH__MSG__BODY_USER_PUT;
     }
     if (to.user != NULL) {
-        edge_upstream(turn, core, s, id, &msg, to.user, MESH__MSG__BODY_DONE);
+        edge_upstream(ctx, &msg, to.user, MESH__MSG__BODY_DONE);
     }
 }
 
-void edge_api_users_revoke(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                           const Client__UserRevoke *revoke)
+void edge_api_users_revoke(const edge_ctx *ctx, const Client__UserRevoke *revoke)
 {
     const char *wrong = revoke->device[0] != '\0' && revoke->jti[0] != '\0' ? "device, jti: at most one may be set"
                         : revoke->device[0] != '\0' && !mesh_id_valid(revoke->device) ? "device: must be an id"
                         : strlen(revoke->jti) > MESH_JTI_MAX                          ? "jti: at most 255 bytes"
                                                                                       : NULL;
     if (wrong != NULL) {
-        edge_upstream_invalid(turn, core, s, id, wrong);
+        edge_upstream_invalid(ctx, wrong);
         return;
     }
     Mesh__Revoke to = MESH__REVOKE__INIT;
-    to.user = person(turn, core, s, id, revoke->user);
+    to.user = person(ctx, revoke->user);
     to.device = revoke->device;
     to.jti = revoke->jti;
     MESH_MSG(msg, REVOKE, revoke, &to);
     if (to.user != NULL) {
-        edge_upstream(turn, core, s, id, &msg, to.user, MESH__MSG__BODY_DONE);
+        edge_upstream(ctx, &msg, to.user, MESH__MSG__BODY_DONE);
     }
 }
 
 /* ---- erase: revoke, wait, erase ---- */
 
-void edge_api_users_erase(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                          const Client__UserErase *erase)
+/* Schedules the erasure, which edge_api_users_due starts. */
+static bool on_tokens_revoked(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
+{
+    if (response->body_case == MESH__MSG__BODY_FAULT) {
+        return false;
+    }
+    ctx->session->web->erase = mesh_strdup(edge_multi_step_request(ctx, saved)->user_erase->user);
+    ctx->session->web->erase_at = ctx->turn->now.mono + EDGE_ERASE_QUIET_MS;
+    edge_session_schedule(ctx->core, ctx->session);
+    return true;
+}
+
+/* First the user's tokens are voided, which closes their sessions. */
+void edge_api_users_erase(const edge_ctx *ctx, const Client__UserErase *erase)
 {
     Client__Request request = CLIENT__REQUEST__INIT;
     request.body_case = CLIENT__REQUEST__BODY_USER_ERASE;
     request.user_erase = (Client__UserErase *)(uintptr_t)erase;
     Mesh__Revoke all = MESH__REVOKE__INIT;
-    all.user = person(turn, core, s, id, erase->user);
+    all.user = person(ctx, erase->user);
     MESH_MSG(msg, REVOKE, revoke, &all);
     if (all.user != NULL) {
-        edge_multi_step_ask(turn, core, s, id, &request, &msg, all.user, MESH__MSG__BODY_DONE);
+        edge_multi_step_ask(ctx, &request, &msg, all.user, MESH__MSG__BODY_DONE, on_tokens_revoked);
     }
 }
 
-void edge_api_users_revoked(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__UserErase *erase)
-{
-    s->web->erase = mesh_strdup(erase->user);
-    s->web->erase_at = turn->now.mono + EDGE_ERASE_QUIET_MS;
-    edge_session_schedule(core, s);
-}
-
-static void ask_erase(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const char *user, bool look)
+static void ask_erase(const edge_ctx *ctx, const char *user, bool look)
 {
     Mesh__Erase to = MESH__ERASE__INIT;
-    to.user = person(turn, core, s, id, user);
+    to.user = person(ctx, user);
     to.look = look;
     MESH_MSG(msg, ERASE, erase, &to);
     if (to.user != NULL) {
-        edge_upstream(turn, core, s, id, &msg, to.user, MESH__MSG__BODY_ERASE_TOLD);
+        edge_upstream(ctx, &msg, to.user, MESH__MSG__BODY_ERASE_TOLD);
     }
 }
 
@@ -116,12 +120,11 @@ void edge_api_users_due(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
     char *user = s->web->erase;
     s->web->erase = NULL;
-    ask_erase(turn, core, s, EDGE_JSON_CALL_ID, user, false);
+    ask_erase(&(edge_ctx){ turn, core, s, EDGE_JSON_CALL_ID }, user, false);
     free(user);
 }
 
-void edge_api_users_erased(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                           const Client__UserErased *erased)
+void edge_api_users_erased(const edge_ctx *ctx, const Client__UserErased *erased)
 {
-    ask_erase(turn, core, s, id, erased->user, true);
+    ask_erase(ctx, erased->user, true);
 }

@@ -1,23 +1,13 @@
 /* edge/api/api_users.h: what only the app's backend may do with people: make them known, void their tokens, and erase
- * them. To export them: edge/api/export.h. An API key needs a right for each (edge/auth/permissions.h). */
+ * them. To export them: edge/api/export.h. An API key needs a right for each (edge/auth/request_types.h). */
 #ifndef EDGE_API_USERS_H
 #define EDGE_API_USERS_H
 
-#include "edge/session/session.h"
+#include "edge/session/ctx.h"
 
 /* Between the revocation of somebody's tokens and the erasing: what they had just sent is stored by then. */
 #define EDGE_ERASE_QUIET_MS 2000
 
-void edge_api_users_set(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                        const Client__UserSet *set);
-void edge_api_users_revoke(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                           const Client__UserRevoke *revoke);
-/* First the user's tokens are voided, which closes their sessions. */
-void edge_api_users_erase(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                          const Client__UserErase *erase);
-void edge_api_users_revoked(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__UserErase *erase);
 void edge_api_users_due(const mesh_turn *turn, edge_core *core, edge_session *s); /* s->web->erase_at has come */
-void edge_api_users_erased(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                           const Client__UserErased *erased);
 
 #endif

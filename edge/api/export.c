@@ -10,6 +10,7 @@
 #include "edge/api/export_entry.h"
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
+#include "edge/session/handlers.h"
 #include "edge/upstream/multi_step.h"
 #include "edge/upstream/upstream.h"
 #include "mesh/alloc.h"
@@ -110,16 +111,17 @@ static bool is_full(const struct edge_exported *e, const place *next)
 
 /* ---- questions ---- */
 
+static edge_on_response on_response;
+
 /* False: nothing was asked, because the mesh has no room for it. */
-static bool ask(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, Client__UserExport *export,
-                const place *at, bool first)
+static bool ask(const edge_ctx *ctx, Client__UserExport *export, const place *at, bool first)
 {
     static char none[] = "";
     Client__Request request = CLIENT__REQUEST__INIT;
     request.body_case = CLIENT__REQUEST__BODY_USER_EXPORT;
     request.user_export = export;
-    char *user = edge_upstream_qualify(turn, s, export->user);
-    char *chat = at->chat[0] != '\0' ? edge_upstream_qualify(turn, s, at->chat) : none;
+    char *user = edge_upstream_qualify(ctx, export->user);
+    char *chat = at->chat[0] != '\0' ? edge_upstream_qualify(ctx, at->chat) : none;
     Mesh__StateRead state = MESH__STATE_READ__INIT;
     Mesh__UserChats chats = MESH__USER_CHATS__INIT;
     Mesh__History history = MESH__HISTORY__INIT;
@@ -150,23 +152,22 @@ static bool ask(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_
     }
     const char *key = at->kind == 'm' ? chat : user;
     if (first) {
-        edge_multi_step_ask(turn, core, s, id, &request, &msg, key, answer);
+        edge_multi_step_ask(ctx, &request, &msg, key, answer, on_response);
         return true;
     }
-    return edge_multi_step_ask_more(turn, core, s, id, &request, &msg, key, answer);
+    return edge_multi_step_ask_more(ctx, &request, &msg, key, answer, on_response);
 }
 
-void edge_export_take(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                      const Client__UserExport *request)
+void edge_export_take(const edge_ctx *ctx, const Client__UserExport *request)
 {
     place at;
     Client__UserExport export = *request;
     bool valid = mesh_id_valid(request->user);
     if (!valid || !read_place(request->after, &at)) {
-        edge_upstream_invalid(turn, core, s, id, valid ? "after: must be `next` of a page" : "user: must be an id");
+        edge_upstream_invalid(ctx, valid ? "after: must be `next` of a page" : "user: must be an id");
         return;
     }
-    (void)ask(turn, core, s, id, &export, &at, true);
+    (void)ask(ctx, &export, &at, true);
 }
 
 /* ---- answers ---- */
@@ -227,28 +228,26 @@ static bool is_empty(const Client__Exported *page)
     return page->state == NULL && page->n_messages == 0;
 }
 
-static void put(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, Client__Exported *page,
-                char *user, char *next)
+static void put(const edge_ctx *ctx, Client__Exported *page, char *user, char *next)
 {
     Client__Event event = CLIENT__EVENT__INIT;
     page->user = user;
     page->next = next;
-    event.id = id;
     event.body_case = CLIENT__EVENT__BODY_USER_EXPORT;
     event.user_export = page;
-    edge_session_put(turn, core, s, &event);
-    edge_export_drop(s);
+    edge_ctx_reply(ctx, &event);
+    edge_export_drop(ctx->session);
 }
 
-bool edge_export_answered(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                          const Client__UserExport *request, const Mesh__Msg *answer)
+static bool on_response(const edge_ctx *ctx, const Mesh__Msg *answer, mesh_slice saved)
 {
+    const Client__UserExport *request = edge_multi_step_request(ctx, saved)->user_export;
     char text[PLACE_MAX] = "";
     place next;
     Client__Exported part = CLIENT__EXPORTED__INIT;
     part.user = request->user;
-    struct edge_exported *whole = page_of(s, id);
-    bool good = read_place(request->after, &next) && take(turn, answer, &part, &next);
+    struct edge_exported *whole = page_of(ctx->session, ctx->id);
+    bool good = read_place(request->after, &next) && take(ctx->turn, answer, &part, &next);
     if (good && next.kind != '\0') {
         (void)snprintf(text, sizeof text, "%c.%llu.%llu.%s", next.kind, next.era, next.kind == 'c' ? 0 : next.seq,
                        next.chat);
@@ -256,20 +255,20 @@ bool edge_export_answered(const mesh_turn *turn, edge_core *core, edge_session *
     if (good && (is_empty(&part) || add(whole, &part))) {
         Client__UserExport on = *request;
         on.after = text;
-        if (is_full(whole, &next) || turn->now.mono >= s->opened_at + EDGE_EXPORT_MS ||
-            !ask(turn, core, s, id, &on, &next, false)) {
-            put(turn, core, s, id, &whole->page, request->user, text);
+        if (is_full(whole, &next) || ctx->turn->now.mono >= ctx->session->opened_at + EDGE_EXPORT_MS ||
+            !ask(ctx, &on, &next, false)) {
+            put(ctx, &whole->page, request->user, text);
         }
         return true;
     }
     if (!is_empty(&whole->page)) { /* what is there is good: the next page begins with this question */
-        put(turn, core, s, id, &whole->page, request->user, request->after);
+        put(ctx, &whole->page, request->user, request->after);
         return true;
     }
     if (good) {
-        put(turn, core, s, id, &part, request->user, text);
+        put(ctx, &part, request->user, text);
     } else {
-        edge_export_drop(s);
+        edge_export_drop(ctx->session);
     }
     return good;
 }

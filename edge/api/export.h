@@ -13,17 +13,11 @@
 #ifndef EDGE_EXPORT_H
 #define EDGE_EXPORT_H
 
-#include "edge/session/session.h"
+#include "edge/session/ctx.h"
 
 #define EDGE_EXPORT_MS 3000
 #define EDGE_EXPORT_MESSAGES 200       /* with so many a page is full; it may have those of one more question */
 #define EDGE_EXPORT_BYTES (64u * 1024) /* the same */
-
-void edge_export_take(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                      const Client__UserExport *request);
-/* A store has answered. False: with a fault that the client gets as it is. */
-bool edge_export_answered(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                          const Client__UserExport *request, const Mesh__Msg *answer);
 
 void edge_export_drop(edge_session *s); /* the page that is being made, if there is one */
 

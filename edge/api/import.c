@@ -10,6 +10,7 @@
 #include "edge/handler/handle_message.h"
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
+#include "edge/session/handlers.h"
 #include "edge/upstream/upstream.h"
 #include "mesh/msg/content_check.h"
 
@@ -28,19 +29,19 @@ static Client__Send send_of(const Client__OldMessage *old)
 }
 
 /* NULL: `to` has all of it. Otherwise what is wrong, with *fault. */
-static const char *convert(const mesh_turn *turn, const edge_core *core, const edge_session *s, char *chat,
-                           const Client__OldMessage *old, Mesh__Send *to, mesh_fault *fault)
+static const char *convert(const edge_ctx *ctx, char *chat, const Client__OldMessage *old, Mesh__Send *to,
+                           mesh_fault *fault)
 {
     Client__Send send = send_of(old);
-    bool own = old->as[0] == '\0' || strcmp(old->as, mesh_qid_bare(s->user)) == 0;
+    bool own = old->as[0] == '\0' || strcmp(old->as, mesh_qid_bare(ctx->session->user)) == 0;
     *fault = FAULT_INVALID;
-    to->user = own ? s->user : edge_upstream_qualify(turn, s, old->as);
+    to->user = own ? ctx->session->user : edge_upstream_qualify(ctx, old->as);
     to->chat = chat;
     to->user_name = old->as_name;
     if (to->user == NULL) {
         return "as: " EDGE_ID_IS;
     }
-    if (!own && (s->rights & EDGE_RIGHT_AS) == 0) {
+    if (!own && (ctx->session->rights & EDGE_RIGHT_AS) == 0) {
         *fault = FAULT_DENIED;
         return "this API key lacks the right `as`: to act for other users";
     }
@@ -51,50 +52,57 @@ static const char *convert(const mesh_turn *turn, const edge_core *core, const e
         return "ts_ms: must be the time when it was sent";
     }
     send.chat = (char *)(uintptr_t)mesh_qid_bare(chat);
-    return edge_handle_message(turn, core, s, &send, to, fault);
+    return edge_handle_message(ctx, &send, to, fault);
 }
 
-void edge_import_take(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                      const Client__ChatImport *import)
+static bool on_imported(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
 {
-    char *chat = edge_upstream_qualify(turn, s, import->chat);
+    (void)saved;
+    if (response->body_case == MESH__MSG__BODY_FAULT) {
+        return false;
+    }
+    const Mesh__SentMany *sent = response->sent_many;
+    Client__Imported imported = CLIENT__IMPORTED__INIT;
+    imported.chat = sent->n_sent > 0 ? edge_client_event_bare(sent->sent[0]->chat) : imported.chat;
+    imported.messages = mesh_arena_alloc(ctx->turn->arena, sent->n_sent * sizeof *imported.messages + 1);
+    for (size_t i = 0; i < sent->n_sent; i++) {
+        Client__Sent *one = imported.messages[imported.n_messages++] = mesh_arena_alloc(ctx->turn->arena, sizeof *one);
+        *one = edge_client_event_sent(sent->sent[i]);
+    }
+    Client__Event event = CLIENT__EVENT__INIT;
+    event.body_case = CLIENT__EVENT__BODY_CHAT_IMPORT;
+    event.chat_import = &imported;
+    edge_ctx_reply(ctx, &event);
+    return true;
+}
+
+void edge_import_take(const edge_ctx *ctx, const Client__ChatImport *import)
+{
+    char *chat = edge_upstream_qualify(ctx, import->chat);
     size_t n = import->n_messages;
     if (chat == NULL || n == 0 || n > EDGE_IMPORT_MAX) {
-        edge_upstream_invalid(turn, core, s, id, chat == NULL ? "chat: must be an id" : "messages: 1 to 200");
+        edge_upstream_invalid(ctx, chat == NULL ? "chat: must be an id" : "messages: 1 to 200");
         return;
     }
     Mesh__SendMany many = MESH__SEND_MANY__INIT;
-    many.sends = mesh_arena_alloc(turn->arena, n * sizeof *many.sends);
+    many.sends = mesh_arena_alloc(ctx->turn->arena, n * sizeof *many.sends);
     for (; many.n_sends < n; many.n_sends++) {
         mesh_fault fault;
-        Mesh__Send *to = many.sends[many.n_sends] = mesh_arena_alloc(turn->arena, sizeof *to);
+        Mesh__Send *to = many.sends[many.n_sends] = mesh_arena_alloc(ctx->turn->arena, sizeof *to);
         mesh__send__init(to);
-        const char *wrong = convert(turn, core, s, chat, import->messages[many.n_sends], to, &fault);
+        const char *wrong = convert(ctx, chat, import->messages[many.n_sends], to, &fault);
         if (wrong != NULL) {
-            edge_client_event_refuse(turn, core, s, id, fault, wrong, many.n_sends + 1);
+            edge_client_event_refuse(ctx->turn, ctx->core, ctx->session, ctx->id, fault, wrong, many.n_sends + 1);
             return;
         }
     }
     MESH_MSG(msg, SEND_MANY, send_many, &many);
     if (mesh_wire_size(&msg) > EDGE_IMPORT_BYTES) {
-        edge_session_error(turn, core, s, id, FAULT_TOO_BIG, "messages: at most 900 KiB together");
+        edge_ctx_error(ctx, FAULT_TOO_BIG, "messages: at most 900 KiB together");
         return;
     }
-    edge_upstream(turn, core, s, id, &msg, chat, MESH__MSG__BODY_SENT_MANY);
-}
-
-void edge_import_done(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Mesh__SentMany *sent)
-{
-    Client__Imported imported = CLIENT__IMPORTED__INIT;
-    imported.chat = sent->n_sent > 0 ? edge_client_event_bare(sent->sent[0]->chat) : imported.chat;
-    imported.messages = mesh_arena_alloc(turn->arena, sent->n_sent * sizeof *imported.messages + 1);
-    for (size_t i = 0; i < sent->n_sent; i++) {
-        Client__Sent *one = imported.messages[imported.n_messages++] = mesh_arena_alloc(turn->arena, sizeof *one);
-        *one = edge_client_event_sent(sent->sent[i]);
+    edge_request *r = edge_upstream(ctx, &msg, chat, MESH__MSG__BODY_SENT_MANY);
+    if (r != NULL) {
+        r->on_response = on_imported;
     }
-    Client__Event event = CLIENT__EVENT__INIT;
-    event.id = id;
-    event.body_case = CLIENT__EVENT__BODY_CHAT_IMPORT;
-    event.chat_import = &imported;
-    edge_session_put(turn, core, s, &event);
 }

@@ -7,12 +7,8 @@
 #ifndef EDGE_IMPORT_H
 #define EDGE_IMPORT_H
 
-#include "edge/session/session.h"
+#include "edge/session/ctx.h"
 
 #define EDGE_IMPORT_BYTES (900u * 1024) /* of all together; beyond: FAULT_TOO_BIG */
-
-void edge_import_take(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                      const Client__ChatImport *import);
-void edge_import_done(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Mesh__SentMany *sent);
 
 #endif

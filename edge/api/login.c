@@ -11,6 +11,7 @@
 #include "edge/handler/app_user.h"
 #include "edge/limit/auth_throttle.h"
 #include "edge/session/core_state.h"
+#include "edge/session/handlers.h"
 #include "edge/upstream/pending.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
@@ -33,17 +34,6 @@ void edge_login_fini(edge_core *core)
         edge_password_free(job);
     }
     free(core->signins);
-}
-
-bool edge_login_is_first(mesh_slice name, bool get)
-{
-    static const char *const names[] = { "about", "account.code", "account.create", "account.login" };
-    const size_t n = get ? 1 : sizeof names / sizeof *names;
-    size_t i = 0;
-    while (i < n && (strlen(names[i]) != name.size || memcmp(names[i], name.data, name.size) != 0)) {
-        i++;
-    }
-    return i < n;
 }
 
 void edge_login_drop(edge_core *core, edge_session *s)
@@ -74,6 +64,25 @@ static bool is_closed(const edge_core *core)
     return mesh_conf_int(core->conf, "cluster.accounts") == 2;
 }
 
+static bool is_http_request(const edge_session *s)
+{
+    return s->web != NULL && !s->web->polls;
+}
+
+/* Account requests work only as single HTTP requests, and only if `enabled`. Otherwise this responds with an error and
+ * returns false. */
+static bool check_available(const edge_ctx *ctx, bool enabled)
+{
+    if (!is_http_request(ctx->session)) {
+        edge_ctx_error(ctx, FAULT_UNKNOWN_TYPE, "accounts: an HTTP request of its own");
+        return false;
+    }
+    if (!enabled) {
+        edge_ctx_error(ctx, FAULT_UNSUPPORTED, "this server has no accounts");
+    }
+    return enabled;
+}
+
 static bool is_password(const char *password)
 {
     size_t n = strlen(password);
@@ -86,77 +95,76 @@ static char *copy(const char *text)
 }
 
 /* More are waiting than can be served soon. They come back spread over the time that it takes. */
-static bool refuse_storm(const mesh_turn *turn, edge_core *core, edge_session *s)
+static bool refuse_storm(const edge_ctx *ctx)
 {
-    if (core->signins->n < EDGE_LOGIN_MAX) {
+    if (ctx->core->signins->n < EDGE_LOGIN_MAX) {
         return false;
     }
-    uint32_t all_ms = EDGE_LOGIN_MAX * core->signins->each_ms;
-    uint32_t after_ms = all_ms / 2 + (uint32_t)mesh_rand_below(&core->rand, all_ms + 1);
-    mesh_stats_add(core->stats, EDGE_METRIC_BUSY, 1);
-    edge_session_error_after(turn, core, s, EDGE_JSON_CALL_ID, FAULT_BUSY, after_ms);
+    uint32_t all_ms = EDGE_LOGIN_MAX * ctx->core->signins->each_ms;
+    uint32_t after_ms = all_ms / 2 + (uint32_t)mesh_rand_below(&ctx->core->rand, all_ms + 1);
+    mesh_stats_add(ctx->core->stats, EDGE_METRIC_BUSY, 1);
+    edge_ctx_error_after(ctx, FAULT_BUSY, after_ms);
     return true;
 }
 
 /* Whoever guesses passwords is slowed down, for each user. */
-static bool refuse_guess(const mesh_turn *turn, edge_core *core, edge_session *s)
+static bool refuse_guess(const edge_ctx *ctx)
 {
     uint32_t after_ms;
-    uint64_t row = mesh_id_hash(mesh_conf_hash_key(core->conf), s->user) % EDGE_LOGIN_ROWS;
-    if (edge_token_bucket_take(&core->signins->tries[row], 1, EDGE_LOGIN_TRIES * EDGE_LOGIN_TRY_S,
-                               EDGE_LOGIN_TRY_S * EDGE_TOKEN_BUCKET_REQUEST, turn->now.mono, &after_ms)) {
+    uint64_t row = mesh_id_hash(mesh_conf_hash_key(ctx->core->conf), ctx->session->user) % EDGE_LOGIN_ROWS;
+    if (edge_token_bucket_take(&ctx->core->signins->tries[row], 1, EDGE_LOGIN_TRIES * EDGE_LOGIN_TRY_S,
+                               EDGE_LOGIN_TRY_S * EDGE_TOKEN_BUCKET_REQUEST, ctx->turn->now.mono, &after_ms)) {
         return false;
     }
-    mesh_stats_add(core->stats, EDGE_METRIC_LIMITED, 1);
-    edge_session_error_after(turn, core, s, EDGE_JSON_CALL_ID, FAULT_RATE_LIMITED, after_ms);
+    mesh_stats_add(ctx->core->stats, EDGE_METRIC_LIMITED, 1);
+    edge_ctx_error_after(ctx, FAULT_RATE_LIMITED, after_ms);
     return true;
 }
 
 /* Whoever forgets `as` would give the app's own user a password, and with it all that the app can read. */
-static bool refuse_app(const mesh_turn *turn, edge_core *core, edge_session *s)
+static bool refuse_app(const edge_ctx *ctx)
 {
-    bool app = edge_api_keys_have_user(&core->api_keys, s->user, false) || edge_app_user_needs_claim(core, s->user);
+    bool app = edge_api_keys_have_user(&ctx->core->api_keys, ctx->session->user, false) ||
+               edge_app_user_needs_claim(ctx->core, ctx->session->user);
     if (app) {
-        edge_session_error(turn, core, s, EDGE_JSON_CALL_ID, FAULT_INVALID,
-                           "as: whose account it is; the users of API keys have none");
+        edge_ctx_error(ctx, FAULT_INVALID, "as: whose account it is; the users of API keys have none");
     }
     return app;
 }
 
-void edge_login_tell(const mesh_turn *turn, edge_core *core, edge_session *s, const char *user, Mesh__Msg *msg,
-                     Mesh__Msg__BodyCase answer)
+void edge_login_tell(const edge_ctx *ctx, const char *user, Mesh__Msg *msg, Mesh__Msg__BodyCase answer)
 {
     mesh_fault refused;
-    edge_request *r = edge_pending_ask(turn, core, s, EDGE_JSON_CALL_ID, msg, user, answer, &refused);
+    edge_request *r = edge_pending_ask(ctx->turn, ctx->core, ctx->session, ctx->id, msg, user, answer, &refused);
     if (r != NULL) {
-        r->signs = true;
+        r->on_response = edge_login_answered;
     } else {
-        edge_session_error(turn, core, s, EDGE_JSON_CALL_ID, refused, NULL);
+        edge_ctx_error(ctx, refused, NULL);
     }
 }
 
-void edge_login_ask(const mesh_turn *turn, edge_core *core, edge_session *s, char *user)
+void edge_login_ask(const edge_ctx *ctx, char *user)
 {
-    const struct edge_signin *in = s->web->signin;
+    const struct edge_signin *in = ctx->session->web->signin;
     Mesh__AccountAsk ask = MESH__ACCOUNT_ASK__INIT;
     ask.user = user;
     ask.device = in->device != NULL ? in->device : (char *)"";
     MESH_MSG(msg, ACCOUNT_ASK, account_ask, &ask);
-    edge_login_tell(turn, core, s, user, &msg, MESH__MSG__BODY_ACCOUNT);
+    edge_login_tell(ctx, user, &msg, MESH__MSG__BODY_ACCOUNT);
 }
 
 /* in: given; its texts are copied. */
-static void begin(const mesh_turn *turn, edge_core *core, edge_session *s, const struct edge_signin *in)
+static void begin(const edge_ctx *ctx, const struct edge_signin *in)
 {
-    bool resets = s->by_key && in->password[0] == '\0';
-    if (refuse_storm(turn, core, s) ||
-        (resets ? refuse_app(turn, core, s)
-                : !edge_auth_throttle_password(turn, core, s, in->kind == CLIENT__REQUEST__BODY_ACCOUNT_CREATE) ||
-                      refuse_guess(turn, core, s))) {
+    bool resets = ctx->session->by_key && in->password[0] == '\0';
+    if (refuse_storm(ctx) || (resets ? refuse_app(ctx)
+                                     : !edge_auth_throttle_password(ctx->turn, ctx->core, ctx->session,
+                                                                    in->kind == CLIENT__REQUEST__BODY_ACCOUNT_CREATE) ||
+                                           refuse_guess(ctx))) {
         return;
     }
-    struct edge_signin *own = s->web->signin = mesh_alloc(sizeof *own);
-    core->signins->n++;
+    struct edge_signin *own = ctx->session->web->signin = mesh_alloc(sizeof *own);
+    ctx->core->signins->n++;
     own->kind = in->kind;
     own->resets = resets;
     own->password = copy(in->password);
@@ -164,12 +172,12 @@ static void begin(const mesh_turn *turn, edge_core *core, edge_session *s, const
     own->device = copy(in->device);
     own->name = copy(in->name);
     own->typed = copy(in->typed);
-    edge_login_ask(turn, core, s, s->user);
+    edge_login_ask(ctx, ctx->session->user);
 }
 
-static void invalid(const mesh_turn *turn, edge_core *core, edge_session *s, const char *why)
+static void invalid(const edge_ctx *ctx, const char *why)
 {
-    edge_session_error(turn, core, s, EDGE_JSON_CALL_ID, FAULT_INVALID, why);
+    edge_ctx_error(ctx, FAULT_INVALID, why);
 }
 
 /* Accounts have ids in lower case, because phones begin each word with a capital. */
@@ -186,29 +194,28 @@ static bool to_lower(char *id)
 }
 
 /* Who has no token yet says who they are. */
-static void enter(const mesh_turn *turn, edge_core *core, edge_session *s, const char *tenant, const char *user,
-                  struct edge_signin *in)
+static void enter(const edge_ctx *ctx, const char *tenant, const char *user, struct edge_signin *in)
 {
     mesh_qid qid, typed;
     tenant = tenant[0] != '\0' ? tenant : "default";
     const char *wrong = !mesh_id_valid(user)                                  ? "user: must be an id"
                         : in->device[0] != '\0' && !mesh_id_valid(in->device) ? "device: must be an id, or be left out"
                         : !is_password(in->password)                          ? "password: 8 to 1,024 bytes"
-                        : !mesh_conf_has_tenant(core->conf, tenant)           ? "tenant: this server has no such tenant"
+                        : !mesh_conf_has_tenant(ctx->core->conf, tenant)      ? "tenant: this server has no such tenant"
                         : mesh_qid_make(tenant, user, &qid) != MESH_OK        ? "user: must be an id"
                         : in->name != NULL && in->name[0] != '\0' && !mesh_content_name(in->name, MESH_USER_NAME_MAX)
                             ? "name: 1 to 64 characters without control characters"
                             : NULL;
     if (wrong != NULL) {
-        invalid(turn, core, s, wrong);
+        invalid(ctx, wrong);
         return;
     }
     typed = qid;
     in->typed = to_lower(qid.s) ? typed.s : NULL;
-    s->user = mesh_strdup(qid.s);
-    edge_session_move(s, EDGE_ASKING);
-    edge_session_schedule(core, s);
-    begin(turn, core, s, in);
+    ctx->session->user = mesh_strdup(qid.s);
+    edge_session_move(ctx->session, EDGE_ASKING);
+    edge_session_schedule(ctx->core, ctx->session);
+    begin(ctx, in);
 }
 
 /* ---- links with a code ---- */
@@ -234,33 +241,37 @@ static const char *code_error(const edge_core *core, const edge_jwt_claims *code
     return other_device ? "code: it is bound to another device" : NULL;
 }
 
-static void take_code(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__AccountCode *code)
+void edge_login_exchange_code(const edge_ctx *ctx, const Client__AccountCode *code)
 {
-    edge_jwt_rules rules = core->token_rules;
+    edge_session *s = ctx->session;
+    if (!check_available(ctx, edge_jwt_keys_own(ctx->core->keys).size > 0)) {
+        return;
+    }
+    edge_jwt_rules rules = ctx->core->token_rules;
     edge_jwt_claims claims;
     edge_jwt_reason reason;
     mesh_qid qid;
     rules.codes = true;
     if (!mesh_id_valid(code->client_msg_id) || (code->device[0] != '\0' && !mesh_id_valid(code->device))) {
-        invalid(turn, core, s, "client_msg_id, device: must be ids; device may be left out");
+        invalid(ctx, "client_msg_id, device: must be ids; device may be left out");
         return;
     }
-    if (edge_jwt_check(&rules, code->code, turn->now.wall, &claims, &reason) != MESH_OK || claims.jti[0] == '\0' ||
-        !mesh_conf_has_tenant(core->conf, claims.tenant) ||
+    if (edge_jwt_check(&rules, code->code, ctx->turn->now.wall, &claims, &reason) != MESH_OK || claims.jti[0] == '\0' ||
+        !mesh_conf_has_tenant(ctx->core->conf, claims.tenant) ||
         mesh_qid_make(claims.tenant, claims.user, &qid) != MESH_OK) {
         bool ended = reason == EDGE_JWT_EXPIRED;
-        edge_session_error(turn, core, s, EDGE_JSON_CALL_ID, ended ? FAULT_TOKEN_EXPIRED : FAULT_UNAUTHORIZED,
-                           ended ? "code: this link has ended" : "code: none that this server has made");
+        edge_ctx_error(ctx, ended ? FAULT_TOKEN_EXPIRED : FAULT_UNAUTHORIZED,
+                       ended ? "code: this link has ended" : "code: none that this server has made");
         return;
     }
-    const char *error = code_error(core, &claims, qid.s, code->device);
+    const char *error = code_error(ctx->core, &claims, qid.s, code->device);
     if (error != NULL) {
-        edge_session_error(turn, core, s, EDGE_JSON_CALL_ID, FAULT_UNAUTHORIZED, error);
+        edge_ctx_error(ctx, FAULT_UNAUTHORIZED, error);
         return;
     }
     s->user = mesh_strdup(qid.s);
     edge_session_move(s, EDGE_ASKING);
-    edge_session_schedule(core, s);
+    edge_session_schedule(ctx->core, s);
     struct edge_signin *own = s->web->signin = mesh_alloc(sizeof *own);
     own->kind = CLIENT__REQUEST__BODY_ACCOUNT_CODE;
     own->worked = true; /* no password is compared */
@@ -279,19 +290,20 @@ static void take_code(const mesh_turn *turn, edge_core *core, edge_session *s, c
     use.by = own->device[0] != '\0' ? request : code->client_msg_id;
     use.until_ms = (uint64_t)claims.exp_ms + (uint64_t)rules.skew_s * 1000 + EDGE_LOGIN_CODE_MS;
     MESH_MSG(msg, CODE_USE, code_use, &use);
-    edge_login_tell(turn, core, s, s->user, &msg, MESH__MSG__BODY_DONE);
+    edge_login_tell(ctx, s->user, &msg, MESH__MSG__BODY_DONE);
 }
 
-static void tell_about(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id)
+void edge_login_about(const edge_ctx *ctx, const Client__About *request)
 {
+    (void)request;
     Client__AboutServer about = CLIENT__ABOUT_SERVER__INIT;
     Client__Event event = CLIENT__EVENT__INIT;
-    about.accounts = has_accounts(core);
-    about.login_only = about.accounts && is_closed(core);
-    event.id = s->web == NULL || s->web->polls ? id : 0; /* a request over HTTP has none of its own */
+    about.accounts = has_accounts(ctx->core);
+    about.login_only = about.accounts && is_closed(ctx->core);
+    event.id = is_http_request(ctx->session) ? 0 : ctx->id; /* an HTTP request has no ID of its own */
     event.body_case = CLIENT__EVENT__BODY_ABOUT;
     event.about = &about;
-    edge_session_put(turn, core, s, &event);
+    edge_session_put(ctx->turn, ctx->core, ctx->session, &event);
 }
 
 /* ---- tokens that are void ---- */
@@ -305,8 +317,12 @@ static uint64_t revocation_end_ms(const edge_core *core, const edge_session *s)
     return (uint64_t)(s->web->token_ends_ms + core->token_rules.skew_s * 1000);
 }
 
-static void log_out(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__AccountLogout *request)
+void edge_login_log_out(const edge_ctx *ctx, const Client__AccountLogout *request)
 {
+    edge_session *s = ctx->session;
+    if (!check_available(ctx, has_accounts(ctx->core))) {
+        return;
+    }
     Mesh__Revoke revoke = MESH__REVOKE__INIT;
     revoke.user = s->user;
     if (!request->all) {
@@ -315,63 +331,64 @@ static void log_out(const mesh_turn *turn, edge_core *core, edge_session *s, con
     if (!request->all && revoke.device == NULL && s->jti != NULL) { /* only this token */
         revoke.device = (char *)"";
         revoke.jti = s->jti;
-        revoke.until_ms = revocation_end_ms(core, s);
+        revoke.until_ms = revocation_end_ms(ctx->core, s);
     } else if (!request->all && (revoke.device == NULL || !mesh_id_valid(revoke.device))) {
-        invalid(turn, core, s, "device: must be an id, if the token is not for one device and has no jti");
+        invalid(ctx, "device: must be an id, if the token is not for one device and has no jti");
         return;
     }
     MESH_MSG(msg, REVOKE, revoke, &revoke);
-    edge_login_tell(turn, core, s, s->user, &msg, MESH__MSG__BODY_DONE);
+    edge_login_tell(ctx, s->user, &msg, MESH__MSG__BODY_DONE);
 }
 
-static void take(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__Request *r)
+/* ---- requests with a password ---- */
+
+void edge_login_sign_up(const edge_ctx *ctx, const Client__AccountCreate *request)
 {
-    struct edge_signin in = { .kind = r->body_case };
-    switch (r->body_case) {
-    case CLIENT__REQUEST__BODY_ACCOUNT_CREATE:
-        in.password = r->account_create->password;
-        in.device = r->account_create->device;
-        in.name = r->account_create->name;
-        enter(turn, core, s, r->account_create->tenant, r->account_create->user, &in);
-        break;
-    case CLIENT__REQUEST__BODY_ACCOUNT_LOGIN:
-        in.password = r->account_login->password;
-        in.device = r->account_login->device;
-        enter(turn, core, s, r->account_login->tenant, r->account_login->user, &in);
-        break;
-    case CLIENT__REQUEST__BODY_ACCOUNT_PASSWORD:
-        in.password = r->account_password->password;
-        in.fresh = r->account_password->new_password;
-        is_password(in.fresh) ? begin(turn, core, s, &in) : invalid(turn, core, s, "new_password: 8 to 1,024 bytes");
-        break;
-    case CLIENT__REQUEST__BODY_ACCOUNT_DELETE:
-        in.password = r->account_delete->password;
-        begin(turn, core, s, &in);
-        break;
-    default:
-        log_out(turn, core, s, r->account_logout);
-        break;
+    if (!check_available(ctx, has_accounts(ctx->core))) {
+        return;
     }
+    if (is_closed(ctx->core)) {
+        edge_ctx_error(ctx, FAULT_UNSUPPORTED, "nobody can sign up here: the accounts are made by the app");
+        return;
+    }
+    struct edge_signin in = { .kind = CLIENT__REQUEST__BODY_ACCOUNT_CREATE,
+                              .password = request->password,
+                              .device = request->device,
+                              .name = request->name };
+    enter(ctx, request->tenant, request->user, &in);
 }
 
-void edge_login_take(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__Request *request)
+void edge_login_log_in(const edge_ctx *ctx, const Client__AccountLogin *request)
 {
-    bool code = request->body_case == CLIENT__REQUEST__BODY_ACCOUNT_CODE;
-    if (request->body_case == CLIENT__REQUEST__BODY_ABOUT) {
-        tell_about(turn, core, s, request->id);
-    } else if (!code && (request->body_case < CLIENT__REQUEST__BODY_ACCOUNT_CREATE ||
-                         request->body_case > CLIENT__REQUEST__BODY_ACCOUNT_DELETE)) {
-        edge_session_error(turn, core, s, request->id, FAULT_UNKNOWN_TYPE, NULL);
-    } else if (s->web == NULL || s->web->polls) {
-        edge_session_error(turn, core, s, request->id, FAULT_UNKNOWN_TYPE, "accounts: an HTTP request of its own");
-    } else if (code && edge_jwt_keys_own(core->keys).size > 0) {
-        take_code(turn, core, s, request->account_code);
-    } else if (code || !has_accounts(core)) {
-        edge_session_error(turn, core, s, request->id, FAULT_UNSUPPORTED, "this server has no accounts");
-    } else if (request->body_case == CLIENT__REQUEST__BODY_ACCOUNT_CREATE && is_closed(core)) {
-        edge_session_error(turn, core, s, EDGE_JSON_CALL_ID, FAULT_UNSUPPORTED,
-                           "nobody can sign up here: the accounts are made by the app");
-    } else {
-        take(turn, core, s, request);
+    if (!check_available(ctx, has_accounts(ctx->core))) {
+        return;
     }
+    struct edge_signin in = { .kind = CLIENT__REQUEST__BODY_ACCOUNT_LOGIN,
+                              .password = request->password,
+                              .device = request->device };
+    enter(ctx, request->tenant, request->user, &in);
+}
+
+void edge_login_set_password(const edge_ctx *ctx, const Client__AccountPassword *request)
+{
+    if (!check_available(ctx, has_accounts(ctx->core))) {
+        return;
+    }
+    if (!is_password(request->new_password)) {
+        invalid(ctx, "new_password: 8 to 1,024 bytes");
+        return;
+    }
+    struct edge_signin in = { .kind = CLIENT__REQUEST__BODY_ACCOUNT_PASSWORD,
+                              .password = request->password,
+                              .fresh = request->new_password };
+    begin(ctx, &in);
+}
+
+void edge_login_delete_account(const edge_ctx *ctx, const Client__AccountDelete *request)
+{
+    if (!check_available(ctx, has_accounts(ctx->core))) {
+        return;
+    }
+    struct edge_signin in = { .kind = CLIENT__REQUEST__BODY_ACCOUNT_DELETE, .password = request->password };
+    begin(ctx, &in);
 }

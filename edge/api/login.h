@@ -19,7 +19,7 @@
 
 #include "edge/auth/password.h"
 #include "edge/common/token_bucket.h"
-#include "edge/session/session.h"
+#include "edge/session/ctx.h"
 #include "mesh/buf.h"
 
 #define EDGE_LOGIN_MAX 64    /* requests with a password at a time; beyond: FAULT_BUSY */
@@ -40,12 +40,6 @@ void edge_login_fini(edge_core *core);
 
 #define EDGE_LOGIN_CODE_MS 3600000 /* a store remembers a used code for so long after its end: clocks differ */
 
-/* Does this call (what follows /v1/) need no token? */
-bool edge_login_is_first(mesh_slice name, bool get);
-/* A request about accounts, or one of a type that nobody knows. */
-void edge_login_take(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__Request *request);
-/* The store's answer to a request of this file. False: it is a fault that the client gets as it is. */
-bool edge_login_answered(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *answer);
 void edge_login_drop(edge_core *core, edge_session *s); /* the session ends */
 
 /* ---- for the shell ---- */

@@ -7,6 +7,7 @@
 
 #include "edge/api/login.h"
 #include "edge/auth/jwt.h"
+#include "edge/session/ctx.h"
 
 #define EDGE_SIGNIN_CODE_JTI "code-" /* prefix of the jti of a token that was issued for a one-time code */
 
@@ -28,10 +29,11 @@ struct edge_signin { /* of a request with a password */
 /* Writes a hash of two strings as 32 hex digits. All edges compute the same value. */
 void edge_login_digest(const char *first, const char *second, char out[EDGE_LOGIN_DIGEST]);
 
+/* Continues a request with the response of the user's store. An edge_on_response. */
+bool edge_login_answered(const edge_ctx *ctx, const Mesh__Msg *answer, mesh_slice saved);
 /* Send msg to the user's store. */
-void edge_login_tell(const mesh_turn *turn, edge_core *core, edge_session *s, const char *user, Mesh__Msg *msg,
-                     Mesh__Msg__BodyCase answer);
+void edge_login_tell(const edge_ctx *ctx, const char *user, Mesh__Msg *msg, Mesh__Msg__BodyCase answer);
 /* Ask that store about the user's account. */
-void edge_login_ask(const mesh_turn *turn, edge_core *core, edge_session *s, char *user);
+void edge_login_ask(const edge_ctx *ctx, char *user);
 
 #endif

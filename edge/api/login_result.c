@@ -43,16 +43,17 @@ static void put_job(edge_core *core, edge_session *s)
 
 /* The store was asked about the id in lower case. If capitals were typed, it is always asked about that id, too: an
  * account of before may have them, and the time it takes must not tell whether there is one. */
-static void on_account(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Account *account)
+static void on_account(const edge_ctx *ctx, const Mesh__Account *account)
 {
+    edge_session *s = ctx->session;
     struct edge_signin *in = s->web->signin;
     if (in->typed == NULL) {
         take_account(in, account);
-        put_job(core, s);
+        put_job(ctx->core, s);
     } else if (!in->asked) {
         in->asked = true;
         take_account(in, account);
-        edge_login_ask(turn, core, s, in->typed);
+        edge_login_ask(ctx, in->typed);
     } else {
         if (account->password[0] != '\0') {
             take_account(in, account);
@@ -60,7 +61,7 @@ static void on_account(const mesh_turn *turn, edge_core *core, edge_session *s, 
             s->user = in->typed;
             in->typed = NULL;
         }
-        put_job(core, s);
+        put_job(ctx->core, s);
     }
 }
 
@@ -87,85 +88,86 @@ static void inherit_from_code(edge_jwt_claims *claims, const edge_jwt_claims *co
     claims->app = code->app;
 }
 
-static void give_token(const mesh_turn *turn, edge_core *core, edge_session *s)
+static void give_token(const edge_ctx *ctx)
 {
+    edge_session *s = ctx->session;
     const struct edge_signin *in = s->web->signin;
     edge_jwt_claims claims = { 0 };
     const char *bare = mesh_qid_bare(s->user);
     /* Later than what was revoked: the store's clock may be ahead of this one. A time has rounding errors of 1 ms. */
-    claims.issued_ms = turn->now.wall > in->voided_ms + 2 ? turn->now.wall : in->voided_ms + 2;
+    claims.issued_ms = ctx->turn->now.wall > in->voided_ms + 2 ? ctx->turn->now.wall : in->voided_ms + 2;
     claims.exp_ms = claims.issued_ms + EDGE_LOGIN_TOKEN_MS;
     (void)snprintf(claims.user, sizeof claims.user, "%s", bare);
     (void)snprintf(claims.tenant, sizeof claims.tenant, "%.*s", (int)(bare - s->user - 1), s->user);
     (void)snprintf(claims.name, sizeof claims.name, "%s", in->name != NULL ? in->name : "");
     (void)snprintf(claims.device, sizeof claims.device, "%s", in->device);
-    (void)snprintf(claims.jti, sizeof claims.jti, "%016llx%016llx", (unsigned long long)mesh_rand_next(&core->rand),
-                   (unsigned long long)mesh_rand_next(&core->rand));
+    (void)snprintf(claims.jti, sizeof claims.jti, "%016llx%016llx",
+                   (unsigned long long)mesh_rand_next(&ctx->core->rand),
+                   (unsigned long long)mesh_rand_next(&ctx->core->rand));
     if (in->kind == CLIENT__REQUEST__BODY_ACCOUNT_CODE) {
         inherit_from_code(&claims, &in->code);
     }
     Client__Account account = CLIENT__ACCOUNT__INIT;
     account.user = claims.user;
-    account.token = edge_jwt_sign(edge_jwt_keys_own(core->keys), &claims);
+    account.token = edge_jwt_sign(edge_jwt_keys_own(ctx->core->keys), &claims);
     account.until_ms = (uint64_t)claims.exp_ms;
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_ACCOUNT;
     event.account = &account;
-    edge_session_put(turn, core, s, &event);
+    edge_session_put(ctx->turn, ctx->core, s, &event);
     edge_password_wipe(&account.token);
 }
 
-static void refuse(const mesh_turn *turn, edge_core *core, edge_session *s)
+static void refuse(const edge_ctx *ctx)
 {
-    if (s->web->signin->kind == CLIENT__REQUEST__BODY_ACCOUNT_CODE) {
-        edge_session_error(turn, core, s, EDGE_JSON_CALL_ID, FAULT_CONFLICT, "code: this link was used already");
+    if (ctx->session->web->signin->kind == CLIENT__REQUEST__BODY_ACCOUNT_CODE) {
+        edge_ctx_error(ctx, FAULT_CONFLICT, "code: this link was used already");
         return;
     }
-    if (s->web->signin->resets) {
-        edge_session_error(turn, core, s, EDGE_JSON_CALL_ID, FAULT_CONFLICT,
-                           "The password was changed meanwhile by somebody else.");
+    if (ctx->session->web->signin->resets) {
+        edge_ctx_error(ctx, FAULT_CONFLICT, "The password was changed meanwhile by somebody else.");
         return;
     }
-    bool makes = s->web->signin->kind == CLIENT__REQUEST__BODY_ACCOUNT_CREATE;
-    bool known = s->web->signin->kind > CLIENT__REQUEST__BODY_ACCOUNT_LOGIN; /* by the token */
-    edge_session_error(turn, core, s, EDGE_JSON_CALL_ID,
-                       makes   ? FAULT_CONFLICT
-                       : known ? FAULT_DENIED
-                               : FAULT_UNAUTHORIZED,
-                       makes   ? "This user name is taken."
-                       : known ? "The password is wrong."
-                               : "There is no such user with this password.");
+    bool makes = ctx->session->web->signin->kind == CLIENT__REQUEST__BODY_ACCOUNT_CREATE;
+    bool known = ctx->session->web->signin->kind > CLIENT__REQUEST__BODY_ACCOUNT_LOGIN; /* by the token */
+    edge_ctx_error(ctx,
+                   makes   ? FAULT_CONFLICT
+                   : known ? FAULT_DENIED
+                           : FAULT_UNAUTHORIZED,
+                   makes   ? "This user name is taken."
+                   : known ? "The password is wrong."
+                           : "There is no such user with this password.");
 }
 
-static void make_account(const mesh_turn *turn, edge_core *core, edge_session *s, char *hash)
+static void make_account(const edge_ctx *ctx, char *hash)
 {
     Mesh__UserAdd add = MESH__USER_ADD__INIT;
-    add.user = s->user;
-    add.name = s->web->signin->name;
+    add.user = ctx->session->user;
+    add.name = ctx->session->web->signin->name;
     add.password = hash;
     MESH_MSG(msg, USER_ADD, user_add, &add);
-    edge_login_tell(turn, core, s, s->user, &msg, MESH__MSG__BODY_DONE);
+    edge_login_tell(ctx, ctx->session->user, &msg, MESH__MSG__BODY_DONE);
 }
 
 /* The first one, of a user whom the app's backend has made. */
-static void give_password(const mesh_turn *turn, edge_core *core, edge_session *s, char *hash)
+static void give_password(const edge_ctx *ctx, char *hash)
 {
     Mesh__UserAdd add = MESH__USER_ADD__INIT;
-    add.user = s->user;
+    add.user = ctx->session->user;
     add.password = hash;
     MESH_MSG(msg, USER_PUT, user_put, &add);
-    edge_login_tell(turn, core, s, s->user, &msg, MESH__MSG__BODY_DONE);
+    edge_login_tell(ctx, ctx->session->user, &msg, MESH__MSG__BODY_DONE);
 }
 
-static void change_account(const mesh_turn *turn, edge_core *core, edge_session *s, char *hash)
+static void change_account(const edge_ctx *ctx, char *hash)
 {
     Mesh__Revoke revoke = MESH__REVOKE__INIT;
-    revoke.user = s->user;
-    revoke.was = s->web->signin->hash;
+    revoke.user = ctx->session->user;
+    revoke.was = ctx->session->web->signin->hash;
     revoke.password = hash;
-    revoke.gone = s->web->signin->kind == CLIENT__REQUEST__BODY_ACCOUNT_DELETE;
+    revoke.gone = ctx->session->web->signin->kind == CLIENT__REQUEST__BODY_ACCOUNT_DELETE;
     MESH_MSG(msg, REVOKE, revoke, &revoke);
-    edge_login_tell(turn, core, s, s->user, &msg, MESH__MSG__BODY_DONE);
+    edge_login_tell(ctx, ctx->session->user, &msg, MESH__MSG__BODY_DONE);
 }
 
 void edge_login_worked(edge_core *core, edge_password_job **job_p, mesh_time now, mesh_out *out)
@@ -176,26 +178,27 @@ void edge_login_worked(edge_core *core, edge_password_job **job_p, mesh_time now
     edge_session *s = edge_session_find(core, job->session);
     core->signins->each_ms = (3 * core->signins->each_ms + job->took_ms) / 4 + 1;
     if (s != NULL && s->state == EDGE_ASKING) { /* else nobody waits any more */
+        const edge_ctx ctx = { &turn, core, s, EDGE_JSON_CALL_ID };
         const struct edge_signin *in = s->web->signin;
         if (job->starved) {
-            edge_session_error(&turn, core, s, EDGE_JSON_CALL_ID, FAULT_BUSY, NULL);
+            edge_ctx_error(&ctx, FAULT_BUSY, NULL);
         } else if (in->resets && !in->exists && in->kind == CLIENT__REQUEST__BODY_ACCOUNT_DELETE) {
-            edge_session_error(&turn, core, s, EDGE_JSON_CALL_ID, FAULT_NOT_FOUND, "This user has no account.");
+            edge_ctx_error(&ctx, FAULT_NOT_FOUND, "This user has no account.");
         } else if (in->resets && !in->exists && job->good) {
-            give_password(&turn, core, s, job->made);
+            give_password(&ctx, job->made);
         } else if (!job->good || (!in->exists && in->kind != CLIENT__REQUEST__BODY_ACCOUNT_CREATE)) {
-            refuse(&turn, core, s);
+            refuse(&ctx);
         } else if (in->kind <= CLIENT__REQUEST__BODY_ACCOUNT_LOGIN && edge_app_user_needs_claim(core, s->user)) {
-            refuse(&turn, core, s); /* the account may be older than the API key */
+            refuse(&ctx); /* the account may be older than the API key */
         } else if (in->kind == CLIENT__REQUEST__BODY_ACCOUNT_CREATE && !in->exists &&
                    edge_api_keys_have_user(&core->api_keys, s->user, true)) { /* also before the key's first request */
-            refuse(&turn, core, s);
+            refuse(&ctx);
         } else if (in->kind == CLIENT__REQUEST__BODY_ACCOUNT_CREATE && !in->exists) {
-            make_account(&turn, core, s, job->made);
+            make_account(&ctx, job->made);
         } else if (in->kind <= CLIENT__REQUEST__BODY_ACCOUNT_LOGIN) { /* who signs up twice has the account */
-            give_token(&turn, core, s);
+            give_token(&ctx);
         } else {
-            change_account(&turn, core, s, job->made);
+            change_account(&ctx, job->made);
         }
     }
     core->signins->n--;
@@ -203,21 +206,22 @@ void edge_login_worked(edge_core *core, edge_password_job **job_p, mesh_time now
     *job_p = NULL;
 }
 
-bool edge_login_answered(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *answer)
+bool edge_login_answered(const edge_ctx *ctx, const Mesh__Msg *answer, mesh_slice saved)
 {
-    const struct edge_signin *in = s->web->signin;
+    (void)saved;
+    const struct edge_signin *in = ctx->session->web->signin;
     bool fault = answer->body_case == MESH__MSG__BODY_FAULT;
     if (in != NULL && fault && answer->fault->code == FAULT_CONFLICT) {
-        refuse(turn, core, s);
+        refuse(ctx);
     } else if (fault) {
         return false;
     } else if (answer->body_case == MESH__MSG__BODY_ACCOUNT) {
-        on_account(turn, core, s, answer->account);
+        on_account(ctx, answer->account);
     } else if (in != NULL &&
                (in->kind == CLIENT__REQUEST__BODY_ACCOUNT_CREATE || in->kind == CLIENT__REQUEST__BODY_ACCOUNT_CODE)) {
-        give_token(turn, core, s);
+        give_token(ctx);
     } else {
-        edge_session_done(turn, core, s, EDGE_JSON_CALL_ID);
+        edge_ctx_done(ctx);
     }
     return true;
 }

@@ -53,11 +53,13 @@ static void hold(edge_core *core, edge_session *s, const edge_api_request *call)
 }
 
 /* Ask the user's store about s, whose call waits. */
-static bool ask(const mesh_turn *turn, edge_core *core, edge_session *s, Mesh__Msg *msg, Mesh__Msg__BodyCase answer)
+static bool ask(const mesh_turn *turn, edge_core *core, edge_session *s, Mesh__Msg *msg, Mesh__Msg__BodyCase answer,
+                edge_on_response *on_response)
 {
-    edge_request *r = edge_upstream(turn, core, s, EDGE_JSON_CALL_ID, msg, s->user, answer);
+    edge_request *r = edge_upstream(&(edge_ctx){ turn, core, s, EDGE_JSON_CALL_ID }, msg, s->user, answer);
     if (r != NULL) {
-        r->admits = true;
+        r->on_response = on_response;
+        r->uncharged = true;
     }
     return r != NULL;
 }
@@ -67,7 +69,8 @@ bool edge_revocation_check_adds(const edge_core *core)
     return mesh_conf_int(core->conf, "cluster.users") != 0 || mesh_conf_int(core->conf, "cluster.accounts") != 0;
 }
 
-bool edge_revocation_check_ask(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_request *call)
+bool edge_revocation_check_ask(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_request *call,
+                               edge_on_response *on_response)
 {
     const edge_token_cache_entry *cached = edge_token_cache_find(core, s, turn->now.mono);
     if (cached != NULL) {
@@ -88,7 +91,7 @@ bool edge_revocation_check_ask(const mesh_turn *turn, edge_core *core, edge_sess
         edge_session_error(turn, core, s, EDGE_JSON_CALL_ID, FAULT_BUSY, NULL);
         return false;
     }
-    if (ask(turn, core, s, &msg, MESH__MSG__BODY_BLOCK_LIST)) {
+    if (ask(turn, core, s, &msg, MESH__MSG__BODY_BLOCK_LIST, on_response)) {
         hold(core, s, call);
     }
     return false;
@@ -101,7 +104,8 @@ static bool ends_account(const struct edge_held_request *held)
     return held->call.name.size == sizeof name - 1 && memcmp(held->call.name.data, name, sizeof name - 1) == 0;
 }
 
-bool edge_revocation_check_add(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *answer)
+bool edge_revocation_check_add(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *answer,
+                               edge_on_response *on_response)
 {
     if (answer->body_case != MESH__MSG__BODY_BLOCK_LIST) {
         return false;
@@ -121,7 +125,7 @@ bool edge_revocation_check_add(const mesh_turn *turn, edge_core *core, edge_sess
     add.user = s->user;
     add.name = s->name != NULL ? s->name : (char *)"";
     MESH_MSG(msg, USER_ADD, user_add, &add);
-    (void)ask(turn, core, s, &msg, MESH__MSG__BODY_DONE); /* else the call is answered */
+    (void)ask(turn, core, s, &msg, MESH__MSG__BODY_DONE, on_response); /* else the call is answered */
     return true;
 }
 

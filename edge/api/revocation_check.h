@@ -12,17 +12,21 @@
 #define EDGE_REVOCATION_CHECK_H
 
 #include "edge/session/http_types.h"
-#include "edge/session/session.h"
+#include "edge/upstream/pending.h"
 
 #define EDGE_REVOCATION_CHECK_MS 4000 /* so a revoked token is good for less than 5 s */
 
 /* Do first calls make their users known? Then those with an API key are asked about, too. */
 bool edge_revocation_check_adds(const edge_core *core);
-/* May s do this call now? False: the call was copied, and edge_revocation_check_take returns it; or it was answered. */
-bool edge_revocation_check_ask(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_request *call);
-/* The store has admitted s. A user who never came is added before the call is done, if edge_revocation_check_adds.
- * True: that is under way, or the call is answered. */
-bool edge_revocation_check_add(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *answer);
+/* Returns true if the token of s is cached and the request can run now. Otherwise this either responds with an error,
+ * or saves a copy of the request for edge_revocation_check_take and queries the store, whose response goes to
+ * on_response. */
+bool edge_revocation_check_ask(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_request *call,
+                               edge_on_response *on_response);
+/* Called when the store has accepted the token. If edge_revocation_check_adds, an unknown user is registered before the
+ * request runs, and that response goes to on_response. Returns true in that case, or if the client got an error. */
+bool edge_revocation_check_add(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *answer,
+                               edge_on_response *on_response);
 /* The store has admitted s. The call that waited, valid for this turn. */
 edge_api_request edge_revocation_check_take(const mesh_turn *turn, edge_core *core, edge_session *s);
 void edge_revocation_check_drop(edge_core *core, edge_session *s); /* the session ends */

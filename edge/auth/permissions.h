@@ -1,12 +1,11 @@
-/* edge/auth/permissions.h: what a session may do. A user's token lets them do everything, unless a claim of it says
- * less; an API key lets its holder do what it was made for. Every request needs one right: the table is in
- * edge/auth/permissions.c. */
+/* Permissions of a session. A user's token grants all user permissions unless one of its claims restricts them. An API
+ * key grants the permissions that it was created with. edge/auth/request_types.h lists the one that each request needs.
+ */
 #ifndef EDGE_PERMISSIONS_H
 #define EDGE_PERMISSIONS_H
 
 #include <stdbool.h>
 
-#include "client.pb-c.h"
 #include "mesh/buf.h"
 
 typedef enum edge_right {
@@ -27,18 +26,11 @@ typedef enum edge_right {
 #define EDGE_RIGHTS_USER (EDGE_RIGHT_READ | EDGE_RIGHT_SEND | EDGE_RIGHT_MANAGE | EDGE_RIGHT_OWN | EDGE_RIGHT_ACCOUNT)
 #define EDGE_RIGHTS_READ_ONLY (EDGE_RIGHT_READ | EDGE_RIGHT_OWN)
 
-/* The right that a kind of request needs. NONE: it is about the connection, and whoever has one may do it. */
-edge_right edge_api_right_of(Client__Request__BodyCase body);
-edge_right edge_api_right_for(const Client__Request *request); /* the same, also by its fields */
 /* The word for the right in keys and errors; of OWN that of MANAGE, of ACCOUNT that of USERS. */
 const char *edge_api_right_name(edge_right right);
 
 /* "read,send" as bits. False: a word is not known, or there is none. */
 bool edge_permissions_parse(const char *words, unsigned *rights);
 void edge_permissions_print(unsigned rights, mesh_buf *out);
-
-/* What a request does. READS may also come by GET; OF_CONNECTION makes sense only where frames flow: in a poll. */
-typedef enum edge_api_kind { EDGE_API_READS, EDGE_API_CHANGES, EDGE_API_OF_CONNECTION } edge_api_kind;
-edge_api_kind edge_api_kind_of(uint32_t body); /* a Client__Request__BodyCase */
 
 #endif

@@ -9,16 +9,16 @@
 
 #include "edge/api/api_audit.h"
 #include "edge/api/api_key_request.h"
-#include "edge/api/login.h"
 #include "edge/api/revocation_check.h"
+#include "edge/auth/request_types.h"
 #include "edge/codec/json.h"
 #include "edge/common/metrics.h"
 #include "edge/core/core.h"
 #include "edge/core/dispatch.h"
 #include "edge/core/long_poll.h"
 #include "edge/core/sse.h"
-#include "edge/handler/discovery.h"
 #include "edge/handler/hello.h"
+#include "edge/inbox/attach.h"
 #include "edge/limit/auth_throttle.h"
 #include "edge/session/core_state.h"
 #include "edge/session/http_session.h"
@@ -84,10 +84,10 @@ void edge_api_request_gone(edge_core *core, uint64_t caller, mesh_time now, mesh
 static void take_request(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_request *call,
                          const Client__Request *request)
 {
-    edge_api_kind kind = edge_api_kind_of(request->body_case);
-    if (kind == EDGE_API_OF_CONNECTION) {
+    edge_request_class kind = edge_request_types_get(request->body_case)->request_class;
+    if (kind == EDGE_REQUEST_CONNECTION) {
         edge_session_error(turn, core, s, 0, FAULT_UNKNOWN_TYPE, "this is about a connection: use /v1/poll");
-    } else if (kind == EDGE_API_CHANGES && call->get) {
+    } else if (kind == EDGE_REQUEST_WRITE && call->get) {
         edge_session_error(turn, core, s, 0, FAULT_INVALID, "a change must be sent by POST");
         s->web->status = 405;
     } else {
@@ -123,19 +123,33 @@ static const Client__Request *parse_own(const mesh_turn *turn, edge_core *core, 
     return request;
 }
 
-void edge_api_request_admitted(const mesh_turn *turn, edge_core *core, edge_session *s)
+/* Runs the saved HTTP request once the user's store has confirmed that its token is not revoked. */
+static bool on_token_checked(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
 {
-    edge_api_request call = edge_revocation_check_take(turn, core, s);
-    const Client__Request *request = parse_own(turn, core, s, &call);
-    if (request != NULL) {
-        take_request(turn, core, s, &call, request);
+    edge_session *s = ctx->session;
+    (void)saved;
+    if (response->body_case == MESH__MSG__BODY_FAULT) {
+        bool revoked = response->fault->code == FAULT_UNAUTHORIZED;
+        if (revoked) {
+            edge_attach_revoked(ctx->turn, ctx->core, s);
+        }
+        return revoked;
     }
+    if (edge_revocation_check_add(ctx->turn, ctx->core, s, response, on_token_checked)) {
+        return true;
+    }
+    edge_api_request call = edge_revocation_check_take(ctx->turn, ctx->core, s);
+    const Client__Request *request = parse_own(ctx->turn, ctx->core, s, &call);
+    if (request != NULL) {
+        take_request(ctx->turn, ctx->core, s, &call, request);
+    }
+    return true;
 }
 
 static void take_by_token(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_request *call)
 {
     const Client__Request *request = edge_hello_ask(turn, core, s) ? parse_own(turn, core, s, call) : NULL;
-    if (request != NULL && edge_revocation_check_ask(turn, core, s, call)) {
+    if (request != NULL && edge_revocation_check_ask(turn, core, s, call, on_token_checked)) {
         take_request(turn, core, s, call, request);
     }
 }
@@ -143,7 +157,7 @@ static void take_by_token(const mesh_turn *turn, edge_core *core, edge_session *
 /* Does it make a message, whose sender's name only the user's store knows? */
 static bool bears_name(const edge_session *s, const Client__Request *request)
 {
-    edge_right right = edge_api_right_for(request);
+    edge_right right = edge_request_types_permissions(request);
     return s->name == NULL && ((unsigned)right & (EDGE_RIGHT_SEND | EDGE_RIGHT_MANAGE)) != 0;
 }
 
@@ -160,7 +174,7 @@ static void take_by_key(const mesh_turn *turn, edge_core *core, edge_session *s,
         edge_api_audit_begin(s, key, &as, call->name, request);
         if (edge_api_key_request_enter(turn, core, s, key, &as) &&
             ((!edge_revocation_check_adds(core) && !bears_name(s, request)) ||
-             edge_revocation_check_ask(turn, core, s, call))) {
+             edge_revocation_check_ask(turn, core, s, call, on_token_checked))) {
             take_request(turn, core, s, call, request);
         }
     }
@@ -171,19 +185,16 @@ static bool is_name(const edge_api_request *call, const char *name)
     return call->name.size == strlen(name) && memcmp(call->name.data, name, call->name.size) == 0;
 }
 
-/* What needs no token. False: this does. */
-static bool take_first(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_request *call)
+/* Handles a request that needs no token. Returns false if this one needs a token. */
+static bool take_public(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_request *call)
 {
-    edge_json_as nobody = { NULL, NULL };
-    bool connects = is_name(call, "connect");
-    if (!connects && !edge_login_is_first(call->name, call->get)) {
+    if (!edge_request_types_is_public(call->name, call->get)) {
         return false;
     }
-    const Client__Request *request = parse(turn, core, s, call, &nobody);
-    if (request != NULL && connects) {
-        edge_discovery_ask(turn, core, s, request->id, request->connect);
-    } else if (request != NULL) {
-        edge_login_take(turn, core, s, request);
+    edge_json_as ignored = { NULL, NULL };
+    const Client__Request *request = parse(turn, core, s, call, &ignored);
+    if (request != NULL) {
+        edge_dispatch_to_handler(&(edge_ctx){ turn, core, s, request->id }, request);
     }
     return true;
 }
@@ -195,7 +206,7 @@ static mesh_err take_call(const mesh_turn *turn, edge_core *core, const edge_api
     }
     edge_session *s = edge_http_session_open(turn, core, call);
     mesh_stats_add(core->stats, EDGE_METRIC_CALLS, 1);
-    if (take_first(turn, core, s, call)) {
+    if (take_public(turn, core, s, call)) {
         return MESH_OK;
     }
     if (edge_api_key_is_one(call->token)) {

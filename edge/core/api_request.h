@@ -22,8 +22,6 @@ bool edge_api_request_knows(edge_core *core, mesh_slice token, uint64_t address,
 MESH_MUST mesh_err edge_api_request_take(edge_core *core, const edge_api_request *call, mesh_time now, mesh_out *out);
 /* The next answer; false: there is none now. Once per turn until it is false. */
 bool edge_api_request_next(edge_core *core, mesh_time now, mesh_out *out, edge_reply *reply);
-/* The user's store knows nothing against the token of this call's session: do the call. */
-void edge_api_request_admitted(const mesh_turn *turn, edge_core *core, edge_session *s);
 void edge_api_request_gone(edge_core *core, uint64_t caller, mesh_time now, mesh_out *out); /* nobody waits any more */
 
 /* The answer to a request that the core does not get. detail NULL: the fault's own message. */

@@ -1,11 +1,14 @@
-/* edge/core/dispatch.h: sorts the requests of clients. How to add one: edge/core/dispatch.c. */
+/* Dispatches client requests to their handlers. */
 #ifndef EDGE_DISPATCH_H
 #define EDGE_DISPATCH_H
 
-#include "edge/session/session.h"
+#include "edge/session/ctx.h"
 
-/* Answer the request, or send it on to the mesh; an error is answered and changes nothing. */
+/* Checks the session's state, the request's ID and the permissions, and then calls the handler. If a check fails, the
+ * client gets an error and nothing changes. */
 void edge_dispatch(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__Request *request);
+/* Calls the handler without these checks, for HTTP requests that need no token. */
+void edge_dispatch_to_handler(const edge_ctx *ctx, const Client__Request *request);
 /* Called after a successful attach. If that attach carried the session's current token, runs the requests that waited
  * for it (edge/session/auth_gate.h). Resets turn->arena. */
 void edge_dispatch_held(const mesh_turn *turn, edge_core *core, edge_session *s);

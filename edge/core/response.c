@@ -7,24 +7,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/api/api_users.h"
-#include "edge/api/export.h"
-#include "edge/api/import.h"
-#include "edge/api/login.h"
-#include "edge/api/revocation_check.h"
 #include "edge/common/metrics.h"
-#include "edge/core/api_request.h"
 #include "edge/core/dispatch.h"
 #include "edge/handler/handle_media.h"
-#include "edge/handler/handle_push.h"
-#include "edge/handler/handle_users.h"
 #include "edge/inbox/attach.h"
 #include "edge/inbox/state_feed.h"
 #include "edge/limit/daily_quota.h"
 #include "edge/limit/rate_user.h"
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
-#include "edge/session/token_cache.h"
 #include "edge/upstream/pending.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
@@ -34,31 +25,25 @@ static_assert((int)CLIENT__ROLE__ROLE_MEMBER == (int)MESH__ROLE__ROLE_MEMBER, "r
 static_assert((int)CLIENT__CHAT_KIND__CHAT_KIND_DIRECT == (int)MESH__CHAT_KIND__CHAT_DIRECT, "chat kinds differ");
 static_assert((int)CLIENT__RETRY__RETRY_RESYNC == (int)MESH_RETRY_RESYNC, "retries differ");
 
-static void put(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, Client__Event *event)
-{
-    event->id = id;
-    edge_session_put(turn, core, s, event);
-}
-
-static void put_sent(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Mesh__Sent *sent)
+static void put_sent(const edge_ctx *ctx, const Mesh__Sent *sent)
 {
     Client__Sent ack = edge_client_event_sent(sent);
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_ACK;
     event.ack = &ack;
-    put(turn, core, s, id, &event);
+    edge_ctx_reply(ctx, &event);
 }
 
-static void put_page(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Mesh__Page *from)
+static void put_page(const edge_ctx *ctx, const Mesh__Page *from)
 {
     Client__Page page = CLIENT__PAGE__INIT;
     page.chat = edge_client_event_bare(from->chat);
     page.n_messages = from->n_entries;
-    page.messages = mesh_arena_alloc(turn->arena, from->n_entries * sizeof *page.messages + 1);
+    page.messages = mesh_arena_alloc(ctx->turn->arena, from->n_entries * sizeof *page.messages + 1);
     for (size_t i = 0; i < from->n_entries; i++) {
-        page.messages[i] = mesh_arena_alloc(turn->arena, sizeof **page.messages);
-        edge_client_event_message(turn->arena, from->entries[i], edge_client_event_form(s, from->entries[i]),
-                                  page.messages[i]);
+        page.messages[i] = mesh_arena_alloc(ctx->turn->arena, sizeof **page.messages);
+        edge_client_event_message(ctx->turn->arena, from->entries[i],
+                                  edge_client_event_form(ctx->session, from->entries[i]), page.messages[i]);
     }
     page.has_more = from->has_more;
     page.has_more_after = from->has_more_after;
@@ -67,23 +52,22 @@ static void put_page(const mesh_turn *turn, edge_core *core, edge_session *s, ui
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_PAGE;
     event.page = &page;
-    put(turn, core, s, id, &event);
+    edge_ctx_reply(ctx, &event);
 }
 
-static void put_members(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                        const Mesh__MemberList *from)
+static void put_members(const edge_ctx *ctx, const Mesh__MemberList *from)
 {
     Client__MemberList list = CLIENT__MEMBER_LIST__INIT;
     list.chat = edge_client_event_bare(from->chat);
     list.n_members = from->n_members;
-    list.members = mesh_arena_alloc(turn->arena, from->n_members * sizeof *list.members + 1);
+    list.members = mesh_arena_alloc(ctx->turn->arena, from->n_members * sizeof *list.members + 1);
     for (size_t i = 0; i < from->n_members; i++) {
-        Client__Member *m = list.members[i] = mesh_arena_alloc(turn->arena, sizeof *m);
+        Client__Member *m = list.members[i] = mesh_arena_alloc(ctx->turn->arena, sizeof *m);
         client__member__init(m);
         m->user = edge_client_event_bare(from->members[i]->user);
         m->role = (Client__Role)from->members[i]->role;
         m->read_seq = from->members[i]->read_seq;
-        if (s->features != 0) {
+        if (ctx->session->features != 0) {
             m->name = from->members[i]->name;
         }
     }
@@ -91,15 +75,14 @@ static void put_members(const mesh_turn *turn, edge_core *core, edge_session *s,
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_MEMBERS;
     event.members = &list;
-    put(turn, core, s, id, &event);
+    edge_ctx_reply(ctx, &event);
 }
 
-static void put_blocks(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                       const Mesh__BlockList *from)
+static void put_blocks(const edge_ctx *ctx, const Mesh__BlockList *from)
 {
     Client__BlockList list = CLIENT__BLOCK_LIST__INIT;
     list.n_users = from->n_users;
-    list.users = mesh_arena_alloc(turn->arena, from->n_users * sizeof *list.users + 1);
+    list.users = mesh_arena_alloc(ctx->turn->arena, from->n_users * sizeof *list.users + 1);
     for (size_t i = 0; i < from->n_users; i++) {
         list.users[i] = edge_client_event_bare(from->users[i]);
     }
@@ -107,43 +90,42 @@ static void put_blocks(const mesh_turn *turn, edge_core *core, edge_session *s, 
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_BLOCKS;
     event.blocks = &list;
-    put(turn, core, s, id, &event);
+    edge_ctx_reply(ctx, &event);
 }
 
-static void put_contacts(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                         const Mesh__ContactList *from)
+static void put_contacts(const edge_ctx *ctx, const Mesh__ContactList *from)
 {
     Client__ContactList list = CLIENT__CONTACT_LIST__INIT;
     list.n_contacts = from->n_contacts;
-    list.contacts = mesh_arena_alloc(turn->arena, from->n_contacts * sizeof *list.contacts + 1);
+    list.contacts = mesh_arena_alloc(ctx->turn->arena, from->n_contacts * sizeof *list.contacts + 1);
     for (size_t i = 0; i < from->n_contacts; i++) {
-        list.contacts[i] = edge_client_event_contact(turn->arena, from->contacts[i]);
+        list.contacts[i] = edge_client_event_contact(ctx->turn->arena, from->contacts[i]);
     }
     list.has_more = from->has_more;
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_CONTACTS;
     event.contacts = &list;
-    put(turn, core, s, id, &event);
+    edge_ctx_reply(ctx, &event);
 }
 
-static void put_card(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Mesh__Card *from)
+static void put_card(const edge_ctx *ctx, const Mesh__Card *from)
 {
     Client__CardShown card = edge_client_event_card(from);
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_CARD;
     event.card = &card;
-    put(turn, core, s, id, &event);
+    edge_ctx_reply(ctx, &event);
 }
 
-static void put_who(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Mesh__WhoList *from)
+static void put_who(const edge_ctx *ctx, const Mesh__WhoList *from)
 {
     Client__WhoList list = CLIENT__WHO_LIST__INIT;
     list.chat = edge_client_event_bare(from->chat);
     list.seq = from->seq;
     list.n_users = from->n_users;
-    list.users = mesh_arena_alloc(turn->arena, from->n_users * sizeof *list.users + 1);
+    list.users = mesh_arena_alloc(ctx->turn->arena, from->n_users * sizeof *list.users + 1);
     for (size_t i = 0; i < from->n_users; i++) {
-        Client__WhoHas *who = list.users[i] = mesh_arena_alloc(turn->arena, sizeof *who);
+        Client__WhoHas *who = list.users[i] = mesh_arena_alloc(ctx->turn->arena, sizeof *who);
         client__who_has__init(who);
         who->user = edge_client_event_bare(from->users[i]->user);
         who->name = from->users[i]->name;
@@ -154,23 +136,22 @@ static void put_who(const mesh_turn *turn, edge_core *core, edge_session *s, uin
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_WHO;
     event.who = &list;
-    put(turn, core, s, id, &event);
+    edge_ctx_reply(ctx, &event);
 }
 
-static void put_chats(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Mesh__ChatList *from)
+static void put_chats(const edge_ctx *ctx, const Mesh__ChatList *from)
 {
     Client__ChatList list = CLIENT__CHAT_LIST__INIT;
     list.n_chats = from->n_chats;
-    list.chats = edge_client_event_summaries(turn->arena, s, from->chats, from->n_chats);
+    list.chats = edge_client_event_summaries(ctx->turn->arena, ctx->session, from->chats, from->n_chats);
     list.has_more = from->has_more;
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_CHATS;
     event.chats = &list;
-    put(turn, core, s, id, &event);
+    edge_ctx_reply(ctx, &event);
 }
 
-static void put_erased(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                       const Mesh__EraseTold *from)
+static void put_erased(const edge_ctx *ctx, const Mesh__EraseTold *from)
 {
     Client__Erased erased = CLIENT__ERASED__INIT;
     erased.began_ms = from->number;
@@ -180,7 +161,7 @@ static void put_erased(const mesh_turn *turn, edge_core *core, edge_session *s, 
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_USER_ERASED;
     event.user_erased = &erased;
-    put(turn, core, s, id, &event);
+    edge_ctx_reply(ctx, &event);
 }
 
 /* What the client is told of a fault, beside its code. "": nothing more. */
@@ -203,118 +184,76 @@ static const char *detail_of(const mesh_turn *turn, const Mesh__Fault *fault)
     return "";
 }
 
-static void put_fault(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Mesh__Fault *fault)
+static void put_fault(const edge_ctx *ctx, const Mesh__Fault *fault)
 {
-    const char *detail = detail_of(turn, fault);
-    const char *day = edge_daily_quota_over(turn, core, s, fault);
+    const char *detail = detail_of(ctx->turn, fault);
+    const char *day = edge_daily_quota_over(ctx->turn, ctx->core, ctx->session, fault);
     mesh_fault code = mesh_fault_get(fault->code)->code;
-    if (id == 0) {
-        edge_session_unanswered(turn, core, s, id);
+    if (ctx->id == 0) {
+        edge_session_unanswered(ctx->turn, ctx->core, ctx->session, ctx->id);
     } else if (day != NULL) {
-        edge_session_refuse(turn, core, s, id, code, fault->after_ms, day);
+        edge_session_refuse(ctx->turn, ctx->core, ctx->session, ctx->id, code, fault->after_ms, day);
     } else if (detail[0] != '\0' || fault->place > 0) {
-        edge_client_event_refuse(turn, core, s, id, code, detail, fault->place);
+        edge_client_event_refuse(ctx->turn, ctx->core, ctx->session, ctx->id, code, detail, fault->place);
     } else {
-        edge_session_error_after(turn, core, s, id, (uint32_t)code, fault->after_ms);
+        edge_ctx_error_after(ctx, (uint32_t)code, fault->after_ms);
     }
 }
 
 /* The user's tokens are revoked, but nobody has acted as this user yet. */
-static void put_never_came(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id)
+static void put_never_came(const edge_ctx *ctx)
 {
     Client__Done done = CLIENT__DONE__INIT;
     Client__Event event = CLIENT__EVENT__INIT;
     done.never_came = true;
-    event.id = id;
     event.body_case = CLIENT__EVENT__BODY_DONE;
     event.done = &done;
-    edge_session_put(turn, core, s, &event);
+    edge_ctx_reply(ctx, &event);
 }
 
-static void put_answer(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Mesh__Msg *msg)
+static void put_answer(const edge_ctx *ctx, const Mesh__Msg *msg)
 {
     switch (msg->body_case) {
     case MESH__MSG__BODY_FAULT:
-        put_fault(turn, core, s, id, msg->fault);
+        put_fault(ctx, msg->fault);
         break;
     case MESH__MSG__BODY_SENT:
-        put_sent(turn, core, s, id, msg->sent);
+        put_sent(ctx, msg->sent);
         break;
     case MESH__MSG__BODY_PAGE:
-        put_page(turn, core, s, id, msg->page);
+        put_page(ctx, msg->page);
         break;
     case MESH__MSG__BODY_MEMBER_LIST:
-        put_members(turn, core, s, id, msg->member_list);
+        put_members(ctx, msg->member_list);
         break;
     case MESH__MSG__BODY_CHAT_LIST:
-        put_chats(turn, core, s, id, msg->chat_list);
+        put_chats(ctx, msg->chat_list);
         break;
     case MESH__MSG__BODY_BLOCK_LIST:
-        put_blocks(turn, core, s, id, msg->block_list);
+        put_blocks(ctx, msg->block_list);
         break;
     case MESH__MSG__BODY_CONTACT_LIST:
-        put_contacts(turn, core, s, id, msg->contact_list);
+        put_contacts(ctx, msg->contact_list);
         break;
     case MESH__MSG__BODY_CARD:
-        put_card(turn, core, s, id, msg->card);
-        break;
-    case MESH__MSG__BODY_CARDS:
-        edge_handle_cards_found(turn, core, s, id, msg->cards);
-        break;
-    case MESH__MSG__BODY_SENT_MANY:
-        edge_import_done(turn, core, s, id, msg->sent_many);
+        put_card(ctx, msg->card);
         break;
     case MESH__MSG__BODY_ERASE_TOLD:
-        put_erased(turn, core, s, id, msg->erase_told);
-        break;
-    case MESH__MSG__BODY_PUSH_TOLD:
-        edge_handle_pushes_told(turn, core, s, id, msg->push_told);
+        put_erased(ctx, msg->erase_told);
         break;
     case MESH__MSG__BODY_WHO_LIST:
-        put_who(turn, core, s, id, msg->who_list);
+        put_who(ctx, msg->who_list);
         break;
     case MESH__MSG__BODY_STATE_PAGE:
-        edge_state_feed_page(turn, core, s, msg->state_page);
+        edge_state_feed_page(ctx->turn, ctx->core, ctx->session, msg->state_page);
         break;
     case MESH__MSG__BODY_DONE:
-        msg->done->never_came ? put_never_came(turn, core, s, id) : edge_session_done(turn, core, s, id);
+        msg->done->never_came ? put_never_came(ctx) : edge_ctx_done(ctx);
         break;
     default:
-        edge_session_done(turn, core, s, id);
+        edge_ctx_done(ctx);
         break;
     }
-}
-
-/* The answer, maybe a fault, to a question that was asked for this packed request. False: the client gets it as it is.
- */
-static bool take_step(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, mesh_slice packed,
-                      const Mesh__Msg *answer)
-{
-    ProtobufCMessage *message = NULL;
-    mesh_err err = mesh_wire_unpack(&client__request__descriptor, packed, turn->arena, &message);
-    assert(err == MESH_OK); /* packed here */
-    const Client__Request *request = (const Client__Request *)message;
-    if (request->body_case == CLIENT__REQUEST__BODY_USER_EXPORT) {
-        return edge_export_answered(turn, core, s, id, request->user_export, answer);
-    }
-    if (answer->body_case == MESH__MSG__BODY_FAULT) {
-        return false;
-    }
-    switch (request->body_case) {
-    case CLIENT__REQUEST__BODY_CARD:
-        edge_handle_card_allowed(turn, core, s, id, request->card);
-        break;
-    case CLIENT__REQUEST__BODY_CARDS:
-        edge_handle_cards_allowed(turn, core, s, id, request->cards);
-        break;
-    case CLIENT__REQUEST__BODY_USER_ERASE:
-        edge_api_users_revoked(turn, core, s, request->user_erase);
-        break;
-    default:
-        edge_handle_media_allowed(turn, core, s, id, request, answer);
-        break;
-    }
-    return true;
 }
 
 /* r has not left the edge, and does not: its client is told to send it again. */
@@ -326,6 +265,37 @@ static void keep_back(const mesh_turn *turn, edge_core *core, edge_request *r)
     edge_pending_remove(core, r);
     edge_pending_release(turn, core, s);
     edge_session_unanswered(turn, core, s, id);
+}
+
+/* Removes r and acts on its response msg, whose packed size is size. */
+static void complete(const mesh_turn *turn, edge_core *core, edge_request *r, const Mesh__Msg *msg, size_t size)
+{
+    const edge_ctx ctx = { turn, core, r->session, r->client_id };
+    const bool fault = msg->body_case == MESH__MSG__BODY_FAULT;
+    edge_request done = *r; /* r is freed first, because the callback may send further requests or close the session */
+    r->saved = (mesh_buf){ 0 };
+    if (!fault || (msg->fault->code != FAULT_BUSY && msg->fault->code != FAULT_UNAVAILABLE)) {
+        edge_pending_served(turn, core, r);
+    }
+    edge_pending_log(r, mesh_msg_kind_name(msg), fault ? msg->fault->code : FAULT_NONE);
+    edge_pending_remove(core, r);
+    if (done.unsent) {
+        edge_pending_release(turn, core, ctx.session);
+    }
+    if (!edge_pending_is_attach(&done)) {
+        if (!done.uncharged) {
+            edge_rate_user_settle(turn, core, ctx.session, msg, size);
+        }
+        if (done.on_response == NULL || !done.on_response(&ctx, msg, mesh_buf_slice(&done.saved))) {
+            put_answer(&ctx, msg);
+        }
+    } else if (fault) {
+        edge_attach_failed(turn, core, ctx.session, msg->fault->code);
+    } else {
+        edge_attach_done(turn, core, ctx.session, msg->attached);
+        edge_dispatch_held(turn, core, ctx.session);
+    }
+    mesh_buf_fini(&done.saved);
 }
 
 void edge_response_take(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__Msg *msg, size_t size)
@@ -356,54 +326,7 @@ void edge_response_take(const mesh_turn *turn, edge_core *core, mesh_peer from, 
         }
         return;
     }
-    uint64_t id = r->client_id;
-    bool only_done = r->only_done && !fault;
-    mesh_buf request = r->request;
-    r->request = (mesh_buf){ 0 };
-    bool admits = r->admits, signs = r->signs;
-    char *reason = r->reason;
-    r->reason = NULL;
-    if (r->name != NULL && !fault) {
-        free(s->name);
-        s->name = r->name;
-        r->name = NULL;
-        edge_token_cache_rename(core, s);
-    }
-    if (!fault || (msg->fault->code != FAULT_BUSY && msg->fault->code != FAULT_UNAVAILABLE)) {
-        edge_pending_served(turn, core, r);
-    }
-    edge_pending_log(r, mesh_msg_kind_name(msg), fault ? msg->fault->code : FAULT_NONE);
-    edge_pending_remove(core, r);
-    if (was_unsent) {
-        edge_pending_release(turn, core, s);
-    }
-    if (admits && (!fault || msg->fault->code == FAULT_UNAUTHORIZED)) {
-        if (fault) {
-            edge_attach_revoked(turn, core, s);
-        } else if (!edge_revocation_check_add(turn, core, s, msg)) {
-            edge_api_request_admitted(turn, core, s);
-        }
-    } else if (signs && edge_login_answered(turn, core, s, msg)) {
-        return;
-    } else if (!attach) {
-        edge_rate_user_settle(turn, core, s, msg, size);
-        if (request.size > 0 && take_step(turn, core, s, id, mesh_buf_slice(&request), msg)) {
-            /* the next step is under way, or the client has its answer */
-        } else if (only_done) {
-            edge_session_done(turn, core, s, id);
-        } else if (reason != NULL && fault && msg->fault->code == FAULT_REFUSED) {
-            edge_session_error(turn, core, s, id, FAULT_REFUSED, reason);
-        } else {
-            put_answer(turn, core, s, id, msg);
-        }
-    } else if (fault) {
-        edge_attach_failed(turn, core, s, msg->fault->code);
-    } else {
-        edge_attach_done(turn, core, s, msg->attached);
-        edge_dispatch_held(turn, core, s);
-    }
-    mesh_buf_fini(&request);
-    free(reason);
+    complete(turn, core, r, msg, size);
 }
 
 void edge_response_expire(const mesh_turn *turn, edge_core *core)

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "edge/session/core_state.h"
+#include "edge/session/handlers.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 #include "mesh/num.h"
@@ -122,17 +123,17 @@ static size_t choose(edge_core *core, mesh_time now, const char *region, choice 
     return mesh_min(n, EDGE_DISCOVERY_MAX);
 }
 
-void edge_discovery_ask(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                        const Client__Connect *request)
+/* The client may be unauthenticated. */
+void edge_discovery_ask(const edge_ctx *ctx, const Client__Connect *request)
 {
     static char asked[] = "/";
     if (strlen(request->region) > MESH_NODE_NAME_MAX) {
-        edge_session_error(turn, core, s, id, FAULT_INVALID, "region: at most 32 bytes");
+        edge_ctx_error(ctx, FAULT_INVALID, "region: at most 32 bytes");
         return;
     }
     choice choices[MESH_NODES_MAX];
-    const char *own = mesh_conf_node(core->conf, core->self)->region;
-    size_t n = choose(core, turn->now, request->region[0] != '\0' ? request->region : own, choices);
+    const char *own = mesh_conf_node(ctx->core->conf, ctx->core->self)->region;
+    size_t n = choose(ctx->core, ctx->turn->now, request->region[0] != '\0' ? request->region : own, choices);
     Client__Edge list[EDGE_DISCOVERY_MAX];
     Client__Edge *edges[EDGE_DISCOVERY_MAX];
     for (size_t i = 0; i < mesh_max(n, 1); i++) {
@@ -145,8 +146,7 @@ void edge_discovery_ask(const mesh_turn *turn, edge_core *core, edge_session *s,
     answer.n_edges = mesh_max(n, 1);
     answer.edges = edges;
     Client__Event event = CLIENT__EVENT__INIT;
-    event.id = id;
     event.body_case = CLIENT__EVENT__BODY_CONNECT;
     event.connect = &answer;
-    edge_session_put(turn, core, s, &event);
+    edge_ctx_reply(ctx, &event);
 }

@@ -7,7 +7,7 @@
 #ifndef EDGE_DISCOVERY_H
 #define EDGE_DISCOVERY_H
 
-#include "edge/session/session.h"
+#include "edge/session/ctx.h"
 
 #define EDGE_DISCOVERY_MS 5000
 #define EDGE_DISCOVERY_OLD_MS 20000 /* nothing was heard of an edge for so long: it is not named */
@@ -28,9 +28,6 @@ typedef struct edge_others { /* the core's */
 
 void edge_discovery_init(edge_core *core, mesh_time now);
 void edge_discovery_fini(edge_core *core);
-/* Answer s. It may be a stranger. */
-void edge_discovery_ask(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                        const Client__Connect *request);
 void edge_discovery_take(const mesh_turn *turn, edge_core *core, const Mesh__EdgeStates *states);
 void edge_discovery_soon(edge_core *core, mesh_time now); /* a router has come, or this edge drains: tell it now */
 mesh_ms edge_discovery_turn(const mesh_turn *turn, edge_core *core); /* returns when to come again */

@@ -10,6 +10,7 @@
 #include "edge/handler/moderation.h"
 #include "edge/limit/daily_quota.h"
 #include "edge/session/core_state.h"
+#include "edge/session/handlers.h"
 #include "edge/upstream/pending.h"
 #include "edge/upstream/upstream.h"
 #include "mesh/fault.h"
@@ -21,12 +22,12 @@ static int by_id(const void *a, const void *b)
     return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
-bool edge_handle_qualify_all(const mesh_turn *turn, const edge_session *s, char *const *ids, size_t n,
-                             const char *without, char ***out, size_t *n_out)
+bool edge_handle_qualify_all(const edge_ctx *ctx, char *const *ids, size_t n, const char *without, char ***out,
+                             size_t *n_out)
 {
-    char **qids = mesh_arena_alloc(turn->arena, n * sizeof *qids + 1);
+    char **qids = mesh_arena_alloc(ctx->turn->arena, n * sizeof *qids + 1);
     for (size_t i = 0; i < n; i++) {
-        qids[i] = edge_upstream_qualify(turn, s, ids[i]);
+        qids[i] = edge_upstream_qualify(ctx, ids[i]);
         if (qids[i] == NULL) {
             return false;
         }
@@ -60,22 +61,22 @@ static const char *wrong_create(const Client__ChatCreate *create)
     return NULL;
 }
 
-void edge_handle_chat_create(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                             const Client__ChatCreate *create)
+void edge_handle_chat_create(const edge_ctx *ctx, const Client__ChatCreate *create)
 {
+    edge_session *s = ctx->session;
     const char *wrong = wrong_create(create);
     if (wrong == NULL && create->n_members > MESH_GROUP_MAX - 1) {
-        edge_session_error(turn, core, s, id, FAULT_TOO_MANY_MEMBERS, NULL);
+        edge_ctx_error(ctx, FAULT_TOO_MANY_MEMBERS, NULL);
         return;
     }
     bool direct = create->kind == CLIENT__CHAT_KIND__CHAT_KIND_DIRECT;
     Mesh__ChatCreate to = MESH__CHAT_CREATE__INIT;
-    if (wrong == NULL && !edge_handle_qualify_all(turn, s, create->members, create->n_members, direct ? NULL : s->user,
+    if (wrong == NULL && !edge_handle_qualify_all(ctx, create->members, create->n_members, direct ? NULL : s->user,
                                                   &to.members, &to.n_members)) {
         wrong = "members: must be ids";
     }
     if (wrong != NULL) {
-        edge_upstream_invalid(turn, core, s, id, wrong);
+        edge_upstream_invalid(ctx, wrong);
         return;
     }
     mesh_qid chat;
@@ -94,59 +95,55 @@ void edge_handle_chat_create(const mesh_turn *turn, edge_core *core, edge_sessio
         to.user_name = s->name;
     }
     MESH_MSG(msg, CHAT_CREATE, chat_create, &to);
-    edge_daily_quota_begin(turn, core, s, true, to.n_members > 0 && !direct, &msg);
-    edge_moderation_ask(turn, core, s, id, &msg);
+    edge_daily_quota_begin(ctx->turn, ctx->core, s, true, to.n_members > 0 && !direct, &msg);
+    edge_moderation_ask(ctx, &msg);
 }
 
-edge_request *edge_handle_chat_edit(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                                    const char *chat, char *client_msg_id, Mesh__ChatEdit *to)
+edge_request *edge_handle_chat_edit(const edge_ctx *ctx, const char *chat, char *client_msg_id, Mesh__ChatEdit *to)
 {
-    to->chat = edge_upstream_qualify(turn, s, chat);
+    to->chat = edge_upstream_qualify(ctx, chat);
     if (to->chat == NULL || !mesh_id_valid(client_msg_id)) {
-        edge_upstream_invalid(turn, core, s, id,
-                              to->chat == NULL ? "chat: must be an id" : "client_msg_id: must be an id");
+        edge_upstream_invalid(ctx, to->chat == NULL ? "chat: must be an id" : "client_msg_id: must be an id");
         return NULL;
     }
-    to->user = s->user;
+    to->user = ctx->session->user;
     to->client_msg_id = client_msg_id;
-    if (s->name != NULL) {
-        to->user_name = s->name;
+    if (ctx->session->name != NULL) {
+        to->user_name = ctx->session->name;
     }
     MESH_MSG(msg, CHAT_EDIT, chat_edit, to);
-    edge_daily_quota_begin(turn, core, s, false, to->op == MESH__EDIT_OP__EDIT_ADD, &msg);
+    edge_daily_quota_begin(ctx->turn, ctx->core, ctx->session, false, to->op == MESH__EDIT_OP__EDIT_ADD, &msg);
     if (to->op >= MESH__EDIT_OP__EDIT_ROLE) {
         msg.body_case = MESH__MSG__BODY_CHAT_EDIT_MORE;
     }
     if (to->op == MESH__EDIT_OP__EDIT_RENAME || to->op == MESH__EDIT_OP__EDIT_PICTURE) {
-        edge_moderation_ask(turn, core, s, id, &msg);
+        edge_moderation_ask(ctx, &msg);
         return NULL;
     }
-    return edge_upstream(turn, core, s, id, &msg, to->chat, MESH__MSG__BODY_SENT);
+    return edge_upstream(ctx, &msg, to->chat, MESH__MSG__BODY_SENT);
 }
 
 /* False: answered with an error. */
-static bool edit_members(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, char *const *ids,
-                         size_t n, Mesh__ChatEdit *to)
+static bool edit_members(const edge_ctx *ctx, char *const *ids, size_t n, Mesh__ChatEdit *to)
 {
     if (n > MESH_GROUP_MAX - 1) {
-        edge_session_error(turn, core, s, id, FAULT_TOO_MANY_MEMBERS, NULL);
+        edge_ctx_error(ctx, FAULT_TOO_MANY_MEMBERS, NULL);
         return false;
     }
-    if (n == 0 || !edge_handle_qualify_all(turn, s, ids, n, NULL, &to->members, &to->n_members)) {
-        edge_upstream_invalid(turn, core, s, id, n == 0 ? "members: at least one" : "members: must be ids");
+    if (n == 0 || !edge_handle_qualify_all(ctx, ids, n, NULL, &to->members, &to->n_members)) {
+        edge_upstream_invalid(ctx, n == 0 ? "members: at least one" : "members: must be ids");
         return false;
     }
     return true;
 }
 
 /* NULL: it may be the group's picture. */
-static const char *wrong_picture(const mesh_turn *turn, const edge_core *core, const edge_session *s,
-                                 const Client__ChatUpdate *update)
+static const char *wrong_picture(const edge_ctx *ctx, const Client__ChatUpdate *update)
 {
     if (update->name[0] != '\0' || (update->picture != NULL && update->no_picture)) {
         return "name, picture, no_picture: exactly one must be set";
     }
-    const char *chat = edge_upstream_qualify(turn, s, update->chat);
+    const char *chat = edge_upstream_qualify(ctx, update->chat);
     if (update->no_picture || chat == NULL) {
         return NULL; /* edge_handle_chat_edit refuses the chat */
     }
@@ -158,15 +155,14 @@ static const char *wrong_picture(const mesh_turn *turn, const edge_core *core, c
     names.n_attachments = 1;
     names.attachments = (Client__Attachment **)(uintptr_t)&update->picture;
     const char *wrong = mesh_content_wrong_file(file->ref, file->name, file->content_type);
-    return wrong != NULL ? wrong : edge_handle_media_wrong(turn, core, s->user, chat, &names);
+    return wrong != NULL ? wrong : edge_handle_media_wrong(ctx->turn, ctx->core, ctx->session->user, chat, &names);
 }
 
-static void update_picture(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                           const Client__ChatUpdate *update)
+static void update_picture(const edge_ctx *ctx, const Client__ChatUpdate *update)
 {
-    const char *wrong = wrong_picture(turn, core, s, update);
+    const char *wrong = wrong_picture(ctx, update);
     if (wrong != NULL) {
-        edge_upstream_invalid(turn, core, s, id, wrong);
+        edge_upstream_invalid(ctx, wrong);
         return;
     }
     Mesh__ChatEdit to = MESH__CHAT_EDIT__INIT;
@@ -181,50 +177,46 @@ static void update_picture(const mesh_turn *turn, edge_core *core, edge_session 
         file.height = update->picture->height;
         to.picture = &file;
     }
-    edge_handle_chat_edit(turn, core, s, id, update->chat, update->client_msg_id, &to);
+    edge_handle_chat_edit(ctx, update->chat, update->client_msg_id, &to);
 }
 
-void edge_handle_chat_update(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                             const Client__ChatUpdate *update)
+void edge_handle_chat_update(const edge_ctx *ctx, const Client__ChatUpdate *update)
 {
     if (update->picture != NULL || update->no_picture) {
-        update_picture(turn, core, s, id, update);
+        update_picture(ctx, update);
         return;
     }
     if (!mesh_content_name(update->name, MESH_CHAT_NAME_MAX)) {
-        edge_upstream_invalid(turn, core, s, id, "name: 1 to 128 characters without control characters");
+        edge_upstream_invalid(ctx, "name: 1 to 128 characters without control characters");
         return;
     }
     Mesh__ChatEdit to = MESH__CHAT_EDIT__INIT;
     to.op = MESH__EDIT_OP__EDIT_RENAME;
     to.name = update->name;
-    edge_handle_chat_edit(turn, core, s, id, update->chat, update->client_msg_id, &to);
+    edge_handle_chat_edit(ctx, update->chat, update->client_msg_id, &to);
 }
 
-void edge_handle_chat_add(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                          const Client__ChatAdd *add)
+void edge_handle_chat_add(const edge_ctx *ctx, const Client__ChatAdd *add)
 {
     Mesh__ChatEdit to = MESH__CHAT_EDIT__INIT;
     to.op = MESH__EDIT_OP__EDIT_ADD;
-    if (edit_members(turn, core, s, id, add->members, add->n_members, &to)) {
-        edge_handle_chat_edit(turn, core, s, id, add->chat, add->client_msg_id, &to);
+    if (edit_members(ctx, add->members, add->n_members, &to)) {
+        edge_handle_chat_edit(ctx, add->chat, add->client_msg_id, &to);
     }
 }
 
-void edge_handle_chat_remove(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                             const Client__ChatRemove *remove)
+void edge_handle_chat_remove(const edge_ctx *ctx, const Client__ChatRemove *remove)
 {
     Mesh__ChatEdit to = MESH__CHAT_EDIT__INIT;
     to.op = MESH__EDIT_OP__EDIT_REMOVE;
-    if (edit_members(turn, core, s, id, remove->members, remove->n_members, &to)) {
-        edge_handle_chat_edit(turn, core, s, id, remove->chat, remove->client_msg_id, &to);
+    if (edit_members(ctx, remove->members, remove->n_members, &to)) {
+        edge_handle_chat_edit(ctx, remove->chat, remove->client_msg_id, &to);
     }
 }
 
-void edge_handle_chat_leave(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                            const Client__ChatLeave *leave)
+void edge_handle_chat_leave(const edge_ctx *ctx, const Client__ChatLeave *leave)
 {
     Mesh__ChatEdit to = MESH__CHAT_EDIT__INIT;
     to.op = MESH__EDIT_OP__EDIT_LEAVE;
-    edge_handle_chat_edit(turn, core, s, id, leave->chat, leave->client_msg_id, &to);
+    edge_handle_chat_edit(ctx, leave->chat, leave->client_msg_id, &to);
 }

@@ -1,12 +1,10 @@
-/* Requests about who may know whether the user is there: edge/core/dispatch.c brings them, and they go the way of all
- * others in edge/handler/handle_message.c. All that change something become a StateSet to the user's store. */
-#include "edge/handler/handle_contacts.h"
-
+/* Handlers for the contact list, presence visibility (`audience`) and the status message. */
 #include <assert.h>
 #include <string.h>
 
 #include "edge/handler/handle_chat.h"
 #include "edge/handler/handle_state.h"
+#include "edge/session/handlers.h"
 #include "edge/upstream/upstream.h"
 #include "mesh/msg/content_check.h"
 
@@ -16,102 +14,96 @@ static_assert((int)CLIENT__STATUS_SHOW__STATUS_SHOW_INVISIBLE == (int)MESH__STAT
 
 /* ---- contacts ---- */
 
-static void set_contact(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const char *user,
-                        char *name, bool on)
+static void set_contact(const edge_ctx *ctx, const char *user, char *name, bool on)
 {
     Mesh__StateSet to = MESH__STATE_SET__INIT;
     to.op = MESH__STATE_OP__STATE_CONTACT;
-    to.person = edge_upstream_qualify(turn, s, user);
+    to.person = edge_upstream_qualify(ctx, user);
     to.name = name;
     to.number = on;
     const char *wrong = NULL;
     if (to.person == NULL) {
         wrong = "user: must be an id";
-    } else if (strcmp(to.person, s->user) == 0) {
+    } else if (strcmp(to.person, ctx->session->user) == 0) {
         wrong = "user: not oneself";
     } else if (name[0] != '\0' && !mesh_content_name(name, MESH_USER_NAME_MAX)) {
         wrong = "name: at most 64 characters without control characters";
     }
     if (wrong != NULL) {
-        edge_upstream_invalid(turn, core, s, id, wrong);
+        edge_upstream_invalid(ctx, wrong);
         return;
     }
-    edge_handle_state_set(turn, core, s, id, &to);
+    edge_handle_state_set(ctx, &to);
 }
 
-void edge_handle_contact_add(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                             const Client__ContactAdd *add)
+void edge_handle_contact_add(const edge_ctx *ctx, const Client__ContactAdd *add)
 {
-    set_contact(turn, core, s, id, add->user, add->name, true);
+    set_contact(ctx, add->user, add->name, true);
 }
 
-void edge_handle_contact_remove(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                                const Client__ContactRemove *remove)
+void edge_handle_contact_remove(const edge_ctx *ctx, const Client__ContactRemove *remove)
 {
     static char none[] = "";
-    set_contact(turn, core, s, id, remove->user, none, false);
+    set_contact(ctx, remove->user, none, false);
 }
 
-void edge_handle_contacts(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                          const Client__Contacts *contacts)
+void edge_handle_contacts(const edge_ctx *ctx, const Client__Contacts *contacts)
 {
-    char *after = contacts->after[0] == '\0' ? contacts->after : edge_upstream_qualify(turn, s, contacts->after);
+    char *after = contacts->after[0] == '\0' ? contacts->after : edge_upstream_qualify(ctx, contacts->after);
     if (after == NULL || contacts->limit > EDGE_PAGE_MAX) {
-        edge_upstream_invalid(turn, core, s, id, after == NULL ? "after: must be an id" : "limit: at most 200");
+        edge_upstream_invalid(ctx, after == NULL ? "after: must be an id" : "limit: at most 200");
         return;
     }
     Mesh__Contacts to = MESH__CONTACTS__INIT;
-    to.user = s->user;
+    to.user = ctx->session->user;
     to.after = after;
     to.limit = contacts->limit == 0 ? EDGE_PAGE_MAX : contacts->limit;
     MESH_MSG(msg, CONTACTS, contacts, &to);
-    edge_upstream(turn, core, s, id, &msg, s->user, MESH__MSG__BODY_CONTACT_LIST);
+    edge_upstream(ctx, &msg, ctx->session->user, MESH__MSG__BODY_CONTACT_LIST);
 }
 
 /* ---- who may know ---- */
 
 /* NULL: the circle is good, and stands in to. */
-static const char *take_circle(const mesh_turn *turn, const edge_session *s, const Client__Shown *from, Mesh__Shown *to)
+static const char *take_circle(const edge_ctx *ctx, const Client__Shown *from, Mesh__Shown *to)
 {
     mesh__shown__init(to);
     if (from == NULL) {
         return NULL;
     }
     to->to = (Mesh__Circle)from->to;
-    if (!edge_handle_qualify_all(turn, s, from->except, from->n_except, NULL, &to->except, &to->n_except)) {
+    if (!edge_handle_qualify_all(ctx, from->except, from->n_except, NULL, &to->except, &to->n_except)) {
         return "except: must be ids";
     }
     return to->n_except > MESH_EXCEPT_MAX ? "except: at most 100" : NULL;
 }
 
-void edge_handle_audience(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                          const Client__Audience *audience)
+void edge_handle_audience(const edge_ctx *ctx, const Client__Audience *audience)
 {
     Mesh__Shown online, last_seen;
     Mesh__Audience all = MESH__AUDIENCE__INIT;
     Mesh__StateSet to = MESH__STATE_SET__INIT;
-    const char *wrong = take_circle(turn, s, audience->online, &online);
-    wrong = wrong == NULL ? take_circle(turn, s, audience->last_seen, &last_seen) : wrong;
+    const char *wrong = take_circle(ctx, audience->online, &online);
+    wrong = wrong == NULL ? take_circle(ctx, audience->last_seen, &last_seen) : wrong;
     if (wrong != NULL) {
-        edge_upstream_invalid(turn, core, s, id, wrong);
+        edge_upstream_invalid(ctx, wrong);
         return;
     }
     all.online = &online;
     all.last_seen = &last_seen;
     to.op = MESH__STATE_OP__STATE_AUDIENCE;
     to.audience = &all;
-    edge_handle_state_set(turn, core, s, id, &to);
+    edge_handle_state_set(ctx, &to);
 }
 
 /* ---- status ---- */
 
-void edge_handle_status(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                        const Client__Status *status)
+void edge_handle_status(const edge_ctx *ctx, const Client__Status *status)
 {
     Mesh__Status is = MESH__STATUS__INIT;
     Mesh__StateSet to = MESH__STATE_SET__INIT;
     if (status->text[0] != '\0' && !mesh_content_name(status->text, MESH_STATUS_MAX)) {
-        edge_upstream_invalid(turn, core, s, id, "text: at most 100 characters without control characters");
+        edge_upstream_invalid(ctx, "text: at most 100 characters without control characters");
         return;
     }
     is.show = (Mesh__StatusShow)status->show;
@@ -119,5 +111,5 @@ void edge_handle_status(const mesh_turn *turn, edge_core *core, edge_session *s,
     is.until_ms = status->until_ms;
     to.op = MESH__STATE_OP__STATE_STATUS;
     to.status = &is;
-    edge_handle_state_set(turn, core, s, id, &to);
+    edge_handle_state_set(ctx, &to);
 }

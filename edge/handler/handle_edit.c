@@ -7,6 +7,7 @@
 #include "edge/handler/handle_chat.h"
 #include "edge/handler/moderation.h"
 #include "edge/session/core_state.h"
+#include "edge/session/handlers.h"
 #include "edge/upstream/upstream.h"
 #include "mesh/fault.h"
 #include "mesh/id.h"
@@ -17,25 +18,24 @@ static const char wrong_mentions[] = "mentions: at most 50 ids";
 /* ---- messages ---- */
 
 /* What the four changes share; to has the rest set. */
-static void change(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const char *chat,
-                   char *client_msg_id, Mesh__Change *to)
+static void change(const edge_ctx *ctx, const char *chat, char *client_msg_id, Mesh__Change *to)
 {
-    to->chat = edge_upstream_qualify(turn, s, chat);
+    to->chat = edge_upstream_qualify(ctx, chat);
     const char *wrong = to->chat == NULL                ? "chat: must be an id"
                         : !mesh_id_valid(client_msg_id) ? "client_msg_id: must be an id"
                         : to->seq == 0                  ? "seq: must be above 0"
                                                         : NULL;
     if (wrong != NULL) {
-        edge_upstream_invalid(turn, core, s, id, wrong);
+        edge_upstream_invalid(ctx, wrong);
         return;
     }
-    to->user = s->user;
+    to->user = ctx->session->user;
     to->client_msg_id = client_msg_id;
-    if (s->name != NULL) {
-        to->user_name = s->name;
+    if (ctx->session->name != NULL) {
+        to->user_name = ctx->session->name;
     }
     MESH_MSG(msg, CHANGE, change, to);
-    edge_moderation_ask(turn, core, s, id, &msg);
+    edge_moderation_ask(ctx, &msg);
 }
 
 /* How old a message may be that its author changes; 0: of any age. The app's backend answers for what stands there. */
@@ -44,42 +44,39 @@ static uint64_t limit_ms(const edge_core *core, const edge_session *s, const cha
     return s->by_key ? 0 : 1000 * (uint64_t)mesh_conf_int(core->conf, setting);
 }
 
-void edge_handle_message_edit(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                              const Client__MessageEdit *edit)
+void edge_handle_message_edit(const edge_ctx *ctx, const Client__MessageEdit *edit)
 {
     Mesh__Change to = MESH__CHANGE__INIT;
     if (mesh_content_text((mesh_slice){ (const uint8_t *)edit->body, strlen(edit->body) }) != MESH_TEXT_GOOD) {
-        edge_session_error(turn, core, s, id, FAULT_TEXT_TOO_LONG, NULL);
+        edge_ctx_error(ctx, FAULT_TEXT_TOO_LONG, NULL);
         return;
     }
     if (edit->n_mentions > MESH_MENTIONS_MAX ||
-        !edge_handle_qualify_all(turn, s, edit->mentions, edit->n_mentions, NULL, &to.mentions, &to.n_mentions)) {
-        edge_upstream_invalid(turn, core, s, id, wrong_mentions);
+        !edge_handle_qualify_all(ctx, edit->mentions, edit->n_mentions, NULL, &to.mentions, &to.n_mentions)) {
+        edge_upstream_invalid(ctx, wrong_mentions);
         return;
     }
     to.op = MESH__CHANGE_OP__CHANGE_EDIT;
     to.seq = edit->seq;
     to.body = (ProtobufCBinaryData){ strlen(edit->body), (uint8_t *)edit->body };
     to.mention_all = edit->mention_all;
-    to.limit_ms = limit_ms(core, s, "edge.edit_s");
-    change(turn, core, s, id, edit->chat, edit->client_msg_id, &to);
+    to.limit_ms = limit_ms(ctx->core, ctx->session, "edge.edit_s");
+    change(ctx, edit->chat, edit->client_msg_id, &to);
 }
 
-void edge_handle_message_delete(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                                const Client__MessageDelete *remove)
+void edge_handle_message_delete(const edge_ctx *ctx, const Client__MessageDelete *remove)
 {
     Mesh__Change to = MESH__CHANGE__INIT;
     to.op = remove->for_me ? MESH__CHANGE_OP__CHANGE_HIDE : MESH__CHANGE_OP__CHANGE_DELETE;
     to.seq = remove->seq;
-    to.limit_ms = limit_ms(core, s, "edge.delete_s");
-    change(turn, core, s, id, remove->chat, remove->client_msg_id, &to);
+    to.limit_ms = limit_ms(ctx->core, ctx->session, "edge.delete_s");
+    change(ctx, remove->chat, remove->client_msg_id, &to);
 }
 
-void edge_handle_message_react(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                               const Client__MessageReact *react)
+void edge_handle_message_react(const edge_ctx *ctx, const Client__MessageReact *react)
 {
     if (!mesh_content_reaction(react->reaction)) {
-        edge_upstream_invalid(turn, core, s, id, "reaction: 1 to 32 bytes without control characters");
+        edge_upstream_invalid(ctx, "reaction: 1 to 32 bytes without control characters");
         return;
     }
     Mesh__Change to = MESH__CHANGE__INIT;
@@ -87,39 +84,36 @@ void edge_handle_message_react(const mesh_turn *turn, edge_core *core, edge_sess
     to.seq = react->seq;
     to.reaction = react->reaction;
     to.off = react->off;
-    change(turn, core, s, id, react->chat, react->client_msg_id, &to);
+    change(ctx, react->chat, react->client_msg_id, &to);
 }
 
-void edge_handle_message_pin(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                             const Client__MessagePin *pin)
+void edge_handle_message_pin(const edge_ctx *ctx, const Client__MessagePin *pin)
 {
     Mesh__Change to = MESH__CHANGE__INIT;
     to.op = MESH__CHANGE_OP__CHANGE_PIN;
     to.seq = pin->seq;
     to.off = pin->off;
-    change(turn, core, s, id, pin->chat, pin->client_msg_id, &to);
+    change(ctx, pin->chat, pin->client_msg_id, &to);
 }
 
 /* ---- who may do what ---- */
 
-void edge_handle_chat_role(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                           const Client__ChatRole *role)
+void edge_handle_chat_role(const edge_ctx *ctx, const Client__ChatRole *role)
 {
     Mesh__ChatEdit to = MESH__CHAT_EDIT__INIT;
-    char *user = edge_upstream_qualify(turn, s, role->user);
+    char *user = edge_upstream_qualify(ctx, role->user);
     if (user == NULL || role->role == CLIENT__ROLE__ROLE_NONE) {
-        edge_upstream_invalid(turn, core, s, id, user == NULL ? "user: must be an id" : "role: owner, admin or member");
+        edge_upstream_invalid(ctx, user == NULL ? "user: must be an id" : "role: owner, admin or member");
         return;
     }
     to.op = MESH__EDIT_OP__EDIT_ROLE;
     to.n_members = 1;
     to.members = &user;
     to.role = (Mesh__Role)role->role;
-    edge_handle_chat_edit(turn, core, s, id, role->chat, role->client_msg_id, &to);
+    edge_handle_chat_edit(ctx, role->chat, role->client_msg_id, &to);
 }
 
-void edge_handle_chat_rules(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                            const Client__ChatRules *rules)
+void edge_handle_chat_rules(const edge_ctx *ctx, const Client__ChatRules *rules)
 {
     Mesh__ChatEdit to = MESH__CHAT_EDIT__INIT;
     Mesh__Rules all = MESH__RULES__INIT;
@@ -130,7 +124,7 @@ void edge_handle_chat_rules(const mesh_turn *turn, edge_core *core, edge_session
     all.keep_days = rules->keep_days;
     to.op = MESH__EDIT_OP__EDIT_RULES;
     to.rules = &all;
-    edge_handle_chat_edit(turn, core, s, id, rules->chat, rules->client_msg_id, &to);
+    edge_handle_chat_edit(ctx, rules->chat, rules->client_msg_id, &to);
 }
 
 /* ---- send ---- */
@@ -140,10 +134,10 @@ bool edge_handle_has_more(const Client__Send *send)
     return send->reply_to != 0 || send->n_mentions > 0 || send->mention_all || send->forward != NULL;
 }
 
-const char *edge_handle_more(const mesh_turn *turn, const edge_session *s, const Client__Send *send, Mesh__Send *to)
+const char *edge_handle_more(const edge_ctx *ctx, const Client__Send *send, Mesh__Send *to)
 {
     if (send->n_mentions > MESH_MENTIONS_MAX ||
-        !edge_handle_qualify_all(turn, s, send->mentions, send->n_mentions, NULL, &to->mentions, &to->n_mentions)) {
+        !edge_handle_qualify_all(ctx, send->mentions, send->n_mentions, NULL, &to->mentions, &to->n_mentions)) {
         return wrong_mentions;
     }
     to->reply_to = send->reply_to;
@@ -154,9 +148,9 @@ const char *edge_handle_more(const mesh_turn *turn, const edge_session *s, const
     if (send->body[0] != '\0' || send->n_attachments > 0 || send->content_type[0] != '\0') {
         return "forward: the message comes with its own body, attachments and content_type";
     }
-    to->forwarded = mesh_arena_alloc(turn->arena, sizeof *to->forwarded);
+    to->forwarded = mesh_arena_alloc(ctx->turn->arena, sizeof *to->forwarded);
     mesh__forwarded__init(to->forwarded);
-    to->forwarded->chat = edge_upstream_qualify(turn, s, send->forward->chat);
+    to->forwarded->chat = edge_upstream_qualify(ctx, send->forward->chat);
     to->forwarded->seq = send->forward->seq;
     return to->forwarded->chat == NULL || send->forward->seq == 0 ? "forward: must have chat and seq" : NULL;
 }

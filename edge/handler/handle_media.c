@@ -8,6 +8,7 @@
 
 #include "edge/limit/daily_quota.h"
 #include "edge/session/core_state.h"
+#include "edge/session/handlers.h"
 #include "edge/upstream/multi_step.h"
 #include "edge/upstream/upstream.h"
 #include "mesh/id.h"
@@ -30,8 +31,7 @@ static mesh_ms date(const mesh_turn *turn, const edge_core *core)
     return at->wall == 0 ? turn->now.wall : at->wall + turn->now.mono - at->mono;
 }
 
-static void put_link(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, mesh_buf *url, mesh_ms until,
-                     const char *ref, bool write_once)
+static void put_link(const edge_ctx *ctx, mesh_buf *url, mesh_ms until, const char *ref, bool write_once)
 {
     Client__Link link = CLIENT__LINK__INIT;
     link.write_once = write_once;
@@ -40,135 +40,121 @@ static void put_link(const mesh_turn *turn, edge_core *core, edge_session *s, ui
     link.url = (char *)url->data;
     link.until_ms = (uint64_t)until;
     link.ref = (char *)(uintptr_t)ref;
-    event.id = id;
     event.body_case = CLIENT__EVENT__BODY_LINK;
     event.link = &link;
-    edge_session_put(turn, core, s, &event);
+    edge_ctx_reply(ctx, &event);
     mesh_buf_fini(url);
 }
 
 /* The session's user and chat; NULL: exactly one of chat and to must be an id. */
-static char *chat_of(const mesh_turn *turn, const edge_session *s, const char *chat, const char *to)
+static char *chat_of(const edge_ctx *ctx, const char *chat, const char *to)
 {
     mesh_qid meeting;
     if ((chat[0] == '\0') == (to[0] == '\0')) {
         return NULL;
     }
     if (chat[0] != '\0') {
-        return edge_upstream_qualify(turn, s, chat);
+        return edge_upstream_qualify(ctx, chat);
     }
-    const char *other = edge_upstream_qualify(turn, s, to);
+    const char *other = edge_upstream_qualify(ctx, to);
     if (other == NULL) {
         return NULL;
     }
-    mesh_id_direct(s->user, other, &meeting);
-    char *direct = mesh_arena_alloc(turn->arena, strlen(meeting.s) + 1);
+    mesh_id_direct(ctx->session->user, other, &meeting);
+    char *direct = mesh_arena_alloc(ctx->turn->arena, strlen(meeting.s) + 1);
     return strcpy(direct, meeting.s);
 }
 
 /* ---- upload ---- */
 
-static void put_upload(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                       const Client__Upload *upload)
+static void put_upload(const edge_ctx *ctx, const Client__Upload *upload)
 {
     char ref[EDGE_MEDIA_REF_SIZE];
     char name[EDGE_MEDIA_ID + 1];
     mesh_buf url = { 0 };
-    edge_media_file file = { .user = s->user,
-                             .chat = chat_of(turn, s, upload->chat, upload->to),
+    edge_media_file file = { .user = ctx->session->user,
+                             .chat = chat_of(ctx, upload->chat, upload->to),
                              .type = upload->content_type,
                              .size = upload->size };
-    const uint64_t random[2] = { mesh_rand_next(&core->rand), mesh_rand_next(&core->rand) };
-    edge_media_ref_make(edge_media_key(core->media), &file, random, edge_media_is_cleaned(core->media),
-                        date(turn, core), ref);
+    const uint64_t random[2] = { mesh_rand_next(&ctx->core->rand), mesh_rand_next(&ctx->core->rand) };
+    edge_media_ref_make(edge_media_key(ctx->core->media), &file, random, edge_media_is_cleaned(ctx->core->media),
+                        date(ctx->turn, ctx->core), ref);
     bool ours = edge_media_ref_id(ref, name);
     assert(ours);
-    mesh_ms until = edge_media_put_upload(core->media, name, file.type, file.size, turn->now.wall, &url);
-    put_link(turn, core, s, id, &url, until, ref, edge_media_is_write_once(core->media));
+    mesh_ms until = edge_media_put_upload(ctx->core->media, name, file.type, file.size, ctx->turn->now.wall, &url);
+    put_link(ctx, &url, until, ref, edge_media_is_write_once(ctx->core->media));
+}
+
+static bool on_quota_charged(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
+{
+    if (response->body_case == MESH__MSG__BODY_FAULT) {
+        return false;
+    }
+    put_upload(ctx, edge_multi_step_request(ctx, saved)->upload);
+    return true;
 }
 
 /* Of what the user may upload in a day this goes off. An API key is not the user's, and has no limit. */
-static void spend(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Request *request)
+static void spend(const edge_ctx *ctx, const Client__Request *request)
 {
-    uint64_t limit = edge_daily_quota_limit(s, MESH_TENANT_UPLOADS) * 1024 * 1024;
+    uint64_t limit = edge_daily_quota_limit(ctx->session, MESH_TENANT_UPLOADS) * 1024 * 1024;
     if (limit == 0) {
-        put_upload(turn, core, s, id, request->upload);
+        put_upload(ctx, request->upload);
         return;
     }
     if (request->upload->size > limit) { /* no other day would be better */
-        edge_upstream_invalid(turn, core, s, id, "size: more than a user may upload in a day");
+        edge_upstream_invalid(ctx, "size: more than a user may upload in a day");
         return;
     }
     Mesh__Spend to = MESH__SPEND__INIT;
-    to.user = s->user;
+    to.user = ctx->session->user;
     to.kind = MESH__SPEND_KIND__SPEND_UPLOADS;
     to.amount = request->upload->size;
     to.limit = limit;
     MESH_MSG(msg, SPEND, spend, &to);
-    edge_multi_step_ask(turn, core, s, id, request, &msg, s->user, MESH__MSG__BODY_DONE);
+    edge_multi_step_ask(ctx, request, &msg, ctx->session->user, MESH__MSG__BODY_DONE, on_quota_charged);
 }
 
-void edge_handle_media_upload(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                              const Client__Upload *upload)
+static bool on_membership_checked(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
 {
-    if (core->media == NULL) {
-        edge_session_error(turn, core, s, id, FAULT_UNSUPPORTED, NO_FILES);
+    if (response->body_case == MESH__MSG__BODY_FAULT) {
+        return false;
+    }
+    spend(ctx, edge_multi_step_request(ctx, saved));
+    return true;
+}
+
+void edge_handle_media_upload(const edge_ctx *ctx, const Client__Upload *upload)
+{
+    if (ctx->core->media == NULL) {
+        edge_ctx_error(ctx, FAULT_UNSUPPORTED, NO_FILES);
         return;
     }
-    char *chat = chat_of(turn, s, upload->chat, upload->to);
+    char *chat = chat_of(ctx, upload->chat, upload->to);
     const char *wrong = chat == NULL ? "chat, to: exactly one must be set, to an id"
-                                     : edge_media_wrong_file(core->media, upload->content_type, upload->size);
+                                     : edge_media_wrong_file(ctx->core->media, upload->content_type, upload->size);
     if (wrong != NULL) {
-        edge_upstream_invalid(turn, core, s, id, wrong);
+        edge_upstream_invalid(ctx, wrong);
         return;
     }
     Client__Request request = CLIENT__REQUEST__INIT;
     request.body_case = CLIENT__REQUEST__BODY_UPLOAD;
     request.upload = (Client__Upload *)(uintptr_t)upload;
     if (upload->to[0] != '\0') {
-        spend(turn, core, s, id, &request);
+        spend(ctx, &request);
         return;
     }
     static char first[] = "";
     Mesh__Members members = MESH__MEMBERS__INIT;
-    members.user = s->user;
+    members.user = ctx->session->user;
     members.chat = chat;
     members.after = first;
     members.limit = 1;
     MESH_MSG(msg, MEMBERS, members, &members);
-    edge_multi_step_ask(turn, core, s, id, &request, &msg, chat, MESH__MSG__BODY_MEMBER_LIST);
+    edge_multi_step_ask(ctx, &request, &msg, chat, MESH__MSG__BODY_MEMBER_LIST, on_membership_checked);
 }
 
 /* ---- download ---- */
-
-void edge_handle_media_download(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                                const Client__Download *download)
-{
-    char name[EDGE_MEDIA_ID + 1];
-    if (core->media == NULL) {
-        edge_session_error(turn, core, s, id, FAULT_UNSUPPORTED, NO_FILES);
-        return;
-    }
-    char *chat = edge_upstream_qualify(turn, s, download->chat);
-    const char *wrong = chat == NULL                              ? "chat: must be an id"
-                        : download->seq == 0                      ? "seq: must be above 0"
-                        : !edge_media_ref_id(download->ref, name) ? "ref: must be one that upload has given"
-                                                                  : NULL;
-    if (wrong != NULL) {
-        edge_upstream_invalid(turn, core, s, id, wrong);
-        return;
-    }
-    Mesh__History history = MESH__HISTORY__INIT;
-    history.user = s->user;
-    history.chat = chat;
-    history.before = download->seq + 1;
-    history.limit = 1;
-    MESH_MSG(msg, HISTORY, history, &history);
-    Client__Request request = CLIENT__REQUEST__INIT;
-    request.body_case = CLIENT__REQUEST__BODY_DOWNLOAD;
-    request.download = (Client__Download *)(uintptr_t)download;
-    edge_multi_step_ask(turn, core, s, id, &request, &msg, chat, MESH__MSG__BODY_PAGE);
-}
 
 /* NULL: the user may not read that message, or it does not name the file. */
 static const Mesh__Attachment *find_file(const Mesh__Page *page, const Client__Download *download)
@@ -185,30 +171,55 @@ static const Mesh__Attachment *find_file(const Mesh__Page *page, const Client__D
     return NULL;
 }
 
-static void put_download(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                         const Client__Download *download, const Mesh__Page *page)
+static void put_download(const edge_ctx *ctx, const Client__Download *download, const Mesh__Page *page)
 {
     char name[EDGE_MEDIA_ID + 1];
     mesh_buf url = { 0 };
     const Mesh__Attachment *file = find_file(page, download);
     if (file == NULL || !edge_media_ref_id(file->ref, name)) {
-        edge_session_error(turn, core, s, id, FAULT_NOT_FOUND, NULL);
+        edge_ctx_error(ctx, FAULT_NOT_FOUND, NULL);
         return;
     }
-    mesh_ms until = edge_media_put_download(core->media, name, file->content_type, file->name, turn->now.wall, &url);
-    put_link(turn, core, s, id, &url, until, file->ref, false);
+    mesh_ms until =
+        edge_media_put_download(ctx->core->media, name, file->content_type, file->name, ctx->turn->now.wall, &url);
+    put_link(ctx, &url, until, file->ref, false);
 }
 
-void edge_handle_media_allowed(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                               const Client__Request *request, const Mesh__Msg *msg)
+static bool on_message_read(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
 {
-    if (msg->body_case == MESH__MSG__BODY_MEMBER_LIST) {
-        spend(turn, core, s, id, request);
-    } else if (msg->body_case == MESH__MSG__BODY_DONE) {
-        put_upload(turn, core, s, id, request->upload);
-    } else {
-        put_download(turn, core, s, id, request->download, msg->page);
+    if (response->body_case == MESH__MSG__BODY_FAULT) {
+        return false;
     }
+    put_download(ctx, edge_multi_step_request(ctx, saved)->download, response->page);
+    return true;
+}
+
+void edge_handle_media_download(const edge_ctx *ctx, const Client__Download *download)
+{
+    char name[EDGE_MEDIA_ID + 1];
+    if (ctx->core->media == NULL) {
+        edge_ctx_error(ctx, FAULT_UNSUPPORTED, NO_FILES);
+        return;
+    }
+    char *chat = edge_upstream_qualify(ctx, download->chat);
+    const char *wrong = chat == NULL                              ? "chat: must be an id"
+                        : download->seq == 0                      ? "seq: must be above 0"
+                        : !edge_media_ref_id(download->ref, name) ? "ref: must be one that upload has given"
+                                                                  : NULL;
+    if (wrong != NULL) {
+        edge_upstream_invalid(ctx, wrong);
+        return;
+    }
+    Mesh__History history = MESH__HISTORY__INIT;
+    history.user = ctx->session->user;
+    history.chat = chat;
+    history.before = download->seq + 1;
+    history.limit = 1;
+    MESH_MSG(msg, HISTORY, history, &history);
+    Client__Request request = CLIENT__REQUEST__INIT;
+    request.body_case = CLIENT__REQUEST__BODY_DOWNLOAD;
+    request.download = (Client__Download *)(uintptr_t)download;
+    edge_multi_step_ask(ctx, &request, &msg, chat, MESH__MSG__BODY_PAGE, on_message_read);
 }
 
 /* ---- messages that name files ---- */

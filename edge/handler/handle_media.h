@@ -12,16 +12,9 @@
 #define EDGE_HANDLE_MEDIA_H
 
 #include "edge/media/media.h"
+#include "edge/session/ctx.h"
 #include "edge/upstream/attachments.h"
 #include "edge/upstream/pending.h"
-
-void edge_handle_media_upload(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                              const Client__Upload *upload);
-void edge_handle_media_download(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                                const Client__Download *download);
-/* A store has answered a question behind such a request (edge/upstream/multi_step.h). */
-void edge_handle_media_allowed(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                               const Client__Request *request, const Mesh__Msg *msg);
 
 /* NULL: a message of this user in this chat, both qualified, may name its files. Otherwise why not, for the client. */
 const char *edge_handle_media_wrong(const mesh_turn *turn, const edge_core *core, const char *user, const char *chat,

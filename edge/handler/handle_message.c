@@ -2,6 +2,7 @@
  * request, edge/upstream/pending.c sends the message to a router, edge/core/response.c gets the answer. */
 #include "edge/handler/handle_message.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "edge/handler/handle_edit.h"
@@ -10,6 +11,8 @@
 #include "edge/limit/daily_quota.h"
 #include "edge/presence/focus.h"
 #include "edge/session/core_state.h"
+#include "edge/session/handlers.h"
+#include "edge/session/token_cache.h"
 #include "edge/upstream/pending.h"
 #include "edge/upstream/upstream.h"
 #include "mesh/alloc.h"
@@ -64,8 +67,7 @@ static Mesh__Attachment **attachments(mesh_arena *arena, const Client__Send *sen
     return to;
 }
 
-const char *edge_handle_message(const mesh_turn *turn, const edge_core *core, const edge_session *s,
-                                const Client__Send *send, Mesh__Send *to, mesh_fault *fault)
+const char *edge_handle_message(const edge_ctx *ctx, const Client__Send *send, Mesh__Send *to, mesh_fault *fault)
 {
     static char plain[] = "text/plain";
     const char *wrong = wrong_send(send);
@@ -78,29 +80,30 @@ const char *edge_handle_message(const mesh_turn *turn, const edge_core *core, co
         *fault = FAULT_TEXT_TOO_LONG;
         return "";
     }
-    if (wrong == NULL && send->ts_ms > (uint64_t)turn->now.wall + EDGE_UPLINK_SKEW_MS) {
+    if (wrong == NULL && send->ts_ms > (uint64_t)ctx->turn->now.wall + EDGE_UPLINK_SKEW_MS) {
         wrong = "ts_ms: must be in the past, in milliseconds since 1970";
     }
     if (wrong == NULL && send->ts_ms != 0 && send->ts_ms < EDGE_UPLINK_PAST_MS) {
         wrong = "ts_ms: must be milliseconds since 1970, not seconds";
     }
-    wrong = wrong == NULL ? edge_handle_more(turn, s, send, to) : wrong;
-    wrong = wrong == NULL ? edge_handle_media_wrong(turn, core, to->user, to->chat, send) : wrong;
+    wrong = wrong == NULL ? edge_handle_more(ctx, send, to) : wrong;
+    wrong = wrong == NULL ? edge_handle_media_wrong(ctx->turn, ctx->core, to->user, to->chat, send) : wrong;
     if (wrong == NULL) {
         to->client_msg_id = send->client_msg_id;
         to->content_type = send->content_type[0] == '\0' ? plain : send->content_type;
         to->body = (ProtobufCBinaryData){ strlen(send->body), (uint8_t *)send->body };
         to->past_ms = send->ts_ms;
         to->n_attachments = send->n_attachments;
-        to->attachments = attachments(turn->arena, send);
+        to->attachments = attachments(ctx->turn->arena, send);
     }
     return wrong;
 }
 
-void edge_handle_send(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Send *send)
+void edge_handle_send(const edge_ctx *ctx, const Client__Send *send)
 {
+    edge_session *s = ctx->session;
     bool direct = send->to[0] != '\0';
-    char *other = edge_upstream_qualify(turn, s, direct ? send->to : send->chat);
+    char *other = edge_upstream_qualify(ctx, direct ? send->to : send->chat);
     mesh_qid meeting;
     mesh_fault fault;
     Mesh__Send to = MESH__SEND__INIT;
@@ -111,9 +114,9 @@ void edge_handle_send(const mesh_turn *turn, edge_core *core, edge_session *s, u
         to.chat = meeting.s;
         to.peer = other;
     }
-    const char *wrong = edge_handle_message(turn, core, s, send, &to, &fault);
+    const char *wrong = edge_handle_message(ctx, send, &to, &fault);
     if (wrong != NULL) {
-        edge_session_error(turn, core, s, id, fault, wrong);
+        edge_ctx_error(ctx, fault, wrong);
         return;
     }
     if (s->name != NULL) {
@@ -121,37 +124,37 @@ void edge_handle_send(const mesh_turn *turn, edge_core *core, edge_session *s, u
     }
     edge_focus_sent(s, to.chat);
     MESH_MSG(msg, SEND, send, &to);
-    edge_daily_quota_begin(turn, core, s, direct, false, &msg);
+    edge_daily_quota_begin(ctx->turn, ctx->core, s, direct, false, &msg);
     if (send->ts_ms != 0) {
         msg.body_case = MESH__MSG__BODY_SEND_PAST;
     } else if (edge_handle_has_more(send)) {
         msg.body_case = MESH__MSG__BODY_SEND_MORE;
     }
-    edge_moderation_ask(turn, core, s, id, &msg);
+    edge_moderation_ask(ctx, &msg);
 }
 
-void edge_handle_read(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Read *read)
+void edge_handle_read(const edge_ctx *ctx, const Client__Read *read)
 {
-    char *chat = edge_upstream_qualify(turn, s, read->chat);
+    char *chat = edge_upstream_qualify(ctx, read->chat);
     if (chat == NULL || read->seq == 0) {
-        edge_upstream_invalid(turn, core, s, id, chat == NULL ? "chat: must be an id" : "seq: must be above 0");
+        edge_upstream_invalid(ctx, chat == NULL ? "chat: must be an id" : "seq: must be above 0");
         return;
     }
     Mesh__Read to = MESH__READ__INIT;
-    to.user = s->user;
+    to.user = ctx->session->user;
     to.chat = chat;
     to.seq = read->seq;
-    to.receipts = core->receipts;
+    to.receipts = ctx->core->receipts;
     /* A call by HTTP is no session: an app's backend may read for somebody who is not there. */
-    to.active = s->state != EDGE_ASKING && s->activity.now == MESH__ACTIVITY_STATE__ACTIVITY_ACTIVE;
+    to.active =
+        ctx->session->state != EDGE_ASKING && ctx->session->activity.now == MESH__ACTIVITY_STATE__ACTIVITY_ACTIVE;
     MESH_MSG(msg, READ, read, &to);
-    edge_upstream(turn, core, s, id, &msg, chat, MESH__MSG__BODY_DONE);
+    edge_upstream(ctx, &msg, chat, MESH__MSG__BODY_DONE);
 }
 
-void edge_handle_history(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                         const Client__History *history)
+void edge_handle_history(const edge_ctx *ctx, const Client__History *history)
 {
-    char *chat = edge_upstream_qualify(turn, s, history->chat);
+    char *chat = edge_upstream_qualify(ctx, history->chat);
     const char *wrong = NULL;
     if (chat == NULL) {
         wrong = "chat: must be an id";
@@ -162,11 +165,11 @@ void edge_handle_history(const mesh_turn *turn, edge_core *core, edge_session *s
         wrong = "limit: at most 200";
     }
     if (wrong != NULL) {
-        edge_upstream_invalid(turn, core, s, id, wrong);
+        edge_upstream_invalid(ctx, wrong);
         return;
     }
     Mesh__History to = MESH__HISTORY__INIT;
-    to.user = s->user;
+    to.user = ctx->session->user;
     to.chat = chat;
     to.before = history->before;
     to.after = history->after;
@@ -175,28 +178,27 @@ void edge_handle_history(const mesh_turn *turn, edge_core *core, edge_session *s
     to.limit = history->limit == 0 ? EDGE_PAGE_DEFAULT : history->limit;
     to.thread = history->thread;
     MESH_MSG(msg, HISTORY, history, &to);
-    edge_upstream(turn, core, s, id, &msg, chat, MESH__MSG__BODY_PAGE);
+    edge_upstream(ctx, &msg, chat, MESH__MSG__BODY_PAGE);
 }
 
-void edge_handle_chats(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Chats *chats)
+void edge_handle_chats(const edge_ctx *ctx, const Client__Chats *chats)
 {
     if (chats->limit > EDGE_CHATS_MAX) {
-        edge_upstream_invalid(turn, core, s, id, "limit: at most 100");
+        edge_upstream_invalid(ctx, "limit: at most 100");
         return;
     }
     Mesh__Chats to = MESH__CHATS__INIT;
-    to.user = s->user;
+    to.user = ctx->session->user;
     to.before = chats->before;
     to.limit = chats->limit == 0 ? EDGE_PAGE_DEFAULT : chats->limit;
     MESH_MSG(msg, CHATS, chats, &to);
-    edge_upstream(turn, core, s, id, &msg, s->user, MESH__MSG__BODY_CHAT_LIST);
+    edge_upstream(ctx, &msg, ctx->session->user, MESH__MSG__BODY_CHAT_LIST);
 }
 
-void edge_handle_members(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                         const Client__Members *members)
+void edge_handle_members(const edge_ctx *ctx, const Client__Members *members)
 {
-    char *chat = edge_upstream_qualify(turn, s, members->chat);
-    char *after = members->after[0] == '\0' ? members->after : edge_upstream_qualify(turn, s, members->after);
+    char *chat = edge_upstream_qualify(ctx, members->chat);
+    char *after = members->after[0] == '\0' ? members->after : edge_upstream_qualify(ctx, members->after);
     const char *wrong = NULL;
     if (chat == NULL) {
         wrong = "chat: must be an id";
@@ -206,31 +208,43 @@ void edge_handle_members(const mesh_turn *turn, edge_core *core, edge_session *s
         wrong = "limit: at most 200";
     }
     if (wrong != NULL) {
-        edge_upstream_invalid(turn, core, s, id, wrong);
+        edge_upstream_invalid(ctx, wrong);
         return;
     }
     Mesh__Members to = MESH__MEMBERS__INIT;
-    to.user = s->user;
+    to.user = ctx->session->user;
     to.chat = chat;
     to.after = after;
     to.limit = members->limit == 0 ? EDGE_PAGE_MAX : members->limit;
     MESH_MSG(msg, MEMBERS, members, &to);
-    edge_upstream(turn, core, s, id, &msg, chat, MESH__MSG__BODY_MEMBER_LIST);
+    edge_upstream(ctx, &msg, chat, MESH__MSG__BODY_MEMBER_LIST);
 }
 
-void edge_handle_profile(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                         const Client__Profile *profile)
+/* Updates the name of the session. saved is the new name, NUL-terminated. */
+static bool on_profile_stored(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
+{
+    if (response->body_case == MESH__MSG__BODY_FAULT) {
+        return false;
+    }
+    free(ctx->session->name);
+    ctx->session->name = mesh_strdup((const char *)saved.data);
+    edge_token_cache_rename(ctx->core, ctx->session);
+    return false; /* the client gets the usual `done` */
+}
+
+void edge_handle_profile(const edge_ctx *ctx, const Client__Profile *profile)
 {
     if (!mesh_content_name(profile->name, MESH_USER_NAME_MAX)) {
-        edge_upstream_invalid(turn, core, s, id, "name: 1 to 64 characters without control characters");
+        edge_upstream_invalid(ctx, "name: 1 to 64 characters without control characters");
         return;
     }
     Mesh__Profile to = MESH__PROFILE__INIT;
-    to.user = s->user;
+    to.user = ctx->session->user;
     to.name = profile->name;
     MESH_MSG(msg, PROFILE, profile, &to);
-    edge_request *r = edge_upstream(turn, core, s, id, &msg, s->user, MESH__MSG__BODY_DONE);
+    edge_request *r = edge_upstream(ctx, &msg, ctx->session->user, MESH__MSG__BODY_DONE);
     if (r != NULL) {
-        r->name = mesh_strdup(profile->name);
+        r->on_response = on_profile_stored;
+        mesh_buf_put(&r->saved, profile->name, strlen(profile->name) + 1);
     }
 }

@@ -3,28 +3,16 @@
 #ifndef EDGE_HANDLE_MESSAGE_H
 #define EDGE_HANDLE_MESSAGE_H
 
-#include "edge/session/session.h"
+#include "edge/session/ctx.h"
 #include "mesh/fault.h"
 
 #define EDGE_PAGE_DEFAULT 50             /* chats or messages, when the client names no limit */
 #define EDGE_UPLINK_PAST_MS 100000000000 /* March 1973: an older message than this has a time in seconds */
 #define EDGE_UPLINK_SKEW_MS 5000         /* the clocks of hosts differ by less: the store decides of old messages */
 
-void edge_handle_send(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Send *send);
-void edge_handle_read(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Read *read);
-void edge_handle_history(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                         const Client__History *history);
-void edge_handle_chats(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                       const Client__Chats *chats);
-void edge_handle_members(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                         const Client__Members *members);
-void edge_handle_profile(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                         const Client__Profile *profile);
-
 /* ---- shared with the other uplink files ---- */
 /* Fill in what `send` says; user and chat are set, NULL: the client's was no id. Returns NULL, or what is wrong, for
  * the client: "": *fault says it all. */
-const char *edge_handle_message(const mesh_turn *turn, const edge_core *core, const edge_session *s,
-                                const Client__Send *send, Mesh__Send *to, mesh_fault *fault);
+const char *edge_handle_message(const edge_ctx *ctx, const Client__Send *send, Mesh__Send *to, mesh_fault *fault);
 
 #endif

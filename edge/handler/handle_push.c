@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "edge/session/core_state.h"
+#include "edge/session/handlers.h"
 #include "edge/upstream/upstream.h"
 #include "mesh/fault.h"
 #include "mesh/p256.h"
@@ -119,54 +120,36 @@ static bool is_configured(const mesh_conf *conf, Mesh__PushPlatform platform)
     return mesh_conf_str(conf, keys[platform])[0] != '\0';
 }
 
-void edge_handle_device_push(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                             const Client__DevicePush *push)
+void edge_handle_device_push(const edge_ctx *ctx, const Client__DevicePush *push)
 {
     Mesh__PushTarget target = MESH__PUSH_TARGET__INIT;
     Mesh__PushSet to = MESH__PUSH_SET__INIT;
-    to.user = s->user;
-    to.device = s->device;
+    to.user = ctx->session->user;
+    to.device = ctx->session->device;
     if (!is_empty(push)) {
         bool web = push->platform == CLIENT__PUSH_PLATFORM__PUSH_PLATFORM_WEB || push->endpoint[0] != '\0';
-        const char *wrong = web ? web_target(turn, push, &target)
+        const char *wrong = web ? web_target(ctx->turn, push, &target)
                             : push->platform == CLIENT__PUSH_PLATFORM__PUSH_PLATFORM_NONE
                                 ? "platform: must be apns, fcm or web"
                                 : app_target(push, &target);
         if (wrong != NULL) {
-            edge_upstream_invalid(turn, core, s, id, wrong);
+            edge_upstream_invalid(ctx, wrong);
             return;
         }
-        if (!is_configured(core->conf, target.platform)) {
-            edge_session_error(turn, core, s, id, FAULT_UNSUPPORTED, NULL);
+        if (!is_configured(ctx->core->conf, target.platform)) {
+            edge_ctx_error(ctx, FAULT_UNSUPPORTED, NULL);
             return;
         }
         to.target = &target;
     }
     MESH_MSG(msg, PUSH_SET, push_set, &to);
-    edge_upstream(turn, core, s, id, &msg, s->user, MESH__MSG__BODY_DONE);
+    edge_upstream(ctx, &msg, ctx->session->user, MESH__MSG__BODY_DONE);
 }
 
 /* ---- what became of notifications ---- */
 
 static_assert((int)CLIENT__PUSH_VERDICT__PUSH_VERDICT_REMOVED == (int)MESH__PUSH_VERDICT__PUSH_REMOVED,
               "verdicts differ");
-
-void edge_handle_pushes(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                        const Client__Pushes *pushes)
-{
-    Mesh__PushAsk to = MESH__PUSH_ASK__INIT;
-    bool one = pushes->chat[0] != '\0' || pushes->seq > 0;
-    char *chat = one ? edge_upstream_qualify(turn, s, pushes->chat) : to.chat;
-    if (chat == NULL || (one && pushes->seq == 0)) {
-        edge_upstream_invalid(turn, core, s, id, chat == NULL ? "chat: must be an id" : "seq: must be above 0");
-        return;
-    }
-    to.user = s->user;
-    to.chat = chat;
-    to.seq = pushes->seq;
-    MESH_MSG(msg, PUSH_ASK, push_ask, &to);
-    edge_upstream(turn, core, s, id, &msg, s->user, MESH__MSG__BODY_PUSH_TOLD);
-}
 
 static Client__RungDevice *rung_device(const mesh_turn *turn, const Mesh__PushDevice *from)
 {
@@ -198,25 +181,48 @@ static Client__PushFate *fate(const mesh_turn *turn, const Mesh__PushLine *from)
     return to;
 }
 
-void edge_handle_pushes_told(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                             const Mesh__PushTold *told)
+static bool on_push_results(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
 {
+    (void)saved;
+    if (response->body_case == MESH__MSG__BODY_FAULT) {
+        return false;
+    }
+    const Mesh__PushTold *told = response->push_told;
     Client__PushList list = CLIENT__PUSH_LIST__INIT;
-    list.devices = mesh_arena_alloc(turn->arena, (told->n_devices + 1) * sizeof *list.devices);
-    list.fates = mesh_arena_alloc(turn->arena, (told->n_lines + 1) * sizeof *list.fates);
+    list.devices = mesh_arena_alloc(ctx->turn->arena, (told->n_devices + 1) * sizeof *list.devices);
+    list.fates = mesh_arena_alloc(ctx->turn->arena, (told->n_lines + 1) * sizeof *list.fates);
     for (; list.n_devices < told->n_devices; list.n_devices++) {
-        list.devices[list.n_devices] = rung_device(turn, told->devices[list.n_devices]);
+        list.devices[list.n_devices] = rung_device(ctx->turn, told->devices[list.n_devices]);
     }
     for (; list.n_fates < told->n_lines; list.n_fates++) {
-        list.fates[list.n_fates] = fate(turn, told->lines[list.n_fates]);
+        list.fates[list.n_fates] = fate(ctx->turn, told->lines[list.n_fates]);
     }
     list.why = told->why;
     list.until_ms = told->until_ms;
     Client__Event event = CLIENT__EVENT__INIT;
-    event.id = id;
     event.body_case = CLIENT__EVENT__BODY_PUSHES;
     event.pushes = &list;
-    edge_session_put(turn, core, s, &event);
+    edge_ctx_reply(ctx, &event);
+    return true;
+}
+
+void edge_handle_pushes(const edge_ctx *ctx, const Client__Pushes *pushes)
+{
+    Mesh__PushAsk to = MESH__PUSH_ASK__INIT;
+    bool one = pushes->chat[0] != '\0' || pushes->seq > 0;
+    char *chat = one ? edge_upstream_qualify(ctx, pushes->chat) : to.chat;
+    if (chat == NULL || (one && pushes->seq == 0)) {
+        edge_upstream_invalid(ctx, chat == NULL ? "chat: must be an id" : "seq: must be above 0");
+        return;
+    }
+    to.user = ctx->session->user;
+    to.chat = chat;
+    to.seq = pushes->seq;
+    MESH_MSG(msg, PUSH_ASK, push_ask, &to);
+    edge_request *r = edge_upstream(ctx, &msg, ctx->session->user, MESH__MSG__BODY_PUSH_TOLD);
+    if (r != NULL) {
+        r->on_response = on_push_results;
+    }
 }
 
 /* ---- when and how a user wants notifications ---- */

@@ -3,7 +3,7 @@
 #ifndef EDGE_HANDLE_PUSH_H
 #define EDGE_HANDLE_PUSH_H
 
-#include "edge/session/session.h"
+#include "edge/session/ctx.h"
 
 #define EDGE_PUSH_TOKEN_MAX 4096    /* bytes */
 #define EDGE_PUSH_ENDPOINT_MAX 1000 /* bytes */
@@ -12,13 +12,6 @@
 #define EDGE_LOCALE_MAX 35          /* bytes */
 #define EDGE_QUIET_MAX 28           /* quiet hours of a user: four on each day */
 
-void edge_handle_device_push(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                             const Client__DevicePush *push);
-void edge_handle_pushes(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                        const Client__Pushes *pushes);
-/* The answer to it, for the client. */
-void edge_handle_pushes_told(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                             const Mesh__PushTold *told);
 /* When the user wants notifications, and in which language. Returns what is wrong with it; NULL: nothing. */
 const char *edge_handle_push_wishes(const mesh_turn *turn, const edge_core *core, const Client__PushSettings *from,
                                     Mesh__PushWishes *to);

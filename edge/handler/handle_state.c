@@ -6,94 +6,90 @@
 
 #include "edge/handler/handle_push.h"
 #include "edge/session/core_state.h"
+#include "edge/session/handlers.h"
 #include "edge/upstream/upstream.h"
 #include "mesh/fault.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/utf8.h"
 
-void edge_handle_state_set(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, Mesh__StateSet *to)
+void edge_handle_state_set(const edge_ctx *ctx, Mesh__StateSet *to)
 {
-    to->user = s->user;
+    to->user = ctx->session->user;
     MESH_MSG(msg, STATE_SET, state_set, to);
-    edge_upstream(turn, core, s, id, &msg, s->user, MESH__MSG__BODY_DONE);
+    edge_upstream(ctx, &msg, ctx->session->user, MESH__MSG__BODY_DONE);
 }
 
 /* Set one value of the user's own state with a chat. */
-static void set_chat(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const char *chat,
-                     Mesh__StateOp op, uint64_t number)
+static void set_chat(const edge_ctx *ctx, const char *chat, Mesh__StateOp op, uint64_t number)
 {
     Mesh__StateSet to = MESH__STATE_SET__INIT;
     to.op = op;
     to.number = number;
-    to.chat = edge_upstream_qualify(turn, s, chat);
+    to.chat = edge_upstream_qualify(ctx, chat);
     if (to.chat == NULL) {
-        edge_upstream_invalid(turn, core, s, id, "chat: must be an id");
+        edge_upstream_invalid(ctx, "chat: must be an id");
         return;
     }
-    edge_handle_state_set(turn, core, s, id, &to);
+    edge_handle_state_set(ctx, &to);
 }
 
-void edge_handle_chat_mute(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                           const Client__ChatMute *mute)
+void edge_handle_chat_mute(const edge_ctx *ctx, const Client__ChatMute *mute)
 {
-    set_chat(turn, core, s, id, mute->chat, MESH__STATE_OP__STATE_MUTE, mute->until_ms);
+    set_chat(ctx, mute->chat, MESH__STATE_OP__STATE_MUTE, mute->until_ms);
 }
 
-void edge_handle_chat_pin(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                          const Client__ChatPin *pin)
+void edge_handle_chat_pin(const edge_ctx *ctx, const Client__ChatPin *pin)
 {
-    set_chat(turn, core, s, id, pin->chat, MESH__STATE_OP__STATE_PIN, !pin->off);
+    set_chat(ctx, pin->chat, MESH__STATE_OP__STATE_PIN, !pin->off);
 }
 
-void edge_handle_chat_archive(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                              const Client__ChatArchive *archive)
+void edge_handle_chat_archive(const edge_ctx *ctx, const Client__ChatArchive *archive)
 {
-    set_chat(turn, core, s, id, archive->chat, MESH__STATE_OP__STATE_ARCHIVE, !archive->off);
+    set_chat(ctx, archive->chat, MESH__STATE_OP__STATE_ARCHIVE, !archive->off);
 }
 
-void edge_handle_chat_unread(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                             const Client__ChatUnread *unread)
+void edge_handle_chat_unread(const edge_ctx *ctx, const Client__ChatUnread *unread)
 {
-    set_chat(turn, core, s, id, unread->chat, MESH__STATE_OP__STATE_UNREAD, !unread->off);
+    set_chat(ctx, unread->chat, MESH__STATE_OP__STATE_UNREAD, !unread->off);
 }
 
-void edge_handle_draft(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Draft *draft)
+void edge_handle_draft(const edge_ctx *ctx, const Client__Draft *draft)
 {
     Mesh__StateSet to = MESH__STATE_SET__INIT;
     to.op = MESH__STATE_OP__STATE_DRAFT;
-    to.chat = edge_upstream_qualify(turn, s, draft->chat);
+    to.chat = edge_upstream_qualify(ctx, draft->chat);
     if (to.chat == NULL) {
-        edge_upstream_invalid(turn, core, s, id, "chat: must be an id");
+        edge_upstream_invalid(ctx, "chat: must be an id");
         return;
     }
     to.text = (ProtobufCBinaryData){ strlen(draft->body), (uint8_t *)draft->body };
     size_t code_points = 0;
     if (!mesh_utf8_valid(to.text.data, to.text.len, &code_points) || code_points > MESH_DRAFT_MAX) {
-        edge_session_error(turn, core, s, id, FAULT_TEXT_TOO_LONG, "body: a draft has at most 4,000 code points");
+        edge_ctx_error(ctx, FAULT_TEXT_TOO_LONG, "body: a draft has at most 4,000 code points");
         return;
     }
     to.number = to.text.len > 0 ? draft->reply_to : 0;
-    edge_handle_state_set(turn, core, s, id, &to);
+    edge_handle_state_set(ctx, &to);
 }
 
-void edge_handle_read_all(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id)
+void edge_handle_read_all(const edge_ctx *ctx, const Client__ReadAll *read_all)
 {
+    (void)read_all;
     Mesh__StateSet to = MESH__STATE_SET__INIT;
     to.op = MESH__STATE_OP__STATE_READ_ALL;
-    edge_handle_state_set(turn, core, s, id, &to);
+    edge_handle_state_set(ctx, &to);
 }
 
-void edge_handle_settings(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                          const Client__Settings *settings)
+void edge_handle_settings(const edge_ctx *ctx, const Client__Settings *settings)
 {
     Mesh__Settings values = MESH__SETTINGS__INIT;
     values.hide_read = settings->hide_read;
     values.requests = settings->requests;
     Mesh__PushWishes wishes = MESH__PUSH_WISHES__INIT;
     if (settings->push != NULL) {
-        const char *wrong = edge_handle_push_wishes(turn, core, settings->push, &wishes);
+        const char *wrong = edge_handle_push_wishes(ctx->turn, ctx->core, settings->push, &wishes);
         if (wrong != NULL) {
-            edge_upstream_invalid(turn, core, s, id, wrong);
+            edge_upstream_invalid(ctx, wrong);
             return;
         }
         values.wishes = &wishes;
@@ -101,13 +97,13 @@ void edge_handle_settings(const mesh_turn *turn, edge_core *core, edge_session *
     Mesh__StateSet to = MESH__STATE_SET__INIT;
     to.op = MESH__STATE_OP__STATE_SETTINGS;
     to.settings = &values;
-    edge_handle_state_set(turn, core, s, id, &to);
+    edge_handle_state_set(ctx, &to);
 }
 
-void edge_handle_who(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Who *who)
+void edge_handle_who(const edge_ctx *ctx, const Client__Who *who)
 {
-    char *chat = edge_upstream_qualify(turn, s, who->chat);
-    char *after = who->after[0] == '\0' ? who->after : edge_upstream_qualify(turn, s, who->after);
+    char *chat = edge_upstream_qualify(ctx, who->chat);
+    char *after = who->after[0] == '\0' ? who->after : edge_upstream_qualify(ctx, who->after);
     const char *wrong = NULL;
     if (chat == NULL) {
         wrong = "chat: must be an id";
@@ -119,15 +115,15 @@ void edge_handle_who(const mesh_turn *turn, edge_core *core, edge_session *s, ui
         wrong = "limit: at most 200";
     }
     if (wrong != NULL) {
-        edge_upstream_invalid(turn, core, s, id, wrong);
+        edge_upstream_invalid(ctx, wrong);
         return;
     }
     Mesh__Who to = MESH__WHO__INIT;
-    to.user = s->user;
+    to.user = ctx->session->user;
     to.chat = chat;
     to.seq = who->seq;
     to.after = after;
     to.limit = who->limit == 0 ? EDGE_PAGE_MAX : who->limit;
     MESH_MSG(msg, WHO, who, &to);
-    edge_upstream(turn, core, s, id, &msg, chat, MESH__MSG__BODY_WHO_LIST);
+    edge_upstream(ctx, &msg, chat, MESH__MSG__BODY_WHO_LIST);
 }

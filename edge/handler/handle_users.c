@@ -10,6 +10,7 @@
 #include "edge/limit/daily_quota.h"
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
+#include "edge/session/handlers.h"
 #include "edge/upstream/multi_step.h"
 #include "edge/upstream/pending.h"
 #include "edge/upstream/upstream.h"
@@ -17,82 +18,89 @@
 #include "mesh/msg/dedupe_hash.h"
 #include "mesh/utf8.h"
 
-void edge_handle_block(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Block *block)
+void edge_handle_block(const edge_ctx *ctx, const Client__Block *block)
 {
     Mesh__StateSet to = MESH__STATE_SET__INIT;
     to.op = MESH__STATE_OP__STATE_BLOCK;
-    to.person = edge_upstream_qualify(turn, s, block->user);
+    to.person = edge_upstream_qualify(ctx, block->user);
     to.number = block->off ? 0 : 1;
-    if (to.person == NULL || strcmp(to.person, s->user) == 0) {
-        edge_upstream_invalid(turn, core, s, id, to.person == NULL ? "user: must be an id" : "user: not oneself");
+    if (to.person == NULL || strcmp(to.person, ctx->session->user) == 0) {
+        edge_upstream_invalid(ctx, to.person == NULL ? "user: must be an id" : "user: not oneself");
         return;
     }
-    edge_handle_state_set(turn, core, s, id, &to);
+    edge_handle_state_set(ctx, &to);
 }
 
-void edge_handle_blocks(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                        const Client__Blocks *blocks)
+void edge_handle_blocks(const edge_ctx *ctx, const Client__Blocks *blocks)
 {
-    char *after = blocks->after[0] == '\0' ? blocks->after : edge_upstream_qualify(turn, s, blocks->after);
+    char *after = blocks->after[0] == '\0' ? blocks->after : edge_upstream_qualify(ctx, blocks->after);
     if (after == NULL || blocks->limit > EDGE_PAGE_MAX) {
-        edge_upstream_invalid(turn, core, s, id, after == NULL ? "after: must be an id" : "limit: at most 200");
+        edge_upstream_invalid(ctx, after == NULL ? "after: must be an id" : "limit: at most 200");
         return;
     }
     Mesh__Blocks to = MESH__BLOCKS__INIT;
-    to.user = s->user;
+    to.user = ctx->session->user;
     to.after = after;
     to.limit = blocks->limit == 0 ? EDGE_PAGE_MAX : blocks->limit;
     MESH_MSG(msg, BLOCKS, blocks, &to);
-    edge_upstream(turn, core, s, id, &msg, s->user, MESH__MSG__BODY_BLOCK_LIST);
+    edge_upstream(ctx, &msg, ctx->session->user, MESH__MSG__BODY_BLOCK_LIST);
+}
+
+/* The store responds with the entry that it wrote, but the client gets only `done`. */
+static bool on_declined(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
+{
+    (void)saved;
+    if (response->body_case == MESH__MSG__BODY_FAULT) {
+        return false;
+    }
+    edge_ctx_done(ctx);
+    return true;
 }
 
 /* The user's store knows what was accepted. To decline is to leave, which is up to the chat's store. */
-void edge_handle_chat_answer(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                             const Client__ChatAnswer *answer)
+void edge_handle_chat_answer(const edge_ctx *ctx, const Client__ChatAnswer *answer)
 {
     static char declined[] = "declined";
-    char *chat = edge_upstream_qualify(turn, s, answer->chat);
+    char *chat = edge_upstream_qualify(ctx, answer->chat);
     if (chat == NULL || answer->verdict == CLIENT__CHAT_VERDICT__CHAT_VERDICT_NONE) {
-        edge_upstream_invalid(turn, core, s, id,
-                              chat == NULL ? "chat: must be an id" : "verdict: must be accept or decline");
+        edge_upstream_invalid(ctx, chat == NULL ? "chat: must be an id" : "verdict: must be accept or decline");
         return;
     }
     if (answer->verdict == CLIENT__CHAT_VERDICT__CHAT_VERDICT_DECLINE) {
         Mesh__ChatEdit leave = MESH__CHAT_EDIT__INIT;
         leave.op = MESH__EDIT_OP__EDIT_DECLINE;
-        edge_request *r = edge_handle_chat_edit(turn, core, s, id, answer->chat, declined, &leave);
+        edge_request *r = edge_handle_chat_edit(ctx, answer->chat, declined, &leave);
         if (r != NULL) {
-            r->only_done = true;
+            r->on_response = on_declined;
         }
         return;
     }
     Mesh__StateSet to = MESH__STATE_SET__INIT;
     to.op = MESH__STATE_OP__STATE_ANSWER;
     to.chat = chat;
-    edge_handle_state_set(turn, core, s, id, &to);
+    edge_handle_state_set(ctx, &to);
 }
 
-void edge_handle_report(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                        const Client__Report *report)
+void edge_handle_report(const edge_ctx *ctx, const Client__Report *report)
 {
     size_t points = 0;
-    char *chat = edge_upstream_qualify(turn, s, report->chat);
+    char *chat = edge_upstream_qualify(ctx, report->chat);
     const char *wrong = chat == NULL ? "chat: must be an id" : report->seq == 0 ? "seq: must be above 0" : NULL;
     (void)mesh_utf8_valid((const uint8_t *)report->reason, strlen(report->reason), &points);
     if (wrong == NULL && points > EDGE_REASON_MAX) {
         wrong = "reason: at most 500 characters";
     }
     if (wrong != NULL) {
-        edge_upstream_invalid(turn, core, s, id, wrong);
+        edge_upstream_invalid(ctx, wrong);
         return;
     }
     Mesh__Report to = MESH__REPORT__INIT;
-    to.user = s->user;
+    to.user = ctx->session->user;
     to.chat = chat;
     to.seq = report->seq;
     to.reason = report->reason;
     MESH_MSG(msg, REPORT, report, &to);
-    edge_upstream(turn, core, s, id, &msg, chat, MESH__MSG__BODY_DONE);
+    edge_upstream(ctx, &msg, chat, MESH__MSG__BODY_DONE);
 }
 
 /* ---- the directory ---- */
@@ -106,12 +114,11 @@ const char *edge_handle_wrong_card(const edge_core *core, const Client__CardSet 
                                                     : NULL;
 }
 
-void edge_handle_card_set(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                          const Client__CardSet *card)
+void edge_handle_card_set(const edge_ctx *ctx, const Client__CardSet *card)
 {
-    const char *wrong = edge_handle_wrong_card(core, card);
+    const char *wrong = edge_handle_wrong_card(ctx->core, card);
     if (wrong != NULL) {
-        edge_upstream_invalid(turn, core, s, id, wrong);
+        edge_upstream_invalid(ctx, wrong);
         return;
     }
     Mesh__Card fields = MESH__CARD__INIT;
@@ -119,127 +126,154 @@ void edge_handle_card_set(const mesh_turn *turn, edge_core *core, edge_session *
     fields.locale = card->locale;
     fields.zone = card->zone;
     Mesh__CardSet to = MESH__CARD_SET__INIT;
-    to.user = s->user;
+    to.user = ctx->session->user;
     to.card = &fields;
     MESH_MSG(msg, CARD_SET, card_set, &to);
-    edge_upstream(turn, core, s, id, &msg, s->user, MESH__MSG__BODY_DONE);
+    edge_upstream(ctx, &msg, ctx->session->user, MESH__MSG__BODY_DONE);
 }
 
 /* The user looks up n people, which may tell whether they are here. edge/upstream/multi_step.c goes on if the day has
  * room. Whoever asks for the same people again has learned nothing more, and often asks because a shard did not answer:
  * that counts once. */
-static void spend_lookups(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                          const Client__Request *request, size_t n)
+static void spend_lookups(const edge_ctx *ctx, const Client__Request *request, size_t n, edge_on_response *next)
 {
     Mesh__Spend to = MESH__SPEND__INIT;
     mesh_buf scratch = { 0 };
-    to.user = s->user;
+    to.user = ctx->session->user;
     to.kind = MESH__SPEND_KIND__SPEND_LOOKUPS;
     to.amount = n;
-    to.limit = edge_daily_quota_limit(s, MESH_TENANT_LOOKUPS);
-    to.request = mesh_dedupe_hash_all(mesh_conf_hash_key(core->conf), MESH__MSG__BODY_CARDS, request, &scratch);
+    to.limit = edge_daily_quota_limit(ctx->session, MESH_TENANT_LOOKUPS);
+    to.request = mesh_dedupe_hash_all(mesh_conf_hash_key(ctx->core->conf), MESH__MSG__BODY_CARDS, request, &scratch);
     mesh_buf_fini(&scratch);
     MESH_MSG(msg, SPEND, spend, &to);
-    edge_multi_step_ask(turn, core, s, id, request, &msg, s->user, MESH__MSG__BODY_DONE);
+    edge_multi_step_ask(ctx, request, &msg, ctx->session->user, MESH__MSG__BODY_DONE, next);
 }
 
-void edge_handle_card_allowed(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                              const Client__Card *card)
+static void read_card(const edge_ctx *ctx, const Client__Card *card)
 {
     Mesh__CardAsk to = MESH__CARD_ASK__INIT;
-    to.user = edge_upstream_qualify(turn, s, card->user);
-    to.known = mesh_conf_int(core->conf, "cluster.users") != 0;
+    to.user = edge_upstream_qualify(ctx, card->user);
+    to.known = mesh_conf_int(ctx->core->conf, "cluster.users") != 0;
     MESH_MSG(msg, CARD_ASK, card_ask, &to);
-    edge_upstream(turn, core, s, id, &msg, to.user, MESH__MSG__BODY_CARD);
+    edge_upstream(ctx, &msg, to.user, MESH__MSG__BODY_CARD);
 }
 
-void edge_handle_card(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Card *card)
+static bool on_card_quota_charged(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
 {
-    const char *user = edge_upstream_qualify(turn, s, card->user);
-    bool tells = mesh_conf_int(core->conf, "cluster.users") != 0; /* else every id has a card */
+    if (response->body_case == MESH__MSG__BODY_FAULT) {
+        return false;
+    }
+    read_card(ctx, edge_multi_step_request(ctx, saved)->card);
+    return true;
+}
+
+void edge_handle_card(const edge_ctx *ctx, const Client__Card *card)
+{
+    const char *user = edge_upstream_qualify(ctx, card->user);
+    bool tells = mesh_conf_int(ctx->core->conf, "cluster.users") != 0; /* else every id has a card */
     if (user == NULL) {
-        edge_upstream_invalid(turn, core, s, id, "user: must be an id");
-    } else if (!tells || s->by_key || strcmp(user, s->user) == 0) {
-        edge_handle_card_allowed(turn, core, s, id, card);
+        edge_upstream_invalid(ctx, "user: must be an id");
+    } else if (!tells || ctx->session->by_key || strcmp(user, ctx->session->user) == 0) {
+        read_card(ctx, card);
     } else {
         Client__Request request = CLIENT__REQUEST__INIT;
         request.body_case = CLIENT__REQUEST__BODY_CARD;
         request.card = (Client__Card *)(uintptr_t)card;
-        spend_lookups(turn, core, s, id, &request, 1);
+        spend_lookups(ctx, &request, 1, on_card_quota_charged);
     }
 }
 
+static edge_on_response on_cards_read;
+
 /* Ask the first user's store about all users of its shard. all: `rest` has everybody who is not asked about yet. */
-static void ask_shard(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Mesh__Cards *all)
+static void ask_shard(const edge_ctx *ctx, const Mesh__Cards *all)
 {
-    uint32_t shard = mesh_ring_shard_of(core->ring, all->rest[0]);
+    uint32_t shard = mesh_ring_shard_of(ctx->core->ring, all->rest[0]);
     Mesh__Cards part = MESH__CARDS__INIT;
-    part.users = mesh_arena_alloc(turn->arena, all->n_rest * sizeof *part.users);
-    part.rest = mesh_arena_alloc(turn->arena, all->n_rest * sizeof *part.rest);
+    part.users = mesh_arena_alloc(ctx->turn->arena, all->n_rest * sizeof *part.users);
+    part.rest = mesh_arena_alloc(ctx->turn->arena, all->n_rest * sizeof *part.rest);
     part.found = all->found;
     part.n_found = all->n_found;
     for (size_t i = 0; i < all->n_rest; i++) {
-        if (mesh_ring_shard_of(core->ring, all->rest[i]) == shard) {
+        if (mesh_ring_shard_of(ctx->core->ring, all->rest[i]) == shard) {
             part.users[part.n_users++] = all->rest[i];
         } else {
             part.rest[part.n_rest++] = all->rest[i];
         }
     }
     MESH_MSG(msg, CARDS, cards, &part);
-    edge_upstream(turn, core, s, id, &msg, part.users[0], MESH__MSG__BODY_CARDS);
+    edge_request *r = edge_upstream(ctx, &msg, part.users[0], MESH__MSG__BODY_CARDS);
+    if (r != NULL) {
+        r->on_response = on_cards_read;
+    }
 }
 
-void edge_handle_cards_allowed(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                               const Client__Cards *cards)
+static void read_cards(const edge_ctx *ctx, const Client__Cards *cards)
 {
     Mesh__Cards all = MESH__CARDS__INIT;
-    all.rest = mesh_arena_alloc(turn->arena, cards->n_users * sizeof *all.rest);
+    all.rest = mesh_arena_alloc(ctx->turn->arena, cards->n_users * sizeof *all.rest);
     for (; all.n_rest < cards->n_users; all.n_rest++) {
-        all.rest[all.n_rest] = edge_upstream_qualify(turn, s, cards->users[all.n_rest]);
+        all.rest[all.n_rest] = edge_upstream_qualify(ctx, cards->users[all.n_rest]);
     }
-    ask_shard(turn, core, s, id, &all);
+    ask_shard(ctx, &all);
 }
 
-void edge_handle_cards(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Cards *cards)
+static bool on_cards_quota_charged(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
+{
+    if (response->body_case == MESH__MSG__BODY_FAULT) {
+        return false;
+    }
+    read_cards(ctx, edge_multi_step_request(ctx, saved)->cards);
+    return true;
+}
+
+/* Who of an address book is here? First the user's store counts the ids, up to `edge.lookups` a day; then the stores of
+ * those people are asked, one shard after the other. */
+void edge_handle_cards(const edge_ctx *ctx, const Client__Cards *cards)
 {
     size_t valid = 0;
     while (valid < cards->n_users && mesh_id_valid(cards->users[valid])) {
         valid++;
     }
-    if (mesh_conf_int(core->conf, "cluster.users") == 0) {
-        edge_session_error(turn, core, s, id, FAULT_UNSUPPORTED, "any id is a user here: cluster.users is not known");
+    if (mesh_conf_int(ctx->core->conf, "cluster.users") == 0) {
+        edge_ctx_error(ctx, FAULT_UNSUPPORTED, "any id is a user here: cluster.users is not known");
         return;
     }
     if (valid < cards->n_users || valid == 0 || valid > EDGE_PAGE_MAX) {
-        edge_upstream_invalid(turn, core, s, id, valid < cards->n_users ? "users: must be ids" : "users: 1 to 200");
+        edge_upstream_invalid(ctx, valid < cards->n_users ? "users: must be ids" : "users: 1 to 200");
         return;
     }
-    if (s->by_key) { /* the app's backend may know its users */
-        edge_handle_cards_allowed(turn, core, s, id, cards);
+    if (ctx->session->by_key) { /* the app's backend may know its users */
+        read_cards(ctx, cards);
         return;
     }
     Client__Request request = CLIENT__REQUEST__INIT;
     request.body_case = CLIENT__REQUEST__BODY_CARDS;
     request.cards = (Client__Cards *)(uintptr_t)cards;
-    spend_lookups(turn, core, s, id, &request, cards->n_users);
+    spend_lookups(ctx, &request, cards->n_users, on_cards_quota_charged);
 }
 
-void edge_handle_cards_found(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                             const Mesh__Cards *found)
+/* Queries the next shard, or responds once all shards have been queried. */
+static bool on_cards_read(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
 {
+    (void)saved;
+    if (response->body_case == MESH__MSG__BODY_FAULT) {
+        return false;
+    }
+    const Mesh__Cards *found = response->cards;
     if (found->n_rest > 0) {
-        ask_shard(turn, core, s, id, found);
-        return;
+        ask_shard(ctx, found);
+        return true;
     }
     Client__CardList list = CLIENT__CARD_LIST__INIT;
-    list.cards = mesh_arena_alloc(turn->arena, found->n_found * sizeof *list.cards + 1);
+    list.cards = mesh_arena_alloc(ctx->turn->arena, found->n_found * sizeof *list.cards + 1);
     for (; list.n_cards < found->n_found; list.n_cards++) {
-        Client__CardShown *card = list.cards[list.n_cards] = mesh_arena_alloc(turn->arena, sizeof *card);
+        Client__CardShown *card = list.cards[list.n_cards] = mesh_arena_alloc(ctx->turn->arena, sizeof *card);
         *card = edge_client_event_card(found->found[list.n_cards]);
     }
     Client__Event event = CLIENT__EVENT__INIT;
-    event.id = id;
     event.body_case = CLIENT__EVENT__BODY_CARDS;
     event.cards = &list;
-    edge_session_put(turn, core, s, &event);
+    edge_ctx_reply(ctx, &event);
+    return true;
 }

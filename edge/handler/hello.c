@@ -17,6 +17,7 @@
 #include "edge/presence/activity.h"
 #include "edge/session/auth_gate.h"
 #include "edge/session/core_state.h"
+#include "edge/session/handlers.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 #include "mesh/id.h"
@@ -52,21 +53,21 @@ static edge_jwt_reason judge_token(const edge_core *core, const edge_session *s,
 }
 
 /* The fault of a token that is refused, which is answered and logged here; FAULT_NONE: the token is good. */
-static uint32_t check_token(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const char *device,
-                            const char *token, login *out)
+static uint32_t check_token(const edge_ctx *ctx, const char *device, const char *token, login *out)
 {
-    if (!edge_auth_throttle_token(turn, core, s, id, token)) {
+    if (!edge_auth_throttle_token(ctx->turn, ctx->core, ctx->session, ctx->id, token)) {
         return FAULT_RATE_LIMITED;
     }
-    edge_jwt_reason reason = judge_token(core, s, device, token, turn->now, out);
-    edge_auth_throttle_judged(core, s->address, token, reason == EDGE_JWT_GOOD, turn->now);
+    edge_jwt_reason reason = judge_token(ctx->core, ctx->session, device, token, ctx->turn->now, out);
+    edge_auth_throttle_judged(ctx->core, ctx->session->address, token, reason == EDGE_JWT_GOOD, ctx->turn->now);
     if (reason == EDGE_JWT_GOOD) {
         return FAULT_NONE;
     }
     const edge_jwt_refusal *refusal = edge_jwt_refusal_get(reason);
-    mesh_stats_add(core->stats, EDGE_METRIC_REFUSED_TOKENS, 1);
-    mesh_log(MESH_INFO, "token_refused", "session=%016" PRIx64 " device=%s reason=%s", s->id, device, refusal->name);
-    edge_session_error(turn, core, s, id, refusal->fault, refusal->message);
+    mesh_stats_add(ctx->core->stats, EDGE_METRIC_REFUSED_TOKENS, 1);
+    mesh_log(MESH_INFO, "token_refused", "session=%016" PRIx64 " device=%s reason=%s", ctx->session->id, device,
+             refusal->name);
+    edge_ctx_error(ctx, refusal->fault, refusal->message);
     return refusal->fault;
 }
 
@@ -123,76 +124,77 @@ static const char *wrong_field(const Client__Hello *hello)
     return NULL;
 }
 
-void edge_hello_take(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Hello *hello)
+void edge_hello_take(const edge_ctx *ctx, const Client__Hello *hello)
 {
+    edge_session *s = ctx->session;
     if (s->state != EDGE_HELLO) {
-        edge_session_error(turn, core, s, id, FAULT_HELLO_TWICE, NULL);
+        edge_ctx_error(ctx, FAULT_HELLO_TWICE, NULL);
         return;
     }
     const char *wrong = wrong_field(hello);
     if (wrong != NULL) {
-        edge_session_error(turn, core, s, id, FAULT_INVALID, wrong);
+        edge_ctx_error(ctx, FAULT_INVALID, wrong);
         return;
     }
     login in;
     const char *token = hello->token[0] != '\0' ? hello->token : s->token;
-    uint32_t fault = edge_auth_throttle_hello(turn, core, s, id)
-                         ? check_token(turn, core, s, id, hello->device, token, &in)
+    uint32_t fault = edge_auth_throttle_hello(ctx->turn, ctx->core, s, ctx->id)
+                         ? check_token(ctx, hello->device, token, &in)
                          : FAULT_RATE_LIMITED;
     if (fault != FAULT_NONE) {
-        edge_session_close(turn, core, s, edge_close_of_fault(fault));
+        edge_session_close(ctx->turn, ctx->core, s, edge_close_of_fault(fault));
         return;
     }
     free(s->token);
     s->token = NULL;
     s->user = mesh_strdup(in.user.s);
     uint32_t after_ms;
-    if (!edge_rate_user_login(turn, core, s, &after_ms)) {
-        mesh_stats_add(core->stats, EDGE_METRIC_LIMITED, 1);
-        edge_session_error_after(turn, core, s, id, FAULT_RATE_LIMITED, after_ms);
-        edge_session_close(turn, core, s, EDGE_CLOSE_FLOOD);
+    if (!edge_rate_user_login(ctx->turn, ctx->core, s, &after_ms)) {
+        mesh_stats_add(ctx->core->stats, EDGE_METRIC_LIMITED, 1);
+        edge_ctx_error_after(ctx, FAULT_RATE_LIMITED, after_ms);
+        edge_session_close(ctx->turn, ctx->core, s, EDGE_CLOSE_FLOOD);
         return;
     }
-    if (!edge_rate_tenant_join(turn, core, s, id)) {
-        edge_session_close(turn, core, s, EDGE_CLOSE_FLOOD);
+    if (!edge_rate_tenant_join(ctx->turn, ctx->core, s, ctx->id)) {
+        edge_session_close(ctx->turn, ctx->core, s, EDGE_CLOSE_FLOOD);
         return;
     }
     s->device = mesh_strdup(hello->device);
     s->name = in.claims.name[0] == '\0' ? NULL : mesh_strdup(in.claims.name);
-    s->hello_id = id;
+    s->hello_id = ctx->id;
     s->attempt = hello->attempt;
     s->activity.now = edge_activity_of(hello->state);
     s->features = edge_features_read(hello);
     s->token_until = in.until;
-    use_token(turn, core, s, &in, 0);
+    use_token(ctx->turn, ctx->core, s, &in, 0);
     if (hello->cursor != NULL) {
         s->has_cursor = true;
         s->era = hello->cursor->era;
         s->forwarded = s->acked = hello->cursor->inbox_seq;
         s->state_seq = hello->cursor->state_seq;
     }
-    mesh_stats_add(core->stats, EDGE_METRIC_HELLOS, 1);
+    mesh_stats_add(ctx->core->stats, EDGE_METRIC_HELLOS, 1);
     mesh_log(MESH_INFO, "session_started", "session=%016" PRIx64 " user=%s device=%s client=%s cursor=%" PRIu64, s->id,
              s->user, s->device, hello->client, s->forwarded);
     edge_session_move(s, EDGE_ATTACHING);
-    edge_attach_send(turn, core, s);
-    edge_session_schedule(core, s);
+    edge_attach_send(ctx->turn, ctx->core, s);
+    edge_session_schedule(ctx->core, s);
 }
 
-void edge_hello_refresh(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                        const Client__Refresh *refresh)
+/* Answers once the store has accepted the token. An invalid token changes nothing; a revoked one closes the session. */
+void edge_hello_refresh(const edge_ctx *ctx, const Client__Refresh *refresh)
 {
     login in;
-    if (check_token(turn, core, s, id, s->device, refresh->token, &in) != FAULT_NONE) {
+    if (check_token(ctx, ctx->session->device, refresh->token, &in) != FAULT_NONE) {
         return;
     }
-    use_token(turn, core, s, &in, id);
+    use_token(ctx->turn, ctx->core, ctx->session, &in, ctx->id);
 }
 
 bool edge_hello_ask(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
     login in;
-    if (check_token(turn, core, s, 0, NULL, s->token, &in) != FAULT_NONE) {
+    if (check_token(&(edge_ctx){ turn, core, s, 0 }, NULL, s->token, &in) != FAULT_NONE) {
         return false;
     }
     s->user = mesh_strdup(in.user.s);

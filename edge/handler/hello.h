@@ -2,13 +2,12 @@
 #ifndef EDGE_HELLO_H
 #define EDGE_HELLO_H
 
-#include "edge/session/session.h"
+#include "edge/session/ctx.h"
 
 /* Of hello; beyond: FAULT_INVALID. */
 #define EDGE_HELLO_FEATURES_MAX 32
 #define EDGE_HELLO_WORD_MAX 64 /* bytes of a feature and of the client's name */
 
-void edge_hello_take(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Hello *hello);
 /* The token of an HTTP request: s, in EDGE_HELLO, becomes its user's and goes to EDGE_ASKING. False: it was answered.
  */
 bool edge_hello_ask(const mesh_turn *turn, edge_core *core, edge_session *s);
@@ -16,8 +15,5 @@ bool edge_hello_ask(const mesh_turn *turn, edge_core *core, edge_session *s);
  * another user, or differs from one that is still being checked. If the token is new, the poll gets no response until
  * the store has accepted it. */
 bool edge_hello_renew(const mesh_turn *turn, edge_core *core, edge_session *s, const char *token);
-/* Answers once the store has accepted the token. An invalid token changes nothing; a revoked one closes the session. */
-void edge_hello_refresh(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                        const Client__Refresh *refresh);
 
 #endif

@@ -143,32 +143,30 @@ static void recover(edge_core *core, mesh_ms asked_at, mesh_time now)
 
 /* ---- on to the mesh ---- */
 
-static edge_request *pass(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, Mesh__Msg *msg)
+static edge_request *pass(const edge_ctx *ctx, Mesh__Msg *msg)
 {
     const char *chat = is_change(msg)    ? msg->change->chat
                        : is_edit(msg)    ? msg->chat_edit->chat
                        : is_of_chat(msg) ? msg->chat_create->chat
                                          : msg->send->chat;
-    return edge_upstream_pass(turn, core, s, id, msg, chat, MESH__MSG__BODY_SENT);
+    return edge_upstream_pass(ctx, msg, chat, MESH__MSG__BODY_SENT);
 }
 
 /* What is refused goes to the store, which answers if it was stored before. That is all that send_judged is for then,
  * so it may stand for a request of another kind: the hash is as the store has it of that. */
-static edge_request *pass_refused(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                                  Mesh__Send *send)
+static edge_request *pass_refused(const edge_ctx *ctx, Mesh__Send *send)
 {
     static char none[] = "";
     send->content_type = none;
     send->refused = true;
     MESH_MSG(judged, SEND_JUDGED, send_judged, send);
-    return pass(turn, core, s, id, &judged);
+    return pass(ctx, &judged);
 }
 
-static edge_request *refuse_chat(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                                 const Mesh__Msg *msg)
+static edge_request *refuse_chat(const edge_ctx *ctx, const Mesh__Msg *msg)
 {
     static char none[] = "";
-    const mesh_hash_key *key = mesh_conf_hash_key(core->conf);
+    const mesh_hash_key *key = mesh_conf_hash_key(ctx->core->conf);
     Mesh__Send send = MESH__SEND__INIT;
     if (is_edit(msg)) {
         Mesh__ChatEdit said = *msg->chat_edit;
@@ -176,26 +174,25 @@ static edge_request *refuse_chat(const mesh_turn *turn, edge_core *core, edge_se
         send.user = said.user;
         send.chat = said.chat;
         send.client_msg_id = said.client_msg_id;
-        send.said = mesh_dedupe_hash_all(key, msg->body_case, &said, &core->moderation->scratch);
+        send.said = mesh_dedupe_hash_all(key, msg->body_case, &said, &ctx->core->moderation->scratch);
     } else {
         Mesh__ChatCreate said = *msg->chat_create;
         said.user_name = none;
         send.user = said.user;
         send.chat = said.chat;
         send.client_msg_id = said.client_msg_id;
-        send.said = mesh_dedupe_hash_all(key, msg->body_case, &said, &core->moderation->scratch);
+        send.said = mesh_dedupe_hash_all(key, msg->body_case, &said, &ctx->core->moderation->scratch);
     }
-    return pass_refused(turn, core, s, id, &send);
+    return pass_refused(ctx, &send);
 }
 
 /* body NULL: it is refused. */
-static edge_request *pass_judged(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                                 const Mesh__Msg *msg, const char *body)
+static edge_request *pass_judged(const edge_ctx *ctx, const Mesh__Msg *msg, const char *body)
 {
     if (is_of_chat(msg)) {
-        return refuse_chat(turn, core, s, id, msg);
+        return refuse_chat(ctx, msg);
     }
-    uint64_t said = mesh_dedupe_hash(mesh_conf_hash_key(core->conf), msg, &core->moderation->scratch);
+    uint64_t said = mesh_dedupe_hash(mesh_conf_hash_key(ctx->core->conf), msg, &ctx->core->moderation->scratch);
     ProtobufCBinaryData text = { body != NULL ? strlen(body) : 0, (uint8_t *)(uintptr_t)body };
     if (!is_change(msg)) {
         Mesh__Send send = MESH__SEND__INIT;
@@ -204,58 +201,67 @@ static edge_request *pass_judged(const mesh_turn *turn, edge_core *core, edge_se
             send.chat = msg->send->chat;
             send.client_msg_id = msg->send->client_msg_id;
             send.said = said;
-            return pass_refused(turn, core, s, id, &send);
+            return pass_refused(ctx, &send);
         }
         send = *msg->send;
         send.body = text;
         send.said = said;
         MESH_MSG(judged, SEND_JUDGED, send_judged, &send);
         judged.begin = msg->begin;
-        return pass(turn, core, s, id, &judged);
+        return pass(ctx, &judged);
     }
     Mesh__Change change = *msg->change;
     change.body = text;
     change.said = said;
     change.refused = body == NULL;
     MESH_MSG(judged, CHANGE_JUDGED, change_judged, &change);
-    return pass(turn, core, s, id, &judged);
+    return pass(ctx, &judged);
 }
 
-static void decide_by_default(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, Mesh__Msg *msg)
+static void decide_by_default(const edge_ctx *ctx, Mesh__Msg *msg)
 {
-    const edge_moderation *b = core->moderation;
-    mesh_stats_add(core->stats, EDGE_METRIC_BEFORE_DEFAULT, 1);
+    const edge_moderation *b = ctx->core->moderation;
+    mesh_stats_add(ctx->core->stats, EDGE_METRIC_BEFORE_DEFAULT, 1);
     if (b->hook->before_default == MESH_BEFORE_ALLOW) {
-        (void)pass(turn, core, s, id, msg);
+        (void)pass(ctx, msg);
     } else { /* clients keep the message and send it again: it is not lost when the hook is back */
-        mesh_ms left = is_paused(b, turn->now.mono) ? b->paused_until - turn->now.mono : 0;
-        edge_session_error_after(turn, core, s, id, FAULT_UNAVAILABLE,
-                                 (uint32_t)mesh_later(left, EDGE_MODERATION_PAUSE_MS));
+        mesh_ms left = is_paused(b, ctx->turn->now.mono) ? b->paused_until - ctx->turn->now.mono : 0;
+        edge_ctx_error_after(ctx, FAULT_UNAVAILABLE, (uint32_t)mesh_later(left, EDGE_MODERATION_PAUSE_MS));
     }
 }
 
-static void carry_out(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, Mesh__Msg *msg,
-                      const edge_verdict *verdict)
+/* Adds the webhook's reason to the error for a rejected message. saved is that reason, NUL-terminated. */
+static bool on_rejected(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
+{
+    if (response->body_case != MESH__MSG__BODY_FAULT || response->fault->code != FAULT_REFUSED) {
+        return false;
+    }
+    edge_ctx_error(ctx, FAULT_REFUSED, (const char *)saved.data);
+    return true;
+}
+
+static void carry_out(const edge_ctx *ctx, Mesh__Msg *msg, const edge_verdict *verdict)
 {
     edge_request *r;
     switch (verdict->kind) {
     case EDGE_VERDICT_ALLOW:
-        (void)pass(turn, core, s, id, msg);
+        (void)pass(ctx, msg);
         break;
     case EDGE_VERDICT_CHANGE:
-        mesh_stats_add(core->stats, EDGE_METRIC_BEFORE_CHANGED, 1);
-        (void)pass_judged(turn, core, s, id, msg, verdict->text);
+        mesh_stats_add(ctx->core->stats, EDGE_METRIC_BEFORE_CHANGED, 1);
+        (void)pass_judged(ctx, msg, verdict->text);
         break;
     case EDGE_VERDICT_REFUSE:
-        mesh_stats_add(core->stats, EDGE_METRIC_BEFORE_REFUSED, 1);
-        r = pass_judged(turn, core, s, id, msg, NULL);
+        mesh_stats_add(ctx->core->stats, EDGE_METRIC_BEFORE_REFUSED, 1);
+        r = pass_judged(ctx, msg, NULL);
         if (r != NULL) {
-            r->reason = mesh_strdup(verdict->text);
+            r->on_response = on_rejected;
+            mesh_buf_put(&r->saved, verdict->text, strlen(verdict->text) + 1);
         }
         break;
     case EDGE_VERDICT_NONE:
     default:
-        decide_by_default(turn, core, s, id, msg);
+        decide_by_default(ctx, msg);
         break;
     }
 }
@@ -316,30 +322,30 @@ static void release(const mesh_turn *turn, edge_core *core, edge_session *s)
         uint64_t id = held->id;
         edge_verdict verdict = { held->kind, mesh_arena_strdup(turn->arena, held->text) };
         drop(core, held);
-        carry_out(turn, core, s, id, msg, &verdict);
+        carry_out(&(edge_ctx){ turn, core, s, id }, msg, &verdict);
     }
 }
 
-static void hold(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Mesh__Msg *msg)
+static void hold(const edge_ctx *ctx, const Mesh__Msg *msg)
 {
-    edge_moderation *b = core->moderation;
+    edge_moderation *b = ctx->core->moderation;
     edge_held_message *held = mesh_alloc(sizeof *held);
-    bool asks = may_ask(b, turn->now.mono);
-    held->session = s;
-    held->id = id;
+    bool asks = may_ask(b, ctx->turn->now.mono);
+    held->session = ctx->session;
+    held->id = ctx->id;
     mesh_wire_pack(msg, &held->msg);
     held->ticket = ++b->last_ticket;
-    held->deadline = turn->now.mono + b->hook->before_ms;
+    held->deadline = ctx->turn->now.mono + b->hook->before_ms;
     mesh_table_put(b->tickets, mesh_table_u64(&held->ticket), held);
     TAILQ_INSERT_TAIL(&b->asked, held, asked);
     TAILQ_INSERT_TAIL(&b->calls, held, call);
-    TAILQ_INSERT_TAIL(&s->held, held, of_session);
-    s->n_held++;
+    TAILQ_INSERT_TAIL(&ctx->session->held, held, of_session);
+    ctx->session->n_held++;
     b->n++;
     b->bytes += held->msg.size;
-    mesh_stats_set(core->stats, EDGE_METRIC_BEFORE_WAITING, b->n);
+    mesh_stats_set(ctx->core->stats, EDGE_METRIC_BEFORE_WAITING, b->n);
     if (!asks) { /* an earlier message waits, and this one waits for that alone */
-        settle(core, held, EDGE_VERDICT_NONE, "");
+        settle(ctx->core, held, EDGE_VERDICT_NONE, "");
     }
 }
 
@@ -370,20 +376,20 @@ static bool is_asked_about(const edge_core *core, const edge_session *s, const M
     return core->moderation->hook != NULL && !s->by_key && writes_something(core, msg) && !is_probe(msg);
 }
 
-void edge_moderation_ask(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, Mesh__Msg *msg)
+void edge_moderation_ask(const edge_ctx *ctx, Mesh__Msg *msg)
 {
-    edge_moderation *b = core->moderation;
-    if (!edge_upstream_pay(turn, core, s, id, msg)) {
+    edge_moderation *b = ctx->core->moderation;
+    if (!edge_upstream_pay(ctx, msg)) {
         return;
     }
-    if (!is_asked_about(core, s, msg)) {
-        (void)pass(turn, core, s, id, msg);
-    } else if (!may_ask(b, turn->now.mono) && TAILQ_EMPTY(&s->held)) {
-        decide_by_default(turn, core, s, id, msg);
+    if (!is_asked_about(ctx->core, ctx->session, msg)) {
+        (void)pass(ctx, msg);
+    } else if (!may_ask(b, ctx->turn->now.mono) && TAILQ_EMPTY(&ctx->session->held)) {
+        decide_by_default(ctx, msg);
     } else if (b->n >= EDGE_MODERATION_MAX || b->bytes >= EDGE_MODERATION_BYTES) {
-        edge_upstream_busy(turn, core, s, id);
+        edge_upstream_busy(ctx);
     } else {
-        hold(turn, core, s, id, msg);
+        hold(ctx, msg);
     }
 }
 

@@ -22,7 +22,7 @@
 #ifndef EDGE_MODERATION_H
 #define EDGE_MODERATION_H
 
-#include "edge/session/session.h"
+#include "edge/session/ctx.h"
 
 #define EDGE_MODERATION_MAX 1000                  /* messages of all sessions that are held; beyond: FAULT_BUSY */
 #define EDGE_MODERATION_BYTES (64u * 1024 * 1024) /* the same, in bytes */
@@ -64,7 +64,7 @@ void edge_moderation_init(edge_core *core);
 void edge_moderation_fini(edge_core *core); /* there must be no session */
 /* A send, a change, a chat_edit or a chat_create is ready for the mesh. Have it sent there, now or later, or answer
  * with an error. */
-void edge_moderation_ask(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, Mesh__Msg *msg);
+void edge_moderation_ask(const edge_ctx *ctx, Mesh__Msg *msg);
 void edge_moderation_forget(edge_core *core, edge_session *s);                      /* drop what is held of s */
 mesh_ms edge_moderation_turn(const mesh_turn *turn, edge_core *core);               /* returns the next deadline */
 void edge_moderation_print(const edge_core *core, const char *node, mesh_buf *out); /* the last error, as a metric */

@@ -22,15 +22,8 @@ void edge_json_schema_put_all(edge_json_schemas *to, mesh_buf *out);
 /* Append the frame's type that a member of Request.body or Event.body stands for: chat_create is "chat.create". */
 void edge_json_schema_put_type(const char *member, mesh_buf *out);
 
-/* ---- words (openapi_descriptions.c) ---- */
+/* ---- field constraints (openapi_descriptions.c) ---- */
 
-typedef struct edge_openapi_descriptions { /* of a request */
-    const char *name;                      /* of the member of Request.body */
-    const char *about;
-    const char *needs; /* fields that it cannot do without, with blanks between them */
-} edge_openapi_descriptions;
-
-const edge_openapi_descriptions *edge_openapi_descriptions_of(const char *request); /* empty ones: there are none */
 /* How much this field of message `of` may have: characters, elements, or as a number; 0: it is not said. */
 uint32_t edge_json_limit_of(const ProtobufCMessageDescriptor *of, const char *field);
 bool edge_json_is_id(const char *field); /* are texts of this name ids? */

@@ -2,34 +2,8 @@
  * edge/http/http_static.c serves it. So it says what this program does, and nobody has to keep it in step. */
 #include <string.h>
 
-#include "edge/auth/permissions.h"
+#include "edge/auth/request_types.h"
 #include "edge/openapi/json_schema.h"
-
-/* The member of Event.body that answers this request. */
-static const char *answer_of(const ProtobufCFieldDescriptor *request)
-{
-    if (request->id == CLIENT__REQUEST__BODY_HISTORY) {
-        return "page";
-    }
-    if (request->id == CLIENT__REQUEST__BODY_PING) {
-        return "pong";
-    }
-    if (request->id == CLIENT__REQUEST__BODY_ACCOUNT_CREATE || request->id == CLIENT__REQUEST__BODY_ACCOUNT_LOGIN ||
-        request->id == CLIENT__REQUEST__BODY_ACCOUNT_CODE) {
-        return "account";
-    }
-    if (request->id == CLIENT__REQUEST__BODY_UPLOAD || request->id == CLIENT__REQUEST__BODY_DOWNLOAD) {
-        return "link";
-    }
-    if (request->id == CLIENT__REQUEST__BODY_USER_ERASE) {
-        return "user_erased";
-    }
-    if (edge_api_kind_of(request->id) == EDGE_API_READS || request->id == CLIENT__REQUEST__BODY_CHAT_IMPORT) {
-        return request->name;
-    }
-    return protobuf_c_message_descriptor_get_field_by_name(request->descriptor, "client_msg_id") != NULL ? "ack"
-                                                                                                         : "done";
-}
 
 static void put_answer(edge_json_schemas *to, const char *name, mesh_buf *out)
 {
@@ -93,27 +67,24 @@ static void put_parameters(edge_json_schemas *to, const ProtobufCMessageDescript
     mesh_buf_puts(out, "],");
 }
 
-/* What the request is for, and the right that an API key needs. */
-static void put_about(const ProtobufCFieldDescriptor *request, mesh_buf *out)
+/* Appends the summary of the request and the permission that an API key needs for it. */
+static void put_about(const edge_request_type *type, mesh_buf *out)
 {
-    mesh_buf_printf(out, "\"summary\":\"%s\",", edge_openapi_descriptions_of(request->name)->about);
-    edge_right right = edge_api_right_of((Client__Request__BodyCase)request->id);
-    if (right != EDGE_RIGHT_NONE) {
-        mesh_buf_printf(out, "\"description\":\"An API key needs the right `%s`.\",", edge_api_right_name(right));
+    mesh_buf_printf(out, "\"summary\":\"%s\",", type->summary);
+    if (type->permission != EDGE_RIGHT_NONE) {
+        mesh_buf_printf(out, "\"description\":\"An API key needs the right `%s`.\",",
+                        edge_api_right_name(type->permission));
     }
 }
 
-/* Who logs in, and who asks where to connect, has no token yet. */
-static void put_security(const char *answer, mesh_buf *out)
+static void put_security(const edge_request_type *type, mesh_buf *out)
 {
-    bool first = strcmp(answer, "account") == 0 || strcmp(answer, "about") == 0 || strcmp(answer, "connect") == 0;
-    mesh_buf_puts(out, first ? "\"security\":[]," : "");
+    mesh_buf_puts(out, (type->flags & EDGE_REQUEST_PUBLIC) != 0 ? "\"security\":[]," : "");
 }
 
 static void put_path(edge_json_schemas *to, const ProtobufCFieldDescriptor *request, mesh_buf *out)
 {
-    const char *answer = answer_of(request);
-    const char *needs = edge_openapi_descriptions_of(request->name)->needs;
+    const edge_request_type *type = edge_request_types_get(request->id);
     mesh_buf_puts(out, ",\"/v1/");
     edge_json_schema_put_type(request->name, out);
     mesh_buf_printf(out,
@@ -122,17 +93,17 @@ static void put_path(edge_json_schemas *to, const ProtobufCFieldDescriptor *requ
                     request->name);
     edge_json_schema_refer(to, request->descriptor, out);
     mesh_buf_puts(out, ",{\"$ref\":\"#/components/schemas/As\"}");
-    put_needs(needs, out);
+    put_needs(type->required, out);
     mesh_buf_puts(out, "]}}}},");
-    put_security(answer, out);
-    put_about(request, out);
-    put_answers(to, answer, out);
-    if (edge_api_kind_of(request->id) == EDGE_API_READS) {
+    put_security(type, out);
+    put_about(type, out);
+    put_answers(to, type->response, out);
+    if (type->request_class == EDGE_REQUEST_READ) {
         mesh_buf_printf(out, ",\"get\":{\"operationId\":\"get_%s\",", request->name);
-        put_security(answer, out);
-        put_about(request, out);
-        put_parameters(to, request->descriptor, needs, out);
-        put_answers(to, answer, out);
+        put_security(type, out);
+        put_about(type, out);
+        put_parameters(to, request->descriptor, type->required, out);
+        put_answers(to, type->response, out);
     }
     mesh_buf_puts(out, "}");
 }
@@ -171,7 +142,8 @@ void edge_openapi(mesh_buf *out)
     mesh_buf_puts(out, HEAD);
     for (unsigned i = 0; i < requests->n_fields; i++) {
         const ProtobufCFieldDescriptor *request = &requests->fields[i];
-        if (request->type == PROTOBUF_C_TYPE_MESSAGE && edge_api_kind_of(request->id) != EDGE_API_OF_CONNECTION) {
+        if (request->type == PROTOBUF_C_TYPE_MESSAGE &&
+            edge_request_types_get(request->id)->request_class != EDGE_REQUEST_CONNECTION) {
             put_path(&to, request, out);
         }
     }

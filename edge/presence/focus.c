@@ -7,6 +7,7 @@
 
 #include "edge/limit/rate_user.h"
 #include "edge/session/core_state.h"
+#include "edge/session/handlers.h"
 #include "edge/session/hint_source.h"
 #include "edge/upstream/pending.h"
 #include "edge/upstream/upstream.h"
@@ -111,57 +112,56 @@ void edge_focus_forget(edge_core *core, edge_session *s)
 }
 
 /* A focus makes a store answer, so it is paid like a request. */
-static bool pay(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, char *chat)
+static bool pay(const edge_ctx *ctx, char *chat)
 {
     Mesh__Focus to = MESH__FOCUS__INIT;
     to.chat = chat;
     MESH_MSG(msg, FOCUS, focus, &to);
     uint32_t after_ms;
-    bool paid = edge_rate_user_pay(turn, core, s, &msg, &after_ms);
+    bool paid = edge_rate_user_pay(ctx->turn, ctx->core, ctx->session, &msg, &after_ms);
     if (!paid) {
-        edge_rate_user_refuse(turn, core, s, id, EDGE_TOKEN_BUCKET_REQUEST, after_ms);
+        edge_rate_user_refuse(ctx->turn, ctx->core, ctx->session, ctx->id, EDGE_TOKEN_BUCKET_REQUEST, after_ms);
     }
     return paid;
 }
 
-void edge_focus_take(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Focus *focus)
+void edge_focus_take(const edge_ctx *ctx, const Client__Focus *focus)
 {
-    char *chat = edge_upstream_qualify(turn, s, focus->chat);
+    char *chat = edge_upstream_qualify(ctx, focus->chat);
     if (chat == NULL) {
-        edge_upstream_invalid(turn, core, s, id, "chat: must be an id");
+        edge_upstream_invalid(ctx, "chat: must be an id");
         return;
     }
-    if (!focus->off && !pay(turn, core, s, id, chat)) {
+    if (!focus->off && !pay(ctx, chat)) {
         return;
     }
-    edge_focus *f = edge_focus_find(s, chat);
+    edge_focus *f = edge_focus_find(ctx->session, chat);
     if (f != NULL) { /* said again: the user may be a member only now */
-        end(core, f);
+        end(ctx->core, f);
     }
     if (!focus->off) {
-        if (s->n_focuses == EDGE_FOCUS_MAX) {
-            end(core, TAILQ_FIRST(&s->focuses));
+        if (ctx->session->n_focuses == EDGE_FOCUS_MAX) {
+            end(ctx->core, TAILQ_FIRST(&ctx->session->focuses));
         }
-        if (TAILQ_EMPTY(&core->focuses->all)) {
-            edge_hint_source_begin(core, turn->now);
+        if (TAILQ_EMPTY(&ctx->core->focuses->all)) {
+            edge_hint_source_begin(ctx->core, ctx->turn->now);
         }
-        say(core, add(core, s, chat), SAY_FOCUS);
+        say(ctx->core, add(ctx->core, ctx->session, chat), SAY_FOCUS);
     }
-    edge_session_done(turn, core, s, id);
+    edge_ctx_done(ctx);
 }
 
-void edge_focus_typing(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                       const Client__Typing *typing)
+void edge_focus_typing(const edge_ctx *ctx, const Client__Typing *typing)
 {
-    char *chat = edge_upstream_qualify(turn, s, typing->chat);
-    edge_focus *f = chat != NULL ? edge_focus_find(s, chat) : NULL;
+    char *chat = edge_upstream_qualify(ctx, typing->chat);
+    edge_focus *f = chat != NULL ? edge_focus_find(ctx->session, chat) : NULL;
     if (f == NULL) {
-        edge_upstream_invalid(turn, core, s, id, chat == NULL ? "chat: must be an id" : "chat: focus it first");
+        edge_upstream_invalid(ctx, chat == NULL ? "chat: must be an id" : "chat: focus it first");
         return;
     }
     f->typing = !typing->off;
-    say(core, f, SAY_TYPING);
-    edge_session_done(turn, core, s, id);
+    say(ctx->core, f, SAY_TYPING);
+    edge_ctx_done(ctx);
 }
 
 /* The message itself tells the router. Only what waits in the queue here would come behind it. */

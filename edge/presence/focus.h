@@ -8,7 +8,7 @@
 #define EDGE_FOCUS_H
 
 #include "edge/common/pacer.h"
-#include "edge/session/session.h"
+#include "edge/session/ctx.h"
 
 #define EDGE_FOCUS_MAX 8        /* chats that one session has open; with one more the oldest goes */
 #define EDGE_FOCUS_PER_TICK 256 /* that routers are told of in ... */
@@ -47,10 +47,6 @@ typedef struct edge_focuses { /* part of the core's state */
 void edge_focus_init(edge_core *core);
 void edge_focus_fini(edge_core *core); /* no session is left */
 
-/* ---- what clients say ---- */
-void edge_focus_take(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Focus *focus);
-void edge_focus_typing(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                       const Client__Typing *typing);
 void edge_focus_forget(edge_core *core, edge_session *s); /* all of a session that ends */
 
 void edge_focus_sent(const edge_session *s, const char *chat);        /* a message to chat: its user types no more */

@@ -8,6 +8,7 @@
 #include "edge/common/metrics.h"
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
+#include "edge/session/handlers.h"
 #include "edge/session/hint_source.h"
 #include "mesh/alloc.h"
 #include "presence/permit.h"
@@ -95,9 +96,13 @@ static void put_presence(const mesh_turn *turn, edge_core *core, edge_watch *wat
     }
 }
 
-void edge_presence_answer(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id)
+/* Replaces the subscription list, and responds with the presence of all listed users for whom it is known. */
+void edge_presence_watch(const edge_ctx *ctx, const Client__Watch *watch)
 {
-    put_presence(turn, core, s->watch, id, true);
+    if (!edge_watch_take(ctx, watch)) {
+        return;
+    }
+    put_presence(ctx->turn, ctx->core, ctx->session->watch, ctx->id, true);
 }
 
 void edge_presence_hides(edge_core *core, edge_session *s)

@@ -7,10 +7,9 @@
 #define EDGE_PRESENCE_H
 
 #include "edge/presence/watch.h"
+#include "edge/session/ctx.h"
 
 void edge_presence_take(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__Hints *hints);
-/* The answer to a list: all people in it who are known. */
-void edge_presence_answer(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id);
 void edge_presence_hides(edge_core *core, edge_session *s); /* its user hides when they were last seen, or no more */
 void edge_presence_go_on(edge_core *core, edge_session *s); /* the client has taken what was queued */
 mesh_ms edge_presence_turn(const mesh_turn *turn, edge_core *core); /* returns when to come again */

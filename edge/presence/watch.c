@@ -187,48 +187,49 @@ static void replace(edge_core *core, edge_session *s, char *const *ids, size_t n
 }
 
 /* Has the client sent too many lists? *after_ms: when it may send the next one. */
-static bool is_too_often(const mesh_turn *turn, edge_session *s, uint32_t *after_ms)
+static bool is_too_often(const edge_ctx *ctx, uint32_t *after_ms)
 {
-    edge_watch *watch = s->watch;
+    edge_watch *watch = ctx->session->watch;
     if (watch == NULL) {
         return false;
     }
-    if (turn->now.mono >= watch->period + EDGE_WATCH_PERIOD_MS) {
-        watch->period = turn->now.mono;
+    if (ctx->turn->now.mono >= watch->period + EDGE_WATCH_PERIOD_MS) {
+        watch->period = ctx->turn->now.mono;
         watch->times = 0;
     }
-    *after_ms = (uint32_t)(watch->period + EDGE_WATCH_PERIOD_MS - turn->now.mono);
+    *after_ms = (uint32_t)(watch->period + EDGE_WATCH_PERIOD_MS - ctx->turn->now.mono);
     return watch->times == EDGE_WATCH_TIMES;
 }
 
-bool edge_watch_take(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Watch *from)
+bool edge_watch_take(const edge_ctx *ctx, const Client__Watch *from)
 {
+    edge_session *s = ctx->session;
     uint32_t after_ms;
     char *ids[EDGE_WATCH_MAX];
-    if (core->watches->people == NULL) {
-        edge_session_error(turn, core, s, id, FAULT_UNKNOWN_TYPE, NULL);
+    if (ctx->core->watches->people == NULL) {
+        edge_ctx_error(ctx, FAULT_UNKNOWN_TYPE, NULL);
         return false;
     }
     if (from->n_users > EDGE_WATCH_MAX) {
-        edge_upstream_invalid(turn, core, s, id, "users: at most 200");
+        edge_upstream_invalid(ctx, "users: at most 200");
         return false;
     }
     for (size_t i = 0; i < from->n_users; i++) {
-        ids[i] = edge_upstream_qualify(turn, s, from->users[i]);
+        ids[i] = edge_upstream_qualify(ctx, from->users[i]);
         if (ids[i] == NULL) {
-            edge_upstream_invalid(turn, core, s, id, "users: must be ids");
+            edge_upstream_invalid(ctx, "users: must be ids");
             return false;
         }
     }
-    if (is_too_often(turn, s, &after_ms)) {
-        edge_rate_user_refuse(turn, core, s, id, EDGE_TOKEN_BUCKET_REQUEST, after_ms);
+    if (is_too_often(ctx, &after_ms)) {
+        edge_rate_user_refuse(ctx->turn, ctx->core, s, ctx->id, EDGE_TOKEN_BUCKET_REQUEST, after_ms);
         return false;
     }
-    if (!edge_watch_is_used(core)) {
-        edge_hint_source_begin(core, turn->now);
+    if (!edge_watch_is_used(ctx->core)) {
+        edge_hint_source_begin(ctx->core, ctx->turn->now);
     }
-    replace(core, s, ids, from->n_users);
+    replace(ctx->core, s, ids, from->n_users);
     s->watch->times++;
-    s->watch->period = s->watch->period != 0 ? s->watch->period : turn->now.mono;
+    s->watch->period = s->watch->period != 0 ? s->watch->period : ctx->turn->now.mono;
     return true;
 }

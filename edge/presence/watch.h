@@ -10,7 +10,7 @@
 #define EDGE_WATCH_H
 
 #include "edge/common/pacer.h"
-#include "edge/session/session.h"
+#include "edge/session/ctx.h"
 #include "presence/index.h"
 
 #define EDGE_WATCH_MAX 200  /* people in one list */
@@ -103,8 +103,8 @@ typedef struct edge_watches { /* part of the core's state; all 0 without presenc
 void edge_watch_init(edge_core *core);
 void edge_watch_fini(edge_core *core); /* no session is left */
 
-/* True: edge_presence_answer has the answer. False: it was refused. */
-bool edge_watch_take(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Watch *watch);
+/* Replaces the subscription list of the session. Responds with an error and returns false if the list is rejected. */
+bool edge_watch_take(const edge_ctx *ctx, const Client__Watch *watch);
 void edge_watch_forget(edge_core *core, edge_session *s);            /* it ends */
 edge_person *edge_watch_find(const edge_core *core, const char *id); /* NULL: nobody looks at them */
 void edge_watch_remove(edge_core *core, edge_person *person);        /* nobody looks at them */

@@ -1,28 +1,36 @@
-/* Requests that take several questions: edge/uplink_*.c and edge/handler/handle_media.c ask them here, and
- * edge/core/response.c brings the answers. */
+/* Client requests that need several consecutive requests to the mesh. */
 #include "edge/upstream/multi_step.h"
 
 #include <assert.h>
 
 #include "edge/upstream/upstream.h"
 
-void edge_multi_step_ask(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                         const Client__Request *request, Mesh__Msg *msg, const char *key, Mesh__Msg__BodyCase answer)
+void edge_multi_step_ask(const edge_ctx *ctx, const Client__Request *request, Mesh__Msg *msg, const char *key,
+                         Mesh__Msg__BodyCase answer, edge_on_response *next)
 {
-    edge_request *r = edge_upstream(turn, core, s, id, msg, key, answer);
+    edge_request *r = edge_upstream(ctx, msg, key, answer);
     if (r != NULL) {
-        mesh_wire_pack(request, &r->request);
+        r->on_response = next;
+        mesh_wire_pack(request, &r->saved);
     }
 }
 
-bool edge_multi_step_ask_more(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                              const Client__Request *request, Mesh__Msg *msg, const char *key,
-                              Mesh__Msg__BodyCase answer)
+bool edge_multi_step_ask_more(const edge_ctx *ctx, const Client__Request *request, Mesh__Msg *msg, const char *key,
+                              Mesh__Msg__BodyCase answer, edge_on_response *next)
 {
     mesh_fault refused;
-    edge_request *r = edge_pending_ask(turn, core, s, id, msg, key, answer, &refused);
+    edge_request *r = edge_pending_ask(ctx->turn, ctx->core, ctx->session, ctx->id, msg, key, answer, &refused);
     if (r != NULL) {
-        mesh_wire_pack(request, &r->request);
+        r->on_response = next;
+        mesh_wire_pack(request, &r->saved);
     }
     return r != NULL;
+}
+
+const Client__Request *edge_multi_step_request(const edge_ctx *ctx, mesh_slice saved)
+{
+    ProtobufCMessage *message = NULL;
+    mesh_err err = mesh_wire_unpack(&client__request__descriptor, saved, ctx->turn->arena, &message);
+    assert(err == MESH_OK); /* this file encoded it */
+    return (const Client__Request *)message;
 }

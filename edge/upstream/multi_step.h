@@ -1,17 +1,20 @@
-/* edge/upstream/multi_step.h: client requests that take more than one question to the mesh, one after the other. The
- * client's request stays with each question. It and the answer say what comes next, so a step needs no state of its
- * own, and the answer may come from another router than the one before. */
+/* Client requests that need several consecutive requests to the mesh.
+ *
+ * Each step saves the client's request and names the callback that continues with the response. A step therefore needs
+ * no state of its own, and consecutive steps may go to different routers. */
 #ifndef EDGE_MULTI_STEP_H
 #define EDGE_MULTI_STEP_H
 
 #include "edge/upstream/pending.h"
 
-/* Ask the mesh as edge_upstream does. edge/core/response.c knows what the answer leads to. */
-void edge_multi_step_ask(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                         const Client__Request *request, Mesh__Msg *msg, const char *key, Mesh__Msg__BodyCase answer);
-/* The same for a further question of a request that was paid. False: the mesh has no room for it; nothing was said. */
-bool edge_multi_step_ask_more(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                              const Client__Request *request, Mesh__Msg *msg, const char *key,
-                              Mesh__Msg__BodyCase answer);
+/* Sends msg like edge_upstream, and calls next with the response. */
+void edge_multi_step_ask(const edge_ctx *ctx, const Client__Request *request, Mesh__Msg *msg, const char *key,
+                         Mesh__Msg__BodyCase answer, edge_on_response *next);
+/* The same for a later step that is not charged to the rate limit again. Returns false, without responding to the
+ * client, if the router is down or the shard is overloaded. */
+bool edge_multi_step_ask_more(const edge_ctx *ctx, const Client__Request *request, Mesh__Msg *msg, const char *key,
+                              Mesh__Msg__BodyCase answer, edge_on_response *next);
+/* For the callback: decodes the client's request from saved. The result is allocated in the turn's arena. */
+const Client__Request *edge_multi_step_request(const edge_ctx *ctx, mesh_slice saved);
 
 #endif

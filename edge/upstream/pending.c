@@ -264,9 +264,7 @@ void edge_pending_remove(edge_core *core, edge_request *r)
         r->session->n_requests--;
     }
     mesh_buf_fini(&r->kept);
-    mesh_buf_fini(&r->request);
-    free(r->name);
-    free(r->reason);
+    mesh_buf_fini(&r->saved);
     free(r);
 }
 

@@ -2,10 +2,16 @@
 #ifndef EDGE_PENDING_H
 #define EDGE_PENDING_H
 
-#include "edge/session/session.h"
+#include "edge/session/ctx.h"
 #include "mesh/fault.h"
 
 #define EDGE_ATTACH_MS 2000 /* an attach without an answer is sent again */
+
+/* Called with the response to a pending request, which is a fault or has the expected type. saved is the `saved` field
+ * of the request, valid during the call. Returns false to have the response converted to a client event as usual.
+ *
+ * It is not called if the request times out or its router goes down; the client then gets FAULT_UNAVAILABLE. */
+typedef bool edge_on_response(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved);
 
 struct edge_request {
     uint64_t corr; /* key of the core's table */
@@ -16,19 +22,15 @@ struct edge_request {
     mesh_peer peer;
     uint32_t shard; /* of the key, when it was asked */
     mesh_ms asked, deadline;
-    bool only_done; /* the client gets `done`, whatever the answer tells */
-    char *name;     /* of a profile: becomes the session's when the request is done; else NULL */
-    char *reason;   /* of a refused message: for the client; else NULL */
-    mesh_buf kept;  /* of a read, or while it is unsent: its packed message; else empty */
-    mesh_buf
-        request; /* of the client, packed, if the answer is not the last step: edge/upstream/multi_step.h; else empty */
+    edge_on_response *on_response; /* NULL: the response is converted to a client event */
+    mesh_buf saved;                /* data for on_response */
+    mesh_buf kept;                 /* of a read, or while it is unsent: its packed message; else empty */
     unsigned named; /* edge/handler/handle_media.h: files that a message names, and that are not marked yet; and 1 for
                        asking which it has */
     bool unsent;    /* its files, or those of an earlier request, are marked first */
     bool postponed; /* a read that waits for its client (edge/upstream/backpressure.h): in no list but the session's */
     bool again;     /* a read that was postponed, and is sent now */
-    bool signs;     /* for edge/api/login.h */
-    bool admits;    /* about the token of an HTTP call: edge/api/revocation_check.h */
+    bool uncharged; /* the response does not count towards the user's rate limit */
     TAILQ_ENTRY(edge_request) age;
     TAILQ_ENTRY(edge_request) of_session;
 };

@@ -2,6 +2,7 @@
 #include <unistd.h>
 
 #include "edge/auth/api_keys.h"
+#include "edge/auth/request_types.h"
 #include "edge/core/api_request.h"
 #include "mesh/file.h"
 #include "tests/fixtures/fixture.h"
@@ -144,14 +145,14 @@ TEST(reading_changes_nothing)
             continue;
         }
         uint32_t body = requests->fields[i].id;
-        edge_right right = edge_api_right_of((Client__Request__BodyCase)body);
-        edge_api_kind kind = edge_api_kind_of(body);
+        edge_right right = edge_request_types_get(body)->permission;
+        edge_request_class kind = edge_request_types_get(body)->request_class;
         bool of_anybody = body == CLIENT__REQUEST__BODY_PING || body == CLIENT__REQUEST__BODY_ABOUT ||
                           body == CLIENT__REQUEST__BODY_CONNECT;
         unsigned reads = EDGE_RIGHT_READ | EDGE_RIGHT_EXPORT | EDGE_RIGHT_ERASE; /* the last: how far it is */
-        assert_true(kind != EDGE_API_READS || (right & reads) != 0 || of_anybody);
-        assert_true(kind != EDGE_API_CHANGES || (right & (EDGE_RIGHT_READ | EDGE_RIGHT_AS)) == 0);
-        assert_true(kind != EDGE_API_CHANGES || right != EDGE_RIGHT_NONE);
+        assert_true(kind != EDGE_REQUEST_READ || (right & reads) != 0 || of_anybody);
+        assert_true(kind != EDGE_REQUEST_WRITE || (right & (EDGE_RIGHT_READ | EDGE_RIGHT_AS)) == 0);
+        assert_true(kind != EDGE_REQUEST_WRITE || right != EDGE_RIGHT_NONE);
         n++;
     }
     assert_true(n > 40);

@@ -1,0 +1,54 @@
+/* Lookups in the table of client request types. */
+#include "edge/auth/request_types.h"
+
+#include <string.h>
+
+#define ROW(TYPE, member, handler, PERMISSION, CLASS, flags, response, required, summary)                              \
+    [CLIENT__REQUEST__BODY_##                                                                                          \
+        TYPE] = { #member, EDGE_RIGHT_##PERMISSION, EDGE_REQUEST_##CLASS, flags, response, required, summary },
+
+/* Indexed by field number. Unused numbers have no name. */
+static const edge_request_type types[] = { EDGE_REQUEST_TYPES(ROW) };
+#define N_TYPES (sizeof types / sizeof *types)
+
+const edge_request_type *edge_request_types_get(uint32_t body)
+{
+    return body < N_TYPES && types[body].name != NULL ? &types[body] : NULL;
+}
+
+edge_right edge_request_types_permissions(const Client__Request *request)
+{
+    edge_right permission = edge_request_types_get(request->body_case)->permission;
+    if (request->body_case != CLIENT__REQUEST__BODY_SEND) {
+        return permission;
+    }
+    unsigned rights = request->send->ts_ms != 0 ? EDGE_RIGHT_IMPORT : permission;
+    if (request->send->forward != NULL) {
+        rights |= EDGE_RIGHT_READ; /* the caller chooses who receives the copy */
+    }
+    return (edge_right)rights;
+}
+
+/* On the wire, the first underscore of a member's name is a dot: chat_create is "chat.create". */
+static bool has_wire_name(const edge_request_type *type, mesh_slice name)
+{
+    if (strlen(type->name) != name.size) {
+        return false;
+    }
+    size_t dot = strcspn(type->name, "_");
+    size_t i = 0;
+    while (i < name.size && name.data[i] == (i == dot ? '.' : type->name[i])) {
+        i++;
+    }
+    return i == name.size;
+}
+
+bool edge_request_types_is_public(mesh_slice name, bool get)
+{
+    for (size_t i = 0; i < N_TYPES; i++) {
+        if ((types[i].flags & EDGE_REQUEST_PUBLIC) != 0 && has_wire_name(&types[i], name)) {
+            return !get || types[i].request_class == EDGE_REQUEST_READ;
+        }
+    }
+    return false;
+}

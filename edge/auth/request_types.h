@@ -1,0 +1,196 @@
+/* The table of client request types: one row for each member of Request.body in proto/client.proto.
+ *
+ * Dispatch, authorization, the HTTP API, the audit log and the OpenAPI document all read this table. See
+ * docs/internals/adding-a-request.md. */
+#ifndef EDGE_REQUEST_TYPES_H
+#define EDGE_REQUEST_TYPES_H
+
+#include "client.pb-c.h"
+#include "edge/auth/permissions.h"
+
+typedef enum edge_request_class {
+    EDGE_REQUEST_READ,      /* changes nothing; over HTTP, both GET and POST are accepted */
+    EDGE_REQUEST_WRITE,     /* over HTTP, only POST is accepted */
+    EDGE_REQUEST_CONNECTION /* needs a WebSocket or long polling; has no HTTP endpoint */
+} edge_request_class;
+
+typedef enum edge_request_flag {
+    /* The request may have ID 0. The client then recognizes the response by its type, or gets only errors. */
+    EDGE_REQUEST_ID_OPTIONAL = 1 << 0,
+    /* Over HTTP, the request needs no token. */
+    EDGE_REQUEST_PUBLIC = 1 << 1,
+    /* When an API key acts as its own user, the audit log omits successful reads. These flags are the exceptions. */
+    EDGE_REQUEST_AUDIT_ALWAYS = 1 << 2, /* a read that is logged */
+    EDGE_REQUEST_AUDIT_AS_READ = 1 << 3 /* a write that is omitted */
+} edge_request_flag;
+
+/* X(TYPE, member, handler, PERMISSION, CLASS, flags, response, required, summary)
+ *
+ *   TYPE        the suffix of CLIENT__REQUEST__BODY_*
+ *   member      the member of Request.body
+ *   handler     the function that handles the request; edge/session/handlers.h declares it
+ *   PERMISSION  the suffix of EDGE_RIGHT_*
+ *   CLASS       the suffix of an edge_request_class
+ *
+ * The other columns are described in edge_request_type. */
+/* clang-format off */
+#define EDGE_REQUEST_TYPES(X)                                                                                          \
+    /* ---- Connection ---- */                                                                                         \
+    X(HELLO, hello, edge_hello_take, NONE, CONNECTION, EDGE_REQUEST_ID_OPTIONAL, "welcome", "",                        \
+      "Authenticate the connection and resume the inbox from a cursor.")                                               \
+    X(REFRESH, refresh, edge_hello_refresh, NONE, CONNECTION, 0, "done", "",                                           \
+      "Replace the token of the connection before it expires.")                                                        \
+    X(ACK, ack, edge_handle_ack, NONE, CONNECTION, EDGE_REQUEST_ID_OPTIONAL, "done", "",                               \
+      "Acknowledge inbox entries up to `inbox_seq`.")                                                                  \
+    X(STATE, state, edge_handle_activity, NONE, CONNECTION, EDGE_REQUEST_ID_OPTIONAL, "done", "",                      \
+      "Report whether the user is active on this device.")                                                             \
+    X(PING, ping, edge_handle_ping, NONE, READ, EDGE_REQUEST_ID_OPTIONAL, "pong", "",                                  \
+      "Check that the server is reachable and get its current time.")                                                  \
+    X(CONNECT, connect, edge_discovery_ask, NONE, READ, EDGE_REQUEST_PUBLIC, "connect", "",                            \
+      "List the servers that a client can connect to, best first.")                                                    \
+    X(ABOUT, about, edge_login_about, NONE, READ, EDGE_REQUEST_PUBLIC, "about", "",                                    \
+      "Get the server properties that a client needs before login.")                                                   \
+    /* ---- Messages ---- */                                                                                           \
+    X(SEND, send, edge_handle_send, SEND, WRITE, EDGE_REQUEST_AUDIT_AS_READ, "ack", "client_msg_id",                   \
+      "Send a message to a `chat`, or `to` a user. The first message to a user creates the direct chat.")              \
+    X(HISTORY, history, edge_handle_history, READ, READ, 0, "page", "chat",                                            \
+      "List the messages of a chat, paginated: the newest, or those before, after or around a message.")               \
+    X(READ, read, edge_handle_read, OWN, WRITE, 0, "done", "chat seq",                                                 \
+      "Mark all messages of a chat up to `seq` as read.")                                                              \
+    X(READ_ALL, read_all, edge_handle_read_all, OWN, WRITE, 0, "done", "",                                             \
+      "Mark all chats as read.")                                                                                       \
+    X(WHO, who, edge_handle_who, READ, READ, 0, "who", "chat seq",                                                     \
+      "List the delivery and read receipts of a message, ordered by user ID.")                                         \
+    X(MESSAGE_EDIT, message_edit, edge_handle_message_edit, SEND, WRITE, 0, "ack", "chat client_msg_id seq",           \
+      "Replace the text of one of the user's own messages.")                                                           \
+    X(MESSAGE_DELETE, message_delete, edge_handle_message_delete, SEND, WRITE, 0, "ack", "chat client_msg_id seq",     \
+      "Delete a message, for all members or only for the user.")                                                       \
+    X(MESSAGE_REACT, message_react, edge_handle_message_react, SEND, WRITE, 0,                                         \
+      "ack", "chat client_msg_id seq reaction",                                                                        \
+      "Add a reaction to a message, or remove it.")                                                                    \
+    X(MESSAGE_PIN, message_pin, edge_handle_message_pin, SEND, WRITE, 0, "ack", "chat client_msg_id seq",              \
+      "Pin a message in its chat, or unpin it.")                                                                       \
+    X(UPLOAD, upload, edge_handle_media_upload, SEND, WRITE, 0, "link", "content_type size",                           \
+      "Get a signed URL for uploading a file, which a message can then attach.")                                       \
+    X(DOWNLOAD, download, edge_handle_media_download, READ, READ, 0, "link", "chat seq ref",                           \
+      "Get a signed URL for downloading an attachment.")                                                               \
+    /* ---- Chats ---- */                                                                                              \
+    X(CHATS, chats, edge_handle_chats, READ, READ, 0, "chats", "",                                                     \
+      "List the user's chats, ordered by their latest message, newest first.")                                         \
+    X(MEMBERS, members, edge_handle_members, READ, READ, 0, "members", "chat",                                         \
+      "List the members of a chat, ordered by user ID.")                                                               \
+    X(CHAT_CREATE, chat_create, edge_handle_chat_create, MANAGE, WRITE, 0, "ack", "client_msg_id",                     \
+      "Create a group, or a direct chat with one user.")                                                               \
+    X(CHAT_UPDATE, chat_update, edge_handle_chat_update, MANAGE, WRITE, 0, "ack", "chat client_msg_id",                \
+      "Change the name or avatar of a group.")                                                                         \
+    X(CHAT_ADD, chat_add, edge_handle_chat_add, MANAGE, WRITE, 0, "ack", "chat client_msg_id members",                 \
+      "Add members to a group.")                                                                                       \
+    X(CHAT_REMOVE, chat_remove, edge_handle_chat_remove, MANAGE, WRITE, 0, "ack", "chat client_msg_id members",        \
+      "Remove members from a group.")                                                                                  \
+    X(CHAT_LEAVE, chat_leave, edge_handle_chat_leave, MANAGE, WRITE, 0, "ack", "chat client_msg_id",                   \
+      "Leave a chat.")                                                                                                 \
+    X(CHAT_ROLE, chat_role, edge_handle_chat_role, MANAGE, WRITE, 0, "ack", "chat client_msg_id user role",            \
+      "Change the role of a member. Assigning the owner role transfers ownership of the group.")                       \
+    X(CHAT_RULES, chat_rules, edge_handle_chat_rules, MANAGE, WRITE, 0, "ack", "chat client_msg_id",                   \
+      "Set the permissions of each role in a group, and the retention period of its messages.")                        \
+    X(CHAT_ANSWER, chat_answer, edge_handle_chat_answer, MANAGE, WRITE, 0, "done", "chat verdict",                     \
+      "Accept or decline a message request from a non-contact.")                                                       \
+    /* ---- Per-user state ---- */                                                                                     \
+    X(CHAT_MUTE, chat_mute, edge_handle_chat_mute, OWN, WRITE, 0, "done", "chat",                                      \
+      "Mute a chat until `until_ms`; 0 unmutes it.")                                                                   \
+    X(CHAT_PIN, chat_pin, edge_handle_chat_pin, OWN, WRITE, 0, "done", "chat",                                         \
+      "Pin a chat to the top of the chat list, or unpin it.")                                                          \
+    X(CHAT_ARCHIVE, chat_archive, edge_handle_chat_archive, OWN, WRITE, 0, "done", "chat",                             \
+      "Archive a chat until a new message arrives, or unarchive it.")                                                  \
+    X(CHAT_UNREAD, chat_unread, edge_handle_chat_unread, OWN, WRITE, 0, "done", "chat",                                \
+      "Mark a chat as unread, or clear that mark.")                                                                    \
+    X(DRAFT, draft, edge_handle_draft, OWN, WRITE, 0, "done", "chat",                                                  \
+      "Save the draft of a message and sync it to all of the user's devices.")                                         \
+    X(SETTINGS, settings, edge_handle_settings, OWN, WRITE, 0, "done", "",                                             \
+      "Replace the user's settings.")                                                                                  \
+    /* ---- Profiles, blocking and reports ---- */                                                                     \
+    X(PROFILE, profile, edge_handle_profile, MANAGE, WRITE, 0, "done", "name",                                         \
+      "Set the user's display name.")                                                                                  \
+    X(CARD_SET, card_set, edge_handle_card_set, MANAGE, WRITE, 0, "done", "",                                          \
+      "Replace the user's avatar, locale and time zone.")                                                              \
+    X(CARD, card, edge_handle_card, READ, READ, 0, "card", "user",                                                     \
+      "Get the public profile of a user.")                                                                             \
+    X(CARDS, cards, edge_handle_cards, READ, READ, 0, "cards", "users",                                                \
+      "Look up a list of user IDs and get the profiles of the registered ones.")                                       \
+    X(BLOCK, block, edge_handle_block, OWN, WRITE, 0, "done", "user",                                                  \
+      "Block a user, or unblock them.")                                                                                \
+    X(BLOCKS, blocks, edge_handle_blocks, READ, READ, 0, "blocks", "",                                                 \
+      "List the blocked users, ordered by user ID.")                                                                   \
+    X(REPORT, report, edge_handle_report, OWN, WRITE, 0, "done", "chat seq",                                           \
+      "Report a message to the operator.")                                                                             \
+    /* ---- Contacts, presence and typing indicators ---- */                                                           \
+    X(CONTACT_ADD, contact_add, edge_handle_contact_add, OWN, WRITE, 0, "done", "user",                                \
+      "Add a user to the contact list.")                                                                               \
+    X(CONTACT_REMOVE, contact_remove, edge_handle_contact_remove, OWN, WRITE, 0, "done", "user",                       \
+      "Remove a user from the contact list.")                                                                          \
+    X(CONTACTS, contacts, edge_handle_contacts, READ, READ, 0, "contacts", "",                                         \
+      "List the user's contacts, ordered by user ID.")                                                                 \
+    X(AUDIENCE, audience, edge_handle_audience, OWN, WRITE, 0, "done", "",                                             \
+      "Set who can see the user's online status and last seen time.")                                                  \
+    X(STATUS, status, edge_handle_status, MANAGE, WRITE, 0, "done", "",                                                \
+      "Set the user's status message.")                                                                                \
+    X(WATCH, watch, edge_presence_watch, NONE, CONNECTION, 0, "presence", "",                                          \
+      "Replace the list of users whose presence the connection subscribes to.")                                        \
+    X(FOCUS, focus, edge_focus_take, NONE, CONNECTION, EDGE_REQUEST_ID_OPTIONAL, "done", "",                           \
+      "Subscribe to the typing indicators and read counts of a chat, or unsubscribe.")                                 \
+    X(TYPING, typing, edge_focus_typing, SEND, CONNECTION, EDGE_REQUEST_ID_OPTIONAL, "done", "",                       \
+      "Start or stop the user's typing indicator in a chat.")                                                          \
+    /* ---- Push notifications ---- */                                                                                 \
+    X(DEVICE_PUSH, device_push, edge_handle_device_push, OWN, CONNECTION, 0, "done", "",                               \
+      "Register the device for push notifications. A request without fields unregisters it.")                          \
+    X(PUSHES, pushes, edge_handle_pushes, READ, READ, 0, "pushes", "",                                                 \
+      "List the devices registered for push notifications, and the delivery results.")                                 \
+    /* ---- Accounts ---- */                                                                                           \
+    X(ACCOUNT_CREATE, account_create, edge_login_sign_up, MANAGE, WRITE, EDGE_REQUEST_PUBLIC,                          \
+      "account", "user password",                                                                                      \
+      "Sign up with a password.")                                                                                      \
+    X(ACCOUNT_LOGIN, account_login, edge_login_log_in, MANAGE, WRITE, EDGE_REQUEST_PUBLIC,                             \
+      "account", "user password",                                                                                      \
+      "Log in with a password and get a token.")                                                                       \
+    X(ACCOUNT_CODE, account_code, edge_login_exchange_code, MANAGE, WRITE, EDGE_REQUEST_PUBLIC,                        \
+      "account", "code client_msg_id",                                                                                 \
+      "Exchange the one-time code of a login link for a token.")                                                       \
+    X(ACCOUNT_PASSWORD, account_password, edge_login_set_password, ACCOUNT, WRITE, 0, "done", "new_password",          \
+      "Change the password.")                                                                                          \
+    X(ACCOUNT_LOGOUT, account_logout, edge_login_log_out, ACCOUNT, WRITE, 0, "done", "",                               \
+      "Revoke the tokens of one device, or of all devices.")                                                           \
+    X(ACCOUNT_DELETE, account_delete, edge_login_delete_account, ACCOUNT, WRITE, 0, "done", "",                        \
+      "Delete the account.")                                                                                           \
+    /* ---- Backend API ---- */                                                                                        \
+    X(USER_SET, user_set, edge_api_users_set, USERS, WRITE, 0, "done", "user",                                         \
+      "Create a user or update their name and profile. Omitted fields keep their values.")                             \
+    X(USER_REVOKE, user_revoke, edge_api_users_revoke, USERS, WRITE, 0, "done", "user",                                \
+      "Revoke the tokens issued to a user so far: all of them, those of one device, or a single one.")                 \
+    X(USER_ERASE, user_erase, edge_api_users_erase, ERASE, WRITE, 0, "user_erased", "user",                            \
+      "Erase everything that a user has written. Repeating the request returns the progress.")                         \
+    X(USER_ERASED, user_erased, edge_api_users_erased, ERASE, READ, 0, "user_erased", "user",                          \
+      "Get the progress of erasing a user.")                                                                           \
+    X(USER_EXPORT, user_export, edge_export_take, EXPORT, READ, EDGE_REQUEST_AUDIT_ALWAYS, "user_export", "user",      \
+      "Export the data that a user wrote or is named in, paginated: pass `next` of a page as `after`.")                \
+    X(CHAT_IMPORT, chat_import, edge_import_take, IMPORT, WRITE, 0, "chat_import", "chat messages",                    \
+      "Import message history from another system, in order.")
+/* clang-format on */
+
+typedef struct edge_request_type {
+    const char *name;      /* the member of Request.body */
+    edge_right permission; /* EDGE_RIGHT_NONE: every session may send the request */
+    edge_request_class request_class;
+    unsigned flags;       /* edge_request_flag bits */
+    const char *response; /* for OpenAPI: the member of Event.body that the client gets on success */
+    const char *required; /* for OpenAPI: the required fields, separated by spaces */
+    const char *summary;  /* for OpenAPI; copied into JSON unescaped */
+} edge_request_type;
+
+/* Returns the row for a Client__Request__BodyCase, or NULL if there is none. Every decoded request has a row. */
+const edge_request_type *edge_request_types_get(uint32_t body);
+/* Returns the edge_right bits that this request needs. They differ from its row for some fields of `send`. */
+edge_right edge_request_types_permissions(const Client__Request *request);
+/* Returns whether an HTTP request to /v1/<name> needs no token. get tells whether the method is GET. */
+bool edge_request_types_is_public(mesh_slice name, bool get);
+
+#endif
