@@ -16,6 +16,7 @@
 #include "mesh/alloc.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
+#include "mesh/stats.h"
 
 #define RETRY_ACCEPT_MS 1000 /* delay before listening again after running out of descriptors or memory */
 

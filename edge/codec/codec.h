@@ -9,7 +9,8 @@
 #define EDGE_CODEC_H
 
 #include "client.pb-c.h"
-#include "edge/core/core.h"
+#include "edge/common/types.h"
+#include "mesh/buf.h"
 #include "mesh/wire.h"
 
 /* Iterates over the frames of one WebSocket message. */

@@ -18,7 +18,6 @@
 #include "edge/media/media_retention.h"
 
 #define EDGE_MEDIA_OBJECT_SIZE 1025 /* buffer size for an object name, including the NUL */
-#define EDGE_MEDIA_S3_LIST_MAX 1000 /* S3's maximum number of objects per listing */
 
 /* Consumes the next object name from a ListObjectsV2 response. Returns false at the end. */
 bool edge_media_s3_list_next(mesh_slice *xml, char name[EDGE_MEDIA_OBJECT_SIZE]);

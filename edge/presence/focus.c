@@ -7,6 +7,7 @@
 
 #include "edge/limit/rate_user.h"
 #include "edge/session/core_state.h"
+#include "edge/session/handlers.h"
 #include "edge/session/hint_source.h"
 #include "edge/upstream/pending.h"
 #include "edge/upstream/upstream.h"
@@ -14,8 +15,9 @@
 
 enum { SAY_FOCUS = 1, SAY_TYPING = 2, SAY_OFF = 4 };
 
-void edge_focus_init(edge_focuses *all)
+void edge_focus_init(edge_core *core)
 {
+    edge_focuses *all = core->focuses = mesh_alloc(sizeof *all);
     TAILQ_INIT(&all->all);
     TAILQ_INIT(&all->queue);
     TAILQ_INIT(&all->telling);
@@ -30,17 +32,19 @@ static void destroy(edge_focuses *all, edge_focus *f)
     free(f);
 }
 
-void edge_focus_fini(edge_focuses *all)
+void edge_focus_fini(edge_core *core)
 {
+    edge_focuses *all = core->focuses;
     while (!TAILQ_EMPTY(&all->all)) {
         destroy(all, TAILQ_FIRST(&all->all));
     }
+    free(all);
 }
 
 static void say(edge_core *core, edge_focus *f, unsigned what)
 {
     if (f->say == 0) {
-        TAILQ_INSERT_TAIL(&core->focuses.queue, f, queue);
+        TAILQ_INSERT_TAIL(&core->focuses->queue, f, queue);
     }
     f->say |= what;
 }
@@ -69,7 +73,7 @@ static edge_focus *add(edge_core *core, edge_session *s, const char *chat)
     f->id = s->id;
     f->router = MESH_NO_PEER;
     TAILQ_INSERT_TAIL(&s->focuses, f, of_session);
-    TAILQ_INSERT_TAIL(&core->focuses.all, f, all);
+    TAILQ_INSERT_TAIL(&core->focuses->all, f, all);
     s->n_focuses++;
     return f;
 }
@@ -77,8 +81,8 @@ static edge_focus *add(edge_core *core, edge_session *s, const char *chat)
 void edge_focus_drop_hints(edge_core *core, edge_focus *f)
 {
     if (f->has_hints) {
-        TAILQ_REMOVE(&core->focuses.telling, f, telling);
-        core->focuses.n_telling--;
+        TAILQ_REMOVE(&core->focuses->telling, f, telling);
+        core->focuses->n_telling--;
         f->has_hints = false;
     }
     for (int i = 0; i < EDGE_HINT_KINDS; i++) {
@@ -94,7 +98,7 @@ static void end(edge_core *core, edge_focus *f)
     TAILQ_REMOVE(&f->session->focuses, f, of_session);
     f->session = NULL;
     if (f->router == MESH_NO_PEER) {
-        destroy(&core->focuses, f); /* nobody was told of it */
+        destroy(core->focuses, f); /* nobody was told of it */
     } else {
         say(core, f, SAY_OFF);
     }
@@ -108,57 +112,56 @@ void edge_focus_forget(edge_core *core, edge_session *s)
 }
 
 /* A focus makes a store answer, so it is paid like a request. */
-static bool pay(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, char *chat)
+static bool pay(const edge_ctx *ctx, char *chat)
 {
     Mesh__Focus to = MESH__FOCUS__INIT;
     to.chat = chat;
     MESH_MSG(msg, FOCUS, focus, &to);
     uint32_t after_ms;
-    bool paid = edge_rate_user_pay(turn, core, s, &msg, &after_ms);
+    bool paid = edge_rate_user_pay(ctx->turn, ctx->core, ctx->session, &msg, &after_ms);
     if (!paid) {
-        edge_rate_user_refuse(turn, core, s, id, EDGE_TOKEN_BUCKET_REQUEST, after_ms);
+        edge_rate_user_refuse(ctx->turn, ctx->core, ctx->session, ctx->id, EDGE_TOKEN_BUCKET_REQUEST, after_ms);
     }
     return paid;
 }
 
-void edge_focus_take(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Focus *focus)
+void edge_focus_take(const edge_ctx *ctx, const Client__Focus *focus)
 {
-    char *chat = edge_upstream_qualify(turn, s, focus->chat);
+    char *chat = edge_upstream_qualify(ctx, focus->chat);
     if (chat == NULL) {
-        edge_upstream_invalid(turn, core, s, id, "chat: must be an id");
+        edge_upstream_invalid(ctx, "chat: must be an id");
         return;
     }
-    if (!focus->off && !pay(turn, core, s, id, chat)) {
+    if (!focus->off && !pay(ctx, chat)) {
         return;
     }
-    edge_focus *f = edge_focus_find(s, chat);
+    edge_focus *f = edge_focus_find(ctx->session, chat);
     if (f != NULL) { /* said again: the user may be a member only now */
-        end(core, f);
+        end(ctx->core, f);
     }
     if (!focus->off) {
-        if (s->n_focuses == EDGE_FOCUS_MAX) {
-            end(core, TAILQ_FIRST(&s->focuses));
+        if (ctx->session->n_focuses == EDGE_FOCUS_MAX) {
+            end(ctx->core, TAILQ_FIRST(&ctx->session->focuses));
         }
-        if (TAILQ_EMPTY(&core->focuses.all)) {
-            edge_hint_source_begin(core, turn->now);
+        if (TAILQ_EMPTY(&ctx->core->focuses->all)) {
+            edge_hint_source_begin(ctx->core, ctx->turn->now);
         }
-        say(core, add(core, s, chat), SAY_FOCUS);
+        say(ctx->core, add(ctx->core, ctx->session, chat), SAY_FOCUS);
     }
-    edge_session_done(turn, core, s, id);
+    edge_ctx_done(ctx);
 }
 
-void edge_focus_typing(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
-                       const Client__Typing *typing)
+void edge_focus_typing(const edge_ctx *ctx, const Client__Typing *typing)
 {
-    char *chat = edge_upstream_qualify(turn, s, typing->chat);
-    edge_focus *f = chat != NULL ? edge_focus_find(s, chat) : NULL;
+    char *chat = edge_upstream_qualify(ctx, typing->chat);
+    edge_focus *f = chat != NULL ? edge_focus_find(ctx->session, chat) : NULL;
     if (f == NULL) {
-        edge_upstream_invalid(turn, core, s, id, chat == NULL ? "chat: must be an id" : "chat: focus it first");
+        edge_upstream_invalid(ctx, chat == NULL ? "chat: must be an id" : "chat: focus it first");
         return;
     }
     f->typing = !typing->off;
-    say(core, f, SAY_TYPING);
-    edge_session_done(turn, core, s, id);
+    say(ctx->core, f, SAY_TYPING);
+    edge_ctx_done(ctx);
 }
 
 /* The message itself tells the router. Only what waits in the queue here would come behind it. */
@@ -201,7 +204,7 @@ void edge_focus_blocked(edge_core *core, edge_session *s, const char *person)
 
 void edge_focus_owners(edge_core *core)
 {
-    for (edge_focus *f = TAILQ_FIRST(&core->focuses.all); f != NULL; f = TAILQ_NEXT(f, all)) {
+    for (edge_focus *f = TAILQ_FIRST(&core->focuses->all); f != NULL; f = TAILQ_NEXT(f, all)) {
         if (edge_pending_router(core, f->chat) != f->router) {
             say(core, f, SAY_FOCUS);
         }
@@ -210,7 +213,7 @@ void edge_focus_owners(edge_core *core)
 
 void edge_focus_again(edge_core *core, mesh_peer router)
 {
-    for (edge_focus *f = TAILQ_FIRST(&core->focuses.all); f != NULL; f = TAILQ_NEXT(f, all)) {
+    for (edge_focus *f = TAILQ_FIRST(&core->focuses->all); f != NULL; f = TAILQ_NEXT(f, all)) {
         if (f->router == router) {
             say(core, f, SAY_FOCUS);
         }
@@ -246,7 +249,7 @@ static void tell(const mesh_turn *turn, edge_core *core, edge_focus *f)
 {
     mesh_peer owner = edge_pending_router(core, f->chat);
     unsigned what = f->say;
-    TAILQ_REMOVE(&core->focuses.queue, f, queue);
+    TAILQ_REMOVE(&core->focuses->queue, f, queue);
     f->say = 0;
     f->router = owner;
     if (owner != MESH_NO_PEER && (what & (SAY_FOCUS | SAY_OFF)) != 0) {
@@ -256,13 +259,13 @@ static void tell(const mesh_turn *turn, edge_core *core, edge_focus *f)
         put_typing(turn, core, f);
     }
     if (f->session == NULL) {
-        destroy(&core->focuses, f);
+        destroy(core->focuses, f);
     }
 }
 
 mesh_ms edge_focus_turn(const mesh_turn *turn, edge_core *core)
 {
-    edge_focuses *all = &core->focuses;
+    edge_focuses *all = core->focuses;
     if (TAILQ_EMPTY(&all->queue)) {
         return MESH_NEVER;
     }

@@ -20,14 +20,14 @@ void edge_watch_untell(edge_core *core, edge_watch *watch)
 {
     if (watch->tells) {
         watch->tells = false;
-        TAILQ_REMOVE(&core->watches.telling, watch, telling);
-        core->watches.n_telling--;
+        TAILQ_REMOVE(&core->watches->telling, watch, telling);
+        core->watches->n_telling--;
     }
 }
 
 void edge_watch_init(edge_core *core)
 {
-    edge_watches *all = &core->watches;
+    edge_watches *all = core->watches = mesh_alloc(sizeof *all);
     TAILQ_INIT(&all->asking);
     TAILQ_INIT(&all->telling);
     if (mesh_conf_int(core->conf, "cluster.presence") == 0) {
@@ -43,7 +43,7 @@ void edge_watch_init(edge_core *core)
 
 edge_person *edge_watch_find(const edge_core *core, const char *id)
 {
-    return (edge_person *)(void *)presence_index_get(core->watches.people, id);
+    return (edge_person *)(void *)presence_index_get(core->watches->people, id);
 }
 
 edge_watch *edge_watch_of(edge_look *look)
@@ -53,7 +53,7 @@ edge_watch *edge_watch_of(edge_look *look)
 
 bool edge_watch_knows(const edge_core *core, const edge_look *look)
 {
-    return look->known == core->watches.slots[look->person->slot].round;
+    return look->known == core->watches->slots[look->person->slot].round;
 }
 
 /* ---- people ---- */
@@ -66,26 +66,27 @@ static edge_person *find_or_add(edge_core *core, const char *id)
         person = mesh_alloc(mesh_max(offsetof(edge_person, id) + size, sizeof *person));
         memcpy(person->id, id, size);
         person->slot = mesh_ring_slot(core->ring, id);
-        presence_index_put(core->watches.people, &person->item);
-        mesh_stats_set(core->stats, EDGE_METRIC_WATCHED, presence_index_size(core->watches.people));
-        core->watches.slots[person->slot].people++;
+        presence_index_put(core->watches->people, &person->item);
+        mesh_stats_set(core->stats, EDGE_METRIC_WATCHED, presence_index_size(core->watches->people));
+        core->watches->slots[person->slot].people++;
     }
     return person;
 }
 
 void edge_watch_remove(edge_core *core, edge_person *person)
 {
-    core->watches.slots[person->slot].people--;
-    presence_index_remove(core->watches.people, &person->item);
-    mesh_stats_set(core->stats, EDGE_METRIC_WATCHED, presence_index_size(core->watches.people));
+    core->watches->slots[person->slot].people--;
+    presence_index_remove(core->watches->people, &person->item);
+    mesh_stats_set(core->stats, EDGE_METRIC_WATCHED, presence_index_size(core->watches->people));
     edge_watch_say(core, person, "", 0);
     free(person);
 }
 
 void edge_watch_fini(edge_core *core)
 {
-    edge_watches *all = &core->watches;
+    edge_watches *all = core->watches;
     if (all->people == NULL) {
+        free(all);
         return;
     }
     for (presence_item *next, *item = presence_index_next(all->people, NULL); item != NULL; item = next) {
@@ -97,6 +98,7 @@ void edge_watch_fini(edge_core *core)
     free(all->lists);
     free(all->slots);
     free(all->less);
+    free(all);
 }
 
 /* ---- lists ---- */
@@ -111,8 +113,8 @@ void edge_watch_ask(edge_core *core, edge_look *look)
 static void end(edge_core *core, edge_watch *watch)
 {
     if (watch->asks) {
-        TAILQ_REMOVE(&core->watches.asking, watch, asking);
-        core->watches.n_asking--;
+        TAILQ_REMOVE(&core->watches->asking, watch, asking);
+        core->watches->n_asking--;
     }
     edge_watch_untell(core, watch);
     for (unsigned i = 0; i < watch->n; i++) {
@@ -185,48 +187,49 @@ static void replace(edge_core *core, edge_session *s, char *const *ids, size_t n
 }
 
 /* Has the client sent too many lists? *after_ms: when it may send the next one. */
-static bool is_too_often(const mesh_turn *turn, edge_session *s, uint32_t *after_ms)
+static bool is_too_often(const edge_ctx *ctx, uint32_t *after_ms)
 {
-    edge_watch *watch = s->watch;
+    edge_watch *watch = ctx->session->watch;
     if (watch == NULL) {
         return false;
     }
-    if (turn->now.mono >= watch->period + EDGE_WATCH_PERIOD_MS) {
-        watch->period = turn->now.mono;
+    if (ctx->turn->now.mono >= watch->period + EDGE_WATCH_PERIOD_MS) {
+        watch->period = ctx->turn->now.mono;
         watch->times = 0;
     }
-    *after_ms = (uint32_t)(watch->period + EDGE_WATCH_PERIOD_MS - turn->now.mono);
+    *after_ms = (uint32_t)(watch->period + EDGE_WATCH_PERIOD_MS - ctx->turn->now.mono);
     return watch->times == EDGE_WATCH_TIMES;
 }
 
-bool edge_watch_take(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const Client__Watch *from)
+bool edge_watch_take(const edge_ctx *ctx, const Client__Watch *from)
 {
+    edge_session *s = ctx->session;
     uint32_t after_ms;
     char *ids[EDGE_WATCH_MAX];
-    if (core->watches.people == NULL) {
-        edge_session_error(turn, core, s, id, FAULT_UNKNOWN_TYPE, NULL);
+    if (ctx->core->watches->people == NULL) {
+        edge_ctx_error(ctx, FAULT_UNKNOWN_TYPE, NULL);
         return false;
     }
     if (from->n_users > EDGE_WATCH_MAX) {
-        edge_upstream_invalid(turn, core, s, id, "users: at most 200");
+        edge_upstream_invalid(ctx, "users: at most 200");
         return false;
     }
     for (size_t i = 0; i < from->n_users; i++) {
-        ids[i] = edge_upstream_qualify(turn, s, from->users[i]);
+        ids[i] = edge_upstream_qualify(ctx, from->users[i]);
         if (ids[i] == NULL) {
-            edge_upstream_invalid(turn, core, s, id, "users: must be ids");
+            edge_upstream_invalid(ctx, "users: must be ids");
             return false;
         }
     }
-    if (is_too_often(turn, s, &after_ms)) {
-        edge_rate_user_refuse(turn, core, s, id, EDGE_TOKEN_BUCKET_REQUEST, after_ms);
+    if (is_too_often(ctx, &after_ms)) {
+        edge_rate_user_refuse(ctx->turn, ctx->core, s, ctx->id, EDGE_TOKEN_BUCKET_REQUEST, after_ms);
         return false;
     }
-    if (!edge_watch_is_used(core)) {
-        edge_hint_source_begin(core, turn->now);
+    if (!edge_watch_is_used(ctx->core)) {
+        edge_hint_source_begin(ctx->core, ctx->turn->now);
     }
-    replace(core, s, ids, from->n_users);
+    replace(ctx->core, s, ids, from->n_users);
     s->watch->times++;
-    s->watch->period = s->watch->period != 0 ? s->watch->period : turn->now.mono;
+    s->watch->period = s->watch->period != 0 ? s->watch->period : ctx->turn->now.mono;
     return true;
 }

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "edge/common/metrics.h"
+#include "edge/limit/load_shed.h"
 #include "edge/session/core_state.h"
 #include "edge/upstream/attachments.h"
 #include "mesh/alloc.h"
@@ -263,9 +264,7 @@ void edge_pending_remove(edge_core *core, edge_request *r)
         r->session->n_requests--;
     }
     mesh_buf_fini(&r->kept);
-    mesh_buf_fini(&r->request);
-    free(r->name);
-    free(r->reason);
+    mesh_buf_fini(&r->saved);
     free(r);
 }
 
