@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "store/apply/common/entry.h"
 #include "store/apply/model/metrics.h"
 #include "store/core_state.h"
 

@@ -22,7 +22,9 @@
 #include "mesh/alloc.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
+#include "store/apply/fsm.h"
 #include "store/apply/model/metrics.h"
+#include "store/apply/slot.h"
 #include "store/core_state.h"
 
 #define TRIM_EVERY 64         /* consensus is asked to trim the log whenever so many more entries can go */

@@ -1,6 +1,7 @@
 /* store/core_push.c: push notifications, as far as they need the log: what push nodes have done goes into it, and a
  * user whose job kills push nodes is set aside by it. store/core_message.c and store/leader.c call it; who is rung when
  * decides store/push/pusher.c. */
+#include "store/apply/read/read_push.h"
 #include "store/apply/user/push.h"
 #include "store/core_state.h"
 

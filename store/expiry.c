@@ -9,6 +9,7 @@
 #include "mesh/num.h"
 #include "store/apply/chat/message_retention.h"
 #include "store/apply/common/retention_clock.h"
+#include "store/apply/common/retention_rules.h"
 #include "store/apply/user/inbox_retention.h"
 
 /* An Expire that changes nothing is repeated so often: other messages of its log entry had prevented it. */

@@ -21,6 +21,7 @@
 #include "mesh/log.h"
 #include "mesh/num.h"
 #include "mesh/version.h"
+#include "store/apply/fsm.h"
 #include "store/apply/model/metrics.h"
 #include "store/core_state.h"
 

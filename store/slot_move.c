@@ -9,6 +9,7 @@
 #include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/model/slot.h"
+#include "store/apply/slot.h"
 
 #define MAP_WAIT_MS 1000    /* after shard 0 has set the map: if the new ring is not here by then, it is sent again */
 #define REFUSED_MAX_MS 1000 /* a refused request is repeated after this time, even if the fault has a longer one */

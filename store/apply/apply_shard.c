@@ -4,6 +4,8 @@
  * Danger: all replicas must write the same ring row, but their configs differ while a new one is rolled out, and
  * fsm->ring lacks the routers that this replica's config does not have. So the routers of the row come from the log or
  * from the former row. Only the epoch and the map, which do not depend on the config, come from fsm->ring. */
+#include "store/apply/apply_shard.h"
+
 #include <string.h>
 
 #include "store/apply/model/fsm_state.h"

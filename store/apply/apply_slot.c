@@ -1,14 +1,17 @@
 /* store/apply/apply_slot.c: the handlers of slot_move, slot_rows, map_set, slot_gone and slot_owed: the steps by which
  * a slot moves to another shard (store/apply/model/slot.h). Called by store/apply/fsm.c; the answers go to
  * store/slot_move.c of the shard that the slot leaves, by way of a router. */
+#include "store/apply/apply_slot.h"
+
 #include <string.h>
 
 #include "mesh/version.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/model/placeholder_user.h"
+#include "store/apply/slot.h"
 #include "store/apply/user/inbox_rewrite.h"
-#include "store/apply/validate.h"
 #include "store/kv/kv_rows.h"
 
 /* One SlotGone copies so many bytes of long entries. Danger: this number decides what a log entry does. How to change

@@ -5,7 +5,7 @@
  * rows, chats and users, and writes into the batch of rows. At the end the outbox row and the applied row are added,
  * and the batch is queued. Nobody waits until the batch is on disk. If a crash loses it, the rows are as before the
  * entry, and the log, which was synced first, has the entry again. */
-#include "store/apply/model/fsm_state.h"
+#include "store/apply/fsm.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,22 +15,18 @@
 #include "mesh/log.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/version.h"
+#include "store/apply/chat/erase_chat.h"
 #include "store/apply/chat/former_member.h"
 #include "store/apply/chat/message_retention.h"
-#include "store/apply/common/notice.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/state_feed.h"
-#include "store/apply/common/webhook_queue.h"
 #include "store/apply/fsm_kinds.h"
 #include "store/apply/model/metrics.h"
-#include "store/apply/user/erase.h"
+#include "store/apply/notice_dispatch.h"
+#include "store/apply/slot.h"
+#include "store/apply/user/apply_inbox.h"
 #include "store/apply/user/push.h"
 #include "store/apply/validate.h"
-
-void store_fsm_evict(store_fsm *fsm)
-{
-    store_chats_evict(fsm->chats);
-    store_users_evict(fsm->users);
-}
 
 /* ---- what a log entry leaves in the rows ---- */
 
@@ -214,28 +210,4 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
     store_fsm_evict(fsm);
     mesh_stats_add(fsm->stats, STORE_M_ENTRIES, 1);
     return MESH_OK;
-}
-
-/* ---- whose slot ---- */
-
-bool store_fsm_owns(const store_fsm *fsm, mesh_slot slot)
-{
-    switch (fsm->slots[slot].state) {
-    case STORE_SLOT_HELD:
-        return true;
-    case STORE_SLOT_BY_MAP:
-        return !fsm->sharded || mesh_ring_shard(fsm->ring, slot) == fsm->shard;
-    default:
-        return false;
-    }
-}
-
-bool store_fsm_owns_id(const store_fsm *fsm, const char *qid)
-{
-    return store_fsm_owns(fsm, mesh_id_slot(fsm->hash_key, qid));
-}
-
-uint64_t store_fsm_era(const store_fsm *fsm, mesh_slot slot)
-{
-    return fsm->eras[slot] != 0 ? fsm->eras[slot] : fsm->era;
 }

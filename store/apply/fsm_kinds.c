@@ -4,6 +4,23 @@
 #include "store/apply/fsm_kinds.h"
 
 #include "mesh/version.h"
+#include "store/apply/apply_shard.h"
+#include "store/apply/apply_slot.h"
+#include "store/apply/chat/apply_change.h"
+#include "store/apply/chat/apply_chat.h"
+#include "store/apply/chat/apply_send.h"
+#include "store/apply/chat/message_retention.h"
+#include "store/apply/chat/reports.h"
+#include "store/apply/chat/webhook_undelivered.h"
+#include "store/apply/common/retention_clock.h"
+#include "store/apply/common/webhook_queue.h"
+#include "store/apply/user/account.h"
+#include "store/apply/user/apply_device.h"
+#include "store/apply/user/apply_inbox.h"
+#include "store/apply/user/apply_state.h"
+#include "store/apply/user/erase.h"
+#include "store/apply/user/presence.h"
+#include "store/apply/user/push.h"
 
 static store_fsm_handler *handler_of(Mesh__Msg__BodyCase kind)
 {

@@ -11,4 +11,8 @@ typedef struct store_fsm_kind {
 
 store_fsm_kind store_fsm_kind_of(Mesh__Msg__BodyCase kind);
 
+/* The lowest level (STORE_GROUP_LEVEL) whose version knows this message and what it brings; 0: every version does. */
+uint32_t store_fsm_level_of(const Mesh__Msg *msg);
+size_t store_fsm_more(const Mesh__Msg *msg); /* how many messages it brings beyond the first */
+
 #endif

@@ -8,6 +8,9 @@
 #include "mesh/alloc.h"
 #include "mesh/version.h"
 #include "store/apply/common/webhook_queue.h"
+#include "store/apply/fsm.h"
+#include "store/apply/notice_dispatch.h"
+#include "store/apply/slot.h"
 
 /* Read one row. Errors: MESH_NOT_FOUND there is none; MESH_CORRUPT. */
 static mesh_err load_row(store_fsm *fsm, const store_key *key, const ProtobufCMessageDescriptor *desc,
@@ -111,6 +114,7 @@ mesh_err store_fsm_new(const mesh_conf *conf, uint32_t shard, store_kv *kv, mesh
     fsm->stats = stats;
     fsm->shard = shard;
     fsm->durable = "disk";
+    fsm->apply_notice = store_notice_dispatch;
     fsm->rows = store_rows_new(kv, fsm->hash_key, STORE_ROWS_HOT);
     fsm->chats = store_chats_new(kv, fsm->hash_key);
     fsm->users = store_users_new(kv, fsm->hash_key);

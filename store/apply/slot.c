@@ -1,13 +1,14 @@
 /* store/apply/slot.c: what a shard knows of the slots that move: their rows, what happens to them at the end of a log
  * entry, and the parts that go to the new shard. Called by store/apply/fsm.c and apply_slot.c; store/slot_move.c sends
  * the parts. */
-#include "store/apply/model/slot.h"
+#include "store/apply/slot.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "mesh/alloc.h"
 #include "mesh/msg/content_check.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/kv/kv_rows.h"

@@ -8,6 +8,8 @@
 #include "mesh/alloc.h"
 #include "mesh/num.h"
 #include "store/apply/chat/message_retention.h"
+#include "store/apply/common/entry.h"
+#include "store/apply/common/retention_rules.h"
 #include "store/apply/model/metrics.h"
 #include "store/outbox/outbox_state.h"
 

@@ -5,6 +5,7 @@
 
 #include "mesh/alloc.h"
 #include "mesh/msg/content_check.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/outbox/outbox_state.h"
 

@@ -2,6 +2,7 @@
  * store/push/pusher.c calls it in each turn. */
 #include "mesh/num.h"
 #include "store/apply/model/metrics.h"
+#include "store/apply/read/read_push.h"
 #include "store/apply/user/push.h"
 #include "store/push/state.h"
 

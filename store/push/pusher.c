@@ -8,6 +8,7 @@
 #include "mesh/alloc.h"
 #include "mesh/num.h"
 #include "store/apply/model/metrics.h"
+#include "store/apply/read/read_push.h"
 #include "store/apply/user/push.h"
 #include "store/push/state.h"
 

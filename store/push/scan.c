@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "mesh/num.h"
+#include "store/apply/read/read_push.h"
 #include "store/apply/user/push.h"
 #include "store/push/state.h"
 

@@ -12,6 +12,7 @@
 #include "mesh/rand.h"
 #include "mesh/wire.h"
 #include "store.pb-c.h"
+#include "store/apply/fsm.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/metrics.h"
 #include "store/consensus/consensus_log.h"

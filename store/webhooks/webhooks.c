@@ -10,6 +10,7 @@
 #include "mesh/log.h"
 #include "mesh/num.h"
 #include "store/apply/model/metrics.h"
+#include "store/apply/read/read_webhook_job.h"
 #include "store/webhooks/webhooks_state.h"
 
 /* ---- queues ---- */

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "mesh/msg/content_check.h"
+#include "store/apply/fsm.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/read/read.h"

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "store/apply/chat/message_retention.h"
+#include "store/apply/common/retention_rules.h"
 #include "store/apply/model/metrics.h"
 #include "store/core_state.h"
 #include "store/expiry.h"

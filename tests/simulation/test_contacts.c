@@ -1,4 +1,5 @@
 /* Who may know whether somebody is there: by the whole mesh, with stores that die and slots that move. */
+#include "store/apply/read/read.h"
 #include "store/apply/user/presence.h"
 #include "store/core_state.h"
 #include "tests/simulation/scenario.h"

@@ -1,15 +1,17 @@
 /* store/apply/chat/apply_change.c: the handler of change: a message is edited, deleted, pinned or gets a reaction.
  * Called by store/apply/fsm.c; each change is an entry of the chat, which the outbox delivers to the members. */
+#include "store/apply/chat/apply_change.h"
+
 #include <string.h>
 
 #include "mesh/msg/dedupe_hash.h"
 #include "store/apply/chat/group_avatar.h"
 #include "store/apply/chat/reactions.h"
 #include "store/apply/chat/reply.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/permissions.h"
-#include "store/apply/user/erase.h"
 #include "store/apply/user/inbox_rewrite.h"
 
 static char empty[] = "";

@@ -1,14 +1,19 @@
 /* store/apply/chat/apply_chat.c: the handlers of chat_create and chat_edit: who is in a chat, and what it is called.
  * Called by store/apply/fsm.c; each change is an entry of the chat, which the outbox delivers to the members. */
+#include "store/apply/chat/apply_chat.h"
+
 #include <string.h>
 
 #include "mesh/version.h"
 #include "store/apply/chat/apply_rules.h"
+#include "store/apply/chat/direct_chat.h"
 #include "store/apply/chat/group_avatar.h"
+#include "store/apply/chat/receipts_chat.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/permissions.h"
-#include "store/apply/user/blocks.h"
+#include "store/apply/user/chat_quota.h"
 
 static char empty[] = "";
 

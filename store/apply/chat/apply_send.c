@@ -1,16 +1,20 @@
 /* store/apply/chat/apply_send.c: the handlers of send, send_more, send_past, send_many, send_judged and read: new
  * messages, those of an older system, and how far a member has read. Called by store/apply/fsm.c; the outbox delivers
  * the message to the members. */
+#include "store/apply/chat/apply_send.h"
+
 #include <string.h>
 
 #include "mesh/msg/dedupe_hash.h"
 #include "mesh/version.h"
+#include "store/apply/chat/direct_chat.h"
 #include "store/apply/chat/read_count.h"
+#include "store/apply/chat/receipts_chat.h"
 #include "store/apply/chat/reply.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
-#include "store/apply/model/metrics.h"
 #include "store/apply/model/permissions.h"
-#include "store/apply/user/blocks.h"
+#include "store/apply/user/chat_quota.h"
 
 /* The first message to a user creates the direct chat: user and peer are its members from seq 1 on. */
 static mesh_fault make_direct(store_fsm *fsm, const Mesh__Send *send, store_chat **chat_p)

@@ -1,15 +1,16 @@
 /* store/apply/chat/direct_chat.c: who is away from a direct chat, whose request is not answered, and how members are
  * called. The handlers of store/apply/apply_*.c call it, and store/apply/chat/receipts_chat.c brings what users' stores
  * have to say. */
-#include "store/apply/user/blocks.h"
+#include "store/apply/chat/direct_chat.h"
 
 #include <string.h>
 
 #include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/chat/message_retention.h"
+#include "store/apply/chat/receipts_chat.h"
 #include "store/apply/common/notice.h"
-#include "store/apply/read/read.h"
+#include "store/apply/user/chat_quota.h"
 
 static bool is_odd(uint32_t number)
 {
@@ -228,51 +229,4 @@ void store_people_take_chat(store_fsm *fsm, store_chat *chat, const Mesh__Marks 
         fsm->forgets = fsm->forgets || marks->name[0] == '\0'; /* the name of a user who was erased */
         store_chat_save_member(chat, member, fsm->rows);
     }
-}
-
-/* ---- names ---- */
-
-void store_people_named(store_fsm *fsm, store_chat *chat, const Mesh__Entry *entry)
-{
-    store_member *member = store_chat_member(chat, entry->sender);
-    const char *name = entry->sender_name;
-    if (member != NULL && member->named == 0 && name[0] != '\0' &&
-        (member->name == NULL || strcmp(member->name, name) != 0)) {
-        store_member_rename(member, name);
-        store_chat_save_member(chat, member, fsm->rows);
-    }
-}
-
-char *store_people_name(store_fsm *fsm, mesh_arena *arena, const store_member *member)
-{
-    return member->name != NULL ? mesh_arena_strdup(arena, member->name) : store_read_name(fsm, arena, member->user);
-}
-
-void store_people_sender(mesh_arena *arena, const store_chat *chat, Mesh__Entry *entry)
-{
-    const store_member *member = entry->sender_name[0] == '\0' ? store_chat_member(chat, entry->sender) : NULL;
-    if (member != NULL && member->name != NULL && !entry->deleted) {
-        entry->sender_name = mesh_arena_strdup(arena, member->name);
-    }
-}
-
-static bool is_about_people(const Mesh__Entry *entry)
-{
-    return (entry->kind >= MESH__ENTRY_KIND__ENTRY_CREATED && entry->kind <= MESH__ENTRY_KIND__ENTRY_LEFT) ||
-           entry->kind == MESH__ENTRY_KIND__ENTRY_ROLE;
-}
-
-void store_people_users(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, Mesh__Entry *entry)
-{
-    size_t n = is_about_people(entry) ? mesh_min(entry->n_users, STORE_NAMED_USERS) : 0;
-    bool known = false;
-    char **names = n > 0 ? mesh_arena_alloc(arena, n * sizeof *names) : NULL;
-    for (size_t i = 0; i < n; i++) {
-        const store_member *member = store_chat_member(chat, entry->users[i]);
-        names[i] =
-            member != NULL ? store_people_name(fsm, arena, member) : store_read_name(fsm, arena, entry->users[i]);
-        known = known || names[i][0] != '\0';
-    }
-    entry->user_names = names;
-    entry->n_user_names = known ? n : 0;
 }

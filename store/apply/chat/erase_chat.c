@@ -1,10 +1,15 @@
 /* store/apply/chat/erase_chat.c: deletes what an erased user has written in a chat. Marks from the user's store begin
  * it, and marks that the chat owes to itself go on with it. store/apply/fsm.c calls store_erase_settle. */
+#include "store/apply/chat/erase_chat.h"
+
 #include <stdio.h>
 #include <string.h>
 
 #include "mesh/num.h"
+#include "store/apply/chat/apply_change.h"
+#include "store/apply/chat/apply_chat.h"
 #include "store/apply/chat/group_avatar.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/user/erase.h"
 

@@ -3,6 +3,7 @@
 #include "store/apply/chat/former_member.h"
 
 #include "mesh/num.h"
+#include "store/apply/common/entry.h"
 
 static bool is_change(const Mesh__Msg *msg)
 {
@@ -54,11 +55,4 @@ void store_former_member_limit_ack(store_fsm *fsm, const Mesh__Msg *msg, Mesh__M
     sent->id = found ? entry->id : 0;
     sent->ts_ms = found ? entry->ts_ms : 0;
     sent->n_files = 0;
-}
-
-void store_former_member_hide_edit_time(Mesh__Entry *entry, uint64_t end)
-{
-    if (entry->edited_seq > end) {
-        entry->edited_ms = entry->ts_ms; /* not 0: clients still mark the message, whose text is withheld, as edited */
-    }
 }

@@ -17,7 +17,4 @@ bool store_former_member_rejects(store_fsm *fsm, const Mesh__Msg *msg);
  * time are 0 if that entry has expired or if there is none. */
 void store_former_member_limit_ack(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer);
 
-/* If the message was edited after entry `end`, replaces the time of the edit with the time of the message. */
-void store_former_member_hide_edit_time(Mesh__Entry *entry, uint64_t end);
-
 #endif

@@ -2,6 +2,8 @@
  * apply_change.c. */
 #include "store/apply/chat/group_avatar.h"
 
+#include "store/apply/common/entry.h"
+
 bool store_group_avatar_is(const Mesh__Entry *entry)
 {
     return entry->kind == MESH__ENTRY_KIND__ENTRY_RENAMED && (entry->n_attachments > 0 || entry->deleted);

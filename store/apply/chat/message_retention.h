@@ -36,33 +36,15 @@
 #define STORE_MESSAGE_RETENTION_BYTES (4u * 1024 * 1024) /* ... and their bytes: the rest waits for the next one */
 #define STORE_MESSAGE_RETENTION_NOTES 20000 /* reactions to them: the message that brings so many is the last one */
 #define STORE_MESSAGE_RETENTION_INBOX 2000  /* rows of an inbox */
-#define STORE_MESSAGE_RETENTION_COPIES_DAYS 1
-/* A weekend, so that who sees it on Monday is not too late; and the calendar is up to an hour behind. */
-#define STORE_MESSAGE_RETENTION_NOTICE_MS (73 * 3600 * 1000ull)
 
-/* The rule of a chat that counts at this time: the fields of store_chat, or of its row. */
-uint32_t store_message_retention_rule(uint32_t keep_days, uint32_t keep_was, uint64_t keep_from_ms, uint64_t now_ms);
 void store_message_retention_set_rule(store_fsm *fsm, store_chat *chat, uint32_t days); /* the caller saves the chat */
 /* Somebody of a direct chat may have begun or ended to block the other, or a rule was set. The caller saves the chat.
  */
 void store_message_retention_hold_rule(store_fsm *fsm, store_chat *chat);
-/* Put the rule into a new entry, for the inboxes (store/apply/user/inbox_retention.h). */
-void store_message_retention_note_rule(const store_fsm *fsm, const store_chat *chat, Mesh__Entry *entry);
 
-/* What was stored before this time is too old; 0: nothing is. Two rules, of which the shorter one holds; 0: none. */
-uint64_t store_message_retention_before(uint64_t now_ms, uint32_t keep_days, uint32_t own_days);
-bool store_message_retention_is_old_copy(const Mesh__Entry *entry, uint64_t now_ms, uint32_t keep_days);
-uint64_t store_message_retention_stored_ms(const Mesh__Entry *entry); /* when it was stored */
-/* The last row of a chat or an inbox stays: does it say anything that has to go? */
-bool store_message_retention_speaks(const Mesh__Entry *row);
-void store_message_retention_silence(Mesh__Entry *row); /* then it says of nothing but a deleted message */
-
-/* Is the entry absent because of its age? Only known of chats in this shard. */
-bool store_message_retention_took(store_fsm *fsm, const char *chat, uint64_t seq);
 /* After all other messages of a log entry, because these may still have changed what goes. */
 void store_message_retention_settle(store_fsm *fsm);
 
-/* ---- store/apply/user/apply_inbox.c ---- */
-void store_inbox_expire(store_fsm *fsm, store_user *user, uint64_t before_ms, uint64_t rows);
+store_fsm_handler store_apply_expire;
 
 #endif

@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 
 static mesh_err load(store_fsm *fsm, mesh_arena *arena, const store_key *key, const ProtobufCMessageDescriptor *desc,

@@ -3,8 +3,7 @@
 #include "store/apply/chat/read_count.h"
 
 #include "mesh/link/hint_socket.h"
-#include "store/apply/read/read.h"
-#include "store/apply/user/blocks.h"
+#include "store/apply/chat/direct_chat.h"
 
 Mesh__ReadBy *store_read_count(const store_chat *chat, mesh_arena *arena)
 {

@@ -1,11 +1,13 @@
 /* store/apply/chat/receipts_chat.c: the marks of a chat's members, and which authors learn that they rose. Called by
  * the handlers of reads, acks and changes of members; what it finds goes on by store/apply/common/notice.c. */
+#include "store/apply/chat/receipts_chat.h"
+
 #include "store/apply/common/notice.h"
 #include "store/apply/common/webhook_queue.h"
 
 #include "mesh/num.h"
-#include "store/apply/model/metrics.h"
-#include "store/apply/user/blocks.h"
+#include "store/apply/chat/direct_chat.h"
+#include "store/apply/common/entry.h"
 
 #define NONE UINT64_MAX
 

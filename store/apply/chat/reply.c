@@ -4,6 +4,7 @@
 
 #include "store/apply/chat/group_avatar.h"
 #include "store/apply/chat/reactions.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/model/permissions.h"
 

@@ -5,9 +5,8 @@
 #include <string.h>
 
 #include "mesh/num.h"
-#include "store/apply/chat/message_retention.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/webhook_queue.h"
-#include "store/apply/read/read.h"
 
 /* The chat's reported messages are counted in the row of seq 0, which no message has. */
 static mesh_err load(store_fsm *fsm, const char *chat, uint64_t seq, Mesh__ReportItem **item_p)

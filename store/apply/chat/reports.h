@@ -17,4 +17,7 @@
 /* The rows after ask->after, in the order of their keys, for the operator. */
 void store_reports_read(store_fsm *fsm, mesh_arena *arena, const Mesh__ReportsRead *ask, Mesh__Msg *answer);
 
+store_fsm_handler store_apply_report;
+store_fsm_handler store_apply_report_done;
+
 #endif

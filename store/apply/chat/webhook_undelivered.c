@@ -6,10 +6,13 @@
  * A message notes in the chat's row STORE_WEBHOOK_QUEUE_DUE from where on nobody has looked yet. When the oldest of
  * these is old enough, everybody who lacks one of them is told of: once, until a device of theirs takes something. That
  * stands in a row STORE_WEBHOOK_QUEUE_TOLD for each, so neither another leader nor a restart tells it again. */
+#include "store/apply/chat/webhook_undelivered.h"
+
 #include <string.h>
 
+#include "store/apply/chat/direct_chat.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/webhook_queue.h"
-#include "store/apply/user/blocks.h"
 
 typedef struct late {       /* messages that are old enough; 0: none */
     uint64_t last;          /* the newest */
@@ -17,45 +20,6 @@ typedef struct late {       /* messages that are old enough; 0: none */
     uint64_t last_others;   /* the newest of everybody else */
     Mesh__HookNews next;    /* from where on to look the next time; seq 0: there is nothing */
 } late;
-
-const store_webhook_queue *store_webhook_queue_undelivered(const store_fsm *fsm)
-{
-    size_t i = 0;
-    while (i < fsm->n_hooks && fsm->hooks[i].undelivered_s == 0) {
-        i++;
-    }
-    return i < fsm->n_hooks ? &fsm->hooks[i] : NULL;
-}
-
-bool store_webhook_queue_is_due(const store_webhook_queue *hook, uint64_t ts_ms, uint64_t now_ms)
-{
-    return ts_ms + 1000 * (uint64_t)hook->undelivered_s <= now_ms;
-}
-
-/* Is this news to anybody? Old messages of another system, which count 0, are not. */
-static bool is_news(const Mesh__Entry *entry)
-{
-    return entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && entry->count > 0 && !entry->deleted;
-}
-
-void store_webhook_queue_sent(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry)
-{
-    const store_webhook_queue *hook = store_webhook_queue_undelivered(fsm);
-    Mesh__HookNews row = MESH__HOOK_NEWS__INIT;
-    Mesh__HookNews *before;
-    store_key key;
-    if (hook == NULL || !store_webhook_queue_may_know(hook, chat->id) || !is_news(entry)) {
-        return;
-    }
-    store_key_hook_news(&key, chat->slot, chat->id, hook->name, STORE_WEBHOOK_QUEUE_DUE, "", 0);
-    if (store_webhook_queue_row(fsm, &key, &before) != MESH_OK) {
-        fsm->error = MESH_CORRUPT;
-    } else if (before == NULL) {
-        row.seq = entry->seq;
-        row.ts_ms = fsm->stamp;
-        store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
-    }
-}
 
 /* Go through the messages from seq on. Some of them may be gone because of their age. */
 static mesh_err find_late(store_fsm *fsm, const store_chat *chat, const store_webhook_queue *hook, uint64_t seq,
@@ -80,7 +44,7 @@ static mesh_err find_late(store_fsm *fsm, const store_chat *chat, const store_we
             return MESH_OK;
         }
         bytes += mesh_wire_size(entry);
-        if (is_news(entry)) {
+        if (store_webhook_queue_is_new_message(entry)) {
             const store_member *by = store_chat_member(chat, entry->sender);
             l->last_others = l->by != by ? l->last : l->last_others;
             l->by = by;

@@ -1,5 +1,7 @@
 /* store/apply/common/entry.c: what the handlers of messages (store/apply/apply_*.c) share: answers, dedupe rows, and
  * reading and storing chat entries. */
+#include "store/apply/common/entry.h"
+
 #include <assert.h>
 #include <inttypes.h>
 #include <string.h>
@@ -7,13 +9,12 @@
 #include "mesh/log.h"
 #include "mesh/msg/dedupe_hash.h"
 #include "mesh/version.h"
-#include "store/apply/chat/message_retention.h"
 #include "store/apply/common/entry_resolve.h"
+#include "store/apply/common/names.h"
+#include "store/apply/common/retention_rules.h"
 #include "store/apply/common/webhook_queue.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/metrics.h"
-#include "store/apply/user/account.h"
-#include "store/apply/user/blocks.h"
 
 /* Protobuf's structs have char * fields, but nobody writes through them. */
 static char *borrowed(const char *s)
@@ -50,113 +51,6 @@ void store_fsm_done(mesh_arena *arena, Mesh__Msg *answer)
     answer->done = mesh_arena_alloc(arena, sizeof *answer->done);
     mesh__done__init(answer->done);
     answer->body_case = MESH__MSG__BODY_DONE;
-}
-
-static bool has_room(const store_fsm *fsm, const store_user *user, bool own, bool group)
-{
-    if (fsm->level < STORE_GROUP_LEVEL_CONVERSATION) {
-        return user->chats < STORE_USER_CHATS_MAX;
-    }
-    uint32_t asked_max = group ? STORE_USER_INVITED_MAX : STORE_USER_ASKED_MAX;
-    return own ? user->answered < STORE_USER_CHATS_MAX : user->asked < asked_max;
-}
-
-/* May a user of this shard come into this chat? FAULT_UNAVAILABLE: rows did not read back. */
-static mesh_fault judge(store_fsm *fsm, mesh_arena *arena, const char *id, const char *by, bool group, bool known)
-{
-    store_user *user;
-    bool own = strcmp(id, by) == 0;
-    bool came = true; /* who asks has a good token */
-    mesh_err err = store_users_get(fsm->users, id, &user);
-    if (err == MESH_OK && known && !own) {
-        err = store_account_came(fsm, arena, user, &came);
-    }
-    return err != MESH_OK                     ? FAULT_UNAVAILABLE
-           : !came                            ? FAULT_NO_SUCH_USER
-           : !has_room(fsm, user, own, group) ? FAULT_TOO_MANY_CHATS
-                                              : FAULT_NONE;
-}
-
-bool store_fsm_is_app(const store_fsm *fsm, const char *user)
-{
-    size_t n = fsm->begin != NULL && fsm->begin->apps_known ? fsm->begin->n_apps : 0;
-    size_t i = 0;
-    while (i < n && strcmp(fsm->begin->apps[i], user) != 0) {
-        i++;
-    }
-    return i < n;
-}
-
-/* Only a user's own shard knows whether there is room. */
-static void name_strangers(store_fsm *fsm, const char *const *users, size_t n)
-{
-    fsm->strangers = mesh_arena_alloc(fsm->arena, (n + 1) * sizeof *fsm->strangers);
-    fsm->n_strangers = 0;
-    for (size_t i = 0; i < n; i++) {
-        if (!store_fsm_owns_id(fsm, users[i]) && !store_fsm_is_app(fsm, users[i])) {
-            fsm->strangers[fsm->n_strangers++] = borrowed(users[i]);
-        }
-    }
-}
-
-/* Count what `by` begins, before anybody is judged: or one could find out by writing, as often as one likes, who is
- * here. If somebody is of another shard, the router has it counted. */
-static mesh_fault count(store_fsm *fsm, const char *by, const char *const *users, size_t n, bool group, bool asks)
-{
-    if (fsm->n_strangers > 0 || !store_fsm_owns_id(fsm, by)) {
-        return asks ? FAULT_ASK_ROOM : FAULT_NONE;
-    }
-    uint64_t people = !group ? 0 : strcmp(users[0], by) == 0 ? n - 1 : n;
-    mesh_fault fault = FAULT_NONE;
-    if (fsm->begin->chats > 0) {
-        fault = store_account_spend(fsm, by, MESH__SPEND_KIND__SPEND_CHATS, 1, fsm->begin->chats);
-    }
-    if (fault == FAULT_NONE && fsm->begin->people > 0 && people > 0) {
-        fault = store_account_spend(fsm, by, MESH__SPEND_KIND__SPEND_PEOPLE, people, fsm->begin->people);
-    }
-    return fault;
-}
-
-mesh_fault store_fsm_room(store_fsm *fsm, const char *by, const char *const *users, size_t n, bool group)
-{
-    bool asks = fsm->room == MESH__ROOM_CHECK__ROOM_ASK && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
-    name_strangers(fsm, users, n);
-    bool counts = fsm->begin != NULL && (!fsm->begin->apps_known || fsm->begin->chats > 0 || fsm->begin->people > 0);
-    mesh_fault fault = counts && n > 0 ? count(fsm, by, users, n, group, asks) : FAULT_NONE;
-    for (size_t i = 0; i < n && fault == FAULT_NONE; i++) {
-        if (!store_fsm_owns_id(fsm, users[i]) || store_fsm_is_app(fsm, users[i])) {
-            continue;
-        }
-        fault = judge(fsm, fsm->arena, users[i], by, group, fsm->known);
-        if (fault == FAULT_NO_SUCH_USER) {
-            fsm->strangers[0] = borrowed(users[i]);
-            fsm->n_strangers = 1;
-        }
-        fsm->error = fault == FAULT_UNAVAILABLE ? MESH_CORRUPT : fsm->error;
-    }
-    return fault == FAULT_NONE && asks && fsm->n_strangers > 0 ? FAULT_ASK_ROOM : fault;
-}
-
-void store_fsm_room_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
-{
-    const Mesh__Room *ask = msg->room_ask;
-    for (size_t i = 0; i < ask->n_users; i++) {
-        if (!store_fsm_owns_id(fsm, ask->users[i])) {
-            continue; /* the slot has moved since: this user is let pass */
-        }
-        mesh_fault fault = judge(fsm, arena, ask->users[i], ask->by, ask->group, ask->known);
-        if (fault == FAULT_UNAVAILABLE) {
-            store_fsm_broken(fsm, arena, answer);
-            return;
-        }
-        if (fault != FAULT_NONE) {
-            store_fsm_fault(arena, answer, fault);
-            answer->fault->users = &ask->users[i];
-            answer->fault->n_users = fault == FAULT_NO_SUCH_USER ? 1 : 0;
-            return;
-        }
-    }
-    store_fsm_done(arena, answer);
 }
 
 /* ---- repeated requests ---- */
@@ -423,4 +317,35 @@ void store_fsm_sent_head(store_fsm *fsm, const store_chat *chat, const char *cli
     head.id = chat->head_id;
     head.ts_ms = chat->head_ts;
     store_fsm_sent(fsm, &head, client_msg_id, true, answer);
+}
+
+/* ---- a user's position in a chat ---- */
+
+mesh_err store_fsm_user_chat(store_fsm *fsm, mesh_arena *arena, const store_key *key, bool hot,
+                             Store__UserChatRow *position)
+{
+    mesh_slice value;
+    ProtobufCMessage *row;
+    store__user_chat_row__init(position);
+    mesh_err err = store_rows_get(fsm->rows, key, hot, &value);
+    if (err == MESH_NOT_FOUND) {
+        return MESH_OK;
+    }
+    if (err != MESH_OK || mesh_wire_unpack(&store__user_chat_row__descriptor, value, arena, &row) != MESH_OK) {
+        return MESH_CORRUPT;
+    }
+    *position = *(const Store__UserChatRow *)row;
+    return MESH_OK;
+}
+
+mesh_err store_fsm_position(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *user, const char *chat,
+                            uint64_t *last_seq_p, uint64_t *inbox_seq_p)
+{
+    Store__UserChatRow position;
+    store_key key;
+    store_key_user_chat(&key, slot, user, chat);
+    mesh_err err = store_fsm_user_chat(fsm, arena, &key, false, &position);
+    *last_seq_p = err == MESH_OK ? position.last_seq : 0;
+    *inbox_seq_p = err == MESH_OK ? position.inbox_seq : 0;
+    return err;
 }

@@ -5,8 +5,8 @@
 
 #include <string.h>
 
-#include "store/apply/chat/former_member.h"
-#include "store/apply/user/blocks.h"
+#include "store/apply/common/entry.h"
+#include "store/apply/common/names.h"
 
 /* The first bytes of a text. It is not cut within a character. */
 static ProtobufCBinaryData beginning(ProtobufCBinaryData text)
@@ -241,4 +241,11 @@ mesh_err store_entry_resolve_fill(store_fsm *fsm, mesh_arena *arena, Mesh__Entry
         fill_quote(entry->quote, of);
     }
     return err;
+}
+
+void store_former_member_hide_edit_time(Mesh__Entry *entry, uint64_t end)
+{
+    if (entry->edited_seq > end) {
+        entry->edited_ms = entry->ts_ms; /* not 0: clients still mark the message, whose text is withheld, as edited */
+    }
 }

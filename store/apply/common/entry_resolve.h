@@ -41,4 +41,7 @@ bool store_entry_resolve_concerns(const Mesh__Entry *copy, const Mesh__Entry *no
 /* Then make it tell what the message is now: its text, or that it is deleted. Borrows from now and arena. */
 void store_entry_resolve_renew(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry *now);
 
+/* If the message was edited after entry `end`, replaces the time of the edit with the time of the message. */
+void store_former_member_hide_edit_time(Mesh__Entry *entry, uint64_t end);
+
 #endif

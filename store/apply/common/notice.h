@@ -33,45 +33,5 @@ bool store_marks_full(const store_fsm *fsm);
 /* The addressee is marks->to. Everything is copied. */
 void store_marks_give(store_fsm *fsm, const Mesh__Marks *marks);
 void store_marks_owe(store_fsm *fsm, const Mesh__Marks *marks); /* the same, at the end of the log entry */
-void store_marks_settle(store_fsm *fsm);                        /* at the end of a log entry: fsm->owed gets them */
-
-/* ---- at the chat's store (receipts_chat.c) ---- */
-
-/* A change of marks or members: begin, change, end. */
-typedef struct store_marks_change {
-    store_lowest delivered, read; /* before */
-    const store_member *member;   /* whose marks change; NULL: members leave */
-    uint64_t member_delivered, member_read;
-} store_marks_change;
-
-void store_marks_begin(store_chat *chat, const store_member *member, store_marks_change *change);
-/* Tell the authors whom it concerns. */
-void store_marks_end(store_fsm *fsm, store_chat *chat, const store_marks_change *change);
-/* These users have joined or left since the change began. Who left holds up nobody any more; who came learns from
- * where on messages are unread, and what became of earlier ones of their own. */
-void store_marks_members(store_fsm *fsm, store_chat *chat, const store_marks_change *change, char *const *users,
-                         size_t n);
-/* Tell the member's own devices what the member has read. seen: the member has just done it themselves. */
-void store_marks_own(store_fsm *fsm, const store_chat *chat, const store_member *member, bool seen);
-/* Messages have left the disk because of their age: to members who have not read them they are not unread any more. */
-void store_marks_gone(store_fsm *fsm, const store_chat *chat);
-/* marks->to is a chat of this shard. */
-void store_marks_take_chat(store_fsm *fsm, const Mesh__Marks *marks);
-/* Move the read marker to seq, which is above it. tells: the authors are told. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_marks_read(store_fsm *fsm, store_chat *chat, store_member *member, uint64_t seq, bool tells);
-
-/* ---- at the user's store (receipts_user.c) ---- */
-
-/* marks->to is a user of this shard. */
-void store_marks_take_user(store_fsm *fsm, const Mesh__Marks *marks);
-/* A device has got the inbox entries above from, up to upto. */
-void store_marks_got(store_fsm *fsm, store_user *user, uint64_t from, uint64_t upto);
-/* An entry comes into the user's inbox: an archived chat comes back, a mention is noted. Changes position, which the
- * caller saves. */
-void store_marks_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *entry, Store__UserChatRow *position);
-/* The state feed gets the number of unread mentions: there was none while nobody came as the user. */
-void store_marks_mentions(store_fsm *fsm, store_user *user, const char *chat, const Store__UserChatRow *position);
-/* Tell the user's chats, STORE_SWEEP_CHATS in this log entry and the rest in later ones. */
-void store_marks_sweep(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep);
 
 #endif

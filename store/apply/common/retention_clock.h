@@ -25,4 +25,6 @@
 /* The time that counts for whatever is deleted because of its age. */
 uint64_t store_retention_clock_now(const store_fsm *fsm);
 
+store_fsm_handler store_apply_tick;
+
 #endif

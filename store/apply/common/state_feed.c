@@ -7,7 +7,6 @@
 
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/metrics.h"
-#include "store/apply/read/read.h"
 
 /* ---- the head ---- */
 

@@ -151,9 +151,48 @@ bool store_webhook_queue_may_know(const store_webhook_queue *hook, const char *c
     return size == 0 || (strncmp(chat, hook->tenant, size) == 0 && chat[size] == '/');
 }
 
+const store_webhook_queue *store_webhook_queue_undelivered(const store_fsm *fsm)
+{
+    size_t i = 0;
+    while (i < fsm->n_hooks && fsm->hooks[i].undelivered_s == 0) {
+        i++;
+    }
+    return i < fsm->n_hooks ? &fsm->hooks[i] : NULL;
+}
+
+bool store_webhook_queue_is_due(const store_webhook_queue *hook, uint64_t ts_ms, uint64_t now_ms)
+{
+    return ts_ms + 1000 * (uint64_t)hook->undelivered_s <= now_ms;
+}
+
+bool store_webhook_queue_is_new_message(const Mesh__Entry *entry)
+{
+    return entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && entry->count > 0 && !entry->deleted;
+}
+
+/* A message was stored: somebody may not get it in time. */
+static void watch_delivery(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry)
+{
+    const store_webhook_queue *hook = store_webhook_queue_undelivered(fsm);
+    Mesh__HookNews row = MESH__HOOK_NEWS__INIT;
+    Mesh__HookNews *before;
+    store_key key;
+    if (hook == NULL || !store_webhook_queue_may_know(hook, chat->id) || !store_webhook_queue_is_new_message(entry)) {
+        return;
+    }
+    store_key_hook_news(&key, chat->slot, chat->id, hook->name, STORE_WEBHOOK_QUEUE_DUE, "", 0);
+    if (store_webhook_queue_row(fsm, &key, &before) != MESH_OK) {
+        fsm->error = MESH_CORRUPT;
+    } else if (before == NULL) {
+        row.seq = entry->seq;
+        row.ts_ms = fsm->stamp;
+        store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
+    }
+}
+
 void store_webhook_queue_entry(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry)
 {
-    store_webhook_queue_sent(fsm, chat, entry);
+    watch_delivery(fsm, chat, entry);
     for (size_t i = 0; i < fsm->n_hooks; i++) {
         const store_webhook_queue *hook = &fsm->hooks[i];
         Mesh__HookNews row = MESH__HOOK_NEWS__INIT;

@@ -43,13 +43,9 @@ void store_webhook_queue_entry(store_fsm *fsm, const store_chat *chat, const Mes
 void store_webhook_queue_news(store_fsm *fsm, const store_chat *chat, Mesh__HookKind kind, const char *user,
                               uint64_t seq, const char *reason);
 
-/* A message was stored: somebody may not get it in time. */
-void store_webhook_queue_sent(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry);
 const store_webhook_queue *
 store_webhook_queue_undelivered(const store_fsm *fsm); /* that is told of such; NULL: none is */
 bool store_webhook_queue_is_due(const store_webhook_queue *hook, uint64_t ts_ms, uint64_t now_ms);
-/* News of HOOK_UNDELIVERED: has the user got the message by now, or left? */
-bool store_webhook_queue_came_back(const store_chat *chat, const Mesh__HookNews *news);
 
 /* A row, in the arena; NULL: there is none. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_webhook_queue_row(store_fsm *fsm, const store_key *key, Mesh__HookNews **row_p);
@@ -60,10 +56,11 @@ bool store_webhook_queue_wants(const store_webhook_queue *hook, const Mesh__Entr
 bool store_webhook_queue_may_know(const store_webhook_queue *hook,
                                   const char *chat); /* is the chat of the hook's tenant? */
 const store_webhook_queue *store_webhook_queue_find(const store_fsm *fsm, const char *name); /* NULL: there is none */
-/* What the hook is owed of the chat. done: what to log when the backend has taken it. *done_p NULL: nothing is owed
- * here; *job_p NULL: there is nothing to tell, and done may be logged at once. Both borrow from arena, hook and chat.
- * Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_read_webhook_job(store_fsm *fsm, mesh_arena *arena, const char *hook, const char *chat,
-                                          Mesh__HookJob **job_p, Mesh__HookDone **done_p);
+
+/* Is this news to anybody? Old messages of another system, which count 0, are not. */
+bool store_webhook_queue_is_new_message(const Mesh__Entry *entry);
+
+store_fsm_handler store_apply_hooks;
+store_fsm_handler store_apply_hook_done;
 
 #endif

@@ -240,6 +240,15 @@ uint64_t store_member_next(const store_member *member, uint64_t seq)
     return 0;
 }
 
+uint64_t store_read_shown(const store_member *member, const char *to)
+{
+    if (strcmp(member->user, to) == 0) {
+        return member->read_seq;
+    }
+    uint64_t seq = store_member_present(member) ? member->read_seq : member->held_seq;
+    return member->hide % 2 == 0 && member->request % 2 == 0 ? seq : 0;
+}
+
 uint64_t store_member_end(const store_member *member, uint64_t head)
 {
     for (size_t i = member->n_spans; i-- > 0;) {

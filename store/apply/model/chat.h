@@ -134,4 +134,7 @@ uint64_t store_member_prev(const store_member *member, uint64_t seq);
 uint64_t store_member_next(const store_member *member, uint64_t seq);
 uint64_t store_member_end(const store_member *member, uint64_t head); /* last seq entitled to, head being the chat's */
 
+/* What `to` may know of how far the member has read. */
+uint64_t store_read_shown(const store_member *member, const char *to);
+
 #endif

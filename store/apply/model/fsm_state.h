@@ -32,6 +32,11 @@
 #include "store/apply/model/slot.h"
 #include "store/apply/model/user.h"
 
+/* Limits of one page of a paginated response. */
+#define STORE_PAGE_BYTES (256u * 1024)
+#define STORE_PAGE_ROWS 200
+#define STORE_PAGE_ELEMENTS 4096 /* as mesh/wire.c counts them: every receiver takes MESH_WIRE_ELEMENTS */
+
 #define STORE_STAMP_SIZE 8
 #define STORE_ENTRY_OPS 4000 /* messages in one log entry, with those within a send_many */
 #define STORE_SEND_MANY 200  /* messages in one of these */
@@ -78,6 +83,8 @@ typedef struct store_fsm {
     mesh_stats *stats;
     uint32_t shard;
     const char *durable; /* for answers: "disk" or "quorum" */
+    /* Always store_notice_dispatch. Lets the lower folders apply a notice without depending on the higher ones. */
+    void (*apply_notice)(struct store_fsm *fsm, const Mesh__Marks *marks);
     /* rows held in memory */
     store_rows *rows;
     store_chats *chats;
@@ -130,22 +137,7 @@ typedef struct store_fsm {
     mesh_buf scratch;
 } store_fsm;
 
-/* Load the state. why: what was refused. Errors: MESH_CORRUPT; MESH_CONFLICT rows of another cluster; MESH_UNSUPPORTED
- * a later version has applied entries that this one does not know. */
-MESH_MUST mesh_err store_fsm_new(const mesh_conf *conf, uint32_t shard, store_kv *kv, mesh_stats *stats,
-                                 store_fsm **fsm_p, char *why, size_t why_size);
-void store_fsm_destroy(store_fsm **fsm_p);
-
-/* Called for each message of the entry, in order. at: its position; answer: without corr; no body: there is none. */
-typedef void store_fsm_answered(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *answer);
-/* Apply one log entry. An entry up to fsm->applied is skipped. Errors, also in fsm->error: MESH_CORRUPT;
- * MESH_UNSUPPORTED the entry has a message of a later version: nothing of the entry is in the rows. */
-MESH_MUST mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_slice payload,
-                                   store_fsm_answered *answered, void *arg);
-/* The lowest level (STORE_GROUP_LEVEL) whose version knows this message and what it brings; 0: every version does. */
-uint32_t store_fsm_level_of(const Mesh__Msg *msg);
-size_t store_fsm_more(const Mesh__Msg *msg); /* how many messages it brings beyond the first */
-void store_fsm_evict(store_fsm *fsm);        /* after reads outside a log entry: keep the caches within their limits */
+void store_fsm_evict(store_fsm *fsm); /* after reads outside a log entry: keep the caches within their limits */
 
 /* Does this shard answer for the slot now? Nothing else decides it. If the slot has ever moved, its own state does
  * (store/apply/model/slot.h), otherwise the map; both come from the log. */
@@ -153,97 +145,7 @@ bool store_fsm_owns(const store_fsm *fsm, mesh_slot slot);
 bool store_fsm_owns_id(const store_fsm *fsm, const char *qid);
 uint64_t store_fsm_era(const store_fsm *fsm, mesh_slot slot); /* of the inboxes in it */
 
-/* ---- for handlers (store/apply/common/entry.c) ---- */
+/* Applies one message of a log entry and fills in `answer`. store/apply/fsm.c calls it with validated fields. */
 typedef void store_fsm_handler(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer);
-store_fsm_handler store_apply_send, store_apply_send_many, store_apply_chat_create, store_apply_chat_edit,
-    store_apply_read;
-store_fsm_handler store_apply_change;
-store_fsm_handler store_apply_append, store_apply_attach, store_apply_attach_once, store_apply_inbox_ack,
-    store_apply_profile;
-store_fsm_handler store_apply_state_set, store_apply_last_seen;
-/* An append whose entry has marks: fills the results. */
-void store_apply_marks(store_fsm *fsm, const Mesh__Append *append, Mesh__Appended *appended);
-store_fsm_handler store_apply_genesis, store_apply_ring_set, store_apply_ring, store_apply_outbox_done;
-store_fsm_handler store_apply_slot_move, store_apply_slot_rows, store_apply_map_set, store_apply_slot_gone;
-store_fsm_handler store_apply_slot_owed, store_apply_report, store_apply_report_done, store_apply_revoke;
-store_fsm_handler store_apply_push_set, store_apply_push_fates, store_apply_erase;
-store_fsm_handler store_apply_hooks, store_apply_hook_done, store_apply_hook_missed, store_apply_expire,
-    store_apply_tick;
-store_fsm_handler store_apply_user_add, store_apply_card_set, store_apply_code_use, store_apply_spend;
-/* At the end of a log entry: append the chat entries that it made to the inboxes of this shard, in the same commit,
- * until STORE_ENTRY_APPENDS_MAX. The outbox appends to the others, and to inboxes that lack an earlier entry of the
- * chat. */
-void store_apply_inboxes(store_fsm *fsm);
-
-/* A device's cursor moved, and all devices have the inbox up to by_all: from time to time, delete what nobody needs. */
-void store_inbox_acked(store_fsm *fsm, store_user *user, uint64_t from, uint64_t to, uint64_t by_all);
-/* Delete so many of the user's inbox rows. True: none is left but the head, which has no content any more. */
-bool store_inbox_drop(store_fsm *fsm, store_user *user, uint64_t rows);
-
-void store_fsm_fault(mesh_arena *arena, Mesh__Msg *answer, mesh_fault code);
-/* The slot is in another shard: the router shall try again soon, with a newer map. */
-void store_fsm_elsewhere(mesh_arena *arena, Mesh__Msg *answer);
-/* Rows did not read back: set fsm->error and answer FAULT_UNAVAILABLE. */
-void store_fsm_broken(store_fsm *fsm, mesh_arena *arena, Mesh__Msg *answer);
-void store_fsm_done(mesh_arena *arena, Mesh__Msg *answer);
-/* A row names this entry, and the entry is absent (MESH_NOT_FOUND of store_fsm_entry): count it, log the first one. One
- * that was deleted because of its age is not missing: nothing is done (store/apply/chat/message_retention.h). */
-void store_fsm_absent(store_fsm *fsm, const char *chat, uint64_t seq);
-/* Answer an error of store_fsm_entry: MESH_NOT_FOUND as absent, every other one as broken. FAULT_NOT_FOUND: it was
- * deleted because of its age. */
-void store_fsm_missing(store_fsm *fsm, mesh_err err, const char *chat, uint64_t seq, Mesh__Msg *answer);
-
-/* May each of these users have one more chat, into which `by` puts them? FAULT_TOO_MANY_CHATS: one of them may not.
- * FAULT_NO_SUCH_USER: one of them never came (fsm->known), whom fsm->strangers names, for the answer.
- * FAULT_RATE_LIMITED: `by` may not do this any more today (fsm->begin); fsm->over says until when, for the answer.
- * FAULT_UNAVAILABLE: rows did not read back, see fsm->error. FAULT_ASK_ROOM: somebody is of another shard, and the
- * router shall ask there first (router/chat_quota.h); fsm->strangers names those who come, for the answer. Chats that
- * are still on their way into an inbox are not counted. Users of API keys have any number of chats (Begin.apps). */
-mesh_fault store_fsm_room(store_fsm *fsm, const char *by, const char *const *users, size_t n, bool group);
-/* Does the log entry say that this is a user of an API key? An app's backend writes to all of its people. */
-bool store_fsm_is_app(const store_fsm *fsm, const char *user);
-/* Answer room_ask: the same of users of this shard, for the store of a chat in another one. */
-void store_fsm_room_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer);
-
-/* The hash of a request for its dedupe row. request: a copy, with those fields blanked that may differ when the client
- * repeats the request. */
-uint64_t store_fsm_hash(store_fsm *fsm, Mesh__Msg__BodyCase kind, const void *request);
-/* Was this request stored before? Then answer is the Sent of that time or, if the content differs, FAULT_CONFLICT. */
-bool store_fsm_seen(store_fsm *fsm, const char *chat, const char *user, const char *client_msg_id, uint64_t hash,
-                    Mesh__Msg *answer);
-void store_fsm_remember(store_fsm *fsm, const char *chat, const char *user, const char *client_msg_id, uint64_t hash,
-                        uint64_t seq);
-/* The stored entry, with its chat and what it says of other messages (store/apply/common/entry_resolve.h) filled in;
- * borrowed from arena. Errors: MESH_NOT_FOUND the entry is absent, and no file of the database is missing;
- * MESH_CORRUPT. */
-MESH_MUST mesh_err store_fsm_entry(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq,
-                                   Mesh__Entry **entry_p);
-/* The same for an inbox row whose body is elsewhere. If the chat has left this shard, a copy of the entry stayed. */
-MESH_MUST mesh_err store_fsm_long_entry(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq,
-                                        Mesh__Entry **entry_p);
-/* The last entry of the chat in the inbox of a user who is stored here: its seq, 0 if there is none, and where it is.
- * Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_fsm_position(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *user,
-                                      const char *chat, uint64_t *last_seq_p, uint64_t *inbox_seq_p);
-/* The whole row; without one, all is 0. hot: as in store_rows_get. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_fsm_user_chat(store_fsm *fsm, mesh_arena *arena, const store_key *key, bool hot,
-                                       Store__UserChatRow *row);
-/* The entry as its row has it, or the copy that stayed when its chat left. Errors: MESH_NOT_FOUND, also if a file of
- * the database is missing; MESH_CORRUPT. */
-MESH_MUST mesh_err store_fsm_entry_row(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq,
-                                       Mesh__Entry **entry_p);
-/* Write the row of a stored entry again. */
-void store_fsm_save_entry(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry);
-/* A new entry in the arena with kind, sender and request id; the caller sets the rest. */
-Mesh__Entry *store_fsm_entry_new(store_fsm *fsm, Mesh__EntryKind kind, const char *sender, const char *sender_name,
-                                 const char *client_msg_id);
-/* Give the entry the chat's next seq, id, count and time, write its row, and add it to what the outbox owes. One that
- * has a time is of an older system: it keeps it, and is not counted. The caller saves the chat and its members.
- * entry->users and the like are borrowed until the next log entry. */
-void store_fsm_store(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry);
-void store_fsm_owe(store_fsm *fsm, Mesh__Entry *entry); /* the outbox delivers it; borrowed likewise */
-void store_fsm_sent(store_fsm *fsm, const Mesh__Entry *entry, const char *client_msg_id, bool dup, Mesh__Msg *answer);
-/* The request changes nothing and makes no entry: the answer has the chat's last entry instead. */
-void store_fsm_sent_head(store_fsm *fsm, const store_chat *chat, const char *client_msg_id, Mesh__Msg *answer);
 
 #endif

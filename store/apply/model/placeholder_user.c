@@ -6,7 +6,6 @@
 
 #include "mesh/wire.h"
 #include "store.pb-c.h"
-#include "store/apply/user/blocks.h"
 
 /* Is there a row whose key begins with prefix? */
 static mesh_err has_row(store_kv *kv, const store_key *prefix, bool *has_p)

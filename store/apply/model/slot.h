@@ -18,8 +18,8 @@
  *      shard may name long entries of the slot; copies of these stay ('x').
  *   5. SlotOwed at the new shard: the outbox takes over the rows 'w'. An inbox that has such an entry answers DUP.
  * A slot counts its moves. A message of an earlier move has a lower number and changes nothing. */
-#ifndef STORE_SLOT_H
-#define STORE_SLOT_H
+#ifndef STORE_MODEL_SLOT_H
+#define STORE_MODEL_SLOT_H
 
 #include "mesh/buf.h"
 #include "mesh/err.h"
@@ -56,26 +56,5 @@ typedef struct store_slot {
     uint64_t mapped; /* at shard 0: the number of the last move that is in the map */
     mesh_buf after;  /* arriving: the last key that is here */
 } store_slot;
-
-struct store_fsm;
-/* Read the slots' rows. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_slot_load(struct store_fsm *fsm);
-void store_slot_save(struct store_fsm *fsm, mesh_slot slot);
-/* The slot that is leaving; MESH_SLOTS: none is. Slots leave one after the other. */
-mesh_slot store_slot_leaving(const struct store_fsm *fsm);
-/* This log entry changes the slot: look at it in store_slot_settle and store_slot_forget. */
-void store_slot_touch(struct store_fsm *fsm, mesh_slot slot);
-/* At the end of a log entry, before its rows are queued. A slot that has arrived belongs to this shard now. For a slot
- * that begins to leave, copy what the outbox owes into its rows 'w'. Sets fsm->error if rows do not read back. */
-void store_slot_settle(struct store_fsm *fsm);
-/* After the rows were queued: drop everything of these slots from memory. */
-void store_slot_forget(struct store_fsm *fsm);
-/* Is this the key of a row that moves with the slot? */
-bool store_slot_has(mesh_slot slot, mesh_slice key);
-
-/* The next part for the new shard: the slot's rows with keys above `after`, ascending, up to STORE_SLOT_PART. Inbox
- * rows have the whole entry. *last: no rows follow. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_slot_part(struct store_fsm *fsm, mesh_arena *arena, mesh_slot slot, mesh_slice after,
-                                   mesh_buf *rows, bool *last);
 
 #endif

@@ -3,6 +3,7 @@
 #include "store/apply/model/user.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,7 +13,6 @@
 #include "store.pb-c.h"
 #include "store/apply/model/placeholder_user.h"
 #include "store/apply/model/revoked_tokens.h"
-#include "store/apply/user/erase.h"
 
 struct store_users {
     store_kv *kv;
@@ -108,6 +108,18 @@ void store_users_forget(store_users *users, mesh_slot slot)
     }
 }
 
+static void load_erasing(store_user *user, const Store__UserRow *row)
+{
+    const Store__ErasingRow *of = row->erasing;
+    if (of != NULL) {
+        user->erasing = mesh_alloc(sizeof *user->erasing);
+        *user->erasing = (store_erasing){
+            .number = of->number, .phase = (store_erase_phase)of->phase, .chats = of->chats, .left = of->left
+        };
+        snprintf(user->erasing->after, sizeof user->erasing->after, "%s", of->after);
+    }
+}
+
 /* *known_p: there is a user row. */
 static mesh_err load_row(store_users *users, store_user *user, bool *known_p)
 {
@@ -151,7 +163,7 @@ static mesh_err load_row(store_users *users, store_user *user, bool *known_p)
         user->rule_from_ms[i] = row->n_rule_from_ms != 0 ? row->rule_from_ms[i] : 0; /* earlier builds wrote none */
     }
     store_revoked_tokens_load(user, row);
-    store_erase_load(user, row);
+    load_erasing(user, row);
     return MESH_OK;
 }
 
@@ -269,6 +281,19 @@ void store_user_rename(store_user *user, const char *name)
     user->name = mesh_strdup(name);
 }
 
+static void put_erasing(const store_user *user, Store__UserRow *row, Store__ErasingRow *erasing)
+{
+    if (user->erasing != NULL) {
+        store__erasing_row__init(erasing);
+        erasing->number = user->erasing->number;
+        erasing->phase = user->erasing->phase;
+        erasing->chats = user->erasing->chats;
+        erasing->left = user->erasing->left;
+        erasing->after = user->erasing->after;
+        row->erasing = erasing;
+    }
+}
+
 void store_user_save(const store_user *user, store_rows *rows)
 {
     Store__UserRow row = STORE__USER_ROW__INIT;
@@ -294,7 +319,7 @@ void store_user_save(const store_user *user, store_rows *rows)
     Store__RevokedRow revoked[STORE_REVOKED_TOKENS_MAX], *list[STORE_REVOKED_TOKENS_MAX];
     Store__ErasingRow erasing;
     store_revoked_tokens_put(user, &row, revoked, list);
-    store_erase_put(user, &row, &erasing);
+    put_erasing(user, &row, &erasing);
     store_key key;
     store_key_user(&key, user->slot, user->id);
     store_rows_pack(rows, &key, &row, STORE_ROW_ONLY);

@@ -61,6 +61,28 @@ typedef struct store_revoked { /* store/apply/model/revoked_tokens.h */
     uint64_t until_ms;
 } store_revoked;
 
+typedef enum store_standing {                         /* Danger: values of rows */
+                              STORE_STANDING_OLD = 0, /* from before there were standings: it does not count */
+                              STORE_STANDING_ASKED = 1,
+                              STORE_STANDING_ANSWERED = 2,
+                              STORE_STANDING_LEFT = 3
+} store_standing;
+
+typedef enum store_erase_phase { /* Danger: values of rows */
+                                 STORE_ERASE_NONE = 0,
+                                 STORE_ERASE_IN_CONTACTS = 1,
+                                 STORE_ERASE_IN_CHATS = 2,
+                                 STORE_ERASE_IN_INBOX = 3,
+                                 STORE_ERASE_DONE = 4
+} store_erase_phase;
+
+typedef struct store_erasing { /* of a user, the last one */
+    uint64_t number;           /* when it began; a later one has a higher number */
+    store_erase_phase phase;
+    uint32_t chats, left;         /* that were told, and those of them that are not done */
+    char after[MESH_QID_MAX + 1]; /* the last contact or chat whose turn it was */
+} store_erasing;
+
 typedef struct store_user {
     char *id;
     mesh_slot slot;
@@ -83,17 +105,17 @@ typedef struct store_user {
     uint32_t rule_days[STORE_USER_RULES];
     uint64_t rule_until_ms[STORE_USER_RULES];
     uint64_t rule_from_ms[STORE_USER_RULES];
-    struct store_erasing *erasing; /* NULL: the user never was erased; store/apply/user/erase.h */
-    uint32_t rung;                 /* devices that are registered for push notifications: store/apply/user/push.h */
-    uint64_t seen;                 /* the highest `seen` of deleted devices */
-    bool rings;                    /* this log entry has something for them */
-    bool fates_known;              /* fates is */
-    uint64_t fates;                /* number of the last line of the ledger */
-    store_recent *recent;          /* the chats, newest first; NULL: not in memory */
-    bool asleep;                   /* never came: store/apply/model/placeholder_user.h */
-    bool state_known;              /* state_head is */
-    uint64_t state_head;           /* state_seq of the last change in the state feed */
-    struct store_state *state;     /* what the present log entry reads of the feed; NULL: nothing */
+    store_erasing *erasing;    /* NULL: the user never was erased; store/apply/user/erase.h */
+    uint32_t rung;             /* devices that are registered for push notifications: store/apply/user/push.h */
+    uint64_t seen;             /* the highest `seen` of deleted devices */
+    bool rings;                /* this log entry has something for them */
+    bool fates_known;          /* fates is */
+    uint64_t fates;            /* number of the last line of the ledger */
+    store_recent *recent;      /* the chats, newest first; NULL: not in memory */
+    bool asleep;               /* never came: store/apply/model/placeholder_user.h */
+    bool state_known;          /* state_head is */
+    uint64_t state_head;       /* state_seq of the last change in the state feed */
+    struct store_state *state; /* what the present log entry reads of the feed; NULL: nothing */
     bool devices_loaded;
     size_t n_devices;
     store_device *devices; /* by id; NULL: none */

@@ -9,17 +9,18 @@
 #include "mesh/msg/chat_list.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/num.h"
-#include "store/apply/chat/former_member.h"
-#include "store/apply/chat/message_retention.h"
+#include "store/apply/chat/direct_chat.h"
 #include "store/apply/chat/reactions.h"
 #include "store/apply/chat/read_count.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
-#include "store/apply/model/metrics.h"
+#include "store/apply/common/names.h"
+#include "store/apply/common/retention_rules.h"
 #include "store/apply/model/permissions.h"
+#include "store/apply/read/read_push.h"
 #include "store/apply/user/account.h"
 #include "store/apply/user/blocks.h"
-#include "store/apply/user/presence.h"
-#include "store/apply/user/push.h"
+#include "store/apply/user/chat_quota.h"
 
 static size_t clamp(uint32_t limit, size_t fallback, size_t max)
 {

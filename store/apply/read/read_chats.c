@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "mesh/num.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/read/read.h"
-#include "store/apply/user/blocks.h"
 
 #define CHATS_LIMIT 100
 #define CHATS_DEFAULT 50

@@ -4,6 +4,8 @@
 
 #include <string.h>
 
+#include "store/apply/common/entry.h"
+
 /* Errors: MESH_NOT_FOUND, MESH_CORRUPT. */
 static mesh_err find_sent(store_fsm *fsm, mesh_arena *arena, const Mesh__FileAsk *ask, uint64_t *seq_p)
 {

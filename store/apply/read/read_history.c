@@ -11,9 +11,10 @@
 #include "mesh/num.h"
 #include "store/apply/chat/group_avatar.h"
 #include "store/apply/chat/reactions.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
+#include "store/apply/common/names.h"
 #include "store/apply/read/read.h"
-#include "store/apply/user/blocks.h"
 
 #define DEFAULT_ROWS 50
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "mesh/num.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/state_feed.h"
 #include "store/apply/read/read.h"
 #include "store/apply/user/blocks.h"
@@ -16,18 +17,6 @@ typedef struct relation {
     bool contact; /* of the user */
     bool wrote;   /* the user, to the watcher */
 } relation;
-
-mesh_err store_presence_blocker(store_fsm *fsm, mesh_arena *arena, const store_key *key, uint32_t *block_p)
-{
-    mesh_slice value;
-    ProtobufCMessage *row;
-    mesh_err err = store_rows_get(fsm->rows, key, false, &value);
-    if (err == MESH_OK && mesh_wire_unpack(&store__blocker_row__descriptor, value, arena, &row) != MESH_OK) {
-        err = MESH_CORRUPT;
-    }
-    *block_p = err == MESH_OK ? ((const Store__BlockerRow *)row)->block : 0;
-    return err == MESH_NOT_FOUND ? MESH_OK : err;
-}
 
 /* All four rows are read, whatever the first ones say: the time that it takes must tell nothing. */
 static mesh_err relate(store_fsm *fsm, mesh_arena *arena, const store_user *user, const char *watcher, relation *r)
@@ -87,27 +76,6 @@ static uint32_t judge(const Mesh__Audience *audience, const relation *r, const c
            (lets_know(audience->last_seen, r, watcher) ? STORE_MAY_LAST_SEEN : 0u);
 }
 
-static mesh_err read_audience(store_fsm *fsm, mesh_arena *arena, const store_user *user, Mesh__Audience *audience)
-{
-    Mesh__StateItem item;
-    store_key key;
-    store_key_state(&key, user->slot, user->id, STORE_STATE_AUDIENCE);
-    mesh_err err = store_state_read(fsm, arena, &key, &item);
-    mesh__audience__init(audience);
-    if (err == MESH_OK && item.audience != NULL) {
-        *audience = *item.audience;
-    }
-    return err;
-}
-
-mesh_err store_presence_hides(store_fsm *fsm, const store_user *user, bool *hides_p)
-{
-    Mesh__Audience audience;
-    mesh_err err = read_audience(fsm, fsm->arena, user, &audience);
-    *hides_p = audience.last_seen != NULL && audience.last_seen->to == MESH__CIRCLE__CIRCLE_NOBODY;
-    return err;
-}
-
 /* What the user shows to those who may know it. */
 static mesh_err fill(store_fsm *fsm, mesh_arena *arena, store_user *user, uint32_t any, Mesh__Permits *permits)
 {
@@ -136,7 +104,7 @@ void store_presence_permit(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *m
     permits->user = ask->user;
     permits->may = mesh_arena_alloc(arena, ask->n_watchers * sizeof *permits->may + 1);
     mesh_err err = store_users_get(fsm->users, ask->user, &user);
-    err = err == MESH_OK ? read_audience(fsm, arena, user, &audience) : err;
+    err = err == MESH_OK ? store_presence_read_audience(fsm, arena, user, &audience) : err;
     for (size_t i = 0; i < ask->n_watchers && err == MESH_OK; i++) {
         relation r = { 0 };
         err = relate(fsm, arena, user, ask->watchers[i], &r);

@@ -1,13 +1,15 @@
 /* store/apply/read/read_push.c: makes the job for a push node, with what the user's inbox says at this moment, and
  * answers what became of a user's notifications. store/push/pusher.c calls it at the leader, outside of log entries. */
+#include "store/apply/read/read_push.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "mesh/num.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/state_feed.h"
-#include "store/apply/user/blocks.h"
 #include "store/apply/user/push.h"
 
 typedef struct got { /* a message that somebody sent to the user, and that no device has shown */

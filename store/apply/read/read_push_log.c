@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "mesh/num.h"
-#include "store/apply/common/state_feed.h"
-#include "store/apply/user/blocks.h"
+#include "store/apply/common/entry.h"
+#include "store/apply/read/read_push.h"
 #include "store/apply/user/push.h"
 
 typedef struct question {

@@ -3,9 +3,10 @@
 #include <string.h>
 
 #include "mesh/num.h"
+#include "store/apply/common/entry.h"
+#include "store/apply/common/names.h"
 #include "store/apply/common/state_feed.h"
 #include "store/apply/read/read.h"
-#include "store/apply/user/blocks.h"
 
 void store_read_state(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
@@ -26,29 +27,6 @@ void store_read_state(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, M
     }
     answer->body_case = MESH__MSG__BODY_STATE_PAGE;
     answer->state_page = page;
-}
-
-char *store_read_name(store_fsm *fsm, mesh_arena *arena, const char *user)
-{
-    static char none[] = "";
-    mesh_slot slot = mesh_id_slot(fsm->hash_key, user);
-    ProtobufCMessage *row;
-    store_key key;
-    store_key_user(&key, slot, user);
-    if (!store_fsm_owns(fsm, slot) || store_kv_get(fsm->kv, store_key_slice(&key), &fsm->scratch) != MESH_OK ||
-        mesh_wire_unpack(&store__user_row__descriptor, mesh_buf_slice(&fsm->scratch), arena, &row) != MESH_OK) {
-        return none;
-    }
-    return ((const Store__UserRow *)row)->name;
-}
-
-uint64_t store_read_shown(const store_member *member, const char *to)
-{
-    if (strcmp(member->user, to) == 0) {
-        return member->read_seq;
-    }
-    uint64_t seq = store_member_present(member) ? member->read_seq : member->held_seq;
-    return member->hide % 2 == 0 && member->request % 2 == 0 ? seq : 0;
 }
 
 static Mesh__WhoHas *who_has(store_fsm *fsm, mesh_arena *arena, const store_member *member, const Mesh__Who *ask)

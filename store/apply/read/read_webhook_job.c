@@ -1,14 +1,19 @@
 /* store/apply/read/read_webhook_job.c: reads what a hook is owed of a chat, and makes the job for a push node of it.
  * store/webhooks/webhooks.c calls it at the leader. */
+#include "store/apply/read/read_webhook_job.h"
+
 #include <string.h>
 
 #include "mesh/msg/content_check.h"
 #include "mesh/num.h"
+#include "store/apply/chat/direct_chat.h"
 #include "store/apply/chat/reactions.h"
+#include "store/apply/chat/webhook_undelivered.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
+#include "store/apply/common/names.h"
 #include "store/apply/common/webhook_queue.h"
 #include "store/apply/read/read.h"
-#include "store/apply/user/blocks.h"
 
 typedef struct making {
     store_fsm *fsm;

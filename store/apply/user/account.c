@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "mesh/num.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/model/revoked_tokens.h"
 #include "store/apply/user/blocks.h"
 

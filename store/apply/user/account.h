@@ -46,4 +46,8 @@ mesh_fault store_account_spend(store_fsm *fsm, const char *id, Mesh__SpendKind k
 /* The user is erased: nothing of the row stays but that nobody else may have the id. */
 void store_account_forget(store_fsm *fsm, const store_user *user);
 
+store_fsm_handler store_apply_user_add;
+store_fsm_handler store_apply_card_set;
+store_fsm_handler store_apply_spend;
+
 #endif

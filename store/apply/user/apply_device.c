@@ -1,18 +1,23 @@
 /* store/apply/user/apply_device.c: the handlers of attach, revoke, code_use, inbox_ack and profile: a user's devices,
  * and what they have got. Called by store/apply/fsm.c; the answers go to the user's router. */
+#include "store/apply/user/apply_device.h"
+
 #include <string.h>
 
 #include "mesh/num.h"
 #include "mesh/version.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/common/state_feed.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/model/placeholder_user.h"
 #include "store/apply/model/revoked_tokens.h"
 #include "store/apply/user/account.h"
+#include "store/apply/user/apply_inbox.h"
 #include "store/apply/user/blocks.h"
 #include "store/apply/user/presence.h"
 #include "store/apply/user/push.h"
+#include "store/apply/user/receipts_user.h"
 
 /* Attempts are compared so long after the last use of a device: as long as an edge keeps a silent socket. Danger: this
  * number decides what a log entry does. How to change it: proto/README.md, rule 6. */

@@ -1,19 +1,22 @@
 /* store/apply/user/apply_inbox.c: the handler of append, and what else comes into users' inboxes or is trimmed from
  * them. Called by store/apply/fsm.c; the answers go to the user's router, which passes new entries on to the sessions.
  */
+#include "store/apply/user/apply_inbox.h"
+
 #include <string.h>
 
 #include "mesh/version.h"
-#include "store/apply/chat/message_retention.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/common/retention_clock.h"
-#include "store/apply/common/state_feed.h"
+#include "store/apply/common/retention_rules.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/model/placeholder_user.h"
 #include "store/apply/user/blocks.h"
 #include "store/apply/user/inbox_retention.h"
 #include "store/apply/user/inbox_rewrite.h"
 #include "store/apply/user/push.h"
+#include "store/apply/user/receipts_user.h"
 
 /* Danger: these numbers decide what a log entry does. How to change one: proto/README.md, rule 6. */
 #define TRIM_EVERY 128    /* the inbox is trimmed when a cursor or the head passes a multiple of this */
@@ -216,40 +219,6 @@ void store_inbox_link(store_fsm *fsm, mesh_buf *row, uint64_t before)
     }
 }
 
-static mesh_err load_position(store_fsm *fsm, mesh_arena *arena, const store_key *key, bool hot,
-                              Store__UserChatRow *position)
-{
-    mesh_slice value;
-    ProtobufCMessage *row;
-    store__user_chat_row__init(position);
-    mesh_err err = store_rows_get(fsm->rows, key, hot, &value);
-    if (err == MESH_NOT_FOUND) {
-        return MESH_OK;
-    }
-    if (err != MESH_OK || mesh_wire_unpack(&store__user_chat_row__descriptor, value, arena, &row) != MESH_OK) {
-        return MESH_CORRUPT;
-    }
-    *position = *(const Store__UserChatRow *)row;
-    return MESH_OK;
-}
-
-mesh_err store_fsm_user_chat(store_fsm *fsm, mesh_arena *arena, const store_key *key, bool hot, Store__UserChatRow *row)
-{
-    return load_position(fsm, arena, key, hot, row);
-}
-
-mesh_err store_fsm_position(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *user, const char *chat,
-                            uint64_t *last_seq_p, uint64_t *inbox_seq_p)
-{
-    Store__UserChatRow position;
-    store_key key;
-    store_key_user_chat(&key, slot, user, chat);
-    mesh_err err = load_position(fsm, arena, &key, false, &position);
-    *last_seq_p = err == MESH_OK ? position.last_seq : 0;
-    *inbox_seq_p = err == MESH_OK ? position.inbox_seq : 0;
-    return err;
-}
-
 /* Append the entry to one inbox. Order and exactly-once depend on this check alone: prev, the last entry of the chat
  * that the user was entitled to, must be the last one of that chat in the inbox.
  *   the inbox has the entry already -> DUP
@@ -260,7 +229,7 @@ static mesh_err append_one(store_fsm *fsm, const Mesh__Entry *entry, store_user 
     Store__UserChatRow position;
     store_key key;
     store_key_user_chat(&key, user->slot, user->id, entry->chat);
-    mesh_err err = load_position(fsm, fsm->arena, &key, true, &position);
+    mesh_err err = store_fsm_user_chat(fsm, fsm->arena, &key, true, &position);
     if (err != MESH_OK) {
         return err;
     }
@@ -360,6 +329,23 @@ static mesh_err rewrite_appended(store_fsm *fsm, const Mesh__Append *append)
     return err == MESH_OK ? store_inbox_rewrite_copies(&w) : err;
 }
 
+/* A recipient for each mark. No epoch is compared: marks may come by any router, because nobody's sessions depend on
+ * it. The answer is "there already", so that the router looks for no new inbox entry. */
+static void apply_notices(store_fsm *fsm, const Mesh__Append *append, Mesh__Appended *appended)
+{
+    for (size_t i = 0; i < append->n_users && fsm->error == MESH_OK; i++) {
+        const Mesh__Marks *marks = append->entry->marks[i];
+        mesh_slot slot = mesh_id_slot(fsm->hash_key, marks->to);
+        Mesh__AppendResult *result = appended->results[i];
+        bool takes = store_fsm_owns(fsm, slot) && !store_marks_full(fsm) && !store_people_left_early(fsm, marks);
+        result->era = fsm->eras[slot];
+        result->state = takes ? MESH__APPEND_STATE__APPEND_DUP : MESH__APPEND_STATE__APPEND_REFUSED;
+        if (takes) {
+            fsm->apply_notice(fsm, marks);
+        }
+    }
+}
+
 void store_apply_append(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__Append *append = msg->append;
@@ -375,7 +361,7 @@ void store_apply_append(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         appended->results[i] = &results[i];
     }
     if (append->entry->n_marks > 0) {
-        store_apply_marks(fsm, append, appended);
+        apply_notices(fsm, append, appended);
     }
     for (size_t i = 0; i < append->n_users && append->entry->n_marks == 0; i++) {
         if (append_unless_fenced(fsm, append->entry, append->users[i], msg->epoch, &fsm->scratch, &results[i]) !=

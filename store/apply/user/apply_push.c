@@ -4,6 +4,7 @@
 
 #include "mesh/alloc.h"
 #include "mesh/num.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/user/push.h"

@@ -1,12 +1,16 @@
 /* store/apply/user/apply_state.c: the handler of state_set: what a user sets for all of their devices. Called by
  * store/apply/fsm.c; the devices learn it by the state feed (store/apply/common/state_feed.h). */
+#include "store/apply/user/apply_state.h"
+
 #include <string.h>
 
+#include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/common/state_feed.h"
 #include "store/apply/user/blocks.h"
 #include "store/apply/user/presence.h"
 #include "store/apply/user/push.h"
+#include "store/apply/user/receipts_user.h"
 
 /* The user's row of the chat. Errors: MESH_NOT_FOUND the chat is not in the user's list; MESH_CORRUPT. */
 static mesh_err find_chat(store_fsm *fsm, const store_user *user, const char *chat, store_key *key,

@@ -1,18 +1,20 @@
 /* store/apply/user/blocks.c: which chats count against a user, which are requests of strangers, and whom the user
  * blocks. Called by the handlers of what comes into an inbox and of what a user sets; the chats' stores learn it by
  * marks. */
+#include "store/apply/user/blocks.h"
+
 #include <string.h>
 
 #include "mesh/num.h"
 #include "mesh/version.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/common/state_feed.h"
 #include "store/apply/model/placeholder_user.h"
 #include "store/apply/model/revoked_tokens.h"
-#include "store/apply/read/read.h"
 #include "store/apply/user/account.h"
-#include "store/apply/user/blocks.h"
 #include "store/apply/user/presence.h"
+#include "store/apply/user/receipts_user.h"
 
 static bool is_odd(uint32_t number)
 {

@@ -21,47 +21,6 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Danger: this number decides what a log entry does. How to change it: proto/README.md, rule 6. */
-#define STORE_NAMED_USERS 50 /* of an entry; the others' names are in the list of members */
-
-typedef enum store_standing {                         /* Danger: values of rows */
-                              STORE_STANDING_OLD = 0, /* from before there were standings: it does not count */
-                              STORE_STANDING_ASKED = 1,
-                              STORE_STANDING_ANSWERED = 2,
-                              STORE_STANDING_LEFT = 3
-} store_standing;
-
-/* ---- at the chat's store ---- */
-
-/* A direct chat is about to begin. blocks: for each user, the number to give to store_people_enter. FAULT_DENIED: the
- * first user blocks the second. */
-mesh_fault store_people_begin(store_fsm *fsm, const char *chat, const char *const *users, size_t n, uint32_t *blocks);
-/* A member of a new chat, from its first entry on. */
-void store_people_enter(store_fsm *fsm, store_chat *chat, const char *user, Mesh__Role role, uint32_t block);
-/* May the user write in this direct chat? FAULT_DENIED: not while they block the other. */
-mesh_fault store_people_may_write(const store_chat *chat, const char *user);
-/* The user writes: that ends a request, and brings back who has left a direct chat. */
-void store_people_write(store_fsm *fsm, store_chat *chat, const char *user);
-/* The user leaves a direct chat. */
-void store_people_leave(store_fsm *fsm, store_chat *chat, const char *user);
-/* Marks of a user. chat: NULL if it does not exist yet. */
-void store_people_take_chat(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks);
-/* The sender of a new entry is called so, unless a profile says otherwise. */
-void store_people_named(store_fsm *fsm, store_chat *chat, const Mesh__Entry *entry);
-
-bool store_people_away(const store_chat *chat, const store_member *member); /* from a direct chat */
-/* Do the others see the member? Who is away from a direct chat is shown as if nothing had happened. */
-bool store_people_listed(const store_chat *chat, const store_member *member);
-/* Put the display names of the first users into an entry that is about people: as they are called now. */
-void store_people_users(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, Mesh__Entry *entry);
-/* The member's display name; empty: not known. Borrows from arena. */
-char *store_people_name(store_fsm *fsm, mesh_arena *arena, const store_member *member);
-/* A message that does not say how its sender is called, as those of an older system, says it as of now. It must not go
- * into a row so. */
-void store_people_sender(mesh_arena *arena, const store_chat *chat, Mesh__Entry *entry);
-
-/* ---- at the user's store ---- */
-
 /* An entry comes into the user's inbox. Changes position, which the caller saves. */
 void store_people_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *entry, Store__UserChatRow *position);
 /* Has the user written a message in this direct chat? */

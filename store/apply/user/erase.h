@@ -35,33 +35,9 @@
 /* After so long another request begins anew: a restored backup may lack the marks that lead from portion to portion. */
 #define STORE_ERASE_AGAIN_MS (3600u * 1000)
 
-typedef enum store_erase_phase { /* Danger: values of rows */
-                                 STORE_ERASE_NONE = 0,
-                                 STORE_ERASE_IN_CONTACTS = 1,
-                                 STORE_ERASE_IN_CHATS = 2,
-                                 STORE_ERASE_IN_INBOX = 3,
-                                 STORE_ERASE_DONE = 4
-} store_erase_phase;
-
-typedef struct store_erasing { /* of a user, the last one */
-    uint64_t number;           /* when it began; a later one has a higher number */
-    store_erase_phase phase;
-    uint32_t chats, left;         /* that were told, and those of them that are not done */
-    char after[MESH_QID_MAX + 1]; /* the last contact or chat whose turn it was */
-} store_erasing;
-
-/* Marks with `erasing` have come. A chat's turn comes with store_erase_settle. */
-void store_erase_take(store_fsm *fsm, const Mesh__Marks *marks);
-/* After all messages of a log entry, before the inboxes get what it made. */
-void store_erase_settle(store_fsm *fsm);
 /* Nothing of the user is left in this chat. */
 void store_erase_user_take(store_fsm *fsm, const Mesh__Marks *marks);
 
-void store_erase_load(store_user *user, const Store__UserRow *row);
-void store_erase_put(const store_user *user, Store__UserRow *row, Store__ErasingRow *erasing);
-
-/* ---- store/apply/chat/apply_change.c ---- */
-/* Delete the message for everyone, in the name of a user who is erased. Returns how many inbox rows were read. */
-size_t store_change_erase(store_fsm *fsm, store_chat *chat, const char *user, Mesh__Entry *message);
+store_fsm_handler store_apply_erase;
 
 #endif

@@ -5,42 +5,17 @@
 
 #include "mesh/alloc.h"
 #include "mesh/num.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/common/state_feed.h"
 #include "store/apply/model/placeholder_user.h"
 #include "store/apply/model/revoked_tokens.h"
 #include "store/apply/user/account.h"
+#include "store/apply/user/apply_inbox.h"
 #include "store/apply/user/blocks.h"
 #include "store/apply/user/erase.h"
 #include "store/apply/user/presence.h"
 #include "store/apply/user/push.h"
-
-/* ---- the row ---- */
-
-void store_erase_load(store_user *user, const Store__UserRow *row)
-{
-    const Store__ErasingRow *of = row->erasing;
-    if (of != NULL) {
-        user->erasing = mesh_alloc(sizeof *user->erasing);
-        *user->erasing = (store_erasing){
-            .number = of->number, .phase = (store_erase_phase)of->phase, .chats = of->chats, .left = of->left
-        };
-        snprintf(user->erasing->after, sizeof user->erasing->after, "%s", of->after);
-    }
-}
-
-void store_erase_put(const store_user *user, Store__UserRow *row, Store__ErasingRow *erasing)
-{
-    if (user->erasing != NULL) {
-        store__erasing_row__init(erasing);
-        erasing->number = user->erasing->number;
-        erasing->phase = user->erasing->phase;
-        erasing->chats = user->erasing->chats;
-        erasing->left = user->erasing->left;
-        erasing->after = user->erasing->after;
-        row->erasing = erasing;
-    }
-}
 
 /* ---- portions ---- */
 

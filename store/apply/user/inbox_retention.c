@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "mesh/num.h"
-#include "store/apply/chat/message_retention.h"
+#include "store/apply/common/retention_rules.h"
 
 #define HOUR_MS (3600ull * 1000)
 #define DAY_MS (24 * HOUR_MS)

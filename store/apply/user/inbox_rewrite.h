@@ -36,10 +36,4 @@ MESH_MUST mesh_err store_inbox_rewrite_copies(store_inbox_rewrite *w);
 /* Entries that this log entry has made are in no inbox yet. */
 void store_inbox_rewrite_owed(store_inbox_rewrite *w, const store_chat *chat);
 
-/* ---- store/apply/user/apply_inbox.c ---- */
-/* Make the row that `inboxes` inboxes get of this entry. */
-void store_inbox_pack(store_fsm *fsm, const Mesh__Entry *entry, size_t inboxes, mesh_buf *out);
-/* The same row for one inbox: put in where it has the chat's entry before. */
-void store_inbox_link(store_fsm *fsm, mesh_buf *row, uint64_t before);
-
 #endif

@@ -1,6 +1,7 @@
 /* store/apply/user/last_seen.c: when a user was last seen, and when they were invisible. The handlers of what active
  * sessions do call it, and routers say when a user went offline; store/apply/read/read_presence.c tells others. */
 #include "mesh/num.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/model/placeholder_user.h"
 #include "store/apply/user/presence.h"

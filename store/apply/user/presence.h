@@ -67,12 +67,16 @@ void store_presence_unhide(store_fsm *fsm, store_user *user);
 /* 0: never. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_presence_last_seen(store_fsm *fsm, store_user *user, uint64_t *ms_p);
 
-/* ---- reads (read_presence.c) ---- */
-void store_presence_permit(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer);
-void store_presence_contacts(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer);
+store_fsm_handler store_apply_last_seen;
+
+/* ---- lookups (presence_set.c) ---- */
 /* key: store_key_blocker. *block_p: odd: that person blocks the user. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_presence_blocker(store_fsm *fsm, mesh_arena *arena, const store_key *key, uint32_t *block_p);
 /* Does the user let nobody know when they were last seen? *hides_p is set. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_presence_hides(store_fsm *fsm, const store_user *user, bool *hides_p);
+
+/* Reads the user's presence visibility settings, or the defaults. Borrows from arena. Errors: MESH_CORRUPT. */
+MESH_MUST mesh_err store_presence_read_audience(store_fsm *fsm, mesh_arena *arena, const store_user *user,
+                                                Mesh__Audience *audience);
 
 #endif

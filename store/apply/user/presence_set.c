@@ -47,6 +47,40 @@ mesh_fault store_presence_contact(store_fsm *fsm, store_user *user, const Mesh__
 
 /* ---- who may know ---- */
 
+mesh_err store_presence_blocker(store_fsm *fsm, mesh_arena *arena, const store_key *key, uint32_t *block_p)
+{
+    mesh_slice value;
+    ProtobufCMessage *row;
+    mesh_err err = store_rows_get(fsm->rows, key, false, &value);
+    if (err == MESH_OK && mesh_wire_unpack(&store__blocker_row__descriptor, value, arena, &row) != MESH_OK) {
+        err = MESH_CORRUPT;
+    }
+    *block_p = err == MESH_OK ? ((const Store__BlockerRow *)row)->block : 0;
+    return err == MESH_NOT_FOUND ? MESH_OK : err;
+}
+
+mesh_err store_presence_read_audience(store_fsm *fsm, mesh_arena *arena, const store_user *user,
+                                      Mesh__Audience *audience)
+{
+    Mesh__StateItem item;
+    store_key key;
+    store_key_state(&key, user->slot, user->id, STORE_STATE_AUDIENCE);
+    mesh_err err = store_state_read(fsm, arena, &key, &item);
+    mesh__audience__init(audience);
+    if (err == MESH_OK && item.audience != NULL) {
+        *audience = *item.audience;
+    }
+    return err;
+}
+
+mesh_err store_presence_hides(store_fsm *fsm, const store_user *user, bool *hides_p)
+{
+    Mesh__Audience audience;
+    mesh_err err = store_presence_read_audience(fsm, fsm->arena, user, &audience);
+    *hides_p = audience.last_seen != NULL && audience.last_seen->to == MESH__CIRCLE__CIRCLE_NOBODY;
+    return err;
+}
+
 static bool same_circle(const Mesh__Shown *a, const Mesh__Shown *b)
 {
     static const Mesh__Shown known = MESH__SHOWN__INIT;

@@ -50,8 +50,6 @@ void store_push_settle(store_fsm *fsm);                 /* at the end of a log e
 void store_push_read(store_fsm *fsm, store_user *user);
 /* The device had the inbox up to here when the user looked at it. The caller saves the device. */
 void store_push_seen(store_user *user, store_device *device, uint64_t upto);
-/* Does this ack say nothing new? It comes when the user looks at a device, or away, and need not go into the log. */
-bool store_push_ack_is_old(store_fsm *fsm, const Mesh__InboxAck *ack);
 /* Rows of the inbox above this are needed to ring somebody; UINT64_MAX: none is. */
 uint64_t store_push_needs(const store_user *user);
 uint64_t store_push_seen_upto(const store_user *user);     /* inbox_seq that somebody has looked at, on any device */
@@ -62,20 +60,7 @@ void store_push_end(store_fsm *fsm, store_user *user, const char *device);
 /* Marks with a claim. */
 void store_push_claimed(store_fsm *fsm, const Mesh__Marks *marks);
 
-/* What is to be rung now. Borrows from arena. *job_p NULL: nothing is, and *later_ms says when something that is held
- * may be (0: nothing is held). looked: somebody has seen all for which the devices rang before. test: a job for all
- * devices, whatever they are owed. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_push_job(store_fsm *fsm, mesh_arena *arena, const char *user, uint64_t now_ms, bool test,
-                                  Mesh__PushJob **job_p, uint64_t *later_ms, bool *looked);
-/* store_push_job has just found nothing to ring for. If the marks are far behind, log moves them, so that the next look
- * need not go so far back. False: they are not. */
-bool store_push_idle(store_fsm *fsm, mesh_arena *arena, const char *user, uint64_t now_ms, Mesh__PushFates *log);
-/* May something be owed to the user? A quick look, which is wrong in one direction only. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_push_may_owe(store_fsm *fsm, const char *user, bool *may);
-/* Was the message of this inbox row deleted, or is it gone? Rows that only name their entry do not say that. Errors:
- * MESH_CORRUPT. */
-MESH_MUST mesh_err store_push_gone(store_fsm *fsm, const Mesh__Entry *row, bool *gone_p);
-/* Answer a push_ask, of an operator or of the user. */
-void store_push_tell(store_fsm *fsm, mesh_arena *arena, const Mesh__PushAsk *ask, uint64_t now_ms, Mesh__Msg *answer);
+store_fsm_handler store_apply_push_set;
+store_fsm_handler store_apply_push_fates;
 
 #endif

@@ -6,8 +6,10 @@
 #include <string.h>
 
 #include "mesh/version.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/common/state_feed.h"
+#include "store/apply/user/receipts_user.h"
 
 /* A chat that is marked as unread ends to be so, although nothing in it is unread. */
 static void end_marked(store_fsm *fsm, store_user *user, const char *chat)

@@ -1,10 +1,13 @@
 /* store/apply/user/receipts_user.c: what marks mean to a user: the badges in the state feed, mentions, an archived chat
  * that comes back, and which chats are told what the user's devices have got. Called by store/apply/common/notice.c and
  * by the handlers of what concerns an inbox. */
+#include "store/apply/user/receipts_user.h"
+
 #include <string.h>
 
 #include "mesh/num.h"
 #include "mesh/version.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/common/state_feed.h"
 #include "store/apply/user/blocks.h"

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "store/apply/common/entry.h"
 #include "store/apply/model/fsm_state.h"
 #include "tests/fixtures/test.h"
 

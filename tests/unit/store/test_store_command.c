@@ -10,6 +10,7 @@
 #include "mesh/log.h"
 #include "mesh/version.h"
 #include "store.pb-c.h"
+#include "store/apply/fsm.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/metrics.h"
 #include "store/replica/group.h"

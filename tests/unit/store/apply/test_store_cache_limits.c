@@ -1,4 +1,5 @@
 /* What the store keeps in memory of rows has a size: one more, and the oldest goes and reads back as it was saved. */
+#include "store/apply/fsm.h"
 #include "store/apply/model/chat.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/user.h"

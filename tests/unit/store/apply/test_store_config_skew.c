@@ -1,4 +1,5 @@
 /* Two replicas whose configs differ, as while a new one is rolled out, apply the same log: they have the same rows. */
+#include "store/apply/fsm.h"
 #include "store/apply/model/fsm_state.h"
 #include "tests/fixtures/store/store.h"
 

@@ -2,6 +2,7 @@
  * every replica serves it in the same, readable form, and nothing of it stops a store. */
 #include "mesh/utf8.h"
 #include "store/apply/model/fsm_state.h"
+#include "store/apply/slot.h"
 #include "store/core_state.h"
 #include "store/kv/kv_rows.h"
 #include "store/replica/transfer.h"

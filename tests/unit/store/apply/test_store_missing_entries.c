@@ -1,6 +1,7 @@
 /* Rows that name an entry which is not there: the store goes on without it, and no replica is taken out. A row that
  * does not read back is something else: this replica's data is not to be used. */
 #include "store/apply/model/slot.h"
+#include "store/apply/slot.h"
 #include "store/core_state.h"
 #include "tests/fixtures/store/store.h"
 

@@ -1,5 +1,6 @@
 /* A hello that is told to the store twice, because its answer was lost or late: one generation. */
 #include "mesh/version.h"
+#include "store/apply/fsm.h"
 #include "store/core_state.h"
 #include "tests/fixtures/store/store.h"
 

@@ -1,0 +1,12 @@
+/* Log entry handlers for shard-wide state: genesis, the ring and completed outbox items. */
+#ifndef STORE_APPLY_SHARD_H
+#define STORE_APPLY_SHARD_H
+
+#include "store/apply/model/fsm_state.h"
+
+store_fsm_handler store_apply_genesis;
+store_fsm_handler store_apply_ring_set;
+store_fsm_handler store_apply_ring;
+store_fsm_handler store_apply_outbox_done;
+
+#endif

@@ -1,0 +1,12 @@
+/* Log entry handler for edits, deletions, pins and reactions. */
+#ifndef STORE_APPLY_CHANGE_H
+#define STORE_APPLY_CHANGE_H
+
+#include "store/apply/model/fsm_state.h"
+
+store_fsm_handler store_apply_change;
+
+/* Delete the message for everyone, in the name of a user who is erased. Returns how many inbox rows were read. */
+size_t store_change_erase(store_fsm *fsm, store_chat *chat, const char *user, Mesh__Entry *message);
+
+#endif

@@ -1,0 +1,12 @@
+/* Detects members who have not received a message in time, for the `undelivered` webhook event. */
+#ifndef STORE_WEBHOOK_UNDELIVERED_H
+#define STORE_WEBHOOK_UNDELIVERED_H
+
+#include "store/apply/model/fsm_state.h"
+
+store_fsm_handler store_apply_hook_missed;
+
+/* News of HOOK_UNDELIVERED: has the user got the message by now, or left? */
+bool store_webhook_queue_came_back(const store_chat *chat, const Mesh__HookNews *news);
+
+#endif

@@ -1,0 +1,65 @@
+/* Looks up and records the display names of chat members. */
+#include "store/apply/common/names.h"
+
+#include <string.h>
+
+#include "mesh/num.h"
+
+char *store_read_name(store_fsm *fsm, mesh_arena *arena, const char *user)
+{
+    static char none[] = "";
+    mesh_slot slot = mesh_id_slot(fsm->hash_key, user);
+    ProtobufCMessage *row;
+    store_key key;
+    store_key_user(&key, slot, user);
+    if (!store_fsm_owns(fsm, slot) || store_kv_get(fsm->kv, store_key_slice(&key), &fsm->scratch) != MESH_OK ||
+        mesh_wire_unpack(&store__user_row__descriptor, mesh_buf_slice(&fsm->scratch), arena, &row) != MESH_OK) {
+        return none;
+    }
+    return ((const Store__UserRow *)row)->name;
+}
+
+void store_people_named(store_fsm *fsm, store_chat *chat, const Mesh__Entry *entry)
+{
+    store_member *member = store_chat_member(chat, entry->sender);
+    const char *name = entry->sender_name;
+    if (member != NULL && member->named == 0 && name[0] != '\0' &&
+        (member->name == NULL || strcmp(member->name, name) != 0)) {
+        store_member_rename(member, name);
+        store_chat_save_member(chat, member, fsm->rows);
+    }
+}
+
+char *store_people_name(store_fsm *fsm, mesh_arena *arena, const store_member *member)
+{
+    return member->name != NULL ? mesh_arena_strdup(arena, member->name) : store_read_name(fsm, arena, member->user);
+}
+
+void store_people_sender(mesh_arena *arena, const store_chat *chat, Mesh__Entry *entry)
+{
+    const store_member *member = entry->sender_name[0] == '\0' ? store_chat_member(chat, entry->sender) : NULL;
+    if (member != NULL && member->name != NULL && !entry->deleted) {
+        entry->sender_name = mesh_arena_strdup(arena, member->name);
+    }
+}
+
+static bool is_about_people(const Mesh__Entry *entry)
+{
+    return (entry->kind >= MESH__ENTRY_KIND__ENTRY_CREATED && entry->kind <= MESH__ENTRY_KIND__ENTRY_LEFT) ||
+           entry->kind == MESH__ENTRY_KIND__ENTRY_ROLE;
+}
+
+void store_people_users(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, Mesh__Entry *entry)
+{
+    size_t n = is_about_people(entry) ? mesh_min(entry->n_users, STORE_NAMED_USERS) : 0;
+    bool known = false;
+    char **names = n > 0 ? mesh_arena_alloc(arena, n * sizeof *names) : NULL;
+    for (size_t i = 0; i < n; i++) {
+        const store_member *member = store_chat_member(chat, entry->users[i]);
+        names[i] =
+            member != NULL ? store_people_name(fsm, arena, member) : store_read_name(fsm, arena, entry->users[i]);
+        known = known || names[i][0] != '\0';
+    }
+    entry->user_names = names;
+    entry->n_user_names = known ? n : 0;
+}

@@ -1,0 +1,73 @@
+/* Computes retention cutoffs, and turns expired head rows into tombstones. */
+#include "store/apply/common/retention_rules.h"
+
+#include "mesh/num.h"
+#include "store/apply/common/retention_clock.h"
+
+#define DAY_MS (24ull * 3600 * 1000)
+
+static uint32_t shorter(uint32_t a, uint32_t b)
+{
+    return a == 0 || (b != 0 && b < a) ? b : a;
+}
+
+uint32_t store_message_retention_rule(uint32_t keep_days, uint32_t keep_was, uint64_t keep_from_ms, uint64_t now_ms)
+{
+    return now_ms < keep_from_ms ? keep_was : keep_days;
+}
+
+/* A rule that somebody's block holds (UINT64_MAX) is held in the chat alone: inboxes are copies. */
+void store_message_retention_note_rule(const store_fsm *fsm, const store_chat *chat, Mesh__Entry *entry)
+{
+    uint64_t now = store_retention_clock_now(fsm);
+    entry->keep_days = chat->keep_days;
+    entry->keep_from_ms =
+        now < chat->keep_from_ms ? mesh_min(chat->keep_from_ms, now + STORE_MESSAGE_RETENTION_NOTICE_MS) : 0;
+}
+
+uint64_t store_message_retention_before(uint64_t now_ms, uint32_t keep_days, uint32_t own_days)
+{
+    uint64_t keep_ms = shorter(keep_days, own_days) * DAY_MS;
+    return keep_ms > 0 && now_ms > keep_ms ? now_ms - keep_ms : 0;
+}
+
+/* A message of an older system has a time of its own, but its id is new (store_fsm_store). */
+uint64_t store_message_retention_stored_ms(const Mesh__Entry *entry)
+{
+    return entry->id != 0 ? entry->id >> 22 : entry->ts_ms;
+}
+
+bool store_message_retention_is_old_copy(const Mesh__Entry *entry, uint64_t now_ms, uint32_t keep_days)
+{
+    uint64_t before =
+        store_message_retention_before(now_ms, keep_days, now_ms < entry->keep_from_ms ? 0 : entry->keep_days);
+    return store_message_retention_stored_ms(entry) + STORE_MESSAGE_RETENTION_COPIES_DAYS * DAY_MS < before;
+}
+
+bool store_message_retention_took(store_fsm *fsm, const char *chat_id, uint64_t seq)
+{
+    store_chat *chat;
+    return store_chats_get(fsm->chats, chat_id, &chat) == MESH_OK && seq <= chat->gone;
+}
+
+/* Entries that change a message name it, and it is gone: so they, too, become a deleted message. */
+bool store_message_retention_speaks(const Mesh__Entry *row)
+{
+    return (row->kind == MESH__ENTRY_KIND__ENTRY_TEXT && !row->deleted) || row->kind >= MESH__ENTRY_KIND__ENTRY_EDITED;
+}
+
+void store_message_retention_silence(Mesh__Entry *row)
+{
+    static char none[] = "";
+    row->kind = MESH__ENTRY_KIND__ENTRY_TEXT;
+    row->deleted = true;
+    row->body = (ProtobufCBinaryData){ 0 };
+    row->n_attachments = row->n_mentions = row->n_users = row->n_user_names = 0;
+    row->content_type = row->sender_name = row->name = row->reaction = none;
+    row->quote = NULL;
+    row->forwarded = NULL;
+    row->rules = NULL;
+    row->role = MESH__ROLE__ROLE_NONE;
+    row->mention_all = row->off = row->noted = row->body_elsewhere = row->erased = false;
+    row->ref_seq = row->thread = row->plain = row->edited_ms = row->edited_seq = 0;
+}

@@ -1,0 +1,22 @@
+/* The replicated state machine of a shard: applies committed Raft log entries to the rows and produces the responses.
+ * See store/apply/model/fsm_state.h for its state, and for the rules on determinism and errors. */
+#ifndef STORE_FSM_H
+#define STORE_FSM_H
+
+#include "store/apply/model/fsm_state.h"
+
+/* Load the state. why: what was refused. Errors: MESH_CORRUPT; MESH_CONFLICT rows of another cluster; MESH_UNSUPPORTED
+ * a later version has applied entries that this one does not know. */
+MESH_MUST mesh_err store_fsm_new(const mesh_conf *conf, uint32_t shard, store_kv *kv, mesh_stats *stats,
+                                 store_fsm **fsm_p, char *why, size_t why_size);
+void store_fsm_destroy(store_fsm **fsm_p);
+
+/* Called for each message of the entry, in order. at: its position; answer: without corr; no body: there is none. */
+typedef void store_fsm_answered(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *answer);
+
+/* Apply one log entry. An entry up to fsm->applied is skipped. Errors, also in fsm->error: MESH_CORRUPT;
+ * MESH_UNSUPPORTED the entry has a message of a later version: nothing of the entry is in the rows. */
+MESH_MUST mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_slice payload,
+                                   store_fsm_answered *answered, void *arg);
+
+#endif

@@ -1,0 +1,61 @@
+/* Routes each notice to the module that applies it, and moves the notices for other shards to the outbox. */
+#include "store/apply/notice_dispatch.h"
+
+#include <string.h>
+
+#include "mesh/num.h"
+#include "store/apply/chat/erase_chat.h"
+#include "store/apply/chat/receipts_chat.h"
+#include "store/apply/common/entry.h"
+#include "store/apply/common/notice.h"
+#include "store/apply/user/blocks.h"
+#include "store/apply/user/push.h"
+#include "store/apply/user/receipts_user.h"
+
+void store_notice_dispatch(store_fsm *fsm, const Mesh__Marks *marks)
+{
+    fsm->marks_work++;
+    if (marks->claim != NULL) {
+        store_push_claimed(fsm, marks);
+    } else if (marks->erasing != NULL) {
+        store_erase_take(fsm, marks);
+    } else if (marks->user[0] != '\0') {
+        store_marks_take_chat(fsm, marks);
+    } else {
+        store_marks_take_user(fsm, marks);
+    }
+}
+
+/* Take what was to be owed, and is for this shard after all. The rest of a sweep or of an erasing waits for the next
+ * log entry, news that came too early wait for what they are about, and a block comes back by way of the router of who
+ * is blocked. */
+static void take_own(store_fsm *fsm)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < fsm->n_marks && fsm->error == MESH_OK; i++) { /* taking one may add some */
+        Mesh__Marks *marks = fsm->marks[i];
+        if (marks->sweep == NULL && marks->erasing == NULL && marks->person[0] == '\0' &&
+            store_fsm_owns_id(fsm, marks->to) && !store_people_left_early(fsm, marks)) {
+            store_notice_dispatch(fsm, marks);
+        } else {
+            fsm->marks[kept++] = marks;
+        }
+    }
+    fsm->n_marks = kept;
+}
+
+void store_marks_settle(store_fsm *fsm)
+{
+    take_own(fsm);
+    for (size_t at = 0; at < fsm->n_marks; at += STORE_MARKS_ONE) {
+        Mesh__Entry *entry = mesh_arena_alloc(fsm->arena, sizeof *entry);
+        mesh__entry__init(entry);
+        entry->n_marks = mesh_min(fsm->n_marks - at, STORE_MARKS_ONE);
+        entry->marks = mesh_arena_alloc(fsm->arena, entry->n_marks * sizeof *entry->marks);
+        memcpy(entry->marks, fsm->marks + at, entry->n_marks * sizeof *entry->marks);
+        entry->chat = entry->marks[0]->to; /* routers want a valid id there */
+        entry->ts_ms = fsm->stamp;
+        store_fsm_owe(fsm, entry);
+    }
+    fsm->n_marks = 0;
+}

@@ -1,0 +1,12 @@
+/* Dispatches notices (store/apply/common/notice.h) to the chat and user modules. */
+#ifndef STORE_NOTICE_DISPATCH_H
+#define STORE_NOTICE_DISPATCH_H
+
+#include "store/apply/model/fsm_state.h"
+
+/* Applies a notice whose recipient is on this shard. Lower folders call it through fsm->apply_notice. */
+void store_notice_dispatch(store_fsm *fsm, const Mesh__Marks *marks);
+
+void store_marks_settle(store_fsm *fsm); /* at the end of a log entry: fsm->owed gets them */
+
+#endif

@@ -1,0 +1,115 @@
+/* Decides whether users may be added to another chat. */
+#include "store/apply/user/chat_quota.h"
+
+#include <string.h>
+
+#include "mesh/version.h"
+#include "store/apply/common/entry.h"
+#include "store/apply/user/account.h"
+
+static bool has_room(const store_fsm *fsm, const store_user *user, bool own, bool group)
+{
+    if (fsm->level < STORE_GROUP_LEVEL_CONVERSATION) {
+        return user->chats < STORE_USER_CHATS_MAX;
+    }
+    uint32_t asked_max = group ? STORE_USER_INVITED_MAX : STORE_USER_ASKED_MAX;
+    return own ? user->answered < STORE_USER_CHATS_MAX : user->asked < asked_max;
+}
+
+/* May a user of this shard come into this chat? FAULT_UNAVAILABLE: rows did not read back. */
+static mesh_fault judge(store_fsm *fsm, mesh_arena *arena, const char *id, const char *by, bool group, bool known)
+{
+    store_user *user;
+    bool own = strcmp(id, by) == 0;
+    bool came = true; /* who asks has a good token */
+    mesh_err err = store_users_get(fsm->users, id, &user);
+    if (err == MESH_OK && known && !own) {
+        err = store_account_came(fsm, arena, user, &came);
+    }
+    return err != MESH_OK                     ? FAULT_UNAVAILABLE
+           : !came                            ? FAULT_NO_SUCH_USER
+           : !has_room(fsm, user, own, group) ? FAULT_TOO_MANY_CHATS
+                                              : FAULT_NONE;
+}
+
+bool store_fsm_is_app(const store_fsm *fsm, const char *user)
+{
+    size_t n = fsm->begin != NULL && fsm->begin->apps_known ? fsm->begin->n_apps : 0;
+    size_t i = 0;
+    while (i < n && strcmp(fsm->begin->apps[i], user) != 0) {
+        i++;
+    }
+    return i < n;
+}
+
+/* Only a user's own shard knows whether there is room. */
+static void name_strangers(store_fsm *fsm, const char *const *users, size_t n)
+{
+    fsm->strangers = mesh_arena_alloc(fsm->arena, (n + 1) * sizeof *fsm->strangers);
+    fsm->n_strangers = 0;
+    for (size_t i = 0; i < n; i++) {
+        if (!store_fsm_owns_id(fsm, users[i]) && !store_fsm_is_app(fsm, users[i])) {
+            fsm->strangers[fsm->n_strangers++] = (char *)(uintptr_t)users[i];
+        }
+    }
+}
+
+/* Count what `by` begins, before anybody is judged: or one could find out by writing, as often as one likes, who is
+ * here. If somebody is of another shard, the router has it counted. */
+static mesh_fault count(store_fsm *fsm, const char *by, const char *const *users, size_t n, bool group, bool asks)
+{
+    if (fsm->n_strangers > 0 || !store_fsm_owns_id(fsm, by)) {
+        return asks ? FAULT_ASK_ROOM : FAULT_NONE;
+    }
+    uint64_t people = !group ? 0 : strcmp(users[0], by) == 0 ? n - 1 : n;
+    mesh_fault fault = FAULT_NONE;
+    if (fsm->begin->chats > 0) {
+        fault = store_account_spend(fsm, by, MESH__SPEND_KIND__SPEND_CHATS, 1, fsm->begin->chats);
+    }
+    if (fault == FAULT_NONE && fsm->begin->people > 0 && people > 0) {
+        fault = store_account_spend(fsm, by, MESH__SPEND_KIND__SPEND_PEOPLE, people, fsm->begin->people);
+    }
+    return fault;
+}
+
+mesh_fault store_fsm_room(store_fsm *fsm, const char *by, const char *const *users, size_t n, bool group)
+{
+    bool asks = fsm->room == MESH__ROOM_CHECK__ROOM_ASK && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
+    name_strangers(fsm, users, n);
+    bool counts = fsm->begin != NULL && (!fsm->begin->apps_known || fsm->begin->chats > 0 || fsm->begin->people > 0);
+    mesh_fault fault = counts && n > 0 ? count(fsm, by, users, n, group, asks) : FAULT_NONE;
+    for (size_t i = 0; i < n && fault == FAULT_NONE; i++) {
+        if (!store_fsm_owns_id(fsm, users[i]) || store_fsm_is_app(fsm, users[i])) {
+            continue;
+        }
+        fault = judge(fsm, fsm->arena, users[i], by, group, fsm->known);
+        if (fault == FAULT_NO_SUCH_USER) {
+            fsm->strangers[0] = (char *)(uintptr_t)users[i];
+            fsm->n_strangers = 1;
+        }
+        fsm->error = fault == FAULT_UNAVAILABLE ? MESH_CORRUPT : fsm->error;
+    }
+    return fault == FAULT_NONE && asks && fsm->n_strangers > 0 ? FAULT_ASK_ROOM : fault;
+}
+
+void store_fsm_room_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
+{
+    const Mesh__Room *ask = msg->room_ask;
+    for (size_t i = 0; i < ask->n_users; i++) {
+        if (!store_fsm_owns_id(fsm, ask->users[i])) {
+            continue; /* the slot has moved since: this user is let pass */
+        }
+        mesh_fault fault = judge(fsm, arena, ask->users[i], ask->by, ask->group, ask->known);
+        if (fault == FAULT_UNAVAILABLE) {
+            store_fsm_broken(fsm, arena, answer);
+            return;
+        }
+        if (fault != FAULT_NONE) {
+            store_fsm_fault(arena, answer, fault);
+            answer->fault->users = &ask->users[i];
+            answer->fault->n_users = fault == FAULT_NO_SUCH_USER ? 1 : 0;
+            return;
+        }
+    }
+    store_fsm_done(arena, answer);
+}
