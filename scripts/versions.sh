@@ -91,8 +91,8 @@ variant() { # NAME BUILD_DIR
         define mesh/version.h STORE_FORMAT_MIN "$(number mesh/version.h STORE_FORMAT)"
         ;;
     narrow)
-        grep -q 'case MESH__MSG__BODY_PROFILE:$' store/apply/fsm_kinds.c || die "store/apply/fsm_kinds.c has no kind profile"
-        sed -i '/^static store_fsm_handler \*handler_of/,/^}/{/case MESH__MSG__BODY_PROFILE:/,+1d}' store/apply/fsm_kinds.c
+        grep -q '\.apply = store_apply_profile,' store/apply/message_types.c || die "store/apply/message_types.c has no handler for profile"
+        sed -i 's/\.apply = store_apply_profile,/.apply = NULL,/' store/apply/message_types.c
         ;;
     esac
     define mesh/version.h MESH_VERSION "\"$1\""

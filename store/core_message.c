@@ -8,11 +8,10 @@
 #include "store/apply/chat/former_member.h"
 #include "store/apply/chat/reports.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/fsm_kinds.h"
+#include "store/apply/message_types.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/read/read_push.h"
 #include "store/apply/user/push.h"
-#include "store/apply/validate.h"
 #include "store/core_state.h"
 
 #define TELL_AGAIN_MS 100 /* a router that does not know this leadership is told at most so often */
@@ -27,39 +26,12 @@ static uint32_t known_level(const store_core *core)
 
 static mesh_fault may_write(const store_core *core, const Mesh__Msg *msg)
 {
-    bool sends = false;
-    bool grows = true; /* false: allowed even when space is short, because people cannot read on without it */
-    switch (msg->body_case) {
-    case MESH__MSG__BODY_SEND:
-    case MESH__MSG__BODY_CHAT_CREATE:
-    case MESH__MSG__BODY_CHAT_EDIT:
-    case MESH__MSG__BODY_SEND_MORE:
-    case MESH__MSG__BODY_SEND_PAST:
-    case MESH__MSG__BODY_SEND_MANY:
-    case MESH__MSG__BODY_SEND_JUDGED:
-    case MESH__MSG__BODY_CHAT_EDIT_MORE:
-    case MESH__MSG__BODY_CHANGE:
-    case MESH__MSG__BODY_CHANGE_JUDGED:
-        sends = true;
-        break;
-    case MESH__MSG__BODY_READ:
-        sends = msg->read->receipts;
-        break;
-    case MESH__MSG__BODY_INBOX_ACK:
-        sends = msg->inbox_ack->receipts;
-        grows = false;
-        break;
-    case MESH__MSG__BODY_ATTACH:
-    case MESH__MSG__BODY_MAP_SET:
-        grows = false;
-        break;
-    default:
-        break;
-    }
+    const store_message_type *type = store_message_type_of(msg);
+    bool sends = type->uses_outbox != NULL && type->uses_outbox(msg);
     if (store_fsm_level_of(msg) > known_level(core)) {
         return FAULT_UNAVAILABLE; /* a voter is of an earlier release, or has not said its own */
     }
-    if (grows && !core->enough_space) {
+    if (!type->essential && !core->enough_space) {
         return FAULT_DISK_FULL;
     }
     if (msg->body_case == MESH__MSG__BODY_SLOT_MOVE && store_outbox_items(core->outbox) >= STORE_SLOT_MOVE_OWED_MAX) {
@@ -218,7 +190,7 @@ static void on_late(store_core *core, mesh_peer from)
 
 static void from_router(store_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed)
 {
-    store_kind kind = store_validate_kind(msg);
+    store_kind kind = store_message_type_of(msg)->kind;
     if (kind == STORE_KIND_UNKNOWN || packed.size > STORE_MSG_MAX || !store_validate_fields(msg) ||
         is_leap(core, msg)) {
         mesh_stats_add(core->stats, STORE_M_BAD_MESSAGES, 1);
@@ -292,19 +264,6 @@ static void from_replica(store_core *core, mesh_peer from, const Mesh__Msg *msg)
     store_leader_check(core);
 }
 
-static bool is_write_of_operator(const Mesh__Msg *msg)
-{
-    return msg->body_case == MESH__MSG__BODY_SLOT_MOVE || msg->body_case == MESH__MSG__BODY_REPORT_DONE ||
-           msg->body_case == MESH__MSG__BODY_ERASE;
-}
-
-/* `parley user export` */
-static bool is_read_of_operator(const Mesh__Msg *msg)
-{
-    return msg->body_case == MESH__MSG__BODY_HISTORY || msg->body_case == MESH__MSG__BODY_USER_CHATS ||
-           msg->body_case == MESH__MSG__BODY_STATE_READ;
-}
-
 static void on_reports(store_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     Mesh__Msg answer = MESH__MSG__INIT;
@@ -359,8 +318,7 @@ void store_core_message(store_core *core, mesh_peer from, const Mesh__Msg *msg, 
         from_router(core, from, msg, packed);
     } else if (mesh_conf_node(core->conf, from)->role == MESH_PUSH) {
         from_push(core, from, msg);
-    } else if (mesh_conf_node(core->conf, from)->role == MESH_OPERATOR &&
-               (is_write_of_operator(msg) || is_read_of_operator(msg))) {
+    } else if (mesh_conf_node(core->conf, from)->role == MESH_OPERATOR && store_message_type_of(msg)->from_operator) {
         from_router(core, from, msg, packed);
     } else if (mesh_conf_node(core->conf, from)->role == MESH_OPERATOR &&
                msg->body_case == MESH__MSG__BODY_REPORTS_READ) {

@@ -5,6 +5,7 @@
 
 #include "mesh/log.h"
 #include "store/apply/common/state_feed.h"
+#include "store/apply/fsm.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/read/read.h"
 #include "store/apply/user/presence.h"

@@ -18,8 +18,8 @@
 #include "mesh/log.h"
 #include "mesh/num.h"
 #include "mesh/rand.h"
+#include "store/apply/message_types.h"
 #include "store/apply/model/metrics.h"
-#include "store/apply/validate.h"
 
 #define MIB (1024 * 1024)
 #define WHY_SIZE 1024
@@ -350,7 +350,7 @@ static void check_lost(store_database *d)
 
 static void refuse(store_database *d, mesh_peer to, const Mesh__Msg *msg)
 {
-    store_kind kind = store_validate_kind(msg);
+    store_kind kind = store_message_type_of(msg)->kind;
     if (msg->corr == 0 || (kind != STORE_KIND_READ && kind != STORE_KIND_WRITE)) {
         return;
     }

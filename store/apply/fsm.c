@@ -20,13 +20,12 @@
 #include "store/apply/chat/message_retention.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/state_feed.h"
-#include "store/apply/fsm_kinds.h"
+#include "store/apply/message_types.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/notice_dispatch.h"
 #include "store/apply/slot.h"
 #include "store/apply/user/apply_inbox.h"
 #include "store/apply/user/push.h"
-#include "store/apply/validate.h"
 
 /* ---- what a log entry leaves in the rows ---- */
 
@@ -84,13 +83,13 @@ static void write_applied_row(store_fsm *fsm)
 /* Answer a message, and change the rows. A leader puts no message into the log whose fields are wrong. If one is there
  * all the same, every replica passes it over: to stop, or to refuse the data, would take out one replica after
  * another. */
-static void apply_message(store_fsm *fsm, const Mesh__Msg *msg, store_fsm_kind kind, Mesh__Msg *answer)
+static void apply_message(store_fsm *fsm, const Mesh__Msg *msg, const store_message_type *type, Mesh__Msg *answer)
 {
     fsm->slot = mesh_id_slot(fsm->hash_key, msg->key);
     if (!store_validate_fields(msg)) {
         mesh_stats_add(fsm->stats, STORE_M_BAD_MESSAGES, 1);
         store_fsm_fault(fsm->arena, answer, FAULT_MALFORMED);
-    } else if (kind.keyed && !store_fsm_owns(fsm, fsm->slot)) {
+    } else if (type->keyed && !store_fsm_owns(fsm, fsm->slot)) {
         store_fsm_elsewhere(fsm->arena, answer);
     } else {
         fsm->trace = msg->trace;
@@ -98,7 +97,7 @@ static void apply_message(store_fsm *fsm, const Mesh__Msg *msg, store_fsm_kind k
         fsm->begin = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION ? msg->begin : NULL;
         fsm->over = NULL;
         fsm->known = msg->known && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
-        kind.handler(fsm, msg, answer);
+        type->apply(fsm, msg, answer);
         store_former_member_limit_ack(fsm, msg, answer);
         if (answer->body_case == MESH__MSG__BODY_FAULT &&
             (answer->fault->code == FAULT_ASK_ROOM || answer->fault->code == FAULT_NO_SUCH_USER)) {
@@ -122,13 +121,12 @@ static mesh_err apply_frame(store_fsm *fsm, mesh_slice frame, store_fsm_answered
         if (err != MESH_OK) {
             break;
         }
-        store_fsm_kind kind = store_fsm_kind_of(msg->body_case);
+        const store_message_type *type = store_message_type_of(msg);
         Mesh__Msg answer = MESH__MSG__INIT;
         if (at + more + store_fsm_more(msg) >= STORE_ENTRY_OPS) {
             return MESH_CORRUPT;
         }
-        if (kind.handler ==
-            NULL) { /* do not skip it: replicas of a later version apply it, and the rows would differ */
+        if (type->apply == NULL) { /* do not skip it: replicas of a later version apply it, and the rows would differ */
             mesh_log(MESH_ERROR, "entry_unknown", "kind=%d reason=%s next=%s", (int)msg->body_case,
                      "an entry of the log is of a kind this version does not know; a later version wrote it",
                      "downgrade is not possible: run that version, or restore a backup");
@@ -138,7 +136,7 @@ static mesh_err apply_frame(store_fsm *fsm, mesh_slice frame, store_fsm_answered
         fsm->level = level > fsm->level ? level : fsm->level;
         fsm->at = at + more;
         more += store_fsm_more(msg);
-        apply_message(fsm, msg, kind, &answer);
+        apply_message(fsm, msg, type, &answer);
         if (fsm->error != MESH_OK) {
             return fsm->error;
         }
@@ -210,4 +208,15 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
     store_fsm_evict(fsm);
     mesh_stats_add(fsm->stats, STORE_M_ENTRIES, 1);
     return MESH_OK;
+}
+
+void store_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, uint64_t now_ms, Mesh__Msg *answer)
+{
+    fsm->slot = mesh_id_slot(fsm->hash_key, msg->key);
+    fsm->read_ms = now_ms;
+    if (store_fsm_owns(fsm, fsm->slot)) {
+        store_message_type_of(msg)->read(fsm, arena, msg, answer);
+    } else {
+        store_fsm_elsewhere(arena, answer);
+    }
 }

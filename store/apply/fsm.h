@@ -19,4 +19,8 @@ typedef void store_fsm_answered(void *arg, size_t at, const Mesh__Msg *msg, Mesh
 MESH_MUST mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_slice payload,
                                    store_fsm_answered *answered, void *arg);
 
+/* Responds to a validated request of STORE_KIND_READ (store/apply/message_types.h). The response borrows from arena.
+ * now_ms is the wall-clock time. */
+void store_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, uint64_t now_ms, Mesh__Msg *answer);
+
 #endif

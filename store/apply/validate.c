@@ -23,72 +23,6 @@
 #define FATES_MAX 64
 #define TARGET_MAX_BYTES 8192 /* of a registration for push notifications, all together */
 
-store_kind store_validate_kind(const Mesh__Msg *msg)
-{
-    switch (msg->body_case) {
-    case MESH__MSG__BODY_SEND:
-    case MESH__MSG__BODY_CHAT_CREATE:
-    case MESH__MSG__BODY_CHAT_EDIT:
-    case MESH__MSG__BODY_SEND_MORE:
-    case MESH__MSG__BODY_SEND_PAST:
-    case MESH__MSG__BODY_SEND_MANY:
-    case MESH__MSG__BODY_SEND_JUDGED:
-    case MESH__MSG__BODY_CHAT_EDIT_MORE:
-    case MESH__MSG__BODY_CHANGE:
-    case MESH__MSG__BODY_CHANGE_JUDGED:
-    case MESH__MSG__BODY_READ:
-    case MESH__MSG__BODY_ATTACH:
-    case MESH__MSG__BODY_INBOX_ACK:
-    case MESH__MSG__BODY_APPEND:
-    case MESH__MSG__BODY_PROFILE:
-    case MESH__MSG__BODY_REPORT:
-    case MESH__MSG__BODY_REPORT_DONE:
-    case MESH__MSG__BODY_REVOKE:
-    case MESH__MSG__BODY_ERASE:
-    case MESH__MSG__BODY_USER_ADD:
-    case MESH__MSG__BODY_USER_PUT:
-    case MESH__MSG__BODY_CARD_SET:
-    case MESH__MSG__BODY_SPEND:
-    case MESH__MSG__BODY_CODE_USE:
-    case MESH__MSG__BODY_STATE_SET:
-    case MESH__MSG__BODY_LAST_SEEN:
-    case MESH__MSG__BODY_PUSH_SET:
-    case MESH__MSG__BODY_SLOT_MOVE:
-    case MESH__MSG__BODY_SLOT_ROWS:
-    case MESH__MSG__BODY_MAP_SET:
-        return STORE_KIND_WRITE;
-    case MESH__MSG__BODY_HISTORY:
-    case MESH__MSG__BODY_MEMBERS:
-    case MESH__MSG__BODY_HEADS:
-    case MESH__MSG__BODY_USER_CHATS:
-    case MESH__MSG__BODY_INBOX_READ:
-    case MESH__MSG__BODY_STATE_READ:
-    case MESH__MSG__BODY_WHO:
-    case MESH__MSG__BODY_BLOCKS:
-    case MESH__MSG__BODY_CONTACTS:
-    case MESH__MSG__BODY_PERMIT:
-    case MESH__MSG__BODY_ROOM_ASK:
-    case MESH__MSG__BODY_ACCOUNT_ASK:
-    case MESH__MSG__BODY_CARD_ASK:
-    case MESH__MSG__BODY_CARDS:
-    case MESH__MSG__BODY_FILE_ASK:
-    case MESH__MSG__BODY_FILE_ASK_SENT:
-    case MESH__MSG__BODY_PUSH_ASK:
-        return STORE_KIND_READ;
-    case MESH__MSG__BODY_LEASE:
-    case MESH__MSG__BODY_DELIVERED:
-    case MESH__MSG__BODY_RING:
-    case MESH__MSG__BODY_PUSH_AWAKE:
-        return STORE_KIND_OTHER;
-    case MESH__MSG__BODY_SLOT_TAKEN:
-    case MESH__MSG__BODY_DONE:
-    case MESH__MSG__BODY_FAULT:
-        return STORE_KIND_ANSWER;
-    default:
-        return STORE_KIND_UNKNOWN;
-    }
-}
-
 static bool same_tenant(const char *a, const char *b)
 {
     size_t n = strcspn(a, "/") + 1;
@@ -153,9 +87,10 @@ static bool check_forwarded(const Mesh__Forwarded *m, const char *user)
                          mesh_qid_valid(m->chat) && short_string(m->sender_name, NAME_MAX_BYTES));
 }
 
-static bool check_change(const char *key, const Mesh__Change *m)
+bool store_validate_change(const Mesh__Msg *msg)
 {
-    return user_and_chat(key, m->user, m->chat) && request_id(m->client_msg_id) &&
+    const Mesh__Change *m = msg->change;
+    return user_and_chat(msg->key, m->user, m->chat) && request_id(m->client_msg_id) &&
            short_string(m->user_name, NAME_MAX_BYTES) && short_string(m->reaction, MESH_REACTION_MAX) &&
            mentions(m->mentions, m->n_mentions, m->user);
 }
@@ -170,25 +105,28 @@ static bool check_send(const char *key, const Mesh__Send *m)
 }
 
 /* No peer: none of them may begin the chat. */
-static bool check_many(const char *key, const Mesh__SendMany *m)
+bool store_validate_send_many(const Mesh__Msg *msg)
 {
+    const Mesh__SendMany *m = msg->send_many;
     size_t i = 0;
-    while (i < m->n_sends && check_send(key, m->sends[i]) && m->sends[i]->peer[0] == '\0') {
+    while (i < m->n_sends && check_send(msg->key, m->sends[i]) && m->sends[i]->peer[0] == '\0') {
         i++;
     }
     return i == m->n_sends && i > 0 && i <= STORE_SEND_MANY;
 }
 
-static bool check_create(const char *key, const Mesh__ChatCreate *m)
+bool store_validate_chat_create(const Mesh__Msg *msg)
 {
-    return user_and_chat(key, m->user, m->chat) && request_id(m->client_msg_id) &&
+    const Mesh__ChatCreate *m = msg->chat_create;
+    return user_and_chat(msg->key, m->user, m->chat) && request_id(m->client_msg_id) &&
            short_string(m->name, NAME_MAX_BYTES) && short_string(m->user_name, NAME_MAX_BYTES) &&
            members_of(m->members, m->n_members, m->user);
 }
 
-static bool check_edit(const char *key, const Mesh__ChatEdit *m)
+bool store_validate_chat_edit(const Mesh__Msg *msg)
 {
-    return user_and_chat(key, m->user, m->chat) && request_id(m->client_msg_id) &&
+    const Mesh__ChatEdit *m = msg->chat_edit;
+    return user_and_chat(msg->key, m->user, m->chat) && request_id(m->client_msg_id) &&
            short_string(m->name, NAME_MAX_BYTES) && short_string(m->user_name, NAME_MAX_BYTES) &&
            members_of(m->members, m->n_members, m->user) && (m->picture == NULL || attachments(&m->picture, 1));
 }
@@ -244,8 +182,9 @@ static bool check_marks(const Mesh__Append *m)
     return m->n_users == m->entry->n_marks && i == m->n_users;
 }
 
-static bool check_append(const Mesh__Append *m)
+bool store_validate_append(const Mesh__Msg *msg)
 {
+    const Mesh__Append *m = msg->append;
     if (m->entry != NULL && m->entry->n_marks > 0) {
         return check_marks(m);
     }
@@ -260,14 +199,15 @@ static bool check_append(const Mesh__Append *m)
     return true;
 }
 
-static bool check_room(const char *key, const Mesh__Room *m)
+bool store_validate_room_ask(const Mesh__Msg *msg)
 {
+    const Mesh__Room *m = msg->room_ask;
     size_t i = 0;
     while (i < m->n_users && mesh_qid_valid(m->users[i]) && same_tenant(m->by, m->users[i])) {
         i++;
     }
     return mesh_qid_valid(m->by) && i == m->n_users && i > 0 && i <= MESH_GROUP_MAX + 1 &&
-           strcmp(key, m->users[0]) == 0;
+           strcmp(msg->key, m->users[0]) == 0;
 }
 
 static bool check_shown(const Mesh__Shown *m, const char *user)
@@ -280,9 +220,10 @@ static bool check_audience(const Mesh__Audience *m, const char *user)
     return m == NULL || (check_shown(m->online, user) && check_shown(m->last_seen, user));
 }
 
-static bool check_state(const char *key, const Mesh__StateSet *m)
+bool store_validate_state_set(const Mesh__Msg *msg)
 {
-    return mesh_qid_valid(m->user) && strcmp(key, m->user) == 0 && m->text.len <= 4 * MESH_DRAFT_MAX &&
+    const Mesh__StateSet *m = msg->state_set;
+    return mesh_qid_valid(m->user) && strcmp(msg->key, m->user) == 0 && m->text.len <= 4 * MESH_DRAFT_MAX &&
            (m->chat[0] == '\0' || (mesh_qid_valid(m->chat) && same_tenant(m->user, m->chat))) &&
            (m->person[0] == '\0' || (mesh_qid_valid(m->person) && same_tenant(m->user, m->person))) &&
            short_string(m->name, NAME_MAX_BYTES) && check_audience(m->audience, m->user) &&
@@ -294,30 +235,34 @@ static bool keyed_user(const char *key, const char *user)
     return mesh_qid_valid(user) && strcmp(key, user) == 0;
 }
 
-static bool check_permit(const char *key, const Mesh__Permit *m)
+bool store_validate_permit(const Mesh__Msg *msg)
 {
-    return keyed_user(key, m->user) && m->n_watchers <= MESH_PERMIT_WATCHERS &&
+    const Mesh__Permit *m = msg->permit;
+    return keyed_user(msg->key, m->user) && m->n_watchers <= MESH_PERMIT_WATCHERS &&
            users_of(m->watchers, m->n_watchers, m->user);
 }
 
-static bool check_push_set(const char *key, const Mesh__PushSet *m)
+bool store_validate_push_set(const Mesh__Msg *msg)
 {
-    return keyed_user(key, m->user) && mesh_id_valid(m->device) &&
+    const Mesh__PushSet *m = msg->push_set;
+    return keyed_user(msg->key, m->user) && mesh_id_valid(m->device) &&
            (m->target == NULL || mesh_wire_size(m->target) <= TARGET_MAX_BYTES);
 }
 
-static bool check_fates(const char *key, const Mesh__PushFates *m)
+bool store_validate_push_fates(const Mesh__Msg *msg)
 {
+    const Mesh__PushFates *m = msg->push_fates;
     for (size_t i = 0; i < m->n_fates; i++) {
         if (!mesh_id_valid(m->fates[i]->device) || !short_string(m->fates[i]->reason, NAME_MAX_BYTES)) {
             return false;
         }
     }
-    return keyed_user(key, m->user) && m->n_fates <= FATES_MAX;
+    return keyed_user(msg->key, m->user) && m->n_fates <= FATES_MAX;
 }
 
-static bool check_awake(const Mesh__PushAwake *m)
+bool store_validate_push_awake(const Mesh__Msg *msg)
 {
+    const Mesh__PushAwake *m = msg->push_awake;
     for (size_t i = 0; i < m->n_users; i++) {
         if (!mesh_qid_valid(m->users[i])) {
             return false;
@@ -326,8 +271,9 @@ static bool check_awake(const Mesh__PushAwake *m)
     return m->n_users <= ITEMS_MAX;
 }
 
-static bool check_heads(const Mesh__Heads *m)
+bool store_validate_heads(const Mesh__Msg *msg)
 {
+    const Mesh__Heads *m = msg->heads;
     for (size_t i = 0; i < m->n_chats; i++) {
         if (!mesh_qid_valid(m->chats[i]->chat)) {
             return false;
@@ -336,8 +282,9 @@ static bool check_heads(const Mesh__Heads *m)
     return mesh_qid_valid(m->user) && m->n_chats <= STORE_PAGE_ROWS;
 }
 
-static bool check_delivered(const Mesh__Delivered *m)
+bool store_validate_delivered(const Mesh__Msg *msg)
 {
+    const Mesh__Delivered *m = msg->delivered;
     for (size_t i = 0; i < m->n_gaps; i++) {
         if (!mesh_qid_valid(m->gaps[i]->user)) {
             return false;
@@ -351,8 +298,9 @@ static bool check_slot(uint32_t slot, uint32_t shard)
     return slot < MESH_SLOTS && shard < MESH_NODES_MAX;
 }
 
-static bool check_rows(const Mesh__SlotRows *m)
+bool store_validate_slot_rows(const Mesh__Msg *msg)
 {
+    const Mesh__SlotRows *m = msg->slot_rows;
     mesh_slice rows = { m->rows.data, m->rows.len };
     mesh_slice key, value;
     if (!check_slot(m->slot, m->shard) || m->move == 0 || m->after.len > STORE_KEY_MAX ||
@@ -367,8 +315,9 @@ static bool check_rows(const Mesh__SlotRows *m)
     return true;
 }
 
-static bool check_taken(const Mesh__SlotTaken *m)
+bool store_validate_slot_taken(const Mesh__Msg *msg)
 {
+    const Mesh__SlotTaken *m = msg->slot_taken;
     return m->slot < MESH_SLOTS && m->after.len <= STORE_KEY_MAX;
 }
 
@@ -384,23 +333,26 @@ static bool check_card(const Mesh__Card *m)
 }
 
 /* A new password and the end of the account concern all tokens. */
-static bool check_revoke(const char *key, const Mesh__Revoke *m)
+bool store_validate_revoke(const Mesh__Msg *msg)
 {
+    const Mesh__Revoke *m = msg->revoke;
     bool all = m->device[0] == '\0' && m->jti[0] == '\0';
-    return keyed_user(key, m->user) && short_string(m->jti, MESH_JTI_MAX) &&
+    return keyed_user(msg->key, m->user) && short_string(m->jti, MESH_JTI_MAX) &&
            short_string(m->password, STORE_PASSWORD_MAX) && short_string(m->was, STORE_PASSWORD_MAX) &&
            (all || (m->password[0] == '\0' && !m->gone)) &&
            (m->device[0] == '\0' || (mesh_id_valid(m->device) && m->jti[0] == '\0'));
 }
 
-static bool check_code_use(const char *key, const Mesh__CodeUse *m)
+bool store_validate_code_use(const Mesh__Msg *msg)
 {
-    return keyed_user(key, m->user) && m->token != NULL && m->token->jti[0] != '\0' &&
+    const Mesh__CodeUse *m = msg->code_use;
+    return keyed_user(msg->key, m->user) && m->token != NULL && m->token->jti[0] != '\0' &&
            short_string(m->token->jti, MESH_JTI_MAX) && m->token->device[0] == '\0' && mesh_id_valid(m->by);
 }
 
-static bool check_hooks(const Mesh__Hooks *m)
+bool store_validate_hooks(const Mesh__Msg *msg)
 {
+    const Mesh__Hooks *m = msg->hooks;
     for (size_t i = 0; i < m->n_hooks; i++) {
         if (m->hooks[i]->name[0] == '\0' || !short_string(m->hooks[i]->name, MESH_NODE_NAME_MAX) ||
             !short_string(m->hooks[i]->tenant, MESH_TENANT_MAX)) {
@@ -410,159 +362,199 @@ static bool check_hooks(const Mesh__Hooks *m)
     return m->n_hooks <= MESH_HOOKS_MAX;
 }
 
-static bool check_hook_done(const char *key, const Mesh__HookDone *m)
+bool store_validate_hook_done(const Mesh__Msg *msg)
 {
+    const Mesh__HookDone *m = msg->hook_done;
     for (size_t i = 0; i < m->n_news; i++) {
         if (!mesh_qid_valid(m->news[i]->user)) {
             return false;
         }
     }
-    return mesh_qid_valid(m->chat) && strcmp(key, m->chat) == 0 && short_string(m->hook, MESH_NODE_NAME_MAX);
+    return mesh_qid_valid(m->chat) && strcmp(msg->key, m->chat) == 0 && short_string(m->hook, MESH_NODE_NAME_MAX);
 }
 
-bool store_validate_fields(const Mesh__Msg *msg)
+bool store_validate_send(const Mesh__Msg *msg)
 {
-    const char *key = msg->key;
-    switch (msg->body_case) {
-    case MESH__MSG__BODY_SEND:
-    case MESH__MSG__BODY_SEND_MORE:
-    case MESH__MSG__BODY_SEND_PAST:
-    case MESH__MSG__BODY_SEND_JUDGED:
-        return check_send(key, msg->send);
-    case MESH__MSG__BODY_SEND_MANY:
-        return check_many(key, msg->send_many);
-    case MESH__MSG__BODY_CHANGE:
-    case MESH__MSG__BODY_CHANGE_JUDGED:
-        return check_change(key, msg->change);
-    case MESH__MSG__BODY_CHAT_CREATE:
-        return check_create(key, msg->chat_create);
-    case MESH__MSG__BODY_CHAT_EDIT:
-    case MESH__MSG__BODY_CHAT_EDIT_MORE:
-        return check_edit(key, msg->chat_edit);
-    case MESH__MSG__BODY_READ:
-        return user_and_chat(key, msg->read->user, msg->read->chat);
-    case MESH__MSG__BODY_HISTORY:
-        return user_and_chat(key, msg->history->user, msg->history->chat);
-    case MESH__MSG__BODY_FILE_ASK:
-        return strcmp(key, msg->file_ask->chat) == 0 && mesh_qid_valid(key);
-    case MESH__MSG__BODY_FILE_ASK_SENT:
-        return user_and_chat(key, msg->file_ask->sender, msg->file_ask->chat) &&
-               mesh_id_valid(msg->file_ask->client_msg_id);
-    case MESH__MSG__BODY_MEMBERS:
-        return user_and_chat(key, msg->members->user, msg->members->chat) &&
-               (msg->members->after[0] == '\0' || mesh_qid_valid(msg->members->after));
-    case MESH__MSG__BODY_WHO:
-        return user_and_chat(key, msg->who->user, msg->who->chat) &&
-               (msg->who->after[0] == '\0' || mesh_qid_valid(msg->who->after));
-    case MESH__MSG__BODY_BLOCKS:
-        return keyed_user(key, msg->blocks->user) && check_token(msg->blocks->token) &&
-               (msg->blocks->after[0] == '\0' || mesh_qid_valid(msg->blocks->after));
-    case MESH__MSG__BODY_CONTACTS:
-        return keyed_user(key, msg->contacts->user) &&
-               (msg->contacts->after[0] == '\0' || mesh_qid_valid(msg->contacts->after));
-    case MESH__MSG__BODY_PERMIT:
-        return check_permit(key, msg->permit);
-    case MESH__MSG__BODY_ROOM_ASK:
-        return check_room(key, msg->room_ask);
-    case MESH__MSG__BODY_LAST_SEEN:
-        return keyed_user(key, msg->last_seen->user);
-    case MESH__MSG__BODY_STATE_READ:
-        return keyed_user(key, msg->state_read->user);
-    case MESH__MSG__BODY_STATE_SET:
-        return check_state(key, msg->state_set);
-    case MESH__MSG__BODY_PUSH_SET:
-        return check_push_set(key, msg->push_set);
-    case MESH__MSG__BODY_PUSH_ASK:
-        return keyed_user(key, msg->push_ask->user) && !msg->push_ask->test &&
-               (msg->push_ask->seq > 0) == mesh_qid_valid(msg->push_ask->chat);
-    case MESH__MSG__BODY_PUSH_FATES:
-        return check_fates(key, msg->push_fates);
-    case MESH__MSG__BODY_PUSH_AWAKE:
-        return check_awake(msg->push_awake);
-    case MESH__MSG__BODY_HOOKS:
-        return check_hooks(msg->hooks);
-    case MESH__MSG__BODY_HOOK_DONE:
-        return check_hook_done(key, msg->hook_done);
-    case MESH__MSG__BODY_HOOK_MISSED:
-        return mesh_qid_valid(msg->hook_missed->chat) && strcmp(key, msg->hook_missed->chat) == 0;
-    case MESH__MSG__BODY_HOOK_ANSWER:
-        return short_string(msg->hook_answer->reason, NAME_MAX_BYTES);
-    case MESH__MSG__BODY_ATTACH:
-        return keyed_user(key, msg->attach->user) && mesh_id_valid(msg->attach->device) &&
-               short_string(msg->attach->user_name, NAME_MAX_BYTES) && check_token(msg->attach->token);
-    case MESH__MSG__BODY_ATTACH_ONCE:
-        return keyed_user(key, msg->attach_once->user) && mesh_id_valid(msg->attach_once->device) &&
-               short_string(msg->attach_once->user_name, NAME_MAX_BYTES) && check_token(msg->attach_once->token);
-    case MESH__MSG__BODY_USER_ADD:
-    case MESH__MSG__BODY_USER_PUT:
-        return keyed_user(key, msg->user_add->user) && short_string(msg->user_add->name, NAME_MAX_BYTES) &&
-               short_string(msg->user_add->password, STORE_PASSWORD_MAX) &&
-               (msg->user_add->card == NULL || (check_card(msg->user_add->card) && msg->user_add->password[0] == '\0'));
-    case MESH__MSG__BODY_CODE_USE:
-        return check_code_use(key, msg->code_use);
-    case MESH__MSG__BODY_CARD_SET:
-        return keyed_user(key, msg->card_set->user) && check_card(msg->card_set->card);
-    case MESH__MSG__BODY_CARD_ASK:
-        return keyed_user(key, msg->card_ask->user);
-    case MESH__MSG__BODY_CARDS:
-        return msg->cards->n_users > 0 && strcmp(key, msg->cards->users[0]) == 0 &&
-               users_of(msg->cards->users, msg->cards->n_users, key);
-    case MESH__MSG__BODY_SPEND:
-        return keyed_user(key, msg->spend->user) && msg->spend->kind != MESH__SPEND_KIND__SPEND_NONE;
-    case MESH__MSG__BODY_ACCOUNT_ASK:
-        return keyed_user(key, msg->account_ask->user) && short_string(msg->account_ask->device, MESH_ID_MAX);
-    case MESH__MSG__BODY_REVOKE:
-        return check_revoke(key, msg->revoke);
-    case MESH__MSG__BODY_ERASE:
-        return keyed_user(key, msg->erase->user);
-    case MESH__MSG__BODY_EXPIRE:
-        return mesh_qid_valid(msg->expire->id);
-    case MESH__MSG__BODY_TICK:
-        return true;
-    case MESH__MSG__BODY_INBOX_ACK:
-        return keyed_user(key, msg->inbox_ack->user) && mesh_id_valid(msg->inbox_ack->device);
-    case MESH__MSG__BODY_PROFILE:
-        return keyed_user(key, msg->profile->user) && short_string(msg->profile->name, NAME_MAX_BYTES);
-    case MESH__MSG__BODY_REPORT:
-        return user_and_chat(key, msg->report->user, msg->report->chat) &&
-               short_string(msg->report->reason, REASON_MAX_BYTES);
-    case MESH__MSG__BODY_REPORT_DONE:
-        return mesh_qid_valid(msg->report_done->chat) && strcmp(key, msg->report_done->chat) == 0 &&
-               msg->report_done->seq > 0;
-    case MESH__MSG__BODY_USER_CHATS:
-        return keyed_user(key, msg->user_chats->user) &&
-               (msg->user_chats->after[0] == '\0' || mesh_qid_valid(msg->user_chats->after));
-    case MESH__MSG__BODY_INBOX_READ:
-        return keyed_user(key, msg->inbox_read->user);
-    case MESH__MSG__BODY_APPEND:
-        return check_append(msg->append);
-    case MESH__MSG__BODY_HEADS:
-        return check_heads(msg->heads);
-    case MESH__MSG__BODY_LEASE:
-        return short_string(msg->lease->router, MESH_NODE_NAME_MAX);
-    case MESH__MSG__BODY_DELIVERED:
-        return check_delivered(msg->delivered);
-    case MESH__MSG__BODY_RING:
-    case MESH__MSG__BODY_RING_SET:
-        return true; /* mesh_ring_set checks it when it is applied */
-    case MESH__MSG__BODY_SLOT_MOVE:
-        return check_slot(msg->slot_move->slot, msg->slot_move->shard);
-    case MESH__MSG__BODY_SLOT_ROWS:
-        return check_rows(msg->slot_rows);
-    case MESH__MSG__BODY_MAP_SET:
-        return check_slot(msg->map_set->slot, msg->map_set->shard) && msg->map_set->move > 0;
-    case MESH__MSG__BODY_SLOT_GONE:
-        return msg->slot_gone->slot < MESH_SLOTS;
-    case MESH__MSG__BODY_SLOT_OWED:
-        return msg->slot_owed->slot < MESH_SLOTS;
-    case MESH__MSG__BODY_SLOT_TAKEN:
-        return check_taken(msg->slot_taken);
-    case MESH__MSG__BODY_GENESIS:
-    case MESH__MSG__BODY_OUTBOX_DONE:
-    case MESH__MSG__BODY_DONE:
-    case MESH__MSG__BODY_FAULT:
-        return true;
-    default:
-        return false;
-    }
+    return check_send(msg->key, msg->send);
+}
+
+bool store_validate_read(const Mesh__Msg *msg)
+{
+    return user_and_chat(msg->key, msg->read->user, msg->read->chat);
+}
+
+bool store_validate_history(const Mesh__Msg *msg)
+{
+    return user_and_chat(msg->key, msg->history->user, msg->history->chat);
+}
+
+bool store_validate_file_ask(const Mesh__Msg *msg)
+{
+    return strcmp(msg->key, msg->file_ask->chat) == 0 && mesh_qid_valid(msg->key);
+}
+
+bool store_validate_file_ask_sent(const Mesh__Msg *msg)
+{
+    const Mesh__FileAsk *m = msg->file_ask;
+    return user_and_chat(msg->key, m->sender, m->chat) && mesh_id_valid(m->client_msg_id);
+}
+
+bool store_validate_members(const Mesh__Msg *msg)
+{
+    const Mesh__Members *m = msg->members;
+    return user_and_chat(msg->key, m->user, m->chat) && (m->after[0] == '\0' || mesh_qid_valid(m->after));
+}
+
+bool store_validate_who(const Mesh__Msg *msg)
+{
+    const Mesh__Who *m = msg->who;
+    return user_and_chat(msg->key, m->user, m->chat) && (m->after[0] == '\0' || mesh_qid_valid(m->after));
+}
+
+bool store_validate_blocks(const Mesh__Msg *msg)
+{
+    const Mesh__Blocks *m = msg->blocks;
+    return keyed_user(msg->key, m->user) && check_token(m->token) && (m->after[0] == '\0' || mesh_qid_valid(m->after));
+}
+
+bool store_validate_contacts(const Mesh__Msg *msg)
+{
+    const Mesh__Contacts *m = msg->contacts;
+    return keyed_user(msg->key, m->user) && (m->after[0] == '\0' || mesh_qid_valid(m->after));
+}
+
+bool store_validate_last_seen(const Mesh__Msg *msg)
+{
+    return keyed_user(msg->key, msg->last_seen->user);
+}
+
+bool store_validate_state_read(const Mesh__Msg *msg)
+{
+    return keyed_user(msg->key, msg->state_read->user);
+}
+
+bool store_validate_push_ask(const Mesh__Msg *msg)
+{
+    const Mesh__PushAsk *m = msg->push_ask;
+    return keyed_user(msg->key, m->user) && !m->test && (m->seq > 0) == mesh_qid_valid(m->chat);
+}
+
+bool store_validate_hook_missed(const Mesh__Msg *msg)
+{
+    return mesh_qid_valid(msg->hook_missed->chat) && strcmp(msg->key, msg->hook_missed->chat) == 0;
+}
+
+bool store_validate_hook_answer(const Mesh__Msg *msg)
+{
+    return short_string(msg->hook_answer->reason, NAME_MAX_BYTES);
+}
+
+bool store_validate_attach(const Mesh__Msg *msg)
+{
+    const Mesh__Attach *m = msg->attach;
+    return keyed_user(msg->key, m->user) && mesh_id_valid(m->device) && short_string(m->user_name, NAME_MAX_BYTES) &&
+           check_token(m->token);
+}
+
+bool store_validate_user_add(const Mesh__Msg *msg)
+{
+    const Mesh__UserAdd *m = msg->user_add;
+    return keyed_user(msg->key, m->user) && short_string(m->name, NAME_MAX_BYTES) &&
+           short_string(m->password, STORE_PASSWORD_MAX) &&
+           (m->card == NULL || (check_card(m->card) && m->password[0] == '\0'));
+}
+
+bool store_validate_card_set(const Mesh__Msg *msg)
+{
+    return keyed_user(msg->key, msg->card_set->user) && check_card(msg->card_set->card);
+}
+
+bool store_validate_card_ask(const Mesh__Msg *msg)
+{
+    return keyed_user(msg->key, msg->card_ask->user);
+}
+
+bool store_validate_cards(const Mesh__Msg *msg)
+{
+    const Mesh__Cards *m = msg->cards;
+    return m->n_users > 0 && strcmp(msg->key, m->users[0]) == 0 && users_of(m->users, m->n_users, msg->key);
+}
+
+bool store_validate_spend(const Mesh__Msg *msg)
+{
+    return keyed_user(msg->key, msg->spend->user) && msg->spend->kind != MESH__SPEND_KIND__SPEND_NONE;
+}
+
+bool store_validate_account_ask(const Mesh__Msg *msg)
+{
+    return keyed_user(msg->key, msg->account_ask->user) && short_string(msg->account_ask->device, MESH_ID_MAX);
+}
+
+bool store_validate_erase(const Mesh__Msg *msg)
+{
+    return keyed_user(msg->key, msg->erase->user);
+}
+
+bool store_validate_expire(const Mesh__Msg *msg)
+{
+    return mesh_qid_valid(msg->expire->id);
+}
+
+bool store_validate_inbox_ack(const Mesh__Msg *msg)
+{
+    return keyed_user(msg->key, msg->inbox_ack->user) && mesh_id_valid(msg->inbox_ack->device);
+}
+
+bool store_validate_profile(const Mesh__Msg *msg)
+{
+    return keyed_user(msg->key, msg->profile->user) && short_string(msg->profile->name, NAME_MAX_BYTES);
+}
+
+bool store_validate_report(const Mesh__Msg *msg)
+{
+    const Mesh__Report *m = msg->report;
+    return user_and_chat(msg->key, m->user, m->chat) && short_string(m->reason, REASON_MAX_BYTES);
+}
+
+bool store_validate_report_done(const Mesh__Msg *msg)
+{
+    const Mesh__ReportDone *m = msg->report_done;
+    return mesh_qid_valid(m->chat) && strcmp(msg->key, m->chat) == 0 && m->seq > 0;
+}
+
+bool store_validate_user_chats(const Mesh__Msg *msg)
+{
+    const Mesh__UserChats *m = msg->user_chats;
+    return keyed_user(msg->key, m->user) && (m->after[0] == '\0' || mesh_qid_valid(m->after));
+}
+
+bool store_validate_inbox_read(const Mesh__Msg *msg)
+{
+    return keyed_user(msg->key, msg->inbox_read->user);
+}
+
+bool store_validate_lease(const Mesh__Msg *msg)
+{
+    return short_string(msg->lease->router, MESH_NODE_NAME_MAX);
+}
+
+bool store_validate_slot_move(const Mesh__Msg *msg)
+{
+    return check_slot(msg->slot_move->slot, msg->slot_move->shard);
+}
+
+bool store_validate_map_set(const Mesh__Msg *msg)
+{
+    const Mesh__MapSet *m = msg->map_set;
+    return check_slot(m->slot, m->shard) && m->move > 0;
+}
+
+bool store_validate_slot_gone(const Mesh__Msg *msg)
+{
+    return msg->slot_gone->slot < MESH_SLOTS;
+}
+
+bool store_validate_slot_owed(const Mesh__Msg *msg)
+{
+    return msg->slot_owed->slot < MESH_SLOTS;
 }

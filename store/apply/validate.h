@@ -1,5 +1,5 @@
-/* store/apply/validate.h: checks the messages of routers before they go into the log or read rows, and those of the log
- * before they are applied. Everything in them comes from outside. */
+/* Validators for the messages that a store receives or finds in its log. Every field is untrusted input.
+ * store/apply/message_types.c assigns the validators to message types. */
 #ifndef STORE_VALIDATE_H
 #define STORE_VALIDATE_H
 
@@ -8,19 +8,79 @@
 #include "mesh/fault.h"
 #include "mesh/wire.h"
 
-typedef enum store_kind {
-    STORE_KIND_UNKNOWN,
-    STORE_KIND_WRITE, /* goes through the log */
-    STORE_KIND_READ,  /* answered from the rows, when it is certain that this replica leads */
-    STORE_KIND_OTHER, /* lease, delivered, ring */
-    STORE_KIND_ANSWER /* to a request that this store sent to another shard (store/slot_move.h) */
-} store_kind;
+/* Returns true if the IDs are valid and belong to one tenant, and all strings and lists are within their bounds. */
+typedef bool store_field_validator(const Mesh__Msg *msg);
 
-store_kind store_validate_kind(const Mesh__Msg *msg);
-/* Are the ids valid and of one tenant, and strings and lists within their bounds? */
-bool store_validate_fields(const Mesh__Msg *msg);
-/* May this be committed, by the limits that the edge has too (mesh/msg/content_check.h)? FAULT_NONE: yes. Entries that
- * are in the log already are not judged by it. */
-mesh_fault store_validate_content(const Mesh__Msg *msg);
+store_field_validator store_validate_account_ask;
+store_field_validator store_validate_append;
+store_field_validator store_validate_attach;
+store_field_validator store_validate_blocks;
+store_field_validator store_validate_card_ask;
+store_field_validator store_validate_card_set;
+store_field_validator store_validate_cards;
+store_field_validator store_validate_change;
+store_field_validator store_validate_chat_create;
+store_field_validator store_validate_chat_edit;
+store_field_validator store_validate_code_use;
+store_field_validator store_validate_contacts;
+store_field_validator store_validate_delivered;
+store_field_validator store_validate_erase;
+store_field_validator store_validate_expire;
+store_field_validator store_validate_file_ask;
+store_field_validator store_validate_file_ask_sent;
+store_field_validator store_validate_heads;
+store_field_validator store_validate_history;
+store_field_validator store_validate_hook_answer;
+store_field_validator store_validate_hook_done;
+store_field_validator store_validate_hook_missed;
+store_field_validator store_validate_hooks;
+store_field_validator store_validate_inbox_ack;
+store_field_validator store_validate_inbox_read;
+store_field_validator store_validate_last_seen;
+store_field_validator store_validate_lease;
+store_field_validator store_validate_map_set;
+store_field_validator store_validate_members;
+store_field_validator store_validate_permit;
+store_field_validator store_validate_profile;
+store_field_validator store_validate_push_ask;
+store_field_validator store_validate_push_awake;
+store_field_validator store_validate_push_fates;
+store_field_validator store_validate_push_set;
+store_field_validator store_validate_read;
+store_field_validator store_validate_report;
+store_field_validator store_validate_report_done;
+store_field_validator store_validate_revoke;
+store_field_validator store_validate_room_ask;
+store_field_validator store_validate_send;
+store_field_validator store_validate_send_many;
+store_field_validator store_validate_slot_gone;
+store_field_validator store_validate_slot_move;
+store_field_validator store_validate_slot_owed;
+store_field_validator store_validate_slot_rows;
+store_field_validator store_validate_slot_taken;
+store_field_validator store_validate_spend;
+store_field_validator store_validate_state_read;
+store_field_validator store_validate_state_set;
+store_field_validator store_validate_user_add;
+store_field_validator store_validate_user_chats;
+store_field_validator store_validate_who;
+
+/* Checks user content against the limits that the edge also enforces (mesh/msg/content_check.h). Returns FAULT_NONE if
+ * the message may be committed. Entries that are already in the log are not subject to this check. */
+typedef mesh_fault store_content_validator(const Mesh__Msg *msg);
+
+store_content_validator store_validate_content_change;
+store_content_validator store_validate_content_change_judged;
+store_content_validator store_validate_content_chat_create;
+store_content_validator store_validate_content_chat_edit;
+store_content_validator store_validate_content_chat_edit_more;
+store_content_validator store_validate_content_profile;
+store_content_validator store_validate_content_send;
+store_content_validator store_validate_content_send_judged;
+store_content_validator store_validate_content_send_many;
+store_content_validator store_validate_content_send_more;
+store_content_validator store_validate_content_send_past;
+store_content_validator store_validate_content_state_set;
+store_content_validator store_validate_content_user_add;
 
 #endif

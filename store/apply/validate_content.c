@@ -89,49 +89,77 @@ static mesh_fault state_content(const Mesh__StateSet *m)
     return points <= MESH_DRAFT_MAX ? FAULT_NONE : FAULT_TEXT_TOO_LONG;
 }
 
-mesh_fault store_validate_content(const Mesh__Msg *msg)
+mesh_fault store_validate_content_send(const Mesh__Msg *msg)
 {
-    bool good = true;
-    switch (msg->body_case) {
-    case MESH__MSG__BODY_SEND:
-        return is_plain(msg->send) ? send_content(msg->send) : FAULT_INVALID;
-    case MESH__MSG__BODY_SEND_MORE:
-        return msg->send->past_ms == 0 && !is_judged(msg->send) ? send_content(msg->send) : FAULT_INVALID;
-    case MESH__MSG__BODY_SEND_JUDGED: /* only a message that is refused may be a forwarded one: its text is not here */
-        return msg->send->past_ms == 0 && (msg->send->refused || msg->send->forwarded == NULL) ? send_content(msg->send)
-                                                                                               : FAULT_INVALID;
-    case MESH__MSG__BODY_SEND_PAST:
-        return past_content(msg->send);
-    case MESH__MSG__BODY_SEND_MANY:
-        return many_content(msg->send_many);
-    case MESH__MSG__BODY_STATE_SET:
-        return state_content(msg->state_set);
-    case MESH__MSG__BODY_CHANGE:
-        return msg->change->said == 0 && !msg->change->refused ? change_content(msg->change) : FAULT_INVALID;
-    case MESH__MSG__BODY_CHANGE_JUDGED:
-        return change_content(msg->change);
-    case MESH__MSG__BODY_CHAT_CREATE:
-        good = name_or_none(msg->chat_create->name, MESH_CHAT_NAME_MAX) &&
-               name_or_none(msg->chat_create->user_name, MESH_USER_NAME_MAX);
-        break;
-    case MESH__MSG__BODY_CHAT_EDIT:
-        if (msg->chat_edit->op >= MESH__EDIT_OP__EDIT_ROLE) {
-            return FAULT_INVALID; /* it must come as chat_edit_more */
-        }
-        /* fall through */
-    case MESH__MSG__BODY_CHAT_EDIT_MORE:
-        good = name_or_none(msg->chat_edit->name, MESH_CHAT_NAME_MAX) &&
-               name_or_none(msg->chat_edit->user_name, MESH_USER_NAME_MAX) && is_good_picture(msg->chat_edit);
-        break;
-    case MESH__MSG__BODY_USER_PUT:
-    case MESH__MSG__BODY_USER_ADD: /* a token's name is as it is */
-        good = msg->user_add->card == NULL || name_or_none(msg->user_add->name, MESH_USER_NAME_MAX);
-        break;
-    case MESH__MSG__BODY_PROFILE:
-        good = mesh_content_name(msg->profile->name, MESH_USER_NAME_MAX);
-        break;
-    default:
-        break;
-    }
-    return good ? FAULT_NONE : FAULT_INVALID;
+    return is_plain(msg->send) ? send_content(msg->send) : FAULT_INVALID;
+}
+
+mesh_fault store_validate_content_send_more(const Mesh__Msg *msg)
+{
+    return msg->send->past_ms == 0 && !is_judged(msg->send) ? send_content(msg->send) : FAULT_INVALID;
+}
+
+mesh_fault store_validate_content_send_judged(const Mesh__Msg *msg)
+{
+    /* A forwarded message is allowed only if moderation rejected it, because its text is not available here. */
+    return msg->send->past_ms == 0 && (msg->send->refused || msg->send->forwarded == NULL) ? send_content(msg->send)
+                                                                                           : FAULT_INVALID;
+}
+
+mesh_fault store_validate_content_send_past(const Mesh__Msg *msg)
+{
+    return past_content(msg->send);
+}
+
+mesh_fault store_validate_content_send_many(const Mesh__Msg *msg)
+{
+    return many_content(msg->send_many);
+}
+
+mesh_fault store_validate_content_state_set(const Mesh__Msg *msg)
+{
+    return state_content(msg->state_set);
+}
+
+mesh_fault store_validate_content_change(const Mesh__Msg *msg)
+{
+    return msg->change->said == 0 && !msg->change->refused ? change_content(msg->change) : FAULT_INVALID;
+}
+
+mesh_fault store_validate_content_change_judged(const Mesh__Msg *msg)
+{
+    return change_content(msg->change);
+}
+
+mesh_fault store_validate_content_chat_create(const Mesh__Msg *msg)
+{
+    const Mesh__ChatCreate *m = msg->chat_create;
+    bool valid = name_or_none(m->name, MESH_CHAT_NAME_MAX) && name_or_none(m->user_name, MESH_USER_NAME_MAX);
+    return valid ? FAULT_NONE : FAULT_INVALID;
+}
+
+mesh_fault store_validate_content_chat_edit_more(const Mesh__Msg *msg)
+{
+    const Mesh__ChatEdit *m = msg->chat_edit;
+    bool valid = name_or_none(m->name, MESH_CHAT_NAME_MAX) && name_or_none(m->user_name, MESH_USER_NAME_MAX) &&
+                 is_good_picture(m);
+    return valid ? FAULT_NONE : FAULT_INVALID;
+}
+
+mesh_fault store_validate_content_chat_edit(const Mesh__Msg *msg)
+{
+    /* EDIT_ROLE and later operations must be sent as chat_edit_more. */
+    return msg->chat_edit->op >= MESH__EDIT_OP__EDIT_ROLE ? FAULT_INVALID : store_validate_content_chat_edit_more(msg);
+}
+
+mesh_fault store_validate_content_user_add(const Mesh__Msg *msg)
+{
+    /* Without a profile, the name comes from a token and is accepted as it is. */
+    bool valid = msg->user_add->card == NULL || name_or_none(msg->user_add->name, MESH_USER_NAME_MAX);
+    return valid ? FAULT_NONE : FAULT_INVALID;
+}
+
+mesh_fault store_validate_content_profile(const Mesh__Msg *msg)
+{
+    return mesh_content_name(msg->profile->name, MESH_USER_NAME_MAX) ? FAULT_NONE : FAULT_INVALID;
 }

@@ -34,6 +34,17 @@ export function previousCommit() {
 const source = (path, commit) =>
   commit ? execFileSync('git', ['show', `${commit}:${path}`], { encoding: 'utf8' }) : readFileSync(path, 'utf8');
 
+// The message types that a version can apply from its log. Older versions have a switch instead of the table.
+function logEntryTypes(commit) {
+  const file = fileWith('^static (const store_message_type types|store_fsm_handler .handler_of)', commit);
+  const text = source(file, commit);
+  const cases = /^static store_fsm_handler \*handler_of[^]*?^}/m.exec(text)?.[0];
+  const matches = cases
+    ? cases.matchAll(/case MESH__MSG__BODY_(\w+):/g)
+    : text.matchAll(/\[MESH__MSG__BODY_(\w+)\] = \{[^}]*\.apply = /g);
+  return [...matches].map(([, type]) => type);
+}
+
 // The file of the source, then or now, that has a line with this.
 const fileWith = (pattern, commit) =>
   execFileSync('git', ['grep', '-lE', pattern, ...(commit ? [commit] : []), '--', '*.c', '*.h'], { encoding: 'utf8' })
@@ -45,16 +56,13 @@ const fileWith = (pattern, commit) =>
 export function numbers(commit) {
   const define = (name) =>
     Number(new RegExp(`^#define ${name} (\\d+)`, 'm').exec(source(fileWith(`^#define ${name} `, commit), commit))[1]);
-  const handlers = /^static store_fsm_handler \*handler_of[^]*?^}/m.exec(
-    source(fileWith('^static store_fsm_handler .handler_of', commit), commit),
-  )[0];
   return {
     link_min: define('LINK_VERSION_MIN'),
     link: define('LINK_VERSION'),
     level: define('STORE_GROUP_LEVEL'),
     format: define('STORE_FORMAT'),
     format_min: commit ? undefined : define('STORE_FORMAT_MIN'),
-    kinds: [...handlers.matchAll(/case MESH__MSG__BODY_(\w+):/g)].map(([, kind]) => kind),
+    kinds: logEntryTypes(commit),
   };
 }
 

@@ -111,8 +111,9 @@ typedef struct store_fsm {
     const Mesh__Fault *over;  /* the user's day has no more of something; NULL: it has */
     char **strangers;         /* users of other shards, of whom store_fsm_room must know first */
     size_t n_strangers;
-    mesh_slot slot; /* of the key of the message being applied or answered */
-    bool forgets;   /* this entry deletes texts, or replaces them: they must leave the disk */
+    mesh_slot slot;   /* of the key of the message being applied or answered */
+    uint64_t read_ms; /* wall-clock time of the read request being served; handlers must use `stamp` */
+    bool forgets;     /* this entry deletes texts, or replaces them: they must leave the disk */
     bool ring_changed;
     bool slots_changed; /* a slot began to leave, came, or lost rows */
     mesh_slot *moved;   /* slots that store_slot_settle looks at when all messages are applied */
@@ -147,5 +148,8 @@ uint64_t store_fsm_era(const store_fsm *fsm, mesh_slot slot); /* of the inboxes 
 
 /* Applies one message of a log entry and fills in `answer`. store/apply/fsm.c calls it with validated fields. */
 typedef void store_fsm_handler(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer);
+
+/* Responds to one read request from the rows, without changing them. `answer` borrows from arena. */
+typedef void store_fsm_reader(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer);
 
 #endif

@@ -17,10 +17,6 @@
 #include "store/apply/common/names.h"
 #include "store/apply/common/retention_rules.h"
 #include "store/apply/model/permissions.h"
-#include "store/apply/read/read_push.h"
-#include "store/apply/user/account.h"
-#include "store/apply/user/blocks.h"
-#include "store/apply/user/chat_quota.h"
 
 static size_t clamp(uint32_t limit, size_t fallback, size_t max)
 {
@@ -34,7 +30,7 @@ size_t store_read_elements(const Mesh__Entry *entry)
 
 /* ---- members ---- */
 
-static void read_members(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
+void store_read_members(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__Members *ask = msg->members;
     store_chat *chat;
@@ -169,7 +165,7 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
     return MESH_OK;
 }
 
-static void read_heads(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
+void store_read_heads(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__Heads *heads = msg->heads;
     Mesh__ChatList *list = mesh_arena_alloc(arena, sizeof *list);
@@ -289,7 +285,7 @@ static mesh_err read_rows(store_fsm *fsm, mesh_arena *arena, const Mesh__InboxRe
     return err;
 }
 
-static void read_inbox(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
+void store_read_inbox(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__InboxRead *ask = msg->inbox_read;
     store_user *user;
@@ -310,66 +306,4 @@ static void read_inbox(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, 
     }
     answer->body_case = MESH__MSG__BODY_INBOX_PAGE;
     answer->inbox_page = page;
-}
-
-/* ---- by kind ---- */
-
-void store_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, uint64_t now_ms, Mesh__Msg *answer)
-{
-    fsm->slot = mesh_id_slot(fsm->hash_key, msg->key);
-    if (!store_fsm_owns(fsm, fsm->slot)) {
-        store_fsm_elsewhere(arena, answer);
-        return;
-    }
-    switch (msg->body_case) {
-    case MESH__MSG__BODY_HISTORY:
-        store_read_history(fsm, arena, msg, answer);
-        break;
-    case MESH__MSG__BODY_MEMBERS:
-        read_members(fsm, arena, msg, answer);
-        break;
-    case MESH__MSG__BODY_HEADS:
-        read_heads(fsm, arena, msg, answer);
-        break;
-    case MESH__MSG__BODY_WHO:
-        store_read_who(fsm, arena, msg, answer);
-        break;
-    case MESH__MSG__BODY_STATE_READ:
-        store_read_state(fsm, arena, msg, answer);
-        break;
-    case MESH__MSG__BODY_BLOCKS:
-        store_people_read(fsm, arena, msg, answer);
-        break;
-    case MESH__MSG__BODY_CONTACTS:
-        store_presence_contacts(fsm, arena, msg, answer);
-        break;
-    case MESH__MSG__BODY_ROOM_ASK:
-        store_fsm_room_read(fsm, arena, msg, answer);
-        break;
-    case MESH__MSG__BODY_FILE_ASK:
-    case MESH__MSG__BODY_FILE_ASK_SENT:
-        store_read_file(fsm, arena, msg, answer);
-        break;
-    case MESH__MSG__BODY_CARD_ASK:
-        store_account_card(fsm, arena, msg->card_ask, answer);
-        break;
-    case MESH__MSG__BODY_CARDS:
-        store_account_cards(fsm, arena, msg->cards, answer);
-        break;
-    case MESH__MSG__BODY_ACCOUNT_ASK:
-        store_account_read(fsm, arena, msg->account_ask, answer);
-        break;
-    case MESH__MSG__BODY_PERMIT:
-        store_presence_permit(fsm, arena, msg, answer);
-        break;
-    case MESH__MSG__BODY_PUSH_ASK:
-        store_push_tell(fsm, arena, msg->push_ask, now_ms, answer);
-        break;
-    case MESH__MSG__BODY_USER_CHATS:
-        store_read_user_chats(fsm, arena, msg, answer);
-        break;
-    default:
-        read_inbox(fsm, arena, msg, answer);
-        break;
-    }
 }

@@ -28,4 +28,6 @@ MESH_MUST mesh_err store_push_gone(store_fsm *fsm, const Mesh__Entry *row, bool 
 /* Answer a push_ask, of an operator or of the user. */
 void store_push_tell(store_fsm *fsm, mesh_arena *arena, const Mesh__PushAsk *ask, uint64_t now_ms, Mesh__Msg *answer);
 
+store_fsm_reader store_read_push_ask; /* the same, for a push_ask from a router */
+
 #endif

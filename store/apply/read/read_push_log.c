@@ -220,3 +220,8 @@ void store_push_tell(store_fsm *fsm, mesh_arena *arena, const Mesh__PushAsk *ask
     answer->body_case = MESH__MSG__BODY_PUSH_TOLD;
     answer->push_told = q.told;
 }
+
+void store_read_push_ask(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
+{
+    store_push_tell(fsm, arena, msg->push_ask, fsm->read_ms, answer);
+}

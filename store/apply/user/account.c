@@ -157,8 +157,9 @@ void store_apply_user_add(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
 
 /* ---- accounts ---- */
 
-void store_account_read(store_fsm *fsm, mesh_arena *arena, const Mesh__AccountAsk *ask, Mesh__Msg *answer)
+void store_account_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
+    const Mesh__AccountAsk *ask = msg->account_ask;
     Store__PersonRow row;
     store_user *user;
     Mesh__Account *account = mesh_arena_alloc(arena, sizeof *account);
@@ -258,8 +259,9 @@ static mesh_err read_card(store_fsm *fsm, mesh_arena *arena, const char *id, boo
     return err;
 }
 
-void store_account_card(store_fsm *fsm, mesh_arena *arena, const Mesh__CardAsk *ask, Mesh__Msg *answer)
+void store_account_card(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
+    const Mesh__CardAsk *ask = msg->card_ask;
     Mesh__Card *card;
     if (read_card(fsm, arena, ask->user, ask->known, &card) != MESH_OK) {
         store_fsm_broken(fsm, arena, answer);
@@ -273,8 +275,9 @@ void store_account_card(store_fsm *fsm, mesh_arena *arena, const Mesh__CardAsk *
 
 /* The lists of the question outlive the answer. A user whose slot has moved is asked about again, like those of other
  * shards. That of the key is here, so each answer gets further. */
-void store_account_cards(store_fsm *fsm, mesh_arena *arena, const Mesh__Cards *ask, Mesh__Msg *answer)
+void store_account_cards(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
+    const Mesh__Cards *ask = msg->cards;
     Mesh__Cards *told = mesh_arena_alloc(arena, sizeof *told);
     mesh__cards__init(told);
     told->rest = mesh_arena_alloc(arena, (ask->n_rest + ask->n_users) * sizeof *told->rest);

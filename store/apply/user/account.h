@@ -30,11 +30,11 @@ MESH_MUST mesh_err store_account_came(store_fsm *fsm, mesh_arena *arena, store_u
 /* Has nobody acted as this user yet, with a device or without? Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_account_never_came(store_fsm *fsm, store_user *user, bool *never_p);
 /* Answer account_ask. */
-void store_account_read(store_fsm *fsm, mesh_arena *arena, const Mesh__AccountAsk *ask, Mesh__Msg *answer);
+store_fsm_reader store_account_read;
 /* Answer card_ask: what others see of a user. */
-void store_account_card(store_fsm *fsm, mesh_arena *arena, const Mesh__CardAsk *ask, Mesh__Msg *answer);
+store_fsm_reader store_account_card;
 /* Answer cards: those of these users who have come. */
-void store_account_cards(store_fsm *fsm, mesh_arena *arena, const Mesh__Cards *ask, Mesh__Msg *answer);
+store_fsm_reader store_account_cards;
 /* A revocation may bring a new password, or end the account. FAULT_CONFLICT: the password is another one by now.
  * FAULT_NOT_FOUND: there is no account. FAULT_UNAVAILABLE: rows did not read back, see fsm->error. */
 mesh_fault store_account_change(store_fsm *fsm, store_user *user, const Mesh__Revoke *revoke);

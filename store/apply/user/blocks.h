@@ -38,6 +38,6 @@ void store_people_rename(store_fsm *fsm, store_user *user, const char *name);
 /* The same, if the user does not have this name of their own already. */
 void store_people_call(store_fsm *fsm, store_user *user, const char *name);
 /* Answer `blocks`: a page of those whom the user blocks, by id. */
-void store_people_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer);
+store_fsm_reader store_people_read;
 
 #endif

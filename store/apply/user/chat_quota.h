@@ -16,6 +16,6 @@ mesh_fault store_fsm_room(store_fsm *fsm, const char *by, const char *const *use
 bool store_fsm_is_app(const store_fsm *fsm, const char *user);
 
 /* Answer room_ask: the same of users of this shard, for the store of a chat in another one. */
-void store_fsm_room_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer);
+store_fsm_reader store_fsm_room_read;
 
 #endif

@@ -1,5 +1,5 @@
 /* A user's state feed at a store core: what each device learns of mutes, drafts and settings, and of which changes. */
-#include "store/apply/validate.h"
+#include "store/apply/message_types.h"
 #include "tests/fixtures/store/state.h"
 
 TEST(a_device_that_was_away_gets_each_chat_once)

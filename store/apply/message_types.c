@@ -1,0 +1,299 @@
+/* The table of node message types that a store accepts, indexed by body case.
+ *
+ * Danger: the columns `apply`, `keyed`, `validate`, `level` and `body_level` determine how a log entry is applied, so
+ * they must agree on all replicas. To add a type of log entry, follow rule 7 in proto/README.md.
+ *
+ * scripts/versions.sh and tests/lib/versions.mjs search this file for `.apply = `. */
+#include "store/apply/message_types.h"
+
+#include "mesh/version.h"
+#include "store/apply/apply_shard.h"
+#include "store/apply/apply_slot.h"
+#include "store/apply/chat/apply_change.h"
+#include "store/apply/chat/apply_chat.h"
+#include "store/apply/chat/apply_send.h"
+#include "store/apply/chat/message_retention.h"
+#include "store/apply/chat/reports.h"
+#include "store/apply/chat/webhook_undelivered.h"
+#include "store/apply/common/retention_clock.h"
+#include "store/apply/common/webhook_queue.h"
+#include "store/apply/read/read.h"
+#include "store/apply/read/read_push.h"
+#include "store/apply/user/account.h"
+#include "store/apply/user/apply_device.h"
+#include "store/apply/user/apply_inbox.h"
+#include "store/apply/user/apply_state.h"
+#include "store/apply/user/blocks.h"
+#include "store/apply/user/chat_quota.h"
+#include "store/apply/user/erase.h"
+#include "store/apply/user/presence.h"
+#include "store/apply/user/push.h"
+#include "store/apply/validate.h"
+
+static bool always(const Mesh__Msg *msg)
+{
+    (void)msg;
+    return true;
+}
+
+static bool read_has_receipts(const Mesh__Msg *msg)
+{
+    return msg->read->receipts;
+}
+
+static bool ack_has_receipts(const Mesh__Msg *msg)
+{
+    return msg->inbox_ack->receipts;
+}
+
+static uint32_t attach_once_level(const Mesh__Msg *msg)
+{
+    return msg->attach_once->level;
+}
+
+static uint32_t slot_rows_level(const Mesh__Msg *msg)
+{
+    return msg->slot_rows->level;
+}
+
+static uint32_t outbox_done_level(const Mesh__Msg *msg)
+{
+    return msg->outbox_done->level;
+}
+
+static uint32_t read_level(const Mesh__Msg *msg)
+{
+    return msg->read->marks || msg->read->seen ? STORE_GROUP_LEVEL_CONVERSATION : 0;
+}
+
+static uint32_t inbox_ack_level(const Mesh__Msg *msg)
+{
+    return msg->inbox_ack->marks || msg->inbox_ack->seen ? STORE_GROUP_LEVEL_CONVERSATION : 0;
+}
+
+static uint32_t append_level(const Mesh__Msg *msg)
+{
+    return msg->append->entry != NULL && msg->append->entry->n_marks > 0 ? STORE_GROUP_LEVEL_CONVERSATION : 0;
+}
+
+static uint32_t hooks_level(const Mesh__Msg *msg)
+{
+    for (size_t i = 0; i < msg->hooks->n_hooks; i++) {
+        if (msg->hooks->hooks[i]->tenant[0] != '\0') {
+            return STORE_GROUP_LEVEL_APPS;
+        }
+    }
+    return 0;
+}
+
+/* clang-format off */
+static const store_message_type types[] = {
+    /* Writes to a chat */
+    [MESH__MSG__BODY_SEND] = {
+        .kind = STORE_KIND_WRITE, .apply = store_apply_send, .keyed = true, .validate = store_validate_send,
+        .content = store_validate_content_send, .uses_outbox = always },
+    [MESH__MSG__BODY_SEND_MORE] = {
+        .kind = STORE_KIND_WRITE, .apply = store_apply_send, .keyed = true, .validate = store_validate_send,
+        .content = store_validate_content_send_more, .level = STORE_GROUP_LEVEL_CONVERSATION, .uses_outbox = always },
+    [MESH__MSG__BODY_SEND_PAST] = {
+        .kind = STORE_KIND_WRITE, .apply = store_apply_send, .keyed = true, .validate = store_validate_send,
+        .content = store_validate_content_send_past, .level = STORE_GROUP_LEVEL_CONVERSATION, .uses_outbox = always },
+    [MESH__MSG__BODY_SEND_MANY] = {
+        .kind = STORE_KIND_WRITE, .apply = store_apply_send_many, .keyed = true, .validate = store_validate_send_many,
+        .content = store_validate_content_send_many, .level = STORE_GROUP_LEVEL_CONVERSATION, .uses_outbox = always },
+    [MESH__MSG__BODY_SEND_JUDGED] = {
+        .kind = STORE_KIND_WRITE, .apply = store_apply_send, .keyed = true, .validate = store_validate_send,
+        .content = store_validate_content_send_judged, .level = STORE_GROUP_LEVEL_CONVERSATION, .uses_outbox = always },
+    [MESH__MSG__BODY_CHANGE] = {
+        .kind = STORE_KIND_WRITE, .apply = store_apply_change, .keyed = true, .validate = store_validate_change,
+        .content = store_validate_content_change, .level = STORE_GROUP_LEVEL_CONVERSATION, .uses_outbox = always },
+    [MESH__MSG__BODY_CHANGE_JUDGED] = {
+        .kind = STORE_KIND_WRITE, .apply = store_apply_change, .keyed = true, .validate = store_validate_change,
+        .content = store_validate_content_change_judged, .level = STORE_GROUP_LEVEL_CONVERSATION,
+        .uses_outbox = always },
+    [MESH__MSG__BODY_CHAT_CREATE] = {
+        .kind = STORE_KIND_WRITE, .apply = store_apply_chat_create, .keyed = true,
+        .validate = store_validate_chat_create, .content = store_validate_content_chat_create, .uses_outbox = always },
+    [MESH__MSG__BODY_CHAT_EDIT] = {
+        .kind = STORE_KIND_WRITE, .apply = store_apply_chat_edit, .keyed = true, .validate = store_validate_chat_edit,
+        .content = store_validate_content_chat_edit, .uses_outbox = always },
+    [MESH__MSG__BODY_CHAT_EDIT_MORE] = {
+        .kind = STORE_KIND_WRITE, .apply = store_apply_chat_edit, .keyed = true, .validate = store_validate_chat_edit,
+        .content = store_validate_content_chat_edit_more, .level = STORE_GROUP_LEVEL_CONVERSATION,
+        .uses_outbox = always },
+    [MESH__MSG__BODY_READ] = {
+        .kind = STORE_KIND_WRITE, .apply = store_apply_read, .keyed = true, .validate = store_validate_read,
+        .body_level = read_level, .uses_outbox = read_has_receipts },
+    [MESH__MSG__BODY_REPORT] = {
+        .kind = STORE_KIND_WRITE, .apply = store_apply_report, .keyed = true, .validate = store_validate_report,
+        .level = STORE_GROUP_LEVEL_CONVERSATION },
+    [MESH__MSG__BODY_REPORT_DONE] = {
+        .kind = STORE_KIND_WRITE, .apply = store_apply_report_done, .keyed = true,
+        .validate = store_validate_report_done, .level = STORE_GROUP_LEVEL_CONVERSATION, .from_operator = true },
+
+    /* Writes to a user. An append is not keyed: its users are in several slots, and the handler checks each one. */
+    [MESH__MSG__BODY_APPEND] = {
+        .kind = STORE_KIND_WRITE, .apply = store_apply_append, .validate = store_validate_append,
+        .body_level = append_level },
+    [MESH__MSG__BODY_ATTACH] = {
+        .kind = STORE_KIND_WRITE, .apply = store_apply_attach, .keyed = true, .validate = store_validate_attach,
+        .essential = true },
+    [MESH__MSG__BODY_INBOX_ACK] = {
+        .kind = STORE_KIND_WRITE, .apply = store_apply_inbox_ack, .keyed = true, .validate = store_validate_inbox_ack,
+        .body_level = inbox_ack_level, .uses_outbox = ack_has_receipts, .essential = true },
+    [MESH__MSG__BODY_PROFILE] = {
+        .kind = STORE_KIND_WRITE, .apply = store_apply_profile, .keyed = true, .validate = store_validate_profile,
+        .content = store_validate_content_profile },
+    [MESH__MSG__BODY_STATE_SET] = {
+        .kind = STORE_KIND_WRITE, .apply = store_apply_state_set, .keyed = true, .validate = store_validate_state_set,
+        .content = store_validate_content_state_set, .level = STORE_GROUP_LEVEL_CONVERSATION },
+    [MESH__MSG__BODY_LAST_SEEN] = {
+        .kind = STORE_KIND_WRITE, .apply = store_apply_last_seen, .keyed = true, .validate = store_validate_last_seen,
+        .level = STORE_GROUP_LEVEL_CONVERSATION },
+    [MESH__MSG__BODY_PUSH_SET] = {
+        .kind = STORE_KIND_WRITE, .apply = store_apply_push_set, .keyed = true, .validate = store_validate_push_set,
+        .level = STORE_GROUP_LEVEL_CONVERSATION },
+    [MESH__MSG__BODY_REVOKE] = {
+        .kind = STORE_KIND_WRITE, .apply = store_apply_revoke, .keyed = true, .validate = store_validate_revoke,
+        .level = STORE_GROUP_LEVEL_CONVERSATION },
+    [MESH__MSG__BODY_CODE_USE] = {
+        .kind = STORE_KIND_WRITE, .apply = store_apply_code_use, .keyed = true, .validate = store_validate_code_use,
+        .level = STORE_GROUP_LEVEL_CONVERSATION },
+    [MESH__MSG__BODY_ERASE] = {
+        .kind = STORE_KIND_WRITE, .apply = store_apply_erase, .keyed = true, .validate = store_validate_erase,
+        .level = STORE_GROUP_LEVEL_CONVERSATION, .from_operator = true },
+    [MESH__MSG__BODY_USER_ADD] = {
+        .kind = STORE_KIND_WRITE, .apply = store_apply_user_add, .keyed = true, .validate = store_validate_user_add,
+        .content = store_validate_content_user_add, .level = STORE_GROUP_LEVEL_CONVERSATION },
+    [MESH__MSG__BODY_USER_PUT] = {
+        .kind = STORE_KIND_WRITE, .apply = store_apply_user_add, .keyed = true, .validate = store_validate_user_add,
+        .content = store_validate_content_user_add, .level = STORE_GROUP_LEVEL_APPS },
+    [MESH__MSG__BODY_CARD_SET] = {
+        .kind = STORE_KIND_WRITE, .apply = store_apply_card_set, .keyed = true, .validate = store_validate_card_set,
+        .level = STORE_GROUP_LEVEL_CONVERSATION },
+    [MESH__MSG__BODY_SPEND] = {
+        .kind = STORE_KIND_WRITE, .apply = store_apply_spend, .keyed = true, .validate = store_validate_spend,
+        .level = STORE_GROUP_LEVEL_CONVERSATION },
+
+    /* Slot moves */
+    [MESH__MSG__BODY_SLOT_MOVE] = {
+        .kind = STORE_KIND_WRITE, .apply = store_apply_slot_move, .validate = store_validate_slot_move,
+        .from_operator = true },
+    [MESH__MSG__BODY_SLOT_ROWS] = {
+        .kind = STORE_KIND_WRITE, .apply = store_apply_slot_rows, .validate = store_validate_slot_rows,
+        .body_level = slot_rows_level },
+    [MESH__MSG__BODY_MAP_SET] = {
+        .kind = STORE_KIND_WRITE, .apply = store_apply_map_set, .validate = store_validate_map_set, .essential = true },
+
+    /* Reads */
+    [MESH__MSG__BODY_ACCOUNT_ASK] = {
+        .kind = STORE_KIND_READ, .read = store_account_read, .validate = store_validate_account_ask },
+    [MESH__MSG__BODY_BLOCKS] = {
+        .kind = STORE_KIND_READ, .read = store_people_read, .validate = store_validate_blocks },
+    [MESH__MSG__BODY_CARDS] = {
+        .kind = STORE_KIND_READ, .read = store_account_cards, .validate = store_validate_cards },
+    [MESH__MSG__BODY_CARD_ASK] = {
+        .kind = STORE_KIND_READ, .read = store_account_card, .validate = store_validate_card_ask },
+    [MESH__MSG__BODY_CONTACTS] = {
+        .kind = STORE_KIND_READ, .read = store_presence_contacts, .validate = store_validate_contacts },
+    [MESH__MSG__BODY_FILE_ASK] = {
+        .kind = STORE_KIND_READ, .read = store_read_file, .validate = store_validate_file_ask },
+    [MESH__MSG__BODY_FILE_ASK_SENT] = {
+        .kind = STORE_KIND_READ, .read = store_read_file, .validate = store_validate_file_ask_sent },
+    [MESH__MSG__BODY_HEADS] = { .kind = STORE_KIND_READ, .read = store_read_heads, .validate = store_validate_heads },
+    [MESH__MSG__BODY_HISTORY] = {
+        .kind = STORE_KIND_READ, .read = store_read_history, .validate = store_validate_history,
+        .from_operator = true },
+    [MESH__MSG__BODY_INBOX_READ] = {
+        .kind = STORE_KIND_READ, .read = store_read_inbox, .validate = store_validate_inbox_read },
+    [MESH__MSG__BODY_MEMBERS] = {
+        .kind = STORE_KIND_READ, .read = store_read_members, .validate = store_validate_members },
+    [MESH__MSG__BODY_PERMIT] = {
+        .kind = STORE_KIND_READ, .read = store_presence_permit, .validate = store_validate_permit },
+    [MESH__MSG__BODY_PUSH_ASK] = {
+        .kind = STORE_KIND_READ, .read = store_read_push_ask, .validate = store_validate_push_ask },
+    [MESH__MSG__BODY_ROOM_ASK] = {
+        .kind = STORE_KIND_READ, .read = store_fsm_room_read, .validate = store_validate_room_ask },
+    [MESH__MSG__BODY_STATE_READ] = {
+        .kind = STORE_KIND_READ, .read = store_read_state, .validate = store_validate_state_read,
+        .from_operator = true },
+    [MESH__MSG__BODY_USER_CHATS] = {
+        .kind = STORE_KIND_READ, .read = store_read_user_chats, .validate = store_validate_user_chats,
+        .from_operator = true },
+    [MESH__MSG__BODY_WHO] = { .kind = STORE_KIND_READ, .read = store_read_who, .validate = store_validate_who },
+
+    /* Control messages from routers. mesh_ring_set validates a ring when it is applied. */
+    [MESH__MSG__BODY_LEASE] = { .kind = STORE_KIND_OTHER, .validate = store_validate_lease },
+    [MESH__MSG__BODY_DELIVERED] = { .kind = STORE_KIND_OTHER, .validate = store_validate_delivered },
+    [MESH__MSG__BODY_PUSH_AWAKE] = { .kind = STORE_KIND_OTHER, .validate = store_validate_push_awake },
+    [MESH__MSG__BODY_RING] = { .kind = STORE_KIND_OTHER, .apply = store_apply_ring, .validate = always },
+
+    /* Responses from other shards */
+    [MESH__MSG__BODY_SLOT_TAKEN] = { .kind = STORE_KIND_ANSWER, .validate = store_validate_slot_taken },
+    [MESH__MSG__BODY_DONE] = { .kind = STORE_KIND_ANSWER, .validate = always },
+    [MESH__MSG__BODY_FAULT] = { .kind = STORE_KIND_ANSWER, .validate = always },
+
+    /* Messages from push nodes */
+    [MESH__MSG__BODY_PUSH_FATES] = {
+        .apply = store_apply_push_fates, .keyed = true, .validate = store_validate_push_fates,
+        .level = STORE_GROUP_LEVEL_CONVERSATION },
+    [MESH__MSG__BODY_HOOK_ANSWER] = { .validate = store_validate_hook_answer },
+
+    /* Log entries that only the leader writes */
+    [MESH__MSG__BODY_ATTACH_ONCE] = {
+        .apply = store_apply_attach_once, .keyed = true, .validate = store_validate_attach,
+        .level = STORE_GROUP_LEVEL_ATTACH_ONCE, .body_level = attach_once_level },
+    [MESH__MSG__BODY_GENESIS] = { .apply = store_apply_genesis, .validate = always },
+    [MESH__MSG__BODY_RING_SET] = { .apply = store_apply_ring_set, .validate = always },
+    [MESH__MSG__BODY_OUTBOX_DONE] = {
+        .apply = store_apply_outbox_done, .validate = always, .body_level = outbox_done_level },
+    [MESH__MSG__BODY_SLOT_GONE] = { .apply = store_apply_slot_gone, .validate = store_validate_slot_gone },
+    [MESH__MSG__BODY_SLOT_OWED] = { .apply = store_apply_slot_owed, .validate = store_validate_slot_owed },
+    [MESH__MSG__BODY_HOOKS] = {
+        .apply = store_apply_hooks, .validate = store_validate_hooks, .level = STORE_GROUP_LEVEL_CONVERSATION,
+        .body_level = hooks_level },
+    [MESH__MSG__BODY_HOOK_DONE] = {
+        .apply = store_apply_hook_done, .keyed = true, .validate = store_validate_hook_done,
+        .level = STORE_GROUP_LEVEL_CONVERSATION },
+    [MESH__MSG__BODY_HOOK_MISSED] = {
+        .apply = store_apply_hook_missed, .keyed = true, .validate = store_validate_hook_missed,
+        .level = STORE_GROUP_LEVEL_CONVERSATION },
+    [MESH__MSG__BODY_EXPIRE] = {
+        .apply = store_apply_expire, .validate = store_validate_expire, .level = STORE_GROUP_LEVEL_CONVERSATION },
+    [MESH__MSG__BODY_TICK] = { .apply = store_apply_tick, .validate = always, .level = STORE_GROUP_LEVEL_CONVERSATION },
+};
+/* clang-format on */
+
+const store_message_type *store_message_type_of(const Mesh__Msg *msg)
+{
+    static const store_message_type unknown = { .kind = STORE_KIND_UNKNOWN };
+    size_t index = (size_t)msg->body_case;
+    return index < sizeof types / sizeof *types ? &types[index] : &unknown;
+}
+
+bool store_validate_fields(const Mesh__Msg *msg)
+{
+    const store_message_type *type = store_message_type_of(msg);
+    return type->validate != NULL && type->validate(msg);
+}
+
+mesh_fault store_validate_content(const Mesh__Msg *msg)
+{
+    const store_message_type *type = store_message_type_of(msg);
+    return type->content != NULL ? type->content(msg) : FAULT_NONE;
+}
+
+uint32_t store_fsm_level_of(const Mesh__Msg *msg)
+{
+    if (msg->begin != NULL && msg->begin->apps_known) {
+        return STORE_GROUP_LEVEL_APPS;
+    }
+    const store_message_type *type = store_message_type_of(msg);
+    uint32_t level = type->body_level != NULL ? type->body_level(msg) : 0;
+    return level > type->level ? level : type->level;
+}
+
+size_t store_fsm_more(const Mesh__Msg *msg)
+{
+    return msg->body_case == MESH__MSG__BODY_SEND_MANY && msg->send_many->n_sends > 0 ? msg->send_many->n_sends - 1 : 0;
+}

@@ -1,0 +1,47 @@
+/* Describes each node message type that a store accepts: how it is routed, validated and handled. */
+#ifndef STORE_MESSAGE_TYPES_H
+#define STORE_MESSAGE_TYPES_H
+
+#include "store/apply/model/fsm_state.h"
+#include "store/apply/validate.h"
+
+/* How a store treats a message that it receives from a router. */
+typedef enum store_kind {
+    STORE_KIND_UNKNOWN, /* routers may not send it */
+    STORE_KIND_WRITE,   /* replicated through the log */
+    STORE_KIND_READ,    /* served from the rows, once this replica has confirmed that it is the leader */
+    STORE_KIND_OTHER,   /* control message, handled in store/core_message.c */
+    STORE_KIND_ANSWER   /* response to a request that this store sent to another shard (store/slot_move.h) */
+} store_kind;
+
+typedef struct store_message_type {
+    store_kind kind;
+    store_fsm_handler *apply;                     /* NULL if this version cannot apply the type from the log */
+    store_fsm_reader *read;                       /* set for STORE_KIND_READ only */
+    store_field_validator *validate;              /* NULL if stores do not accept the type */
+    store_content_validator *content;             /* NULL if the type has no user content */
+    uint32_t (*body_level)(const Mesh__Msg *msg); /* the level that fields of the body need; may be NULL */
+    /* Returns true if the write must be rejected while the outbox backlog is full. NULL means never. */
+    bool (*uses_outbox)(const Mesh__Msg *msg);
+    uint32_t level;     /* the STORE_GROUP_LEVEL that introduced the type; 0 if every version knows it */
+    bool keyed;         /* applied only if this shard owns the slot of the message's key */
+    bool essential;     /* accepted even when disk space is low, because users could not keep reading without it */
+    bool from_operator; /* operator commands, such as `parley user export`, may send it like a router */
+} store_message_type;
+
+/* Never returns NULL. For an unknown type, all fields are zero. */
+const store_message_type *store_message_type_of(const Mesh__Msg *msg);
+
+/* Runs the type's field validator. Returns false for an unknown type. */
+bool store_validate_fields(const Mesh__Msg *msg);
+
+/* Runs the type's content validator. Returns FAULT_NONE if the message may be committed. */
+mesh_fault store_validate_content(const Mesh__Msg *msg);
+
+/* Returns the lowest STORE_GROUP_LEVEL that supports this message and its contents, or 0 if every version does. */
+uint32_t store_fsm_level_of(const Mesh__Msg *msg);
+
+/* Returns the number of messages that msg contains beyond the first. Only a send_many contains several. */
+size_t store_fsm_more(const Mesh__Msg *msg);
+
+#endif

@@ -1,0 +1,65 @@
+/* Checks that the rows of the store's message type table are consistent. */
+#include "mesh/version.h"
+#include "store/apply/message_types.h"
+#include "tests/fixtures/test.h"
+
+#define BODY_CASES 1024 /* well above the highest field number of mesh.Msg */
+
+#define CHECK(body_case, condition)                                                                                    \
+    do {                                                                                                               \
+        if (!(condition)) {                                                                                            \
+            fail_msg("body case %u: %s", body_case, #condition);                                                       \
+        }                                                                                                              \
+    } while (0)
+
+static const store_message_type *type_of(unsigned body_case)
+{
+    Mesh__Msg msg = MESH__MSG__INIT;
+    msg.body_case = (Mesh__Msg__BodyCase)body_case;
+    return store_message_type_of(&msg);
+}
+
+TEST(every_accepted_type_has_a_validator_and_the_handler_for_its_kind)
+{
+    for (unsigned n = 0; n < BODY_CASES; n++) {
+        const store_message_type *type = type_of(n);
+        CHECK(n, type->validate != NULL || (type->kind == STORE_KIND_UNKNOWN && type->apply == NULL));
+        CHECK(n, type->kind != STORE_KIND_WRITE || type->apply != NULL);
+        CHECK(n, (type->kind == STORE_KIND_READ) == (type->read != NULL));
+        CHECK(n, type->apply == NULL || (type->kind != STORE_KIND_READ && type->kind != STORE_KIND_ANSWER));
+    }
+}
+
+TEST(columns_are_set_only_where_they_have_an_effect)
+{
+    for (unsigned n = 0; n < BODY_CASES; n++) {
+        const store_message_type *type = type_of(n);
+        bool write = type->kind == STORE_KIND_WRITE;
+        CHECK(n, type->apply != NULL || (!type->keyed && type->level == 0 && type->body_level == NULL));
+        CHECK(n, write || (type->content == NULL && type->uses_outbox == NULL && !type->essential));
+        CHECK(n, write || type->kind == STORE_KIND_READ || !type->from_operator);
+        CHECK(n, type->level <= STORE_GROUP_LEVEL);
+    }
+}
+
+/* Without `keyed`, a write could be applied to a slot that has just moved to another shard. */
+TEST(writes_are_keyed_unless_their_handler_checks_the_slot)
+{
+    for (unsigned n = 0; n < BODY_CASES; n++) {
+        bool checks_slot = n == MESH__MSG__BODY_APPEND || n == MESH__MSG__BODY_SLOT_MOVE ||
+                           n == MESH__MSG__BODY_SLOT_ROWS || n == MESH__MSG__BODY_MAP_SET;
+        CHECK(n, type_of(n)->kind != STORE_KIND_WRITE || type_of(n)->keyed != checks_slot);
+    }
+}
+
+TEST(unknown_types_fail_validation)
+{
+    const unsigned unknown[] = { MESH__MSG__BODY__NOT_SET, MESH__MSG__BODY_NODE_HELLO, BODY_CASES, INT32_MAX };
+    for (size_t i = 0; i < sizeof unknown / sizeof *unknown; i++) {
+        Mesh__Msg msg = MESH__MSG__INIT;
+        msg.body_case = (Mesh__Msg__BodyCase)unknown[i];
+        assert_int_equal(store_message_type_of(&msg)->kind, STORE_KIND_UNKNOWN);
+        assert_null(store_message_type_of(&msg)->apply);
+        assert_false(store_validate_fields(&msg));
+    }
+}
