@@ -1,9 +1,8 @@
-/* store/apply/apply_shard.c: the handlers of genesis, ring_set, ring and outbox_done: messages that the leader itself
- * puts into the log (store/leader.c). Called by store/apply/fsm.c.
+/* Handlers for genesis, ring_set, ring and outbox_done, which the leader itself writes to the log (store/leader.c).
  *
- * Danger: all replicas must write the same ring row, but their configs differ while a new one is rolled out, and
- * fsm->ring lacks the routers that this replica's config does not have. So the routers of the row come from the log or
- * from the former row. Only the epoch and the map, which do not depend on the config, come from fsm->ring. */
+ * Danger: all replicas must write the same ring row. Their configs differ during a rollout, and fsm->ring omits the
+ * routers that are missing from this replica's config. The routers in the row must therefore come from the log or from
+ * the previous row. Only the epoch and the map, which do not depend on the config, are taken from fsm->ring. */
 #include "store/apply/apply_shard.h"
 
 #include <string.h>
@@ -14,7 +13,7 @@ void store_apply_genesis(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer
 {
     (void)answer;
     if (fsm->era != 0) {
-        return; /* only the first genesis counts */
+        return; /* only the first genesis takes effect */
     }
     Store__ShardRow row = STORE__SHARD_ROW__INIT;
     row.era = msg->genesis->era;
@@ -37,7 +36,7 @@ void store_apply_ring_set(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
     ring.n_map = set->n_map > 0 ? set->n_map : before->n_map;
     ring.map = set->n_map > 0 ? set->map : before->map;
     if (mesh_ring_set(fsm->ring, &ring) != MESH_OK) {
-        return; /* no leader makes such a map: every replica keeps the ring that it has */
+        return; /* no leader creates such a map; every replica keeps its current ring */
     }
     store_key key;
     store_key_ring(&key);
@@ -45,8 +44,8 @@ void store_apply_ring_set(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
     fsm->ring_changed = true;
 }
 
-/* In every shard but 0: a ring that shard 0 made and a router sent. It goes through the log, so that all replicas of
- * this shard apply the following entries with the same map. An older ring changes nothing. */
+/* Applies a ring that shard 0 created and a router forwarded. It goes through the log so that all replicas of this
+ * shard apply later entries with the same map. Shard 0 ignores it, and an older ring changes nothing. */
 void store_apply_ring(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     (void)answer;

@@ -1,6 +1,5 @@
-/* store/apply/apply_slot.c: the handlers of slot_move, slot_rows, map_set, slot_gone and slot_owed: the steps by which
- * a slot moves to another shard (store/apply/model/slot.h). Called by store/apply/fsm.c; the answers go to
- * store/slot_move.c of the shard that the slot leaves, by way of a router. */
+/* Handlers for the steps that move a slot to another shard (store/apply/model/slot.h). Responses go through a router to
+ * store/slot_move.c on the source shard. */
 #include "store/apply/apply_slot.h"
 
 #include <string.h>
@@ -14,11 +13,11 @@
 #include "store/apply/user/inbox_rewrite.h"
 #include "store/kv/kv_rows.h"
 
-/* One SlotGone copies so many bytes of long entries. Danger: this number decides what a log entry does. How to change
- * it: proto/README.md, rule 6. */
+/* Bytes of long entries that one SlotGone copies. Danger: this value affects how log entries are applied. To change it,
+ * follow rule 6 in proto/README.md. */
 #define GONE_BYTES (256u * 1024)
 
-/* ---- at the shard it leaves ---- */
+/* ---- source shard ---- */
 
 void store_apply_slot_move(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
@@ -26,15 +25,15 @@ void store_apply_slot_move(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     mesh_slot slot = (mesh_slot)m->slot;
     store_slot *s = &fsm->slots[slot];
     if (s->state == STORE_SLOT_LEAVING && s->shard == m->shard) {
-        store_fsm_done(fsm->arena, answer); /* the same request again */
+        store_fsm_done(fsm->arena, answer); /* retry of the same request */
     } else if (m->shard == fsm->shard) {
         store_fsm_fault(fsm->arena, answer, FAULT_INVALID);
     } else if (store_slot_leaving(fsm) < MESH_SLOTS) {
-        store_fsm_fault(fsm->arena, answer, FAULT_BUSY); /* slots leave one after the other */
+        store_fsm_fault(fsm->arena, answer, FAULT_BUSY); /* only one slot may leave at a time */
     } else if (!store_fsm_owns(fsm, slot)) {
         store_fsm_fault(fsm->arena, answer, FAULT_NOT_FOUND);
     } else if (mesh_ring_shard(fsm->ring, slot) != fsm->shard) {
-        /* the slot has just come, and the map must have that first */
+        /* The slot has just arrived, and the map must reflect that before it can move again. */
         store_fsm_fault(fsm->arena, answer, FAULT_UNAVAILABLE);
     } else if (store_placeholder_user_wake_slot(fsm->users, fsm->kv, slot, fsm->rows) != MESH_OK) {
         store_fsm_broken(fsm, fsm->arena, answer);
@@ -48,7 +47,7 @@ void store_apply_slot_move(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     }
 }
 
-/* May an inbox of this shard name this entry? */
+/* Returns true if an inbox row on this shard may reference this entry instead of containing its body. */
 static bool is_named(store_fsm *fsm, mesh_slice value)
 {
     ProtobufCMessage *message;
@@ -59,11 +58,12 @@ static bool is_named(store_fsm *fsm, mesh_slice value)
         return false;
     }
     const Mesh__Entry *entry = (const Mesh__Entry *)message;
-    bool was_long = entry->deleted || entry->edited_seq > 0; /* perhaps, when it went to the inboxes */
-    return entry->shared || was_long || entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED; /* as long as its message */
+    bool was_long = entry->deleted || entry->edited_seq > 0; /* it may have been long when delivered */
+    /* An edit carries the full text. */
+    return entry->shared || was_long || entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED;
 }
 
-/* Inboxes of this shard may name an entry whose row is deleted. Keep a copy for them. */
+/* Keeps a copy of an entry whose row is being deleted, because inboxes on this shard may still reference it. */
 static void keep_copy(store_fsm *fsm, mesh_slice key, mesh_slice value)
 {
     store_key copy;
@@ -73,9 +73,9 @@ static void keep_copy(store_fsm *fsm, mesh_slice key, mesh_slice value)
     store_rows_put(fsm->rows, &copy, value, STORE_ROW_ONLY);
 }
 
-typedef struct gone { /* what one SlotGone has done */
-    size_t rows;      /* deleted */
-    size_t copied;    /* bytes of long entries */
+typedef struct gone { /* work done by one SlotGone */
+    size_t rows;      /* rows deleted */
+    size_t copied;    /* bytes of long entries copied */
 } gone;
 
 static mesh_err delete_some(store_fsm *fsm, mesh_slot slot, char table, gone *g)
@@ -118,8 +118,8 @@ void store_apply_slot_gone(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
         }
     }
     fsm->slots_changed = true;
-    fsm->forgets =
-        fsm->forgets || g.rows > 0; /* nobody tells this shard when one of the texts is deleted at the other one */
+    /* Purge the rows from disk now: this shard will not be notified if the new shard deletes one of these messages. */
+    fsm->forgets = fsm->forgets || g.rows > 0;
     if (g.rows == 0) {
         s->state = STORE_SLOT_GONE;
         fsm->eras[slot] = 0;
@@ -128,7 +128,7 @@ void store_apply_slot_gone(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     }
 }
 
-/* ---- at the shard it comes to ---- */
+/* ---- destination shard ---- */
 
 static void taken(store_fsm *fsm, const Mesh__SlotRows *part, bool whole, Mesh__Msg *answer)
 {
@@ -173,8 +173,8 @@ static void raise_fence(store_fsm *fsm, mesh_slot slot, uint64_t fence)
     }
 }
 
-/* All rows of the slot are here. The shard answers for the slot from the next log entry on (store_slot_settle): later
- * messages of this entry could not read the rows yet. */
+/* Finishes the transfer once all rows of the slot are here. The shard serves the slot only from the next log entry on
+ * (store_slot_settle), because later messages of this entry could not read the rows yet. */
 static void arrive(store_fsm *fsm, const Mesh__SlotRows *part)
 {
     mesh_slot slot = (mesh_slot)part->slot;
@@ -194,7 +194,7 @@ static bool is_touched(const store_fsm *fsm, mesh_slot slot)
     return i < fsm->n_moved;
 }
 
-/* Does this part begin where the last one ended? */
+/* Returns true if this part starts where the previous one ended. */
 static bool goes_on(const Mesh__SlotRows *part, const store_slot *s)
 {
     return part->after.len == s->after.size &&
@@ -216,7 +216,7 @@ void store_apply_slot_rows(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
         return;
     }
     if (part->move > s->move) {
-        if (s->state == STORE_SLOT_LEAVING) { /* the rows of the earlier move must be deleted first */
+        if (s->state == STORE_SLOT_LEAVING) { /* the rows from the previous move must be deleted first */
             store_fsm_elsewhere(fsm->arena, answer);
             return;
         }
@@ -242,7 +242,8 @@ void store_apply_slot_rows(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     taken(fsm, part, part->last, answer);
 }
 
-/* The inboxes of this shard have copies of the message: the shard from which the slot came could not reach them. */
+/* Applies an edit or deletion to the copies of the message in this shard's inboxes, which the slot's previous shard
+ * could not reach. */
 static mesh_err rewrite_taken(store_fsm *fsm, const Mesh__Entry *entry)
 {
     bool edited = entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED;
@@ -263,7 +264,7 @@ static mesh_err rewrite_taken(store_fsm *fsm, const Mesh__Entry *entry)
     return err == MESH_OK ? store_inbox_rewrite_copies(&w) : err;
 }
 
-/* Add the items of a row 'w' to what the outbox owes by this log entry. */
+/* Adds the items of a 'w' row to the outbox items of the current log entry. */
 static mesh_err take_owed(store_fsm *fsm, mesh_slice value)
 {
     ProtobufCMessage *message;
@@ -313,9 +314,10 @@ void store_apply_slot_owed(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     }
 }
 
-/* ---- at shard 0 ---- */
+/* ---- shard 0 ---- */
 
-/* The ring from its row, which also has the routers that this replica's config lacks. NULL: see fsm->error. */
+/* Reads the ring from its row, which also lists routers that are missing from this replica's config. Returns NULL and
+ * sets fsm->error on failure. */
 static Mesh__Ring *stored_ring(store_fsm *fsm)
 {
     ProtobufCMessage *row;

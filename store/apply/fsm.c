@@ -1,10 +1,10 @@
-/* store/apply/fsm.c: applies committed log entries to the rows. store/leader.c calls it on
- * every replica, and the leader sends the answers.
+/* Applies committed Raft log entries to the rows, and dispatches read requests. Every replica applies entries, but only
+ * the leader sends the responses.
  *
- * The happy path: store_fsm_apply opens the frame and gives each message to its handler. The handler reads through
- * rows, chats and users, and writes into the batch of rows. At the end the outbox row and the applied row are added,
- * and the batch is queued. Nobody waits until the batch is on disk. If a crash loses it, the rows are as before the
- * entry, and the log, which was synced first, has the entry again. */
+ * store_fsm_apply opens the frame and passes each message to its handler. Handlers read through the row, chat and user
+ * caches, and write to one batch. The outbox row and the applied row are added last, and the batch is queued without
+ * waiting for the disk. If a crash loses the batch, the rows are as they were before the entry, and the entry is
+ * replayed from the log, which was synced first. */
 #include "store/apply/fsm.h"
 
 #include <stdio.h>
@@ -27,7 +27,7 @@
 #include "store/apply/user/apply_inbox.h"
 #include "store/apply/user/push.h"
 
-/* ---- what a log entry leaves in the rows ---- */
+/* ---- rows written for each log entry ---- */
 
 static void pack_marks(store_fsm *fsm, const Mesh__Entry *entry, Store__OutboxItem *item)
 {
@@ -80,9 +80,8 @@ static void write_applied_row(store_fsm *fsm)
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ONLY);
 }
 
-/* Answer a message, and change the rows. A leader puts no message into the log whose fields are wrong. If one is there
- * all the same, every replica passes it over: to stop, or to refuse the data, would take out one replica after
- * another. */
+/* Applies one message and fills in its response. A leader never logs a message with invalid fields. If the log contains
+ * one anyway, every replica skips it: stopping or rejecting the data would take down one replica after another. */
 static void apply_message(store_fsm *fsm, const Mesh__Msg *msg, const store_message_type *type, Mesh__Msg *answer)
 {
     fsm->slot = mesh_id_slot(fsm->hash_key, msg->key);
@@ -109,7 +108,7 @@ static void apply_message(store_fsm *fsm, const Mesh__Msg *msg, const store_mess
     }
 }
 
-/* Give every message of the frame to its handler. */
+/* Passes each message of the frame to its handler. */
 static mesh_err apply_frame(store_fsm *fsm, mesh_slice frame, store_fsm_answered *answered, void *arg)
 {
     mesh_frame_reader reader;
@@ -126,7 +125,8 @@ static mesh_err apply_frame(store_fsm *fsm, mesh_slice frame, store_fsm_answered
         if (at + more + store_fsm_more(msg) >= STORE_ENTRY_OPS) {
             return MESH_CORRUPT;
         }
-        if (type->apply == NULL) { /* do not skip it: replicas of a later version apply it, and the rows would differ */
+        /* Do not skip the message: replicas running a newer version apply it, so the rows would diverge. */
+        if (type->apply == NULL) {
             mesh_log(MESH_ERROR, "entry_unknown", "kind=%d reason=%s next=%s", (int)msg->body_case,
                      "an entry of the log is of a kind this version does not know; a later version wrote it",
                      "downgrade is not possible: run that version, or restore a backup");
@@ -179,14 +179,15 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
         store_erase_settle(fsm);
         store_apply_inboxes(fsm);
         store_marks_settle(fsm);
-        store_message_retention_settle(fsm); /* gives marks, too */
+        store_message_retention_settle(fsm); /* may create more notices */
         store_marks_settle(fsm);
         store_state_save(fsm);
         store_push_settle(fsm);
         err = fsm->error;
     }
     for (size_t i = 0; i < fsm->n_owed; i++) {
-        mesh_content_mend(fsm->owed[i].entry, fsm->arena); /* the rows have it as it came; receivers get it mended */
+        /* The rows keep the original; recipients get a sanitized copy. */
+        mesh_content_mend(fsm->owed[i].entry, fsm->arena);
     }
     if (err != MESH_OK) {
         return fsm->error = err;
@@ -199,7 +200,8 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
         return fsm->error;
     }
     if (fsm->forgets) {
-        fsm->forgot = fsm->level >= STORE_GROUP_LEVEL_APPS ? index : 0; /* all replicas have the same row */
+        /* Older versions do not write this field, and the row must be identical on all replicas. */
+        fsm->forgot = fsm->level >= STORE_GROUP_LEVEL_APPS ? index : 0;
         store_rows_forgets(fsm->rows);
     }
     write_applied_row(fsm);

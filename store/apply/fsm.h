@@ -5,17 +5,20 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Load the state. why: what was refused. Errors: MESH_CORRUPT; MESH_CONFLICT rows of another cluster; MESH_UNSUPPORTED
- * a later version has applied entries that this one does not know. */
+/* Creates the state machine and loads its state. On failure, `why` describes the problem. Errors: MESH_CORRUPT;
+ * MESH_CONFLICT if the rows belong to another cluster; MESH_UNSUPPORTED if a newer version has applied entries that
+ * this one does not support. */
 MESH_MUST mesh_err store_fsm_new(const mesh_conf *conf, uint32_t shard, store_kv *kv, mesh_stats *stats,
                                  store_fsm **fsm_p, char *why, size_t why_size);
 void store_fsm_destroy(store_fsm **fsm_p);
 
-/* Called for each message of the entry, in order. at: its position; answer: without corr; no body: there is none. */
+/* Called for each message of a log entry, in order. `at` is the message's index. `answer` has no corr, and has no body
+ * if the message produces no response. */
 typedef void store_fsm_answered(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *answer);
 
-/* Apply one log entry. An entry up to fsm->applied is skipped. Errors, also in fsm->error: MESH_CORRUPT;
- * MESH_UNSUPPORTED the entry has a message of a later version: nothing of the entry is in the rows. */
+/* Applies one log entry, or skips it if its index is at most fsm->applied. Errors are also stored in fsm->error:
+ * MESH_CORRUPT; MESH_UNSUPPORTED if the entry contains a message from a newer version, in which case none of the entry
+ * is written. */
 MESH_MUST mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_slice payload,
                                    store_fsm_answered *answered, void *arg);
 

@@ -1,4 +1,4 @@
-/* store/apply/fsm_load.c: loads the shard's state from its rows, when store/core.c opens the database. */
+/* Creates the state machine and loads the shard's state from its rows when the database is opened. */
 #include "store/apply/model/fsm_state.h"
 
 #include <stdio.h>
@@ -12,7 +12,7 @@
 #include "store/apply/notice_dispatch.h"
 #include "store/apply/slot.h"
 
-/* Read one row. Errors: MESH_NOT_FOUND there is none; MESH_CORRUPT. */
+/* Reads one row. Errors: MESH_NOT_FOUND, MESH_CORRUPT. */
 static mesh_err load_row(store_fsm *fsm, const store_key *key, const ProtobufCMessageDescriptor *desc,
                          ProtobufCMessage **row_p)
 {
@@ -23,8 +23,8 @@ static mesh_err load_row(store_fsm *fsm, const store_key *key, const ProtobufCMe
     return err;
 }
 
-/* Danger: a version that does not know everything that was applied would write rows back without the unknown fields. So
- * data of a higher level is refused. */
+/* Rejects data whose level is higher than this version supports. Danger: an older version would write rows back without
+ * the fields that it does not know. */
 static mesh_err load_applied(store_fsm *fsm, char *why, size_t why_size)
 {
     store_key key;

@@ -26,13 +26,13 @@ void store_notice_dispatch(store_fsm *fsm, const Mesh__Marks *marks)
     }
 }
 
-/* Take what was to be owed, and is for this shard after all. The rest of a sweep or of an erasing waits for the next
- * log entry, news that came too early wait for what they are about, and a block comes back by way of the router of who
- * is blocked. */
+/* Applies the queued notices whose recipient is on this shard. Three kinds still go through the outbox: the
+ * continuation of a scan or erasure, which must wait for a later log entry; a notice that has overtaken the entries it
+ * refers to; and a block, which must pass through the blocked user's router. */
 static void take_own(store_fsm *fsm)
 {
     size_t kept = 0;
-    for (size_t i = 0; i < fsm->n_marks && fsm->error == MESH_OK; i++) { /* taking one may add some */
+    for (size_t i = 0; i < fsm->n_marks && fsm->error == MESH_OK; i++) { /* applying a notice may queue more */
         Mesh__Marks *marks = fsm->marks[i];
         if (marks->sweep == NULL && marks->erasing == NULL && marks->person[0] == '\0' &&
             store_fsm_owns_id(fsm, marks->to) && !store_people_left_early(fsm, marks)) {
@@ -53,7 +53,7 @@ void store_marks_settle(store_fsm *fsm)
         entry->n_marks = mesh_min(fsm->n_marks - at, STORE_MARKS_ONE);
         entry->marks = mesh_arena_alloc(fsm->arena, entry->n_marks * sizeof *entry->marks);
         memcpy(entry->marks, fsm->marks + at, entry->n_marks * sizeof *entry->marks);
-        entry->chat = entry->marks[0]->to; /* routers want a valid id there */
+        entry->chat = entry->marks[0]->to; /* routers require a valid ID here */
         entry->ts_ms = fsm->stamp;
         store_fsm_owe(fsm, entry);
     }

@@ -7,6 +7,7 @@
 /* Applies a notice whose recipient is on this shard. Lower folders call it through fsm->apply_notice. */
 void store_notice_dispatch(store_fsm *fsm, const Mesh__Marks *marks);
 
-void store_marks_settle(store_fsm *fsm); /* at the end of a log entry: fsm->owed gets them */
+/* Runs at the end of a log entry. Applies the queued notices for this shard and moves the rest to fsm->owed. */
+void store_marks_settle(store_fsm *fsm);
 
 #endif

@@ -1,6 +1,5 @@
-/* store/apply/slot.c: what a shard knows of the slots that move: their rows, what happens to them at the end of a log
- * entry, and the parts that go to the new shard. Called by store/apply/fsm.c and apply_slot.c; store/slot_move.c sends
- * the parts. */
+/* Tracks the slots that move between shards: persists their state, finalizes them at the end of a log entry, and splits
+ * their rows into parts for the new shard. store/slot_move.c sends the parts. */
 #include "store/apply/slot.h"
 
 #include <stdlib.h>
@@ -13,7 +12,7 @@
 #include "store/apply/model/fsm_state.h"
 #include "store/kv/kv_rows.h"
 
-/* ---- its row ---- */
+/* ---- the slot row ---- */
 
 static mesh_err load_row(store_fsm *fsm, mesh_slot slot, mesh_slice value)
 {
@@ -84,7 +83,7 @@ bool store_slot_has(mesh_slot slot, mesh_slice key)
            key.data[1] == slot >> 8 && key.data[2] == (slot & 0xff);
 }
 
-/* ---- the end of an entry ---- */
+/* ---- end of a log entry ---- */
 
 void store_slot_touch(store_fsm *fsm, mesh_slot slot)
 {
@@ -96,10 +95,10 @@ void store_slot_touch(store_fsm *fsm, mesh_slot slot)
     fsm->slots_changed = true;
 }
 
-typedef struct collector { /* writes the rows 'w' of a slot */
+typedef struct collector { /* writes the 'w' rows of a slot */
     store_fsm *fsm;
     mesh_slot slot;
-    uint64_t number; /* of the next row */
+    uint64_t number; /* number of the next row */
     Store__OutboxItem items[STORE_SLOT_OWED];
     Store__OutboxItem *list[STORE_SLOT_OWED];
     size_t n;
@@ -133,7 +132,8 @@ static void collect(collector *c, const char *chat, uint64_t seq)
     }
 }
 
-/* The number for the next row 'w'. Rows that came with the slot may still be there: this one goes after them. */
+/* Finds the number for the next 'w' row. Rows that arrived with the slot may still exist, and new rows go after
+ * them. */
 static mesh_err first_number(store_fsm *fsm, mesh_slot slot, uint64_t *number_p)
 {
     store_key prefix;
@@ -146,8 +146,8 @@ static mesh_err first_number(store_fsm *fsm, mesh_slot slot, uint64_t *number_p)
     return err;
 }
 
-/* Copy what the outbox owes of chats in the slot into rows 'w'. Some of it may be delivered, and not confirmed yet: it
- * is delivered again. What this log entry itself owes is in no row yet, and comes from fsm->owed. */
+/* Copies the pending outbox items of the slot's chats into 'w' rows. Items that were delivered but not yet confirmed
+ * are delivered again. The items of the current log entry are not in a row yet and come from fsm->owed. */
 static mesh_err collect_owed(store_fsm *fsm, mesh_slot slot)
 {
     collector *c = mesh_arena_alloc(fsm->arena, sizeof *c);
@@ -162,7 +162,7 @@ static mesh_err collect_owed(store_fsm *fsm, mesh_slot slot)
         err = mesh_wire_unpack(&store__outbox_row__descriptor, store_kv_iter_value(it), fsm->arena, &message);
         const Store__OutboxRow *row = (const Store__OutboxRow *)message;
         for (size_t i = 0; err == MESH_OK && i < row->n_items; i++) {
-            if (row->items[i]->marks.len == 0) { /* marks can go out from here as well as from anywhere */
+            if (row->items[i]->marks.len == 0) { /* notices can be sent from any shard, so they stay */
                 collect(c, row->items[i]->chat, row->items[i]->seq);
             }
         }
@@ -207,8 +207,9 @@ void store_slot_forget(store_fsm *fsm)
 
 /* ---- parts ---- */
 
-/* An inbox row may only name a long entry. The new shard may lack that entry, so the row gets all of it. An entry that
- * was once committed unchecked may be too large for a part, so it moves mended. id: of the user or chat. */
+/* Builds the self-contained form of a row for the transfer. An inbox row may only reference a long entry that the new
+ * shard does not have, so the full entry is inlined. The entry is also sanitized, because one that was committed
+ * without content checks may be too large for a part. `id` is the user or chat that owns the row. */
 static mesh_err whole_row(store_fsm *fsm, mesh_arena *arena, const char *id, mesh_slice value, mesh_buf *whole)
 {
     ProtobufCMessage *message;
@@ -225,12 +226,12 @@ static mesh_err whole_row(store_fsm *fsm, mesh_arena *arena, const char *id, mes
         }
         if (err == MESH_NOT_FOUND) {
             store_fsm_absent(fsm, entry->chat, entry->seq);
-            entry->body_elsewhere = false; /* the new shard has it neither */
+            entry->body_elsewhere = false; /* the new shard will not have it either */
         } else if (err != MESH_OK) {
             return MESH_CORRUPT;
         }
     }
-    if (entry->chat[0] != '\0') { /* an inbox row */
+    if (entry->chat[0] != '\0') { /* buffer for an expanded row */
         entry->shared = entry->noted = false;
         entry->before = before;
     }
@@ -244,14 +245,14 @@ typedef struct part {
     store_fsm *fsm;
     mesh_arena *arena;
     mesh_buf *rows;
-    mesh_buf whole; /* an inbox row */
+    mesh_buf whole; /* buffer for an expanded row */
     bool full;
 } part;
 
 static mesh_err put_row(part *p, char table, mesh_slice key, mesh_slice value)
 {
     if (table == 'i' || (table == 'm' && value.size > STORE_SLOT_PART)) {
-        const char *id = (const char *)key.data + STORE_KEY_SLOT; /* a NUL follows it */
+        const char *id = (const char *)key.data + STORE_KEY_SLOT; /* NUL-terminated within the key */
         mesh_err err = whole_row(p->fsm, p->arena, id, value, &p->whole);
         if (err != MESH_OK) {
             return err;

@@ -1,5 +1,5 @@
-/* store/apply/validate.c: the kind of each message, and what its fields may hold. store/core_message.c calls it for
- * every message of a router, and store/apply/fsm.c for every message of the log. */
+/* Validates the fields of node messages: IDs, tenants and the sizes of strings and lists. Runs on every message from a
+ * router, and again on every message in the log. */
 #include "store/apply/validate.h"
 
 #include <string.h>
@@ -12,16 +12,16 @@
 #include "store/kv/key.h"
 #include "store/kv/kv_rows.h"
 
-/* Danger: these bounds decide which log entries have an effect. They are wider than those of mesh/msg/content_check.h,
- * because logs have entries from before the store checked those. */
-#define NAME_MAX_BYTES 1024 /* 128 code points of a name are at most 512 */
+/* Danger: these bounds determine which log entries take effect. They are wider than those in mesh/msg/content_check.h
+ * because existing logs contain entries from before the store enforced those. */
+#define NAME_MAX_BYTES 1024 /* a name of 128 code points needs at most 512 */
 #define TYPE_MAX_BYTES 256
 #define REF_MAX_BYTES 4096
 #define ATTACHMENTS_MAX 64
 #define REASON_MAX_BYTES 2000 /* 500 code points */
 #define ITEMS_MAX 8192
 #define FATES_MAX 64
-#define TARGET_MAX_BYTES 8192 /* of a registration for push notifications, all together */
+#define TARGET_MAX_BYTES 8192 /* total size of a push registration */
 
 static bool same_tenant(const char *a, const char *b)
 {
@@ -54,7 +54,7 @@ static bool users_of(char *const *users, size_t n, const char *like)
     return n <= MESH_GROUP_MAX + 1;
 }
 
-/* The edge sends members in ascending order, each once. This is checked here, so that the handlers need not. */
+/* Also requires ascending order without duplicates, as the edge sends it, so that handlers can rely on that. */
 static bool members_of(char *const *users, size_t n, const char *like)
 {
     for (size_t i = 1; i < n; i++) {
@@ -104,7 +104,7 @@ static bool check_send(const char *key, const Mesh__Send *m)
            attachments(m->attachments, m->n_attachments);
 }
 
-/* No peer: none of them may begin the chat. */
+/* None of the messages may have a peer, because a send_many must not create the chat. */
 bool store_validate_send_many(const Mesh__Msg *msg)
 {
     const Mesh__SendMany *m = msg->send_many;
@@ -145,17 +145,19 @@ static bool check_claim(const Mesh__Marks *m, const char *to)
            (m->claim->user[0] == '\0' || mesh_qid_valid(m->claim->user)) && mesh_id_valid(m->claim->device);
 }
 
-/* Who is addressed is what `user` decides: a chat is told of a user, and a user of a chat or of nothing. */
+/* `user` determines the recipient. If it is set, the notice goes to a chat. Otherwise it goes to a user, and may
+ * identify a chat. */
 static bool check_erasing(const Mesh__Marks *m, const char *to)
 {
     return strcmp(m->to, to) == 0 && mesh_qid_valid(to) && m->sweep == NULL &&
            (m->user[0] == '\0' || mesh_qid_valid(m->user)) && (m->chat[0] == '\0' || mesh_qid_valid(m->chat));
 }
 
-/* A chat gets marks of a user, a user marks of a chat or a person, or the rest of a sweep. */
+/* A chat receives notices from a user. A user receives notices about a chat or another user, or the continuation of a
+ * scan. */
 static bool check_mark(const Mesh__Marks *m, const char *to)
 {
-    /* These two can become part of a key even in kinds of marks that do not normally use them. */
+    /* These two fields can become part of a key, even in notice types that do not normally use them. */
     if (!short_string(m->chat, MESH_QID_MAX) || !short_string(m->person, MESH_QID_MAX)) {
         return false;
     }
@@ -332,7 +334,7 @@ static bool check_card(const Mesh__Card *m)
            short_string(m->zone, NAME_MAX_BYTES);
 }
 
-/* A new password and the end of the account concern all tokens. */
+/* A password change or account deletion must revoke all tokens. */
 bool store_validate_revoke(const Mesh__Msg *msg)
 {
     const Mesh__Revoke *m = msg->revoke;

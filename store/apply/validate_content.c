@@ -1,5 +1,5 @@
-/* Checks what people write, before it goes into the log: texts, names, files. Called by store/core_message.c; ids and
- * the bounds of lists are checked in store/apply/validate.c. */
+/* Validates user content (text, names and attachments) before it is written to the log. IDs and list sizes are
+ * validated in store/apply/validate.c. */
 #include "mesh/msg/content_check.h"
 #include "store/apply/validate.h"
 
@@ -13,8 +13,8 @@ static bool is_judged(const Mesh__Send *m)
     return m->said != 0 || m->refused;
 }
 
-/* Fields that are new since send are only in send_more, and past_ms in send_past: a replica of an earlier release would
- * not obey them. */
+/* A plain `send` must not use fields that were added later, because replicas running an older release would ignore
+ * them. Those fields require send_more, and past_ms requires send_past. */
 static bool is_plain(const Mesh__Send *m)
 {
     return m->reply_to == 0 && m->n_mentions == 0 && !m->mention_all && m->forwarded == NULL && m->past_ms == 0 &&

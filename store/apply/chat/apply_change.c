@@ -1,5 +1,5 @@
-/* store/apply/chat/apply_change.c: the handler of change: a message is edited, deleted, pinned or gets a reaction.
- * Called by store/apply/fsm.c; each change is an entry of the chat, which the outbox delivers to the members. */
+/* Handles change: edits, deletes or pins a message, or adds a reaction. Each change becomes a chat entry, which the
+ * outbox delivers to the members. */
 #include "store/apply/chat/apply_change.h"
 
 #include <string.h>
@@ -16,18 +16,18 @@
 
 static char empty[] = "";
 
-/* A change, as store_apply_change has found it. */
+/* The state of a change while it is being applied. */
 typedef struct change {
     const Mesh__Change *request;
     store_chat *chat;
     const store_member *by;
-    Mesh__Entry *message; /* as its row has it */
-    Mesh__Entry *entry;   /* that tells the members; it is stored last */
-    bool changed;         /* false: it was so already */
-    size_t copies;        /* inbox rows that were read for it */
+    Mesh__Entry *message; /* the target message, as stored */
+    Mesh__Entry *entry;   /* the entry that announces the change; stored last */
+    bool changed;         /* false if the request had no effect */
+    size_t copies;        /* inbox rows read while rewriting copies */
 } change;
 
-/* ---- who may ---- */
+/* ---- permissions ---- */
 
 static bool is_author(const change *c)
 {
@@ -44,7 +44,7 @@ static bool moderates(const change *c)
     return c->chat->kind == MESH__CHAT_KIND__CHAT_GROUP && store_permissions_manages(c->by);
 }
 
-/* Under a forwarded text stands another person's name: nobody may edit that. */
+/* A forwarded message cannot be edited, because it is attributed to another user. */
 static mesh_fault check_edit(const store_fsm *fsm, const change *c)
 {
     if (!is_author(c) || c->message->forwarded != NULL || !is_in_time(fsm, c) ||
@@ -70,10 +70,10 @@ static mesh_fault check(const store_fsm *fsm, const change *c)
     }
 }
 
-/* ---- what it does ---- */
+/* ---- operations ---- */
 
-/* The message has another text, or none: write its row, and the copies in this shard's inboxes. Who has left the chat
- * keeps what was before an edit; a deleted text nobody keeps. */
+/* Writes the edited or deleted message to its row and to the copies in this shard's inboxes. Former members keep the
+ * text from before an edit, but deleted text is removed for everyone. */
 static void renew(store_fsm *fsm, change *c)
 {
     store_inbox_rewrite w = store_inbox_rewrite_begin(fsm, c->entry, c->chat->n_members);
@@ -87,7 +87,8 @@ static void renew(store_fsm *fsm, change *c)
             fsm->error = MESH_CORRUPT;
         }
     }
-    if (fsm->error == MESH_OK && store_inbox_rewrite_copies(&w) != MESH_OK) { /* from before the chat came back */
+    /* Copies may remain from a time when the chat was on another shard. */
+    if (fsm->error == MESH_OK && store_inbox_rewrite_copies(&w) != MESH_OK) {
         fsm->error = MESH_CORRUPT;
     }
     c->copies = STORE_INBOX_REWRITE_ALL - w.rows;
@@ -100,7 +101,7 @@ static mesh_fault edit(store_fsm *fsm, change *c)
     c->entry->body = request->body;
     c->entry->mention_all = request->mention_all;
     c->entry->edited_ms = fsm->stamp;
-    c->entry->edited_seq = c->chat->head_seq + 1; /* the seq that it gets */
+    c->entry->edited_seq = c->chat->head_seq + 1; /* the seq that this entry will get */
     c->entry->off = store_reply_closed(c->chat, request->seq);
     store_reply_mention(fsm, c->chat, request->mentions, request->n_mentions, c->entry);
     renew(fsm, c);
@@ -120,8 +121,8 @@ static mesh_fault erase(store_fsm *fsm, change *c)
     return FAULT_NONE;
 }
 
-/* All members get the entry, because their devices count on every seq. The edge shows it to this user only. Who is no
- * member any more gets no entries, and causes none. */
+/* Deletes the message for this user only. All members receive the entry, because devices rely on gapless seqs, but the
+ * edge reveals it only to this user. A former member receives no entries, so none is created for one. */
 static mesh_fault hide(store_fsm *fsm, change *c)
 {
     c->entry->kind = MESH__ENTRY_KIND__ENTRY_DELETED;
@@ -185,7 +186,7 @@ size_t store_change_erase(store_fsm *fsm, store_chat *chat, const char *user, Me
     c.entry->ref_seq = message->seq;
     c.entry->chat = chat->id;
     c.entry->erased = true;
-    (void)erase(fsm, &c); /* is never refused */
+    (void)erase(fsm, &c); /* cannot be rejected */
     store_fsm_store(fsm, chat, c.entry);
     return c.copies;
 }
@@ -203,7 +204,7 @@ static mesh_fault find(store_fsm *fsm, change *c)
     if (c->by == NULL) {
         return FAULT_NOT_FOUND;
     }
-    /* Who has left, or blocks the other, may still delete for themselves. */
+    /* A user who has left, or who blocks the peer, may still delete messages for themselves. */
     if (!store_member_present(c->by) && c->request->op != MESH__CHANGE_OP__CHANGE_HIDE) {
         return FAULT_DENIED;
     }
@@ -215,7 +216,7 @@ static mesh_fault find(store_fsm *fsm, change *c)
     return picture ? FAULT_NONE : FAULT_NOT_FOUND;
 }
 
-/* Carry it out, if the message is still there. To delete a deleted one changes nothing. */
+/* Applies the change if the message still exists. Deleting a deleted message succeeds without effect. */
 static mesh_fault change_message(store_fsm *fsm, change *c)
 {
     bool deletes = c->request->op == MESH__CHANGE_OP__CHANGE_DELETE || c->request->op == MESH__CHANGE_OP__CHANGE_HIDE;
@@ -227,7 +228,7 @@ static mesh_fault change_message(store_fsm *fsm, change *c)
     return fault == FAULT_NONE ? carry_out(fsm, c) : fault;
 }
 
-/* The author might have done it earlier: then the role is not the reason. */
+/* Returns true if the change was denied because the author's time limit has passed, and not because of the role. */
 static bool is_late(const store_fsm *fsm, const change *c)
 {
     bool ends = c->request->op == MESH__CHANGE_OP__CHANGE_EDIT || c->request->op == MESH__CHANGE_OP__CHANGE_DELETE;

@@ -1,5 +1,5 @@
-/* store/apply/chat/apply_chat.c: the handlers of chat_create and chat_edit: who is in a chat, and what it is called.
- * Called by store/apply/fsm.c; each change is an entry of the chat, which the outbox delivers to the members. */
+/* Handles chat_create and chat_edit, which create chats and change their members, name and avatar. Each change becomes
+ * a chat entry, which the outbox delivers to the members. */
 #include "store/apply/chat/apply_chat.h"
 
 #include <string.h>
@@ -17,7 +17,7 @@
 
 static char empty[] = "";
 
-/* Store a new chat with its first entry. users are its members from that entry on; the first one is the creator. */
+/* Stores a new chat and its first entry. `users` are the initial members, starting with the creator. */
 static void make_chat(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_t hash, char **users, size_t n,
                       Mesh__Msg *answer)
 {
@@ -85,7 +85,8 @@ static void create_direct(store_fsm *fsm, const Mesh__ChatCreate *create, uint64
     }
 }
 
-/* The creator, then the others by id, each once: store/apply/validate.c has checked the order of the request. */
+/* Returns the creator followed by the other members in ID order, without duplicates. store/apply/validate.c has already
+ * checked the order in the request. */
 static char **distinct_members(store_fsm *fsm, const Mesh__ChatCreate *create, size_t *n_p)
 {
     char **users = mesh_arena_alloc(fsm->arena, (create->n_members + 1) * sizeof *users);
@@ -106,7 +107,7 @@ static void create_group(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_
     size_t n;
     mesh_err err = store_chats_get(fsm->chats, create->chat, &chat);
     if (err == MESH_OK && chat->gone > 0 && strcmp(chat->creator, create->user) == 0) {
-        store_fsm_sent_head(fsm, chat, create->client_msg_id, answer); /* the same request, whose entry is too old */
+        store_fsm_sent_head(fsm, chat, create->client_msg_id, answer); /* a retry whose entry has expired */
         return;
     }
     if (err == MESH_OK) {
@@ -147,14 +148,14 @@ void store_apply_chat_create(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
 
 /* ---- chat_edit ---- */
 
-/* An edit, as check_edit has found it. Nothing is changed before the check has passed. */
+/* The state of an edit, filled in by check_edit. Nothing is changed until the check has passed. */
 typedef struct edit {
     const Mesh__ChatEdit *request;
     store_chat *chat;
-    store_member *by; /* who requests it */
-    char **users;     /* who is added or removed, each once */
+    store_member *by; /* the requesting member */
+    char **users;     /* users to add or remove, without duplicates */
     size_t n_users;
-    bool changes; /* false: it is so already */
+    bool changes; /* false if the request has no effect */
 } edit;
 
 static bool leaves(const Mesh__ChatEdit *request)
@@ -167,7 +168,7 @@ static void edit_users_alloc(store_fsm *fsm, edit *e)
     e->users = mesh_arena_alloc(fsm->arena, (e->request->n_members + 1) * sizeof *e->users);
 }
 
-/* users: those of the request who are not members. */
+/* Checks an addition, and collects the requested users who are not members yet in e->users. */
 static mesh_fault check_add(store_fsm *fsm, edit *e)
 {
     edit_users_alloc(fsm, e);
@@ -193,7 +194,7 @@ static mesh_fault check_add(store_fsm *fsm, edit *e)
     return store_fsm_room(fsm, e->request->user, (const char *const *)e->users, e->n_users, true);
 }
 
-/* users: those of the request who are members. */
+/* Checks a removal, and collects the requested users who are members in e->users. */
 static mesh_fault check_remove(store_fsm *fsm, edit *e)
 {
     edit_users_alloc(fsm, e);
@@ -279,8 +280,8 @@ static Mesh__EntryKind kind_of(Mesh__EditOp op)
     }
 }
 
-/* The owner has left. The new owner is the admin who joined first or, without admins, the member who joined first; the
- * lowest id among those who joined together. */
+/* Chooses a new owner after the owner has left: the admin who joined first or, without admins, the member who joined
+ * first. Ties go to the lowest ID. */
 static store_member *pass_ownership(store_fsm *fsm, store_chat *chat)
 {
     store_member *heir = NULL;
@@ -304,7 +305,7 @@ static store_member *pass_ownership(store_fsm *fsm, store_chat *chat)
     return heir;
 }
 
-/* The members learn who owns the group now, as if the owner had said it. */
+/* Announces the new owner with a role entry in the name of the departing owner. */
 static void tell_owner(store_fsm *fsm, const edit *e, store_member *heir)
 {
     Mesh__Entry *entry =
@@ -317,7 +318,8 @@ static void tell_owner(store_fsm *fsm, const edit *e, store_member *heir)
     store_fsm_store(fsm, e->chat, entry);
 }
 
-/* Change the members and the name; spans begin or end at the entry's seq. check_edit has excluded every failure. */
+/* Applies the changes to members, name and avatar. Spans start or end at the entry's seq. check_edit has ruled out all
+ * failures. */
 static void change_members(store_fsm *fsm, const edit *e, const Mesh__Entry *entry)
 {
     bool add = e->request->op == MESH__EDIT_OP__EDIT_ADD;
@@ -333,7 +335,7 @@ static void change_members(store_fsm *fsm, const edit *e, const Mesh__Entry *ent
                 continue;
             }
             if (member->read_count < entry->count) {
-                member->read_count = entry->count; /* to a new member, earlier messages are not unread */
+                member->read_count = entry->count; /* earlier messages are not unread for a new member */
             }
             member->app = store_fsm_is_app(fsm, member->user);
         } else {
@@ -358,7 +360,8 @@ static void change_members(store_fsm *fsm, const edit *e, const Mesh__Entry *ent
     store_chat_save(e->chat, fsm->rows);
 }
 
-/* Who leaves a direct chat makes no entry, and may do it again. Nor does who declines a group that they have left. */
+/* Handles the cases that create no entry and may be repeated: leaving a direct chat, and declining a group that the
+ * user has already left. Returns true if this is one of them. */
 static bool leaves_silently(store_fsm *fsm, const edit *e)
 {
     if (e->by == NULL || !leaves(e->request) || fsm->level < STORE_GROUP_LEVEL_CONVERSATION) {
@@ -371,7 +374,7 @@ static bool leaves_silently(store_fsm *fsm, const edit *e)
     return e->request->op == MESH__EDIT_OP__EDIT_DECLINE && !store_member_present(e->by);
 }
 
-/* The entry names the file, so whoever may read the entry may fetch it. */
+/* Attaches the avatar to the entry, so that any user who may read the entry may download the file. */
 static void put_picture(store_fsm *fsm, const Mesh__ChatEdit *request, Mesh__Entry *entry)
 {
     entry->off = request->picture == NULL;
@@ -383,14 +386,15 @@ static void put_picture(store_fsm *fsm, const Mesh__ChatEdit *request, Mesh__Ent
 void store_apply_chat_edit(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__ChatEdit *request = msg->chat_edit;
-    if (store_marks_full(fsm)) { /* who leaves may move marks */
+    if (store_marks_full(fsm)) { /* a member who leaves can trigger receipts */
         store_fsm_fault(fsm->arena, answer, FAULT_BUSY);
         return;
     }
     Mesh__ChatEdit content = *request;
     content.user_name = empty;
     uint64_t hash = store_fsm_hash(fsm, msg->body_case, &content);
-    bool declines = request->op == MESH__EDIT_OP__EDIT_DECLINE; /* has no id of its own, and may be repeated */
+    /* A decline has no request ID of its own, and is idempotent. */
+    bool declines = request->op == MESH__EDIT_OP__EDIT_DECLINE;
     if (!declines && store_fsm_seen(fsm, request->chat, request->user, request->client_msg_id, hash, answer)) {
         return;
     }
@@ -422,7 +426,8 @@ void store_apply_chat_edit(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
         store_fsm_entry_new(fsm, kind_of(request->op), request->user, request->user_name, request->client_msg_id);
     entry->users = e.users;
     entry->n_users = e.n_users;
-    /* The entry has the chat's name: a new member may see no other entry with it, and a removed one no later name. */
+    /* The entry carries the chat's name. A new member may not see any other entry with the name, and a removed member
+     * must not see a later name. */
     entry->name =
         request->op == MESH__EDIT_OP__EDIT_RENAME ? request->name : mesh_arena_strdup(fsm->arena, e.chat->name);
     if (request->op == MESH__EDIT_OP__EDIT_ROLE || request->op == MESH__EDIT_OP__EDIT_RULES) {

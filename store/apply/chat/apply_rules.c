@@ -1,5 +1,5 @@
-/* store/apply/chat/apply_rules.c: roles and rules: who may do what in a group, and how long a chat keeps its
- * messages. The two edits of a chat that store/apply/chat/apply_chat.c leaves to this file. */
+/* Checks and applies changes to member roles, to the roles required for each action, and to a chat's retention
+ * period. */
 #include "store/apply/chat/apply_rules.h"
 
 #include <string.h>
@@ -13,7 +13,8 @@ static mesh_fault find_member(const store_chat *chat, const Mesh__ChatEdit *edit
     return *member_p != NULL && store_member_present(*member_p) ? FAULT_NONE : FAULT_NOT_FOUND;
 }
 
-/* The owner gives roles. An admin may become a member again. The ownership is passed on, and not given up. */
+/* Only the owner assigns roles, but an admin may step down to member. The owner can transfer ownership, but cannot
+ * simply give it up. */
 static mesh_fault check_role(const store_chat *chat, const store_member *by, const Mesh__ChatEdit *edit, bool *changes)
 {
     store_member *member;
@@ -40,14 +41,14 @@ static Mesh__Role wanted(const Mesh__Rules *rules, store_action action)
     return roles[action];
 }
 
-/* The rule of how long messages are kept. 0: the server's holds. */
+/* Returns the chat's retention period after the request, in days. 0 means that the server's period applies. */
 static uint32_t wanted_days(const store_chat *chat, const Mesh__Rules *rules)
 {
     uint32_t days = rules->keep_days;
     return days == 0 ? chat->keep_days : days >= STORE_KEEP_DAYS_MAX ? 0 : days;
 }
 
-/* Both people of a direct chat may say how long its messages are kept. It has no other rules. */
+/* Either user of a direct chat may set its retention period. It has no other rules. */
 static mesh_fault check_direct(const store_chat *chat, const Mesh__ChatEdit *edit, bool *changes)
 {
     if (edit->rules == NULL) {
@@ -62,8 +63,7 @@ static mesh_fault check_direct(const store_chat *chat, const Mesh__ChatEdit *edi
     return FAULT_NONE;
 }
 
-/* Admins change the rules, too, but not those that leave something to the owner. Only the owner has messages deleted.
- */
+/* Admins may change rules too, except to or from "owner only". Only the owner may change the retention period. */
 static mesh_fault check_rules(const store_chat *chat, const store_member *by, const Mesh__ChatEdit *edit, bool *changes)
 {
     if (!store_permissions_manages(by)) {

@@ -1,6 +1,5 @@
-/* store/apply/chat/apply_send.c: the handlers of send, send_more, send_past, send_many, send_judged and read: new
- * messages, those of an older system, and how far a member has read. Called by store/apply/fsm.c; the outbox delivers
- * the message to the members. */
+/* Handles new messages (send, send_more, send_judged), imported history (send_past, send_many) and read markers (read).
+ * The outbox delivers the messages to the members. */
 #include "store/apply/chat/apply_send.h"
 
 #include <string.h>
@@ -16,7 +15,7 @@
 #include "store/apply/model/permissions.h"
 #include "store/apply/user/chat_quota.h"
 
-/* The first message to a user creates the direct chat: user and peer are its members from seq 1 on. */
+/* Creates the direct chat for the first message to a user. Both users are members from seq 1. */
 static mesh_fault make_direct(store_fsm *fsm, const Mesh__Send *send, store_chat **chat_p)
 {
     if (send->peer[0] == '\0') {
@@ -67,7 +66,7 @@ static mesh_fault find_chat(store_fsm *fsm, const Mesh__Send *send, store_chat *
                                                                                               : FAULT_DENIED;
 }
 
-/* In a direct chat nobody is denied a message but who blocks the other. */
+/* Responds with an error. In a direct chat, FAULT_DENIED can only mean that the sender blocks the peer. */
 static void refuse(store_fsm *fsm, const Mesh__Send *send, mesh_fault fault, Mesh__Msg *answer)
 {
     static char blocked[] = FAULT_DETAIL_BLOCKED;
@@ -89,7 +88,8 @@ void store_apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         return;
     }
     store_chat *chat;
-    bool lost = send->forwarded != NULL && send->forwarded->sender[0] == '\0'; /* router/forward.c found no message */
+    /* Set if router/forward.c did not find the original message. */
+    bool lost = send->forwarded != NULL && send->forwarded->sender[0] == '\0';
     bool past = msg->body_case == MESH__MSG__BODY_SEND_PAST;
     mesh_fault fault = lost                                 ? FAULT_NOT_FOUND
                        : past && send->past_ms > fsm->stamp ? FAULT_INVALID
@@ -98,7 +98,8 @@ void store_apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         refuse(fsm, send, fault, answer);
         return;
     }
-    if (past && chat->head_count > 0) { /* so the chat counts 0 old messages: none is unread, and none rings */
+    /* Imports must precede all live messages. They then have count 0, so none is unread or triggers a notification. */
+    if (past && chat->head_count > 0) {
         static char begun[] = FAULT_DETAIL_BEGUN;
         store_fsm_fault(fsm->arena, answer, FAULT_DENIED);
         answer->fault->detail = begun;
@@ -129,7 +130,7 @@ void store_apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     answer->sent->bytes = send->forwarded != NULL ? (uint32_t)send->body.len : 0;
 }
 
-/* Each is applied as if it had come alone, so who sends it again, alone or with others, gets `dup`. */
+/* Applies each message as if it were sent alone, so that a retry gets `dup` whether it is sent alone or in a batch. */
 void store_apply_send_many(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__SendMany *many = msg->send_many;
@@ -171,7 +172,7 @@ void store_apply_read(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         store_fsm_broken(fsm, fsm->arena, answer);
     } else {
         if (read->marks && read->seq == member->read_seq) {
-            /* also when it is read again: the user may have marked it as unread */
+            /* Notify even if the position is unchanged, because the user may have marked the chat as unread. */
             store_marks_own(fsm, chat, member, read->seen);
         }
         store_fsm_done(fsm->arena, answer);

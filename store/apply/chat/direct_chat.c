@@ -1,6 +1,4 @@
-/* store/apply/chat/direct_chat.c: who is away from a direct chat, whose request is not answered, and how members are
- * called. The handlers of store/apply/apply_*.c call it, and store/apply/chat/receipts_chat.c brings what users' stores
- * have to say. */
+/* Applies blocks, departures and message requests to the member rows of a chat. */
 #include "store/apply/chat/direct_chat.h"
 
 #include <string.h>
@@ -22,7 +20,8 @@ static bool is_direct(const store_chat *chat)
     return chat->kind == MESH__CHAT_KIND__CHAT_DIRECT;
 }
 
-/* With whoever has no span. NULL: the user has nothing to do with this chat. */
+/* Like store_chat_member, but also finds a record without spans. Returns NULL if the user has no record in this
+ * chat. */
 static store_member *find(const store_chat *chat, const char *user)
 {
     for (size_t i = 0; i < chat->n_members; i++) {
@@ -33,17 +32,17 @@ static store_member *find(const store_chat *chat, const char *user)
     return NULL;
 }
 
-/* ---- away and back ---- */
+/* ---- leaving and returning ---- */
 
 static void go_away(store_chat *chat, store_member *member)
 {
     member->held_seq = member->read_seq;
     store_chat_part(chat, member, chat->head_seq);
     const store_span *last = &member->spans[member->n_spans - 1];
-    member->n_spans -= last->from > last->to ? 1 : 0; /* nothing has come since the member was back */
+    member->n_spans -= last->from > last->to ? 1 : 0; /* drop the span if no entry was added during it */
 }
 
-/* There is no room for another span: the two oldest become one. The member may then read what came between them. */
+/* Merges the two oldest spans if the member is at the limit. The member can then read the entries between them. */
 static void join_oldest(store_member *member)
 {
     if (member->n_spans >= STORE_SPANS_MAX) {
@@ -56,7 +55,7 @@ static void join_oldest(store_member *member)
 static void come_back(store_fsm *fsm, store_chat *chat, store_member *member)
 {
     store_span *last = member->n_spans > 0 ? &member->spans[member->n_spans - 1] : NULL;
-    if (last != NULL && last->to == chat->head_seq) { /* nothing was missed: the span goes on */
+    if (last != NULL && last->to == chat->head_seq) { /* no entries were missed, so reopen the span */
         last->to = 0;
         member->role = MESH__ROLE__ROLE_MEMBER;
         chat->member_count++;
@@ -65,12 +64,13 @@ static void come_back(store_fsm *fsm, store_chat *chat, store_member *member)
     }
     join_oldest(member);
     if (store_chat_join(chat, member->user, MESH__ROLE__ROLE_MEMBER, chat->head_seq + 1, &member) == MESH_OK) {
-        member->read_count = mesh_max(member->read_count, chat->head_count); /* what was missed is not unread */
+        member->read_count = mesh_max(member->read_count, chat->head_count); /* missed messages are not unread */
         store_marks_own(fsm, chat, member, false);
     }
 }
 
-/* The member has changed their mind about the other. No author is told anything: the other must not notice. */
+/* Ends or resumes the membership after `left` or `block` has changed. No receipts are sent, because the peer must not
+ * notice. */
 static void settle(store_fsm *fsm, store_chat *chat, store_member *member)
 {
     bool wants = !member->left && !is_odd(member->block);
@@ -95,7 +95,7 @@ bool store_people_listed(const store_chat *chat, const store_member *member)
     return is_direct(chat) || store_member_present(member);
 }
 
-/* ---- a chat begins ---- */
+/* ---- creating a chat ---- */
 
 static mesh_err load_row(store_fsm *fsm, const store_key *key, Store__MemberRow *row)
 {
@@ -135,7 +135,7 @@ void store_people_enter(store_fsm *fsm, store_chat *chat, const char *user, Mesh
     member->block = block;
     member->app = store_fsm_is_app(fsm, user);
     if (!is_odd(block) && store_chat_join(chat, user, role, 1, &member) != MESH_OK) {
-        return; /* never: a new chat is below the limits */
+        return; /* unreachable: a new chat is below the limits */
     }
     store_chat_save_member(chat, member, fsm->rows);
 }
@@ -151,7 +151,7 @@ mesh_fault store_people_may_write(const store_chat *chat, const char *user)
     return is_odd(member->block) ? FAULT_DENIED : FAULT_NONE;
 }
 
-/* From now on, or not any more, the others see what the member gets and reads. */
+/* Sets the member's request counter, which hides or reveals the member's delivery and read receipts. */
 static void set_request(store_fsm *fsm, store_chat *chat, store_member *member, uint32_t request)
 {
     store_marks_change change;
@@ -171,7 +171,7 @@ void store_people_write(store_fsm *fsm, store_chat *chat, const char *user)
     if (is_odd(member->request)) {
         set_request(fsm, chat, member, member->request + 1);
     }
-    if (!member->app && store_fsm_is_app(fsm, user)) { /* in a chat from before this was known */
+    if (!member->app && store_fsm_is_app(fsm, user)) { /* the member row predates the `app` flag */
         member->app = true;
         store_chat_save_member(chat, member, fsm->rows);
     }
@@ -187,11 +187,11 @@ void store_people_leave(store_fsm *fsm, store_chat *chat, const char *user)
     marks.chat = chat->id;
     marks.left_seq = store_member_end(member, chat->head_seq);
     if (marks.left_seq > 0) {
-        store_marks_owe(fsm, &marks); /* not now: entries of before may be on their way into the inbox */
+        store_marks_owe(fsm, &marks); /* deferred: earlier entries may still be in flight to the inbox */
     }
 }
 
-/* ---- marks ---- */
+/* ---- notices ---- */
 
 static void take_block(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks)
 {
@@ -210,7 +210,7 @@ static void take_block(store_fsm *fsm, store_chat *chat, const Mesh__Marks *mark
         fsm->error = MESH_CORRUPT;
     } else if (marks->block > row.block) {
         row.block = marks->block;
-        store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY); /* the chat may begin in this log entry */
+        store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY); /* the chat may be created later in this log entry */
     }
 }
 
@@ -226,7 +226,7 @@ void store_people_take_chat(store_fsm *fsm, store_chat *chat, const Mesh__Marks 
     if (member != NULL && marks->named > member->named) {
         store_member_rename(member, marks->name);
         member->named = marks->named;
-        fsm->forgets = fsm->forgets || marks->name[0] == '\0'; /* the name of a user who was erased */
+        fsm->forgets = fsm->forgets || marks->name[0] == '\0'; /* purge the name of an erased user */
         store_chat_save_member(chat, member, fsm->rows);
     }
 }

@@ -4,27 +4,29 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* A direct chat is about to begin. blocks: for each user, the number to give to store_people_enter. FAULT_DENIED: the
- * first user blocks the second. */
+/* Call before creating a direct chat. Fills `blocks` with each user's block counter, to be passed to
+ * store_people_enter. Returns FAULT_DENIED if the first user blocks the second. */
 mesh_fault store_people_begin(store_fsm *fsm, const char *chat, const char *const *users, size_t n, uint32_t *blocks);
 
-/* A member of a new chat, from its first entry on. */
+/* Adds a member to a new chat, starting at its first entry. */
 void store_people_enter(store_fsm *fsm, store_chat *chat, const char *user, Mesh__Role role, uint32_t block);
 
-/* May the user write in this direct chat? FAULT_DENIED: not while they block the other. */
+/* Checks whether the user may write in this direct chat. Returns FAULT_DENIED while the user blocks the peer. */
 mesh_fault store_people_may_write(const store_chat *chat, const char *user);
 
-/* The user writes: that ends a request, and brings back who has left a direct chat. */
+/* Call when the user writes in the chat. This accepts a message request, and rejoins a direct chat that the user had
+ * left. */
 void store_people_write(store_fsm *fsm, store_chat *chat, const char *user);
 
-/* The user leaves a direct chat. */
+/* Makes the user leave a direct chat. */
 void store_people_leave(store_fsm *fsm, store_chat *chat, const char *user);
 
-/* Marks of a user. chat: NULL if it does not exist yet. */
+/* Applies the block, message request and name in a notice from a user. `chat` is NULL if it does not exist yet. */
 void store_people_take_chat(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks);
-bool store_people_away(const store_chat *chat, const store_member *member); /* from a direct chat */
+/* Returns true if the member has left this direct chat or blocks the peer. */
+bool store_people_away(const store_chat *chat, const store_member *member);
 
-/* Do the others see the member? Who is away from a direct chat is shown as if nothing had happened. */
+/* Returns true if others see the member in the member list. A member who is away from a direct chat is still listed. */
 bool store_people_listed(const store_chat *chat, const store_member *member);
 
 #endif

@@ -1,5 +1,5 @@
-/* store/apply/chat/erase_chat.c: deletes what an erased user has written in a chat. Marks from the user's store begin
- * it, and marks that the chat owes to itself go on with it. store/apply/fsm.c calls store_erase_settle. */
+/* Deletes an erased user's content from a chat. A notice from the user's shard starts the work, and notices from the
+ * chat to itself continue it in batches. */
 #include "store/apply/chat/erase_chat.h"
 
 #include <stdio.h>
@@ -18,7 +18,7 @@ typedef struct store_erase_job {
     const Mesh__Marks *marks;
 } store_erase_job;
 
-typedef struct room { /* what is left of what one log entry may do */
+typedef struct room { /* the remaining budget of the current log entry */
     size_t rows, bytes, texts, copies;
 } room;
 
@@ -41,7 +41,7 @@ static size_t less(size_t left, size_t used)
 
 /* ---- one chat ---- */
 
-/* False: this log entry has done too much for marks already. */
+/* Removes the user from the chat. Returns false if the notice budget of this log entry is used up. */
 static bool leave(store_fsm *fsm, const store_chat *chat, const Mesh__Marks *marks)
 {
     static char none[] = "";
@@ -67,7 +67,7 @@ static bool is_of(const Mesh__Entry *entry, const char *user)
            (entry->forwarded != NULL && strcmp(entry->forwarded->sender, user) == 0);
 }
 
-/* Take the user's name and mentions of the user out of what stays. Returns whether there were any. */
+/* Removes the user's name and mentions of the user from an entry that is kept. Returns true if the entry changed. */
 static bool clean(Mesh__Entry *entry, const char *user)
 {
     static char none[] = "";
@@ -83,7 +83,7 @@ static bool clean(Mesh__Entry *entry, const char *user)
     return named || n < before;
 }
 
-/* Does it have a text or a picture that may be deleted? */
+/* Returns true if the entry has text or an avatar to delete. */
 static bool has_content(const Mesh__Entry *entry)
 {
     return (entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT || store_group_avatar_is(entry)) && !entry->deleted;
@@ -95,13 +95,14 @@ static void erase_entry(store_fsm *fsm, store_chat *chat, const char *user, uint
     mesh_arena_reset(fsm->row_arena);
     mesh_err err = store_fsm_entry_row(fsm, fsm->row_arena, chat->id, seq, &entry);
     left->rows--;
-    if (err != MESH_OK) { /* one that is absent has no text */
+    if (err != MESH_OK) { /* a missing entry has no text to delete */
         fsm->error = err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
         return;
     }
     left->bytes = less(left->bytes, mesh_wire_size(entry));
     if (has_content(entry) && is_of(entry, user)) {
-        err = store_fsm_entry_row(fsm, fsm->arena, chat->id, seq, &entry); /* it lives as long as the log entry */
+        /* Read it again into the arena that lasts for the whole log entry. */
+        err = store_fsm_entry_row(fsm, fsm->arena, chat->id, seq, &entry);
         fsm->error = err == MESH_OK ? fsm->error : MESH_CORRUPT;
         left->copies = err == MESH_OK ? less(left->copies, store_change_erase(fsm, chat, user, entry)) : 0;
         left->texts--;
@@ -131,12 +132,12 @@ static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, room *left)
     Mesh__Erasing at = *marks->erasing;
     fsm->forgets = true;
     store_chat *chat;
-    if (!store_fsm_owns_id(fsm, marks->to)) { /* a message of this log entry has sent the slot away */
+    if (!store_fsm_owns_id(fsm, marks->to)) { /* a message in this log entry started moving the slot */
         owe(fsm, marks, at);
         return;
     }
     mesh_err err = store_chats_get(fsm->chats, marks->to, &chat);
-    if (err != MESH_OK) { /* the chat was restored from before it began */
+    if (err != MESH_OK) { /* the shard was restored to a time before the chat existed */
         fsm->error = err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
         tell_user(fsm, marks);
         return;
@@ -149,7 +150,7 @@ static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, room *left)
     if (at.from > 0 && store_group_avatar_stays(chat, chat->picture_seq)) {
         erase_entry(fsm, chat, marks->user, chat->picture_seq, left);
     }
-    at.from = at.from > 0 ? mesh_max(at.from, chat->gone + 1) : 0; /* what was before has gone already */
+    at.from = at.from > 0 ? mesh_max(at.from, chat->gone + 1) : 0; /* earlier entries have already expired */
     while (at.from > 0 && at.from <= at.upto && fsm->error == MESH_OK && left->rows > 0 && left->bytes > 0 &&
            left->texts > 0 && left->copies > 0) {
         erase_entry(fsm, chat, marks->user, at.from++, left);
@@ -164,7 +165,7 @@ static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, room *left)
 void store_erase_settle(store_fsm *fsm)
 {
     room left = { STORE_ERASE_ROWS, STORE_ERASE_BYTES, STORE_ERASE_TEXTS, STORE_ERASE_COPIES };
-    if (fsm->n_owed + 2 * STORE_ERASE_TEXTS > STORE_ENTRY_OPS) { /* who leaves may make two entries */
+    if (fsm->n_owed + 2 * STORE_ERASE_TEXTS > STORE_ENTRY_OPS) { /* a member who leaves can create two entries */
         left.texts = 0;
     }
     for (const store_erase_job *job = fsm->erasing; job != NULL && fsm->error == MESH_OK; job = job->next) {

@@ -4,10 +4,10 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Marks with `erasing` have come. A chat's turn comes with store_erase_settle. */
+/* Applies an erasure notice. Work on a chat is deferred until store_erase_settle. */
 void store_erase_take(store_fsm *fsm, const Mesh__Marks *marks);
 
-/* After all messages of a log entry, before the inboxes get what it made. */
+/* Runs the deferred erasure work. Call it after all messages of a log entry, and before appending to the inboxes. */
 void store_erase_settle(store_fsm *fsm);
 
 #endif

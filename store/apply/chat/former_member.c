@@ -1,5 +1,5 @@
-/* store/apply/chat/former_member.c: limits what former members learn from responses. Called by store/core_message.c
- * before a write is logged, by store/apply/fsm.c after it is applied, and by the reads. */
+/* Limits what former members learn from responses. store/core_message.c calls it before a write is logged, and
+ * store/apply/fsm.c after it is applied. */
 #include "store/apply/chat/former_member.h"
 
 #include "mesh/num.h"

@@ -1,5 +1,4 @@
-/* store/apply/chat/former_member.h: keeps responses from revealing what happened in a chat after a member left or was
- * removed.
+/* Keeps responses from revealing what happened in a chat after a member left or was removed.
  *
  * None of these functions changes a row, so replicas of different releases still apply the log to the same rows. */
 #ifndef STORE_FORMER_MEMBER_H

@@ -1,5 +1,4 @@
-/* store/apply/chat/group_avatar.c: sets and deletes the picture of a group, for store/apply/chat/apply_chat.c and
- * apply_change.c. */
+/* Sets and deletes the avatar of a group. */
 #include "store/apply/chat/group_avatar.h"
 
 #include "store/apply/common/entry.h"
@@ -33,8 +32,8 @@ void store_group_avatar_deleted(store_fsm *fsm, store_chat *chat, uint64_t seq, 
     }
     store_group_avatar_set(fsm, chat, 0, NULL);
     store_chat_save(chat, fsm->rows);
-    if (by->erased ||
-        fsm->n_owed <= fsm->at + STORE_ENTRY_HEIRS) { /* store/apply/chat/erase_chat.c has room for both */
+    /* An erasure reserves space for both entries (store/apply/chat/erase_chat.c). */
+    if (by->erased || fsm->n_owed <= fsm->at + STORE_ENTRY_HEIRS) {
         Mesh__Entry *entry =
             store_fsm_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_RENAMED, by->sender, by->sender_name, none);
         entry->name = mesh_arena_strdup(fsm->arena, chat->name);

@@ -1,21 +1,22 @@
-/* store/apply/chat/group_avatar.h: the picture of a group. The entry that set it names the file, and whoever may see
- * the entry may fetch the file. So that entry stays as long as the picture does, also when it is older than the chat's
- * entries may be (store/apply/chat/message_retention.h).
+/* Group avatars. The entry that set the avatar references the file, and any user who may see the entry may download the
+ * file. That entry is therefore kept for as long as it is the current avatar, even past the chat's retention period
+ * (store/apply/chat/message_retention.h).
  *
- * Who may delete a message may delete such an entry, too, for everyone: the file is taken out of it. If it was the
- * group's picture, the group has none then. */
+ * A user who may delete messages may also delete such an entry for everyone, which removes the file from it. If it was
+ * the current avatar, the group is left without one. */
 #ifndef STORE_GROUP_AVATAR_H
 #define STORE_GROUP_AVATAR_H
 
 #include "store/apply/model/fsm_state.h"
 
-bool store_group_avatar_is(const Mesh__Entry *entry); /* Has it set a picture? Also when that was deleted. */
-/* Is this the entry of the group's picture, and all around it is deleted because of its age? */
+/* Returns true if the entry set an avatar, even if it was deleted later. */
+bool store_group_avatar_is(const Mesh__Entry *entry);
+/* Returns true if seq is the entry of the current avatar, and is kept although it has expired. */
 bool store_group_avatar_stays(const store_chat *chat, uint64_t seq);
-/* The group has another picture; seq 0: none. Copies ref. The caller saves the chat. */
+/* Sets the group's avatar, or removes it if seq is 0. Copies ref. The caller saves the chat. */
 void store_group_avatar_set(store_fsm *fsm, store_chat *chat, uint64_t seq, const char *ref);
-/* Message seq is deleted, by this entry, which is not stored yet. If it was the picture, the members learn that there
- * is none. */
+/* Call when message seq is deleted by the entry `by`, which is not stored yet. If the message was the current avatar,
+ * removes the avatar and notifies the members. */
 void store_group_avatar_deleted(store_fsm *fsm, store_chat *chat, uint64_t seq, const Mesh__Entry *by);
 
 #endif

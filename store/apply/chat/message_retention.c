@@ -1,5 +1,5 @@
-/* store/apply/chat/message_retention.c: the handler of expire, which store/apply/fsm.c calls: deletes what is older
- * than it may be kept. store/expiry.c finds it, at the leader. */
+/* Handles expire: deletes chat entries, inbox rows and copies that are past their retention period. store/expiry.c
+ * finds them on the leader. */
 #include "store/apply/chat/message_retention.h"
 
 #include <string.h>
@@ -19,7 +19,7 @@ typedef struct store_message_retention_job {
     const Mesh__Expire *ask;
 } store_message_retention_job;
 
-/* ---- what is too old ---- */
+/* ---- retention rules ---- */
 
 static uint32_t rule_of(const store_chat *chat, uint64_t now_ms)
 {
@@ -50,7 +50,7 @@ void store_message_retention_hold_rule(store_fsm *fsm, store_chat *chat)
     }
 }
 
-/* ---- a chat ---- */
+/* ---- chats ---- */
 
 static void drop_row(store_fsm *fsm, const store_key *key, size_t bytes)
 {
@@ -59,7 +59,8 @@ static void drop_row(store_fsm *fsm, const store_key *key, size_t bytes)
     store_kv_deleted(fsm->kv, store_key_slice(key), key->size + bytes);
 }
 
-/* Has this log entry changed earlier messages of the chat? Its rows are not seen here, and would stay. */
+/* Returns true if the current log entry has changed earlier messages of the chat. Iterators do not see its rows yet, so
+ * they would be left behind. */
 static bool is_changing(const store_fsm *fsm, const char *chat)
 {
     for (size_t i = 0; i < fsm->n_owed; i++) {
@@ -71,11 +72,11 @@ static bool is_changing(const store_fsm *fsm, const char *chat)
     return false;
 }
 
-/* What belongs to the entries of a chat, in a table whose keys have the chat and the entry's number: it goes with them.
- * Such a row may be there for each member who has reacted. */
+/* Iterates over rows that are keyed by chat and seq, and that expire with their entry. There can be one such row for
+ * each member who reacted. */
 typedef struct notes {
     store_kv_iter *it;
-    size_t prefix; /* bytes of a key before the number */
+    size_t prefix; /* length of the key before the seq */
 } notes;
 
 static notes notes_from(store_fsm *fsm, const store_key *first)
@@ -86,7 +87,7 @@ static notes notes_from(store_fsm *fsm, const store_key *first)
     return list;
 }
 
-/* Delete those up to this entry. Returns how many they were. */
+/* Deletes the rows of entries up to seq. Returns their number. */
 static size_t drop_notes(store_fsm *fsm, notes *list, uint64_t seq)
 {
     size_t n = 0;
@@ -109,7 +110,7 @@ static void notes_end(store_fsm *fsm, notes *list)
     store_kv_iter_destroy(&list->it);
 }
 
-/* The entry's place in its thread. */
+/* Deletes the entry's row in the thread index. */
 static void drop_place(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry)
 {
     store_key key;
@@ -122,7 +123,7 @@ static void drop_place(store_fsm *fsm, const store_chat *chat, const Mesh__Entry
 static void drop_entry(store_fsm *fsm, store_chat *chat, const Mesh__Entry *entry, size_t bytes)
 {
     store_key key;
-    if (entry->seq != chat->picture_seq) { /* store/apply/chat/group_avatar.h */
+    if (entry->seq != chat->picture_seq) { /* the current avatar is kept; see store/apply/chat/group_avatar.h */
         store_key_entry(&key, chat->slot, chat->id, entry->seq);
         drop_row(fsm, &key, bytes);
     }
@@ -146,8 +147,9 @@ static void silence_head(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
     chat->plain_seq = chat->head_seq;
 }
 
-/* Delete from the first entry on. An entry that this log entry has made is not seen here, and is not old. LevelDB goes
- * over deleted rows one by one, so nothing begins at rows that went before. False: nothing has changed. */
+/* Deletes one batch of expired entries, oldest first. Entries created by this log entry are not visible here, but
+ * cannot have expired. The iterators start after chat->gone, because LevelDB steps over deleted rows one at a time.
+ * Returns false if nothing changed. */
 static bool drop_entries(store_fsm *fsm, store_chat *chat, uint64_t before)
 {
     store_key prefix, first;
@@ -213,7 +215,7 @@ static void expire_chat(store_fsm *fsm, const Mesh__Expire *ask)
     store_chat_save(chat, fsm->rows);
 }
 
-/* ---- an inbox, and copies ---- */
+/* ---- inboxes and copies ---- */
 
 static void expire_inbox(store_fsm *fsm, const Mesh__Expire *ask)
 {
@@ -265,7 +267,7 @@ void store_apply_expire(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     fsm->expiring = job;
 }
 
-/* A slot that a message of this log entry has sent away changes no more. */
+/* Skips slots that started to move during this log entry, because their rows are frozen. */
 void store_message_retention_settle(store_fsm *fsm)
 {
     for (const store_message_retention_job *job = fsm->expiring; job != NULL && fsm->error == MESH_OK;

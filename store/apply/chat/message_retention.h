@@ -1,48 +1,51 @@
-/* store/apply/chat/message_retention.h: messages leave the disk when they are older than they may be kept: by
- * `store.keep_days`, or by a shorter rule of their chat.
+/* Message retention: deletes messages from disk once they are older than `store.keep_days`, or than their chat's own
+ * shorter retention period.
  *
- * The leader looks for what is too old (store/expiry.h) and writes Expire into the log. The time that counts
- * is in the log, too (store/apply/common/retention_clock.h), so all replicas delete the same. One log entry deletes a
- * portion, and the leader asks again.
+ * The leader finds expired data (store/expiry.h) and writes Expire to the log. The time also comes from the log
+ * (store/apply/common/retention_clock.h), so all replicas delete the same rows. Each log entry deletes one batch, and
+ * the leader repeats until nothing is left.
  *
- * Danger: an owner may mistype a rule, and what was deleted does not come back. So a rule that is shorter than the one
- * before counts from STORE_MESSAGE_RETENTION_NOTICE_MS on, and a longer one at once. The members learn of it by an
- * entry, and it can be taken back. Of a direct chat, either of the two may set the rule. While one of them blocks the
- * other it does not begin to count: who is blocked must not delete what the other may want to show.
+ * Danger: an owner may mistype a period, and deleted messages cannot be restored. A shorter period therefore takes
+ * effect only after STORE_MESSAGE_RETENTION_NOTICE_MS, while a longer one applies immediately. An entry informs the
+ * members, and the change can be reverted. In a direct chat, either user may set the period. It does not take effect
+ * while one blocks the other, so that a blocked user cannot delete messages that the other may need as evidence.
  *
- * Of a chat, the entries from the first one on go, with everything that belongs to them: repeated requests, reactions,
- * replies' places in threads, pins. store_chat.gone is the last one that went. Nobody misses the entries up to
- * there:
- *   history begins behind them; who asks for one of them gets FAULT_NOT_FOUND
- *   an inbox that lacks them gets the next one that is there (store/outbox/outbox_gap.c)
- *   a request that is repeated after so long is a new one
- *   hooks that have not taken them never get them
- * The last entry of a chat is its head, so its row stays, without text. So does the entry of a group's picture
- * (store/apply/chat/group_avatar.h), with the file.
+ * A chat's entries are deleted from the oldest onward, along with their dedupe rows, reactions, thread index rows and
+ * pins. store_chat.gone is the last deleted seq. Entries up to it are not treated as missing:
+ * - History starts after them, and a request for one of them fails with FAULT_NOT_FOUND.
+ * - An inbox that lacks them gets the next existing entry (store/outbox/outbox_gap.c).
+ * - A request that is retried after its entry has expired counts as a new request.
+ * - Webhooks that have not received them never will.
  *
- * Inbox rows are copies. They go by the strictest rule of the chats in the inbox (store/apply/user/inbox_retention.h):
- * the inbox loses its first rows, and a device that has been away for longer begins with the list of chats. So do the
- * long texts that a shard keeps of other shards' chats, EXPIRE_COPIES_DAYS later, when no inbox names them any more.
+ * A chat's last entry defines its head, so its row is kept as a tombstone without text. The entry of a group's avatar
+ * is kept with its file (store/apply/chat/group_avatar.h).
  *
- * The age counts from when an entry was stored, not from the time that an imported message has. */
+ * Inbox rows are copies, and expire by the strictest rule among the inbox's chats (store/apply/user/inbox_retention.h).
+ * The inbox loses its oldest rows, and a device that was offline for longer resyncs from the chat list. A shard's
+ * copies of long entries from other shards expire STORE_MESSAGE_RETENTION_COPIES_DAYS later, when no inbox references
+ * them any more.
+ *
+ * Age is measured from when an entry was stored, not from the timestamp of an imported message. */
 #ifndef STORE_MESSAGE_RETENTION_H
 #define STORE_MESSAGE_RETENTION_H
 
 #include "store/apply/model/fsm_state.h"
 
-/* Danger: these numbers decide what a log entry does. How to change one: proto/README.md, rule 6. */
-#define STORE_KEEP_DAYS_MAX 36500        /* of a chat's rule: this and more is none */
-#define STORE_MESSAGE_RETENTION_ROWS 500 /* entries of one chat that one log entry deletes, or copies ... */
-#define STORE_MESSAGE_RETENTION_BYTES (4u * 1024 * 1024) /* ... and their bytes: the rest waits for the next one */
-#define STORE_MESSAGE_RETENTION_NOTES 20000 /* reactions to them: the message that brings so many is the last one */
-#define STORE_MESSAGE_RETENTION_INBOX 2000  /* rows of an inbox */
+/* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
+#define STORE_KEEP_DAYS_MAX 36500                        /* a chat's period of this length or more means no limit */
+#define STORE_MESSAGE_RETENTION_ROWS 500                 /* entries or copies of one chat deleted per log entry */
+#define STORE_MESSAGE_RETENTION_BYTES (4u * 1024 * 1024) /* bytes of entries deleted per log entry */
+#define STORE_MESSAGE_RETENTION_NOTES 20000 /* a batch ends with the message that reaches this many reaction rows */
+#define STORE_MESSAGE_RETENTION_INBOX 2000  /* inbox rows deleted per log entry */
 
-void store_message_retention_set_rule(store_fsm *fsm, store_chat *chat, uint32_t days); /* the caller saves the chat */
-/* Somebody of a direct chat may have begun or ended to block the other, or a rule was set. The caller saves the chat.
- */
+/* Sets the chat's retention period, with a grace period if it is shorter. The caller saves the chat. */
+void store_message_retention_set_rule(store_fsm *fsm, store_chat *chat, uint32_t days);
+/* Suspends or resumes a pending shorter period in a direct chat. Call it after a block changes or a period is set. The
+ * caller saves the chat. */
 void store_message_retention_hold_rule(store_fsm *fsm, store_chat *chat);
 
-/* After all other messages of a log entry, because these may still have changed what goes. */
+/* Runs the queued expiry jobs. Call it after all other messages of a log entry, because they can affect what
+ * expires. */
 void store_message_retention_settle(store_fsm *fsm);
 
 store_fsm_handler store_apply_expire;

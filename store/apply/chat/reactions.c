@@ -1,5 +1,4 @@
-/* store/apply/chat/reactions.c: keeps the reactions and replies of messages, for store/apply/chat/apply_change.c and
- * reply.c, and puts them into what read.c and read_history.c answer. */
+/* Stores the reactions, reply counts and per-user deletions of messages, and adds them to messages that are read. */
 #include "store/apply/chat/reactions.h"
 
 #include <string.h>
@@ -81,7 +80,8 @@ static size_t find_own(const Store__OwnNoteRow *own, const char *reaction)
     return i;
 }
 
-/* One more or one fewer of this reaction. False: there would be too many different ones. */
+/* Increments the reaction's count, or decrements it if `off` is set. Returns false if the message would have too many
+ * distinct reactions. */
 static bool count(store_fsm *fsm, Store__NoteRow *note, char *reaction, bool off)
 {
     size_t i = 0;
@@ -90,7 +90,7 @@ static bool count(store_fsm *fsm, Store__NoteRow *note, char *reaction, bool off
     }
     if (i < note->n_reactions) {
         Store__ReactionCount *c = note->reactions[i];
-        c->count += off ? UINT32_MAX : 1; /* UINT32_MAX: less one */
+        c->count += off ? UINT32_MAX : 1; /* adding UINT32_MAX subtracts one */
         if (c->count == 0) {
             note->n_reactions--;
             memmove(note->reactions + i, note->reactions + i + 1, (note->n_reactions - i) * sizeof *note->reactions);
@@ -149,7 +149,7 @@ mesh_fault store_reactions_react(store_fsm *fsm, store_note at, const char *user
     return FAULT_NONE;
 }
 
-/* ---- the others ---- */
+/* ---- hiding, replies and deletion ---- */
 
 mesh_fault store_reactions_hide(store_fsm *fsm, store_note at, const char *user, bool *changed)
 {
@@ -181,7 +181,7 @@ mesh_fault store_reactions_reply(store_fsm *fsm, store_note at)
     return FAULT_NONE;
 }
 
-/* Rows of members that this same log entry has written stay: they hold no text, and nobody reads them any more. */
+/* Member rows written earlier in this log entry are not deleted. They contain no text and are never read again. */
 void store_reactions_clear(store_fsm *fsm, store_note at)
 {
     Store__NoteRow note;

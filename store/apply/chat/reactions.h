@@ -1,35 +1,35 @@
-/* store/apply/chat/reactions.h: what people have added to a message: reactions, replies, and who has deleted it for
- * themselves alone.
+/* Data attached to a message: reactions, the reply count, and which members have deleted it for themselves.
  *
- * Counts are in one small row for each such message (table n), and what one member did is in a row of its own (table
- * r). The message's row only says that there is more (`noted`). So a reaction does not write a long message again, and
- * reading a message without any costs nothing. */
+ * Each such message has one small row with the totals (table 'n'), and one row per member who acted on it (table 'r').
+ * The message's own row has only a flag (`noted`). A reaction therefore does not rewrite a long message, and reading a
+ * message without such data costs nothing extra. */
 #ifndef STORE_REACTIONS_H
 #define STORE_REACTIONS_H
 
 #include "store/apply/model/fsm_state.h"
 
-/* Danger: these numbers decide what a log entry does. How to change one: proto/README.md, rule 6. */
-#define STORE_REACTIONS_OWN 3  /* of one member to one message; beyond: FAULT_INVALID */
-#define STORE_REACTIONS_MAX 20 /* different ones to one message; beyond: FAULT_INVALID */
+/* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
+#define STORE_REACTIONS_OWN 3  /* reactions per member and message, then FAULT_INVALID */
+#define STORE_REACTIONS_MAX 20 /* distinct reactions per message, then FAULT_INVALID */
 
-typedef struct store_note { /* one message */
+typedef struct store_note { /* a message and its chat */
     const store_chat *chat;
     Mesh__Entry *message;
 } store_note;
 
-/* Add user's reaction, or take it back (off). *changed: false if it was so already. FAULT_UNAVAILABLE: see
- * fsm->error. */
+/* Adds the user's reaction, or removes it if `off` is set. *changed is false if that had no effect. For
+ * FAULT_UNAVAILABLE, see fsm->error. */
 mesh_fault store_reactions_react(store_fsm *fsm, store_note note, const char *user, const char *reaction, bool off,
                                  bool *changed);
-/* Delete the message for this user alone. */
+/* Deletes the message for this user only. */
 mesh_fault store_reactions_hide(store_fsm *fsm, store_note note, const char *user, bool *changed);
-/* One more reply in the thread that the message begins. */
+/* Increments the reply count of the thread that starts at this message. */
 mesh_fault store_reactions_reply(store_fsm *fsm, store_note note);
-/* The message is deleted for everybody: forget its reactions. */
+/* Deletes the reactions of a message that was deleted for everyone. */
 void store_reactions_clear(store_fsm *fsm, store_note note);
 
-/* Put into the message what this user gets to see of it all. Errors: MESH_CORRUPT. */
+/* Fills in the reactions and reply count as this user sees them, or marks the message as deleted if the user has hidden
+ * it. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_reactions_fill(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *user,
                                         Mesh__Entry *message);
 

@@ -1,5 +1,5 @@
-/* Counts who has read a chat's last message. store/apply/chat/apply_send.c puts it into the answer to a read,
- * store/apply/read/read.c into a list of members; router/focus.c passes it on. */
+/* Counts the readers of a chat's last message, for the responses to read and members. router/focus.c forwards the count
+ * to clients. */
 #include "store/apply/chat/read_count.h"
 
 #include "mesh/link/hint_socket.h"

@@ -1,5 +1,5 @@
-/* store/apply/chat/receipts_chat.c: the marks of a chat's members, and which authors learn that they rose. Called by
- * the handlers of reads, acks and changes of members; what it finds goes on by store/apply/common/notice.c. */
+/* Tracks the delivery and read positions of a chat's members, and sends receipts to the authors when the minimum
+ * advances. */
 #include "store/apply/chat/receipts_chat.h"
 
 #include "store/apply/common/notice.h"
@@ -11,21 +11,21 @@
 
 #define NONE UINT64_MAX
 
-/* ---- the lowest marks ---- */
+/* ---- lowest positions ---- */
 
-/* Does the member show nobody what comes of their messages, because a request is not answered? */
+/* Returns true if the member sends no receipts: not a current member, or the chat is an unanswered message request. */
 static bool is_silent(const store_member *member)
 {
     return member == NULL || !store_member_present(member) || member->request % 2 == 1;
 }
 
-/* NONE: the member does not count. */
+/* Returns the member's delivery position, or NONE if the member is not counted. */
 static uint64_t delivered_of(const store_member *member)
 {
     if (is_silent(member)) {
         return NONE;
     }
-    uint64_t before = member->spans[member->n_spans - 1].from - 1; /* who joined later need not have it */
+    uint64_t before = member->spans[member->n_spans - 1].from - 1; /* entries from before joining count as delivered */
     return mesh_max(mesh_max(member->delivered_seq, member->read_seq), before);
 }
 
@@ -57,7 +57,8 @@ static void lowest_add(store_lowest *l, uint64_t value)
     }
 }
 
-/* A mark rises. False: nobody has one of the two values any more, so the members must be counted anew. */
+/* Updates the lowest positions after one member's position moved. Returns false if no member is left at one of the two
+ * tracked values, in which case the members must be recounted. */
 static bool lowest_move(store_lowest *l, uint64_t from, uint64_t to)
 {
     if (from == to) {
@@ -83,15 +84,16 @@ static void count_members(store_chat *chat)
     chat->lowest_known = true;
 }
 
-/* The lowest mark of all but one member, whose own mark is `own`. */
+/* Returns the lowest position among all members except one, whose own position is `own`. */
 static uint64_t others(const store_lowest *l, uint64_t own)
 {
     return own == l->first && l->n_first == 1 ? l->second : l->first;
 }
 
-/* ---- who is told ---- */
+/* ---- notifying authors ---- */
 
-typedef struct rise { /* for some author, messages above `above`, up to `upto`, have news */
+/* The seqs in (above, upto] may have new receipts for their authors. */
+typedef struct rise {
     uint64_t above, upto;
 } rise;
 
@@ -109,8 +111,9 @@ static void widen(rise *r, uint64_t before, uint64_t after)
     }
 }
 
-/* For most authors the lowest mark of the others is that of all members. For the one who has the lowest mark alone, it
- * is the second lowest. from, to: of the member whose mark moved, who gets no news by this. */
+/* Widens `r` to the seqs whose receipts changed. For most authors, the minimum over the other members equals the
+ * overall minimum. For the only member at the lowest position, it is the second lowest. `from` and `to` are the
+ * positions of the member who moved, who gets no receipt for that. */
 static void find_rise(rise *r, const store_lowest *before, const store_lowest *after, uint64_t from, uint64_t to)
 {
     widen(r, before->first, after->first);
@@ -140,7 +143,7 @@ static void tell(store_fsm *fsm, const store_chat *chat, const store_marks_chang
     }
 }
 
-/* The author of message seq. NULL: it is not somebody's message, or rows are broken. */
+/* Returns the author of message seq. Returns NULL if the entry is not a member's message, or is unreadable. */
 static const store_member *author_of(store_fsm *fsm, const store_chat *chat, uint64_t seq)
 {
     Mesh__Entry *entry;
@@ -171,7 +174,7 @@ static void tell_authors(store_fsm *fsm, const store_chat *chat, const store_mar
     }
 }
 
-/* ---- a change ---- */
+/* ---- changes ---- */
 
 void store_marks_begin(store_chat *chat, const store_member *member, store_marks_change *change)
 {
@@ -204,7 +207,8 @@ void store_marks_end(store_fsm *fsm, store_chat *chat, const store_marks_change 
     }
 }
 
-/* To a new member, earlier messages are not unread. Who was a member before also learns what became of their own. */
+/* Sends a new member the initial read position, so that earlier messages are not unread. A returning member also gets
+ * the receipts for their own earlier messages. */
 static void welcome(store_fsm *fsm, const store_chat *chat, const store_member *member)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;
@@ -274,7 +278,7 @@ mesh_err store_marks_read(store_fsm *fsm, store_chat *chat, store_member *member
         store_marks_begin(chat, member, &change);
     }
     member->read_seq = seq;
-    if (err == MESH_NOT_FOUND) { /* its count is not known, and the number of unread ones stays */
+    if (err == MESH_NOT_FOUND) { /* the entry's count is unknown, so the unread count stays as it is */
         store_fsm_absent(fsm, chat->id, seq);
     } else if (entry->count > member->read_count) {
         member->read_count = entry->count;
@@ -291,7 +295,7 @@ mesh_err store_marks_read(store_fsm *fsm, store_chat *chat, store_member *member
     return MESH_OK;
 }
 
-/* ---- marks from the user's store ---- */
+/* ---- notices from the user's shard ---- */
 
 static void take_delivered(store_fsm *fsm, store_chat *chat, store_member *member, uint64_t seq)
 {
@@ -326,7 +330,7 @@ void store_marks_take_chat(store_fsm *fsm, const Mesh__Marks *marks)
     store_people_take_chat(fsm, err == MESH_OK ? chat : NULL, marks);
     store_member *member = err == MESH_OK ? store_chat_member(chat, marks->user) : NULL;
     if (member == NULL) {
-        return; /* the chat was restored from before the user was a member */
+        return; /* the chat was restored to a time before the user joined */
     }
     uint64_t end = store_member_end(member, chat->head_seq);
     take_hide(fsm, chat, member, marks->hide);

@@ -14,33 +14,36 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* A change of marks or members: begin, change, end. */
+/* The state before a change to receipts or membership. Call store_marks_begin, make the change, then call
+ * store_marks_end. */
 typedef struct store_marks_change {
-    store_lowest delivered, read; /* before */
-    const store_member *member;   /* whose marks change; NULL: members leave */
+    store_lowest delivered, read; /* lowest positions before the change */
+    const store_member *member;   /* the member whose receipts change; NULL for a membership change */
     uint64_t member_delivered, member_read;
 } store_marks_change;
 
 void store_marks_begin(store_chat *chat, const store_member *member, store_marks_change *change);
 
-/* Tell the authors whom it concerns. */
+/* Notifies the authors whose messages are affected by the change. */
 void store_marks_end(store_fsm *fsm, store_chat *chat, const store_marks_change *change);
 
-/* These users have joined or left since the change began. Who left holds up nobody any more; who came learns from
- * where on messages are unread, and what became of earlier ones of their own. */
+/* Like store_marks_end, after these users have joined or left. Users who left no longer hold back receipts. Users who
+ * joined are sent their unread position, and the receipts for any earlier messages of their own. */
 void store_marks_members(store_fsm *fsm, store_chat *chat, const store_marks_change *change, char *const *users,
                          size_t n);
 
-/* Tell the member's own devices what the member has read. seen: the member has just done it themselves. */
+/* Sends the member's read position to the member's own devices. `seen` means that the member has just read the chat,
+ * which updates the last seen time. */
 void store_marks_own(store_fsm *fsm, const store_chat *chat, const store_member *member, bool seen);
 
-/* Messages have left the disk because of their age: to members who have not read them they are not unread any more. */
+/* Call after messages have expired. Clears them from the unread counts of members who had not read them. */
 void store_marks_gone(store_fsm *fsm, const store_chat *chat);
 
-/* marks->to is a chat of this shard. */
+/* Applies a notice that is addressed to a chat on this shard. */
 void store_marks_take_chat(store_fsm *fsm, const Mesh__Marks *marks);
 
-/* Move the read marker to seq, which is above it. tells: the authors are told. Errors: MESH_CORRUPT. */
+/* Advances the member's read marker to seq, which must be above it. If `tells` is set, notifies the authors. Errors:
+ * MESH_CORRUPT. */
 MESH_MUST mesh_err store_marks_read(store_fsm *fsm, store_chat *chat, store_member *member, uint64_t seq, bool tells);
 
 #endif

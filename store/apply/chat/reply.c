@@ -1,5 +1,5 @@
-/* store/apply/chat/reply.c: replies, mentions and forwarded messages, for store/apply/chat/apply_send.c; apply_change.c
- * finds the messages here that it changes. */
+/* Handles the replies, mentions and forwarding information of new messages, and looks up the message that a reply or
+ * change refers to. */
 #include "store/apply/chat/reply.h"
 
 #include "store/apply/chat/group_avatar.h"
@@ -79,7 +79,7 @@ mesh_fault store_reply_prepare(store_fsm *fsm, const store_chat *chat, const sto
     entry->mention_all = send->mention_all;
     if (send->forwarded != NULL) {
         entry->forwarded = mesh_arena_alloc(fsm->arena, sizeof *entry->forwarded);
-        mesh__forwarded__init(entry->forwarded); /* not from which chat: members here may not know it */
+        mesh__forwarded__init(entry->forwarded); /* omits the source chat, which these members may not know about */
         entry->forwarded->sender = send->forwarded->sender;
         entry->forwarded->sender_name = send->forwarded->sender_name;
         entry->forwarded->ts_ms = send->forwarded->ts_ms;
@@ -99,7 +99,7 @@ void store_reply_count(store_fsm *fsm, const store_chat *chat, const Mesh__Entry
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ONLY);
     mesh_err err = store_fsm_entry_row(fsm, fsm->arena, chat->id, entry->thread, &first);
     if (err == MESH_OK) {
-        (void)store_reactions_reply(fsm, (store_note){ chat, first }); /* a fault is in fsm->error */
+        (void)store_reactions_reply(fsm, (store_note){ chat, first }); /* a failure is recorded in fsm->error */
     } else if (err != MESH_NOT_FOUND) {
         fsm->error = MESH_CORRUPT;
     }

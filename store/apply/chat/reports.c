@@ -1,5 +1,4 @@
-/* store/apply/chat/reports.c: the handlers of report and report_done, and the list for `parley reports`. Called by
- * store/apply/fsm.c and store/core_message.c. */
+/* Handles report and report_done, and serves the list for `parley reports`. */
 #include "store/apply/chat/reports.h"
 
 #include <string.h>
@@ -8,7 +7,8 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/common/webhook_queue.h"
 
-/* The chat's reported messages are counted in the row of seq 0, which no message has. */
+/* Loads a report row, or an empty one. The row with seq 0, which no message has, counts the chat's reported
+ * messages. */
 static mesh_err load(store_fsm *fsm, const char *chat, uint64_t seq, Mesh__ReportItem **item_p)
 {
     store_key key;
@@ -35,7 +35,7 @@ static void save(store_fsm *fsm, const char *chat, uint64_t seq, const Mesh__Rep
     store_rows_pack(fsm->rows, &key, item, STORE_ROW_ENTRY);
 }
 
-/* Add the user's words, or replace what the same user said before. */
+/* Adds the user's reason to the report, replacing any earlier reason from the same user. */
 static void complain(store_fsm *fsm, Mesh__ReportItem *item, const Mesh__Report *report)
 {
     Mesh__Complaint **list = mesh_arena_alloc(fsm->arena, (item->n_complaints + 1) * sizeof *list);
@@ -58,7 +58,7 @@ static void complain(store_fsm *fsm, Mesh__ReportItem *item, const Mesh__Report 
     item->n_complaints = mesh_max(item->n_complaints, at + 1);
 }
 
-/* May the user read the message? A removed member may report what came before the removal. */
+/* Returns true if the user may read the message. A removed member may report messages from before the removal. */
 static bool may_report(const store_chat *chat, const Mesh__Report *report)
 {
     const store_member *member = store_chat_member(chat, report->user);
@@ -66,7 +66,7 @@ static bool may_report(const store_chat *chat, const Mesh__Report *report)
            (store_chat_is_open(chat) || store_member_entitled(member, report->seq));
 }
 
-/* A new row, if the chat may have one more. */
+/* Counts one more reported message if the chat is below its limit, and sets *room_p accordingly. */
 static mesh_err count(store_fsm *fsm, const char *chat, bool *room_p)
 {
     Mesh__ReportItem *counter;
@@ -138,7 +138,8 @@ void store_apply_report_done(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
     }
     store_key key;
     store_key_report(&key, fsm->slot, done->chat, done->seq);
-    store_rows_put(fsm->rows, &key, (mesh_slice){ NULL, 0 }, STORE_ROW_ENTRY); /* later messages of this log entry */
+    /* The empty value hides the row from later messages of this log entry. */
+    store_rows_put(fsm->rows, &key, (mesh_slice){ NULL, 0 }, STORE_ROW_ENTRY);
     store_rows_delete(fsm->rows, &key);
     fsm->forgets = true;
     counter->count -= counter->count > 0 ? 1 : 0;
@@ -146,7 +147,7 @@ void store_apply_report_done(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
     store_fsm_done(fsm->arena, answer);
 }
 
-/* ---- the list ---- */
+/* ---- listing ---- */
 
 static mesh_err read_page(store_kv_iter *it, mesh_arena *arena, const Mesh__ReportsRead *ask, Mesh__ReportPage *page)
 {

@@ -1,20 +1,19 @@
-/* store/apply/chat/reports.h: messages that people have reported to the operator, as they were at the first report.
+/* Abuse reports: messages that users have reported to the operator, as they were at the time of the first report.
  *
- * A row for each reported message: table 'q', chat, seq -> mesh.ReportItem. It stays when the message is edited,
- * deleted or too old to be kept, until the operator has dealt with it (`parley reports --done`): a group's owner, who
- * may let messages end after a day, cannot take it away. */
+ * Each reported message has one row: table 'q', chat, seq -> mesh.ReportItem. The row is kept until the operator
+ * resolves it (`parley reports --done`), even if the message is edited, deleted or expired. A group owner therefore
+ * cannot remove it by setting a one-day retention period. */
 #ifndef STORE_REPORTS_H
 #define STORE_REPORTS_H
 
 #include "store/apply/model/fsm_state.h"
 
-/* Danger: these two numbers decide what a log entry does. How to change one: proto/README.md, rule 6. */
-#define STORE_REPORTS_CHAT                                                                                             \
-    100                          /* reported messages of one chat; a report of a further one is answered, and not kept \
-                                  */
-#define STORE_REPORTS_MESSAGE 20 /* people whose words on one message are kept; further ones are not */
+/* Danger: these two values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
+/* Reported messages kept per chat. Reports of further messages succeed but are not stored. */
+#define STORE_REPORTS_CHAT 100
+#define STORE_REPORTS_MESSAGE 20 /* reporters whose reasons are kept per message */
 
-/* The rows after ask->after, in the order of their keys, for the operator. */
+/* Returns a page of reports after ask->after, in key order, for the operator. */
 void store_reports_read(store_fsm *fsm, mesh_arena *arena, const Mesh__ReportsRead *ask, Mesh__Msg *answer);
 
 store_fsm_handler store_apply_report;

@@ -1,11 +1,10 @@
-/* store/apply/chat/webhook_undelivered.c: finds members of a chat who have not got its messages for the time that a
- * hook names
- * (`undelivered`), so that the app can reach them in another way. store/webhooks/webhooks_undelivered.c says when to
- * look, by HookMissed in the log.
+/* Finds members who have not received a chat's messages within a webhook's `undelivered` delay, so that the application
+ * can reach them another way. store/webhooks/webhooks_undelivered.c triggers each check by logging HookMissed.
  *
- * A message notes in the chat's row STORE_WEBHOOK_QUEUE_DUE from where on nobody has looked yet. When the oldest of
- * these is old enough, everybody who lacks one of them is told of: once, until a device of theirs takes something. That
- * stands in a row STORE_WEBHOOK_QUEUE_TOLD for each, so neither another leader nor a restart tells it again. */
+ * The chat's STORE_WEBHOOK_QUEUE_DUE row points to the first message that has not been checked. When that message is
+ * old enough, every member who lacks an overdue message is reported. A member is reported only once, until one of their
+ * devices catches up. A STORE_WEBHOOK_QUEUE_TOLD row per member records this, so that a failover or restart does not
+ * repeat the event. */
 #include "store/apply/chat/webhook_undelivered.h"
 
 #include <string.h>
@@ -14,14 +13,15 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/common/webhook_queue.h"
 
-typedef struct late {       /* messages that are old enough; 0: none */
-    uint64_t last;          /* the newest */
+/* The overdue messages of a chat. A seq of 0 means that there is none. */
+typedef struct late {
+    uint64_t last;          /* the newest one */
     const store_member *by; /* its author */
-    uint64_t last_others;   /* the newest of everybody else */
-    Mesh__HookNews next;    /* from where on to look the next time; seq 0: there is nothing */
+    uint64_t last_others;   /* the newest one by any other author */
+    Mesh__HookNews next;    /* where the next check starts; seq is 0 if nothing is left */
 } late;
 
-/* Go through the messages from seq on. Some of them may be gone because of their age. */
+/* Scans the messages from seq onward for overdue ones. Some of them may have expired. */
 static mesh_err find_late(store_fsm *fsm, const store_chat *chat, const store_webhook_queue *hook, uint64_t seq,
                           late *l)
 {
@@ -54,8 +54,9 @@ static mesh_err find_late(store_fsm *fsm, const store_chat *chat, const store_we
     return MESH_OK;
 }
 
-/* Up to where the member has all, as far as the others' messages go; UINT64_MAX: nobody need reach this one. As for a
- * phone, a stranger's request that is not answered is no reason to ring; and the app's own user has no phone. */
+/* Returns the seq up to which the member has received all messages from others, or UINT64_MAX if the member is never
+ * reported. As with push notifications, that includes unanswered message requests. It also includes application users,
+ * which have no device. */
 static uint64_t has_upto(const store_chat *chat, const store_member *member)
 {
     if (!store_member_present(member) || member->request % 2 == 1 || member->app || store_people_away(chat, member)) {
@@ -119,7 +120,7 @@ void store_apply_hook_missed(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
     store_key_hook_news(&key, fsm->slot, id, hook->name, STORE_WEBHOOK_QUEUE_DUE, "", 0);
     mesh_err err = store_webhook_queue_row(fsm, &key, &due);
     if (err == MESH_OK && (due == NULL || !store_webhook_queue_is_due(hook, due->ts_ms, fsm->stamp))) {
-        return; /* it was looked at since */
+        return; /* already checked in the meantime */
     }
     err = err == MESH_OK ? store_chats_get(fsm->chats, id, &chat) : err;
     if (err == MESH_OK) {

@@ -6,7 +6,7 @@
 
 store_fsm_handler store_apply_hook_missed;
 
-/* News of HOOK_UNDELIVERED: has the user got the message by now, or left? */
+/* For a HOOK_UNDELIVERED event, returns true if the user has since received the message or left the chat. */
 bool store_webhook_queue_came_back(const store_chat *chat, const Mesh__HookNews *news);
 
 #endif

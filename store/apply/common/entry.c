@@ -1,5 +1,4 @@
-/* store/apply/common/entry.c: what the handlers of messages (store/apply/apply_*.c) share: answers, dedupe rows, and
- * reading and storing chat entries. */
+/* Builds responses, maintains the dedupe rows that make requests idempotent, and reads and stores chat entries. */
 #include "store/apply/common/entry.h"
 
 #include <assert.h>
@@ -16,13 +15,13 @@
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/metrics.h"
 
-/* Protobuf's structs have char * fields, but nobody writes through them. */
+/* Casts away const for the char * fields of protobuf structs, which are never written through. */
 static char *borrowed(const char *s)
 {
     return (char *)(uintptr_t)s;
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 void store_fsm_fault(mesh_arena *arena, Mesh__Msg *answer, mesh_fault code)
 {
@@ -53,7 +52,7 @@ void store_fsm_done(mesh_arena *arena, Mesh__Msg *answer)
     answer->body_case = MESH__MSG__BODY_DONE;
 }
 
-/* ---- repeated requests ---- */
+/* ---- deduplication ---- */
 
 uint64_t store_fsm_hash(store_fsm *fsm, Mesh__Msg__BodyCase kind, const void *request)
 {
@@ -78,7 +77,7 @@ bool store_fsm_seen(store_fsm *fsm, const char *chat, const char *user, const ch
     const Store__DedupeRow *old = (const Store__DedupeRow *)row;
     Mesh__Entry *entry;
     if (store_message_retention_took(fsm, chat, old->seq)) {
-        return false; /* a request that changed nothing: its row is not deleted with an entry */
+        return false; /* stale dedupe row: a no-op request has no entry to expire with */
     }
     if (old->hash != hash) {
         mesh_stats_add(fsm->stats, STORE_M_CONFLICTS, 1);
@@ -105,9 +104,10 @@ void store_fsm_remember(store_fsm *fsm, const char *chat, const char *user, cons
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
 }
 
-/* ---- entries ---- */
+/* ---- chat entries ---- */
 
-/* Danger: if a file is missing, LevelDB's get reports its keys as not found. An iterator reports the error. */
+/* Distinguishes a missing row from a missing database file. Danger: LevelDB's get reports the keys of a missing file as
+ * not found, and only an iterator reports the error. */
 static mesh_err confirm_absent(store_fsm *fsm, const store_key *key)
 {
     store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(key));
@@ -126,8 +126,8 @@ void store_fsm_absent(store_fsm *fsm, const char *chat, uint64_t seq)
     if (!fsm->absent_logged) {
         fsm->absent_logged = true;
         mesh_log(MESH_ERROR, "entry_absent", "shard=%u chat=%s seq=%" PRIu64 " reason=%s next=%s", fsm->shard, chat,
-                 seq, "a row refers to an entry that is not there, and every replica has the same rows",
-                 "what is asked for goes on without it; said once, parley_store_absent_rows_total counts");
+                 seq, "a row references a missing entry, and every replica has the same rows",
+                 "requests continue without the missing entry; logged only once, see parley_store_absent_rows_total");
     }
 }
 
@@ -173,7 +173,7 @@ mesh_err store_fsm_entry(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, cons
     return err == MESH_OK ? store_entry_resolve_fill(fsm, arena, *entry_p) : err;
 }
 
-/* The copy that stayed when the chat left, or that came for many inboxes. */
+/* Reads the local copy of an entry, which was kept when its chat moved away or stored once for many inboxes. */
 static mesh_err find_copy(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq,
                           Mesh__Entry **entry_p)
 {
@@ -239,7 +239,7 @@ void store_fsm_save_entry(store_fsm *fsm, const store_chat *chat, const Mesh__En
     store_key key;
     Mesh__Quote quote;
     Mesh__Entry row = store_entry_resolve_row(entry, &quote);
-    row.chat = none; /* the key has it */
+    row.chat = none; /* the key already contains it */
     store_key_entry(&key, chat->slot, chat->id, entry->seq);
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
 }
@@ -278,7 +278,7 @@ void store_fsm_store(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
     mesh_stats_add(fsm->stats, STORE_M_MESSAGES, 1);
 }
 
-/* The edge notes which message names them. */
+/* Lists the attached files in the response, so that the edge can record which message references them. */
 static void put_files(mesh_arena *arena, const Mesh__Entry *entry, Mesh__Sent *sent)
 {
     sent->files = mesh_arena_alloc(arena, (entry->n_attachments + 1) * sizeof *sent->files);

@@ -1,6 +1,4 @@
-/* store/apply/common/entry_resolve.c: puts into entries what they say of other messages. store/apply/common/entry.c and
- * read_history.c call it for what they read, apply_change.c and inbox_rewrite.c for copies of a message that has
- * changed. */
+/* Fills in quotes, edited text and user names when an entry is read, and updates copies when a message changes. */
 #include "store/apply/common/entry_resolve.h"
 
 #include <string.h>
@@ -8,7 +6,7 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/common/names.h"
 
-/* The first bytes of a text. It is not cut within a character. */
+/* Truncates text to STORE_QUOTE_BYTES, at a UTF-8 character boundary. */
 static ProtobufCBinaryData beginning(ProtobufCBinaryData text)
 {
     if (text.len > STORE_QUOTE_BYTES) {
@@ -59,7 +57,7 @@ static bool is_named(const char *user, const char *name, const Mesh__Entry *now)
     return name[0] != '\0' && strcmp(user, now->sender) == 0;
 }
 
-/* Does the copy say how somebody is called who is erased now? */
+/* Returns true if the copy contains the display name of a user who is being erased. */
 static bool names_erased(const Mesh__Entry *copy, const Mesh__Entry *now)
 {
     bool names = is_named(copy->sender, copy->sender_name, now);
@@ -84,7 +82,7 @@ bool store_entry_resolve_concerns(const Mesh__Entry *copy, const Mesh__Entry *no
            (copy->quote != NULL && copy->quote->seq == now->seq);
 }
 
-/* What an edit may change. */
+/* Copies the fields that an edit can change. */
 static void take_text(Mesh__Entry *copy, const Mesh__Entry *now)
 {
     copy->body = now->body;
@@ -100,7 +98,7 @@ static void take_deletion(Mesh__Entry *copy)
 {
     static char none[] = "";
     copy->deleted = true;
-    copy->off = copy->off || copy->kind == MESH__ENTRY_KIND__ENTRY_RENAMED; /* its picture has gone */
+    copy->off = copy->off || copy->kind == MESH__ENTRY_KIND__ENTRY_RENAMED; /* the avatar was removed */
     copy->body = (ProtobufCBinaryData){ 0 };
     copy->n_attachments = 0;
     copy->n_mentions = 0;
@@ -209,7 +207,7 @@ Mesh__Entry store_entry_resolve_row(const Mesh__Entry *entry, Mesh__Quote *quote
     return row;
 }
 
-/* The names of the users whom the entry is about, if the chat is stored here. */
+/* Fills in the names of the users that the entry is about, if the chat is on this shard. */
 static mesh_err fill_names(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry)
 {
     store_chat *chat;

@@ -5,23 +5,24 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Danger: this number decides what a log entry does. How to change it: proto/README.md, rule 6. */
-#define STORE_NAMED_USERS 50 /* of an entry; the others' names are in the list of members */
+/* Danger: this value affects how log entries are applied. To change it, follow rule 6 in proto/README.md. */
+#define STORE_NAMED_USERS 50 /* names included per entry; clients find the rest in the member list */
 
-/* A user's display name; empty: there is none, or another shard has it. Borrows from arena. */
+/* Returns a user's display name, or an empty string if there is none or the user is on another shard. Borrows from
+ * arena. */
 char *store_read_name(store_fsm *fsm, mesh_arena *arena, const char *user);
 
-/* The member's display name; empty: not known. Borrows from arena. */
+/* Returns the member's display name, or an empty string if it is unknown. Borrows from arena. */
 char *store_people_name(store_fsm *fsm, mesh_arena *arena, const store_member *member);
 
-/* The sender of a new entry is called so, unless a profile says otherwise. */
+/* Records the sender name of a new entry as the member's name, unless the member has a profile name. */
 void store_people_named(store_fsm *fsm, store_chat *chat, const Mesh__Entry *entry);
 
-/* Put the display names of the first users into an entry that is about people: as they are called now. */
+/* Fills in the current display names of the first STORE_NAMED_USERS users of a membership entry. */
 void store_people_users(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, Mesh__Entry *entry);
 
-/* A message that does not say how its sender is called, as those of an older system, says it as of now. It must not go
- * into a row so. */
+/* Fills in the sender's current name if the message has none, as in imported history. The result must not be written to
+ * a row. */
 void store_people_sender(mesh_arena *arena, const store_chat *chat, Mesh__Entry *entry);
 
 #endif

@@ -1,7 +1,5 @@
-/* store/apply/common/notice.c: brings marks to whoever must know them. An addressee of this shard takes them in the
- * same log entry. To the others this log entry owes them: at its end they become items of the outbox, which delivers
- * them like messages. The handler for marks that come from other shards is here, too; store/apply/user/apply_inbox.c
- * calls it. */
+/* Sends and queues notices. Queued notices become outbox items at the end of the log entry
+ * (store/apply/notice_dispatch.c), and are delivered like messages. */
 #include "store/apply/common/notice.h"
 
 #include "mesh/alloc.h"

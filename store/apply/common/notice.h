@@ -1,37 +1,32 @@
-/* store/apply/common/notice.h: what members have got and read of a chat, and who is told.
+/* Notices: one-way updates between a chat and a user, which may be stored on different shards. A notice is a
+ * Mesh__Marks. It carries delivery and read receipts (store/apply/chat/receipts_chat.h), blocks, names, push token
+ * claims or erasure steps.
  *
- * The truth is the member's row at the chat's store. When a member's mark moves, two sorts of people learn it by their
- * state feeds (store/apply/common/state_feed.h):
- *   the member: `read_seq` and `read_count`, so that the badge clears on all devices
- *   the authors of messages that everybody else has got or read now: `others_delivered_seq`, `others_read_seq`. That is
- *     the lowest mark of all other present members. Who joined later counts from the joining on; who hides what they
- *     have read does not count among the readers.
- * So a message in a large group costs its author two changes, not one for each member.
- *
- * Chat and user may be stored in different shards. Whoever has news gives a Mesh__Marks to store_marks_give. If the
- * addressee is stored here, this log entry takes it. If not, this log entry owes it: the outbox brings it to the other
- * shard's log (store/apply/common/notice.c). Marks only rise, so one that comes twice or late changes nothing. */
+ * If the recipient is on this shard, the current log entry applies the notice. Otherwise the notice is queued, and the
+ * outbox delivers it to the other shard's log. The values in notices only increase, so a duplicate or late notice has
+ * no effect. */
 #ifndef STORE_NOTICE_H
 #define STORE_NOTICE_H
 
 #include "store/apply/model/fsm_state.h"
 
-/* Danger: these numbers decide what a log entry does. How to change one: proto/README.md, rule 6. */
-#define STORE_MARKS_AUTHORS 256 /* messages whose authors are looked for; beyond: all members are told */
-/* One log entry looks at so many messages and changes so many items for marks, and owes so many bytes of them. Beyond,
- * what would move a mark is answered FAULT_BUSY, and a mark from another shard is sent again. */
+/* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
+#define STORE_MARKS_AUTHORS 256 /* messages searched for their authors; for more, all members are notified */
+/* The notice budget of one log entry: messages read plus notices applied, and bytes of notices queued. Once either is
+ * used up, requests that would create notices fail with FAULT_BUSY, and notices from other shards are retried. */
 #define STORE_MARKS_WORK 20000
 #define STORE_MARKS_BYTES (256u * 1024)
-#define STORE_MARKS_ONE 1000   /* marks in one item of the outbox */
-#define STORE_MARKS_INBOX 1024 /* inbox entries that one ack looks at; beyond: the user's chats are looked at */
-#define STORE_SWEEP_CHATS 100  /* chats that one step of a sweep tells */
-#define STORE_SWEEP_ROWS 2000  /* chats that it looks at */
-#define STORE_MENTIONS_MAX 100 /* unread mentions that are counted per user and chat; later ones are not */
+#define STORE_MARKS_ONE 1000   /* notices per outbox item */
+#define STORE_MARKS_INBOX 1024 /* inbox entries read for one ack; for more, the user's chats are scanned instead */
+#define STORE_SWEEP_CHATS 100  /* chats notified per scan step */
+#define STORE_SWEEP_ROWS 2000  /* chats examined per scan step */
+#define STORE_MENTIONS_MAX 100 /* unread mentions counted per user and chat; later ones are ignored */
 
-/* Has this log entry done all that it may for marks? */
+/* Returns true if the current log entry has used up its notice budget. */
 bool store_marks_full(const store_fsm *fsm);
-/* The addressee is marks->to. Everything is copied. */
+/* Sends a notice to marks->to: applies it now if the recipient is on this shard, and otherwise queues a copy. */
 void store_marks_give(store_fsm *fsm, const Mesh__Marks *marks);
-void store_marks_owe(store_fsm *fsm, const Mesh__Marks *marks); /* the same, at the end of the log entry */
+/* Queues a copy of the notice until the end of the log entry, even if the recipient is on this shard. */
+void store_marks_owe(store_fsm *fsm, const Mesh__Marks *marks);
 
 #endif

@@ -1,5 +1,5 @@
-/* store/apply/common/retention_clock.c: the handler of tick, which store/apply/fsm.c calls: decides whether the
- * leader's clock is believed. store/expiry.c writes the ticks. */
+/* Handles tick entries: advances the retention clock and decides whether to trust the leader's clock. store/expiry.c
+ * writes the ticks. */
 #include "store/apply/common/retention_clock.h"
 
 #include <inttypes.h>
@@ -12,7 +12,7 @@ uint64_t store_retention_clock_now(const store_fsm *fsm)
     return fsm->calendar.ms != 0 ? fsm->calendar.ms : fsm->stamp;
 }
 
-/* The first tick of a database that was there before: its last message tells the time. */
+/* Returns the starting time for the first tick. An existing database starts from the time of its last message. */
 static uint64_t first_ms(const store_fsm *fsm)
 {
     return fsm->last_id != 0 ? fsm->last_id >> 22 : fsm->stamp;
@@ -22,8 +22,8 @@ static void tell_doubt(const store_fsm *fsm, uint64_t ahead_ms)
 {
     mesh_log(MESH_WARN, "clock_leapt", "shard=%u ahead_h=%" PRIu64 " reason=%s next=%s", fsm->shard,
              ahead_ms / STORE_RETENTION_CLOCK_HOUR_MS,
-             "the leader's clock shows a much later time than its shard has counted",
-             "if it is wrong, set it right within three days: until then no message is deleted because of it");
+             "the leader's clock is far ahead of the time that its shard has counted",
+             "if the clock is wrong, correct it within three days; until then the jump does not expire any messages");
 }
 
 void store_apply_tick(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)

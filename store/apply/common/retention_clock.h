@@ -1,15 +1,17 @@
-/* store/apply/common/retention_clock.h: the time by which messages are too old (store/apply/chat/message_retention.h).
+/* The retention clock: the time against which messages expire (store/apply/chat/message_retention.h).
  *
- * Danger: a clock may be wrong by a month, and what was deleted does not come back. So the leader's clock alone does
- * not decide. Once an hour the leader writes a Tick into the log, which says how long the leader has run since the
- * last one. Its stamp is what the clock shows. The calendar follows it, unless the clock has leapt:
- *   by up to STORE_RETENTION_CLOCK_LEAP_MS more than the leader has run: it is believed. The hosts may have been off
- * for a night. by more: it is not believed, and the calendar goes on by the time that leaders have run. If it is still
- * so after STORE_RETENTION_CLOCK_DOUBT_MS of that, the clock is believed: the hosts were off for longer. back: it is
- * believed, because then messages only stay for longer.
+ * Danger: a clock can be wrong by a month, and deleted messages cannot be restored. The leader's clock is therefore not
+ * trusted on its own. Once an hour the leader logs a Tick with its running time since the previous one. The entry's
+ * stamp is the leader's wall clock. The retention clock follows the stamp, depending on how far it has jumped:
+ * - Ahead by at most STORE_RETENTION_CLOCK_LEAP_MS beyond the running time: trusted. The hosts may have been off
+ *   overnight.
+ * - Ahead by more: not trusted, and the retention clock advances only by the leaders' running time. If the difference
+ *   persists for STORE_RETENTION_CLOCK_DOUBT_MS of running time, the stamp is trusted, on the assumption that the hosts
+ *   were off for longer.
+ * - Backward: trusted, because that only keeps messages longer.
  *
- * The applied row has the calendar, so it outlives every leader, and all replicas delete the same. Time between the
- * last tick of a leader and the beginning of the next one is not counted. */
+ * The retention clock is stored in the applied row, so it survives leader changes and all replicas delete the same
+ * messages. Time between one leader's last tick and the start of the next leader is not counted. */
 #ifndef STORE_RETENTION_CLOCK_H
 #define STORE_RETENTION_CLOCK_H
 
@@ -17,12 +19,13 @@
 
 #define STORE_RETENTION_CLOCK_HOUR_MS UINT64_C(3600000)
 
-/* Danger: these numbers decide what a log entry does. How to change one: proto/README.md, rule 6. */
-#define STORE_RETENTION_CLOCK_LEAP_MS                                                                                  \
-    (25 * STORE_RETENTION_CLOCK_HOUR_MS) /* a day, and what may lie between two ticks */
-#define STORE_RETENTION_CLOCK_DOUBT_MS (72 * STORE_RETENTION_CLOCK_HOUR_MS) /* a weekend in which nobody has looked */
+/* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
+/* One day, plus the interval between two ticks. */
+#define STORE_RETENTION_CLOCK_LEAP_MS (25 * STORE_RETENTION_CLOCK_HOUR_MS)
+/* Long enough to cover an unattended weekend. */
+#define STORE_RETENTION_CLOCK_DOUBT_MS (72 * STORE_RETENTION_CLOCK_HOUR_MS)
 
-/* The time that counts for whatever is deleted because of its age. */
+/* Returns the current time for all retention decisions. */
 uint64_t store_retention_clock_now(const store_fsm *fsm);
 
 store_fsm_handler store_apply_tick;

@@ -16,7 +16,8 @@ uint32_t store_message_retention_rule(uint32_t keep_days, uint32_t keep_was, uin
     return now_ms < keep_from_ms ? keep_was : keep_days;
 }
 
-/* A rule that somebody's block holds (UINT64_MAX) is held in the chat alone: inboxes are copies. */
+/* A block suspends a pending rule (keep_from_ms is UINT64_MAX) in the chat only. Inboxes hold mere copies, so they
+ * apply the rule after the usual grace period. */
 void store_message_retention_note_rule(const store_fsm *fsm, const store_chat *chat, Mesh__Entry *entry)
 {
     uint64_t now = store_retention_clock_now(fsm);
@@ -31,7 +32,7 @@ uint64_t store_message_retention_before(uint64_t now_ms, uint32_t keep_days, uin
     return keep_ms > 0 && now_ms > keep_ms ? now_ms - keep_ms : 0;
 }
 
-/* A message of an older system has a time of its own, but its id is new (store_fsm_store). */
+/* An imported message keeps its original timestamp, but its ID encodes when it was stored (store_fsm_store). */
 uint64_t store_message_retention_stored_ms(const Mesh__Entry *entry)
 {
     return entry->id != 0 ? entry->id >> 22 : entry->ts_ms;
@@ -50,7 +51,7 @@ bool store_message_retention_took(store_fsm *fsm, const char *chat_id, uint64_t 
     return store_chats_get(fsm->chats, chat_id, &chat) == MESH_OK && seq <= chat->gone;
 }
 
-/* Entries that change a message name it, and it is gone: so they, too, become a deleted message. */
+/* An entry that changes a message refers to one that has expired, so it becomes a tombstone too. */
 bool store_message_retention_speaks(const Mesh__Entry *row)
 {
     return (row->kind == MESH__ENTRY_KIND__ENTRY_TEXT && !row->deleted) || row->kind >= MESH__ENTRY_KIND__ENTRY_EDITED;

@@ -1,5 +1,4 @@
-/* store/apply/common/state_feed.c: reads and writes the rows of users' state feeds. The handlers of log entries change
- * the items, store/apply/fsm.c has them saved at the end of an entry, and store/apply/read/read_state.c reads pages. */
+/* Reads and writes the rows of users' state feeds. */
 #include "store/apply/common/state_feed.h"
 
 #include <stdio.h>
@@ -29,7 +28,7 @@ mesh_err store_state_head(store_fsm *fsm, store_user *user, uint64_t *head_p)
 
 /* ---- items ---- */
 
-/* Errors: MESH_NOT_FOUND there is no row; MESH_CORRUPT. */
+/* Errors: MESH_NOT_FOUND, MESH_CORRUPT. */
 static mesh_err load_key(store_fsm *fsm, mesh_arena *arena, const store_key *key, Mesh__StateItem *row)
 {
     mesh_slice value;
@@ -60,7 +59,7 @@ mesh_err store_state_read(store_fsm *fsm, mesh_arena *arena, const store_key *ke
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-/* What this log entry has of the user's feed. NULL: see fsm->error. */
+/* Returns the current log entry's view of the user's feed. Returns NULL and sets fsm->error on failure. */
 static store_state *state_of(store_fsm *fsm, store_user *user)
 {
     uint64_t head;
@@ -143,7 +142,7 @@ store_state_item *store_state_status(store_fsm *fsm, store_user *user)
     return item;
 }
 
-/* ---- people ---- */
+/* ---- blocked users and contacts ---- */
 
 static const char *person_name(char table, const char *person, char *out, size_t size)
 {
@@ -196,9 +195,9 @@ store_state_item *store_state_contact(store_fsm *fsm, store_user *user, const ch
     return item;
 }
 
-/* ---- the end of a log entry ---- */
+/* ---- end of a log entry ---- */
 
-/* The marks that only the row has are nobody else's business. */
+/* Clears the internal fields that are stored in the row but must not be sent to clients. */
 static void strip(Mesh__StateItem *row)
 {
     if (row->chat != NULL) {
@@ -240,9 +239,10 @@ void store_state_save(store_fsm *fsm)
     }
 }
 
-/* ---- pages ---- */
+/* ---- pagination ---- */
 
-/* The item whose last change has this number. Errors: MESH_NOT_FOUND a salvage has lost it; MESH_CORRUPT. */
+/* Reads the item whose latest change has this state_seq. Errors: MESH_NOT_FOUND if it was lost in a salvage;
+ * MESH_CORRUPT. */
 static mesh_err read_item(store_fsm *fsm, mesh_arena *arena, const store_user *user, uint64_t state_seq,
                           mesh_slice name, Mesh__StateItem *row)
 {

@@ -1,17 +1,20 @@
-/* store/apply/common/state_feed.h: a user's state feed: what only its last value counts of, for all devices of the
- * user.
+/* A user's state feed: last-write-wins state that is synchronized to all of the user's devices.
  *
- * The feed has one row for each key: a chat (what one's own state with it is), the settings, or a person. Each change
- * gives the row the next state_seq, so ten changes reach a device that was away as one. A second table has the keys by
- * their state_seq: a device reads on from the last one that it knows.
+ * The feed has one row per key. A key is a chat (the user's own state in it), the settings, or another user. Each
+ * change assigns the next state_seq to the row, so a device that was offline receives ten changes to one key as a
+ * single item. A second table indexes the keys by state_seq, so that a device can resume from the last one it has.
  *
- * Rows: 'k' user, name of the key -> mesh.StateItem; 'l' user, state_seq -> name of the key. The names: a chat's id,
- * "settings", "audience", "status", '@' and the id of a person whom the user blocks or has blocked, '+' and the id of
- * a contact. There are as many chats as in the user's list, STORE_USER_PEOPLE_MAX people and STORE_USER_CONTACTS_EVER
- * contacts, so the feed needs no limit of its own.
+ * Rows:
+ *   'k' user, key name  -> mesh.StateItem
+ *   'l' user, state_seq -> key name
  *
- * A log entry changes the items in memory. At its end store_state_save writes each changed one once. The leader then
- * tells the user's router (StateNews), which may be lost: who sees a gap reads on. */
+ * A key name is a chat ID, "settings", "audience", "status", '@' plus the ID of a user who is or was blocked, or '+'
+ * plus the ID of a contact. The chat limits, STORE_USER_PEOPLE_MAX and STORE_USER_CONTACTS_EVER bound the number of
+ * keys, so the feed needs no limit of its own.
+ *
+ * A log entry changes items in memory, and store_state_save writes each changed item once at its end. The leader then
+ * sends StateNews to the user's router. That message may be lost, so a receiver that sees a gap reads the feed to catch
+ * up. */
 #ifndef STORE_STATE_FEED_H
 #define STORE_STATE_FEED_H
 
@@ -28,24 +31,24 @@
 struct store_fsm;
 
 typedef struct store_state_item {
-    struct store_state_item *next; /* of the user */
-    Mesh__StateItem row;           /* state_seq 0: there is no row yet */
-    bool changed;                  /* set it after changing the row */
+    struct store_state_item *next; /* user ID */
+    Mesh__StateItem row;           /* state_seq is 0 if the row does not exist yet */
+    bool changed;                  /* set this after changing `row` */
     char *name;
 } store_state_item;
 
-/* What one log entry reads and changes of a user's feed. In the arena of the fsm. */
+/* The part of a user's feed that one log entry reads or changes. Allocated in fsm->arena. */
 typedef struct store_state {
     struct store_state *next;
-    store_user *user; /* only until the end of the log entry */
-    char *id;         /* of the user */
-    uint64_t before;  /* the head before this entry */
+    store_user *user; /* valid only until the end of the log entry */
+    char *id;         /* user ID */
+    uint64_t before;  /* the head before this log entry */
     uint64_t head;
     store_state_item *items;
 } store_state;
 
-/* The item, to read or to change; without a row all its values are 0. Borrowed until the end of the log entry. NULL:
- * rows did not read back, see fsm->error. */
+/* These functions return an item to read or change. If it has no row yet, all its values are 0. The item is valid until
+ * the end of the log entry. They return NULL and set fsm->error if a row is unreadable. */
 store_state_item *store_state_chat(struct store_fsm *fsm, store_user *user, const char *chat);
 store_state_item *store_state_settings(struct store_fsm *fsm, store_user *user);
 store_state_item *store_state_person(struct store_fsm *fsm, store_user *user, const char *person);
@@ -53,20 +56,22 @@ store_state_item *store_state_contact(struct store_fsm *fsm, store_user *user, c
 store_state_item *store_state_audience(struct store_fsm *fsm, store_user *user);
 store_state_item *store_state_status(struct store_fsm *fsm, store_user *user);
 
-/* The key of a person's row. table: STORE_STATE_PERSON or STORE_STATE_CONTACT; person "": the prefix of all of them. */
+/* Builds the key of the row about another user. `table` is STORE_STATE_PERSON or STORE_STATE_CONTACT. An empty `person`
+ * gives the prefix of all such rows. */
 void store_state_person_key(store_key *key, mesh_slot slot, const char *user, char table, const char *person);
-/* These rows in the order of their ids, from the one after `after` on ("": the first). */
+/* Returns an iterator over those rows in ID order, starting after `after`, or at the first row if it is empty. */
 store_kv_iter *store_state_people(struct store_fsm *fsm, const char *user, char table, const char *after);
-/* One row, outside of a log entry; without it, row has no member. Borrows from arena. Errors: MESH_CORRUPT. */
+/* Reads one row outside of a log entry. If the row does not exist, no field of *row is set. Borrows from arena. Errors:
+ * MESH_CORRUPT. */
 MESH_MUST mesh_err store_state_read(struct store_fsm *fsm, mesh_arena *arena, const store_key *key,
                                     Mesh__StateItem *row);
 
-/* Errors: MESH_CORRUPT. */
+/* Stores the state_seq of the user's latest change in *head_p. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_state_head(struct store_fsm *fsm, store_user *user, uint64_t *head_p);
-/* At the end of a log entry: write what changed. fsm->states has it until the next one. */
+/* Runs at the end of a log entry and writes the changed items. They stay in fsm->states until the next entry. */
 void store_state_save(struct store_fsm *fsm);
 
-/* The items above `after`, ascending, for a page. Errors: MESH_CORRUPT. */
+/* Fills a page with the items whose state_seq is above `after`, in ascending order. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_state_page(struct store_fsm *fsm, mesh_arena *arena, const store_user *user, uint64_t after,
                                     Mesh__StatePage *page);
 

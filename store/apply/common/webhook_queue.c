@@ -1,12 +1,11 @@
-/* store/apply/common/webhook_queue.c: the rows of what hooks are owed. Handlers of messages note there what has
- * happened, and those of hooks and hook_done, which store/apply/fsm.c calls, are here, too.
- * store/apply/read/read_webhook_job.c reads the rows. */
+/* Maintains the rows of the webhook queue, and handles the hooks and hook_done log entries.
+ * store/apply/read/read_webhook_job.c builds jobs from the rows. */
 #include "store/apply/common/webhook_queue.h"
 
 #include <stdio.h>
 #include <string.h>
 
-/* ---- which hooks there are ---- */
+/* ---- configured webhooks ---- */
 
 const store_webhook_queue *store_webhook_queue_find(const store_fsm *fsm, const char *name)
 {
@@ -78,9 +77,9 @@ void store_apply_hooks(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     save_list(fsm);
 }
 
-/* ---- owing ---- */
+/* ---- queuing events ---- */
 
-/* Each report counts; of all else about a member, only the last value. */
+/* Builds the key of an event row. Every report gets its own row. Other events keep only the latest value per member. */
 static void news_key(store_key *key, const store_fsm *fsm, const char *chat, const char *hook,
                      const Mesh__HookNews *news)
 {
@@ -94,7 +93,7 @@ mesh_err store_webhook_queue_row(store_fsm *fsm, const store_key *key, Mesh__Hoo
     ProtobufCMessage *row;
     mesh_err err = store_rows_get(fsm->rows, key, false, &value);
     *row_p = NULL;
-    if (err == MESH_NOT_FOUND || (err == MESH_OK && value.size == 0)) { /* empty: deleted by this log entry */
+    if (err == MESH_NOT_FOUND || (err == MESH_OK && value.size == 0)) { /* an empty row was deleted by this log entry */
         return MESH_OK;
     }
     if (err != MESH_OK || mesh_wire_unpack(&mesh__hook_news__descriptor, value, fsm->arena, &row) != MESH_OK) {
@@ -106,11 +105,12 @@ mesh_err store_webhook_queue_row(store_fsm *fsm, const store_key *key, Mesh__Hoo
 
 void store_webhook_queue_drop(store_fsm *fsm, const store_key *key)
 {
-    store_rows_put(fsm->rows, key, (mesh_slice){ NULL, 0 }, STORE_ROW_ENTRY); /* later messages of this log entry */
+    /* The empty value hides the row from later messages of this log entry. */
+    store_rows_put(fsm->rows, key, (mesh_slice){ NULL, 0 }, STORE_ROW_ENTRY);
     store_rows_delete(fsm->rows, key);
 }
 
-/* The leader looks at the chat when this entry is applied. */
+/* Lists the chat in fsm->hooked, so that the leader schedules a job for it once this log entry is applied. */
 static void note(store_fsm *fsm, const store_webhook_queue *hook, const char *chat)
 {
     store_hooked *hooked = mesh_arena_alloc(fsm->arena, sizeof *hooked);
@@ -170,7 +170,7 @@ bool store_webhook_queue_is_new_message(const Mesh__Entry *entry)
     return entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && entry->count > 0 && !entry->deleted;
 }
 
-/* A message was stored: somebody may not get it in time. */
+/* Records a new message, so that its delivery is checked later for the `undelivered` event. */
 static void watch_delivery(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry)
 {
     const store_webhook_queue *hook = store_webhook_queue_undelivered(fsm);
@@ -206,7 +206,8 @@ void store_webhook_queue_entry(store_fsm *fsm, const store_chat *chat, const Mes
             fsm->error = MESH_CORRUPT;
             return;
         }
-        if (before == NULL || before->seq > entry->seq) { /* above: salvaging has lost the chat's end */
+        /* A cursor beyond the entry means that a salvage lost the end of the chat. */
+        if (before == NULL || before->seq > entry->seq) {
             row.seq = entry->seq;
             store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
         }
@@ -233,9 +234,9 @@ void store_webhook_queue_news(store_fsm *fsm, const store_chat *chat, Mesh__Hook
     }
 }
 
-/* ---- done ---- */
+/* ---- acknowledged events ---- */
 
-/* The hook has the entries up to `upto`. An older HookDone changes nothing. */
+/* Advances the webhook's cursor past done->upto. An older HookDone has no effect. */
 static mesh_err move_on(store_fsm *fsm, const Mesh__HookDone *done)
 {
     store_key key;
@@ -259,7 +260,7 @@ static mesh_err move_on(store_fsm *fsm, const Mesh__HookDone *done)
     return err;
 }
 
-/* The hook has these news, if there are no newer ones of the same user. */
+/* Deletes the acknowledged event rows, except those that a newer event for the same user has replaced. */
 static mesh_err forget_news(store_fsm *fsm, const Mesh__HookDone *done)
 {
     mesh_err err = MESH_OK;
@@ -293,7 +294,7 @@ static mesh_err forget_all(store_fsm *fsm, const Mesh__HookDone *done)
     return err;
 }
 
-/* It has taken something now. */
+/* Records the time of the webhook's latest successful request. */
 static void note_ok(store_fsm *fsm, const char *name)
 {
     store_webhook_queue *hook = (store_webhook_queue *)(uintptr_t)store_webhook_queue_find(fsm, name);

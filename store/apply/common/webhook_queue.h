@@ -1,63 +1,72 @@
-/* store/apply/common/webhook_queue.h: what the app's backend is owed: the events that hooks of the config have asked
- * for (docs/hooks.md).
+/* The durable queue of webhook events that are pending for the application's backend (docs/guides/webhooks.md).
  *
- * A chat's entries are the queue: they are there anyway. So a hook is owed one row for each chat, with the seq from
- * which it has not been told: table 'H', chat, hook -> mesh.HookNews without a kind. The row comes with the first entry
- * that the hook wants, and goes when the hook has all. A hook that is dead for days costs no more than that one row for
- * each chat in use, and misses nothing.
+ * A chat's own entries serve as the queue. Each webhook needs only one cursor row per chat, holding the first seq that
+ * it has not received: table 'H', chat, webhook -> mesh.HookNews without a kind. The row is created with the first
+ * entry that the webhook subscribes to, and deleted when the webhook has caught up. A webhook that is down for days
+ * costs one row per active chat and misses nothing.
  *
- * What is no entry of the chat has a row of its own behind that one: how far a member has read (one row for each, with
- * the last value), each report, and who has not got a message in time.
+ * Events that are not chat entries have their own rows, which sort after the cursor row: read positions (one per
+ * member, with the latest value), reports, and messages that were not delivered in time.
  *
- * The leader makes jobs of the rows (store/webhooks/webhooks.h) and gives them to push nodes, which call the backend.
- * What it has taken comes into the log as HookDone. If that is lost, the same events go out again: at least once, and
- * for each chat in order.
+ * The leader builds jobs from these rows (store/webhooks/webhooks.h) and assigns them to push nodes, which call the
+ * backend. Accepted events are logged as HookDone. If that is lost, the same events are sent again, so delivery is at
+ * least once and in order per chat.
  *
- * Which hooks there are decides what a log entry does, so it stands in the log and in a row, too (Hooks, table 'G').
- * The leader writes that when its config has others. Without hooks there is no row, and no entry, of any of this. */
+ * The set of webhooks affects how log entries are applied, so it is also stored in the log and in a row (Hooks, table
+ * 'G'). The leader logs it whenever its config differs. Without webhooks, none of these rows or log entries exist. */
 #ifndef STORE_WEBHOOK_QUEUE_H
 #define STORE_WEBHOOK_QUEUE_H
 
 #include "store/apply/model/fsm_state.h"
 
-#define STORE_WEBHOOK_QUEUE_EVENTS 100          /* in one job */
-#define STORE_WEBHOOK_QUEUE_BYTES (256u * 1024) /* of entries in one job; a longer one is alone */
-#define STORE_WEBHOOK_QUEUE_LOOK 1000           /* entries that are looked at for one job */
-#define STORE_WEBHOOK_QUEUE_MEMBERS 50          /* a job names the members of chats that have no more */
-#define STORE_WEBHOOK_QUEUE_GONE 1000           /* rows that one HookDone deletes. Danger: as the next one */
-/* Kinds of news rows that are no events, above all of enum HookKind (store/apply/chat/webhook_undelivered.c) */
-#define STORE_WEBHOOK_QUEUE_DUE                                                                                        \
-    0xf0u /* from which message on to look who has not got them, and since when it is there */
-#define STORE_WEBHOOK_QUEUE_TOLD 0xf1u        /* the hook was told that this user has not got this message */
-#define STORE_WEBHOOK_QUEUE_OK_MS (60 * 1000) /* Hook.ok_ms is this exact. Danger: it decides what a log entry does */
+#define STORE_WEBHOOK_QUEUE_EVENTS 100          /* events per job */
+#define STORE_WEBHOOK_QUEUE_BYTES (256u * 1024) /* bytes of entries per job; a larger entry is sent alone */
+#define STORE_WEBHOOK_QUEUE_LOOK 1000           /* entries examined per job */
+#define STORE_WEBHOOK_QUEUE_MEMBERS 50          /* a job lists the members of chats up to this size */
+/* Rows deleted by one HookDone. Danger: this value affects how log entries are applied. */
+#define STORE_WEBHOOK_QUEUE_GONE 1000
 
-/* A chat that this log entry owes to a hook. In the arena of the fsm. */
+/* Kinds of bookkeeping rows for store/apply/chat/webhook_undelivered.c. They are not events, and sort after all values
+ * of HookKind. */
+
+/* The first message whose delivery has not been checked yet, and when it was stored. */
+#define STORE_WEBHOOK_QUEUE_DUE 0xf0u
+/* The webhook was notified that this user has not received this message. */
+#define STORE_WEBHOOK_QUEUE_TOLD 0xf1u
+
+/* Resolution of Hook.ok_ms. Danger: this value affects how log entries are applied. */
+#define STORE_WEBHOOK_QUEUE_OK_MS (60 * 1000)
+
+/* A chat for which the current log entry queued a webhook event. Allocated in fsm->arena. */
 typedef struct store_hooked {
     struct store_hooked *next;
     const char *hook, *chat;
 } store_hooked;
 
 MESH_MUST mesh_err store_webhook_queue_load(store_fsm *fsm); /* Errors: MESH_CORRUPT. */
-/* Something has happened: owe it to the hooks that want it. */
+/* These two functions queue an event for the webhooks that subscribe to it: a chat entry, or any other event. */
 void store_webhook_queue_entry(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry);
 void store_webhook_queue_news(store_fsm *fsm, const store_chat *chat, Mesh__HookKind kind, const char *user,
                               uint64_t seq, const char *reason);
 
-const store_webhook_queue *
-store_webhook_queue_undelivered(const store_fsm *fsm); /* that is told of such; NULL: none is */
+/* Returns the webhook that subscribes to `undelivered` events, or NULL. */
+const store_webhook_queue *store_webhook_queue_undelivered(const store_fsm *fsm);
+/* Returns true if the webhook's `undelivered` delay has passed for a message stored at ts_ms. */
 bool store_webhook_queue_is_due(const store_webhook_queue *hook, uint64_t ts_ms, uint64_t now_ms);
 
-/* A row, in the arena; NULL: there is none. Errors: MESH_CORRUPT. */
+/* Reads a queue row into the arena. *row_p is NULL if it does not exist. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_webhook_queue_row(store_fsm *fsm, const store_key *key, Mesh__HookNews **row_p);
-void store_webhook_queue_drop(store_fsm *fsm,
-                              const store_key *key); /* delete it, also for what follows in this log entry */
+/* Deletes a queue row, and hides it from later messages of this log entry. */
+void store_webhook_queue_drop(store_fsm *fsm, const store_key *key);
 
+/* Returns true if the webhook subscribes to this kind of entry. */
 bool store_webhook_queue_wants(const store_webhook_queue *hook, const Mesh__Entry *entry);
-bool store_webhook_queue_may_know(const store_webhook_queue *hook,
-                                  const char *chat); /* is the chat of the hook's tenant? */
-const store_webhook_queue *store_webhook_queue_find(const store_fsm *fsm, const char *name); /* NULL: there is none */
+/* Returns true if the chat belongs to the webhook's tenant, or the webhook covers all tenants. */
+bool store_webhook_queue_may_know(const store_webhook_queue *hook, const char *chat);
+/* Returns NULL if there is no webhook with this name. */
+const store_webhook_queue *store_webhook_queue_find(const store_fsm *fsm, const char *name);
 
-/* Is this news to anybody? Old messages of another system, which count 0, are not. */
+/* Returns true for a live message that is not deleted. Imported messages have a count of 0 and are excluded. */
 bool store_webhook_queue_is_new_message(const Mesh__Entry *entry);
 
 store_fsm_handler store_apply_hooks;

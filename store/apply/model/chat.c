@@ -1,5 +1,4 @@
-/* store/apply/model/chat.c: reads chats from their rows, keeps them in memory, and writes them back. The handlers of
- * log entries, reads and the outbox use it. */
+/* Loads chats from their rows, caches them, and writes them back. */
 #include "store/apply/model/chat.h"
 
 #include <assert.h>
@@ -13,10 +12,10 @@
 struct store_chats {
     store_kv *kv;
     const mesh_hash_key *hash_key;
-    mesh_table *table; /* the longest unused first */
-    mesh_arena *arena; /* for one chat while it is loaded */
+    mesh_table *table; /* least recently used first */
+    mesh_arena *arena; /* scratch space for loading one chat */
     mesh_buf value;
-    size_t members; /* of all chats kept */
+    size_t members; /* total over all cached chats */
 };
 
 store_chats *store_chats_new(store_kv *kv, const mesh_hash_key *hash_key)
@@ -68,7 +67,7 @@ void store_chats_destroy(store_chats **chats_p)
     *chats_p = NULL;
 }
 
-/* Count the chat's members anew. This is done at each use, because members are added to a chat in the cache. */
+/* Recounts the chat's share of the cache. This runs on every use, because a cached chat can gain members. */
 static void count_members(store_chats *chats, store_chat *chat)
 {
     chats->members -= chat->counted;
@@ -97,7 +96,7 @@ void store_chats_forget(store_chats *chats, mesh_slot slot)
 
 /* ---- members ---- */
 
-/* Index of user, or where it belongs. */
+/* Returns the index of the user, or the index at which to insert it. */
 static size_t member_place(const store_chat *chat, const char *user, bool *found)
 {
     size_t low = 0;
@@ -208,7 +207,7 @@ static bool span_has(store_span span, uint64_t seq)
 bool store_member_entitled(const store_member *member, uint64_t seq)
 {
     if (store_member_end(member, seq) < seq) {
-        return false; /* left before seq: the quick answer for the many former members of a large chat */
+        return false; /* fast path for the many former members of a large chat */
     }
     for (unsigned i = member->n_spans; i-- > 0;) {
         if (span_has(member->spans[i], seq)) {
@@ -253,7 +252,7 @@ uint64_t store_member_end(const store_member *member, uint64_t head)
 {
     for (size_t i = member->n_spans; i-- > 0;) {
         const store_span *span = &member->spans[i];
-        if (span->from <= head) { /* else nothing has come since the member is back */
+        if (span->from <= head) { /* otherwise no entry was added since the member returned */
             return span->to == 0 ? head : span->to;
         }
     }
@@ -408,7 +407,7 @@ static mesh_err load_meta(store_chats *chats, const char *id, store_chat *chat)
     return MESH_OK;
 }
 
-/* *sender_p: of the last entry, borrowed from chats->arena. */
+/* Loads the chat's head. *sender_p is the sender of the last entry, allocated in chats->arena. */
 static mesh_err load_head(store_chats *chats, store_chat *chat, const char **sender_p)
 {
     store_key prefix;

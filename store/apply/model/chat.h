@@ -1,12 +1,11 @@
-/* store/apply/model/chat.h: a chat as the store has it: its kind and name, its head, and everybody who is or was a
- * member.
+/* The in-memory form of a chat: its kind, name and head, and all current and former members.
  *
- * A member's spans [from, to] decide which entries the member gets: those whose seq is in a span. `prev` of seq s is
- * the entry that the member got before s: s - 1 inside a span, at its beginning the end of the span before. Spans only
- * change at the end, so whoever was entitled to an old entry always is.
+ * A member's spans [from, to] determine which entries the member receives: those whose seq lies in a span. `prev` of
+ * seq s is the entry that the member received before s. That is s - 1 within a span, and the end of the previous span
+ * at the start of one. Only the last span ever changes, so a member never loses access to an old entry.
  *
- * Chats are cached. The longest unused one is evicted first, and none while a log entry is applied. The rows are the
- * truth. */
+ * Chats are kept in an LRU cache, and none is evicted while a log entry is being applied. The rows are
+ * authoritative. */
 #ifndef STORE_CHAT_H
 #define STORE_CHAT_H
 
@@ -14,42 +13,45 @@
 #include "mesh/wire.h"
 #include "store/apply/model/rows.h"
 
-/* Danger: these two numbers and MESH_GROUP_MAX decide what a log entry does. With other numbers a release would get
- * other rows from the same log, and with lower ones it would take good rows for corrupt. How to change one:
- * proto/README.md, rule 6. */
-#define STORE_SPANS_MAX 64          /* times one user may be added to one chat; beyond: FAULT_INVALID */
-#define STORE_MEMBER_ROWS_MAX 20000 /* present and former members of one chat; beyond: FAULT_TOO_MANY_MEMBERS */
+/* Danger: these two limits and MESH_GROUP_MAX affect how log entries are applied. A release with other values would
+ * produce different rows from the same log, and one with lower values would treat valid rows as corrupt. To change one,
+ * follow rule 6 in proto/README.md. */
+#define STORE_SPANS_MAX 64          /* times a user may be added to one chat, then FAULT_INVALID */
+#define STORE_MEMBER_ROWS_MAX 20000 /* current and former members per chat, then FAULT_TOO_MANY_MEMBERS */
 
 #define STORE_CHATS_MAX 20000          /* chats in the cache */
-#define STORE_CHATS_MEMBERS_MAX 500000 /* members of all chats in the cache; each chat itself counts as two */
+#define STORE_CHATS_MEMBERS_MAX 500000 /* members of all cached chats; each chat adds two */
 
-#define STORE_PINNED_MAX 50 /* pinned messages of one chat; beyond: FAULT_INVALID. Danger: as the numbers above */
+/* Pinned messages per chat; pinning more fails with FAULT_INVALID. Danger: this value affects how log entries are
+ * applied. To change it, follow rule 6 in proto/README.md. */
+#define STORE_PINNED_MAX 50
 
 typedef enum store_action { STORE_ADD, STORE_RENAME, STORE_PIN, STORE_POST, STORE_ACTIONS } store_action;
 
 typedef struct store_span {
-    uint64_t from, to; /* to 0: still a member */
+    uint64_t from, to; /* `to` is 0 while the user is still a member */
 } store_span;
 
 typedef struct store_member {
-    Mesh__Role role; /* ROLE_NONE: removed */
+    Mesh__Role role; /* ROLE_NONE after removal */
     uint64_t read_seq, read_count;
-    uint64_t delivered_seq; /* one device at least has all up to here; what was read was delivered, too */
-    uint64_t hide;          /* odd: others do not see what this member has read; only rises */
-    /* store/apply/user/blocks.h */
-    uint32_t block;    /* odd: blocks the other of this direct chat; only rises */
-    uint32_t request;  /* odd: a stranger's request that is not answered; only rises */
-    bool left;         /* has left this direct chat */
-    uint64_t held_seq; /* the read_seq that others see while this member of a direct chat is away */
-    char *name;        /* display name; NULL: not known */
-    uint32_t named;    /* how often the user has changed it; 0: it comes from what the member did here */
-    bool app;          /* a user of an API key: nobody need reach this member */
-    unsigned n_spans;  /* 0: never a member. There is such a row for who blocks the other before the chat begins */
+    uint64_t delivered_seq; /* at least one device has received everything up to here; read implies delivered */
+    uint64_t hide;          /* increasing counter; odd while the member hides read receipts */
+    /* Blocking and message requests; see store/apply/user/blocks.h. */
+    uint32_t block;    /* increasing counter; odd while the member blocks the peer of this direct chat */
+    uint32_t request;  /* increasing counter; odd while the chat is an unanswered message request */
+    bool left;         /* the member has left this direct chat */
+    uint64_t held_seq; /* the read_seq shown to the peer while the member is away from a direct chat */
+    char *name;        /* display name; NULL if unknown */
+    uint32_t named;    /* version of the profile name; 0 if the name came from the member's own entries */
+    bool app;          /* the user belongs to an API key, so undelivered messages are not reported */
+    unsigned n_spans;  /* 0 if never a member: the user blocked the peer before the chat was created */
     store_span *spans;
     char user[];
 } store_member;
 
-/* The two lowest values of a mark among members, and how many members have them; UINT64_MAX: there is none. */
+/* The two lowest delivery or read positions among the members, and how many members are at each. UINT64_MAX means that
+ * there is no such position. */
 typedef struct store_lowest {
     uint64_t first, second;
     uint32_t n_first, n_second;
@@ -61,80 +63,93 @@ typedef struct store_chat {
     Mesh__ChatKind kind;
     Mesh__HistoryRule history;
     char *name, *creator;
-    uint32_t member_count; /* of present members */
+    uint32_t member_count; /* current members only */
     uint64_t created_ms;
-    uint64_t head_seq, head_count, head_id, head_ts; /* of the last entry; 0 before the first */
-    uint64_t plain_seq; /* the last entry of a kind before ENTRY_EDITED: what a list of chats shows */
-    Mesh__Role
-        may[STORE_ACTIONS]; /* the role that each needs; ROLE_NONE: as at first (store/apply/model/permissions.h) */
+    uint64_t head_seq, head_count, head_id, head_ts; /* of the last entry; 0 if there is none */
+    uint64_t plain_seq; /* last entry with a kind below ENTRY_EDITED; the chat list shows it */
+    /* The role required for each action. ROLE_NONE selects the default (store/apply/model/permissions.h). */
+    Mesh__Role may[STORE_ACTIONS];
     size_t n_pinned;
-    uint64_t *pinned;   /* in the order in which they were pinned; NULL: none ever was, else STORE_PINNED_MAX places */
-    uint32_t keep_days; /* the rule of the chat; 0: it has none. This and the next four:
-                           store/apply/chat/message_retention.h */
-    uint32_t keep_was;  /* the rule that counts until keep_from_ms */
+    uint64_t *pinned; /* in pinning order; NULL until the first pin, then STORE_PINNED_MAX elements */
+    /* The chat's retention period in days, or 0 for none. For this and the next four fields, see
+     * store/apply/chat/message_retention.h. */
+    uint32_t keep_days;
+    uint32_t keep_was; /* the retention period that applies until keep_from_ms */
     uint64_t keep_from_ms;
-    uint64_t gone;        /* the entries up to here are deleted; only the last one of the chat always stays */
-    uint64_t gone_count;  /* countable messages of which nothing is left */
-    uint64_t picture_seq; /* the entry that set the group's picture; 0: it has none */
-    char *picture;        /* ref of the file; NULL: it has none */
-    /* The last message and its author (NULL: no member any more), as far as that is known since the chat was loaded;
-     * else the last entry. */
+    uint64_t gone;        /* entries up to this seq have expired; the last entry is always kept */
+    uint64_t gone_count;  /* number of countable messages that have expired */
+    uint64_t picture_seq; /* the entry that set the group's avatar; 0 if there is none */
+    char *picture;        /* file ref of the avatar; NULL if there is none */
+    /* The last message and its author (NULL if the author is not a member). If no message was stored since the chat was
+     * loaded, these describe the last entry instead. */
     uint64_t last_seq;
     const store_member *last_by;
     size_t n_members, cap_members;
-    store_member **members; /* present and former, by user id */
-    size_t counted;         /* its share of STORE_CHATS_MEMBERS_MAX, as last counted */
-    bool lowest_known;      /* the next two are; store/apply/chat/receipts_chat.c */
+    store_member **members; /* current and former members, sorted by user ID */
+    size_t counted;         /* share of STORE_CHATS_MEMBERS_MAX at the last count */
+    bool lowest_known;      /* `delivered` and `read` are valid; see store/apply/chat/receipts_chat.c */
     store_lowest delivered, read;
 } store_chat;
 
 typedef struct store_chats store_chats;
 
-store_chats *store_chats_new(store_kv *kv, const mesh_hash_key *hash_key); /* both borrowed */
+store_chats *store_chats_new(store_kv *kv, const mesh_hash_key *hash_key); /* borrows both arguments */
 void store_chats_destroy(store_chats **chats_p);
-/* The chat, borrowed until the next evict. Errors: MESH_NOT_FOUND, MESH_CORRUPT. */
+/* Looks up a chat, loading it if needed. The pointer is valid until the next eviction. Errors: MESH_NOT_FOUND,
+ * MESH_CORRUPT. */
 MESH_MUST mesh_err store_chats_get(store_chats *chats, const char *id, store_chat **chat_p);
-/* Its name alone, without its members being read: a large group may have many thousand. NULL: it is not here. */
+/* Returns the chat's name without loading its members, of which a large group may have thousands. Returns NULL if the
+ * chat is not stored here. */
 char *store_chats_name(store_chats *chats, const char *id, mesh_arena *arena);
-/* A new chat without members or entries, only in memory until it is saved. The caller knows that the id is free. */
+/* Creates a chat without members or entries. It exists only in memory until it is saved. The ID must be unused. */
 store_chat *store_chats_add(store_chats *chats, const char *id, Mesh__ChatKind kind, Mesh__HistoryRule history,
                             const char *name, const char *creator, uint64_t created_ms);
-void store_chats_evict(store_chats *chats);                  /* down to the limits; between entries only */
-void store_chats_forget(store_chats *chats, mesh_slot slot); /* all of a slot; between entries only */
+/* Shrinks the cache to its limits. Call only between log entries. */
+void store_chats_evict(store_chats *chats);
+/* Evicts everything in a slot. Call only between log entries. */
+void store_chats_forget(store_chats *chats, mesh_slot slot);
 
 void store_chat_rename(store_chat *chat, const char *name);
-void store_chat_set_picture(store_chat *chat, uint64_t seq, const char *ref); /* seq 0: it has none; copies ref */
+/* Sets the avatar, or removes it if seq is 0. Copies ref. */
+void store_chat_set_picture(store_chat *chat, uint64_t seq, const char *ref);
 void store_chat_save(const store_chat *chat, store_rows *rows);
 void store_chat_save_member(const store_chat *chat, const store_member *member, store_rows *rows);
 
-store_member *store_chat_member(const store_chat *chat, const char *user); /* present or former; NULL: a stranger */
-/* The same, and whoever only blocks the other of a direct chat. A new one has no span, so it is no member yet. */
+/* Returns a current or former member, or NULL if the user never was one. */
+store_member *store_chat_member(const store_chat *chat, const char *user);
+/* Returns the user's member record, creating it if needed. This includes a user who has only blocked the peer of a
+ * direct chat. A new record has no span, so the user is not a member yet. */
 store_member *store_chat_note(store_chat *chat, const char *user);
 void store_member_rename(store_member *member, const char *name);
-size_t store_chat_place_after(const store_chat *chat, const char *user); /* index of the first member above user */
-/* Make user a member from seq on, for the first time or again. Errors: MESH_FULL too many spans or member rows. */
+/* Returns the index of the first member whose ID sorts after `user`. */
+size_t store_chat_place_after(const store_chat *chat, const char *user);
+/* Adds or re-adds the user as a member from seq onward. Errors: MESH_FULL if there are too many spans or member
+ * rows. */
 MESH_MUST mesh_err store_chat_join(store_chat *chat, const char *user, Mesh__Role role, uint64_t seq,
                                    store_member **member_p);
-/* End the membership of a present member: seq is the last entry the member gets. */
+/* Ends the membership of a current member. seq is the last entry that the member receives. */
 void store_chat_part(store_chat *chat, store_member *member, uint64_t seq);
 
-/* May members read what came while they were away, and before they came? Not in a direct chat:
- * store/apply/user/blocks.h. */
+/* Returns true if members may read entries from before they joined and from while they were away. Always false for a
+ * direct chat (store/apply/user/blocks.h). */
 bool store_chat_is_open(const store_chat *chat);
 
 bool store_chat_has_pin(const store_chat *chat, uint64_t seq);
-void store_chat_pin(store_chat *chat, uint64_t seq); /* not pinned yet, and fewer than STORE_PINNED_MAX are */
+/* The message must not be pinned yet, and the chat must have fewer than STORE_PINNED_MAX pins. */
+void store_chat_pin(store_chat *chat, uint64_t seq);
 void store_chat_unpin(store_chat *chat, uint64_t seq);
 
 bool store_member_present(const store_member *member);
 bool store_member_entitled(const store_member *member, uint64_t seq);
-/* The last seq below `seq` that this member was entitled to; 0: none. seq is in a span. */
+/* Returns the last seq below `seq` that the member was entitled to, or 0 if there is none. `seq` must lie in a span. */
 uint64_t store_member_prev(const store_member *member, uint64_t seq);
-/* The first seq above `seq` that this member is entitled to; 0: none is known. A present member always has one. */
+/* Returns the first seq above `seq` that the member is entitled to, or 0 if none is known. Never 0 for a current
+ * member. */
 uint64_t store_member_next(const store_member *member, uint64_t seq);
-uint64_t store_member_end(const store_member *member, uint64_t head); /* last seq entitled to, head being the chat's */
+/* Returns the last seq that the member is entitled to, given the chat's head. */
+uint64_t store_member_end(const store_member *member, uint64_t head);
 
-/* What `to` may know of how far the member has read. */
+/* Returns the member's read position as the user `to` may see it. */
 uint64_t store_read_shown(const store_member *member, const char *to);
 
 #endif

@@ -1,5 +1,4 @@
-/* store/apply/model/metrics.h: the metrics of a store's core. Names and help texts are in store/apply/model/metrics.c,
- * in the same order. */
+/* Metrics of the store core. store/apply/model/metrics.c has their names and help texts, in the same order. */
 #ifndef STORE_METRICS_H
 #define STORE_METRICS_H
 
@@ -8,10 +7,10 @@
 
 enum store_metric {
     STORE_M_MESSAGES, /* chat entries stored */
-    STORE_M_DUPS,     /* repeated requests */
+    STORE_M_DUPS,     /* retried requests */
     STORE_M_CONFLICTS,
     STORE_M_ENTRIES, /* log entries applied */
-    STORE_M_OPS,     /* messages in them */
+    STORE_M_OPS,     /* messages in those entries */
     STORE_M_APPENDS,
     STORE_M_APPEND_DUPS,
     STORE_M_APPEND_GAPS,
@@ -40,7 +39,7 @@ enum store_metric {
     STORE_M_HOOK_FAILING_MS,
     STORE_M_READS,
     STORE_M_LIST_ROWS,
-    STORE_M_FAULTS_1, /* by group of code */
+    STORE_M_FAULTS_1, /* by error code group */
     STORE_M_FAULTS_2,
     STORE_M_FAULTS_3,
     STORE_M_FAULTS_4,
@@ -76,20 +75,20 @@ enum store_metric {
     STORE_M_FORMER,
     STORE_M_COPIES,
     STORE_M_COPIES_FAILED,
-    STORE_M_COPY_SESSIONS, /* copies of this replica's rows, given to others */
+    STORE_M_COPY_SESSIONS, /* snapshots that this replica serves */
     STORE_M_COPY_GIVEN,
     STORE_M_COPY_REFUSED,
     STORE_M_COPY_BAD_ASKS,
-    STORE_M_COPY_BEGUN, /* copies of another replica's rows, taken by this one */
+    STORE_M_COPY_BEGUN, /* snapshots that this replica fetches */
     STORE_M_COPY_TAKEN,
     STORE_M_COPY_BAD,
-    STORE_M_COPY_INDEX, /* the copy that is being taken */
+    STORE_M_COPY_INDEX, /* the snapshot being fetched */
     STORE_M_COPY_BYTES,
     STORE_M_LOG_BYTES,
     STORE_M_LOG_HELD,
     STORE_M_FORGETTING,
     STORE_M_HOLDS_DROPPED,
-    STORE_M_ABSENT, /* entries that a row names and that are absent */
+    STORE_M_ABSENT, /* referenced entries that are missing */
     STORE_M_KV_ROWS,
     STORE_M_KV_BYTES,
     STORE_M_KV_SYNCS,
@@ -99,8 +98,10 @@ enum store_metric {
 };
 
 mesh_stats *store_metrics_new(void);
-void store_metrics_begin(mesh_stats *stats);                /* a new core: set the gauges of the last one to 0 */
-void store_metrics_fault(mesh_stats *stats, uint32_t code); /* a request was answered with this fault */
+/* Resets all gauges to 0. Call it when a new core starts. */
+void store_metrics_begin(mesh_stats *stats);
+/* Counts a request that failed with this error code. */
+void store_metrics_fault(mesh_stats *stats, uint32_t code);
 void store_metrics_kv(mesh_stats *stats, const store_kv *kv);
 
 #endif

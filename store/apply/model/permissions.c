@@ -1,7 +1,7 @@
-/* store/apply/model/permissions.c: decides who may do what in a chat, for the handlers of store/apply/apply_*.c. */
+/* Decides which roles may perform each action in a chat. */
 #include "store/apply/model/permissions.h"
 
-/* At first admins add, rename and pin, and members post. Both people of a direct chat may pin and post. */
+/* By default, admins may add, rename and pin, and members may post. In a direct chat, both users may pin and post. */
 static Mesh__Role first_role(const store_chat *chat, store_action action)
 {
     bool all = action == STORE_POST || (action == STORE_PIN && chat->kind == MESH__CHAT_KIND__CHAT_DIRECT);

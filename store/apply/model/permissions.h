@@ -1,16 +1,16 @@
-/* store/apply/model/permissions.h: who may do what in a chat. Each action needs a role; owners and admins change which
- * one. */
+/* Role-based permissions in a chat. Each action requires a minimum role, which owners and admins can change. */
 #ifndef STORE_PERMISSIONS_H
 #define STORE_PERMISSIONS_H
 
 #include "store/apply/model/chat.h"
 
-/* The role that the action needs: a member with this role or a higher one may do it. */
+/* Returns the minimum role required for the action. */
 Mesh__Role store_permissions_role(const store_chat *chat, store_action action);
 bool store_permissions_may(const store_chat *chat, const store_member *by, store_action action);
-/* Owners and admins of a group: they delete messages of others, notify everybody, and change the rules. */
+/* Returns true for the owner and admins of a group, who may delete others' messages, mention everyone and change the
+ * rules. */
 bool store_permissions_manages(const store_member *by);
-/* All of them, as the client gets them: of a direct chat, only how long it keeps messages. Borrowed from arena. */
+/* Returns the chat's rules as sent to clients, allocated in arena. A direct chat has only a retention period. */
 Mesh__Rules *store_permissions_list(const store_chat *chat, mesh_arena *arena);
 
 #endif

@@ -1,5 +1,5 @@
-/* store/apply/model/placeholder_user.c: loads and wakes users who never came. store/apply/model/user.c loads them,
- * store/apply/user/apply_inbox.c decides which rows they get. */
+/* Loads placeholder users and converts them to regular users. store/apply/user/apply_inbox.c decides which rows they
+ * get. */
 #include "store/apply/model/placeholder_user.h"
 
 #include <string.h>
@@ -7,7 +7,7 @@
 #include "mesh/wire.h"
 #include "store.pb-c.h"
 
-/* Is there a row whose key begins with prefix? */
+/* Sets *has_p if any row's key starts with prefix. */
 static mesh_err has_row(store_kv *kv, const store_key *prefix, bool *has_p)
 {
     store_kv_iter *it = store_kv_iter_new(kv, store_key_slice(prefix));
@@ -62,7 +62,7 @@ void store_placeholder_user_wake(store_user *user, store_rows *rows)
     if (user->head == 0) {
         return;
     }
-    /* The last inbox row is the head, so there must be one. It is empty, and no cursor can ask for it. */
+    /* The last inbox row defines the head, so one must exist. It is empty, and no cursor can request it. */
     Mesh__Entry last = MESH__ENTRY__INIT;
     store_key key;
     store_key_inbox(&key, user->slot, user->id, user->head);
@@ -79,7 +79,7 @@ mesh_err store_placeholder_user_wake_slot(store_users *users, store_kv *kv, mesh
     store_kv_iter *it = store_kv_iter_new(kv, store_key_slice(&prefix));
     mesh_err err = MESH_OK;
     for (store_kv_iter_first(it); err == MESH_OK && store_kv_iter_valid(it); store_kv_iter_next(it)) {
-        mesh_slice rest = store_key_rest(store_kv_iter_key(it), &prefix); /* user, 0, chat */
+        mesh_slice rest = store_key_rest(store_kv_iter_key(it), &prefix); /* user, NUL, chat */
         size_t size = strnlen((const char *)rest.data, rest.size);
         store_user *user;
         if (size != strlen(id) || memcmp(id, rest.data, size) != 0) {
@@ -90,6 +90,6 @@ mesh_err store_placeholder_user_wake_slot(store_users *users, store_kv *kv, mesh
     }
     err = err == MESH_OK ? store_kv_iter_status(it) : err;
     store_kv_iter_destroy(&it);
-    store_users_wake(users, slot, rows); /* with those whose first row this log entry writes */
+    store_users_wake(users, slot, rows); /* includes users whose first row is written by this log entry */
     return err;
 }

@@ -1,8 +1,7 @@
-/* store/apply/model/recent_chats.c: the lists of store/apply/model/recent_chats.h. store/apply/read/read.c fills and
- * reads them.
+/* Keeps users' chats sorted by recent activity.
  *
- * A list is an array in the order of inbox_seq. A chat with a new entry is put at the end, and its old place stays
- * empty until the array is full: then the empty places are taken out. */
+ * A list is an array sorted by inbox_seq. A chat with a new entry is appended, and its old element is marked empty.
+ * Empty elements are compacted away when the array is full. */
 #include "store/apply/model/recent_chats.h"
 
 #include <assert.h>
@@ -17,22 +16,22 @@
 
 typedef struct place {
     uint64_t inbox_seq, own_count;
-    uint32_t chat; /* where its id begins in `ids`; EMPTY: the chat has moved up */
+    uint32_t chat; /* offset of the chat ID in `ids`; EMPTY if the chat has moved to a later element */
 } place;
 
 struct store_recent {
     store_recents *all;
     store_recent **owner;
     TAILQ_ENTRY(store_recent) used;
-    place *places; /* ascending */
+    place *places; /* sorted by inbox_seq */
     size_t n, cap;
-    size_t chats; /* places that are not empty */
-    bool part;    /* the user has more chats */
-    mesh_buf ids; /* each with its 0 */
+    size_t chats; /* number of non-empty elements */
+    bool part;    /* the user has more chats than the list holds */
+    mesh_buf ids; /* NUL-terminated chat IDs */
 };
 
 struct store_recents {
-    TAILQ_HEAD(store_recent_list, store_recent) used; /* the longest unread first */
+    TAILQ_HEAD(store_recent_list, store_recent) used; /* least recently read first */
     size_t chats;
 };
 
@@ -140,7 +139,7 @@ static const char *id_of(const store_recent *recent, const place *p)
     return (const char *)recent->ids.data + p->chat;
 }
 
-/* Index of the first place whose inbox_seq is not below inbox_seq. */
+/* Returns the index of the first element whose inbox_seq is at least the given one. */
 static size_t find(const store_recent *recent, uint64_t inbox_seq)
 {
     size_t low = 0;
@@ -166,11 +165,11 @@ void store_recent_move(store_recent **recent_p, const char *chat, uint64_t from,
     bool has =
         at < recent->n && recent->places[at].chat != EMPTY && strcmp(id_of(recent, &recent->places[at]), chat) == 0;
     if (!has && from != 0 && !recent->part) {
-        store_recent_drop(recent_p); /* the rows have two chats with one inbox_seq: read them again */
+        store_recent_drop(recent_p); /* two chat rows share an inbox_seq, so reload the list */
         return;
     }
     if (!has && recent->chats >= 2 * STORE_RECENT_LIST_MAX) {
-        store_recent_drop(recent_p); /* an app goes on, and nobody reads its list */
+        store_recent_drop(recent_p); /* an application user keeps gaining chats, and its list is not being read */
         return;
     }
     if (!has) {

@@ -1,48 +1,48 @@
-/* store/apply/model/recent_chats.h: a user's chats in the order of their last inbox entry, in memory.
+/* In-memory index of a user's chats, ordered by their last inbox entry. It serves pagination of the chat list.
  *
- * The rows of a user's chats are ordered by chat, so a page of the newest ones takes all of them. The first page reads
- * them into a list, which store/apply/user/apply_inbox.c then keeps in order. So a further page costs its own length,
- * and a message to a user whose list nobody reads costs nothing. There is no row for it: the list can be dropped at any
- * time, and is read again when it is needed. */
+ * A user's chat rows are sorted by chat ID, so finding the most recent chats requires reading all of them. The first
+ * page request reads them into a list, which store/apply/user/apply_inbox.c then keeps sorted. Later pages cost only
+ * their own length, and delivery to a user without a list costs nothing extra. The list is not persisted: it can be
+ * dropped at any time and is rebuilt on demand. */
 #ifndef STORE_RECENT_CHATS_H
 #define STORE_RECENT_CHATS_H
 
 #include "mesh/buf.h"
 
-/* Chats of one list. People have fewer (store/apply/model/user.h), but for some that were on their way when the user
- * reached a limit. An app may have more: its list has a part of them. */
+/* Maximum chats per list. The limits in store/apply/model/user.h keep regular users below it, even with chats that were
+ * in flight when a limit was reached. An application user may have more, and then gets a partial list. */
 #define STORE_RECENT_LIST_MAX 17000
-#define STORE_RECENT_KEEP_MIN 100 /* shorter lists are read again each time: that costs little */
-#define STORE_RECENT_CHATS_MAX                                                                                         \
-    500000 /* chats of all lists in memory; the list that was not read longest goes first                              \
-            */
+#define STORE_RECENT_KEEP_MIN 100 /* shorter lists are cheap to rebuild, so they are not kept */
+/* Maximum chats in all lists together. The least recently read list is evicted first. */
+#define STORE_RECENT_CHATS_MAX 500000
 
 typedef struct store_recents store_recents; /* all lists of a store */
-typedef struct store_recent store_recent;   /* of one user */
+typedef struct store_recent store_recent;   /* the list of one user */
 
 typedef struct store_recent_chat {
-    const char *chat;   /* borrowed until the list changes */
+    const char *chat;   /* valid until the list changes */
     uint64_t inbox_seq; /* of the chat's last entry in the inbox */
-    uint64_t own_count; /* at the user's own last entry */
+    uint64_t own_count; /* the chat's message count at the user's own last entry */
 } store_recent_chat;
 
 store_recents *store_recents_new(void);
-void store_recents_destroy(store_recents **all_p);    /* there must be no list any more */
-size_t store_recents_chats(const store_recents *all); /* in all lists; for tests */
+void store_recents_destroy(store_recents **all_p);    /* all lists must have been dropped */
+size_t store_recents_chats(const store_recents *all); /* total over all lists; for tests */
 
-/* A new list. *recent_p is where its user keeps it: it becomes NULL when the list is dropped. */
+/* Creates a list and stores it in *recent_p, which is set to NULL when the list is dropped. */
 void store_recent_new(store_recents *all, store_recent **recent_p);
-void store_recent_drop(store_recent **recent_p); /* NULL: nothing to do */
-void store_recent_part(store_recent *recent);    /* it does not get all of the user's chats */
+void store_recent_drop(store_recent **recent_p); /* does nothing if *recent_p is NULL */
+void store_recent_part(store_recent *recent);    /* marks the list as holding only some of the user's chats */
 size_t store_recent_chats(const store_recent *recent);
-/* Add a chat while the list is read from the rows, in any order. Then call store_recent_begin, once. */
+/* Adds a chat while the list is being loaded from the rows, in any order. Call store_recent_begin once afterwards. */
 void store_recent_add(store_recent *recent, mesh_slice chat, uint64_t inbox_seq, uint64_t own_count);
 void store_recent_begin(store_recent *recent);
-/* The chat has a new last entry. from: inbox_seq of the one before, 0: the chat is new. */
+/* Records a chat's new last entry. `from` is the inbox_seq of the previous one, or 0 for a new chat. */
 void store_recent_move(store_recent **recent_p, const char *chat, uint64_t from, uint64_t to, uint64_t own_count);
-/* The newest `max` chats whose inbox_seq is below `before` (0: all), newest first. Returns how many there are. */
+/* Fills `page` with up to `max` chats whose inbox_seq is below `before` (0 for no bound), newest first. Returns their
+ * number. */
 size_t store_recent_page(store_recent *recent, uint64_t before, store_recent_chat *page, size_t max);
-/* After a page was used: drop the list if it is short, or others if there are too many. */
+/* Call after using a page. Drops the list if it is short, and evicts lists while the total is over the limit. */
 void store_recent_keep(store_recent **recent_p);
 
 #endif

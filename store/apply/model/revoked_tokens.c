@@ -1,5 +1,4 @@
-/* Keeps what was revoked with the user: store/apply/user/apply_device.c asks at each attach, store/apply/model/user.c
- * reads and writes the row. */
+/* Maintains a user's list of revoked tokens, which is checked at every attach and stored in the user's row. */
 #include "store/apply/model/revoked_tokens.h"
 
 #include <stdlib.h>
@@ -58,8 +57,8 @@ static void free_row(store_revoked *r)
     free(r->by);
 }
 
-/* Void all that was issued until the oldest of the rows, which is then not needed any more. codes: also if it is a used
- * code. False: there is none. */
+/* Merges the oldest record into the user-wide revocation time and removes it. Used one-time codes are eligible only if
+ * `codes` is set. Returns false if no record is eligible. */
 static bool merge_oldest(store_user *user, bool codes)
 {
     store_revoked *oldest = NULL;
@@ -79,7 +78,7 @@ static bool merge_oldest(store_user *user, bool codes)
     return true;
 }
 
-/* False: there is no room. */
+/* Drops expired records and adds the new one. Returns false if the list is full. */
 static bool add_new(store_user *user, const Store__RevokedRow *row, uint64_t now_ms)
 {
     size_t n = 0;
@@ -119,7 +118,7 @@ void store_revoked_tokens_add(store_user *user, const Mesh__Revoke *revoke, uint
     row.jti = revoke->jti;
     row.ms = now_ms;
     row.until_ms = revoke->until_ms;
-    (void)add_new(user, &row, now_ms); /* for this there is always room */
+    (void)add_new(user, &row, now_ms); /* always succeeds for a revocation */
 }
 
 mesh_fault store_revoked_tokens_use(store_user *user, const Mesh__CodeUse *use, uint64_t now_ms)

@@ -1,14 +1,15 @@
-/* store/apply/model/revoked_tokens.h: tokens that do not let their user in any more.
+/* Token revocation.
  *
- * Edges check signatures, and keep nothing. What was revoked stands in the user's row: replicated, part of backups, and
- * moved with the slot. Every attach goes through the log, and names its token. So no edge can miss a revocation, and an
- * attach and a revocation have one order.
+ * Edges only verify signatures and keep no state. Revocations are stored in the user's row, so they are replicated,
+ * backed up and moved with the slot. Every attach goes through the log and identifies its token. No edge can therefore
+ * miss a revocation, and attaches and revocations are totally ordered.
  *
- * The row has a time: tokens issued until then are void. One time is for all tokens of the user, others are for the use
- * by one device, or for one token by its jti. A token that does not say when it was issued counts as older.
+ * A revocation is a timestamp: tokens issued up to that time are invalid. One timestamp covers all of the user's
+ * tokens. Others cover one device, or one token by its jti. A token without an issue time is treated as older than any
+ * revocation.
  *
- * The one-time code of a link is a token that edges take only once: who uses it has it revoked. Rows of tokens and
- * codes that have ended by themselves make room for others. */
+ * The one-time code in a login link is a token that is revoked when it is first used. Records of tokens and codes that
+ * have expired are removed to make space. */
 #ifndef STORE_REVOKED_TOKENS_H
 #define STORE_REVOKED_TOKENS_H
 
@@ -17,25 +18,28 @@
 #include "store.pb-c.h"
 #include "store/apply/model/user.h"
 
-/* Devices, single tokens and used codes of one user. Beyond, the oldest makes room: all tokens that were issued until
- * then are void, of whatever device. So nothing that was revoked is ever good again. Where tokens last for 30 days, it
- * ends nothing else, unless somebody revokes so many in that time. Danger: this number decides what a log entry does.
- * How to change it: proto/README.md, rule 6. */
+/* Maximum records per user for devices, single tokens and used codes. When the list is full, the oldest record is
+ * merged into the user-wide timestamp, which revokes all tokens issued up to then on every device. A revoked token
+ * therefore never becomes valid again. With 30-day tokens, this affects other tokens only if the user reaches the limit
+ * within those 30 days. Danger: this value affects how log entries are applied. To change it, follow rule 6 in
+ * proto/README.md. */
 #define STORE_REVOKED_TOKENS_MAX 32
 
-/* device: NULL: the token of an HTTP request. token: NULL: nothing is known of it. */
+/* Returns true if the token is revoked. `device` is NULL for an HTTP request. `token` is NULL if nothing is known about
+ * it. */
 bool store_revoked_tokens_is(const store_user *user, const char *device, const Mesh__Token *token);
-/* Tokens for this device that were issued until then are void; 0: none are. */
+/* Returns the issue time up to which this device's tokens are revoked, or 0 if none are. */
 uint64_t store_revoked_tokens_until(const store_user *user, const char *device);
-/* Tokens issued until now_ms are void; the caller saves the user. */
+/* Revokes the matching tokens issued up to now_ms. The caller saves the user. */
 void store_revoked_tokens_add(store_user *user, const Mesh__Revoke *revoke, uint64_t now_ms);
 
-/* Somebody logs in by a one-time code; the caller saves the user. FAULT_CONFLICT: another request has used it.
- * FAULT_UNAUTHORIZED: it was revoked. FAULT_RATE_LIMITED: there is no room: all rows are of codes. */
+/* Redeems a one-time login code. The caller saves the user. Errors: FAULT_CONFLICT if another request has used the
+ * code; FAULT_UNAUTHORIZED if it was revoked; FAULT_RATE_LIMITED if the list is full of used codes. */
 mesh_fault store_revoked_tokens_use(store_user *user, const Mesh__CodeUse *use, uint64_t now_ms);
 
 void store_revoked_tokens_load(store_user *user, const Store__UserRow *row);
-/* rows and list, of STORE_REVOKED_TOKENS_MAX each, are used by *row until it is packed. */
+/* Copies the revocations into *row. `rows` and `list` need STORE_REVOKED_TOKENS_MAX elements each, and must stay valid
+ * until *row is packed. */
 void store_revoked_tokens_put(const store_user *user, Store__UserRow *row, Store__RevokedRow *rows,
                               Store__RevokedRow **list);
 void store_revoked_tokens_free(store_user *user);

@@ -1,5 +1,4 @@
-/* store/apply/model/rows.c: the batch of the log entry being applied, and the rows kept in memory. Handlers of messages
- * read and write through it; store/apply/fsm.c commits it to the kv. */
+/* Implements the write batch of the current log entry and the row cache. */
 #include "store/apply/model/rows.h"
 
 #include <assert.h>
@@ -12,7 +11,7 @@
 
 typedef struct row {
     bool hot;
-    bool dirty; /* in the list of this entry's rows */
+    bool dirty; /* listed in store_rows.dirty */
     mesh_buf value;
     size_t key_size;
     uint8_t key[];
@@ -21,11 +20,11 @@ typedef struct row {
 struct store_rows {
     store_kv *kv;
     store_kv_batch *batch;
-    mesh_table *table; /* the longest unused first */
+    mesh_table *table; /* least recently used first */
     size_t hot_max;
-    mesh_buf scratch; /* the row that store_rows_get read last from the kv */
+    mesh_buf scratch; /* the last row that store_rows_get read from the key-value store */
     mesh_buf packed;
-    row **dirty; /* of the entry being applied */
+    row **dirty; /* rows written by the current log entry */
     size_t n_dirty, cap_dirty;
 };
 

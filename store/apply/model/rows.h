@@ -1,8 +1,8 @@
-/* store/apply/model/rows.h: the rows that a log entry writes, and hot rows, which stay in memory after their entry.
+/* The write batch of the current log entry, and a cache of hot rows that outlives the entry.
  *
- * All writes of a log entry are one batch, which store_rows_commit queues. A later message of the entry must see what
- * an earlier one wrote. So store_rows_get looks first at the rows of this entry and at the hot rows, then into the kv.
- * Nothing is evicted within an entry, so what it reads never depends on the size of the cache. */
+ * All writes of a log entry form one batch, which store_rows_commit queues. Later messages of the entry must see the
+ * writes of earlier ones, so store_rows_get checks the entry's own rows and the hot rows before the key-value store.
+ * Nothing is evicted during an entry, so reads never depend on the cache size. */
 #ifndef STORE_ROWS_H
 #define STORE_ROWS_H
 
@@ -12,29 +12,30 @@
 
 typedef struct store_rows store_rows;
 
-/* kv and hash_key are borrowed. hot_max: how many rows stay in memory. */
+/* Borrows kv and hash_key. hot_max is the maximum number of cached rows. */
 store_rows *store_rows_new(store_kv *kv, const mesh_hash_key *hash_key, size_t hot_max);
 void store_rows_destroy(store_rows **rows_p);
 
-/* value is borrowed until the next call. hot: keep the row in memory. Errors: MESH_NOT_FOUND, MESH_CORRUPT. */
+/* Reads a row. `value` is valid until the next call. If `hot` is set, the row is cached. Errors: MESH_NOT_FOUND,
+ * MESH_CORRUPT. */
 MESH_MUST mesh_err store_rows_get(store_rows *rows, const store_key *key, bool hot, mesh_slice *value);
 
-/* How long a written row can be read from memory. */
+/* How long a written row stays readable from memory. */
 typedef enum store_row_use {
-    STORE_ROW_ONLY,  /* not at all: it is read only when it is in the kv */
-    STORE_ROW_ENTRY, /* by later messages of this log entry */
-    STORE_ROW_HOT    /* by later log entries, too */
+    STORE_ROW_ONLY,  /* not at all; it is readable once the batch is committed */
+    STORE_ROW_ENTRY, /* for later messages of this log entry */
+    STORE_ROW_HOT    /* for later log entries as well */
 } store_row_use;
 
 void store_rows_put(store_rows *rows, const store_key *key, mesh_slice value, store_row_use use);
-/* As store_rows_put, when there is no row with this key: see store_kv_batch_add. */
+/* Like store_rows_put, for a key that does not exist yet. See store_kv_batch_add. */
 void store_rows_add(store_rows *rows, const store_key *key, mesh_slice value, store_row_use use);
 void store_rows_pack(store_rows *rows, const store_key *key, const void *message, store_row_use use);
 void store_rows_delete(store_rows *rows, const store_key *key); /* only for rows written as STORE_ROW_ONLY */
-void store_rows_forgets(store_rows *rows);                      /* as store_kv_batch_forgets */
-/* Queue all writes as one batch, without a sync. Returns its ticket; 0: nothing was written. */
+void store_rows_forgets(store_rows *rows);                      /* see store_kv_batch_forgets */
+/* Queues all writes as one batch, without syncing. Returns its ticket, or 0 if nothing was written. */
 uint64_t store_rows_commit(store_rows *rows);
-/* Drop the hot rows of a slot from memory; between log entries only. */
+/* Evicts the hot rows of a slot. Call only between log entries. */
 void store_rows_forget(store_rows *rows, mesh_slot slot);
 
 #endif

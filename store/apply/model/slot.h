@@ -1,23 +1,25 @@
-/* store/apply/model/slot.h: slots that move from one shard to another, one by one, under load.
+/* Online resharding: slots move between shards one at a time, under load.
  *
- * An operator sends SlotMove to the leader of the shard that has the slot. From then on that leader, or the next one,
- * takes the steps (store/slot_move.h). Each step is an entry in the log of the shard that it changes. Each may be
- * repeated, and nobody else has to remember anything.
- *   1. SlotMove at the old shard. From this entry on the shard does not answer for the slot: reads and writes get
- *      FAULT_UNAVAILABLE, and routers repeat them. The slot's rows do not change any more. What the outbox owes of
- *      chats in the slot becomes rows of the slot ('w'), and the old shard does not deliver it any more.
- *   2. SlotRows at the new shard: the slot's rows in the order of their keys, part by part, by way of a router.
- *      A part has the key after which it begins. If the last part did not end there, nothing changes, and the answer
- *      has the key to continue after.
- *      The last part also has the era of the slot's inboxes, so that cursors stay valid, the slot's fence, and the
- *      highest id that its chats can have. At the end of that log entry the new shard answers for the slot.
- *   3. MapSet at shard 0: the map has the slot at the new shard, and the ring's epoch is one higher. The old shard
- *      repeats the MapSet until its own ring shows it. After that the new shard sends it, if the map ever has the slot
- *      elsewhere.
- *   4. SlotGone at the old shard, when its own log has that map: repeated until all rows are deleted. Inboxes of this
- *      shard may name long entries of the slot; copies of these stay ('x').
- *   5. SlotOwed at the new shard: the outbox takes over the rows 'w'. An inbox that has such an entry answers DUP.
- * A slot counts its moves. A message of an earlier move has a lower number and changes nothing. */
+ * An operator sends SlotMove to the leader of the shard that owns the slot. That leader, or its successor, drives the
+ * remaining steps (store/slot_move.h). Each step is an entry in the log of the shard that it changes. Every step is
+ * idempotent, and no other node has to keep state.
+ *   1. SlotMove, on the old shard. From this entry on, the shard stops serving the slot: reads and writes fail
+ *      with FAULT_UNAVAILABLE, and routers retry them. The slot's rows are frozen. Pending outbox items of its
+ *      chats become 'w' rows of the slot, and the old shard stops delivering them.
+ *   2. SlotRows, on the new shard. The slot's rows are sent through a router in key order, one part at a time.
+ *      Each part carries the key after which it starts. If the previous part did not end there, nothing changes
+ *      and the response gives the key to resume from. The last part also carries the era of the slot's inboxes
+ *      (so that cursors stay valid), the slot's fence, and the highest ID that its chats can contain. The new
+ *      shard serves the slot from the end of that log entry.
+ *   3. MapSet, on shard 0. The map assigns the slot to the new shard, and the ring's epoch is incremented. The old
+ *      shard retries MapSet until its own ring shows the change. After that, the new shard resends it if the map
+ *      ever assigns the slot elsewhere.
+ *   4. SlotGone, on the old shard, once its own log contains that map. It is repeated until all rows are deleted.
+ *      Inboxes on this shard may reference long entries of the slot, so copies of those are kept in 'x' rows.
+ *   5. SlotOwed, on the new shard. The outbox takes over the 'w' rows. An inbox that already has one of these
+ *      entries responds with DUP.
+ *
+ * Each slot numbers its moves. A message from an earlier move has a lower number and is ignored. */
 #ifndef STORE_MODEL_SLOT_H
 #define STORE_MODEL_SLOT_H
 
@@ -26,35 +28,35 @@
 #include "mesh/id.h"
 #include "mesh/wire.h"
 
-#define STORE_SLOT_PART (200u * 1024) /* bytes of rows in one SlotRows; a larger row is alone in it */
-/* Danger: these two numbers decide what a log entry does. How to change one: proto/README.md, rule 6. */
-#define STORE_SLOT_OWED 96        /* items in one row 'w' */
-#define STORE_SLOT_GONE_ROWS 2000 /* rows that one SlotGone deletes at most */
+#define STORE_SLOT_PART (200u * 1024) /* bytes of rows per SlotRows; a larger row is sent alone */
+/* Danger: these two values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
+#define STORE_SLOT_OWED 96        /* items per 'w' row */
+#define STORE_SLOT_GONE_ROWS 2000 /* maximum rows deleted by one SlotGone */
 
-/* While the outbox owes more, no slot begins to leave (FAULT_BUSY): SlotMove reads all rows of the outbox at once,
- * which takes 10 to 20 ms for so many. */
+/* SlotMove fails with FAULT_BUSY once the outbox backlog reaches this size. It reads all outbox rows at once, which
+ * takes 10 to 20 ms at this size. */
 #define STORE_SLOT_MOVE_OWED_MAX 20000
-#define STORE_SLOT_AGAIN_MS 50 /* a request for a slot that is elsewhere may be repeated after this */
-/* Tables that have the slot in their keys and move with it, ascending. */
+#define STORE_SLOT_AGAIN_MS 50 /* retry delay for a request whose slot is on another shard */
+/* The tables whose keys contain the slot and that move with it, in ascending order. */
 #define STORE_SLOT_TABLES "Habcdhijklmnpqrtuvwyz"
 
-/* The state of a slot at this shard, by the shard's own log:
+/* The state of a slot on this shard, according to the shard's own log:
  *   BY_MAP -> LEAVING -> GONE -> ARRIVING -> HELD -> LEAVING ...
- * A shard that never had the slot begins with ARRIVING. */
+ * A shard that never owned the slot starts at ARRIVING. */
 typedef enum store_slot_state {
-    STORE_SLOT_BY_MAP = 0, /* the slot never moved: it belongs to the shard that the map has */
-    STORE_SLOT_LEAVING,    /* the shard does not answer for it; its rows do not change, or are being deleted */
+    STORE_SLOT_BY_MAP = 0, /* never moved; the map determines its owner */
+    STORE_SLOT_LEAVING,    /* no longer served; its rows are frozen or being deleted */
     STORE_SLOT_GONE,       /* all rows are deleted */
-    STORE_SLOT_ARRIVING,   /* some of its rows are here */
-    STORE_SLOT_HELD        /* the slot came and belongs to this shard, even if the map does not have that yet */
+    STORE_SLOT_ARRIVING,   /* some of its rows have arrived */
+    STORE_SLOT_HELD        /* arrived and owned by this shard, even if the map does not show that yet */
 } store_slot_state;
 
 typedef struct store_slot {
     store_slot_state state;
-    uint32_t shard;  /* leaving: the new shard; arriving: the old one */
-    uint64_t move;   /* the number of its last move that this shard knows */
-    uint64_t mapped; /* at shard 0: the number of the last move that is in the map */
-    mesh_buf after;  /* arriving: the last key that is here */
+    uint32_t shard;  /* the new shard while leaving, the old shard while arriving */
+    uint64_t move;   /* number of the last move known to this shard */
+    uint64_t mapped; /* on shard 0: number of the last move reflected in the map */
+    mesh_buf after;  /* while arriving: the last key received */
 } store_slot;
 
 #endif

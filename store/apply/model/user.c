@@ -1,5 +1,4 @@
-/* store/apply/model/user.c: reads users and their devices from the rows, keeps them in memory, and writes them back.
- * The handlers of log entries and reads use it. */
+/* Loads users and their devices from the rows, caches them, and writes them back. */
 #include "store/apply/model/user.h"
 
 #include <assert.h>
@@ -17,7 +16,7 @@
 struct store_users {
     store_kv *kv;
     const mesh_hash_key *hash_key;
-    mesh_table *table; /* the longest unused first */
+    mesh_table *table; /* least recently used first */
     store_recents *recents;
     mesh_arena *arena;
     mesh_buf value;
@@ -120,7 +119,7 @@ static void load_erasing(store_user *user, const Store__UserRow *row)
     }
 }
 
-/* *known_p: there is a user row. */
+/* Sets *known_p if the user has a row. */
 static mesh_err load_row(store_users *users, store_user *user, bool *known_p)
 {
     store_key key;
@@ -160,7 +159,8 @@ static mesh_err load_row(store_users *users, store_user *user, bool *known_p)
     for (size_t i = 0; i < user->n_rules; i++) {
         user->rule_days[i] = row->rule_days[i];
         user->rule_until_ms[i] = row->rule_until_ms[i];
-        user->rule_from_ms[i] = row->n_rule_from_ms != 0 ? row->rule_from_ms[i] : 0; /* earlier builds wrote none */
+        /* Rows from older builds have no rule_from_ms. */
+        user->rule_from_ms[i] = row->n_rule_from_ms != 0 ? row->rule_from_ms[i] : 0;
     }
     store_revoked_tokens_load(user, row);
     load_erasing(user, row);
@@ -211,7 +211,8 @@ mesh_err store_users_get(store_users *users, const char *id, store_user **user_p
     return MESH_OK;
 }
 
-/* The room for devices doubles: with the most that a user may have it would be the greater part of the cache. */
+/* Grows the device array by doubling. Allocating STORE_DEVICES_MAX elements up front would dominate the cache's memory
+ * use. */
 static void make_room(store_user *user)
 {
     size_t n = user->n_devices;
@@ -379,7 +380,7 @@ void store_user_unregister(store_user *user, store_device *device, store_rows *r
 static void drop_device(store_user *user, size_t i, store_rows *rows)
 {
     store_key key;
-    if (user->devices[i].seen_ms > user->seen_ms) { /* it may be the only row that knows */
+    if (user->devices[i].seen_ms > user->seen_ms) { /* this row may hold the only record of that time */
         user->seen_ms = user->devices[i].seen_ms;
         store_user_save(user, rows);
     }

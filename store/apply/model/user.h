@@ -1,6 +1,5 @@
-/* store/apply/model/user.h: a user as the store has it: name, inbox head, how far the inbox is trimmed, devices. Every
- * id is a user: one without rows has an empty inbox. Users are cached like chats (store/apply/model/chat.h); the rows
- * are the truth. */
+/* The in-memory form of a user: name, inbox head, trim position and devices. Every ID is a valid user, and one without
+ * rows has an empty inbox. Users are cached like chats (store/apply/model/chat.h), and the rows are authoritative. */
 #ifndef STORE_USER_H
 #define STORE_USER_H
 
@@ -8,141 +7,153 @@
 #include "store/apply/model/recent_chats.h"
 #include "store/apply/model/rows.h"
 
-/* Danger: these numbers decide what a log entry does. With other numbers a release would get other rows from the same
- * log, and with a lower STORE_DEVICES_MAX it would take good rows for corrupt. How to change one: proto/README.md,
- * rule 6. */
-#define STORE_DEVICES_MAX 20 /* of one user; beyond: the longest unused one is deleted */
-/* Chats that a user has made or answered in, and has not left; beyond: FAULT_TOO_MANY_CHATS for a new one. Logs from
- * before STORE_GROUP_LEVEL_CONVERSATION count all chats. */
+/* Danger: these limits affect how log entries are applied. A release with other values would produce different rows
+ * from the same log, and one with a lower STORE_DEVICES_MAX would treat valid rows as corrupt. To change one, follow
+ * rule 6 in proto/README.md. */
+#define STORE_DEVICES_MAX 20 /* per user; adding another deletes the least recently used */
+/* Chats that a user has created or answered and has not left. Creating another fails with FAULT_TOO_MANY_CHATS. Before
+ * STORE_GROUP_LEVEL_CONVERSATION, all chats count toward this limit. */
 #define STORE_USER_CHATS_MAX 10000
-/* Chats that others have put a user into, and that the user has neither answered nor left; beyond:
- * FAULT_TOO_MANY_CHATS for who puts them into another one. */
+/* Chats that others have added a user to, and that the user has neither answered nor left. Adding the user to another
+ * fails with FAULT_TOO_MANY_CHATS. */
 #define STORE_USER_ASKED_MAX 5000
-/* With so many of these nobody puts the user into another group. So whoever makes groups cannot keep others from
- * writing to the user. */
+/* At this number of unanswered chats, the user cannot be added to more groups. It is lower than STORE_USER_ASKED_MAX so
+ * that group invitations cannot crowd out direct messages. */
 #define STORE_USER_INVITED_MAX 4000
-#define STORE_USER_RULES 4 /* different ones of chats that an inbox remembers: store/apply/user/inbox_retention.h */
-#define STORE_USER_PEOPLE_MAX 10000 /* people whom a user has ever blocked; beyond: FAULT_INVALID */
-/* Contacts of a user, and people who ever were: devices must learn who is none any more. Beyond: FAULT_INVALID */
+#define STORE_USER_RULES 4          /* retention rules tracked per inbox; see store/apply/user/inbox_retention.h */
+#define STORE_USER_PEOPLE_MAX 10000 /* users that one user has ever blocked, then FAULT_INVALID */
+/* Limits on current contacts, and on current plus removed ones. Removed contacts are kept so that devices learn of the
+ * removal. Exceeding either limit fails with FAULT_INVALID. */
 #define STORE_USER_CONTACTS_MAX 10000
 #define STORE_USER_CONTACTS_EVER 20000
 #define STORE_INBOX_KEEP_MS (30LL * 24 * 3600 * 1000) /* older inbox rows are deleted */
 #define STORE_INBOX_INLINE 512                        /* longer bodies are read from the chat on delivery */
-/* A long entry from another shard is stored once, and named by the inboxes, if it comes for so many of them. */
+/* A long entry from another shard that goes to at least this many inboxes is stored once and referenced by them. */
 #define STORE_COPY_USERS 8
 
 #define STORE_USERS_MAX 100000 /* users in the cache */
 
-typedef struct store_push { /* of a device that is registered for push notifications: store/apply/user/push.h */
-    uint64_t number;        /* of the registration */
-    uint64_t first;         /* of those that named the same target, without another in between */
-    uint64_t notified_upto; /* inbox_seq */
+/* A device's push notification registration; see store/apply/user/push.h. */
+typedef struct store_push {
+    uint64_t number;        /* identifies the registration */
+    uint64_t first;         /* first number in the unbroken series of registrations with this target */
+    uint64_t notified_upto; /* inbox_seq up to which notifications are handled */
     uint64_t rang_ms, held_until_ms;
-    uint32_t unseen;   /* how often it rang since somebody looked */
-    uint32_t refusals; /* of its provider, in a row, and when the first one was */
+    uint32_t unseen;   /* notifications sent since the user last looked */
+    uint32_t refusals; /* consecutive rejections by the push provider */
     uint64_t refused_since_ms;
-    uint64_t cleared_ms; /* when it was last told that its notification is read */
+    uint64_t cleared_ms; /* when the device was last asked to clear its notification */
 } store_push;
 
 typedef struct store_device {
     char id[MESH_ID_MAX + 1];
     uint64_t cursor, generation, used_ms;
-    uint64_t seen;    /* the user has looked at the device when it had the inbox up to here; 0 without registrations */
-    store_push *push; /* NULL: it is not registered */
-    uint64_t attempt; /* of the connection that has the device; 0: it sent none */
-    uint64_t session; /* that has the device; 0: not known */
-    uint64_t seen_ms; /* store/apply/user/presence.h */
+    uint64_t seen;    /* inbox position when the user last viewed the device; 0 without push registrations */
+    store_push *push; /* NULL if not registered for push notifications */
+    uint64_t attempt; /* attempt number of the connection that holds the device; 0 if it sent none */
+    uint64_t session; /* the session that holds the device; 0 if unknown */
+    uint64_t seen_ms; /* last seen; see store/apply/user/presence.h */
 } store_device;
 
-typedef struct store_revoked { /* store/apply/model/revoked_tokens.h */
-    char *device, *jti;        /* one of them is empty */
+/* One revocation; see store/apply/model/revoked_tokens.h. */
+typedef struct store_revoked {
+    char *device, *jti; /* one of the two is empty */
     uint64_t ms;
-    char *by; /* a one-time code, which this request has used; empty: it is none */
+    char *by; /* the request that redeemed a one-time code; empty for other records */
     uint64_t until_ms;
 } store_revoked;
 
-typedef enum store_standing {                         /* Danger: values of rows */
-                              STORE_STANDING_OLD = 0, /* from before there were standings: it does not count */
-                              STORE_STANDING_ASKED = 1,
-                              STORE_STANDING_ANSWERED = 2,
-                              STORE_STANDING_LEFT = 3
+/* Danger: these values are stored on disk. */
+typedef enum store_standing {
+    STORE_STANDING_OLD = 0, /* the row predates standings and counts toward no limit */
+    STORE_STANDING_ASKED = 1,
+    STORE_STANDING_ANSWERED = 2,
+    STORE_STANDING_LEFT = 3
 } store_standing;
 
-typedef enum store_erase_phase { /* Danger: values of rows */
-                                 STORE_ERASE_NONE = 0,
-                                 STORE_ERASE_IN_CONTACTS = 1,
-                                 STORE_ERASE_IN_CHATS = 2,
-                                 STORE_ERASE_IN_INBOX = 3,
-                                 STORE_ERASE_DONE = 4
+/* Danger: these values are stored on disk. */
+typedef enum store_erase_phase {
+    STORE_ERASE_NONE = 0,
+    STORE_ERASE_IN_CONTACTS = 1,
+    STORE_ERASE_IN_CHATS = 2,
+    STORE_ERASE_IN_INBOX = 3,
+    STORE_ERASE_DONE = 4
 } store_erase_phase;
 
-typedef struct store_erasing { /* of a user, the last one */
-    uint64_t number;           /* when it began; a later one has a higher number */
+/* Progress of a user's most recent erasure; see store/apply/user/erase.h. */
+typedef struct store_erasing {
+    uint64_t number; /* start time; higher for each later erasure */
     store_erase_phase phase;
-    uint32_t chats, left;         /* that were told, and those of them that are not done */
-    char after[MESH_QID_MAX + 1]; /* the last contact or chat whose turn it was */
+    uint32_t chats, left;         /* chats notified, and how many of them are unfinished */
+    char after[MESH_QID_MAX + 1]; /* the last contact or chat processed */
 } store_erasing;
 
 typedef struct store_user {
     char *id;
     mesh_slot slot;
     char *name;
-    uint64_t head;            /* inbox_seq of the last row, 0 before the first */
-    uint64_t trimmed;         /* rows up to here are gone, or were never there */
-    uint64_t chats;           /* in the user's list: rows 'u' */
-    uint32_t answered, asked; /* of these: store/apply/user/blocks.h */
-    uint32_t named;           /* how often the name has changed */
-    bool lent_name;           /* the name is from a token */
-    uint32_t people;          /* whom the user has ever blocked */
-    uint32_t contacts;        /* now */
-    uint32_t contacts_ever;   /* with those who are not contacts any more */
-    uint64_t seen_ms;         /* the next three: store/apply/user/presence.h */
+    uint64_t head;            /* inbox_seq of the last row; 0 if there is none */
+    uint64_t trimmed;         /* inbox rows up to here were deleted or never written */
+    uint64_t chats;           /* chats in the user's list ('u' rows) */
+    uint32_t answered, asked; /* chats by standing; see store/apply/user/blocks.h */
+    uint32_t named;           /* number of name changes */
+    bool lent_name;           /* the name comes from a token */
+    uint32_t people;          /* number of users ever blocked */
+    uint32_t contacts;        /* current contacts */
+    uint32_t contacts_ever;   /* including removed contacts */
+    uint64_t seen_ms;         /* this and the next two: store/apply/user/presence.h */
     uint64_t hidden_from_ms, hidden_until_ms;
-    uint64_t revoked_ms; /* the next three: store/apply/model/revoked_tokens.h */
+    uint64_t revoked_ms; /* this and the next two: store/apply/model/revoked_tokens.h */
     size_t n_revoked;
     store_revoked *revoked;
-    size_t n_rules; /* of the inbox, the strictest first: store/apply/user/inbox_retention.h */
+    size_t n_rules; /* retention rules, strictest first; see store/apply/user/inbox_retention.h */
     uint32_t rule_days[STORE_USER_RULES];
     uint64_t rule_until_ms[STORE_USER_RULES];
     uint64_t rule_from_ms[STORE_USER_RULES];
-    store_erasing *erasing;    /* NULL: the user never was erased; store/apply/user/erase.h */
-    uint32_t rung;             /* devices that are registered for push notifications: store/apply/user/push.h */
-    uint64_t seen;             /* the highest `seen` of deleted devices */
-    bool rings;                /* this log entry has something for them */
-    bool fates_known;          /* fates is */
-    uint64_t fates;            /* number of the last line of the ledger */
-    store_recent *recent;      /* the chats, newest first; NULL: not in memory */
-    bool asleep;               /* never came: store/apply/model/placeholder_user.h */
-    bool state_known;          /* state_head is */
+    store_erasing *erasing;    /* NULL if the user was never erased; see store/apply/user/erase.h */
+    uint32_t rung;             /* devices registered for push notifications; see store/apply/user/push.h */
+    uint64_t seen;             /* highest `seen` among deleted devices */
+    bool rings;                /* the user is already listed in fsm->rings */
+    bool fates_known;          /* `fates` is loaded */
+    uint64_t fates;            /* number of the last line in the notification log */
+    store_recent *recent;      /* chats, newest first; NULL if not loaded */
+    bool asleep;               /* placeholder user; see store/apply/model/placeholder_user.h */
+    bool state_known;          /* `state_head` is loaded */
     uint64_t state_head;       /* state_seq of the last change in the state feed */
-    struct store_state *state; /* what the present log entry reads of the feed; NULL: nothing */
+    struct store_state *state; /* feed items read by the current log entry, or NULL */
     bool devices_loaded;
     size_t n_devices;
-    store_device *devices; /* by id; NULL: none */
+    store_device *devices; /* sorted by ID; NULL if there are none */
 } store_user;
 
 typedef struct store_users store_users;
 
-store_users *store_users_new(store_kv *kv, const mesh_hash_key *hash_key); /* both borrowed */
+store_users *store_users_new(store_kv *kv, const mesh_hash_key *hash_key); /* borrows both arguments */
 void store_users_destroy(store_users **users_p);
-/* Borrowed until the next evict. Errors: MESH_CORRUPT. */
+/* Looks up a user, loading it if needed. The pointer is valid until the next eviction. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_users_get(store_users *users, const char *id, store_user **user_p);
 MESH_MUST mesh_err store_users_load_devices(store_users *users, store_user *user);
-store_recents *store_users_recents(store_users *users); /* of all users, borrowed */
-void store_users_evict(store_users *users);             /* down to the limit; between entries only */
-void store_users_wake(store_users *users, mesh_slot slot,
-                      store_rows *rows);                     /* those in memory: store/apply/model/placeholder_user.h */
-void store_users_forget(store_users *users, mesh_slot slot); /* all of a slot; between entries only */
+/* Returns the chat lists of all users. The result is borrowed. */
+store_recents *store_users_recents(store_users *users);
+/* Shrinks the cache to its limit. Call only between log entries. */
+void store_users_evict(store_users *users);
+/* Converts the slot's cached placeholders to regular users (store/apply/model/placeholder_user.h). */
+void store_users_wake(store_users *users, mesh_slot slot, store_rows *rows);
+/* Evicts everything in a slot. Call only between log entries. */
+void store_users_forget(store_users *users, mesh_slot slot);
 
 void store_user_rename(store_user *user, const char *name);
 void store_user_save(const store_user *user, store_rows *rows);
 void store_user_save_device(const store_user *user, const store_device *device, store_rows *rows);
 
-/* The devices must be loaded. */
-store_device *store_user_device(store_user *user, const char *id);                    /* NULL: none */
-void store_user_unregister(store_user *user, store_device *device, store_rows *rows); /* saves neither of the two */
-void store_user_drop_devices(store_user *user, store_rows *rows);                     /* all of them */
-/* A new device. If there are STORE_DEVICES_MAX already, the longest unused one is deleted. Pointers to others end. */
+/* The following functions require the user's devices to be loaded. */
+/* NULL if there is no such device */
+store_device *store_user_device(store_user *user, const char *id);
+/* Removes the device's push registration. The caller saves the user and the device. */
+void store_user_unregister(store_user *user, store_device *device, store_rows *rows);
+void store_user_drop_devices(store_user *user, store_rows *rows);
+/* Adds a device. If the user already has STORE_DEVICES_MAX devices, deletes the least recently used one. Invalidates
+ * pointers to the other devices. */
 store_device *store_user_add_device(store_user *user, const char *id, store_rows *rows);
 
 #endif

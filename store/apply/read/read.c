@@ -1,6 +1,5 @@
-/* store/apply/read/read.c: answers members, heads, user_chats, inbox_read and file_ask from the rows.
- * store/core_response.c calls it at the leader and sends the answer to the router. A list ends at the first of its
- * limits: rows, bytes or elements. */
+/* Serves members, heads (chat list summaries) and inbox_read on the leader. A page ends at whichever limit it reaches
+ * first: rows, bytes or elements. */
 #include "store/apply/read/read.h"
 
 #include <stdlib.h>
@@ -25,7 +24,7 @@ static size_t clamp(uint32_t limit, size_t fallback, size_t max)
 
 size_t store_read_elements(const Mesh__Entry *entry)
 {
-    return 2 + mesh_wire_elements(entry); /* the entry itself, and the row that holds it in an inbox page */
+    return 2 + mesh_wire_elements(entry); /* the entry itself, and its wrapper in an inbox page */
 }
 
 /* ---- members ---- */
@@ -86,8 +85,8 @@ static void summary_peer(store_fsm *fsm, mesh_arena *arena, const store_chat *ch
     }
 }
 
-/* What the list shows of the chat: its last entry that is no change of a message, as this member gets it. If that was
- * deleted because of its age, a deleted message stands for it. */
+/* Finds the entry that the chat list previews for this member: the last one that is not a change to a message. If that
+ * entry has expired, a deleted message takes its place. */
 static mesh_err last_entry(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const store_member *member,
                            Mesh__Entry **last_p)
 {
@@ -122,7 +121,7 @@ static Mesh__Picture *picture_of(const store_chat *chat, mesh_arena *arena)
     return picture;
 }
 
-/* One line of a user's list of chats. Errors: MESH_NOT_FOUND the last entry is absent; MESH_CORRUPT. */
+/* Builds one item of a user's chat list. Errors: MESH_NOT_FOUND if the last entry is missing; MESH_CORRUPT. */
 static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const store_member *member,
                           const Mesh__HeadAsk *ask, Mesh__Summary *summary)
 {
@@ -139,9 +138,9 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
     }
     mesh_content_mend(summary->last, arena);
     uint64_t seen = member->read_count > ask->own_count ? member->read_count : ask->own_count;
-    seen = mesh_max(seen, chat->gone_count); /* nobody can read what is gone */
-    /* The user's own last entry is never unread. own_count does not show that yet: it comes from the inbox, where the
-     * entry arrives later than here. */
+    seen = mesh_max(seen, chat->gone_count); /* expired messages are not unread */
+    /* The user's own last entry is never unread. own_count may not reflect it yet, because that value comes from the
+     * inbox, which receives the entry later. */
     bool own = strcmp(summary->last->sender, member->user) == 0;
     summary->unread = !own && summary->last->count > seen ? summary->last->count - seen : 0;
     summary->read_seq = member->read_seq;
@@ -155,13 +154,14 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
         }
         summary->rules = direct && chat->keep_days == 0 ? NULL : store_permissions_list(chat, arena);
         summary->picture = chat->picture_seq > 0 ? picture_of(chat, arena) : NULL;
-    } else { /* a former member may not see a later name, nor the number of members */
+    } else { /* a former member must not see a later name or the member count */
         summary->name = summary->last->name;
     }
     summary->role = member->role;
     summary->inbox_seq = ask->inbox_seq;
     summary->request = ask->request;
-    summary->mentions = summary->unread > 0 ? ask->mentions : 0; /* the user's store may not know yet what was read */
+    /* The user's shard may not have received the latest read position yet. */
+    summary->mentions = summary->unread > 0 ? ask->mentions : 0;
     return MESH_OK;
 }
 
@@ -175,7 +175,8 @@ void store_read_heads(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, M
     for (size_t i = 0; i < heads->n_chats; i++) {
         store_chat *chat;
         if (!store_fsm_owns_id(fsm, heads->chats[i]->chat)) {
-            list->elsewhere[list->n_elsewhere++] = heads->chats[i]; /* of the request, which outlives the answer */
+            /* Borrowed from the request, which outlives the response. */
+            list->elsewhere[list->n_elsewhere++] = heads->chats[i];
             continue;
         }
         mesh_err err = store_chats_get(fsm->chats, heads->chats[i]->chat, &chat);
@@ -205,7 +206,7 @@ void store_read_heads(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, M
 
 /* ---- inbox_read ---- */
 
-/* The row of a long entry only names it: replace it by the entry itself. */
+/* If the inbox row only references a long entry, replaces it with the full entry. */
 static mesh_err fill_entry(store_fsm *fsm, mesh_arena *arena, const char *user, Mesh__Entry **entry_p)
 {
     Mesh__Entry *whole;
@@ -218,7 +219,7 @@ static mesh_err fill_entry(store_fsm *fsm, mesh_arena *arena, const char *user, 
         err = store_entry_resolve_inbox(fsm, arena, user, whole);
     } else if (err == MESH_NOT_FOUND) {
         store_fsm_absent(fsm, (*entry_p)->chat, (*entry_p)->seq);
-        (*entry_p)->body_elsewhere = false; /* without a body: otherwise the reader could never get past this entry */
+        (*entry_p)->body_elsewhere = false; /* send it without a body, or the reader could never get past it */
         (*entry_p)->deleted =
             (*entry_p)->deleted || store_message_retention_took(fsm, (*entry_p)->chat, (*entry_p)->seq);
         err = MESH_OK;

@@ -1,5 +1,5 @@
-/* store/apply/read/read.h: requests that are answered from the rows, without the log. The rows show everything that is
- * applied. */
+/* Handlers for read requests, which are served from the rows without going through the log. They see every applied
+ * entry. store/apply/message_types.c assigns them to message types. */
 #ifndef STORE_READ_H
 #define STORE_READ_H
 
@@ -16,7 +16,7 @@ store_fsm_reader store_read_members;
 store_fsm_reader store_read_heads;
 store_fsm_reader store_read_inbox;
 
-/* How many of a page's STORE_PAGE_ELEMENTS this entry takes, with what holds it in the list. */
+/* Returns how much of a page's STORE_PAGE_ELEMENTS this entry uses, including its list wrapper. */
 size_t store_read_elements(const Mesh__Entry *entry);
 
 #endif

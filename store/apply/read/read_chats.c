@@ -1,6 +1,5 @@
-/* store/apply/read/read_chats.c: answers user_chats: which chats a user has, the newest first
- * (store/apply/model/recent_chats.h) or by their ids. store/apply/read/read.c calls it; the router then asks the chats'
- * stores for what the list shows of them. */
+/* Serves user_chats: a page of a user's chats, ordered by recent activity (store/apply/model/recent_chats.h) or by ID.
+ * The router then fetches each chat's summary from the chat's shard. */
 #include <string.h>
 
 #include "mesh/num.h"
@@ -10,11 +9,12 @@
 
 #define CHATS_LIMIT 100
 #define CHATS_DEFAULT 50
-/* What one list costs at most, whatever number of chats an app has. */
-#define NEWEST 2000u    /* entries of the inbox */
-#define ROWS_MAX 100000 /* rows of chats, those of chats that were left among them */
+/* Bounds on the cost of loading one list, however many chats an application user has. */
+#define NEWEST 2000u    /* inbox entries */
+#define ROWS_MAX 100000 /* chat rows, including chats that the user has left */
 
-/* Put the row of a chat into the list, unless the user has left the chat and the list has no place for those. */
+/* Adds a chat to the list. A chat that the user has left is skipped if the user has more chats than the list can
+ * hold. */
 static void add(store_user *user, mesh_slice chat, const Store__UserChatRow *row)
 {
     if (row->standing != STORE_STANDING_LEFT || user->chats <= STORE_RECENT_LIST_MAX) {
@@ -22,7 +22,8 @@ static void add(store_user *user, mesh_slice chat, const Store__UserChatRow *row
     }
 }
 
-/* The chats of the last NEWEST entries of the inbox. *from: the list has all chats with a later entry than this. */
+/* Adds the chats of the last NEWEST inbox entries. Afterwards the list has every chat whose last entry is above
+ * *from. */
 static mesh_err load_newest(store_fsm *fsm, mesh_arena *arena, store_user *user, uint64_t *from)
 {
     store_key key;
@@ -40,7 +41,7 @@ static mesh_err load_newest(store_fsm *fsm, mesh_arena *arena, store_user *user,
         err = mesh_wire_unpack(&mesh__entry__descriptor, store_kv_iter_value(it), arena, &message);
         const char *chat = err == MESH_OK ? ((const Mesh__Entry *)message)->chat : "";
         if (chat[0] == '\0') {
-            continue; /* the row of who woke: store/apply/model/placeholder_user.c */
+            continue; /* the empty head row of a former placeholder user */
         }
         store_key_user_chat(&key, user->slot, user->id, chat);
         err = store_fsm_user_chat(fsm, arena, &key, false, &row);
@@ -53,7 +54,7 @@ static mesh_err load_newest(store_fsm *fsm, mesh_arena *arena, store_user *user,
     return err;
 }
 
-/* The chats whose last entry is not above upto, by their ids, until the list is full. */
+/* Adds the chats whose last entry is at most `upto`, in ID order, until the list is full. */
 static mesh_err load_rows(store_fsm *fsm, mesh_arena *arena, store_user *user, uint64_t upto)
 {
     store_key prefix;
@@ -76,8 +77,8 @@ static mesh_err load_rows(store_fsm *fsm, mesh_arena *arena, store_user *user, u
     return err;
 }
 
-/* Read the user's chats into a new list. An app may have any number of them (Begin.apps): then the list has those with
- * the newest entries, and is filled up with others. */
+/* Loads the user's chats into a new list. An application user may have any number of chats (Begin.apps). Its list gets
+ * the most recently active chats first, and is then filled up with others. */
 static mesh_err load_recent(store_fsm *fsm, mesh_arena *arena, store_user *user)
 {
     uint64_t upto = UINT64_MAX;
@@ -96,7 +97,7 @@ static mesh_err load_recent(store_fsm *fsm, mesh_arena *arena, store_user *user)
     return err;
 }
 
-/* What only the user's row of the chat says. False: rows did not read back. */
+/* Fills in the fields that only the user's row for the chat has. Returns false if the row is unreadable. */
 static bool fill_ask(store_fsm *fsm, mesh_arena *arena, const store_user *user, Mesh__HeadAsk *chat)
 {
     Store__UserChatRow row;
@@ -108,7 +109,7 @@ static bool fill_ask(store_fsm *fsm, mesh_arena *arena, const store_user *user, 
     return err == MESH_OK;
 }
 
-/* The user's first chat above `after`, by its id. */
+/* Responds with the user's first chat whose ID sorts after ask->after. */
 static void read_next_chat(store_fsm *fsm, mesh_arena *arena, const Mesh__UserChats *ask, Mesh__Msg *answer)
 {
     store_key prefix, key;
@@ -154,7 +155,7 @@ void store_read_user_chats(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *m
         store_fsm_broken(fsm, arena, answer);
         return;
     }
-    size_t n = store_recent_page(user->recent, ask->before, chats, limit + 1); /* one more: that sets has_more */
+    size_t n = store_recent_page(user->recent, ask->before, chats, limit + 1); /* one extra, to detect has_more */
     Mesh__UserChatPage *page = mesh_arena_alloc(arena, sizeof *page);
     mesh__user_chat_page__init(page);
     page->has_more = n > limit;

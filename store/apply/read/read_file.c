@@ -1,5 +1,4 @@
-/* store/apply/read/read_file.c: answers edges whether a message still names a file of theirs
- * (edge/media/media_usage.h). store/apply/read/read.c brings the question. */
+/* Serves file_ask, with which an edge checks whether a message still references a file (edge/media/media_usage.h). */
 #include "store/apply/read/read.h"
 
 #include <string.h>
@@ -19,8 +18,8 @@ static mesh_err find_sent(store_fsm *fsm, mesh_arena *arena, const Mesh__FileAsk
     return err;
 }
 
-/* The picture of a group stays when its entry is too old to be found by its client_msg_id.
- * Errors: MESH_NOT_FOUND it is another one; MESH_CORRUPT. */
+/* Finds a file that is the group's avatar, which is kept after its entry's dedupe row has expired. Errors:
+ * MESH_NOT_FOUND if the file is not the avatar; MESH_CORRUPT. */
 static mesh_err find_picture(store_fsm *fsm, const Mesh__FileAsk *ask, uint64_t *seq_p)
 {
     store_chat *chat;
@@ -32,8 +31,8 @@ static mesh_err find_picture(store_fsm *fsm, const Mesh__FileAsk *ask, uint64_t 
     return err;
 }
 
-/* A deleted message has no files any more. An entry that is absent is no damage that matters here:
- * edge/media/media_usage.h waits for days. */
+/* A deleted message references no files. A missing entry is not treated as an error here, because the edge waits for
+ * days before it deletes a file (edge/media/media_usage.h). */
 void store_read_file(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__FileAsk *ask = msg->file_ask;

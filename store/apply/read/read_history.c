@@ -1,10 +1,10 @@
-/* store/apply/read/read_history.c: answers history: a page of a chat's entries, ascending, only those that the user may
- * see. store/apply/read/read.c calls it at the leader. rule `all`: a present member sees everything, a former one
- * everything up to the last removal rule `from_join`, and direct chats: members see the entries of their spans
- * (store/apply/model/chat.h)
+/* Serves history: a page of the chat entries that the user may see, in ascending order. Visibility depends on the
+ * chat's history rule:
+ * - `all`: a current member sees everything, and a former member sees everything up to the last removal.
+ * - `from_join`, and direct chats: members see the entries within their spans (store/apply/model/chat.h).
  *
- * The highest limit is that of an export (edge/api/export.h): as many entries as go into a page, and each by which
- * others have changed or marked a message of the user has a quote of it, without text. */
+ * A limit of UINT32_MAX marks an export (edge/api/export.h). The page then has as many entries as fit, and each entry
+ * in which another user changed or reacted to one of the user's messages quotes that message, without its text. */
 #include <string.h>
 
 #include "mesh/msg/content_check.h"
@@ -18,20 +18,20 @@
 
 #define DEFAULT_ROWS 50
 
-typedef struct view { /* what one user may see of a chat */
+typedef struct view { /* the part of a chat that one user may see */
     store_fsm *fsm;
     mesh_arena *arena;
     const store_chat *chat;
     const char *user;
-    uint64_t left;                          /* the last entry that a former member got; 0: still a member */
-    bool names;                             /* say what others did to the user's messages */
-    uint64_t thread;                        /* only this message and the replies to it; 0: all entries */
+    uint64_t left;                          /* the last entry that a former member received; 0 for a current member */
+    bool names;                             /* export: mark others' changes to the user's messages */
+    uint64_t thread;                        /* only this message and its replies; 0 for all entries */
     store_span ranges[STORE_SPANS_MAX + 1]; /* visible seqs, ascending; `to` is never 0 */
     unsigned n_ranges;
-    size_t bytes, elements; /* of the page so far */
+    size_t bytes, elements; /* size of the page so far */
 } view;
 
-/* Without what was deleted because of its age (store/apply/chat/message_retention.h). */
+/* Adds a visible range, excluding expired entries (store/apply/chat/message_retention.h). */
 static void add_range(view *v, uint64_t from, uint64_t to)
 {
     uint64_t picture = v->chat->picture_seq;
@@ -56,7 +56,7 @@ static void view_open(view *v, const store_member *member)
     }
 }
 
-/* First visible seq >= seq; 0: none. */
+/* Returns the first visible seq >= seq, or 0 if there is none. */
 static uint64_t shown_from(const view *v, uint64_t seq)
 {
     for (unsigned i = 0; i < v->n_ranges; i++) {
@@ -67,7 +67,7 @@ static uint64_t shown_from(const view *v, uint64_t seq)
     return 0;
 }
 
-/* Last visible seq <= seq; 0: none. */
+/* Returns the last visible seq <= seq, or 0 if there is none. */
 static uint64_t shown_upto(const view *v, uint64_t seq)
 {
     for (unsigned i = v->n_ranges; i-- > 0;) {
@@ -78,7 +78,8 @@ static uint64_t shown_upto(const view *v, uint64_t seq)
     return 0;
 }
 
-/* The last reply of the thread up to seq or, up, the first one from seq on; 0: none. */
+/* Returns the thread's first reply >= seq if `up` is set, and otherwise its last reply <= seq. Returns 0 if there is
+ * none. */
 static uint64_t reply_at(const view *v, uint64_t seq, bool up)
 {
     store_key key;
@@ -91,7 +92,7 @@ static uint64_t reply_at(const view *v, uint64_t seq, bool up)
     return found;
 }
 
-/* The same as shown_from, in the thread if there is one. A thread begins with the message whose seq is its number. */
+/* Like shown_from, but restricted to the thread, if one is set. A thread's ID is the seq of its first message. */
 static uint64_t visible_from(const view *v, uint64_t seq)
 {
     for (uint64_t next = shown_from(v, seq);; next = shown_from(v, seq)) {
@@ -119,13 +120,14 @@ static uint64_t visible_upto(const view *v, uint64_t seq)
     }
 }
 
-/* The entry `seq` is absent, which no chat should have. The next visible seq that is there; 0: none. */
+/* Skips a missing entry, which should never occur in a chat. Returns the next visible seq that exists, or 0 if there is
+ * none. */
 static uint64_t beyond_hole(const view *v, store_kv_iter *it, uint64_t seq, bool up)
 {
     store_key key;
     store_fsm_absent(v->fsm, v->chat->id, seq);
     store_key_entry(&key, v->chat->slot, v->chat->id, seq);
-    store_kv_iter_seek(it, store_key_slice(&key)); /* the first above it */
+    store_kv_iter_seek(it, store_key_slice(&key)); /* lands on the first entry above seq */
     if (!up) {
         store_kv_iter_valid(it) ? store_kv_iter_prev(it) : store_kv_iter_last(it);
     }
@@ -136,7 +138,7 @@ static uint64_t beyond_hole(const view *v, store_kv_iter *it, uint64_t seq, bool
     return up ? visible_from(v, number) : visible_upto(v, number);
 }
 
-/* Somebody else has changed a message: if it is the user's, say so by a quote without text. */
+/* If the entry is another user's change to one of this user's messages, marks it with a quote that has no text. */
 static mesh_err name_author(const view *v, Mesh__Entry *entry)
 {
     Mesh__Entry *message;
@@ -154,7 +156,7 @@ static mesh_err name_author(const view *v, Mesh__Entry *entry)
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-/* The entry of a row as this user gets it. */
+/* Unpacks an entry's row into the form that this user may see. */
 static mesh_err unpack(const view *v, uint64_t seq, mesh_slice value, Mesh__Entry **entry_p)
 {
     ProtobufCMessage *message;
@@ -180,15 +182,15 @@ static mesh_err unpack(const view *v, uint64_t seq, mesh_slice value, Mesh__Entr
     return err;
 }
 
-/* Put up to `limit` entries into `to`, from seq on, upwards or downwards. *next_p: the next visible seq that was not
- * taken; 0: none. The page's limits of bytes and elements hold, but the first entry of a page is always taken. */
+/* Reads up to `limit` entries into `to`, starting at seq and moving up or down. *next_p is the next visible seq that
+ * was not read, or 0. Stops at the page's byte and element limits, but always includes the first entry of a page. */
 static mesh_err take(view *v, uint64_t seq, bool up, size_t limit, Mesh__Entry **to, size_t *n_p, uint64_t *next_p)
 {
     size_t n = 0;
     store_key key;
     store_key_entries(&key, v->chat->slot, v->chat->id);
     store_kv_iter *it = store_kv_iter_new(v->fsm->kv, store_key_slice(&key));
-    uint64_t at = 0; /* where the iterator stands */
+    uint64_t at = 0; /* the iterator's current seq */
     mesh_err err = MESH_OK;
     while (seq != 0 && n < limit) {
         if (at != 0 && seq == (up ? at + 1 : at - 1)) {
@@ -215,7 +217,7 @@ static mesh_err take(view *v, uint64_t seq, bool up, size_t limit, Mesh__Entry *
         if (err != MESH_OK) {
             break;
         }
-        size_t size = mesh_wire_size(entry); /* an edit has the text of its message */
+        size_t size = mesh_wire_size(entry); /* an edit includes the text of its message */
         size_t elements = store_read_elements(entry);
         if (v->bytes > 0 && (v->bytes + size > STORE_PAGE_BYTES || v->elements + elements > STORE_PAGE_ELEMENTS)) {
             break;
@@ -248,7 +250,7 @@ static mesh_err fill_page(view *v, const Mesh__History *history, Mesh__Page *pag
     page->entries = mesh_arena_alloc(v->arena, (limit + 1) * sizeof *page->entries);
     uint64_t next;
     mesh_err err;
-    uint64_t head = v->chat->head_seq; /* a request may have any number: none above the head is used */
+    uint64_t head = v->chat->head_seq; /* the request may contain any seq, so clamp to the head */
     if (history->after > 0 || history->from_start) {
         uint64_t after = history->after < head ? history->after : head;
         err = take(v, visible_from(v, after + 1), true, limit, page->entries, &page->n_entries, &next);

@@ -1,5 +1,5 @@
-/* store/apply/read/read_presence.c: answers permit, who may know what of a user, and contacts, a page of the user's
- * contacts. store/apply/read/read.c calls it; the user's router remembers what it is told. */
+/* Serves permit, which evaluates presence visibility for a list of watchers, and contacts, which returns a page of a
+ * user's contacts. The user's router caches the permits. */
 #include "store/apply/user/presence.h"
 
 #include <string.h>
@@ -10,15 +10,15 @@
 #include "store/apply/read/read.h"
 #include "store/apply/user/blocks.h"
 
-/* ---- what there is between two people ---- */
+/* ---- relationship between two users ---- */
 
 typedef struct relation {
-    bool blocked; /* by one of the two */
-    bool contact; /* of the user */
-    bool wrote;   /* the user, to the watcher */
+    bool blocked; /* either user blocks the other */
+    bool contact; /* user ID */
+    bool wrote;   /* the user has written to the watcher */
 } relation;
 
-/* All four rows are read, whatever the first ones say: the time that it takes must tell nothing. */
+/* Always reads all four rows, so that the response time reveals nothing about the relationship. */
 static mesh_err relate(store_fsm *fsm, mesh_arena *arena, const store_user *user, const char *watcher, relation *r)
 {
     Mesh__StateItem person, contact;
@@ -43,7 +43,7 @@ static mesh_err relate(store_fsm *fsm, mesh_arena *arena, const store_user *user
     return err;
 }
 
-/* ---- who may know ---- */
+/* ---- visibility ---- */
 
 static bool is_excepted(const Mesh__Shown *shown, const char *watcher)
 {
@@ -76,7 +76,7 @@ static uint32_t judge(const Mesh__Audience *audience, const relation *r, const c
            (lets_know(audience->last_seen, r, watcher) ? STORE_MAY_LAST_SEEN : 0u);
 }
 
-/* What the user shows to those who may know it. */
+/* Fills in the user's status and last seen time, as far as any of the watchers may see them. */
 static mesh_err fill(store_fsm *fsm, mesh_arena *arena, store_user *user, uint32_t any, Mesh__Permits *permits)
 {
     Mesh__StateItem item;
@@ -115,7 +115,8 @@ void store_presence_permit(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *m
         store_fsm_broken(fsm, arena, answer);
         return;
     }
-    if (store_presence_erased(user)) { /* the audience went, too, and the router may remember when they left */
+    /* Erasure resets the visibility settings, and the router may still remember when the user went offline. */
+    if (store_presence_erased(user)) {
         memset(permits->may, 0, permits->n_may * sizeof *permits->may);
     }
     answer->body_case = MESH__MSG__BODY_PERMITS;

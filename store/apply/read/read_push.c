@@ -1,5 +1,5 @@
-/* store/apply/read/read_push.c: makes the job for a push node, with what the user's inbox says at this moment, and
- * answers what became of a user's notifications. store/push/pusher.c calls it at the leader, outside of log entries. */
+/* Builds a push notification job from the current contents of a user's inbox. store/push/pusher.c calls it on the
+ * leader, outside of log entries. */
 #include "store/apply/read/read_push.h"
 
 #include <stdio.h>
@@ -12,16 +12,16 @@
 #include "store/apply/common/state_feed.h"
 #include "store/apply/user/push.h"
 
-typedef struct got { /* a message that somebody sent to the user, and that no device has shown */
+typedef struct got { /* a message from another user that the user has not seen on any device */
     size_t chat;
     uint64_t inbox_seq, seq, count, ts_ms;
 } got;
 
-typedef struct wanted { /* a chat with such messages */
+typedef struct wanted { /* a chat with unseen messages */
     Mesh__PushChat *chat;
-    uint64_t read_count; /* the user has read, or written, up to here */
-    uint64_t newest;     /* inbox_seq of the newest message that may ring; 0: none may */
-    bool silent;         /* a stranger's request, or left */
+    uint64_t read_count; /* message count up to which the user has read or written */
+    uint64_t newest;     /* inbox_seq of the newest message that warrants a notification, or 0 */
+    bool silent;         /* the chat is a message request, or the user has left it */
     size_t n_mentions;
     uint64_t *mentions;
 } wanted;
@@ -33,9 +33,9 @@ typedef struct maker {
     uint64_t now_ms;
     bool previews;
     size_t n_got, n_chats;
-    size_t named; /* rows that only name their entry, and whose entry was read */
+    size_t named; /* referenced entries (body_elsewhere) read so far */
     got *got;
-    wanted *chats; /* in the order of their newest message */
+    wanted *chats; /* ordered by their newest message */
 } maker;
 
 /* Errors: MESH_NOT_FOUND, MESH_CORRUPT. */
@@ -52,9 +52,9 @@ static mesh_err get_row(store_fsm *fsm, mesh_arena *arena, const store_key *key,
     return err == MESH_NOT_FOUND ? err : MESH_CORRUPT;
 }
 
-/* ---- the messages ---- */
+/* ---- unseen messages ---- */
 
-/* What the user's rows say of the chat. */
+/* Loads the user's state for the chat. */
 static mesh_err load_chat(maker *m, wanted *w, const char *chat)
 {
     Store__UserChatRow row;
@@ -110,7 +110,7 @@ mesh_err store_push_gone(store_fsm *fsm, const Mesh__Entry *row, bool *gone_p)
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-/* As store_push_gone, for the newest STORE_PUSH_NAMED rows that only name their entry. */
+/* Like store_push_gone, but looks up only the newest STORE_PUSH_NAMED referenced entries. */
 static mesh_err is_gone(maker *m, const Mesh__Entry *row, bool *gone_p)
 {
     *gone_p = false;
@@ -139,13 +139,13 @@ static mesh_err take_row(maker *m, mesh_slice key, mesh_slice value)
     err = is_gone(m, entry, &gone);
     if (err == MESH_OK && !gone) {
         Mesh__PushChat *of = m->chats[chat].chat;
-        of->last = of->last == NULL ? (Mesh__Entry *)message : of->last; /* rows come newest first */
+        of->last = of->last == NULL ? (Mesh__Entry *)message : of->last; /* rows are read newest first */
         m->got[m->n_got++] = (got){ chat, store_key_number(key), entry->seq, entry->count, entry->ts_ms };
     }
     return err;
 }
 
-/* The inbox up to here is settled for each device. */
+/* Returns the inbox_seq up to which notifications are handled for every registered device. */
 static uint64_t notified_all(const store_user *user)
 {
     uint64_t upto = user->head;
@@ -156,8 +156,8 @@ static uint64_t notified_all(const store_user *user)
     return upto;
 }
 
-/* The newest entries of the inbox that nobody has seen, newest first. If none of them is news to any device, older ones
- * do not matter. */
+/* Collects the unseen inbox entries, newest first. Entries that were already notified are read only if a newer message
+ * needs a notification. */
 static mesh_err read_inbox(maker *m)
 {
     uint64_t seen = store_push_seen_upto(m->user);
@@ -190,8 +190,8 @@ static bool is_mention(const wanted *w, uint64_t seq)
 /* ---- the job ---- */
 
 typedef struct sums {
-    uint64_t newest; /* inbox_seq of the newest message that may ring */
-    uint64_t oldest; /* and of the oldest */
+    uint64_t newest; /* inbox_seq of the newest message that warrants a notification */
+    uint64_t oldest; /* inbox_seq of the oldest such message */
     uint64_t oldest_ms;
 } sums;
 
@@ -203,7 +203,8 @@ static void count_messages(maker *m, sums *all)
         bool mention = is_mention(w, g->seq);
         w->chat->messages++;
         w->chat->mentions += mention ? 1 : 0;
-        if (mention || w->chat->muted_until_ms <= g->ts_ms) { /* the end of a mute rings for nothing from before */
+        /* Messages that arrived while the chat was muted do not notify after the mute ends. */
+        if (mention || w->chat->muted_until_ms <= g->ts_ms) {
             w->newest = mesh_max(w->newest, g->inbox_seq);
             all->newest = mesh_max(all->newest, g->inbox_seq);
             all->oldest = g->inbox_seq;
@@ -212,22 +213,23 @@ static void count_messages(maker *m, sums *all)
     }
 }
 
-/* Only what is surely meant to be read as it is: not what is encrypted, and no other kind of content. */
+/* Only plain text is previewed, never encrypted or other content types. */
 static bool may_preview(const maker *m, const Mesh__Entry *entry)
 {
     return m->previews && (entry->content_type[0] == '\0' || strcmp(entry->content_type, "text/plain") == 0);
 }
 
-/* The text, also if the row only names the entry. */
+/* Returns the message's text, reading the full entry if the row only references it. */
 static ProtobufCBinaryData text_of(const maker *m, const Mesh__Entry *row)
 {
     Mesh__Entry *entry;
     bool whole = row->body_elsewhere && store_fsm_entry_row(m->fsm, m->arena, row->chat, row->seq, &entry) == MESH_OK &&
                  store_entry_resolve_inbox(m->fsm, m->arena, m->user->id, entry) == MESH_OK;
-    return whole ? entry->body : row->body; /* a preview is no reason not to ring */
+    return whole ? entry->body : row->body; /* notify even if the preview cannot be read */
 }
 
-/* No text leaves the store, unless the server and the user want previews. */
+/* Reduces the chat's last message to what a notification needs. Text leaves the store only if both the server and the
+ * user enable previews. */
 static void strip_entry(const maker *m, Mesh__PushChat *chat)
 {
     Mesh__Entry *entry = mesh_arena_alloc(m->arena, sizeof *entry);
@@ -244,7 +246,7 @@ static void strip_entry(const maker *m, Mesh__PushChat *chat)
         entry->body.len = mesh_min(entry->body.len, STORE_PUSH_PREVIEW);
         while (entry->body.len > 0 && entry->body.len < text.len &&
                (entry->body.data[entry->body.len] & 0xc0) == 0x80) {
-            entry->body.len--; /* do not cut within a character */
+            entry->body.len--; /* do not split a UTF-8 character */
         }
     }
     chat->last = entry;
@@ -257,7 +259,7 @@ static void put_name(const maker *m, Mesh__PushChat *chat)
         return;
     }
     char *name = store_fsm_owns_id(m->fsm, chat->chat) ? store_chats_name(m->fsm->chats, chat->chat, m->arena) : NULL;
-    chat->name = name != NULL ? name : chat->name; /* that of another shard's group is not known here */
+    chat->name = name != NULL ? name : chat->name; /* unknown for a group on another shard */
 }
 
 static void put_chats(maker *m, Mesh__PushJob *job)
@@ -294,7 +296,7 @@ static mesh_err put_device(const maker *m, const store_device *device, bool look
     return MESH_OK;
 }
 
-/* The devices that are owed something, and are not held. */
+/* Adds the devices that have a pending notification which is not deferred. */
 static mesh_err put_devices(const maker *m, const sums *all, bool looked, Mesh__PushJob *job, uint64_t *later_ms)
 {
     mesh_err err = MESH_OK;
@@ -313,7 +315,8 @@ static mesh_err put_devices(const maker *m, const sums *all, bool looked, Mesh__
     return err;
 }
 
-/* Unread messages in all chats: what the app's icon shows. *loud: some are in a chat that is not muted. */
+/* Counts the unread messages in all chats, for the app icon's badge. Sets *loud if any are in a chat that is not
+ * muted. */
 static mesh_err count_badge(const maker *m, uint32_t *badge, bool *loud)
 {
     store_key prefix, key;
@@ -347,13 +350,13 @@ static mesh_err count_badge(const maker *m, uint32_t *badge, bool *loud)
     return err;
 }
 
-/* Does the device show a notification, and may it be told that it is read? */
+/* Returns true if the device shows a notification and may be sent a push that clears it. */
 static bool may_clear(const maker *m, const store_push *push)
 {
     return push != NULL && push->unseen > 0 && push->cleared_ms + STORE_PUSH_CLEAR_MS <= m->now_ms;
 }
 
-/* Everything is read: the devices that show something all the same. */
+/* Adds the devices that still show a notification although everything has been read. */
 static mesh_err put_shown(const maker *m, Mesh__PushJob *job)
 {
     mesh_err err = MESH_OK;
@@ -362,7 +365,7 @@ static mesh_err put_shown(const maker *m, Mesh__PushJob *job)
             err = put_device(m, &m->user->devices[i], true, job);
             bool web =
                 err == MESH_OK && job->devices[job->n_devices - 1]->target->platform == MESH__PUSH_PLATFORM__PUSH_WEB;
-            job->n_devices -= web; /* browsers take the permission away from pages that show nothing */
+            job->n_devices -= web; /* browsers revoke the permission of sites whose pushes show nothing */
         }
     }
     job->clear = true;

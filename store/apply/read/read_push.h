@@ -5,29 +5,32 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* What is to be rung now. Borrows from arena. *job_p NULL: nothing is, and *later_ms says when something that is held
- * may be (0: nothing is held). looked: somebody has seen all for which the devices rang before. test: a job for all
- * devices, whatever they are owed. Errors: MESH_CORRUPT. */
+/* Builds the user's push job, which borrows from arena. If nothing is due, *job_p is NULL and *later_ms is the time at
+ * which a deferred notification becomes due, or 0. Sets *looked if the user has seen everything that earlier
+ * notifications covered. With `test`, the job covers all registered devices, even if nothing is pending. Errors:
+ * MESH_CORRUPT. */
 MESH_MUST mesh_err store_push_job(store_fsm *fsm, mesh_arena *arena, const char *user, uint64_t now_ms, bool test,
                                   Mesh__PushJob **job_p, uint64_t *later_ms, bool *looked);
 
-/* store_push_job has just found nothing to ring for. If the marks are far behind, log moves them, so that the next look
- * need not go so far back. False: they are not. */
+/* Call after store_push_job found nothing to send. If the devices' positions lag far behind, fills `log` with a message
+ * that advances them, so that the next check reads fewer rows. Returns false if that is not needed. */
 bool store_push_idle(store_fsm *fsm, mesh_arena *arena, const char *user, uint64_t now_ms, Mesh__PushFates *log);
 
-/* May something be owed to the user? A quick look, which is wrong in one direction only. Errors: MESH_CORRUPT. */
+/* A quick check for pending notifications. It may give false positives, but never false negatives. Errors:
+ * MESH_CORRUPT. */
 MESH_MUST mesh_err store_push_may_owe(store_fsm *fsm, const char *user, bool *may);
 
-/* Does this ack say nothing new? It comes when the user looks at a device, or away, and need not go into the log. */
+/* Returns true if the ack changes nothing and need not be logged. Clients send such acks when they gain or lose
+ * focus. */
 bool store_push_ack_is_old(store_fsm *fsm, const Mesh__InboxAck *ack);
 
-/* Was the message of this inbox row deleted, or is it gone? Rows that only name their entry do not say that. Errors:
- * MESH_CORRUPT. */
+/* Sets *gone_p if the message of this inbox row was deleted or no longer exists. A row that only references its entry
+ * does not show that itself. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_push_gone(store_fsm *fsm, const Mesh__Entry *row, bool *gone_p);
 
-/* Answer a push_ask, of an operator or of the user. */
+/* Serves a push_ask from an operator or the user: reports the user's registrations and notification results. */
 void store_push_tell(store_fsm *fsm, mesh_arena *arena, const Mesh__PushAsk *ask, uint64_t now_ms, Mesh__Msg *answer);
 
-store_fsm_reader store_read_push_ask; /* the same, for a push_ask from a router */
+store_fsm_reader store_read_push_ask; /* store_push_tell, for a push_ask from a router */
 
 #endif

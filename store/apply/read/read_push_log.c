@@ -1,6 +1,5 @@
-/* store/apply/read/read_push_log.c: answers operators and users who ask what became of a user's notifications: from the
- * ledger and, for a message that never became a notification, from what the user's rows say now. store/core_push.c and
- * store/apply/read/read.c call it. */
+/* Reports the results of a user's push notifications to an operator or the user. Results come from the notification
+ * log. For a message that never caused a notification, the reason is derived from the user's current rows. */
 #include <string.h>
 
 #include "mesh/num.h"
@@ -17,9 +16,9 @@ typedef struct question {
     Mesh__PushTold *told;
 } question;
 
-/* ---- the ledger ---- */
+/* ---- notification log ---- */
 
-/* Read the lines from `upto` on, the newest first. */
+/* Reads the log lines that cover inbox_seq `upto` or later, newest first. */
 static mesh_err read_lines(question *q, uint64_t upto)
 {
     store_key prefix;
@@ -78,7 +77,8 @@ static mesh_err read_devices(question *q)
 
 /* ---- one message ---- */
 
-/* Find the message in the inbox, from the chat's last entry backwards. *entry_p NULL: its row is not there any more. */
+/* Finds the message in the inbox, searching backward from the chat's last entry. *entry_p is NULL if its row no longer
+ * exists. */
 static mesh_err find_entry(question *q, const Store__UserChatRow *row, const Mesh__Entry **entry_p,
                            uint64_t *inbox_seq_p)
 {
@@ -130,7 +130,7 @@ static bool mentions(const Store__UserChatRow *row, uint64_t seq)
     return i < row->n_mentions;
 }
 
-/* Why has the message not rung, although it is in the inbox and no line of the ledger is about it? */
+/* Returns the reason why a message in the inbox has no line in the notification log. */
 static const char *why_silent(question *q, const Store__UserChatRow *row, const Mesh__ChatState *state,
                               const Mesh__Entry *entry, uint64_t inbox_seq, bool gone)
 {

@@ -1,5 +1,5 @@
-/* store/apply/read/read_state.c: answers state_read, a page of a user's state feed, and who, a page of who has got and
- * read a message. store/apply/read/read.c calls it. */
+/* Serves state_read, a page of a user's state feed, and who, a page of the per-member delivery and read receipts of a
+ * message. */
 #include <string.h>
 
 #include "mesh/num.h"
@@ -41,7 +41,7 @@ static Mesh__WhoHas *who_has(store_fsm *fsm, mesh_arena *arena, const store_memb
     return has;
 }
 
-/* All present members but the author of the message, as far as they may read it. */
+/* Lists the current members who may see the message, except its author. */
 static void list_who(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *author,
                      const Mesh__Who *ask, Mesh__WhoList *list)
 {

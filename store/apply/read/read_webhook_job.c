@@ -1,5 +1,5 @@
-/* store/apply/read/read_webhook_job.c: reads what a hook is owed of a chat, and makes the job for a push node of it.
- * store/webhooks/webhooks.c calls it at the leader. */
+/* Reads a chat's pending webhook events and builds a job for a push node. store/webhooks/webhooks.c calls it on the
+ * leader. */
 #include "store/apply/read/read_webhook_job.h"
 
 #include <string.h>
@@ -19,14 +19,14 @@ typedef struct making {
     store_fsm *fsm;
     mesh_arena *arena;
     const store_webhook_queue *hook;
-    const store_chat *chat; /* NULL: it is gone */
-    bool probe;             /* nobody but MESH_PROBE_USER is in it: there is nothing to tell */
+    const store_chat *chat; /* NULL if the chat no longer exists */
+    bool probe;             /* the only member is MESH_PROBE_USER, so no events are sent */
     Mesh__HookJob *job;
     Mesh__HookDone *done;
     size_t bytes, elements;
 } making;
 
-/* Has the job room for something of this size? */
+/* Returns true if an event of this size fits into the job. */
 static bool fits(const making *m, size_t bytes, size_t elements)
 {
     size_t n = m->job->n_entries + m->job->n_news;
@@ -34,8 +34,8 @@ static bool fits(const making *m, size_t bytes, size_t elements)
                       m->elements + elements <= STORE_PAGE_ELEMENTS);
 }
 
-/* Put in who wrote message seq, and how it begins, so that the backend need not ask. *of_p: that message; NULL: it is
- * not there any more. */
+/* Adds the author and the start of the text of message seq, which saves the backend a lookup. *of_p is that message, or
+ * NULL if it no longer exists. */
 static mesh_err add_about(making *m, uint64_t seq, Mesh__Entry **of_p)
 {
     size_t i = 0;
@@ -53,7 +53,8 @@ static mesh_err add_about(making *m, uint64_t seq, Mesh__Entry **of_p)
     return MESH_OK;
 }
 
-/* Reactions, pins and deletions name a message. An edit has its text itself, and a reply its quote. */
+/* Adds the message that a reaction, pin or deletion refers to. Edits already carry their text, and replies their
+ * quote. */
 static mesh_err add_about_entry(making *m, mesh_slot slot, Mesh__Entry *entry)
 {
     Mesh__Entry *of;
@@ -69,7 +70,7 @@ static mesh_err add_about_entry(making *m, mesh_slot slot, Mesh__Entry *entry)
     return err;
 }
 
-/* *full: the entry has no room, and the next job begins with it. */
+/* Adds one entry. Sets *full if it does not fit, in which case the next job starts with it. */
 static mesh_err add_entry(making *m, mesh_slot slot, uint64_t seq, mesh_slice value, bool *full)
 {
     ProtobufCMessage *message;
@@ -100,7 +101,7 @@ static mesh_err add_entry(making *m, mesh_slot slot, uint64_t seq, mesh_slice va
     return add_about_entry(m, slot, entry);
 }
 
-/* The chat's entries from seq `from` on. *whole: there are no more. */
+/* Adds the chat's entries from seq `from` onward. Sets *whole if none remain. */
 static mesh_err add_entries(making *m, mesh_slot slot, uint64_t from, uint64_t head, bool *whole)
 {
     store_key key;
@@ -139,7 +140,7 @@ static mesh_err add_news(making *m, mesh_slice value)
     bool reached = news->kind == MESH__HOOK_KIND__HOOK_UNDELIVERED &&
                    (m->chat == NULL || store_webhook_queue_came_back(m->chat, news));
     if (reached || !store_webhook_queue_may_know(m->hook, m->job->chat)) {
-        m->done->news[m->done->n_news++] = news; /* nobody need be told any more */
+        m->done->news[m->done->n_news++] = news; /* obsolete: acknowledge it without sending */
         return MESH_OK;
     }
     if (fits(m, value.size, 1)) {
@@ -152,7 +153,7 @@ static mesh_err add_news(making *m, mesh_slice value)
     return MESH_OK;
 }
 
-/* What the chat is now. */
+/* Adds the chat's current name and members. */
 static void add_chat(making *m)
 {
     const store_chat *chat = m->chat;
@@ -175,14 +176,15 @@ static void add_chat(making *m)
     }
 }
 
-/* Is this row an event? Behind these are notes of store/apply/chat/webhook_undelivered.c. */
+/* Returns true if the iterator is at an event row. The bookkeeping rows of store/apply/chat/webhook_undelivered.c sort
+ * after those. */
 static bool is_owed(const store_kv_iter *it, const store_key *prefix)
 {
     mesh_slice key = store_kv_iter_valid(it) ? store_kv_iter_key(it) : (mesh_slice){ NULL, 0 };
     return key.size > 0 && (key.size == prefix->size || key.data[prefix->size] < STORE_WEBHOOK_QUEUE_DUE);
 }
 
-/* Go through the rows: that of the chat's entries is the first one, if there is one. */
+/* Adds the events from the chat's queue rows. The cursor row for chat entries, if it exists, sorts first. */
 static mesh_err fill(making *m, mesh_slot slot, bool *owed)
 {
     store_chat *chat;

@@ -1,5 +1,5 @@
-/* store/apply/user/account.c: the handlers of user_add, card_set and spend, and the rows of people. store_fsm_room asks
- * here for a new chat, and store_people_read for the token of an HTTP request; edges ask for accounts. */
+/* Stores registered users, accounts, profiles and daily quotas. Handles user_add, user_put, card_set and spend, and the
+ * related reads. */
 #include "store/apply/user/account.h"
 
 #include <string.h>
@@ -9,7 +9,7 @@
 #include "store/apply/model/revoked_tokens.h"
 #include "store/apply/user/blocks.h"
 
-/* Without a row all is empty. Errors: MESH_CORRUPT. */
+/* Loads the user's 'z' row. If it does not exist, all fields are empty. Errors: MESH_CORRUPT. */
 static mesh_err load(store_fsm *fsm, mesh_arena *arena, const store_user *user, Store__PersonRow *row)
 {
     store_key key;
@@ -34,7 +34,7 @@ static void save(store_fsm *fsm, const store_user *user, const Store__PersonRow 
     store_rows_pack(fsm->rows, &key, row, STORE_ROW_ENTRY);
 }
 
-/* Has a device been used since then? Errors: MESH_CORRUPT. */
+/* Sets *used_p if any of the user's devices was used after `ms`. Errors: MESH_CORRUPT. */
 static mesh_err used_since(store_fsm *fsm, store_user *user, uint64_t ms, bool *used_p)
 {
     mesh_err err = store_users_load_devices(fsm->users, user);
@@ -59,15 +59,15 @@ mesh_err store_account_came(store_fsm *fsm, mesh_arena *arena, store_user *user,
     return err == MESH_OK ? has_come(fsm, user, &row, came_p) : err;
 }
 
-/* ---- those who come without a device ---- */
+/* ---- users without a device ---- */
 
-/* Is there more of this user than revoked tokens, which an operator can mistype? People come without a device and
- * without being added: their messages were imported, or they used HTTP while there were no accounts. Whom others have
- * only written to has not acted. */
+/* Returns true if there is any sign of the user's own activity. Users can be active without a device and without being
+ * added: their messages were imported, or they used HTTP while accounts were disabled. Being sent a message does not
+ * count. Neither do revoked tokens, because an operator may have mistyped the ID. */
 static bool has_traces(store_fsm *fsm, const store_user *user)
 {
     store_key key;
-    mesh_slice row; /* nothing but the user's own requests, and the app, writes it */
+    mesh_slice row; /* only the user's own requests and the application write this row */
     store_key_person(&key, user->slot, user->id);
     return store_rows_get(fsm->rows, &key, false, &row) != MESH_NOT_FOUND || user->answered > 0 ||
            user->name[0] != '\0' || user->people > 0 || user->contacts_ever > 0;
@@ -86,8 +86,8 @@ mesh_err store_account_never_came(store_fsm *fsm, store_user *user, bool *never_
     return err;
 }
 
-/* May an account with this password be made? Yes, if nobody has ever had the id, or if this very request has made it.
- */
+/* Sets *may if an account with this password may be created: the ID was never used, or this is a retry of the request
+ * that created the account. */
 static mesh_err may_make(store_fsm *fsm, store_user *user, const Store__PersonRow *row, const char *password, bool *may)
 {
     bool came;
@@ -112,7 +112,7 @@ static void clear_card(Store__PersonRow *row, const Mesh__UserAdd *put)
 
 void store_apply_user_add(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
-    const Mesh__UserAdd *add = msg->user_add; /* the same of a user_put */
+    const Mesh__UserAdd *add = msg->user_add; /* user_put has the same body */
     bool put = msg->body_case == MESH__MSG__BODY_USER_PUT;
     Store__PersonRow row;
     store_user *user;
@@ -211,7 +211,7 @@ void store_account_forget(store_fsm *fsm, const store_user *user)
     save(fsm, user, &row);
 }
 
-/* ---- the directory ---- */
+/* ---- profiles ---- */
 
 void store_apply_card_set(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
@@ -233,7 +233,7 @@ void store_apply_card_set(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
     store_fsm_done(fsm->arena, answer);
 }
 
-/* NULL: with `known`, the user never came. Errors: MESH_CORRUPT. */
+/* Reads a profile. *card_p is NULL if `known` is set and the user is not registered. Errors: MESH_CORRUPT. */
 static mesh_err read_card(store_fsm *fsm, mesh_arena *arena, const char *id, bool known, Mesh__Card **card_p)
 {
     Store__PersonRow row;
@@ -273,8 +273,9 @@ void store_account_card(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg,
     }
 }
 
-/* The lists of the question outlive the answer. A user whose slot has moved is asked about again, like those of other
- * shards. That of the key is here, so each answer gets further. */
+/* The response borrows from the request's lists, which outlive it. A user whose slot has moved is returned in `rest` to
+ * be queried again, like users on other shards. The user in the key is always on this shard, so every response makes
+ * progress. */
 void store_account_cards(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__Cards *ask = msg->cards;
@@ -303,9 +304,9 @@ void store_account_cards(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg
     answer->cards = told;
 }
 
-/* ---- what a user may have in a day ---- */
+/* ---- daily quotas ---- */
 
-/* How much is gone of this kind in the user's day, which begins anew when it is over. */
+/* Returns the user's usage of this quota, starting a new period if the last one has ended. */
 static Store__SpentRow *spent(store_fsm *fsm, Store__PersonRow *row, Mesh__SpendKind kind)
 {
     size_t n = mesh_max(row->n_spent, (size_t)kind);

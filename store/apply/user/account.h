@@ -1,49 +1,52 @@
-/* store/apply/user/account.h: who has come to this server, and the passwords of those who have an account here. It
- * begins with STORE_GROUP_LEVEL_CONVERSATION.
+/* Registered users, their password hashes, profiles and daily quotas. Requires STORE_GROUP_LEVEL_CONVERSATION.
  *
- * With `cluster.users = known` nobody else can be written to, or put into a group: store_fsm_room asks. Most people
- * come with a device, whose row says it. A row of its own (table z) is for those who come without one: by a token of an
- * HTTP request, because the application adds them, or because they make an account.
+ * With `cluster.users = known`, only registered users can be sent messages or added to groups (store_fsm_room). Most
+ * users register by attaching a device, and the device row is the record of that. A separate row (table 'z') records
+ * users who registered without a device: through the token of an HTTP request, by being added by the application, or by
+ * creating an account.
  *
- * The same row has what is limited by the day: bytes that a user uploads, and ids that they look up. So the limit is
- * the same at all edges, and whoever restarts one gives nobody more.
+ * The same row tracks daily quotas, such as uploaded bytes and directory lookups. The quotas are therefore shared by
+ * all edges, and restarting an edge does not reset them.
  *
- * The same row has the password's hash. An edge asks for it, and decides: it takes a processor too long for a store.
- * The app's backend may give a first password to anybody, by a user_put. It needs STORE_GROUP_LEVEL_APPS.
- * Whoever deletes their account is not known any more until a new token brings them back. Nobody can make an account
- * with their id, nor with that of anybody else who has ever acted here. */
+ * The row also holds the password hash. The edge fetches and verifies it, because that takes too much CPU time for a
+ * store. The application's backend may set an initial password for any user with user_put, which requires
+ * STORE_GROUP_LEVEL_APPS.
+ *
+ * A user who deletes their account is unregistered until they return with a new token. No account can be created for
+ * that ID, or for any other ID that has ever been active here. */
 #ifndef STORE_ACCOUNT_H
 #define STORE_ACCOUNT_H
 
 #include "store/apply/model/fsm_state.h"
 
-/* Danger: these numbers decide what a log entry does. How to change one: proto/README.md, rule 6. */
-#define STORE_SPEND_MS (24u * 3600 * 1000) /* a user's day begins with the first thing that is counted in it */
-/* Counted requests that are remembered, 8 bytes each, so that one that is repeated counts once. A session has no more
- * without an answer (EDGE_REQUESTS_MAX), so during an outage all that it repeats are among them. */
+/* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
+#define STORE_SPEND_MS (24u * 3600 * 1000) /* quota period; it starts with the first counted request */
+/* Number of charged requests to remember (8 bytes each), so that a retry is charged only once. A session has at most
+ * this many requests in flight (EDGE_REQUESTS_MAX), so everything that it retries during an outage is covered. */
 #define STORE_SPEND_REQUESTS 128
 
-#define STORE_PASSWORD_MAX 127 /* bytes of a hash; libsodium's have 128 with the NUL */
+#define STORE_PASSWORD_MAX 127 /* maximum hash length; libsodium uses 128 bytes including the NUL */
 
-/* Errors: MESH_CORRUPT. */
+/* Sets *came_p if the user is registered. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_account_came(store_fsm *fsm, mesh_arena *arena, store_user *user, bool *came_p);
-/* Has nobody acted as this user yet, with a device or without? Errors: MESH_CORRUPT. */
+/* Sets *never_p if this user has never been active, with or without a device. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_account_never_came(store_fsm *fsm, store_user *user, bool *never_p);
-/* Answer account_ask. */
+/* Serves account_ask: returns the user's password hash, name and revocation time. */
 store_fsm_reader store_account_read;
-/* Answer card_ask: what others see of a user. */
+/* Serves card_ask: returns a user's public profile. */
 store_fsm_reader store_account_card;
-/* Answer cards: those of these users who have come. */
+/* Serves cards: returns the profiles of those listed users who are registered. */
 store_fsm_reader store_account_cards;
-/* A revocation may bring a new password, or end the account. FAULT_CONFLICT: the password is another one by now.
- * FAULT_NOT_FOUND: there is no account. FAULT_UNAVAILABLE: rows did not read back, see fsm->error. */
+/* Applies the password change or account deletion that a revocation may carry. Errors: FAULT_CONFLICT if the password
+ * has changed in the meantime; FAULT_NOT_FOUND if there is no account; FAULT_UNAVAILABLE if a row is unreadable (see
+ * fsm->error). */
 mesh_fault store_account_change(store_fsm *fsm, store_user *user, const Mesh__Revoke *revoke);
 
-/* The user takes so much of what they may have in a day. FAULT_RATE_LIMITED: there is not so much left, see fsm->over.
- * FAULT_UNAVAILABLE: rows did not read back, see fsm->error. */
+/* Charges `amount` to one of the user's daily quotas. Errors: FAULT_RATE_LIMITED if too little remains (see fsm->over);
+ * FAULT_UNAVAILABLE if a row is unreadable (see fsm->error). */
 mesh_fault store_account_spend(store_fsm *fsm, const char *id, Mesh__SpendKind kind, uint64_t amount, uint64_t limit);
 
-/* The user is erased: nothing of the row stays but that nobody else may have the id. */
+/* Clears the row of an erased user. The ID stays reserved. */
 void store_account_forget(store_fsm *fsm, const store_user *user);
 
 store_fsm_handler store_apply_user_add;

@@ -1,5 +1,5 @@
-/* store/apply/user/apply_device.c: the handlers of attach, revoke, code_use, inbox_ack and profile: a user's devices,
- * and what they have got. Called by store/apply/fsm.c; the answers go to the user's router. */
+/* Handlers for attach, revoke, code_use, inbox_ack and profile. They maintain a user's devices and their inbox cursors.
+ * Responses go to the user's router. */
 #include "store/apply/user/apply_device.h"
 
 #include <string.h>
@@ -19,11 +19,12 @@
 #include "store/apply/user/push.h"
 #include "store/apply/user/receipts_user.h"
 
-/* Attempts are compared so long after the last use of a device: as long as an edge keeps a silent socket. Danger: this
- * number decides what a log entry does. How to change it: proto/README.md, rule 6. */
+/* Attempt numbers are compared for this long after a device's last use, which matches how long an edge keeps an idle
+ * socket. Danger: this value affects how log entries are applied. To change it, follow rule 6 in proto/README.md. */
 #define ATTEMPT_MS 60000
 
-/* The user and, if devices is set, the user's devices. NULL: rows did not read back, and the answer is filled. */
+/* Loads the user, and the user's devices if `devices` is set. If a row is unreadable, fills in `answer` and returns
+ * NULL. */
 static store_user *find_user(store_fsm *fsm, const char *id, bool devices, Mesh__Msg *answer)
 {
     store_user *user;
@@ -38,7 +39,7 @@ static store_user *find_user(store_fsm *fsm, const char *id, bool devices, Mesh_
     return user;
 }
 
-/* One device at least has the entries up to here. */
+/* Returns the highest cursor among the user's devices. */
 static uint64_t acked_by_one(const store_user *user)
 {
     uint64_t acked = 0;
@@ -48,7 +49,7 @@ static uint64_t acked_by_one(const store_user *user)
     return acked;
 }
 
-/* Every device has the entries up to here. */
+/* Returns the lowest cursor among the user's devices. */
 static uint64_t acked_by_all(const store_user *user)
 {
     uint64_t acked = UINT64_MAX;
@@ -79,17 +80,17 @@ static bool raise_fence(store_fsm *fsm, mesh_slot slot, uint64_t epoch, Mesh__Ms
     return true;
 }
 
-/* Does this attach come from an older connection than the one stored in the device row? The device counts its attempts.
- * Danger: a device that lost its count, and whose clock was set back, would be refused for ever. So the attempts are
- * compared only until ATTEMPT_MS after the last use. */
+/* Returns true if this attach comes from an older connection than the one in the device row. Devices number their
+ * connection attempts. Danger: a device that lost its counter and had its clock set back would be rejected forever, so
+ * attempts are compared only within ATTEMPT_MS of the last use. */
 static bool is_outdated(const store_fsm *fsm, const store_device *device, const Mesh__Attach *attach)
 {
     bool recent = fsm->stamp < device->used_ms + ATTEMPT_MS && device->used_ms < fsm->stamp + ATTEMPT_MS;
     return recent && attach->attempt > 0 && attach->attempt < device->attempt;
 }
 
-/* Give the device to this session, with the right generation. NULL: a newer session has it.
- * once: if a hello arrives twice, the second one gets the same generation as the first. */
+/* Assigns the device to this session and updates its generation. Returns NULL if a newer session holds the device. With
+ * `once`, a duplicate hello gets the same generation as the original. */
 static store_device *claim_device(store_fsm *fsm, store_user *user, const Mesh__Attach *attach, bool once)
 {
     store_device *device = store_user_device(user, attach->device);
@@ -103,7 +104,7 @@ static store_device *claim_device(store_fsm *fsm, store_user *user, const Mesh__
         bool again = once && attach->session != 0 && attach->session == device->session;
         device->generation += again ? 0 : 1;
     } else if (attach->attempt > device->attempt && device->attempt > 0) {
-        /* an older hello arrived later, through a router that did not know this session: take the row back */
+        /* An older hello arrived late, through a router that did not know this session. Reclaim the device. */
         device->generation = attach->generation > device->generation ? attach->generation : device->generation + 1;
     } else if (attach->generation < device->generation) {
         return NULL;
@@ -115,7 +116,8 @@ static store_device *claim_device(store_fsm *fsm, store_user *user, const Mesh__
     return device;
 }
 
-/* After a resync the device takes the list of chats: it has what stands there, and not each inbox entry. */
+/* Sends the delivery receipts for an attach. After a resync the device fetches the chat list instead of individual
+ * inbox entries, so the receipts come from a scan of the chats. */
 static void got_by_attach(store_fsm *fsm, store_user *user, uint64_t had, uint64_t has, bool resync)
 {
     Mesh__Sweep sweep = MESH__SWEEP__INIT;
@@ -135,7 +137,7 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
         return;
     }
     if (store_revoked_tokens_is(user, attach->device, attach->token)) {
-        fsm->forgets = fsm->forgets || user->erasing != NULL; /* this log entry has the user's name */
+        fsm->forgets = fsm->forgets || user->erasing != NULL; /* this log entry contains the erased user's name */
         store_fsm_fault(fsm->arena, answer, FAULT_UNAUTHORIZED);
         return;
     }
@@ -146,8 +148,8 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
         return;
     }
     store_placeholder_user_wake(user, fsm->rows);
-    /* A leader of an earlier version puts fields into the log that it does not know, as routers of this one sent them.
-     * Its replicas write nothing for them. */
+    /* A leader running an older version logs fields that it does not know, exactly as newer routers sent them. Its
+     * replicas ignore those fields, so this version must ignore them too until the level is reached. */
     bool all_know = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
     if (all_know) {
         store_people_lend_name(fsm, user, attach->user_name);
@@ -156,8 +158,8 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
     bool hides;
     bool resync = !attach->has_cursor || attach->era != store_fsm_era(fsm, user->slot) || attach->after > user->head ||
                   attach->after < user->trimmed;
-    /* The cursor is what the device has stored. A hello has it in `after`. A running session's `after` is only what was
-     * sent to it, so its last ack counts. */
+    /* The cursor is the position that the device has stored. A hello reports it in `after`. For a running session,
+     * `after` is only what was sent, so the last ack is used instead. */
     uint64_t kept = attach->fresh || attach->acked > attach->after ? attach->after : attach->acked;
     uint64_t cursor = resync ? user->head : kept;
     device->cursor = cursor > device->cursor ? cursor : device->cursor;
@@ -173,7 +175,8 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
     if (attach->marks) {
         got_by_attach(fsm, user, had, cursor, resync);
     } else if (first && all_know) {
-        Mesh__Sweep mentions = MESH__SWEEP__INIT; /* of before the user ever came: the feed has none of them yet */
+        /* Mentions from before the first attach are not in the state feed yet. */
+        Mesh__Sweep mentions = MESH__SWEEP__INIT;
         store_marks_sweep(fsm, user, &mentions);
     }
     if (store_state_head(fsm, user, &state_head) != MESH_OK || store_presence_hides(fsm, user, &hides) != MESH_OK) {
@@ -197,8 +200,8 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
     mesh_stats_add(fsm->stats, STORE_M_ATTACHES, 1);
 }
 
-/* The older form of attach: the device row gets no session. Logs have it, and leaders write it while a voter is of a
- * version that does not know attach_once. */
+/* The older form of attach, which does not record the session in the device row. It occurs in existing logs, and
+ * leaders still write it while any voter does not support attach_once. */
 void store_apply_attach(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     apply_attach(fsm, msg->attach, msg->epoch, false, answer);
@@ -211,7 +214,8 @@ void store_apply_attach_once(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
 
 /* ---- revoke ---- */
 
-/* The router closes the sessions afterwards, so it must be the one that has them. */
+/* The router closes the user's sessions afterwards, so the request must come from the router that currently owns
+ * them. */
 void store_apply_revoke(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     store_user *user = find_user(fsm, msg->revoke->user, false, answer);
@@ -235,7 +239,7 @@ void store_apply_revoke(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     store_revoked_tokens_add(user, msg->revoke, fsm->stamp);
     if (msg->revoke->device[0] != '\0' || msg->revoke->jti[0] == '\0') {
         store_push_end(fsm, user, msg->revoke->device);
-    } /* the id of a token does not say which device has it */
+    } /* a token ID does not identify a device */
     store_placeholder_user_wake(user, fsm->rows);
     store_user_save(user, fsm->rows);
     store_fsm_done(fsm->arena, answer);
@@ -294,8 +298,8 @@ void store_apply_inbox_ack(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
             device->seen_ms = fsm->stamp;
         }
         if (fsm->level < STORE_GROUP_LEVEL_ATTACH_ONCE) {
-            /* The session came with a slot from another shard. A voter of the version before does not know this field
-             * and would write the row without it. */
+            /* The session may have arrived with a slot from another shard. A voter running the previous version does
+             * not know this field and would write the row without it, so clear it on every replica. */
             device->session = 0;
         }
         store_user_save_device(user, device, fsm->rows);

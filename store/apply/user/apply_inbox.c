@@ -1,6 +1,5 @@
-/* store/apply/user/apply_inbox.c: the handler of append, and what else comes into users' inboxes or is trimmed from
- * them. Called by store/apply/fsm.c; the answers go to the user's router, which passes new entries on to the sessions.
- */
+/* Appends entries to users' inboxes exactly once and in order, and trims old inbox rows. Responses to append go to the
+ * user's router, which forwards new entries to the sessions. */
 #include "store/apply/user/apply_inbox.h"
 
 #include <string.h>
@@ -18,15 +17,16 @@
 #include "store/apply/user/push.h"
 #include "store/apply/user/receipts_user.h"
 
-/* Danger: these numbers decide what a log entry does. How to change one: proto/README.md, rule 6. */
+/* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
 #define TRIM_EVERY 128    /* the inbox is trimmed when a cursor or the head passes a multiple of this */
-#define TRIM_ROWS 512     /* rows that one ack deletes at most */
-#define ROW_BYTES 150     /* of an inbox row, about */
-#define TRIM_ROWS_OLD 256 /* rows that one append deletes at most, per user: there may be a thousand users to trim */
+#define TRIM_ROWS 512     /* maximum rows deleted by one ack */
+#define ROW_BYTES 150     /* approximate size of an inbox row */
+#define TRIM_ROWS_OLD 256 /* maximum rows deleted per user by one append, which may have a thousand users */
 
 /* ---- trimming ---- */
 
-/* Is the row of before this time? Not found: this log entry has written it, so it is new. */
+/* Returns true if the row is older than `before`. A row that is not found was written by this log entry, so it is
+ * new. */
 static bool row_expired(store_fsm *fsm, const store_user *user, uint64_t inbox_seq, uint64_t before)
 {
     store_key key;
@@ -50,7 +50,8 @@ static uint64_t too_old(const store_fsm *fsm)
     return now > keep ? now - keep : 0;
 }
 
-/* Delete the rows up to acked, and those of before `before`: `rows` at most. The last row stays: it is the head. */
+/* Deletes the rows up to `acked` and those older than `before`, at most `rows` in total. The last row is kept because
+ * it defines the head. */
 static void trim(store_fsm *fsm, store_user *user, uint64_t acked, uint64_t before, uint64_t rows)
 {
     uint64_t last = user->trimmed + rows;
@@ -83,7 +84,8 @@ void store_inbox_acked(store_fsm *fsm, store_user *user, uint64_t from, uint64_t
     }
 }
 
-/* The last row stays, because its place is the head of the inbox. NULL: there is none, or see fsm->error. */
+/* Reads the last inbox row, which is kept because it defines the head. Returns NULL if there is none, or on failure
+ * (see fsm->error). */
 static Mesh__Entry *head_row(store_fsm *fsm, const store_user *user, store_key *key)
 {
     mesh_slice value;
@@ -91,7 +93,7 @@ static Mesh__Entry *head_row(store_fsm *fsm, const store_user *user, store_key *
     store_key_inbox(key, user->slot, user->id, user->head);
     mesh_err err = store_rows_get(fsm->rows, key, false, &value);
     if (err == MESH_NOT_FOUND) {
-        return NULL; /* nobody came as the user since */
+        return NULL; /* a placeholder user has no inbox rows */
     }
     if (err != MESH_OK || mesh_wire_unpack(&mesh__entry__descriptor, value, fsm->arena, &message) != MESH_OK) {
         fsm->error = MESH_CORRUPT;
@@ -100,7 +102,7 @@ static Mesh__Entry *head_row(store_fsm *fsm, const store_user *user, store_key *
     return (Mesh__Entry *)message;
 }
 
-/* Take out what it says. */
+/* Removes the content of the head row. */
 static void blank_head(store_fsm *fsm, const store_user *user)
 {
     static char none[] = "";
@@ -146,7 +148,7 @@ void store_inbox_expire(store_fsm *fsm, store_user *user, uint64_t before, uint6
 
 /* ---- append ---- */
 
-/* Is the entry stored by this shard? */
+/* Returns true if the entry is stored on this shard. */
 static bool is_here(store_fsm *fsm, const Mesh__Entry *entry)
 {
     store_key key;
@@ -155,12 +157,13 @@ static bool is_here(store_fsm *fsm, const Mesh__Entry *entry)
     store_key_entry(&key, slot, entry->chat, entry->seq);
     mesh_err err = store_fsm_owns(fsm, slot) ? store_rows_get(fsm->rows, &key, false, &value) : MESH_NOT_FOUND;
     if (err != MESH_OK && err != MESH_NOT_FOUND) {
-        fsm->error = MESH_CORRUPT; /* do not treat it as absent: this replica would write another row than the others */
+        fsm->error = MESH_CORRUPT; /* if treated as missing, this replica's rows would diverge */
     }
     return err == MESH_OK;
 }
 
-/* The entry is of another shard. Store a copy for so many inboxes. False: each of them gets all of it. */
+/* Stores one shared copy of an entry from another shard, if it goes to enough inboxes. Returns false if each inbox must
+ * store the full entry instead. */
 static bool keep_copy(store_fsm *fsm, const Mesh__Entry *entry, size_t inboxes)
 {
     static char none[] = "";
@@ -175,8 +178,9 @@ static bool keep_copy(store_fsm *fsm, const Mesh__Entry *entry, size_t inboxes)
     copy.before = 0;
     mesh_wire_pack(&copy, &packed);
     store_key_copied(&key, mesh_id_slot(fsm->hash_key, entry->chat), entry->chat, entry->seq);
+    /* An edit calls this once per inbox. */
     bool same = store_rows_get(fsm->rows, &key, false, &old) == MESH_OK && old.size == packed.size &&
-                memcmp(old.data, packed.data, old.size) == 0; /* an edit comes here once for each inbox */
+                memcmp(old.data, packed.data, old.size) == 0;
     if (!same) {
         store_rows_put(fsm->rows, &key, mesh_buf_slice(&packed), STORE_ROW_ENTRY);
     }
@@ -184,14 +188,14 @@ static bool keep_copy(store_fsm *fsm, const Mesh__Entry *entry, size_t inboxes)
     return true;
 }
 
-/* An inbox row is the entry. If the entry is long, or shared, and this shard has it, the row only names it
- * (body_elsewhere). */
+/* An inbox row is normally the full entry. If the entry is long or shared and this shard stores it, the row only
+ * references it (body_elsewhere). */
 void store_inbox_pack(store_fsm *fsm, const Mesh__Entry *entry, size_t inboxes, mesh_buf *out)
 {
     Mesh__Entry row = *entry;
     row.shared = row.noted = false;
     row.plain = 0;
-    row.quote = NULL; /* neither a quote nor names make an entry long */
+    row.quote = NULL; /* quotes and names do not count toward the length */
     row.n_user_names = 0;
     bool is_long = mesh_wire_size(&row) > 2 * STORE_INBOX_INLINE || row.body.len > STORE_INBOX_INLINE;
     row.quote = entry->quote;
@@ -205,7 +209,7 @@ void store_inbox_pack(store_fsm *fsm, const Mesh__Entry *entry, size_t inboxes, 
         row.quote = NULL;
         row.body_elsewhere = true;
     }
-    row.before = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION ? 1 : 0; /* makes room: see store_inbox_link */
+    row.before = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION ? 1 : 0; /* reserves the field for store_inbox_link */
     mesh_buf_clear(out);
     mesh_wire_pack(&row, out);
 }
@@ -213,16 +217,16 @@ void store_inbox_pack(store_fsm *fsm, const Mesh__Entry *entry, size_t inboxes, 
 void store_inbox_link(store_fsm *fsm, mesh_buf *row, uint64_t before)
 {
     if (fsm->level >= STORE_GROUP_LEVEL_CONVERSATION) {
-        uint8_t *at = row->data + row->size - 8; /* the last field, fixed64: little-endian */
+        uint8_t *at = row->data + row->size - 8; /* `before` is the last field, a little-endian fixed64 */
         mesh_put_u32le(at, (uint32_t)before);
         mesh_put_u32le(at + 4, (uint32_t)(before >> 32));
     }
 }
 
-/* Append the entry to one inbox. Order and exactly-once depend on this check alone: prev, the last entry of the chat
- * that the user was entitled to, must be the last one of that chat in the inbox.
- *   the inbox has the entry already -> DUP
- *   the last one is not prev -> GAP, and the outbox sends what is missing */
+/* Appends the entry to one inbox. Ordering and exactly-once delivery rest on this check alone: `prev`, the previous
+ * entry of the chat that the user was entitled to, must be the chat's last entry in the inbox.
+ * - If the inbox already has the entry, the result is DUP.
+ * - If the last entry is not `prev`, the result is GAP, and the outbox sends the missing entries. */
 static mesh_err append_one(store_fsm *fsm, const Mesh__Entry *entry, store_user *user, uint64_t prev, mesh_buf *row,
                            store_row_use use, Mesh__AppendResult *result)
 {
@@ -282,8 +286,8 @@ static mesh_err append_one(store_fsm *fsm, const Mesh__Entry *entry, store_user 
     store_inbox_link(fsm, row, before);
     store_rows_add(fsm->rows, &key, mesh_buf_slice(row), use);
     if (user->head % TRIM_EVERY == 0) {
-        trim(fsm, user, 0, too_old(fsm),
-             TRIM_ROWS_OLD); /* for users who never ack: nothing else would trim their inboxes */
+        /* Nothing else trims the inbox of a user who never acks. */
+        trim(fsm, user, 0, too_old(fsm), TRIM_ROWS_OLD);
     }
     return fsm->error;
 }
@@ -297,7 +301,7 @@ static mesh_err append_unless_fenced(store_fsm *fsm, const Mesh__Entry *entry, c
         return err;
     }
     result->era = fsm->eras[user->slot];
-    if (!store_fsm_owns(fsm, user->slot)) { /* the sender has another map: it sends again, by the next one */
+    if (!store_fsm_owns(fsm, user->slot)) { /* the sender's map differs; it retries with the next one */
         result->state = MESH__APPEND_STATE__APPEND_REFUSED;
         mesh_stats_add(fsm->stats, STORE_M_APPEND_REFUSED, 1);
         return MESH_OK;
@@ -308,13 +312,13 @@ static mesh_err append_unless_fenced(store_fsm *fsm, const Mesh__Entry *entry, c
         mesh_stats_add(fsm->stats, STORE_M_APPEND_REFUSED, 1);
         return MESH_OK;
     }
-    /* a later message of this log entry may delete the text of this one */
+    /* Use STORE_ROW_ENTRY, because a later message of this log entry may delete this message's text. */
     err = append_one(fsm, entry, user, to->prev, row, STORE_ROW_ENTRY, result);
     mesh_stats_add(fsm->stats, STORE_M_APPEND_GAPS, result->state == MESH__APPEND_STATE__APPEND_GAP ? 1 : 0);
     return err;
 }
 
-/* An edit or a deletion has come: the inboxes have copies of the message. */
+/* If the appended entry is an edit or deletion, updates the inboxes' copies of the message. */
 static mesh_err rewrite_appended(store_fsm *fsm, const Mesh__Append *append)
 {
     mesh_err err = MESH_OK;
@@ -329,8 +333,9 @@ static mesh_err rewrite_appended(store_fsm *fsm, const Mesh__Append *append)
     return err == MESH_OK ? store_inbox_rewrite_copies(&w) : err;
 }
 
-/* A recipient for each mark. No epoch is compared: marks may come by any router, because nobody's sessions depend on
- * it. The answer is "there already", so that the router looks for no new inbox entry. */
+/* Applies notices that arrive in an append, which has one recipient per notice. The epoch is not checked: no session
+ * depends on notices, so any router may deliver them. Success is reported as DUP, so that the router does not look for
+ * a new inbox entry. */
 static void apply_notices(store_fsm *fsm, const Mesh__Append *append, Mesh__Appended *appended)
 {
     for (size_t i = 0; i < append->n_users && fsm->error == MESH_OK; i++) {
@@ -378,12 +383,13 @@ void store_apply_append(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     answer->appended = appended;
 }
 
-/* ---- append what this log entry made ---- */
+/* ---- entries created by the current log entry ---- */
 
-/* Append the entry to the inboxes of its chat that are in this shard. The fence is not checked: it refuses outdated
- * routers, and here no router takes part.
- * GAP: an earlier entry of the chat is still on its way to the inbox. The outbox then appends both, in order. The other
- * members most likely lack the earlier entry too, so they are left to the outbox without a try. */
+/* Appends the entry to the inboxes of the chat's members on this shard. The fence is not checked, because it guards
+ * against outdated routers and no router is involved here.
+ *
+ * GAP means that an earlier entry of the chat is still in flight to the inbox. The outbox then delivers both in order.
+ * The remaining members probably lack that entry too, so they are left to the outbox without trying. */
 static mesh_err append_own(store_fsm *fsm, store_owed *owed, const store_chat *chat)
 {
     store_inbox_pack(fsm, owed->entry, chat->n_members, &fsm->scratch);

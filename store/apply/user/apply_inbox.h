@@ -6,24 +6,26 @@
 
 store_fsm_handler store_apply_append;
 
-/* At the end of a log entry: append the chat entries that it made to the inboxes of this shard, in the same commit,
- * until STORE_ENTRY_APPENDS_MAX. The outbox appends to the others, and to inboxes that lack an earlier entry of the
- * chat. */
+/* Runs at the end of a log entry and appends the chat entries that it created to this shard's inboxes in the same
+ * commit, up to STORE_ENTRY_APPENDS_MAX. The outbox delivers to the remaining inboxes, and to those that are missing an
+ * earlier entry of the chat. */
 void store_apply_inboxes(store_fsm *fsm);
 
-/* A device's cursor moved, and all devices have the inbox up to by_all: from time to time, delete what nobody needs. */
+/* Call when a device's cursor moves from `from` to `to`. Periodically trims the inbox up to by_all, the position that
+ * all devices have reached. */
 void store_inbox_acked(store_fsm *fsm, store_user *user, uint64_t from, uint64_t to, uint64_t by_all);
 
-/* Delete so many of the user's inbox rows. True: none is left but the head, which has no content any more. */
+/* Deletes at most `rows` of the user's inbox rows. Returns true once only the head row is left, with its content
+ * removed. */
 bool store_inbox_drop(store_fsm *fsm, store_user *user, uint64_t rows);
 
 /* Deletes at most `rows` inbox rows that are older than before_ms. An expired head row becomes a tombstone. */
 void store_inbox_expire(store_fsm *fsm, store_user *user, uint64_t before_ms, uint64_t rows);
 
-/* Make the row that `inboxes` inboxes get of this entry. */
+/* Serializes the inbox row for an entry that goes to `inboxes` inboxes. */
 void store_inbox_pack(store_fsm *fsm, const Mesh__Entry *entry, size_t inboxes, mesh_buf *out);
 
-/* The same row for one inbox: put in where it has the chat's entry before. */
+/* Adapts that row to one inbox by setting `before`, the inbox_seq of the chat's previous entry there. */
 void store_inbox_link(store_fsm *fsm, mesh_buf *row, uint64_t before);
 
 #endif

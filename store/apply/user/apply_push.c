@@ -1,5 +1,5 @@
-/* store/apply/user/apply_push.c: the handlers of push_set, a registration, and push_fates, what became of
- * notifications; and who has a token. Called by store/apply/fsm.c. */
+/* Handles push registrations (push_set) and delivery results (push_fates), and tracks which device owns each push
+ * token. */
 #include <string.h>
 
 #include "mesh/alloc.h"
@@ -9,7 +9,7 @@
 #include "store/apply/model/metrics.h"
 #include "store/apply/user/push.h"
 
-/* ---- notes for the leader ---- */
+/* ---- users for the leader to check ---- */
 
 void store_push_note(store_fsm *fsm, store_user *user)
 {
@@ -98,7 +98,7 @@ void store_push_release(store_fsm *fsm, store_user *user)
     store_push_note(fsm, user);
 }
 
-/* ---- the ledger ---- */
+/* ---- notification log ---- */
 
 static mesh_err load_fates(store_fsm *fsm, store_user *user)
 {
@@ -131,7 +131,7 @@ static void write_line(store_fsm *fsm, store_user *user, const Mesh__PushLine *l
     }
 }
 
-/* ---- who has a token ---- */
+/* ---- token ownership ---- */
 
 static void tell_token(store_fsm *fsm, const store_user *user, const store_device *device,
                        const Mesh__PushTarget *target, bool off)
@@ -150,7 +150,7 @@ static void tell_token(store_fsm *fsm, const store_user *user, const store_devic
     store_marks_give(fsm, &marks);
 }
 
-/* The registration that had the token loses it. */
+/* Notifies a registration that it has lost its token. */
 static void tell_loser(store_fsm *fsm, char *user, char *device, uint64_t number)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;
@@ -180,11 +180,11 @@ static void claim_token(store_fsm *fsm, const char *token, const Mesh__PushClaim
     bool same = strcmp(row.user, claim->user) == 0 && strcmp(row.device, claim->device) == 0;
     if (claim->off) {
         if (same && row.number <= claim->number) {
-            store_rows_delete(fsm->rows,
-                              &key); /* a later claim of this log entry may still read it: that is harmless */
+            /* A later claim in this log entry may still read the deleted row, which is harmless. */
+            store_rows_delete(fsm->rows, &key);
         }
     } else if (claim->number < row.number) {
-        if (!same) { /* it comes late: somebody else has registered the token since */
+        if (!same) { /* a late claim: another device has registered the token since */
             tell_loser(fsm, claim->user, claim->device, claim->number);
         }
     } else {
@@ -207,7 +207,7 @@ static void lose_token(store_fsm *fsm, const char *id, const Mesh__PushClaim *cl
     }
     store_device *device = store_user_device(user, claim->device);
     if (device == NULL || device->push == NULL || device->push->number != claim->number) {
-        return; /* it has another registration by now */
+        return; /* the device has a different registration by now */
     }
     Mesh__PushLine line = MESH__PUSH_LINE__INIT;
     line.at_ms = fsm->stamp;
@@ -231,7 +231,7 @@ void store_push_claimed(store_fsm *fsm, const Mesh__Marks *marks)
 
 /* ---- push_set ---- */
 
-/* How the device is rung. Errors: MESH_CORRUPT. */
+/* Loads the device's push target. Errors: MESH_CORRUPT. */
 static mesh_err load_target(store_fsm *fsm, const store_user *user, const store_device *device,
                             const Mesh__PushTarget **target_p)
 {
@@ -247,7 +247,7 @@ static mesh_err load_target(store_fsm *fsm, const store_user *user, const store_
     return MESH_OK;
 }
 
-/* The device gives its registration up, so its token may ring for somebody else. */
+/* Removes the device's registration and releases its token for other devices. */
 static void unregister(store_fsm *fsm, store_user *user, store_device *device)
 {
     const Mesh__PushTarget *target;
@@ -297,7 +297,7 @@ void store_push_drop(store_fsm *fsm, store_user *user)
     user->fates = 0;
 }
 
-/* Apps register again at every start, mostly with the same target. */
+/* Returns true if the target is unchanged. Apps register at every start, usually with the same target. */
 static bool is_same(store_fsm *fsm, const store_user *user, const store_device *device, const Mesh__PushTarget *target)
 {
     const Mesh__PushTarget *old;
@@ -321,7 +321,7 @@ static void enlist(store_fsm *fsm, store_user *user, store_device *device, const
     bool same = device->push != NULL && is_same(fsm, user, device, target);
     if (device->push == NULL) {
         device->push = mesh_alloc(sizeof *device->push);
-        device->push->notified_upto = user->head; /* earlier messages are no news */
+        device->push->notified_upto = user->head; /* do not notify for earlier messages */
         user->rung++;
     }
     device->push->number = mesh_max(fsm->stamp, before + 1);
@@ -362,8 +362,8 @@ void store_apply_push_set(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
 
 /* ---- push_fates ---- */
 
-/* Is the fate one of an earlier registration, and would say something wrong about the present one? What rang the same
- * target counts; but only a word about this very registration removes it. */
+/* Returns true if the result belongs to an earlier registration and does not apply to the current one. A sent or
+ * dropped notification applies if the target is unchanged. A removal applies only to the exact registration. */
 static bool is_outdated(const store_push *push, const Mesh__PushFate *fate)
 {
     switch (fate->verdict) {
@@ -377,14 +377,14 @@ static bool is_outdated(const store_push *push, const Mesh__PushFate *fate)
     }
 }
 
-/* The device was told that its notification is read, or was not reached: that is not tried again. */
+/* Records a clearing push. It is not retried, whether or not it reached the device. */
 static void take_clear(store_push *push, const Mesh__PushFates *fates)
 {
     push->unseen = 0;
     push->cleared_ms = mesh_max(push->cleared_ms, fates->at_ms);
 }
 
-/* Returns whether the ledger gets a line about it. */
+/* Applies one delivery result. Returns true if it belongs in the notification log. */
 static bool take_fate(store_fsm *fsm, store_user *user, store_device *device, const Mesh__PushFates *fates,
                       const Mesh__PushFate *fate)
 {
@@ -395,14 +395,14 @@ static bool take_fate(store_fsm *fsm, store_user *user, store_device *device, co
         return false;
     }
     if (is_outdated(push, fate)) {
-        store_push_note(fsm, user); /* what rang was another token: the device is still owed all of it */
+        store_push_note(fsm, user); /* it went to another token, so this device still needs the notification */
         return fate->verdict == MESH__PUSH_VERDICT__PUSH_SENT;
     }
     if (push->number == fate->number && fate->refused) {
         push->refused_since_ms = push->refusals++ == 0 ? fates->at_ms : push->refused_since_ms;
     }
     switch (fate->verdict) {
-    case MESH__PUSH_VERDICT__PUSH_VERDICT_NONE: /* store_push_idle: there was nothing to ring for */
+    case MESH__PUSH_VERDICT__PUSH_VERDICT_NONE: /* from store_push_idle: there was nothing to send */
         push->notified_upto = mesh_max(push->notified_upto, upto);
         return false;
     case MESH__PUSH_VERDICT__PUSH_SENT:

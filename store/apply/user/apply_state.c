@@ -1,5 +1,5 @@
-/* store/apply/user/apply_state.c: the handler of state_set: what a user sets for all of their devices. Called by
- * store/apply/fsm.c; the devices learn it by the state feed (store/apply/common/state_feed.h). */
+/* Handles state_set, which changes per-chat state, settings, blocks, contacts and status. The user's devices receive
+ * the changes through the state feed (store/apply/common/state_feed.h). */
 #include "store/apply/user/apply_state.h"
 
 #include <string.h>
@@ -12,7 +12,7 @@
 #include "store/apply/user/push.h"
 #include "store/apply/user/receipts_user.h"
 
-/* The user's row of the chat. Errors: MESH_NOT_FOUND the chat is not in the user's list; MESH_CORRUPT. */
+/* Loads the user's row for the chat. Errors: MESH_NOT_FOUND if the chat is not in the user's list; MESH_CORRUPT. */
 static mesh_err find_chat(store_fsm *fsm, const store_user *user, const char *chat, store_key *key,
                           Store__UserChatRow *row)
 {
@@ -97,7 +97,7 @@ static mesh_fault set_settings(store_fsm *fsm, store_user *user, const Mesh__Set
     }
     if (other_hide) {
         Mesh__Sweep sweep = MESH__SWEEP__INIT;
-        sweep.hide = ++settings->hide; /* odd: it is on */
+        sweep.hide = ++settings->hide; /* odd while read receipts are hidden */
         store_marks_sweep(fsm, user, &sweep);
     }
     return FAULT_NONE;
@@ -110,7 +110,7 @@ static void read_all(store_fsm *fsm, store_user *user)
     store_marks_sweep(fsm, user, &sweep);
 }
 
-/* Whoever the request names as a person is somebody else. */
+/* Returns true if set->person is present and is not the requesting user. */
 static bool names_another(const Mesh__StateSet *set)
 {
     return set->person[0] != '\0' && strcmp(set->person, set->user) != 0;

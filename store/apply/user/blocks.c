@@ -1,6 +1,5 @@
-/* store/apply/user/blocks.c: which chats count against a user, which are requests of strangers, and whom the user
- * blocks. Called by the handlers of what comes into an inbox and of what a user sets; the chats' stores learn it by
- * marks. */
+/* Blocking and message requests on the user's shard: tracks which chats count toward the user's limits, which are
+ * message requests, and whom the user blocks. Changes reach the chats as notices. */
 #include "store/apply/user/blocks.h"
 
 #include <string.h>
@@ -23,7 +22,7 @@ static bool is_odd(uint32_t number)
 
 /* ---- standings ---- */
 
-/* Before there were standings, only messages were counted as one's own. */
+/* Rows that predate standings have no `wrote` flag. In them, only messages advanced own_count. */
 bool store_people_wrote(const Store__UserChatRow *position)
 {
     return position->wrote || (position->standing == STORE_STANDING_OLD && position->own_count > 0);
@@ -32,7 +31,7 @@ bool store_people_wrote(const Store__UserChatRow *position)
 static void count(uint32_t *counter, bool was, bool is)
 {
     *counter += is && !was ? 1 : 0;
-    *counter -= was && !is && *counter > 0 ? 1 : 0; /* a restore may have lost some */
+    *counter -= was && !is && *counter > 0 ? 1 : 0; /* the count may be too low after a restore */
 }
 
 static void stand(store_fsm *fsm, store_user *user, Store__UserChatRow *position, store_standing standing)
@@ -44,12 +43,13 @@ static void stand(store_fsm *fsm, store_user *user, Store__UserChatRow *position
     count(&user->answered, position->standing == STORE_STANDING_ANSWERED, standing == STORE_STANDING_ANSWERED);
     count(&user->asked, position->standing == STORE_STANDING_ASKED, standing == STORE_STANDING_ASKED);
     position->standing = (uint32_t)standing;
-    if (!user->asleep) { /* whoever is asleep has no row: their chats are counted when they come */
+    if (!user->asleep) { /* a placeholder has no user row; its chats are counted when it is loaded */
         store_user_save(user, fsm->rows);
     }
 }
 
-/* Tell the chat, but not now: it may be on its way into other inboxes. */
+/* Notifies the chat of the request state. The notice is deferred because the chat's entry may still be being appended
+ * to other inboxes. */
 static void tell_request(store_fsm *fsm, const store_user *user, const char *chat, uint32_t request)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;
@@ -59,7 +59,7 @@ static void tell_request(store_fsm *fsm, const store_user *user, const char *cha
     store_marks_owe(fsm, &marks);
 }
 
-/* The chat is or was a request, or the user has left it: the devices learn it. */
+/* Updates the chat's `request` and `left` flags in the state feed. */
 static void show(store_fsm *fsm, store_user *user, const char *chat, bool request, bool left)
 {
     store_state_item *item = user->asleep ? NULL : store_state_chat(fsm, user, chat);
@@ -70,7 +70,7 @@ static void show(store_fsm *fsm, store_user *user, const char *chat, bool reques
     }
 }
 
-/* The user has answered, by writing, by accepting, or by leaving. */
+/* Records that the user has answered the chat by writing in it, accepting it or leaving it. */
 static void answer(store_fsm *fsm, store_user *user, const char *chat, Store__UserChatRow *position,
                    store_standing standing)
 {
@@ -83,7 +83,7 @@ static void answer(store_fsm *fsm, store_user *user, const char *chat, Store__Us
     }
 }
 
-/* ---- strangers ---- */
+/* ---- message requests ---- */
 
 static bool is_stranger(store_fsm *fsm, const store_user *user, const char *person)
 {
@@ -91,7 +91,7 @@ static bool is_stranger(store_fsm *fsm, const store_user *user, const char *pers
     store_key key;
     mesh_qid chat;
     if (strncmp(user->id, person, strcspn(user->id, "/") + 1) != 0) {
-        return true; /* The entry came from another node. Users of different tenants have no direct chat. */
+        return true; /* the entry is untrusted, and users of different tenants have no direct chat */
     }
     mesh_id_direct(user->id, person, &chat);
     store_key_user_chat(&key, user->slot, user->id, chat.s);
@@ -102,7 +102,7 @@ static bool is_stranger(store_fsm *fsm, const store_user *user, const char *pers
     return row.standing != STORE_STANDING_ANSWERED && (row.standing != STORE_STANDING_OLD || row.own_count == 0);
 }
 
-/* Somebody has put the user into this chat. */
+/* Handles a chat that another user has added this user to, and marks it as a message request if needed. */
 static void ask(store_fsm *fsm, store_user *user, const Mesh__Entry *entry, Store__UserChatRow *position)
 {
     const store_state_item *item = user->asleep ? NULL : store_state_settings(fsm, user);
@@ -114,8 +114,8 @@ static void ask(store_fsm *fsm, store_user *user, const Mesh__Entry *entry, Stor
     }
 }
 
-/* The chat is new to the user: its store learns how the user is called. If this log entry has much to tell already, the
- * name comes with what the user does there. */
+/* Sends the user's name to a chat that is new to the user. If the notice budget is used up, the chat learns the name
+ * from the user's first entry there instead. */
 static void tell_name(store_fsm *fsm, const store_user *user, const char *chat)
 {
     if (user->name[0] != '\0' && !store_marks_full(fsm)) {
@@ -160,9 +160,9 @@ void store_people_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *ent
     }
 }
 
-/* ---- what the user does ---- */
+/* ---- user actions ---- */
 
-/* Errors: MESH_NOT_FOUND the chat is not in the user's list; MESH_CORRUPT. */
+/* Errors: MESH_NOT_FOUND if the chat is not in the user's list; MESH_CORRUPT. */
 static mesh_err find_chat(store_fsm *fsm, const store_user *user, const char *chat, store_key *key,
                           Store__UserChatRow *row)
 {
@@ -187,7 +187,7 @@ void store_people_take_left(store_fsm *fsm, store_user *user, const Mesh__Marks 
     Store__UserChatRow row;
     store_key key;
     if (find_chat(fsm, user, marks->chat, &key, &row) == MESH_OK && row.last_seq <= marks->left_seq) {
-        answer(fsm, user, marks->chat, &row, STORE_STANDING_LEFT); /* otherwise the user has written again since */
+        answer(fsm, user, marks->chat, &row, STORE_STANDING_LEFT); /* the user has not written again since leaving */
         store_rows_pack(fsm->rows, &key, &row, STORE_ROW_HOT);
     }
 }
@@ -219,13 +219,13 @@ static void change_mind(store_fsm *fsm, store_user *user, store_state_item *item
         store_user_save(user, fsm->rows);
     }
     item->row.person->blocked = on;
-    item->row.person->block++; /* odd: blocked */
+    item->row.person->block++; /* odd while blocked */
     item->changed = true;
 }
 
-/* The chat and the person's store are told also when it is so already: their shards may be restored from before it
- * was. The person's store is told by way of the person's router, also when it is this one: see
- * store/apply/user/presence.h. */
+/* Notifies the chat and the blocked user even if nothing changed, because their shards may have been restored from an
+ * older backup. The notice to the blocked user always passes through that user's router, even within one shard
+ * (store/apply/user/presence.h). */
 mesh_fault store_people_block(store_fsm *fsm, store_user *user, const char *person, bool on)
 {
     mesh_qid chat;
@@ -260,7 +260,8 @@ void store_people_rename(store_fsm *fsm, store_user *user, const char *name)
 {
     bool tells = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
     if (tells) {
-        user->named += user->named == 0 && user->name[0] != '\0' ? 2 : 1; /* a name from before it counted has 1 */
+        /* A name from before this counter existed has version 1. */
+        user->named += user->named == 0 && user->name[0] != '\0' ? 2 : 1;
     }
     store_user_rename(user, name);
     store_user_save(user, fsm->rows);
@@ -291,7 +292,7 @@ void store_people_lend_name(store_fsm *fsm, store_user *user, const char *name)
     }
 }
 
-/* ---- whom the user blocks ---- */
+/* ---- block list ---- */
 
 static mesh_err read_page(store_kv_iter *it, mesh_arena *arena, size_t limit, Mesh__BlockList *list)
 {

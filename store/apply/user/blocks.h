@@ -1,43 +1,47 @@
-/* store/apply/user/blocks.h: what people want of each other: whom they block, which strangers they answer, which direct
- * chats they leave, and how they are called.
+/* Blocking, message requests, leaving direct chats, and name changes. Requires STORE_GROUP_LEVEL_CONVERSATION.
  *
- * At the chat's store (direct_chat.c) the member's row has the truth:
- *   Who blocks the other of a direct chat, or has left it, is away: the member's span ends, and begins again when both
- *     are over. So inboxes, history, unread counts and marks need to know nothing of it. The other is not told, and
- *     still sees two members. What the other writes is stored as always, and reaches the other's own devices.
- *   Who has not answered a stranger's request gets everything, and the others do not see what was got and read.
+ * On the chat's shard (store/apply/chat/direct_chat.h), the member's row is authoritative:
+ * - A member who blocks the peer of a direct chat, or leaves it, is "away". The member's span ends, and a new one
+ *   starts when neither applies any more. Inboxes, history, unread counts and receipts therefore need no special
+ *   handling. The peer is not notified and still sees two members. The peer's messages are stored as usual and reach
+ *   the peer's own devices.
+ * - A member who has not answered a message request receives everything, but sends no delivery or read receipts.
  *
- * At the user's store (blocks.c) the row of each chat has a standing, by which the chat counts:
- *   asked      others have put the user into it (STORE_USER_ASKED_MAX)
- *   answered   the user has made it, written in it or accepted it (STORE_USER_CHATS_MAX)
- *   left       it does not count
- * A stranger is somebody with whom the user has no direct chat that was answered. Whoever switches on the setting
- * `requests` gets the chats that strangers begin as requests.
+ * On the user's shard, the row for each chat has a "standing" that determines which limit the chat counts toward:
+ *   asked      another user added this user to it (STORE_USER_ASKED_MAX)
+ *   answered   the user created it, wrote in it or accepted it (STORE_USER_CHATS_MAX)
+ *   left       it counts toward no limit
  *
- * News go from one store to the other as marks (store/apply/common/notice.h), with numbers that only rise.
- * All of it begins with STORE_GROUP_LEVEL_CONVERSATION. */
+ * With the `requests` setting on, a new chat is a message request unless the user has an answered direct chat with its
+ * sender.
+ *
+ * The two shards update each other with notices (store/apply/common/notice.h), whose counters only increase. */
 #ifndef STORE_BLOCKS_H
 #define STORE_BLOCKS_H
 
 #include "store/apply/model/fsm_state.h"
 
-/* An entry comes into the user's inbox. Changes position, which the caller saves. */
+/* Updates the chat's standing when an entry is appended to the user's inbox. Changes `position`, which the caller
+ * saves. */
 void store_people_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *entry, Store__UserChatRow *position);
-/* Has the user written a message in this direct chat? */
+/* Returns true if the user has written a message in this direct chat. */
 bool store_people_wrote(const Store__UserChatRow *position);
-/* Do the marks say that the user has left a direct chat, of which the inbox lacks entries of before? Whose store takes
- * them now would take those entries for a return. */
+/* Returns true if the notice reports that the user left a direct chat, but earlier entries of that chat have not
+ * reached the inbox yet. It must wait, or those entries would be mistaken for the user's return. */
 bool store_people_left_early(store_fsm *fsm, const Mesh__Marks *marks);
-/* Marks of a direct chat that the user has left. */
+/* Applies a notice that the user has left a direct chat. */
 void store_people_take_left(store_fsm *fsm, store_user *user, const Mesh__Marks *marks);
+/* Blocks or unblocks `person`. Returns FAULT_INVALID beyond STORE_USER_PEOPLE_MAX. */
 mesh_fault store_people_block(store_fsm *fsm, store_user *user, const char *person, bool on);
+/* Accepts a message request. Errors: FAULT_NOT_FOUND, FAULT_TOO_MANY_CHATS, FAULT_UNAVAILABLE. */
 mesh_fault store_people_accept(store_fsm *fsm, store_user *user, const char *chat);
-/* Tokens may name a user until a profile does. */
+/* Sets the user's name from a token, unless the user has a profile name. */
 void store_people_lend_name(store_fsm *fsm, store_user *user, const char *name);
+/* Sets the user's name and notifies all of the user's chats. */
 void store_people_rename(store_fsm *fsm, store_user *user, const char *name);
-/* The same, if the user does not have this name of their own already. */
+/* Sets the user's profile name. Does nothing if the user already has that profile name. */
 void store_people_call(store_fsm *fsm, store_user *user, const char *name);
-/* Answer `blocks`: a page of those whom the user blocks, by id. */
+/* Serves blocks: returns a page of the users that the user blocks, in ID order. */
 store_fsm_reader store_people_read;
 
 #endif

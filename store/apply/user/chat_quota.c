@@ -16,12 +16,12 @@ static bool has_room(const store_fsm *fsm, const store_user *user, bool own, boo
     return own ? user->answered < STORE_USER_CHATS_MAX : user->asked < asked_max;
 }
 
-/* May a user of this shard come into this chat? FAULT_UNAVAILABLE: rows did not read back. */
+/* Checks whether a user on this shard may be added to the chat. Returns FAULT_UNAVAILABLE if a row is unreadable. */
 static mesh_fault judge(store_fsm *fsm, mesh_arena *arena, const char *id, const char *by, bool group, bool known)
 {
     store_user *user;
     bool own = strcmp(id, by) == 0;
-    bool came = true; /* who asks has a good token */
+    bool came = true; /* the requester has a valid token, so it is registered */
     mesh_err err = store_users_get(fsm->users, id, &user);
     if (err == MESH_OK && known && !own) {
         err = store_account_came(fsm, arena, user, &came);
@@ -42,7 +42,7 @@ bool store_fsm_is_app(const store_fsm *fsm, const char *user)
     return i < n;
 }
 
-/* Only a user's own shard knows whether there is room. */
+/* Lists the users on other shards in fsm->strangers. Only a user's own shard can check the user's limits. */
 static void name_strangers(store_fsm *fsm, const char *const *users, size_t n)
 {
     fsm->strangers = mesh_arena_alloc(fsm->arena, (n + 1) * sizeof *fsm->strangers);
@@ -54,8 +54,9 @@ static void name_strangers(store_fsm *fsm, const char *const *users, size_t n)
     }
 }
 
-/* Count what `by` begins, before anybody is judged: or one could find out by writing, as often as one likes, who is
- * here. If somebody is of another shard, the router has it counted. */
+/* Charges the daily quotas of `by`. This happens before the users are checked, because otherwise failed attempts could
+ * be used without limit to probe which users exist. If any user is on another shard, the router charges the quotas
+ * instead. */
 static mesh_fault count(store_fsm *fsm, const char *by, const char *const *users, size_t n, bool group, bool asks)
 {
     if (fsm->n_strangers > 0 || !store_fsm_owns_id(fsm, by)) {
@@ -97,7 +98,7 @@ void store_fsm_room_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg
     const Mesh__Room *ask = msg->room_ask;
     for (size_t i = 0; i < ask->n_users; i++) {
         if (!store_fsm_owns_id(fsm, ask->users[i])) {
-            continue; /* the slot has moved since: this user is let pass */
+            continue; /* the slot has moved in the meantime, so skip the check for this user */
         }
         mesh_fault fault = judge(fsm, arena, ask->users[i], ask->by, ask->group, ask->known);
         if (fault == FAULT_UNAVAILABLE) {

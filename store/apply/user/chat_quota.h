@@ -4,18 +4,21 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* May each of these users have one more chat, into which `by` puts them? FAULT_TOO_MANY_CHATS: one of them may not.
- * FAULT_NO_SUCH_USER: one of them never came (fsm->known), whom fsm->strangers names, for the answer.
- * FAULT_RATE_LIMITED: `by` may not do this any more today (fsm->begin); fsm->over says until when, for the answer.
- * FAULT_UNAVAILABLE: rows did not read back, see fsm->error. FAULT_ASK_ROOM: somebody is of another shard, and the
- * router shall ask there first (router/chat_quota.h); fsm->strangers names those who come, for the answer. Chats that
- * are still on their way into an inbox are not counted. Users of API keys have any number of chats (Begin.apps). */
+/* Checks whether `by` may add each of these users to one more chat. Chats that have not reached a user's inbox yet are
+ * not counted, and users of API keys have no limit (Begin.apps). Errors:
+ * - FAULT_TOO_MANY_CHATS: one of the users is at the limit.
+ * - FAULT_NO_SUCH_USER: fsm->known is set and a user is not registered. fsm->strangers holds that user.
+ * - FAULT_RATE_LIMITED: `by` has used up a daily quota (fsm->begin). fsm->over holds the error with the retry time.
+ * - FAULT_ASK_ROOM: a user is on another shard, which the router must query first (router/chat_quota.h). fsm->strangers
+ *   lists the users to check.
+ * - FAULT_UNAVAILABLE: a row is unreadable; see fsm->error. */
 mesh_fault store_fsm_room(store_fsm *fsm, const char *by, const char *const *users, size_t n, bool group);
 
-/* Does the log entry say that this is a user of an API key? An app's backend writes to all of its people. */
+/* Returns true if the current message marks this user as belonging to an API key. Such users have no chat limit,
+ * because an application's backend writes to all of its users. */
 bool store_fsm_is_app(const store_fsm *fsm, const char *user);
 
-/* Answer room_ask: the same of users of this shard, for the store of a chat in another one. */
+/* Serves room_ask: runs the same check on users of this shard, for a chat that is stored on another shard. */
 store_fsm_reader store_fsm_room_read;
 
 #endif

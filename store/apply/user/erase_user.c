@@ -1,5 +1,4 @@
-/* store/apply/user/erase_user.c: the handler of erase, and what goes at the store of the user who is erased. Called by
- * store/apply/fsm.c, and by erase_chat.c with the marks that lead from one portion to the next. */
+/* Handles erase and runs the erasure steps on the user's shard. Notices lead from one batch to the next. */
 #include <stdio.h>
 #include <string.h>
 
@@ -17,9 +16,9 @@
 #include "store/apply/user/presence.h"
 #include "store/apply/user/push.h"
 
-/* ---- portions ---- */
+/* ---- batches ---- */
 
-/* The next portion is for a later log entry. */
+/* Schedules the next batch for a later log entry. */
 static void go_on_later(store_fsm *fsm, const store_user *user)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;
@@ -53,7 +52,7 @@ static void drop_contacts(store_fsm *fsm, store_user *user)
         Mesh__StateSet off = MESH__STATE_SET__INIT;
         note_place(user, store_key_rest(store_kv_iter_key(it), &prefix));
         off.person = user->erasing->after;
-        (void)store_presence_contact(fsm, user, &off); /* to take one off is never refused */
+        (void)store_presence_contact(fsm, user, &off); /* removing a contact is never rejected */
     }
     fsm->error = store_kv_iter_status(it) == MESH_OK ? fsm->error : MESH_CORRUPT;
     store_kv_iter_destroy(&it);
@@ -73,7 +72,7 @@ static void drop_draft(store_fsm *fsm, store_user *user, const char *chat)
     }
 }
 
-/* A chat that is told twice counts once. */
+/* Asks a chat to erase the user. A chat that is asked twice is counted once. */
 static void tell_chat(store_fsm *fsm, store_user *user, char *chat)
 {
     Store__UserChatRow row;
@@ -99,7 +98,7 @@ static void tell_chat(store_fsm *fsm, store_user *user, char *chat)
     store_marks_owe(fsm, &marks);
 }
 
-/* Tell the next chats. The others follow when these are done. */
+/* Notifies the next batch of chats. The following batch starts when these have finished. */
 static void tell_chats(store_fsm *fsm, store_user *user)
 {
     store_key prefix, key;
@@ -173,7 +172,7 @@ void store_erase_user_take(store_fsm *fsm, const Mesh__Marks *marks)
         return;
     }
     if (user->erasing == NULL || user->erasing->number != marks->erasing->number) {
-        return; /* of an earlier erasing */
+        return; /* the notice belongs to an earlier erasure */
     }
     if (marks->chat[0] != '\0') {
         chat_done(fsm, user, marks->chat);
@@ -194,7 +193,7 @@ static void drop_settings(store_fsm *fsm, store_user *user)
         settings->row.settings->wishes = NULL;
         settings->changed = true;
     }
-    (void)store_presence_status(fsm, user, &no_status); /* these two only fail with fsm->error */
+    (void)store_presence_status(fsm, user, &no_status); /* these two fail only by setting fsm->error */
     (void)store_presence_audience(fsm, user, &everybody);
 }
 

@@ -1,5 +1,4 @@
-/* Remembers the rules of chats for store/apply/user/apply_inbox.c, and says what has to go to
- * store/apply/chat/message_retention.c and store/expiry.c. */
+/* Tracks the retention rules of the chats in an inbox, and computes the inbox's expiry cutoff. */
 #include "store/apply/user/inbox_retention.h"
 
 #include <string.h>
@@ -11,8 +10,8 @@
 #define DAY_MS (24 * HOUR_MS)
 #define KEEP_DAYS ((uint32_t)(STORE_INBOX_KEEP_MS / (int64_t)DAY_MS))
 
-/* The time of the first row that says anything: a mute one may have stayed as the head
- * (store/apply/chat/message_retention.h). What this log entry has written is not found, and is of now. */
+/* Returns the time of the first row with content, skipping a tombstone that was kept as the head
+ * (store/apply/chat/message_retention.h). Rows written by this log entry are not found, and count as current. */
 static uint64_t first_row_ms(store_fsm *fsm, const store_user *user)
 {
     for (uint64_t seq = user->trimmed + 1;; seq++) {
@@ -42,7 +41,7 @@ static void move_rule(store_user *user, size_t to, size_t from, size_t n)
     memmove(user->rule_from_ms + to, user->rule_from_ms + from, n * sizeof *user->rule_from_ms);
 }
 
-/* Forget rules that no row has any more. */
+/* Drops the rules that no longer cover any row. */
 static void drop_ended(store_fsm *fsm, store_user *user)
 {
     uint64_t first = user->n_rules > 0 ? first_row_ms(fsm, user) : 0;
@@ -54,8 +53,8 @@ static void drop_ended(store_fsm *fsm, store_user *user)
     }
 }
 
-/* They stand in order, the strictest first. With too many, the next stricter one counts for both. Of two that became
- * one, the earlier beginning counts. */
+/* Inserts a rule, keeping the strictest first. If the list is full, the rule is merged with a neighbor and the stricter
+ * period applies to both. A merged rule takes the earlier start time. */
 static void insert(store_user *user, uint32_t days, uint64_t until, uint64_t from)
 {
     size_t at = 0;
@@ -78,7 +77,8 @@ static void insert(store_user *user, uint32_t days, uint64_t until, uint64_t fro
     user->rule_from_ms[at] = mesh_min(user->rule_from_ms[at], from);
 }
 
-/* The end of the day is remembered, so the user is not saved for each message. Other shards' clocks may be ahead. */
+/* A rule is recorded until the end of the day, so that the user's row is not written for every message. An hour is
+ * added because the clocks of other shards may be ahead. */
 bool store_inbox_retention_add(store_fsm *fsm, store_user *user, const Mesh__Entry *entry)
 {
     uint32_t days = entry->keep_days;
@@ -86,7 +86,7 @@ bool store_inbox_retention_add(store_fsm *fsm, store_user *user, const Mesh__Ent
     if (days == 0) {
         return false;
     }
-    for (size_t i = 0; i < user->n_rules; i++) { /* does one of today cover it? */
+    for (size_t i = 0; i < user->n_rules; i++) { /* check whether one of today's rules covers it */
         if (user->rule_days[i] <= days && user->rule_until_ms[i] >= until &&
             user->rule_from_ms[i] <= entry->keep_from_ms &&
             (user->rule_days[i] == days || user->n_rules == STORE_USER_RULES)) {

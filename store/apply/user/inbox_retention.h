@@ -1,27 +1,29 @@
-/* store/apply/user/inbox_retention.h: how long the rows of an inbox may stay: their chats, groups and direct ones, may
- * have rules (store/apply/chat/message_retention.h), and the inbox can only lose its first rows. So the strictest rule
- * counts for all rows up to the last one of its chats, and for none after it. Who has left such a chat soon has a whole
- * inbox again, also if a stranger had put them into it.
+/* Retention of inbox rows. Group and direct chats may each have a retention period
+ * (store/apply/chat/message_retention.h), but an inbox can only be trimmed from the front. The strictest rule therefore
+ * applies to all rows up to the last row of a chat with that rule, and not to later rows. A user who leaves such a chat
+ * soon has normal inbox retention again, even if another user had added them to it.
  *
- * A shorter rule counts here when it counts in its chat, not before. Here it is not taken back with the chat's: the
- * rows up to then go once, and a device that was away begins with the list of chats. */
+ * A shorter period takes effect in the inbox at the same time as in its chat. If the chat reverts it, the inbox does
+ * not: the rows up to that point are still deleted, and a device that was offline resyncs from the chat list. */
 #ifndef STORE_INBOX_RETENTION_H
 #define STORE_INBOX_RETENTION_H
 
 #include "store/apply/model/fsm_state.h"
 
-/* The row of this entry, whose chat may have a rule, comes into the inbox. True: the user must be saved. */
+/* Records the retention rule, if any, of an entry that is being appended to the inbox. Returns true if the user must be
+ * saved. */
 bool store_inbox_retention_add(store_fsm *fsm, store_user *user, const Mesh__Entry *entry);
 
-typedef struct store_inbox_retention { /* of an inbox; borrowed */
+/* The retention rules of an inbox. The arrays are borrowed. */
+typedef struct store_inbox_retention {
     size_t n;
     const uint32_t *days;
     const uint64_t *until_ms;
-    const uint64_t *from_ms; /* each counts from then on; NULL: all count, as earlier builds wrote them */
+    const uint64_t *from_ms; /* when each rule takes effect; NULL (older rows) if all are in effect */
 } store_inbox_retention;
 
-/* Rows of before this time have to go; 0: none has. keep_days: of all messages, by the config; 0: for ever. With any
- * rule no row is kept for longer than STORE_INBOX_KEEP_MS. */
+/* Returns the time before which inbox rows have expired, or 0 if none have. keep_days is the configured server-wide
+ * retention period, or 0 for unlimited. If any rule applies, no row is kept longer than STORE_INBOX_KEEP_MS. */
 uint64_t store_inbox_retention_before(uint64_t now_ms, uint32_t keep_days, store_inbox_retention rules);
 
 #endif

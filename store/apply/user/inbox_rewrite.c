@@ -1,6 +1,5 @@
-/* store/apply/user/inbox_rewrite.c: changes the copies of an edited or deleted message. store/apply/chat/apply_change.c
- * calls it for the inboxes of the chat's own shard, and apply_inbox.c when the change reaches inboxes of other shards.
- */
+/* Rewrites the copies of an edited or deleted message. This runs on the chat's shard when the change is made, and on
+ * other shards when it reaches their inboxes. */
 #include "store/apply/user/inbox_rewrite.h"
 
 #include <string.h>
@@ -16,7 +15,7 @@ store_inbox_rewrite store_inbox_rewrite_begin(store_fsm *fsm, const Mesh__Entry 
     return (store_inbox_rewrite){ fsm, store_entry_resolve_changed(by), inboxes, STORE_INBOX_REWRITE_ALL };
 }
 
-/* The text that an inbox row names may be a copy, because the chat is in another shard. */
+/* Rewrites the local copy that inbox rows reference when the chat is on another shard, if there is one. */
 static mesh_err rewrite_copy(store_inbox_rewrite *w, uint64_t seq)
 {
     static char none[] = "";
@@ -67,7 +66,7 @@ static mesh_err rewrite_row(store_inbox_rewrite *w, const store_key *key, Mesh__
 {
     store_fsm *fsm = w->fsm;
     if (row->body_elsewhere) {
-        if (w->now.erased) { /* the row has the sender's name */
+        if (w->now.erased) { /* the row itself contains the sender's name */
             store_entry_resolve_renew(fsm->arena, row, &w->now);
             store_rows_pack(fsm->rows, key, row, STORE_ROW_ENTRY);
         }
@@ -81,7 +80,7 @@ static mesh_err rewrite_row(store_inbox_rewrite *w, const store_key *key, Mesh__
     return fsm->error;
 }
 
-/* Read the row. NULL: it is gone, or is no row of the chat. */
+/* Reads an inbox row. *row_p is NULL if the row was deleted or belongs to another chat. */
 static mesh_err read_row(store_inbox_rewrite *w, const store_key *key, Mesh__Entry **row_p)
 {
     ProtobufCMessage *message;
@@ -117,7 +116,8 @@ mesh_err store_inbox_rewrite_inbox(store_inbox_rewrite *w, const char *id)
         Mesh__Entry *row;
         store_key_inbox(&key, user->slot, id, at);
         err = read_row(w, &key, &row);
-        if (row == NULL || (row->seq < w->now.seq && !w->now.erased)) { /* a name may stand in all of them */
+        /* An erased user's name may appear in any row, so an erasure also searches rows before the message. */
+        if (row == NULL || (row->seq < w->now.seq && !w->now.erased)) {
             break;
         }
         w->rows--;

@@ -1,39 +1,41 @@
-/* store/apply/user/inbox_rewrite.h: when a message is edited or deleted, its copies in the inboxes of this shard
- * follow: what a device has not fetched yet comes with the new text, and a deleted text leaves the disk.
+/* Updates the copies of an edited or deleted message in this shard's inboxes. A device that has not fetched the message
+ * yet gets the new text, and deleted text is removed from disk.
  *
- * An inbox row that only names its entry (body_elsewhere) has no text. Each row names the one before it of the same
- * chat in the same inbox (`before`). So the rows of the message, of earlier edits and of replies to it are found from
- * the chat's last row backwards.
+ * An inbox row that only references its entry (body_elsewhere) has no text. Each row links to the previous row of the
+ * same chat in the same inbox (`before`). Following these links back from the chat's last row finds the message, its
+ * earlier edits and the replies to it.
  *
- * What is not found keeps the old text until the inbox is trimmed, after STORE_INBOX_KEEP_MS at most:
- *   - rows below so many later ones that the limits here are reached
- *   - rows of before STORE_GROUP_LEVEL_CONVERSATION, which name no earlier one
- *   - rows of former members in another shard than the chat's
- * Copies of long texts stay in a shard that the chat and all its members have left. */
+ * The following rows are not found, and keep the old text until the inbox is trimmed, after at most
+ * STORE_INBOX_KEEP_MS:
+ * - rows so far back that the limits below are reached first
+ * - rows from before STORE_GROUP_LEVEL_CONVERSATION, which have no links
+ * - rows of former members who are on a different shard than the chat
+ *
+ * Copies of long texts also remain on a shard from which the chat and all its members have moved away. */
 #ifndef STORE_INBOX_REWRITE_H
 #define STORE_INBOX_REWRITE_H
 
 #include "store/apply/model/fsm_state.h"
 
-/* Danger: these numbers decide what a log entry does. How to change one: proto/README.md, rule 6. */
-#define STORE_INBOX_REWRITE_INBOX 4096 /* rows that one change reads of one inbox at most */
-#define STORE_INBOX_REWRITE_ALL 65536  /* and of all inboxes together */
+/* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
+#define STORE_INBOX_REWRITE_INBOX 4096 /* maximum rows read per change from one inbox */
+#define STORE_INBOX_REWRITE_ALL 65536  /* maximum rows read per change from all inboxes */
 
 typedef struct store_inbox_rewrite {
     store_fsm *fsm;
-    Mesh__Entry now; /* the message as it is now */
-    size_t inboxes;  /* that have it */
-    size_t rows;     /* that may still be read */
+    Mesh__Entry now; /* the message in its current state */
+    size_t inboxes;  /* number of inboxes that contain it */
+    size_t rows;     /* remaining budget of rows to read */
 } store_inbox_rewrite;
 
-/* by: the entry of kind EDITED or DELETED. Borrowed. */
+/* Starts a rewrite for `by`, an EDITED or DELETED entry, which is borrowed. */
 store_inbox_rewrite store_inbox_rewrite_begin(store_fsm *fsm, const Mesh__Entry *by, size_t inboxes);
-/* Rewrite the copies in this user's inbox, if it is in this shard. Errors: MESH_CORRUPT. */
+/* Rewrites the copies in this user's inbox, if it is on this shard. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_inbox_rewrite_inbox(store_inbox_rewrite *w, const char *user);
-/* Rewrite the copies of long texts that stay in this shard when a chat has left it, or came for many inboxes: also
- * those that no inbox names any more. Errors: MESH_CORRUPT. */
+/* Rewrites this shard's copies of long entries, which were kept when a chat moved away or stored once for many inboxes.
+ * This includes copies that no inbox references any more. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_inbox_rewrite_copies(store_inbox_rewrite *w);
-/* Entries that this log entry has made are in no inbox yet. */
+/* Rewrites the entries that the current log entry created, which are not in any inbox yet. */
 void store_inbox_rewrite_owed(store_inbox_rewrite *w, const store_chat *chat);
 
 #endif

@@ -1,5 +1,5 @@
-/* store/apply/user/last_seen.c: when a user was last seen, and when they were invisible. The handlers of what active
- * sessions do call it, and routers say when a user went offline; store/apply/read/read_presence.c tells others. */
+/* Tracks when a user was last seen and when the user was invisible. The times come from active sessions, and from
+ * routers that report a user going offline. */
 #include "mesh/num.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/model/metrics.h"

@@ -1,78 +1,82 @@
-/* store/apply/user/presence.h: what the store knows of a user for others who want to see whether the user is there: who
- * may know it, the user's status, and when the user was last seen. Whether the user is there now, only the router
- * knows.
+/* The stored part of presence: who may see a user's presence, the user's status, and the last seen time. Only the
+ * router knows whether the user is online now. Requires STORE_GROUP_LEVEL_CONVERSATION.
  *
- * Who may know (Permit, answered from rows):
- *   W sees T if T has W as a contact, or if T has written a message to W in their direct chat. To write to somebody, to
- *   react to their messages or to accept their request shows nothing.
- *   T narrows that for `online` and for `last seen`: known (this rule), contacts, nobody; and names exceptions.
- *   If one of them blocks the other, neither sees anything.
- *   For everybody else the answer is the same, whether T exists or not, and after the same reads; only T's own row may
- *   have to be brought into memory first.
+ * Visibility of a target T to a watcher W (the Permit request, served from the rows):
+ * - W sees T if T has W as a contact, or if T has written to W in their direct chat. W gains nothing by writing to T,
+ *   and T reveals nothing by reacting to W's messages or accepting W's request.
+ * - T can restrict `online` and `last seen` separately to known users (the rule above), contacts or no one, and can
+ *   list exceptions.
+ * - If either user blocks the other, neither sees anything.
+ * - Any other watcher gets the same response after the same reads, whether or not T exists. The only difference is that
+ *   T's own row may have to be loaded first.
  *
- * Who may know changes by a request of T, which passes by T's router. A block by somebody else takes that way, too:
- * their store owes it to T, also when both are in one shard, and the outbox brings it by T's router until that router
- * has confirmed it. The router is told (Permit without an answer) before it gets the answer that it confirms. So it
- * cannot miss a block. It is told the same way when T writes to somebody for the first time, who may then see T at
- * once. Should that be lost, it follows within a minute after somebody looks anew: routers forget a no.
+ * T's router caches visibility, so it must learn of every change. T's own requests pass through that router. So does a
+ * block by another user: the blocker's shard queues a notice for T, even if both users are on one shard, and the outbox
+ * retries it through T's router until that router confirms it. The router receives an unsolicited Permit before the
+ * response that it confirms, so it cannot miss a block. It is notified the same way when T first writes to a user, who
+ * may then see T immediately. If that message is lost, visibility follows within a minute of the next watch request,
+ * because routers expire negative results.
  *
- * Rows of T:
- *   items of the state feed (store/apply/common/state_feed.h), so that all devices have them: contacts, audience,
- * status 'u' of the direct chat: T has written there 'b' user, person -> BlockerRow: the person blocks T. The person's
- * store tells it by a mark. This is no item of the feed, because T must not notice.
+ * T's rows:
+ * - Contacts, audience and status are items of the state feed (store/apply/common/state_feed.h), so all devices have
+ *   them.
+ * - The 'u' row of a direct chat records whether T has written there.
+ * - 'b' user, person -> BlockerRow records that this person blocks T. The blocker's shard reports it with a notice. It
+ *   is not a feed item, because T must not find out.
  *
- * Last seen is the latest of what the rows have: the last attach or ack of each device ('v', written anyway), and in
- * the user's row the last message that was read and what the router said when the user went offline. Only active
- * sessions count. While T is invisible none of it moves, and it does not catch up later: whoever looks afterwards sees
- * the moment at which it began.
- *
- * All of it begins with STORE_GROUP_LEVEL_CONVERSATION. */
+ * Last seen is the latest of these times: each device's last attach or ack (in its 'v' row, which is written anyway),
+ * and, in the user's row, the last read and the time at which the router reported the user offline. Only active
+ * sessions count. While T is invisible, none of these advance, and they do not catch up afterwards: watchers see the
+ * time at which T became invisible. */
 #ifndef STORE_PRESENCE_H
 #define STORE_PRESENCE_H
 
 #include "store/apply/model/fsm_state.h"
 
-/* The user's row is written for `last seen` at most once in so long. Danger: this number decides what a log entry does.
- * How to change it: proto/README.md, rule 6. */
+/* The user's row is written for `last seen` at most once per interval of this length. Danger: this value affects how
+ * log entries are applied. To change it, follow rule 6 in proto/README.md. */
 #define STORE_SEEN_STEP_MS 60000
 
-/* Who may know the user has changed, and not by a request that passed by the user's router. */
+/* A change in a user's presence visibility that the user's router has not seen as a request. */
 typedef struct store_presence_news {
     struct store_presence_news *next;
     char *user;
-    bool more; /* somebody may know more, and nobody less: that need not be told while the user is not there */
+    bool more; /* visibility only widened, so the update can be skipped while the user is offline */
 } store_presence_news;
 
 enum { STORE_MAY_ONLINE = 1, STORE_MAY_LAST_SEEN = 2 }; /* bits of Permits.may */
 
-/* ---- what the user sets (presence_set.c) ---- */
+/* ---- settings (presence_set.c) ---- */
 mesh_fault store_presence_contact(store_fsm *fsm, store_user *user, const Mesh__StateSet *set);
 mesh_fault store_presence_audience(store_fsm *fsm, store_user *user, const Mesh__Audience *audience);
 mesh_fault store_presence_status(store_fsm *fsm, store_user *user, const Mesh__Status *status);
-/* marks->person blocks the user, or does not any more. */
+/* Applies a notice that marks->person has blocked or unblocked the user. */
 void store_presence_take_block(store_fsm *fsm, const Mesh__Marks *marks);
-void store_presence_tell(store_fsm *fsm, const char *user, bool more); /* the user's router: store_presence_news */
+/* Queues a store_presence_news for the user's router. */
+void store_presence_tell(store_fsm *fsm, const char *user, bool more);
 
 /* ---- last seen (last_seen.c) ---- */
-/* Did others see at that time whether the user was there? */
+/* Returns true unless the user was invisible at that time. */
 bool store_presence_visible(const store_user *user, uint64_t ms);
-/* Was the user erased, and has not come back with a device? What a router says late is of before: whoever was hidden
- * then must not be seen now. The devices must be loaded. */
+/* Returns true if the user was erased and has not attached a device since. A late report from a router then dates from
+ * before the erasure, and must not expose a user who was hidden at the time. The devices must be loaded. */
 bool store_presence_erased(const store_user *user);
-/* The user was there at that time. Writes the user's row if all rows have an earlier minute. */
+/* Records that the user was online at that time. Writes the user's row only if the time falls in a later minute than
+ * the stored one. */
 void store_last_seen(store_fsm *fsm, store_user *user, uint64_t ms);
-/* From now on the user is invisible until that time (0: until they change it), or visible again. */
+/* Makes the user invisible from now until until_ms (0 for indefinitely). store_presence_unhide reverses it. */
 void store_presence_hide(store_fsm *fsm, store_user *user, uint64_t until_ms);
 void store_presence_unhide(store_fsm *fsm, store_user *user);
-/* 0: never. Errors: MESH_CORRUPT. */
+/* Stores the user's last seen time in *ms_p, or 0 if the user was never seen. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_presence_last_seen(store_fsm *fsm, store_user *user, uint64_t *ms_p);
 
 store_fsm_handler store_apply_last_seen;
 
 /* ---- lookups (presence_set.c) ---- */
-/* key: store_key_blocker. *block_p: odd: that person blocks the user. Errors: MESH_CORRUPT. */
+/* Reads the block counter for a key from store_key_blocker. It is odd while that person blocks the user. Errors:
+ * MESH_CORRUPT. */
 MESH_MUST mesh_err store_presence_blocker(store_fsm *fsm, mesh_arena *arena, const store_key *key, uint32_t *block_p);
-/* Does the user let nobody know when they were last seen? *hides_p is set. Errors: MESH_CORRUPT. */
+/* Sets *hides_p if the user hides their last seen time from everyone. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_presence_hides(store_fsm *fsm, const store_user *user, bool *hides_p);
 
 /* Reads the user's presence visibility settings, or the defaults. Borrows from arena. Errors: MESH_CORRUPT. */

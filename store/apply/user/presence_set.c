@@ -1,6 +1,5 @@
-/* store/apply/user/presence_set.c: what a user sets for those who look at them: contacts, who may know what, a status.
- * The handler of state_set calls it, and store/apply/user/receipts_user.c when somebody blocks the user. All devices of
- * the user learn it by the state feed. */
+/* Stores a user's presence settings (contacts, visibility and status) and the record of who blocks the user. The
+ * settings reach the user's devices through the state feed. */
 #include <string.h>
 
 #include "store/apply/common/state_feed.h"
@@ -34,7 +33,7 @@ mesh_fault store_presence_contact(store_fsm *fsm, store_user *user, const Mesh__
         return fault;
     }
     if (!on) {
-        user->contacts -= user->contacts > 0 ? 1 : 0; /* a restore may have lost some */
+        user->contacts -= user->contacts > 0 ? 1 : 0; /* the count may be too low after a restore */
         store_user_save(user, fsm->rows);
     }
     static char none[] = "";
@@ -45,7 +44,7 @@ mesh_fault store_presence_contact(store_fsm *fsm, store_user *user, const Mesh__
     return FAULT_NONE;
 }
 
-/* ---- who may know ---- */
+/* ---- visibility ---- */
 
 mesh_err store_presence_blocker(store_fsm *fsm, mesh_arena *arena, const store_key *key, uint32_t *block_p)
 {

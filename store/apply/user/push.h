@@ -1,63 +1,69 @@
-/* store/apply/user/push.h: which devices are rung by push notifications, and for what.
+/* Push notification state: which devices are registered, and which messages they are notified of.
  *
- * A device that is registered has its marks in its own row ('v', store_push in store/apply/model/user.h), and how it is
- * rung in a row 'y'. An entry of the user's inbox is owed to the device when
- *   - it is a message of somebody else, above the device's notified_upto,
- *   - nobody has seen it: the user has not read it, has not written in that chat since, and no device acked it while
- *     the user looked at it (store_device.seen),
- *   - the chat may ring: it is neither muted (a mention rings all the same) nor a stranger's request.
- * An ack alone says that a message is stored. A laptop that nobody looks at acks everything, and the phone still rings.
+ * A registered device keeps its notification positions in its device row ('v', store_push in store/apply/model/user.h)
+ * and its push target in a 'y' row. An inbox entry needs a notification on a device if all of these hold:
+ * - It is another user's message, above the device's notified_upto.
+ * - It is unseen: the user has not read it or written in that chat since, and no device acked it while the user was
+ *   viewing that device (store_device.seen).
+ * - The chat is not a message request, and is not muted. Mentions override muting.
  *
- * A log entry only notes who got a message (fsm->rings). The leader looks at them some seconds later
- * (store/push/pusher.h), and what a push node has done comes back into the log as PushFates.
+ * An ack alone only means that the message is stored. An unattended laptop acks everything, and the phone must still be
+ * notified.
  *
- * A token rings for one device only: phones change hands, and apps forget to log out. The row 'a' of the token, in the
- * slot of its own id, says who registered it last; whoever had it before loses the registration. The news go as marks
- * (store/apply/common/notice.h).
+ * A log entry only records which users received a message (fsm->rings). The leader checks them a few seconds later
+ * (store/push/pusher.h), and the push node's delivery results are logged as PushFates.
  *
- * A phone that has rung still shows its notification when the user has read everything elsewhere. The next one replaces
- * it, or the app when it is opened. Phones are also told at once, without a sound: as far as their makers let that
- * through, and twice an hour at most.
+ * A push token belongs to one device only, because phones change owners and apps fail to log out. The token's 'a' row,
+ * in the slot of the token's own ID, records its latest registration, and the previous holder is unregistered. These
+ * updates travel as notices (store/apply/common/notice.h).
  *
- * The ledger, rows 'j', has what became of the last STORE_FATES_MAX notifications of each user. */
+ * A phone keeps showing its notification after the user has read everything on another device, until the next
+ * notification replaces it or the app is opened. Phones are therefore also sent a silent push to clear it, at most
+ * twice an hour. The platform may not deliver it.
+ *
+ * The notification log ('j' rows) holds the results of each user's last STORE_FATES_MAX notifications. */
 #ifndef STORE_PUSH_H
 #define STORE_PUSH_H
 
 #include "store/apply/model/fsm_state.h"
 
-/* Danger: as the numbers in store/apply/model/user.h */
+/* Danger: like the limits in store/apply/model/user.h, these affect how log entries are applied. */
 #define STORE_FATES_MAX 100
-#define STORE_PUSH_ENTRIES 500 /* inbox entries that are looked at for one job, and not trimmed before: the newest */
+#define STORE_PUSH_ENTRIES 500 /* newest inbox entries examined per job; acks do not trim them before that */
 
-#define STORE_FATES_MS (7LL * 24 * 3600 * 1000) /* older lines of the ledger are not shown */
-#define STORE_PUSH_BEHIND 100                /* entries that a mark may be behind when there is nothing to ring for */
-#define STORE_PUSH_NAMED 100                 /* entries read for one job, of those that rows of the inbox only name */
-#define STORE_PUSH_CHATS 20                  /* chats in one job: those with the newest messages */
-#define STORE_PUSH_BADGE_CHATS 1000          /* chats of the user that are counted for the badge */
-#define STORE_PUSH_CLEAR_MS (30 * 60 * 1000) /* a device is told at most so often that its notification is read */
-#define STORE_PUSH_PREVIEW 500               /* bytes of the newest message's text, if the user wants previews */
+#define STORE_FATES_MS (7LL * 24 * 3600 * 1000) /* older lines of the notification log are not shown */
+#define STORE_PUSH_BEHIND 100                /* entries by which notified_upto may lag when there is nothing to send */
+#define STORE_PUSH_NAMED 100                 /* referenced entries (body_elsewhere) read per job */
+#define STORE_PUSH_CHATS 20                  /* chats per job, those with the newest messages */
+#define STORE_PUSH_BADGE_CHATS 1000          /* chats counted for the badge */
+#define STORE_PUSH_CLEAR_MS (30 * 60 * 1000) /* minimum interval between clearing pushes to a device */
+#define STORE_PUSH_PREVIEW 500               /* bytes of the newest message's text, if previews are enabled */
 
-/* Users who got messages by this log entry and have devices to ring. In the arena of the fsm. */
+/* A user who received messages in the current log entry and has registered devices. Allocated in fsm->arena. */
 typedef struct store_ring {
     struct store_ring *next;
-    store_user *user; /* only until the end of the log entry */
+    store_user *user; /* valid only until the end of the log entry */
     char *id;
 } store_ring;
 
-void store_push_note(store_fsm *fsm, store_user *user); /* the user has registrations, and something for them */
-void store_push_settle(store_fsm *fsm);                 /* at the end of a log entry */
-/* The user has read something: phones may show what is no news any more. */
+/* Lists the user in fsm->rings, so that the leader checks for notifications to send. */
+void store_push_note(store_fsm *fsm, store_user *user);
+void store_push_settle(store_fsm *fsm); /* call at the end of a log entry */
+/* Call when the user has read something, so that outdated notifications can be cleared from phones. */
 void store_push_read(store_fsm *fsm, store_user *user);
-/* The device had the inbox up to here when the user looked at it. The caller saves the device. */
+/* Records that the user viewed the device when it had the inbox up to `upto`. The caller saves the device. */
 void store_push_seen(store_user *user, store_device *device, uint64_t upto);
-/* Rows of the inbox above this are needed to ring somebody; UINT64_MAX: none is. */
+/* Returns the inbox_seq above which rows are still needed for notifications, or UINT64_MAX if none are. */
 uint64_t store_push_needs(const store_user *user);
-uint64_t store_push_seen_upto(const store_user *user);     /* inbox_seq that somebody has looked at, on any device */
-void store_push_release(store_fsm *fsm, store_user *user); /* other wishes: what was held may ring now */
-void store_push_drop(store_fsm *fsm, store_user *user);    /* with the ledger; the devices must be loaded */
-/* The tokens of this device are void ("": of all devices), so it is not rung any more. The caller saves the user. */
+/* Returns the highest inbox_seq that the user has viewed on any device. */
+uint64_t store_push_seen_upto(const store_user *user);
+/* Call when notification preferences change, so that deferred notifications are reconsidered. */
+void store_push_release(store_fsm *fsm, store_user *user);
+/* Deletes all registrations and the notification log. The devices must be loaded. */
+void store_push_drop(store_fsm *fsm, store_user *user);
+/* Unregisters a device whose tokens were revoked, or all devices if `device` is empty. The caller saves the user. */
 void store_push_end(store_fsm *fsm, store_user *user, const char *device);
-/* Marks with a claim. */
+/* Applies a notice with a push token claim. */
 void store_push_claimed(store_fsm *fsm, const Mesh__Marks *marks);
 
 store_fsm_handler store_apply_push_set;

@@ -1,7 +1,6 @@
-/* store/apply/user/receipts_scan.c: tells all chats of a user something: that they are read, that a device has got
- * them, whether the user hides what they read, or how the user is called. One log entry tells some; the rest is a mark
- * that the store owes to the user, so it goes on by the outbox, whatever dies. Called by store/apply/user/apply_state.c
- * and receipts_user.c. */
+/* Scans all of a user's chats and sends each a notice: that it was read, that a device has received it, that the user
+ * hides read receipts, or that the user's name changed. One log entry handles one batch. The continuation is a notice
+ * to the user, so the outbox resumes the scan after any crash. */
 #include <stdio.h>
 #include <string.h>
 
@@ -11,7 +10,7 @@
 #include "store/apply/common/state_feed.h"
 #include "store/apply/user/receipts_user.h"
 
-/* A chat that is marked as unread ends to be so, although nothing in it is unread. */
+/* Clears the chat's "marked as unread" flag, which can be set even if the chat has no unread messages. */
 static void end_marked(store_fsm *fsm, store_user *user, const char *chat)
 {
     store_state_item *item = store_state_chat(fsm, user, chat);
@@ -22,7 +21,7 @@ static void end_marked(store_fsm *fsm, store_user *user, const char *chat)
     }
 }
 
-/* What the sweep has for this chat. False: nothing. */
+/* Fills in the scan's notice for this chat. Returns false if there is nothing to send. */
 static bool marks_for(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep, const Store__UserChatRow *position,
                       Mesh__Marks *marks)
 {
@@ -35,7 +34,7 @@ static bool marks_for(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep
     if (sweep->from < position->inbox_seq && position->inbox_seq <= sweep->upto) {
         marks->delivered_seq = position->last_seq;
         marks->request = fsm->level >= STORE_GROUP_LEVEL_APPS ? position->request : 0;
-    } /* a chat with a later entry has this told with the ack of that entry */
+    } /* a chat with a later entry gets its receipt when that entry is acked */
     if (sweep->read) {
         const store_state_item *item = store_state_chat(fsm, user, marks->to);
         marks->read_seq = item != NULL && item->row.chat->read_seq < position->last_seq ? position->last_seq : 0;
@@ -56,7 +55,7 @@ static void owe_rest(store_fsm *fsm, const store_user *user, const Mesh__Sweep *
 
 void store_marks_sweep(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep)
 {
-    char chat[STORE_KEY_MAX + 1]; /* the last one that was looked at */
+    char chat[STORE_KEY_MAX + 1]; /* the last chat examined */
     size_t told = 0, rows = 0;
     snprintf(chat, sizeof chat, "%s", sweep->after);
     store_key prefix, key;

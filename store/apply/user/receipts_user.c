@@ -1,6 +1,5 @@
-/* store/apply/user/receipts_user.c: what marks mean to a user: the badges in the state feed, mentions, an archived chat
- * that comes back, and which chats are told what the user's devices have got. Called by store/apply/common/notice.c and
- * by the handlers of what concerns an inbox. */
+/* Handles receipts on the user's shard: updates unread badges and mentions in the state feed, unarchives chats on new
+ * messages, and sends delivery receipts to the chats. */
 #include "store/apply/user/receipts_user.h"
 
 #include <string.h>
@@ -14,7 +13,7 @@
 #include "store/apply/user/presence.h"
 #include "store/apply/user/push.h"
 
-/* ---- the state with a chat ---- */
+/* ---- per-chat state ---- */
 
 static void raise_to(uint64_t *value, uint64_t to, bool *changed)
 {
@@ -24,7 +23,7 @@ static void raise_to(uint64_t *value, uint64_t to, bool *changed)
     }
 }
 
-/* Mentions up to seq are read. */
+/* Drops the mentions up to seq, which are now read. */
 static void forget_mentions(Store__UserChatRow *position, uint64_t seq)
 {
     size_t read = 0;
@@ -56,7 +55,7 @@ static void take_read(store_fsm *fsm, const store_user *user, const Mesh__Marks 
     store_key key;
     raise_to(&chat->read_seq, marks->read_seq, &item->changed);
     raise_to(&chat->read_count, marks->read_count, &item->changed);
-    if (chat->marked_unread && marks->read_ms >= chat->marked_ms) { /* an older mark may come late */
+    if (chat->marked_unread && marks->read_ms >= chat->marked_ms) { /* an older notice may arrive late */
         chat->marked_unread = false;
         chat->marked_ms = 0;
         item->changed = true;
@@ -95,7 +94,7 @@ void store_marks_take_user(store_fsm *fsm, const Mesh__Marks *marks)
     }
     store_state_item *item = user->asleep ? NULL : store_state_chat(fsm, user, marks->chat);
     if (item == NULL) {
-        return; /* who never came has written and read nothing */
+        return; /* a placeholder user has not written or read anything */
     }
     raise_to(&item->row.chat->others_delivered_seq, marks->others_delivered_seq, &item->changed);
     raise_to(&item->row.chat->others_read_seq, marks->others_read_seq, &item->changed);
@@ -108,9 +107,9 @@ void store_marks_take_user(store_fsm *fsm, const Mesh__Marks *marks)
     }
 }
 
-/* ---- a new entry ---- */
+/* ---- new entries ---- */
 
-/* Does the entry give a message another text, or none? Not if somebody deletes it for themselves. */
+/* Returns true if the entry edits a message or deletes it for everyone. */
 static bool is_change(const Mesh__Entry *entry)
 {
     return entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED ||
@@ -126,7 +125,7 @@ static bool is_mentioned(const Mesh__Entry *entry, const char *user)
     return is;
 }
 
-/* The message of this seq mentions the user, or does not any more. The list ascends. */
+/* Adds seq to the user's sorted list of unread mentions, or removes it. */
 static void set_mention(store_fsm *fsm, Store__UserChatRow *position, uint64_t seq, bool on)
 {
     size_t n = 0, old = position->n_mentions;
@@ -145,13 +144,13 @@ static void set_mention(store_fsm *fsm, Store__UserChatRow *position, uint64_t s
     position->n_mentions = n;
 }
 
-/* The message that the entry is, or changes. */
+/* Returns the seq of the message that the entry changes, or else the entry's own seq. */
 static uint64_t message_of(const Mesh__Entry *entry)
 {
     return is_change(entry) ? entry->ref_seq : entry->seq;
 }
 
-/* The chat is new to the user: its store must know at once if the user hides what they read. */
+/* If the user hides read receipts, reports that immediately to a chat that is new to the user. */
 static void tell_hide(store_fsm *fsm, store_user *user, const char *chat)
 {
     const store_state_item *item = user->asleep ? NULL : store_state_settings(fsm, user);
@@ -160,11 +159,12 @@ static void tell_hide(store_fsm *fsm, store_user *user, const char *chat)
         marks.to = (char *)(uintptr_t)chat;
         marks.user = user->id;
         marks.hide = item->row.settings->hide;
-        store_marks_owe(fsm, &marks); /* not now: the chat may be on its way into other inboxes */
+        store_marks_owe(fsm, &marks); /* deferred: the entry may still be being appended to other inboxes */
     }
 }
 
-/* Has the user nothing unread in the chat before this entry? So it is for who writes, and for who comes into it. */
+/* Returns true if the entry leaves the user with nothing unread before it: the user wrote it, or it adds the user to
+ * the chat. */
 static bool is_caught_up(const Mesh__Entry *entry, const char *user)
 {
     bool is = strcmp(entry->sender, user) == 0;
@@ -188,7 +188,7 @@ void store_marks_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *entr
     if (is_caught_up(entry, user->id)) {
         forget_mentions(position, entry->seq);
     }
-    /* The first list of chats of whoever is asleep counts mentions, too. */
+    /* Mentions are tracked for placeholder users too, because their first chat list shows them. */
     store_state_item *item = user->asleep ? NULL : store_state_chat(fsm, user, entry->chat);
     uint64_t read_seq = item != NULL ? item->row.chat->read_seq : 0;
     if (!own && message_of(entry) > read_seq && (mentioned || is_change(entry))) {
@@ -204,11 +204,11 @@ void store_marks_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *entr
     set_mentions(item, position);
 }
 
-/* ---- what a device has got ---- */
+/* ---- delivery receipts ---- */
 
-#define FEW 16 /* inbox entries that are read one by one */
+#define FEW 16 /* up to this many inbox entries are read by key instead of with an iterator */
 
-typedef struct got { /* the last message of somebody else, by chat */
+typedef struct got { /* the last received message from another user in one chat */
     char *chat;
     uint64_t seq;
 } got;
@@ -237,8 +237,8 @@ static mesh_err note_row(store_fsm *fsm, const store_user *user, mesh_slice row,
     return err;
 }
 
-/* A device that keeps up acks a few entries, a moment after they came: their rows are still in memory. An iterator
- * would look for them in every file. */
+/* Reads the rows by key. A device that keeps up acks a few entries just after they arrive, while their rows are still
+ * in memory. An iterator would search every file for them. */
 static mesh_err read_few(store_fsm *fsm, const store_user *user, uint64_t from, uint64_t upto, got *chats, size_t *n_p)
 {
     mesh_err err = MESH_OK;
@@ -272,8 +272,8 @@ static mesh_err read_many(store_fsm *fsm, const store_user *user, uint64_t from,
     return err;
 }
 
-/* Is the chat a request that the user has not answered? Its own mark says so, too, but may come later than this one,
- * and a stranger must not learn that their words have arrived. */
+/* Returns the chat's request counter, which is odd for an unanswered message request. Delivery receipts carry it
+ * because the request's own notice may arrive later, and the sender must not learn that the message was delivered. */
 static uint32_t request_of(store_fsm *fsm, const store_user *user, const char *chat)
 {
     Store__UserChatRow row;

@@ -5,20 +5,20 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* marks->to is a user of this shard. */
+/* Applies a notice that is addressed to a user on this shard. */
 void store_marks_take_user(store_fsm *fsm, const Mesh__Marks *marks);
 
-/* A device has got the inbox entries above from, up to upto. */
+/* Sends delivery receipts for the inbox entries after `from` up to `upto`, which a device has received. */
 void store_marks_got(store_fsm *fsm, store_user *user, uint64_t from, uint64_t upto);
 
-/* An entry comes into the user's inbox: an archived chat comes back, a mention is noted. Changes position, which the
- * caller saves. */
+/* Call when an entry is appended to the user's inbox. Unarchives the chat and records a mention, as needed. Updates
+ * `position`, which the caller saves. */
 void store_marks_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *entry, Store__UserChatRow *position);
 
-/* The state feed gets the number of unread mentions: there was none while nobody came as the user. */
+/* Writes the number of unread mentions to the state feed, which a placeholder user did not have. */
 void store_marks_mentions(store_fsm *fsm, store_user *user, const char *chat, const Store__UserChatRow *position);
 
-/* Tell the user's chats, STORE_SWEEP_CHATS in this log entry and the rest in later ones. */
+/* Sends a notice to each of the user's chats: up to STORE_SWEEP_CHATS in this log entry, and the rest in later ones. */
 void store_marks_sweep(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep);
 
 #endif
