@@ -48,7 +48,7 @@ void store_apply_slot_move(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
 }
 
 /* Returns true if an inbox row on this shard may reference this entry instead of containing its body. */
-static bool is_named(store_fsm *fsm, mesh_slice value)
+static bool may_be_referenced(store_fsm *fsm, mesh_slice value)
 {
     ProtobufCMessage *message;
     if (value.size > STORE_INBOX_INLINE || fsm->level < STORE_GROUP_LEVEL_CONVERSATION) {
@@ -87,7 +87,7 @@ static mesh_err delete_some(store_fsm *fsm, mesh_slot slot, char table, gone *g)
          store_kv_iter_next(it)) {
         mesh_slice k = store_kv_iter_key(it);
         mesh_slice value = store_kv_iter_value(it);
-        if (table == 'm' && is_named(fsm, value)) {
+        if (table == 'm' && may_be_referenced(fsm, value)) {
             keep_copy(fsm, k, value);
             g->copied += value.size;
         }
@@ -119,7 +119,7 @@ void store_apply_slot_gone(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     }
     fsm->slots_changed = true;
     /* Purge the rows from disk now: this shard will not be notified if the new shard deletes one of these messages. */
-    fsm->forgets = fsm->forgets || g.rows > 0;
+    fsm->needs_purge = fsm->needs_purge || g.rows > 0;
     if (g.rows == 0) {
         s->state = STORE_SLOT_GONE;
         fsm->eras[slot] = 0;
@@ -130,7 +130,7 @@ void store_apply_slot_gone(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
 
 /* ---- destination shard ---- */
 
-static void taken(store_fsm *fsm, const Mesh__SlotRows *part, bool whole, Mesh__Msg *answer)
+static void respond_taken(store_fsm *fsm, const Mesh__SlotRows *part, bool whole, Mesh__Msg *answer)
 {
     const store_slot *s = &fsm->slots[part->slot];
     Mesh__SlotTaken *t = mesh_arena_alloc(fsm->arena, sizeof *t);
@@ -195,7 +195,7 @@ static bool is_touched(const store_fsm *fsm, mesh_slot slot)
 }
 
 /* Returns true if this part starts where the previous one ended. */
-static bool goes_on(const Mesh__SlotRows *part, const store_slot *s)
+static bool is_next_part(const Mesh__SlotRows *part, const store_slot *s)
 {
     return part->after.len == s->after.size &&
            (s->after.size == 0 || memcmp(part->after.data, s->after.data, s->after.size) == 0);
@@ -212,7 +212,7 @@ void store_apply_slot_rows(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
         return;
     }
     if (part->move < s->move || (part->move == s->move && (!arriving || is_touched(fsm, slot)))) {
-        taken(fsm, part, true, answer);
+        respond_taken(fsm, part, true, answer);
         return;
     }
     if (part->move > s->move) {
@@ -229,9 +229,9 @@ void store_apply_slot_rows(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
         s->shard = part->from;
         mesh_buf_clear(&s->after);
     }
-    if (!goes_on(part, s)) {
+    if (!is_next_part(part, s)) {
         store_slot_save(fsm, slot);
-        taken(fsm, part, false, answer);
+        respond_taken(fsm, part, false, answer);
         return;
     }
     put_rows(fsm, s, (mesh_slice){ part->rows.data, part->rows.len });
@@ -239,12 +239,12 @@ void store_apply_slot_rows(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
         arrive(fsm, part);
     }
     store_slot_save(fsm, slot);
-    taken(fsm, part, part->last, answer);
+    respond_taken(fsm, part, part->last, answer);
 }
 
 /* Applies an edit or deletion to the copies of the message in this shard's inboxes, which the slot's previous shard
  * could not reach. */
-static mesh_err rewrite_taken(store_fsm *fsm, const Mesh__Entry *entry)
+static mesh_err rewrite_inbox_copies(store_fsm *fsm, const Mesh__Entry *entry)
 {
     bool edited = entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED;
     store_chat *chat;
@@ -265,7 +265,7 @@ static mesh_err rewrite_taken(store_fsm *fsm, const Mesh__Entry *entry)
 }
 
 /* Adds the items of a 'w' row to the outbox items of the current log entry. */
-static mesh_err take_owed(store_fsm *fsm, mesh_slice value)
+static mesh_err adopt_outbox_items(store_fsm *fsm, mesh_slice value)
 {
     ProtobufCMessage *message;
     if (mesh_wire_unpack(&store__outbox_row__descriptor, value, fsm->arena, &message) != MESH_OK) {
@@ -281,7 +281,7 @@ static mesh_err take_owed(store_fsm *fsm, mesh_slice value)
             store_fsm_absent(fsm, item->chat, item->seq);
             continue;
         }
-        if (err != MESH_OK || rewrite_taken(fsm, entry) != MESH_OK) {
+        if (err != MESH_OK || rewrite_inbox_copies(fsm, entry) != MESH_OK) {
             return MESH_CORRUPT;
         }
         fsm->owed[fsm->n_owed++] = (store_owed){ .entry = entry };
@@ -303,7 +303,7 @@ void store_apply_slot_owed(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     mesh_err err = MESH_OK;
     if (store_kv_iter_valid(it)) {
         store_key_owed(&key, slot, store_key_number(store_kv_iter_key(it)));
-        err = take_owed(fsm, store_kv_iter_value(it));
+        err = adopt_outbox_items(fsm, store_kv_iter_value(it));
         store_rows_delete(fsm->rows, &key);
         fsm->took_owed = true;
     }

@@ -29,7 +29,7 @@
 
 /* ---- rows written for each log entry ---- */
 
-static void pack_marks(store_fsm *fsm, const Mesh__Entry *entry, Store__OutboxItem *item)
+static void pack_notices(store_fsm *fsm, const Mesh__Entry *entry, Store__OutboxItem *item)
 {
     mesh_buf_clear(&fsm->scratch);
     mesh_wire_pack(entry, &fsm->scratch);
@@ -48,7 +48,7 @@ static void write_outbox_row(store_fsm *fsm, uint64_t index)
     for (size_t i = 0; i < fsm->n_owed; i++) {
         store__outbox_item__init(&items[i]);
         if (fsm->owed[i].entry->n_marks > 0) {
-            pack_marks(fsm, fsm->owed[i].entry, &items[i]);
+            pack_notices(fsm, fsm->owed[i].entry, &items[i]);
         } else {
             items[i].chat = fsm->owed[i].entry->chat;
             items[i].seq = fsm->owed[i].entry->seq;
@@ -94,16 +94,16 @@ static void apply_message(store_fsm *fsm, const Mesh__Msg *msg, const store_mess
         fsm->trace = msg->trace;
         fsm->room = msg->room;
         fsm->begin = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION ? msg->begin : NULL;
-        fsm->over = NULL;
+        fsm->quota_fault = NULL;
         fsm->known = msg->known && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
         type->apply(fsm, msg, answer);
         store_former_member_limit_ack(fsm, msg, answer);
         if (answer->body_case == MESH__MSG__BODY_FAULT &&
             (answer->fault->code == FAULT_ASK_ROOM || answer->fault->code == FAULT_NO_SUCH_USER)) {
-            answer->fault->users = fsm->strangers;
-            answer->fault->n_users = fsm->n_strangers;
-        } else if (answer->body_case == MESH__MSG__BODY_FAULT && fsm->over != NULL) {
-            *answer->fault = *fsm->over;
+            answer->fault->users = fsm->fault_users;
+            answer->fault->n_users = fsm->n_fault_users;
+        } else if (answer->body_case == MESH__MSG__BODY_FAULT && fsm->quota_fault != NULL) {
+            *answer->fault = *fsm->quota_fault;
         }
     }
 }
@@ -160,8 +160,8 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
     fsm->erasing = NULL;
     fsm->expiring = NULL;
     fsm->hooked = NULL;
-    fsm->n_marks = fsm->marks_work = fsm->marks_bytes = 0;
-    fsm->forgets = false;
+    fsm->n_notices = fsm->notice_work = fsm->notice_bytes = 0;
+    fsm->needs_purge = false;
     fsm->ring_changed = false;
     fsm->slots_changed = false;
     fsm->n_moved = 0;
@@ -199,7 +199,7 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
     if (fsm->error != MESH_OK) {
         return fsm->error;
     }
-    if (fsm->forgets) {
+    if (fsm->needs_purge) {
         /* Older versions do not write this field, and the row must be identical on all replicas. */
         fsm->forgot = fsm->level >= STORE_GROUP_LEVEL_APPS ? index : 0;
         store_rows_forgets(fsm->rows);

@@ -169,7 +169,7 @@ void store_fsm_destroy(store_fsm **fsm_p)
     free(fsm->slots);
     free(fsm->moved);
     free(fsm->owed);
-    free(fsm->marks);
+    free(fsm->notices);
     free(fsm);
     *fsm_p = NULL;
 }

@@ -14,7 +14,7 @@
 
 void store_notice_dispatch(store_fsm *fsm, const Mesh__Marks *marks)
 {
-    fsm->marks_work++;
+    fsm->notice_work++;
     if (marks->claim != NULL) {
         store_push_claimed(fsm, marks);
     } else if (marks->erasing != NULL) {
@@ -29,33 +29,33 @@ void store_notice_dispatch(store_fsm *fsm, const Mesh__Marks *marks)
 /* Applies the queued notices whose recipient is on this shard. Three kinds still go through the outbox: the
  * continuation of a scan or erasure, which must wait for a later log entry; a notice that has overtaken the entries it
  * refers to; and a block, which must pass through the blocked user's router. */
-static void take_own(store_fsm *fsm)
+static void apply_local(store_fsm *fsm)
 {
     size_t kept = 0;
-    for (size_t i = 0; i < fsm->n_marks && fsm->error == MESH_OK; i++) { /* applying a notice may queue more */
-        Mesh__Marks *marks = fsm->marks[i];
+    for (size_t i = 0; i < fsm->n_notices && fsm->error == MESH_OK; i++) { /* applying a notice may queue more */
+        Mesh__Marks *marks = fsm->notices[i];
         if (marks->sweep == NULL && marks->erasing == NULL && marks->person[0] == '\0' &&
             store_fsm_owns_id(fsm, marks->to) && !store_people_left_early(fsm, marks)) {
             store_notice_dispatch(fsm, marks);
         } else {
-            fsm->marks[kept++] = marks;
+            fsm->notices[kept++] = marks;
         }
     }
-    fsm->n_marks = kept;
+    fsm->n_notices = kept;
 }
 
 void store_marks_settle(store_fsm *fsm)
 {
-    take_own(fsm);
-    for (size_t at = 0; at < fsm->n_marks; at += STORE_MARKS_ONE) {
+    apply_local(fsm);
+    for (size_t at = 0; at < fsm->n_notices; at += STORE_MARKS_ONE) {
         Mesh__Entry *entry = mesh_arena_alloc(fsm->arena, sizeof *entry);
         mesh__entry__init(entry);
-        entry->n_marks = mesh_min(fsm->n_marks - at, STORE_MARKS_ONE);
+        entry->n_marks = mesh_min(fsm->n_notices - at, STORE_MARKS_ONE);
         entry->marks = mesh_arena_alloc(fsm->arena, entry->n_marks * sizeof *entry->marks);
-        memcpy(entry->marks, fsm->marks + at, entry->n_marks * sizeof *entry->marks);
+        memcpy(entry->marks, fsm->notices + at, entry->n_marks * sizeof *entry->marks);
         entry->chat = entry->marks[0]->to; /* routers require a valid ID here */
         entry->ts_ms = fsm->stamp;
         store_fsm_owe(fsm, entry);
     }
-    fsm->n_marks = 0;
+    fsm->n_notices = 0;
 }

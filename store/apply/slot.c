@@ -104,7 +104,7 @@ typedef struct collector { /* writes the 'w' rows of a slot */
     size_t n;
 } collector;
 
-static void write_owed(collector *c)
+static void write_pending(collector *c)
 {
     Store__OutboxRow row = STORE__OUTBOX_ROW__INIT;
     store_key key;
@@ -128,7 +128,7 @@ static void collect(collector *c, const char *chat, uint64_t seq)
     item->seq = seq;
     c->list[c->n++] = item;
     if (c->n == STORE_SLOT_OWED) {
-        write_owed(c);
+        write_pending(c);
     }
 }
 
@@ -148,7 +148,7 @@ static mesh_err first_number(store_fsm *fsm, mesh_slot slot, uint64_t *number_p)
 
 /* Copies the pending outbox items of the slot's chats into 'w' rows. Items that were delivered but not yet confirmed
  * are delivered again. The items of the current log entry are not in a row yet and come from fsm->owed. */
-static mesh_err collect_owed(store_fsm *fsm, mesh_slot slot)
+static mesh_err collect_pending(store_fsm *fsm, mesh_slot slot)
 {
     collector *c = mesh_arena_alloc(fsm->arena, sizeof *c);
     store_key prefix;
@@ -175,7 +175,7 @@ static mesh_err collect_owed(store_fsm *fsm, mesh_slot slot)
         }
         collect(c, fsm->owed[i].entry->chat, fsm->owed[i].entry->seq);
     }
-    write_owed(c);
+    write_pending(c);
     return err;
 }
 
@@ -185,7 +185,7 @@ void store_slot_settle(store_fsm *fsm)
         mesh_slot slot = fsm->moved[i];
         store_slot *s = &fsm->slots[slot];
         if (s->state == STORE_SLOT_LEAVING && s->after.size == 0) {
-            if (collect_owed(fsm, slot) != MESH_OK) {
+            if (collect_pending(fsm, slot) != MESH_OK) {
                 fsm->error = MESH_CORRUPT;
             }
         } else if (s->state == STORE_SLOT_ARRIVING) {
@@ -210,7 +210,7 @@ void store_slot_forget(store_fsm *fsm)
 /* Builds the self-contained form of a row for the transfer. An inbox row may only reference a long entry that the new
  * shard does not have, so the full entry is inlined. The entry is also sanitized, because one that was committed
  * without content checks may be too large for a part. `id` is the user or chat that owns the row. */
-static mesh_err whole_row(store_fsm *fsm, mesh_arena *arena, const char *id, mesh_slice value, mesh_buf *whole)
+static mesh_err expand_row(store_fsm *fsm, mesh_arena *arena, const char *id, mesh_slice value, mesh_buf *whole)
 {
     ProtobufCMessage *message;
     Mesh__Entry *entry;
@@ -253,7 +253,7 @@ static mesh_err put_row(part *p, char table, mesh_slice key, mesh_slice value)
 {
     if (table == 'i' || (table == 'm' && value.size > STORE_SLOT_PART)) {
         const char *id = (const char *)key.data + STORE_KEY_SLOT; /* NUL-terminated within the key */
-        mesh_err err = whole_row(p->fsm, p->arena, id, value, &p->whole);
+        mesh_err err = expand_row(p->fsm, p->arena, id, value, &p->whole);
         if (err != MESH_OK) {
             return err;
         }

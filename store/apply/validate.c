@@ -155,7 +155,7 @@ static bool check_erasing(const Mesh__Marks *m, const char *to)
 
 /* A chat receives notices from a user. A user receives notices about a chat or another user, or the continuation of a
  * scan. */
-static bool check_mark(const Mesh__Marks *m, const char *to)
+static bool check_notice(const Mesh__Marks *m, const char *to)
 {
     /* These two fields can become part of a key, even in notice types that do not normally use them. */
     if (!short_string(m->chat, MESH_QID_MAX) || !short_string(m->person, MESH_QID_MAX)) {
@@ -175,10 +175,10 @@ static bool check_mark(const Mesh__Marks *m, const char *to)
            mesh_qid_valid(to);
 }
 
-static bool check_marks(const Mesh__Append *m)
+static bool check_notices(const Mesh__Append *m)
 {
     size_t i = 0;
-    while (i < m->n_users && i < m->entry->n_marks && check_mark(m->entry->marks[i], m->users[i]->user)) {
+    while (i < m->n_users && i < m->entry->n_marks && check_notice(m->entry->marks[i], m->users[i]->user)) {
         i++;
     }
     return m->n_users == m->entry->n_marks && i == m->n_users;
@@ -188,7 +188,7 @@ bool store_validate_append(const Mesh__Msg *msg)
 {
     const Mesh__Append *m = msg->append;
     if (m->entry != NULL && m->entry->n_marks > 0) {
-        return check_marks(m);
+        return check_notices(m);
     }
     if (!check_entry(m->entry) || m->n_users == 0 || m->n_users > MESH_GROUP_MAX + 1) {
         return false;

@@ -8,7 +8,7 @@ static bool name_or_none(const char *name, size_t max)
     return name[0] == '\0' || mesh_content_name(name, max);
 }
 
-static bool is_judged(const Mesh__Send *m)
+static bool is_moderated(const Mesh__Send *m)
 {
     return m->said != 0 || m->refused;
 }
@@ -18,12 +18,12 @@ static bool is_judged(const Mesh__Send *m)
 static bool is_plain(const Mesh__Send *m)
 {
     return m->reply_to == 0 && m->n_mentions == 0 && !m->mention_all && m->forwarded == NULL && m->past_ms == 0 &&
-           !is_judged(m);
+           !is_moderated(m);
 }
 
-static bool is_past(const Mesh__Send *m)
+static bool is_imported(const Mesh__Send *m)
 {
-    return m->past_ms > 0 && m->n_mentions == 0 && !m->mention_all && m->forwarded == NULL && !is_judged(m);
+    return m->past_ms > 0 && m->n_mentions == 0 && !m->mention_all && m->forwarded == NULL && !is_moderated(m);
 }
 
 static mesh_fault change_content(const Mesh__Change *m)
@@ -54,23 +54,23 @@ static mesh_fault send_content(const Mesh__Send *m)
     return good ? FAULT_NONE : FAULT_INVALID;
 }
 
-static bool is_good_picture(const Mesh__ChatEdit *m)
+static bool is_valid_avatar(const Mesh__ChatEdit *m)
 {
     const Mesh__Attachment *file = m->picture;
     return file == NULL || (m->op == MESH__EDIT_OP__EDIT_PICTURE &&
                             mesh_content_wrong_file(file->ref, file->name, file->content_type) == NULL);
 }
 
-static mesh_fault past_content(const Mesh__Send *m)
+static mesh_fault imported_content(const Mesh__Send *m)
 {
-    return is_past(m) ? send_content(m) : FAULT_INVALID;
+    return is_imported(m) ? send_content(m) : FAULT_INVALID;
 }
 
 static mesh_fault many_content(const Mesh__SendMany *m)
 {
     mesh_fault fault = FAULT_NONE;
     for (size_t i = 0; i < m->n_sends && fault == FAULT_NONE; i++) {
-        fault = past_content(m->sends[i]);
+        fault = imported_content(m->sends[i]);
     }
     return fault;
 }
@@ -96,7 +96,7 @@ mesh_fault store_validate_content_send(const Mesh__Msg *msg)
 
 mesh_fault store_validate_content_send_more(const Mesh__Msg *msg)
 {
-    return msg->send->past_ms == 0 && !is_judged(msg->send) ? send_content(msg->send) : FAULT_INVALID;
+    return msg->send->past_ms == 0 && !is_moderated(msg->send) ? send_content(msg->send) : FAULT_INVALID;
 }
 
 mesh_fault store_validate_content_send_judged(const Mesh__Msg *msg)
@@ -108,7 +108,7 @@ mesh_fault store_validate_content_send_judged(const Mesh__Msg *msg)
 
 mesh_fault store_validate_content_send_past(const Mesh__Msg *msg)
 {
-    return past_content(msg->send);
+    return imported_content(msg->send);
 }
 
 mesh_fault store_validate_content_send_many(const Mesh__Msg *msg)
@@ -142,7 +142,7 @@ mesh_fault store_validate_content_chat_edit_more(const Mesh__Msg *msg)
 {
     const Mesh__ChatEdit *m = msg->chat_edit;
     bool valid = name_or_none(m->name, MESH_CHAT_NAME_MAX) && name_or_none(m->user_name, MESH_USER_NAME_MAX) &&
-                 is_good_picture(m);
+                 is_valid_avatar(m);
     return valid ? FAULT_NONE : FAULT_INVALID;
 }
 

@@ -74,7 +74,7 @@ static mesh_fault check(const store_fsm *fsm, const change *c)
 
 /* Writes the edited or deleted message to its row and to the copies in this shard's inboxes. Former members keep the
  * text from before an edit, but deleted text is removed for everyone. */
-static void renew(store_fsm *fsm, change *c)
+static void rewrite_message(store_fsm *fsm, change *c)
 {
     store_inbox_rewrite w = store_inbox_rewrite_begin(fsm, c->entry, c->chat->n_members);
     store_entry_resolve_renew(fsm->arena, c->message, &w.now);
@@ -104,7 +104,7 @@ static mesh_fault edit(store_fsm *fsm, change *c)
     c->entry->edited_seq = c->chat->head_seq + 1; /* the seq that this entry will get */
     c->entry->off = store_reply_closed(c->chat, request->seq);
     store_reply_mention(fsm, c->chat, request->mentions, request->n_mentions, c->entry);
-    renew(fsm, c);
+    rewrite_message(fsm, c);
     return FAULT_NONE;
 }
 
@@ -112,7 +112,7 @@ static mesh_fault erase(store_fsm *fsm, change *c)
 {
     c->entry->kind = MESH__ENTRY_KIND__ENTRY_DELETED;
     store_reactions_clear(fsm, (store_note){ c->chat, c->message });
-    renew(fsm, c);
+    rewrite_message(fsm, c);
     if (store_chat_has_pin(c->chat, c->request->seq)) {
         store_chat_unpin(c->chat, c->request->seq);
         store_chat_save(c->chat, fsm->rows);
@@ -159,7 +159,7 @@ static mesh_fault pin(store_fsm *fsm, change *c)
     return FAULT_NONE;
 }
 
-static mesh_fault carry_out(store_fsm *fsm, change *c)
+static mesh_fault perform(store_fsm *fsm, change *c)
 {
     switch (c->request->op) {
     case MESH__CHANGE_OP__CHANGE_EDIT:
@@ -225,7 +225,7 @@ static mesh_fault change_message(store_fsm *fsm, change *c)
     }
     mesh_fault fault = check(fsm, c);
     c->changed = true;
-    return fault == FAULT_NONE ? carry_out(fsm, c) : fault;
+    return fault == FAULT_NONE ? perform(fsm, c) : fault;
 }
 
 /* Returns true if the change was denied because the author's time limit has passed, and not because of the role. */

@@ -18,8 +18,8 @@
 static char empty[] = "";
 
 /* Stores a new chat and its first entry. `users` are the initial members, starting with the creator. */
-static void make_chat(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_t hash, char **users, size_t n,
-                      Mesh__Msg *answer)
+static void create_chat(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_t hash, char **users, size_t n,
+                        Mesh__Msg *answer)
 {
     bool direct = create->kind == MESH__CHAT_KIND__CHAT_DIRECT;
     const char *const *ids = (const char *const *)users;
@@ -81,7 +81,7 @@ static void create_direct(store_fsm *fsm, const Mesh__ChatCreate *create, uint64
         char **users = mesh_arena_alloc(fsm->arena, 2 * sizeof *users);
         users[0] = create->user;
         users[1] = create->members[0];
-        make_chat(fsm, create, hash, users, notes ? 1 : 2, answer);
+        create_chat(fsm, create, hash, users, notes ? 1 : 2, answer);
     }
 }
 
@@ -127,7 +127,7 @@ static void create_group(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_
         store_fsm_fault(fsm->arena, answer, FAULT_TOO_MANY_MEMBERS);
         return;
     }
-    make_chat(fsm, create, hash, users, n, answer);
+    create_chat(fsm, create, hash, users, n, answer);
 }
 
 void store_apply_chat_create(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
@@ -284,7 +284,7 @@ static Mesh__EntryKind kind_of(Mesh__EditOp op)
  * first. Ties go to the lowest ID. */
 static store_member *pass_ownership(store_fsm *fsm, store_chat *chat)
 {
-    store_member *heir = NULL;
+    store_member *successor = NULL;
     for (size_t i = 0; i < chat->n_members; i++) {
         store_member *m = chat->members[i];
         if (!store_member_present(m)) {
@@ -292,26 +292,26 @@ static store_member *pass_ownership(store_fsm *fsm, store_chat *chat)
         }
         uint64_t since = m->spans[m->n_spans - 1].from;
         bool admin = m->role == MESH__ROLE__ROLE_ADMIN;
-        bool heir_admin = heir != NULL && heir->role == MESH__ROLE__ROLE_ADMIN;
-        if (heir == NULL || (admin && !heir_admin) ||
-            (admin == heir_admin && since < heir->spans[heir->n_spans - 1].from)) {
-            heir = m;
+        bool successor_is_admin = successor != NULL && successor->role == MESH__ROLE__ROLE_ADMIN;
+        if (successor == NULL || (admin && !successor_is_admin) ||
+            (admin == successor_is_admin && since < successor->spans[successor->n_spans - 1].from)) {
+            successor = m;
         }
     }
-    if (heir != NULL) {
-        heir->role = MESH__ROLE__ROLE_OWNER;
-        store_chat_save_member(chat, heir, fsm->rows);
+    if (successor != NULL) {
+        successor->role = MESH__ROLE__ROLE_OWNER;
+        store_chat_save_member(chat, successor, fsm->rows);
     }
-    return heir;
+    return successor;
 }
 
 /* Announces the new owner with a role entry in the name of the departing owner. */
-static void tell_owner(store_fsm *fsm, const edit *e, store_member *heir)
+static void announce_owner(store_fsm *fsm, const edit *e, store_member *successor)
 {
     Mesh__Entry *entry =
         store_fsm_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_ROLE, e->request->user, e->request->user_name, empty);
     entry->users = mesh_arena_alloc(fsm->arena, sizeof *entry->users);
-    entry->users[0] = mesh_arena_strdup(fsm->arena, heir->user);
+    entry->users[0] = mesh_arena_strdup(fsm->arena, successor->user);
     entry->n_users = 1;
     entry->role = MESH__ROLE__ROLE_OWNER;
     entry->name = mesh_arena_strdup(fsm->arena, e->chat->name);
@@ -346,9 +346,10 @@ static void change_members(store_fsm *fsm, const edit *e, const Mesh__Entry *ent
     if (e->n_users > 0 && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION) {
         store_marks_members(fsm, e->chat, &marks, e->users, e->n_users);
     }
-    store_member *heir = owner_leaves ? pass_ownership(fsm, e->chat) : NULL;
-    if (heir != NULL && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION && fsm->n_owed <= fsm->at + STORE_ENTRY_HEIRS) {
-        tell_owner(fsm, e, heir);
+    store_member *successor = owner_leaves ? pass_ownership(fsm, e->chat) : NULL;
+    if (successor != NULL && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION &&
+        fsm->n_owed <= fsm->at + STORE_ENTRY_HEIRS) {
+        announce_owner(fsm, e, successor);
     }
     if (e->request->op == MESH__EDIT_OP__EDIT_RENAME) {
         store_chat_rename(e->chat, e->request->name);

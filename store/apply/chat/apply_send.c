@@ -16,7 +16,7 @@
 #include "store/apply/user/chat_quota.h"
 
 /* Creates the direct chat for the first message to a user. Both users are members from seq 1. */
-static mesh_fault make_direct(store_fsm *fsm, const Mesh__Send *send, store_chat **chat_p)
+static mesh_fault create_direct(store_fsm *fsm, const Mesh__Send *send, store_chat **chat_p)
 {
     if (send->peer[0] == '\0') {
         return FAULT_NOT_FOUND;
@@ -49,7 +49,7 @@ static mesh_fault find_chat(store_fsm *fsm, const Mesh__Send *send, store_chat *
 {
     mesh_err err = store_chats_get(fsm->chats, send->chat, chat_p);
     if (err == MESH_NOT_FOUND) {
-        return send->reply_to != 0 ? FAULT_NOT_FOUND : make_direct(fsm, send, chat_p);
+        return send->reply_to != 0 ? FAULT_NOT_FOUND : create_direct(fsm, send, chat_p);
     }
     if (err != MESH_OK) {
         fsm->error = err;
@@ -67,7 +67,7 @@ static mesh_fault find_chat(store_fsm *fsm, const Mesh__Send *send, store_chat *
 }
 
 /* Responds with an error. In a direct chat, FAULT_DENIED can only mean that the sender blocks the peer. */
-static void refuse(store_fsm *fsm, const Mesh__Send *send, mesh_fault fault, Mesh__Msg *answer)
+static void reject(store_fsm *fsm, const Mesh__Send *send, mesh_fault fault, Mesh__Msg *answer)
 {
     static char blocked[] = FAULT_DETAIL_BLOCKED;
     store_fsm_fault(fsm->arena, answer, fault);
@@ -95,7 +95,7 @@ void store_apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
                        : past && send->past_ms > fsm->stamp ? FAULT_INVALID
                                                             : find_chat(fsm, send, &chat);
     if (fault != FAULT_NONE) {
-        refuse(fsm, send, fault, answer);
+        reject(fsm, send, fault, answer);
         return;
     }
     /* Imports must precede all live messages. They then have count 0, so none is unread or triggers a notification. */
@@ -134,9 +134,9 @@ void store_apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 void store_apply_send_many(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__SendMany *many = msg->send_many;
-    Mesh__SentMany *told = mesh_arena_alloc(fsm->arena, sizeof *told);
-    mesh__sent_many__init(told);
-    told->sent = mesh_arena_alloc(fsm->arena, many->n_sends * sizeof *told->sent);
+    Mesh__SentMany *response = mesh_arena_alloc(fsm->arena, sizeof *response);
+    mesh__sent_many__init(response);
+    response->sent = mesh_arena_alloc(fsm->arena, many->n_sends * sizeof *response->sent);
     for (size_t i = 0; i < many->n_sends; i++) {
         Mesh__Msg one = *msg;
         Mesh__Msg sent = MESH__MSG__INIT;
@@ -148,10 +148,10 @@ void store_apply_send_many(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
             answer->fault->place = (uint32_t)i + 1;
             return;
         }
-        told->sent[told->n_sent++] = sent.sent;
+        response->sent[response->n_sent++] = sent.sent;
     }
     answer->body_case = MESH__MSG__BODY_SENT_MANY;
-    answer->sent_many = told;
+    answer->sent_many = response;
 }
 
 void store_apply_read(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)

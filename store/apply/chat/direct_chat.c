@@ -43,7 +43,7 @@ static void go_away(store_chat *chat, store_member *member)
 }
 
 /* Merges the two oldest spans if the member is at the limit. The member can then read the entries between them. */
-static void join_oldest(store_member *member)
+static void merge_oldest_spans(store_member *member)
 {
     if (member->n_spans >= STORE_SPANS_MAX) {
         member->n_spans--;
@@ -62,7 +62,7 @@ static void come_back(store_fsm *fsm, store_chat *chat, store_member *member)
         chat->lowest_known = false;
         return;
     }
-    join_oldest(member);
+    merge_oldest_spans(member);
     if (store_chat_join(chat, member->user, MESH__ROLE__ROLE_MEMBER, chat->head_seq + 1, &member) == MESH_OK) {
         member->read_count = mesh_max(member->read_count, chat->head_count); /* missed messages are not unread */
         store_marks_own(fsm, chat, member, false);
@@ -71,7 +71,7 @@ static void come_back(store_fsm *fsm, store_chat *chat, store_member *member)
 
 /* Ends or resumes the membership after `left` or `block` has changed. No receipts are sent, because the peer must not
  * notice. */
-static void settle(store_fsm *fsm, store_chat *chat, store_member *member)
+static void update_membership(store_fsm *fsm, store_chat *chat, store_member *member)
 {
     bool wants = !member->left && !is_odd(member->block);
     bool present = store_member_present(member);
@@ -166,7 +166,7 @@ void store_people_write(store_fsm *fsm, store_chat *chat, const char *user)
     store_member *member = store_chat_note(chat, user);
     if (member->left) {
         member->left = false;
-        settle(fsm, chat, member);
+        update_membership(fsm, chat, member);
     }
     if (is_odd(member->request)) {
         set_request(fsm, chat, member, member->request + 1);
@@ -182,7 +182,7 @@ void store_people_leave(store_fsm *fsm, store_chat *chat, const char *user)
     store_member *member = find(chat, user);
     Mesh__Marks marks = MESH__MARKS__INIT;
     member->left = true;
-    settle(fsm, chat, member);
+    update_membership(fsm, chat, member);
     marks.to = member->user;
     marks.chat = chat->id;
     marks.left_seq = store_member_end(member, chat->head_seq);
@@ -193,14 +193,14 @@ void store_people_leave(store_fsm *fsm, store_chat *chat, const char *user)
 
 /* ---- notices ---- */
 
-static void take_block(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks)
+static void apply_block(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks)
 {
     Store__MemberRow row;
     store_key key;
     store_member *member = chat != NULL ? store_chat_note(chat, marks->user) : NULL;
     if (member != NULL && marks->block > member->block) {
         member->block = marks->block;
-        settle(fsm, chat, member);
+        update_membership(fsm, chat, member);
     }
     if (member != NULL) {
         return;
@@ -217,7 +217,7 @@ static void take_block(store_fsm *fsm, store_chat *chat, const Mesh__Marks *mark
 void store_people_take_chat(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks)
 {
     if (marks->block > 0 && mesh_id_is_direct(marks->to)) {
-        take_block(fsm, chat, marks);
+        apply_block(fsm, chat, marks);
     }
     store_member *member = chat != NULL ? store_chat_member(chat, marks->user) : NULL;
     if (member != NULL && marks->request > member->request) {
@@ -226,7 +226,7 @@ void store_people_take_chat(store_fsm *fsm, store_chat *chat, const Mesh__Marks 
     if (member != NULL && marks->named > member->named) {
         store_member_rename(member, marks->name);
         member->named = marks->named;
-        fsm->forgets = fsm->forgets || marks->name[0] == '\0'; /* purge the name of an erased user */
+        fsm->needs_purge = fsm->needs_purge || marks->name[0] == '\0'; /* purge the name of an erased user */
         store_chat_save_member(chat, member, fsm->rows);
     }
 }

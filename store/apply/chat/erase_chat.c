@@ -18,9 +18,9 @@ typedef struct store_erase_job {
     const Mesh__Marks *marks;
 } store_erase_job;
 
-typedef struct room { /* the remaining budget of the current log entry */
+typedef struct budget { /* the remaining budget of the current log entry */
     size_t rows, bytes, texts, copies;
-} room;
+} budget;
 
 void store_erase_take(store_fsm *fsm, const Mesh__Marks *marks)
 {
@@ -34,7 +34,7 @@ void store_erase_take(store_fsm *fsm, const Mesh__Marks *marks)
     fsm->erasing = job;
 }
 
-static size_t less(size_t left, size_t used)
+static size_t subtract(size_t left, size_t used)
 {
     return left > used ? left - used : 0;
 }
@@ -89,7 +89,7 @@ static bool has_content(const Mesh__Entry *entry)
     return (entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT || store_group_avatar_is(entry)) && !entry->deleted;
 }
 
-static void erase_entry(store_fsm *fsm, store_chat *chat, const char *user, uint64_t seq, room *left)
+static void erase_entry(store_fsm *fsm, store_chat *chat, const char *user, uint64_t seq, budget *left)
 {
     Mesh__Entry *entry;
     mesh_arena_reset(fsm->row_arena);
@@ -99,26 +99,26 @@ static void erase_entry(store_fsm *fsm, store_chat *chat, const char *user, uint
         fsm->error = err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
         return;
     }
-    left->bytes = less(left->bytes, mesh_wire_size(entry));
+    left->bytes = subtract(left->bytes, mesh_wire_size(entry));
     if (has_content(entry) && is_of(entry, user)) {
         /* Read it again into the arena that lasts for the whole log entry. */
         err = store_fsm_entry_row(fsm, fsm->arena, chat->id, seq, &entry);
         fsm->error = err == MESH_OK ? fsm->error : MESH_CORRUPT;
-        left->copies = err == MESH_OK ? less(left->copies, store_change_erase(fsm, chat, user, entry)) : 0;
+        left->copies = err == MESH_OK ? subtract(left->copies, store_change_erase(fsm, chat, user, entry)) : 0;
         left->texts--;
     } else if (clean(entry, user)) {
         store_fsm_save_entry(fsm, chat, entry);
     }
 }
 
-static void owe(store_fsm *fsm, const Mesh__Marks *marks, Mesh__Erasing rest)
+static void queue_continuation(store_fsm *fsm, const Mesh__Marks *marks, Mesh__Erasing rest)
 {
     Mesh__Marks again = *marks;
     again.erasing = &rest;
     store_marks_owe(fsm, &again);
 }
 
-static void tell_user(store_fsm *fsm, const Mesh__Marks *marks)
+static void report_done(store_fsm *fsm, const Mesh__Marks *marks)
 {
     Mesh__Marks done = MESH__MARKS__INIT;
     done.to = marks->user;
@@ -127,19 +127,19 @@ static void tell_user(store_fsm *fsm, const Mesh__Marks *marks)
     store_marks_owe(fsm, &done);
 }
 
-static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, room *left)
+static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, budget *left)
 {
     Mesh__Erasing at = *marks->erasing;
-    fsm->forgets = true;
+    fsm->needs_purge = true;
     store_chat *chat;
     if (!store_fsm_owns_id(fsm, marks->to)) { /* a message in this log entry started moving the slot */
-        owe(fsm, marks, at);
+        queue_continuation(fsm, marks, at);
         return;
     }
     mesh_err err = store_chats_get(fsm->chats, marks->to, &chat);
     if (err != MESH_OK) { /* the shard was restored to a time before the chat existed */
         fsm->error = err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
-        tell_user(fsm, marks);
+        report_done(fsm, marks);
         return;
     }
     if (at.from == 0 && left->texts > 0 && leave(fsm, chat, marks)) {
@@ -156,15 +156,15 @@ static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, room *left)
         erase_entry(fsm, chat, marks->user, at.from++, left);
     }
     if (at.from == 0 || at.from <= at.upto) {
-        owe(fsm, marks, at);
+        queue_continuation(fsm, marks, at);
     } else {
-        tell_user(fsm, marks);
+        report_done(fsm, marks);
     }
 }
 
 void store_erase_settle(store_fsm *fsm)
 {
-    room left = { STORE_ERASE_ROWS, STORE_ERASE_BYTES, STORE_ERASE_TEXTS, STORE_ERASE_COPIES };
+    budget left = { STORE_ERASE_ROWS, STORE_ERASE_BYTES, STORE_ERASE_TEXTS, STORE_ERASE_COPIES };
     if (fsm->n_owed + 2 * STORE_ERASE_TEXTS > STORE_ENTRY_OPS) { /* a member who leaves can create two entries */
         left.texts = 0;
     }

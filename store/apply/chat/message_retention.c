@@ -54,7 +54,7 @@ void store_message_retention_hold_rule(store_fsm *fsm, store_chat *chat)
 
 static void drop_row(store_fsm *fsm, const store_key *key, size_t bytes)
 {
-    fsm->forgets = true;
+    fsm->needs_purge = true;
     store_rows_delete(fsm->rows, key);
     store_kv_deleted(fsm->kv, store_key_slice(key), key->size + bytes);
 }
@@ -111,7 +111,7 @@ static void notes_end(store_fsm *fsm, notes *list)
 }
 
 /* Deletes the entry's row in the thread index. */
-static void drop_place(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry)
+static void drop_thread_row(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry)
 {
     store_key key;
     if (entry->thread != 0) {
@@ -131,16 +131,16 @@ static void drop_entry(store_fsm *fsm, store_chat *chat, const Mesh__Entry *entr
         store_key_dedupe(&key, chat->slot, chat->id, entry->sender, entry->client_msg_id);
         drop_row(fsm, &key, 0);
     }
-    drop_place(fsm, chat, entry);
+    drop_thread_row(fsm, chat, entry);
     chat->gone = entry->seq;
     chat->gone_count = entry->count;
     mesh_stats_add(fsm->stats, STORE_M_EXPIRED, 1);
 }
 
-static void silence_head(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
+static void tombstone_head(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
 {
-    drop_place(fsm, chat, entry);
-    fsm->forgets = true;
+    drop_thread_row(fsm, chat, entry);
+    fsm->needs_purge = true;
     store_message_retention_silence(entry);
     store_fsm_save_entry(fsm, chat, entry);
     chat->gone_count = entry->count;
@@ -181,7 +181,7 @@ static bool drop_entries(store_fsm *fsm, store_chat *chat, uint64_t before)
             break;
         }
         changed = true;
-        stays ? silence_head(fsm, chat, entry) : drop_entry(fsm, chat, entry, value.size);
+        stays ? tombstone_head(fsm, chat, entry) : drop_entry(fsm, chat, entry, value.size);
         noted += drop_notes(fsm, &all, chat->gone) + drop_notes(fsm, &own, chat->gone);
         rows++;
         bytes += value.size;

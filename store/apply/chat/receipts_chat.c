@@ -125,7 +125,8 @@ static void find_rise(rise *r, const store_lowest *before, const store_lowest *a
     }
 }
 
-static void tell(store_fsm *fsm, const store_chat *chat, const store_marks_change *change, const store_member *author)
+static void notify_author(store_fsm *fsm, const store_chat *chat, const store_marks_change *change,
+                          const store_member *author)
 {
     uint64_t delivered = delivered_of(author), read = read_of(author);
     Mesh__Marks marks = MESH__MARKS__INIT;
@@ -148,7 +149,7 @@ static const store_member *author_of(store_fsm *fsm, const store_chat *chat, uin
 {
     Mesh__Entry *entry;
     mesh_arena_reset(fsm->row_arena);
-    fsm->marks_work++;
+    fsm->notice_work++;
     mesh_err err = store_fsm_entry(fsm, fsm->row_arena, chat->slot, chat->id, seq, &entry);
     if (err != MESH_OK && err != MESH_NOT_FOUND) {
         fsm->error = MESH_CORRUPT;
@@ -157,19 +158,19 @@ static const store_member *author_of(store_fsm *fsm, const store_chat *chat, uin
                                                                          : NULL;
 }
 
-static void tell_authors(store_fsm *fsm, const store_chat *chat, const store_marks_change *change, const rise *r)
+static void notify_authors(store_fsm *fsm, const store_chat *chat, const store_marks_change *change, const rise *r)
 {
-    const store_member *told[STORE_MARKS_AUTHORS];
+    const store_member *notified[STORE_MARKS_AUTHORS];
     size_t n = 0;
     for (uint64_t seq = r->above + 1; seq <= r->upto && fsm->error == MESH_OK; seq++) {
         const store_member *author = author_of(fsm, chat, seq);
         size_t i = 0;
-        while (i < n && told[i] != author) {
+        while (i < n && notified[i] != author) {
             i++;
         }
         if (i == n && author != NULL) {
-            told[n++] = author;
-            tell(fsm, chat, change, author);
+            notified[n++] = author;
+            notify_author(fsm, chat, change, author);
         }
     }
 }
@@ -199,11 +200,11 @@ void store_marks_end(store_fsm *fsm, store_chat *chat, const store_marks_change 
         return;
     }
     if (r.upto - r.above <= STORE_MARKS_AUTHORS) {
-        tell_authors(fsm, chat, change, &r);
+        notify_authors(fsm, chat, change, &r);
         return;
     }
     for (size_t i = 0; i < chat->n_members; i++) {
-        tell(fsm, chat, change, chat->members[i]);
+        notify_author(fsm, chat, change, chat->members[i]);
     }
 }
 
@@ -297,7 +298,7 @@ mesh_err store_marks_read(store_fsm *fsm, store_chat *chat, store_member *member
 
 /* ---- notices from the user's shard ---- */
 
-static void take_delivered(store_fsm *fsm, store_chat *chat, store_member *member, uint64_t seq)
+static void apply_delivered(store_fsm *fsm, store_chat *chat, store_member *member, uint64_t seq)
 {
     store_marks_change change;
     if (seq > mesh_max(member->delivered_seq, member->read_seq) && !store_people_away(chat, member)) {
@@ -308,7 +309,7 @@ static void take_delivered(store_fsm *fsm, store_chat *chat, store_member *membe
     }
 }
 
-static void take_hide(store_fsm *fsm, store_chat *chat, store_member *member, uint64_t hide)
+static void apply_hide(store_fsm *fsm, store_chat *chat, store_member *member, uint64_t hide)
 {
     store_marks_change change;
     if (hide > member->hide) {
@@ -333,8 +334,8 @@ void store_marks_take_chat(store_fsm *fsm, const Mesh__Marks *marks)
         return; /* the chat was restored to a time before the user joined */
     }
     uint64_t end = store_member_end(member, chat->head_seq);
-    take_hide(fsm, chat, member, marks->hide);
-    take_delivered(fsm, chat, member, marks->delivered_seq < end ? marks->delivered_seq : end);
+    apply_hide(fsm, chat, member, marks->hide);
+    apply_delivered(fsm, chat, member, marks->delivered_seq < end ? marks->delivered_seq : end);
     uint64_t read = marks->read_seq < end ? marks->read_seq : end;
     if (read > member->read_seq) {
         err = store_marks_read(fsm, chat, member, read, true);

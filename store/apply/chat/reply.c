@@ -57,8 +57,8 @@ void store_reply_mention(store_fsm *fsm, const store_chat *chat, char *const *us
     }
 }
 
-static mesh_fault answer_to(store_fsm *fsm, const store_chat *chat, const store_member *by, uint64_t seq,
-                            Mesh__Entry *entry)
+static mesh_fault set_reply_target(store_fsm *fsm, const store_chat *chat, const store_member *by, uint64_t seq,
+                                   Mesh__Entry *entry)
 {
     Mesh__Entry *to;
     mesh_fault fault = find_message(fsm, chat, by, seq, &to);
@@ -84,7 +84,7 @@ mesh_fault store_reply_prepare(store_fsm *fsm, const store_chat *chat, const sto
         entry->forwarded->sender_name = send->forwarded->sender_name;
         entry->forwarded->ts_ms = send->forwarded->ts_ms;
     }
-    return send->reply_to != 0 ? answer_to(fsm, chat, by, send->reply_to, entry) : FAULT_NONE;
+    return send->reply_to != 0 ? set_reply_target(fsm, chat, by, send->reply_to, entry) : FAULT_NONE;
 }
 
 void store_reply_count(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry)

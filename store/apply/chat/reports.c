@@ -36,7 +36,7 @@ static void save(store_fsm *fsm, const char *chat, uint64_t seq, const Mesh__Rep
 }
 
 /* Adds the user's reason to the report, replacing any earlier reason from the same user. */
-static void complain(store_fsm *fsm, Mesh__ReportItem *item, const Mesh__Report *report)
+static void add_reason(store_fsm *fsm, Mesh__ReportItem *item, const Mesh__Report *report)
 {
     Mesh__Complaint **list = mesh_arena_alloc(fsm->arena, (item->n_complaints + 1) * sizeof *list);
     size_t at = 0;
@@ -66,14 +66,14 @@ static bool may_report(const store_chat *chat, const Mesh__Report *report)
            (store_chat_is_open(chat) || store_member_entitled(member, report->seq));
 }
 
-/* Counts one more reported message if the chat is below its limit, and sets *room_p accordingly. */
-static mesh_err count(store_fsm *fsm, const char *chat, bool *room_p)
+/* Counts one more reported message if the chat is below its limit, and sets *below_limit_p accordingly. */
+static mesh_err count(store_fsm *fsm, const char *chat, bool *below_limit_p)
 {
     Mesh__ReportItem *counter;
     mesh_err err = load(fsm, chat, 0, &counter);
     if (err == MESH_OK) {
-        *room_p = counter->count < STORE_REPORTS_CHAT;
-        counter->count += *room_p ? 1 : 0;
+        *below_limit_p = counter->count < STORE_REPORTS_CHAT;
+        counter->count += *below_limit_p ? 1 : 0;
         save(fsm, chat, 0, counter);
     }
     return err;
@@ -82,14 +82,14 @@ static mesh_err count(store_fsm *fsm, const char *chat, bool *room_p)
 static mesh_err keep(store_fsm *fsm, const Mesh__Report *report, const Mesh__Entry *entry)
 {
     Mesh__ReportItem *item;
-    bool room = true;
+    bool below_limit = true;
     mesh_err err = load(fsm, report->chat, report->seq, &item);
     if (err == MESH_OK && item->entry == NULL) {
         item->entry = (Mesh__Entry *)(uintptr_t)entry;
-        err = count(fsm, report->chat, &room);
+        err = count(fsm, report->chat, &below_limit);
     }
-    if (err == MESH_OK && room) {
-        complain(fsm, item, report);
+    if (err == MESH_OK && below_limit) {
+        add_reason(fsm, item, report);
         save(fsm, report->chat, report->seq, item);
     }
     return err;
@@ -141,7 +141,7 @@ void store_apply_report_done(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
     /* The empty value hides the row from later messages of this log entry. */
     store_rows_put(fsm->rows, &key, (mesh_slice){ NULL, 0 }, STORE_ROW_ENTRY);
     store_rows_delete(fsm->rows, &key);
-    fsm->forgets = true;
+    fsm->needs_purge = true;
     counter->count -= counter->count > 0 ? 1 : 0;
     save(fsm, done->chat, 0, counter);
     store_fsm_done(fsm->arena, answer);

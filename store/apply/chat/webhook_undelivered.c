@@ -57,7 +57,7 @@ static mesh_err find_late(store_fsm *fsm, const store_chat *chat, const store_we
 /* Returns the seq up to which the member has received all messages from others, or UINT64_MAX if the member is never
  * reported. As with push notifications, that includes unanswered message requests. It also includes application users,
  * which have no device. */
-static uint64_t has_upto(const store_chat *chat, const store_member *member)
+static uint64_t received_upto(const store_chat *chat, const store_member *member)
 {
     if (!store_member_present(member) || member->request % 2 == 1 || member->app || store_people_away(chat, member)) {
         return UINT64_MAX;
@@ -70,18 +70,18 @@ static uint64_t has_upto(const store_chat *chat, const store_member *member)
 bool store_webhook_queue_came_back(const store_chat *chat, const Mesh__HookNews *news)
 {
     const store_member *member = store_chat_member(chat, news->user);
-    return member == NULL || has_upto(chat, member) >= news->seq;
+    return member == NULL || received_upto(chat, member) >= news->seq;
 }
 
-static mesh_err tell(store_fsm *fsm, const store_chat *chat, const store_webhook_queue *hook, const char *user,
-                     uint64_t seq)
+static mesh_err report_member(store_fsm *fsm, const store_chat *chat, const store_webhook_queue *hook, const char *user,
+                              uint64_t seq)
 {
     Mesh__HookNews row = MESH__HOOK_NEWS__INIT;
-    Mesh__HookNews *told;
+    Mesh__HookNews *reported;
     store_key key;
     store_key_hook_news(&key, chat->slot, chat->id, hook->name, STORE_WEBHOOK_QUEUE_TOLD, user, 0);
-    mesh_err err = store_webhook_queue_row(fsm, &key, &told);
-    if (err != MESH_OK || (told != NULL && !store_webhook_queue_came_back(chat, told))) {
+    mesh_err err = store_webhook_queue_row(fsm, &key, &reported);
+    if (err != MESH_OK || (reported != NULL && !store_webhook_queue_came_back(chat, reported))) {
         return err;
     }
     row.user = (char *)(uintptr_t)user;
@@ -91,15 +91,15 @@ static mesh_err tell(store_fsm *fsm, const store_chat *chat, const store_webhook
     return MESH_OK;
 }
 
-static mesh_err look(store_fsm *fsm, const store_chat *chat, const store_webhook_queue *hook, const Mesh__HookNews *due,
-                     late *l)
+static mesh_err check_members(store_fsm *fsm, const store_chat *chat, const store_webhook_queue *hook,
+                              const Mesh__HookNews *due, late *l)
 {
     mesh_err err = find_late(fsm, chat, hook, due->seq, l);
     for (size_t i = 0; i < chat->n_members && err == MESH_OK && l->last > 0; i++) {
         const store_member *member = chat->members[i];
         uint64_t last = member == l->by ? l->last_others : l->last;
-        if (last > has_upto(chat, member)) {
-            err = tell(fsm, chat, hook, member->user, last);
+        if (last > received_upto(chat, member)) {
+            err = report_member(fsm, chat, hook, member->user, last);
         }
     }
     return err;
@@ -124,7 +124,7 @@ void store_apply_hook_missed(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
     }
     err = err == MESH_OK ? store_chats_get(fsm->chats, id, &chat) : err;
     if (err == MESH_OK) {
-        err = look(fsm, chat, hook, due, &l);
+        err = check_members(fsm, chat, hook, due, &l);
     }
     if (err != MESH_OK && err != MESH_NOT_FOUND) {
         fsm->error = MESH_CORRUPT;

@@ -7,7 +7,7 @@
 #include "store/apply/common/names.h"
 
 /* Truncates text to STORE_QUOTE_BYTES, at a UTF-8 character boundary. */
-static ProtobufCBinaryData beginning(ProtobufCBinaryData text)
+static ProtobufCBinaryData truncate_quote(ProtobufCBinaryData text)
 {
     if (text.len > STORE_QUOTE_BYTES) {
         text.len = STORE_QUOTE_BYTES;
@@ -23,7 +23,7 @@ static void fill_quote(Mesh__Quote *quote, const Mesh__Entry *of)
     quote->sender = of->sender;
     quote->sender_name = of->sender_name;
     quote->deleted = of->deleted;
-    quote->body = beginning(of->body);
+    quote->body = truncate_quote(of->body);
     quote->edited_seq = of->edited_seq;
 }
 
@@ -67,7 +67,7 @@ static bool names_erased(const Mesh__Entry *copy, const Mesh__Entry *now)
     return now->erased && names;
 }
 
-static void take_names(Mesh__Entry *copy, const Mesh__Entry *now)
+static void clear_names(Mesh__Entry *copy, const Mesh__Entry *now)
 {
     static char none[] = "";
     copy->sender_name = is_named(copy->sender, copy->sender_name, now) ? none : copy->sender_name;
@@ -83,7 +83,7 @@ bool store_entry_resolve_concerns(const Mesh__Entry *copy, const Mesh__Entry *no
 }
 
 /* Copies the fields that an edit can change. */
-static void take_text(Mesh__Entry *copy, const Mesh__Entry *now)
+static void copy_text(Mesh__Entry *copy, const Mesh__Entry *now)
 {
     copy->body = now->body;
     copy->n_mentions = now->n_mentions;
@@ -94,7 +94,7 @@ static void take_text(Mesh__Entry *copy, const Mesh__Entry *now)
     copy->deleted = now->deleted;
 }
 
-static void take_deletion(Mesh__Entry *copy)
+static void mark_deleted(Mesh__Entry *copy)
 {
     static char none[] = "";
     copy->deleted = true;
@@ -167,22 +167,22 @@ void store_entry_resolve_renew(mesh_arena *arena, Mesh__Entry *copy, const Mesh_
     if (copy->quote != NULL && copy->quote->seq == now->seq && !copy->quote->closed) {
         Mesh__Quote *quote = mesh_arena_alloc(arena, sizeof *quote);
         *quote = *copy->quote;
-        quote->body = beginning(now->body);
+        quote->body = truncate_quote(now->body);
         quote->deleted = now->deleted;
         quote->edited_seq = now->edited_seq;
         quote->sender_name = now->erased && strcmp(quote->sender, now->sender) == 0 ? none : quote->sender_name;
         copy->quote = quote;
     }
     if (names_erased(copy, now)) {
-        take_names(copy, now);
+        clear_names(copy, now);
     }
     if (copy->seq != now->seq && !is_edit_of(copy, now)) {
         return;
     }
     if (now->deleted) {
-        take_deletion(copy);
+        mark_deleted(copy);
     } else {
-        take_text(copy, now);
+        copy_text(copy, now);
     }
 }
 
@@ -234,7 +234,7 @@ mesh_err store_entry_resolve_fill(store_fsm *fsm, mesh_arena *arena, Mesh__Entry
         return MESH_OK;
     }
     if (err == MESH_OK && edit) {
-        take_text(entry, of);
+        copy_text(entry, of);
     } else if (err == MESH_OK) {
         fill_quote(entry->quote, of);
     }

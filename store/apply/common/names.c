@@ -43,7 +43,7 @@ void store_people_sender(mesh_arena *arena, const store_chat *chat, Mesh__Entry 
     }
 }
 
-static bool is_about_people(const Mesh__Entry *entry)
+static bool is_membership_entry(const Mesh__Entry *entry)
 {
     return (entry->kind >= MESH__ENTRY_KIND__ENTRY_CREATED && entry->kind <= MESH__ENTRY_KIND__ENTRY_LEFT) ||
            entry->kind == MESH__ENTRY_KIND__ENTRY_ROLE;
@@ -51,7 +51,7 @@ static bool is_about_people(const Mesh__Entry *entry)
 
 void store_people_users(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, Mesh__Entry *entry)
 {
-    size_t n = is_about_people(entry) ? mesh_min(entry->n_users, STORE_NAMED_USERS) : 0;
+    size_t n = is_membership_entry(entry) ? mesh_min(entry->n_users, STORE_NAMED_USERS) : 0;
     bool known = false;
     char **names = n > 0 ? mesh_arena_alloc(arena, n * sizeof *names) : NULL;
     for (size_t i = 0; i < n; i++) {

@@ -7,7 +7,7 @@
 
 bool store_marks_full(const store_fsm *fsm)
 {
-    return fsm->marks_work >= STORE_MARKS_WORK || fsm->marks_bytes >= STORE_MARKS_BYTES;
+    return fsm->notice_work >= STORE_MARKS_WORK || fsm->notice_bytes >= STORE_MARKS_BYTES;
 }
 
 void store_marks_give(store_fsm *fsm, const Mesh__Marks *marks)
@@ -21,9 +21,9 @@ void store_marks_give(store_fsm *fsm, const Mesh__Marks *marks)
 
 void store_marks_owe(store_fsm *fsm, const Mesh__Marks *marks)
 {
-    if (fsm->n_marks == fsm->cap_marks) {
-        fsm->cap_marks = fsm->cap_marks == 0 ? 64 : 2 * fsm->cap_marks;
-        fsm->marks = mesh_realloc(fsm->marks, fsm->cap_marks * sizeof *fsm->marks);
+    if (fsm->n_notices == fsm->cap_notices) {
+        fsm->cap_notices = fsm->cap_notices == 0 ? 64 : 2 * fsm->cap_notices;
+        fsm->notices = mesh_realloc(fsm->notices, fsm->cap_notices * sizeof *fsm->notices);
     }
     Mesh__Marks *copy = mesh_arena_alloc(fsm->arena, sizeof *copy);
     *copy = *marks;
@@ -48,7 +48,7 @@ void store_marks_owe(store_fsm *fsm, const Mesh__Marks *marks)
         copy->erasing = mesh_arena_alloc(fsm->arena, sizeof *copy->erasing);
         *copy->erasing = *marks->erasing;
     }
-    fsm->marks[fsm->n_marks++] = copy;
-    fsm->marks_bytes += mesh_wire_size(copy);
+    fsm->notices[fsm->n_notices++] = copy;
+    fsm->notice_bytes += mesh_wire_size(copy);
     mesh_stats_add(fsm->stats, STORE_M_MARKS_OWED, 1);
 }

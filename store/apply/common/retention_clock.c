@@ -18,7 +18,7 @@ static uint64_t first_ms(const store_fsm *fsm)
     return fsm->last_id != 0 ? fsm->last_id >> 22 : fsm->stamp;
 }
 
-static void tell_doubt(const store_fsm *fsm, uint64_t ahead_ms)
+static void log_clock_jump(const store_fsm *fsm, uint64_t ahead_ms)
 {
     mesh_log(MESH_WARN, "clock_leapt", "shard=%u ahead_h=%" PRIu64 " reason=%s next=%s", fsm->shard,
              ahead_ms / STORE_RETENTION_CLOCK_HOUR_MS,
@@ -32,12 +32,12 @@ void store_apply_tick(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     store_calendar c = fsm->calendar;
     c.ms = (c.ms != 0 ? c.ms : first_ms(fsm)) + msg->tick->ran_ms;
     uint64_t ahead = fsm->stamp > c.ms ? fsm->stamp - c.ms : 0;
-    bool leapt = ahead > STORE_RETENTION_CLOCK_LEAP_MS;
-    if (leapt && c.doubted_from_ms == 0) {
+    bool jumped = ahead > STORE_RETENTION_CLOCK_LEAP_MS;
+    if (jumped && c.doubted_from_ms == 0) {
         c.doubted_from_ms = c.ms;
-        tell_doubt(fsm, ahead);
+        log_clock_jump(fsm, ahead);
     }
-    bool doubted = leapt && c.ms - c.doubted_from_ms < STORE_RETENTION_CLOCK_DOUBT_MS;
-    fsm->calendar = doubted ? c : (store_calendar){ .ms = fsm->stamp };
-    mesh_stats_set(fsm->stats, STORE_M_CLOCK_AHEAD_MS, doubted ? ahead : 0);
+    bool untrusted = jumped && c.ms - c.doubted_from_ms < STORE_RETENTION_CLOCK_DOUBT_MS;
+    fsm->calendar = untrusted ? c : (store_calendar){ .ms = fsm->stamp };
+    mesh_stats_set(fsm->stats, STORE_M_CLOCK_AHEAD_MS, untrusted ? ahead : 0);
 }

@@ -16,7 +16,7 @@ const store_webhook_queue *store_webhook_queue_find(const store_fsm *fsm, const 
     return i < fsm->n_hooks ? &fsm->hooks[i] : NULL;
 }
 
-static void take_list(store_fsm *fsm, const Mesh__Hooks *list)
+static void set_list(store_fsm *fsm, const Mesh__Hooks *list)
 {
     store_webhook_queue hooks[MESH_HOOKS_MAX];
     memset(hooks, 0, sizeof hooks);
@@ -66,22 +66,22 @@ mesh_err store_webhook_queue_load(store_fsm *fsm)
     if (err != MESH_OK || ((const Mesh__Hooks *)row)->n_hooks > MESH_HOOKS_MAX) {
         return MESH_CORRUPT;
     }
-    take_list(fsm, (const Mesh__Hooks *)row);
+    set_list(fsm, (const Mesh__Hooks *)row);
     return MESH_OK;
 }
 
 void store_apply_hooks(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     (void)answer;
-    take_list(fsm, msg->hooks);
+    set_list(fsm, msg->hooks);
     save_list(fsm);
 }
 
 /* ---- queuing events ---- */
 
 /* Builds the key of an event row. Every report gets its own row. Other events keep only the latest value per member. */
-static void news_key(store_key *key, const store_fsm *fsm, const char *chat, const char *hook,
-                     const Mesh__HookNews *news)
+static void event_key(store_key *key, const store_fsm *fsm, const char *chat, const char *hook,
+                      const Mesh__HookNews *news)
 {
     uint64_t seq = news->kind == MESH__HOOK_KIND__HOOK_REPORTED ? news->seq : 0;
     store_key_hook_news(key, mesh_id_slot(fsm->hash_key, chat), chat, hook, (unsigned)news->kind, news->user, seq);
@@ -111,7 +111,7 @@ void store_webhook_queue_drop(store_fsm *fsm, const store_key *key)
 }
 
 /* Lists the chat in fsm->hooked, so that the leader schedules a job for it once this log entry is applied. */
-static void note(store_fsm *fsm, const store_webhook_queue *hook, const char *chat)
+static void schedule(store_fsm *fsm, const store_webhook_queue *hook, const char *chat)
 {
     store_hooked *hooked = mesh_arena_alloc(fsm->arena, sizeof *hooked);
     *hooked =
@@ -211,7 +211,7 @@ void store_webhook_queue_entry(store_fsm *fsm, const store_chat *chat, const Mes
             row.seq = entry->seq;
             store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
         }
-        note(fsm, hook, chat->id);
+        schedule(fsm, hook, chat->id);
     }
 }
 
@@ -227,9 +227,9 @@ void store_webhook_queue_news(store_fsm *fsm, const store_chat *chat, Mesh__Hook
     for (size_t i = 0; i < fsm->n_hooks; i++) {
         store_key key;
         if ((fsm->hooks[i].kinds & 1u << kind) != 0 && store_webhook_queue_may_know(&fsm->hooks[i], chat->id)) {
-            news_key(&key, fsm, chat->id, fsm->hooks[i].name, &row);
+            event_key(&key, fsm, chat->id, fsm->hooks[i].name, &row);
             store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
-            note(fsm, &fsm->hooks[i], chat->id);
+            schedule(fsm, &fsm->hooks[i], chat->id);
         }
     }
 }
@@ -237,7 +237,7 @@ void store_webhook_queue_news(store_fsm *fsm, const store_chat *chat, Mesh__Hook
 /* ---- acknowledged events ---- */
 
 /* Advances the webhook's cursor past done->upto. An older HookDone has no effect. */
-static mesh_err move_on(store_fsm *fsm, const Mesh__HookDone *done)
+static mesh_err advance_cursor(store_fsm *fsm, const Mesh__HookDone *done)
 {
     store_key key;
     store_chat *chat;
@@ -261,13 +261,13 @@ static mesh_err move_on(store_fsm *fsm, const Mesh__HookDone *done)
 }
 
 /* Deletes the acknowledged event rows, except those that a newer event for the same user has replaced. */
-static mesh_err forget_news(store_fsm *fsm, const Mesh__HookDone *done)
+static mesh_err delete_events(store_fsm *fsm, const Mesh__HookDone *done)
 {
     mesh_err err = MESH_OK;
     for (size_t i = 0; i < done->n_news && err == MESH_OK; i++) {
         store_key key;
         Mesh__HookNews *row;
-        news_key(&key, fsm, done->chat, done->hook, done->news[i]);
+        event_key(&key, fsm, done->chat, done->hook, done->news[i]);
         err = store_webhook_queue_row(fsm, &key, &row);
         if (err == MESH_OK && row != NULL && row->seq <= done->news[i]->seq) {
             store_webhook_queue_drop(fsm, &key);
@@ -276,7 +276,7 @@ static mesh_err forget_news(store_fsm *fsm, const Mesh__HookDone *done)
     return err;
 }
 
-static mesh_err forget_all(store_fsm *fsm, const Mesh__HookDone *done)
+static mesh_err delete_queue(store_fsm *fsm, const Mesh__HookDone *done)
 {
     store_key key;
     store_key_hook(&key, fsm->slot, done->chat, done->hook);
@@ -310,10 +310,10 @@ void store_apply_hook_done(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     mesh_err err = MESH_OK;
     (void)answer;
     if (done->gone) {
-        err = store_webhook_queue_find(fsm, done->hook) == NULL ? forget_all(fsm, done) : MESH_OK;
+        err = store_webhook_queue_find(fsm, done->hook) == NULL ? delete_queue(fsm, done) : MESH_OK;
     } else {
-        err = move_on(fsm, done);
-        err = err == MESH_OK ? forget_news(fsm, done) : err;
+        err = advance_cursor(fsm, done);
+        err = err == MESH_OK ? delete_events(fsm, done) : err;
     }
     if (err != MESH_OK) {
         fsm->error = MESH_CORRUPT;

@@ -107,16 +107,16 @@ typedef struct store_fsm {
     /* State of the log entry being applied. Arena allocations are valid until the next entry. */
     mesh_arena *arena;
     uint64_t stamp;
-    uint64_t trace;           /* trace ID of the current message */
-    Mesh__RoomCheck room;     /* from the current message; see store_fsm_room */
-    bool known;               /* the current message may only add registered users to a chat */
-    const Mesh__Begin *begin; /* daily quotas of the current message; NULL if none apply */
-    const Mesh__Fault *over;  /* the error to return for an exhausted daily quota, or NULL */
-    char **strangers;         /* users that the router must check first, or an unknown user */
-    size_t n_strangers;
+    uint64_t trace;                 /* trace ID of the current message */
+    Mesh__RoomCheck room;           /* from the current message; see store_fsm_room */
+    bool known;                     /* the current message may only add registered users to a chat */
+    const Mesh__Begin *begin;       /* daily quotas of the current message; NULL if none apply */
+    const Mesh__Fault *quota_fault; /* the error to return for an exhausted daily quota, or NULL */
+    char **fault_users;             /* users that the router must check first, or an unknown user */
+    size_t n_fault_users;
     mesh_slot slot;   /* slot of the current message's key */
     uint64_t read_ms; /* wall-clock time of the read request being served; handlers must use `stamp` */
-    bool forgets;     /* this entry deletes or replaces text, which must be purged from disk */
+    bool needs_purge; /* this entry deletes or replaces text, which must be purged from disk */
     bool ring_changed;
     bool slots_changed; /* a slot started to leave, arrived, or had rows deleted */
     mesh_slot *moved;   /* slots for store_slot_settle to process after the last message */
@@ -132,11 +132,11 @@ typedef struct store_fsm {
     struct store_presence_news *watchers; /* presence visibility changes; store/apply/user/presence.h */
     struct store_erase_job *erasing;      /* pending erasure steps; store/apply/user/erase.h */
     struct store_message_retention_job *expiring; /* pending expiry; store/apply/chat/message_retention.h */
-    Mesh__Marks **marks;                          /* queued notices; store/apply/common/notice.h */
-    size_t n_marks, cap_marks;
-    size_t marks_work, marks_bytes; /* notice budget used by this entry */
-    mesh_arena *row_arena;          /* scratch space for one row at a time */
-    uint64_t ticket;                /* write ticket of the last applied entry's batch */
+    Mesh__Marks **notices;                        /* queued notices; store/apply/common/notice.h */
+    size_t n_notices, cap_notices;
+    size_t notice_work, notice_bytes; /* notice budget used by this entry */
+    mesh_arena *row_arena;            /* scratch space for one row at a time */
+    uint64_t ticket;                  /* write ticket of the last applied entry's batch */
     mesh_err error;
     mesh_buf scratch;
 } store_fsm;

@@ -2,7 +2,7 @@
 #include "store/apply/model/permissions.h"
 
 /* By default, admins may add, rename and pin, and members may post. In a direct chat, both users may pin and post. */
-static Mesh__Role first_role(const store_chat *chat, store_action action)
+static Mesh__Role default_role(const store_chat *chat, store_action action)
 {
     bool all = action == STORE_POST || (action == STORE_PIN && chat->kind == MESH__CHAT_KIND__CHAT_DIRECT);
     return all ? MESH__ROLE__ROLE_MEMBER : MESH__ROLE__ROLE_ADMIN;
@@ -15,7 +15,7 @@ bool store_chat_is_open(const store_chat *chat)
 
 Mesh__Role store_permissions_role(const store_chat *chat, store_action action)
 {
-    return chat->may[action] != MESH__ROLE__ROLE_NONE ? chat->may[action] : first_role(chat, action);
+    return chat->may[action] != MESH__ROLE__ROLE_NONE ? chat->may[action] : default_role(chat, action);
 }
 
 bool store_permissions_may(const store_chat *chat, const store_member *by, store_action action)

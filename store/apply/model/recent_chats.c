@@ -77,7 +77,7 @@ void store_recent_drop(store_recent **recent_p)
     *recent_p = NULL;
 }
 
-static void take_out_empty(store_recent *recent)
+static void compact(store_recent *recent)
 {
     size_t n = 0;
     for (size_t i = 0; i < recent->n; i++) {
@@ -88,10 +88,10 @@ static void take_out_empty(store_recent *recent)
     recent->n = n;
 }
 
-static void put_last(store_recent *recent, place p)
+static void append(store_recent *recent, place p)
 {
     if (recent->n == recent->cap && recent->n > 2 * recent->chats) {
-        take_out_empty(recent);
+        compact(recent);
     }
     if (recent->n == recent->cap) {
         recent->cap = recent->cap == 0 ? 64 : 2 * recent->cap;
@@ -107,7 +107,7 @@ void store_recent_add(store_recent *recent, mesh_slice chat, uint64_t inbox_seq,
     mesh_buf_put(&recent->ids, "", 1);
     recent->chats++;
     recent->all->chats++;
-    put_last(recent, p);
+    append(recent, p);
 }
 
 void store_recent_part(store_recent *recent)
@@ -181,7 +181,7 @@ void store_recent_move(store_recent **recent_p, const char *chat, uint64_t from,
         recent->places[at] = p;
     } else {
         recent->places[at].chat = EMPTY;
-        put_last(recent, p);
+        append(recent, p);
     }
 }
 

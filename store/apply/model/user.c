@@ -213,7 +213,7 @@ mesh_err store_users_get(store_users *users, const char *id, store_user **user_p
 
 /* Grows the device array by doubling. Allocating STORE_DEVICES_MAX elements up front would dominate the cache's memory
  * use. */
-static void make_room(store_user *user)
+static void grow_devices(store_user *user)
 {
     size_t n = user->n_devices;
     if ((n & (n - 1)) == 0) {
@@ -229,7 +229,7 @@ static mesh_err load_device(store_users *users, store_user *user, mesh_slice id,
         return MESH_CORRUPT;
     }
     const Store__DeviceRow *row = (const Store__DeviceRow *)message;
-    make_room(user);
+    grow_devices(user);
     store_device *device = &user->devices[user->n_devices++];
     *device = (store_device){ .cursor = row->cursor,
                               .generation = row->generation,
@@ -415,7 +415,7 @@ store_device *store_user_add_device(store_user *user, const char *id, store_rows
         }
         drop_device(user, oldest, rows);
     }
-    make_room(user);
+    grow_devices(user);
     size_t at = 0;
     while (at < user->n_devices && strcmp(user->devices[at].id, id) < 0) {
         at++;

@@ -122,7 +122,7 @@ static uint64_t visible_upto(const view *v, uint64_t seq)
 
 /* Skips a missing entry, which should never occur in a chat. Returns the next visible seq that exists, or 0 if there is
  * none. */
-static uint64_t beyond_hole(const view *v, store_kv_iter *it, uint64_t seq, bool up)
+static uint64_t skip_missing(const view *v, store_kv_iter *it, uint64_t seq, bool up)
 {
     store_key key;
     store_fsm_absent(v->fsm, v->chat->id, seq);
@@ -184,7 +184,8 @@ static mesh_err unpack(const view *v, uint64_t seq, mesh_slice value, Mesh__Entr
 
 /* Reads up to `limit` entries into `to`, starting at seq and moving up or down. *next_p is the next visible seq that
  * was not read, or 0. Stops at the page's byte and element limits, but always includes the first entry of a page. */
-static mesh_err take(view *v, uint64_t seq, bool up, size_t limit, Mesh__Entry **to, size_t *n_p, uint64_t *next_p)
+static mesh_err read_entries(view *v, uint64_t seq, bool up, size_t limit, Mesh__Entry **to, size_t *n_p,
+                             uint64_t *next_p)
 {
     size_t n = 0;
     store_key key;
@@ -205,7 +206,7 @@ static mesh_err take(view *v, uint64_t seq, bool up, size_t limit, Mesh__Entry *
                 err = MESH_CORRUPT;
                 break;
             }
-            seq = beyond_hole(v, it, seq, up);
+            seq = skip_missing(v, it, seq, up);
             at = 0;
             continue;
         }
@@ -253,20 +254,20 @@ static mesh_err fill_page(view *v, const Mesh__History *history, Mesh__Page *pag
     uint64_t head = v->chat->head_seq; /* the request may contain any seq, so clamp to the head */
     if (history->after > 0 || history->from_start) {
         uint64_t after = history->after < head ? history->after : head;
-        err = take(v, visible_from(v, after + 1), true, limit, page->entries, &page->n_entries, &next);
+        err = read_entries(v, visible_from(v, after + 1), true, limit, page->entries, &page->n_entries, &next);
         page->has_more = next != 0;
         return err;
     }
     uint64_t last = history->before > 0 ? history->before - 1 : history->around > 0 ? history->around : head;
     last = last < head ? last : head;
     size_t older = history->around > 0 && history->before == 0 ? (limit + 1) / 2 : limit;
-    err = take(v, visible_upto(v, last), false, older, page->entries, &page->n_entries, &next);
+    err = read_entries(v, visible_upto(v, last), false, older, page->entries, &page->n_entries, &next);
     reverse(page->entries, page->n_entries);
     page->has_more = next != 0;
     if (err == MESH_OK && older < limit) {
         size_t n;
-        err = take(v, visible_from(v, last + 1), true, limit - page->n_entries, page->entries + page->n_entries, &n,
-                   &next);
+        err = read_entries(v, visible_from(v, last + 1), true, limit - page->n_entries, page->entries + page->n_entries,
+                           &n, &next);
         page->n_entries += n;
         page->has_more_after = next != 0;
     } else if (history->around > 0 && history->before == 0) {

@@ -54,7 +54,7 @@ static bool is_excepted(const Mesh__Shown *shown, const char *watcher)
     return i < shown->n_except;
 }
 
-static bool lets_know(const Mesh__Shown *shown, const relation *r, const char *watcher)
+static bool is_visible_to(const Mesh__Shown *shown, const relation *r, const char *watcher)
 {
     static const Mesh__Shown known = MESH__SHOWN__INIT;
     shown = shown != NULL ? shown : &known;
@@ -64,7 +64,7 @@ static bool lets_know(const Mesh__Shown *shown, const relation *r, const char *w
     return (r->contact || (r->wrote && shown->to == MESH__CIRCLE__CIRCLE_KNOWN)) && !is_excepted(shown, watcher);
 }
 
-static uint32_t judge(const Mesh__Audience *audience, const relation *r, const char *user, const char *watcher)
+static uint32_t visibility(const Mesh__Audience *audience, const relation *r, const char *user, const char *watcher)
 {
     if (strcmp(user, watcher) == 0) {
         return STORE_MAY_ONLINE | STORE_MAY_LAST_SEEN;
@@ -72,8 +72,8 @@ static uint32_t judge(const Mesh__Audience *audience, const relation *r, const c
     if (r->blocked) {
         return 0;
     }
-    return (lets_know(audience->online, r, watcher) ? STORE_MAY_ONLINE : 0u) |
-           (lets_know(audience->last_seen, r, watcher) ? STORE_MAY_LAST_SEEN : 0u);
+    return (is_visible_to(audience->online, r, watcher) ? STORE_MAY_ONLINE : 0u) |
+           (is_visible_to(audience->last_seen, r, watcher) ? STORE_MAY_LAST_SEEN : 0u);
 }
 
 /* Fills in the user's status and last seen time, as far as any of the watchers may see them. */
@@ -108,7 +108,7 @@ void store_presence_permit(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *m
     for (size_t i = 0; i < ask->n_watchers && err == MESH_OK; i++) {
         relation r = { 0 };
         err = relate(fsm, arena, user, ask->watchers[i], &r);
-        any |= permits->may[permits->n_may++] = judge(&audience, &r, user->id, ask->watchers[i]);
+        any |= permits->may[permits->n_may++] = visibility(&audience, &r, user->id, ask->watchers[i]);
     }
     err = err == MESH_OK ? fill(fsm, arena, user, any, permits) : err;
     if (err != MESH_OK) {

@@ -12,31 +12,31 @@
 #include "store/apply/common/state_feed.h"
 #include "store/apply/user/push.h"
 
-typedef struct got { /* a message from another user that the user has not seen on any device */
+typedef struct unseen_message { /* a message from another user that the user has not seen on any device */
     size_t chat;
     uint64_t inbox_seq, seq, count, ts_ms;
-} got;
+} unseen_message;
 
-typedef struct wanted { /* a chat with unseen messages */
+typedef struct unseen_chat { /* a chat with unseen messages */
     Mesh__PushChat *chat;
     uint64_t read_count; /* message count up to which the user has read or written */
     uint64_t newest;     /* inbox_seq of the newest message that warrants a notification, or 0 */
     bool silent;         /* the chat is a message request, or the user has left it */
     size_t n_mentions;
     uint64_t *mentions;
-} wanted;
+} unseen_chat;
 
-typedef struct maker {
+typedef struct builder {
     store_fsm *fsm;
     mesh_arena *arena;
     const store_user *user;
     uint64_t now_ms;
     bool previews;
-    size_t n_got, n_chats;
+    size_t n_unseen, n_chats;
     size_t named; /* referenced entries (body_elsewhere) read so far */
-    got *got;
-    wanted *chats; /* ordered by their newest message */
-} maker;
+    unseen_message *unseen;
+    unseen_chat *chats; /* ordered by their newest message */
+} builder;
 
 /* Errors: MESH_NOT_FOUND, MESH_CORRUPT. */
 static mesh_err get_row(store_fsm *fsm, mesh_arena *arena, const store_key *key, const ProtobufCMessageDescriptor *desc,
@@ -55,7 +55,7 @@ static mesh_err get_row(store_fsm *fsm, mesh_arena *arena, const store_key *key,
 /* ---- unseen messages ---- */
 
 /* Loads the user's state for the chat. */
-static mesh_err load_chat(maker *m, wanted *w, const char *chat)
+static mesh_err load_chat(builder *m, unseen_chat *w, const char *chat)
 {
     Store__UserChatRow row;
     const void *item = NULL;
@@ -79,7 +79,7 @@ static mesh_err load_chat(maker *m, wanted *w, const char *chat)
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-static mesh_err chat_of(maker *m, const Mesh__Entry *entry, size_t *at_p)
+static mesh_err chat_of(builder *m, const Mesh__Entry *entry, size_t *at_p)
 {
     size_t i = 0;
     while (i < m->n_chats && strcmp(m->chats[i].chat->chat, entry->chat) != 0) {
@@ -89,7 +89,7 @@ static mesh_err chat_of(maker *m, const Mesh__Entry *entry, size_t *at_p)
     if (i < m->n_chats) {
         return MESH_OK;
     }
-    wanted *w = &m->chats[m->n_chats++];
+    unseen_chat *w = &m->chats[m->n_chats++];
     w->chat = mesh_arena_alloc(m->arena, sizeof *w->chat);
     mesh__push_chat__init(w->chat);
     w->chat->chat = entry->chat;
@@ -111,7 +111,7 @@ mesh_err store_push_gone(store_fsm *fsm, const Mesh__Entry *row, bool *gone_p)
 }
 
 /* Like store_push_gone, but looks up only the newest STORE_PUSH_NAMED referenced entries. */
-static mesh_err is_gone(maker *m, const Mesh__Entry *row, bool *gone_p)
+static mesh_err is_gone(builder *m, const Mesh__Entry *row, bool *gone_p)
 {
     *gone_p = false;
     if (row->body_elsewhere && m->named++ >= STORE_PUSH_NAMED) {
@@ -120,7 +120,7 @@ static mesh_err is_gone(maker *m, const Mesh__Entry *row, bool *gone_p)
     return store_push_gone(m->fsm, row, gone_p);
 }
 
-static mesh_err take_row(maker *m, mesh_slice key, mesh_slice value)
+static mesh_err add_row(builder *m, mesh_slice key, mesh_slice value)
 {
     ProtobufCMessage *message;
     size_t chat;
@@ -140,7 +140,8 @@ static mesh_err take_row(maker *m, mesh_slice key, mesh_slice value)
     if (err == MESH_OK && !gone) {
         Mesh__PushChat *of = m->chats[chat].chat;
         of->last = of->last == NULL ? (Mesh__Entry *)message : of->last; /* rows are read newest first */
-        m->got[m->n_got++] = (got){ chat, store_key_number(key), entry->seq, entry->count, entry->ts_ms };
+        m->unseen[m->n_unseen++] =
+            (unseen_message){ chat, store_key_number(key), entry->seq, entry->count, entry->ts_ms };
     }
     return err;
 }
@@ -158,7 +159,7 @@ static uint64_t notified_all(const store_user *user)
 
 /* Collects the unseen inbox entries, newest first. Entries that were already notified are read only if a newer message
  * needs a notification. */
-static mesh_err read_inbox(maker *m)
+static mesh_err read_inbox(builder *m)
 {
     uint64_t seen = store_push_seen_upto(m->user);
     uint64_t notified = notified_all(m->user);
@@ -169,16 +170,16 @@ static mesh_err read_inbox(maker *m)
     size_t n = 0;
     for (store_kv_iter_last(it);
          err == MESH_OK && store_kv_iter_valid(it) && n < STORE_PUSH_ENTRIES &&
-         store_key_number(store_kv_iter_key(it)) > (m->n_got > 0 ? seen : mesh_max(seen, notified));
+         store_key_number(store_kv_iter_key(it)) > (m->n_unseen > 0 ? seen : mesh_max(seen, notified));
          store_kv_iter_prev(it), n++) {
-        err = take_row(m, store_kv_iter_key(it), store_kv_iter_value(it));
+        err = add_row(m, store_kv_iter_key(it), store_kv_iter_value(it));
     }
     err = err == MESH_OK ? store_kv_iter_status(it) : err;
     store_kv_iter_destroy(&it);
     return err;
 }
 
-static bool is_mention(const wanted *w, uint64_t seq)
+static bool is_mention(const unseen_chat *w, uint64_t seq)
 {
     size_t i = 0;
     while (i < w->n_mentions && w->mentions[i] != seq) {
@@ -195,11 +196,11 @@ typedef struct sums {
     uint64_t oldest_ms;
 } sums;
 
-static void count_messages(maker *m, sums *all)
+static void count_messages(builder *m, sums *all)
 {
-    for (size_t i = 0; i < m->n_got; i++) {
-        const got *g = &m->got[i];
-        wanted *w = &m->chats[g->chat];
+    for (size_t i = 0; i < m->n_unseen; i++) {
+        const unseen_message *g = &m->unseen[i];
+        unseen_chat *w = &m->chats[g->chat];
         bool mention = is_mention(w, g->seq);
         w->chat->messages++;
         w->chat->mentions += mention ? 1 : 0;
@@ -214,13 +215,13 @@ static void count_messages(maker *m, sums *all)
 }
 
 /* Only plain text is previewed, never encrypted or other content types. */
-static bool may_preview(const maker *m, const Mesh__Entry *entry)
+static bool may_preview(const builder *m, const Mesh__Entry *entry)
 {
     return m->previews && (entry->content_type[0] == '\0' || strcmp(entry->content_type, "text/plain") == 0);
 }
 
 /* Returns the message's text, reading the full entry if the row only references it. */
-static ProtobufCBinaryData text_of(const maker *m, const Mesh__Entry *row)
+static ProtobufCBinaryData text_of(const builder *m, const Mesh__Entry *row)
 {
     Mesh__Entry *entry;
     bool whole = row->body_elsewhere && store_fsm_entry_row(m->fsm, m->arena, row->chat, row->seq, &entry) == MESH_OK &&
@@ -230,7 +231,7 @@ static ProtobufCBinaryData text_of(const maker *m, const Mesh__Entry *row)
 
 /* Reduces the chat's last message to what a notification needs. Text leaves the store only if both the server and the
  * user enable previews. */
-static void strip_entry(const maker *m, Mesh__PushChat *chat)
+static void strip_entry(const builder *m, Mesh__PushChat *chat)
 {
     Mesh__Entry *entry = mesh_arena_alloc(m->arena, sizeof *entry);
     mesh__entry__init(entry);
@@ -252,7 +253,7 @@ static void strip_entry(const maker *m, Mesh__PushChat *chat)
     chat->last = entry;
 }
 
-static void put_name(const maker *m, Mesh__PushChat *chat)
+static void put_name(const builder *m, Mesh__PushChat *chat)
 {
     if (chat->kind == MESH__CHAT_KIND__CHAT_DIRECT) {
         chat->name = chat->last->sender_name;
@@ -262,7 +263,7 @@ static void put_name(const maker *m, Mesh__PushChat *chat)
     chat->name = name != NULL ? name : chat->name; /* unknown for a group on another shard */
 }
 
-static void put_chats(maker *m, Mesh__PushJob *job)
+static void put_chats(builder *m, Mesh__PushJob *job)
 {
     job->chats = mesh_arena_alloc(m->arena, STORE_PUSH_CHATS * sizeof *job->chats);
     for (size_t i = 0; i < m->n_chats && job->n_chats < STORE_PUSH_CHATS; i++) {
@@ -274,7 +275,7 @@ static void put_chats(maker *m, Mesh__PushJob *job)
     }
 }
 
-static mesh_err put_device(const maker *m, const store_device *device, bool looked, Mesh__PushJob *job)
+static mesh_err put_device(const builder *m, const store_device *device, bool looked, Mesh__PushJob *job)
 {
     const void *target;
     store_key key;
@@ -297,7 +298,7 @@ static mesh_err put_device(const maker *m, const store_device *device, bool look
 }
 
 /* Adds the devices that have a pending notification which is not deferred. */
-static mesh_err put_devices(const maker *m, const sums *all, bool looked, Mesh__PushJob *job, uint64_t *later_ms)
+static mesh_err put_devices(const builder *m, const sums *all, bool looked, Mesh__PushJob *job, uint64_t *later_ms)
 {
     mesh_err err = MESH_OK;
     job->devices = mesh_arena_alloc(m->arena, STORE_DEVICES_MAX * sizeof *job->devices);
@@ -317,7 +318,7 @@ static mesh_err put_devices(const maker *m, const sums *all, bool looked, Mesh__
 
 /* Counts the unread messages in all chats, for the app icon's badge. Sets *loud if any are in a chat that is not
  * muted. */
-static mesh_err count_badge(const maker *m, uint32_t *badge, bool *loud)
+static mesh_err count_badge(const builder *m, uint32_t *badge, bool *loud)
 {
     store_key prefix, key;
     store_key_user_chats(&prefix, m->user->slot, m->user->id);
@@ -351,13 +352,13 @@ static mesh_err count_badge(const maker *m, uint32_t *badge, bool *loud)
 }
 
 /* Returns true if the device shows a notification and may be sent a push that clears it. */
-static bool may_clear(const maker *m, const store_push *push)
+static bool may_clear(const builder *m, const store_push *push)
 {
     return push != NULL && push->unseen > 0 && push->cleared_ms + STORE_PUSH_CLEAR_MS <= m->now_ms;
 }
 
 /* Adds the devices that still show a notification although everything has been read. */
-static mesh_err put_shown(const maker *m, Mesh__PushJob *job)
+static mesh_err put_shown(const builder *m, Mesh__PushJob *job)
 {
     mesh_err err = MESH_OK;
     for (size_t i = 0; i < m->user->n_devices && err == MESH_OK; i++) {
@@ -372,7 +373,7 @@ static mesh_err put_shown(const maker *m, Mesh__PushJob *job)
     return err;
 }
 
-static mesh_err load_wishes(maker *m, Mesh__PushJob *job)
+static mesh_err load_preferences(builder *m, Mesh__PushJob *job)
 {
     const void *item;
     store_key key;
@@ -404,11 +405,11 @@ mesh_err store_push_job(store_fsm *fsm, mesh_arena *arena, const char *id, uint6
     if (err != MESH_OK || user->rung == 0 || !store_fsm_owns(fsm, user->slot)) {
         return err;
     }
-    maker m = { .fsm = fsm, .arena = arena, .user = user, .now_ms = now_ms };
+    builder m = { .fsm = fsm, .arena = arena, .user = user, .now_ms = now_ms };
     Mesh__PushJob *job = mesh_arena_alloc(arena, sizeof *job);
     mesh__push_job__init(job);
     job->test = test;
-    m.got = mesh_arena_alloc(arena, STORE_PUSH_ENTRIES * sizeof *m.got);
+    m.unseen = mesh_arena_alloc(arena, STORE_PUSH_ENTRIES * sizeof *m.unseen);
     m.chats = mesh_arena_alloc(arena, STORE_PUSH_ENTRIES * sizeof *m.chats);
     err = read_inbox(&m);
     if (err != MESH_OK) {
@@ -433,7 +434,7 @@ mesh_err store_push_job(store_fsm *fsm, mesh_arena *arena, const char *id, uint6
     job->era = store_fsm_era(fsm, user->slot);
     job->upto = user->head;
     job->oldest_ms = all.oldest_ms;
-    err = load_wishes(&m, job);
+    err = load_preferences(&m, job);
     err = err == MESH_OK ? count_badge(&m, &job->badge, &loud) : err;
     if (err == MESH_OK && clears && !loud) {
         err = put_shown(&m, job);

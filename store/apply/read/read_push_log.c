@@ -7,19 +7,19 @@
 #include "store/apply/read/read_push.h"
 #include "store/apply/user/push.h"
 
-typedef struct question {
+typedef struct query {
     store_fsm *fsm;
     mesh_arena *arena;
     store_user *user;
     const Mesh__PushAsk *ask;
     uint64_t now_ms;
     Mesh__PushTold *told;
-} question;
+} query;
 
 /* ---- notification log ---- */
 
 /* Reads the log lines that cover inbox_seq `upto` or later, newest first. */
-static mesh_err read_lines(question *q, uint64_t upto)
+static mesh_err read_lines(query *q, uint64_t upto)
 {
     store_key prefix;
     store_key_fates(&prefix, q->user->slot, q->user->id);
@@ -40,7 +40,7 @@ static mesh_err read_lines(question *q, uint64_t upto)
     return err;
 }
 
-static mesh_err read_devices(question *q)
+static mesh_err read_devices(query *q)
 {
     q->told->devices = mesh_arena_alloc(q->arena, STORE_DEVICES_MAX * sizeof *q->told->devices);
     for (size_t i = 0; i < q->user->n_devices; i++) {
@@ -79,8 +79,7 @@ static mesh_err read_devices(question *q)
 
 /* Finds the message in the inbox, searching backward from the chat's last entry. *entry_p is NULL if its row no longer
  * exists. */
-static mesh_err find_entry(question *q, const Store__UserChatRow *row, const Mesh__Entry **entry_p,
-                           uint64_t *inbox_seq_p)
+static mesh_err find_entry(query *q, const Store__UserChatRow *row, const Mesh__Entry **entry_p, uint64_t *inbox_seq_p)
 {
     uint64_t at = row->inbox_seq;
     mesh_err err = MESH_OK;
@@ -106,7 +105,7 @@ static mesh_err find_entry(question *q, const Store__UserChatRow *row, const Mes
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-static mesh_err read_state(question *q, const Mesh__ChatState **state_p)
+static mesh_err read_state(query *q, const Mesh__ChatState **state_p)
 {
     mesh_slice value;
     ProtobufCMessage *item;
@@ -131,7 +130,7 @@ static bool mentions(const Store__UserChatRow *row, uint64_t seq)
 }
 
 /* Returns the reason why a message in the inbox has no line in the notification log. */
-static const char *why_silent(question *q, const Store__UserChatRow *row, const Mesh__ChatState *state,
+static const char *why_silent(query *q, const Store__UserChatRow *row, const Mesh__ChatState *state,
                               const Mesh__Entry *entry, uint64_t inbox_seq, bool gone)
 {
     uint64_t seen = q->user->seen;
@@ -170,7 +169,7 @@ static const char *why_silent(question *q, const Store__UserChatRow *row, const 
     return q->told->until_ms > 0 ? "held" : "owed";
 }
 
-static mesh_err tell_message(question *q)
+static mesh_err explain_message(query *q)
 {
     Store__UserChatRow row;
     store_key key;
@@ -201,14 +200,14 @@ static mesh_err tell_message(question *q)
 
 void store_push_tell(store_fsm *fsm, mesh_arena *arena, const Mesh__PushAsk *ask, uint64_t now_ms, Mesh__Msg *answer)
 {
-    question q = { .fsm = fsm, .arena = arena, .ask = ask, .now_ms = now_ms };
+    query q = { .fsm = fsm, .arena = arena, .ask = ask, .now_ms = now_ms };
     q.told = mesh_arena_alloc(arena, sizeof *q.told);
     mesh__push_told__init(q.told);
     mesh_err err = store_users_get(fsm->users, ask->user, &q.user);
     err = err == MESH_OK ? store_users_load_devices(fsm->users, q.user) : err;
     err = err == MESH_OK ? read_devices(&q) : err;
     if (err == MESH_OK && ask->seq > 0) {
-        err = tell_message(&q);
+        err = explain_message(&q);
     } else if (err == MESH_OK) {
         err = read_lines(&q, 0);
         q.told->why = (char *)(uintptr_t)(q.told->n_devices == 0 ? "not_registered" : "lines");

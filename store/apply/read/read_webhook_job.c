@@ -15,7 +15,7 @@
 #include "store/apply/common/webhook_queue.h"
 #include "store/apply/read/read.h"
 
-typedef struct making {
+typedef struct builder {
     store_fsm *fsm;
     mesh_arena *arena;
     const store_webhook_queue *hook;
@@ -24,10 +24,10 @@ typedef struct making {
     Mesh__HookJob *job;
     Mesh__HookDone *done;
     size_t bytes, elements;
-} making;
+} builder;
 
 /* Returns true if an event of this size fits into the job. */
-static bool fits(const making *m, size_t bytes, size_t elements)
+static bool fits(const builder *m, size_t bytes, size_t elements)
 {
     size_t n = m->job->n_entries + m->job->n_news;
     return n == 0 || (n < STORE_WEBHOOK_QUEUE_EVENTS && m->bytes + bytes <= STORE_WEBHOOK_QUEUE_BYTES &&
@@ -36,7 +36,7 @@ static bool fits(const making *m, size_t bytes, size_t elements)
 
 /* Adds the author and the start of the text of message seq, which saves the backend a lookup. *of_p is that message, or
  * NULL if it no longer exists. */
-static mesh_err add_about(making *m, uint64_t seq, Mesh__Entry **of_p)
+static mesh_err add_about(builder *m, uint64_t seq, Mesh__Entry **of_p)
 {
     size_t i = 0;
     mesh_err err = store_fsm_entry_row(m->fsm, m->arena, m->job->chat, seq, of_p);
@@ -55,7 +55,7 @@ static mesh_err add_about(making *m, uint64_t seq, Mesh__Entry **of_p)
 
 /* Adds the message that a reaction, pin or deletion refers to. Edits already carry their text, and replies their
  * quote. */
-static mesh_err add_about_entry(making *m, mesh_slot slot, Mesh__Entry *entry)
+static mesh_err add_about_entry(builder *m, mesh_slot slot, Mesh__Entry *entry)
 {
     Mesh__Entry *of;
     if (entry->ref_seq == 0 || entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED) {
@@ -71,7 +71,7 @@ static mesh_err add_about_entry(making *m, mesh_slot slot, Mesh__Entry *entry)
 }
 
 /* Adds one entry. Sets *full if it does not fit, in which case the next job starts with it. */
-static mesh_err add_entry(making *m, mesh_slot slot, uint64_t seq, mesh_slice value, bool *full)
+static mesh_err add_entry(builder *m, mesh_slot slot, uint64_t seq, mesh_slice value, bool *full)
 {
     ProtobufCMessage *message;
     if (mesh_wire_unpack(&mesh__entry__descriptor, value, m->arena, &message) != MESH_OK) {
@@ -102,7 +102,7 @@ static mesh_err add_entry(making *m, mesh_slot slot, uint64_t seq, mesh_slice va
 }
 
 /* Adds the chat's entries from seq `from` onward. Sets *whole if none remain. */
-static mesh_err add_entries(making *m, mesh_slot slot, uint64_t from, uint64_t head, bool *whole)
+static mesh_err add_entries(builder *m, mesh_slot slot, uint64_t from, uint64_t head, bool *whole)
 {
     store_key key;
     mesh_err err = MESH_OK;
@@ -129,7 +129,7 @@ static mesh_err add_entries(making *m, mesh_slot slot, uint64_t from, uint64_t h
     return err;
 }
 
-static mesh_err add_news(making *m, mesh_slice value)
+static mesh_err add_event(builder *m, mesh_slice value)
 {
     ProtobufCMessage *message;
     Mesh__Entry *of;
@@ -154,7 +154,7 @@ static mesh_err add_news(making *m, mesh_slice value)
 }
 
 /* Adds the chat's current name and members. */
-static void add_chat(making *m)
+static void add_chat(builder *m)
 {
     const store_chat *chat = m->chat;
     bool direct = chat->kind == MESH__CHAT_KIND__CHAT_DIRECT;
@@ -178,14 +178,14 @@ static void add_chat(making *m)
 
 /* Returns true if the iterator is at an event row. The bookkeeping rows of store/apply/chat/webhook_undelivered.c sort
  * after those. */
-static bool is_owed(const store_kv_iter *it, const store_key *prefix)
+static bool is_event(const store_kv_iter *it, const store_key *prefix)
 {
     mesh_slice key = store_kv_iter_valid(it) ? store_kv_iter_key(it) : (mesh_slice){ NULL, 0 };
     return key.size > 0 && (key.size == prefix->size || key.data[prefix->size] < STORE_WEBHOOK_QUEUE_DUE);
 }
 
 /* Adds the events from the chat's queue rows. The cursor row for chat entries, if it exists, sorts first. */
-static mesh_err fill(making *m, mesh_slot slot, bool *owed)
+static mesh_err fill(builder *m, mesh_slot slot, bool *pending)
 {
     store_chat *chat;
     store_key prefix;
@@ -199,12 +199,12 @@ static mesh_err fill(making *m, mesh_slot slot, bool *owed)
     store_key_hook(&prefix, slot, m->job->chat, m->hook->name);
     store_kv_iter *it = store_kv_iter_new(m->fsm->kv, store_key_slice(&prefix));
     store_kv_iter_first(it);
-    *owed = is_owed(it, &prefix);
-    for (size_t n = 0; n < STORE_WEBHOOK_QUEUE_EVENTS && err == MESH_OK && whole && is_owed(it, &prefix); n++) {
+    *pending = is_event(it, &prefix);
+    for (size_t n = 0; n < STORE_WEBHOOK_QUEUE_EVENTS && err == MESH_OK && whole && is_event(it, &prefix); n++) {
         mesh_slice value = store_kv_iter_value(it);
         ProtobufCMessage *row;
         if (store_kv_iter_key(it).size > prefix.size) {
-            err = add_news(m, value);
+            err = add_event(m, value);
         } else if (mesh_wire_unpack(&mesh__hook_news__descriptor, value, m->arena, &row) != MESH_OK) {
             err = MESH_CORRUPT;
         } else {
@@ -223,8 +223,8 @@ mesh_err store_read_webhook_job(store_fsm *fsm, mesh_arena *arena, const char *h
                                 Mesh__HookJob **job_p, Mesh__HookDone **done_p)
 {
     mesh_slot slot = mesh_id_slot(fsm->hash_key, chat);
-    making m = { .fsm = fsm, .arena = arena, .hook = store_webhook_queue_find(fsm, hook) };
-    bool owed = false;
+    builder m = { .fsm = fsm, .arena = arena, .hook = store_webhook_queue_find(fsm, hook) };
+    bool pending = false;
     *job_p = NULL;
     *done_p = NULL;
     if (m.hook == NULL || !store_fsm_owns(fsm, slot)) {
@@ -241,11 +241,11 @@ mesh_err store_read_webhook_job(store_fsm *fsm, mesh_arena *arena, const char *h
     m.job->news = mesh_arena_alloc(arena, STORE_WEBHOOK_QUEUE_EVENTS * sizeof *m.job->news);
     m.job->about = mesh_arena_alloc(arena, STORE_WEBHOOK_QUEUE_EVENTS * sizeof *m.job->about);
     m.done->news = mesh_arena_alloc(arena, STORE_WEBHOOK_QUEUE_EVENTS * sizeof *m.done->news);
-    mesh_err err = fill(&m, slot, &owed);
+    mesh_err err = fill(&m, slot, &pending);
     if (err != MESH_OK) {
         return MESH_CORRUPT;
     }
-    *done_p = owed ? m.done : NULL;
+    *done_p = pending ? m.done : NULL;
     m.done->sent = m.job->n_entries + m.job->n_news > 0;
     if (m.done->sent && m.chat != NULL) {
         add_chat(&m);

@@ -45,7 +45,7 @@ static mesh_err used_since(store_fsm *fsm, store_user *user, uint64_t ms, bool *
     return err;
 }
 
-static mesh_err has_come(store_fsm *fsm, store_user *user, const Store__PersonRow *row, bool *came_p)
+static mesh_err is_registered(store_fsm *fsm, store_user *user, const Store__PersonRow *row, bool *came_p)
 {
     *came_p = row->added;
     return row->added ? MESH_OK : used_since(fsm, user, row->gone_ms, came_p);
@@ -56,7 +56,7 @@ mesh_err store_account_came(store_fsm *fsm, mesh_arena *arena, store_user *user,
     Store__PersonRow row;
     *came_p = false;
     mesh_err err = load(fsm, arena, user, &row);
-    return err == MESH_OK ? has_come(fsm, user, &row, came_p) : err;
+    return err == MESH_OK ? is_registered(fsm, user, &row, came_p) : err;
 }
 
 /* ---- users without a device ---- */
@@ -64,7 +64,7 @@ mesh_err store_account_came(store_fsm *fsm, mesh_arena *arena, store_user *user,
 /* Returns true if there is any sign of the user's own activity. Users can be active without a device and without being
  * added: their messages were imported, or they used HTTP while accounts were disabled. Being sent a message does not
  * count. Neither do revoked tokens, because an operator may have mistyped the ID. */
-static bool has_traces(store_fsm *fsm, const store_user *user)
+static bool has_activity(store_fsm *fsm, const store_user *user)
 {
     store_key key;
     mesh_slice row; /* only the user's own requests and the application write this row */
@@ -75,23 +75,24 @@ static bool has_traces(store_fsm *fsm, const store_user *user)
 
 static bool has_acted(store_fsm *fsm, const store_user *user)
 {
-    return has_traces(fsm, user) || user->revoked_ms > 0 || user->n_revoked > 0;
+    return has_activity(fsm, user) || user->revoked_ms > 0 || user->n_revoked > 0;
 }
 
 mesh_err store_account_never_came(store_fsm *fsm, store_user *user, bool *never_p)
 {
     bool came;
     mesh_err err = store_account_came(fsm, fsm->arena, user, &came);
-    *never_p = err == MESH_OK && !came && !has_traces(fsm, user);
+    *never_p = err == MESH_OK && !came && !has_activity(fsm, user);
     return err;
 }
 
 /* Sets *may if an account with this password may be created: the ID was never used, or this is a retry of the request
  * that created the account. */
-static mesh_err may_make(store_fsm *fsm, store_user *user, const Store__PersonRow *row, const char *password, bool *may)
+static mesh_err may_create(store_fsm *fsm, store_user *user, const Store__PersonRow *row, const char *password,
+                           bool *may)
 {
     bool came;
-    mesh_err err = has_come(fsm, user, row, &came);
+    mesh_err err = is_registered(fsm, user, row, &came);
     *may = strcmp(row->password, password) == 0 || (!came && !has_acted(fsm, user));
     return err;
 }
@@ -122,7 +123,7 @@ void store_apply_user_add(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
         err = load(fsm, fsm->arena, user, &row);
     }
     if (err == MESH_OK && add->password[0] != '\0') {
-        err = put ? MESH_OK : may_make(fsm, user, &row, add->password, &may);
+        err = put ? MESH_OK : may_create(fsm, user, &row, add->password, &may);
         may = put ? row.password[0] == '\0' || strcmp(row.password, add->password) == 0 : may;
     }
     if (err != MESH_OK) {
@@ -245,7 +246,7 @@ static mesh_err read_card(store_fsm *fsm, mesh_arena *arena, const char *id, boo
         err = load(fsm, arena, user, &row);
     }
     if (err == MESH_OK && known) {
-        err = has_come(fsm, user, &row, &came);
+        err = is_registered(fsm, user, &row, &came);
     }
     if (err == MESH_OK && came) {
         Mesh__Card *card = *card_p = mesh_arena_alloc(arena, sizeof *card);
@@ -279,29 +280,29 @@ void store_account_card(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg,
 void store_account_cards(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__Cards *ask = msg->cards;
-    Mesh__Cards *told = mesh_arena_alloc(arena, sizeof *told);
-    mesh__cards__init(told);
-    told->rest = mesh_arena_alloc(arena, (ask->n_rest + ask->n_users) * sizeof *told->rest);
-    told->found = mesh_arena_alloc(arena, (ask->n_found + ask->n_users) * sizeof *told->found);
+    Mesh__Cards *response = mesh_arena_alloc(arena, sizeof *response);
+    mesh__cards__init(response);
+    response->rest = mesh_arena_alloc(arena, (ask->n_rest + ask->n_users) * sizeof *response->rest);
+    response->found = mesh_arena_alloc(arena, (ask->n_found + ask->n_users) * sizeof *response->found);
     for (size_t i = 0; i < ask->n_rest; i++) {
-        told->rest[told->n_rest++] = ask->rest[i];
+        response->rest[response->n_rest++] = ask->rest[i];
     }
     for (size_t i = 0; i < ask->n_found; i++) {
-        told->found[told->n_found++] = ask->found[i];
+        response->found[response->n_found++] = ask->found[i];
     }
     for (size_t i = 0; i < ask->n_users; i++) {
         Mesh__Card *card = NULL;
         if (!store_fsm_owns_id(fsm, ask->users[i])) {
-            told->rest[told->n_rest++] = ask->users[i];
+            response->rest[response->n_rest++] = ask->users[i];
         } else if (read_card(fsm, arena, ask->users[i], true, &card) != MESH_OK) {
             store_fsm_broken(fsm, arena, answer);
             return;
         } else if (card != NULL) {
-            told->found[told->n_found++] = card;
+            response->found[response->n_found++] = card;
         }
     }
     answer->body_case = MESH__MSG__BODY_CARDS;
-    answer->cards = told;
+    answer->cards = response;
 }
 
 /* ---- daily quotas ---- */
@@ -349,18 +350,18 @@ static void remember(store_fsm *fsm, Store__SpentRow *of, uint64_t request)
     of->n_requests = kept + 1;
 }
 
-static mesh_fault refuse_today(store_fsm *fsm, const Store__SpentRow *of, Mesh__SpendKind kind)
+static mesh_fault reject_over_quota(store_fsm *fsm, const Store__SpentRow *of, Mesh__SpendKind kind)
 {
     Mesh__Fault *over = mesh_arena_alloc(fsm->arena, sizeof *over);
     mesh__fault__init(over);
     over->code = FAULT_RATE_LIMITED;
     over->after_ms = (uint32_t)(of->since_ms + STORE_SPEND_MS - fsm->stamp);
     over->day = kind;
-    fsm->over = over;
+    fsm->quota_fault = over;
     return FAULT_RATE_LIMITED;
 }
 
-static mesh_fault take(store_fsm *fsm, const Mesh__Spend *spend)
+static mesh_fault charge(store_fsm *fsm, const Mesh__Spend *spend)
 {
     Store__PersonRow row;
     store_user *user;
@@ -373,7 +374,7 @@ static mesh_fault take(store_fsm *fsm, const Mesh__Spend *spend)
         return FAULT_NONE;
     }
     if (of->amount > spend->limit || spend->amount > spend->limit - of->amount) {
-        return refuse_today(fsm, of, spend->kind);
+        return reject_over_quota(fsm, of, spend->kind);
     }
     of->amount += spend->amount;
     if (spend->request != 0) {
@@ -390,12 +391,12 @@ mesh_fault store_account_spend(store_fsm *fsm, const char *id, Mesh__SpendKind k
     spend.kind = kind;
     spend.amount = amount;
     spend.limit = limit;
-    return take(fsm, &spend);
+    return charge(fsm, &spend);
 }
 
 void store_apply_spend(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
-    mesh_fault fault = take(fsm, msg->spend);
+    mesh_fault fault = charge(fsm, msg->spend);
     if (fault == FAULT_NONE) {
         store_fsm_done(fsm->arena, answer);
     } else {

@@ -42,8 +42,8 @@ store_fsm_reader store_account_cards;
  * fsm->error). */
 mesh_fault store_account_change(store_fsm *fsm, store_user *user, const Mesh__Revoke *revoke);
 
-/* Charges `amount` to one of the user's daily quotas. Errors: FAULT_RATE_LIMITED if too little remains (see fsm->over);
- * FAULT_UNAVAILABLE if a row is unreadable (see fsm->error). */
+/* Charges `amount` to one of the user's daily quotas. Errors: FAULT_RATE_LIMITED if too little remains (see
+ * fsm->quota_fault); FAULT_UNAVAILABLE if a row is unreadable (see fsm->error). */
 mesh_fault store_account_spend(store_fsm *fsm, const char *id, Mesh__SpendKind kind, uint64_t amount, uint64_t limit);
 
 /* Clears the row of an erased user. The ID stays reserved. */

@@ -118,7 +118,7 @@ static store_device *claim_device(store_fsm *fsm, store_user *user, const Mesh__
 
 /* Sends the delivery receipts for an attach. After a resync the device fetches the chat list instead of individual
  * inbox entries, so the receipts come from a scan of the chats. */
-static void got_by_attach(store_fsm *fsm, store_user *user, uint64_t had, uint64_t has, bool resync)
+static void send_delivery_receipts(store_fsm *fsm, store_user *user, uint64_t had, uint64_t has, bool resync)
 {
     Mesh__Sweep sweep = MESH__SWEEP__INIT;
     sweep.from = had;
@@ -137,7 +137,8 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
         return;
     }
     if (store_revoked_tokens_is(user, attach->device, attach->token)) {
-        fsm->forgets = fsm->forgets || user->erasing != NULL; /* this log entry contains the erased user's name */
+        fsm->needs_purge =
+            fsm->needs_purge || user->erasing != NULL; /* this log entry contains the erased user's name */
         store_fsm_fault(fsm->arena, answer, FAULT_UNAUTHORIZED);
         return;
     }
@@ -173,7 +174,7 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
     }
     store_user_save_device(user, device, fsm->rows);
     if (attach->marks) {
-        got_by_attach(fsm, user, had, cursor, resync);
+        send_delivery_receipts(fsm, user, had, cursor, resync);
     } else if (first && all_know) {
         /* Mentions from before the first attach are not in the state feed yet. */
         Mesh__Sweep mentions = MESH__SWEEP__INIT;

@@ -44,7 +44,7 @@ static bool row_expired(store_fsm *fsm, const store_user *user, uint64_t inbox_s
     return ((const Mesh__Entry *)message)->ts_ms < before;
 }
 
-static uint64_t too_old(const store_fsm *fsm)
+static uint64_t expiry_cutoff(const store_fsm *fsm)
 {
     uint64_t keep = (uint64_t)STORE_INBOX_KEEP_MS, now = store_retention_clock_now(fsm);
     return now > keep ? now - keep : 0;
@@ -80,7 +80,7 @@ static void trim(store_fsm *fsm, store_user *user, uint64_t acked, uint64_t befo
 void store_inbox_acked(store_fsm *fsm, store_user *user, uint64_t from, uint64_t to, uint64_t by_all)
 {
     if (from / TRIM_EVERY != to / TRIM_EVERY) {
-        trim(fsm, user, by_all, too_old(fsm), TRIM_ROWS);
+        trim(fsm, user, by_all, expiry_cutoff(fsm), TRIM_ROWS);
     }
 }
 
@@ -135,12 +135,12 @@ void store_inbox_expire(store_fsm *fsm, store_user *user, uint64_t before, uint6
     store_key key;
     uint64_t trimmed = user->trimmed;
     trim(fsm, user, 0, before, rows);
-    fsm->forgets = fsm->forgets || user->trimmed > trimmed;
+    fsm->needs_purge = fsm->needs_purge || user->trimmed > trimmed;
     store_key_inbox(&key, user->slot, user->id, 0);
     store_kv_deleted(fsm->kv, store_key_slice(&key), (user->trimmed - trimmed) * (key.size + ROW_BYTES));
     Mesh__Entry *row = user->head > 0 && user->trimmed == user->head - 1 ? head_row(fsm, user, &key) : NULL;
     if (row != NULL && row->ts_ms < before && store_message_retention_speaks(row)) {
-        fsm->forgets = true;
+        fsm->needs_purge = true;
         store_message_retention_silence(row);
         store_rows_pack(fsm->rows, &key, row, STORE_ROW_ENTRY);
     }
@@ -287,7 +287,7 @@ static mesh_err append_one(store_fsm *fsm, const Mesh__Entry *entry, store_user 
     store_rows_add(fsm->rows, &key, mesh_buf_slice(row), use);
     if (user->head % TRIM_EVERY == 0) {
         /* Nothing else trims the inbox of a user who never acks. */
-        trim(fsm, user, 0, too_old(fsm), TRIM_ROWS_OLD);
+        trim(fsm, user, 0, expiry_cutoff(fsm), TRIM_ROWS_OLD);
     }
     return fsm->error;
 }

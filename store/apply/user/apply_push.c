@@ -100,7 +100,7 @@ void store_push_release(store_fsm *fsm, store_user *user)
 
 /* ---- notification log ---- */
 
-static mesh_err load_fates(store_fsm *fsm, store_user *user)
+static mesh_err load_log_head(store_fsm *fsm, store_user *user)
 {
     if (user->fates_known) {
         return MESH_OK;
@@ -119,7 +119,7 @@ static mesh_err load_fates(store_fsm *fsm, store_user *user)
 static void write_line(store_fsm *fsm, store_user *user, const Mesh__PushLine *line)
 {
     store_key key;
-    if (load_fates(fsm, user) != MESH_OK) {
+    if (load_log_head(fsm, user) != MESH_OK) {
         fsm->error = MESH_CORRUPT;
         return;
     }
@@ -133,7 +133,7 @@ static void write_line(store_fsm *fsm, store_user *user, const Mesh__PushLine *l
 
 /* ---- token ownership ---- */
 
-static void tell_token(store_fsm *fsm, const store_user *user, const store_device *device,
+static void send_claim(store_fsm *fsm, const store_user *user, const store_device *device,
                        const Mesh__PushTarget *target, bool off)
 {
     mesh_qid token;
@@ -151,7 +151,7 @@ static void tell_token(store_fsm *fsm, const store_user *user, const store_devic
 }
 
 /* Notifies a registration that it has lost its token. */
-static void tell_loser(store_fsm *fsm, char *user, char *device, uint64_t number)
+static void notify_displaced(store_fsm *fsm, char *user, char *device, uint64_t number)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;
     Mesh__PushClaim claim = MESH__PUSH_CLAIM__INIT;
@@ -185,11 +185,11 @@ static void claim_token(store_fsm *fsm, const char *token, const Mesh__PushClaim
         }
     } else if (claim->number < row.number) {
         if (!same) { /* a late claim: another device has registered the token since */
-            tell_loser(fsm, claim->user, claim->device, claim->number);
+            notify_displaced(fsm, claim->user, claim->device, claim->number);
         }
     } else {
         if (!same && row.user[0] != '\0') {
-            tell_loser(fsm, row.user, row.device, row.number);
+            notify_displaced(fsm, row.user, row.device, row.number);
         }
         row.user = claim->user;
         row.device = claim->device;
@@ -258,7 +258,7 @@ static void unregister(store_fsm *fsm, store_user *user, store_device *device)
         fsm->error = MESH_CORRUPT;
         return;
     }
-    tell_token(fsm, user, device, target, true);
+    send_claim(fsm, user, device, target, true);
     store_user_unregister(user, device, fsm->rows);
 }
 
@@ -285,7 +285,7 @@ void store_push_drop(store_fsm *fsm, store_user *user)
     for (size_t i = 0; i < user->n_devices && fsm->error == MESH_OK; i++) {
         unregister(fsm, user, &user->devices[i]);
     }
-    if (load_fates(fsm, user) != MESH_OK) {
+    if (load_log_head(fsm, user) != MESH_OK) {
         fsm->error = MESH_CORRUPT;
         return;
     }
@@ -314,7 +314,7 @@ static bool is_same(store_fsm *fsm, const store_user *user, const store_device *
     return same;
 }
 
-static void enlist(store_fsm *fsm, store_user *user, store_device *device, const Mesh__PushTarget *target)
+static void register_device(store_fsm *fsm, store_user *user, store_device *device, const Mesh__PushTarget *target)
 {
     store_key key;
     uint64_t before = device->push != NULL ? device->push->number : 0;
@@ -330,7 +330,7 @@ static void enlist(store_fsm *fsm, store_user *user, store_device *device, const
     device->push->refused_since_ms = 0;
     store_key_target(&key, user->slot, user->id, device->id);
     store_rows_pack(fsm->rows, &key, target, STORE_ROW_ENTRY);
-    tell_token(fsm, user, device, target, false);
+    send_claim(fsm, user, device, target, false);
 }
 
 void store_apply_push_set(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
@@ -349,7 +349,7 @@ void store_apply_push_set(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
     }
     uint32_t rung = user->rung;
     if (set->target != NULL) {
-        enlist(fsm, user, device, set->target);
+        register_device(fsm, user, device, set->target);
     } else {
         unregister(fsm, user, device);
     }
@@ -378,20 +378,20 @@ static bool is_outdated(const store_push *push, const Mesh__PushFate *fate)
 }
 
 /* Records a clearing push. It is not retried, whether or not it reached the device. */
-static void take_clear(store_push *push, const Mesh__PushFates *fates)
+static void apply_clear(store_push *push, const Mesh__PushFates *fates)
 {
     push->unseen = 0;
     push->cleared_ms = mesh_max(push->cleared_ms, fates->at_ms);
 }
 
 /* Applies one delivery result. Returns true if it belongs in the notification log. */
-static bool take_fate(store_fsm *fsm, store_user *user, store_device *device, const Mesh__PushFates *fates,
-                      const Mesh__PushFate *fate)
+static bool apply_result(store_fsm *fsm, store_user *user, store_device *device, const Mesh__PushFates *fates,
+                         const Mesh__PushFate *fate)
 {
     store_push *push = device->push;
     uint64_t upto = fates->era == store_fsm_era(fsm, user->slot) ? mesh_min(fates->upto, user->head) : 0;
     if (fates->clear && fate->verdict != MESH__PUSH_VERDICT__PUSH_REMOVED) {
-        take_clear(push, fates);
+        apply_clear(push, fates);
         return false;
     }
     if (is_outdated(push, fate)) {
@@ -448,7 +448,7 @@ void store_apply_push_fates(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *ans
         if (device == NULL || device->push == NULL) {
             continue;
         }
-        if (take_fate(fsm, user, device, fates, fate)) {
+        if (apply_result(fsm, user, device, fates, fate)) {
             Mesh__PushLine line = MESH__PUSH_LINE__INIT;
             line.at_ms = fates->at_ms;
             line.device = fate->device;

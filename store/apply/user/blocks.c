@@ -34,7 +34,7 @@ static void count(uint32_t *counter, bool was, bool is)
     *counter -= was && !is && *counter > 0 ? 1 : 0; /* the count may be too low after a restore */
 }
 
-static void stand(store_fsm *fsm, store_user *user, Store__UserChatRow *position, store_standing standing)
+static void set_standing(store_fsm *fsm, store_user *user, Store__UserChatRow *position, store_standing standing)
 {
     if (position->standing == (uint32_t)standing) {
         return;
@@ -50,7 +50,7 @@ static void stand(store_fsm *fsm, store_user *user, Store__UserChatRow *position
 
 /* Notifies the chat of the request state. The notice is deferred because the chat's entry may still be being appended
  * to other inboxes. */
-static void tell_request(store_fsm *fsm, const store_user *user, const char *chat, uint32_t request)
+static void notify_request(store_fsm *fsm, const store_user *user, const char *chat, uint32_t request)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;
     marks.to = (char *)(uintptr_t)chat;
@@ -60,7 +60,7 @@ static void tell_request(store_fsm *fsm, const store_user *user, const char *cha
 }
 
 /* Updates the chat's `request` and `left` flags in the state feed. */
-static void show(store_fsm *fsm, store_user *user, const char *chat, bool request, bool left)
+static void update_feed(store_fsm *fsm, store_user *user, const char *chat, bool request, bool left)
 {
     store_state_item *item = user->asleep ? NULL : store_state_chat(fsm, user, chat);
     if (item != NULL && (item->row.chat->request != request || item->row.chat->left != left)) {
@@ -75,11 +75,11 @@ static void answer(store_fsm *fsm, store_user *user, const char *chat, Store__Us
                    store_standing standing)
 {
     if (is_odd(position->request)) {
-        tell_request(fsm, user, chat, ++position->request);
+        notify_request(fsm, user, chat, ++position->request);
     }
     if (position->standing != (uint32_t)standing) {
-        show(fsm, user, chat, false, standing == STORE_STANDING_LEFT && mesh_id_is_direct(chat));
-        stand(fsm, user, position, standing);
+        update_feed(fsm, user, chat, false, standing == STORE_STANDING_LEFT && mesh_id_is_direct(chat));
+        set_standing(fsm, user, position, standing);
     }
 }
 
@@ -106,17 +106,17 @@ static bool is_stranger(store_fsm *fsm, const store_user *user, const char *pers
 static void ask(store_fsm *fsm, store_user *user, const Mesh__Entry *entry, Store__UserChatRow *position)
 {
     const store_state_item *item = user->asleep ? NULL : store_state_settings(fsm, user);
-    stand(fsm, user, position, STORE_STANDING_ASKED);
+    set_standing(fsm, user, position, STORE_STANDING_ASKED);
     if (item != NULL && item->row.settings->requests && !is_odd(position->request) &&
         is_stranger(fsm, user, entry->sender)) {
-        tell_request(fsm, user, entry->chat, ++position->request);
-        show(fsm, user, entry->chat, true, false);
+        notify_request(fsm, user, entry->chat, ++position->request);
+        update_feed(fsm, user, entry->chat, true, false);
     }
 }
 
 /* Sends the user's name to a chat that is new to the user. If the notice budget is used up, the chat learns the name
  * from the user's first entry there instead. */
-static void tell_name(store_fsm *fsm, const store_user *user, const char *chat)
+static void notify_name(store_fsm *fsm, const store_user *user, const char *chat)
 {
     if (user->name[0] != '\0' && !store_marks_full(fsm)) {
         Mesh__Marks marks = MESH__MARKS__INIT;
@@ -148,7 +148,7 @@ void store_people_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *ent
         position->wrote = true;
     }
     if (first) {
-        tell_name(fsm, user, entry->chat);
+        notify_name(fsm, user, entry->chat);
     }
     if ((entry->kind == MESH__ENTRY_KIND__ENTRY_LEFT && own) ||
         (entry->kind == MESH__ENTRY_KIND__ENTRY_REMOVED && names(entry, user->id))) {
@@ -211,7 +211,7 @@ mesh_fault store_people_accept(store_fsm *fsm, store_user *user, const char *cha
     return FAULT_NONE;
 }
 
-static void change_mind(store_fsm *fsm, store_user *user, store_state_item *item, bool on)
+static void set_blocked(store_fsm *fsm, store_user *user, store_state_item *item, bool on)
 {
     if (item->row.person->block == 0) {
         store_placeholder_user_wake(user, fsm->rows);
@@ -237,7 +237,7 @@ mesh_fault store_people_block(store_fsm *fsm, store_user *user, const char *pers
         return FAULT_INVALID;
     }
     if (item->row.person->blocked != on) {
-        change_mind(fsm, user, item, on);
+        set_blocked(fsm, user, item, on);
     }
     if (item->row.person->block == 0) {
         return FAULT_NONE; /* never blocked */

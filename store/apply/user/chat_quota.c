@@ -7,7 +7,7 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/user/account.h"
 
-static bool has_room(const store_fsm *fsm, const store_user *user, bool own, bool group)
+static bool is_below_limit(const store_fsm *fsm, const store_user *user, bool own, bool group)
 {
     if (fsm->level < STORE_GROUP_LEVEL_CONVERSATION) {
         return user->chats < STORE_USER_CHATS_MAX;
@@ -17,7 +17,7 @@ static bool has_room(const store_fsm *fsm, const store_user *user, bool own, boo
 }
 
 /* Checks whether a user on this shard may be added to the chat. Returns FAULT_UNAVAILABLE if a row is unreadable. */
-static mesh_fault judge(store_fsm *fsm, mesh_arena *arena, const char *id, const char *by, bool group, bool known)
+static mesh_fault check_user(store_fsm *fsm, mesh_arena *arena, const char *id, const char *by, bool group, bool known)
 {
     store_user *user;
     bool own = strcmp(id, by) == 0;
@@ -26,10 +26,10 @@ static mesh_fault judge(store_fsm *fsm, mesh_arena *arena, const char *id, const
     if (err == MESH_OK && known && !own) {
         err = store_account_came(fsm, arena, user, &came);
     }
-    return err != MESH_OK                     ? FAULT_UNAVAILABLE
-           : !came                            ? FAULT_NO_SUCH_USER
-           : !has_room(fsm, user, own, group) ? FAULT_TOO_MANY_CHATS
-                                              : FAULT_NONE;
+    return err != MESH_OK                           ? FAULT_UNAVAILABLE
+           : !came                                  ? FAULT_NO_SUCH_USER
+           : !is_below_limit(fsm, user, own, group) ? FAULT_TOO_MANY_CHATS
+                                                    : FAULT_NONE;
 }
 
 bool store_fsm_is_app(const store_fsm *fsm, const char *user)
@@ -42,14 +42,14 @@ bool store_fsm_is_app(const store_fsm *fsm, const char *user)
     return i < n;
 }
 
-/* Lists the users on other shards in fsm->strangers. Only a user's own shard can check the user's limits. */
-static void name_strangers(store_fsm *fsm, const char *const *users, size_t n)
+/* Lists the users on other shards in fsm->fault_users. Only a user's own shard can check the user's limits. */
+static void list_remote_users(store_fsm *fsm, const char *const *users, size_t n)
 {
-    fsm->strangers = mesh_arena_alloc(fsm->arena, (n + 1) * sizeof *fsm->strangers);
-    fsm->n_strangers = 0;
+    fsm->fault_users = mesh_arena_alloc(fsm->arena, (n + 1) * sizeof *fsm->fault_users);
+    fsm->n_fault_users = 0;
     for (size_t i = 0; i < n; i++) {
         if (!store_fsm_owns_id(fsm, users[i]) && !store_fsm_is_app(fsm, users[i])) {
-            fsm->strangers[fsm->n_strangers++] = (char *)(uintptr_t)users[i];
+            fsm->fault_users[fsm->n_fault_users++] = (char *)(uintptr_t)users[i];
         }
     }
 }
@@ -57,9 +57,10 @@ static void name_strangers(store_fsm *fsm, const char *const *users, size_t n)
 /* Charges the daily quotas of `by`. This happens before the users are checked, because otherwise failed attempts could
  * be used without limit to probe which users exist. If any user is on another shard, the router charges the quotas
  * instead. */
-static mesh_fault count(store_fsm *fsm, const char *by, const char *const *users, size_t n, bool group, bool asks)
+static mesh_fault charge_quotas(store_fsm *fsm, const char *by, const char *const *users, size_t n, bool group,
+                                bool asks)
 {
-    if (fsm->n_strangers > 0 || !store_fsm_owns_id(fsm, by)) {
+    if (fsm->n_fault_users > 0 || !store_fsm_owns_id(fsm, by)) {
         return asks ? FAULT_ASK_ROOM : FAULT_NONE;
     }
     uint64_t people = !group ? 0 : strcmp(users[0], by) == 0 ? n - 1 : n;
@@ -76,21 +77,21 @@ static mesh_fault count(store_fsm *fsm, const char *by, const char *const *users
 mesh_fault store_fsm_room(store_fsm *fsm, const char *by, const char *const *users, size_t n, bool group)
 {
     bool asks = fsm->room == MESH__ROOM_CHECK__ROOM_ASK && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
-    name_strangers(fsm, users, n);
+    list_remote_users(fsm, users, n);
     bool counts = fsm->begin != NULL && (!fsm->begin->apps_known || fsm->begin->chats > 0 || fsm->begin->people > 0);
-    mesh_fault fault = counts && n > 0 ? count(fsm, by, users, n, group, asks) : FAULT_NONE;
+    mesh_fault fault = counts && n > 0 ? charge_quotas(fsm, by, users, n, group, asks) : FAULT_NONE;
     for (size_t i = 0; i < n && fault == FAULT_NONE; i++) {
         if (!store_fsm_owns_id(fsm, users[i]) || store_fsm_is_app(fsm, users[i])) {
             continue;
         }
-        fault = judge(fsm, fsm->arena, users[i], by, group, fsm->known);
+        fault = check_user(fsm, fsm->arena, users[i], by, group, fsm->known);
         if (fault == FAULT_NO_SUCH_USER) {
-            fsm->strangers[0] = (char *)(uintptr_t)users[i];
-            fsm->n_strangers = 1;
+            fsm->fault_users[0] = (char *)(uintptr_t)users[i];
+            fsm->n_fault_users = 1;
         }
         fsm->error = fault == FAULT_UNAVAILABLE ? MESH_CORRUPT : fsm->error;
     }
-    return fault == FAULT_NONE && asks && fsm->n_strangers > 0 ? FAULT_ASK_ROOM : fault;
+    return fault == FAULT_NONE && asks && fsm->n_fault_users > 0 ? FAULT_ASK_ROOM : fault;
 }
 
 void store_fsm_room_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
@@ -100,7 +101,7 @@ void store_fsm_room_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg
         if (!store_fsm_owns_id(fsm, ask->users[i])) {
             continue; /* the slot has moved in the meantime, so skip the check for this user */
         }
-        mesh_fault fault = judge(fsm, arena, ask->users[i], ask->by, ask->group, ask->known);
+        mesh_fault fault = check_user(fsm, arena, ask->users[i], ask->by, ask->group, ask->known);
         if (fault == FAULT_UNAVAILABLE) {
             store_fsm_broken(fsm, arena, answer);
             return;

@@ -7,10 +7,11 @@
 /* Checks whether `by` may add each of these users to one more chat. Chats that have not reached a user's inbox yet are
  * not counted, and users of API keys have no limit (Begin.apps). Errors:
  * - FAULT_TOO_MANY_CHATS: one of the users is at the limit.
- * - FAULT_NO_SUCH_USER: fsm->known is set and a user is not registered. fsm->strangers holds that user.
- * - FAULT_RATE_LIMITED: `by` has used up a daily quota (fsm->begin). fsm->over holds the error with the retry time.
- * - FAULT_ASK_ROOM: a user is on another shard, which the router must query first (router/chat_quota.h). fsm->strangers
- *   lists the users to check.
+ * - FAULT_NO_SUCH_USER: fsm->known is set and a user is not registered. fsm->fault_users holds that user.
+ * - FAULT_RATE_LIMITED: `by` has used up a daily quota (fsm->begin). fsm->quota_fault holds the error with the retry
+ * time.
+ * - FAULT_ASK_ROOM: a user is on another shard, which the router must query first (router/chat_quota.h).
+ * fsm->fault_users lists the users to check.
  * - FAULT_UNAVAILABLE: a row is unreadable; see fsm->error. */
 mesh_fault store_fsm_room(store_fsm *fsm, const char *by, const char *const *users, size_t n, bool group);
 

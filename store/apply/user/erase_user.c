@@ -19,7 +19,7 @@
 /* ---- batches ---- */
 
 /* Schedules the next batch for a later log entry. */
-static void go_on_later(store_fsm *fsm, const store_user *user)
+static void schedule_next_batch(store_fsm *fsm, const store_user *user)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;
     Mesh__Erasing erasing = MESH__ERASING__INIT;
@@ -35,7 +35,7 @@ static void enter(store_user *user, store_erase_phase phase)
     user->erasing->after[0] = '\0';
 }
 
-static void note_place(store_user *user, mesh_slice id)
+static void save_cursor(store_user *user, mesh_slice id)
 {
     memcpy(user->erasing->after, id.data, id.size);
     user->erasing->after[id.size] = '\0';
@@ -50,7 +50,7 @@ static void drop_contacts(store_fsm *fsm, store_user *user)
     store_kv_iter *it = store_state_people(fsm, user->id, STORE_STATE_CONTACT, user->erasing->after);
     for (; store_kv_iter_valid(it) && n < STORE_ERASE_CONTACTS && fsm->error == MESH_OK; store_kv_iter_next(it), n++) {
         Mesh__StateSet off = MESH__STATE_SET__INIT;
-        note_place(user, store_key_rest(store_kv_iter_key(it), &prefix));
+        save_cursor(user, store_key_rest(store_kv_iter_key(it), &prefix));
         off.person = user->erasing->after;
         (void)store_presence_contact(fsm, user, &off); /* removing a contact is never rejected */
     }
@@ -59,7 +59,7 @@ static void drop_contacts(store_fsm *fsm, store_user *user)
     if (n < STORE_ERASE_CONTACTS) {
         enter(user, STORE_ERASE_IN_CHATS);
     }
-    go_on_later(fsm, user);
+    schedule_next_batch(fsm, user);
 }
 
 static void drop_draft(store_fsm *fsm, store_user *user, const char *chat)
@@ -73,7 +73,7 @@ static void drop_draft(store_fsm *fsm, store_user *user, const char *chat)
 }
 
 /* Asks a chat to erase the user. A chat that is asked twice is counted once. */
-static void tell_chat(store_fsm *fsm, store_user *user, char *chat)
+static void notify_chat(store_fsm *fsm, store_user *user, char *chat)
 {
     Store__UserChatRow row;
     store_key key;
@@ -99,7 +99,7 @@ static void tell_chat(store_fsm *fsm, store_user *user, char *chat)
 }
 
 /* Notifies the next batch of chats. The following batch starts when these have finished. */
-static void tell_chats(store_fsm *fsm, store_user *user)
+static void notify_chats(store_fsm *fsm, store_user *user)
 {
     store_key prefix, key;
     size_t n = 0;
@@ -112,35 +112,35 @@ static void tell_chats(store_fsm *fsm, store_user *user)
         if (id.size == strlen(user->erasing->after) && memcmp(id.data, user->erasing->after, id.size) == 0) {
             continue;
         }
-        note_place(user, id);
-        tell_chat(fsm, user, user->erasing->after);
+        save_cursor(user, id);
+        notify_chat(fsm, user, user->erasing->after);
         n++;
     }
     fsm->error = store_kv_iter_status(it) == MESH_OK ? fsm->error : MESH_CORRUPT;
     store_kv_iter_destroy(&it);
     if (n == 0) {
         enter(user, STORE_ERASE_IN_INBOX);
-        go_on_later(fsm, user);
+        schedule_next_batch(fsm, user);
     }
 }
 
-static void go_on(store_fsm *fsm, store_user *user)
+static void run_batch(store_fsm *fsm, store_user *user)
 {
-    fsm->forgets = true;
+    fsm->needs_purge = true;
     switch (user->erasing->phase) {
     case STORE_ERASE_IN_CONTACTS:
         drop_contacts(fsm, user);
         break;
     case STORE_ERASE_IN_CHATS:
         if (user->erasing->left == 0) {
-            tell_chats(fsm, user);
+            notify_chats(fsm, user);
         }
         break;
     case STORE_ERASE_IN_INBOX:
         if (store_inbox_drop(fsm, user, STORE_ERASE_INBOX)) {
             enter(user, STORE_ERASE_DONE);
         } else {
-            go_on_later(fsm, user);
+            schedule_next_batch(fsm, user);
         }
         break;
     default:
@@ -178,7 +178,7 @@ void store_erase_user_take(store_fsm *fsm, const Mesh__Marks *marks)
         chat_done(fsm, user, marks->chat);
     }
     if (fsm->error == MESH_OK) {
-        go_on(fsm, user);
+        run_batch(fsm, user);
     }
 }
 
@@ -214,21 +214,21 @@ static void begin(store_fsm *fsm, store_user *user)
     user->lent_name = false;
     store_people_rename(fsm, user, "");
     store_account_forget(fsm, user);
-    go_on(fsm, user);
+    run_batch(fsm, user);
 }
 
-static void tell(store_fsm *fsm, const store_user *user, Mesh__Msg *answer)
+static void respond_progress(store_fsm *fsm, const store_user *user, Mesh__Msg *answer)
 {
-    Mesh__EraseTold *told = mesh_arena_alloc(fsm->arena, sizeof *told);
-    mesh__erase_told__init(told);
+    Mesh__EraseTold *progress = mesh_arena_alloc(fsm->arena, sizeof *progress);
+    mesh__erase_told__init(progress);
     if (user->erasing != NULL) {
-        told->number = user->erasing->number;
-        told->chats = user->erasing->chats;
-        told->left = user->erasing->left;
-        told->done = user->erasing->phase == STORE_ERASE_DONE;
+        progress->number = user->erasing->number;
+        progress->chats = user->erasing->chats;
+        progress->left = user->erasing->left;
+        progress->done = user->erasing->phase == STORE_ERASE_DONE;
     }
     answer->body_case = MESH__MSG__BODY_ERASE_TOLD;
-    answer->erase_told = told;
+    answer->erase_told = progress;
 }
 
 void store_apply_erase(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
@@ -248,5 +248,5 @@ void store_apply_erase(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     if (!msg->erase->look && !runs) {
         begin(fsm, user);
     }
-    tell(fsm, user, answer);
+    respond_progress(fsm, user, answer);
 }

@@ -11,7 +11,7 @@
 
 store_inbox_rewrite store_inbox_rewrite_begin(store_fsm *fsm, const Mesh__Entry *by, size_t inboxes)
 {
-    fsm->forgets = true;
+    fsm->needs_purge = true;
     return (store_inbox_rewrite){ fsm, store_entry_resolve_changed(by), inboxes, STORE_INBOX_REWRITE_ALL };
 }
 

@@ -132,7 +132,7 @@ void store_presence_take_block(store_fsm *fsm, const Mesh__Marks *marks)
 
 /* ---- status ---- */
 
-static bool is_over(const Mesh__Status *status, uint64_t now)
+static bool has_expired(const Mesh__Status *status, uint64_t now)
 {
     return status->until_ms != 0 && status->until_ms <= now;
 }
@@ -145,8 +145,8 @@ mesh_fault store_presence_status(store_fsm *fsm, store_user *user, const Mesh__S
         return FAULT_UNAVAILABLE;
     }
     Mesh__Status *is = item->row.status;
-    const Mesh__Status *to = is_over(status, fsm->stamp) ? &none : status;
-    uint64_t since = is->show == to->show && !is_over(is, fsm->stamp) ? is->since_ms : fsm->stamp;
+    const Mesh__Status *to = has_expired(status, fsm->stamp) ? &none : status;
+    uint64_t since = is->show == to->show && !has_expired(is, fsm->stamp) ? is->since_ms : fsm->stamp;
     item->changed =
         item->changed || is->show != to->show || is->until_ms != to->until_ms || strcmp(is->text, to->text) != 0;
     *is = *to;

@@ -11,7 +11,7 @@
 #include "store/apply/user/receipts_user.h"
 
 /* Clears the chat's "marked as unread" flag, which can be set even if the chat has no unread messages. */
-static void end_marked(store_fsm *fsm, store_user *user, const char *chat)
+static void clear_marked_unread(store_fsm *fsm, store_user *user, const char *chat)
 {
     store_state_item *item = store_state_chat(fsm, user, chat);
     if (item != NULL && item->row.chat->marked_unread) {
@@ -22,8 +22,8 @@ static void end_marked(store_fsm *fsm, store_user *user, const char *chat)
 }
 
 /* Fills in the scan's notice for this chat. Returns false if there is nothing to send. */
-static bool marks_for(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep, const Store__UserChatRow *position,
-                      Mesh__Marks *marks)
+static bool fill_notice(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep, const Store__UserChatRow *position,
+                        Mesh__Marks *marks)
 {
     if (position->n_mentions > 0) {
         store_marks_mentions(fsm, user, marks->to, position);
@@ -38,12 +38,12 @@ static bool marks_for(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep
     if (sweep->read) {
         const store_state_item *item = store_state_chat(fsm, user, marks->to);
         marks->read_seq = item != NULL && item->row.chat->read_seq < position->last_seq ? position->last_seq : 0;
-        end_marked(fsm, user, marks->to);
+        clear_marked_unread(fsm, user, marks->to);
     }
     return marks->hide != 0 || marks->named != 0 || marks->delivered_seq != 0 || marks->read_seq != 0;
 }
 
-static void owe_rest(store_fsm *fsm, const store_user *user, const Mesh__Sweep *sweep, char *after)
+static void queue_continuation(store_fsm *fsm, const store_user *user, const Mesh__Sweep *sweep, char *after)
 {
     Mesh__Sweep rest = *sweep;
     Mesh__Marks marks = MESH__MARKS__INIT;
@@ -56,7 +56,7 @@ static void owe_rest(store_fsm *fsm, const store_user *user, const Mesh__Sweep *
 void store_marks_sweep(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep)
 {
     char chat[STORE_KEY_MAX + 1]; /* the last chat examined */
-    size_t told = 0, rows = 0;
+    size_t notified = 0, rows = 0;
     snprintf(chat, sizeof chat, "%s", sweep->after);
     store_key prefix, key;
     store_key_user_chats(&prefix, user->slot, user->id);
@@ -70,8 +70,8 @@ void store_marks_sweep(store_fsm *fsm, store_user *user, const Mesh__Sweep *swee
         if (id.size == strlen(sweep->after) && memcmp(id.data, sweep->after, id.size) == 0) {
             continue;
         }
-        if (told == STORE_SWEEP_CHATS || rows++ == STORE_SWEEP_ROWS || store_marks_full(fsm)) {
-            owe_rest(fsm, user, sweep, chat);
+        if (notified == STORE_SWEEP_CHATS || rows++ == STORE_SWEEP_ROWS || store_marks_full(fsm)) {
+            queue_continuation(fsm, user, sweep, chat);
             break;
         }
         memcpy(chat, id.data, id.size);
@@ -83,8 +83,8 @@ void store_marks_sweep(store_fsm *fsm, store_user *user, const Mesh__Sweep *swee
         }
         marks.to = chat;
         marks.user = user->id;
-        if (marks_for(fsm, user, sweep, &position, &marks)) {
-            told++;
+        if (fill_notice(fsm, user, sweep, &position, &marks)) {
+            notified++;
             store_marks_give(fsm, &marks);
         }
     }

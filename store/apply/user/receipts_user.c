@@ -24,7 +24,7 @@ static void raise_to(uint64_t *value, uint64_t to, bool *changed)
 }
 
 /* Drops the mentions up to seq, which are now read. */
-static void forget_mentions(Store__UserChatRow *position, uint64_t seq)
+static void drop_mentions(Store__UserChatRow *position, uint64_t seq)
 {
     size_t read = 0;
     while (read < position->n_mentions && position->mentions[read] <= seq) {
@@ -48,7 +48,8 @@ void store_marks_mentions(store_fsm *fsm, store_user *user, const char *chat, co
     }
 }
 
-static void take_read(store_fsm *fsm, const store_user *user, const Mesh__Marks *marks, store_state_item *item)
+static void apply_read_position(store_fsm *fsm, const store_user *user, const Mesh__Marks *marks,
+                                store_state_item *item)
 {
     Mesh__ChatState *chat = item->row.chat;
     Store__UserChatRow position;
@@ -66,7 +67,7 @@ static void take_read(store_fsm *fsm, const store_user *user, const Mesh__Marks 
         return;
     }
     size_t before = position.n_mentions;
-    forget_mentions(&position, chat->read_seq);
+    drop_mentions(&position, chat->read_seq);
     if (position.n_mentions < before) {
         store_rows_pack(fsm->rows, &key, &position, STORE_ROW_HOT);
     }
@@ -99,7 +100,7 @@ void store_marks_take_user(store_fsm *fsm, const Mesh__Marks *marks)
     raise_to(&item->row.chat->others_delivered_seq, marks->others_delivered_seq, &item->changed);
     raise_to(&item->row.chat->others_read_seq, marks->others_read_seq, &item->changed);
     if (marks->read_seq > 0 || marks->read_count > 0) {
-        take_read(fsm, user, marks, item);
+        apply_read_position(fsm, user, marks, item);
         store_push_read(fsm, user);
     }
     if (marks->seen) {
@@ -151,7 +152,7 @@ static uint64_t message_of(const Mesh__Entry *entry)
 }
 
 /* If the user hides read receipts, reports that immediately to a chat that is new to the user. */
-static void tell_hide(store_fsm *fsm, store_user *user, const char *chat)
+static void notify_hidden_receipts(store_fsm *fsm, store_user *user, const char *chat)
 {
     const store_state_item *item = user->asleep ? NULL : store_state_settings(fsm, user);
     if (item != NULL && item->row.settings->hide_read) {
@@ -180,13 +181,13 @@ void store_marks_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *entr
     bool mentioned = !own && is_mentioned(entry, user->id);
     bool comes_back = position->archived && !own && entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT;
     if (position->last_seq == 0) {
-        tell_hide(fsm, user, entry->chat);
+        notify_hidden_receipts(fsm, user, entry->chat);
     }
     if (!mentioned && !comes_back && position->n_mentions == 0) {
         return;
     }
     if (is_caught_up(entry, user->id)) {
-        forget_mentions(position, entry->seq);
+        drop_mentions(position, entry->seq);
     }
     /* Mentions are tracked for placeholder users too, because their first chat list shows them. */
     store_state_item *item = user->asleep ? NULL : store_state_chat(fsm, user, entry->chat);
@@ -208,12 +209,12 @@ void store_marks_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *entr
 
 #define FEW 16 /* up to this many inbox entries are read by key instead of with an iterator */
 
-typedef struct got { /* the last received message from another user in one chat */
+typedef struct received { /* the last received message from another user in one chat */
     char *chat;
     uint64_t seq;
-} got;
+} received;
 
-static void note_got(store_fsm *fsm, got *chats, size_t *n_p, const Mesh__Entry *entry)
+static void add_received(store_fsm *fsm, received *chats, size_t *n_p, const Mesh__Entry *entry)
 {
     size_t i = 0;
     while (i < *n_p && strcmp(chats[i].chat, entry->chat) != 0) {
@@ -225,21 +226,22 @@ static void note_got(store_fsm *fsm, got *chats, size_t *n_p, const Mesh__Entry 
     chats[i].seq = mesh_max(chats[i].seq, entry->seq);
 }
 
-static mesh_err note_row(store_fsm *fsm, const store_user *user, mesh_slice row, got *chats, size_t *n_p)
+static mesh_err note_row(store_fsm *fsm, const store_user *user, mesh_slice row, received *chats, size_t *n_p)
 {
     ProtobufCMessage *message;
     mesh_arena_reset(fsm->row_arena);
     mesh_err err = mesh_wire_unpack(&mesh__entry__descriptor, row, fsm->row_arena, &message);
     const Mesh__Entry *entry = (const Mesh__Entry *)message;
     if (err == MESH_OK && entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && strcmp(entry->sender, user->id) != 0) {
-        note_got(fsm, chats, n_p, entry);
+        add_received(fsm, chats, n_p, entry);
     }
     return err;
 }
 
 /* Reads the rows by key. A device that keeps up acks a few entries just after they arrive, while their rows are still
  * in memory. An iterator would search every file for them. */
-static mesh_err read_few(store_fsm *fsm, const store_user *user, uint64_t from, uint64_t upto, got *chats, size_t *n_p)
+static mesh_err read_few(store_fsm *fsm, const store_user *user, uint64_t from, uint64_t upto, received *chats,
+                         size_t *n_p)
 {
     mesh_err err = MESH_OK;
     for (uint64_t seq = from + 1; seq <= upto && err == MESH_OK; seq++) {
@@ -255,7 +257,8 @@ static mesh_err read_few(store_fsm *fsm, const store_user *user, uint64_t from, 
     return err;
 }
 
-static mesh_err read_many(store_fsm *fsm, const store_user *user, uint64_t from, uint64_t upto, got *chats, size_t *n_p)
+static mesh_err read_many(store_fsm *fsm, const store_user *user, uint64_t from, uint64_t upto, received *chats,
+                          size_t *n_p)
 {
     store_key key;
     mesh_err err = MESH_OK;
@@ -299,7 +302,7 @@ void store_marks_got(store_fsm *fsm, store_user *user, uint64_t from, uint64_t u
         store_marks_sweep(fsm, user, &sweep);
         return;
     }
-    got *chats = mesh_arena_alloc(fsm->arena, (upto - from) * sizeof *chats);
+    received *chats = mesh_arena_alloc(fsm->arena, (upto - from) * sizeof *chats);
     size_t n = 0;
     mesh_err err = (upto - from <= FEW ? read_few : read_many)(fsm, user, from, upto, chats, &n);
     fsm->error = err == MESH_OK ? fsm->error : MESH_CORRUPT;
