@@ -9,6 +9,7 @@
 #include "mesh/num.h"
 #include "store/apply/chat/message_retention.h"
 #include "store/apply/common/retention_clock.h"
+#include "store/apply/common/retention_rules.h"
 #include "store/apply/user/inbox_retention.h"
 
 /* Attempts for an Expire that has no effect, which happens when other messages in the same log entry prevent it. */

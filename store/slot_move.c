@@ -9,6 +9,7 @@
 #include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/model/slot.h"
+#include "store/apply/slot.h"
 
 #define MAP_WAIT_MS 1000    /* resend an acknowledged MapSet if the new ring has not arrived by then */
 #define REFUSED_MAX_MS 1000 /* upper limit on the retry delay that a fault can request */

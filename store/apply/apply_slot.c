@@ -1,21 +1,23 @@
-/* store/apply/apply_slot.c: the handlers of slot_move, slot_rows, map_set, slot_gone and slot_owed: the steps by which
- * a slot moves to another shard (store/apply/model/slot.h). Called by store/apply/fsm.c; the answers go to
- * store/slot_move.c of the shard that the slot leaves, by way of a router. */
+/* Handlers for the steps that move a slot to another shard (store/apply/model/slot.h). Responses go through a router to
+ * store/slot_move.c on the source shard. */
+#include "store/apply/apply_slot.h"
+
 #include <string.h>
 
 #include "mesh/version.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/model/placeholder_user.h"
+#include "store/apply/slot.h"
 #include "store/apply/user/inbox_rewrite.h"
-#include "store/apply/validate.h"
 #include "store/kv/kv_rows.h"
 
-/* One SlotGone copies so many bytes of long entries. Danger: this number decides what a log entry does. How to change
- * it: proto/README.md, rule 6. */
+/* Bytes of long entries that one SlotGone copies. Danger: this value affects how log entries are applied. To change it,
+ * follow rule 6 in proto/README.md. */
 #define GONE_BYTES (256u * 1024)
 
-/* ---- at the shard it leaves ---- */
+/* ---- source shard ---- */
 
 void store_apply_slot_move(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
@@ -23,15 +25,15 @@ void store_apply_slot_move(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     mesh_slot slot = (mesh_slot)m->slot;
     store_slot *s = &fsm->slots[slot];
     if (s->state == STORE_SLOT_LEAVING && s->shard == m->shard) {
-        store_fsm_done(fsm->arena, answer); /* the same request again */
+        store_fsm_done(fsm->arena, answer); /* retry of the same request */
     } else if (m->shard == fsm->shard) {
         store_fsm_fault(fsm->arena, answer, FAULT_INVALID);
     } else if (store_slot_leaving(fsm) < MESH_SLOTS) {
-        store_fsm_fault(fsm->arena, answer, FAULT_BUSY); /* slots leave one after the other */
+        store_fsm_fault(fsm->arena, answer, FAULT_BUSY); /* only one slot may leave at a time */
     } else if (!store_fsm_owns(fsm, slot)) {
         store_fsm_fault(fsm->arena, answer, FAULT_NOT_FOUND);
     } else if (mesh_ring_shard(fsm->ring, slot) != fsm->shard) {
-        /* the slot has just come, and the map must have that first */
+        /* The slot has just arrived, and the map must reflect that before it can move again. */
         store_fsm_fault(fsm->arena, answer, FAULT_UNAVAILABLE);
     } else if (store_placeholder_user_wake_slot(fsm->users, fsm->kv, slot, fsm->rows) != MESH_OK) {
         store_fsm_broken(fsm, fsm->arena, answer);
@@ -45,8 +47,8 @@ void store_apply_slot_move(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     }
 }
 
-/* May an inbox of this shard name this entry? */
-static bool is_named(store_fsm *fsm, mesh_slice value)
+/* Returns true if an inbox row on this shard may reference this entry instead of containing its body. */
+static bool may_be_referenced(store_fsm *fsm, mesh_slice value)
 {
     ProtobufCMessage *message;
     if (value.size > STORE_INBOX_INLINE || fsm->level < STORE_GROUP_LEVEL_CONVERSATION) {
@@ -56,11 +58,12 @@ static bool is_named(store_fsm *fsm, mesh_slice value)
         return false;
     }
     const Mesh__Entry *entry = (const Mesh__Entry *)message;
-    bool was_long = entry->deleted || entry->edited_seq > 0; /* perhaps, when it went to the inboxes */
-    return entry->shared || was_long || entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED; /* as long as its message */
+    bool was_long = entry->deleted || entry->edited_seq > 0; /* it may have been long when delivered */
+    /* An edit carries the full text. */
+    return entry->shared || was_long || entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED;
 }
 
-/* Inboxes of this shard may name an entry whose row is deleted. Keep a copy for them. */
+/* Keeps a copy of an entry whose row is being deleted, because inboxes on this shard may still reference it. */
 static void keep_copy(store_fsm *fsm, mesh_slice key, mesh_slice value)
 {
     store_key copy;
@@ -70,9 +73,9 @@ static void keep_copy(store_fsm *fsm, mesh_slice key, mesh_slice value)
     store_rows_put(fsm->rows, &copy, value, STORE_ROW_ONLY);
 }
 
-typedef struct gone { /* what one SlotGone has done */
-    size_t rows;      /* deleted */
-    size_t copied;    /* bytes of long entries */
+typedef struct gone { /* work done by one SlotGone */
+    size_t rows;      /* rows deleted */
+    size_t copied;    /* bytes of long entries copied */
 } gone;
 
 static mesh_err delete_some(store_fsm *fsm, mesh_slot slot, char table, gone *g)
@@ -84,7 +87,7 @@ static mesh_err delete_some(store_fsm *fsm, mesh_slot slot, char table, gone *g)
          store_kv_iter_next(it)) {
         mesh_slice k = store_kv_iter_key(it);
         mesh_slice value = store_kv_iter_value(it);
-        if (table == 'm' && is_named(fsm, value)) {
+        if (table == 'm' && may_be_referenced(fsm, value)) {
             keep_copy(fsm, k, value);
             g->copied += value.size;
         }
@@ -115,8 +118,8 @@ void store_apply_slot_gone(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
         }
     }
     fsm->slots_changed = true;
-    fsm->forgets =
-        fsm->forgets || g.rows > 0; /* nobody tells this shard when one of the texts is deleted at the other one */
+    /* Purge the rows from disk now: this shard will not be notified if the new shard deletes one of these messages. */
+    fsm->needs_purge = fsm->needs_purge || g.rows > 0;
     if (g.rows == 0) {
         s->state = STORE_SLOT_GONE;
         fsm->eras[slot] = 0;
@@ -125,9 +128,9 @@ void store_apply_slot_gone(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     }
 }
 
-/* ---- at the shard it comes to ---- */
+/* ---- destination shard ---- */
 
-static void taken(store_fsm *fsm, const Mesh__SlotRows *part, bool whole, Mesh__Msg *answer)
+static void respond_taken(store_fsm *fsm, const Mesh__SlotRows *part, bool whole, Mesh__Msg *answer)
 {
     const store_slot *s = &fsm->slots[part->slot];
     Mesh__SlotTaken *t = mesh_arena_alloc(fsm->arena, sizeof *t);
@@ -170,8 +173,8 @@ static void raise_fence(store_fsm *fsm, mesh_slot slot, uint64_t fence)
     }
 }
 
-/* All rows of the slot are here. The shard answers for the slot from the next log entry on (store_slot_settle): later
- * messages of this entry could not read the rows yet. */
+/* Finishes the transfer once all rows of the slot are here. The shard serves the slot only from the next log entry on
+ * (store_slot_settle), because later messages of this entry could not read the rows yet. */
 static void arrive(store_fsm *fsm, const Mesh__SlotRows *part)
 {
     mesh_slot slot = (mesh_slot)part->slot;
@@ -191,8 +194,8 @@ static bool is_touched(const store_fsm *fsm, mesh_slot slot)
     return i < fsm->n_moved;
 }
 
-/* Does this part begin where the last one ended? */
-static bool goes_on(const Mesh__SlotRows *part, const store_slot *s)
+/* Returns true if this part starts where the previous one ended. */
+static bool is_next_part(const Mesh__SlotRows *part, const store_slot *s)
 {
     return part->after.len == s->after.size &&
            (s->after.size == 0 || memcmp(part->after.data, s->after.data, s->after.size) == 0);
@@ -209,11 +212,11 @@ void store_apply_slot_rows(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
         return;
     }
     if (part->move < s->move || (part->move == s->move && (!arriving || is_touched(fsm, slot)))) {
-        taken(fsm, part, true, answer);
+        respond_taken(fsm, part, true, answer);
         return;
     }
     if (part->move > s->move) {
-        if (s->state == STORE_SLOT_LEAVING) { /* the rows of the earlier move must be deleted first */
+        if (s->state == STORE_SLOT_LEAVING) { /* the rows from the previous move must be deleted first */
             store_fsm_elsewhere(fsm->arena, answer);
             return;
         }
@@ -226,9 +229,9 @@ void store_apply_slot_rows(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
         s->shard = part->from;
         mesh_buf_clear(&s->after);
     }
-    if (!goes_on(part, s)) {
+    if (!is_next_part(part, s)) {
         store_slot_save(fsm, slot);
-        taken(fsm, part, false, answer);
+        respond_taken(fsm, part, false, answer);
         return;
     }
     put_rows(fsm, s, (mesh_slice){ part->rows.data, part->rows.len });
@@ -236,11 +239,12 @@ void store_apply_slot_rows(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
         arrive(fsm, part);
     }
     store_slot_save(fsm, slot);
-    taken(fsm, part, part->last, answer);
+    respond_taken(fsm, part, part->last, answer);
 }
 
-/* The inboxes of this shard have copies of the message: the shard from which the slot came could not reach them. */
-static mesh_err rewrite_taken(store_fsm *fsm, const Mesh__Entry *entry)
+/* Applies an edit or deletion to the copies of the message in this shard's inboxes, which the slot's previous shard
+ * could not reach. */
+static mesh_err rewrite_inbox_copies(store_fsm *fsm, const Mesh__Entry *entry)
 {
     bool edited = entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED;
     store_chat *chat;
@@ -260,8 +264,8 @@ static mesh_err rewrite_taken(store_fsm *fsm, const Mesh__Entry *entry)
     return err == MESH_OK ? store_inbox_rewrite_copies(&w) : err;
 }
 
-/* Add the items of a row 'w' to what the outbox owes by this log entry. */
-static mesh_err take_owed(store_fsm *fsm, mesh_slice value)
+/* Adds the items of a 'w' row to the outbox items of the current log entry. */
+static mesh_err adopt_outbox_items(store_fsm *fsm, mesh_slice value)
 {
     ProtobufCMessage *message;
     if (mesh_wire_unpack(&store__outbox_row__descriptor, value, fsm->arena, &message) != MESH_OK) {
@@ -277,7 +281,7 @@ static mesh_err take_owed(store_fsm *fsm, mesh_slice value)
             store_fsm_absent(fsm, item->chat, item->seq);
             continue;
         }
-        if (err != MESH_OK || rewrite_taken(fsm, entry) != MESH_OK) {
+        if (err != MESH_OK || rewrite_inbox_copies(fsm, entry) != MESH_OK) {
             return MESH_CORRUPT;
         }
         fsm->owed[fsm->n_owed++] = (store_owed){ .entry = entry };
@@ -299,7 +303,7 @@ void store_apply_slot_owed(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     mesh_err err = MESH_OK;
     if (store_kv_iter_valid(it)) {
         store_key_owed(&key, slot, store_key_number(store_kv_iter_key(it)));
-        err = take_owed(fsm, store_kv_iter_value(it));
+        err = adopt_outbox_items(fsm, store_kv_iter_value(it));
         store_rows_delete(fsm->rows, &key);
         fsm->took_owed = true;
     }
@@ -310,9 +314,10 @@ void store_apply_slot_owed(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     }
 }
 
-/* ---- at shard 0 ---- */
+/* ---- shard 0 ---- */
 
-/* The ring from its row, which also has the routers that this replica's config lacks. NULL: see fsm->error. */
+/* Reads the ring from its row, which also lists routers that are missing from this replica's config. Returns NULL and
+ * sets fsm->error on failure. */
 static Mesh__Ring *stored_ring(store_fsm *fsm)
 {
     ProtobufCMessage *row;

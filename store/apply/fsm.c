@@ -1,11 +1,11 @@
-/* store/apply/fsm.c: applies committed log entries to the rows. store/leader.c calls it on
- * every replica, and the leader sends the answers.
+/* Applies committed Raft log entries to the rows, and dispatches read requests. Every replica applies entries, but only
+ * the leader sends the responses.
  *
- * The happy path: store_fsm_apply opens the frame and gives each message to its handler. The handler reads through
- * rows, chats and users, and writes into the batch of rows. At the end the outbox row and the applied row are added,
- * and the batch is queued. Nobody waits until the batch is on disk. If a crash loses it, the rows are as before the
- * entry, and the log, which was synced first, has the entry again. */
-#include "store/apply/model/fsm_state.h"
+ * store_fsm_apply opens the frame and passes each message to its handler. Handlers read through the row, chat and user
+ * caches, and write to one batch. The outbox row and the applied row are added last, and the batch is queued without
+ * waiting for the disk. If a crash loses the batch, the rows are as they were before the entry, and the entry is
+ * replayed from the log, which was synced first. */
+#include "store/apply/fsm.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,26 +15,21 @@
 #include "mesh/log.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/version.h"
+#include "store/apply/chat/erase_chat.h"
 #include "store/apply/chat/former_member.h"
 #include "store/apply/chat/message_retention.h"
-#include "store/apply/common/notice.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/state_feed.h"
-#include "store/apply/common/webhook_queue.h"
-#include "store/apply/fsm_kinds.h"
+#include "store/apply/message_types.h"
 #include "store/apply/model/metrics.h"
-#include "store/apply/user/erase.h"
+#include "store/apply/notice_dispatch.h"
+#include "store/apply/slot.h"
+#include "store/apply/user/apply_inbox.h"
 #include "store/apply/user/push.h"
-#include "store/apply/validate.h"
 
-void store_fsm_evict(store_fsm *fsm)
-{
-    store_chats_evict(fsm->chats);
-    store_users_evict(fsm->users);
-}
+/* ---- rows written for each log entry ---- */
 
-/* ---- what a log entry leaves in the rows ---- */
-
-static void pack_marks(store_fsm *fsm, const Mesh__Entry *entry, Store__OutboxItem *item)
+static void pack_notices(store_fsm *fsm, const Mesh__Entry *entry, Store__OutboxItem *item)
 {
     mesh_buf_clear(&fsm->scratch);
     mesh_wire_pack(entry, &fsm->scratch);
@@ -53,7 +48,7 @@ static void write_outbox_row(store_fsm *fsm, uint64_t index)
     for (size_t i = 0; i < fsm->n_owed; i++) {
         store__outbox_item__init(&items[i]);
         if (fsm->owed[i].entry->n_marks > 0) {
-            pack_marks(fsm, fsm->owed[i].entry, &items[i]);
+            pack_notices(fsm, fsm->owed[i].entry, &items[i]);
         } else {
             items[i].chat = fsm->owed[i].entry->chat;
             items[i].seq = fsm->owed[i].entry->seq;
@@ -85,36 +80,35 @@ static void write_applied_row(store_fsm *fsm)
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ONLY);
 }
 
-/* Answer a message, and change the rows. A leader puts no message into the log whose fields are wrong. If one is there
- * all the same, every replica passes it over: to stop, or to refuse the data, would take out one replica after
- * another. */
-static void apply_message(store_fsm *fsm, const Mesh__Msg *msg, store_fsm_kind kind, Mesh__Msg *answer)
+/* Applies one message and fills in its response. A leader never logs a message with invalid fields. If the log contains
+ * one anyway, every replica skips it: stopping or rejecting the data would take down one replica after another. */
+static void apply_message(store_fsm *fsm, const Mesh__Msg *msg, const store_message_type *type, Mesh__Msg *answer)
 {
     fsm->slot = mesh_id_slot(fsm->hash_key, msg->key);
     if (!store_validate_fields(msg)) {
         mesh_stats_add(fsm->stats, STORE_M_BAD_MESSAGES, 1);
         store_fsm_fault(fsm->arena, answer, FAULT_MALFORMED);
-    } else if (kind.keyed && !store_fsm_owns(fsm, fsm->slot)) {
+    } else if (type->keyed && !store_fsm_owns(fsm, fsm->slot)) {
         store_fsm_elsewhere(fsm->arena, answer);
     } else {
         fsm->trace = msg->trace;
         fsm->room = msg->room;
         fsm->begin = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION ? msg->begin : NULL;
-        fsm->over = NULL;
+        fsm->quota_fault = NULL;
         fsm->known = msg->known && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
-        kind.handler(fsm, msg, answer);
+        type->apply(fsm, msg, answer);
         store_former_member_limit_ack(fsm, msg, answer);
         if (answer->body_case == MESH__MSG__BODY_FAULT &&
             (answer->fault->code == FAULT_ASK_ROOM || answer->fault->code == FAULT_NO_SUCH_USER)) {
-            answer->fault->users = fsm->strangers;
-            answer->fault->n_users = fsm->n_strangers;
-        } else if (answer->body_case == MESH__MSG__BODY_FAULT && fsm->over != NULL) {
-            *answer->fault = *fsm->over;
+            answer->fault->users = fsm->fault_users;
+            answer->fault->n_users = fsm->n_fault_users;
+        } else if (answer->body_case == MESH__MSG__BODY_FAULT && fsm->quota_fault != NULL) {
+            *answer->fault = *fsm->quota_fault;
         }
     }
 }
 
-/* Give every message of the frame to its handler. */
+/* Passes each message of the frame to its handler. */
 static mesh_err apply_frame(store_fsm *fsm, mesh_slice frame, store_fsm_answered *answered, void *arg)
 {
     mesh_frame_reader reader;
@@ -126,13 +120,13 @@ static mesh_err apply_frame(store_fsm *fsm, mesh_slice frame, store_fsm_answered
         if (err != MESH_OK) {
             break;
         }
-        store_fsm_kind kind = store_fsm_kind_of(msg->body_case);
+        const store_message_type *type = store_message_type_of(msg);
         Mesh__Msg answer = MESH__MSG__INIT;
         if (at + more + store_fsm_more(msg) >= STORE_ENTRY_OPS) {
             return MESH_CORRUPT;
         }
-        if (kind.handler ==
-            NULL) { /* do not skip it: replicas of a later version apply it, and the rows would differ */
+        /* Do not skip the message: replicas running a newer version apply it, so the rows would diverge. */
+        if (type->apply == NULL) {
             mesh_log(MESH_ERROR, "entry_unknown", "kind=%d reason=%s next=%s", (int)msg->body_case,
                      "an entry of the log is of a kind this version does not know; a later version wrote it",
                      "downgrade is not possible: run that version, or restore a backup");
@@ -142,7 +136,7 @@ static mesh_err apply_frame(store_fsm *fsm, mesh_slice frame, store_fsm_answered
         fsm->level = level > fsm->level ? level : fsm->level;
         fsm->at = at + more;
         more += store_fsm_more(msg);
-        apply_message(fsm, msg, kind, &answer);
+        apply_message(fsm, msg, type, &answer);
         if (fsm->error != MESH_OK) {
             return fsm->error;
         }
@@ -166,8 +160,8 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
     fsm->erasing = NULL;
     fsm->expiring = NULL;
     fsm->hooked = NULL;
-    fsm->n_marks = fsm->marks_work = fsm->marks_bytes = 0;
-    fsm->forgets = false;
+    fsm->n_notices = fsm->notice_work = fsm->notice_bytes = 0;
+    fsm->needs_purge = false;
     fsm->ring_changed = false;
     fsm->slots_changed = false;
     fsm->n_moved = 0;
@@ -185,14 +179,15 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
         store_erase_settle(fsm);
         store_apply_inboxes(fsm);
         store_marks_settle(fsm);
-        store_message_retention_settle(fsm); /* gives marks, too */
+        store_message_retention_settle(fsm); /* may create more notices */
         store_marks_settle(fsm);
         store_state_save(fsm);
         store_push_settle(fsm);
         err = fsm->error;
     }
     for (size_t i = 0; i < fsm->n_owed; i++) {
-        mesh_content_mend(fsm->owed[i].entry, fsm->arena); /* the rows have it as it came; receivers get it mended */
+        /* The rows keep the original; recipients get a sanitized copy. */
+        mesh_content_mend(fsm->owed[i].entry, fsm->arena);
     }
     if (err != MESH_OK) {
         return fsm->error = err;
@@ -204,8 +199,9 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
     if (fsm->error != MESH_OK) {
         return fsm->error;
     }
-    if (fsm->forgets) {
-        fsm->forgot = fsm->level >= STORE_GROUP_LEVEL_APPS ? index : 0; /* all replicas have the same row */
+    if (fsm->needs_purge) {
+        /* Older versions do not write this field, and the row must be identical on all replicas. */
+        fsm->forgot = fsm->level >= STORE_GROUP_LEVEL_APPS ? index : 0;
         store_rows_forgets(fsm->rows);
     }
     write_applied_row(fsm);
@@ -216,26 +212,13 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
     return MESH_OK;
 }
 
-/* ---- whose slot ---- */
-
-bool store_fsm_owns(const store_fsm *fsm, mesh_slot slot)
+void store_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, uint64_t now_ms, Mesh__Msg *answer)
 {
-    switch (fsm->slots[slot].state) {
-    case STORE_SLOT_HELD:
-        return true;
-    case STORE_SLOT_BY_MAP:
-        return !fsm->sharded || mesh_ring_shard(fsm->ring, slot) == fsm->shard;
-    default:
-        return false;
+    fsm->slot = mesh_id_slot(fsm->hash_key, msg->key);
+    fsm->read_ms = now_ms;
+    if (store_fsm_owns(fsm, fsm->slot)) {
+        store_message_type_of(msg)->read(fsm, arena, msg, answer);
+    } else {
+        store_fsm_elsewhere(arena, answer);
     }
-}
-
-bool store_fsm_owns_id(const store_fsm *fsm, const char *qid)
-{
-    return store_fsm_owns(fsm, mesh_id_slot(fsm->hash_key, qid));
-}
-
-uint64_t store_fsm_era(const store_fsm *fsm, mesh_slot slot)
-{
-    return fsm->eras[slot] != 0 ? fsm->eras[slot] : fsm->era;
 }

@@ -1,4 +1,4 @@
-/* store/apply/fsm_load.c: loads the shard's state from its rows, when store/core.c opens the database. */
+/* Creates the state machine and loads the shard's state from its rows when the database is opened. */
 #include "store/apply/model/fsm_state.h"
 
 #include <stdio.h>
@@ -8,8 +8,11 @@
 #include "mesh/alloc.h"
 #include "mesh/version.h"
 #include "store/apply/common/webhook_queue.h"
+#include "store/apply/fsm.h"
+#include "store/apply/notice_dispatch.h"
+#include "store/apply/slot.h"
 
-/* Read one row. Errors: MESH_NOT_FOUND there is none; MESH_CORRUPT. */
+/* Reads one row. Errors: MESH_NOT_FOUND, MESH_CORRUPT. */
 static mesh_err load_row(store_fsm *fsm, const store_key *key, const ProtobufCMessageDescriptor *desc,
                          ProtobufCMessage **row_p)
 {
@@ -20,8 +23,8 @@ static mesh_err load_row(store_fsm *fsm, const store_key *key, const ProtobufCMe
     return err;
 }
 
-/* Danger: a version that does not know everything that was applied would write rows back without the unknown fields. So
- * data of a higher level is refused. */
+/* Rejects data whose level is higher than this version supports. Danger: an older version would write rows back without
+ * the fields that it does not know. */
 static mesh_err load_applied(store_fsm *fsm, char *why, size_t why_size)
 {
     store_key key;
@@ -111,6 +114,7 @@ mesh_err store_fsm_new(const mesh_conf *conf, uint32_t shard, store_kv *kv, mesh
     fsm->stats = stats;
     fsm->shard = shard;
     fsm->durable = "disk";
+    fsm->apply_notice = store_notice_dispatch;
     fsm->rows = store_rows_new(kv, fsm->hash_key, STORE_ROWS_HOT);
     fsm->chats = store_chats_new(kv, fsm->hash_key);
     fsm->users = store_users_new(kv, fsm->hash_key);
@@ -165,7 +169,7 @@ void store_fsm_destroy(store_fsm **fsm_p)
     free(fsm->slots);
     free(fsm->moved);
     free(fsm->owed);
-    free(fsm->marks);
+    free(fsm->notices);
     free(fsm);
     *fsm_p = NULL;
 }

@@ -1,20 +1,25 @@
-/* store/apply/chat/apply_chat.c: the handlers of chat_create and chat_edit: who is in a chat, and what it is called.
- * Called by store/apply/fsm.c; each change is an entry of the chat, which the outbox delivers to the members. */
+/* Handles chat_create and chat_edit, which create chats and change their members, name and avatar. Each change becomes
+ * a chat entry, which the outbox delivers to the members. */
+#include "store/apply/chat/apply_chat.h"
+
 #include <string.h>
 
 #include "mesh/version.h"
 #include "store/apply/chat/apply_rules.h"
+#include "store/apply/chat/direct_chat.h"
 #include "store/apply/chat/group_avatar.h"
+#include "store/apply/chat/receipts_chat.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/permissions.h"
-#include "store/apply/user/blocks.h"
+#include "store/apply/user/chat_quota.h"
 
 static char empty[] = "";
 
-/* Store a new chat with its first entry. users are its members from that entry on; the first one is the creator. */
-static void make_chat(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_t hash, char **users, size_t n,
-                      Mesh__Msg *answer)
+/* Stores a new chat and its first entry. `users` are the initial members, starting with the creator. */
+static void create_chat(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_t hash, char **users, size_t n,
+                        Mesh__Msg *answer)
 {
     bool direct = create->kind == MESH__CHAT_KIND__CHAT_DIRECT;
     const char *const *ids = (const char *const *)users;
@@ -76,11 +81,12 @@ static void create_direct(store_fsm *fsm, const Mesh__ChatCreate *create, uint64
         char **users = mesh_arena_alloc(fsm->arena, 2 * sizeof *users);
         users[0] = create->user;
         users[1] = create->members[0];
-        make_chat(fsm, create, hash, users, notes ? 1 : 2, answer);
+        create_chat(fsm, create, hash, users, notes ? 1 : 2, answer);
     }
 }
 
-/* The creator, then the others by id, each once: store/apply/validate.c has checked the order of the request. */
+/* Returns the creator followed by the other members in ID order, without duplicates. store/apply/validate.c has already
+ * checked the order in the request. */
 static char **distinct_members(store_fsm *fsm, const Mesh__ChatCreate *create, size_t *n_p)
 {
     char **users = mesh_arena_alloc(fsm->arena, (create->n_members + 1) * sizeof *users);
@@ -101,7 +107,7 @@ static void create_group(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_
     size_t n;
     mesh_err err = store_chats_get(fsm->chats, create->chat, &chat);
     if (err == MESH_OK && chat->gone > 0 && strcmp(chat->creator, create->user) == 0) {
-        store_fsm_sent_head(fsm, chat, create->client_msg_id, answer); /* the same request, whose entry is too old */
+        store_fsm_sent_head(fsm, chat, create->client_msg_id, answer); /* a retry whose entry has expired */
         return;
     }
     if (err == MESH_OK) {
@@ -121,7 +127,7 @@ static void create_group(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_
         store_fsm_fault(fsm->arena, answer, FAULT_TOO_MANY_MEMBERS);
         return;
     }
-    make_chat(fsm, create, hash, users, n, answer);
+    create_chat(fsm, create, hash, users, n, answer);
 }
 
 void store_apply_chat_create(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
@@ -142,14 +148,14 @@ void store_apply_chat_create(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
 
 /* ---- chat_edit ---- */
 
-/* An edit, as check_edit has found it. Nothing is changed before the check has passed. */
+/* The state of an edit, filled in by check_edit. Nothing is changed until the check has passed. */
 typedef struct edit {
     const Mesh__ChatEdit *request;
     store_chat *chat;
-    store_member *by; /* who requests it */
-    char **users;     /* who is added or removed, each once */
+    store_member *by; /* the requesting member */
+    char **users;     /* users to add or remove, without duplicates */
     size_t n_users;
-    bool changes; /* false: it is so already */
+    bool changes; /* false if the request has no effect */
 } edit;
 
 static bool leaves(const Mesh__ChatEdit *request)
@@ -162,7 +168,7 @@ static void edit_users_alloc(store_fsm *fsm, edit *e)
     e->users = mesh_arena_alloc(fsm->arena, (e->request->n_members + 1) * sizeof *e->users);
 }
 
-/* users: those of the request who are not members. */
+/* Checks an addition, and collects the requested users who are not members yet in e->users. */
 static mesh_fault check_add(store_fsm *fsm, edit *e)
 {
     edit_users_alloc(fsm, e);
@@ -188,7 +194,7 @@ static mesh_fault check_add(store_fsm *fsm, edit *e)
     return store_fsm_room(fsm, e->request->user, (const char *const *)e->users, e->n_users, true);
 }
 
-/* users: those of the request who are members. */
+/* Checks a removal, and collects the requested users who are members in e->users. */
 static mesh_fault check_remove(store_fsm *fsm, edit *e)
 {
     edit_users_alloc(fsm, e);
@@ -274,11 +280,11 @@ static Mesh__EntryKind kind_of(Mesh__EditOp op)
     }
 }
 
-/* The owner has left. The new owner is the admin who joined first or, without admins, the member who joined first; the
- * lowest id among those who joined together. */
+/* Chooses a new owner after the owner has left: the admin who joined first or, without admins, the member who joined
+ * first. Ties go to the lowest ID. */
 static store_member *pass_ownership(store_fsm *fsm, store_chat *chat)
 {
-    store_member *heir = NULL;
+    store_member *successor = NULL;
     for (size_t i = 0; i < chat->n_members; i++) {
         store_member *m = chat->members[i];
         if (!store_member_present(m)) {
@@ -286,33 +292,34 @@ static store_member *pass_ownership(store_fsm *fsm, store_chat *chat)
         }
         uint64_t since = m->spans[m->n_spans - 1].from;
         bool admin = m->role == MESH__ROLE__ROLE_ADMIN;
-        bool heir_admin = heir != NULL && heir->role == MESH__ROLE__ROLE_ADMIN;
-        if (heir == NULL || (admin && !heir_admin) ||
-            (admin == heir_admin && since < heir->spans[heir->n_spans - 1].from)) {
-            heir = m;
+        bool successor_is_admin = successor != NULL && successor->role == MESH__ROLE__ROLE_ADMIN;
+        if (successor == NULL || (admin && !successor_is_admin) ||
+            (admin == successor_is_admin && since < successor->spans[successor->n_spans - 1].from)) {
+            successor = m;
         }
     }
-    if (heir != NULL) {
-        heir->role = MESH__ROLE__ROLE_OWNER;
-        store_chat_save_member(chat, heir, fsm->rows);
+    if (successor != NULL) {
+        successor->role = MESH__ROLE__ROLE_OWNER;
+        store_chat_save_member(chat, successor, fsm->rows);
     }
-    return heir;
+    return successor;
 }
 
-/* The members learn who owns the group now, as if the owner had said it. */
-static void tell_owner(store_fsm *fsm, const edit *e, store_member *heir)
+/* Announces the new owner with a role entry in the name of the departing owner. */
+static void announce_owner(store_fsm *fsm, const edit *e, store_member *successor)
 {
     Mesh__Entry *entry =
         store_fsm_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_ROLE, e->request->user, e->request->user_name, empty);
     entry->users = mesh_arena_alloc(fsm->arena, sizeof *entry->users);
-    entry->users[0] = mesh_arena_strdup(fsm->arena, heir->user);
+    entry->users[0] = mesh_arena_strdup(fsm->arena, successor->user);
     entry->n_users = 1;
     entry->role = MESH__ROLE__ROLE_OWNER;
     entry->name = mesh_arena_strdup(fsm->arena, e->chat->name);
     store_fsm_store(fsm, e->chat, entry);
 }
 
-/* Change the members and the name; spans begin or end at the entry's seq. check_edit has excluded every failure. */
+/* Applies the changes to members, name and avatar. Spans start or end at the entry's seq. check_edit has ruled out all
+ * failures. */
 static void change_members(store_fsm *fsm, const edit *e, const Mesh__Entry *entry)
 {
     bool add = e->request->op == MESH__EDIT_OP__EDIT_ADD;
@@ -328,7 +335,7 @@ static void change_members(store_fsm *fsm, const edit *e, const Mesh__Entry *ent
                 continue;
             }
             if (member->read_count < entry->count) {
-                member->read_count = entry->count; /* to a new member, earlier messages are not unread */
+                member->read_count = entry->count; /* earlier messages are not unread for a new member */
             }
             member->app = store_fsm_is_app(fsm, member->user);
         } else {
@@ -339,9 +346,10 @@ static void change_members(store_fsm *fsm, const edit *e, const Mesh__Entry *ent
     if (e->n_users > 0 && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION) {
         store_marks_members(fsm, e->chat, &marks, e->users, e->n_users);
     }
-    store_member *heir = owner_leaves ? pass_ownership(fsm, e->chat) : NULL;
-    if (heir != NULL && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION && fsm->n_owed <= fsm->at + STORE_ENTRY_HEIRS) {
-        tell_owner(fsm, e, heir);
+    store_member *successor = owner_leaves ? pass_ownership(fsm, e->chat) : NULL;
+    if (successor != NULL && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION &&
+        fsm->n_owed <= fsm->at + STORE_ENTRY_HEIRS) {
+        announce_owner(fsm, e, successor);
     }
     if (e->request->op == MESH__EDIT_OP__EDIT_RENAME) {
         store_chat_rename(e->chat, e->request->name);
@@ -353,7 +361,8 @@ static void change_members(store_fsm *fsm, const edit *e, const Mesh__Entry *ent
     store_chat_save(e->chat, fsm->rows);
 }
 
-/* Who leaves a direct chat makes no entry, and may do it again. Nor does who declines a group that they have left. */
+/* Handles the cases that create no entry and may be repeated: leaving a direct chat, and declining a group that the
+ * user has already left. Returns true if this is one of them. */
 static bool leaves_silently(store_fsm *fsm, const edit *e)
 {
     if (e->by == NULL || !leaves(e->request) || fsm->level < STORE_GROUP_LEVEL_CONVERSATION) {
@@ -366,7 +375,7 @@ static bool leaves_silently(store_fsm *fsm, const edit *e)
     return e->request->op == MESH__EDIT_OP__EDIT_DECLINE && !store_member_present(e->by);
 }
 
-/* The entry names the file, so whoever may read the entry may fetch it. */
+/* Attaches the avatar to the entry, so that any user who may read the entry may download the file. */
 static void put_picture(store_fsm *fsm, const Mesh__ChatEdit *request, Mesh__Entry *entry)
 {
     entry->off = request->picture == NULL;
@@ -378,14 +387,15 @@ static void put_picture(store_fsm *fsm, const Mesh__ChatEdit *request, Mesh__Ent
 void store_apply_chat_edit(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__ChatEdit *request = msg->chat_edit;
-    if (store_marks_full(fsm)) { /* who leaves may move marks */
+    if (store_marks_full(fsm)) { /* a member who leaves can trigger receipts */
         store_fsm_fault(fsm->arena, answer, FAULT_BUSY);
         return;
     }
     Mesh__ChatEdit content = *request;
     content.user_name = empty;
     uint64_t hash = store_fsm_hash(fsm, msg->body_case, &content);
-    bool declines = request->op == MESH__EDIT_OP__EDIT_DECLINE; /* has no id of its own, and may be repeated */
+    /* A decline has no request ID of its own, and is idempotent. */
+    bool declines = request->op == MESH__EDIT_OP__EDIT_DECLINE;
     if (!declines && store_fsm_seen(fsm, request->chat, request->user, request->client_msg_id, hash, answer)) {
         return;
     }
@@ -417,7 +427,8 @@ void store_apply_chat_edit(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
         store_fsm_entry_new(fsm, kind_of(request->op), request->user, request->user_name, request->client_msg_id);
     entry->users = e.users;
     entry->n_users = e.n_users;
-    /* The entry has the chat's name: a new member may see no other entry with it, and a removed one no later name. */
+    /* The entry carries the chat's name. A new member may not see any other entry with the name, and a removed member
+     * must not see a later name. */
     entry->name =
         request->op == MESH__EDIT_OP__EDIT_RENAME ? request->name : mesh_arena_strdup(fsm->arena, e.chat->name);
     if (request->op == MESH__EDIT_OP__EDIT_ROLE || request->op == MESH__EDIT_OP__EDIT_RULES) {

@@ -1,19 +1,22 @@
-/* store/apply/chat/apply_send.c: the handlers of send, send_more, send_past, send_many, send_judged and read: new
- * messages, those of an older system, and how far a member has read. Called by store/apply/fsm.c; the outbox delivers
- * the message to the members. */
+/* Handles new messages (send, send_more, send_judged), imported history (send_past, send_many) and read markers (read).
+ * The outbox delivers the messages to the members. */
+#include "store/apply/chat/apply_send.h"
+
 #include <string.h>
 
 #include "mesh/msg/dedupe_hash.h"
 #include "mesh/version.h"
+#include "store/apply/chat/direct_chat.h"
 #include "store/apply/chat/read_count.h"
+#include "store/apply/chat/receipts_chat.h"
 #include "store/apply/chat/reply.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
-#include "store/apply/model/metrics.h"
 #include "store/apply/model/permissions.h"
-#include "store/apply/user/blocks.h"
+#include "store/apply/user/chat_quota.h"
 
-/* The first message to a user creates the direct chat: user and peer are its members from seq 1 on. */
-static mesh_fault make_direct(store_fsm *fsm, const Mesh__Send *send, store_chat **chat_p)
+/* Creates the direct chat for the first message to a user. Both users are members from seq 1. */
+static mesh_fault create_direct(store_fsm *fsm, const Mesh__Send *send, store_chat **chat_p)
 {
     if (send->peer[0] == '\0') {
         return FAULT_NOT_FOUND;
@@ -46,7 +49,7 @@ static mesh_fault find_chat(store_fsm *fsm, const Mesh__Send *send, store_chat *
 {
     mesh_err err = store_chats_get(fsm->chats, send->chat, chat_p);
     if (err == MESH_NOT_FOUND) {
-        return send->reply_to != 0 ? FAULT_NOT_FOUND : make_direct(fsm, send, chat_p);
+        return send->reply_to != 0 ? FAULT_NOT_FOUND : create_direct(fsm, send, chat_p);
     }
     if (err != MESH_OK) {
         fsm->error = err;
@@ -63,8 +66,8 @@ static mesh_fault find_chat(store_fsm *fsm, const Mesh__Send *send, store_chat *
                                                                                               : FAULT_DENIED;
 }
 
-/* In a direct chat nobody is denied a message but who blocks the other. */
-static void refuse(store_fsm *fsm, const Mesh__Send *send, mesh_fault fault, Mesh__Msg *answer)
+/* Responds with an error. In a direct chat, FAULT_DENIED can only mean that the sender blocks the peer. */
+static void reject(store_fsm *fsm, const Mesh__Send *send, mesh_fault fault, Mesh__Msg *answer)
 {
     static char blocked[] = FAULT_DETAIL_BLOCKED;
     store_fsm_fault(fsm->arena, answer, fault);
@@ -85,16 +88,18 @@ void store_apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         return;
     }
     store_chat *chat;
-    bool lost = send->forwarded != NULL && send->forwarded->sender[0] == '\0'; /* router/forward.c found no message */
+    /* Set if router/forward.c did not find the original message. */
+    bool lost = send->forwarded != NULL && send->forwarded->sender[0] == '\0';
     bool past = msg->body_case == MESH__MSG__BODY_SEND_PAST;
     mesh_fault fault = lost                                 ? FAULT_NOT_FOUND
                        : past && send->past_ms > fsm->stamp ? FAULT_INVALID
                                                             : find_chat(fsm, send, &chat);
     if (fault != FAULT_NONE) {
-        refuse(fsm, send, fault, answer);
+        reject(fsm, send, fault, answer);
         return;
     }
-    if (past && chat->head_count > 0) { /* so the chat counts 0 old messages: none is unread, and none rings */
+    /* Imports must precede all live messages. They then have count 0, so none is unread or triggers a notification. */
+    if (past && chat->head_count > 0) {
         static char begun[] = FAULT_DETAIL_BEGUN;
         store_fsm_fault(fsm->arena, answer, FAULT_DENIED);
         answer->fault->detail = begun;
@@ -125,13 +130,13 @@ void store_apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     answer->sent->bytes = send->forwarded != NULL ? (uint32_t)send->body.len : 0;
 }
 
-/* Each is applied as if it had come alone, so who sends it again, alone or with others, gets `dup`. */
+/* Applies each message as if it were sent alone, so that a retry gets `dup` whether it is sent alone or in a batch. */
 void store_apply_send_many(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__SendMany *many = msg->send_many;
-    Mesh__SentMany *told = mesh_arena_alloc(fsm->arena, sizeof *told);
-    mesh__sent_many__init(told);
-    told->sent = mesh_arena_alloc(fsm->arena, many->n_sends * sizeof *told->sent);
+    Mesh__SentMany *response = mesh_arena_alloc(fsm->arena, sizeof *response);
+    mesh__sent_many__init(response);
+    response->sent = mesh_arena_alloc(fsm->arena, many->n_sends * sizeof *response->sent);
     for (size_t i = 0; i < many->n_sends; i++) {
         Mesh__Msg one = *msg;
         Mesh__Msg sent = MESH__MSG__INIT;
@@ -143,10 +148,10 @@ void store_apply_send_many(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
             answer->fault->place = (uint32_t)i + 1;
             return;
         }
-        told->sent[told->n_sent++] = sent.sent;
+        response->sent[response->n_sent++] = sent.sent;
     }
     answer->body_case = MESH__MSG__BODY_SENT_MANY;
-    answer->sent_many = told;
+    answer->sent_many = response;
 }
 
 void store_apply_read(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
@@ -167,7 +172,7 @@ void store_apply_read(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         store_fsm_broken(fsm, fsm->arena, answer);
     } else {
         if (read->marks && read->seq == member->read_seq) {
-            /* also when it is read again: the user may have marked it as unread */
+            /* Notify even if the position is unchanged, because the user may have marked the chat as unread. */
             store_marks_own(fsm, chat, member, read->seen);
         }
         store_fsm_done(fsm->arena, answer);

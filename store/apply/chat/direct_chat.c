@@ -1,15 +1,14 @@
-/* store/apply/chat/direct_chat.c: who is away from a direct chat, whose request is not answered, and how members are
- * called. The handlers of store/apply/apply_*.c call it, and store/apply/chat/receipts_chat.c brings what users' stores
- * have to say. */
-#include "store/apply/user/blocks.h"
+/* Applies blocks, departures and message requests to the member rows of a chat. */
+#include "store/apply/chat/direct_chat.h"
 
 #include <string.h>
 
 #include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/chat/message_retention.h"
+#include "store/apply/chat/receipts_chat.h"
 #include "store/apply/common/notice.h"
-#include "store/apply/read/read.h"
+#include "store/apply/user/chat_quota.h"
 
 static bool is_odd(uint32_t number)
 {
@@ -21,7 +20,8 @@ static bool is_direct(const store_chat *chat)
     return chat->kind == MESH__CHAT_KIND__CHAT_DIRECT;
 }
 
-/* With whoever has no span. NULL: the user has nothing to do with this chat. */
+/* Like store_chat_member, but also finds a record without spans. Returns NULL if the user has no record in this
+ * chat. */
 static store_member *find(const store_chat *chat, const char *user)
 {
     for (size_t i = 0; i < chat->n_members; i++) {
@@ -32,18 +32,18 @@ static store_member *find(const store_chat *chat, const char *user)
     return NULL;
 }
 
-/* ---- away and back ---- */
+/* ---- leaving and returning ---- */
 
 static void go_away(store_chat *chat, store_member *member)
 {
     member->held_seq = member->read_seq;
     store_chat_part(chat, member, chat->head_seq);
     const store_span *last = &member->spans[member->n_spans - 1];
-    member->n_spans -= last->from > last->to ? 1 : 0; /* nothing has come since the member was back */
+    member->n_spans -= last->from > last->to ? 1 : 0; /* drop the span if no entry was added during it */
 }
 
-/* There is no room for another span: the two oldest become one. The member may then read what came between them. */
-static void join_oldest(store_member *member)
+/* Merges the two oldest spans if the member is at the limit. The member can then read the entries between them. */
+static void merge_oldest_spans(store_member *member)
 {
     if (member->n_spans >= STORE_SPANS_MAX) {
         member->n_spans--;
@@ -55,22 +55,23 @@ static void join_oldest(store_member *member)
 static void come_back(store_fsm *fsm, store_chat *chat, store_member *member)
 {
     store_span *last = member->n_spans > 0 ? &member->spans[member->n_spans - 1] : NULL;
-    if (last != NULL && last->to == chat->head_seq) { /* nothing was missed: the span goes on */
+    if (last != NULL && last->to == chat->head_seq) { /* no entries were missed, so reopen the span */
         last->to = 0;
         member->role = MESH__ROLE__ROLE_MEMBER;
         chat->member_count++;
         chat->lowest_known = false;
         return;
     }
-    join_oldest(member);
+    merge_oldest_spans(member);
     if (store_chat_join(chat, member->user, MESH__ROLE__ROLE_MEMBER, chat->head_seq + 1, &member) == MESH_OK) {
-        member->read_count = mesh_max(member->read_count, chat->head_count); /* what was missed is not unread */
+        member->read_count = mesh_max(member->read_count, chat->head_count); /* missed messages are not unread */
         store_marks_own(fsm, chat, member, false);
     }
 }
 
-/* The member has changed their mind about the other. No author is told anything: the other must not notice. */
-static void settle(store_fsm *fsm, store_chat *chat, store_member *member)
+/* Ends or resumes the membership after `left` or `block` has changed. No receipts are sent, because the peer must not
+ * notice. */
+static void update_membership(store_fsm *fsm, store_chat *chat, store_member *member)
 {
     bool wants = !member->left && !is_odd(member->block);
     bool present = store_member_present(member);
@@ -94,7 +95,7 @@ bool store_people_listed(const store_chat *chat, const store_member *member)
     return is_direct(chat) || store_member_present(member);
 }
 
-/* ---- a chat begins ---- */
+/* ---- creating a chat ---- */
 
 static mesh_err load_row(store_fsm *fsm, const store_key *key, Store__MemberRow *row)
 {
@@ -134,7 +135,7 @@ void store_people_enter(store_fsm *fsm, store_chat *chat, const char *user, Mesh
     member->block = block;
     member->app = store_fsm_is_app(fsm, user);
     if (!is_odd(block) && store_chat_join(chat, user, role, 1, &member) != MESH_OK) {
-        return; /* never: a new chat is below the limits */
+        return; /* unreachable: a new chat is below the limits */
     }
     store_chat_save_member(chat, member, fsm->rows);
 }
@@ -150,7 +151,7 @@ mesh_fault store_people_may_write(const store_chat *chat, const char *user)
     return is_odd(member->block) ? FAULT_DENIED : FAULT_NONE;
 }
 
-/* From now on, or not any more, the others see what the member gets and reads. */
+/* Sets the member's request counter, which hides or reveals the member's delivery and read receipts. */
 static void set_request(store_fsm *fsm, store_chat *chat, store_member *member, uint32_t request)
 {
     store_marks_change change;
@@ -165,12 +166,12 @@ void store_people_write(store_fsm *fsm, store_chat *chat, const char *user)
     store_member *member = store_chat_note(chat, user);
     if (member->left) {
         member->left = false;
-        settle(fsm, chat, member);
+        update_membership(fsm, chat, member);
     }
     if (is_odd(member->request)) {
         set_request(fsm, chat, member, member->request + 1);
     }
-    if (!member->app && store_fsm_is_app(fsm, user)) { /* in a chat from before this was known */
+    if (!member->app && store_fsm_is_app(fsm, user)) { /* the member row predates the `app` flag */
         member->app = true;
         store_chat_save_member(chat, member, fsm->rows);
     }
@@ -181,25 +182,25 @@ void store_people_leave(store_fsm *fsm, store_chat *chat, const char *user)
     store_member *member = find(chat, user);
     Mesh__Marks marks = MESH__MARKS__INIT;
     member->left = true;
-    settle(fsm, chat, member);
+    update_membership(fsm, chat, member);
     marks.to = member->user;
     marks.chat = chat->id;
     marks.left_seq = store_member_end(member, chat->head_seq);
     if (marks.left_seq > 0) {
-        store_marks_owe(fsm, &marks); /* not now: entries of before may be on their way into the inbox */
+        store_marks_owe(fsm, &marks); /* deferred: earlier entries may still be in flight to the inbox */
     }
 }
 
-/* ---- marks ---- */
+/* ---- notices ---- */
 
-static void take_block(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks)
+static void apply_block(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks)
 {
     Store__MemberRow row;
     store_key key;
     store_member *member = chat != NULL ? store_chat_note(chat, marks->user) : NULL;
     if (member != NULL && marks->block > member->block) {
         member->block = marks->block;
-        settle(fsm, chat, member);
+        update_membership(fsm, chat, member);
     }
     if (member != NULL) {
         return;
@@ -209,14 +210,14 @@ static void take_block(store_fsm *fsm, store_chat *chat, const Mesh__Marks *mark
         fsm->error = MESH_CORRUPT;
     } else if (marks->block > row.block) {
         row.block = marks->block;
-        store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY); /* the chat may begin in this log entry */
+        store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY); /* the chat may be created later in this log entry */
     }
 }
 
 void store_people_take_chat(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks)
 {
     if (marks->block > 0 && mesh_id_is_direct(marks->to)) {
-        take_block(fsm, chat, marks);
+        apply_block(fsm, chat, marks);
     }
     store_member *member = chat != NULL ? store_chat_member(chat, marks->user) : NULL;
     if (member != NULL && marks->request > member->request) {
@@ -225,54 +226,7 @@ void store_people_take_chat(store_fsm *fsm, store_chat *chat, const Mesh__Marks 
     if (member != NULL && marks->named > member->named) {
         store_member_rename(member, marks->name);
         member->named = marks->named;
-        fsm->forgets = fsm->forgets || marks->name[0] == '\0'; /* the name of a user who was erased */
+        fsm->needs_purge = fsm->needs_purge || marks->name[0] == '\0'; /* purge the name of an erased user */
         store_chat_save_member(chat, member, fsm->rows);
     }
-}
-
-/* ---- names ---- */
-
-void store_people_named(store_fsm *fsm, store_chat *chat, const Mesh__Entry *entry)
-{
-    store_member *member = store_chat_member(chat, entry->sender);
-    const char *name = entry->sender_name;
-    if (member != NULL && member->named == 0 && name[0] != '\0' &&
-        (member->name == NULL || strcmp(member->name, name) != 0)) {
-        store_member_rename(member, name);
-        store_chat_save_member(chat, member, fsm->rows);
-    }
-}
-
-char *store_people_name(store_fsm *fsm, mesh_arena *arena, const store_member *member)
-{
-    return member->name != NULL ? mesh_arena_strdup(arena, member->name) : store_read_name(fsm, arena, member->user);
-}
-
-void store_people_sender(mesh_arena *arena, const store_chat *chat, Mesh__Entry *entry)
-{
-    const store_member *member = entry->sender_name[0] == '\0' ? store_chat_member(chat, entry->sender) : NULL;
-    if (member != NULL && member->name != NULL && !entry->deleted) {
-        entry->sender_name = mesh_arena_strdup(arena, member->name);
-    }
-}
-
-static bool is_about_people(const Mesh__Entry *entry)
-{
-    return (entry->kind >= MESH__ENTRY_KIND__ENTRY_CREATED && entry->kind <= MESH__ENTRY_KIND__ENTRY_LEFT) ||
-           entry->kind == MESH__ENTRY_KIND__ENTRY_ROLE;
-}
-
-void store_people_users(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, Mesh__Entry *entry)
-{
-    size_t n = is_about_people(entry) ? mesh_min(entry->n_users, STORE_NAMED_USERS) : 0;
-    bool known = false;
-    char **names = n > 0 ? mesh_arena_alloc(arena, n * sizeof *names) : NULL;
-    for (size_t i = 0; i < n; i++) {
-        const store_member *member = store_chat_member(chat, entry->users[i]);
-        names[i] =
-            member != NULL ? store_people_name(fsm, arena, member) : store_read_name(fsm, arena, entry->users[i]);
-        known = known || names[i][0] != '\0';
-    }
-    entry->user_names = names;
-    entry->n_user_names = known ? n : 0;
 }

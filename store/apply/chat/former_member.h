@@ -1,5 +1,4 @@
-/* store/apply/chat/former_member.h: keeps responses from revealing what happened in a chat after a member left or was
- * removed.
+/* Keeps responses from revealing what happened in a chat after a member left or was removed.
  *
  * None of these functions changes a row, so replicas of different releases still apply the log to the same rows. */
 #ifndef STORE_FORMER_MEMBER_H
@@ -16,8 +15,5 @@ bool store_former_member_rejects(store_fsm *fsm, const Mesh__Msg *msg);
  * was not a member at that entry, this replaces it with the last entry before it that the user received. The ID and
  * time are 0 if that entry has expired or if there is none. */
 void store_former_member_limit_ack(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer);
-
-/* If the message was edited after entry `end`, replaces the time of the edit with the time of the message. */
-void store_former_member_hide_edit_time(Mesh__Entry *entry, uint64_t end);
 
 #endif

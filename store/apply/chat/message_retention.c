@@ -1,33 +1,25 @@
-/* store/apply/chat/message_retention.c: the handler of expire, which store/apply/fsm.c calls: deletes what is older
- * than it may be kept. store/expiry.c finds it, at the leader. */
+/* Handles expire: deletes chat entries, inbox rows and copies that are past their retention period. store/expiry.c
+ * finds them on the leader. */
 #include "store/apply/chat/message_retention.h"
 
 #include <string.h>
 
 #include "mesh/num.h"
+#include "store/apply/chat/receipts_chat.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/common/retention_clock.h"
+#include "store/apply/common/retention_rules.h"
 #include "store/apply/model/metrics.h"
+#include "store/apply/user/apply_inbox.h"
 #include "store/apply/user/inbox_retention.h"
-
-#define DAY_MS (24ull * 3600 * 1000)
 
 typedef struct store_message_retention_job {
     struct store_message_retention_job *next;
     const Mesh__Expire *ask;
 } store_message_retention_job;
 
-/* ---- what is too old ---- */
-
-static uint32_t shorter(uint32_t a, uint32_t b)
-{
-    return a == 0 || (b != 0 && b < a) ? b : a;
-}
-
-uint32_t store_message_retention_rule(uint32_t keep_days, uint32_t keep_was, uint64_t keep_from_ms, uint64_t now_ms)
-{
-    return now_ms < keep_from_ms ? keep_was : keep_days;
-}
+/* ---- retention rules ---- */
 
 static uint32_t rule_of(const store_chat *chat, uint64_t now_ms)
 {
@@ -58,74 +50,17 @@ void store_message_retention_hold_rule(store_fsm *fsm, store_chat *chat)
     }
 }
 
-/* A rule that somebody's block holds (UINT64_MAX) is held in the chat alone: inboxes are copies. */
-void store_message_retention_note_rule(const store_fsm *fsm, const store_chat *chat, Mesh__Entry *entry)
-{
-    uint64_t now = store_retention_clock_now(fsm);
-    entry->keep_days = chat->keep_days;
-    entry->keep_from_ms =
-        now < chat->keep_from_ms ? mesh_min(chat->keep_from_ms, now + STORE_MESSAGE_RETENTION_NOTICE_MS) : 0;
-}
-
-uint64_t store_message_retention_before(uint64_t now_ms, uint32_t keep_days, uint32_t own_days)
-{
-    uint64_t keep_ms = shorter(keep_days, own_days) * DAY_MS;
-    return keep_ms > 0 && now_ms > keep_ms ? now_ms - keep_ms : 0;
-}
-
-/* A message of an older system has a time of its own, but its id is new (store_fsm_store). */
-uint64_t store_message_retention_stored_ms(const Mesh__Entry *entry)
-{
-    return entry->id != 0 ? entry->id >> 22 : entry->ts_ms;
-}
-
-bool store_message_retention_is_old_copy(const Mesh__Entry *entry, uint64_t now_ms, uint32_t keep_days)
-{
-    uint64_t before =
-        store_message_retention_before(now_ms, keep_days, now_ms < entry->keep_from_ms ? 0 : entry->keep_days);
-    return store_message_retention_stored_ms(entry) + STORE_MESSAGE_RETENTION_COPIES_DAYS * DAY_MS < before;
-}
-
-bool store_message_retention_took(store_fsm *fsm, const char *chat_id, uint64_t seq)
-{
-    store_chat *chat;
-    return store_chats_get(fsm->chats, chat_id, &chat) == MESH_OK && seq <= chat->gone;
-}
-
-/* ---- the last row ---- */
-
-/* Entries that change a message name it, and it is gone: so they, too, become a deleted message. */
-bool store_message_retention_speaks(const Mesh__Entry *row)
-{
-    return (row->kind == MESH__ENTRY_KIND__ENTRY_TEXT && !row->deleted) || row->kind >= MESH__ENTRY_KIND__ENTRY_EDITED;
-}
-
-void store_message_retention_silence(Mesh__Entry *row)
-{
-    static char none[] = "";
-    row->kind = MESH__ENTRY_KIND__ENTRY_TEXT;
-    row->deleted = true;
-    row->body = (ProtobufCBinaryData){ 0 };
-    row->n_attachments = row->n_mentions = row->n_users = row->n_user_names = 0;
-    row->content_type = row->sender_name = row->name = row->reaction = none;
-    row->quote = NULL;
-    row->forwarded = NULL;
-    row->rules = NULL;
-    row->role = MESH__ROLE__ROLE_NONE;
-    row->mention_all = row->off = row->noted = row->body_elsewhere = row->erased = false;
-    row->ref_seq = row->thread = row->plain = row->edited_ms = row->edited_seq = 0;
-}
-
-/* ---- a chat ---- */
+/* ---- chats ---- */
 
 static void drop_row(store_fsm *fsm, const store_key *key, size_t bytes)
 {
-    fsm->forgets = true;
+    fsm->needs_purge = true;
     store_rows_delete(fsm->rows, key);
     store_kv_deleted(fsm->kv, store_key_slice(key), key->size + bytes);
 }
 
-/* Has this log entry changed earlier messages of the chat? Its rows are not seen here, and would stay. */
+/* Returns true if the current log entry has changed earlier messages of the chat. Iterators do not see its rows yet, so
+ * they would be left behind. */
 static bool is_changing(const store_fsm *fsm, const char *chat)
 {
     for (size_t i = 0; i < fsm->n_owed; i++) {
@@ -137,11 +72,11 @@ static bool is_changing(const store_fsm *fsm, const char *chat)
     return false;
 }
 
-/* What belongs to the entries of a chat, in a table whose keys have the chat and the entry's number: it goes with them.
- * Such a row may be there for each member who has reacted. */
+/* Iterates over rows that are keyed by chat and seq, and that expire with their entry. There can be one such row for
+ * each member who reacted. */
 typedef struct notes {
     store_kv_iter *it;
-    size_t prefix; /* bytes of a key before the number */
+    size_t prefix; /* length of the key before the seq */
 } notes;
 
 static notes notes_from(store_fsm *fsm, const store_key *first)
@@ -152,7 +87,7 @@ static notes notes_from(store_fsm *fsm, const store_key *first)
     return list;
 }
 
-/* Delete those up to this entry. Returns how many they were. */
+/* Deletes the rows of entries up to seq. Returns their number. */
 static size_t drop_notes(store_fsm *fsm, notes *list, uint64_t seq)
 {
     size_t n = 0;
@@ -175,8 +110,8 @@ static void notes_end(store_fsm *fsm, notes *list)
     store_kv_iter_destroy(&list->it);
 }
 
-/* The entry's place in its thread. */
-static void drop_place(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry)
+/* Deletes the entry's row in the thread index. */
+static void drop_thread_row(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry)
 {
     store_key key;
     if (entry->thread != 0) {
@@ -188,7 +123,7 @@ static void drop_place(store_fsm *fsm, const store_chat *chat, const Mesh__Entry
 static void drop_entry(store_fsm *fsm, store_chat *chat, const Mesh__Entry *entry, size_t bytes)
 {
     store_key key;
-    if (entry->seq != chat->picture_seq) { /* store/apply/chat/group_avatar.h */
+    if (entry->seq != chat->picture_seq) { /* the current avatar is kept; see store/apply/chat/group_avatar.h */
         store_key_entry(&key, chat->slot, chat->id, entry->seq);
         drop_row(fsm, &key, bytes);
     }
@@ -196,24 +131,25 @@ static void drop_entry(store_fsm *fsm, store_chat *chat, const Mesh__Entry *entr
         store_key_dedupe(&key, chat->slot, chat->id, entry->sender, entry->client_msg_id);
         drop_row(fsm, &key, 0);
     }
-    drop_place(fsm, chat, entry);
+    drop_thread_row(fsm, chat, entry);
     chat->gone = entry->seq;
     chat->gone_count = entry->count;
     mesh_stats_add(fsm->stats, STORE_M_EXPIRED, 1);
 }
 
-static void silence_head(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
+static void tombstone_head(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
 {
-    drop_place(fsm, chat, entry);
-    fsm->forgets = true;
+    drop_thread_row(fsm, chat, entry);
+    fsm->needs_purge = true;
     store_message_retention_silence(entry);
     store_fsm_save_entry(fsm, chat, entry);
     chat->gone_count = entry->count;
     chat->plain_seq = chat->head_seq;
 }
 
-/* Delete from the first entry on. An entry that this log entry has made is not seen here, and is not old. LevelDB goes
- * over deleted rows one by one, so nothing begins at rows that went before. False: nothing has changed. */
+/* Deletes one batch of expired entries, oldest first. Entries created by this log entry are not visible here, but
+ * cannot have expired. The iterators start after chat->gone, because LevelDB steps over deleted rows one at a time.
+ * Returns false if nothing changed. */
 static bool drop_entries(store_fsm *fsm, store_chat *chat, uint64_t before)
 {
     store_key prefix, first;
@@ -245,7 +181,7 @@ static bool drop_entries(store_fsm *fsm, store_chat *chat, uint64_t before)
             break;
         }
         changed = true;
-        stays ? silence_head(fsm, chat, entry) : drop_entry(fsm, chat, entry, value.size);
+        stays ? tombstone_head(fsm, chat, entry) : drop_entry(fsm, chat, entry, value.size);
         noted += drop_notes(fsm, &all, chat->gone) + drop_notes(fsm, &own, chat->gone);
         rows++;
         bytes += value.size;
@@ -279,7 +215,7 @@ static void expire_chat(store_fsm *fsm, const Mesh__Expire *ask)
     store_chat_save(chat, fsm->rows);
 }
 
-/* ---- an inbox, and copies ---- */
+/* ---- inboxes and copies ---- */
 
 static void expire_inbox(store_fsm *fsm, const Mesh__Expire *ask)
 {
@@ -331,7 +267,7 @@ void store_apply_expire(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     fsm->expiring = job;
 }
 
-/* A slot that a message of this log entry has sent away changes no more. */
+/* Skips slots that started to move during this log entry, because their rows are frozen. */
 void store_message_retention_settle(store_fsm *fsm)
 {
     for (const store_message_retention_job *job = fsm->expiring; job != NULL && fsm->error == MESH_OK;

@@ -1,29 +1,31 @@
-/* store/apply/chat/receipts_chat.c: the marks of a chat's members, and which authors learn that they rose. Called by
- * the handlers of reads, acks and changes of members; what it finds goes on by store/apply/common/notice.c. */
+/* Tracks the delivery and read positions of a chat's members, and sends receipts to the authors when the minimum
+ * advances. */
+#include "store/apply/chat/receipts_chat.h"
+
 #include "store/apply/common/notice.h"
 #include "store/apply/common/webhook_queue.h"
 
 #include "mesh/num.h"
-#include "store/apply/model/metrics.h"
-#include "store/apply/user/blocks.h"
+#include "store/apply/chat/direct_chat.h"
+#include "store/apply/common/entry.h"
 
 #define NONE UINT64_MAX
 
-/* ---- the lowest marks ---- */
+/* ---- lowest positions ---- */
 
-/* Does the member show nobody what comes of their messages, because a request is not answered? */
+/* Returns true if the member sends no receipts: not a current member, or the chat is an unanswered message request. */
 static bool is_silent(const store_member *member)
 {
     return member == NULL || !store_member_present(member) || member->request % 2 == 1;
 }
 
-/* NONE: the member does not count. */
+/* Returns the member's delivery position, or NONE if the member is not counted. */
 static uint64_t delivered_of(const store_member *member)
 {
     if (is_silent(member)) {
         return NONE;
     }
-    uint64_t before = member->spans[member->n_spans - 1].from - 1; /* who joined later need not have it */
+    uint64_t before = member->spans[member->n_spans - 1].from - 1; /* entries from before joining count as delivered */
     return mesh_max(mesh_max(member->delivered_seq, member->read_seq), before);
 }
 
@@ -55,7 +57,8 @@ static void lowest_add(store_lowest *l, uint64_t value)
     }
 }
 
-/* A mark rises. False: nobody has one of the two values any more, so the members must be counted anew. */
+/* Updates the lowest positions after one member's position moved. Returns false if no member is left at one of the two
+ * tracked values, in which case the members must be recounted. */
 static bool lowest_move(store_lowest *l, uint64_t from, uint64_t to)
 {
     if (from == to) {
@@ -81,15 +84,16 @@ static void count_members(store_chat *chat)
     chat->lowest_known = true;
 }
 
-/* The lowest mark of all but one member, whose own mark is `own`. */
+/* Returns the lowest position among all members except one, whose own position is `own`. */
 static uint64_t others(const store_lowest *l, uint64_t own)
 {
     return own == l->first && l->n_first == 1 ? l->second : l->first;
 }
 
-/* ---- who is told ---- */
+/* ---- notifying authors ---- */
 
-typedef struct rise { /* for some author, messages above `above`, up to `upto`, have news */
+/* The seqs in (above, upto] may have new receipts for their authors. */
+typedef struct rise {
     uint64_t above, upto;
 } rise;
 
@@ -107,8 +111,9 @@ static void widen(rise *r, uint64_t before, uint64_t after)
     }
 }
 
-/* For most authors the lowest mark of the others is that of all members. For the one who has the lowest mark alone, it
- * is the second lowest. from, to: of the member whose mark moved, who gets no news by this. */
+/* Widens `r` to the seqs whose receipts changed. For most authors, the minimum over the other members equals the
+ * overall minimum. For the only member at the lowest position, it is the second lowest. `from` and `to` are the
+ * positions of the member who moved, who gets no receipt for that. */
 static void find_rise(rise *r, const store_lowest *before, const store_lowest *after, uint64_t from, uint64_t to)
 {
     widen(r, before->first, after->first);
@@ -120,7 +125,8 @@ static void find_rise(rise *r, const store_lowest *before, const store_lowest *a
     }
 }
 
-static void tell(store_fsm *fsm, const store_chat *chat, const store_marks_change *change, const store_member *author)
+static void notify_author(store_fsm *fsm, const store_chat *chat, const store_marks_change *change,
+                          const store_member *author)
 {
     uint64_t delivered = delivered_of(author), read = read_of(author);
     Mesh__Marks marks = MESH__MARKS__INIT;
@@ -138,12 +144,12 @@ static void tell(store_fsm *fsm, const store_chat *chat, const store_marks_chang
     }
 }
 
-/* The author of message seq. NULL: it is not somebody's message, or rows are broken. */
+/* Returns the author of message seq. Returns NULL if the entry is not a member's message, or is unreadable. */
 static const store_member *author_of(store_fsm *fsm, const store_chat *chat, uint64_t seq)
 {
     Mesh__Entry *entry;
     mesh_arena_reset(fsm->row_arena);
-    fsm->marks_work++;
+    fsm->notice_work++;
     mesh_err err = store_fsm_entry(fsm, fsm->row_arena, chat->slot, chat->id, seq, &entry);
     if (err != MESH_OK && err != MESH_NOT_FOUND) {
         fsm->error = MESH_CORRUPT;
@@ -152,24 +158,24 @@ static const store_member *author_of(store_fsm *fsm, const store_chat *chat, uin
                                                                          : NULL;
 }
 
-static void tell_authors(store_fsm *fsm, const store_chat *chat, const store_marks_change *change, const rise *r)
+static void notify_authors(store_fsm *fsm, const store_chat *chat, const store_marks_change *change, const rise *r)
 {
-    const store_member *told[STORE_MARKS_AUTHORS];
+    const store_member *notified[STORE_MARKS_AUTHORS];
     size_t n = 0;
     for (uint64_t seq = r->above + 1; seq <= r->upto && fsm->error == MESH_OK; seq++) {
         const store_member *author = author_of(fsm, chat, seq);
         size_t i = 0;
-        while (i < n && told[i] != author) {
+        while (i < n && notified[i] != author) {
             i++;
         }
         if (i == n && author != NULL) {
-            told[n++] = author;
-            tell(fsm, chat, change, author);
+            notified[n++] = author;
+            notify_author(fsm, chat, change, author);
         }
     }
 }
 
-/* ---- a change ---- */
+/* ---- changes ---- */
 
 void store_marks_begin(store_chat *chat, const store_member *member, store_marks_change *change)
 {
@@ -194,15 +200,16 @@ void store_marks_end(store_fsm *fsm, store_chat *chat, const store_marks_change 
         return;
     }
     if (r.upto - r.above <= STORE_MARKS_AUTHORS) {
-        tell_authors(fsm, chat, change, &r);
+        notify_authors(fsm, chat, change, &r);
         return;
     }
     for (size_t i = 0; i < chat->n_members; i++) {
-        tell(fsm, chat, change, chat->members[i]);
+        notify_author(fsm, chat, change, chat->members[i]);
     }
 }
 
-/* To a new member, earlier messages are not unread. Who was a member before also learns what became of their own. */
+/* Sends a new member the initial read position, so that earlier messages are not unread. A returning member also gets
+ * the receipts for their own earlier messages. */
 static void welcome(store_fsm *fsm, const store_chat *chat, const store_member *member)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;
@@ -272,7 +279,7 @@ mesh_err store_marks_read(store_fsm *fsm, store_chat *chat, store_member *member
         store_marks_begin(chat, member, &change);
     }
     member->read_seq = seq;
-    if (err == MESH_NOT_FOUND) { /* its count is not known, and the number of unread ones stays */
+    if (err == MESH_NOT_FOUND) { /* the entry's count is unknown, so the unread count stays as it is */
         store_fsm_absent(fsm, chat->id, seq);
     } else if (entry->count > member->read_count) {
         member->read_count = entry->count;
@@ -289,9 +296,9 @@ mesh_err store_marks_read(store_fsm *fsm, store_chat *chat, store_member *member
     return MESH_OK;
 }
 
-/* ---- marks from the user's store ---- */
+/* ---- notices from the user's shard ---- */
 
-static void take_delivered(store_fsm *fsm, store_chat *chat, store_member *member, uint64_t seq)
+static void apply_delivered(store_fsm *fsm, store_chat *chat, store_member *member, uint64_t seq)
 {
     store_marks_change change;
     if (seq > mesh_max(member->delivered_seq, member->read_seq) && !store_people_away(chat, member)) {
@@ -302,7 +309,7 @@ static void take_delivered(store_fsm *fsm, store_chat *chat, store_member *membe
     }
 }
 
-static void take_hide(store_fsm *fsm, store_chat *chat, store_member *member, uint64_t hide)
+static void apply_hide(store_fsm *fsm, store_chat *chat, store_member *member, uint64_t hide)
 {
     store_marks_change change;
     if (hide > member->hide) {
@@ -324,11 +331,11 @@ void store_marks_take_chat(store_fsm *fsm, const Mesh__Marks *marks)
     store_people_take_chat(fsm, err == MESH_OK ? chat : NULL, marks);
     store_member *member = err == MESH_OK ? store_chat_member(chat, marks->user) : NULL;
     if (member == NULL) {
-        return; /* the chat was restored from before the user was a member */
+        return; /* the chat was restored to a time before the user joined */
     }
     uint64_t end = store_member_end(member, chat->head_seq);
-    take_hide(fsm, chat, member, marks->hide);
-    take_delivered(fsm, chat, member, marks->delivered_seq < end ? marks->delivered_seq : end);
+    apply_hide(fsm, chat, member, marks->hide);
+    apply_delivered(fsm, chat, member, marks->delivered_seq < end ? marks->delivered_seq : end);
     uint64_t read = marks->read_seq < end ? marks->read_seq : end;
     if (read > member->read_seq) {
         err = store_marks_read(fsm, chat, member, read, true);

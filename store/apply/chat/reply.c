@@ -1,9 +1,10 @@
-/* store/apply/chat/reply.c: replies, mentions and forwarded messages, for store/apply/chat/apply_send.c; apply_change.c
- * finds the messages here that it changes. */
+/* Handles the replies, mentions and forwarding information of new messages, and looks up the message that a reply or
+ * change refers to. */
 #include "store/apply/chat/reply.h"
 
 #include "store/apply/chat/group_avatar.h"
 #include "store/apply/chat/reactions.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/model/permissions.h"
 
@@ -56,8 +57,8 @@ void store_reply_mention(store_fsm *fsm, const store_chat *chat, char *const *us
     }
 }
 
-static mesh_fault answer_to(store_fsm *fsm, const store_chat *chat, const store_member *by, uint64_t seq,
-                            Mesh__Entry *entry)
+static mesh_fault set_reply_target(store_fsm *fsm, const store_chat *chat, const store_member *by, uint64_t seq,
+                                   Mesh__Entry *entry)
 {
     Mesh__Entry *to;
     mesh_fault fault = find_message(fsm, chat, by, seq, &to);
@@ -78,12 +79,12 @@ mesh_fault store_reply_prepare(store_fsm *fsm, const store_chat *chat, const sto
     entry->mention_all = send->mention_all;
     if (send->forwarded != NULL) {
         entry->forwarded = mesh_arena_alloc(fsm->arena, sizeof *entry->forwarded);
-        mesh__forwarded__init(entry->forwarded); /* not from which chat: members here may not know it */
+        mesh__forwarded__init(entry->forwarded); /* omits the source chat, which these members may not know about */
         entry->forwarded->sender = send->forwarded->sender;
         entry->forwarded->sender_name = send->forwarded->sender_name;
         entry->forwarded->ts_ms = send->forwarded->ts_ms;
     }
-    return send->reply_to != 0 ? answer_to(fsm, chat, by, send->reply_to, entry) : FAULT_NONE;
+    return send->reply_to != 0 ? set_reply_target(fsm, chat, by, send->reply_to, entry) : FAULT_NONE;
 }
 
 void store_reply_count(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry)
@@ -98,7 +99,7 @@ void store_reply_count(store_fsm *fsm, const store_chat *chat, const Mesh__Entry
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ONLY);
     mesh_err err = store_fsm_entry_row(fsm, fsm->arena, chat->id, entry->thread, &first);
     if (err == MESH_OK) {
-        (void)store_reactions_reply(fsm, (store_note){ chat, first }); /* a fault is in fsm->error */
+        (void)store_reactions_reply(fsm, (store_note){ chat, first }); /* a failure is recorded in fsm->error */
     } else if (err != MESH_NOT_FOUND) {
         fsm->error = MESH_CORRUPT;
     }

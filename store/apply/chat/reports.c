@@ -1,15 +1,14 @@
-/* store/apply/chat/reports.c: the handlers of report and report_done, and the list for `parley reports`. Called by
- * store/apply/fsm.c and store/core_message.c. */
+/* Handles report and report_done, and serves the list for `parley reports`. */
 #include "store/apply/chat/reports.h"
 
 #include <string.h>
 
 #include "mesh/num.h"
-#include "store/apply/chat/message_retention.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/webhook_queue.h"
-#include "store/apply/read/read.h"
 
-/* The chat's reported messages are counted in the row of seq 0, which no message has. */
+/* Loads a report row, or an empty one. The row with seq 0, which no message has, counts the chat's reported
+ * messages. */
 static mesh_err load(store_fsm *fsm, const char *chat, uint64_t seq, Mesh__ReportItem **item_p)
 {
     store_key key;
@@ -36,8 +35,8 @@ static void save(store_fsm *fsm, const char *chat, uint64_t seq, const Mesh__Rep
     store_rows_pack(fsm->rows, &key, item, STORE_ROW_ENTRY);
 }
 
-/* Add the user's words, or replace what the same user said before. */
-static void complain(store_fsm *fsm, Mesh__ReportItem *item, const Mesh__Report *report)
+/* Adds the user's reason to the report, replacing any earlier reason from the same user. */
+static void add_reason(store_fsm *fsm, Mesh__ReportItem *item, const Mesh__Report *report)
 {
     Mesh__Complaint **list = mesh_arena_alloc(fsm->arena, (item->n_complaints + 1) * sizeof *list);
     size_t at = 0;
@@ -59,7 +58,7 @@ static void complain(store_fsm *fsm, Mesh__ReportItem *item, const Mesh__Report 
     item->n_complaints = mesh_max(item->n_complaints, at + 1);
 }
 
-/* May the user read the message? A removed member may report what came before the removal. */
+/* Returns true if the user may read the message. A removed member may report messages from before the removal. */
 static bool may_report(const store_chat *chat, const Mesh__Report *report)
 {
     const store_member *member = store_chat_member(chat, report->user);
@@ -67,14 +66,14 @@ static bool may_report(const store_chat *chat, const Mesh__Report *report)
            (store_chat_is_open(chat) || store_member_entitled(member, report->seq));
 }
 
-/* A new row, if the chat may have one more. */
-static mesh_err count(store_fsm *fsm, const char *chat, bool *room_p)
+/* Counts one more reported message if the chat is below its limit, and sets *below_limit_p accordingly. */
+static mesh_err count(store_fsm *fsm, const char *chat, bool *below_limit_p)
 {
     Mesh__ReportItem *counter;
     mesh_err err = load(fsm, chat, 0, &counter);
     if (err == MESH_OK) {
-        *room_p = counter->count < STORE_REPORTS_CHAT;
-        counter->count += *room_p ? 1 : 0;
+        *below_limit_p = counter->count < STORE_REPORTS_CHAT;
+        counter->count += *below_limit_p ? 1 : 0;
         save(fsm, chat, 0, counter);
     }
     return err;
@@ -83,14 +82,14 @@ static mesh_err count(store_fsm *fsm, const char *chat, bool *room_p)
 static mesh_err keep(store_fsm *fsm, const Mesh__Report *report, const Mesh__Entry *entry)
 {
     Mesh__ReportItem *item;
-    bool room = true;
+    bool below_limit = true;
     mesh_err err = load(fsm, report->chat, report->seq, &item);
     if (err == MESH_OK && item->entry == NULL) {
         item->entry = (Mesh__Entry *)(uintptr_t)entry;
-        err = count(fsm, report->chat, &room);
+        err = count(fsm, report->chat, &below_limit);
     }
-    if (err == MESH_OK && room) {
-        complain(fsm, item, report);
+    if (err == MESH_OK && below_limit) {
+        add_reason(fsm, item, report);
         save(fsm, report->chat, report->seq, item);
     }
     return err;
@@ -139,15 +138,16 @@ void store_apply_report_done(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
     }
     store_key key;
     store_key_report(&key, fsm->slot, done->chat, done->seq);
-    store_rows_put(fsm->rows, &key, (mesh_slice){ NULL, 0 }, STORE_ROW_ENTRY); /* later messages of this log entry */
+    /* The empty value hides the row from later messages of this log entry. */
+    store_rows_put(fsm->rows, &key, (mesh_slice){ NULL, 0 }, STORE_ROW_ENTRY);
     store_rows_delete(fsm->rows, &key);
-    fsm->forgets = true;
+    fsm->needs_purge = true;
     counter->count -= counter->count > 0 ? 1 : 0;
     save(fsm, done->chat, 0, counter);
     store_fsm_done(fsm->arena, answer);
 }
 
-/* ---- the list ---- */
+/* ---- listing ---- */
 
 static mesh_err read_page(store_kv_iter *it, mesh_arena *arena, const Mesh__ReportsRead *ask, Mesh__ReportPage *page)
 {

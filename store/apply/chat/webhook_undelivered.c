@@ -1,63 +1,27 @@
-/* store/apply/chat/webhook_undelivered.c: finds members of a chat who have not got its messages for the time that a
- * hook names
- * (`undelivered`), so that the app can reach them in another way. store/webhooks/webhooks_undelivered.c says when to
- * look, by HookMissed in the log.
+/* Finds members who have not received a chat's messages within a webhook's `undelivered` delay, so that the application
+ * can reach them another way. store/webhooks/webhooks_undelivered.c triggers each check by logging HookMissed.
  *
- * A message notes in the chat's row STORE_WEBHOOK_QUEUE_DUE from where on nobody has looked yet. When the oldest of
- * these is old enough, everybody who lacks one of them is told of: once, until a device of theirs takes something. That
- * stands in a row STORE_WEBHOOK_QUEUE_TOLD for each, so neither another leader nor a restart tells it again. */
+ * The chat's STORE_WEBHOOK_QUEUE_DUE row points to the first message that has not been checked. When that message is
+ * old enough, every member who lacks an overdue message is reported. A member is reported only once, until one of their
+ * devices catches up. A STORE_WEBHOOK_QUEUE_TOLD row per member records this, so that a failover or restart does not
+ * repeat the event. */
+#include "store/apply/chat/webhook_undelivered.h"
+
 #include <string.h>
 
+#include "store/apply/chat/direct_chat.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/webhook_queue.h"
-#include "store/apply/user/blocks.h"
 
-typedef struct late {       /* messages that are old enough; 0: none */
-    uint64_t last;          /* the newest */
+/* The overdue messages of a chat. A seq of 0 means that there is none. */
+typedef struct late {
+    uint64_t last;          /* the newest one */
     const store_member *by; /* its author */
-    uint64_t last_others;   /* the newest of everybody else */
-    Mesh__HookNews next;    /* from where on to look the next time; seq 0: there is nothing */
+    uint64_t last_others;   /* the newest one by any other author */
+    Mesh__HookNews next;    /* where the next check starts; seq is 0 if nothing is left */
 } late;
 
-const store_webhook_queue *store_webhook_queue_undelivered(const store_fsm *fsm)
-{
-    size_t i = 0;
-    while (i < fsm->n_hooks && fsm->hooks[i].undelivered_s == 0) {
-        i++;
-    }
-    return i < fsm->n_hooks ? &fsm->hooks[i] : NULL;
-}
-
-bool store_webhook_queue_is_due(const store_webhook_queue *hook, uint64_t ts_ms, uint64_t now_ms)
-{
-    return ts_ms + 1000 * (uint64_t)hook->undelivered_s <= now_ms;
-}
-
-/* Is this news to anybody? Old messages of another system, which count 0, are not. */
-static bool is_news(const Mesh__Entry *entry)
-{
-    return entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && entry->count > 0 && !entry->deleted;
-}
-
-void store_webhook_queue_sent(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry)
-{
-    const store_webhook_queue *hook = store_webhook_queue_undelivered(fsm);
-    Mesh__HookNews row = MESH__HOOK_NEWS__INIT;
-    Mesh__HookNews *before;
-    store_key key;
-    if (hook == NULL || !store_webhook_queue_may_know(hook, chat->id) || !is_news(entry)) {
-        return;
-    }
-    store_key_hook_news(&key, chat->slot, chat->id, hook->name, STORE_WEBHOOK_QUEUE_DUE, "", 0);
-    if (store_webhook_queue_row(fsm, &key, &before) != MESH_OK) {
-        fsm->error = MESH_CORRUPT;
-    } else if (before == NULL) {
-        row.seq = entry->seq;
-        row.ts_ms = fsm->stamp;
-        store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
-    }
-}
-
-/* Go through the messages from seq on. Some of them may be gone because of their age. */
+/* Scans the messages from seq onward for overdue ones. Some of them may have expired. */
 static mesh_err find_late(store_fsm *fsm, const store_chat *chat, const store_webhook_queue *hook, uint64_t seq,
                           late *l)
 {
@@ -80,7 +44,7 @@ static mesh_err find_late(store_fsm *fsm, const store_chat *chat, const store_we
             return MESH_OK;
         }
         bytes += mesh_wire_size(entry);
-        if (is_news(entry)) {
+        if (store_webhook_queue_is_new_message(entry)) {
             const store_member *by = store_chat_member(chat, entry->sender);
             l->last_others = l->by != by ? l->last : l->last_others;
             l->by = by;
@@ -90,9 +54,10 @@ static mesh_err find_late(store_fsm *fsm, const store_chat *chat, const store_we
     return MESH_OK;
 }
 
-/* Up to where the member has all, as far as the others' messages go; UINT64_MAX: nobody need reach this one. As for a
- * phone, a stranger's request that is not answered is no reason to ring; and the app's own user has no phone. */
-static uint64_t has_upto(const store_chat *chat, const store_member *member)
+/* Returns the seq up to which the member has received all messages from others, or UINT64_MAX if the member is never
+ * reported. As with push notifications, that includes unanswered message requests. It also includes application users,
+ * which have no device. */
+static uint64_t received_upto(const store_chat *chat, const store_member *member)
 {
     if (!store_member_present(member) || member->request % 2 == 1 || member->app || store_people_away(chat, member)) {
         return UINT64_MAX;
@@ -105,18 +70,18 @@ static uint64_t has_upto(const store_chat *chat, const store_member *member)
 bool store_webhook_queue_came_back(const store_chat *chat, const Mesh__HookNews *news)
 {
     const store_member *member = store_chat_member(chat, news->user);
-    return member == NULL || has_upto(chat, member) >= news->seq;
+    return member == NULL || received_upto(chat, member) >= news->seq;
 }
 
-static mesh_err tell(store_fsm *fsm, const store_chat *chat, const store_webhook_queue *hook, const char *user,
-                     uint64_t seq)
+static mesh_err report_member(store_fsm *fsm, const store_chat *chat, const store_webhook_queue *hook, const char *user,
+                              uint64_t seq)
 {
     Mesh__HookNews row = MESH__HOOK_NEWS__INIT;
-    Mesh__HookNews *told;
+    Mesh__HookNews *reported;
     store_key key;
     store_key_hook_news(&key, chat->slot, chat->id, hook->name, STORE_WEBHOOK_QUEUE_TOLD, user, 0);
-    mesh_err err = store_webhook_queue_row(fsm, &key, &told);
-    if (err != MESH_OK || (told != NULL && !store_webhook_queue_came_back(chat, told))) {
+    mesh_err err = store_webhook_queue_row(fsm, &key, &reported);
+    if (err != MESH_OK || (reported != NULL && !store_webhook_queue_came_back(chat, reported))) {
         return err;
     }
     row.user = (char *)(uintptr_t)user;
@@ -126,15 +91,15 @@ static mesh_err tell(store_fsm *fsm, const store_chat *chat, const store_webhook
     return MESH_OK;
 }
 
-static mesh_err look(store_fsm *fsm, const store_chat *chat, const store_webhook_queue *hook, const Mesh__HookNews *due,
-                     late *l)
+static mesh_err check_members(store_fsm *fsm, const store_chat *chat, const store_webhook_queue *hook,
+                              const Mesh__HookNews *due, late *l)
 {
     mesh_err err = find_late(fsm, chat, hook, due->seq, l);
     for (size_t i = 0; i < chat->n_members && err == MESH_OK && l->last > 0; i++) {
         const store_member *member = chat->members[i];
         uint64_t last = member == l->by ? l->last_others : l->last;
-        if (last > has_upto(chat, member)) {
-            err = tell(fsm, chat, hook, member->user, last);
+        if (last > received_upto(chat, member)) {
+            err = report_member(fsm, chat, hook, member->user, last);
         }
     }
     return err;
@@ -155,11 +120,11 @@ void store_apply_hook_missed(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
     store_key_hook_news(&key, fsm->slot, id, hook->name, STORE_WEBHOOK_QUEUE_DUE, "", 0);
     mesh_err err = store_webhook_queue_row(fsm, &key, &due);
     if (err == MESH_OK && (due == NULL || !store_webhook_queue_is_due(hook, due->ts_ms, fsm->stamp))) {
-        return; /* it was looked at since */
+        return; /* already checked in the meantime */
     }
     err = err == MESH_OK ? store_chats_get(fsm->chats, id, &chat) : err;
     if (err == MESH_OK) {
-        err = look(fsm, chat, hook, due, &l);
+        err = check_members(fsm, chat, hook, due, &l);
     }
     if (err != MESH_OK && err != MESH_NOT_FOUND) {
         fsm->error = MESH_CORRUPT;

@@ -1,15 +1,13 @@
-/* store/apply/common/entry_resolve.c: puts into entries what they say of other messages. store/apply/common/entry.c and
- * read_history.c call it for what they read, apply_change.c and inbox_rewrite.c for copies of a message that has
- * changed. */
+/* Fills in quotes, edited text and user names when an entry is read, and updates copies when a message changes. */
 #include "store/apply/common/entry_resolve.h"
 
 #include <string.h>
 
-#include "store/apply/chat/former_member.h"
-#include "store/apply/user/blocks.h"
+#include "store/apply/common/entry.h"
+#include "store/apply/common/names.h"
 
-/* The first bytes of a text. It is not cut within a character. */
-static ProtobufCBinaryData beginning(ProtobufCBinaryData text)
+/* Truncates text to STORE_QUOTE_BYTES, at a UTF-8 character boundary. */
+static ProtobufCBinaryData truncate_quote(ProtobufCBinaryData text)
 {
     if (text.len > STORE_QUOTE_BYTES) {
         text.len = STORE_QUOTE_BYTES;
@@ -25,7 +23,7 @@ static void fill_quote(Mesh__Quote *quote, const Mesh__Entry *of)
     quote->sender = of->sender;
     quote->sender_name = of->sender_name;
     quote->deleted = of->deleted;
-    quote->body = beginning(of->body);
+    quote->body = truncate_quote(of->body);
     quote->edited_seq = of->edited_seq;
 }
 
@@ -59,7 +57,7 @@ static bool is_named(const char *user, const char *name, const Mesh__Entry *now)
     return name[0] != '\0' && strcmp(user, now->sender) == 0;
 }
 
-/* Does the copy say how somebody is called who is erased now? */
+/* Returns true if the copy contains the display name of a user who is being erased. */
 static bool names_erased(const Mesh__Entry *copy, const Mesh__Entry *now)
 {
     bool names = is_named(copy->sender, copy->sender_name, now);
@@ -69,7 +67,7 @@ static bool names_erased(const Mesh__Entry *copy, const Mesh__Entry *now)
     return now->erased && names;
 }
 
-static void take_names(Mesh__Entry *copy, const Mesh__Entry *now)
+static void clear_names(Mesh__Entry *copy, const Mesh__Entry *now)
 {
     static char none[] = "";
     copy->sender_name = is_named(copy->sender, copy->sender_name, now) ? none : copy->sender_name;
@@ -84,8 +82,8 @@ bool store_entry_resolve_concerns(const Mesh__Entry *copy, const Mesh__Entry *no
            (copy->quote != NULL && copy->quote->seq == now->seq);
 }
 
-/* What an edit may change. */
-static void take_text(Mesh__Entry *copy, const Mesh__Entry *now)
+/* Copies the fields that an edit can change. */
+static void copy_text(Mesh__Entry *copy, const Mesh__Entry *now)
 {
     copy->body = now->body;
     copy->n_mentions = now->n_mentions;
@@ -96,11 +94,11 @@ static void take_text(Mesh__Entry *copy, const Mesh__Entry *now)
     copy->deleted = now->deleted;
 }
 
-static void take_deletion(Mesh__Entry *copy)
+static void mark_deleted(Mesh__Entry *copy)
 {
     static char none[] = "";
     copy->deleted = true;
-    copy->off = copy->off || copy->kind == MESH__ENTRY_KIND__ENTRY_RENAMED; /* its picture has gone */
+    copy->off = copy->off || copy->kind == MESH__ENTRY_KIND__ENTRY_RENAMED; /* the avatar was removed */
     copy->body = (ProtobufCBinaryData){ 0 };
     copy->n_attachments = 0;
     copy->n_mentions = 0;
@@ -169,22 +167,22 @@ void store_entry_resolve_renew(mesh_arena *arena, Mesh__Entry *copy, const Mesh_
     if (copy->quote != NULL && copy->quote->seq == now->seq && !copy->quote->closed) {
         Mesh__Quote *quote = mesh_arena_alloc(arena, sizeof *quote);
         *quote = *copy->quote;
-        quote->body = beginning(now->body);
+        quote->body = truncate_quote(now->body);
         quote->deleted = now->deleted;
         quote->edited_seq = now->edited_seq;
         quote->sender_name = now->erased && strcmp(quote->sender, now->sender) == 0 ? none : quote->sender_name;
         copy->quote = quote;
     }
     if (names_erased(copy, now)) {
-        take_names(copy, now);
+        clear_names(copy, now);
     }
     if (copy->seq != now->seq && !is_edit_of(copy, now)) {
         return;
     }
     if (now->deleted) {
-        take_deletion(copy);
+        mark_deleted(copy);
     } else {
-        take_text(copy, now);
+        copy_text(copy, now);
     }
 }
 
@@ -209,7 +207,7 @@ Mesh__Entry store_entry_resolve_row(const Mesh__Entry *entry, Mesh__Quote *quote
     return row;
 }
 
-/* The names of the users whom the entry is about, if the chat is stored here. */
+/* Fills in the names of the users that the entry is about, if the chat is on this shard. */
 static mesh_err fill_names(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry)
 {
     store_chat *chat;
@@ -236,9 +234,16 @@ mesh_err store_entry_resolve_fill(store_fsm *fsm, mesh_arena *arena, Mesh__Entry
         return MESH_OK;
     }
     if (err == MESH_OK && edit) {
-        take_text(entry, of);
+        copy_text(entry, of);
     } else if (err == MESH_OK) {
         fill_quote(entry->quote, of);
     }
     return err;
+}
+
+void store_former_member_hide_edit_time(Mesh__Entry *entry, uint64_t end)
+{
+    if (entry->edited_seq > end) {
+        entry->edited_ms = entry->ts_ms; /* not 0: clients still mark the message, whose text is withheld, as edited */
+    }
 }

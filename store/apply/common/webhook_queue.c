@@ -1,12 +1,11 @@
-/* store/apply/common/webhook_queue.c: the rows of what hooks are owed. Handlers of messages note there what has
- * happened, and those of hooks and hook_done, which store/apply/fsm.c calls, are here, too.
- * store/apply/read/read_webhook_job.c reads the rows. */
+/* Maintains the rows of the webhook queue, and handles the hooks and hook_done log entries.
+ * store/apply/read/read_webhook_job.c builds jobs from the rows. */
 #include "store/apply/common/webhook_queue.h"
 
 #include <stdio.h>
 #include <string.h>
 
-/* ---- which hooks there are ---- */
+/* ---- configured webhooks ---- */
 
 const store_webhook_queue *store_webhook_queue_find(const store_fsm *fsm, const char *name)
 {
@@ -17,7 +16,7 @@ const store_webhook_queue *store_webhook_queue_find(const store_fsm *fsm, const 
     return i < fsm->n_hooks ? &fsm->hooks[i] : NULL;
 }
 
-static void take_list(store_fsm *fsm, const Mesh__Hooks *list)
+static void set_list(store_fsm *fsm, const Mesh__Hooks *list)
 {
     store_webhook_queue hooks[MESH_HOOKS_MAX];
     memset(hooks, 0, sizeof hooks);
@@ -67,22 +66,22 @@ mesh_err store_webhook_queue_load(store_fsm *fsm)
     if (err != MESH_OK || ((const Mesh__Hooks *)row)->n_hooks > MESH_HOOKS_MAX) {
         return MESH_CORRUPT;
     }
-    take_list(fsm, (const Mesh__Hooks *)row);
+    set_list(fsm, (const Mesh__Hooks *)row);
     return MESH_OK;
 }
 
 void store_apply_hooks(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     (void)answer;
-    take_list(fsm, msg->hooks);
+    set_list(fsm, msg->hooks);
     save_list(fsm);
 }
 
-/* ---- owing ---- */
+/* ---- queuing events ---- */
 
-/* Each report counts; of all else about a member, only the last value. */
-static void news_key(store_key *key, const store_fsm *fsm, const char *chat, const char *hook,
-                     const Mesh__HookNews *news)
+/* Builds the key of an event row. Every report gets its own row. Other events keep only the latest value per member. */
+static void event_key(store_key *key, const store_fsm *fsm, const char *chat, const char *hook,
+                      const Mesh__HookNews *news)
 {
     uint64_t seq = news->kind == MESH__HOOK_KIND__HOOK_REPORTED ? news->seq : 0;
     store_key_hook_news(key, mesh_id_slot(fsm->hash_key, chat), chat, hook, (unsigned)news->kind, news->user, seq);
@@ -94,7 +93,7 @@ mesh_err store_webhook_queue_row(store_fsm *fsm, const store_key *key, Mesh__Hoo
     ProtobufCMessage *row;
     mesh_err err = store_rows_get(fsm->rows, key, false, &value);
     *row_p = NULL;
-    if (err == MESH_NOT_FOUND || (err == MESH_OK && value.size == 0)) { /* empty: deleted by this log entry */
+    if (err == MESH_NOT_FOUND || (err == MESH_OK && value.size == 0)) { /* an empty row was deleted by this log entry */
         return MESH_OK;
     }
     if (err != MESH_OK || mesh_wire_unpack(&mesh__hook_news__descriptor, value, fsm->arena, &row) != MESH_OK) {
@@ -106,12 +105,13 @@ mesh_err store_webhook_queue_row(store_fsm *fsm, const store_key *key, Mesh__Hoo
 
 void store_webhook_queue_drop(store_fsm *fsm, const store_key *key)
 {
-    store_rows_put(fsm->rows, key, (mesh_slice){ NULL, 0 }, STORE_ROW_ENTRY); /* later messages of this log entry */
+    /* The empty value hides the row from later messages of this log entry. */
+    store_rows_put(fsm->rows, key, (mesh_slice){ NULL, 0 }, STORE_ROW_ENTRY);
     store_rows_delete(fsm->rows, key);
 }
 
-/* The leader looks at the chat when this entry is applied. */
-static void note(store_fsm *fsm, const store_webhook_queue *hook, const char *chat)
+/* Lists the chat in fsm->hooked, so that the leader schedules a job for it once this log entry is applied. */
+static void schedule(store_fsm *fsm, const store_webhook_queue *hook, const char *chat)
 {
     store_hooked *hooked = mesh_arena_alloc(fsm->arena, sizeof *hooked);
     *hooked =
@@ -151,9 +151,48 @@ bool store_webhook_queue_may_know(const store_webhook_queue *hook, const char *c
     return size == 0 || (strncmp(chat, hook->tenant, size) == 0 && chat[size] == '/');
 }
 
+const store_webhook_queue *store_webhook_queue_undelivered(const store_fsm *fsm)
+{
+    size_t i = 0;
+    while (i < fsm->n_hooks && fsm->hooks[i].undelivered_s == 0) {
+        i++;
+    }
+    return i < fsm->n_hooks ? &fsm->hooks[i] : NULL;
+}
+
+bool store_webhook_queue_is_due(const store_webhook_queue *hook, uint64_t ts_ms, uint64_t now_ms)
+{
+    return ts_ms + 1000 * (uint64_t)hook->undelivered_s <= now_ms;
+}
+
+bool store_webhook_queue_is_new_message(const Mesh__Entry *entry)
+{
+    return entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && entry->count > 0 && !entry->deleted;
+}
+
+/* Records a new message, so that its delivery is checked later for the `undelivered` event. */
+static void watch_delivery(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry)
+{
+    const store_webhook_queue *hook = store_webhook_queue_undelivered(fsm);
+    Mesh__HookNews row = MESH__HOOK_NEWS__INIT;
+    Mesh__HookNews *before;
+    store_key key;
+    if (hook == NULL || !store_webhook_queue_may_know(hook, chat->id) || !store_webhook_queue_is_new_message(entry)) {
+        return;
+    }
+    store_key_hook_news(&key, chat->slot, chat->id, hook->name, STORE_WEBHOOK_QUEUE_DUE, "", 0);
+    if (store_webhook_queue_row(fsm, &key, &before) != MESH_OK) {
+        fsm->error = MESH_CORRUPT;
+    } else if (before == NULL) {
+        row.seq = entry->seq;
+        row.ts_ms = fsm->stamp;
+        store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
+    }
+}
+
 void store_webhook_queue_entry(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry)
 {
-    store_webhook_queue_sent(fsm, chat, entry);
+    watch_delivery(fsm, chat, entry);
     for (size_t i = 0; i < fsm->n_hooks; i++) {
         const store_webhook_queue *hook = &fsm->hooks[i];
         Mesh__HookNews row = MESH__HOOK_NEWS__INIT;
@@ -167,11 +206,12 @@ void store_webhook_queue_entry(store_fsm *fsm, const store_chat *chat, const Mes
             fsm->error = MESH_CORRUPT;
             return;
         }
-        if (before == NULL || before->seq > entry->seq) { /* above: salvaging has lost the chat's end */
+        /* A cursor beyond the entry means that a salvage lost the end of the chat. */
+        if (before == NULL || before->seq > entry->seq) {
             row.seq = entry->seq;
             store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
         }
-        note(fsm, hook, chat->id);
+        schedule(fsm, hook, chat->id);
     }
 }
 
@@ -187,17 +227,17 @@ void store_webhook_queue_news(store_fsm *fsm, const store_chat *chat, Mesh__Hook
     for (size_t i = 0; i < fsm->n_hooks; i++) {
         store_key key;
         if ((fsm->hooks[i].kinds & 1u << kind) != 0 && store_webhook_queue_may_know(&fsm->hooks[i], chat->id)) {
-            news_key(&key, fsm, chat->id, fsm->hooks[i].name, &row);
+            event_key(&key, fsm, chat->id, fsm->hooks[i].name, &row);
             store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
-            note(fsm, &fsm->hooks[i], chat->id);
+            schedule(fsm, &fsm->hooks[i], chat->id);
         }
     }
 }
 
-/* ---- done ---- */
+/* ---- acknowledged events ---- */
 
-/* The hook has the entries up to `upto`. An older HookDone changes nothing. */
-static mesh_err move_on(store_fsm *fsm, const Mesh__HookDone *done)
+/* Advances the webhook's cursor past done->upto. An older HookDone has no effect. */
+static mesh_err advance_cursor(store_fsm *fsm, const Mesh__HookDone *done)
 {
     store_key key;
     store_chat *chat;
@@ -220,14 +260,14 @@ static mesh_err move_on(store_fsm *fsm, const Mesh__HookDone *done)
     return err;
 }
 
-/* The hook has these news, if there are no newer ones of the same user. */
-static mesh_err forget_news(store_fsm *fsm, const Mesh__HookDone *done)
+/* Deletes the acknowledged event rows, except those that a newer event for the same user has replaced. */
+static mesh_err delete_events(store_fsm *fsm, const Mesh__HookDone *done)
 {
     mesh_err err = MESH_OK;
     for (size_t i = 0; i < done->n_news && err == MESH_OK; i++) {
         store_key key;
         Mesh__HookNews *row;
-        news_key(&key, fsm, done->chat, done->hook, done->news[i]);
+        event_key(&key, fsm, done->chat, done->hook, done->news[i]);
         err = store_webhook_queue_row(fsm, &key, &row);
         if (err == MESH_OK && row != NULL && row->seq <= done->news[i]->seq) {
             store_webhook_queue_drop(fsm, &key);
@@ -236,7 +276,7 @@ static mesh_err forget_news(store_fsm *fsm, const Mesh__HookDone *done)
     return err;
 }
 
-static mesh_err forget_all(store_fsm *fsm, const Mesh__HookDone *done)
+static mesh_err delete_queue(store_fsm *fsm, const Mesh__HookDone *done)
 {
     store_key key;
     store_key_hook(&key, fsm->slot, done->chat, done->hook);
@@ -254,7 +294,7 @@ static mesh_err forget_all(store_fsm *fsm, const Mesh__HookDone *done)
     return err;
 }
 
-/* It has taken something now. */
+/* Records the time of the webhook's latest successful request. */
 static void note_ok(store_fsm *fsm, const char *name)
 {
     store_webhook_queue *hook = (store_webhook_queue *)(uintptr_t)store_webhook_queue_find(fsm, name);
@@ -270,10 +310,10 @@ void store_apply_hook_done(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     mesh_err err = MESH_OK;
     (void)answer;
     if (done->gone) {
-        err = store_webhook_queue_find(fsm, done->hook) == NULL ? forget_all(fsm, done) : MESH_OK;
+        err = store_webhook_queue_find(fsm, done->hook) == NULL ? delete_queue(fsm, done) : MESH_OK;
     } else {
-        err = move_on(fsm, done);
-        err = err == MESH_OK ? forget_news(fsm, done) : err;
+        err = advance_cursor(fsm, done);
+        err = err == MESH_OK ? delete_events(fsm, done) : err;
     }
     if (err != MESH_OK) {
         fsm->error = MESH_CORRUPT;

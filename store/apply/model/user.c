@@ -1,8 +1,8 @@
-/* store/apply/model/user.c: reads users and their devices from the rows, keeps them in memory, and writes them back.
- * The handlers of log entries and reads use it. */
+/* Loads users and their devices from the rows, caches them, and writes them back. */
 #include "store/apply/model/user.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,12 +12,11 @@
 #include "store.pb-c.h"
 #include "store/apply/model/placeholder_user.h"
 #include "store/apply/model/revoked_tokens.h"
-#include "store/apply/user/erase.h"
 
 struct store_users {
     store_kv *kv;
     const mesh_hash_key *hash_key;
-    mesh_table *table; /* the longest unused first */
+    mesh_table *table; /* least recently used first */
     store_recents *recents;
     mesh_arena *arena;
     mesh_buf value;
@@ -108,7 +107,19 @@ void store_users_forget(store_users *users, mesh_slot slot)
     }
 }
 
-/* *known_p: there is a user row. */
+static void load_erasing(store_user *user, const Store__UserRow *row)
+{
+    const Store__ErasingRow *of = row->erasing;
+    if (of != NULL) {
+        user->erasing = mesh_alloc(sizeof *user->erasing);
+        *user->erasing = (store_erasing){
+            .number = of->number, .phase = (store_erase_phase)of->phase, .chats = of->chats, .left = of->left
+        };
+        snprintf(user->erasing->after, sizeof user->erasing->after, "%s", of->after);
+    }
+}
+
+/* Sets *known_p if the user has a row. */
 static mesh_err load_row(store_users *users, store_user *user, bool *known_p)
 {
     store_key key;
@@ -148,10 +159,11 @@ static mesh_err load_row(store_users *users, store_user *user, bool *known_p)
     for (size_t i = 0; i < user->n_rules; i++) {
         user->rule_days[i] = row->rule_days[i];
         user->rule_until_ms[i] = row->rule_until_ms[i];
-        user->rule_from_ms[i] = row->n_rule_from_ms != 0 ? row->rule_from_ms[i] : 0; /* earlier builds wrote none */
+        /* Rows from older builds have no rule_from_ms. */
+        user->rule_from_ms[i] = row->n_rule_from_ms != 0 ? row->rule_from_ms[i] : 0;
     }
     store_revoked_tokens_load(user, row);
-    store_erase_load(user, row);
+    load_erasing(user, row);
     return MESH_OK;
 }
 
@@ -199,8 +211,9 @@ mesh_err store_users_get(store_users *users, const char *id, store_user **user_p
     return MESH_OK;
 }
 
-/* The room for devices doubles: with the most that a user may have it would be the greater part of the cache. */
-static void make_room(store_user *user)
+/* Grows the device array by doubling. Allocating STORE_DEVICES_MAX elements up front would dominate the cache's memory
+ * use. */
+static void grow_devices(store_user *user)
 {
     size_t n = user->n_devices;
     if ((n & (n - 1)) == 0) {
@@ -216,7 +229,7 @@ static mesh_err load_device(store_users *users, store_user *user, mesh_slice id,
         return MESH_CORRUPT;
     }
     const Store__DeviceRow *row = (const Store__DeviceRow *)message;
-    make_room(user);
+    grow_devices(user);
     store_device *device = &user->devices[user->n_devices++];
     *device = (store_device){ .cursor = row->cursor,
                               .generation = row->generation,
@@ -269,6 +282,19 @@ void store_user_rename(store_user *user, const char *name)
     user->name = mesh_strdup(name);
 }
 
+static void put_erasing(const store_user *user, Store__UserRow *row, Store__ErasingRow *erasing)
+{
+    if (user->erasing != NULL) {
+        store__erasing_row__init(erasing);
+        erasing->number = user->erasing->number;
+        erasing->phase = user->erasing->phase;
+        erasing->chats = user->erasing->chats;
+        erasing->left = user->erasing->left;
+        erasing->after = user->erasing->after;
+        row->erasing = erasing;
+    }
+}
+
 void store_user_save(const store_user *user, store_rows *rows)
 {
     Store__UserRow row = STORE__USER_ROW__INIT;
@@ -294,7 +320,7 @@ void store_user_save(const store_user *user, store_rows *rows)
     Store__RevokedRow revoked[STORE_REVOKED_TOKENS_MAX], *list[STORE_REVOKED_TOKENS_MAX];
     Store__ErasingRow erasing;
     store_revoked_tokens_put(user, &row, revoked, list);
-    store_erase_put(user, &row, &erasing);
+    put_erasing(user, &row, &erasing);
     store_key key;
     store_key_user(&key, user->slot, user->id);
     store_rows_pack(rows, &key, &row, STORE_ROW_ONLY);
@@ -354,7 +380,7 @@ void store_user_unregister(store_user *user, store_device *device, store_rows *r
 static void drop_device(store_user *user, size_t i, store_rows *rows)
 {
     store_key key;
-    if (user->devices[i].seen_ms > user->seen_ms) { /* it may be the only row that knows */
+    if (user->devices[i].seen_ms > user->seen_ms) { /* this row may hold the only record of that time */
         user->seen_ms = user->devices[i].seen_ms;
         store_user_save(user, rows);
     }
@@ -389,7 +415,7 @@ store_device *store_user_add_device(store_user *user, const char *id, store_rows
         }
         drop_device(user, oldest, rows);
     }
-    make_room(user);
+    grow_devices(user);
     size_t at = 0;
     while (at < user->n_devices && strcmp(user->devices[at].id, id) < 0) {
         at++;

@@ -1,35 +1,24 @@
-/* store/apply/read/read_presence.c: answers permit, who may know what of a user, and contacts, a page of the user's
- * contacts. store/apply/read/read.c calls it; the user's router remembers what it is told. */
+/* Serves permit, which evaluates presence visibility for a list of watchers, and contacts, which returns a page of a
+ * user's contacts. The user's router caches the permits. */
 #include "store/apply/user/presence.h"
 
 #include <string.h>
 
 #include "mesh/num.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/state_feed.h"
 #include "store/apply/read/read.h"
 #include "store/apply/user/blocks.h"
 
-/* ---- what there is between two people ---- */
+/* ---- relationship between two users ---- */
 
 typedef struct relation {
-    bool blocked; /* by one of the two */
-    bool contact; /* of the user */
-    bool wrote;   /* the user, to the watcher */
+    bool blocked; /* either user blocks the other */
+    bool contact; /* user ID */
+    bool wrote;   /* the user has written to the watcher */
 } relation;
 
-mesh_err store_presence_blocker(store_fsm *fsm, mesh_arena *arena, const store_key *key, uint32_t *block_p)
-{
-    mesh_slice value;
-    ProtobufCMessage *row;
-    mesh_err err = store_rows_get(fsm->rows, key, false, &value);
-    if (err == MESH_OK && mesh_wire_unpack(&store__blocker_row__descriptor, value, arena, &row) != MESH_OK) {
-        err = MESH_CORRUPT;
-    }
-    *block_p = err == MESH_OK ? ((const Store__BlockerRow *)row)->block : 0;
-    return err == MESH_NOT_FOUND ? MESH_OK : err;
-}
-
-/* All four rows are read, whatever the first ones say: the time that it takes must tell nothing. */
+/* Always reads all four rows, so that the response time reveals nothing about the relationship. */
 static mesh_err relate(store_fsm *fsm, mesh_arena *arena, const store_user *user, const char *watcher, relation *r)
 {
     Mesh__StateItem person, contact;
@@ -54,7 +43,7 @@ static mesh_err relate(store_fsm *fsm, mesh_arena *arena, const store_user *user
     return err;
 }
 
-/* ---- who may know ---- */
+/* ---- visibility ---- */
 
 static bool is_excepted(const Mesh__Shown *shown, const char *watcher)
 {
@@ -65,7 +54,7 @@ static bool is_excepted(const Mesh__Shown *shown, const char *watcher)
     return i < shown->n_except;
 }
 
-static bool lets_know(const Mesh__Shown *shown, const relation *r, const char *watcher)
+static bool is_visible_to(const Mesh__Shown *shown, const relation *r, const char *watcher)
 {
     static const Mesh__Shown known = MESH__SHOWN__INIT;
     shown = shown != NULL ? shown : &known;
@@ -75,7 +64,7 @@ static bool lets_know(const Mesh__Shown *shown, const relation *r, const char *w
     return (r->contact || (r->wrote && shown->to == MESH__CIRCLE__CIRCLE_KNOWN)) && !is_excepted(shown, watcher);
 }
 
-static uint32_t judge(const Mesh__Audience *audience, const relation *r, const char *user, const char *watcher)
+static uint32_t visibility(const Mesh__Audience *audience, const relation *r, const char *user, const char *watcher)
 {
     if (strcmp(user, watcher) == 0) {
         return STORE_MAY_ONLINE | STORE_MAY_LAST_SEEN;
@@ -83,32 +72,11 @@ static uint32_t judge(const Mesh__Audience *audience, const relation *r, const c
     if (r->blocked) {
         return 0;
     }
-    return (lets_know(audience->online, r, watcher) ? STORE_MAY_ONLINE : 0u) |
-           (lets_know(audience->last_seen, r, watcher) ? STORE_MAY_LAST_SEEN : 0u);
+    return (is_visible_to(audience->online, r, watcher) ? STORE_MAY_ONLINE : 0u) |
+           (is_visible_to(audience->last_seen, r, watcher) ? STORE_MAY_LAST_SEEN : 0u);
 }
 
-static mesh_err read_audience(store_fsm *fsm, mesh_arena *arena, const store_user *user, Mesh__Audience *audience)
-{
-    Mesh__StateItem item;
-    store_key key;
-    store_key_state(&key, user->slot, user->id, STORE_STATE_AUDIENCE);
-    mesh_err err = store_state_read(fsm, arena, &key, &item);
-    mesh__audience__init(audience);
-    if (err == MESH_OK && item.audience != NULL) {
-        *audience = *item.audience;
-    }
-    return err;
-}
-
-mesh_err store_presence_hides(store_fsm *fsm, const store_user *user, bool *hides_p)
-{
-    Mesh__Audience audience;
-    mesh_err err = read_audience(fsm, fsm->arena, user, &audience);
-    *hides_p = audience.last_seen != NULL && audience.last_seen->to == MESH__CIRCLE__CIRCLE_NOBODY;
-    return err;
-}
-
-/* What the user shows to those who may know it. */
+/* Fills in the user's status and last seen time, as far as any of the watchers may see them. */
 static mesh_err fill(store_fsm *fsm, mesh_arena *arena, store_user *user, uint32_t any, Mesh__Permits *permits)
 {
     Mesh__StateItem item;
@@ -136,18 +104,19 @@ void store_presence_permit(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *m
     permits->user = ask->user;
     permits->may = mesh_arena_alloc(arena, ask->n_watchers * sizeof *permits->may + 1);
     mesh_err err = store_users_get(fsm->users, ask->user, &user);
-    err = err == MESH_OK ? read_audience(fsm, arena, user, &audience) : err;
+    err = err == MESH_OK ? store_presence_read_audience(fsm, arena, user, &audience) : err;
     for (size_t i = 0; i < ask->n_watchers && err == MESH_OK; i++) {
         relation r = { 0 };
         err = relate(fsm, arena, user, ask->watchers[i], &r);
-        any |= permits->may[permits->n_may++] = judge(&audience, &r, user->id, ask->watchers[i]);
+        any |= permits->may[permits->n_may++] = visibility(&audience, &r, user->id, ask->watchers[i]);
     }
     err = err == MESH_OK ? fill(fsm, arena, user, any, permits) : err;
     if (err != MESH_OK) {
         store_fsm_broken(fsm, arena, answer);
         return;
     }
-    if (store_presence_erased(user)) { /* the audience went, too, and the router may remember when they left */
+    /* Erasure resets the visibility settings, and the router may still remember when the user went offline. */
+    if (store_presence_erased(user)) {
         memset(permits->may, 0, permits->n_may * sizeof *permits->may);
     }
     answer->body_case = MESH__MSG__BODY_PERMITS;

@@ -1,40 +1,42 @@
-/* store/apply/read/read_push.c: makes the job for a push node, with what the user's inbox says at this moment, and
- * answers what became of a user's notifications. store/push/pusher.c calls it at the leader, outside of log entries. */
+/* Builds a push notification job from the current contents of a user's inbox. store/push/pusher.c calls it on the
+ * leader, outside of log entries. */
+#include "store/apply/read/read_push.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "mesh/num.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/state_feed.h"
-#include "store/apply/user/blocks.h"
 #include "store/apply/user/push.h"
 
-typedef struct got { /* a message that somebody sent to the user, and that no device has shown */
+typedef struct unseen_message { /* a message from another user that the user has not seen on any device */
     size_t chat;
     uint64_t inbox_seq, seq, count, ts_ms;
-} got;
+} unseen_message;
 
-typedef struct wanted { /* a chat with such messages */
+typedef struct unseen_chat { /* a chat with unseen messages */
     Mesh__PushChat *chat;
-    uint64_t read_count; /* the user has read, or written, up to here */
-    uint64_t newest;     /* inbox_seq of the newest message that may ring; 0: none may */
-    bool silent;         /* a stranger's request, or left */
+    uint64_t read_count; /* message count up to which the user has read or written */
+    uint64_t newest;     /* inbox_seq of the newest message that warrants a notification, or 0 */
+    bool silent;         /* the chat is a message request, or the user has left it */
     size_t n_mentions;
     uint64_t *mentions;
-} wanted;
+} unseen_chat;
 
-typedef struct maker {
+typedef struct builder {
     store_fsm *fsm;
     mesh_arena *arena;
     const store_user *user;
     uint64_t now_ms;
     bool previews;
-    size_t n_got, n_chats;
-    size_t named; /* rows that only name their entry, and whose entry was read */
-    got *got;
-    wanted *chats; /* in the order of their newest message */
-} maker;
+    size_t n_unseen, n_chats;
+    size_t named; /* referenced entries (body_elsewhere) read so far */
+    unseen_message *unseen;
+    unseen_chat *chats; /* ordered by their newest message */
+} builder;
 
 /* Errors: MESH_NOT_FOUND, MESH_CORRUPT. */
 static mesh_err get_row(store_fsm *fsm, mesh_arena *arena, const store_key *key, const ProtobufCMessageDescriptor *desc,
@@ -50,10 +52,10 @@ static mesh_err get_row(store_fsm *fsm, mesh_arena *arena, const store_key *key,
     return err == MESH_NOT_FOUND ? err : MESH_CORRUPT;
 }
 
-/* ---- the messages ---- */
+/* ---- unseen messages ---- */
 
-/* What the user's rows say of the chat. */
-static mesh_err load_chat(maker *m, wanted *w, const char *chat)
+/* Loads the user's state for the chat. */
+static mesh_err load_chat(builder *m, unseen_chat *w, const char *chat)
 {
     Store__UserChatRow row;
     const void *item = NULL;
@@ -77,7 +79,7 @@ static mesh_err load_chat(maker *m, wanted *w, const char *chat)
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-static mesh_err chat_of(maker *m, const Mesh__Entry *entry, size_t *at_p)
+static mesh_err chat_of(builder *m, const Mesh__Entry *entry, size_t *at_p)
 {
     size_t i = 0;
     while (i < m->n_chats && strcmp(m->chats[i].chat->chat, entry->chat) != 0) {
@@ -87,7 +89,7 @@ static mesh_err chat_of(maker *m, const Mesh__Entry *entry, size_t *at_p)
     if (i < m->n_chats) {
         return MESH_OK;
     }
-    wanted *w = &m->chats[m->n_chats++];
+    unseen_chat *w = &m->chats[m->n_chats++];
     w->chat = mesh_arena_alloc(m->arena, sizeof *w->chat);
     mesh__push_chat__init(w->chat);
     w->chat->chat = entry->chat;
@@ -108,8 +110,8 @@ mesh_err store_push_gone(store_fsm *fsm, const Mesh__Entry *row, bool *gone_p)
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-/* As store_push_gone, for the newest STORE_PUSH_NAMED rows that only name their entry. */
-static mesh_err is_gone(maker *m, const Mesh__Entry *row, bool *gone_p)
+/* Like store_push_gone, but looks up only the newest STORE_PUSH_NAMED referenced entries. */
+static mesh_err is_gone(builder *m, const Mesh__Entry *row, bool *gone_p)
 {
     *gone_p = false;
     if (row->body_elsewhere && m->named++ >= STORE_PUSH_NAMED) {
@@ -118,7 +120,7 @@ static mesh_err is_gone(maker *m, const Mesh__Entry *row, bool *gone_p)
     return store_push_gone(m->fsm, row, gone_p);
 }
 
-static mesh_err take_row(maker *m, mesh_slice key, mesh_slice value)
+static mesh_err add_row(builder *m, mesh_slice key, mesh_slice value)
 {
     ProtobufCMessage *message;
     size_t chat;
@@ -137,13 +139,14 @@ static mesh_err take_row(maker *m, mesh_slice key, mesh_slice value)
     err = is_gone(m, entry, &gone);
     if (err == MESH_OK && !gone) {
         Mesh__PushChat *of = m->chats[chat].chat;
-        of->last = of->last == NULL ? (Mesh__Entry *)message : of->last; /* rows come newest first */
-        m->got[m->n_got++] = (got){ chat, store_key_number(key), entry->seq, entry->count, entry->ts_ms };
+        of->last = of->last == NULL ? (Mesh__Entry *)message : of->last; /* rows are read newest first */
+        m->unseen[m->n_unseen++] =
+            (unseen_message){ chat, store_key_number(key), entry->seq, entry->count, entry->ts_ms };
     }
     return err;
 }
 
-/* The inbox up to here is settled for each device. */
+/* Returns the inbox_seq up to which notifications are handled for every registered device. */
 static uint64_t notified_all(const store_user *user)
 {
     uint64_t upto = user->head;
@@ -154,9 +157,9 @@ static uint64_t notified_all(const store_user *user)
     return upto;
 }
 
-/* The newest entries of the inbox that nobody has seen, newest first. If none of them is news to any device, older ones
- * do not matter. */
-static mesh_err read_inbox(maker *m)
+/* Collects the unseen inbox entries, newest first. Entries that were already notified are read only if a newer message
+ * needs a notification. */
+static mesh_err read_inbox(builder *m)
 {
     uint64_t seen = store_push_seen_upto(m->user);
     uint64_t notified = notified_all(m->user);
@@ -167,16 +170,16 @@ static mesh_err read_inbox(maker *m)
     size_t n = 0;
     for (store_kv_iter_last(it);
          err == MESH_OK && store_kv_iter_valid(it) && n < STORE_PUSH_ENTRIES &&
-         store_key_number(store_kv_iter_key(it)) > (m->n_got > 0 ? seen : mesh_max(seen, notified));
+         store_key_number(store_kv_iter_key(it)) > (m->n_unseen > 0 ? seen : mesh_max(seen, notified));
          store_kv_iter_prev(it), n++) {
-        err = take_row(m, store_kv_iter_key(it), store_kv_iter_value(it));
+        err = add_row(m, store_kv_iter_key(it), store_kv_iter_value(it));
     }
     err = err == MESH_OK ? store_kv_iter_status(it) : err;
     store_kv_iter_destroy(&it);
     return err;
 }
 
-static bool is_mention(const wanted *w, uint64_t seq)
+static bool is_mention(const unseen_chat *w, uint64_t seq)
 {
     size_t i = 0;
     while (i < w->n_mentions && w->mentions[i] != seq) {
@@ -188,20 +191,21 @@ static bool is_mention(const wanted *w, uint64_t seq)
 /* ---- the job ---- */
 
 typedef struct sums {
-    uint64_t newest; /* inbox_seq of the newest message that may ring */
-    uint64_t oldest; /* and of the oldest */
+    uint64_t newest; /* inbox_seq of the newest message that warrants a notification */
+    uint64_t oldest; /* inbox_seq of the oldest such message */
     uint64_t oldest_ms;
 } sums;
 
-static void count_messages(maker *m, sums *all)
+static void count_messages(builder *m, sums *all)
 {
-    for (size_t i = 0; i < m->n_got; i++) {
-        const got *g = &m->got[i];
-        wanted *w = &m->chats[g->chat];
+    for (size_t i = 0; i < m->n_unseen; i++) {
+        const unseen_message *g = &m->unseen[i];
+        unseen_chat *w = &m->chats[g->chat];
         bool mention = is_mention(w, g->seq);
         w->chat->messages++;
         w->chat->mentions += mention ? 1 : 0;
-        if (mention || w->chat->muted_until_ms <= g->ts_ms) { /* the end of a mute rings for nothing from before */
+        /* Messages that arrived while the chat was muted do not notify after the mute ends. */
+        if (mention || w->chat->muted_until_ms <= g->ts_ms) {
             w->newest = mesh_max(w->newest, g->inbox_seq);
             all->newest = mesh_max(all->newest, g->inbox_seq);
             all->oldest = g->inbox_seq;
@@ -210,23 +214,24 @@ static void count_messages(maker *m, sums *all)
     }
 }
 
-/* Only what is surely meant to be read as it is: not what is encrypted, and no other kind of content. */
-static bool may_preview(const maker *m, const Mesh__Entry *entry)
+/* Only plain text is previewed, never encrypted or other content types. */
+static bool may_preview(const builder *m, const Mesh__Entry *entry)
 {
     return m->previews && (entry->content_type[0] == '\0' || strcmp(entry->content_type, "text/plain") == 0);
 }
 
-/* The text, also if the row only names the entry. */
-static ProtobufCBinaryData text_of(const maker *m, const Mesh__Entry *row)
+/* Returns the message's text, reading the full entry if the row only references it. */
+static ProtobufCBinaryData text_of(const builder *m, const Mesh__Entry *row)
 {
     Mesh__Entry *entry;
     bool whole = row->body_elsewhere && store_fsm_entry_row(m->fsm, m->arena, row->chat, row->seq, &entry) == MESH_OK &&
                  store_entry_resolve_inbox(m->fsm, m->arena, m->user->id, entry) == MESH_OK;
-    return whole ? entry->body : row->body; /* a preview is no reason not to ring */
+    return whole ? entry->body : row->body; /* notify even if the preview cannot be read */
 }
 
-/* No text leaves the store, unless the server and the user want previews. */
-static void strip_entry(const maker *m, Mesh__PushChat *chat)
+/* Reduces the chat's last message to what a notification needs. Text leaves the store only if both the server and the
+ * user enable previews. */
+static void strip_entry(const builder *m, Mesh__PushChat *chat)
 {
     Mesh__Entry *entry = mesh_arena_alloc(m->arena, sizeof *entry);
     mesh__entry__init(entry);
@@ -242,23 +247,23 @@ static void strip_entry(const maker *m, Mesh__PushChat *chat)
         entry->body.len = mesh_min(entry->body.len, STORE_PUSH_PREVIEW);
         while (entry->body.len > 0 && entry->body.len < text.len &&
                (entry->body.data[entry->body.len] & 0xc0) == 0x80) {
-            entry->body.len--; /* do not cut within a character */
+            entry->body.len--; /* do not split a UTF-8 character */
         }
     }
     chat->last = entry;
 }
 
-static void put_name(const maker *m, Mesh__PushChat *chat)
+static void put_name(const builder *m, Mesh__PushChat *chat)
 {
     if (chat->kind == MESH__CHAT_KIND__CHAT_DIRECT) {
         chat->name = chat->last->sender_name;
         return;
     }
     char *name = store_fsm_owns_id(m->fsm, chat->chat) ? store_chats_name(m->fsm->chats, chat->chat, m->arena) : NULL;
-    chat->name = name != NULL ? name : chat->name; /* that of another shard's group is not known here */
+    chat->name = name != NULL ? name : chat->name; /* unknown for a group on another shard */
 }
 
-static void put_chats(maker *m, Mesh__PushJob *job)
+static void put_chats(builder *m, Mesh__PushJob *job)
 {
     job->chats = mesh_arena_alloc(m->arena, STORE_PUSH_CHATS * sizeof *job->chats);
     for (size_t i = 0; i < m->n_chats && job->n_chats < STORE_PUSH_CHATS; i++) {
@@ -270,7 +275,7 @@ static void put_chats(maker *m, Mesh__PushJob *job)
     }
 }
 
-static mesh_err put_device(const maker *m, const store_device *device, bool looked, Mesh__PushJob *job)
+static mesh_err put_device(const builder *m, const store_device *device, bool looked, Mesh__PushJob *job)
 {
     const void *target;
     store_key key;
@@ -292,8 +297,8 @@ static mesh_err put_device(const maker *m, const store_device *device, bool look
     return MESH_OK;
 }
 
-/* The devices that are owed something, and are not held. */
-static mesh_err put_devices(const maker *m, const sums *all, bool looked, Mesh__PushJob *job, uint64_t *later_ms)
+/* Adds the devices that have a pending notification which is not deferred. */
+static mesh_err put_devices(const builder *m, const sums *all, bool looked, Mesh__PushJob *job, uint64_t *later_ms)
 {
     mesh_err err = MESH_OK;
     job->devices = mesh_arena_alloc(m->arena, STORE_DEVICES_MAX * sizeof *job->devices);
@@ -311,8 +316,9 @@ static mesh_err put_devices(const maker *m, const sums *all, bool looked, Mesh__
     return err;
 }
 
-/* Unread messages in all chats: what the app's icon shows. *loud: some are in a chat that is not muted. */
-static mesh_err count_badge(const maker *m, uint32_t *badge, bool *loud)
+/* Counts the unread messages in all chats, for the app icon's badge. Sets *loud if any are in a chat that is not
+ * muted. */
+static mesh_err count_badge(const builder *m, uint32_t *badge, bool *loud)
 {
     store_key prefix, key;
     store_key_user_chats(&prefix, m->user->slot, m->user->id);
@@ -345,14 +351,14 @@ static mesh_err count_badge(const maker *m, uint32_t *badge, bool *loud)
     return err;
 }
 
-/* Does the device show a notification, and may it be told that it is read? */
-static bool may_clear(const maker *m, const store_push *push)
+/* Returns true if the device shows a notification and may be sent a push that clears it. */
+static bool may_clear(const builder *m, const store_push *push)
 {
     return push != NULL && push->unseen > 0 && push->cleared_ms + STORE_PUSH_CLEAR_MS <= m->now_ms;
 }
 
-/* Everything is read: the devices that show something all the same. */
-static mesh_err put_shown(const maker *m, Mesh__PushJob *job)
+/* Adds the devices that still show a notification although everything has been read. */
+static mesh_err put_shown(const builder *m, Mesh__PushJob *job)
 {
     mesh_err err = MESH_OK;
     for (size_t i = 0; i < m->user->n_devices && err == MESH_OK; i++) {
@@ -360,14 +366,14 @@ static mesh_err put_shown(const maker *m, Mesh__PushJob *job)
             err = put_device(m, &m->user->devices[i], true, job);
             bool web =
                 err == MESH_OK && job->devices[job->n_devices - 1]->target->platform == MESH__PUSH_PLATFORM__PUSH_WEB;
-            job->n_devices -= web; /* browsers take the permission away from pages that show nothing */
+            job->n_devices -= web; /* browsers revoke the permission of sites whose pushes show nothing */
         }
     }
     job->clear = true;
     return err;
 }
 
-static mesh_err load_wishes(maker *m, Mesh__PushJob *job)
+static mesh_err load_preferences(builder *m, Mesh__PushJob *job)
 {
     const void *item;
     store_key key;
@@ -399,11 +405,11 @@ mesh_err store_push_job(store_fsm *fsm, mesh_arena *arena, const char *id, uint6
     if (err != MESH_OK || user->rung == 0 || !store_fsm_owns(fsm, user->slot)) {
         return err;
     }
-    maker m = { .fsm = fsm, .arena = arena, .user = user, .now_ms = now_ms };
+    builder m = { .fsm = fsm, .arena = arena, .user = user, .now_ms = now_ms };
     Mesh__PushJob *job = mesh_arena_alloc(arena, sizeof *job);
     mesh__push_job__init(job);
     job->test = test;
-    m.got = mesh_arena_alloc(arena, STORE_PUSH_ENTRIES * sizeof *m.got);
+    m.unseen = mesh_arena_alloc(arena, STORE_PUSH_ENTRIES * sizeof *m.unseen);
     m.chats = mesh_arena_alloc(arena, STORE_PUSH_ENTRIES * sizeof *m.chats);
     err = read_inbox(&m);
     if (err != MESH_OK) {
@@ -428,7 +434,7 @@ mesh_err store_push_job(store_fsm *fsm, mesh_arena *arena, const char *id, uint6
     job->era = store_fsm_era(fsm, user->slot);
     job->upto = user->head;
     job->oldest_ms = all.oldest_ms;
-    err = load_wishes(&m, job);
+    err = load_preferences(&m, job);
     err = err == MESH_OK ? count_badge(&m, &job->badge, &loud) : err;
     if (err == MESH_OK && clears && !loud) {
         err = put_shown(&m, job);

@@ -1,11 +1,12 @@
-/* store/apply/read/read_state.c: answers state_read, a page of a user's state feed, and who, a page of who has got and
- * read a message. store/apply/read/read.c calls it. */
+/* Serves state_read, a page of a user's state feed, and who, a page of the per-member delivery and read receipts of a
+ * message. */
 #include <string.h>
 
 #include "mesh/num.h"
+#include "store/apply/common/entry.h"
+#include "store/apply/common/names.h"
 #include "store/apply/common/state_feed.h"
 #include "store/apply/read/read.h"
-#include "store/apply/user/blocks.h"
 
 void store_read_state(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
@@ -28,29 +29,6 @@ void store_read_state(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, M
     answer->state_page = page;
 }
 
-char *store_read_name(store_fsm *fsm, mesh_arena *arena, const char *user)
-{
-    static char none[] = "";
-    mesh_slot slot = mesh_id_slot(fsm->hash_key, user);
-    ProtobufCMessage *row;
-    store_key key;
-    store_key_user(&key, slot, user);
-    if (!store_fsm_owns(fsm, slot) || store_kv_get(fsm->kv, store_key_slice(&key), &fsm->scratch) != MESH_OK ||
-        mesh_wire_unpack(&store__user_row__descriptor, mesh_buf_slice(&fsm->scratch), arena, &row) != MESH_OK) {
-        return none;
-    }
-    return ((const Store__UserRow *)row)->name;
-}
-
-uint64_t store_read_shown(const store_member *member, const char *to)
-{
-    if (strcmp(member->user, to) == 0) {
-        return member->read_seq;
-    }
-    uint64_t seq = store_member_present(member) ? member->read_seq : member->held_seq;
-    return member->hide % 2 == 0 && member->request % 2 == 0 ? seq : 0;
-}
-
 static Mesh__WhoHas *who_has(store_fsm *fsm, mesh_arena *arena, const store_member *member, const Mesh__Who *ask)
 {
     Mesh__WhoHas *has = mesh_arena_alloc(arena, sizeof *has);
@@ -63,7 +41,7 @@ static Mesh__WhoHas *who_has(store_fsm *fsm, mesh_arena *arena, const store_memb
     return has;
 }
 
-/* All present members but the author of the message, as far as they may read it. */
+/* Lists the current members who may see the message, except its author. */
 static void list_who(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *author,
                      const Mesh__Who *ask, Mesh__WhoList *list)
 {

@@ -1,37 +1,42 @@
-/* store/apply/read/read_webhook_job.c: reads what a hook is owed of a chat, and makes the job for a push node of it.
- * store/webhooks/webhooks.c calls it at the leader. */
+/* Reads a chat's pending webhook events and builds a job for a push node. store/webhooks/webhooks.c calls it on the
+ * leader. */
+#include "store/apply/read/read_webhook_job.h"
+
 #include <string.h>
 
 #include "mesh/msg/content_check.h"
 #include "mesh/num.h"
+#include "store/apply/chat/direct_chat.h"
 #include "store/apply/chat/reactions.h"
+#include "store/apply/chat/webhook_undelivered.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
+#include "store/apply/common/names.h"
 #include "store/apply/common/webhook_queue.h"
 #include "store/apply/read/read.h"
-#include "store/apply/user/blocks.h"
 
-typedef struct making {
+typedef struct builder {
     store_fsm *fsm;
     mesh_arena *arena;
     const store_webhook_queue *hook;
-    const store_chat *chat; /* NULL: it is gone */
-    bool probe;             /* nobody but MESH_PROBE_USER is in it: there is nothing to tell */
+    const store_chat *chat; /* NULL if the chat no longer exists */
+    bool probe;             /* the only member is MESH_PROBE_USER, so no events are sent */
     Mesh__HookJob *job;
     Mesh__HookDone *done;
     size_t bytes, elements;
-} making;
+} builder;
 
-/* Has the job room for something of this size? */
-static bool fits(const making *m, size_t bytes, size_t elements)
+/* Returns true if an event of this size fits into the job. */
+static bool fits(const builder *m, size_t bytes, size_t elements)
 {
     size_t n = m->job->n_entries + m->job->n_news;
     return n == 0 || (n < STORE_WEBHOOK_QUEUE_EVENTS && m->bytes + bytes <= STORE_WEBHOOK_QUEUE_BYTES &&
                       m->elements + elements <= STORE_PAGE_ELEMENTS);
 }
 
-/* Put in who wrote message seq, and how it begins, so that the backend need not ask. *of_p: that message; NULL: it is
- * not there any more. */
-static mesh_err add_about(making *m, uint64_t seq, Mesh__Entry **of_p)
+/* Adds the author and the start of the text of message seq, which saves the backend a lookup. *of_p is that message, or
+ * NULL if it no longer exists. */
+static mesh_err add_about(builder *m, uint64_t seq, Mesh__Entry **of_p)
 {
     size_t i = 0;
     mesh_err err = store_fsm_entry_row(m->fsm, m->arena, m->job->chat, seq, of_p);
@@ -48,8 +53,9 @@ static mesh_err add_about(making *m, uint64_t seq, Mesh__Entry **of_p)
     return MESH_OK;
 }
 
-/* Reactions, pins and deletions name a message. An edit has its text itself, and a reply its quote. */
-static mesh_err add_about_entry(making *m, mesh_slot slot, Mesh__Entry *entry)
+/* Adds the message that a reaction, pin or deletion refers to. Edits already carry their text, and replies their
+ * quote. */
+static mesh_err add_about_entry(builder *m, mesh_slot slot, Mesh__Entry *entry)
 {
     Mesh__Entry *of;
     if (entry->ref_seq == 0 || entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED) {
@@ -64,8 +70,8 @@ static mesh_err add_about_entry(making *m, mesh_slot slot, Mesh__Entry *entry)
     return err;
 }
 
-/* *full: the entry has no room, and the next job begins with it. */
-static mesh_err add_entry(making *m, mesh_slot slot, uint64_t seq, mesh_slice value, bool *full)
+/* Adds one entry. Sets *full if it does not fit, in which case the next job starts with it. */
+static mesh_err add_entry(builder *m, mesh_slot slot, uint64_t seq, mesh_slice value, bool *full)
 {
     ProtobufCMessage *message;
     if (mesh_wire_unpack(&mesh__entry__descriptor, value, m->arena, &message) != MESH_OK) {
@@ -95,8 +101,8 @@ static mesh_err add_entry(making *m, mesh_slot slot, uint64_t seq, mesh_slice va
     return add_about_entry(m, slot, entry);
 }
 
-/* The chat's entries from seq `from` on. *whole: there are no more. */
-static mesh_err add_entries(making *m, mesh_slot slot, uint64_t from, uint64_t head, bool *whole)
+/* Adds the chat's entries from seq `from` onward. Sets *whole if none remain. */
+static mesh_err add_entries(builder *m, mesh_slot slot, uint64_t from, uint64_t head, bool *whole)
 {
     store_key key;
     mesh_err err = MESH_OK;
@@ -123,7 +129,7 @@ static mesh_err add_entries(making *m, mesh_slot slot, uint64_t from, uint64_t h
     return err;
 }
 
-static mesh_err add_news(making *m, mesh_slice value)
+static mesh_err add_event(builder *m, mesh_slice value)
 {
     ProtobufCMessage *message;
     Mesh__Entry *of;
@@ -134,7 +140,7 @@ static mesh_err add_news(making *m, mesh_slice value)
     bool reached = news->kind == MESH__HOOK_KIND__HOOK_UNDELIVERED &&
                    (m->chat == NULL || store_webhook_queue_came_back(m->chat, news));
     if (reached || !store_webhook_queue_may_know(m->hook, m->job->chat)) {
-        m->done->news[m->done->n_news++] = news; /* nobody need be told any more */
+        m->done->news[m->done->n_news++] = news; /* obsolete: acknowledge it without sending */
         return MESH_OK;
     }
     if (fits(m, value.size, 1)) {
@@ -147,8 +153,8 @@ static mesh_err add_news(making *m, mesh_slice value)
     return MESH_OK;
 }
 
-/* What the chat is now. */
-static void add_chat(making *m)
+/* Adds the chat's current name and members. */
+static void add_chat(builder *m)
 {
     const store_chat *chat = m->chat;
     bool direct = chat->kind == MESH__CHAT_KIND__CHAT_DIRECT;
@@ -170,15 +176,16 @@ static void add_chat(making *m)
     }
 }
 
-/* Is this row an event? Behind these are notes of store/apply/chat/webhook_undelivered.c. */
-static bool is_owed(const store_kv_iter *it, const store_key *prefix)
+/* Returns true if the iterator is at an event row. The bookkeeping rows of store/apply/chat/webhook_undelivered.c sort
+ * after those. */
+static bool is_event(const store_kv_iter *it, const store_key *prefix)
 {
     mesh_slice key = store_kv_iter_valid(it) ? store_kv_iter_key(it) : (mesh_slice){ NULL, 0 };
     return key.size > 0 && (key.size == prefix->size || key.data[prefix->size] < STORE_WEBHOOK_QUEUE_DUE);
 }
 
-/* Go through the rows: that of the chat's entries is the first one, if there is one. */
-static mesh_err fill(making *m, mesh_slot slot, bool *owed)
+/* Adds the events from the chat's queue rows. The cursor row for chat entries, if it exists, sorts first. */
+static mesh_err fill(builder *m, mesh_slot slot, bool *pending)
 {
     store_chat *chat;
     store_key prefix;
@@ -192,12 +199,12 @@ static mesh_err fill(making *m, mesh_slot slot, bool *owed)
     store_key_hook(&prefix, slot, m->job->chat, m->hook->name);
     store_kv_iter *it = store_kv_iter_new(m->fsm->kv, store_key_slice(&prefix));
     store_kv_iter_first(it);
-    *owed = is_owed(it, &prefix);
-    for (size_t n = 0; n < STORE_WEBHOOK_QUEUE_EVENTS && err == MESH_OK && whole && is_owed(it, &prefix); n++) {
+    *pending = is_event(it, &prefix);
+    for (size_t n = 0; n < STORE_WEBHOOK_QUEUE_EVENTS && err == MESH_OK && whole && is_event(it, &prefix); n++) {
         mesh_slice value = store_kv_iter_value(it);
         ProtobufCMessage *row;
         if (store_kv_iter_key(it).size > prefix.size) {
-            err = add_news(m, value);
+            err = add_event(m, value);
         } else if (mesh_wire_unpack(&mesh__hook_news__descriptor, value, m->arena, &row) != MESH_OK) {
             err = MESH_CORRUPT;
         } else {
@@ -216,8 +223,8 @@ mesh_err store_read_webhook_job(store_fsm *fsm, mesh_arena *arena, const char *h
                                 Mesh__HookJob **job_p, Mesh__HookDone **done_p)
 {
     mesh_slot slot = mesh_id_slot(fsm->hash_key, chat);
-    making m = { .fsm = fsm, .arena = arena, .hook = store_webhook_queue_find(fsm, hook) };
-    bool owed = false;
+    builder m = { .fsm = fsm, .arena = arena, .hook = store_webhook_queue_find(fsm, hook) };
+    bool pending = false;
     *job_p = NULL;
     *done_p = NULL;
     if (m.hook == NULL || !store_fsm_owns(fsm, slot)) {
@@ -234,11 +241,11 @@ mesh_err store_read_webhook_job(store_fsm *fsm, mesh_arena *arena, const char *h
     m.job->news = mesh_arena_alloc(arena, STORE_WEBHOOK_QUEUE_EVENTS * sizeof *m.job->news);
     m.job->about = mesh_arena_alloc(arena, STORE_WEBHOOK_QUEUE_EVENTS * sizeof *m.job->about);
     m.done->news = mesh_arena_alloc(arena, STORE_WEBHOOK_QUEUE_EVENTS * sizeof *m.done->news);
-    mesh_err err = fill(&m, slot, &owed);
+    mesh_err err = fill(&m, slot, &pending);
     if (err != MESH_OK) {
         return MESH_CORRUPT;
     }
-    *done_p = owed ? m.done : NULL;
+    *done_p = pending ? m.done : NULL;
     m.done->sent = m.job->n_entries + m.job->n_news > 0;
     if (m.done->sent && m.chat != NULL) {
         add_chat(&m);

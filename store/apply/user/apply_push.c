@@ -1,14 +1,15 @@
-/* store/apply/user/apply_push.c: the handlers of push_set, a registration, and push_fates, what became of
- * notifications; and who has a token. Called by store/apply/fsm.c. */
+/* Handles push registrations (push_set) and delivery results (push_fates), and tracks which device owns each push
+ * token. */
 #include <string.h>
 
 #include "mesh/alloc.h"
 #include "mesh/num.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/user/push.h"
 
-/* ---- notes for the leader ---- */
+/* ---- users for the leader to check ---- */
 
 void store_push_note(store_fsm *fsm, store_user *user)
 {
@@ -97,9 +98,9 @@ void store_push_release(store_fsm *fsm, store_user *user)
     store_push_note(fsm, user);
 }
 
-/* ---- the ledger ---- */
+/* ---- notification log ---- */
 
-static mesh_err load_fates(store_fsm *fsm, store_user *user)
+static mesh_err load_log_head(store_fsm *fsm, store_user *user)
 {
     if (user->fates_known) {
         return MESH_OK;
@@ -118,7 +119,7 @@ static mesh_err load_fates(store_fsm *fsm, store_user *user)
 static void write_line(store_fsm *fsm, store_user *user, const Mesh__PushLine *line)
 {
     store_key key;
-    if (load_fates(fsm, user) != MESH_OK) {
+    if (load_log_head(fsm, user) != MESH_OK) {
         fsm->error = MESH_CORRUPT;
         return;
     }
@@ -130,9 +131,9 @@ static void write_line(store_fsm *fsm, store_user *user, const Mesh__PushLine *l
     }
 }
 
-/* ---- who has a token ---- */
+/* ---- token ownership ---- */
 
-static void tell_token(store_fsm *fsm, const store_user *user, const store_device *device,
+static void send_claim(store_fsm *fsm, const store_user *user, const store_device *device,
                        const Mesh__PushTarget *target, bool off)
 {
     mesh_qid token;
@@ -149,8 +150,8 @@ static void tell_token(store_fsm *fsm, const store_user *user, const store_devic
     store_marks_give(fsm, &marks);
 }
 
-/* The registration that had the token loses it. */
-static void tell_loser(store_fsm *fsm, char *user, char *device, uint64_t number)
+/* Notifies a registration that it has lost its token. */
+static void notify_displaced(store_fsm *fsm, char *user, char *device, uint64_t number)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;
     Mesh__PushClaim claim = MESH__PUSH_CLAIM__INIT;
@@ -179,16 +180,16 @@ static void claim_token(store_fsm *fsm, const char *token, const Mesh__PushClaim
     bool same = strcmp(row.user, claim->user) == 0 && strcmp(row.device, claim->device) == 0;
     if (claim->off) {
         if (same && row.number <= claim->number) {
-            store_rows_delete(fsm->rows,
-                              &key); /* a later claim of this log entry may still read it: that is harmless */
+            /* A later claim in this log entry may still read the deleted row, which is harmless. */
+            store_rows_delete(fsm->rows, &key);
         }
     } else if (claim->number < row.number) {
-        if (!same) { /* it comes late: somebody else has registered the token since */
-            tell_loser(fsm, claim->user, claim->device, claim->number);
+        if (!same) { /* a late claim: another device has registered the token since */
+            notify_displaced(fsm, claim->user, claim->device, claim->number);
         }
     } else {
         if (!same && row.user[0] != '\0') {
-            tell_loser(fsm, row.user, row.device, row.number);
+            notify_displaced(fsm, row.user, row.device, row.number);
         }
         row.user = claim->user;
         row.device = claim->device;
@@ -206,7 +207,7 @@ static void lose_token(store_fsm *fsm, const char *id, const Mesh__PushClaim *cl
     }
     store_device *device = store_user_device(user, claim->device);
     if (device == NULL || device->push == NULL || device->push->number != claim->number) {
-        return; /* it has another registration by now */
+        return; /* the device has a different registration by now */
     }
     Mesh__PushLine line = MESH__PUSH_LINE__INIT;
     line.at_ms = fsm->stamp;
@@ -230,7 +231,7 @@ void store_push_claimed(store_fsm *fsm, const Mesh__Marks *marks)
 
 /* ---- push_set ---- */
 
-/* How the device is rung. Errors: MESH_CORRUPT. */
+/* Loads the device's push target. Errors: MESH_CORRUPT. */
 static mesh_err load_target(store_fsm *fsm, const store_user *user, const store_device *device,
                             const Mesh__PushTarget **target_p)
 {
@@ -246,7 +247,7 @@ static mesh_err load_target(store_fsm *fsm, const store_user *user, const store_
     return MESH_OK;
 }
 
-/* The device gives its registration up, so its token may ring for somebody else. */
+/* Removes the device's registration and releases its token for other devices. */
 static void unregister(store_fsm *fsm, store_user *user, store_device *device)
 {
     const Mesh__PushTarget *target;
@@ -257,7 +258,7 @@ static void unregister(store_fsm *fsm, store_user *user, store_device *device)
         fsm->error = MESH_CORRUPT;
         return;
     }
-    tell_token(fsm, user, device, target, true);
+    send_claim(fsm, user, device, target, true);
     store_user_unregister(user, device, fsm->rows);
 }
 
@@ -284,7 +285,7 @@ void store_push_drop(store_fsm *fsm, store_user *user)
     for (size_t i = 0; i < user->n_devices && fsm->error == MESH_OK; i++) {
         unregister(fsm, user, &user->devices[i]);
     }
-    if (load_fates(fsm, user) != MESH_OK) {
+    if (load_log_head(fsm, user) != MESH_OK) {
         fsm->error = MESH_CORRUPT;
         return;
     }
@@ -296,7 +297,7 @@ void store_push_drop(store_fsm *fsm, store_user *user)
     user->fates = 0;
 }
 
-/* Apps register again at every start, mostly with the same target. */
+/* Returns true if the target is unchanged. Apps register at every start, usually with the same target. */
 static bool is_same(store_fsm *fsm, const store_user *user, const store_device *device, const Mesh__PushTarget *target)
 {
     const Mesh__PushTarget *old;
@@ -313,14 +314,14 @@ static bool is_same(store_fsm *fsm, const store_user *user, const store_device *
     return same;
 }
 
-static void enlist(store_fsm *fsm, store_user *user, store_device *device, const Mesh__PushTarget *target)
+static void register_device(store_fsm *fsm, store_user *user, store_device *device, const Mesh__PushTarget *target)
 {
     store_key key;
     uint64_t before = device->push != NULL ? device->push->number : 0;
     bool same = device->push != NULL && is_same(fsm, user, device, target);
     if (device->push == NULL) {
         device->push = mesh_alloc(sizeof *device->push);
-        device->push->notified_upto = user->head; /* earlier messages are no news */
+        device->push->notified_upto = user->head; /* do not notify for earlier messages */
         user->rung++;
     }
     device->push->number = mesh_max(fsm->stamp, before + 1);
@@ -329,7 +330,7 @@ static void enlist(store_fsm *fsm, store_user *user, store_device *device, const
     device->push->refused_since_ms = 0;
     store_key_target(&key, user->slot, user->id, device->id);
     store_rows_pack(fsm->rows, &key, target, STORE_ROW_ENTRY);
-    tell_token(fsm, user, device, target, false);
+    send_claim(fsm, user, device, target, false);
 }
 
 void store_apply_push_set(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
@@ -348,7 +349,7 @@ void store_apply_push_set(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
     }
     uint32_t rung = user->rung;
     if (set->target != NULL) {
-        enlist(fsm, user, device, set->target);
+        register_device(fsm, user, device, set->target);
     } else {
         unregister(fsm, user, device);
     }
@@ -361,8 +362,8 @@ void store_apply_push_set(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
 
 /* ---- push_fates ---- */
 
-/* Is the fate one of an earlier registration, and would say something wrong about the present one? What rang the same
- * target counts; but only a word about this very registration removes it. */
+/* Returns true if the result belongs to an earlier registration and does not apply to the current one. A sent or
+ * dropped notification applies if the target is unchanged. A removal applies only to the exact registration. */
 static bool is_outdated(const store_push *push, const Mesh__PushFate *fate)
 {
     switch (fate->verdict) {
@@ -376,32 +377,32 @@ static bool is_outdated(const store_push *push, const Mesh__PushFate *fate)
     }
 }
 
-/* The device was told that its notification is read, or was not reached: that is not tried again. */
-static void take_clear(store_push *push, const Mesh__PushFates *fates)
+/* Records a clearing push. It is not retried, whether or not it reached the device. */
+static void apply_clear(store_push *push, const Mesh__PushFates *fates)
 {
     push->unseen = 0;
     push->cleared_ms = mesh_max(push->cleared_ms, fates->at_ms);
 }
 
-/* Returns whether the ledger gets a line about it. */
-static bool take_fate(store_fsm *fsm, store_user *user, store_device *device, const Mesh__PushFates *fates,
-                      const Mesh__PushFate *fate)
+/* Applies one delivery result. Returns true if it belongs in the notification log. */
+static bool apply_result(store_fsm *fsm, store_user *user, store_device *device, const Mesh__PushFates *fates,
+                         const Mesh__PushFate *fate)
 {
     store_push *push = device->push;
     uint64_t upto = fates->era == store_fsm_era(fsm, user->slot) ? mesh_min(fates->upto, user->head) : 0;
     if (fates->clear && fate->verdict != MESH__PUSH_VERDICT__PUSH_REMOVED) {
-        take_clear(push, fates);
+        apply_clear(push, fates);
         return false;
     }
     if (is_outdated(push, fate)) {
-        store_push_note(fsm, user); /* what rang was another token: the device is still owed all of it */
+        store_push_note(fsm, user); /* it went to another token, so this device still needs the notification */
         return fate->verdict == MESH__PUSH_VERDICT__PUSH_SENT;
     }
     if (push->number == fate->number && fate->refused) {
         push->refused_since_ms = push->refusals++ == 0 ? fates->at_ms : push->refused_since_ms;
     }
     switch (fate->verdict) {
-    case MESH__PUSH_VERDICT__PUSH_VERDICT_NONE: /* store_push_idle: there was nothing to ring for */
+    case MESH__PUSH_VERDICT__PUSH_VERDICT_NONE: /* from store_push_idle: there was nothing to send */
         push->notified_upto = mesh_max(push->notified_upto, upto);
         return false;
     case MESH__PUSH_VERDICT__PUSH_SENT:
@@ -447,7 +448,7 @@ void store_apply_push_fates(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *ans
         if (device == NULL || device->push == NULL) {
             continue;
         }
-        if (take_fate(fsm, user, device, fates, fate)) {
+        if (apply_result(fsm, user, device, fates, fate)) {
             Mesh__PushLine line = MESH__PUSH_LINE__INIT;
             line.at_ms = fates->at_ms;
             line.device = fate->device;

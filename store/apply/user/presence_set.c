@@ -1,6 +1,5 @@
-/* store/apply/user/presence_set.c: what a user sets for those who look at them: contacts, who may know what, a status.
- * The handler of state_set calls it, and store/apply/user/receipts_user.c when somebody blocks the user. All devices of
- * the user learn it by the state feed. */
+/* Stores a user's presence settings (contacts, visibility and status) and the record of who blocks the user. The
+ * settings reach the user's devices through the state feed. */
 #include <string.h>
 
 #include "store/apply/common/state_feed.h"
@@ -34,7 +33,7 @@ mesh_fault store_presence_contact(store_fsm *fsm, store_user *user, const Mesh__
         return fault;
     }
     if (!on) {
-        user->contacts -= user->contacts > 0 ? 1 : 0; /* a restore may have lost some */
+        user->contacts -= user->contacts > 0 ? 1 : 0; /* the count may be too low after a restore */
         store_user_save(user, fsm->rows);
     }
     static char none[] = "";
@@ -45,7 +44,41 @@ mesh_fault store_presence_contact(store_fsm *fsm, store_user *user, const Mesh__
     return FAULT_NONE;
 }
 
-/* ---- who may know ---- */
+/* ---- visibility ---- */
+
+mesh_err store_presence_blocker(store_fsm *fsm, mesh_arena *arena, const store_key *key, uint32_t *block_p)
+{
+    mesh_slice value;
+    ProtobufCMessage *row;
+    mesh_err err = store_rows_get(fsm->rows, key, false, &value);
+    if (err == MESH_OK && mesh_wire_unpack(&store__blocker_row__descriptor, value, arena, &row) != MESH_OK) {
+        err = MESH_CORRUPT;
+    }
+    *block_p = err == MESH_OK ? ((const Store__BlockerRow *)row)->block : 0;
+    return err == MESH_NOT_FOUND ? MESH_OK : err;
+}
+
+mesh_err store_presence_read_audience(store_fsm *fsm, mesh_arena *arena, const store_user *user,
+                                      Mesh__Audience *audience)
+{
+    Mesh__StateItem item;
+    store_key key;
+    store_key_state(&key, user->slot, user->id, STORE_STATE_AUDIENCE);
+    mesh_err err = store_state_read(fsm, arena, &key, &item);
+    mesh__audience__init(audience);
+    if (err == MESH_OK && item.audience != NULL) {
+        *audience = *item.audience;
+    }
+    return err;
+}
+
+mesh_err store_presence_hides(store_fsm *fsm, const store_user *user, bool *hides_p)
+{
+    Mesh__Audience audience;
+    mesh_err err = store_presence_read_audience(fsm, fsm->arena, user, &audience);
+    *hides_p = audience.last_seen != NULL && audience.last_seen->to == MESH__CIRCLE__CIRCLE_NOBODY;
+    return err;
+}
 
 static bool same_circle(const Mesh__Shown *a, const Mesh__Shown *b)
 {
@@ -99,7 +132,7 @@ void store_presence_take_block(store_fsm *fsm, const Mesh__Marks *marks)
 
 /* ---- status ---- */
 
-static bool is_over(const Mesh__Status *status, uint64_t now)
+static bool has_expired(const Mesh__Status *status, uint64_t now)
 {
     return status->until_ms != 0 && status->until_ms <= now;
 }
@@ -112,8 +145,8 @@ mesh_fault store_presence_status(store_fsm *fsm, store_user *user, const Mesh__S
         return FAULT_UNAVAILABLE;
     }
     Mesh__Status *is = item->row.status;
-    const Mesh__Status *to = is_over(status, fsm->stamp) ? &none : status;
-    uint64_t since = is->show == to->show && !is_over(is, fsm->stamp) ? is->since_ms : fsm->stamp;
+    const Mesh__Status *to = has_expired(status, fsm->stamp) ? &none : status;
+    uint64_t since = is->show == to->show && !has_expired(is, fsm->stamp) ? is->since_ms : fsm->stamp;
     item->changed =
         item->changed || is->show != to->show || is->until_ms != to->until_ms || strcmp(is->text, to->text) != 0;
     *is = *to;

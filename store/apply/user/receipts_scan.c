@@ -1,16 +1,17 @@
-/* store/apply/user/receipts_scan.c: tells all chats of a user something: that they are read, that a device has got
- * them, whether the user hides what they read, or how the user is called. One log entry tells some; the rest is a mark
- * that the store owes to the user, so it goes on by the outbox, whatever dies. Called by store/apply/user/apply_state.c
- * and receipts_user.c. */
+/* Scans all of a user's chats and sends each a notice: that it was read, that a device has received it, that the user
+ * hides read receipts, or that the user's name changed. One log entry handles one batch. The continuation is a notice
+ * to the user, so the outbox resumes the scan after any crash. */
 #include <stdio.h>
 #include <string.h>
 
 #include "mesh/version.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/common/state_feed.h"
+#include "store/apply/user/receipts_user.h"
 
-/* A chat that is marked as unread ends to be so, although nothing in it is unread. */
-static void end_marked(store_fsm *fsm, store_user *user, const char *chat)
+/* Clears the chat's "marked as unread" flag, which can be set even if the chat has no unread messages. */
+static void clear_marked_unread(store_fsm *fsm, store_user *user, const char *chat)
 {
     store_state_item *item = store_state_chat(fsm, user, chat);
     if (item != NULL && item->row.chat->marked_unread) {
@@ -20,9 +21,9 @@ static void end_marked(store_fsm *fsm, store_user *user, const char *chat)
     }
 }
 
-/* What the sweep has for this chat. False: nothing. */
-static bool marks_for(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep, const Store__UserChatRow *position,
-                      Mesh__Marks *marks)
+/* Fills in the scan's notice for this chat. Returns false if there is nothing to send. */
+static bool fill_notice(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep, const Store__UserChatRow *position,
+                        Mesh__Marks *marks)
 {
     if (position->n_mentions > 0) {
         store_marks_mentions(fsm, user, marks->to, position);
@@ -33,16 +34,16 @@ static bool marks_for(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep
     if (sweep->from < position->inbox_seq && position->inbox_seq <= sweep->upto) {
         marks->delivered_seq = position->last_seq;
         marks->request = fsm->level >= STORE_GROUP_LEVEL_APPS ? position->request : 0;
-    } /* a chat with a later entry has this told with the ack of that entry */
+    } /* a chat with a later entry gets its receipt when that entry is acked */
     if (sweep->read) {
         const store_state_item *item = store_state_chat(fsm, user, marks->to);
         marks->read_seq = item != NULL && item->row.chat->read_seq < position->last_seq ? position->last_seq : 0;
-        end_marked(fsm, user, marks->to);
+        clear_marked_unread(fsm, user, marks->to);
     }
     return marks->hide != 0 || marks->named != 0 || marks->delivered_seq != 0 || marks->read_seq != 0;
 }
 
-static void owe_rest(store_fsm *fsm, const store_user *user, const Mesh__Sweep *sweep, char *after)
+static void queue_continuation(store_fsm *fsm, const store_user *user, const Mesh__Sweep *sweep, char *after)
 {
     Mesh__Sweep rest = *sweep;
     Mesh__Marks marks = MESH__MARKS__INIT;
@@ -54,8 +55,8 @@ static void owe_rest(store_fsm *fsm, const store_user *user, const Mesh__Sweep *
 
 void store_marks_sweep(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep)
 {
-    char chat[STORE_KEY_MAX + 1]; /* the last one that was looked at */
-    size_t told = 0, rows = 0;
+    char chat[STORE_KEY_MAX + 1]; /* the last chat examined */
+    size_t notified = 0, rows = 0;
     snprintf(chat, sizeof chat, "%s", sweep->after);
     store_key prefix, key;
     store_key_user_chats(&prefix, user->slot, user->id);
@@ -69,8 +70,8 @@ void store_marks_sweep(store_fsm *fsm, store_user *user, const Mesh__Sweep *swee
         if (id.size == strlen(sweep->after) && memcmp(id.data, sweep->after, id.size) == 0) {
             continue;
         }
-        if (told == STORE_SWEEP_CHATS || rows++ == STORE_SWEEP_ROWS || store_marks_full(fsm)) {
-            owe_rest(fsm, user, sweep, chat);
+        if (notified == STORE_SWEEP_CHATS || rows++ == STORE_SWEEP_ROWS || store_marks_full(fsm)) {
+            queue_continuation(fsm, user, sweep, chat);
             break;
         }
         memcpy(chat, id.data, id.size);
@@ -82,8 +83,8 @@ void store_marks_sweep(store_fsm *fsm, store_user *user, const Mesh__Sweep *swee
         }
         marks.to = chat;
         marks.user = user->id;
-        if (marks_for(fsm, user, sweep, &position, &marks)) {
-            told++;
+        if (fill_notice(fsm, user, sweep, &position, &marks)) {
+            notified++;
             store_marks_give(fsm, &marks);
         }
     }

@@ -1,17 +1,19 @@
-/* store/apply/user/receipts_user.c: what marks mean to a user: the badges in the state feed, mentions, an archived chat
- * that comes back, and which chats are told what the user's devices have got. Called by store/apply/common/notice.c and
- * by the handlers of what concerns an inbox. */
+/* Handles receipts on the user's shard: updates unread badges and mentions in the state feed, unarchives chats on new
+ * messages, and sends delivery receipts to the chats. */
+#include "store/apply/user/receipts_user.h"
+
 #include <string.h>
 
 #include "mesh/num.h"
 #include "mesh/version.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/common/state_feed.h"
 #include "store/apply/user/blocks.h"
 #include "store/apply/user/presence.h"
 #include "store/apply/user/push.h"
 
-/* ---- the state with a chat ---- */
+/* ---- per-chat state ---- */
 
 static void raise_to(uint64_t *value, uint64_t to, bool *changed)
 {
@@ -21,8 +23,8 @@ static void raise_to(uint64_t *value, uint64_t to, bool *changed)
     }
 }
 
-/* Mentions up to seq are read. */
-static void forget_mentions(Store__UserChatRow *position, uint64_t seq)
+/* Drops the mentions up to seq, which are now read. */
+static void drop_mentions(Store__UserChatRow *position, uint64_t seq)
 {
     size_t read = 0;
     while (read < position->n_mentions && position->mentions[read] <= seq) {
@@ -46,14 +48,15 @@ void store_marks_mentions(store_fsm *fsm, store_user *user, const char *chat, co
     }
 }
 
-static void take_read(store_fsm *fsm, const store_user *user, const Mesh__Marks *marks, store_state_item *item)
+static void apply_read_position(store_fsm *fsm, const store_user *user, const Mesh__Marks *marks,
+                                store_state_item *item)
 {
     Mesh__ChatState *chat = item->row.chat;
     Store__UserChatRow position;
     store_key key;
     raise_to(&chat->read_seq, marks->read_seq, &item->changed);
     raise_to(&chat->read_count, marks->read_count, &item->changed);
-    if (chat->marked_unread && marks->read_ms >= chat->marked_ms) { /* an older mark may come late */
+    if (chat->marked_unread && marks->read_ms >= chat->marked_ms) { /* an older notice may arrive late */
         chat->marked_unread = false;
         chat->marked_ms = 0;
         item->changed = true;
@@ -64,7 +67,7 @@ static void take_read(store_fsm *fsm, const store_user *user, const Mesh__Marks 
         return;
     }
     size_t before = position.n_mentions;
-    forget_mentions(&position, chat->read_seq);
+    drop_mentions(&position, chat->read_seq);
     if (position.n_mentions < before) {
         store_rows_pack(fsm->rows, &key, &position, STORE_ROW_HOT);
     }
@@ -92,12 +95,12 @@ void store_marks_take_user(store_fsm *fsm, const Mesh__Marks *marks)
     }
     store_state_item *item = user->asleep ? NULL : store_state_chat(fsm, user, marks->chat);
     if (item == NULL) {
-        return; /* who never came has written and read nothing */
+        return; /* a placeholder user has not written or read anything */
     }
     raise_to(&item->row.chat->others_delivered_seq, marks->others_delivered_seq, &item->changed);
     raise_to(&item->row.chat->others_read_seq, marks->others_read_seq, &item->changed);
     if (marks->read_seq > 0 || marks->read_count > 0) {
-        take_read(fsm, user, marks, item);
+        apply_read_position(fsm, user, marks, item);
         store_push_read(fsm, user);
     }
     if (marks->seen) {
@@ -105,9 +108,9 @@ void store_marks_take_user(store_fsm *fsm, const Mesh__Marks *marks)
     }
 }
 
-/* ---- a new entry ---- */
+/* ---- new entries ---- */
 
-/* Does the entry give a message another text, or none? Not if somebody deletes it for themselves. */
+/* Returns true if the entry edits a message or deletes it for everyone. */
 static bool is_change(const Mesh__Entry *entry)
 {
     return entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED ||
@@ -123,7 +126,7 @@ static bool is_mentioned(const Mesh__Entry *entry, const char *user)
     return is;
 }
 
-/* The message of this seq mentions the user, or does not any more. The list ascends. */
+/* Adds seq to the user's sorted list of unread mentions, or removes it. */
 static void set_mention(store_fsm *fsm, Store__UserChatRow *position, uint64_t seq, bool on)
 {
     size_t n = 0, old = position->n_mentions;
@@ -142,14 +145,14 @@ static void set_mention(store_fsm *fsm, Store__UserChatRow *position, uint64_t s
     position->n_mentions = n;
 }
 
-/* The message that the entry is, or changes. */
+/* Returns the seq of the message that the entry changes, or else the entry's own seq. */
 static uint64_t message_of(const Mesh__Entry *entry)
 {
     return is_change(entry) ? entry->ref_seq : entry->seq;
 }
 
-/* The chat is new to the user: its store must know at once if the user hides what they read. */
-static void tell_hide(store_fsm *fsm, store_user *user, const char *chat)
+/* If the user hides read receipts, reports that immediately to a chat that is new to the user. */
+static void notify_hidden_receipts(store_fsm *fsm, store_user *user, const char *chat)
 {
     const store_state_item *item = user->asleep ? NULL : store_state_settings(fsm, user);
     if (item != NULL && item->row.settings->hide_read) {
@@ -157,11 +160,12 @@ static void tell_hide(store_fsm *fsm, store_user *user, const char *chat)
         marks.to = (char *)(uintptr_t)chat;
         marks.user = user->id;
         marks.hide = item->row.settings->hide;
-        store_marks_owe(fsm, &marks); /* not now: the chat may be on its way into other inboxes */
+        store_marks_owe(fsm, &marks); /* deferred: the entry may still be being appended to other inboxes */
     }
 }
 
-/* Has the user nothing unread in the chat before this entry? So it is for who writes, and for who comes into it. */
+/* Returns true if the entry leaves the user with nothing unread before it: the user wrote it, or it adds the user to
+ * the chat. */
 static bool is_caught_up(const Mesh__Entry *entry, const char *user)
 {
     bool is = strcmp(entry->sender, user) == 0;
@@ -177,15 +181,15 @@ void store_marks_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *entr
     bool mentioned = !own && is_mentioned(entry, user->id);
     bool comes_back = position->archived && !own && entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT;
     if (position->last_seq == 0) {
-        tell_hide(fsm, user, entry->chat);
+        notify_hidden_receipts(fsm, user, entry->chat);
     }
     if (!mentioned && !comes_back && position->n_mentions == 0) {
         return;
     }
     if (is_caught_up(entry, user->id)) {
-        forget_mentions(position, entry->seq);
+        drop_mentions(position, entry->seq);
     }
-    /* The first list of chats of whoever is asleep counts mentions, too. */
+    /* Mentions are tracked for placeholder users too, because their first chat list shows them. */
     store_state_item *item = user->asleep ? NULL : store_state_chat(fsm, user, entry->chat);
     uint64_t read_seq = item != NULL ? item->row.chat->read_seq : 0;
     if (!own && message_of(entry) > read_seq && (mentioned || is_change(entry))) {
@@ -201,16 +205,16 @@ void store_marks_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *entr
     set_mentions(item, position);
 }
 
-/* ---- what a device has got ---- */
+/* ---- delivery receipts ---- */
 
-#define FEW 16 /* inbox entries that are read one by one */
+#define FEW 16 /* up to this many inbox entries are read by key instead of with an iterator */
 
-typedef struct got { /* the last message of somebody else, by chat */
+typedef struct received { /* the last received message from another user in one chat */
     char *chat;
     uint64_t seq;
-} got;
+} received;
 
-static void note_got(store_fsm *fsm, got *chats, size_t *n_p, const Mesh__Entry *entry)
+static void add_received(store_fsm *fsm, received *chats, size_t *n_p, const Mesh__Entry *entry)
 {
     size_t i = 0;
     while (i < *n_p && strcmp(chats[i].chat, entry->chat) != 0) {
@@ -222,21 +226,22 @@ static void note_got(store_fsm *fsm, got *chats, size_t *n_p, const Mesh__Entry 
     chats[i].seq = mesh_max(chats[i].seq, entry->seq);
 }
 
-static mesh_err note_row(store_fsm *fsm, const store_user *user, mesh_slice row, got *chats, size_t *n_p)
+static mesh_err note_row(store_fsm *fsm, const store_user *user, mesh_slice row, received *chats, size_t *n_p)
 {
     ProtobufCMessage *message;
     mesh_arena_reset(fsm->row_arena);
     mesh_err err = mesh_wire_unpack(&mesh__entry__descriptor, row, fsm->row_arena, &message);
     const Mesh__Entry *entry = (const Mesh__Entry *)message;
     if (err == MESH_OK && entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && strcmp(entry->sender, user->id) != 0) {
-        note_got(fsm, chats, n_p, entry);
+        add_received(fsm, chats, n_p, entry);
     }
     return err;
 }
 
-/* A device that keeps up acks a few entries, a moment after they came: their rows are still in memory. An iterator
- * would look for them in every file. */
-static mesh_err read_few(store_fsm *fsm, const store_user *user, uint64_t from, uint64_t upto, got *chats, size_t *n_p)
+/* Reads the rows by key. A device that keeps up acks a few entries just after they arrive, while their rows are still
+ * in memory. An iterator would search every file for them. */
+static mesh_err read_few(store_fsm *fsm, const store_user *user, uint64_t from, uint64_t upto, received *chats,
+                         size_t *n_p)
 {
     mesh_err err = MESH_OK;
     for (uint64_t seq = from + 1; seq <= upto && err == MESH_OK; seq++) {
@@ -252,7 +257,8 @@ static mesh_err read_few(store_fsm *fsm, const store_user *user, uint64_t from, 
     return err;
 }
 
-static mesh_err read_many(store_fsm *fsm, const store_user *user, uint64_t from, uint64_t upto, got *chats, size_t *n_p)
+static mesh_err read_many(store_fsm *fsm, const store_user *user, uint64_t from, uint64_t upto, received *chats,
+                          size_t *n_p)
 {
     store_key key;
     mesh_err err = MESH_OK;
@@ -269,8 +275,8 @@ static mesh_err read_many(store_fsm *fsm, const store_user *user, uint64_t from,
     return err;
 }
 
-/* Is the chat a request that the user has not answered? Its own mark says so, too, but may come later than this one,
- * and a stranger must not learn that their words have arrived. */
+/* Returns the chat's request counter, which is odd for an unanswered message request. Delivery receipts carry it
+ * because the request's own notice may arrive later, and the sender must not learn that the message was delivered. */
 static uint32_t request_of(store_fsm *fsm, const store_user *user, const char *chat)
 {
     Store__UserChatRow row;
@@ -296,7 +302,7 @@ void store_marks_got(store_fsm *fsm, store_user *user, uint64_t from, uint64_t u
         store_marks_sweep(fsm, user, &sweep);
         return;
     }
-    got *chats = mesh_arena_alloc(fsm->arena, (upto - from) * sizeof *chats);
+    received *chats = mesh_arena_alloc(fsm->arena, (upto - from) * sizeof *chats);
     size_t n = 0;
     mesh_err err = (upto - from <= FEW ? read_few : read_many)(fsm, user, from, upto, chats, &n);
     fsm->error = err == MESH_OK ? fsm->error : MESH_CORRUPT;

@@ -1,0 +1,13 @@
+/* User erasure on the chat's shard. store/apply/user/erase.h describes the procedure. */
+#ifndef STORE_ERASE_CHAT_H
+#define STORE_ERASE_CHAT_H
+
+#include "store/apply/model/fsm_state.h"
+
+/* Applies an erasure notice. Work on a chat is deferred until store_erase_settle. */
+void store_erase_take(store_fsm *fsm, const Mesh__Marks *marks);
+
+/* Runs the deferred erasure work. Call it after all messages of a log entry, and before appending to the inboxes. */
+void store_erase_settle(store_fsm *fsm);
+
+#endif

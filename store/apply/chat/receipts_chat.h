@@ -1,0 +1,49 @@
+/* Delivery and read receipts: how far each member has received and read a chat, and who is notified.
+ *
+ * The member's row on the chat's shard is authoritative. When a member's position advances, two kinds of users are
+ * updated through their state feeds (store/apply/common/state_feed.h):
+ * - The member gets `read_seq` and `read_count`, so that the unread badge clears on all devices.
+ * - The authors of messages that all other members have now received or read get `others_delivered_seq` and
+ *   `others_read_seq`. Each is the minimum over all other current members. A member who joined later counts only
+ *   from the join onward, and one who hides read receipts does not count as a reader.
+ *
+ * A message in a large group therefore causes two updates for its author instead of one per member. Updates travel
+ * between the chat's shard and the user's shard as notices (store/apply/common/notice.h). */
+#ifndef STORE_RECEIPTS_CHAT_H
+#define STORE_RECEIPTS_CHAT_H
+
+#include "store/apply/model/fsm_state.h"
+
+/* The state before a change to receipts or membership. Call store_marks_begin, make the change, then call
+ * store_marks_end. */
+typedef struct store_marks_change {
+    store_lowest delivered, read; /* lowest positions before the change */
+    const store_member *member;   /* the member whose receipts change; NULL for a membership change */
+    uint64_t member_delivered, member_read;
+} store_marks_change;
+
+void store_marks_begin(store_chat *chat, const store_member *member, store_marks_change *change);
+
+/* Notifies the authors whose messages are affected by the change. */
+void store_marks_end(store_fsm *fsm, store_chat *chat, const store_marks_change *change);
+
+/* Like store_marks_end, after these users have joined or left. Users who left no longer hold back receipts. Users who
+ * joined are sent their unread position, and the receipts for any earlier messages of their own. */
+void store_marks_members(store_fsm *fsm, store_chat *chat, const store_marks_change *change, char *const *users,
+                         size_t n);
+
+/* Sends the member's read position to the member's own devices. `seen` means that the member has just read the chat,
+ * which updates the last seen time. */
+void store_marks_own(store_fsm *fsm, const store_chat *chat, const store_member *member, bool seen);
+
+/* Call after messages have expired. Clears them from the unread counts of members who had not read them. */
+void store_marks_gone(store_fsm *fsm, const store_chat *chat);
+
+/* Applies a notice that is addressed to a chat on this shard. */
+void store_marks_take_chat(store_fsm *fsm, const Mesh__Marks *marks);
+
+/* Advances the member's read marker to seq, which must be above it. If `tells` is set, notifies the authors. Errors:
+ * MESH_CORRUPT. */
+MESH_MUST mesh_err store_marks_read(store_fsm *fsm, store_chat *chat, store_member *member, uint64_t seq, bool tells);
+
+#endif

@@ -1,0 +1,13 @@
+/* Builds webhook jobs from the queue described in store/apply/common/webhook_queue.h. */
+#ifndef STORE_READ_WEBHOOK_JOB_H
+#define STORE_READ_WEBHOOK_JOB_H
+
+#include "store/apply/model/fsm_state.h"
+
+/* Builds the next job for a webhook and chat. *done_p is the message to log once the backend has accepted the job, or
+ * NULL if nothing is pending here. If *job_p is NULL, there is nothing to send and *done_p may be logged immediately.
+ * Both borrow from arena, hook and chat. Errors: MESH_CORRUPT. */
+MESH_MUST mesh_err store_read_webhook_job(store_fsm *fsm, mesh_arena *arena, const char *hook, const char *chat,
+                                          Mesh__HookJob **job_p, Mesh__HookDone **done_p);
+
+#endif

@@ -1,0 +1,25 @@
+/* Enforces the per-user chat limits, and the daily quotas for new chats and group invitations. */
+#ifndef STORE_CHAT_QUOTA_H
+#define STORE_CHAT_QUOTA_H
+
+#include "store/apply/model/fsm_state.h"
+
+/* Checks whether `by` may add each of these users to one more chat. Chats that have not reached a user's inbox yet are
+ * not counted, and users of API keys have no limit (Begin.apps). Errors:
+ * - FAULT_TOO_MANY_CHATS: one of the users is at the limit.
+ * - FAULT_NO_SUCH_USER: fsm->known is set and a user is not registered. fsm->fault_users holds that user.
+ * - FAULT_RATE_LIMITED: `by` has used up a daily quota (fsm->begin). fsm->quota_fault holds the error with the retry
+ * time.
+ * - FAULT_ASK_ROOM: a user is on another shard, which the router must query first (router/chat_quota.h).
+ * fsm->fault_users lists the users to check.
+ * - FAULT_UNAVAILABLE: a row is unreadable; see fsm->error. */
+mesh_fault store_fsm_room(store_fsm *fsm, const char *by, const char *const *users, size_t n, bool group);
+
+/* Returns true if the current message marks this user as belonging to an API key. Such users have no chat limit,
+ * because an application's backend writes to all of its users. */
+bool store_fsm_is_app(const store_fsm *fsm, const char *user);
+
+/* Serves room_ask: runs the same check on users of this shard, for a chat that is stored on another shard. */
+store_fsm_reader store_fsm_room_read;
+
+#endif
