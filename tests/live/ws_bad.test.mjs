@@ -103,8 +103,8 @@ test('a page with many cookies connects, with a token and frames behind the hand
   const ping = frame(OP.text, `{"type":"ping","id":2,"pad":"${'x'.repeat(2000)}"}`);
   raw.send(Buffer.concat([Buffer.from(head), frame(OP.text, hello()), ping, ping, ping]));
   assert.equal((await raw.head()).status, 101);
-  for (let i = 0; i < 3; i++) assert.equal((await raw.event('pong')).id, 2); // the welcome waits for the user's router
   assert.equal((await raw.event('welcome')).id, 1);
+  for (let i = 0; i < 3; i++) assert.equal((await raw.event('pong')).id, 2);
   raw.destroy();
 });
 

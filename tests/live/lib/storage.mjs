@@ -48,6 +48,7 @@ function isSigned(asked, url) {
   const header = /SignedHeaders=([^,]+), Signature=(\w+)/.exec(asked.headers.authorization);
   const [names, signature] = header ? [header[1].split(';'), header[2]] : [url.searchParams.get('X-Amz-SignedHeaders')?.split(';') ?? [], url.searchParams.get('X-Amz-Signature')];
   for (const name of ['X-Amz-Signature', 'X-Amz-Algorithm', 'X-Amz-Credential', 'X-Amz-SignedHeaders']) url.searchParams.delete(name);
+  if (names.some((name) => asked.headers[name] === undefined)) return false;
   const headers = Object.fromEntries(names.map((name) => [name, asked.headers[name]]));
   const path = url.pathname + url.search.replaceAll('+', '%20');
   const signed = aws4.sign({ service: 's3', region, method: asked.method, signQuery: !header, headers, path }, key);
