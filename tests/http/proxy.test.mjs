@@ -12,7 +12,7 @@ import { freePort, parley, run, until } from '../lib/cluster.mjs';
 import { request } from '../lib/poller.mjs';
 
 const dir = mkdtempSync(join(tmpdir(), 'parley-proxy-'));
-const page = readFileSync('docs/run.md', 'utf8');
+const page = readFileSync('docs/operations/tls-and-proxies.md', 'utf8');
 const SOCKETS = 3; // of one address
 const children = [];
 const ports = {};
@@ -81,7 +81,7 @@ backend edges
   let config = page.split('```haproxy-tcp\n')[1].split('```')[0];
   [ports.one, ports.other] = [await freePort(0), await freePort(0)];
   const change = (from, to) => {
-    assert.ok(config.includes(from), `docs/run.md: no ${from}`);
+    assert.ok(config.includes(from), `docs/operations/tls-and-proxies.md: no ${from}`);
     config = config.replace(from, to);
   };
   change(

@@ -1,5 +1,5 @@
-// The proxies as docs/run.md shows them, with other addresses and ports: a page behind them chats, and an edge that is down
-// is passed over.
+// Runs the proxy configurations of docs/operations/tls-and-proxies.md with local addresses and ports. Checks that a
+// client can chat through each proxy, and that the proxy skips an edge that is down.
 import assert from 'node:assert/strict';
 import { execFile, execFileSync } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
@@ -13,7 +13,7 @@ import { freePort, parley, run, sleep, until } from '../lib/cluster.mjs';
 import { frame, handshake, OP } from '../lib/ws.mjs';
 
 const dir = mkdtempSync(join(tmpdir(), 'parley-proxies-'));
-const page = readFileSync('docs/run.md', 'utf8');
+const page = readFileSync('docs/operations/tls-and-proxies.md', 'utf8');
 const cert = join(dir, 'cert.pem');
 const MIB = 1 << 20;
 const picture = join(dir, 'picture');
@@ -52,7 +52,7 @@ function shown(language, changes) {
     ['10.0.0.2:8080', `127.0.0.1:${port}`],
     ...changes,
   ]) {
-    assert.ok(text.includes(from), `docs/run.md: no ${from} for ${language}`);
+    assert.ok(text.includes(from), `docs/operations/tls-and-proxies.md: no ${from} for ${language}`);
     text = text.replace(from, to);
   }
   return text;
