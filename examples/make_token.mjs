@@ -1,4 +1,4 @@
-// Prints a token that lets USER in for an hour.
+// Prints a JWT for USER that expires in one hour.
 // usage: node examples/make_token.mjs KEY_FILE USER [NAME]
 import { createHmac } from 'node:crypto';
 import { readFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-# Prints a token that lets USER in for an hour.
+# Prints a JWT for USER that expires in one hour.
 # usage: python3 examples/make_token.py KEY_FILE USER [NAME]
 import base64
 import hashlib

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Prints a token that lets USER in for an hour.
+# Prints a JWT for USER that expires in one hour.
 # usage: examples/make_token.sh KEY_FILE USER
 set -eu
 

@@ -1,4 +1,4 @@
-# One device of one user: shows what came since its last run, sends TEXT to the user TO, reads the chat's history.
+# A raw WebSocket client. Prints the messages missed since its last run, sends TEXT to TO and prints the history.
 # usage: python3 examples/talk.py URL TOKEN STATE_FILE TO TEXT
 import json
 import os
@@ -6,7 +6,7 @@ import sys
 import time
 import uuid
 
-import websocket  # the file beside this one, or the package python3-websocket
+import websocket  # examples/websocket.py, or the python3-websocket package
 
 url, token, state_file, to, text = sys.argv[1:]
 state = {"attempt": 0}
@@ -29,33 +29,33 @@ def events(socket):
 socket = websocket.create_connection(url, subprotocols=["parley.v1.json"])
 
 
-def say(frame):
+def send(frame):
     socket.send(json.dumps(frame))
 
 
-state["attempt"] = max(int(time.time() * 1000), state["attempt"] + 1)  # higher than that of every hello before
+state["attempt"] = max(int(time.time() * 1000), state["attempt"] + 1)  # must increase with every hello
 save()
-say({"type": "hello", "id": 1, "token": token, "device": "example",
+send({"type": "hello", "id": 1, "token": token, "device": "example",
      "attempt": state["attempt"], "cursor": state.get("cursor")})
 message = {"type": "send", "id": 2, "to": to, "client_msg_id": str(uuid.uuid4()), "body": text}
 
 for event in events(socket):
     if event["type"] == "resync":
-        # The server cannot go on from our cursor, or we had none: forget what was stored, go on from here.
+        # We sent no cursor, or the server cannot resume from it. Discard local data and start from this position.
         state["cursor"] = {"era": event["era"], "inbox_seq": event.get("inbox_seq", 0)}
         save()
     elif event["type"] == "message" and event["inbox_seq"] > state["cursor"]["inbox_seq"]:
-        # The next entry of our inbox. Store it, then say so.
+        # The next inbox entry. Store it first, then acknowledge it.
         print(f"new: {event['sender']}: {event.get('body', event['kind'])}")
         state["cursor"] = {"era": event["era"], "inbox_seq": event["inbox_seq"]}
         save()
-        say({"type": "ack", "inbox_seq": event["inbox_seq"]})
+        send({"type": "ack", "inbox_seq": event["inbox_seq"]})
         if event.get("client_msg_id") == message["client_msg_id"]:
-            say({"type": "history", "id": 3, "chat": event["chat"], "limit": 50})
+            send({"type": "history", "id": 3, "chat": event["chat"], "limit": 50})
     elif event["type"] == "live":
-        say(message)  # all that we had missed is here
+        send(message)  # catch-up is complete: all missed entries have arrived
     elif event["type"] == "ack":
-        print(f"stored as number {event['seq']} of the chat ({event['durable']})")
+        print(f"stored as message {event['seq']} of the chat ({event['durable']})")
     elif event["type"] == "page":
         for entry in event["messages"]:
             print(f"{entry['seq']}. {entry['sender']}: {entry.get('body', entry['kind'])}")
@@ -64,6 +64,6 @@ for event in events(socket):
         if event.get("id") != message["id"] or event.get("retry") != "same":
             sys.exit(f"{event['name']}: {event['message']}")
         time.sleep(event.get("after_ms", 0) / 1000)
-        say(message)
+        send(message)
 
 socket.close()

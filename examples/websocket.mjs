@@ -1,4 +1,5 @@
-// A WebSocket client for Node 18 and 20, which have none built in: text messages, with the browser's names.
+// A minimal WebSocket client for Node 18 and 20, which have none built in.
+// It supports text messages over ws:// and follows the browser's WebSocket API.
 import { randomBytes } from 'node:crypto';
 import { request } from 'node:http';
 
@@ -17,20 +18,20 @@ export class WebSocket {
       'Sec-WebSocket-Protocol': protocols.join(', '),
     };
     this.buffer = Buffer.alloc(0);
-    this.pieces = [];
+    this.fragments = [];
     this.ended = (code) => {
       this.ended = () => {};
       this.socket?.destroy();
       this.onclose?.({ code });
     };
     request(url.replace(/^ws:/, 'http:'), { headers })
-      .on('upgrade', (response, socket, first) => {
-        this.socket = socket.on('data', (bytes) => this.take(bytes));
+      .on('upgrade', (_response, socket, first) => {
+        this.socket = socket.on('data', (bytes) => this.parse(bytes));
         socket.on('error', () => {}).on('close', () => this.ended(1006));
         this.onopen?.();
-        this.take(first);
+        this.parse(first);
       })
-      .on('response', (response) => response.resume() && this.ended(1006)) // no upgrade: refused
+      .on('response', (response) => response.resume() && this.ended(1006)) // the server rejected the upgrade
       .on('error', () => this.ended(1006))
       .end();
   }
@@ -43,7 +44,7 @@ export class WebSocket {
     this.write(CLOSE, Buffer.from([code >> 8, code & 255]));
   }
 
-  // A client masks what it sends, a server does not.
+  // RFC 6455 requires clients to mask their frames. Frames from the server are not masked.
   write(opcode, payload) {
     const size = payload.length;
     const head = Buffer.alloc(size < 126 ? 2 : size < 65536 ? 4 : 10);
@@ -54,7 +55,7 @@ export class WebSocket {
     this.socket.write(Buffer.concat([head, mask, payload.map((byte, i) => byte ^ mask[i & 3])]));
   }
 
-  take(bytes) {
+  parse(bytes) {
     this.buffer = Buffer.concat([this.buffer, bytes]);
     for (;;) {
       const short = this.buffer[1];
@@ -73,10 +74,10 @@ export class WebSocket {
     if (opcode === CLOSE) return this.ended(payload.length >= 2 ? payload.readUInt16BE(0) : 1005);
     if (opcode === PING) return this.write(PONG, payload);
     if (opcode > 2) return;
-    this.pieces.push(payload);
+    this.fragments.push(payload);
     if (!last) return;
-    const data = Buffer.concat(this.pieces).toString();
-    this.pieces = [];
+    const data = Buffer.concat(this.fragments).toString();
+    this.fragments = [];
     this.onmessage?.({ data });
   }
 }

@@ -1,4 +1,5 @@
-# A WebSocket client for Python, which has none built in: text messages, with the names of Debian's python3-websocket.
+# A minimal WebSocket client, because Python's standard library has none.
+# It supports text messages over ws:// and follows the API of Debian's python3-websocket package.
 import os
 import socket
 import struct
@@ -40,9 +41,9 @@ class WebSocket:
         self.write(CLOSE, struct.pack("!H", code))
         self.socket.close()
 
-    # The next text message.
+    # Blocks until the next text message arrives and returns it.
     def recv(self):
-        pieces = b""
+        fragments = b""
         while True:
             first, size = self.read("!BB")
             if size > 125:
@@ -55,17 +56,17 @@ class WebSocket:
             if opcode == PING:
                 self.write(PONG, payload)
             elif opcode != PONG:
-                pieces += payload
+                fragments += payload
                 if last:
-                    return pieces.decode()
+                    return fragments.decode()
 
     def read(self, form):
         data = self.stream.read(struct.calcsize(form))
         if len(data) < struct.calcsize(form):
-            raise ConnectionError("the connection ended")
+            raise ConnectionError("the connection was closed")
         return struct.unpack(form, data)
 
-    # A client masks what it sends, a server does not.
+    # RFC 6455 requires clients to mask their frames. Frames from the server are not masked.
     def write(self, opcode, payload):
         size = len(payload)
         if size < 126:
