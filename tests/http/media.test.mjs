@@ -1,4 +1,4 @@
-// Files that messages name, as docs/files.md has it: sent and fetched by links, with curl and with fetch, to a directory and to a bucket.
+// Tests attachments (docs/guides/files.md): uploads and downloads through signed URLs, with directory and S3 storage.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -98,8 +98,8 @@ const link = async (server, user, file) => new URL((await ask(server, user, 'dow
 const files = (server) =>
   readdirSync(join(server.data, 'media'), { recursive: true }).filter((name) => /[0-9a-f]{32}/.test(name));
 
-test('the examples of the page', () => {
-  const page = readFileSync('docs/files.md', 'utf8').replaceAll(/\[\n\s+/g, '['); // a long line of the page goes on in the next one
+test('the curl examples in the files guide work', () => {
+  const page = readFileSync('docs/guides/files.md', 'utf8').replaceAll(/\[\n\s+/g, '['); // join wrapped lines
   const lines = page.split('\n').map((line) => line.trim());
   const dir = mkdtempSync(join(tmpdir(), 'parley-examples-'));
   writeFileSync(join(dir, 'cat.png'), Buffer.alloc(48213, 'x'));

@@ -1,4 +1,4 @@
-// The backend of docs/quick-start.md, set up and run as the page says: examples/shop.mjs with a server of its own.
+// Sets up and runs examples/shop.mjs as docs/guides/example-backend.md describes, against a dedicated server.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -8,12 +8,12 @@ import { after, test } from 'node:test';
 import { freePort, parley, run, until } from '../lib/cluster.mjs';
 
 const data = mkdtempSync(join(tmpdir(), 'parley-shop-'));
-const page = readFileSync('docs/quick-start.md', 'utf8').split('\n## 5. ')[1].split('\n## ')[0];
+const page = readFileSync('docs/guides/example-backend.md', 'utf8');
 let server;
 
 async function serve(port) {
   server = run(parley, ['serve', '--data', data, '--port', port], { stdio: 'ignore' });
-  await until('parley serve answers', () =>
+  await until('parley serve is ready', () =>
     fetch(`http://127.0.0.1:${port}/healthz`).then(
       (r) => r.ok,
       () => false,
@@ -31,7 +31,7 @@ after(async () => {
   rmSync(data, { recursive: true, force: true });
 });
 
-test('the shop of the quick start has its day', async () => {
+test('the example backend prints the documented output', async () => {
   const [port, hookPort] = [await freePort(0), await freePort(1)];
   await serve(port);
   await end();
@@ -63,9 +63,9 @@ test('the shop of the quick start has its day', async () => {
     () => printed + hooks(),
   );
   await shop.ended;
-  const shown = /It prints what it is told:\n\n(.*?)\n\n/s
+  const shown = /the output is:\n\n(.*?)\n\n/s
     .exec(page)[1]
     .split('\n')
     .map((line) => line.trim());
-  assert.deepEqual(printed.trim().split('\n').sort(), shown.sort()); // an answer and a hook may cross
+  assert.deepEqual(printed.trim().split('\n').sort(), shown.sort()); // responses and webhooks arrive in either order
 });

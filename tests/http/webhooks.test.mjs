@@ -315,10 +315,10 @@ test('all calls are as /v1/openapi.json says', async () => {
   fits('before', backend.asked);
 });
 
-// Nobody has listened for that hook so far, and no other one has waited for it.
-test('the example of docs/hooks.md works, and gets what it has missed', async () => {
+// This webhook has had no listener so far, which must not have delayed the other webhooks.
+test('the receiver in the webhooks guide works and receives missed events', async () => {
   const dir = join(cluster.data, 'example');
-  const code = /```js\n(.*?)```/s.exec(readFileSync('docs/hooks.md', 'utf8'))[1];
+  const code = /```js\n(.*?)```/s.exec(readFileSync('docs/guides/webhooks.md', 'utf8'))[1];
   mkdirSync(dir);
   symlinkSync(resolve('tests/http/node_modules'), join(dir, 'node_modules'));
   writeFileSync(join(dir, 'hook.key'), `${first}\n`);
@@ -336,7 +336,7 @@ test('the example of docs/hooks.md works, and gets what it has missed', async ()
   await child.ended;
 });
 
-test('the bot of docs/hooks.md answers once, though it is told twice', async () => {
+test('the example bot replies once to an event that is delivered twice', async () => {
   const key = execFileSync(cluster.binary, ['key', 'make', 'bot', '--rights', 'send', '--data', cluster.data], {
     encoding: 'utf8',
     stdio: 'pipe',
@@ -355,8 +355,8 @@ test('the bot of docs/hooks.md answers once, though it is told twice', async () 
     );
     sent.push(await response.json());
   };
-  const [code] = /^async function answer.*?^}/ms.exec(readFileSync('docs/hooks.md', 'utf8'));
-  const answer = new Function('ask', `return ${code}`)(ask);
+  const [code] = /^async function reply.*?^}/ms.exec(readFileSync('docs/guides/example-backend.md', 'utf8'));
+  const answer = new Function('api', `return ${code}`)(ask);
   backend.answer = async (call) => {
     if (!call.members?.some(({ user }) => user === 'app')) return 200;
     await answer(call.chat, call.events);

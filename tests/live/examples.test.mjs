@@ -1,5 +1,5 @@
-// The examples of docs/quick-start.md, run as a reader would, and the page itself: it shows the files as they are. The one for
-// browsers runs in one: tests/web/web.test.mjs.
+// Runs the programs in examples/ and the examples in the quick start and the guides against a real server.
+// The browser example runs in tests/web/web.test.mjs, and the C examples in tests/live/library.test.mjs.
 import assert from 'node:assert/strict';
 import { execFile, execFileSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
@@ -11,52 +11,58 @@ import { freePort, parley, run, until } from '../lib/cluster.mjs';
 const data = mkdtempSync(join(tmpdir(), 'parley-examples-'));
 const key = join(data, 'token.key');
 const runners = { mjs: 'node', py: 'python3', sh: 'sh' };
-const fences = { mjs: 'js', py: 'python', sh: 'sh' };
-let server, url;
-let lunch; // the chat of docs/protocol.md: a group, frame by frame
+const servers = [];
+let url;
+let lunch; // ID of the group that the example in docs/guides/groups.md creates
 
+const doc = (page) => readFileSync(`docs/${page}`, 'utf8');
+const section = (page, heading) => doc(page).split(`\n## ${heading}\n`)[1].split('\n## ')[0];
 const kind = (file) => file.split('.').at(-1);
 
-// One example to its end: what it printed, or an error with that.
+// Runs an example until it exits. Resolves with its stdout, or rejects with an error that has its stderr.
 function example(file, ...args) {
   return new Promise((done, fail) => {
     const env = { ...process.env, PYTHONDONTWRITEBYTECODE: '1' };
-    execFile(runners[kind(file)], [`examples/${file}`, ...args], { env, timeout: 30000 }, (error, out, complaint) => {
-      if (error) fail(Object.assign(error, { complaint }));
+    execFile(runners[kind(file)], [`examples/${file}`, ...args], { env, timeout: 30000 }, (error, out, stderr) => {
+      if (error) fail(Object.assign(error, { stderr }));
       else done(out);
     });
   });
 }
 
-before(async () => {
-  const port = await freePort(0);
-  url = `ws://127.0.0.1:${port}/v1/ws`;
-  server = run(parley, ['serve', '--data', data, '--port', port], { stdio: 'ignore' });
-  await until('parley serve answers', () =>
+// Starts a server with its data in `dir`, and returns its port.
+async function serve(dir) {
+  const port = await freePort(servers.length);
+  servers.push(run(parley, ['serve', '--data', dir, '--port', port], { stdio: 'ignore' }));
+  await until('parley serve is ready', () =>
     fetch(`http://127.0.0.1:${port}/healthz`).then(
       (r) => r.ok,
       () => false,
     ),
   );
+  return port;
+}
+
+before(async () => {
+  url = `ws://127.0.0.1:${await serve(data)}/v1/ws`;
 });
 
 after(async () => {
-  server.kill('SIGTERM');
-  await server.ended;
+  for (const server of servers) server.kill('SIGTERM');
+  await Promise.all(servers.map((server) => server.ended));
   rmSync(data, { recursive: true, force: true });
 });
 
-test('the page shows every example word for word', () => {
-  const page = readFileSync('docs/quick-start.md', 'utf8');
-  const files = readdirSync('examples').filter((file) => !/^websocket|\.c$/.test(file)); // bot.c: library.test.mjs
-  for (const file of files) {
-    const text = `\`\`\`${fences[kind(file)]}\n${readFileSync(`examples/${file}`, 'utf8')}\`\`\``;
-    assert.ok(page.includes(text), `docs/quick-start.md does not show examples/${file} as it is`);
+test('the docs show each JavaScript example verbatim and link to the other languages', () => {
+  const pages = ['quick-start.md', 'guides/custom-clients.md', 'guides/example-backend.md'].map(doc).join('\n');
+  for (const file of readdirSync('examples').filter((name) => !/^websocket|\.c$/.test(name))) {
+    assert.ok(pages.includes(`/examples/${file})`), `no page links to examples/${file}`);
+    const listing = `\`\`\`js\n${readFileSync(`examples/${file}`, 'utf8')}\`\`\``;
+    if (kind(file) === 'mjs') assert.ok(pages.includes(listing), `no page shows the current examples/${file}`);
   }
-  assert.equal(page.match(/^```\w+$/gm).length, files.length);
 });
 
-// Does a frame look as the page says? … stands for anything.
+// Converts a frame shown in the docs to a regular expression in which … matches any text.
 const pattern = (shown) =>
   new RegExp(
     `^${shown
@@ -65,13 +71,11 @@ const pattern = (shown) =>
       .join('.*')}$`,
   );
 
-// The page's frames: what → says is sent, with the token and the chat's id put in; then as many frames come as ← says, in
-// any order. Resolves with the chat's id.
-async function play(title, user, name, least = 10) {
+// Replays a single-connection example from a guide. Sends each → frame with the real token and chat ID, and expects
+// exactly the ← frames that follow it, in any order. Resolves with the chat ID.
+async function play(page, heading, user, name, least = 10) {
   const { WebSocket } = await import('../../examples/websocket.mjs');
-  const text = readFileSync('docs/protocol.md', 'utf8')
-    .split(`### ${title}\n`)[1]
-    .split(/\n##+ /)[0];
+  const text = section(`guides/${page}`, heading);
   const token = (await example('make_token.mjs', key, user, name)).trim();
   const socket = new WebSocket(url, ['parley.v1.json']);
   const came = [];
@@ -84,7 +88,7 @@ async function play(title, user, name, least = 10) {
     const [request, ...answers] = exchange.trim().split(/\n    ← /);
     socket.send(request.replace('"token":"…"', `"token":"${token}"`).replaceAll('g:…', chat));
     await until(
-      `answers to ${request}`,
+      `responses to ${request}`,
       () => came.length >= answers.length,
       60000,
       () => came.join('\n'),
@@ -92,7 +96,7 @@ async function play(title, user, name, least = 10) {
     const frames = came.splice(0);
     for (const answer of answers) {
       const at = frames.findIndex((frame) => pattern(answer).test(frame));
-      assert.ok(at >= 0, `the page says\n${answer}\nand the server\n${frames.join('\n')}`);
+      assert.ok(at >= 0, `the page shows\n${answer}\nbut the server sent\n${frames.join('\n')}`);
       chat ??= JSON.parse(frames[at]).chat;
       frames.splice(at, 1);
     }
@@ -102,15 +106,17 @@ async function play(title, user, name, least = 10) {
   return chat;
 }
 
-test('docs/protocol.md: a group, frame by frame', async () => {
-  lunch = await play('A group, frame by frame', 'ann', 'Ann');
+test('the example in the groups guide matches the server', async () => {
+  lunch = await play('groups.md', 'Example: a group', 'ann', 'Ann');
 });
-test('docs/protocol.md: a conversation, frame by frame', () => play('A conversation, frame by frame', 'eve', 'Eve'));
 
-// A section in which each line says whose connection it is.
-async function playTogether(heading, ...users) {
+test('the example in the editing guide matches the server', () =>
+  play('editing-and-reactions.md', 'Example: changing messages', 'eve', 'Eve'));
+
+// Replays a multi-user example from a guide, in which each line starts with the user who sends or receives the frame.
+async function playTogether(page, heading, ...users) {
   const { WebSocket } = await import('../../examples/websocket.mjs');
-  const text = readFileSync('docs/protocol.md', 'utf8').split(`### ${heading}\n`)[1].split('\n##')[0];
+  const text = section(`guides/${page}`, heading);
   const people = {};
   for (const user of users) {
     const token = (await example('make_token.mjs', key, user, user)).trim();
@@ -119,18 +125,18 @@ async function playTogether(heading, ...users) {
     people[user] = { socket, came };
     socket.onmessage = ({ data }) => came.push(...data.split('\n').filter(Boolean));
     await new Promise((done) => (socket.onopen = done));
-    socket.send(JSON.stringify({ type: 'hello', id: 1, token, device: heading.split(/\W/)[0] }));
+    socket.send(JSON.stringify({ type: 'hello', id: 1, token, device: heading.split(/\W+/)[1] }));
     await until(`${user} is live`, () => came.some((frame) => frame.includes('"type":"live"')));
     came.splice(0);
   }
-  let direct; // the direct chat that the frames are about
+  let direct; // ID of the direct chat in the example
   const lines = [...text.matchAll(/^ {4}(\w+) (→|←) (.+)$/gm)];
   assert.ok(lines.length >= 10);
   for (const [, user, way, frame] of lines) {
     const { socket, came } = people[user];
     if (way === '→') socket.send(frame.replace('g:…', lunch).replace('d:…', direct));
     else {
-      const find = () => came.findIndex((one) => pattern(frame).test(one)); // an ack and its entry come in any order
+      const find = () => came.findIndex((one) => pattern(frame).test(one)); // an ack and its entry arrive in either order
       await until(
         `${user} gets ${frame}`,
         () => find() >= 0,
@@ -146,22 +152,60 @@ async function playTogether(heading, ...users) {
   }
 }
 
-test('docs/protocol.md: typing, frame by frame', () => playTogether('Typing, frame by frame', 'ann', 'bob'));
-test('docs/protocol.md: strangers, frame by frame', () => playTogether('Strangers, frame by frame', 'kim', 'lou'));
-test('docs/protocol.md: who is online, frame by frame', () =>
-  playTogether('Who is online, frame by frame', 'ivy', 'joe'));
+test('the typing example matches the server', () => playTogether('presence.md', 'Example: typing', 'ann', 'bob'));
 
-test('docs/protocol.md: contacts and status, frame by frame', () =>
-  play('Contacts and status, frame by frame', 'hal', 'Hal'));
+test('the example in the blocking guide matches the server', () =>
+  playTogether('blocking.md', 'Example: report, decline and block', 'kim', 'lou'));
 
-test('docs/protocol.md: notifications, frame by frame', () => play('Notifications, frame by frame', 'ida', 'Ida', 4));
+test('the presence example matches the server', () =>
+  playTogether('presence.md', 'Example: watching a user', 'ivy', 'joe'));
 
-test('docs/protocol.md: state, frame by frame', () => play('State, frame by frame', 'fay', 'Fay'));
+test('the contacts and status example matches the server', () =>
+  play('presence.md', 'Example: contacts and status', 'hal', 'Hal'));
 
-test('four lines make a token', async () => {
-  const page = readFileSync('docs/quick-start.md', 'utf8');
-  const lines = page
-    .split('Four lines of Node')[1]
+test('the example in the push guide matches the server', () =>
+  play('push.md', 'Example: a server without push credentials', 'ida', 'Ida', 4));
+
+test('the example in the sync guide matches the server', () =>
+  play('sync-and-receipts.md', 'Example: per-user state', 'fay', 'Fay'));
+
+test('the quick start sends a message with the SDK and replies with curl', async () => {
+  const dir = join(data, 'quick-start'); // a separate server, so that the chat between ann and bob is empty
+  const base = `http://127.0.0.1:${await serve(dir)}`;
+  const token = (user) => execFileSync(parley, ['token', user, '--data', dir], { encoding: 'utf8' }).trim();
+  const ann = run(process.execPath, ['examples/chat.mjs', base, 'ann', token('ann'), 'bob', 'hello'], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  let printed = '';
+  ann.stdout.setEncoding('utf8').on('data', (text) => {
+    printed += text;
+  });
+  try {
+    await until('the SDK prints its own message', () => printed.includes('ann: hello\n'));
+    const env = { ...process.env, URL: base, TOKEN: token('bob') };
+    const commands = [...doc('quick-start.md').matchAll(/^ {4}curl (.+)\n {4}(.+)$/gm)];
+    assert.equal(commands.length, 2);
+    for (const [, args, shown] of commands)
+      assert.match(execFileSync('sh', ['-c', `curl -s ${args}`], { env, encoding: 'utf8' }).trim(), pattern(shown));
+    await until('the SDK prints the reply', () => printed.includes('bob: hi ann\n'));
+    assert.equal(printed, 'ann: hello\nbob: hi ann\n');
+  } finally {
+    ann.kill();
+    await ann.ended;
+  }
+});
+
+test('the pagination example reads the history of a chat', async () => {
+  const [code] = /^async function\* pages.*?^}/ms.exec(doc('guides/pagination-and-retries.md'));
+  const pages = new Function(`return ${code.replace('limit=200', 'limit=2')}`)();
+  const token = (await example('make_token.mjs', key, 'ann')).trim();
+  const seqs = [];
+  for await (const page of pages(`http://${new URL(url).host}`, token, lunch)) seqs.push(page.map(({ seq }) => seq));
+  assert.deepEqual(seqs, [[2, 3], [1]]);
+});
+
+test('the snippet in the authentication guide creates a valid token', async () => {
+  const lines = section('guides/authentication.md', 'Create a token')
     .match(/(?<=^ {4}).+$/gm)
     .slice(0, 4)
     .join('\n');
@@ -172,7 +216,7 @@ test('four lines make a token', async () => {
   assert.match(said, /^1\. ann: made by hand$/m);
 });
 
-test('two people talk, each in another language, with tokens of all three', async () => {
+test('the Node and Python clients exchange messages, using tokens from all three token examples', async () => {
   const talk = async (file, maker, user, to, text) => {
     const token = (await example(maker, key, user)).trim();
     return example(file, url, token, join(data, `${user}.json`), to, text);
@@ -180,18 +224,17 @@ test('two people talk, each in another language, with tokens of all three', asyn
   await talk('talk.mjs', 'make_token.mjs', 'ann', 'bob', 'hello');
   assert.match(await talk('talk.py', 'make_token.py', 'bob', 'ann', 'hi ann'), /^1\. ann: hello$/m);
   const third = await talk('talk.mjs', 'make_token.sh', 'ann', 'bob', 'how are you?');
-  const page = readFileSync('docs/quick-start.md', 'utf8');
-  const shown = page
-    .split('The third command prints\n')[1]
+  const shown = doc('guides/custom-clients.md')
+    .split('the third command prints:\n')[1]
     .match(/(?<=^ {4}).+$/gm)
     .slice(0, 6);
-  assert.deepEqual(third.trim().split('\n').sort(), shown.sort()); // the ack and the entry come in any order
+  assert.deepEqual(third.trim().split('\n').sort(), shown.sort()); // the ack and the entry arrive in either order
   assert.match(await talk('talk.py', 'make_token.py', 'bob', 'ann', 'é\u2028€'), /^new: ann: how are you\?$/m);
 });
 
-test('a token of another key is refused, and the example says so', async () => {
+test('the example clients report an invalid token', async () => {
   for (const file of ['talk.mjs', 'talk.py']) {
-    const refused = (error) => error.code === 1 && error.complaint.includes('unauthorized');
+    const refused = (error) => error.code === 1 && error.stderr.includes('unauthorized');
     await assert.rejects(example(file, url, 'e30.e30.e30', join(data, 'eve.json'), 'ann', 'let me in'), refused);
   }
 });
