@@ -169,6 +169,16 @@ test('the example in the push guide matches the server', () =>
 test('the example in the sync guide matches the server', () =>
   play('sync-and-receipts.md', 'Example: per-user state', 'fay', 'Fay'));
 
+// Runs the curl commands of a page in order, and compares each response with the line after the command.
+// Returns the number of commands.
+function runCurlExamples(page, variables) {
+  const env = { ...process.env, ...variables };
+  const commands = [...doc(page).matchAll(/^ {4}curl (.+)\n {4}(.+)$/gm)];
+  for (const [, args, shown] of commands)
+    assert.match(execFileSync('sh', ['-c', `curl -s ${args}`], { env, encoding: 'utf8' }).trim(), pattern(shown));
+  return commands.length;
+}
+
 test('the quick start sends a message with the SDK and replies with curl', async () => {
   const dir = join(data, 'quick-start'); // a separate server, so that the chat between ann and bob is empty
   const base = `http://127.0.0.1:${await serve(dir)}`;
@@ -182,17 +192,24 @@ test('the quick start sends a message with the SDK and replies with curl', async
   });
   try {
     await until('the SDK prints its own message', () => printed.includes('ann: hello\n'));
-    const env = { ...process.env, URL: base, TOKEN: token('bob') };
-    const commands = [...doc('quick-start.md').matchAll(/^ {4}curl (.+)\n {4}(.+)$/gm)];
-    assert.equal(commands.length, 2);
-    for (const [, args, shown] of commands)
-      assert.match(execFileSync('sh', ['-c', `curl -s ${args}`], { env, encoding: 'utf8' }).trim(), pattern(shown));
+    assert.equal(runCurlExamples('quick-start.md', { URL: base, TOKEN: token('bob') }), 2);
     await until('the SDK prints the reply', () => printed.includes('bob: hi ann\n'));
     assert.equal(printed, 'ann: hello\nbob: hi ann\n');
   } finally {
     ann.kill();
     await ann.ended;
   }
+});
+
+test('the curl examples in the backend API guide work', async () => {
+  const dir = join(data, 'backend'); // a separate server, because the examples expect new chats
+  const base = `http://127.0.0.1:${await serve(dir)}`;
+  const args = ['key', 'make', 'backend', '--rights', 'read,send,manage,as,users,export,erase', '--data', dir];
+  const apiKey = execFileSync(parley, args, { encoding: 'utf8', stdio: 'pipe' }).trim();
+  servers.at(-1).kill('SIGHUP');
+  const headers = { authorization: `Bearer ${apiKey}` };
+  await until('the edge has loaded the key', async () => (await fetch(`${base}/v1/ping`, { headers })).ok);
+  assert.equal(runCurlExamples('guides/backend-api.md', { URL: base, KEY: apiKey }), 9);
 });
 
 test('the pagination example reads the history of a chat', async () => {
