@@ -1,4 +1,5 @@
-# parley: `make` builds build/release/parley; `make check` builds with sanitizers and runs every test (CONTRIBUTING.md).
+# `make` builds build/release/parley and the web app. `make check` builds with sanitizers and runs lint and all tests.
+# MODE selects release, asan, tsan or fuzz. V=1 prints the full commands. See CONTRIBUTING.md.
 MODE ?= release
 B := build/$(MODE)
 CC := $(if $(filter default,$(origin CC)),gcc,$(CC))
@@ -10,7 +11,7 @@ CFLAGS_asan := -O1 -g -fsanitize=address,undefined -fno-sanitize-recover=all -fn
 CFLAGS_tsan := -O1 -g -fsanitize=thread
 CFLAGS_fuzz := -O1 -g -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=all
 LDFLAGS_release := -pie -Wl,-z,relro,-z,now
-# 180 test programs: gold links them in a third of the time
+# gold links the test programs about three times as fast as the default linker.
 LDFLAGS_asan := -fsanitize=address,undefined $(if $(shell command -v ld.gold),-fuse-ld=gold)
 LDFLAGS_tsan := -fsanitize=thread
 LDFLAGS_fuzz := -fsanitize=address,undefined
@@ -18,11 +19,17 @@ CPPFLAGS := -std=c11 -D_GNU_SOURCE -I. -I$(B)/proto $(shell pkg-config --cflags 
 CFLAGS := $(CFLAGS_$(MODE)) $(HARDEN) $(WARN)
 LDLIBS := $(shell pkg-config --libs $(PKGS)) -lleveldb -lpthread -lm
 
-# llhttp: Debian 12 has it as sources (node-llhttp), later releases as a library (libllhttp-dev)
+# Debian 12 ships llhttp as source (node-llhttp). Later releases ship it as a library (libllhttp-dev).
 LLHTTP := $(wildcard /usr/share/llhttp/*.c)
 LLHTTP_O := $(LLHTTP:/usr/share/%.c=$(B)/%.o)
 CPPFLAGS += $(if $(LLHTTP),-isystem /usr/share/include/llhttp)
 LDLIBS += $(if $(LLHTTP),,-lllhttp)
+
+# $(call show,LABEL) before a command prints the label and the target instead of the command, or nothing with `make -s`.
+Q := $(if $(filter 1,$(V)),,@)
+SILENT := $(findstring s,$(firstword -$(MAKEFLAGS)))
+show = $(Q)$(if $(Q),$(if $(SILENT),,printf '  %-6s %s\n' $(1) $@;))
+LINK = $(call show,LD) $(CC) $(LDFLAGS_$(MODE)) -o $@ $^
 
 PROTOS := client mesh store
 PROTO_H := $(PROTOS:%=$(B)/proto/%.pb-c.h)
@@ -37,60 +44,60 @@ SIMULATION := $(patsubst tests/simulation/%.c,$(B)/tests/simulation/%,$(wildcard
 RANDOM_T := $(B)/tests/random/random
 RANDOM_O := $(patsubst %.c,$(B)/%.o,$(wildcard tests/random/*.c))
 
-# the program first: without npm there is one all the same
+# The binary is built before the web app, so that it exists even if npm is missing.
 all: $(B)/parley
 	@$(MAKE) -s --no-print-directory page
 
 $(B)/proto/%.pb-c.c $(B)/proto/%.pb-c.h &: proto/%.proto
 	@mkdir -p $(B)/proto
-	protoc-c --proto_path=proto --c_out=$(B)/proto $<
+	$(call show,PROTOC) protoc-c --proto_path=proto --c_out=$(B)/proto $<
 
 $(B)/proto/%.pb-c.o: $(B)/proto/%.pb-c.c
-	$(CC) $(CPPFLAGS) $(CFLAGS_$(MODE)) $(HARDEN) -w -c -o $@ $<
+	$(call show,CC) $(CC) $(CPPFLAGS) $(CFLAGS_$(MODE)) $(HARDEN) -w -c -o $@ $<
 
 $(B)/llhttp/%.o: /usr/share/llhttp/%.c
 	@mkdir -p $(@D)
-	$(CC) -isystem /usr/share/include/llhttp -DLLHTTP_STRICT_MODE=1 $(CFLAGS_$(MODE)) $(HARDEN) -w -c -o $@ $<
+	$(call show,CC) $(CC) -isystem /usr/share/include/llhttp -DLLHTTP_STRICT_MODE=1 $(CFLAGS_$(MODE)) $(HARDEN) -w -c -o $@ $<
 
 $(B)/%.o: %.c | $(PROTO_H)
 	@mkdir -p $(@D)
-	$(CC) $(CPPFLAGS) $(CFLAGS) -MMD -MP -c -o $@ $<
+	$(call show,CC) $(CC) $(CPPFLAGS) $(CFLAGS) -MMD -MP -c -o $@ $<
 
 $(B)/command/operator/cmd_console.o: command/operator/console.html
 
 $(B)/libparley.a: $(LIB_O) $(PROTO_O) $(LLHTTP_O)
 	@rm -f $@
-	ar rcs $@ $^
+	$(call show,AR) ar rcs $@ $^
 
 $(B)/parley: $(B)/command/main.o $(B)/libparley.a
-	$(CC) $(LDFLAGS_$(MODE)) -o $@ $^ $(LDLIBS)
+	$(LINK) $(LDLIBS)
 
-# Names of fixtures are short and must not get in the way of a shared library's.
+# Fixtures have short names. Hide them so that they cannot override symbols in shared libraries.
 $(B)/tests/fixtures/%.o: CFLAGS += -fvisibility=hidden
 
 $(B)/libfixtures.a: $(FIXTURE_O)
 	@rm -f $@
-	ar rcs $@ $^
+	$(call show,AR) ar rcs $@ $^
 
-# The fake disk, tests/sim/kv_mem.c, has the functions of store/kv/kv.h. It stands before the archive, so store/kv/kv.o is
-# never pulled in: unit tests and stories run on the fake disk, and only tests/unit/disk on LevelDB.
+# tests/sim/kv_mem.c implements store/kv/kv.h in memory. It is linked before the archive and therefore replaces
+# store/kv/kv.o in unit and simulation tests. Only tests/unit/disk uses LevelDB.
 $(B)/tests/unit/disk/%: $(B)/tests/unit/disk/%.o $(B)/libfixtures.a $(B)/libparley.a
-	$(CC) $(LDFLAGS_$(MODE)) -o $@ $^ -lcmocka $(LDLIBS)
+	$(LINK) -lcmocka $(LDLIBS)
 
 $(B)/tests/unit/%: $(B)/tests/unit/%.o $(B)/libfixtures.a $(B)/tests/sim/kv_mem.o $(B)/libparley.a
-	$(CC) $(LDFLAGS_$(MODE)) -o $@ $^ -lcmocka $(LDLIBS)
+	$(LINK) -lcmocka $(LDLIBS)
 
 $(B)/tests/simulation/%: $(B)/tests/simulation/%.o $(SIM_O) $(B)/libfixtures.a $(B)/libparley.a
-	$(CC) $(LDFLAGS_$(MODE)) -o $@ $^ -lcmocka $(LDLIBS)
+	$(LINK) -lcmocka $(LDLIBS)
 
-# what hands out jobs to a push node in tests/push
+# A stub store that assigns jobs to a push node, for tests/push.
 $(B)/tests/push/stand: $(B)/tests/push/stand.o $(B)/libparley.a
-	$(CC) $(LDFLAGS_$(MODE)) -o $@ $^ $(LDLIBS)
+	$(LINK) $(LDLIBS)
 
 $(RANDOM_T): $(RANDOM_O) $(SIM_O) $(B)/libparley.a
-	$(CC) $(LDFLAGS_$(MODE)) -o $@ $^ $(LDLIBS)
+	$(LINK) $(LDLIBS)
 
-# ---- the web page: web/app with lit-html, in build/web ----
+# ---- web app: web/app and lit-html, assembled in build/web ----
 page: build/web/index.html
 
 build/web/index.html: $(shell find web -type f) scripts/page.sh
@@ -103,7 +110,7 @@ build-live build-http build-web build-client: $(B)/parley page
 build-live: libparley
 build-push: $(B)/parley $(B)/tests/push/stand
 
-# ---- checking: everything under ASan and UBSan, if MODE on the command line does not say otherwise ----
+# ---- tests: they run under ASan and UBSan unless MODE is set on the command line ----
 TEST_MODE := $(if $(filter command line,$(origin MODE)),$(MODE),asan)
 TEST_B := $(if $(filter command line,$(origin B)),$(B),build/$(TEST_MODE))
 RUN := scripts/run-tests.sh
@@ -112,15 +119,18 @@ unit simulation random corpus live push http web client:
 	$(MAKE) -s -j2 MODE=$(TEST_MODE) build-$@
 	$(RUN) $(TEST_B) $@
 
+story: simulation
+
 fuzz:
 	$(MAKE) -s -j2 build-fuzz
 	$(RUN) build/fuzz fuzz
 
-# faults without end on hosts of their own, until CHAOS_SECONDS (600) are over; CHAOS_SEED repeats a run's choices
+# Injects random faults into a cluster on isolated hosts for CHAOS_SECONDS (600). CHAOS_SEED repeats a run's random choices.
 chaos: $(B)/parley
 	PARLEY=$(B)/parley node tests/live/chaos.mjs
 
-# from the version before (tests/live/previous) to this one, node by node, under load, and back, or shows that there is no way back
+# Tests a rolling upgrade under load from the version in tests/live/previous. It then tests the rollback, or verifies that
+# a rollback is impossible.
 upgrade: $(B)/parley
 	PARLEY=$(B)/parley node --test tests/live/long/upgrade.test.mjs
 
@@ -130,9 +140,11 @@ check: check-build
 check-build:
 	$(MAKE) -s -j2 MODE=asan all libparley build-unit build-simulation build-random build-corpus build-push build-bench
 
-# what does not fit into the minutes of `check`: data races, uninitialised memory, an hour of seeds and of fuzzing
-# left out with TSan: what runs threads of libzmq and libleveldb, whose locks it does not see
+# Adds the slow checks: a clang build, clang's static analyzer, TSan, valgrind, and an hour of random tests and fuzzing.
+# TSan skips the tests that run libzmq or LevelDB threads, because it cannot see the locks in those libraries.
 check-long: check-build
+	$(MAKE) -s -j2 CC=clang MODE=release B=build/clang build/clang/parley libparley
+	scripts/lint.sh clang-analyzer
 	$(MAKE) -s -j2 build-fuzz
 	$(MAKE) -s -j2 MODE=tsan build-unit
 	$(MAKE) -s -j2 MODE=release build-unit
@@ -143,12 +155,18 @@ check-long: check-build
 lint:
 	scripts/lint.sh
 
-# tests of lint.sh and run-tests.sh
+# Generates the protobuf headers and prints the compiler flags, for clang-tidy. The examples include <parley.h>.
+lint-flags: $(PROTO_H)
+	@echo $(CPPFLAGS) -idirafter libparley $(filter-out -Werror,$(WARN))
+
+# Runs the tests of lint.sh and run-tests.sh.
 test-scripts:
 	$(RUN) $(TEST_B) scripts
 
 format:
-	clang-format -i $(shell git ls-files '*.c' '*.h')
+	git ls-files '*.c' '*.h' | xargs clang-format -i
+	scripts/npm-install.sh scripts/lint
+	scripts/lint/node_modules/.bin/biome format --write
 
 include libparley/lib.mk
 -include tests/fuzz/fuzz.mk tests/bench/bench.mk
@@ -174,7 +192,7 @@ install-command: $(B)/parley page
 	    sed 's#PREFIX#$(PREFIX)#' $$u > $(DESTDIR)$(UNITDIR)/$$(basename $$u); \
 	done
 
-# packages for the Debian that this is run on, in build/deb
+# Builds packages in build/deb for the Debian release of the build host.
 deb: $(B)/parley libparley
 	+packaging/deb.sh
 
@@ -183,5 +201,6 @@ clean:
 
 -include $(shell find $(B) -name '*.d' 2>/dev/null)
 .SECONDARY:
-.PHONY: all page unit simulation random corpus live push http web client fuzz chaos upgrade check check-build check-long lint test-scripts format install install-command deb clean \
+.PHONY: all page unit simulation story random corpus live push http web client fuzz chaos upgrade check check-build check-long \
+    lint lint-flags test-scripts format install install-command deb clean \
     build-unit build-simulation build-random build-live build-push build-http build-web build-client

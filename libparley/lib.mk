@@ -17,29 +17,29 @@ libparley: $(B)/lib/$(LIBPARLEY_SO) $(B)/libparley/libparley.a
 
 $(B)/pic/proto/%.pb-c.o: $(B)/proto/%.pb-c.c
 	@mkdir -p $(@D)
-	$(CC) $(CPPFLAGS) $(CFLAGS_$(MODE)) $(PIC) -w -c -o $@ $<
+	$(call show,CC) $(CC) $(CPPFLAGS) $(CFLAGS_$(MODE)) $(PIC) -w -c -o $@ $<
 
 $(B)/pic/llhttp/%.o: /usr/share/llhttp/%.c
 	@mkdir -p $(@D)
-	$(CC) -isystem /usr/share/include/llhttp -DLLHTTP_STRICT_MODE=1 $(CFLAGS_$(MODE)) $(PIC) -w -c -o $@ $<
+	$(call show,CC) $(CC) -isystem /usr/share/include/llhttp -DLLHTTP_STRICT_MODE=1 $(CFLAGS_$(MODE)) $(PIC) -w -c -o $@ $<
 
 $(B)/pic/%.o: %.c | $(PROTO_H)
 	@mkdir -p $(@D)
-	$(CC) $(CPPFLAGS) $(CFLAGS_$(MODE)) $(PIC) $(WARN) -MMD -MP -c -o $@ $<
+	$(call show,CC) $(CC) $(CPPFLAGS) $(CFLAGS_$(MODE)) $(PIC) $(WARN) -MMD -MP -c -o $@ $<
 
 # Merge into one object and hide the internal symbols, so that even the static library cannot clash with a program's names.
 $(B)/libparley/parley.o: $(LIBPARLEY_O)
 	@mkdir -p $(@D)
-	$(CC) -r -nostdlib -o $@ $^
-	objcopy --wildcard --keep-global-symbol='parley_*' $@
+	$(call show,LD) $(CC) -r -nostdlib -o $@ $^
+	$(Q)objcopy --wildcard --keep-global-symbol='parley_*' $@
 
 $(B)/libparley/libparley.a: $(B)/libparley/parley.o
 	@rm -f $@
-	ar rcs $@ $^
+	$(call show,AR) ar rcs $@ $^
 
 $(B)/lib/$(LIBPARLEY_SO): $(B)/libparley/parley.o libparley/libparley.map
 	@mkdir -p $(@D)
-	$(CC) -shared $(filter-out -pie,$(LDFLAGS_$(MODE))) $(if $(filter asan,$(MODE)),,-Wl$(,)--no-undefined) \
+	$(call show,LD) $(CC) -shared $(filter-out -pie,$(LDFLAGS_$(MODE))) $(if $(filter asan,$(MODE)),,-Wl$(,)--no-undefined) \
 	    -Wl,-soname,$(LIBPARLEY_SO) -Wl,--version-script=libparley/libparley.map -o $@ $< $(shell pkg-config --libs $(LIBPARLEY_PKGS)) $(LIBPARLEY_LIBS)
 
 install-lib: libparley
