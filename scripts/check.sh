@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The one test command: installs what the tests need, then `make check`. `scripts/check.sh long` runs `make check-long`.
+# Installs the test dependencies and runs `make check`. `scripts/check.sh long` runs `make check-long` instead.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 case "${1:-}" in

@@ -1,48 +1,48 @@
 #!/usr/bin/env bash
-# Installs the packages that parley needs, with apt and without questions. cluster.sh and check.sh call it. For Debian 12.
+# Installs the packages that parley needs on Debian 12, non-interactively with apt. cluster.sh and check.sh call it.
 #   deps.sh [run]   to build and run parley
 #   deps.sh test    also for the tests and lint
 #   deps.sh long    also for `make check-long`
-# If every package is installed already, it does nothing and needs no root.
+# If every package is installed already, it does nothing and does not need root.
 set -euo pipefail
 
 run_packages=(
     gcc make pkg-config                       # build
     dpkg-dev                                  # make deb
     libczmq-dev libzmq3-dev                   # node links
-    libwebsockets-dev libwebsockets-evlib-uv  # clients
+    libwebsockets-dev libwebsockets-evlib-uv  # WebSocket
     libuv1-dev                                # event loop
     libleveldb-dev                            # storage
     libraft-dev                               # consensus
     libprotobuf-c-dev protobuf-c-compiler     # wire format
-    libjansson-dev                            # JSON in
+    libjansson-dev                            # JSON parsing
     libjwt-dev libsodium-dev                  # tokens, hashes
-    libcurl4-openssl-dev libssl-dev           # notifications to phones and browsers
-    libmicrohttpd-dev                         # metrics and health
-    zlib1g-dev                                # the web page, packed
-    libedit-dev                               # the line one types in `parley chat`
-    ca-certificates curl                      # waiting for the page, status
+    libcurl4-openssl-dev libssl-dev           # push notifications, webhooks, S3, TLS
+    libmicrohttpd-dev                         # admin port
+    zlib1g-dev                                # compression of the web app
+    libedit-dev                               # line editing in `parley chat`
+    ca-certificates curl                      # readiness and status checks
 )
 test_packages=(
     libcmocka-dev                              # unit tests
     clang clang-format clang-tidy cppcheck shellcheck libclang-rt-dev # lint, fuzzing
     chromium chromium-headless-shell           # browser tests
     procps strace iproute2                     # live tests
-    nginx haproxy caddy openssl                # the proxies that docs/run.md shows
-    nghttp2-server                             # a push service of another make
+    nginx haproxy caddy openssl                # the proxies in docs/operations/tls-and-proxies.md
+    nghttp2-server                             # third-party HTTP/2 server for the push tests
     prometheus                                 # monitoring/
 )
 long_packages=(
     valgrind
-    firefox-esr webkit2gtk-driver xvfb locales # the page in other browsers' engines
+    firefox-esr webkit2gtk-driver xvfb locales # web app tests in Firefox and WebKit
 )
-# llhttp, which reads the edge's HTTP requests: Debian 12 has its sources, later releases have the library
+# llhttp is the HTTP parser. Debian 12 ships it as source, and later releases as a library.
 if grep -q '^VERSION_ID="12"' /etc/os-release; then
     run_packages+=(node-llhttp)
 else
     run_packages+=(libllhttp-dev)
 fi
-services=(nginx haproxy caddy prometheus) # of these packages: the tests start their own, so Debian's do not start
+services=(nginx haproxy caddy prometheus) # installed with their system services disabled; the tests start their own
 raft_version=0.22.1
 backports_list=/etc/apt/sources.list.d/parley-backports.list
 backports_pin=/etc/apt/preferences.d/parley-backports
@@ -55,7 +55,7 @@ run | test | long) ;;
     ;;
 esac
 [ $# -le 1 ] || {
-    echo "deps.sh: one word at most: run, test or long" >&2
+    echo "deps.sh: expected at most one argument: run, test or long" >&2
     exit 2
 }
 
@@ -75,8 +75,8 @@ apt_get() {
     as_root env DEBIAN_FRONTEND=noninteractive apt-get -y -qq -o Dpkg::Use-Pty=0 "$@" >/dev/null
 }
 
-# Debian 12 has libraft 0.15, which can lose acknowledged writes. Its backports have the one version parley is checked
-# against; the mirror is the one this machine's apt already uses, and nothing else is taken from there.
+# Debian 12 has libraft 0.15, which can lose acknowledged writes. The version that parley is tested with is in
+# bookworm-backports. This adds that suite from the mirror that apt already uses, pinned so that it upgrades nothing else.
 enable_backports() {
     local uri
     # shellcheck disable=SC2016 # apt's own placeholders
@@ -96,7 +96,7 @@ disable_backports() {
     apt_get update || true
 }
 
-raft_candidate() { # prints where a fitting libraft-dev can come from: main, backports, or nothing
+raft_candidate() { # prints the source of a suitable libraft-dev (main or backports), or nothing
     apt-cache madison libraft-dev 2>/dev/null | awk -F'|' -v v="$raft_version" '
         { gsub(/ /, "", $2) } index($2, v) == 1 { print ($2 ~ /bpo/) ? "backports" : "main"; exit }'
 }
@@ -113,22 +113,22 @@ install_raft() {
     main) apt_get install libraft-dev ;;
     backports) apt_get install -t bookworm-backports libraft-dev ;;
     *)
-        echo "deps.sh: this machine's apt offers no libraft-dev $raft_version: enable bookworm-backports (Debian 12) or use Debian 13" >&2
+        echo "deps.sh: libraft-dev $raft_version is not available from apt: enable bookworm-backports (Debian 12) or use Debian 13" >&2
         exit 1
         ;;
     esac
 }
 
-# Debian starts a service when its package is installed, and at each boot. Somebody else's web server may have the port.
-install_quietly() {
-    local policy=/usr/sbin/policy-rc.d made='' status=0
+# Installs packages without starting their services, now or at boot, because another server may be using the same port.
+install_disabled() {
+    local policy=/usr/sbin/policy-rc.d created='' status=0
     if [ ! -e "$policy" ]; then
-        made=yes
+        created=yes
         printf '#!/bin/sh\nexit 101\n' | as_root tee "$policy" >/dev/null
         as_root chmod 755 "$policy"
     fi
     apt_get install --no-install-recommends "$@" || status=$?
-    [ -z "$made" ] || as_root rm -f "$policy"
+    [ -z "$created" ] || as_root rm -f "$policy"
     if [ "$status" -eq 0 ] && command -v systemctl >/dev/null; then
         as_root systemctl disable "$@" >/dev/null 2>&1 || true
     fi
@@ -140,16 +140,16 @@ if [ "${1:-run}" != run ]; then
     want+=("${test_packages[@]}")
     [ "$1" = test ] || want+=("${long_packages[@]}")
 fi
-# npm gets the one library of the web page, and runs the browser tests
+# npm installs lit-html for the web app, the lint tools and the test dependencies.
 command -v node >/dev/null && command -v npm >/dev/null || want+=(nodejs npm)
 
-# What Debian has not, from conda-forge. Where there is no micromamba, the tests that need it are skipped.
+# Installs a program that Debian lacks from conda-forge. Without micromamba, the tests that need the program are skipped.
 install_from_conda() { # PACKAGE PROGRAM
     local dir=${XDG_CACHE_HOME:-$HOME/.cache}/parley/$1
     command -v "$2" >/dev/null || [ -x "$dir/bin/$2" ] || ! command -v micromamba >/dev/null && return
     echo "deps.sh: installing $1 in $dir"
     micromamba create -y -q -p "$dir" -c conda-forge "$1" >/dev/null ||
-        echo "deps.sh: micromamba has no $1 now; its test is skipped" >&2
+        echo "deps.sh: micromamba could not install $1; the tests that need it will be skipped" >&2
 }
 [ "${1:-run}" = run ] || install_from_conda seaweedfs weed        # S3-compatible storage
 [ "${1:-run}" != long ] || install_from_conda geckodriver geckodriver # drives Firefox
@@ -170,9 +170,9 @@ for package in "${missing[@]}"; do
     if [ "$package" = libraft-dev ]; then
         install_raft
     elif [ "$package" = npm ]; then
-        apt_get install --no-install-recommends npm # Debian recommends compilers and more with it
+        apt_get install --no-install-recommends npm # its recommended packages include compilers
     elif [[ " ${services[*]} " == *" $package "* ]]; then
-        install_quietly "$package"
+        install_disabled "$package"
     else
         rest+=("$package")
     fi

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds other versions of parley, for the tests that run two versions together. The shipped source knows nothing of them.
+# Builds other versions of parley, for the mixed-version tests. The source has no test switches, so it patches a copy.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 root=$PWD
@@ -7,13 +7,14 @@ source=(Makefile client command edge libparley mesh presence proto push router s
 
 usage() {
     cat <<'EOF'
-usage: scripts/versions.sh VERSION [BUILD_DIR]      prints the path of its binary; builds it if it is not there
-  previous   the commit or tag named in tests/live/previous, or in the variable PREVIOUS, built as release
-of this source, with other numbers, built in the mode of BUILD_DIR (build/asan), from a copy of its objects:
-  later      the release after this one: link versions this one and the next, group level one higher
-  apart      two releases on: link versions this one does not speak, rows of a later format
-  narrow     in the place of an older release: a store that does not know one kind of log entry (profile)
-Exit status 3: this clone does not have the previous version's commit (a shallow clone, an archive).
+usage: scripts/versions.sh VERSION [BUILD_DIR]
+Prints the path of that version's binary, and builds it first if necessary.
+  previous   a release build of the commit or tag in tests/live/previous, or in the variable PREVIOUS
+The other versions are patched copies of this tree, built in the mode of BUILD_DIR (build/asan):
+  later      the next release: supports this link version and the next, and a group level one higher
+  apart      two releases ahead: has no link version in common with this one, and a newer row format
+  narrow     an older release: its store does not support one log entry type (profile)
+Exit status 3 means that this clone lacks the previous version's commit (a shallow clone or an archive).
 EOF
 }
 
@@ -22,7 +23,7 @@ die() {
     exit 1
 }
 
-number() { # FILE NAME: of a #define
+number() { # FILE NAME: prints the value of a numeric #define
     sed -nE "s/^#define $2 ([0-9]+)\b.*/\1/p" "$1" | grep . || die "$1 has no number $2"
 }
 
@@ -31,7 +32,7 @@ define() { # FILE NAME VALUE
     sed -i -E "s|^#define $2 .*|#define $2 $3|" "$1"
 }
 
-build() { # MODE: in the directory of the source; says nothing when all is well
+build() { # MODE: builds in the current directory, and prints only on failure
     make -s -j"$(nproc)" MODE="$1" "build/$1/parley" >make.log 2>&1 || {
         cat make.log >&2
         die "the build in $PWD failed"
@@ -53,14 +54,14 @@ previous() {
         mkdir -p "$dir"
         git archive "$commit" | tar -x -C "$dir"
         cd "$dir"
-        sed -i -E "s/^(#define MESH_VERSION \"[^\"+]*)\"/\1+$short\"/" mesh/version.h # status is to tell them apart
+        sed -i -E "s/^(#define MESH_VERSION \"[^\"+]*)\"/\1+$short\"/" mesh/version.h # so that `status` shows a different version
         build release
         touch built
     fi
     echo "$dir/build/release/parley"
 }
 
-# A copy of this tree and its objects, so that only what depends on the numbers is compiled.
+# Copies the tree with its object files, so that only the files affected by the patch are recompiled.
 variant() { # NAME BUILD_DIR
     local mode dir sum wire
     mode=$(basename "$2")
