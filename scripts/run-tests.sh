@@ -5,6 +5,7 @@
 # usage: run-tests.sh BUILD_DIR STAGE…
 # stages: lint scripts unit simulation random corpus nodes live-long fuzz valgrind
 #         `nodes` combines the stages live, push, http, web and client.
+#         `lint` runs in the background during the stages that follow it.
 #
 # A failure is final, with one exception: a Node test file that started real processes is rerun once, alone.
 #
@@ -26,6 +27,11 @@ TEST_JOBS=${TEST_JOBS:-2}
 NODE_JOBS=${NODE_JOBS:-3}
 RERUN_MAX=5 # if more files of a stage fail, machine load is not the cause, and none is rerun
 node_dirs=(live push http web client)
+# Browser tests need much CPU and the others mostly wait, so the two kinds alternate.
+slow_node_files=(web/page live/presence client/tabs web/navigation live/library web/people live/websocket_invalid web/panel
+    live/versions web/presence live/websocket_blocked web/web http/webhooks web/login live/push web/push live/bad_disk
+    web/degraded_browser http/media web/edits live/poll_any_edge web/onboarding live/library_shard_down web/avatars
+    web/screenshots web/reading_position web/local_notifications web/name_lookup web/files web/devices web/mobile web/long_chat)
 cores=(edge_codec edge_core edge_http_static edge_delivery edge_request edge_response edge_request_invalid edge_jwt mesh_base
     mesh_conf mesh_ring mesh_wire router_core store_core store_omap command_irc client_partial client_session)
 export FILE_SECONDS=${FILE_SECONDS:-480}
@@ -37,6 +43,7 @@ export PARLEY
 passed=0 failed=0 skipped=() reruns=() failures=()
 rerun_candidates=()   # failed Node test files that started real processes
 declare -A running=() # "HANDLER NAME START_TIME" by process ID
+background=0          # 1 while lint is running; it does not count against the job limits
 
 trap 'kill $(jobs -p) 2>/dev/null; wait' EXIT
 trap 'exit 130' INT
@@ -59,9 +66,9 @@ start_job() { # JOBS HANDLER NAME TIME_LIMIT COMMAND…
     running[$!]="$handler $name $SECONDS"
 }
 
-wait_for_jobs() { # REMAINING: waits until at most this many jobs are running
+wait_for_jobs() { # REMAINING: waits until at most this many foreground jobs are running
     local pid status handler name start
-    while [ ${#running[@]} -gt "$1" ]; do
+    while [ $((${#running[@]} - background)) -gt "$1" ]; do
         wait -n -p pid
         status=$?
         if [ -z "${pid:-}" ]; then # `wait -n` misses a job that a signal killed before the call
@@ -114,6 +121,11 @@ command_done() { # NAME STATUS SECONDS: the whole command counts as one test
     fi
 }
 
+lint_done() { # NAME STATUS SECONDS
+    background=0
+    command_done "$@"
+}
+
 cmocka_done() { # NAME STATUS SECONDS
     local log ok
     log=$(log_of "$1")
@@ -149,13 +161,21 @@ node_first_run_done() { # FILE STATUS SECONDS
 
 # ---- stages ----
 
-install_packages() { # DIRECTORY…: installs the npm packages of each tests/DIRECTORY that has any
-    local dir
-    for dir in "$@"; do
-        [ -f "tests/$dir/package-lock.json" ] || continue
-        [ "tests/$dir/node_modules/.package-lock.json" -nt "tests/$dir/package-lock.json" ] ||
-            (cd "tests/$dir" && npm ci --no-audit --no-fund --ignore-scripts >/dev/null)
-    done
+# Lint is CPU-bound, while the Node tests mostly wait. It therefore runs at the lowest priority alongside all later stages.
+start_lint() {
+    start_job 1 lint_done lint 7200 nice -n 19 scripts/lint.sh
+    background=1
+    echo "  running in the background"
+}
+
+# Prints the test files in each tests/DIRECTORY and its subfolders, except in folders named `long`. The slow files come
+# first, so that the stage does not end with one of them running alone.
+node_files() { # DIRECTORY…
+    local found slow
+    found=$(find "${@/#/tests/}" -mindepth 1 \( -name node_modules -o -name long \) -prune -o -name '*.test.mjs' -print | sort)
+    slow=$(printf 'tests/%s.test.mjs\n' "${slow_node_files[@]}")
+    grep -Fx "$found" <<<"$slow"
+    grep -Fxv "$slow" <<<"$found"
 }
 
 # limit.cjs enforces FILE_SECONDS and lets the test clean up. The job's own time limit covers a blocked event loop.
@@ -167,12 +187,12 @@ start_node_file() { # JOBS HANDLER FILE
         NODE_OPTIONS="--require=$PWD/tests/lib/limit.cjs --require=$PWD/tests/lib/spawned.cjs" node --test "$3"
 }
 
-run_node() { # JOBS DIRECTORY…: runs the test files in each tests/DIRECTORY and its subfolders, except those named `long`
+run_node() { # JOBS DIRECTORY…
     local jobs=$1 file log line
     shift
-    install_packages "$@"
+    scripts/npm-install.sh "${@/#/tests/}"
     rerun_candidates=()
-    for file in $(find "${@/#/tests/}" -mindepth 1 \( -name node_modules -o -name long \) -prune -o -name '*.test.mjs' -print | sort); do
+    for file in $(node_files "$@"); do
         start_node_file "$jobs" node_first_run_done "$file"
     done
     wait_for_jobs 0
@@ -205,11 +225,7 @@ for stage in "$@"; do
     stage_start=$SECONDS
     echo "== $stage"
     case "$stage" in
-    lint) start_job 1 command_done lint 600 scripts/lint.sh ;;
-    scripts)
-        install_packages client # for tsc
-        run_node "$NODE_JOBS" scripts
-        ;;
+    lint) start_lint ;;
     unit | simulation)
         for t in $(find tests/"$stage" -name 'test_*.c' | sort); do
             t=${t%.c}
@@ -226,12 +242,12 @@ for stage in "$@"; do
     random) run_random ;;
     live-long) run_node 1 live/long ;;
     nodes) run_node "$NODE_JOBS" "${node_dirs[@]}" ;;
-    live | push | http | web | client) run_node "$NODE_JOBS" "$stage" ;;
+    scripts | live | push | http | web | client) run_node "$NODE_JOBS" "$stage" ;;
     corpus) # replays the corpus of each fuzz target without fuzzing
         for t in tests/fuzz/fuzz_*.c; do
             t=${t##*/fuzz_}
             t=${t%.c}
-            start_job 1 command_done "corpus-$t" 120 "$build/tests/fuzz/replay_$t" "tests/fuzz/corpus/$t"
+            start_job "$TEST_JOBS" command_done "corpus-$t" 120 "$build/tests/fuzz/replay_$t" "tests/fuzz/corpus/$t"
         done
         ;;
     fuzz)
@@ -246,6 +262,9 @@ for stage in "$@"; do
     wait_for_jobs 0
     echo "   ($((SECONDS - stage_start)) s)"
 done
+background=0
+wait_for_jobs 0
+echo "total: $SECONDS s"
 
 [ ${#skipped[@]} -eq 0 ] || printf 'skipped: %s\n' "${skipped[@]}"
 [ ${#reruns[@]} -eq 0 ] || printf 'rerun after failure: %s\n' "${reruns[@]}"

@@ -13,7 +13,12 @@ class Tree {
   constructor(t) {
     this.dir = mkdtempSync(join(tmpdir(), 'parley-runner-'));
     t.after(() => rmSync(this.dir, { recursive: true, force: true }));
-    for (const file of ['scripts/run-tests.sh', 'tests/lib/limit.cjs', 'tests/lib/spawned.cjs']) {
+    for (const file of [
+      'scripts/run-tests.sh',
+      'scripts/npm-install.sh',
+      'tests/lib/limit.cjs',
+      'tests/lib/spawned.cjs',
+    ]) {
       copyFileSync(join(root, file), this.path(file));
     }
   }
@@ -52,7 +57,8 @@ class Tree {
   run(...stages) {
     const { status, stdout } = spawnSync(this.path('scripts/run-tests.sh'), ['build', ...stages], {
       encoding: 'utf8',
-      env: { PATH: process.env.PATH },
+      env: { PATH: process.env.PATH, ...this.env },
+      timeout: 120_000,
     });
     return { status, stdout, summary: stdout.trimEnd().split('\n').at(-1) };
   }
@@ -120,4 +126,28 @@ test('no file is rerun if more than five fail', (t) => {
   for (let i = 0; i < 6; i++) tree.nodeFile('live', `real${i}`, { failures: 1, spawns: true });
   const { status, summary } = tree.run('live');
   assert.deepEqual([status, summary, tree.runs('real0')], [1, '6 passed, 6 failed', 1]);
+});
+
+test('lint runs alongside later stages, and its failure fails the run', (t) => {
+  const tree = new Tree(t);
+  const script = '#!/bin/sh\nuntil [ -e test_stable.runs ]; do sleep 0.05; done\nexit 1\n';
+  writeFileSync(tree.path('scripts/lint.sh'), script, { mode: 0o755 });
+  tree.program('unit', 'test_stable', 'true');
+  const { status, stdout, summary } = tree.run('lint', 'unit');
+  assert.deepEqual([status, summary], [1, '1 passed, 1 failed']);
+  assert.match(stdout, /^failed: lint/m);
+});
+
+test('the summary waits for lint', (t) => {
+  const tree = new Tree(t);
+  writeFileSync(tree.path('scripts/lint.sh'), '#!/bin/sh\n', { mode: 0o755 });
+  assert.equal(tree.run('lint').summary, '1 passed, 0 failed');
+});
+
+test('slow Node files start first, and each file runs once', (t) => {
+  const tree = new Tree(t);
+  tree.env = { NODE_JOBS: '1' };
+  for (const name of ['avatars', 'fast', 'page']) tree.nodeFile('web', name, { failures: 0, spawns: false });
+  const { stdout } = tree.run('web');
+  assert.deepEqual(stdout.match(/\w+(?=\.test\.mjs)/g), ['page', 'avatars', 'fast']);
 });
