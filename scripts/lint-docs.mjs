@@ -1,20 +1,31 @@
-// Checks the Markdown pages against the tree: line lengths, links, names of files, limits and settings; that the files
-// exist that comments and scripts name; and that every log event, metric and setting an operator can meet is explained.
-// One line per problem; exit status 1 if there is any.
+// Checks the Markdown pages: line and page lengths, links, the index, test citations, and the names of files, limits and
+// settings. Also checks that files named in comments exist, and that every error, log event and metric is documented.
+// Prints one line per problem, and exits with status 1 if there are any.
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import { dirname, join, normalize } from 'node:path';
+import { basename, dirname, join, normalize } from 'node:path';
 
 const LINE_MAX = 120;
+const WORDS_MAX = 1800;
+const INDEX = 'docs/README.md';
+
 const git = (...args) => execFileSync('git', args, { encoding: 'utf8' }).split('\n').filter(Boolean);
 const read = (file) => readFileSync(file, 'utf8');
 const files = git('ls-files', '--cached', '--others', '--exclude-standard').filter(existsSync);
 const pages = files.filter((file) => file.endsWith('.md'));
 const sources = files.filter((file) => /\.[ch]$/.test(file) && !file.startsWith('tests/'));
 const code = sources.map(read).join('\n');
+const identifiers = new Set(code.match(/\b[A-Z]\w+/g));
 const problems = [];
 
-// ---- each page ----
+// A long topic is split over several pages that share a prefix, such as metrics.md and metrics-edge.md.
+function pagesOf(prefix) {
+  const found = pages.filter((page) => page.startsWith(prefix));
+  if (found.length === 0) problems.push(`${prefix}.md is missing`);
+  return found;
+}
+
+// ---- line lengths, links and names ----
 
 const anchor = (heading) =>
   heading
@@ -29,80 +40,97 @@ const anchors = (page) =>
 function checkLink(page, target) {
   const [path, fragment] = target.split('#');
   const file = path ? normalize(join(dirname(page), path)) : page;
-  if (!existsSync(file)) return `the link ${target} leads nowhere`;
+  if (!existsSync(file)) return `broken link: ${target}`;
   if (fragment && !anchors(file).includes(fragment)) return `${file} has no heading #${fragment}`;
 }
 
-// A name like store/kv/kv.c, tests/sim, edge/ws*.c or */serve.c: some file of the tree is it, or is in it.
+// A path such as store/kv/kv.c, tests/sim, edge/ws/ws*.c or */serve.c must match a file or folder.
 const tops = new Set(files.filter((file) => file.includes('/')).map((file) => file.split('/')[0]));
 function checkPath(name) {
   if (!tops.has(name.split('/')[0]) && !name.startsWith('*/')) return;
-  const pattern = new RegExp(`^${name.replace(/\/$/, '').replace(/\./g, '\\.').replace(/\*/g, '[^/]*')}(/|$)`);
-  if (!files.some((file) => pattern.test(file))) return `there is no ${name}`;
+  const pattern = new RegExp(`^${name.replace(/\/$/, '').replace(/\./g, '\\.').replace(/\*+/g, '[^/]*')}(/|$)`);
+  if (!files.some((file) => pattern.test(file))) return `no such file or folder: ${name}`;
 }
 
 function checkName(name) {
   if (/^[\w.*-]+\/[\w./*-]*$/.test(name)) return checkPath(name);
-  if (/^(EDGE|ROUTER|STORE|LINK|MESH)_[A-Z_]+$/.test(name) && !code.includes(`#define ${name} `))
-    return `there is no ${name} in the source`;
+  if (/^(EDGE|ROUTER|STORE|LINK|MESH)_[A-Z_]+$/.test(name) && !identifiers.has(name))
+    return `no such constant: ${name}`;
   if (/^(cluster|edge|router|store|log)\.(?!proto$)[a-z_]{2,}$/.test(name) && !code.includes(`"${name}"`))
-    return `there is no setting ${name}`;
+    return `no such setting: ${name}`;
 }
 
 for (const page of pages) {
   read(page)
     .split('\n')
     .forEach((line, i) => {
-      const say = (what) => what && problems.push(`${page}:${i + 1}: ${what}`);
-      if ([...line].length > LINE_MAX && !line.trimStart().startsWith('|')) say(`longer than ${LINE_MAX} characters`);
+      const report = (problem) => problem && problems.push(`${page}:${i + 1}: ${problem}`);
+      if ([...line].length > LINE_MAX && !line.trimStart().startsWith('|'))
+        report(`longer than ${LINE_MAX} characters`);
       for (const [, target] of line.matchAll(/\]\(([^)\s]+)\)/g))
-        if (!/^https?:/.test(target)) say(checkLink(page, target));
-      for (const [, name] of line.matchAll(/`([^`]+)`/g)) say(checkName(name));
+        if (!/^https?:/.test(target)) report(checkLink(page, target));
+      for (const [, name] of line.matchAll(/`([^`]+)`/g)) report(checkName(name));
     });
 }
 
-// ---- tests that pages name: `file`: `name`, `another name` ----
+// ---- the index and page lengths ----
 
-const tests = new Map(); // by the file's name; some folders have a file of the same name
+const docs = pages.filter((page) => page.startsWith('docs/') && page !== INDEX);
+const index = pagesOf(INDEX.replace('.md', '')).map(read).join('\n');
+for (const page of docs) {
+  if (!index.includes(`](${page.replace('docs/', '')})`)) problems.push(`${page}: is not linked from ${INDEX}`);
+  const text = page.startsWith('docs/reference/') ? read(page).replace(/^\|.*/gm, '') : read(page);
+  const words = text.split(/\s+/).filter((word) => /[\p{L}\p{N}]/u.test(word)).length;
+  if (words > WORDS_MAX) problems.push(`${page}: has ${words} words, and the limit is ${WORDS_MAX}; split the page`);
+}
+
+// ---- test citations, written as `file`: `name`, `another name` ----
+
+const CITATION = /`([\w.]+\.(?:c|mjs))`: ((?:`[^`]+`(?:, )?)+)/g;
+const tests = new Map(); // source text by base name; files with the same name are concatenated
 for (const file of files.filter((name) => /^tests\/.*(test_\w+\.c|\.test\.mjs)$/.test(name))) {
-  const name = file.split('/').at(-1);
-  tests.set(name, (tests.get(name) ?? '') + read(file));
+  tests.set(basename(file), (tests.get(basename(file)) ?? '') + read(file));
 }
 for (const page of pages) {
-  for (const [, file, names] of read(page).matchAll(/`([\w.]+\.(?:c|mjs))`: ((?:`[^`]+`(?:, )?)+)/g)) {
+  for (const [, file, names] of read(page).matchAll(CITATION)) {
     for (const [, name] of names.matchAll(/`([^`]+)`/g)) {
       if (!tests.get(file)?.includes(name)) problems.push(`${page}: ${file} has no test "${name}"`);
     }
   }
 }
-read('docs/security.md')
-  .split('\n')
-  .forEach((row, i, rows) => {
-    const inTable = /^\| what \| parley \| test \|$/.test(
-      rows.slice(0, i).findLast((line) => /^\| (what|who) \|/.test(line)) ?? '',
-    );
-    if (inTable && /^\| (?!what|who|---)/.test(row) && !/`[\w.]+\.(c|mjs)`: `|\| no test/.test(row))
-      problems.push(`docs/security.md:${i + 1}: neither a test nor why there is none`);
-  });
 
-// ---- limits.md: each limit stands in the header that its row names ----
-
-for (const row of read('docs/limits.md')
-  .split('\n')
-  .filter((line) => line.startsWith('| `'))) {
-  const cells = row.split('|');
-  if (cells.length !== 6) continue; // a table of something else
-  const headers = [...cells[4].matchAll(/`([^`]+\.h)`/g)]
-    .filter(([, name]) => existsSync(name))
-    .map(([, name]) => read(name))
-    .join('\n');
-  for (const [, name] of cells[1].matchAll(/`([A-Z_]+)`/g)) {
-    if (!headers.includes(`#define ${name} `))
-      problems.push(`docs/limits.md: the row of ${name} does not name its header`);
+// Every row of a coverage table cites a test.
+for (const page of pagesOf('docs/internals/test-coverage')) {
+  for (const [, rows] of read(page).matchAll(/^\|.*\| tests? \|\n.*\n((?:\|.*\n)+)/gim)) {
+    for (const row of rows.trim().split('\n'))
+      if (!row.match(CITATION)) problems.push(`${page}: cites no test in ${row}`);
   }
 }
 
-// ---- files that comments and scripts name ----
+// Pages for users name neither test files nor C tests.
+const cTests = new Set([...tests.values()].flatMap((text) => text.match(/(?<=^TEST\w*\()\w+(_\w+){3}/gm) ?? []));
+for (const page of pages.filter((name) => /^(README\.md|docs\/(?!internals\/))/.test(name))) {
+  for (const [name] of read(page).matchAll(/\w+(\.c\b|\.test\.mjs)?/g)) {
+    if (/^test_\w+\.c$|\.test\.mjs$/.test(name) || cTests.has(name))
+      problems.push(`${page}: cites the test ${name}; move it to docs/internals/test-coverage.md`);
+  }
+}
+
+// ---- limits: each row names the headers that define its constants ----
+
+for (const page of pagesOf('docs/reference/limits')) {
+  for (const [, limits, lastCell] of read(page).matchAll(/^\| (`[^|]*)\|[^|]*\|[^|]*\|([^|\n]*)\|$/gm)) {
+    const headers = [...lastCell.matchAll(/`([^`]+\.h)`/g)]
+      .filter(([, name]) => existsSync(name))
+      .map(([, name]) => read(name))
+      .join('\n');
+    for (const [, name] of limits.matchAll(/`([A-Z_]+)`/g)) {
+      if (!headers.includes(`#define ${name} `)) problems.push(`${page}: the row of ${name} does not name its header`);
+    }
+  }
+}
+
+// ---- files named in comments and scripts ----
 
 for (const file of files.filter((name) => /\.(c|h|mjs|js|sh|py|proto|mk)$|^Makefile$/.test(name))) {
   read(file)
@@ -111,42 +139,59 @@ for (const file of files.filter((name) => /\.(c|h|mjs|js|sh|py|proto|mk)$|^Makef
       for (const [, name] of line.matchAll(
         /(?<![\w./*$}-])((?:\w+|\*)\/[\w./*-]*\.(?:c|h|md|mjs|js|sh|py|proto))(?![\w*{])/g,
       )) {
-        const problem = /\.pb-c\.[ch]$/.test(name) ? undefined : checkPath(name);
+        const isExempt = /\.pb-c\.[ch]$/.test(name) || files.includes(`web/${name}`); // generated, or a URL of the web app
+        const problem = isExempt ? undefined : checkPath(name);
         if (problem) problems.push(`${file}:${i + 1}: ${problem}`);
       }
     });
 }
 
-// ---- what an operator can meet ----
+// ---- errors, log events and metrics ----
 
-function explained(page, what, names, least) {
-  const text = read(page);
-  for (const name of names)
-    if (!text.includes(`\`${name}\``)) problems.push(`${page}: does not explain the ${what} ${name}`);
-  if (names.size < least) problems.push(`scripts/lint-docs.mjs: only ${names.size} of the source's ${what}s are found`);
+// `minimum` detects a pattern below that no longer matches the source.
+function checkDocumented(prefix, kind, names, minimum, format = (name) => `\`${name}\``) {
+  const text = pagesOf(prefix).map(read).join('\n');
+  for (const name of names) {
+    if (!text.includes(format(name))) problems.push(`${prefix}.md: does not document the ${kind} ${name}`);
+  }
+  if (names.size < minimum) problems.push(`scripts/lint-docs.mjs: found only ${names.size} ${kind}s in the source`);
 }
 
-// mesh_log(LEVEL, EVENT, ...): both may be a choice of two.
+// Clients can receive the errors with codes from 1 to 499.
+const errors = new Map();
+for (const [, name, number] of read('mesh/fault.h').matchAll(/^ *FAULT_([A-Z_]+) = (\d+)/gm)) {
+  if (Number(number) > 0 && Number(number) < 500 && read('mesh/fault.c').includes(`"${name.toLowerCase()}"`))
+    errors.set(name.toLowerCase(), number);
+}
+checkDocumented(
+  'docs/reference/errors',
+  'error',
+  new Set(errors.keys()),
+  15,
+  (name) => `| ${errors.get(name)} | \`${name}\``,
+);
+
+// In mesh_log(LEVEL, EVENT, ...), both arguments may be conditional expressions.
 const events = new Set();
 for (const [, level, event] of code.matchAll(/\bmesh_log\(\s*([^,;]+),\s*([^,;]*"[^,;]+),/g)) {
   if (level !== 'MESH_DEBUG') for (const [, name] of event.matchAll(/"([a-z_]+)"/g)) events.add(name);
 }
-explained('docs/trouble.md', 'log event', events, 50);
+checkDocumented('docs/reference/log-events', 'log event', events, 50);
 
-// "parley_...", or a macro of the same file that puts the first part in front.
+// A metric name is either a "parley_..." literal, or a suffix to which a macro in the same file adds the prefix.
 const metrics = new Set();
 for (const text of sources.map(read)) {
   for (const [, name] of text.matchAll(/"(?:# HELP )?(parley_[a-z_]*[a-z])[" ]/g)) metrics.add(name);
   const prefix = text.match(/#define \w+\(\w+, \w+, \w+\).*"(parley_[a-z]+_)" \w/)?.[1];
   if (prefix) for (const [, name] of text.matchAll(/^\s+[A-Z]+\(\w+,\s*"([a-z_]+)",/gm)) metrics.add(prefix + name);
 }
-explained('docs/metrics.md', 'metric', metrics, 120);
+checkDocumented('docs/reference/metrics', 'metric', metrics, 120);
 
-// ---- alerts and boards ask for metrics that exist ----
+// ---- alerts and dashboards use only metrics that exist ----
 
 for (const file of files.filter((name) => name.startsWith('monitoring/'))) {
   for (const name of new Set(read(file).match(/\bparley_[a-z_]+/g)))
-    if (!metrics.has(name)) problems.push(`${file}: there is no metric ${name}`);
+    if (!metrics.has(name)) problems.push(`${file}: no such metric: ${name}`);
 }
 
 for (const problem of problems) console.error(problem);

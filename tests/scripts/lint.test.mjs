@@ -1,10 +1,10 @@
 // Plants bugs in a temporary copy of the tree and verifies that each checker reports them in each folder. The folders come
 // from `git ls-files`, so new ones are covered automatically.
-// By default cppcheck gets its bug in one source per folder, and the slow tsc test is left out. With LINT_TEST_FULL=1
-// (`make check-long`) cppcheck gets a bug in every source, and the tsc test runs.
+// By default cppcheck and clang-tidy get their bugs in one source per folder. With LINT_TEST_FULL=1 (`make check-long`) they
+// get them in every source, and the slow tests of tsc and clang's analyzer run too.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { appendFileSync, cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { appendFileSync, cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, test } from 'node:test';
@@ -23,7 +23,12 @@ const inEach = (folders, ...names) => folders.flatMap((folder) => names.map((nam
 
 const copy = mkdtempSync(join(tmpdir(), 'parley-lint-'));
 after(() => rmSync(copy, { recursive: true, force: true }));
-for (const file of files) cpSync(join(root, file), join(copy, file));
+// The copy shares the installed packages. Preserving the timestamps keeps npm-install.sh from reinstalling them.
+for (const file of files) cpSync(join(root, file), join(copy, file), { preserveTimestamps: true });
+for (const folder of ['scripts/lint', 'tests/client']) {
+  execFileSync('scripts/npm-install.sh', [folder], { cwd: root });
+  symlinkSync(join(root, folder, 'node_modules'), join(copy, folder, 'node_modules'));
+}
 
 const run = (command, args, input) =>
   spawnSync(command, args, {
@@ -34,21 +39,21 @@ const run = (command, args, input) =>
     env: { PATH: process.env.PATH, LINT_JOBS: process.env.LINT_JOBS },
   });
 
-// Runs lint.sh with only `tracked` in the index, which keeps it fast. All other files remain available as includes.
-function lint(tracked) {
+// Runs these steps of lint.sh with only `tracked` in the index, which keeps it fast. All other files remain available as includes.
+function lint(steps, tracked) {
   rmSync(join(copy, '.git'), { recursive: true, force: true });
   assert.equal(run('git', ['init', '-q']).status, 0);
   assert.equal(run('git', ['add', '--pathspec-from-file=-'], tracked.join('\n')).status, 0);
-  const { status, stdout, stderr } = run('scripts/lint.sh', []);
+  const { status, stdout, stderr } = run('scripts/lint.sh', steps);
   return { status, output: stdout + stderr };
 }
 
-const escape = (text) => text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');
+const escapeRegExp = (text) => text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');
 
 // `report` is a regular expression in which FILE stands for the path of the file.
 function assertReported(output, targets, report) {
   assert.ok(targets.length > 0, 'no file to plant the bug in');
-  const missed = targets.filter((file) => !new RegExp(report.replace('FILE', escape(file)), 'm').test(output));
+  const missed = targets.filter((file) => !new RegExp(report.replace('FILE', escapeRegExp(file)), 'm').test(output));
   assert.deepEqual(missed, [], `planted bug not reported in: ${missed.join(' ')}`);
 }
 
@@ -56,6 +61,8 @@ const OUT_OF_BOUNDS = 'int planted(void)\n{\n    int a[2] = { 0 };\n    return a
 const cFolders = foldersOf(matching(/\.[ch]$/));
 const productFolders = cFolders.filter((folder) => !/^tests(\/|$)/.test(folder));
 const layeredFolders = productFolders.filter((folder) => !/^examples(\/|$)/.test(folder));
+const javaScriptFolders = foldersOf(matching(/^(?!tests\/data\/).*\.(js|mjs|cjs|ts)$/));
+const docsFolders = foldersOf(matching(/^docs\/.*\.md$/));
 
 // The source with the most project includes is the most likely one to contain something that cppcheck cannot parse.
 const sources = matching(/\.c$/)
@@ -63,47 +70,94 @@ const sources = matching(/\.c$/)
   .sort((a, b) => b[1] - a[1])
   .map(([file]) => file);
 
-// Each row appends `bug` to its `targets`. lint.sh must print `report` for each target, and "lint: " followed by `failure`.
+// Each row appends `bug` to its `targets`. lint.sh must print `report` for each target, and `step` must fail.
 const checks = [
   {
     name: 'cppcheck',
     targets: isFull ? sources : onePerFolder(sources),
     bug: () => OUT_OF_BOUNDS,
     report: '^FILE:.*arrayIndexOutOfBounds',
-    failure: 'cppcheck',
+    step: 'cppcheck',
   },
   {
     name: 'clang-format',
     targets: inEach(cFolders, 'planted_format.c', 'planted_format.h'),
     bug: () => 'extern  int planted;\n',
     report: '^FILE:.*clang-format-violations',
-    failure: 'clang-format',
+    step: 'clang-format',
   },
   {
     name: 'shellcheck',
     targets: files.filter((file) => /\.(ba)?sh$/.test(file) || /^#!.*\b(ba)?sh\b/.test(read(file))),
     bug: () => 'planted() { cd "$1"; [ $2 = x ]; }\n',
     report: '^In FILE line \\d+:\\nplanted',
-    failure: 'shellcheck',
+    step: 'shellcheck',
+  },
+  {
+    name: 'clang-tidy',
+    targets: isFull ? sources : onePerFolder(sources),
+    bug: () => 'int planted_tidy(int a)\n{\n    return a && a;\n}\n',
+    report: '/FILE:.*misc-redundant-expression',
+    step: 'clang-tidy',
+  },
+  {
+    name: 'the check of clang warnings',
+    targets: isFull ? sources : onePerFolder(sources),
+    bug: () => 'unsigned planted_sign(int a)\n{\n    return a;\n}\n',
+    report: '/FILE:.*clang-diagnostic-sign-conversion',
+    step: 'clang-tidy',
+  },
+  {
+    name: "Biome's linter",
+    targets: inEach(javaScriptFolders, 'planted_lint.js'),
+    bug: () => 'const planted = 1;\n', // only a warning
+    report: '^FILE:.*noUnusedVariables',
+    step: 'biome',
+  },
+  {
+    name: "Biome's formatter",
+    targets: inEach(javaScriptFolders, 'planted_format.mjs'),
+    bug: () => 'export  const planted = 1;\n',
+    report: '^FILE format',
+    step: 'biome',
   },
   {
     name: 'the check of includes between folders',
     targets: inEach(layeredFolders, 'planted_layer.c', 'planted_layer.h'),
-    bug: () => '#include "forbidden/planted.h"\n',
-    report: '^FILE:1:#include "forbidden',
-    failure: 'rooms: .* includes',
+    bug: (file) => `#include "${dirname(file) === 'command' ? 'router' : 'command'}/planted"\n`,
+    report: '^FILE: must not include',
+    step: 'layout',
   },
   {
-    name: 'the check for include cycles',
-    targets: inEach(
-      cFolders.filter((folder) => /^(edge|router)(\/|$)/.test(folder)),
-      'planted_a.h',
-      'planted_b.h',
-    ),
-    bug: (file) => `#include "${dirname(file)}/planted_${file.endsWith('_a.h') ? 'b' : 'a'}.h"\n`,
-    reportedAs: (file) => file.replace(/\.h$/, ''),
-    report: '^FILE$',
-    failure: 'rooms: files of',
+    name: 'the check of the order within a table',
+    targets: inEach(['edge/common', 'edge/ws', 'mesh', 'mesh/conf', 'store', 'store/apply/model'], 'planted_order.h'),
+    bug: (file) =>
+      `#include "${{ edge: 'edge', mesh: 'mesh/link', store: 'store/recovery' }[file.split('/')[0]]}/planted"\n`,
+    report: '^FILE: must not include',
+    step: 'layout',
+  },
+  {
+    name: 'the check for folders without a row',
+    targets: inEach(['planted', 'edge/planted'], 'planted.h'),
+    bug: () => '',
+    reportedAs: dirname,
+    report: ': FILE/ has no row',
+    step: 'layout',
+  },
+  {
+    name: 'the check for header cycles',
+    targets: inEach(layeredFolders, 'planted_a_priv.h', 'planted_b_priv.h'),
+    bug: (file) => `#include "${dirname(file)}/planted_${file.endsWith('_a_priv.h') ? 'b' : 'a'}_priv.h"\n`,
+    report: '^header cycle:.* FILE',
+    step: 'layout',
+  },
+  {
+    name: 'the check for module cycles',
+    targets: inEach(layeredFolders, 'planted_a.c', 'planted_b.c'),
+    bug: (file) => `#include "${dirname(file)}/planted_${file.endsWith('_a.c') ? 'b' : 'a'}.h"\n`,
+    reportedAs: (file) => file.replace(/\.c$/, ''),
+    report: '^module cycle:.* FILE',
+    step: 'layout',
   },
   {
     name: 'the check of schema includes',
@@ -113,53 +167,112 @@ const checks = [
       'planted_schema.h',
     ),
     bug: () => '#include "store.pb-c.h"\n',
-    report: '^FILE:1:#include "store',
-    failure: 'rooms: store.proto',
+    report: '^FILE: must not use "store',
+    step: 'layout',
   },
   {
     name: 'the library wrapper check',
     targets: inEach(productFolders, 'planted_library.c', 'planted_library.h'),
     bug: () => '#include <histedit.h>\n',
-    report: '(^|is used in: )FILE$',
-    failure: 'door: libedit',
+    report: '^FILE: must not use <histedit',
+    step: 'layout',
   },
   {
     name: 'the clock check',
     targets: inEach(productFolders, 'planted_clock.c', 'planted_clock.h'),
     bug: () => '#define PLANTED time(NULL)\n',
-    report: '^FILE:1:#define PLANTED',
-    failure: 'clock',
+    report: '^FILE: must not use time',
+    step: 'layout',
+  },
+  {
+    name: 'the docs check of the index',
+    targets: inEach(docsFolders, 'planted_unlisted.md'),
+    bug: () => '# Planted\n',
+    report: '^FILE: is not linked',
+    step: 'docs',
+  },
+  {
+    name: 'the docs check of page lengths',
+    targets: inEach(docsFolders, 'planted_long.md'),
+    bug: () => 'word\n'.repeat(1801),
+    report: '^FILE: has 1801 words',
+    step: 'docs',
+  },
+  {
+    name: 'the docs check for test names in user pages',
+    targets: matching(/^(README|docs\/(?!internals\/).*)\.md$/),
+    bug: () => 'See `planted.test.mjs`.\n',
+    report: '^FILE: cites the test planted',
+    step: 'docs',
+  },
+  {
+    name: 'the docs check of test citations',
+    targets: matching(/^docs\/internals\/test-coverage.*\.md$/),
+    bug: () => '`test_mesh_conf.c`: `planted_test`\n',
+    report: '^FILE: test_mesh_conf.c has no test "planted_test"',
+    step: 'docs',
+  },
+  {
+    name: 'the docs check of limits',
+    targets: matching(/^docs\/reference\/limits.*\.md$/),
+    bug: () => '| `PLANTED_MAX` | 1 | rejected | `mesh/buf.h` |\n',
+    report: '^FILE: the row of PLANTED_MAX',
+    step: 'docs',
+  },
+  {
+    name: 'the docs check of log events and metrics',
+    targets: inEach(['mesh'], 'planted_event.h'),
+    bug: () => 'mesh_log(MESH_INFO, "planted_event", "parley_planted_total");\n',
+    report: 'the log event planted_event$[\\s\\S]*the metric parley_planted_total$',
+    step: 'docs',
   },
   {
     name: 'the docs check of links',
     targets: matching(/\.md$/),
     bug: () => '[planted](planted-link)\n',
     report: '^FILE:\\d+: .*planted-link',
-    failure: 'docs: ',
+    step: 'docs',
   },
   {
     name: 'the docs check of file names in comments',
     targets: onePerFolder(matching(/\.(c|h|js|mjs|py|proto)$/)),
     bug: () => `// ${join('docs', 'planted.md')}\n`,
-    isTracked: false, // lint-docs.mjs also reads untracked files
     report: '^FILE:\\d+: .*planted\\.md',
-    failure: 'docs: ',
+    step: 'docs',
   },
 ];
 
-let result; // one run of lint.sh serves all rows
+// One run of each step serves all of its rows. The files are restored afterwards, so that the steps do not interfere.
+const results = new Map();
 
-function lintWithAllBugs() {
-  for (const { targets, bug } of checks) for (const file of targets) appendFileSync(join(copy, file), bug(file));
-  return lint(checks.filter(({ isTracked = true }) => isTracked).flatMap(({ targets }) => targets));
+function lintWithBugs(step) {
+  const rows = checks.filter((row) => row.step === step);
+  const planted = rows.flatMap(({ targets }) => targets);
+  for (const { targets, bug } of rows) {
+    for (const file of targets) {
+      mkdirSync(dirname(join(copy, file)), { recursive: true });
+      appendFileSync(join(copy, file), bug(file));
+    }
+  }
+  const result = lint([step], planted);
+  for (const file of planted) {
+    if (files.includes(file)) cpSync(join(root, file), join(copy, file));
+    else rmSync(join(copy, file), { force: true });
+  }
+  return result;
 }
 
-for (const { name, targets, reportedAs = (file) => file, report, failure } of checks) {
+for (const { name, targets, reportedAs = (file) => file, report, step } of checks) {
   test(`${name} reaches every folder`, () => {
-    result ??= lintWithAllBugs();
-    assertReported(result.output, targets.map(reportedAs), report);
-    assert.ok(new RegExp(`^lint: ${failure}`, 'm').test(result.output), 'the report did not fail lint');
-    assert.equal(result.status, 1);
+    if (!results.has(step)) results.set(step, lintWithBugs(step));
+    const { status, output } = results.get(step);
+    assertReported(
+      output,
+      targets.map((file) => reportedAs(file)),
+      report,
+    );
+    assert.ok(output.includes(`lint: ${step} failed`), 'the report did not fail lint');
+    assert.equal(status, 1);
   });
 }
 
@@ -179,9 +292,11 @@ test('code that cppcheck cannot analyse fails lint', () => {
     ['planted_options.c', `${configurations}#ifdef OPTION_99\n${OUT_OF_BOUNDS}#endif\n`, 'arrayIndexOutOfBounds'],
   ];
   for (const [file, text] of cases) appendFileSync(join(copy, file), text);
-  const { output } = lint(cases.map(([file]) => file));
-  const findings = output.split(/^lint: /m).find((section) => section.startsWith('cppcheck')) ?? '';
-  for (const [file, , id] of cases) assertReported(findings, [file], `^FILE:.*${id}`);
+  const { output } = lint(
+    ['cppcheck'],
+    cases.map(([file]) => file),
+  );
+  for (const [file, , id] of cases) assertReported(output, [file], `^FILE:.*${id}`);
 });
 
 test('cppcheck follows calls across files', () => {
@@ -191,20 +306,29 @@ test('cppcheck follows calls across files', () => {
     'planted_caller.c': '#include "planted_call.h"\nint caller(void)\n{\n    return planted(0);\n}\n',
   };
   for (const [file, text] of Object.entries(planted)) appendFileSync(join(copy, file), text);
-  assertReported(lint(Object.keys(planted)).output, ['planted_callee.c'], '^FILE:.*ctunullpointer');
+  assertReported(lint(['cppcheck'], Object.keys(planted)).output, ['planted_callee.c'], '^FILE:.*ctunullpointer');
 });
 
-test('tsc reaches every source and declaration file of the JavaScript client', {
-  skip: !isFull && 'runs in make check-long',
-}, () => {
-  const targets = matching(/^web\/client\/.*\.(js|ts)$/);
+const slow = { skip: !isFull && 'runs in make check-long' };
+
+test("clang's analyzer follows paths through a function", slow, () => {
+  const text = 'int planted(int *p, int a)\n{\n    if (a) {\n        p = 0;\n    }\n    return *p;\n}\n';
+  appendFileSync(join(copy, 'planted_path.c'), text);
+  const { status, output } = lint(['clang-analyzer'], ['planted_path.c']);
+  assertReported(output, ['planted_path.c'], 'FILE:.*NullDereference');
+  assert.equal(status, 1);
+});
+
+test('tsc reaches every source and declaration file of the SDK, the web app and the scripts', slow, () => {
+  const targets = matching(/^(web\/.*\.(js|ts)|scripts\/.*\.mjs)$/);
   for (const file of targets) {
     appendFileSync(
       join(copy, file),
       file.endsWith('.ts') ? 'export type Planted = PlantedName;\n' : 'PlantedName();\n',
     );
   }
-  symlinkSync(join(root, 'tests/client/node_modules'), join(copy, 'tests/client/node_modules'));
-  const { stdout } = run(process.execPath, ['tests/client/node_modules/typescript/bin/tsc', '-p', 'tests/client']);
-  assertReported(stdout, targets, '^FILE\\(.*PlantedName');
+  const { status, output } = lint(['tsc'], targets);
+  const sdk = run(process.execPath, ['tests/client/node_modules/typescript/bin/tsc', '-p', 'tests/client']);
+  assertReported(output + sdk.stdout, targets, '^FILE\\(.*PlantedName');
+  assert.equal(status, 1);
 });

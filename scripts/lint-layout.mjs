@@ -1,0 +1,112 @@
+// Checks the C sources against the tables in docs/internals/source-layout.md: the dependency order of folders, include
+// cycles, and which files may use each schema, third-party library and the system clock.
+// Prints one line per problem, and exits with status 1 if there are any.
+import { execFileSync } from 'node:child_process';
+import { existsSync, readFileSync } from 'node:fs';
+import { basename, dirname } from 'node:path';
+
+const PAGE = 'docs/internals/source-layout.md';
+const SHARED_STATE = /^(core|state|\w+_state|\w+_priv)$/;
+
+const problems = [];
+const sources = new Map(
+  execFileSync('git', ['ls-files', '*.c', '*.h', ':!tests'], { encoding: 'utf8' })
+    .split('\n')
+    .filter(existsSync)
+    .map((file) => [file, readFileSync(file, 'utf8')]),
+);
+const includes = [...sources].flatMap(([file, text]) =>
+  [...text.matchAll(/^#include "([^"]+)"/gm)].map(([, header]) => ({ file, header })),
+);
+
+// Returns the tables whose first column has this heading. A table is a list of rows, a row is a list of cells, and a cell
+// is the list of its names in backticks.
+function tables(heading) {
+  const found = readFileSync(PAGE, 'utf8')
+    .split('\n\n')
+    .filter((block) => block.startsWith(`| ${heading} |`));
+  if (found.length === 0) problems.push(`${PAGE}: the table "${heading}" is missing`);
+  const names = (cell) => [...cell.matchAll(/`([^`]+)`/g)].map(([, name]) => name);
+  const cells = (row) => row.split('|').slice(1, -1).map(names);
+  return found.map((table) => table.trim().split('\n').slice(2).map(cells));
+}
+
+// In a glob, `*` matches within one path component and `**` matches across components.
+function matches(path, glob) {
+  const pattern = glob.replaceAll('.', '\\.').replace(/\*+/g, (stars) => (stars === '*' ? '[^/]*' : '.*'));
+  return new RegExp(`^${pattern}$`).test(path);
+}
+
+const matchesAny = (path, globs) => globs.some((glob) => matches(path, glob));
+const folderOf = (file) => `${dirname(file)}/`;
+
+function checkFolderOrder() {
+  const rows = tables('folder').flatMap((table) => table.map(([[folder], , also]) => ({ folder, also, table })));
+  const allowed = new Map(
+    rows.map(({ folder, also, table }, i) => [
+      folder,
+      rows
+        .slice(i)
+        .filter((below) => below.table === table || matchesAny(below.folder, [...also, 'mesh/**']))
+        .map((below) => below.folder),
+    ]),
+  );
+  for (const folder of new Set([...sources.keys()].map(folderOf))) {
+    if (!allowed.has(folder) && !folder.startsWith('examples/')) problems.push(`${PAGE}: ${folder} has no row`);
+  }
+  for (const { file, header } of includes) {
+    if (header.includes('/') && allowed.get(folderOf(file))?.includes(folderOf(header)) === false)
+      problems.push(`${file}: must not include ${header}; see the folder order in ${PAGE}`);
+  }
+}
+
+// Runs a depth-first search over `edges`, a list of [from, to] pairs, and reports one cycle per back edge.
+function reportCycles(kind, edges) {
+  const next = new Map();
+  for (const [from, to] of edges) next.set(from, (next.get(from) ?? new Set()).add(to));
+  const finished = new Set();
+  function visit(node, path) {
+    if (path.includes(node)) {
+      problems.push(`${kind} cycle: ${[...path.slice(path.indexOf(node)), node].join(' -> ')}`);
+    } else if (!finished.has(node)) {
+      for (const to of next.get(node) ?? []) visit(to, [...path, node]);
+      finished.add(node);
+    }
+  }
+  for (const node of next.keys()) visit(node, []);
+}
+
+function checkCycles() {
+  reportCycles(
+    'header',
+    includes.filter(({ file }) => file.endsWith('.h')).map(({ file, header }) => [file, header]),
+  );
+  const groups = tables('cycle in')
+    .flat()
+    .map(([[folder], modules]) => modules.map((name) => folder + name));
+  reportCycles(
+    'module',
+    includes
+      .map(({ file, header }) => [file, header].map((name) => name.slice(0, -'.c'.length)))
+      .filter(([from, to]) => from !== to && !SHARED_STATE.test(basename(from)) && !SHARED_STATE.test(basename(to)))
+      .filter(([from, to]) => !groups.some((group) => group.includes(from) && group.includes(to))),
+  );
+}
+
+function checkConfined(marker, globs) {
+  for (const [file, text] of sources) {
+    if (text.includes(marker) && !matchesAny(file, globs))
+      problems.push(`${file}: must not use ${marker}, which is only for ${globs.join(', ')}`);
+  }
+}
+
+checkFolderOrder();
+checkCycles();
+for (const [[schema], globs] of tables('schema').flat())
+  checkConfined(`"${schema.replace('.proto', '.pb-c.h')}"`, globs);
+for (const [, [marker], globs] of tables('library').flat()) checkConfined(marker, globs);
+for (const marker of ['clock_gettime', 'gettimeofday', 'time(NULL)', 'zclock_'])
+  checkConfined(marker, ['mesh/clock.c']);
+
+for (const problem of problems) console.error(problem);
+process.exit(problems.length > 0 ? 1 : 0);
