@@ -1,0 +1,20 @@
+// Checks that the generated settings and command references match the binary.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { generateDocs } from '../../scripts/generate-docs.mjs';
+import { parley } from '../lib/cluster.mjs';
+
+const pages = generateDocs(parley);
+
+test('the settings and command references are up to date', () => {
+  for (const [path, text] of pages)
+    assert.equal(readFileSync(path, 'utf8'), text, `${path} is out of date; run scripts/generate-docs.mjs`);
+});
+
+test('the settings reference has a described row for every setting', () => {
+  const settings = execFileSync(parley, ['config', 'defaults'], { encoding: 'utf8' }).match(/^ +\w+ = /gm);
+  const rows = [...pages.values()].join('').match(/^\| `\w+\.\w+` \| `.+` \| .+ \|$/gm);
+  assert.equal(rows.length, settings.length);
+});
