@@ -50,7 +50,7 @@ test('the errors of the README are those of the protocol and of index.d.ts', () 
         .filter(([, code]) => /^\d+$/.test(code)),
     );
   const [, table] = /### Errors\n([\s\S]*?)\n## /.exec(read('web/client/README.md'));
-  const [, ofServer] = /\n## Errors\n([\s\S]*?)\n## /.exec(read('docs/protocol.md'));
+  const [, ofServer] = /\n## Errors\n([\s\S]*?)\n## /.exec(read('docs/reference/errors.md'));
   const [, type] = /type ErrorName =([^;]*);/.exec(read('web/client/index.d.ts'));
   const unseen = ['hello_first', 'hello_twice', 'ack_beyond', 'resync']; // what a client would do wrong, or takes care of
   const told = rows(table);

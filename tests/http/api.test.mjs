@@ -1,4 +1,4 @@
-// The HTTP API as docs/http-api.md has it: its examples with curl, its errors, and /v1/openapi.json with validators that others keep.
+// The HTTP API as docs/reference/http-api.md has it: its examples with curl, its errors, and /v1/openapi.json with validators that others keep.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync, mkdtempSync, rmSync } from 'node:fs';
@@ -70,8 +70,8 @@ const pattern = (shown) =>
   );
 
 test('the examples of the page', () => {
-  const lines = readFileSync('docs/http-api.md', 'utf8')
-    .split('\n')
+  const lines = ['reference/http-api', 'reference/long-polling', 'guides/backend-api']
+    .flatMap((page) => readFileSync(`docs/${page}.md`, 'utf8').split('\n'))
     .map((line) => line.trim());
   const env = { ...process.env, URL: url, TOKEN: tokens.ann, KEY: key };
   let ran = 0;
@@ -347,7 +347,7 @@ test('all that frames can do has a path, or goes into a poll', async () => {
   const types = [...members.matchAll(/^ +\w+ (\w+) = \d+;/gm)].map(([, name]) => name.replace('_', '.'));
   assert.ok(types.length > 60);
   const { paths } = JSON.parse((await request(port, '/v1/openapi.json')).text);
-  const [, told] = /^- (`hello`.*?) are about a connection/ms.exec(readFileSync('docs/http-api.md', 'utf8'));
+  const [, told] = /^- (`hello`.*?) need a session/ms.exec(readFileSync('docs/reference/http-api.md', 'utf8'));
   const ofConnection = [...told.matchAll(/`([\w.]+)`/g)].map(([, type]) => type);
   assert.deepEqual(types.filter((type) => !paths[`/v1/${type}`]).sort(), ofConnection.sort());
 
