@@ -1,0 +1,104 @@
+#!/usr/bin/env node
+// Takes the README's screenshot of the web app. Starts a temporary `parley serve`, plays a conversation with
+// @parley/client, and opens it in Chromium.
+//
+// Run it from the repository root after `make` and `npm ci --prefix tests/web`. PARLEY and CHROMIUM select the binaries.
+//
+// usage: screenshot.mjs [FILE]
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { freePort, until } from '../tests/lib/cluster.mjs';
+import { Client } from '../web/client/node.js';
+
+const { chromium } = createRequire(new URL('../tests/web/', import.meta.url))('playwright-core');
+const NAMES = { ann: 'Ann Lee', bob: 'Bob Okafor', carla: 'Carla Ruiz', dev: 'Dev Patel', emma: 'Emma Berg' };
+
+const file = process.argv[2] ?? 'docs/images/web-app.png';
+const parley = process.env.PARLEY ?? 'build/release/parley';
+const executablePath = process.env.CHROMIUM ?? execFileSync('which', ['chromium'], { encoding: 'utf8' }).trim();
+const data = mkdtempSync(join(tmpdir(), 'parley-screenshot-'));
+const port = await freePort(0);
+const url = `http://127.0.0.1:${port}`;
+
+/** @param {string} user */
+const tokenOf = (user) => execFileSync(parley, ['token', user, '--data', data], { encoding: 'utf8' }).trim();
+
+/**
+ * Logs a user in and sets the display name.
+ * @param {[user: string, name: string]} entry
+ */
+async function connect([user, name]) {
+  const client = new Client({ url, user, token: () => tokenOf(user) });
+  await client.connect();
+  await client.setName(name);
+  return client;
+}
+
+/**
+ * Fills Ann's chat list.
+ * @param {Client[]} clients in the order of NAMES
+ * @returns {Promise<string>} the ID of the group to show
+ */
+async function playConversation([ann, bob, carla, dev, emma]) {
+  await dev.send({ to: 'ann', body: 'Can you review my pull request?' });
+  await ann.send({ to: 'dev', body: 'Done, looks good to me.' });
+  const lunch = await emma.createGroup('Lunch', ['ann', 'bob', 'dev']);
+  await emma.send({ chat: lunch.chat, body: 'Ramen at 12:30?' });
+  await dev.send({ chat: lunch.chat, body: 'Count me in' });
+  await ann.send({ to: 'carla', body: 'Do you have the new mockups?' });
+  await carla.send({ to: 'ann', body: 'Sending them after lunch' });
+
+  const { chat } = await ann.createGroup('App launch', ['bob', 'carla', 'dev']);
+  await ann.send({ chat, body: 'Are we still on track for Thursday?' });
+  const review = await bob.send({ chat, body: 'Yes. The iOS build passed review this morning.' });
+  for (const client of [ann, carla, dev]) await client.react(chat, review.seq, '❤️');
+  const notes = await carla.send({ chat, body: 'The release notes are ready. Who wants to proofread them?' });
+  await ann.send({ chat, body: 'I will, right after the stand-up.', replyTo: notes.seq });
+  const last = await dev.send({ chat, body: 'Android is rolling out to the beta group now.' });
+  for (const client of [bob, carla]) await client.read(chat, last.seq);
+  await ann.read(chat, last.seq);
+  return chat;
+}
+
+const server = spawn(parley, ['serve', '--data', data, '--port', String(port)], { stdio: 'ignore' });
+const exited = once(server, 'exit');
+/** @type {Client[]} */
+let clients = [];
+let browser;
+try {
+  await until('the server is ready', () =>
+    fetch(`${url}/healthz`).then(
+      (response) => response.ok,
+      () => false,
+    ),
+  );
+  clients = await Promise.all(Object.entries(NAMES).map(connect));
+  const chat = await playConversation(clients);
+
+  browser = await chromium.launch({ executablePath, args: ['--disable-gpu', '--disable-background-networking'] });
+  const page = await browser.newPage({ viewport: { width: 960, height: 640 }, locale: 'en-US', colorScheme: 'light' });
+  await page.goto(`${url}/#token=${tokenOf('ann')}`);
+  await page.locator('.chats button', { hasText: 'App launch' }).click();
+  await page.locator('.reaction').waitFor();
+  await page.mouse.move(0, 0);
+
+  const bob = clients[1];
+  bob.open(chat);
+  bob.typing(chat);
+  await page
+    .getByText(/typing/)
+    .first()
+    .waitFor();
+  await page.screenshot({ path: file });
+  console.log(file);
+} finally {
+  await browser?.close();
+  await Promise.all(clients.map((client) => client.close()));
+  server.kill('SIGTERM');
+  await exited;
+  rmSync(data, { recursive: true, force: true });
+}
