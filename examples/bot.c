@@ -1,4 +1,4 @@
-/* Answers every message that its user gets. usage: TOKEN=… bot URL */
+/* Replies to every message that its user receives. usage: TOKEN=… bot URL */
 #include <parley.h>
 #include <stdio.h>
 #include <stdlib.h>

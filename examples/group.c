@@ -1,4 +1,4 @@
-/* Makes a group. usage: TOKEN=… group URL NAME USER... */
+/* Creates a group. usage: TOKEN=… group URL NAME USER... */
 #include "client.pb-c.h"
 #include <parley.h>
 #include <stdio.h>
@@ -8,7 +8,7 @@ int main(int argc, char **argv)
 {
     parley *p = parley_open(&(parley_options){ .url = argv[1], .token = getenv("TOKEN"), .device = "group" });
     Client__ChatCreate group = CLIENT__CHAT_CREATE__INIT;
-    group.client_msg_id = group.name = argv[2]; /* the same id again makes no second group */
+    group.client_msg_id = group.name = argv[2]; /* reusing the ID makes a retry idempotent */
     group.members = argv + 3;
     group.n_members = argc > 3 ? (size_t)argc - 3 : 0;
     group.kind = CLIENT__CHAT_KIND__CHAT_KIND_GROUP;
@@ -20,9 +20,9 @@ int main(int argc, char **argv)
     const parley_event *e = NULL;
     while (id && (e = parley_next(p, 10000)) && e->request != id) {
     }
-    bool made = id && e && e->type == PARLEY_DONE;
-    puts(made ? e->chat : parley_error(p));
+    bool created = id && e && e->type == PARLEY_DONE;
+    puts(created ? e->chat : parley_error(p));
     free(bytes);
     parley_close(p);
-    return made ? 0 : 1;
+    return created ? 0 : 1;
 }

@@ -94,9 +94,12 @@ test('the header is good for C++, and for the strictest C', () => {
 });
 
 test('the bot of the page answers, and misses nothing while it is away', async () => {
-  const page = readFileSync('docs/c-library.md', 'utf8');
+  const page = readFileSync('docs/clients/c-library.md', 'utf8');
   const source = readFileSync('examples/bot.c', 'utf8');
-  assert.ok(page.includes(`\`\`\`c\n${source}\`\`\``), 'docs/c-library.md does not show examples/bot.c as it is');
+  assert.ok(
+    page.includes(`\`\`\`c\n${source}\`\`\``),
+    'docs/clients/c-library.md does not show examples/bot.c as it is',
+  );
   assert.ok(source.trim().split('\n').length <= 20);
   compile('examples/bot.c', 'bot');
   const start = () => run(join(dir, 'bot'), [url], { cwd: dir, env: { ...env, TOKEN: token('bot') }, stdio: 'ignore' });
@@ -117,9 +120,12 @@ test('the bot of the page answers, and misses nothing while it is away', async (
 });
 
 test('a request without a function of its own, as the page makes it', async () => {
-  const page = readFileSync('docs/c-library.md', 'utf8');
+  const page = readFileSync('docs/clients/c-library.md', 'utf8');
   const source = readFileSync('examples/group.c', 'utf8');
-  assert.ok(page.includes(`\`\`\`c\n${source}\`\`\``), 'docs/c-library.md does not show examples/group.c as it is');
+  assert.ok(
+    page.includes(`\`\`\`c\n${source}\`\`\``),
+    'docs/clients/c-library.md does not show examples/group.c as it is',
+  );
   execFileSync('protoc-c', [`--c_out=${dir}`, '-I', config('--variable=protodir')[0], 'client.proto']);
   const flags = execFileSync('pkg-config', ['--cflags', '--libs', 'libprotobuf-c'], { encoding: 'utf8' })
     .trim()
