@@ -1,0 +1,27 @@
+// Runs the @parley/client example of the top-level README against a real server.
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { run, until } from '../lib/cluster.mjs';
+import { Real } from './lib/real.mjs';
+
+const root = fileURLToPath(new URL('../..', import.meta.url));
+
+test('the README example has ten lines at most and prints the output shown', async (t) => {
+  const readme = readFileSync(`${root}/README.md`, 'utf8');
+  const [, program] = /```js\n(.*?)```/s.exec(readme);
+  const [, output] = /```text\n(.*?)```/s.exec(readme);
+  assert.ok(program.trimEnd().split('\n').length <= 10);
+
+  const real = await Real.up();
+  t.after(() => real.stop());
+  // In the repository root, Node resolves '@parley/client' through the top-level package.json.
+  const args = ['--input-type=module', '--eval', program.replace(':8090', `:${real.port}`)];
+  const child = run(process.execPath, args, { cwd: root, env: { ...process.env, TOKEN: real.token('ann') } });
+  t.after(() => child.kill());
+  let printed = '';
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', (bytes) => (printed += bytes));
+  await until('the example has printed its output', () => printed.length >= output.length);
+  assert.equal(printed, output);
+});
