@@ -1,5 +1,4 @@
-/* The table of close codes: edge/session/session.h names the code, edge/core/core.c looks up the text that the socket
- * is closed with. */
+/* The table of WebSocket close codes, and the mappings from faults to close codes and HTTP status codes. */
 #include "edge/common/close_codes.h"
 
 #include <stddef.h>
@@ -8,15 +7,15 @@
 
 static const edge_close_info closes[] = {
     { EDGE_CLOSE_TOO_BIG, "too_big", "message too big" },
-    { EDGE_CLOSE_MALFORMED, "malformed", "not this subprotocol" },
-    { EDGE_CLOSE_REPLACED, "replaced", "a newer session of this device" },
-    { EDGE_CLOSE_HELLO_TIMEOUT, "hello_timeout", "no hello in time" },
-    { EDGE_CLOSE_SILENT, "silent", "nothing heard for two and a half heartbeats" },
-    { EDGE_CLOSE_SLOW, "slow", "reading too slowly" },
-    { EDGE_CLOSE_FLOOD, "flood", "far beyond the rate limit" },
-    { EDGE_CLOSE_DRAINING, "draining", "this edge is going down" },
-    { EDGE_CLOSE_UNAUTHORIZED, "unauthorized", "token missing or not valid" },
-    { EDGE_CLOSE_TOKEN_EXPIRED, "token_expired", "the token has ended" },
+    { EDGE_CLOSE_MALFORMED, "malformed", "message does not match the subprotocol" },
+    { EDGE_CLOSE_REPLACED, "replaced", "replaced by a newer session of this device" },
+    { EDGE_CLOSE_HELLO_TIMEOUT, "hello_timeout", "timed out waiting for hello" },
+    { EDGE_CLOSE_SILENT, "silent", "nothing received for 2.5 heartbeat intervals" },
+    { EDGE_CLOSE_SLOW, "slow", "client reads too slowly" },
+    { EDGE_CLOSE_FLOOD, "flood", "rate limit exceeded repeatedly" },
+    { EDGE_CLOSE_DRAINING, "draining", "server is shutting down" },
+    { EDGE_CLOSE_UNAUTHORIZED, "unauthorized", "token is missing or invalid" },
+    { EDGE_CLOSE_TOKEN_EXPIRED, "token_expired", "token has expired" },
 };
 
 const edge_close_info *edge_close_get(uint16_t code)

@@ -1,10 +1,9 @@
-/* The words of `hello.features`: edge/handler/hello.c reads them into the session's bits, and edge/inbox/attach.c puts
- * the server's own into `welcome`. */
+/* Converts between feature names in `hello` and `welcome` and edge_feature bits. */
 #include "edge/common/features.h"
 
 #include <string.h>
 
-static char *const words[] = { "state", "edits", "requests" }; /* word i is bit i */
+static char *const words[] = { "state", "edits", "requests" }; /* name i corresponds to bit i */
 #define WORDS (sizeof words / sizeof *words)
 
 unsigned edge_features_read(const Client__Hello *hello)

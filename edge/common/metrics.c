@@ -1,40 +1,41 @@
-/* The names of the edge core's metrics; edge/serve.c prints them. */
+/* Prometheus names and help texts of the edge core's metrics. */
 #include "edge/common/metrics.h"
 
 #define C(stat, name, help) [stat] = { "parley_edge_" name, help, MESH_COUNTER, NULL }
 #define G(stat, name, help) [stat] = { "parley_edge_" name, help, MESH_GAUGE, NULL }
 #define CLOSED(stat, why)                                                                                              \
-    [stat] = { "parley_edge_closed_total", "Sockets this edge closed, by reason.", MESH_COUNTER, "reason=\"" why "\"" }
+    [stat] = { "parley_edge_closed_total", "Connections closed by this edge, by reason.", MESH_COUNTER,                \
+               "reason=\"" why "\"" }
 
 #define ADDRESS(stat, what)                                                                                            \
-    [stat] = { "parley_edge_address_limited_total", "Answered rate_limited: too much from one address, by reason.",    \
+    [stat] = { "parley_edge_address_limited_total", "Requests rejected by a per-IP rate limit, by reason.",            \
                MESH_COUNTER, "reason=\"" what "\"" }
 
 #define TENANT(stat, what)                                                                                             \
-    [stat] = { "parley_edge_tenant_limited_total", "Answered rate_limited: the tenant has its share, by reason.",      \
+    [stat] = { "parley_edge_tenant_limited_total", "Requests rejected by a per-tenant limit, by reason.",              \
                MESH_COUNTER, "reason=\"" what "\"" }
 
 #define DAY(stat, what)                                                                                                \
-    [stat] = { "parley_edge_day_limited_total", "Answered rate_limited: the user's day has no more of this.",          \
-               MESH_COUNTER, "reason=\"" what "\"" }
+    [stat] = { "parley_edge_day_limited_total", "Requests rejected by a daily quota, by reason.", MESH_COUNTER,        \
+               "reason=\"" what "\"" }
 
 #define TOOK(i, ms)                                                                                                    \
-    [EDGE_METRIC_TOOK + (i)] = { "parley_edge_answer_ms_bucket", "How long the mesh took for clients' requests, ms.",  \
+    [EDGE_METRIC_TOOK + (i)] = { "parley_edge_answer_ms_bucket", "Mesh response time for client requests, in ms.",     \
                                  MESH_HISTOGRAM, "le=\"" ms "\"" }
 
 static const mesh_ms bounds[EDGE_METRIC_BOUNDS - 1] = { 2, 5, 10, 25, 50, 100, 200, 500, 2000 };
 
 static const mesh_stat_info infos[EDGE_STATS] = {
-    G(EDGE_METRIC_SESSIONS, "sessions", "Open sockets."),
-    C(EDGE_METRIC_OPENED, "opened_total", "Sockets that were opened."),
-    C(EDGE_METRIC_HELLOS, "hellos_total", "Sessions with a good token."),
-    C(EDGE_METRIC_CALLS, "calls_total", "HTTP requests to /v1 that stand for one frame."),
-    C(EDGE_METRIC_POLLS, "polls_total", "HTTP requests to /v1/poll."),
-    C(EDGE_METRIC_REFUSED_TOKENS, "refused_tokens_total", "Tokens that were not accepted."),
-    C(EDGE_METRIC_FRAMES, "frames_total", "Frames from clients."),
-    C(EDGE_METRIC_MALFORMED, "malformed_total", "Frames from clients that could not be read."),
+    G(EDGE_METRIC_SESSIONS, "sessions", "Open sessions."),
+    C(EDGE_METRIC_OPENED, "opened_total", "Sessions opened."),
+    C(EDGE_METRIC_HELLOS, "hellos_total", "Sessions that presented a valid token."),
+    C(EDGE_METRIC_CALLS, "calls_total", "Single HTTP API requests to /v1."),
+    C(EDGE_METRIC_POLLS, "polls_total", "Long-polling requests."),
+    C(EDGE_METRIC_REFUSED_TOKENS, "refused_tokens_total", "Tokens rejected."),
+    C(EDGE_METRIC_FRAMES, "frames_total", "Frames received from clients."),
+    C(EDGE_METRIC_MALFORMED, "malformed_total", "Malformed frames received from clients."),
     C(EDGE_METRIC_ERRORS, "errors_total", "Error events sent to clients."),
-    C(EDGE_METRIC_LIMITED, "limited_total", "Frames over the rate limit."),
+    C(EDGE_METRIC_LIMITED, "limited_total", "Frames rejected by a rate limit."),
     ADDRESS(EDGE_METRIC_ADDRESS_HELLOS, "hellos"),
     ADDRESS(EDGE_METRIC_ADDRESS_TOKENS, "refused_tokens"),
     ADDRESS(EDGE_METRIC_ADDRESS_PASSWORDS, "passwords"),
@@ -44,48 +45,49 @@ static const mesh_stat_info infos[EDGE_STATS] = {
     DAY(EDGE_METRIC_DAY_LOOKUPS, "lookups"),
     DAY(EDGE_METRIC_DAY_CHATS, "new_chats"),
     DAY(EDGE_METRIC_DAY_PEOPLE, "invitations"),
-    C(EDGE_METRIC_BUSY, "busy_total", "Client requests refused because their shard has too much to do."),
+    C(EDGE_METRIC_BUSY, "busy_total", "Client requests rejected because of overload."),
     C(EDGE_METRIC_REQUESTS, "requests_total", "Client requests sent to routers."),
-    G(EDGE_METRIC_WAITING, "requests_waiting", "Client requests without an answer."),
-    C(EDGE_METRIC_EXPIRED, "requests_expired_total", "Client requests without an answer in time."),
-    C(EDGE_METRIC_LOST, "requests_lost_total", "Client requests whose router went away."),
-    C(EDGE_METRIC_LATE, "late_answers_total", "Answers to requests that are over."),
-    C(EDGE_METRIC_POSTPONED, "reads_postponed_total", "Reads that waited for their client to take what is queued."),
-    C(EDGE_METRIC_MESH_MALFORMED, "mesh_malformed_total", "Messages from routers that make no sense here."),
+    G(EDGE_METRIC_WAITING, "requests_waiting", "Client requests waiting for a response."),
+    C(EDGE_METRIC_EXPIRED, "requests_expired_total", "Client requests that timed out."),
+    C(EDGE_METRIC_LOST, "requests_lost_total", "Client requests that failed because their router went down."),
+    C(EDGE_METRIC_LATE, "late_answers_total", "Responses to requests that are no longer pending."),
+    C(EDGE_METRIC_POSTPONED, "reads_postponed_total", "Reads postponed because the client's send queue was full."),
+    C(EDGE_METRIC_MESH_MALFORMED, "mesh_malformed_total", "Invalid or unexpected messages from routers."),
     C(EDGE_METRIC_PUSHED, "pushed_total", "Inbox entries forwarded to clients."),
-    C(EDGE_METRIC_DUPLICATES, "duplicates_total", "Inbox entries that had been forwarded before."),
-    C(EDGE_METRIC_STRAYS, "strays_total", "Inbox entries for a session that is gone, attaching, starved or elsewhere."),
-    C(EDGE_METRIC_GAPS, "gaps_total", "Inbox entries that came too early: attached again."),
-    C(EDGE_METRIC_STUCK, "stuck_total", "Sessions whose last entry did not come: attached again."),
-    C(EDGE_METRIC_UNHEARD, "unheard_total", "Sessions that their router named no more: attached again."),
-    C(EDGE_METRIC_STARVED, "starved_total", "Sessions whose queue was full."),
+    C(EDGE_METRIC_DUPLICATES, "duplicates_total", "Inbox entries dropped as duplicates."),
+    C(EDGE_METRIC_STRAYS, "strays_total", "Inbox entries dropped because the session is not attached to that router."),
+    C(EDGE_METRIC_GAPS, "gaps_total", "Re-attaches caused by a gap in the inbox entries."),
+    C(EDGE_METRIC_STUCK, "stuck_total", "Re-attaches caused by an inbox entry that never arrived."),
+    C(EDGE_METRIC_UNHEARD, "unheard_total", "Re-attaches because the router stopped reporting the session."),
+    C(EDGE_METRIC_STARVED, "starved_total", "Times that delivery paused because a send queue was full."),
     C(EDGE_METRIC_ATTACHES, "attaches_total", "Attach requests sent."),
-    C(EDGE_METRIC_ATTACH_RETRIES, "attach_retries_total", "Attach requests refused or without an answer in time."),
+    C(EDGE_METRIC_ATTACH_RETRIES, "attach_retries_total", "Attach requests that were rejected or timed out."),
     C(EDGE_METRIC_RESYNCS, "resyncs_total", "Resync events sent."),
     C(EDGE_METRIC_ACKS, "acks_total", "Inbox acks sent to routers."),
     C(EDGE_METRIC_STATE_PUSHED, "state_pushed_total", "State events sent to clients."),
-    C(EDGE_METRIC_STATE_OLD, "state_old_total", "News of a user's state that a session had already."),
-    C(EDGE_METRIC_STATE_READS, "state_reads_total", "Pages of users' state asked for, because news were missing."),
-    C(EDGE_METRIC_HINTS, "hints_total", "Hints sent to clients: who types, how many have read."),
-    C(EDGE_METRIC_HINTS_DROPPED, "hints_dropped_total", "Hints that clients did not get because they read too slowly."),
-    C(EDGE_METRIC_HINTS_LATE, "hints_late_total",
-      "Frames of hints that came twice, too late or from an earlier router."),
-    C(EDGE_METRIC_HINTS_MISSED, "hints_missed_total", "Frames of hints before which one was missing: asked again."),
-    G(EDGE_METRIC_WATCHED, "watched", "People at whom clients look, each counted once."),
-    C(EDGE_METRIC_WATCHES, "watches_total", "Questions to routers about people at whom a client looks."),
-    C(EDGE_METRIC_PRESENCE, "presence_total", "How a person is, told to a client."),
-    G(EDGE_METRIC_EPOCH, "ring_epoch", "Epoch of the ring in force."),
-    C(EDGE_METRIC_BEFORE_ASKED, "before_asked_total", "Messages about which a hook was asked before."),
-    C(EDGE_METRIC_BEFORE_CHANGED, "before_changed_total", "Of these, those that it has changed."),
-    C(EDGE_METRIC_BEFORE_REFUSED, "before_refused_total", "Of these, those that it has refused."),
-    C(EDGE_METRIC_BEFORE_FAILED, "before_failed_total",
-      "Of these, those without an answer that could be read in time."),
-    C(EDGE_METRIC_BEFORE_DEFAULT, "before_default_total", "Messages of which before_default has decided."),
-    G(EDGE_METRIC_BEFORE_WAITING, "before_waiting", "Messages that wait for the hook."),
-    G(EDGE_METRIC_BEFORE_FAILING, "before_failing", "1: the hook does not answer, and before_default decides."),
-    G(EDGE_METRIC_BEFORE_FAILS_FROM, "before_fails_from_time_seconds", "Since when it has not answered; 0: it does."),
-    G(EDGE_METRIC_BEFORE_OK_AT, "before_answer_time_seconds", "When the hook last answered; 0: never."),
-    G(EDGE_METRIC_BEFORE_MS, "before_answer_ms", "How long its answers take."),
+    C(EDGE_METRIC_STATE_OLD, "state_old_total", "User state updates that the session already had."),
+    C(EDGE_METRIC_STATE_READS, "state_reads_total", "Pages of user state read to recover missing updates."),
+    C(EDGE_METRIC_HINTS, "hints_total", "Hints (typing indicators and read counts) sent to clients."),
+    C(EDGE_METRIC_HINTS_DROPPED, "hints_dropped_total", "Hints dropped because the client reads too slowly."),
+    C(EDGE_METRIC_HINTS_LATE, "hints_late_total", "Hint frames dropped as duplicate, out of order or stale."),
+    C(EDGE_METRIC_HINTS_MISSED, "hints_missed_total", "Gaps in hint frames, each causing a resubscription."),
+    G(EDGE_METRIC_WATCHED, "watched", "Distinct users whose presence clients subscribe to."),
+    C(EDGE_METRIC_WATCHES, "watches_total", "Presence subscription requests sent to routers."),
+    C(EDGE_METRIC_PRESENCE, "presence_total", "Presence updates sent to clients, counted per user."),
+    G(EDGE_METRIC_EPOCH, "ring_epoch", "Epoch of the current hash ring."),
+    C(EDGE_METRIC_BEFORE_ASKED, "before_asked_total", "Messages submitted to the moderation webhook."),
+    C(EDGE_METRIC_BEFORE_CHANGED, "before_changed_total", "Messages changed by the moderation webhook."),
+    C(EDGE_METRIC_BEFORE_REFUSED, "before_refused_total", "Messages rejected by the moderation webhook."),
+    C(EDGE_METRIC_BEFORE_FAILED, "before_failed_total", "Moderation webhook calls that failed or timed out."),
+    C(EDGE_METRIC_BEFORE_DEFAULT, "before_default_total", "Messages decided by before_default."),
+    G(EDGE_METRIC_BEFORE_WAITING, "before_waiting", "Messages waiting for the moderation webhook."),
+    G(EDGE_METRIC_BEFORE_FAILING, "before_failing",
+      "1 while the moderation webhook is down and before_default applies."),
+    G(EDGE_METRIC_BEFORE_FAILS_FROM, "before_fails_from_time_seconds",
+      "Unix time when the moderation webhook began to fail; 0 if it works."),
+    G(EDGE_METRIC_BEFORE_OK_AT, "before_answer_time_seconds",
+      "Unix time of the last valid moderation response; 0 if none."),
+    G(EDGE_METRIC_BEFORE_MS, "before_answer_ms", "Moving average of the moderation webhook's response time."),
     CLOSED(EDGE_METRIC_CLOSED_REPLACED, "replaced"),
     CLOSED(EDGE_METRIC_CLOSED_HELLO, "hello_timeout"),
     CLOSED(EDGE_METRIC_CLOSED_SILENT, "silent"),
@@ -119,7 +121,7 @@ void edge_metrics_took(mesh_stats *stats, mesh_ms took)
     while (first < EDGE_METRIC_BOUNDS - 1 && took > bounds[first]) {
         first++;
     }
-    for (unsigned i = first; i < EDGE_METRIC_BOUNDS; i++) { /* each row counts those below, too */
+    for (unsigned i = first; i < EDGE_METRIC_BOUNDS; i++) { /* Prometheus buckets are cumulative */
         mesh_stats_add(stats, EDGE_METRIC_TOOK + i, 1);
     }
     mesh_stats_add(stats, EDGE_METRIC_TOOK_SUM, (uint64_t)took);

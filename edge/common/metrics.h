@@ -1,11 +1,11 @@
-/* edge/common/metrics.h: what the edge core counts; metrics.c has the names that /metrics shows. */
+/* Metrics of the edge core. metrics.c has their Prometheus names and help texts. */
 #ifndef EDGE_METRICS_H
 #define EDGE_METRICS_H
 
 #include "mesh/clock.h"
 #include "mesh/stats.h"
 
-#define EDGE_METRIC_BOUNDS 10 /* of the time that an answer took */
+#define EDGE_METRIC_BOUNDS 10 /* buckets of the response time histogram */
 
 typedef enum edge_metrics {
     EDGE_METRIC_SESSIONS,
@@ -75,13 +75,13 @@ typedef enum edge_metrics {
     EDGE_METRIC_CLOSED_DRAINING,
     EDGE_METRIC_CLOSED_TOKEN,
     EDGE_METRIC_CLOSED_OTHER,
-    EDGE_METRIC_TOOK, /* a histogram: the first of EDGE_METRIC_BOUNDS */
+    EDGE_METRIC_TOOK, /* the first of the EDGE_METRIC_BOUNDS histogram buckets */
     EDGE_METRIC_TOOK_SUM = EDGE_METRIC_TOOK + EDGE_METRIC_BOUNDS,
     EDGE_METRIC_TOOK_COUNT,
     EDGE_STATS
 } edge_metrics;
 
 mesh_stats *edge_metrics_new(void);
-void edge_metrics_took(mesh_stats *stats, mesh_ms took); /* an answer of the mesh */
+void edge_metrics_took(mesh_stats *stats, mesh_ms took); /* records one mesh response time */
 
 #endif

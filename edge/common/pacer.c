@@ -1,4 +1,4 @@
-/* Says how many clients may be told something now, for edge/presence/hints.c and edge/presence/presence.c. */
+/* Limits how many clients get a presence update or hint in one batch. */
 #include "edge/common/pacer.h"
 
 #include "mesh/num.h"

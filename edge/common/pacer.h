@@ -1,5 +1,5 @@
-/* edge/common/pacer.h: news for many clients go out in portions. One frame of a router may concern thousands of them:
- * writing to all at once would hold up messages. */
+/* Paces the fan-out of presence updates and hints. One frame from a router can affect thousands of clients, and writing
+ * to all of them at once would delay messages, so they are served in batches. */
 #ifndef EDGE_PACER_H
 #define EDGE_PACER_H
 
@@ -7,16 +7,16 @@
 
 #include "mesh/clock.h"
 
-#define EDGE_PACER 32    /* clients that are told something in ... */
-#define EDGE_PACER_MS 10 /* ... this time; */
-#define EDGE_PORTIONS 20 /* or, if that is more, one in so many of those who wait */
+#define EDGE_PACER 32    /* minimum batch size, in clients */
+#define EDGE_PACER_MS 10 /* interval between batches */
+#define EDGE_PORTIONS 20 /* a batch serves at least 1/EDGE_PORTIONS of the waiting clients */
 
-typedef struct edge_pacer { /* {0} at first */
-    mesh_ms next;           /* when the next one begins */
-    size_t left;            /* of this one */
+typedef struct edge_pacer { /* initialize with {0} */
+    mesh_ms next;           /* start of the next batch */
+    size_t left;            /* clients that the current batch can still serve */
 } edge_pacer;
 
-/* So many are waiting: how many of them are told now? The others are at portion->next. */
+/* Returns how many of the `waiting` clients to serve now. For the others, call again at portion->next. */
 size_t edge_pacer_take(edge_pacer *portion, size_t waiting, mesh_ms now);
 
 #endif

@@ -1,10 +1,10 @@
-/* The names of all time zones, for edge/serve.c. Without them every well-formed name is taken, and a push node goes by
- * UTC for those that it does not find. */
+/* Loads time zone names from tzdata. Without the file, every well-formed name is accepted, and push nodes fall back to
+ * UTC for names that they cannot resolve. */
 #include "edge/common/timezones.h"
 
 #include "mesh/file.h"
 
-/* The name that the line defines, with a NUL behind it; NULL: it defines none. */
+/* Returns the name that the line defines, NUL-terminated in place, or NULL if it defines none. */
 static char *name_in(char *line)
 {
     if (line[0] == 'Z' && line[1] == ' ') {

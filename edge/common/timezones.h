@@ -1,20 +1,18 @@
-/* edge/common/timezones.h: the names of all time zones. edge/serve.c reads them when it starts, because the core reads
- * no files.
- */
+/* The set of valid time zone names. edge/serve.c loads it at startup, because the core does no file I/O. */
 #ifndef EDGE_TIMEZONES_H
 #define EDGE_TIMEZONES_H
 
 #include "mesh/table.h"
 
 #define EDGE_TIMEZONES_FILE "/usr/share/zoneinfo/tzdata.zi"
-#define EDGE_TIMEZONES_FILE_MAX (1u << 20) /* bytes; it has 110,000 */
+#define EDGE_TIMEZONES_FILE_MAX (1u << 20) /* bytes; the file has about 110,000 */
 
 typedef struct edge_timezones {
     mesh_buf text;
-    mesh_table *names; /* NULL: the file is not there, or has none */
+    mesh_table *names; /* NULL if the file is missing or defines no zones */
 } edge_timezones;
 
-/* Source: zic(8). A zone is a line "Z NAME ...", another name for one is "L ZONE NAME". */
+/* Loads the names from a file in zic(8) format: "Z NAME ..." defines a zone, and "L ZONE NAME" an alias. */
 void edge_timezones_open(edge_timezones *zones, const char *path);
 void edge_timezones_close(edge_timezones *zones);
 

@@ -1,5 +1,4 @@
-/* The buckets of rate limits: edge/core/core.c takes from a session's for each frame, edge/limit/rate_user.c from a
- * user's. */
+/* Token bucket, used by the rate limits per session, user and tenant and by the limit on login attempts. */
 #include "edge/common/token_bucket.h"
 
 #include <assert.h>
@@ -13,9 +12,9 @@ bool edge_token_bucket_has(edge_token_bucket *limit, int64_t rate, int64_t burst
                            uint32_t *after_ms)
 {
     assert(rate > 0 && burst > 0);
-    /* The time of a turn can be earlier than the time of input that was handled during it. */
+    /* A turn's timestamp can be earlier than that of input handled during the turn. */
     now = now > limit->at ? now : limit->at;
-    /* rate per second is exactly rate thousandths per millisecond */
+    /* `rate` requests per second equals `rate` thousandths per millisecond. */
     int64_t full = burst * 1000;
     mesh_ms passed = now - limit->at;
     limit->level = passed >= 2 * full / rate + 1 ? full : limit->level + passed * rate;

@@ -1,4 +1,5 @@
-/* edge/common/token_bucket.h: a token bucket in thousandths of a request. Source: RFC 2697, section 3. */
+/* Token bucket for rate limiting (RFC 2697, section 3). Levels and costs are in thousandths of a request; rate and
+ * burst are in whole requests. */
 #ifndef EDGE_TOKEN_BUCKET_H
 #define EDGE_TOKEN_BUCKET_H
 
@@ -6,22 +7,22 @@
 
 #include "mesh/clock.h"
 
-#define EDGE_TOKEN_BUCKET_REQUEST 1000 /* thousandths one request costs */
-#define EDGE_TOKEN_BUCKET_ACK 100      /* a tenth: a device that receives many messages acks often */
+#define EDGE_TOKEN_BUCKET_REQUEST 1000 /* cost of an ordinary request */
+#define EDGE_TOKEN_BUCKET_ACK 100      /* cost of an ack; low because a busy device acks often */
 
 typedef struct edge_token_bucket {
-    int64_t level; /* thousandths left */
-    mesh_ms at;    /* the time of level */
+    int64_t level; /* remaining balance; can be negative */
+    mesh_ms at;    /* when level was last updated */
 } edge_token_bucket;
 
-void edge_token_bucket_init(edge_token_bucket *limit, int64_t burst, mesh_ms now); /* full */
-/* Does a bucket that gains rate requests a second up to burst requests have cost thousandths? A full one has enough for
- * everything. False: there will be enough in *after_ms (at least 1). */
+void edge_token_bucket_init(edge_token_bucket *limit, int64_t burst, mesh_ms now); /* starts full */
+/* Refills the bucket at `rate` requests per second, up to `burst`, and returns whether it covers `cost`. A full bucket
+ * covers any cost. On false, *after_ms (at least 1) is the time until it does. */
 bool edge_token_bucket_has(edge_token_bucket *limit, int64_t rate, int64_t burst, int64_t cost, mesh_ms now,
                            uint32_t *after_ms);
-/* Take cost thousandths, also those that are not there: the level falls to minus burst requests at most. */
+/* Deducts cost even if the balance is too low. The balance never falls below -burst requests. */
 void edge_token_bucket_pay(edge_token_bucket *limit, int64_t burst, int64_t cost);
-/* Both. False: nothing was taken. */
+/* Deducts cost if the bucket covers it. Otherwise returns false and sets *after_ms. */
 bool edge_token_bucket_take(edge_token_bucket *limit, int64_t rate, int64_t burst, int64_t cost, mesh_ms now,
                             uint32_t *after_ms);
 

@@ -1,7 +1,5 @@
-/* HTTP requests to /v1: edge/http/http_conn.c brings one by way of edge/serve.c, the frame it stands for goes the way
- * of every frame (edge/core/dispatch.c), and the answer is taken out of the session's queue here. Polls go on to
- * edge/core/long_poll.c.
- */
+/* HTTP API requests: authenticates and parses them, dispatches them like WebSocket frames, and builds the HTTP response
+ * from the session's send queue. Long polls are passed to edge/core/long_poll.c. */
 #include "edge/core/api_request.h"
 
 #include <stdlib.h>
@@ -62,7 +60,7 @@ bool edge_api_request_knows(edge_core *core, mesh_slice token, uint64_t address,
     return good;
 }
 
-/* ---- sessions of requests ---- */
+/* ---- closed connections ---- */
 
 void edge_api_request_gone(edge_core *core, uint64_t caller, mesh_time now, mesh_out *out)
 {
@@ -72,30 +70,31 @@ void edge_api_request_gone(edge_core *core, uint64_t caller, mesh_time now, mesh
     }
     edge_http_session_await(core, s, 0);
     if (s->web->polls && s->state != EDGE_HELLO) {
-        s->web->until = now.mono + EDGE_LONG_POLL_GAP_MS; /* as after an answer that was lost */
+        s->web->until = now.mono + EDGE_LONG_POLL_GAP_MS; /* treat it like a lost response */
         edge_session_schedule(core, s);
     } else {
         edge_core_closed(core, s->id, now, out);
     }
 }
 
-/* ---- a call ---- */
+/* ---- single requests ---- */
 
 static void take_request(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_request *call,
                          const Client__Request *request)
 {
     edge_request_class kind = edge_request_types_get(request->body_case)->request_class;
     if (kind == EDGE_REQUEST_CONNECTION) {
-        edge_session_error(turn, core, s, 0, FAULT_UNKNOWN_TYPE, "this is about a connection: use /v1/poll");
+        edge_session_error(turn, core, s, 0, FAULT_UNKNOWN_TYPE,
+                           "This request needs a WebSocket or long polling (/v1/poll).");
     } else if (kind == EDGE_REQUEST_WRITE && call->get) {
-        edge_session_error(turn, core, s, 0, FAULT_INVALID, "a change must be sent by POST");
+        edge_session_error(turn, core, s, 0, FAULT_INVALID, "This request changes data and must be sent with POST.");
         s->web->status = 405;
     } else {
         edge_dispatch(turn, core, s, request);
     }
 }
 
-/* NULL: it is none, and was answered. */
+/* Parses the request. If it is malformed, responds with an error and returns NULL. */
 static const Client__Request *parse(const mesh_turn *turn, edge_core *core, edge_session *s,
                                     const edge_api_request *call, edge_json_as *as)
 {
@@ -110,14 +109,14 @@ static const Client__Request *parse(const mesh_turn *turn, edge_core *core, edge
     return request;
 }
 
-/* The same for a user's token, which is good for that user alone. */
+/* Like parse, for a user token: `as` may name only the token's own user. */
 static const Client__Request *parse_own(const mesh_turn *turn, edge_core *core, edge_session *s,
                                         const edge_api_request *call)
 {
     edge_json_as as = { NULL, NULL };
     const Client__Request *request = parse(turn, core, s, call, &as);
     if (request != NULL && as.user != NULL && strcmp(as.user, mesh_qid_bare(s->user)) != 0) {
-        edge_session_error(turn, core, s, 0, FAULT_DENIED, "as: only an API key may act for other users");
+        edge_session_error(turn, core, s, 0, FAULT_DENIED, "as: only an API key can act for other users");
         return NULL;
     }
     return request;
@@ -154,7 +153,7 @@ static void take_by_token(const mesh_turn *turn, edge_core *core, edge_session *
     }
 }
 
-/* Does it make a message, whose sender's name only the user's store knows? */
+/* Whether the request may create an entry that needs the sender's display name from the user's store. */
 static bool bears_name(const edge_session *s, const Client__Request *request)
 {
     edge_right right = edge_request_types_permissions(request);
@@ -165,8 +164,9 @@ static void take_by_key(const mesh_turn *turn, edge_core *core, edge_session *s,
 {
     edge_json_as as = { NULL, NULL };
     const edge_api_key *key = edge_api_key_request_key(turn, core, s);
-    if (key != NULL && !call->get && call->query.size > 0) { /* an `as` there would be overlooked */
-        edge_session_error(turn, core, s, 0, FAULT_INVALID, "a POST has its fields in the body, not in the URL");
+    if (key != NULL && !call->get && call->query.size > 0) { /* an `as` in the query would be silently ignored */
+        edge_session_error(turn, core, s, 0, FAULT_INVALID,
+                           "A POST request must have its fields in the body, not in the URL.");
         return;
     }
     const Client__Request *request = key != NULL ? parse(turn, core, s, call, &as) : NULL;
@@ -227,7 +227,7 @@ mesh_err edge_api_request_take(edge_core *core, const edge_api_request *call, me
     return !call->get && is_name(call, "poll") ? edge_long_poll_take(&turn, core, call) : take_call(&turn, core, call);
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 static unsigned status_of_close(uint16_t code)
 {
@@ -264,14 +264,14 @@ static const char *type_of(const edge_session *s)
                                        : "application/json";
 }
 
-/* The last answer of a poll, once more. */
+/* Repeats the last response of a long-polling session. */
 static void answer_again(edge_session *s, edge_reply *reply)
 {
     *reply = (edge_reply){ .caller = s->web->caller, .status = 200, .type = type_of(s) };
     mesh_buf_put(&reply->body, s->web->kept.data, s->web->kept.size);
 }
 
-/* Give what is queued for s to whoever waits for it. */
+/* Moves the queued events of s into the response to its open request. */
 static void answer(const mesh_turn *turn, edge_core *core, edge_session *s, edge_reply *reply)
 {
     edge_web *web = s->web;
@@ -320,7 +320,7 @@ bool edge_api_request_next(edge_core *core, mesh_time now, mesh_out *out, edge_r
             edge_core_closed(core, s->id, now, out);
         } else if (tells) {
             edge_session_schedule(core, s);
-            edge_core_wrote(core, s->id, 0, now, out); /* there is room in the queue again */
+            edge_core_wrote(core, s->id, 0, now, out); /* the queue is empty now */
         }
         if (tells) {
             return true;

@@ -1,30 +1,30 @@
-/* edge/core/api_request.h: HTTP requests to /v1 at the edge's core. Each is one of two things:
+/* Entry points of the core for HTTP requests to /v1. There are two kinds:
  *
- *   a call   POST /v1/send, GET /v1/history?chat=…: one frame of the client protocol, and its answer. It gets a session
- *            of its own (EDGE_ASKING) that has a user, but no device and no inbox, and ends with the answer.
- *   a poll   POST /v1/poll: the frames of a WebSocket in both directions, for those whose network lets no WebSocket
- *            through. It belongs to an ordinary session, whose socket is one request after the other
- * (edge/core/long_poll.h).
+ * - A single request, such as POST /v1/send or GET /v1/history?chat=..., is one frame of the client protocol. It gets
+ *   its own session (EDGE_ASKING), which has a user but no device or inbox and ends with the response.
+ * - A long poll, POST /v1/poll, carries frames in both directions for clients that cannot use a WebSocket. Successive
+ *   polls share one ordinary session (edge/core/long_poll.h). GET /v1/events is the receive-only variant
+ *   (edge/core/sse.h).
  *
- * GET /v1/events is a poll of those who only read (edge/core/sse.h).
- *
- * The shell gives each request a number, `caller`, and finds its connection by it when the answer comes. Every request
- * is answered, unless the shell says that its connection is gone. */
+ * The I/O layer gives each request an ID, `caller`, and uses it to find the connection for the response. Every request
+ * gets a response, unless the I/O layer reports that its connection has closed. */
 #ifndef EDGE_API_REQUEST_H
 #define EDGE_API_REQUEST_H
 
 #include "edge/session/http_types.h"
 #include "edge/session/session.h"
 
-/* Is this a good token? Then more than EDGE_HELLO_FRAME_MAX may follow. address: as in edge_api_request. */
+/* Returns whether the token or API key is valid. Only then may the body exceed EDGE_HELLO_FRAME_MAX. address is as in
+ * edge_api_request. */
 bool edge_api_request_knows(edge_core *core, mesh_slice token, uint64_t address, mesh_time now);
-/* Errors: MESH_FULL no more sessions are taken here; there will be no answer. */
+/* Handles a request. Returns MESH_FULL if the edge accepts no more sessions; the request then gets no response. */
 MESH_MUST mesh_err edge_api_request_take(edge_core *core, const edge_api_request *call, mesh_time now, mesh_out *out);
-/* The next answer; false: there is none now. Once per turn until it is false. */
+/* Gets the next response. Call this in every turn until it returns false. */
 bool edge_api_request_next(edge_core *core, mesh_time now, mesh_out *out, edge_reply *reply);
-void edge_api_request_gone(edge_core *core, uint64_t caller, mesh_time now, mesh_out *out); /* nobody waits any more */
+/* Reports that the connection of a request has closed. */
+void edge_api_request_gone(edge_core *core, uint64_t caller, mesh_time now, mesh_out *out);
 
-/* The answer to a request that the core does not get. detail NULL: the fault's own message. */
+/* Builds the error response for a request that never reaches the core. A NULL detail selects the default message. */
 void edge_api_request_refuse(uint32_t fault, const char *detail, edge_reply *reply);
 
 #endif

@@ -1,8 +1,5 @@
-/* The door of the edge core: the shell (serve.c, ws.c, ws_out.c) brings sockets and frames, and the files below decide.
- * Messages of the mesh and the time come to core_mesh.c.
- *
- * A request:  edge_core_input -> dispatch.c -> handle_message.c -> pending.c -> mesh_out.
- * Its answer: edge_core_message -> response.c -> session.c -> the session's queue -> next_ready, pending, wrote. */
+/* Creates and configures the edge core, and implements its entry points for client connections. core_mesh.c has those
+ * for mesh messages and timers. edge/session/core_state.h shows the path of a request. */
 #include "edge/core/core.h"
 
 #include <assert.h>
@@ -34,7 +31,7 @@
 #include "mesh/log.h"
 #include "mesh/num.h"
 
-/* out: NULL where the API has none. Refusing a socket and draining send nothing to the mesh. */
+/* out is NULL for entry points that send nothing to the mesh: rejecting input and draining. */
 static mesh_turn turn_of(const edge_core *core, mesh_time now, mesh_out *out)
 {
     return (mesh_turn){ now, out, core->arena };
@@ -204,7 +201,7 @@ void edge_core_set_address(edge_core *core, edge_session_id session, uint64_t ad
     edge_session_find(core, session)->address = address;
 }
 
-/* False: the frame is over the limit and was answered. */
+/* Applies the session's frame rate limit. Over the limit, responds with an error and returns false. */
 static bool within_rate(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, bool cheap)
 {
     uint32_t after_ms;
@@ -216,7 +213,7 @@ static bool within_rate(const mesh_turn *turn, edge_core *core, edge_session *s,
     return false;
 }
 
-/* Answer a frame that makes no sense. */
+/* Responds to a malformed frame. */
 static void refuse(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, uint32_t fault,
                    const char *detail)
 {
@@ -257,7 +254,8 @@ void edge_core_input(edge_core *core, edge_session_id session, mesh_slice bytes,
             continue;
         }
         if (n >= EDGE_FRAMES_PER_MESSAGE) {
-            refuse(&turn, core, s, id, FAULT_MALFORMED, "too many frames in one message: the rest was not read");
+            refuse(&turn, core, s, id, FAULT_MALFORMED,
+                   "Too many frames in one WebSocket message; the rest were ignored.");
             break;
         }
         frame.size -= reader.rest.size;
@@ -283,7 +281,7 @@ void edge_core_refuse(edge_core *core, edge_session_id session, uint32_t fault, 
 
 static void log_end(const edge_session *s, mesh_time now)
 {
-    /* sockets that never said hello may be many, and HTTP requests: for them only at level debug */
+    /* Unauthenticated sessions and single HTTP requests can be numerous, so they are logged at debug level. */
     mesh_log(s->device != NULL ? MESH_INFO : MESH_DEBUG, "session_ended",
              "session=%016" PRIx64 " user=%s device=%s reason=%s ms=%" PRId64, s->id, s->user, s->device,
              s->state == EDGE_CLOSED ? edge_close_get(s->close_code)->name : "left", now.mono - s->opened_at);
@@ -347,7 +345,7 @@ void edge_core_drain(edge_core *core, mesh_time now)
     }
 }
 
-/* ---- what the shell writes ---- */
+/* ---- output ---- */
 
 bool edge_core_next_ready(edge_core *core, edge_session_id *session_p)
 {

@@ -1,5 +1,5 @@
-/* The mesh's side of the edge core: edge/serve.c brings what routers send, links that come and go, and the time; the
- * files below decide. The sockets' side is edge/core/core.c. */
+/* Entry points of the edge core for messages from routers, link state changes and timers. core.c has those for client
+ * connections. */
 #include <inttypes.h>
 
 #include "edge/common/metrics.h"
@@ -27,7 +27,7 @@ static void take_ring(const mesh_turn *turn, edge_core *core, const Mesh__Ring *
         return;
     }
     if (mesh_ring_set(core->ring, ring) != MESH_OK) {
-        return; /* every router sends each ring: most are known */
+        return; /* every router sends each ring, so most are duplicates */
     }
     mesh_stats_set(core->stats, EDGE_METRIC_EPOCH, mesh_ring_epoch(core->ring));
     for (size_t i = 0; i < mesh_conf_nodes(core->conf); i++) {
@@ -113,7 +113,7 @@ void edge_core_down(edge_core *core, mesh_peer peer, mesh_time now, mesh_out *ou
 void edge_core_up(edge_core *core, mesh_peer peer, uint64_t boot, mesh_time now, mesh_out *out)
 {
     if (core->up[peer]) {
-        edge_core_down(core, peer, now, out); /* restarted: it knows neither sessions nor requests */
+        edge_core_down(core, peer, now, out); /* the router restarted and lost its sessions and requests */
     }
     core->up[peer] = true;
     edge_attach_up(core, peer);

@@ -32,12 +32,12 @@ static bool authorize(const edge_ctx *ctx, const Client__Request *request)
     if (missing == EDGE_RIGHT_NONE) {
         return true;
     }
-    char why[96] = "this token is read_only: it changes nothing that others see";
+    char why[96] = "This token is read_only and cannot change anything that other users see.";
     bool only_key = ((unsigned)missing & EDGE_RIGHTS_USER) == 0;
     if (ctx->session->by_key) {
-        (void)snprintf(why, sizeof why, "this API key lacks the right `%s`", edge_api_right_name(missing));
+        (void)snprintf(why, sizeof why, "This API key lacks the `%s` permission.", edge_api_right_name(missing));
     } else if (only_key) {
-        (void)snprintf(why, sizeof why, "%sonly with an API key that has the right `%s`",
+        (void)snprintf(why, sizeof why, "%srequires an API key with the `%s` permission",
                        request->body_case == CLIENT__REQUEST__BODY_SEND ? "ts_ms: " : "", edge_api_right_name(missing));
     }
     edge_ctx_error(ctx, FAULT_DENIED, why);
@@ -51,7 +51,7 @@ void edge_dispatch(const mesh_turn *turn, edge_core *core, edge_session *s, cons
     if (s->state == EDGE_HELLO && request->body_case != CLIENT__REQUEST__BODY_HELLO) {
         edge_ctx_error(&ctx, FAULT_HELLO_FIRST, NULL);
     } else if (request->id == 0 && (type->flags & EDGE_REQUEST_ID_OPTIONAL) == 0) {
-        edge_ctx_error(&ctx, FAULT_INVALID, "id: must be above 0 for a request with an answer");
+        edge_ctx_error(&ctx, FAULT_INVALID, "id: must be greater than 0 for a request that has a response");
     } else if (authorize(&ctx, request)) {
         edge_dispatch_to_handler(&ctx, request);
     }

@@ -1,6 +1,5 @@
-/* Polls: edge/core/api_request.c brings one, its first frame says which session it belongs to, and its other frames go
- * the way of every frame (edge/core/core.c). What the session is sent goes back with the answer, by
- * edge/core/api_request.c. */
+/* Long polling: resumes or creates the session for a poll, and passes its frames to edge_core_input.
+ * edge/core/api_request.c builds the response. */
 #include "edge/core/long_poll.h"
 
 #include <inttypes.h>
@@ -39,20 +38,20 @@ void edge_long_poll_sign(const mesh_turn *turn, edge_core *core, edge_session *s
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_POLLED;
     event.polled = &polled;
-    if (!web->events) { /* their id says it */
+    if (!web->events) { /* server-sent events carry this in their event ID */
         edge_session_put(turn, core, s, &event);
     }
     web->had[web->answers & 1] = (edge_had){ s->has_cursor, s->era, s->forwarded, s->state_seq };
 }
 
-/* ---- which session a poll belongs to ---- */
+/* ---- finding the session of a poll ---- */
 
 static bool is_events(const edge_api_request *call)
 {
     return call->get;
 }
 
-/* Did the last answer that the client names come, or the one before? And has the client all of it? */
+/* Whether hello acknowledges the last response or the one before it, with a cursor that matches that response. */
 static bool is_next(const edge_session *s, const Client__Hello *hello)
 {
     const edge_web *web = s->web;
@@ -71,8 +70,7 @@ static bool is_next(const edge_session *s, const Client__Hello *hello)
            ((s->features & EDGE_FEATURE_STATE) == 0 || cursor->state_seq == had->state_seq);
 }
 
-/* The session that goes on with this poll; NULL: there is none here, or the client does not have all that it was sent.
- */
+/* Returns the session that this poll resumes, or NULL if it is not on this edge or the client has missed events. */
 static edge_session *find_last(const mesh_turn *turn, edge_core *core, const Client__Hello *hello,
                                const edge_api_request *call)
 {
@@ -89,20 +87,19 @@ static edge_session *find_last(const mesh_turn *turn, edge_core *core, const Cli
     return goes_on && edge_hello_renew(turn, core, s, token) ? s : NULL;
 }
 
-/* The caller gets a session of its own, which is told of the fault and ends. */
+/* Responds to a poll with an error, using a temporary session. */
 static void refuse(const mesh_turn *turn, edge_core *core, const edge_api_request *call, uint32_t fault,
                    uint32_t after_ms)
 {
     edge_session_error_after(turn, core, edge_http_session_open(turn, core, call), 0, fault, after_ms);
 }
 
-/* False: the poll was refused. */
+/* Resumes s with this poll. Returns false if the poll was rejected. */
 static bool go_on(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__Hello *hello,
                   const edge_api_request *call)
 {
     uint32_t after_ms;
-    if (hello->attempt != 0 &&
-        hello->attempt < s->web->attempt) { /* the client has given this one up, and sent another */
+    if (hello->attempt != 0 && hello->attempt < s->web->attempt) { /* the client has already sent a newer poll */
         refuse(turn, core, call, FAULT_REPLACED, 0);
         return false;
     }
@@ -117,7 +114,7 @@ static bool go_on(const mesh_turn *turn, edge_core *core, edge_session *s, const
     if (before.caller != 0) {
         refuse(turn, core, &before, FAULT_REPLACED, 0);
     }
-    s->web->attempt = hello->attempt; /* s->attempt stays: routers know the session by it */
+    s->web->attempt = hello->attempt; /* s->attempt is unchanged: routers identify the session by it */
     s->web->again = hello->last->answer != s->web->answers;
     if (!s->web->again) {
         mesh_buf_fini(&s->web->kept);
@@ -139,11 +136,11 @@ static edge_session *begin(const mesh_turn *turn, edge_core *core, const edge_ap
     return s;
 }
 
-/* Pass the frames on to the core, and wait for what comes of them. */
+/* Handles the frames of a poll and starts waiting for events. */
 static void take_frames(const mesh_turn *turn, edge_core *core, edge_session *s, mesh_slice frames)
 {
     edge_core_input(core, s->id, frames, turn->now, turn->out);
-    if (s->state == EDGE_HELLO) { /* the first frame was something else, or there was none */
+    if (s->state == EDGE_HELLO) { /* the poll did not begin with a valid hello */
         if (edge_sendq_size(&s->queue) == 0) {
             edge_session_error(turn, core, s, 0, FAULT_HELLO_FIRST, NULL);
         }

@@ -1,5 +1,5 @@
-/* How a request ends: edge/core/core.c brings the router's answer, the time or the loss of the router, and the client
- * gets its event by edge/session/session.c; answers to attaches go on to edge/inbox/attach.c. */
+/* Completes pending mesh requests. A response goes to the request's on_response callback, if it has one, and is
+ * otherwise converted to a client event. Responses to attaches go to edge/inbox/attach.c. */
 #include "edge/core/response.h"
 
 #include <assert.h>
@@ -164,21 +164,21 @@ static void put_erased(const edge_ctx *ctx, const Mesh__EraseTold *from)
     edge_ctx_reply(ctx, &event);
 }
 
-/* What the client is told of a fault, beside its code. "": nothing more. */
+/* Returns a specific error message for the fault, or "" to use the default. */
 static const char *detail_of(const mesh_turn *turn, const Mesh__Fault *fault)
 {
     if (strcmp(fault->detail, FAULT_DETAIL_BLOCKED) == 0) {
-        return "You have blocked this person.";
+        return "You have blocked this user.";
     }
     if (strcmp(fault->detail, FAULT_DETAIL_LATE) == 0) {
-        return "It is too late to change this message.";
+        return "The time limit for changing this message has passed.";
     }
     if (strcmp(fault->detail, FAULT_DETAIL_BEGUN) == 0) {
-        return "ts_ms: people have written here already, and old messages come before new ones";
+        return "ts_ms: history cannot be imported into a chat that already has new messages";
     }
     if (fault->code == FAULT_NO_SUCH_USER && fault->n_users == 1 && mesh_qid_valid(fault->users[0])) {
         char *text = mesh_arena_alloc(turn->arena, MESH_QID_MAX + 32);
-        (void)snprintf(text, MESH_QID_MAX + 32, "There is no such user: %s.", edge_client_event_bare(fault->users[0]));
+        (void)snprintf(text, MESH_QID_MAX + 32, "User %s does not exist.", edge_client_event_bare(fault->users[0]));
         return text;
     }
     return "";
@@ -200,7 +200,7 @@ static void put_fault(const edge_ctx *ctx, const Mesh__Fault *fault)
     }
 }
 
-/* The user's tokens are revoked, but nobody has acted as this user yet. */
+/* Responds to a revocation that succeeded for a user who has never been registered. */
 static void put_never_came(const edge_ctx *ctx)
 {
     Client__Done done = CLIENT__DONE__INIT;
@@ -256,7 +256,7 @@ static void put_answer(const edge_ctx *ctx, const Mesh__Msg *msg)
     }
 }
 
-/* r has not left the edge, and does not: its client is told to send it again. */
+/* Cancels the unsent request r. The client gets FAULT_UNAVAILABLE and retries. */
 static void keep_back(const mesh_turn *turn, edge_core *core, edge_request *r)
 {
     edge_session *s = r->session;
@@ -308,7 +308,7 @@ void edge_response_take(const mesh_turn *turn, edge_core *core, mesh_peer from, 
     edge_session *s = r->session;
     bool fault = msg->body_case == MESH__MSG__BODY_FAULT;
     bool attach = edge_pending_is_attach(r);
-    const bool was_unsent = r->unsent; /* this is about the message that it copies */
+    const bool was_unsent = r->unsent; /* if so, msg is the source of a forwarded message */
     if (r->peer != from || (!fault && msg->body_case != (was_unsent ? MESH__MSG__BODY_PAGE : r->answer)) ||
         (attach && !fault && msg->attached->session != s->id)) {
         mesh_stats_add(core->stats, EDGE_METRIC_MESH_MALFORMED, 1);
@@ -350,8 +350,8 @@ void edge_response_expire(const mesh_turn *turn, edge_core *core)
 
 void edge_response_lost(const mesh_turn *turn, edge_core *core, mesh_peer peer)
 {
-    /* An error event may close its session, which removes further requests from the list that is walked here. So all
-     * lost requests are removed first, and then answered. */
+    /* Sending an error can close a session, which removes its other requests from this list. So remove all lost
+     * requests first, and respond afterwards. */
     struct lost {
         edge_session *session;
         uint64_t id;
@@ -377,7 +377,7 @@ void edge_response_marked(edge_core *core, const edge_media_named *named, mesh_t
 {
     const mesh_turn turn = { now, out, core->arena };
     edge_request *r = edge_pending_find(core, named->corr);
-    if (r != NULL && r->named > 0 && --r->named == 0) { /* else it has ended, or more has to come */
+    if (r != NULL && r->named > 0 && --r->named == 0) { /* otherwise the request has ended or has more files to mark */
         mesh_arena_reset(core->arena);
         edge_pending_release(&turn, core, r->session);
     }

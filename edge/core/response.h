@@ -1,4 +1,4 @@
-/* edge/core/response.h: how requests to the mesh end: with an answer, without one in time, or with their router. */
+/* Completes pending mesh requests when a response arrives, the request times out, or its router goes down. */
 #ifndef EDGE_RESPONSE_H
 #define EDGE_RESPONSE_H
 
@@ -7,12 +7,12 @@
 
 void edge_response_take(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__Msg *msg, size_t size);
 void edge_response_expire(const mesh_turn *turn, edge_core *core);
-/* Answer unavailable to all clients whose requests wait for peer; edge/inbox/attach.h takes care of the attaches. */
+/* Fails all client requests pending at peer with FAULT_UNAVAILABLE. edge/inbox/attach.h handles pending attaches. */
 void edge_response_lost(const mesh_turn *turn, edge_core *core, mesh_peer peer);
 
-/* It is marked, so its message can leave. */
+/* Called when an attachment was marked as in use. Sends its message once all attachments are marked. */
 void edge_response_marked(edge_core *core, const edge_media_named *named, mesh_time now, mesh_out *out);
-/* It cannot be marked, so its message does not leave: its client is told to send it again. */
+/* Called when marking an attachment failed. The message is not sent, and the client gets FAULT_UNAVAILABLE. */
 void edge_response_not_marked(edge_core *core, const edge_media_named *named, mesh_time now, mesh_out *out);
 
 #endif

@@ -1,5 +1,5 @@
-/* The end of a session, for all who know it: edge/session/session.c calls it when a session is closed, edge/core/core.c
- * when its socket is gone. */
+/* Session teardown in two steps: mesh activity stops when the session is closed, and its memory is freed when the
+ * connection has closed. */
 #include "edge/core/session_cleanup.h"
 
 #include <stdlib.h>
@@ -20,7 +20,7 @@
 #include "edge/session/http_session.h"
 #include "edge/upstream/pending.h"
 
-/* Take s out of all that waits for the mesh. */
+/* Cancels the requests, subscriptions and attach of s. */
 static void leave_mesh(edge_core *core, edge_session *s)
 {
     edge_auth_gate_drop(core, s);

@@ -1,5 +1,5 @@
-/* What is due: edge/core/core.c calls it each turn, and it closes sessions, asks them to reconnect or has
- * edge/inbox/attach.c attach them again. The times checked here are those that edge/session/session.c schedules. */
+/* Handles the session deadlines that are due in this turn. The conditions here must match the deadlines that
+ * edge_session_schedule computes. */
 #include "edge/core/session_timeout.h"
 
 #include "edge/api/api_users.h"

@@ -1,5 +1,4 @@
-/* Server-sent events: edge/core/long_poll.c asks here what the request says, and edge/core/api_request.c has the answer
- * put into its form. */
+/* Server-sent events: converts the request to a long poll, and the poll's response to an event stream. */
 #include "edge/core/sse.h"
 
 #include <inttypes.h>
@@ -41,7 +40,7 @@ void edge_sse_put_hello(const mesh_turn *turn, const edge_api_request *call, mes
     Client__Request *request;
     event_id id;
     if (edge_json_call(hello, true, call->query, (mesh_slice){ 0 }, turn->arena, &request, NULL, &error) != MESH_OK) {
-        mesh_buf_puts(out, "{}"); /* malformed, and answered so */
+        mesh_buf_puts(out, "{}"); /* an invalid frame, so that the client gets an error */
         return;
     }
     if (read_id(call->last_event, &id)) {

@@ -1,22 +1,21 @@
-/* edge/core/sse.h: server-sent events, for those who only read: GET /v1/events?device=… (WHATWG HTML, section 9.2).
+/* Server-sent events (SSE) for receive-only clients: GET /v1/events?device=... (WHATWG HTML, section 9.2).
  *
- * They are a poll in other clothes (edge/core/long_poll.h). An answer is a stream of events that ends, and every client
- * of this kind then comes again by itself, with the id of the last event (Last-Event-ID). This id is the cursor with
- * what `hello.last` says. So nothing is kept here either, any edge will do, and an answer counts as received when the
- * next request names it. */
+ * SSE is built on long polling (edge/core/long_poll.h). Each response is a finite event stream, after which the client
+ * reconnects automatically and sends the last event ID in Last-Event-ID. That ID encodes the cursor and `hello.last`.
+ * Any edge can therefore serve the next request, which also acknowledges the previous response. */
 #ifndef EDGE_SSE_H
 #define EDGE_SSE_H
 
 #include "edge/session/http_types.h"
 #include "edge/session/session.h"
 
-#define EDGE_SSE_ID_MAX 120  /* bytes of Last-Event-ID; a longer one is as none */
-#define EDGE_SSE_RETRY_MS 10 /* a client waits so long before it comes again; unless it is told so, seconds */
+#define EDGE_SSE_ID_MAX 120  /* a longer Last-Event-ID is ignored */
+#define EDGE_SSE_RETRY_MS 10 /* reconnect delay sent to clients, whose default is seconds */
 
-/* Append the poll's `hello` that this request stands for. */
+/* Appends the `hello` frame that is equivalent to this request. */
 void edge_sse_put_hello(const mesh_turn *turn, const edge_api_request *call, mesh_buf *out);
-/* Make a stream of events of the answer's frames. A refusal for now becomes one that says when to come again: whatever
- * is not 200 would end the client. */
+/* Converts the frames in reply to an event stream. A temporary error (429 or 503) becomes a 200 response with a retry
+ * delay, because SSE clients stop reconnecting after any other status. */
 void edge_sse_wrap(const edge_session *s, edge_reply *reply);
 
 #endif

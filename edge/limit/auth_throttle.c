@@ -1,5 +1,4 @@
-/* Limits of addresses: edge/handler/hello.c and edge/api/api_key_request.c ask here before they look at a token,
- * edge/api/login.c before it has a password compared. */
+/* Per-IP rate limits on hellos, rejected tokens and password attempts. */
 #include "edge/limit/auth_throttle.h"
 
 #include <stdlib.h>
@@ -33,7 +32,7 @@ void edge_auth_throttle_fini(edge_core *core)
     free(core->known_tokens);
 }
 
-/* False: s was told to come back. */
+/* Responds with rate_limited and returns false if the address is over the limit. */
 static bool allow(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, edge_address_kind kind,
                   unsigned n)
 {
@@ -90,7 +89,7 @@ void edge_auth_throttle_judged(edge_core *core, uint64_t address, const char *to
     if (row != NULL && good) {
         *row = hash;
     } else if (row != NULL && *row == hash) {
-        *row = 0; /* it has ended */
+        *row = 0; /* the token is no longer valid */
     }
     if (!good) {
         edge_address_rates_pay(core->address_rates, address, EDGE_ADDRESS_REFUSED, 1, now.mono);

@@ -1,5 +1,4 @@
-/* edge/limit/daily_quota.c: the limits of a user's day. The files that know single requests ask here what may be done,
- * and edge/core/response.c what to tell a client that was refused. */
+/* Daily quotas per user: adds the limits to mesh requests, and formats the error for an exhausted quota. */
 #include "edge/limit/daily_quota.h"
 
 #include <inttypes.h>
@@ -17,7 +16,7 @@ uint64_t edge_daily_quota_limit(const edge_session *s, mesh_tenant_limit limit)
     return s->by_key ? 0 : edge_rate_tenant_limit(s, limit);
 }
 
-/* Who comes into the chat, besides the user of the session. */
+/* Returns the users that msg adds to the chat, not counting the session's user. */
 static char **people_of(Mesh__Msg *msg, size_t *n)
 {
     switch (msg->body_case) {
@@ -71,10 +70,10 @@ const char *edge_daily_quota_over(const mesh_turn *turn, const edge_core *core, 
         mesh_tenant_limit limit;
         const char *what;
     } days[] = {
-        [MESH__SPEND_KIND__SPEND_UPLOADS] = { EDGE_METRIC_DAY_UPLOADS, MESH_TENANT_UPLOADS, "MiB of files" },
-        [MESH__SPEND_KIND__SPEND_LOOKUPS] = { EDGE_METRIC_DAY_LOOKUPS, MESH_TENANT_LOOKUPS, "people to look for" },
+        [MESH__SPEND_KIND__SPEND_UPLOADS] = { EDGE_METRIC_DAY_UPLOADS, MESH_TENANT_UPLOADS, "MiB of uploads" },
+        [MESH__SPEND_KIND__SPEND_LOOKUPS] = { EDGE_METRIC_DAY_LOOKUPS, MESH_TENANT_LOOKUPS, "user lookups" },
         [MESH__SPEND_KIND__SPEND_CHATS] = { EDGE_METRIC_DAY_CHATS, MESH_TENANT_CHATS, "new chats" },
-        [MESH__SPEND_KIND__SPEND_PEOPLE] = { EDGE_METRIC_DAY_PEOPLE, MESH_TENANT_PEOPLE, "people to put into groups" },
+        [MESH__SPEND_KIND__SPEND_PEOPLE] = { EDGE_METRIC_DAY_PEOPLE, MESH_TENANT_PEOPLE, "group invitations" },
     };
     if (fault->day == MESH__SPEND_KIND__SPEND_NONE) {
         return NULL;
@@ -83,7 +82,7 @@ const char *edge_daily_quota_over(const mesh_turn *turn, const edge_core *core, 
     uint32_t minutes = fault->after_ms / MINUTE_MS + 1;
     bool hours = minutes > 60;
     char *text = mesh_arena_alloc(turn->arena, TEXT_SIZE);
-    (void)snprintf(text, TEXT_SIZE, "%" PRIu64 " %s a day; again in %u %s",
+    (void)snprintf(text, TEXT_SIZE, "%" PRIu64 " %s per day is the quota; try again in %u %s",
                    edge_daily_quota_limit(s, days[fault->day].limit), days[fault->day].what,
                    hours ? (minutes + 59) / 60 : minutes, hours ? "h" : "min");
     return text;

@@ -1,19 +1,19 @@
-/* edge/limit/daily_quota.h: what one user may do in 24 hours: upload files, look for people, begin chats, put people
- * into groups. The user's store counts it (store/apply/user/account.h), so it holds over all edges and sessions. An API
- * key is no user's, and has none of these limits. */
+/* Daily quotas per user: uploads, directory lookups, new chats and group invitations. The user's store counts the usage
+ * (store/apply/user/account.h), so a quota applies across all edges and sessions. API keys have no quotas. */
 #ifndef EDGE_DAILY_QUOTA_H
 #define EDGE_DAILY_QUOTA_H
 
 #include "edge/session/session.h"
 
-/* How much the user of s may have of this in 24 hours; 0: any amount. */
+/* Returns the 24-hour quota of the session's user; 0 means unlimited. */
 uint64_t edge_daily_quota_limit(const edge_session *s, mesh_tenant_limit limit);
-/* msg is a message, begins a chat or puts people into a group. chat, people: have the mesh count that for the user of
- * s. Users of API keys are named to it: they may have any number of chats. */
+/* Adds quota information to msg, which sends a message, creates a chat or adds members. `chat` and `people` select
+ * whether the mesh charges the quotas for new chats and for invitations. Users of API keys are listed in msg, because
+ * they are exempt from the per-user chat limit. */
 void edge_daily_quota_begin(const mesh_turn *turn, const edge_core *core, const edge_session *s, bool chat, bool people,
                             Mesh__Msg *msg);
-/* Has a store refused something because the user's day has no more of it? Then count that, and return what to tell the
- * client, in the turn's arena. NULL: it is no such refusal. */
+/* If the fault reports an exhausted quota, counts it in the metrics and returns the error message for the client,
+ * allocated in the turn's arena. Otherwise returns NULL. */
 const char *edge_daily_quota_over(const mesh_turn *turn, const edge_core *core, const edge_session *s,
                                   const Mesh__Fault *fault);
 

@@ -1,4 +1,4 @@
-/* Counts the open requests of each shard, for edge/upstream/pending.c, and what was answered in this and in the last
+/* Load shedding. Tracks, per shard, the requests in flight and the responses in the current and the previous window of
  * EDGE_LOAD_SHED_MS. */
 #include "edge/limit/load_shed.h"
 
@@ -10,13 +10,13 @@
 
 typedef struct shard {
     size_t open;
-    size_t served; /* since `since` */
-    /* In the EDGE_LOAD_SHED_MS before. It falls by half at most, so that a shard whose leader was replaced is not taken
-     * for a slow one. */
+    size_t served; /* responses in the current window, which began at `since` */
+    /* Responses in the previous window. The value at most halves per window, so that a leader failover does not make
+     * the shard look slow. */
     size_t served_before;
     mesh_ms since;
-    mesh_ms heard_at; /* when it last served a request, or got one while it had none */
-    bool slow;        /* what it served last had waited in a queue */
+    mesh_ms heard_at; /* time of the last response, or of the first request after being idle */
+    bool slow;        /* the last response took longer than EDGE_LOAD_SHED_SLOW */
 } shard;
 
 struct edge_load_shed {
@@ -38,7 +38,7 @@ void edge_load_shed_destroy(edge_load_shed **window_p)
     *window_p = NULL;
 }
 
-/* A shard that the config does not have counts as the last one. */
+/* A shard number beyond the configured range maps to the last shard. */
 static shard *find(edge_load_shed *window, uint32_t number)
 {
     return &window->shards[mesh_min(number, window->n - 1)];

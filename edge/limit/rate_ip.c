@@ -1,4 +1,4 @@
-/* The buckets of addresses: edge/limit/auth_throttle.c asks here before a token or a password is looked at. */
+/* Per-IP rate limiter: GCRA buckets in a fixed-size, set-associative table. */
 #include "edge/limit/rate_ip.h"
 
 #include <stdlib.h>
@@ -7,11 +7,11 @@
 #include "mesh/alloc.h"
 #include "mesh/num.h"
 
-#define SECOND 1000000 /* buckets count in microseconds: at a high rate, one of many costs less than a millisecond */
+#define SECOND 1000000 /* microseconds, because one operation can cost less than a millisecond */
 
 typedef struct row {
-    uint64_t address;                  /* 0: free */
-    int64_t until[EDGE_ADDRESS_KINDS]; /* when all that was done is paid, at the rate of the kind */
+    uint64_t address;                  /* 0: unused row */
+    int64_t until[EDGE_ADDRESS_KINDS]; /* when each bucket is full again */
 } row;
 
 struct edge_address_rates {
@@ -60,7 +60,7 @@ static int64_t free_at(const row *r)
     return last;
 }
 
-/* The row of address. If it has none, it gets the one that is or would be free the soonest. */
+/* Returns the row of the address. If it has none, evicts the row whose buckets are full again soonest. */
 static row *take(edge_address_rates *rates, uint64_t address)
 {
     row *ways = &rates->rows[first_way(address)];

@@ -1,11 +1,11 @@
-/* edge/limit/rate_ip.h: how fast the clients of one address may do what costs an edge much, whoever they are.
+/* Per-IP rate limits for expensive operations, independent of the user.
  *
- * Each kind has a rate. An address may do EDGE_ADDRESS_BURST_S seconds' worth at once, because behind one may be a
- * whole office: after a restart of the edge, or at nine o'clock, all of it comes at the same time.
+ * Each kind of operation has its own rate. An address may burst EDGE_ADDRESS_BURST_S seconds' worth, because a whole
+ * office can share one address and connect at once, for example after an edge restart.
  *
- * The table has EDGE_ADDRESS_ROWS rows and never grows. When there is no room for a further address, the one that would
- * be free again the soonest is forgotten: so millions of addresses that do a little each do not hide the one that does
- * much. Source: the generic cell rate algorithm of ITU-T I.371, which needs one number for each bucket. */
+ * The limiter is the generic cell rate algorithm (GCRA, ITU-T I.371), which needs one number per bucket. The table has
+ * a fixed size of EDGE_ADDRESS_ROWS. A new address evicts the one whose buckets would be full again soonest, so
+ * millions of light users cannot displace one heavy user. */
 #ifndef EDGE_RATE_IP_H
 #define EDGE_RATE_IP_H
 
@@ -15,24 +15,25 @@
 #include "mesh/clock.h"
 
 #define EDGE_ADDRESS_BURST_S 100
-#define EDGE_ADDRESS_ROWS 65536 /* of 32 bytes */
-#define EDGE_ADDRESS_WAYS 8     /* rows in which an address may be */
+#define EDGE_ADDRESS_ROWS 65536 /* 32 bytes each */
+#define EDGE_ADDRESS_WAYS 8     /* associativity: the rows that one address can use */
 
 typedef enum edge_address_kind {
-    EDGE_ADDRESS_HELLO,    /* edge.address_hellos: logins with a token, good or bad */
-    EDGE_ADDRESS_REFUSED,  /* edge.address_refused: tokens and API keys that were refused */
+    EDGE_ADDRESS_HELLO,    /* edge.address_hellos: hellos, with a valid token or not */
+    EDGE_ADDRESS_REFUSED,  /* edge.address_refused: rejected tokens and API keys */
     EDGE_ADDRESS_PASSWORD, /* edge.address_passwords */
     EDGE_ADDRESS_KINDS
 } edge_address_kind;
 
 typedef struct edge_address_rates edge_address_rates;
 
-edge_address_rates *edge_address_rates_new(void); /* without limits */
+edge_address_rates *edge_address_rates_new(void); /* initially without limits */
 void edge_address_rates_destroy(edge_address_rates **rates_p);
-/* per_s: of each kind; 0: no limit. */
+/* Sets the rate per second of each kind; 0 means unlimited. */
 void edge_address_rates_set(edge_address_rates *rates, const int64_t per_s[EDGE_ADDRESS_KINDS]);
 
-/* May address (see edge_conn_limit_key; 0: has no limit) do so much more of kind? False: in *after_ms it may. */
+/* Returns whether the address (see edge_conn_limit_key) may do n more operations of this kind. If not, *after_ms is the
+ * time until it may. Address 0 has no limit. */
 bool edge_address_rates_has(const edge_address_rates *rates, uint64_t address, edge_address_kind kind, unsigned n,
                             mesh_ms now, uint32_t *after_ms);
 void edge_address_rates_pay(edge_address_rates *rates, uint64_t address, edge_address_kind kind, unsigned n,

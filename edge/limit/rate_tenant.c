@@ -1,5 +1,4 @@
-/* What tenants may have: edge/handler/hello.c and edge/api/api_key_request.c ask for a place, edge/limit/rate_user.c
- * pays for requests, and edge/limit/daily_quota.c asks for the limits of single users. */
+/* Per-tenant socket limits and rate limits. */
 #include "edge/limit/rate_tenant.h"
 
 #include <stdlib.h>
@@ -12,12 +11,12 @@
 
 struct edge_rate_tenant {
     char name[MESH_TENANT_MAX + 1];
-    int64_t limits[MESH_TENANT_LIMITS]; /* sockets: how many it may have here */
+    int64_t limits[MESH_TENANT_LIMITS]; /* the socket limit applies to this edge alone */
     size_t sessions;
     edge_token_bucket limit;
 };
 
-/* How many sockets of this edge a tenant may have that has no number of its own. */
+/* Returns the socket limit on this edge for a tenant without an explicit one. */
 static size_t share(const edge_core *core)
 {
     const char *tenants = mesh_conf_str(core->conf, "cluster.tenants");
@@ -59,7 +58,7 @@ static int64_t burst(const edge_rate_tenant *t)
     return t->limits[MESH_TENANT_RATE] * EDGE_RATE_TENANT_BURST_S;
 }
 
-/* The config's tenants only, so there are few. */
+/* Entries are never evicted, because only configured tenants get here. */
 static edge_rate_tenant *find_or_add(const mesh_turn *turn, edge_core *core, const char *user)
 {
     char name[MESH_TENANT_MAX + 1] = "";

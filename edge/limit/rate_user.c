@@ -1,5 +1,4 @@
-/* The accounts of users: edge/handler/handle_message.c pays for each request here before it goes to a router, and
- * edge/core/response.c for what the answer shows; edge/handler/hello.c and edge/inbox/attach.c pay for logins. */
+/* Per-user rate limit: computes the cost of requests, responses and logins, and charges it to the user's buckets. */
 #include "edge/limit/rate_user.h"
 
 #include <stdlib.h>
@@ -12,11 +11,11 @@
 #include "mesh/fault.h"
 
 struct edge_rate_user {
-    char *user; /* key of the core's table */
+    char *user; /* key in core->user_rates */
     unsigned sessions;
     edge_token_bucket limit;
     edge_token_bucket logins;
-    TAILQ_ENTRY(edge_rate_user) idle; /* while it has no session */
+    TAILQ_ENTRY(edge_rate_user) idle; /* while the user has no session */
 };
 
 static void forget(edge_core *core, edge_rate_user *a)
@@ -34,7 +33,8 @@ static bool is_full(const mesh_turn *turn, const edge_core *core, edge_token_buc
                                  turn->now.mono, &ignored);
 }
 
-/* Who reconnects finds the account as it was. It is forgotten when it would be full again. */
+/* Evicts idle entries whose buckets have refilled. Until then they are kept, so reconnecting does not reset the
+ * limit. */
 static void forget_full(const mesh_turn *turn, edge_core *core)
 {
     edge_rate_user *a;
@@ -52,7 +52,7 @@ void edge_rate_user_fini(edge_core *core)
     mesh_table_destroy(&core->accounts);
 }
 
-/* The user's account, which is a new one if there is none. It is idle until a session joins it. */
+/* Returns the user's entry, creating it if necessary. A new entry is idle until a session uses it. */
 static edge_rate_user *find_or_add(const mesh_turn *turn, edge_core *core, const char *user)
 {
     forget_full(turn, core);
@@ -78,7 +78,7 @@ static edge_rate_user *account_of(const mesh_turn *turn, edge_core *core, edge_s
         TAILQ_REMOVE(&core->idle, a, idle);
     }
     a->sessions++;
-    s->own = a->limit; /* no more than there is: a new session does not bring a burst of its own */
+    s->own = a->limit; /* a new session must not add a fresh burst */
     s->own.level = s->own.level > 0 ? s->own.level / a->sessions : 0;
     return s->account = a;
 }
@@ -92,7 +92,7 @@ void edge_rate_user_leave(edge_core *core, edge_session *s)
     }
 }
 
-/* n of the `all` sessions' part of value; at least 1. */
+/* Returns value * n / all, but at least 1. */
 static int64_t part_of(int64_t value, unsigned n, unsigned all)
 {
     return value * n >= all ? value * n / all : 1;
@@ -148,13 +148,13 @@ static int64_t price_of_answer(const Mesh__Msg *answer, size_t size)
                      size * EDGE_TOKEN_BUCKET_REQUEST / EDGE_PRICE_READ_BYTES);
 }
 
-/* The app itself, and nobody it acts for. */
+/* Whether s is an API key acting as its own user. */
 static bool is_app(const edge_session *s)
 {
     return s->by_key && s->web != NULL && !s->web->as_other;
 }
 
-/* Is there enough in the user's account? */
+/* Whether the user's bucket or the session's own share covers the cost. */
 static bool has(const mesh_turn *turn, edge_core *core, edge_session *s, int64_t price, uint32_t *after_ms)
 {
     edge_rate_user *a = account_of(turn, core, s);
@@ -209,7 +209,7 @@ bool edge_rate_user_login(const mesh_turn *turn, edge_core *core, const edge_ses
 void edge_rate_user_backlog(const mesh_turn *turn, edge_core *core, const edge_session *s, uint64_t rows)
 {
     edge_rate_user *a = find_or_add(turn, core, s->user);
-    int64_t most = 2 * core->burst * EDGE_PRICE_ROWS; /* more cannot be paid */
+    int64_t most = 2 * core->burst * EDGE_PRICE_ROWS; /* the balance cannot fall by more than this */
     int64_t paid = rows < (uint64_t)most ? (int64_t)rows : most;
     edge_token_bucket_pay(&a->logins, core->burst, paid * EDGE_TOKEN_BUCKET_REQUEST / EDGE_PRICE_ROWS);
 }

@@ -1,49 +1,49 @@
-/* edge/limit/rate_user.h: what a user's requests cost the others, and how much of that the user may spend.
+/* Per-user rate limit: a token bucket that charges each request by the load that it causes.
  *
- * Unit: an ordinary message costs 1,000. A request is paid when it is sent on to the mesh, by its bytes and by the
- * users it names. What only its answer shows is paid then: the rows and bytes of a page, the members a message goes to.
- * So an account may be below zero, but never by more than edge.burst.
+ * An ordinary message costs 1,000. A request is charged when it is sent to the mesh, by its size and the number of
+ * users that it lists. Costs that only the response reveals are charged afterwards: the rows and bytes of a page, and
+ * the recipients of a message. The balance can therefore be negative, but by no more than edge.burst.
  *
- * A user's sessions at this edge share one account, which gains edge.rate a second up to edge.burst. Routers say how
- * many sessions the user has at all edges (SessionHeads); this edge's account gains its part by number. Whatever one
- * session spends, each other one keeps its own part of the rate.
+ * A user's sessions on this edge share one bucket, which refills at edge.rate per second up to edge.burst. Routers
+ * report how many sessions the user has on all edges (SessionHeads), and this edge's bucket gets a proportional part of
+ * the rate. Each session is also guaranteed its own share, regardless of what the others use.
  *
- * The app itself, whose backend comes with an API key, has no account: it tells news to everybody. What bounds it is
- * the rate of its tenant, and what the stores take (edge/limit/load_shed.h). Whom it acts for pays as in a session of
- * their own.
+ * An API key that acts as its own user has no bucket, because the backend may need to message every user. Only the
+ * tenant's rate limit and load shedding (edge/limit/load_shed.h) apply to it. When it acts for another user, that user
+ * is charged as usual.
  *
- * Logins have an account of their own, with the same rate and burst: whoever connects, takes what waits and drops the
- * connection, again and again, costs the others as much as messages would. Messages are never refused for it. */
+ * Logins use a separate bucket with the same rate and burst, because a client that repeatedly connects and fetches its
+ * backlog causes as much load as messages do. That bucket never blocks messages. */
 #ifndef EDGE_RATE_USER_H
 #define EDGE_RATE_USER_H
 
 #include "edge/session/session.h"
 
-#define EDGE_PRICE_BYTES 4096       /* of a request above the first so many, as much as a message */
-#define EDGE_PRICE_USERS 10         /* to make, add or remove so many members, or to look for so many people */
-#define EDGE_PRICE_OLD 10           /* to import so many messages in one request */
-#define EDGE_PRICE_READ_BYTES 16384 /* of an answer */
-#define EDGE_PRICE_ROWS 50          /* of a page; members that a message goes to, above as many */
-#define EDGE_PRICE_CHAT_ROWS 5      /* of a listed chat: it, a member and an entry are all in different places */
-#define EDGE_PRICE_LOGIN 20         /* as much as so many messages; what waits for the device is paid like a page */
+/* Each of these amounts costs as much as one message. */
+#define EDGE_PRICE_BYTES 4096       /* request bytes, after the first 4096 */
+#define EDGE_PRICE_USERS 10         /* members added or removed, or users looked up */
+#define EDGE_PRICE_OLD 10           /* messages in one import */
+#define EDGE_PRICE_READ_BYTES 16384 /* response bytes */
+#define EDGE_PRICE_ROWS 50          /* rows of a page, or recipients of a message after the first 50 */
 
-/* Pay for a hello of s, whose user is known. False: there is not enough; nothing was paid, and there will be enough in
- * *after_ms. */
+#define EDGE_PRICE_CHAT_ROWS 5      /* rows per listed chat, whose chat, member and entry rows are stored apart */
+#define EDGE_PRICE_LOGIN 20         /* cost of a login, in messages; its backlog is charged like a page */
+
+/* Charges the user of s for a login. Over the limit, charges nothing, sets *after_ms and returns false. */
 bool edge_rate_user_login(const mesh_turn *turn, edge_core *core, const edge_session *s, uint32_t *after_ms);
-/* Pay for what the session is sent first: so many rows. */
+/* Charges the login bucket for the session's initial backlog of `rows` rows. */
 void edge_rate_user_backlog(const mesh_turn *turn, edge_core *core, const edge_session *s, uint64_t rows);
-/* Pay for msg, which is about to be sent to the mesh. False: there is not enough; nothing was paid, and there will be
- * enough in *after_ms. */
+/* Charges for msg before it is sent to the mesh. Over the limit, charges nothing, sets *after_ms and returns false. */
 bool edge_rate_user_pay(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *msg,
                         uint32_t *after_ms);
-/* Pay for what the answer shows; size: its packed bytes. */
+/* Charges the costs that the response reveals. size is its encoded size in bytes. */
 void edge_rate_user_settle(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *answer,
                            size_t size);
-void edge_rate_user_leave(edge_core *core, edge_session *s); /* the session ends */
+void edge_rate_user_leave(edge_core *core, edge_session *s); /* called when the session is freed */
 
-void edge_rate_user_fini(edge_core *core); /* all of them; no session has one */
+void edge_rate_user_fini(edge_core *core); /* all sessions must have been freed */
 
-/* Answer a frame that is over a limit. Too many of them close the session. */
+/* Responds with rate_limited. Closes the session if this happens too often; see EDGE_LIMITED_MAX. */
 void edge_rate_user_refuse(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, int64_t cost,
                            uint32_t after_ms);
 

@@ -1,6 +1,4 @@
-/* Mesh structs to client structs: edge/core/response.c, edge/inbox/attach.c and edge/inbox/delivery.c put them into the
- * events they send.
- */
+/* Converts mesh messages (entries, chat summaries, user state) to their client protocol equivalents. */
 #include "edge/session/client_event.h"
 
 #include <string.h>
@@ -45,7 +43,7 @@ static char **bare_ids(mesh_arena *arena, char *const *from, size_t n)
     return to;
 }
 
-/* Bytes of the mesh as a string. */
+/* Copies a bytes field into a NUL-terminated string. */
 static char *text(mesh_arena *arena, ProtobufCBinaryData from)
 {
     static char none[] = "";
@@ -142,7 +140,8 @@ static void put_more(mesh_arena *arena, const Mesh__Entry *entry, Client__Messag
     out->rules = entry->rules != NULL ? rules(arena, entry->rules) : NULL;
 }
 
-/* A change, for who does not know it: an entry of no kind, so that seqs and inbox_seqs have no hole. */
+/* Converts a change to a placeholder entry without a kind, so that seq and inbox_seq have no gaps for a client that
+ * does not get the change. */
 static void put_nothing(const Mesh__Entry *entry, Client__Message *out)
 {
     out->chat = edge_client_event_bare(entry->chat);
@@ -163,7 +162,7 @@ void edge_client_event_message(mesh_arena *arena, const Mesh__Entry *from, edge_
     }
     Mesh__Entry good = *from;
     const Mesh__Entry *entry = &good;
-    mesh_content_mend(&good, arena); /* a store of an earlier version sends what it once committed unchecked */
+    mesh_content_mend(&good, arena); /* older store versions committed content without validating it */
     client__message__init(out);
     out->chat = edge_client_event_bare(entry->chat);
     out->seq = entry->seq;
@@ -174,7 +173,7 @@ void edge_client_event_message(mesh_arena *arena, const Mesh__Entry *from, edge_
     out->sender_name = entry->sender_name;
     out->client_msg_id = entry->client_msg_id;
     out->content_type = entry->content_type;
-    /* `off`: a member may not see the edited message */
+    /* `off` means that some member is not allowed to see the edited message. */
     good.body.len = entry->off ? 0 : entry->body.len;
     out->body = text(arena, good.body);
     out->n_attachments = entry->n_attachments;
@@ -391,7 +390,7 @@ void edge_client_event_refuse(const mesh_turn *turn, edge_core *core, edge_sessi
     char text[MESH_QID_MAX + 256];
     if (why[0] == '\0') {
         why = place > 0 && fault == FAULT_NOT_FOUND
-                  ? "no such chat, or `as` is no member of it, or it has no message `reply_to`"
+                  ? "the chat does not exist, `as` is not a member, or the message `reply_to` does not exist"
                   : mesh_fault_get((uint32_t)fault)->message;
     }
     (void)snprintf(text, sizeof text, "messages[%zu]: %s", place - 1, why);

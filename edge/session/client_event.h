@@ -1,5 +1,5 @@
-/* edge/session/client_event.h: structs of the mesh as the client sees them: ids without their tenant. All is borrowed
- * from the arena and from the struct it was made of. */
+/* Converts mesh messages to client events, removing the tenant prefix from IDs. The results point into the arena and
+ * into the source struct. */
 #ifndef EDGE_CLIENT_EVENT_H
 #define EDGE_CLIENT_EVENT_H
 
@@ -8,23 +8,24 @@
 #include "mesh/fault.h"
 #include "mesh/wire.h"
 
-/* In which form a session gets an entry. A client without the feature `edits` gets the first form of all: messages as
- * they are now, without the fields that came with the feature, and of a change only that there is an entry. So does
- * everybody when another member has deleted a message for themselves alone. */
-bool edge_client_event_has_forms(const Mesh__Entry *entry); /* false: both are the same */
+/* Entries have two forms. Sessions with the feature `edits` get the full form. Others get the plain form: a message has
+ * its current content but none of the fields added with `edits`, and a change is an empty placeholder entry. When a
+ * member deletes a message only for themselves, all other members get the plain form of that entry. */
+bool edge_client_event_has_forms(const Mesh__Entry *entry); /* false if both forms are identical */
 edge_form edge_client_event_form(const edge_session *s, const Mesh__Entry *entry);
 void edge_client_event_message(mesh_arena *arena, const Mesh__Entry *entry, edge_form form, Client__Message *out);
 Client__Summary **edge_client_event_summaries(mesh_arena *arena, const edge_session *s, Mesh__Summary *const *chats,
                                               size_t n);
 Client__Contact *edge_client_event_contact(mesh_arena *arena, const Mesh__Contact *from);
-/* Items above `after`: into all lists and values of out, which is initialised. */
+/* Adds the items with a state_seq above `after` to out, which the caller has initialized. */
 void edge_client_event_state(mesh_arena *arena, unsigned features, Mesh__StateItem *const *items, size_t n,
                              uint64_t after, Client__StateChanges *out);
 Client__CardShown edge_client_event_card(const Mesh__Card *from);
 char *edge_client_event_bare(const char *qid);
 
-Client__Sent edge_client_event_sent(const Mesh__Sent *sent); /* borrows from it */
-/* The error of a request, or of its message number `place`, from 1. why: "": the fault says it all. */
+Client__Sent edge_client_event_sent(const Mesh__Sent *sent); /* the result points into sent */
+/* Sends the error for a request. If place is above 0, the error refers to that message of a batch, counting from 1. An
+ * empty `why` selects the fault's default message. */
 void edge_client_event_refuse(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, mesh_fault fault,
                               const char *why, size_t place);
 

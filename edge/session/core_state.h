@@ -1,11 +1,11 @@
-/* edge/session/core_state.h: the state of one edge core, which its files share. Private to edge/.
+/* The state of one edge core, shared by its modules. Private to edge/.
  *
- * Up:   core.c reads a client's frame -> dispatch.c -> hello.c, handle_message.c, handle_chat.c (checks, qualified ids)
- *       -> pending.c remembers the request and sends it to a router.
- * Down: core_mesh.c sorts the routers' messages -> response.c (to one request), delivery.c (pushed), attach.c
- * (attached)
- *       -> client_event.c makes client events of them -> session.c queues them.
- * Time: timer_wheel.c finds the sessions whose time has come -> session_timeout.c. */
+ *  Requests:   core/core.c parses a frame, core/dispatch.c calls its handler, and upstream/pending.c records the
+ *              resulting mesh request and sends it to a router.
+ *  Responses:  core/response.c finds the pending request and calls its on_response callback, or converts the
+ *              response to a client event. session/session.c queues the event.
+ *  Delivery:   core/core_mesh.c passes pushed entries to inbox/delivery.c, and hints to presence/hints.c.
+ *  Timers:     session/timer_wheel.c finds the sessions that are due, and core/session_timeout.c handles them. */
 #ifndef EDGE_CORE_STATE_H
 #define EDGE_CORE_STATE_H
 
@@ -25,16 +25,16 @@ TAILQ_HEAD(edge_account_list, edge_rate_user);
 
 struct edge_core {
     const mesh_conf *conf;
-    const mesh_conf *limits; /* as in edge_core_set_limits */
+    const mesh_conf *limits; /* reloadable limits; see edge_core_set_limits */
     mesh_peer self;
-    const mesh_table *zones;        /* as in edge_core_conf */
-    const struct edge_media *media; /* NULL: no files are kept */
-    mesh_time calendar;             /* of the files; wall 0: it is the edge's clock */
-    mesh_buf named;                 /* of edge_media_named: files that messages name */
-    mesh_buf files_told;            /* of edge_media_told */
+    const mesh_table *zones;        /* see edge_core_conf */
+    const struct edge_media *media; /* NULL if file storage is disabled */
+    mesh_time calendar;             /* clock for file timestamps; if wall is 0, the edge's clock is used */
+    mesh_buf named;                 /* queue of edge_media_named: attachments to mark as in use */
+    mesh_buf files_told;            /* queue of edge_media_told: results of file usage queries */
     edge_jwt_keys *keys;
     edge_jwt_rules token_rules;
-    edge_api_keys api_keys; /* of the app's backend */
+    edge_api_keys api_keys;
     int64_t rate, burst;
     mesh_ms heartbeat_ms, ttl_ms, drain_ms;
     size_t max_sessions;
@@ -43,25 +43,25 @@ struct edge_core {
     mesh_rand rand;
     mesh_ring *ring;
     mesh_stats *stats;
-    mesh_arena *arena; /* for what is decoded or built within one call */
+    mesh_arena *arena; /* scratch memory for one call into the core */
     edge_codec_push push[EDGE_FORMS];
-    bool *up; /* the link to each peer */
+    bool *up; /* by peer: whether the link is up */
 
-    mesh_table *sessions; /* by id; owns nothing: `all` does */
+    mesh_table *sessions; /* by ID; the list `all` owns the sessions */
     struct edge_session_list all, ready, attach_queue, ack_queue;
-    struct edge_session_list web_ready; /* as ready, of those whose socket is HTTP requests */
-    mesh_table *callers;                /* the same by the number of the request that waits */
-    struct edge_session_list resting;   /* edge/presence/activity.h; the one that was told first is the first */
+    struct edge_session_list web_ready; /* like `ready`, for HTTP sessions */
+    mesh_table *callers;                /* HTTP sessions, by the ID of their open request */
+    struct edge_session_list resting;   /* oldest first; see edge/presence/activity.h */
     edge_timer_wheel wheel;
-    mesh_table *requests;               /* by corr */
-    mesh_table *accounts;               /* by user: edge/limit/rate_user.c */
-    struct edge_account_list idle;      /* accounts without a session */
-    struct edge_request_list waiting;   /* of clients, oldest first, which is also by deadline */
-    struct edge_request_list attaching; /* attaches, oldest first */
-    struct edge_load_shed *window;      /* how many may be in `waiting` */
+    mesh_table *requests;               /* pending mesh requests, by correlation ID */
+    mesh_table *accounts;               /* rate limit state by user: edge/limit/rate_user.h */
+    struct edge_account_list idle;      /* rate limit state of users without a session */
+    struct edge_request_list waiting;   /* pending client requests, ordered by deadline */
+    struct edge_request_list attaching; /* pending attaches, ordered by deadline */
+    struct edge_load_shed *window;      /* limits the size of `waiting` per shard */
     struct edge_focuses *focuses;       /* chats that sessions have open: edge/presence/focus.h */
     struct edge_watches *watches;       /* presence subscriptions: edge/presence/watch.h */
-    edge_hint_source *sources;          /* of hints, by peer */
+    edge_hint_source *sources;          /* state of each router's hint stream, by peer */
     uint64_t last_corr;
     bool draining;
     void (*leave)(const mesh_turn *turn, edge_core *core, edge_session *s); /* edge_session_cleanup_closed */

@@ -1,4 +1,4 @@
-/* What is known of each router before the first hint comes. */
+/* Initializes the per-router state of the hint streams. */
 #include "edge/session/hint_source.h"
 
 #include "edge/session/core_state.h"

@@ -1,4 +1,4 @@
-/* edge/session/hint_source.h: how well the edge hears the hints of each router. edge/presence/hints.h judges it. */
+/* State of the hint stream from each router. edge/presence/hints.h uses it to detect lost frames and silent routers. */
 #ifndef EDGE_HINT_SOURCE_H
 #define EDGE_HINT_SOURCE_H
 
@@ -6,20 +6,23 @@
 #include "mesh/clock.h"
 #include "mesh/conf/conf.h"
 
-#define EDGE_HINTS_QUEUE_MAX (64u * 1024) /* bytes that wait for a session; with more it gets no hints */
+#define EDGE_HINTS_QUEUE_MAX (64u * 1024) /* a session with more bytes queued gets no hints */
 
-typedef struct edge_hint_source { /* a router, as the edge hears it */
-    uint64_t boot;                /* of the router whose link is up; 0: none is */
-    uint64_t number, epoch;       /* of its last frame; number 0: there was none */
-    mesh_ms heard_at;             /* its last frame came, or its silence was noticed */
+typedef struct edge_hint_source {
+    uint64_t boot;          /* boot ID of the router; 0 while its link is down */
+    uint64_t number, epoch; /* of the last frame; number is 0 before the first */
+    mesh_ms heard_at;       /* time of the last frame or silence check */
     mesh_ms frame_at;
     mesh_ms silent_ms;
-    mesh_ms again_at; /* tell it again then; MESH_NEVER: no need */
-    mesh_ms told_at;  /* when that was done last */
+    mesh_ms again_at; /* when to resend the subscriptions; MESH_NEVER if not needed */
+    mesh_ms told_at;  /* when they were last resent */
 } edge_hint_source;
 
-edge_hint_source *edge_hint_source_new(const mesh_conf *conf); /* by peer; free() it */
+/* Returns an array indexed by peer. The caller frees it. */
+edge_hint_source *edge_hint_source_new(const mesh_conf *conf);
 void edge_hint_source_begin(edge_core *core,
-                            mesh_time now); /* the first chat is opened: from now on routers are expected */
+                            /* Restarts the silence timers of all routers. Called when the first subscription is
+                             * created. */
+                            mesh_time now);
 
 #endif

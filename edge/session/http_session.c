@@ -1,4 +1,4 @@
-/* Opens sessions for edge/core/api_request.c and edge/core/long_poll.c, and remembers who waits for their answers. */
+/* Creates sessions for single HTTP requests and long polls, and maps each open request to its session. */
 #include "edge/session/http_session.h"
 
 #include <string.h>

@@ -1,4 +1,4 @@
-/* edge/session/http_session.h: sessions of HTTP requests. The shell knows each request by a number, its caller. */
+/* Sessions for HTTP requests. `caller` is the ID that the I/O layer assigns to each open request. */
 #ifndef EDGE_HTTP_SESSION_H
 #define EDGE_HTTP_SESSION_H
 
@@ -6,9 +6,11 @@
 #include "edge/session/session.h"
 
 bool edge_http_session_has_room(const edge_core *core);
-/* A session for this caller, in EDGE_HELLO. */
+/* Creates a session in state EDGE_HELLO for this request. */
 edge_session *edge_http_session_open(const mesh_turn *turn, edge_core *core, const edge_api_request *call);
-const char *edge_http_session_token(const mesh_turn *turn, const edge_api_request *call); /* as a string; "": none */
-void edge_http_session_await(edge_core *core, edge_session *s, uint64_t caller);          /* 0: nobody waits any more */
+/* Returns the request's token as a string in the turn's arena; empty if there is none. */
+const char *edge_http_session_token(const mesh_turn *turn, const edge_api_request *call);
+/* Sets the request that gets the session's next response; 0 means none. */
+void edge_http_session_await(edge_core *core, edge_session *s, uint64_t caller);
 
 #endif

@@ -1,5 +1,4 @@
-/* The queue between a session and its socket: edge/session/session.c and edge/inbox/delivery.c append frames, and
- * edge/core/core.c gives them to the shell in chunks. */
+/* Send queue of one connection. Splits the queued frames into WebSocket messages at frame boundaries. */
 #include "edge/session/sendq.h"
 
 #include <assert.h>
@@ -10,7 +9,7 @@ size_t edge_sendq_size(const edge_sendq *queue)
     return queue->frames.size - queue->start;
 }
 
-/* Size of the frame at the start of bytes, which are our own frames. */
+/* Returns the size of the first frame in bytes. The edge encoded these frames, so they are well-formed. */
 static size_t frame_size(edge_codec_kind codec, mesh_slice bytes)
 {
     if (codec == EDGE_JSON) {

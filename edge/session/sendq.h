@@ -1,23 +1,24 @@
-/* edge/session/sendq.h: the bytes that wait for one socket: whole frames, in order. Whoever appends to `frames` bounds
- * them. */
+/* Send queue of one connection: encoded frames, in order. Code that appends to `frames` must enforce the size limit. */
 #ifndef EDGE_SENDQ_H
 #define EDGE_SENDQ_H
 
 #include "edge/common/types.h"
 #include "mesh/buf.h"
 
-#define EDGE_CHUNK (64u * 1024) /* bytes of one WebSocket message, unless a single frame is longer */
+#define EDGE_CHUNK (64u * 1024) /* maximum size of a WebSocket message, unless a single frame is larger */
 
-typedef struct edge_sendq { /* zeroed: empty */
-    mesh_buf frames;        /* the first one may be written in part */
-    size_t start;           /* bytes of frames that are written */
-    size_t chunk;           /* bytes given to the shell and not written yet: they stay one WebSocket message */
+typedef struct edge_sendq { /* a zeroed queue is empty */
+    mesh_buf frames;        /* the first frame may be partly written */
+    size_t start;           /* bytes of `frames` already written */
+    size_t chunk;           /* unwritten bytes of the current WebSocket message */
 } edge_sendq;
 
 size_t edge_sendq_size(const edge_sendq *queue);
-/* What to write next: whole frames, about EDGE_CHUNK bytes of them, or what is left of the last answer. */
+/* Returns the bytes to write next: the rest of the current chunk, or else a new chunk of whole frames of up to
+ * EDGE_CHUNK bytes. */
 mesh_slice edge_sendq_chunk(edge_sendq *queue, edge_codec_kind codec);
-void edge_sendq_take(edge_sendq *queue, size_t bytes); /* written, of the chunk; an empty queue holds no memory */
-void edge_sendq_drop(edge_sendq *queue);               /* everything */
+/* Removes bytes of the current chunk that were written. An empty queue frees its memory. */
+void edge_sendq_take(edge_sendq *queue, size_t bytes);
+void edge_sendq_drop(edge_sendq *queue); /* discards all frames */
 
 #endif

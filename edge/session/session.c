@@ -1,5 +1,4 @@
-/* One session and what belongs to it alone. The other files of the edge's core call it to change a session's state, to
- * send it events and to close it. The events wait in its queue until edge/core/core.c gives them to the shell. */
+/* Session lifecycle: creation, state transitions, deadlines, queueing of events and errors, and closing. */
 #include "edge/session/session.h"
 
 #include <assert.h>
@@ -56,7 +55,7 @@ edge_session *edge_session_fed_by(const mesh_turn *turn, edge_core *core, mesh_p
     return s;
 }
 
-/* ---- where it is ---- */
+/* ---- state ---- */
 
 #define TO(state) (1u << (state))
 
@@ -86,7 +85,7 @@ mesh_ms edge_session_silence(const edge_core *core)
     return core->heartbeat_ms * 5 / 2;
 }
 
-/* The next time at which edge/core/session_timeout.c has something to do for s. */
+/* Returns the next time at which edge/core/session_timeout.c must check s. */
 static mesh_ms due(const edge_core *core, const edge_session *s)
 {
     switch (s->state) {
@@ -134,7 +133,7 @@ void edge_session_queue_ack(edge_core *core, edge_session *s)
     }
 }
 
-/* ---- what the client is sent ---- */
+/* ---- sending events ---- */
 
 void edge_session_unready(edge_core *core, edge_session *s)
 {
@@ -152,7 +151,7 @@ void edge_session_ready(edge_core *core, edge_session *s)
     }
 }
 
-/* False: the session takes nothing any more. */
+/* Returns false if the session is closed and accepts no more events. */
 static bool begin_put(const mesh_turn *turn, edge_session *s)
 {
     if (edge_sendq_size(&s->queue) == 0) {
@@ -175,7 +174,7 @@ void edge_session_put(const mesh_turn *turn, edge_core *core, edge_session *s, c
 {
     if (begin_put(turn, s)) {
         Client__Event copy = *event;
-        if (s->state == EDGE_ASKING) { /* the request had no id of its own */
+        if (s->state == EDGE_ASKING) { /* a single HTTP request has no request ID */
             copy.id = 0;
         }
         edge_codec_put_event(s->codec, &copy, &s->queue.frames);
@@ -262,7 +261,7 @@ void edge_session_done(const mesh_turn *turn, edge_core *core, edge_session *s, 
     }
 }
 
-/* ---- its end ---- */
+/* ---- closing ---- */
 
 static edge_metrics close_stat(edge_close code)
 {
@@ -293,7 +292,7 @@ void edge_session_close(const mesh_turn *turn, edge_core *core, edge_session *s,
         return;
     }
     if (s->web != NULL && s->web->unverified) {
-        edge_sendq_drop(&s->queue); /* the waiting poll has not proven that it may read this */
+        edge_sendq_drop(&s->queue); /* the open poll's token has not been accepted yet */
     }
     edge_session_move(s, EDGE_CLOSED);
     s->close_code = (uint16_t)code;

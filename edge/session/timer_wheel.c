@@ -1,4 +1,4 @@
-/* The timer wheel: edge/session/session.c puts sessions on it, edge/core/session_timeout.c does what is due. */
+/* Timer wheel for session deadlines. */
 #include "edge/session/timer_wheel.h"
 
 #include "mesh/num.h"
@@ -15,7 +15,7 @@ void edge_timer_wheel_init(edge_timer_wheel *wheel, mesh_ms now)
 
 void edge_timer_wheel_put(edge_timer_wheel *wheel, edge_session *s, mesh_ms at)
 {
-    /* never the current bucket, which edge/core/session_timeout.c is emptying */
+    /* Never use the current bucket: edge/core/session_timeout.c may be emptying it. */
     int64_t tick = at / EDGE_TICK_MS + (at % EDGE_TICK_MS != 0);
     tick = mesh_later(tick, wheel->tick + 1);
     tick = mesh_earlier(tick, wheel->tick + EDGE_TIMER_WHEEL - 1);
@@ -31,7 +31,8 @@ void edge_timer_wheel_remove(edge_timer_wheel *wheel, edge_session *s)
 edge_session *edge_timer_wheel_first(edge_timer_wheel *wheel, mesh_ms now)
 {
     int64_t last = now / EDGE_TICK_MS;
-    wheel->tick = mesh_later(wheel->tick, last - EDGE_TIMER_WHEEL); /* after a long pause: each bucket once */
+    /* after a long stall, visit each bucket only once */
+    wheel->tick = mesh_later(wheel->tick, last - EDGE_TIMER_WHEEL);
     while (wheel->tick < last && TAILQ_EMPTY(&wheel->buckets[wheel->tick % EDGE_TIMER_WHEEL])) {
         wheel->tick++;
     }

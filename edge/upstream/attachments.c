@@ -1,4 +1,4 @@
-/* Finds files in messages: edge/upstream/pending.c brings what is to leave the edge. */
+/* Queues the attachments of outgoing messages to be marked as in use. */
 #include "edge/upstream/attachments.h"
 
 #include <stdio.h>

@@ -1,5 +1,5 @@
-/* edge/upstream/attachments.h: the files of ours that a message names, which are marked before it leaves
- * (edge/handler/handle_media.h). */
+/* Finds the uploaded files that an outgoing message references, and queues them to be marked as in use. The message is
+ * not sent until they are marked; see edge/handler/handle_media.h. */
 #ifndef EDGE_ATTACHMENTS_H
 #define EDGE_ATTACHMENTS_H
 
@@ -7,17 +7,17 @@
 #include "edge/media/media_usage.h"
 #include "mesh/wire.h"
 
-/* Files that wait to be marked. What is above that is not marked, while the disk or the storage hangs: its messages are
- * not sent, so their clients send them again. */
+/* Maximum number of files waiting to be marked. The queue fills if the disk or object storage stalls. Further files are
+ * not marked, so their messages time out and the clients retry. */
 #define EDGE_MEDIA_ASK_NAMED 4096
 
-/* Have the files marked that msg names, for the request corr. Returns how many. */
+/* Queues the files that msg references, on behalf of request corr. Returns the number that must be marked. */
 unsigned edge_attachments_all(edge_core *core, uint64_t corr, const Mesh__Msg *msg);
-/* The same for files that this message is going to have. */
+/* Like edge_attachments_all, for an explicit list of files that the message will have. */
 unsigned edge_attachments_files(edge_core *core, uint64_t corr, const Mesh__Send *send, Mesh__Attachment *const *files,
                                 size_t n);
-/* The message that msg sends on, and whose files it is going to have; NULL: it is no such message, or no files are kept
- * here. */
+/* Returns the source of a forwarded message, whose attachments the copy inherits. Returns NULL if msg is not a forward
+ * or file storage is disabled. */
 const Mesh__Forwarded *edge_attachments_copied(const edge_core *core, const Mesh__Msg *msg);
 
 #endif

@@ -1,5 +1,4 @@
-/* Reads that wait for room in their session's queue: edge/upstream/pending.c keeps them, edge/core/core.c calls here
- * when the client has taken something, and they go to a router like all others. */
+/* Resumes postponed reads when the session's send queue has drained. */
 #include "edge/upstream/backpressure.h"
 
 #include "edge/session/core_state.h"

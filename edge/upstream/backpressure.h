@@ -1,16 +1,15 @@
-/* edge/upstream/backpressure.h: reads that wait until their client has taken what is queued for it.
+/* Backpressure for reads with large responses, such as `history`, `chats`, `members`, `who` and pages of user state.
  *
- * history, chats, members and who have long answers, and the pages of a user's state are read in the same way. While
- * more than EDGE_SENDQ_MAX waits for a client's socket, its new reads are not sent to the mesh, and an answer that
- * comes is dropped: the read is postponed. As soon as half of the queue is written, the postponed reads are sent one by
- * one, in their order. So a client that reads is never closed, however much it asks for, and its queue has at most one
- * answer above EDGE_SENDQ_MAX. A client that stops reading is closed by edge/core/session_timeout.c. */
+ * While more than EDGE_SENDQ_MAX bytes are queued for a client, its reads are postponed: new ones are not sent to the
+ * mesh, and responses to earlier ones are dropped. Once half of the queue is written, the postponed reads are sent one
+ * at a time, in order. A client that keeps reading is therefore never closed, however much it requests, and its queue
+ * exceeds EDGE_SENDQ_MAX by at most one response. edge/core/session_timeout.c closes a client that stops reading. */
 #ifndef EDGE_BACKPRESSURE_H
 #define EDGE_BACKPRESSURE_H
 
 #include "edge/session/session.h"
 
-/* The client has taken some of its queue: send the next postponed read if there is room for its answer. */
+/* Called after part of the queue was written. Sends the next postponed read if the queue has space for its response. */
 void edge_backpressure_go_on(const mesh_turn *turn, edge_core *core, edge_session *s);
 
 #endif

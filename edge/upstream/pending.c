@@ -1,5 +1,5 @@
-/* The table of requests on their way: edge/handler/handle_message.c and edge/inbox/attach.c put them in,
- * edge/core/response.c takes them out when the answer comes, the deadline passes or the router is lost. */
+/* The table of pending mesh requests. edge/core/response.c removes a request when its response arrives, it times out,
+ * or its router goes down. */
 #include "edge/upstream/pending.h"
 
 #include <assert.h>
@@ -63,7 +63,7 @@ static mesh_ms ttl_of(const edge_core *core, const edge_request *r)
     return edge_pending_is_attach(r) ? EDGE_ATTACH_MS : core->ttl_ms;
 }
 
-/* Wait for the answer to r under a new corr. */
+/* Assigns r a new correlation ID and starts its timeout. */
 static void start_waiting(const mesh_turn *turn, edge_core *core, edge_request *r)
 {
     r->corr = edge_pending_corr(core);
@@ -112,7 +112,7 @@ void edge_pending_release(const mesh_turn *turn, edge_core *core, edge_session *
         r->unsent = false;
         s->n_unsent--;
         mesh_buf_fini(&r->kept);
-        r->asked = turn->now.mono; /* its time begins now */
+        r->asked = turn->now.mono; /* restart the timeout */
         r->deadline = turn->now.mono + core->ttl_ms;
         TAILQ_REMOVE(&core->waiting, r, age);
         TAILQ_INSERT_TAIL(&core->waiting, r, age);
@@ -127,7 +127,7 @@ static void set_postponed(edge_core *core, edge_request *r)
     mesh_stats_add(core->stats, EDGE_METRIC_POSTPONED, 1);
 }
 
-/* Read the message that r sends on: r leaves when its files are marked. */
+/* Reads the message that r forwards. r itself is sent once that message's attachments are marked. */
 static void put_copied(const mesh_turn *turn, edge_core *core, edge_request *r, char *user,
                        const Mesh__Forwarded *copied)
 {
@@ -140,7 +140,7 @@ static void put_copied(const mesh_turn *turn, edge_core *core, edge_request *r, 
     put(turn, core, r, &msg, copied->chat);
 }
 
-/* May one more request of a client be sent to this shard? An attach always may: without it nothing else is asked. */
+/* Applies load shedding. Attaches are exempt, because a session can do nothing without one. */
 static bool has_room(const mesh_turn *turn, edge_core *core, uint32_t shard, Mesh__Msg__BodyCase answer)
 {
     return answer == MESH__MSG__BODY_ATTACHED || edge_load_shed_open(core->window, shard, turn->now.mono);
@@ -153,7 +153,7 @@ edge_request *edge_pending_ask(const mesh_turn *turn, edge_core *core, edge_sess
     uint32_t shard = mesh_ring_shard_of(core->ring, key);
     bool is_read = edge_pending_is_read(answer);
     bool waits = is_read && edge_pending_must_wait(s);
-    /* Clients count on the order of what they send. */
+    /* Clients rely on their writes being sent in order. */
     bool is_behind = !is_read && answer != MESH__MSG__BODY_ATTACHED && s->n_unsent > 0;
     const Mesh__Forwarded *copied = edge_attachments_copied(core, msg);
     if (copied != NULL) {
@@ -193,7 +193,7 @@ edge_request *edge_pending_ask(const mesh_turn *turn, edge_core *core, edge_sess
     return r;
 }
 
-/* Take r out of all that waits for an answer. */
+/* Removes r from the tables and lists of requests in flight. */
 static void stop_waiting(edge_core *core, edge_request *r)
 {
     mesh_table_remove(core->requests, mesh_table_u64(&r->corr));

@@ -1,5 +1,4 @@
-/* How a client's request becomes a message to the mesh: the files that know single requests call it,
- * edge/upstream/pending.c sends it to a router, and edge/core/response.c gets the answer. */
+/* Sends client requests to the mesh, subject to the limit on requests in flight, the rate limit and load shedding. */
 #include "edge/upstream/upstream.h"
 
 #include <string.h>
@@ -15,7 +14,7 @@ char *edge_upstream_qualify(const edge_ctx *ctx, const char *id)
     if (!mesh_id_valid(id)) {
         return NULL;
     }
-    size_t tenant = (size_t)(mesh_qid_bare(ctx->session->user) - ctx->session->user); /* with the "/" */
+    size_t tenant = (size_t)(mesh_qid_bare(ctx->session->user) - ctx->session->user); /* including the "/" */
     size_t n = strlen(id);
     char *qid = mesh_arena_alloc(ctx->turn->arena, tenant + n + 1);
     memcpy(qid, ctx->session->user, tenant);
@@ -32,7 +31,7 @@ bool edge_upstream_pay(const edge_ctx *ctx, const Mesh__Msg *msg)
 {
     uint32_t after_ms;
     if (ctx->session->n_requests + ctx->session->n_held >= EDGE_REQUESTS_MAX) {
-        edge_ctx_error(ctx, FAULT_BUSY, "too many requests without an answer");
+        edge_ctx_error(ctx, FAULT_BUSY, "Too many requests are in flight on this connection.");
         return false;
     }
     if (!edge_rate_user_pay(ctx->turn, ctx->core, ctx->session, msg, &after_ms)) {
@@ -45,7 +44,7 @@ bool edge_upstream_pay(const edge_ctx *ctx, const Mesh__Msg *msg)
 void edge_upstream_busy(const edge_ctx *ctx)
 {
     mesh_stats_add(ctx->core->stats, EDGE_METRIC_BUSY, 1);
-    /* spread, or all who are refused now would come back in the same moment */
+    /* Add jitter, so that rejected clients do not all retry at once. */
     uint32_t after_ms = EDGE_BUSY_MS / 2 + (uint32_t)mesh_rand_below(&ctx->core->rand, EDGE_BUSY_MS);
     edge_ctx_error_after(ctx, FAULT_BUSY, after_ms);
 }
