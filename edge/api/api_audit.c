@@ -1,4 +1,4 @@
-/* edge/api/api_audit.c: edge/core/api_request.c tells of each request with an API key, and of its answer. */
+/* Audit log for requests with an API key and for changes to the keys. */
 #include "edge/api/api_audit.h"
 
 #include <stdio.h>
@@ -13,10 +13,10 @@
 
 struct edge_api_deed {
     char key[EDGE_API_KEY_NAME_MAX + 1];
-    char user[MESH_TENANT_MAX + 1 + MESH_ID_MAX + 1]; /* for whom it acts; cut if it is no id */
+    char user[MESH_TENANT_MAX + 1 + MESH_ID_MAX + 1]; /* the user acted for; truncated if too long */
     char action[32];
-    char on[MESH_ID_MAX + 1]; /* the chat or the user that the request names; "": neither */
-    bool ordinary;            /* a line only if it is refused */
+    char on[MESH_ID_MAX + 1]; /* target chat or user; empty if there is none */
+    bool ordinary;            /* logged only if denied */
 };
 
 void edge_api_audit_begin(edge_session *s, const edge_api_key *key, const edge_json_as *as, mesh_slice type,
@@ -50,7 +50,7 @@ void edge_api_audit_end(edge_session *s, unsigned status)
     s->web->deed = NULL;
 }
 
-/* ---- the keys themselves ---- */
+/* ---- key changes ---- */
 
 static void write_key(const edge_api_key *key, const char *action)
 {

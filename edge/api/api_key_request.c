@@ -1,5 +1,4 @@
-/* Who a request with an API key acts for: edge/core/api_request.c asks here before such a request goes the way of all
- * others. */
+/* Authenticates requests with an API key, and determines the user that they act as. */
 #include "edge/api/api_key_request.h"
 
 #include <inttypes.h>
@@ -30,7 +29,7 @@ const edge_api_key *edge_api_key_request_key(const mesh_turn *turn, edge_core *c
     edge_auth_throttle_judged(core, s->address, NULL, false, turn->now);
     mesh_stats_add(core->stats, EDGE_METRIC_REFUSED_TOKENS, 1);
     mesh_log(MESH_INFO, "token_refused", "session=%016" PRIx64 " device=none reason=api_key", s->id);
-    edge_session_error(turn, core, s, 0, FAULT_UNAUTHORIZED, "this API key is not known here, or was revoked");
+    edge_session_error(turn, core, s, 0, FAULT_UNAUTHORIZED, "This API key is unknown or has been revoked.");
     return NULL;
 }
 
@@ -44,11 +43,13 @@ bool edge_api_key_request_enter(const mesh_turn *turn, edge_core *core, edge_ses
         return false;
     }
     if (as->name != NULL && !mesh_content_name(as->name, MESH_USER_NAME_MAX)) {
-        edge_session_error(turn, core, s, 0, FAULT_INVALID, "as_name: 1 to 64 characters without control characters");
+        edge_session_error(turn, core, s, 0, FAULT_INVALID,
+                           "as_name: must have 1 to 64 characters and no control characters");
         return false;
     }
     if (strcmp(user, key->user) != 0 && (key->rights & EDGE_RIGHT_AS) == 0) {
-        edge_session_error(turn, core, s, 0, FAULT_DENIED, "this API key lacks the right `as`: to act for other users");
+        edge_session_error(turn, core, s, 0, FAULT_DENIED,
+                           "This API key lacks the `as` permission, which is needed to act for other users.");
         return false;
     }
     s->user = mesh_strdup(qid.s);
@@ -60,8 +61,8 @@ bool edge_api_key_request_enter(const mesh_turn *turn, edge_core *core, edge_ses
     s->rights = key->rights;
     s->by_key = true;
     s->web->as_other = strcmp(user, key->user) != 0;
-    s->issued_ms = INT64_MAX;    /* keys are revoked in their file, and not with the user's tokens */
-    s->token_until = MESH_NEVER; /* it ends with its answer */
+    s->issued_ms = INT64_MAX;    /* revoking the user's tokens must not affect API keys */
+    s->token_until = MESH_NEVER; /* the session ends with the response */
     edge_session_move(s, EDGE_ASKING);
     edge_session_schedule(core, s);
     return true;

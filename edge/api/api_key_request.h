@@ -1,5 +1,5 @@
-/* edge/api/api_key_request.h: HTTP requests with an API key, of the app's backend. They are calls like those with a
- * user's token (edge/core/api_request.h), and act for the user that the field `as` names, or for the app's own user. */
+/* Authenticates HTTP requests that the backend sends with an API key. They are handled like single requests with a user
+ * token (edge/core/api_request.h), and act as the user in the field `as`, or else as the key's own user. */
 #ifndef EDGE_API_KEY_REQUEST_H
 #define EDGE_API_KEY_REQUEST_H
 
@@ -7,9 +7,11 @@
 #include "edge/codec/json.h"
 #include "edge/session/session.h"
 
-/* The key that s, in EDGE_HELLO, comes with. NULL: none that is known; it was answered. */
+/* Returns the API key that s, in EDGE_HELLO, has presented. If it is unknown, responds with an error and returns
+ * NULL. */
 const edge_api_key *edge_api_key_request_key(const mesh_turn *turn, edge_core *core, edge_session *s);
-/* s becomes the session of whom the request names, and goes to EDGE_ASKING. False: it may not; it was answered. */
+/* Binds s to the user that the request acts as, and moves it to EDGE_ASKING. If that is not allowed, responds with an
+ * error and returns false. */
 bool edge_api_key_request_enter(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_key *key,
                                 const edge_json_as *as);
 

@@ -1,5 +1,4 @@
-/* Requests of the app's backend about people: edge/core/dispatch.c brings them, and they go the way of all others in
- * edge/handler/handle_message.c. */
+/* Handlers for `user.set`, `user.revoke`, `user.erase` and `user.erased`. */
 #include "edge/api/api_users.h"
 
 #include <stdlib.h>
@@ -14,7 +13,7 @@
 #include "mesh/alloc.h"
 #include "mesh/msg/content_check.h"
 
-/* NULL: it is no id; that was answered. */
+/* Qualifies a user ID. If it is invalid, responds with an error and returns NULL. */
 static char *person(const edge_ctx *ctx, const char *user)
 {
     char *qid = edge_upstream_qualify(ctx, user);
@@ -31,7 +30,7 @@ void edge_api_users_set(const edge_ctx *ctx, const Client__UserSet *set)
     card.locale = set->locale;
     card.zone = set->zone;
     const char *wrong = set->name[0] != '\0' && !mesh_content_name(set->name, MESH_USER_NAME_MAX)
-                            ? "name: 1 to 64 characters without control characters"
+                            ? "name: must have 1 to 64 characters and no control characters"
                             : edge_handle_wrong_card(ctx->core, &card);
     if (wrong != NULL) {
         edge_upstream_invalid(ctx, wrong);
@@ -60,9 +59,9 @@ void edge_api_users_set(const edge_ctx *ctx, const Client__UserSet *set)
 void edge_api_users_revoke(const edge_ctx *ctx, const Client__UserRevoke *revoke)
 {
     const char *wrong = revoke->device[0] != '\0' && revoke->jti[0] != '\0' ? "device, jti: at most one may be set"
-                        : revoke->device[0] != '\0' && !mesh_id_valid(revoke->device) ? "device: must be an id"
-                        : strlen(revoke->jti) > MESH_JTI_MAX                          ? "jti: at most 255 bytes"
-                                                                                      : NULL;
+                        : revoke->device[0] != '\0' && !mesh_id_valid(revoke->device) ? "device: must be a valid ID"
+                        : strlen(revoke->jti) > MESH_JTI_MAX ? "jti: must have at most 255 bytes"
+                                                             : NULL;
     if (wrong != NULL) {
         edge_upstream_invalid(ctx, wrong);
         return;
@@ -91,7 +90,7 @@ static bool on_tokens_revoked(const edge_ctx *ctx, const Mesh__Msg *response, me
     return true;
 }
 
-/* First the user's tokens are voided, which closes their sessions. */
+/* Erasure starts by revoking the user's tokens, which closes their sessions. */
 void edge_api_users_erase(const edge_ctx *ctx, const Client__UserErase *erase)
 {
     Client__Request request = CLIENT__REQUEST__INIT;

@@ -1,5 +1,4 @@
-/* Exports a user page by page: edge/core/dispatch.c brings the request, and edge/upstream/multi_step.c what stores say.
- */
+/* Handler for `user.export`. Builds each page from a series of store reads. */
 #include "edge/api/export.h"
 
 #include <limits.h>
@@ -19,10 +18,10 @@
 #define ALL_FEATURES UINT_MAX
 #define PLACE_MAX (2 + 21 + 21 + MESH_ID_MAX + 1)
 
-typedef struct place { /* edge/api/export.h */
+typedef struct place { /* a parsed cursor; see edge/api/export.h */
     char kind;
     unsigned long long era, seq;
-    char chat[MESH_ID_MAX + 1]; /* "": none */
+    char chat[MESH_ID_MAX + 1]; /* empty if there is none */
 } place;
 
 static bool read_place(const char *text, place *at)
@@ -47,7 +46,7 @@ struct edge_exported {
     uint64_t id; /* of the client's request */
     mesh_arena *arena;
     Client__Exported page;
-    size_t room; /* for messages */
+    size_t room; /* capacity of page.messages */
     size_t bytes;
 };
 
@@ -73,8 +72,8 @@ static struct edge_exported *page_of(edge_session *s, uint64_t id)
     return s->exported;
 }
 
-/* Copy what an answer has brought to the end of the page: the answer is gone before the page is whole. False: it is too
- * much for a copy. */
+/* Appends a deep copy of part to the page, which outlives the store's response. Returns false if part is too large to
+ * copy. */
 static bool add(struct edge_exported *to, const Client__Exported *part)
 {
     mesh_buf packed = { 0 };
@@ -109,11 +108,12 @@ static bool is_full(const struct edge_exported *e, const place *next)
            e->bytes >= EDGE_EXPORT_BYTES;
 }
 
-/* ---- questions ---- */
+/* ---- store reads ---- */
 
 static edge_on_response on_response;
 
-/* False: nothing was asked, because the mesh has no room for it. */
+/* Sends the read for position `at`. Returns false if a read after the first cannot be sent because the router is down
+ * or the shard is overloaded. */
 static bool ask(const edge_ctx *ctx, Client__UserExport *export, const place *at, bool first)
 {
     static char none[] = "";
@@ -146,7 +146,7 @@ static bool ask(const edge_ctx *ctx, Client__UserExport *export, const place *at
         history.chat = chat;
         history.after = at->seq;
         history.from_start = true;
-        history.limit = UINT32_MAX; /* an export: store/apply/read/read_history.c */
+        history.limit = UINT32_MAX; /* selects an export read; see store/apply/read/read_history.c */
         msg.body_case = MESH__MSG__BODY_HISTORY;
         msg.history = &history;
     }
@@ -164,13 +164,14 @@ void edge_export_take(const edge_ctx *ctx, const Client__UserExport *request)
     Client__UserExport export = *request;
     bool valid = mesh_id_valid(request->user);
     if (!valid || !read_place(request->after, &at)) {
-        edge_upstream_invalid(ctx, valid ? "after: must be `next` of a page" : "user: must be an id");
+        edge_upstream_invalid(ctx, valid ? "after: must be the `next` value of a previous page"
+                                         : "user: must be a valid ID");
         return;
     }
     (void)ask(ctx, &export, &at, true);
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 static void take_state(const mesh_turn *turn, const Mesh__StatePage *from, Client__Exported *page, place *next)
 {
@@ -199,7 +200,7 @@ static void take_messages(const mesh_turn *turn, const char *user, const Mesh__P
     next->kind = from->has_more && from->n_entries > 0 ? 'm' : 'c';
 }
 
-/* False: it is a fault that ends the export. */
+/* Converts a store response into page and advances *next. Returns false for a fault that ends the export. */
 static bool take(const mesh_turn *turn, const Mesh__Msg *answer, Client__Exported *page, place *next)
 {
     switch (answer->body_case) {
@@ -217,7 +218,7 @@ static bool take(const mesh_turn *turn, const Mesh__Msg *answer, Client__Exporte
     case MESH__MSG__BODY_PAGE:
         take_messages(turn, page->user, answer->page, page, next);
         return true;
-    default: /* the chat's shard was restored from before it began */
+    default: /* skip a chat that is missing because its shard was restored from an older backup */
         next->kind = 'c';
         return next->chat[0] != '\0' && answer->fault->code == FAULT_NOT_FOUND;
     }
@@ -261,7 +262,7 @@ static bool on_response(const edge_ctx *ctx, const Mesh__Msg *answer, mesh_slice
         }
         return true;
     }
-    if (!is_empty(&whole->page)) { /* what is there is good: the next page begins with this question */
+    if (!is_empty(&whole->page)) { /* return the results so far; the next page retries this read */
         put(ctx, &whole->page, request->user, request->after);
         return true;
     }

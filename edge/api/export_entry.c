@@ -1,5 +1,4 @@
-/* edge/api/export_entry.c: decides for each entry of a chat whether it belongs into the export of a user, and how much
- * of it. */
+/* Filters and redacts chat entries for a user's data export. */
 #include "edge/api/export_entry.h"
 
 #include <string.h>
@@ -11,7 +10,7 @@ static bool is_user(const char *qid, const char *user)
     return strcmp(edge_client_event_bare(qid), user) == 0;
 }
 
-/* Leave only the user in the list, with the name at the same place. */
+/* Removes all other users from list and from the parallel array names. Returns the new length of list. */
 static size_t keep_user(const char *user, char **list, size_t n, char **names, size_t *n_names)
 {
     size_t at = 0;

@@ -1,9 +1,9 @@
-/* edge/api/export_entry.h: what of a chat's entry belongs to an exported user. edge/api/export.c asks for
- * `user.export`, and command/operator/user_export.c for `parley user export`.
+/* Decides which parts of a chat entry belong in a user's data export. Used by `user.export` (edge/api/export.c) and by
+ * `parley user export` (command/operator/user_export.c).
  *
- * What the user has written is theirs, also where others have forwarded it: it is given whole. What others have written
- * is not, and may say more of them than of the user. So of an entry that only names the user, all is taken out but who
- * did it, when, and where the user stands in it. */
+ * Entries that the user wrote are exported in full, including copies that others forwarded. Entries by others are their
+ * authors' data. If such an entry refers to the user, it is reduced to its author, its time and the reference
+ * itself. */
 #ifndef EDGE_EXPORT_ENTRY_H
 #define EDGE_EXPORT_ENTRY_H
 
@@ -11,8 +11,8 @@
 
 #include "mesh/wire.h"
 
-/* False: the entry neither is by the user nor names them. user: without the tenant. entry: of a page with the highest
- * limit (store/apply/read/read_history.c); changed. */
+/* Redacts entry in place. Returns false if the user neither wrote it nor is referred to by it. user is an unqualified
+ * ID, and entry must come from an export read (store/apply/read/read_history.c). */
 bool edge_export_entry(const char *user, Mesh__Entry *entry);
 
 #endif

@@ -1,5 +1,4 @@
-/* Messages of an older system: edge/core/dispatch.c brings a request with many of them, and edge/core/response.c the
- * store's answer. */
+/* Handler for `chat.import`, which imports message history from another system. */
 #include "edge/api/import.h"
 
 #include <stdio.h>
@@ -14,7 +13,7 @@
 #include "edge/upstream/upstream.h"
 #include "mesh/msg/content_check.h"
 
-/* The same as a `send`. */
+/* Converts an imported message to the equivalent `send` request. */
 static Client__Send send_of(const Client__OldMessage *old)
 {
     Client__Send send = CLIENT__SEND__INIT;
@@ -28,7 +27,7 @@ static Client__Send send_of(const Client__OldMessage *old)
     return send;
 }
 
-/* NULL: `to` has all of it. Otherwise what is wrong, with *fault. */
+/* Validates old and fills in `to`. Returns NULL on success; otherwise returns the error message and sets *fault. */
 static const char *convert(const edge_ctx *ctx, char *chat, const Client__OldMessage *old, Mesh__Send *to,
                            mesh_fault *fault)
 {
@@ -43,13 +42,13 @@ static const char *convert(const edge_ctx *ctx, char *chat, const Client__OldMes
     }
     if (!own && (ctx->session->rights & EDGE_RIGHT_AS) == 0) {
         *fault = FAULT_DENIED;
-        return "this API key lacks the right `as`: to act for other users";
+        return "This API key lacks the `as` permission, which is needed to act for other users.";
     }
     if (old->as_name[0] != '\0' && !mesh_content_name(old->as_name, MESH_USER_NAME_MAX)) {
-        return "as_name: 1 to 64 characters without control characters";
+        return "as_name: must have 1 to 64 characters and no control characters";
     }
     if (old->ts_ms == 0) {
-        return "ts_ms: must be the time when it was sent";
+        return "ts_ms: must be set to the time when the message was sent";
     }
     send.chat = (char *)(uintptr_t)mesh_qid_bare(chat);
     return edge_handle_message(ctx, &send, to, fault);
@@ -81,7 +80,7 @@ void edge_import_take(const edge_ctx *ctx, const Client__ChatImport *import)
     char *chat = edge_upstream_qualify(ctx, import->chat);
     size_t n = import->n_messages;
     if (chat == NULL || n == 0 || n > EDGE_IMPORT_MAX) {
-        edge_upstream_invalid(ctx, chat == NULL ? "chat: must be an id" : "messages: 1 to 200");
+        edge_upstream_invalid(ctx, chat == NULL ? "chat: must be a valid ID" : "messages: must list 1 to 200 messages");
         return;
     }
     Mesh__SendMany many = MESH__SEND_MANY__INIT;
@@ -98,7 +97,7 @@ void edge_import_take(const edge_ctx *ctx, const Client__ChatImport *import)
     }
     MESH_MSG(msg, SEND_MANY, send_many, &many);
     if (mesh_wire_size(&msg) > EDGE_IMPORT_BYTES) {
-        edge_ctx_error(ctx, FAULT_TOO_BIG, "messages: at most 900 KiB together");
+        edge_ctx_error(ctx, FAULT_TOO_BIG, "messages: must be at most 900 KiB in total");
         return;
     }
     edge_request *r = edge_upstream(ctx, &msg, chat, MESH__MSG__BODY_SENT_MANY);

@@ -1,14 +1,14 @@
-/* edge/api/import.h: `chat.import`: many messages of an older system in one request, in their order, for the app's
- * backend. They are one message to the chat's store and one log entry, so nothing can come between them, and one sync
- * is enough for all.
+/* `chat.import`: imports a batch of messages from another system, in order. The batch is one request to the chat's
+ * store and one log entry, so no other message is interleaved and one disk sync covers it.
  *
- * The first one that is refused ends it. The client gets its error and its number; what came before it is stored. Who
- * mends it and sends all again has it as it should be: what is stored already is answered with `dup`. */
+ * The import stops at the first rejected message. The client gets the error with that message's index, and the messages
+ * before it are stored. It is safe to fix the message and resend the whole batch: messages that are already stored are
+ * acknowledged with `dup`. */
 #ifndef EDGE_IMPORT_H
 #define EDGE_IMPORT_H
 
 #include "edge/session/ctx.h"
 
-#define EDGE_IMPORT_BYTES (900u * 1024) /* of all together; beyond: FAULT_TOO_BIG */
+#define EDGE_IMPORT_BYTES (900u * 1024) /* total size of a batch; a larger one gets FAULT_TOO_BIG */
 
 #endif

@@ -1,5 +1,5 @@
-/* Requests about accounts: edge/core/api_request.c and edge/core/dispatch.c bring them, the user's store is asked, and
- * edge/api/login_result.c goes on with its answer. */
+/* Handlers for account requests: validates them, applies the rate limits, and queries the user's store.
+ * edge/api/login_result.c continues with the response. */
 #include "edge/api/login_priv.h"
 
 #include <sodium.h>
@@ -58,7 +58,7 @@ static bool has_accounts(const edge_core *core)
     return mesh_conf_int(core->conf, "cluster.accounts") != 0 && edge_jwt_keys_own(core->keys).size > 0;
 }
 
-/* Only the app's backend makes accounts: people log in. */
+/* Whether sign-up is disabled, so that only the backend creates accounts. */
 static bool is_closed(const edge_core *core)
 {
     return mesh_conf_int(core->conf, "cluster.accounts") == 2;
@@ -74,11 +74,11 @@ static bool is_http_request(const edge_session *s)
 static bool check_available(const edge_ctx *ctx, bool enabled)
 {
     if (!is_http_request(ctx->session)) {
-        edge_ctx_error(ctx, FAULT_UNKNOWN_TYPE, "accounts: an HTTP request of its own");
+        edge_ctx_error(ctx, FAULT_UNKNOWN_TYPE, "Account requests must be sent as single HTTP requests.");
         return false;
     }
     if (!enabled) {
-        edge_ctx_error(ctx, FAULT_UNSUPPORTED, "this server has no accounts");
+        edge_ctx_error(ctx, FAULT_UNSUPPORTED, "Accounts are not enabled on this server.");
     }
     return enabled;
 }
@@ -94,7 +94,8 @@ static char *copy(const char *text)
     return text != NULL ? mesh_strdup(text) : NULL;
 }
 
-/* More are waiting than can be served soon. They come back spread over the time that it takes. */
+/* Rejects the request and returns true if too many password checks are in progress. The retry delay is jittered over
+ * the time needed to finish them. */
 static bool refuse_storm(const edge_ctx *ctx)
 {
     if (ctx->core->signins->n < EDGE_LOGIN_MAX) {
@@ -107,7 +108,7 @@ static bool refuse_storm(const edge_ctx *ctx)
     return true;
 }
 
-/* Whoever guesses passwords is slowed down, for each user. */
+/* Rate-limits password attempts per user against guessing. Returns true if the request was rejected. */
 static bool refuse_guess(const edge_ctx *ctx)
 {
     uint32_t after_ms;
@@ -121,13 +122,15 @@ static bool refuse_guess(const edge_ctx *ctx)
     return true;
 }
 
-/* Whoever forgets `as` would give the app's own user a password, and with it all that the app can read. */
+/* Rejects a password for the user of an API key. Otherwise a caller that forgot `as` would create a login with access
+ * to everything that the backend can read. */
 static bool refuse_app(const edge_ctx *ctx)
 {
     bool app = edge_api_keys_have_user(&ctx->core->api_keys, ctx->session->user, false) ||
                edge_app_user_needs_claim(ctx->core, ctx->session->user);
     if (app) {
-        edge_ctx_error(ctx, FAULT_INVALID, "as: whose account it is; the users of API keys have none");
+        edge_ctx_error(ctx, FAULT_INVALID,
+                       "as: must name the account's user; the user of an API key cannot have an account");
     }
     return app;
 }
@@ -153,7 +156,7 @@ void edge_login_ask(const edge_ctx *ctx, char *user)
     edge_login_tell(ctx, user, &msg, MESH__MSG__BODY_ACCOUNT);
 }
 
-/* in: given; its texts are copied. */
+/* Applies the rate limits, copies `in` with its strings into the session, and queries the user's store. */
 static void begin(const edge_ctx *ctx, const struct edge_signin *in)
 {
     bool resets = ctx->session->by_key && in->password[0] == '\0';
@@ -180,7 +183,7 @@ static void invalid(const edge_ctx *ctx, const char *why)
     edge_ctx_error(ctx, FAULT_INVALID, why);
 }
 
-/* Accounts have ids in lower case, because phones begin each word with a capital. */
+/* Converts id to lower case, because phone keyboards capitalize the first letter. Returns whether it changed. */
 static bool to_lower(char *id)
 {
     bool changed = false;
@@ -193,18 +196,19 @@ static bool to_lower(char *id)
     return changed;
 }
 
-/* Who has no token yet says who they are. */
+/* Starts a sign-up or login: validates the fields and binds the unauthenticated session to the claimed user. */
 static void enter(const edge_ctx *ctx, const char *tenant, const char *user, struct edge_signin *in)
 {
     mesh_qid qid, typed;
     tenant = tenant[0] != '\0' ? tenant : "default";
-    const char *wrong = !mesh_id_valid(user)                                  ? "user: must be an id"
-                        : in->device[0] != '\0' && !mesh_id_valid(in->device) ? "device: must be an id, or be left out"
-                        : !is_password(in->password)                          ? "password: 8 to 1,024 bytes"
-                        : !mesh_conf_has_tenant(ctx->core->conf, tenant)      ? "tenant: this server has no such tenant"
-                        : mesh_qid_make(tenant, user, &qid) != MESH_OK        ? "user: must be an id"
+    const char *wrong = !mesh_id_valid(user) ? "user: must be a valid ID"
+                        : in->device[0] != '\0' && !mesh_id_valid(in->device)
+                            ? "device: must be a valid ID or be omitted"
+                        : !is_password(in->password)                     ? "password: must have 8 to 1,024 bytes"
+                        : !mesh_conf_has_tenant(ctx->core->conf, tenant) ? "tenant: unknown tenant"
+                        : mesh_qid_make(tenant, user, &qid) != MESH_OK   ? "user: must be a valid ID"
                         : in->name != NULL && in->name[0] != '\0' && !mesh_content_name(in->name, MESH_USER_NAME_MAX)
-                            ? "name: 1 to 64 characters without control characters"
+                            ? "name: must have 1 to 64 characters and no control characters"
                             : NULL;
     if (wrong != NULL) {
         invalid(ctx, wrong);
@@ -218,7 +222,7 @@ static void enter(const edge_ctx *ctx, const char *tenant, const char *user, str
     begin(ctx, in);
 }
 
-/* ---- links with a code ---- */
+/* ---- one-time login codes ---- */
 
 void edge_login_digest(const char *first, const char *second, char out[EDGE_LOGIN_DIGEST])
 {
@@ -253,7 +257,7 @@ void edge_login_exchange_code(const edge_ctx *ctx, const Client__AccountCode *co
     mesh_qid qid;
     rules.codes = true;
     if (!mesh_id_valid(code->client_msg_id) || (code->device[0] != '\0' && !mesh_id_valid(code->device))) {
-        invalid(ctx, "client_msg_id, device: must be ids; device may be left out");
+        invalid(ctx, "client_msg_id, device: must be valid IDs; device is optional");
         return;
     }
     if (edge_jwt_check(&rules, code->code, ctx->turn->now.wall, &claims, &reason) != MESH_OK || claims.jti[0] == '\0' ||
@@ -261,7 +265,7 @@ void edge_login_exchange_code(const edge_ctx *ctx, const Client__AccountCode *co
         mesh_qid_make(claims.tenant, claims.user, &qid) != MESH_OK) {
         bool ended = reason == EDGE_JWT_EXPIRED;
         edge_ctx_error(ctx, ended ? FAULT_TOKEN_EXPIRED : FAULT_UNAUTHORIZED,
-                       ended ? "code: this link has ended" : "code: none that this server has made");
+                       ended ? "code: this login link has expired" : "code: not a valid code of this server");
         return;
     }
     const char *error = code_error(ctx->core, &claims, qid.s, code->device);
@@ -274,7 +278,7 @@ void edge_login_exchange_code(const edge_ctx *ctx, const Client__AccountCode *co
     edge_session_schedule(ctx->core, s);
     struct edge_signin *own = s->web->signin = mesh_alloc(sizeof *own);
     own->kind = CLIENT__REQUEST__BODY_ACCOUNT_CODE;
-    own->worked = true; /* no password is compared */
+    own->worked = true; /* there is no password job */
     own->device = mesh_strdup(claims.device[0] != '\0' ? claims.device : code->device);
     own->name = mesh_strdup(claims.name);
     own->code = claims;
@@ -306,9 +310,9 @@ void edge_login_about(const edge_ctx *ctx, const Client__About *request)
     edge_session_put(ctx->turn, ctx->core, ctx->session, &event);
 }
 
-/* ---- tokens that are void ---- */
+/* ---- logout ---- */
 
-/* When the store may forget that the session's token was revoked; 0: never. */
+/* Returns when the store may discard the revocation of the session's token; 0 means never. */
 static uint64_t revocation_end_ms(const edge_core *core, const edge_session *s)
 {
     if (strncmp(s->jti, EDGE_SIGNIN_CODE_JTI, strlen(EDGE_SIGNIN_CODE_JTI)) == 0) {
@@ -328,12 +332,12 @@ void edge_login_log_out(const edge_ctx *ctx, const Client__AccountLogout *reques
     if (!request->all) {
         revoke.device = request->device[0] != '\0' ? request->device : s->token_device;
     }
-    if (!request->all && revoke.device == NULL && s->jti != NULL) { /* only this token */
+    if (!request->all && revoke.device == NULL && s->jti != NULL) { /* revoke only this token */
         revoke.device = (char *)"";
         revoke.jti = s->jti;
         revoke.until_ms = revocation_end_ms(ctx->core, s);
     } else if (!request->all && (revoke.device == NULL || !mesh_id_valid(revoke.device))) {
-        invalid(ctx, "device: must be an id, if the token is not for one device and has no jti");
+        invalid(ctx, "device: must be a valid ID if the token has neither a device nor a jti");
         return;
     }
     MESH_MSG(msg, REVOKE, revoke, &revoke);
@@ -348,7 +352,7 @@ void edge_login_sign_up(const edge_ctx *ctx, const Client__AccountCreate *reques
         return;
     }
     if (is_closed(ctx->core)) {
-        edge_ctx_error(ctx, FAULT_UNSUPPORTED, "nobody can sign up here: the accounts are made by the app");
+        edge_ctx_error(ctx, FAULT_UNSUPPORTED, "Sign-up is disabled: only the app's backend creates accounts.");
         return;
     }
     struct edge_signin in = { .kind = CLIENT__REQUEST__BODY_ACCOUNT_CREATE,
@@ -375,7 +379,7 @@ void edge_login_set_password(const edge_ctx *ctx, const Client__AccountPassword 
         return;
     }
     if (!is_password(request->new_password)) {
-        invalid(ctx, "new_password: 8 to 1,024 bytes");
+        invalid(ctx, "new_password: must have 8 to 1,024 bytes");
         return;
     }
     struct edge_signin in = { .kind = CLIENT__REQUEST__BODY_ACCOUNT_PASSWORD,

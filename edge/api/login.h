@@ -1,19 +1,18 @@
-/* edge/api/login.h: accounts with a password (cluster.accounts): to sign up, log in, change the password, log out and
- * delete the account. Each is an HTTP request of its own, POST /v1/account.login and so on.
+/* Password accounts (cluster.accounts): sign-up, login, password change, logout and account deletion. Each is a single
+ * HTTP request, such as POST /v1/account.login.
  *
- *   the request -> the user's store tells the password's hash -> a job for the thread that compares
- * (edge/auth/password.h)
- *   -> a new token, or one more message to the store -> the answer
+ * The edge reads the password hash from the user's store, and a worker thread verifies the password
+ * (edge/auth/password.h). The edge then issues a token or sends the change to the store.
  *
- * With `cluster.accounts = known` nobody signs up.
- * An account's id is in lower case, whatever was typed. Accounts of before may have capitals, and are found by them.
- * The app's backend needs no old password, and may give a first one: it comes with an API key that has the right to.
+ * With `cluster.accounts = known`, sign-up is disabled. Account IDs are converted to lower case; older accounts whose
+ * IDs contain capitals are still found by their exact ID. An API key with the required permission can set a password,
+ * including a first one, without knowing the old one.
  *
- * The one-time code of a link is exchanged for a token here, too, with accounts or without: POST /v1/account.code. It
- * is signed like a token, so any edge can read it, and the user's store remembers that it was used.
+ * POST /v1/account.code exchanges the one-time code of a login link for a token, even if accounts are disabled. The
+ * code is signed like a token, so any edge can verify it. The user's store records that it was used.
  *
- * What somebody without a token can ask never tells whether a user exists: of who does not, the password is compared,
- * too, and wrong. Only who signs up learns that an id is taken: there is no other way to choose one. */
+ * To prevent user enumeration, a login for an unknown user also verifies a password, and fails in the same way as an
+ * invalid password. Only sign-up reveals that an ID is taken, which is unavoidable. */
 #ifndef EDGE_LOGIN_H
 #define EDGE_LOGIN_H
 
@@ -22,29 +21,29 @@
 #include "edge/session/ctx.h"
 #include "mesh/buf.h"
 
-#define EDGE_LOGIN_MAX 64    /* requests with a password at a time; beyond: FAULT_BUSY */
-#define EDGE_LOGIN_TRIES 10  /* passwords for one user at once ... */
-#define EDGE_LOGIN_TRY_S 10  /* ... and then one in so many seconds; beyond: FAULT_RATE_LIMITED */
-#define EDGE_LOGIN_ROWS 4096 /* buckets of tries; users whose ids fall together share one */
-#define EDGE_LOGIN_TOKEN_MS (INT64_C(30) * 86400000) /* how long a token lasts */
+#define EDGE_LOGIN_MAX 64    /* concurrent password requests; further ones get FAULT_BUSY */
+#define EDGE_LOGIN_TRIES 10  /* burst of password attempts per user */
+#define EDGE_LOGIN_TRY_S 10  /* after the burst, seconds per attempt; faster ones get FAULT_RATE_LIMITED */
+#define EDGE_LOGIN_ROWS 4096 /* attempt buckets; users whose IDs hash alike share one */
+#define EDGE_LOGIN_TOKEN_MS (INT64_C(30) * 86400000) /* lifetime of an issued token */
 
-typedef struct edge_signins { /* the core's */
+typedef struct edge_signins { /* one per core */
     TAILQ_HEAD(, edge_password_job) jobs;
-    size_t n;         /* requests with a password */
-    uint32_t each_ms; /* what a job took lately */
+    size_t n;         /* password requests in progress */
+    uint32_t each_ms; /* moving average of the job duration */
     edge_token_bucket tries[EDGE_LOGIN_ROWS];
 } edge_signins;
 
 void edge_login_init(edge_core *core, mesh_time now);
 void edge_login_fini(edge_core *core);
 
-#define EDGE_LOGIN_CODE_MS 3600000 /* a store remembers a used code for so long after its end: clocks differ */
+#define EDGE_LOGIN_CODE_MS 3600000 /* a store keeps a used code this long after expiry, for clock skew */
 
-void edge_login_drop(edge_core *core, edge_session *s); /* the session ends */
+void edge_login_drop(edge_core *core, edge_session *s); /* called when the session is freed */
 
-/* ---- for the shell ---- */
-edge_password_job *edge_login_next(edge_core *core); /* yours; NULL: there is nothing to do */
-/* It is done; takes the job. */
+/* ---- for the I/O layer ---- */
+edge_password_job *edge_login_next(edge_core *core); /* the caller owns the job; NULL if there is none */
+/* Continues the request of a finished job, and frees the job. */
 void edge_login_worked(edge_core *core, edge_password_job **job_p, mesh_time now, mesh_out *out);
 
 #endif

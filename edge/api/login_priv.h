@@ -1,7 +1,4 @@
-/* edge/api/login_priv.h: what the files of accounts share. Private to edge/signin*.c.
- *
- *   login.c       the requests, until the user's store is asked
- *   login_result.c  its answers, passwords that were compared, and new tokens */
+/* Declarations shared by login.c and login_result.c. */
 #ifndef EDGE_LOGIN_PRIV_H
 #define EDGE_LOGIN_PRIV_H
 
@@ -11,18 +8,18 @@
 
 #define EDGE_SIGNIN_CODE_JTI "code-" /* prefix of the jti of a token that was issued for a one-time code */
 
-struct edge_signin { /* of a request with a password */
+struct edge_signin { /* state of one account request */
     Client__Request__BodyCase kind;
-    char *password, *fresh; /* given; fresh: the new one */
-    char *device, *name;    /* device: for which the token will be; empty: for any */
-    char *typed;            /* the user's id as it was typed; NULL: it has no capitals */
-    bool asked;             /* the store was asked about `typed`, too */
+    char *password, *fresh; /* as sent by the client */
+    char *device, *name;    /* the token is bound to `device`, unless that is empty */
+    char *typed;            /* the user ID as typed, if it has capitals; otherwise NULL */
+    bool asked;             /* the store was also queried for typed_id */
     char hash[EDGE_PASSWORD_HASH];
-    bool exists; /* there is an account */
-    bool resets; /* the app's backend asks, and names no password of before */
-    bool worked; /* its job counts for it in core->signins->n, or has */
+    bool exists; /* the account exists */
+    bool resets; /* the backend sent the request without the old password */
+    bool worked; /* core->logins->n is decremented by the job, not by edge_login_drop */
     mesh_ms voided_ms;
-    edge_jwt_claims code; /* of the one-time code that is being exchanged */
+    edge_jwt_claims code; /* claims of the one-time code being exchanged */
 };
 
 #define EDGE_LOGIN_DIGEST 33
@@ -31,9 +28,9 @@ void edge_login_digest(const char *first, const char *second, char out[EDGE_LOGI
 
 /* Continues a request with the response of the user's store. An edge_on_response. */
 bool edge_login_answered(const edge_ctx *ctx, const Mesh__Msg *answer, mesh_slice saved);
-/* Send msg to the user's store. */
+/* Sends msg to the user's store. edge_login_answered gets the response. */
 void edge_login_tell(const edge_ctx *ctx, const char *user, Mesh__Msg *msg, Mesh__Msg__BodyCase answer);
-/* Ask that store about the user's account. */
+/* Queries the user's store for the account. */
 void edge_login_ask(const edge_ctx *ctx, char *user);
 
 #endif

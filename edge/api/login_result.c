@@ -1,5 +1,4 @@
-/* What becomes of a request about an account: edge/core/response.c brings what stores say, and edge/serve.c the results
- * of edge/auth/password.c. */
+/* The later steps of account requests: handles store responses and password verification results, and issues tokens. */
 #include "edge/api/login_priv.h"
 
 #include <stdio.h>
@@ -41,8 +40,8 @@ static void put_job(edge_core *core, edge_session *s)
     TAILQ_INSERT_TAIL(&core->signins->jobs, job, next);
 }
 
-/* The store was asked about the id in lower case. If capitals were typed, it is always asked about that id, too: an
- * account of before may have them, and the time it takes must not tell whether there is one. */
+/* The first query uses the lower-case ID. If the client typed capitals, a second query always uses the ID as typed: an
+ * older account may have capitals, and the response time must not reveal whether it exists. */
 static void on_account(const edge_ctx *ctx, const Mesh__Account *account)
 {
     edge_session *s = ctx->session;
@@ -74,10 +73,10 @@ edge_password_job *edge_login_next(edge_core *core)
     return job;
 }
 
-/* ---- what follows ---- */
+/* ---- results ---- */
 
-/* A token is never worth more than its code. It has the code's iat, so later revocations of the user or device apply to
- * it. Its jti follows from the code's, so a retried exchange does not undo a logout. */
+/* A token never grants more than its code. It has the code's iat, so later revocations of the user or device apply to
+ * it. Its jti is derived from the code's, so a retried exchange does not undo a logout. */
 static void inherit_from_code(edge_jwt_claims *claims, const edge_jwt_claims *code)
 {
     char digest[EDGE_LOGIN_DIGEST];
@@ -94,7 +93,7 @@ static void give_token(const edge_ctx *ctx)
     const struct edge_signin *in = s->web->signin;
     edge_jwt_claims claims = { 0 };
     const char *bare = mesh_qid_bare(s->user);
-    /* Later than what was revoked: the store's clock may be ahead of this one. A time has rounding errors of 1 ms. */
+    /* Issue the token after the last revocation, even if the store's clock is ahead. Allow for 1 ms of rounding. */
     claims.issued_ms = ctx->turn->now.wall > in->voided_ms + 2 ? ctx->turn->now.wall : in->voided_ms + 2;
     claims.exp_ms = claims.issued_ms + EDGE_LOGIN_TOKEN_MS;
     (void)snprintf(claims.user, sizeof claims.user, "%s", bare);
@@ -121,22 +120,22 @@ static void give_token(const edge_ctx *ctx)
 static void refuse(const edge_ctx *ctx)
 {
     if (ctx->session->web->signin->kind == CLIENT__REQUEST__BODY_ACCOUNT_CODE) {
-        edge_ctx_error(ctx, FAULT_CONFLICT, "code: this link was used already");
+        edge_ctx_error(ctx, FAULT_CONFLICT, "code: this login link has already been used");
         return;
     }
     if (ctx->session->web->signin->resets) {
-        edge_ctx_error(ctx, FAULT_CONFLICT, "The password was changed meanwhile by somebody else.");
+        edge_ctx_error(ctx, FAULT_CONFLICT, "The password was changed by a concurrent request.");
         return;
     }
     bool makes = ctx->session->web->signin->kind == CLIENT__REQUEST__BODY_ACCOUNT_CREATE;
-    bool known = ctx->session->web->signin->kind > CLIENT__REQUEST__BODY_ACCOUNT_LOGIN; /* by the token */
+    bool known = ctx->session->web->signin->kind > CLIENT__REQUEST__BODY_ACCOUNT_LOGIN; /* authenticated by a token */
     edge_ctx_error(ctx,
                    makes   ? FAULT_CONFLICT
                    : known ? FAULT_DENIED
                            : FAULT_UNAUTHORIZED,
                    makes   ? "This user name is taken."
-                   : known ? "The password is wrong."
-                           : "There is no such user with this password.");
+                   : known ? "The password is incorrect."
+                           : "The user name or password is incorrect.");
 }
 
 static void make_account(const edge_ctx *ctx, char *hash)
@@ -149,7 +148,7 @@ static void make_account(const edge_ctx *ctx, char *hash)
     edge_login_tell(ctx, ctx->session->user, &msg, MESH__MSG__BODY_DONE);
 }
 
-/* The first one, of a user whom the app's backend has made. */
+/* Sets the first password of a user that the backend created. */
 static void give_password(const edge_ctx *ctx, char *hash)
 {
     Mesh__UserAdd add = MESH__USER_ADD__INIT;
@@ -177,7 +176,7 @@ void edge_login_worked(edge_core *core, edge_password_job **job_p, mesh_time now
     mesh_arena_reset(core->arena);
     edge_session *s = edge_session_find(core, job->session);
     core->signins->each_ms = (3 * core->signins->each_ms + job->took_ms) / 4 + 1;
-    if (s != NULL && s->state == EDGE_ASKING) { /* else nobody waits any more */
+    if (s != NULL && s->state == EDGE_ASKING) { /* otherwise the client has disconnected */
         const edge_ctx ctx = { &turn, core, s, EDGE_JSON_CALL_ID };
         const struct edge_signin *in = s->web->signin;
         if (job->starved) {
@@ -191,11 +190,13 @@ void edge_login_worked(edge_core *core, edge_password_job **job_p, mesh_time now
         } else if (in->kind <= CLIENT__REQUEST__BODY_ACCOUNT_LOGIN && edge_app_user_needs_claim(core, s->user)) {
             refuse(&ctx); /* the account may be older than the API key */
         } else if (in->kind == CLIENT__REQUEST__BODY_ACCOUNT_CREATE && !in->exists &&
-                   edge_api_keys_have_user(&core->api_keys, s->user, true)) { /* also before the key's first request */
+                   /* reserved even before the key's first request */
+                   edge_api_keys_have_user(&core->api_keys, s->user, true)) {
             refuse(&ctx);
         } else if (in->kind == CLIENT__REQUEST__BODY_ACCOUNT_CREATE && !in->exists) {
             make_account(&ctx, job->made);
-        } else if (in->kind <= CLIENT__REQUEST__BODY_ACCOUNT_LOGIN) { /* who signs up twice has the account */
+            /* a repeated sign-up with the correct password logs in */
+        } else if (in->kind <= CLIENT__REQUEST__BODY_ACCOUNT_LOGIN) {
             give_token(&ctx);
         } else {
             change_account(&ctx, job->made);

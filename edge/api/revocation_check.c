@@ -1,5 +1,4 @@
-/* Asks stores about the tokens of HTTP calls: edge/core/api_request.c calls it before a call is done, and
- * edge/core/response.c brings the store's word. */
+/* Holds a single HTTP request while the user's store checks its token for revocation. */
 #include "edge/api/revocation_check.h"
 
 #include <stdio.h>
@@ -13,15 +12,15 @@
 #include "edge/upstream/upstream.h"
 #include "mesh/alloc.h"
 
-struct edge_held_request { /* a call, and then the bytes of name, query and body */
+struct edge_held_request { /* a saved request; `bytes` holds its name, query and body */
     edge_api_request call;
-    char *user_name; /* as the store says; NULL: it has none */
+    char *user_name; /* display name from the store, or NULL */
     size_t size;
     uint8_t bytes[];
 };
 
-/* A message bears the name that the user has now. A token says the one of when it was made, and `as_name` goes first.
- */
+/* Sets the display name for messages. The stored name overrides the token's, which may be outdated, but not
+ * `as_name`. */
 static void take_name(edge_session *s, const char *name)
 {
     bool as_name = s->by_key && s->name != NULL;
@@ -52,7 +51,7 @@ static void hold(edge_core *core, edge_session *s, const edge_api_request *call)
     s->web->held = held;
 }
 
-/* Ask the user's store about s, whose call waits. */
+/* Sends msg to the user's store on behalf of the saved request. Returns false if the client got an error instead. */
 static bool ask(const mesh_turn *turn, edge_core *core, edge_session *s, Mesh__Msg *msg, Mesh__Msg__BodyCase answer,
                 edge_on_response *on_response)
 {
@@ -97,7 +96,7 @@ bool edge_revocation_check_ask(const mesh_turn *turn, edge_core *core, edge_sess
     return false;
 }
 
-/* To repeat it must not bring the user back. */
+/* Whether the request is `account.delete`. Retrying it must not register the user again. */
 static bool ends_account(const struct edge_held_request *held)
 {
     static const char name[] = "account.delete";
@@ -117,7 +116,7 @@ bool edge_revocation_check_add(const mesh_turn *turn, edge_core *core, edge_sess
     }
     if (s->web->as_other && (mesh_conf_int(core->conf, "cluster.users") != 0 || ends_account(s->web->held))) {
         char why[MESH_ID_MAX + 32];
-        (void)snprintf(why, sizeof why, "There is no such user: %s.", mesh_qid_bare(s->user));
+        (void)snprintf(why, sizeof why, "User %s does not exist.", mesh_qid_bare(s->user));
         edge_session_error(turn, core, s, EDGE_JSON_CALL_ID, FAULT_NO_SUCH_USER, why);
         return true;
     }
@@ -125,7 +124,7 @@ bool edge_revocation_check_add(const mesh_turn *turn, edge_core *core, edge_sess
     add.user = s->user;
     add.name = s->name != NULL ? s->name : (char *)"";
     MESH_MSG(msg, USER_ADD, user_add, &add);
-    (void)ask(turn, core, s, &msg, MESH__MSG__BODY_DONE, on_response); /* else the call is answered */
+    (void)ask(turn, core, s, &msg, MESH__MSG__BODY_DONE, on_response); /* on failure, the client already got an error */
     return true;
 }
 

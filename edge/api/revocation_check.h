@@ -1,22 +1,23 @@
-/* edge/api/revocation_check.h: was the token of an HTTP call revoked? A call has no attach, so the edge asks the user's
- * store, and does the call when the store has answered. Its yes is good for EDGE_REVOCATION_CHECK_MS, for this token at
- * this edge.
+/* Token revocation check for single HTTP requests. They have no attach, so the edge queries the user's store and runs
+ * the request after the response. The edge caches a positive result per token for EDGE_REVOCATION_CHECK_MS.
  *
- * The answer has the user's name, too, which messages bear. So it is also asked about calls with an API key that write.
+ * The response also has the user's display name, which messages carry. The query is therefore made for writes with an
+ * API key as well.
  *
- * With `cluster.users = known` it also asks about whom an API key acts for: whoever mistypes an id is told so.
+ * With `cluster.users = known`, it also checks that the user whom an API key acts for exists, so that a mistyped ID
+ * causes an error.
  *
- * With `known`, and with accounts, a first call makes its user known. So nobody can sign up with the id of somebody who
- * comes by HTTP alone, or for whom the app acts. */
+ * With that setting or with accounts, a user's first request registers them. This keeps others from signing up with the
+ * ID of a user who only uses HTTP, or for whom only the backend acts. */
 #ifndef EDGE_REVOCATION_CHECK_H
 #define EDGE_REVOCATION_CHECK_H
 
 #include "edge/session/http_types.h"
 #include "edge/upstream/pending.h"
 
-#define EDGE_REVOCATION_CHECK_MS 4000 /* so a revoked token is good for less than 5 s */
+#define EDGE_REVOCATION_CHECK_MS 4000 /* a revoked token works for less than 5 s */
 
-/* Do first calls make their users known? Then those with an API key are asked about, too. */
+/* Whether a user's first request registers them. If so, all requests with an API key are checked as well. */
 bool edge_revocation_check_adds(const edge_core *core);
 /* Returns true if the token of s is cached and the request can run now. Otherwise this either responds with an error,
  * or saves a copy of the request for edge_revocation_check_take and queries the store, whose response goes to
@@ -27,8 +28,8 @@ bool edge_revocation_check_ask(const mesh_turn *turn, edge_core *core, edge_sess
  * request runs, and that response goes to on_response. Returns true in that case, or if the client got an error. */
 bool edge_revocation_check_add(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *answer,
                                edge_on_response *on_response);
-/* The store has admitted s. The call that waited, valid for this turn. */
+/* Called when the check has passed. Caches the result and returns the saved request, valid for this turn. */
 edge_api_request edge_revocation_check_take(const mesh_turn *turn, edge_core *core, edge_session *s);
-void edge_revocation_check_drop(edge_core *core, edge_session *s); /* the session ends */
+void edge_revocation_check_drop(edge_core *core, edge_session *s); /* frees the saved request, if any */
 
 #endif

@@ -27,7 +27,7 @@ const char *edge_api_right_name(edge_right right)
             return words[i].name;
         }
     }
-    assert(false); /* NONE needs no name */
+    assert(false); /* EDGE_RIGHT_NONE has no name */
     return "";
 }
 

@@ -1,8 +1,8 @@
-/* edge/handler/app_user.h: keeps ordinary users from acting as the user of an API key.
+/* Keeps ordinary users from acting as the user of an API key.
  *
- * That user (`app` by default) owns every chat that the backend creates, and people often choose their own IDs. Tokens
- * of an identity provider never act as it. With edge.token_require_app_claim, only tokens and one-time codes with the
- * claim app do, and the ID stays reserved after the key is revoked. */
+ * That user (`app` by default) owns every chat that the backend creates, and users often choose their own IDs. A token
+ * from an identity provider can never act as it. With edge.token_require_app_claim, only tokens and one-time codes with
+ * the claim `app` can, and the ID stays reserved after the key is revoked. */
 #ifndef EDGE_APP_USER_H
 #define EDGE_APP_USER_H
 

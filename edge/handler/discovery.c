@@ -1,5 +1,4 @@
-/* Names edges to clients: edge/core/api_request.c and edge/core/dispatch.c bring the question, edge/core/core.c what
- * routers say. */
+/* Edge discovery: exchanges load reports with the routers, and ranks edges by region and load for `connect`. */
 #include "edge/handler/discovery.h"
 
 #include <stdlib.h>
@@ -60,7 +59,7 @@ static void tell(const mesh_turn *turn, edge_core *core)
         Mesh__EdgeState state = MESH__EDGE_STATE__INIT;
         state.used = self.used;
         state.closed = self.closed;
-        state.ask = i == core->self % n; /* not every edge asks the same one */
+        state.ask = i == core->self % n; /* spread the queries over the routers */
         MESH_MSG(msg, EDGE_STATE, edge_state, &state);
         mesh_out_put(turn->out, routers[i], &msg);
     }
@@ -83,7 +82,7 @@ void edge_discovery_take(const mesh_turn *turn, edge_core *core, const Mesh__Edg
     for (size_t i = 0; i < states->n_edges && core->others->by_peer != NULL; i++) {
         const Mesh__EdgeState *state = states->edges[i];
         mesh_peer peer = mesh_conf_find(core->conf, state->node);
-        if (peer != MESH_NO_PEER) { /* else the routers have a newer config */
+        if (peer != MESH_NO_PEER) { /* otherwise the routers have a newer configuration */
             core->others->by_peer[peer] =
                 (edge_other){ .used = state->used, .closed = state->closed, .heard_at = turn->now.mono };
         }
@@ -94,7 +93,7 @@ void edge_discovery_take(const mesh_turn *turn, edge_core *core, const Mesh__Edg
 
 typedef struct choice {
     const mesh_node_conf *node;
-    uint64_t rank; /* the lowest first */
+    uint64_t rank; /* lower is better */
 } choice;
 
 static int compare(const void *a, const void *b)
@@ -103,7 +102,7 @@ static int compare(const void *a, const void *b)
     return (one->rank > other->rank) - (one->rank < other->rank);
 }
 
-/* The edges that take clients, the best one first. */
+/* Fills `to` with the edges that accept clients, best first, and returns how many to list. */
 static size_t choose(edge_core *core, mesh_time now, const char *region, choice *to)
 {
     size_t n = 0;
@@ -128,7 +127,7 @@ void edge_discovery_ask(const edge_ctx *ctx, const Client__Connect *request)
 {
     static char asked[] = "/";
     if (strlen(request->region) > MESH_NODE_NAME_MAX) {
-        edge_ctx_error(ctx, FAULT_INVALID, "region: at most 32 bytes");
+        edge_ctx_error(ctx, FAULT_INVALID, "region: must have at most 32 bytes");
         return;
     }
     choice choices[MESH_NODES_MAX];

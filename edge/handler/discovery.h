@@ -1,35 +1,34 @@
-/* edge/handler/discovery.h: which edges clients may use: GET /v1/connect, or the request `connect`.
+/* Edge discovery: tells clients which edges to connect to (GET /v1/connect, or the `connect` request).
  *
- * The config names each edge's public URL and region. How full the others are, an edge learns from the routers: each
- * edge tells all of them every EDGE_DISCOVERY_MS how full it is, and asks one of them for what the others have said.
- * That an edge comes, drains or is gone, routers tell by themselves (router/edge_load.h). Without a URL in the config
- * nothing of this is sent. */
+ * The configuration has each edge's public URL and region. Every EDGE_DISCOVERY_MS, each edge reports its load to all
+ * routers and requests the load of the other edges from one of them. Routers also notify the edges when an edge starts,
+ * drains or goes down (router/edge_load.h). If no URL is configured, none of these messages are sent. */
 #ifndef EDGE_DISCOVERY_H
 #define EDGE_DISCOVERY_H
 
 #include "edge/session/ctx.h"
 
 #define EDGE_DISCOVERY_MS 5000
-#define EDGE_DISCOVERY_OLD_MS 20000 /* nothing was heard of an edge for so long: it is not named */
-#define EDGE_DISCOVERY_MAX 8        /* edges in an answer */
-#define EDGE_DISCOVERY_NEAR                                                                                            \
-    100 /* thousandths: among edges that differ by less, chance decides, so that not all go to one */
+#define EDGE_DISCOVERY_OLD_MS 20000 /* an edge without a report for this long is not listed */
+#define EDGE_DISCOVERY_MAX 8        /* edges in one response */
+#define EDGE_DISCOVERY_NEAR 100     /* load jitter in thousandths; spreads clients */
 
-typedef struct edge_other { /* an edge, as a router has described it */
-    uint32_t used;          /* thousandths of its sockets */
+typedef struct edge_other { /* last reported state of an edge */
+    uint32_t used;          /* sockets in use, in thousandths */
     bool closed;
     mesh_ms heard_at;
 } edge_other;
 
-typedef struct edge_others { /* the core's */
-    edge_other *by_peer;     /* NULL: the config has no URLs */
+typedef struct edge_others { /* one per core */
+    edge_other *by_peer;     /* NULL if no URL is configured */
     mesh_ms tell_at;
 } edge_others;
 
 void edge_discovery_init(edge_core *core, mesh_time now);
 void edge_discovery_fini(edge_core *core);
 void edge_discovery_take(const mesh_turn *turn, edge_core *core, const Mesh__EdgeStates *states);
-void edge_discovery_soon(edge_core *core, mesh_time now); /* a router has come, or this edge drains: tell it now */
-mesh_ms edge_discovery_turn(const mesh_turn *turn, edge_core *core); /* returns when to come again */
+/* Reports the load in the next turn. Called when a router comes up or this edge starts draining. */
+void edge_discovery_soon(edge_core *core, mesh_time now);
+mesh_ms edge_discovery_turn(const mesh_turn *turn, edge_core *core); /* returns the next deadline */
 
 #endif

@@ -1,6 +1,4 @@
-/* Requests that make and change chats: edge/core/dispatch.c brings them, and they go the way of all others in
- * edge/handler/handle_message.c.
- */
+/* Handlers that create a chat, change a group's name or avatar, add or remove members, and leave a chat. */
 #include "edge/handler/handle_chat.h"
 
 #include <stdlib.h>
@@ -50,13 +48,13 @@ static const char *wrong_create(const Client__ChatCreate *create)
         return "client_msg_id: " EDGE_ID_IS;
     }
     if (create->kind == CLIENT__CHAT_KIND__CHAT_KIND_DIRECT && create->n_members != 1) {
-        return "members: a direct chat has exactly one";
+        return "members: a direct chat must list exactly one user";
     }
     if (create->kind == CLIENT__CHAT_KIND__CHAT_KIND_DIRECT && create->name[0] != '\0') {
-        return "name: a direct chat has none";
+        return "name: must be empty for a direct chat";
     }
     if (create->name[0] != '\0' && !mesh_content_name(create->name, MESH_CHAT_NAME_MAX)) {
-        return "name: at most 128 characters without control characters";
+        return "name: must have at most 128 characters and no control characters";
     }
     return NULL;
 }
@@ -73,7 +71,7 @@ void edge_handle_chat_create(const edge_ctx *ctx, const Client__ChatCreate *crea
     Mesh__ChatCreate to = MESH__CHAT_CREATE__INIT;
     if (wrong == NULL && !edge_handle_qualify_all(ctx, create->members, create->n_members, direct ? NULL : s->user,
                                                   &to.members, &to.n_members)) {
-        wrong = "members: must be ids";
+        wrong = "members: must be valid IDs";
     }
     if (wrong != NULL) {
         edge_upstream_invalid(ctx, wrong);
@@ -103,7 +101,7 @@ edge_request *edge_handle_chat_edit(const edge_ctx *ctx, const char *chat, char 
 {
     to->chat = edge_upstream_qualify(ctx, chat);
     if (to->chat == NULL || !mesh_id_valid(client_msg_id)) {
-        edge_upstream_invalid(ctx, to->chat == NULL ? "chat: must be an id" : "client_msg_id: must be an id");
+        edge_upstream_invalid(ctx, to->chat == NULL ? "chat: must be a valid ID" : "client_msg_id: must be a valid ID");
         return NULL;
     }
     to->user = ctx->session->user;
@@ -123,7 +121,7 @@ edge_request *edge_handle_chat_edit(const edge_ctx *ctx, const char *chat, char 
     return edge_upstream(ctx, &msg, to->chat, MESH__MSG__BODY_SENT);
 }
 
-/* False: answered with an error. */
+/* Validates the member list and stores it in `to`. If it is invalid, responds with an error and returns false. */
 static bool edit_members(const edge_ctx *ctx, char *const *ids, size_t n, Mesh__ChatEdit *to)
 {
     if (n > MESH_GROUP_MAX - 1) {
@@ -131,13 +129,13 @@ static bool edit_members(const edge_ctx *ctx, char *const *ids, size_t n, Mesh__
         return false;
     }
     if (n == 0 || !edge_handle_qualify_all(ctx, ids, n, NULL, &to->members, &to->n_members)) {
-        edge_upstream_invalid(ctx, n == 0 ? "members: at least one" : "members: must be ids");
+        edge_upstream_invalid(ctx, n == 0 ? "members: must not be empty" : "members: must be valid IDs");
         return false;
     }
     return true;
 }
 
-/* NULL: it may be the group's picture. */
+/* Validates a change of the group's avatar. Returns the error message, or NULL if it is valid. */
 static const char *wrong_picture(const edge_ctx *ctx, const Client__ChatUpdate *update)
 {
     if (update->name[0] != '\0' || (update->picture != NULL && update->no_picture)) {
@@ -145,7 +143,7 @@ static const char *wrong_picture(const edge_ctx *ctx, const Client__ChatUpdate *
     }
     const char *chat = edge_upstream_qualify(ctx, update->chat);
     if (update->no_picture || chat == NULL) {
-        return NULL; /* edge_handle_chat_edit refuses the chat */
+        return NULL; /* edge_handle_chat_edit rejects an invalid chat ID */
     }
     const Client__Attachment *file = update->picture;
     if (strncmp(file->content_type, "image/", 6) != 0) {
@@ -187,7 +185,7 @@ void edge_handle_chat_update(const edge_ctx *ctx, const Client__ChatUpdate *upda
         return;
     }
     if (!mesh_content_name(update->name, MESH_CHAT_NAME_MAX)) {
-        edge_upstream_invalid(ctx, "name: 1 to 128 characters without control characters");
+        edge_upstream_invalid(ctx, "name: must have 1 to 128 characters and no control characters");
         return;
     }
     Mesh__ChatEdit to = MESH__CHAT_EDIT__INIT;

@@ -1,4 +1,4 @@
-/* Handlers for the requests that the edge answers from the session's own state: `ack`, `ping` and `state`. */
+/* Handlers for the requests that need only the session's own state: `ack`, `ping` and `state`. */
 #include "edge/presence/activity.h"
 #include "edge/session/handlers.h"
 #include "mesh/fault.h"

@@ -23,11 +23,11 @@ static void set_contact(const edge_ctx *ctx, const char *user, char *name, bool 
     to.number = on;
     const char *wrong = NULL;
     if (to.person == NULL) {
-        wrong = "user: must be an id";
+        wrong = "user: must be a valid ID";
     } else if (strcmp(to.person, ctx->session->user) == 0) {
-        wrong = "user: not oneself";
+        wrong = "user: must not be your own ID";
     } else if (name[0] != '\0' && !mesh_content_name(name, MESH_USER_NAME_MAX)) {
-        wrong = "name: at most 64 characters without control characters";
+        wrong = "name: must have at most 64 characters and no control characters";
     }
     if (wrong != NULL) {
         edge_upstream_invalid(ctx, wrong);
@@ -51,7 +51,7 @@ void edge_handle_contacts(const edge_ctx *ctx, const Client__Contacts *contacts)
 {
     char *after = contacts->after[0] == '\0' ? contacts->after : edge_upstream_qualify(ctx, contacts->after);
     if (after == NULL || contacts->limit > EDGE_PAGE_MAX) {
-        edge_upstream_invalid(ctx, after == NULL ? "after: must be an id" : "limit: at most 200");
+        edge_upstream_invalid(ctx, after == NULL ? "after: must be a valid ID" : "limit: must be at most 200");
         return;
     }
     Mesh__Contacts to = MESH__CONTACTS__INIT;
@@ -62,9 +62,9 @@ void edge_handle_contacts(const edge_ctx *ctx, const Client__Contacts *contacts)
     edge_upstream(ctx, &msg, ctx->session->user, MESH__MSG__BODY_CONTACT_LIST);
 }
 
-/* ---- who may know ---- */
+/* ---- presence visibility ---- */
 
-/* NULL: the circle is good, and stands in to. */
+/* Validates a visibility rule and stores it in `to`. Returns the error message, or NULL if it is valid. */
 static const char *take_circle(const edge_ctx *ctx, const Client__Shown *from, Mesh__Shown *to)
 {
     mesh__shown__init(to);
@@ -73,9 +73,9 @@ static const char *take_circle(const edge_ctx *ctx, const Client__Shown *from, M
     }
     to->to = (Mesh__Circle)from->to;
     if (!edge_handle_qualify_all(ctx, from->except, from->n_except, NULL, &to->except, &to->n_except)) {
-        return "except: must be ids";
+        return "except: must be valid IDs";
     }
-    return to->n_except > MESH_EXCEPT_MAX ? "except: at most 100" : NULL;
+    return to->n_except > MESH_EXCEPT_MAX ? "except: must list at most 100 users" : NULL;
 }
 
 void edge_handle_audience(const edge_ctx *ctx, const Client__Audience *audience)
@@ -103,7 +103,7 @@ void edge_handle_status(const edge_ctx *ctx, const Client__Status *status)
     Mesh__Status is = MESH__STATUS__INIT;
     Mesh__StateSet to = MESH__STATE_SET__INIT;
     if (status->text[0] != '\0' && !mesh_content_name(status->text, MESH_STATUS_MAX)) {
-        edge_upstream_invalid(ctx, "text: at most 100 characters without control characters");
+        edge_upstream_invalid(ctx, "text: must have at most 100 characters and no control characters");
         return;
     }
     is.show = (Mesh__StatusShow)status->show;

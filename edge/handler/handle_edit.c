@@ -1,5 +1,5 @@
-/* Requests that change messages, roles and rules: edge/core/dispatch.c brings them, and they go the way of all others
- * in edge/handler/handle_message.c. */
+/* Handlers that edit, delete, pin and react to messages, and that change the roles and rules of a group. Also validates
+ * the replies, mentions and forwards of `send`. */
 #include "edge/handler/handle_edit.h"
 
 #include <string.h>
@@ -13,17 +13,17 @@
 #include "mesh/id.h"
 #include "mesh/msg/content_check.h"
 
-static const char wrong_mentions[] = "mentions: at most 50 ids";
+static const char wrong_mentions[] = "mentions: must be at most 50 valid IDs";
 
 /* ---- messages ---- */
 
-/* What the four changes share; to has the rest set. */
+/* Completes and sends an edit, deletion, reaction or pin. The caller has set the fields of the operation. */
 static void change(const edge_ctx *ctx, const char *chat, char *client_msg_id, Mesh__Change *to)
 {
     to->chat = edge_upstream_qualify(ctx, chat);
-    const char *wrong = to->chat == NULL                ? "chat: must be an id"
-                        : !mesh_id_valid(client_msg_id) ? "client_msg_id: must be an id"
-                        : to->seq == 0                  ? "seq: must be above 0"
+    const char *wrong = to->chat == NULL                ? "chat: must be a valid ID"
+                        : !mesh_id_valid(client_msg_id) ? "client_msg_id: must be a valid ID"
+                        : to->seq == 0                  ? "seq: must be greater than 0"
                                                         : NULL;
     if (wrong != NULL) {
         edge_upstream_invalid(ctx, wrong);
@@ -38,7 +38,8 @@ static void change(const edge_ctx *ctx, const char *chat, char *client_msg_id, M
     edge_moderation_ask(ctx, &msg);
 }
 
-/* How old a message may be that its author changes; 0: of any age. The app's backend answers for what stands there. */
+/* Returns the maximum age at which an author may change a message; 0 means unlimited. API keys have no limit, because
+ * the backend is responsible for the content. */
 static uint64_t limit_ms(const edge_core *core, const edge_session *s, const char *setting)
 {
     return s->by_key ? 0 : 1000 * (uint64_t)mesh_conf_int(core->conf, setting);
@@ -76,7 +77,7 @@ void edge_handle_message_delete(const edge_ctx *ctx, const Client__MessageDelete
 void edge_handle_message_react(const edge_ctx *ctx, const Client__MessageReact *react)
 {
     if (!mesh_content_reaction(react->reaction)) {
-        edge_upstream_invalid(ctx, "reaction: 1 to 32 bytes without control characters");
+        edge_upstream_invalid(ctx, "reaction: must have 1 to 32 bytes and no control characters");
         return;
     }
     Mesh__Change to = MESH__CHANGE__INIT;
@@ -96,14 +97,14 @@ void edge_handle_message_pin(const edge_ctx *ctx, const Client__MessagePin *pin)
     change(ctx, pin->chat, pin->client_msg_id, &to);
 }
 
-/* ---- who may do what ---- */
+/* ---- roles and rules ---- */
 
 void edge_handle_chat_role(const edge_ctx *ctx, const Client__ChatRole *role)
 {
     Mesh__ChatEdit to = MESH__CHAT_EDIT__INIT;
     char *user = edge_upstream_qualify(ctx, role->user);
     if (user == NULL || role->role == CLIENT__ROLE__ROLE_NONE) {
-        edge_upstream_invalid(ctx, user == NULL ? "user: must be an id" : "role: owner, admin or member");
+        edge_upstream_invalid(ctx, user == NULL ? "user: must be a valid ID" : "role: must be owner, admin or member");
         return;
     }
     to.op = MESH__EDIT_OP__EDIT_ROLE;
@@ -146,11 +147,11 @@ const char *edge_handle_more(const edge_ctx *ctx, const Client__Send *send, Mesh
         return NULL;
     }
     if (send->body[0] != '\0' || send->n_attachments > 0 || send->content_type[0] != '\0') {
-        return "forward: the message comes with its own body, attachments and content_type";
+        return "forward: cannot be combined with body, attachments or content_type";
     }
     to->forwarded = mesh_arena_alloc(ctx->turn->arena, sizeof *to->forwarded);
     mesh__forwarded__init(to->forwarded);
     to->forwarded->chat = edge_upstream_qualify(ctx, send->forward->chat);
     to->forwarded->seq = send->forward->seq;
-    return to->forwarded->chat == NULL || send->forward->seq == 0 ? "forward: must have chat and seq" : NULL;
+    return to->forwarded->chat == NULL || send->forward->seq == 0 ? "forward: must have a valid chat and seq" : NULL;
 }

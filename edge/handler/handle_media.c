@@ -1,5 +1,4 @@
-/* Frames about files: edge/core/dispatch.c brings `upload` and `download`, edge/handler/handle_message.c messages that
- * name files, and edge/core/response.c what the chat's store says. */
+/* Handlers for `upload` and `download`, validation of attachments, and file usage queries for garbage collection. */
 #include "edge/handler/handle_media.h"
 
 #include <assert.h>
@@ -13,7 +12,7 @@
 #include "edge/upstream/upstream.h"
 #include "mesh/id.h"
 
-static const char NO_FILES[] = "this server keeps no files: neither media.dir nor media.s3_url is set";
+static const char NO_FILES[] = "File storage is disabled on this server: neither media.dir nor media.s3_url is set.";
 
 void edge_handle_media_open(edge_core *core, const edge_media *media)
 {
@@ -46,7 +45,8 @@ static void put_link(const edge_ctx *ctx, mesh_buf *url, mesh_ms until, const ch
     mesh_buf_fini(url);
 }
 
-/* The session's user and chat; NULL: exactly one of chat and to must be an id. */
+/* Returns the qualified ID of `chat`, or of the direct chat with `to`. Returns NULL unless exactly one of them is set
+ * and valid. */
 static char *chat_of(const edge_ctx *ctx, const char *chat, const char *to)
 {
     mesh_qid meeting;
@@ -94,7 +94,7 @@ static bool on_quota_charged(const edge_ctx *ctx, const Mesh__Msg *response, mes
     return true;
 }
 
-/* Of what the user may upload in a day this goes off. An API key is not the user's, and has no limit. */
+/* Charges the upload to the user's daily quota, if there is one, and then responds with the URL. */
 static void spend(const edge_ctx *ctx, const Client__Request *request)
 {
     uint64_t limit = edge_daily_quota_limit(ctx->session, MESH_TENANT_UPLOADS) * 1024 * 1024;
@@ -102,8 +102,8 @@ static void spend(const edge_ctx *ctx, const Client__Request *request)
         put_upload(ctx, request->upload);
         return;
     }
-    if (request->upload->size > limit) { /* no other day would be better */
-        edge_upstream_invalid(ctx, "size: more than a user may upload in a day");
+    if (request->upload->size > limit) { /* retrying on another day would not help */
+        edge_upstream_invalid(ctx, "size: exceeds the daily upload quota");
         return;
     }
     Mesh__Spend to = MESH__SPEND__INIT;
@@ -131,7 +131,7 @@ void edge_handle_media_upload(const edge_ctx *ctx, const Client__Upload *upload)
         return;
     }
     char *chat = chat_of(ctx, upload->chat, upload->to);
-    const char *wrong = chat == NULL ? "chat, to: exactly one must be set, to an id"
+    const char *wrong = chat == NULL ? "chat, to: exactly one must be set, and it must be a valid ID"
                                      : edge_media_wrong_file(ctx->core->media, upload->content_type, upload->size);
     if (wrong != NULL) {
         edge_upstream_invalid(ctx, wrong);
@@ -156,7 +156,7 @@ void edge_handle_media_upload(const edge_ctx *ctx, const Client__Upload *upload)
 
 /* ---- download ---- */
 
-/* NULL: the user may not read that message, or it does not name the file. */
+/* Returns the attachment, or NULL if the user cannot read the message or it does not reference the file. */
 static const Mesh__Attachment *find_file(const Mesh__Page *page, const Client__Download *download)
 {
     const Mesh__Entry *entry = page->n_entries == 1 ? page->entries[0] : NULL;
@@ -202,9 +202,9 @@ void edge_handle_media_download(const edge_ctx *ctx, const Client__Download *dow
         return;
     }
     char *chat = edge_upstream_qualify(ctx, download->chat);
-    const char *wrong = chat == NULL                              ? "chat: must be an id"
-                        : download->seq == 0                      ? "seq: must be above 0"
-                        : !edge_media_ref_id(download->ref, name) ? "ref: must be one that upload has given"
+    const char *wrong = chat == NULL                              ? "chat: must be a valid ID"
+                        : download->seq == 0                      ? "seq: must be greater than 0"
+                        : !edge_media_ref_id(download->ref, name) ? "ref: must be a ref returned by `upload`"
                                                                   : NULL;
     if (wrong != NULL) {
         edge_upstream_invalid(ctx, wrong);
@@ -222,7 +222,7 @@ void edge_handle_media_download(const edge_ctx *ctx, const Client__Download *dow
     edge_multi_step_ask(ctx, &request, &msg, chat, MESH__MSG__BODY_PAGE, on_message_read);
 }
 
-/* ---- messages that name files ---- */
+/* ---- attachments of outgoing messages ---- */
 
 const char *edge_handle_media_wrong(const mesh_turn *turn, const edge_core *core, const char *user, const char *chat,
                                     const Client__Send *send)
@@ -244,7 +244,7 @@ const char *edge_handle_media_wrong(const mesh_turn *turn, const edge_core *core
 
 bool edge_handle_media_copied(const mesh_turn *turn, edge_core *core, edge_request *r, const Mesh__Msg *msg)
 {
-    /* Without the message the request still goes to the store: it may have stored it before (router/forward.c). */
+    /* Send the request even if the source is unreadable: it may be a retry of a stored forward (router/forward.c). */
     bool is_absent = msg->body_case == MESH__MSG__BODY_FAULT &&
                      (msg->fault->code == FAULT_NOT_FOUND || msg->fault->code == FAULT_DENIED);
     if (msg->body_case != MESH__MSG__BODY_PAGE && !is_absent) {
@@ -263,7 +263,7 @@ bool edge_handle_media_copied(const mesh_turn *turn, edge_core *core, edge_reque
     return true;
 }
 
-/* Take the first element of a list. */
+/* Moves the first element of the queue to `to`. Returns false if the queue is empty. */
 static bool shift(mesh_buf *list, void *to, size_t size)
 {
     if (list->size == 0) {
@@ -279,7 +279,7 @@ bool edge_handle_media_next(edge_core *core, edge_media_named *named)
     return shift(&core->named, named, sizeof *named);
 }
 
-/* ---- are they still named? ---- */
+/* ---- file usage queries ---- */
 
 uint64_t edge_handle_media_use(edge_core *core, const edge_media_use *use, mesh_out *out)
 {

@@ -1,5 +1,4 @@
-/* Checks the fields of a client's request and makes a message to the mesh of it: edge/core/dispatch.c brings the
- * request, edge/upstream/pending.c sends the message to a router, edge/core/response.c gets the answer. */
+/* Handlers for `send`, `read` (read receipts), `history`, `chats`, `members` and `profile`. */
 #include "edge/handler/handle_message.h"
 
 #include <stdlib.h>
@@ -29,16 +28,16 @@ static const char *wrong_send(const Client__Send *send)
         return "client_msg_id: " EDGE_ID_IS;
     }
     if (!mesh_content_type(send->content_type)) {
-        return "content_type: at most 64 printable ASCII characters";
+        return "content_type: must have at most 64 printable ASCII characters";
     }
     if (send->body[0] == '\0' && send->n_attachments == 0 && send->forward == NULL) {
-        return "body: must not be empty without attachments";
+        return "body: must not be empty unless the message has attachments";
     }
     if (send->n_attachments > MESH_ATTACHMENTS_MAX) {
-        return "attachments: at most 10";
+        return "attachments: must be at most 10 files";
     }
     if (send->ts_ms != 0 && (send->n_mentions > 0 || send->mention_all || send->forward != NULL)) {
-        return "ts_ms: not with mentions or forward, which are news";
+        return "ts_ms: an imported message cannot have mentions or forward";
     }
     for (size_t i = 0; i < send->n_attachments; i++) {
         const Client__Attachment *file = send->attachments[i];
@@ -84,7 +83,7 @@ const char *edge_handle_message(const edge_ctx *ctx, const Client__Send *send, M
         wrong = "ts_ms: must be in the past, in milliseconds since 1970";
     }
     if (wrong == NULL && send->ts_ms != 0 && send->ts_ms < EDGE_UPLINK_PAST_MS) {
-        wrong = "ts_ms: must be milliseconds since 1970, not seconds";
+        wrong = "ts_ms: must be in milliseconds since 1970, not seconds";
     }
     wrong = wrong == NULL ? edge_handle_more(ctx, send, to) : wrong;
     wrong = wrong == NULL ? edge_handle_media_wrong(ctx->turn, ctx->core, to->user, to->chat, send) : wrong;
@@ -137,7 +136,7 @@ void edge_handle_read(const edge_ctx *ctx, const Client__Read *read)
 {
     char *chat = edge_upstream_qualify(ctx, read->chat);
     if (chat == NULL || read->seq == 0) {
-        edge_upstream_invalid(ctx, chat == NULL ? "chat: must be an id" : "seq: must be above 0");
+        edge_upstream_invalid(ctx, chat == NULL ? "chat: must be a valid ID" : "seq: must be greater than 0");
         return;
     }
     Mesh__Read to = MESH__READ__INIT;
@@ -145,7 +144,7 @@ void edge_handle_read(const edge_ctx *ctx, const Client__Read *read)
     to.chat = chat;
     to.seq = read->seq;
     to.receipts = ctx->core->receipts;
-    /* A call by HTTP is no session: an app's backend may read for somebody who is not there. */
+    /* A single HTTP request does not count as activity: the backend may mark messages as read for an offline user. */
     to.active =
         ctx->session->state != EDGE_ASKING && ctx->session->activity.now == MESH__ACTIVITY_STATE__ACTIVITY_ACTIVE;
     MESH_MSG(msg, READ, read, &to);
@@ -157,12 +156,12 @@ void edge_handle_history(const edge_ctx *ctx, const Client__History *history)
     char *chat = edge_upstream_qualify(ctx, history->chat);
     const char *wrong = NULL;
     if (chat == NULL) {
-        wrong = "chat: must be an id";
+        wrong = "chat: must be a valid ID";
     } else if ((history->before != 0) + (history->after != 0) + (history->around != 0) + (history->from_start != 0) >
                1) {
         wrong = "before, after, around, from_start: at most one may be set";
     } else if (history->limit > EDGE_PAGE_MAX) {
-        wrong = "limit: at most 200";
+        wrong = "limit: must be at most 200";
     }
     if (wrong != NULL) {
         edge_upstream_invalid(ctx, wrong);
@@ -184,7 +183,7 @@ void edge_handle_history(const edge_ctx *ctx, const Client__History *history)
 void edge_handle_chats(const edge_ctx *ctx, const Client__Chats *chats)
 {
     if (chats->limit > EDGE_CHATS_MAX) {
-        edge_upstream_invalid(ctx, "limit: at most 100");
+        edge_upstream_invalid(ctx, "limit: must be at most 100");
         return;
     }
     Mesh__Chats to = MESH__CHATS__INIT;
@@ -201,11 +200,11 @@ void edge_handle_members(const edge_ctx *ctx, const Client__Members *members)
     char *after = members->after[0] == '\0' ? members->after : edge_upstream_qualify(ctx, members->after);
     const char *wrong = NULL;
     if (chat == NULL) {
-        wrong = "chat: must be an id";
+        wrong = "chat: must be a valid ID";
     } else if (after == NULL) {
-        wrong = "after: must be an id";
+        wrong = "after: must be a valid ID";
     } else if (members->limit > EDGE_PAGE_MAX) {
-        wrong = "limit: at most 200";
+        wrong = "limit: must be at most 200";
     }
     if (wrong != NULL) {
         edge_upstream_invalid(ctx, wrong);
@@ -235,7 +234,7 @@ static bool on_profile_stored(const edge_ctx *ctx, const Mesh__Msg *response, me
 void edge_handle_profile(const edge_ctx *ctx, const Client__Profile *profile)
 {
     if (!mesh_content_name(profile->name, MESH_USER_NAME_MAX)) {
-        edge_upstream_invalid(ctx, "name: 1 to 64 characters without control characters");
+        edge_upstream_invalid(ctx, "name: must have 1 to 64 characters and no control characters");
         return;
     }
     Mesh__Profile to = MESH__PROFILE__INIT;

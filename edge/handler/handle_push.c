@@ -1,5 +1,5 @@
-/* A device registers for push notifications, or gives that up: edge/core/dispatch.c brings the request, and it goes to
- * the user's store as a PushSet. What a sender could never use is refused here, and the old registration stays. */
+/* Handlers for push notifications: `device.push` registers or unregisters a device, and `pushes` lists the delivery
+ * results. A registration that could never work is rejected here, which leaves the previous one in place. */
 #include "edge/handler/handle_push.h"
 
 #include <assert.h>
@@ -31,8 +31,8 @@ static bool is_empty(const Client__DevicePush *push)
            push->endpoint[0] == '\0';
 }
 
-/* What is wrong with the address of a push service? NULL: nothing. Who may be connected to is checked when a socket is
- * opened; here is only what no service ever has. */
+/* Checks the syntax of a Web Push endpoint. Returns the error message, or NULL if it is valid. The SSRF address filter
+ * is applied later, when the push node connects. */
 static const char *wrong_endpoint(const char *endpoint)
 {
     if (strncasecmp(endpoint, "https://", 8) != 0) {
@@ -42,10 +42,10 @@ static const char *wrong_endpoint(const char *endpoint)
     if (!is_plain(endpoint, EDGE_PUSH_ENDPOINT_MAX) || host == 0) {
         return "endpoint: must be a URL of at most 1,000 bytes";
     }
-    return memchr(endpoint + 8, '@', host) != NULL ? "endpoint: no user and no password" : NULL;
+    return memchr(endpoint + 8, '@', host) != NULL ? "endpoint: must not contain a user name or password" : NULL;
 }
 
-/* Unpadded base64 as browsers write it; padded is fine, too. */
+/* Decodes base64url, with or without padding. */
 static bool decode(const mesh_turn *turn, const char *text, size_t max, ProtobufCBinaryData *to)
 {
     size_t n = strcspn(text, "=");
@@ -54,7 +54,8 @@ static bool decode(const mesh_turn *turn, const char *text, size_t max, Protobuf
            0;
 }
 
-/* The server's key as `parley push keys` writes it, without padding. "": the browser named none. NULL: it is no key. */
+/* Normalizes the server's public key to the unpadded form that `parley push keys` prints. Returns "" if the browser
+ * sent none, and NULL if it is invalid. */
 static char *server_key(const mesh_turn *turn, const char *text)
 {
     size_t size = sodium_base64_ENCODED_LEN(MESH_P256_POINT, sodium_base64_VARIANT_URLSAFE_NO_PADDING);
@@ -99,10 +100,10 @@ static const char *app_target(const Client__DevicePush *push, Mesh__PushTarget *
     }
     if (push->platform == CLIENT__PUSH_PLATFORM__PUSH_PLATFORM_APNS &&
         push->token[strspn(push->token, "0123456789abcdefABCDEF")] != '\0') {
-        return "token: Apple's are written in hex digits";
+        return "token: an APNs token must be hexadecimal";
     }
     if (!is_plain(push->app, EDGE_PUSH_APP_MAX)) {
-        return "app: at most 255 printable ASCII characters";
+        return "app: must have at most 255 printable ASCII characters";
     }
     to->platform = (Mesh__PushPlatform)push->platform;
     to->token = push->token;
@@ -111,7 +112,7 @@ static const char *app_target(const Client__DevicePush *push, Mesh__PushTarget *
     return NULL;
 }
 
-/* Is there a key with which this cluster can send there? */
+/* Whether the cluster has credentials for this push platform. */
 static bool is_configured(const mesh_conf *conf, Mesh__PushPlatform platform)
 {
     static const char *const keys[] = { [MESH__PUSH_PLATFORM__PUSH_APNS] = "push.apns_key_file",
@@ -146,7 +147,7 @@ void edge_handle_device_push(const edge_ctx *ctx, const Client__DevicePush *push
     edge_upstream(ctx, &msg, ctx->session->user, MESH__MSG__BODY_DONE);
 }
 
-/* ---- what became of notifications ---- */
+/* ---- delivery results ---- */
 
 static_assert((int)CLIENT__PUSH_VERDICT__PUSH_VERDICT_REMOVED == (int)MESH__PUSH_VERDICT__PUSH_REMOVED,
               "verdicts differ");
@@ -212,7 +213,7 @@ void edge_handle_pushes(const edge_ctx *ctx, const Client__Pushes *pushes)
     bool one = pushes->chat[0] != '\0' || pushes->seq > 0;
     char *chat = one ? edge_upstream_qualify(ctx, pushes->chat) : to.chat;
     if (chat == NULL || (one && pushes->seq == 0)) {
-        edge_upstream_invalid(ctx, chat == NULL ? "chat: must be an id" : "seq: must be above 0");
+        edge_upstream_invalid(ctx, chat == NULL ? "chat: must be a valid ID" : "seq: must be greater than 0");
         return;
     }
     to.user = ctx->session->user;
@@ -225,7 +226,7 @@ void edge_handle_pushes(const edge_ctx *ctx, const Client__Pushes *pushes)
     }
 }
 
-/* ---- when and how a user wants notifications ---- */
+/* ---- push settings ---- */
 
 #define WEEK_MIN (7 * 24 * 60)
 
@@ -243,17 +244,17 @@ static bool overlap(const Client__QuietHours *a, const Client__QuietHours *b)
 static const char *take_quiet(const mesh_turn *turn, const Client__PushSettings *from, Mesh__PushWishes *to)
 {
     if (from->n_quiet > EDGE_QUIET_MAX) {
-        return "push.quiet: at most 28";
+        return "push.quiet: must have at most 28 ranges";
     }
     to->quiet = mesh_arena_alloc(turn->arena, (from->n_quiet + 1) * sizeof *to->quiet);
     for (; to->n_quiet < from->n_quiet; to->n_quiet++) {
         const Client__QuietHours *hours = from->quiet[to->n_quiet];
         if (hours->from >= WEEK_MIN || hours->to >= WEEK_MIN || hours->from == hours->to) {
-            return "push.quiet: from and to are two minutes of the week, 0 to 10079";
+            return "push.quiet: from and to must be different minutes of the week, 0 to 10079";
         }
         for (size_t i = 0; i < to->n_quiet; i++) {
             if (overlap(from->quiet[i], hours)) {
-                return "push.quiet: two of them overlap";
+                return "push.quiet: ranges must not overlap";
             }
         }
         Mesh__QuietHours *copy = mesh_arena_alloc(turn->arena, sizeof *copy);
@@ -289,10 +290,10 @@ const char *edge_handle_push_wishes(const mesh_turn *turn, const edge_core *core
                                     Mesh__PushWishes *to)
 {
     if (!edge_handle_is_zone(core, from->zone)) {
-        return "push.zone: there is no such time zone";
+        return "push.zone: unknown time zone";
     }
     if (!edge_handle_is_locale(from->locale)) {
-        return "push.locale: must be a language, as de or pt-BR";
+        return "push.locale: must be a language tag such as de or pt-BR";
     }
     to->zone = from->zone;
     to->locale = from->locale;

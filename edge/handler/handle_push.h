@@ -1,5 +1,4 @@
-/* edge/handler/handle_push.h: the client requests about push notifications: a device registers, and a user asks what
- * became of the notifications; the rest is in edge/handler/handle_message.h. */
+/* Limits and validation for push notification registrations and settings. */
 #ifndef EDGE_HANDLE_PUSH_H
 #define EDGE_HANDLE_PUSH_H
 
@@ -10,13 +9,14 @@
 #define EDGE_PUSH_APP_MAX 255       /* bytes */
 #define EDGE_ZONE_MAX 63            /* bytes */
 #define EDGE_LOCALE_MAX 35          /* bytes */
-#define EDGE_QUIET_MAX 28           /* quiet hours of a user: four on each day */
+#define EDGE_QUIET_MAX 28           /* quiet-hour ranges per user: four per weekday */
 
-/* When the user wants notifications, and in which language. Returns what is wrong with it; NULL: nothing. */
+/* Validates the user's push settings (quiet hours, time zone, locale) and copies them to `to`. Returns the error
+ * message, or NULL if they are valid. */
 const char *edge_handle_push_wishes(const mesh_turn *turn, const edge_core *core, const Client__PushSettings *from,
                                     Mesh__PushWishes *to);
 
-/* Or empty. */
+/* Both also accept the empty string. */
 bool edge_handle_is_zone(const edge_core *core, const char *zone);
 bool edge_handle_is_locale(const char *locale);
 

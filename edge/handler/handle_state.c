@@ -1,5 +1,5 @@
-/* Requests about the user's own state: edge/core/dispatch.c brings them, and they go the way of all others in
- * edge/handler/handle_message.c. All but one become a StateSet to the user's store; `who` asks the chat's store. */
+/* Handlers for per-user state (mute, pin, archive, unread, drafts, settings), which send a StateSet to the user's
+ * store. Also handles `who`, which reads the delivery and read receipts of a message from the chat's store. */
 #include "edge/handler/handle_state.h"
 
 #include <string.h>
@@ -19,7 +19,7 @@ void edge_handle_state_set(const edge_ctx *ctx, Mesh__StateSet *to)
     edge_upstream(ctx, &msg, ctx->session->user, MESH__MSG__BODY_DONE);
 }
 
-/* Set one value of the user's own state with a chat. */
+/* Sets one value of the user's state for a chat. */
 static void set_chat(const edge_ctx *ctx, const char *chat, Mesh__StateOp op, uint64_t number)
 {
     Mesh__StateSet to = MESH__STATE_SET__INIT;
@@ -27,7 +27,7 @@ static void set_chat(const edge_ctx *ctx, const char *chat, Mesh__StateOp op, ui
     to.number = number;
     to.chat = edge_upstream_qualify(ctx, chat);
     if (to.chat == NULL) {
-        edge_upstream_invalid(ctx, "chat: must be an id");
+        edge_upstream_invalid(ctx, "chat: must be a valid ID");
         return;
     }
     edge_handle_state_set(ctx, &to);
@@ -59,13 +59,13 @@ void edge_handle_draft(const edge_ctx *ctx, const Client__Draft *draft)
     to.op = MESH__STATE_OP__STATE_DRAFT;
     to.chat = edge_upstream_qualify(ctx, draft->chat);
     if (to.chat == NULL) {
-        edge_upstream_invalid(ctx, "chat: must be an id");
+        edge_upstream_invalid(ctx, "chat: must be a valid ID");
         return;
     }
     to.text = (ProtobufCBinaryData){ strlen(draft->body), (uint8_t *)draft->body };
     size_t code_points = 0;
     if (!mesh_utf8_valid(to.text.data, to.text.len, &code_points) || code_points > MESH_DRAFT_MAX) {
-        edge_ctx_error(ctx, FAULT_TEXT_TOO_LONG, "body: a draft has at most 4,000 code points");
+        edge_ctx_error(ctx, FAULT_TEXT_TOO_LONG, "body: a draft must have at most 4,000 code points");
         return;
     }
     to.number = to.text.len > 0 ? draft->reply_to : 0;
@@ -106,13 +106,13 @@ void edge_handle_who(const edge_ctx *ctx, const Client__Who *who)
     char *after = who->after[0] == '\0' ? who->after : edge_upstream_qualify(ctx, who->after);
     const char *wrong = NULL;
     if (chat == NULL) {
-        wrong = "chat: must be an id";
+        wrong = "chat: must be a valid ID";
     } else if (who->seq == 0) {
-        wrong = "seq: must be above 0";
+        wrong = "seq: must be greater than 0";
     } else if (after == NULL) {
-        wrong = "after: must be an id";
+        wrong = "after: must be a valid ID";
     } else if (who->limit > EDGE_PAGE_MAX) {
-        wrong = "limit: at most 200";
+        wrong = "limit: must be at most 200";
     }
     if (wrong != NULL) {
         edge_upstream_invalid(ctx, wrong);

@@ -1,5 +1,4 @@
-/* Requests about other people: edge/core/dispatch.c brings them, and they go the way of all others in
- * edge/handler/handle_message.c. */
+/* Handlers for blocking, message requests, abuse reports, profiles and directory lookups. */
 #include "edge/handler/handle_users.h"
 
 #include <string.h>
@@ -25,7 +24,7 @@ void edge_handle_block(const edge_ctx *ctx, const Client__Block *block)
     to.person = edge_upstream_qualify(ctx, block->user);
     to.number = block->off ? 0 : 1;
     if (to.person == NULL || strcmp(to.person, ctx->session->user) == 0) {
-        edge_upstream_invalid(ctx, to.person == NULL ? "user: must be an id" : "user: not oneself");
+        edge_upstream_invalid(ctx, to.person == NULL ? "user: must be a valid ID" : "user: must not be your own ID");
         return;
     }
     edge_handle_state_set(ctx, &to);
@@ -35,7 +34,7 @@ void edge_handle_blocks(const edge_ctx *ctx, const Client__Blocks *blocks)
 {
     char *after = blocks->after[0] == '\0' ? blocks->after : edge_upstream_qualify(ctx, blocks->after);
     if (after == NULL || blocks->limit > EDGE_PAGE_MAX) {
-        edge_upstream_invalid(ctx, after == NULL ? "after: must be an id" : "limit: at most 200");
+        edge_upstream_invalid(ctx, after == NULL ? "after: must be a valid ID" : "limit: must be at most 200");
         return;
     }
     Mesh__Blocks to = MESH__BLOCKS__INIT;
@@ -57,13 +56,14 @@ static bool on_declined(const edge_ctx *ctx, const Mesh__Msg *response, mesh_sli
     return true;
 }
 
-/* The user's store knows what was accepted. To decline is to leave, which is up to the chat's store. */
+/* Accepts or declines a message request. The user's store records an acceptance. Declining means leaving the chat, so
+ * it goes to the chat's store. */
 void edge_handle_chat_answer(const edge_ctx *ctx, const Client__ChatAnswer *answer)
 {
     static char declined[] = "declined";
     char *chat = edge_upstream_qualify(ctx, answer->chat);
     if (chat == NULL || answer->verdict == CLIENT__CHAT_VERDICT__CHAT_VERDICT_NONE) {
-        edge_upstream_invalid(ctx, chat == NULL ? "chat: must be an id" : "verdict: must be accept or decline");
+        edge_upstream_invalid(ctx, chat == NULL ? "chat: must be a valid ID" : "verdict: must be accept or decline");
         return;
     }
     if (answer->verdict == CLIENT__CHAT_VERDICT__CHAT_VERDICT_DECLINE) {
@@ -85,10 +85,12 @@ void edge_handle_report(const edge_ctx *ctx, const Client__Report *report)
 {
     size_t points = 0;
     char *chat = edge_upstream_qualify(ctx, report->chat);
-    const char *wrong = chat == NULL ? "chat: must be an id" : report->seq == 0 ? "seq: must be above 0" : NULL;
+    const char *wrong = chat == NULL       ? "chat: must be a valid ID"
+                        : report->seq == 0 ? "seq: must be greater than 0"
+                                           : NULL;
     (void)mesh_utf8_valid((const uint8_t *)report->reason, strlen(report->reason), &points);
     if (wrong == NULL && points > EDGE_REASON_MAX) {
-        wrong = "reason: at most 500 characters";
+        wrong = "reason: must have at most 500 characters";
     }
     if (wrong != NULL) {
         edge_upstream_invalid(ctx, wrong);
@@ -108,9 +110,9 @@ void edge_handle_report(const edge_ctx *ctx, const Client__Report *report)
 const char *edge_handle_wrong_card(const edge_core *core, const Client__CardSet *card)
 {
     return card->avatar[0] != '\0' && mesh_content_wrong_file(card->avatar, "", "") != NULL
-               ? "avatar: at most 1,024 bytes"
-           : !edge_handle_is_locale(card->locale)   ? "locale: must be a language, as de or pt-BR"
-           : !edge_handle_is_zone(core, card->zone) ? "zone: there is no such time zone"
+               ? "avatar: must have at most 1,024 bytes"
+           : !edge_handle_is_locale(card->locale)   ? "locale: must be a language tag such as de or pt-BR"
+           : !edge_handle_is_zone(core, card->zone) ? "zone: unknown time zone"
                                                     : NULL;
 }
 
@@ -132,9 +134,8 @@ void edge_handle_card_set(const edge_ctx *ctx, const Client__CardSet *card)
     edge_upstream(ctx, &msg, ctx->session->user, MESH__MSG__BODY_DONE);
 }
 
-/* The user looks up n people, which may tell whether they are here. edge/upstream/multi_step.c goes on if the day has
- * room. Whoever asks for the same people again has learned nothing more, and often asks because a shard did not answer:
- * that counts once. */
+/* Charges n lookups to the user's daily quota, because a lookup can reveal whether a user exists, and then calls next.
+ * An identical request is charged only once: it reveals nothing new, and is often a retry after a timeout. */
 static void spend_lookups(const edge_ctx *ctx, const Client__Request *request, size_t n, edge_on_response *next)
 {
     Mesh__Spend to = MESH__SPEND__INIT;
@@ -170,9 +171,9 @@ static bool on_card_quota_charged(const edge_ctx *ctx, const Mesh__Msg *response
 void edge_handle_card(const edge_ctx *ctx, const Client__Card *card)
 {
     const char *user = edge_upstream_qualify(ctx, card->user);
-    bool tells = mesh_conf_int(ctx->core->conf, "cluster.users") != 0; /* else every id has a card */
+    bool tells = mesh_conf_int(ctx->core->conf, "cluster.users") != 0; /* otherwise every ID has a profile */
     if (user == NULL) {
-        edge_upstream_invalid(ctx, "user: must be an id");
+        edge_upstream_invalid(ctx, "user: must be a valid ID");
     } else if (!tells || ctx->session->by_key || strcmp(user, ctx->session->user) == 0) {
         read_card(ctx, card);
     } else {
@@ -185,7 +186,7 @@ void edge_handle_card(const edge_ctx *ctx, const Client__Card *card)
 
 static edge_on_response on_cards_read;
 
-/* Ask the first user's store about all users of its shard. all: `rest` has everybody who is not asked about yet. */
+/* all->rest lists the users not queried yet. Queries the shard of the first one for all of them that it stores. */
 static void ask_shard(const edge_ctx *ctx, const Mesh__Cards *all)
 {
     uint32_t shard = mesh_ring_shard_of(ctx->core->ring, all->rest[0]);
@@ -227,8 +228,8 @@ static bool on_cards_quota_charged(const edge_ctx *ctx, const Mesh__Msg *respons
     return true;
 }
 
-/* Who of an address book is here? First the user's store counts the ids, up to `edge.lookups` a day; then the stores of
- * those people are asked, one shard after the other. */
+/* Looks up which users of an address book are registered. Charges the daily quota (`edge.lookups`), and then queries
+ * their shards one at a time. */
 void edge_handle_cards(const edge_ctx *ctx, const Client__Cards *cards)
 {
     size_t valid = 0;
@@ -236,14 +237,15 @@ void edge_handle_cards(const edge_ctx *ctx, const Client__Cards *cards)
         valid++;
     }
     if (mesh_conf_int(ctx->core->conf, "cluster.users") == 0) {
-        edge_ctx_error(ctx, FAULT_UNSUPPORTED, "any id is a user here: cluster.users is not known");
+        edge_ctx_error(ctx, FAULT_UNSUPPORTED, "Directory lookups require the setting cluster.users = known.");
         return;
     }
     if (valid < cards->n_users || valid == 0 || valid > EDGE_PAGE_MAX) {
-        edge_upstream_invalid(ctx, valid < cards->n_users ? "users: must be ids" : "users: 1 to 200");
+        edge_upstream_invalid(ctx,
+                              valid < cards->n_users ? "users: must be valid IDs" : "users: must list 1 to 200 users");
         return;
     }
-    if (ctx->session->by_key) { /* the app's backend may know its users */
+    if (ctx->session->by_key) { /* API keys have no lookup quota */
         read_cards(ctx, cards);
         return;
     }

@@ -1,5 +1,5 @@
-/* Login: edge/core/dispatch.c brings the client's hello, its token is checked by edge/auth/jwt.c, and
- * edge/inbox/attach.c asks the user's router for the inbox. */
+/* Handlers for `hello` and `refresh`. Verifies the JWT (edge/auth/jwt.h), applies the login rate limits, and starts the
+ * attach (edge/inbox/attach.h). */
 #include "edge/handler/hello.h"
 
 #include <inttypes.h>
@@ -23,13 +23,14 @@
 #include "mesh/id.h"
 #include "mesh/log.h"
 
-typedef struct login { /* what a good token says */
+typedef struct login { /* the result of verifying a token */
     edge_jwt_claims claims;
     mesh_qid user;
     mesh_ms until;
 } login;
 
-/* device: that of the session; NULL: of an HTTP call, which has the token's. */
+/* Verifies a token for s. device is the session's device, or NULL for a single HTTP request, which has none to
+ * match. */
 static edge_jwt_reason judge_token(const edge_core *core, const edge_session *s, const char *device, const char *token,
                                    mesh_time now, login *out)
 {
@@ -52,7 +53,7 @@ static edge_jwt_reason judge_token(const edge_core *core, const edge_session *s,
     return s->user != NULL && strcmp(out->user.s, s->user) != 0 ? EDGE_JWT_OTHER_USER : EDGE_JWT_GOOD;
 }
 
-/* The fault of a token that is refused, which is answered and logged here; FAULT_NONE: the token is good. */
+/* Returns FAULT_NONE if the token is valid. Otherwise logs the reason, responds with an error and returns the fault. */
 static uint32_t check_token(const edge_ctx *ctx, const char *device, const char *token, login *out)
 {
     if (!edge_auth_throttle_token(ctx->turn, ctx->core, ctx->session, ctx->id, token)) {
@@ -108,18 +109,18 @@ static void use_token(const mesh_turn *turn, edge_core *core, edge_session *s, c
 static const char *wrong_field(const Client__Hello *hello)
 {
     if (!mesh_id_valid(hello->device)) {
-        return "device: must be an id";
+        return "device: must be a valid ID";
     }
     if (hello->n_features > EDGE_HELLO_FEATURES_MAX) {
-        return "features: at most 32";
+        return "features: must list at most 32 features";
     }
     for (size_t i = 0; i < hello->n_features; i++) {
         if (strlen(hello->features[i]) > EDGE_HELLO_WORD_MAX) {
-            return "features: at most 64 bytes each";
+            return "features: each must have at most 64 bytes";
         }
     }
     if (strlen(hello->client) > EDGE_HELLO_WORD_MAX) {
-        return "client: at most 64 bytes";
+        return "client: must have at most 64 bytes";
     }
     return NULL;
 }
@@ -181,7 +182,8 @@ void edge_hello_take(const edge_ctx *ctx, const Client__Hello *hello)
     edge_session_schedule(ctx->core, s);
 }
 
-/* Answers once the store has accepted the token. An invalid token changes nothing; a revoked one closes the session. */
+/* Responds once the store has accepted the token. An invalid token changes nothing; a revoked one closes the
+ * session. */
 void edge_hello_refresh(const edge_ctx *ctx, const Client__Refresh *refresh)
 {
     login in;
@@ -205,7 +207,7 @@ bool edge_hello_ask(const mesh_turn *turn, edge_core *core, edge_session *s)
     s->features = EDGE_FEATURES_ALL;
     set_claims(s, &in);
     s->web->token_ends_ms = in.claims.exp_ms;
-    s->token_until = MESH_NEVER; /* it ends with its answer */
+    s->token_until = MESH_NEVER; /* the session ends with the response */
     edge_session_move(s, EDGE_ASKING);
     edge_session_schedule(core, s);
     return true;

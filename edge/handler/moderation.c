@@ -1,6 +1,5 @@
-/* edge/handler/moderation.c: holds messages until a hook has looked at them. edge/handler/handle_message.c,
- * edge/handler/handle_edit.c and edge/handler/handle_chat.c bring them, edge/moderation_client.c calls the backend, and
- * edge/upstream/upstream.c sends them on. */
+/* Moderation webhook: holds messages until their verdict arrives, applies it, and implements the timeout and the
+ * circuit breaker. */
 #include "edge/handler/moderation.h"
 
 #include <assert.h>
@@ -21,15 +20,15 @@
 struct edge_held_message {
     edge_session *session;
     uint64_t id;      /* of the client's request */
-    mesh_buf msg;     /* packed, as it would go to the mesh */
-    uint64_t ticket;  /* 0: there is a verdict */
-    mesh_ms deadline; /* of the verdict */
-    bool called;      /* the shell has it */
+    mesh_buf msg;     /* the encoded mesh message */
+    uint64_t ticket;  /* 0 once there is a verdict */
+    mesh_ms deadline; /* for the verdict */
+    bool called;      /* passed to the I/O layer */
     edge_verdict_kind kind;
-    char *text;                                /* of the verdict */
+    char *text;                                /* see edge_verdict */
     TAILQ_ENTRY(edge_held_message) of_session; /* always */
-    TAILQ_ENTRY(edge_held_message) asked;      /* without a verdict */
-    TAILQ_ENTRY(edge_held_message) call;       /* not called yet */
+    TAILQ_ENTRY(edge_held_message) asked;      /* while there is no verdict */
+    TAILQ_ENTRY(edge_held_message) call;       /* until passed to the I/O layer */
 };
 
 void edge_moderation_init(edge_core *core)
@@ -53,7 +52,7 @@ void edge_moderation_print(const edge_core *core, const char *node, mesh_buf *ou
         why[i] = plain || b->error[i] == '\0' ? b->error[i] : '\'';
     }
     mesh_buf_printf(out,
-                    "# HELP parley_edge_before_error_time_seconds When the last error of that hook was, and what.\n"
+                    "# HELP parley_edge_before_error_time_seconds Time and reason of the last moderation error.\n"
                     "# TYPE parley_edge_before_error_time_seconds gauge\n"
                     "parley_edge_before_error_time_seconds{node=\"%s\",reason=\"%s\"} %" PRIu64 "\n",
                     node, why, (uint64_t)b->error_at / 1000);
@@ -82,14 +81,14 @@ static bool is_of_chat(const Mesh__Msg *msg)
     return is_edit(msg) || msg->body_case == MESH__MSG__BODY_CHAT_CREATE;
 }
 
-/* ---- is the hook there? ---- */
+/* ---- circuit breaker ---- */
 
 static bool is_paused(const edge_moderation *b, mesh_ms now)
 {
     return b->failures >= EDGE_MODERATION_FAILURES && now < b->paused_until;
 }
 
-/* After a pause one message finds out whether the hook is back. */
+/* Whether the webhook may be called. After the backoff delay, a single message probes whether it has recovered. */
 static bool may_ask(const edge_moderation *b, mesh_ms now)
 {
     return b->failures < EDGE_MODERATION_FAILURES || (now >= b->paused_until && TAILQ_EMPTY(&b->asked));
@@ -113,19 +112,19 @@ static void fail(edge_core *core, const char *why, mesh_time now)
         mesh_stats_set(core->stats, EDGE_METRIC_BEFORE_FAILS_FROM, (uint64_t)now.wall / 1000);
     }
     if (is_paused(b, now.mono) || ++b->failures < EDGE_MODERATION_FAILURES) {
-        return; /* what was asked before the pause says nothing new */
+        return; /* failures of calls from before the backoff do not extend it */
     }
     if (b->failures == EDGE_MODERATION_FAILURES) {
         mesh_log(MESH_WARN, "before_hook_failing", "hook=%s reason=%s next=%s", b->hook->name, why,
-                 b->hook->before_default == MESH_BEFORE_ALLOW ? "messages are let through without it"
-                                                              : "messages are refused until it is back");
+                 b->hook->before_default == MESH_BEFORE_ALLOW ? "messages are allowed without moderation"
+                                                              : "messages are rejected until the webhook recovers");
     }
     mesh_ms doubled = (mesh_ms)EDGE_MODERATION_PAUSE_MS << mesh_min(b->failures - EDGE_MODERATION_FAILURES, 10);
     b->paused_until = now.mono + mesh_earlier(doubled, EDGE_MODERATION_PAUSE_MAX_MS);
     mesh_stats_set(core->stats, EDGE_METRIC_BEFORE_FAILING, 1);
 }
 
-/* asked_at: mono, of the question that it has answered now. */
+/* Records a successful call that started at asked_at (monotonic), and closes the circuit breaker. */
 static void recover(edge_core *core, mesh_ms asked_at, mesh_time now)
 {
     edge_moderation *b = core->moderation;
@@ -141,7 +140,7 @@ static void recover(edge_core *core, mesh_ms asked_at, mesh_time now)
     b->failures = 0;
 }
 
-/* ---- on to the mesh ---- */
+/* ---- sending to the mesh ---- */
 
 static edge_request *pass(const edge_ctx *ctx, Mesh__Msg *msg)
 {
@@ -152,8 +151,8 @@ static edge_request *pass(const edge_ctx *ctx, Mesh__Msg *msg)
     return edge_upstream_pass(ctx, msg, chat, MESH__MSG__BODY_SENT);
 }
 
-/* What is refused goes to the store, which answers if it was stored before. That is all that send_judged is for then,
- * so it may stand for a request of another kind: the hash is as the store has it of that. */
+/* Sends a rejected request to the store, which only checks whether an earlier attempt was stored. send_judged can thus
+ * represent any request type here, provided that its hash is the one that the store computes for that type. */
 static edge_request *pass_refused(const edge_ctx *ctx, Mesh__Send *send)
 {
     static char none[] = "";
@@ -186,7 +185,7 @@ static edge_request *refuse_chat(const edge_ctx *ctx, const Mesh__Msg *msg)
     return pass_refused(ctx, &send);
 }
 
-/* body NULL: it is refused. */
+/* Sends msg with its text replaced by body, or as rejected if body is NULL. */
 static edge_request *pass_judged(const edge_ctx *ctx, const Mesh__Msg *msg, const char *body)
 {
     if (is_of_chat(msg)) {
@@ -196,7 +195,7 @@ static edge_request *pass_judged(const edge_ctx *ctx, const Mesh__Msg *msg, cons
     ProtobufCBinaryData text = { body != NULL ? strlen(body) : 0, (uint8_t *)(uintptr_t)body };
     if (!is_change(msg)) {
         Mesh__Send send = MESH__SEND__INIT;
-        if (body == NULL) { /* what is not stored need not be sent */
+        if (body == NULL) { /* omit the content, which will not be stored */
             send.user = msg->send->user;
             send.chat = msg->send->chat;
             send.client_msg_id = msg->send->client_msg_id;
@@ -224,7 +223,7 @@ static void decide_by_default(const edge_ctx *ctx, Mesh__Msg *msg)
     mesh_stats_add(ctx->core->stats, EDGE_METRIC_BEFORE_DEFAULT, 1);
     if (b->hook->before_default == MESH_BEFORE_ALLOW) {
         (void)pass(ctx, msg);
-    } else { /* clients keep the message and send it again: it is not lost when the hook is back */
+    } else { /* the client keeps the message and retries, so it is not lost */
         mesh_ms left = is_paused(b, ctx->turn->now.mono) ? b->paused_until - ctx->turn->now.mono : 0;
         edge_ctx_error_after(ctx, FAULT_UNAVAILABLE, (uint32_t)mesh_later(left, EDGE_MODERATION_PAUSE_MS));
     }
@@ -266,7 +265,7 @@ static void carry_out(const edge_ctx *ctx, Mesh__Msg *msg, const edge_verdict *v
     }
 }
 
-/* ---- what is held ---- */
+/* ---- held messages ---- */
 
 static void settle(edge_core *core, edge_held_message *held, edge_verdict_kind kind, const char *text)
 {
@@ -309,11 +308,12 @@ static Mesh__Msg *unpack(const edge_held_message *held, mesh_arena *arena)
 {
     ProtobufCMessage *message = NULL;
     mesh_err err = mesh_wire_unpack(&mesh__msg__descriptor, mesh_buf_slice(&held->msg), arena, &message);
-    assert(err == MESH_OK); /* packed here */
+    assert(err == MESH_OK); /* this file encoded it */
     return (Mesh__Msg *)message;
 }
 
-/* Send on what has a verdict, as long as nothing earlier waits. An error may close s, which drops the rest. */
+/* Sends the held messages of s in order, up to the first without a verdict. An error may close s, which drops the
+ * rest. */
 static void release(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
     edge_held_message *held;
@@ -344,7 +344,7 @@ static void hold(const edge_ctx *ctx, const Mesh__Msg *msg)
     b->n++;
     b->bytes += held->msg.size;
     mesh_stats_set(ctx->core->stats, EDGE_METRIC_BEFORE_WAITING, b->n);
-    if (!asks) { /* an earlier message waits, and this one waits for that alone */
+    if (!asks) { /* the circuit breaker is open: only wait for the session's earlier messages */
         settle(ctx->core, held, EDGE_VERDICT_NONE, "");
     }
 }
@@ -357,7 +357,7 @@ static bool is_probe(const Mesh__Msg *msg)
            strcmp(mesh_qid_bare(msg->send->user), MESH_PROBE_USER) == 0;
 }
 
-/* Do others see something new? */
+/* Whether msg publishes content that needs moderation. */
 static bool writes_something(const edge_core *core, const Mesh__Msg *msg)
 {
     if (is_change(msg)) {
@@ -393,7 +393,7 @@ void edge_moderation_ask(const edge_ctx *ctx, Mesh__Msg *msg)
     }
 }
 
-/* May the message have this text? */
+/* Whether text is a valid replacement for the body of msg. */
 static bool is_text_good(const Mesh__Msg *msg, const char *text)
 {
     mesh_slice body = { (const uint8_t *)text, strlen(text) };
@@ -412,13 +412,13 @@ void edge_moderation_answered(edge_core *core, uint64_t ticket, const edge_verdi
     edge_held_message *held = mesh_table_get(core->moderation->tickets, mesh_table_u64(&ticket));
     edge_verdict taken = *verdict;
     if (held == NULL) {
-        return; /* too late, or the client is gone */
+        return; /* the call timed out or the client disconnected */
     }
     mesh_arena_reset(core->arena);
     edge_session *s = held->session;
     bool unusable = taken.kind == EDGE_VERDICT_CHANGE && !is_text_good(unpack(held, core->arena), taken.text);
     if (unusable) {
-        taken = (edge_verdict){ EDGE_VERDICT_NONE, "its `body` cannot be the text of this message" };
+        taken = (edge_verdict){ EDGE_VERDICT_NONE, "the returned `body` is not valid for this message" };
     }
     if (taken.kind == EDGE_VERDICT_REFUSE && !mesh_content_name(taken.text, EDGE_MODERATION_REASON)) {
         taken.text = "";
@@ -426,7 +426,7 @@ void edge_moderation_answered(edge_core *core, uint64_t ticket, const edge_verdi
     mesh_ms asked_at = held->deadline - core->moderation->hook->before_ms;
     settle(core, held, taken.kind, taken.text);
     if (unusable) {
-        /* A user can provoke this by forwarding a text that the hook censors, so it must not pause the hook. */
+        /* A user can provoke this by forwarding a censored text, so it must not open the circuit breaker. */
         report_error(core, taken.text, now);
     } else if (taken.kind == EDGE_VERDICT_NONE) {
         fail(core, taken.text, now);
@@ -457,7 +457,7 @@ mesh_ms edge_moderation_turn(const mesh_turn *turn, edge_core *core)
     while ((held = TAILQ_FIRST(&core->moderation->asked)) != NULL && held->deadline <= turn->now.mono) {
         edge_session *s = held->session;
         settle(core, held, EDGE_VERDICT_NONE, "");
-        fail(core, "no answer in time", turn->now);
+        fail(core, "timed out", turn->now);
         release(turn, core, s);
     }
     return held != NULL ? held->deadline : MESH_NEVER;

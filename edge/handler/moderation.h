@@ -1,76 +1,76 @@
-/* edge/handler/moderation.h: messages that wait while a hook of the app's backend looks at them (docs/hooks.md). It
- * lets each one through, changes its text, or refuses it.
+/* Holds messages while the moderation webhook checks them (docs/guides/moderation.md). The webhook allows a message,
+ * changes its text, or rejects it.
  *
- * Asked are: messages and edits of users; with `before_chats` also names and pictures of groups. Not asked: what the
- * app's backend writes itself, with an API key.
+ * It checks users' messages and edits and, with `before_chats`, the names and avatars of groups. Requests with an API
+ * key are exempt. The held messages of a session are sent to the mesh in their original order. Other requests and other
+ * sessions do not wait for them.
  *
- * A session's messages go on to the mesh in the order in which they came, so a later one waits for the earlier. All its
- * other requests, and all other sessions, wait for nothing.
+ * A handler calls edge_moderation_ask. The I/O layer (edge/moderation_client.c) gets the message from
+ * edge_moderation_next, calls the webhook, and passes the verdict to edge_moderation_answered. The message is then sent
+ * unchanged, or as send_judged if it was changed or rejected.
  *
- *   handle_message.c -> edge_moderation_ask: the message is held, and asked about
- *   the shell (moderation_client.c): edge_moderation_next, calls the backend, edge_moderation_answered
- *   -> the message goes on as it is; or as send_judged, with another text or refused
+ * A client that gets no response retries, and the webhook may then decide differently. The stored result must win.
+ * send_judged therefore carries the hash of the client's original message (mesh/msg/dedupe_hash.h), and even a rejected
+ * message goes to the store, which knows whether an earlier attempt was stored.
  *
- * A client without an answer sends the same again, and the hook may say something else then. What was stored counts: so
- * send_judged has the hash of what the client sent (mesh/msg/dedupe_hash.h), and a refused message goes to the store,
- * too, which knows whether it was stored before.
- *
- * What goes wrong:
- *   no answer within before_ms, or none that can be read -> before_default decides.
- *   EDGE_MODERATION_FAILURES in a row -> before_default decides at once, and one message after each pause asks again.
- *   the client goes away -> its messages are dropped. It has no ack, and sends them again. */
+ * Failures:
+ * - Without a valid response within before_ms, before_default decides.
+ * - After EDGE_MODERATION_FAILURES consecutive failures, a circuit breaker opens and before_default decides
+ *   immediately. After each backoff delay, one message probes the webhook.
+ * - If the client disconnects, its held messages are dropped. It has no ack for them, so it resends them. */
 #ifndef EDGE_MODERATION_H
 #define EDGE_MODERATION_H
 
 #include "edge/session/ctx.h"
 
-#define EDGE_MODERATION_MAX 1000                  /* messages of all sessions that are held; beyond: FAULT_BUSY */
-#define EDGE_MODERATION_BYTES (64u * 1024 * 1024) /* the same, in bytes */
+#define EDGE_MODERATION_MAX 1000                  /* held messages in total; further ones get FAULT_BUSY */
+#define EDGE_MODERATION_BYTES (64u * 1024 * 1024) /* limit on their total size */
 #define EDGE_MODERATION_FAILURES 5
-#define EDGE_MODERATION_PAUSE_MS 1000 /* doubles up to ... */
+#define EDGE_MODERATION_PAUSE_MS 1000 /* first backoff delay; doubles with each failure */
 #define EDGE_MODERATION_PAUSE_MAX_MS 30000
-#define EDGE_MODERATION_REASON 200 /* code points of the reason that a client is shown */
-#define EDGE_MODERATION_WHY 100    /* bytes of an error that are kept */
+#define EDGE_MODERATION_REASON 200 /* code points of the rejection reason shown to the client */
+#define EDGE_MODERATION_WHY 100    /* bytes kept of the last error message */
 
 typedef struct edge_held_message edge_held_message;
 TAILQ_HEAD(edge_held_message_list, edge_held_message);
 
-typedef struct edge_moderation {         /* of a core */
-    const struct mesh_hook_conf *hook;   /* NULL: none is asked, and all below is empty */
-    mesh_table *tickets;                 /* of those asked about */
-    struct edge_held_message_list asked; /* the same, by deadline */
-    struct edge_held_message_list calls; /* of these, those that the shell has not got yet */
+typedef struct edge_moderation {         /* one per core */
+    const struct mesh_hook_conf *hook;   /* NULL if moderation is disabled */
+    mesh_table *tickets;                 /* messages without a verdict, by ticket */
+    struct edge_held_message_list asked; /* the same messages, by deadline */
+    struct edge_held_message_list calls; /* those not yet passed to the I/O layer */
     uint64_t last_ticket;
-    size_t n, bytes;   /* held */
-    unsigned failures; /* in a row */
+    size_t n, bytes;   /* number and size of held messages */
+    unsigned failures; /* consecutive failures */
     mesh_ms paused_until;
-    mesh_ms error_at; /* wall; 0: never */
+    mesh_ms error_at; /* wall time of the last error; 0: none */
     char error[EDGE_MODERATION_WHY + 1];
     mesh_buf scratch;
 } edge_moderation;
 
 typedef enum edge_verdict_kind {
-    EDGE_VERDICT_NONE, /* the hook has none */
+    EDGE_VERDICT_NONE, /* the webhook call failed */
     EDGE_VERDICT_ALLOW,
     EDGE_VERDICT_CHANGE,
     EDGE_VERDICT_REFUSE
 } edge_verdict_kind;
-typedef struct edge_verdict { /* borrowed for the call */
+typedef struct edge_verdict { /* text is borrowed during the call */
     edge_verdict_kind kind;
-    const char *text; /* NONE: why not; CHANGE: the text instead; REFUSE: the reason, for the client; may be empty */
+    const char *text; /* NONE: the error; CHANGE: the new text; REFUSE: the reason for the client. May be empty. */
 } edge_verdict;
 
 void edge_moderation_init(edge_core *core);
-void edge_moderation_fini(edge_core *core); /* there must be no session */
-/* A send, a change, a chat_edit or a chat_create is ready for the mesh. Have it sent there, now or later, or answer
- * with an error. */
+void edge_moderation_fini(edge_core *core); /* all sessions must have been freed */
+/* Charges the rate limit for msg (a send, change, chat_edit or chat_create) and sends it to the mesh, after moderation
+ * if that applies. On failure, responds with an error. */
 void edge_moderation_ask(const edge_ctx *ctx, Mesh__Msg *msg);
-void edge_moderation_forget(edge_core *core, edge_session *s);                      /* drop what is held of s */
-mesh_ms edge_moderation_turn(const mesh_turn *turn, edge_core *core);               /* returns the next deadline */
-void edge_moderation_print(const edge_core *core, const char *node, mesh_buf *out); /* the last error, as a metric */
+void edge_moderation_forget(edge_core *core, edge_session *s);        /* drops the held messages of s */
+mesh_ms edge_moderation_turn(const mesh_turn *turn, edge_core *core); /* returns the next deadline */
+/* prints the last error as a metric */
+void edge_moderation_print(const edge_core *core, const char *node, mesh_buf *out);
 
-/* ---- the shell's side ---- */
-/* The next message to ask about; false: there is none now. *msg_p is borrowed until the next call on core. */
+/* ---- for the I/O layer ---- */
+/* Gets the next message to submit to the webhook, or returns false. *msg_p is valid until the next call on core. */
 bool edge_moderation_next(edge_core *core, uint64_t *ticket_p, const Mesh__Msg **msg_p);
 void edge_moderation_answered(edge_core *core, uint64_t ticket, const edge_verdict *verdict, mesh_time now,
                               mesh_out *out);

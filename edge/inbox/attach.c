@@ -1,6 +1,4 @@
-/* Attaching: edge/handler/hello.c sends the first attach, edge/core/session_timeout.c and edge/inbox/delivery.c ask for
- * further ones, and edge/core/response.c brings the router's answer, which becomes welcome, resync and live for the
- * client. */
+/* Sends and retries attaches, and turns the router's response into the events `welcome`, `resync` and `live`. */
 #include "edge/inbox/attach.h"
 
 #include <inttypes.h>
@@ -112,7 +110,7 @@ void edge_attach_send(const mesh_turn *turn, edge_core *core, edge_session *s)
     s->attach_pending = true;
     s->attach_corr = r->corr;
     s->router = r->peer;
-    s->acked_sent = attach.fresh ? s->acked : 0; /* the last ack may have gone to a lost router: send it again */
+    s->acked_sent = attach.fresh ? s->acked : 0; /* resend the last ack, which a failed router may have lost */
     mesh_stats_add(core->stats, EDGE_METRIC_ATTACHES, 1);
 }
 
@@ -199,7 +197,7 @@ void edge_attach_check_live(const mesh_turn *turn, edge_core *core, edge_session
     edge_session_put(turn, core, s, &event);
 }
 
-/* The first Attached: the stored display name wins over the token's, and the client gets welcome. */
+/* Handles the first successful attach. The stored display name overrides the token's, and the client gets `welcome`. */
 static void first_attached(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Attached *attached)
 {
     s->attached_once = true;
@@ -253,7 +251,7 @@ void edge_attach_done(const mesh_turn *turn, edge_core *core, edge_session *s, c
     }
     edge_attach_check_live(turn, core, s);
     if (first && !attached->resync && queued == 0 && s->web != NULL && s->web->patient) {
-        s->web->greeting = edge_sendq_size(&s->queue); /* edge/core/long_poll.h */
+        s->web->greeting = edge_sendq_size(&s->queue); /* defer `welcome`; see edge/core/long_poll.h */
     }
     edge_state_feed_attached(turn, core, s, attached, first);
     edge_attach_check_token(core, s);
@@ -278,11 +276,11 @@ void edge_attach_failed(const mesh_turn *turn, edge_core *core, edge_session *s,
         return;
     }
     if (fault == FAULT_DISK_FULL && !s->attached_once && !s->full_told) {
-        s->full_told = true; /* who logs in shall know why it takes long; `welcome` follows when there is space */
+        s->full_told = true; /* explain the delay once; `welcome` follows when there is disk space */
         edge_session_error(turn, core, s, s->hello_id, FAULT_DISK_FULL, NULL);
     }
     mesh_stats_add(core->stats, EDGE_METRIC_ATTACH_RETRIES, 1);
-    if (fault == FAULT_NONE) { /* no answer: EDGE_ATTACH_MS are over already */
+    if (fault == FAULT_NONE) { /* timed out, so EDGE_ATTACH_MS have already passed */
         edge_attach_move(core, s, EDGE_ATTACH_QUEUED);
         return;
     }

@@ -1,37 +1,39 @@
-/* edge/inbox/attach.h: how a session gets its inbox, and gets it again.
+/* Attach: subscribes a session to its user's inbox at the router, at login and again after any interruption.
  *
- * An attach that is refused or not answered is tried again, paced, for as long as the socket lives; only REPLACED ends
- * the session. The first attach is `fresh` until one has succeeded. If an answer was lost, the device's generation was
- * raised more than once, which harms nobody. */
+ * An attach that fails or times out is retried with backoff for as long as the connection is open. Only FAULT_REPLACED
+ * and a revoked token end the session. Attaches are `fresh` until one succeeds. If a response is lost, the device's
+ * generation is incremented more than once, which is harmless. */
 #ifndef EDGE_ATTACH_H
 #define EDGE_ATTACH_H
 
 #include "edge/session/session.h"
 
-#define EDGE_ATTACH_RETRY_MS 100 /* first pause after a refused attach, doubled up to EDGE_ATTACH_MS */
-#define EDGE_ROUTER_WAIT_MS 500  /* look again for a router when there is none */
-#define EDGE_CREDIT 256          /* as ROUTER_CREDIT: sent in welcome, and a session without credit is not stuck */
+#define EDGE_ATTACH_RETRY_MS 100 /* first retry delay; doubles up to EDGE_ATTACH_MS */
+#define EDGE_ROUTER_WAIT_MS 500  /* retry delay while no router is up */
+/* Maximum unacknowledged entries; equals ROUTER_CREDIT and is sent in `welcome`. A session at this limit does not count
+ * as stuck. */
+#define EDGE_CREDIT 256
 
-void edge_attach_again(edge_core *core, edge_session *s); /* soon; nothing if an attach is queued or on its way */
+void edge_attach_again(edge_core *core, edge_session *s); /* queues an attach, unless one is queued or in flight */
 void edge_attach_send(const mesh_turn *turn, edge_core *core, edge_session *s);
 void edge_attach_done(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Attached *attached);
-/* The router refused, gave the session up (fault), or did not answer (FAULT_NONE). */
+/* Handles a router's rejection of an attach or of an attached session. FAULT_NONE means that the attach timed out. */
 void edge_attach_failed(const mesh_turn *turn, edge_core *core, edge_session *s, uint32_t fault);
-void edge_attach_starve(edge_core *core, edge_session *s); /* the queue is full: attach again when it is half empty */
-/* Send `live` if the client has got everything up to the head of the attach. */
+void edge_attach_starve(edge_core *core, edge_session *s); /* pauses delivery until the send queue is half empty */
+/* Sends `live` if the client has caught up with the inbox head reported by the attach. */
 void edge_attach_check_live(const mesh_turn *turn, edge_core *core, edge_session *s);
 
-/* For all sessions: */
+/* These functions apply to all sessions. */
 void edge_attach_ring(const mesh_turn *turn, edge_core *core); /* the ring changed */
 void edge_attach_up(edge_core *core, mesh_peer router);
 void edge_attach_down(const mesh_turn *turn, edge_core *core, mesh_peer router);
-void edge_attach_turn(const mesh_turn *turn, edge_core *core); /* send what is queued */
+void edge_attach_turn(const mesh_turn *turn, edge_core *core); /* sends the queued attaches */
 
-/* The one place where attach_state changes. Ends what belongs to the state before: a place in the queue, a request. */
+/* Changes attach_state; no other code does. Cancels the queue entry or pending request of the previous state. */
 void edge_attach_move(edge_core *core, edge_session *s, edge_attach_state to);
 /* If s has a new token, attaches again so that the store checks it. An attach in progress does that when it ends. */
 void edge_attach_check_token(edge_core *core, edge_session *s);
-/* The user's store says that the token was revoked: tell the client, and close s. */
+/* Called when the user's store reports that the token was revoked. Sends the error and closes s. */
 void edge_attach_revoked(const mesh_turn *turn, edge_core *core, edge_session *s);
 
 #endif

@@ -1,5 +1,5 @@
-/* What routers push: edge/core/core.c brings entries, heads and the news that a session was replaced; entries go to the
- * sessions' queues, and a session that misses one is attached again. The clients' acks go back from here. */
+/* Message delivery. Queues pushed inbox entries in order, and re-attaches a session that has missed one. A gap shows
+ * either as an entry out of sequence or in the inbox heads that routers send periodically. */
 #include "edge/inbox/delivery.h"
 
 #include "edge/common/metrics.h"
@@ -74,7 +74,7 @@ void edge_delivery_heads(const mesh_turn *turn, edge_core *core, mesh_peer from,
         if (s->head <= s->forwarded || s->forwarded - s->acked >= EDGE_CREDIT) {
             s->stuck_at = 0;
         } else if (s->stuck_at != s->forwarded + 1) {
-            s->stuck_at = s->forwarded + 1; /* the first time: this entry may be on its way */
+            s->stuck_at = s->forwarded + 1; /* wait one more round: the entry may be in flight */
         } else {
             mesh_stats_add(core->stats, EDGE_METRIC_STUCK, 1);
             edge_attach_again(core, s);
@@ -92,10 +92,11 @@ void edge_delivery_replaced(const mesh_turn *turn, edge_core *core, mesh_peer fr
         return;
     }
     uint32_t code = replaced->code == FAULT_NONE ? FAULT_REPLACED : replaced->code;
-    if (code == FAULT_BUSY && s->gate == NULL) { /* how a router reports that some of the user's tokens were revoked */
+    /* a router uses FAULT_BUSY to report that some of the user's tokens were revoked */
+    if (code == FAULT_BUSY && s->gate == NULL) {
         edge_auth_gate_close(turn, core, s, s->token_until, 0);
     }
-    edge_attach_failed(turn, core, s, code); /* another code than REPLACED: the router gave the session up */
+    edge_attach_failed(turn, core, s, code); /* any code but REPLACED means that the router dropped the session */
 }
 
 void edge_delivery_acks(const mesh_turn *turn, edge_core *core)
@@ -106,7 +107,7 @@ void edge_delivery_acks(const mesh_turn *turn, edge_core *core)
         s->ack_queued = false;
         if (s->router == MESH_NO_PEER ||
             (s->attach_state != EDGE_ATTACH_DONE && s->attach_state != EDGE_ATTACH_STARVED)) {
-            continue; /* the next attach carries the ack, and queues it again when it is done */
+            continue; /* the next attach carries the ack, and queues it again on success */
         }
         Mesh__InboxAck ack = MESH__INBOX_ACK__INIT;
         ack.user = s->user;

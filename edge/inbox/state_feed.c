@@ -1,6 +1,4 @@
-/* Feeds sessions their user's state: edge/core/core.c brings news, edge/inbox/delivery.c heads, edge/inbox/attach.c the
- * beginning, and edge/core/response.c the pages that were read. The client gets `state` events by
- * edge/session/session.c. */
+/* Sends per-user state to sessions as `state` events, from pushed updates or by reading it from the store. */
 #include "edge/inbox/state_feed.h"
 
 #include "edge/common/features.h"
@@ -17,7 +15,7 @@ static bool wants(const edge_session *s)
     return (s->features & EDGE_FEATURE_STATE) != 0 && s->attached_once && s->state != EDGE_CLOSED;
 }
 
-/* Read what comes after state_seq, unless such a page is on its way. */
+/* Reads the page after state_seq, unless a read is already in flight. */
 static void read_on(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
     if (s->state_read != EDGE_STATE_READ_NONE) {
@@ -49,7 +47,7 @@ static void close_blocked(edge_core *core, edge_session *s, Mesh__StateItem *con
     }
 }
 
-/* Also for clients that do not want the state. */
+/* Applies blocks and presence visibility to the session itself, even if the client lacks the feature "state". */
 static void note(edge_core *core, edge_session *s, Mesh__StateItem *const *items, size_t n)
 {
     close_blocked(core, s, items, n);
@@ -63,7 +61,7 @@ static void note(edge_core *core, edge_session *s, Mesh__StateItem *const *items
     }
 }
 
-/* Send the client the items above state_seq; with them it has everything up to `upto`. */
+/* Sends the items above state_seq to the client, and advances state_seq to `upto`. */
 static void forward(const mesh_turn *turn, edge_core *core, edge_session *s, Mesh__StateItem *const *items, size_t n,
                     uint64_t upto, bool has_more)
 {
@@ -145,12 +143,12 @@ void edge_state_feed_page(const mesh_turn *turn, edge_core *core, edge_session *
     bool outdated = s->state_read == EDGE_STATE_READ_VOID;
     s->state_read = EDGE_STATE_READ_NONE;
     if (outdated) {
-        read_on(turn, core, s); /* it was read after a state_seq that the client does not have any more */
+        read_on(turn, core, s); /* the page starts at a state_seq that the client no longer has */
         return;
     }
     uint64_t upto = page->has_more && page->n_items > 0 ? page->items[page->n_items - 1]->state_seq : page->head;
     if (page->era != s->era || upto <= s->state_seq) {
-        return; /* nothing new: whatever is missing, the next heads ask for it */
+        return; /* nothing new; the next SessionHeads reveals anything missing */
     }
     note(core, s, page->items, page->n_items);
     forward(turn, core, s, page->items, page->n_items, upto, page->has_more);

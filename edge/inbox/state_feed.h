@@ -1,15 +1,15 @@
-/* edge/inbox/state_feed.h: the user's state (marks, mutes, drafts, settings ...), of which only the last value counts.
+/* Syncs per-user state (read positions, mutes, drafts, settings) to sessions. The last write to each value wins.
  *
- * The store numbers the changes of each user, and keeps of each chat only the last one (docs/protocol.md, "State").
- * A session with the feature "state" has got everything up to state_seq. What routers push (StateNews) is forwarded if
- * nothing is missing before it. Otherwise the session reads on from state_seq, page by page, as one of the reads of
- * edge/upstream/backpressure.h: it waits while the client's queue is full.
+ * The store numbers each user's changes and keeps only the latest per chat (docs/guides/sync-and-receipts.md). A
+ * session with the feature "state" has received everything up to state_seq. An update that a router pushes (StateNews)
+ * is forwarded if there is no gap before it. Otherwise the session reads pages from state_seq on. These reads are
+ * subject to backpressure (edge/upstream/backpressure.h).
  *
- * What goes wrong:
- * - news are lost between router and edge: the next heads name a later state_seq;
- * - news are lost before the router: it says so in the heads (state_unsure);
- * - a read fails: the next heads try again;
- * - the cursor is not valid: after `resync` the client has nothing, and gets everything. */
+ * Recovery:
+ * - If an update is lost between router and edge, the next SessionHeads reports a later state_seq.
+ * - If it is lost before the router, the router sets state_unsure in SessionHeads.
+ * - If a read fails, the next SessionHeads triggers a retry.
+ * - If the cursor is invalid, the client discards its state at `resync` and gets all of it again. */
 #ifndef EDGE_STATE_FEED_H
 #define EDGE_STATE_FEED_H
 
@@ -19,7 +19,7 @@ void edge_state_feed_attached(const mesh_turn *turn, edge_core *core, edge_sessi
                               bool first);
 void edge_state_feed_news(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__StateNews *news);
 void edge_state_feed_head(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Target *head);
-/* The answer to a read; edge_session_unanswered if there is none. */
+/* Handles the response to a state read. edge_session_unanswered handles a failed read. */
 void edge_state_feed_page(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__StatePage *page);
 
 #endif

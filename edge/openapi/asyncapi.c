@@ -1,21 +1,20 @@
-/* The AsyncAPI document of the WebSocket at /v1/ws, made of the descriptors by which frames are read and written:
- * edge/http/http_static.c serves it. */
+/* Generates the AsyncAPI document for the WebSocket at /v1/ws from the protobuf descriptors that the codec uses. */
 #include "edge/openapi/json_schema.h"
 
-typedef struct side { /* who sends these frames */
+typedef struct side { /* the sender of a set of frames */
     const char *name, *action, *title;
     const ProtobufCMessageDescriptor *frames;
 } side;
 
 static const side SIDES[] = {
-    { "client", "receive", "what a client sends", &client__request__descriptor },
-    { "server", "send", "what the server sends", &client__event__descriptor },
+    { "client", "receive", "Requests sent by the client", &client__request__descriptor },
+    { "server", "send", "Events sent by the server", &client__event__descriptor },
 };
 #define N_SIDES (sizeof SIDES / sizeof *SIDES)
 
 typedef void frame_fn(edge_json_schemas *to, const side *by, const ProtobufCFieldDescriptor *frame, mesh_buf *out);
 
-/* Append put(frame) for each frame of this side, with commas between them; first: no comma before. */
+/* Calls put for each frame type of this side, separated by commas. Unless `first`, a comma also precedes them. */
 static void put_frames(edge_json_schemas *to, const side *by, bool first, frame_fn *put, mesh_buf *out)
 {
     for (unsigned i = 0; i < by->frames->n_fields; i++) {

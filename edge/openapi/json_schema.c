@@ -1,4 +1,4 @@
-/* Messages of client.proto as JSON Schema: openapi.c and asyncapi.c make their documents of it. */
+/* Generates JSON Schema from protobuf descriptors, for the OpenAPI and AsyncAPI documents. */
 #include "edge/openapi/json_schema.h"
 
 #include <assert.h>
@@ -45,7 +45,7 @@ static void put_string(const char *name, uint32_t max, mesh_buf *out)
     mesh_buf_puts(out, "}");
 }
 
-/* One value; max: see edge_json_limit_of. */
+/* Appends the schema of a single value. For max, see edge_json_limit_of. */
 static void put_value(edge_json_schemas *to, const ProtobufCFieldDescriptor *field, uint32_t max, mesh_buf *out)
 {
     switch (field->type) {
@@ -103,7 +103,7 @@ static void put_schema(edge_json_schemas *to, const ProtobufCMessageDescriptor *
 
 void edge_json_schema_put_all(edge_json_schemas *to, mesh_buf *out)
 {
-    for (size_t i = 0; i < to->n; i++) { /* which may add further ones */
+    for (size_t i = 0; i < to->n; i++) { /* put_schema can increase to->n */
         mesh_buf_puts(out, i == 0 ? "" : ",");
         put_schema(to, to->all[i], out);
     }

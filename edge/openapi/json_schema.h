@@ -1,5 +1,4 @@
-/* edge/openapi/json_schema.h: messages of client.proto as JSON Schema (2020-12), for the documents that the edge
- * serves. Private to edge/json_*.c. */
+/* Generates JSON Schema (2020-12) for the messages of client.proto. Private to edge/openapi/. */
 #ifndef EDGE_JSON_SCHEMA_H
 #define EDGE_JSON_SCHEMA_H
 
@@ -7,28 +6,28 @@
 
 #define EDGE_JSON_SCHEMAS_MAX 200
 
-typedef struct edge_json_schemas { /* messages that were referred to; zeroed: none */
+typedef struct edge_json_schemas { /* the messages referenced so far; zero-initialize it */
     const ProtobufCMessageDescriptor *all[EDGE_JSON_SCHEMAS_MAX];
     size_t n;
 } edge_json_schemas;
 
-/* Append {"$ref":"#/components/schemas/Name"}. */
+/* Appends {"$ref":"#/components/schemas/Name"}, and records the message in `to`. */
 void edge_json_schema_refer(edge_json_schemas *to, const ProtobufCMessageDescriptor *desc, mesh_buf *out);
-/* Append the schema of this field of message `of`. */
+/* Appends the schema of a field of message `of`. */
 void edge_json_schema_put_field(edge_json_schemas *to, const ProtobufCMessageDescriptor *of,
                                 const ProtobufCFieldDescriptor *field, mesh_buf *out);
-/* Append "Name":{...} for each message that was referred to, here too. */
+/* Appends "Name":{...} for each referenced message, including those that these schemas reference. */
 void edge_json_schema_put_all(edge_json_schemas *to, mesh_buf *out);
-/* Append the frame's type that a member of Request.body or Event.body stands for: chat_create is "chat.create". */
+/* Appends the wire name of a member of Request.body or Event.body: chat_create becomes "chat.create". */
 void edge_json_schema_put_type(const char *member, mesh_buf *out);
 
 /* ---- field constraints (openapi_descriptions.c) ---- */
 
-/* How much this field of message `of` may have: characters, elements, or as a number; 0: it is not said. */
+/* Returns the maximum length, item count or value of a field of message `of`, or 0 if none is specified. */
 uint32_t edge_json_limit_of(const ProtobufCMessageDescriptor *of, const char *field);
-bool edge_json_is_id(const char *field); /* are texts of this name ids? */
+bool edge_json_is_id(const char *field); /* whether string fields with this name are IDs */
 
-/* Append "webhooks":{...}, with a comma: what hooks send to the app's backend (openapi_webhooks.c). */
+/* Appends the "webhooks" section of the OpenAPI document and a trailing comma (openapi_webhooks.c). */
 void edge_openapi_webhooks(edge_json_schemas *to, mesh_buf *out);
 
 #endif

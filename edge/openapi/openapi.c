@@ -1,5 +1,5 @@
-/* The OpenAPI document of /v1, made of the same descriptors by which frames are read and written:
- * edge/http/http_static.c serves it. So it says what this program does, and nobody has to keep it in step. */
+/* Generates the OpenAPI document for /v1 from the protobuf descriptors and the request table, so that it always matches
+ * the implementation. */
 #include <string.h>
 
 #include "edge/auth/request_types.h"
@@ -18,12 +18,12 @@ static void put_answer(edge_json_schemas *to, const char *name, mesh_buf *out)
 
 static void put_answers(edge_json_schemas *to, const char *name, mesh_buf *out)
 {
-    mesh_buf_puts(out, "\"responses\":{\"200\":{\"description\":\"done\",\"content\":");
+    mesh_buf_puts(out, "\"responses\":{\"200\":{\"description\":\"Success.\",\"content\":");
     put_answer(to, name, out);
     mesh_buf_puts(out, "},\"default\":{\"$ref\":\"#/components/responses/Error\"}}}");
 }
 
-/* words: with blanks between them. */
+/* Whether the space-separated list `words` contains word. */
 static bool has_word(const char *words, const char *word)
 {
     size_t n = strlen(word);
@@ -36,7 +36,8 @@ static bool has_word(const char *words, const char *word)
     return true;
 }
 
-/* Not in the schema of the message: answers have the same one, and leave out what is empty. */
+/* Appends the required fields. They are not in the message's own schema, because responses share that schema and omit
+ * empty fields. */
 static void put_needs(const char *needs, mesh_buf *out)
 {
     if (needs[0] == '\0') {
@@ -72,7 +73,7 @@ static void put_about(const edge_request_type *type, mesh_buf *out)
 {
     mesh_buf_printf(out, "\"summary\":\"%s\",", type->summary);
     if (type->permission != EDGE_RIGHT_NONE) {
-        mesh_buf_printf(out, "\"description\":\"An API key needs the right `%s`.\",",
+        mesh_buf_printf(out, "\"description\":\"An API key needs the `%s` permission.\",",
                         edge_api_right_name(type->permission));
     }
 }
@@ -110,28 +111,28 @@ static void put_path(edge_json_schemas *to, const ProtobufCFieldDescriptor *requ
 
 static const char HEAD[] =
     "{\"openapi\":\"3.1.0\",\"info\":{\"title\":\"parley\",\"version\":\"1\",\"description\":"
-    "\"Each request is one frame of the client protocol. Fields that are absent have their default: 0, an empty "
-    "string, "
-    "false, an empty list.\"},\"servers\":[{\"url\":\"/\"}],\"security\":[{\"token\":[]},{\"key\":[]}],\"paths\":{"
-    "\"/v1/poll\":{\"post\":{\"operationId\":\"poll\",\"description\":\"For those who cannot open a WebSocket: frames "
-    "in "
-    "both directions, one JSON object per line. The first one is "
-    "hello.\",\"requestBody\":{\"required\":true,\"content\":"
-    "{\"application/x-ndjson\":{\"schema\":{\"type\":\"string\"}}}},\"responses\":{\"200\":{\"description\":\"frames; "
-    "the "
-    "last one is polled\",\"content\":{\"application/x-ndjson\":{\"schema\":{\"type\":\"string\"}}}},"
+    "\"Each request corresponds to one frame of the client protocol. An omitted field has its default value: 0, false, "
+    "an empty string or an empty "
+    "list.\"},\"servers\":[{\"url\":\"/\"}],\"security\":[{\"token\":[]},{\"key\":[]}],\"paths\":{"
+    "\"/v1/poll\":{\"post\":{\"operationId\":\"poll\",\"description\":\"Long polling, for clients that cannot open a "
+    "WebSocket. Both bodies have one JSON frame per line. The first frame of the request must be "
+    "`hello`.\",\"requestBody\":{\"required\":true,\"content\":"
+    "{\"application/x-ndjson\":{\"schema\":{\"type\":\"string\"}}}},\"responses\":{\"200\":{\"description\":\"The "
+    "queued frames, ending with `polled`.\",\"content\":{\"application/x-ndjson\":{\"schema\":{\"type\":\"string\"}}}},"
     "\"default\":{\"$ref\":\"#/components/responses/Error\"}}}},"
-    "\"/v1/events\":{\"get\":{\"operationId\":\"events\",\"description\":\"For those who only read: server-sent "
-    "events, each a frame.\",\"parameters\":[{\"name\":\"device\",\"in\":\"query\",\"required\":true,\"schema\":"
+    "\"/v1/events\":{\"get\":{\"operationId\":\"events\",\"description\":\"Server-sent events, for receive-only "
+    "clients. Each event is one "
+    "frame.\",\"parameters\":[{\"name\":\"device\",\"in\":\"query\",\"required\":true,\"schema\":"
     "{\"type\":\"string\"}},{\"name\":\"Last-Event-ID\",\"in\":\"header\",\"schema\":{\"type\":\"string\"}}],"
-    "\"responses\":{\"200\":{\"description\":\"frames\",\"content\":{\"text/event-stream\":{\"schema\":{\"type\":"
+    "\"responses\":{\"200\":{\"description\":\"An event "
+    "stream.\",\"content\":{\"text/event-stream\":{\"schema\":{\"type\":"
     "\"string\"}}}},\"default\":{\"$ref\":\"#/components/responses/Error\"}}}}";
 
-/* edge_json_as */
+/* The schema of edge_json_as. */
 static const char AS[] =
-    "\"As\":{\"type\":\"object\",\"description\":\"Only with an API key.\",\"properties\":{"
-    "\"as\":{\"type\":\"string\",\"description\":\"The user for whom the request is made; absent: the key's own.\"},"
-    "\"as_name\":{\"type\":\"string\",\"description\":\"The display name that a message bears.\"}}}";
+    "\"As\":{\"type\":\"object\",\"description\":\"These fields require an API key.\",\"properties\":{"
+    "\"as\":{\"type\":\"string\",\"description\":\"The user to act as. Defaults to the key's own user.\"},"
+    "\"as_name\":{\"type\":\"string\",\"description\":\"The sender name to show on the message.\"}}}";
 static const char AS_PARAMETER[] = "\"parameters\":{\"as\":{\"name\":\"as\",\"in\":\"query\",\"schema\":{\"$ref\":"
                                    "\"#/components/schemas/As/properties/as\"}}},";
 
@@ -153,8 +154,8 @@ void edge_openapi(mesh_buf *out)
     mesh_buf_puts(out, AS_PARAMETER);
     mesh_buf_puts(out, "\"securitySchemes\":{\"token\":{\"type\":\"http\",\"scheme\":\"bearer\","
                        "\"bearerFormat\":\"JWT\"},\"key\":{\"type\":\"http\",\"scheme\":\"bearer\","
-                       "\"description\":\"an API key: parley key "
-                       "make\"}},\"responses\":{\"Error\":{\"description\":\"refused\",\"headers\":"
+                       "\"description\":\"An API key, created with `parley key "
+                       "make`.\"}},\"responses\":{\"Error\":{\"description\":\"The request failed.\",\"headers\":"
                        "{\"Retry-After\":{\"schema\":{\"type\":\"integer\"}}},\"content\":");
     put_answer(&to, "error", out);
     mesh_buf_puts(out, "}},\"schemas\":{");

@@ -7,7 +7,7 @@
 #include "edge/common/types.h"
 #include "mesh/msg/content_check.h"
 
-/* Of a text: its characters; of a list: its elements; of a number: the highest. */
+/* Maximum characters of a string, elements of a list, or value of a number. */
 static const struct {
     const ProtobufCMessageDescriptor *of;
     const char *field;

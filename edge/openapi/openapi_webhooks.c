@@ -1,11 +1,11 @@
-/* What the app's backend is sent (docs/hooks.md), as the part `webhooks` of the OpenAPI document: openapi.c puts
- * it in. push/http/webhook_json.c writes the calls, and a test holds them against this. */
+/* The `webhooks` section of the OpenAPI document (docs/guides/webhooks.md). push/http/webhook_json.c builds the actual
+ * payloads, and a test validates them against these schemas. */
 #include "edge/openapi/json_schema.h"
 
 #include <string.h>
 
-/* Fields of the frame `message` that an event of that type has under the same name: all but what is of an inbox, what
- * the call says once, and what is counted by events. */
+/* Whether webhook events include this field of the `message` frame. They omit inbox positions, fields that the payload
+ * has once at the top level, and counts that can be derived from other events. */
 static bool is_told(const char *name)
 {
     static const char *const others[] = { "chat", "kind", "chat_kind", "inbox_seq", "era", "replies" };
@@ -28,10 +28,10 @@ static void put_message(edge_json_schemas *to, mesh_buf *out)
     }
 }
 
-/* From the end of the last field to that of the request's body */
+/* Closes the JSON objects from the last property up to requestBody. */
 #define END_CALL "}}}}}"
 
-/* name: of the call; about: what it is for; fields: of its own. */
+/* Begins the definition of the webhook `name`. about is its description, and fields are its specific properties. */
 static void begin_call(const char *name, const char *about, const char *fields, mesh_buf *out)
 {
     mesh_buf_printf(out,
@@ -44,7 +44,7 @@ static void begin_call(const char *name, const char *about, const char *fields, 
 
 static void put_events(edge_json_schemas *to, mesh_buf *out)
 {
-    begin_call("events", "A hook is told what has happened in a chat. Answer 2xx when you have it.",
+    begin_call("events", "Delivers the events of a chat. Respond with 2xx to acknowledge them.",
                "\"name\":{\"type\":\"string\"},\"member_count\":{\"type\":\"integer\"},\"era\":{\"type\":\"string\"},"
                "\"members\":{\"type\":\"array\",\"items\":",
                out);
@@ -54,21 +54,22 @@ static void put_events(edge_json_schemas *to, mesh_buf *out)
                   "\"properties\":{\"type\":{\"enum\":[\"message\",\"read\",\"reported\",\"undelivered\"]},"
                   "\"kind\":{\"type\":\"string\"},\"user\":{\"type\":\"string\"},\"reason\":{\"type\":\"string\"},"
                   "\"reply_to\":{\"type\":\"integer\"},\"imported\":{\"type\":\"boolean\",\"description\":"
-                  "\"A message of an older system: its time is in the past, and it is no news.\"}");
+                  "\"The message is imported history and has its original timestamp.\"}");
     put_message(to, out);
-    mesh_buf_puts(out, "}}}" END_CALL ",\"responses\":{\"2XX\":{\"description\":\"taken\"}}}}");
+    mesh_buf_puts(out, "}}}" END_CALL ",\"responses\":{\"2XX\":{\"description\":\"The events were received.\"}}}}");
 }
 
 static void put_before(edge_json_schemas *to, mesh_buf *out)
 {
-    begin_call("before", "A hook is asked before a message or an edit is stored, or the name or picture of a group.",
+    begin_call("before", "Moderation webhook: called before a message, an edit, or a group's name or avatar is stored.",
                "\"before\":{\"type\":\"object\",\"required\":[\"kind\",\"sender\",\"client_msg_id\"],\"properties\":{"
                "\"kind\":{\"enum\":[\"text\",\"edited\",\"renamed\",\"created\"]},\"to\":{\"type\":\"string\"},"
                "\"reply_to\":{\"type\":\"integer\"},\"forward\":{\"type\":\"object\"}",
                out);
     put_message(to, out);
-    mesh_buf_puts(out, "}}" END_CALL ",\"responses\":{\"204\":{\"description\":\"it is stored as it is\"},"
-                       "\"200\":{\"description\":\"the same, or with another text, or not\",\"content\":{"
+    mesh_buf_puts(out, "}}" END_CALL ",\"responses\":{\"204\":{\"description\":\"Allows the content unchanged.\"},"
+                       "\"200\":{\"description\":\"`body` replaces the text and `refuse` rejects the content. With "
+                       "neither, it is allowed.\",\"content\":{"
                        "\"application/json\":{\"schema\":{\"type\":\"object\",\"properties\":{"
                        "\"body\":{\"type\":\"string\"},\"refuse\":{\"type\":\"string\"}}}}}}}}}");
 }

@@ -1,5 +1,4 @@
-/* What clients say of their users' activity: edge/core/dispatch.c and edge/handler/hello.c bring it, the user's router
- * gets it. */
+/* Forwards the activity state of sessions to routers, with throttling. */
 #include "edge/presence/activity.h"
 
 #include "edge/session/core_state.h"
@@ -36,7 +35,7 @@ static void tell(const mesh_turn *turn, edge_core *core, edge_session *s, Mesh__
     mesh_out_put(turn->out, s->router, &msg);
 }
 
-/* Tell the router, if it has the session and does not know, and rest. */
+/* If the state has changed and the session has a router, reports it and starts the cooldown. */
 static void tell_change(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
     edge_activity *a = &s->activity;

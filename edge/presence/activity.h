@@ -1,20 +1,22 @@
-/* edge/presence/activity.h: whether the people behind the sockets use them: active, away or inactive (client.proto).
- * The router of the user is told with each attach, and of a change at once, but of one in EDGE_ACTIVITY_MS at most: the
- * last one wins. Heartbeats stay here. */
+/* Reports each session's activity state (active, away or inactive) to the user's router.
+ *
+ * Every attach carries the state. A change is sent immediately, but at most once per EDGE_ACTIVITY_MS; the latest state
+ * wins. Heartbeats are not forwarded. */
 #ifndef EDGE_ACTIVITY_H
 #define EDGE_ACTIVITY_H
 
 #include "edge/session/session.h"
 
-#define EDGE_ACTIVITY_MS 2000 /* between two changes of a session that its router is told */
+#define EDGE_ACTIVITY_MS 2000 /* minimum interval between two reports for a session */
 
 Mesh__ActivityState edge_activity_of(Client__Activity state);
 void edge_activity_set(const mesh_turn *turn, edge_core *core, edge_session *s, Client__Activity state);
-void edge_activity_attach(const mesh_turn *turn, edge_session *s, Mesh__Attach *attach); /* the attach tells it */
-/* The session is closed. If it was silent, its router learns since when: it is told of the end only with the socket's,
- * for which nobody knows how long it takes. */
+/* sets the activity fields of an attach */
+void edge_activity_attach(const mesh_turn *turn, edge_session *s, Mesh__Attach *attach);
+/* Called when s is closed. If it timed out, reports to the router how long it has been silent. The detach is sent only
+ * when the socket has closed, which can take arbitrarily long. */
 void edge_activity_end(const mesh_turn *turn, edge_core *core, edge_session *s);
 void edge_activity_forget(edge_core *core, edge_session *s);
-mesh_ms edge_activity_turn(const mesh_turn *turn, edge_core *core); /* returns when to come again */
+mesh_ms edge_activity_turn(const mesh_turn *turn, edge_core *core); /* returns the next deadline */
 
 #endif

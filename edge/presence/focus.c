@@ -1,5 +1,5 @@
-/* What clients have open and where they type: edge/core/dispatch.c brings it, and the routers of the chats are told.
- * Their hints come back through edge/presence/hints.c. */
+/* Handlers for `focus` and `typing`, and the queue that sends them to the chats' routers. edge/presence/hints.c handles
+ * the hints that come back. */
 #include "edge/presence/focus.h"
 
 #include <stdlib.h>
@@ -49,7 +49,7 @@ static void say(edge_core *core, edge_focus *f, unsigned what)
     f->say |= what;
 }
 
-/* ---- what clients say ---- */
+/* ---- client requests ---- */
 
 edge_focus *edge_focus_find(const edge_session *s, const char *chat)
 {
@@ -98,7 +98,7 @@ static void end(edge_core *core, edge_focus *f)
     TAILQ_REMOVE(&f->session->focuses, f, of_session);
     f->session = NULL;
     if (f->router == MESH_NO_PEER) {
-        destroy(core->focuses, f); /* nobody was told of it */
+        destroy(core->focuses, f); /* no router has the subscription */
     } else {
         say(core, f, SAY_OFF);
     }
@@ -111,7 +111,7 @@ void edge_focus_forget(edge_core *core, edge_session *s)
     }
 }
 
-/* A focus makes a store answer, so it is paid like a request. */
+/* A focus causes a store read, so it is charged to the rate limit like a request. */
 static bool pay(const edge_ctx *ctx, char *chat)
 {
     Mesh__Focus to = MESH__FOCUS__INIT;
@@ -129,14 +129,14 @@ void edge_focus_take(const edge_ctx *ctx, const Client__Focus *focus)
 {
     char *chat = edge_upstream_qualify(ctx, focus->chat);
     if (chat == NULL) {
-        edge_upstream_invalid(ctx, "chat: must be an id");
+        edge_upstream_invalid(ctx, "chat: must be a valid ID");
         return;
     }
     if (!focus->off && !pay(ctx, chat)) {
         return;
     }
     edge_focus *f = edge_focus_find(ctx->session, chat);
-    if (f != NULL) { /* said again: the user may be a member only now */
+    if (f != NULL) { /* renew it: the user may have become a member since */
         end(ctx->core, f);
     }
     if (!focus->off) {
@@ -156,7 +156,8 @@ void edge_focus_typing(const edge_ctx *ctx, const Client__Typing *typing)
     char *chat = edge_upstream_qualify(ctx, typing->chat);
     edge_focus *f = chat != NULL ? edge_focus_find(ctx->session, chat) : NULL;
     if (f == NULL) {
-        edge_upstream_invalid(ctx, chat == NULL ? "chat: must be an id" : "chat: focus it first");
+        edge_upstream_invalid(ctx, chat == NULL ? "chat: must be a valid ID"
+                                                : "chat: send `focus` for this chat before `typing`");
         return;
     }
     f->typing = !typing->off;
@@ -164,7 +165,7 @@ void edge_focus_typing(const edge_ctx *ctx, const Client__Typing *typing)
     edge_ctx_done(ctx);
 }
 
-/* The message itself tells the router. Only what waits in the queue here would come behind it. */
+/* The message itself ends the typing indicator at the router. This only keeps a queued `typing` from restarting it. */
 void edge_focus_sent(const edge_session *s, const char *chat)
 {
     edge_focus *f = edge_focus_find(s, chat);
@@ -185,7 +186,7 @@ void edge_focus_entry(edge_core *core, edge_session *s, const Mesh__Entry *entry
             f->removed = out;
             f->shown = false;
             edge_focus_drop_hints(core, f);
-            say(core, f, SAY_FOCUS); /* the router asks the store whether it is so */
+            say(core, f, SAY_FOCUS); /* the router verifies the membership with the store */
         }
     }
 }
@@ -200,7 +201,7 @@ void edge_focus_blocked(edge_core *core, edge_session *s, const char *person)
     }
 }
 
-/* ---- telling routers ---- */
+/* ---- messages to routers ---- */
 
 void edge_focus_owners(edge_core *core)
 {
@@ -244,7 +245,7 @@ static void put_typing(const mesh_turn *turn, edge_core *core, const edge_focus 
     mesh_out_put(turn->out, f->router, &msg);
 }
 
-/* Tell the chat's router. Without one it is told when there is one: edge_focus_owners. */
+/* Sends the queued messages of f to the chat's router. If none is up, edge_focus_owners resubscribes later. */
 static void tell(const mesh_turn *turn, edge_core *core, edge_focus *f)
 {
     mesh_peer owner = edge_pending_router(core, f->chat);

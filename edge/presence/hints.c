@@ -1,5 +1,4 @@
-/* Hints on their way to clients: edge/core/core.c brings the frames of the routers, and the sessions that they name get
- * events. What is missing is asked for through edge/presence/focus.c. */
+/* Converts hint frames from routers to `typing` and `read_by` events, and detects lost frames and silent routers. */
 #include "edge/presence/hints.h"
 
 #include <string.h>
@@ -24,7 +23,7 @@ void edge_hints_up(edge_core *core, mesh_peer router, uint64_t boot, mesh_time n
 
 /* ---- to clients ---- */
 
-/* Keep the event until it is the client's turn; it replaces an earlier one of its kind. */
+/* Stores the event for paced delivery, replacing an undelivered one of the same kind. */
 static void tell(edge_core *core, edge_focus *f, edge_hint_kind kind, const Client__Event *event)
 {
     mesh_buf_clear(&f->hints[kind]);
@@ -53,7 +52,7 @@ static void tell_some(const mesh_turn *turn, edge_core *core)
     }
 }
 
-/* Where the session itself types is no news to it; another device of the same user may. */
+/* Queues the list of typing users. It omits this session's own typing, but not that of the user's other devices. */
 static void put_typing(const mesh_turn *turn, edge_core *core, edge_focus *f, const Mesh__TypingNow *now)
 {
     Client__TypingNow typing = CLIENT__TYPING_NOW__INIT;
@@ -90,7 +89,7 @@ static void put_read_by(edge_core *core, edge_focus *f, const Mesh__ReadBy *from
     tell(core, f, EDGE_HINT_READ_BY, &event);
 }
 
-/* The session, if it still has the chat open and is fast enough for hints. NULL: it gets none. */
+/* Returns the session's focus on the chat, or NULL if the focus has ended or the client is too slow for hints. */
 static edge_focus *open_at(edge_core *core, edge_session_id id, const char *chat)
 {
     const edge_session *s = edge_session_find(core, id);
@@ -127,7 +126,7 @@ static void forward(const mesh_turn *turn, edge_core *core, const Mesh__Hints *h
     }
 }
 
-/* Nobody knows any more who types in the chats of this router. */
+/* Clears the typing indicators in all chats of this router, whose state is now unknown. */
 static void end_typing(const mesh_turn *turn, edge_core *core, mesh_peer router)
 {
     const Mesh__TypingNow nobody = MESH__TYPING_NOW__INIT;
@@ -177,7 +176,7 @@ void edge_hints_take(const mesh_turn *turn, edge_core *core, mesh_peer from, con
     edge_presence_take(turn, core, from, hints);
 }
 
-/* Does any session have a chat of this router open? */
+/* Whether any session focuses a chat of this router. */
 static bool is_used(const edge_core *core, mesh_peer router)
 {
     for (const edge_focus *f = TAILQ_FIRST(&core->focuses->all); f != NULL; f = TAILQ_NEXT(f, all)) {
@@ -205,7 +204,7 @@ mesh_ms edge_hints_turn(const mesh_turn *turn, edge_core *core)
 {
     mesh_ms next = MESH_NEVER;
     if (TAILQ_EMPTY(&core->focuses->all) && !edge_watch_is_used(core)) {
-        return next; /* nobody waits for a hint */
+        return next; /* there are no subscriptions */
     }
     for (mesh_peer i = 0; i < mesh_conf_nodes(core->conf); i++) {
         edge_hint_source *source = &core->sources[i];

@@ -1,22 +1,23 @@
-/* edge/presence/hints.h: hints from routers, for the sessions that have their chats open (edge/presence/focus.h).
+/* Delivers hints (typing indicators and read counts) to the sessions that focus a chat (edge/presence/focus.h).
  *
- * Each router numbers its frames for this edge. A frame that was seen before, or comes behind a later one, is dropped.
- * At a missing number, and when the router has another ring, the edge tells it again what is open, and gets the present
- * state. From a router where anything is open a frame comes at least every second: after EDGE_HINTS_SILENT_MS without
- * one nobody types there any more, as far as clients are told, and the router is told again. */
+ * Each router numbers the hint frames that it sends to this edge. Duplicate and out-of-order frames are dropped. After
+ * a gap, or when the router's ring epoch changes, the edge resubscribes and gets the current state.
+ *
+ * A router with focused chats sends a frame at least once per second. After EDGE_HINTS_SILENT_MS without one, the edge
+ * clears the typing indicators of that router's chats and resubscribes. */
 #ifndef EDGE_HINTS_H
 #define EDGE_HINTS_H
 
 #include "edge/session/session.h"
 
-#define EDGE_HINTS_SILENT_MS 5000       /* doubled each time, up to ... */
-#define EDGE_HINTS_SILENT_MAX_MS 300000 /* ... this: a router may be unable to send any */
-#define EDGE_HINTS_IDLE_MS 12000        /* the same where clients only look at people: frames come every 5 s */
-#define EDGE_HINTS_AGAIN_MS 2000        /* a router is not told again more often */
+#define EDGE_HINTS_SILENT_MS 5000       /* silence timeout; doubles each time that it expires */
+#define EDGE_HINTS_SILENT_MAX_MS 300000 /* its maximum; a router may be unable to send hints at all */
+#define EDGE_HINTS_IDLE_MS 12000        /* timeout with only presence subscriptions, whose frames come every 5 s */
+#define EDGE_HINTS_AGAIN_MS 2000        /* minimum interval between resubscriptions at a router */
 
 void edge_hints_up(edge_core *core, mesh_peer router, uint64_t boot, mesh_time now);
 void edge_hints_down(const mesh_turn *turn, edge_core *core, mesh_peer router);
 void edge_hints_take(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__Hints *hints);
-mesh_ms edge_hints_turn(const mesh_turn *turn, edge_core *core); /* returns when to come again */
+mesh_ms edge_hints_turn(const mesh_turn *turn, edge_core *core); /* returns the next deadline */
 
 #endif

@@ -1,5 +1,4 @@
-/* How people are, on the way to clients: edge/presence/hints.c brings the routers' frames, and those who look get
- * `presence`. */
+/* Applies the presence updates in hint frames, and sends `presence` events to the subscribers. */
 #include "edge/presence/presence.h"
 
 #include <stdlib.h>
@@ -15,7 +14,8 @@
 
 /* ---- to clients ---- */
 
-/* Who hides when they were last seen is not told it of others. */
+/* Returns the PRESENCE_MAY_* bits for a subscriber. A user who hides their own last seen time does not see that of
+ * others. */
 static unsigned may_of(edge_look *look)
 {
     bool hides = edge_watch_of(look)->session->hides_last_seen;
@@ -29,7 +29,7 @@ static bool is_sayable(const edge_core *core, const edge_look *look)
     return heard && edge_watch_knows(core, look);
 }
 
-/* The client is told when it is its turn. */
+/* Queues the watch list for paced delivery. */
 static void tell_later(edge_core *core, edge_watch *watch)
 {
     watch->tells = true;
@@ -49,7 +49,7 @@ static void add_news(edge_core *core, edge_look *look)
     }
 }
 
-/* The person as the look's client may see them. */
+/* Fills `now` with the user's presence as this subscriber may see it. */
 static void put_person(const edge_core *core, edge_look *look, Client__PersonNow *now)
 {
     const edge_person *person = look->person;
@@ -71,7 +71,7 @@ static void put_person(const edge_core *core, edge_look *look, Client__PersonNow
     }
 }
 
-/* Send those with news, or everybody of whom something is known. */
+/* Sends the presence of the users that have changed or, with `all`, of every user whose presence is known. */
 static void put_presence(const mesh_turn *turn, edge_core *core, edge_watch *watch, uint64_t id, bool all)
 {
     Client__PersonNow *people = mesh_arena_alloc(turn->arena, (watch->n + 1u) * sizeof *people);
@@ -129,7 +129,7 @@ mesh_ms edge_presence_turn(const mesh_turn *turn, edge_core *core)
     for (; n > 0 && (watch = TAILQ_FIRST(&core->watches->telling)) != NULL; n--) {
         edge_watch_untell(core, watch);
         watch->slow = edge_sendq_size(&watch->session->queue) > EDGE_HINTS_QUEUE_MAX;
-        if (!watch->slow) { /* else edge_presence_go_on, with what is so then */
+        if (!watch->slow) { /* otherwise edge_presence_go_on queues it again */
             put_presence(turn, core, watch, 0, false);
         }
     }
@@ -148,7 +148,7 @@ static void take_may_know(edge_core *core, mesh_peer from, const Mesh__MayKnow *
     const edge_session *s = edge_session_find(core, answer->session);
     edge_watch *watch = s != NULL ? s->watch : NULL;
     if (watch == NULL || watch->number != answer->number || answer->places.len != answer->may.len) {
-        return; /* it shows other people now, and their routers are asked about these */
+        return; /* the response is for a list that has since been replaced */
     }
     for (size_t i = 0; i < answer->places.len; i++) {
         edge_look *look = answer->places.data[i] < watch->n ? &watch->looks[answer->places.data[i]] : NULL;
@@ -160,13 +160,13 @@ static void take_may_know(edge_core *core, mesh_peer from, const Mesh__MayKnow *
         look->may = answer->may.data[i] & PRESENCE_MAY_ALL;
         look->person->may = (look->person->may | look->may) & PRESENCE_MAY_ALL;
         if (!same) {
-            look->told = false; /* also if this answer is void before the client hears of it */
+            look->told = false; /* stays false even if the response becomes stale before delivery */
             add_news(core, look);
         }
     }
 }
 
-/* Who may know what of this person has changed. */
+/* The user's visibility rules have changed, so the permissions of all subscribers are requested again. */
 static void take_again(edge_core *core, mesh_peer from, const char *id)
 {
     edge_person *person = edge_watch_find(core, id);
@@ -185,7 +185,7 @@ static bool are_same(const edge_words *words, const Mesh__PersonNow *now)
                          : words->until_ms == now->until_ms && strcmp(words->text, now->text) == 0;
 }
 
-/* Returns for whom something has changed: those who may know this. */
+/* Stores the new presence. Returns the PRESENCE_MAY_* bits of the parts that have changed. */
 static unsigned update(edge_core *core, edge_person *person, const Mesh__PersonNow *now)
 {
     bool same_words = are_same(edge_watch_words(core, person), now);

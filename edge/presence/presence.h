@@ -1,8 +1,8 @@
-/* edge/presence/presence.h: how people are, from the routers to the clients that look at them.
+/* Delivers presence (online status and last seen time) from routers to the subscribed clients.
  *
- * Only the router that owns a person by this edge's ring is believed. Each client gets what its user may know: who may
- * know nothing is told `offline` without a time, as of somebody who does not exist. Of whom nothing is known, nothing
- * is said, and the client keeps what it shows. */
+ * Updates are accepted only from the router that owns the user in this edge's ring. Each client gets only what its user
+ * is allowed to see. A hidden user appears as `offline` without a time, exactly like one who does not exist. While a
+ * user's presence is unknown, nothing is sent, and the client keeps showing the last value. */
 #ifndef EDGE_PRESENCE_H
 #define EDGE_PRESENCE_H
 
@@ -10,8 +10,8 @@
 #include "edge/session/ctx.h"
 
 void edge_presence_take(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__Hints *hints);
-void edge_presence_hides(edge_core *core, edge_session *s); /* its user hides when they were last seen, or no more */
-void edge_presence_go_on(edge_core *core, edge_session *s); /* the client has taken what was queued */
-mesh_ms edge_presence_turn(const mesh_turn *turn, edge_core *core); /* returns when to come again */
+void edge_presence_hides(edge_core *core, edge_session *s);         /* s->hides_last_seen has changed */
+void edge_presence_go_on(edge_core *core, edge_session *s);         /* part of the send queue was written */
+mesh_ms edge_presence_turn(const mesh_turn *turn, edge_core *core); /* returns the next deadline */
 
 #endif

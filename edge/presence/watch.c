@@ -1,5 +1,5 @@
-/* The lists of people that clients show: edge/core/dispatch.c brings them, edge/presence/watch_subscribe.c asks the
- * routers. */
+/* Maintains the watch lists of sessions and the set of watched users. edge/presence/watch_subscribe.c sends the
+ * subscriptions to routers. */
 #include "edge/presence/watch.h"
 
 #include <assert.h>
@@ -56,7 +56,7 @@ bool edge_watch_knows(const edge_core *core, const edge_look *look)
     return look->known == core->watches->slots[look->person->slot].round;
 }
 
-/* ---- people ---- */
+/* ---- watched users ---- */
 
 static edge_person *find_or_add(edge_core *core, const char *id)
 {
@@ -109,7 +109,7 @@ void edge_watch_ask(edge_core *core, edge_look *look)
     edge_watch_queue(core, edge_watch_of(look));
 }
 
-/* Take the list out of everything. The people stay until their routers know that nobody looks. */
+/* Frees a watch list. Its users stay in the index until their routers have been sent the downgrade. */
 static void end(edge_core *core, edge_watch *watch)
 {
     if (watch->asks) {
@@ -135,14 +135,14 @@ void edge_watch_forget(edge_core *core, edge_session *s)
     }
 }
 
-/* Somebody comes twice: the person's newest look is one of this list. */
+/* Whether the list that is being built already contains the user. If so, it holds the user's newest subscription. */
 static bool is_in(const edge_core *core, const edge_watch *watch, const edge_person *person)
 {
     const edge_look *newest = edge_watch_newest(core, person);
     return newest != NULL && newest >= watch->looks && newest < watch->looks + watch->n;
 }
 
-/* What was known for the old list counts for the new one. */
+/* Copies permissions and delivery state from the old list for the users that are in both. */
 static void keep(const edge_core *core, const edge_watch *old, edge_watch *watch)
 {
     for (unsigned i = 0; old != NULL && i < old->n; i++) {
@@ -186,7 +186,7 @@ static void replace(edge_core *core, edge_session *s, char *const *ids, size_t n
     }
 }
 
-/* Has the client sent too many lists? *after_ms: when it may send the next one. */
+/* Whether the client has reached the rate limit for `watch`. If so, *after_ms is the time until it resets. */
 static bool is_too_often(const edge_ctx *ctx, uint32_t *after_ms)
 {
     edge_watch *watch = ctx->session->watch;
@@ -211,13 +211,13 @@ bool edge_watch_take(const edge_ctx *ctx, const Client__Watch *from)
         return false;
     }
     if (from->n_users > EDGE_WATCH_MAX) {
-        edge_upstream_invalid(ctx, "users: at most 200");
+        edge_upstream_invalid(ctx, "users: must list at most 200 users");
         return false;
     }
     for (size_t i = 0; i < from->n_users; i++) {
         ids[i] = edge_upstream_qualify(ctx, from->users[i]);
         if (ids[i] == NULL) {
-            edge_upstream_invalid(ctx, "users: must be ids");
+            edge_upstream_invalid(ctx, "users: must be valid IDs");
             return false;
         }
     }

@@ -1,11 +1,12 @@
-/* edge/presence/watch.h: the people at whom clients look, and what the routers that own them are told of that. How the
- * people are comes back with the hints, through edge/presence/presence.h.
+/* Presence subscriptions. Each session has one watch list of users, and the edge subscribes at the routers that own
+ * them. Updates arrive in hint frames and are handled by edge/presence/presence.h.
  *
- * A client has one list of people. For each of them its user may know something or nothing, as the router has said
- * last. A router is asked about people who are new in a list, all of them at once. It is asked again about everybody
- * when it may have forgotten or sent something that did not arrive, spread over a second; meanwhile clients keep what
- * they show. When nobody here looks at somebody any more, or nobody who may know as much, the router learns that too.
- */
+ * For each subscription, the router reports what the subscriber may see. Users who are new in a list are requested in
+ * one batch per router. If router state or updates may have been lost, the edge resubscribes to all users, spread over
+ * one second; meanwhile clients keep showing the last values.
+ *
+ * The edge also sends a downgrade to the router when a user has no subscribers left here, or when the remaining ones
+ * may see less than before. */
 #ifndef EDGE_WATCH_H
 #define EDGE_WATCH_H
 
@@ -13,129 +14,135 @@
 #include "edge/session/ctx.h"
 #include "presence/index.h"
 
-#define EDGE_WATCH_MAX 200  /* people in one list */
-#define EDGE_WATCH_TIMES 20 /* lists that a client may send in ... */
+#define EDGE_WATCH_MAX 200  /* users in one watch list */
+#define EDGE_WATCH_TIMES 20 /* lists that a client may send per EDGE_WATCH_PERIOD_MS */
 #define EDGE_WATCH_PERIOD_MS 10000
-#define EDGE_WATCH_PER_TICK 256 /* clients about whose lists routers are asked in ... */
+#define EDGE_WATCH_PER_TICK 256 /* lists sent to routers per tick */
 #define EDGE_WATCH_TICK_MS 20
-#define EDGE_WATCH_LESS_MS 250      /* until routers learn at whom nobody looks any more: of at most ... */
-#define EDGE_WATCH_LESS 20000       /* so many people at a time */
-#define EDGE_WATCH_LISTS (1u << 24) /* of all clients (asserted) */
+#define EDGE_WATCH_LESS_MS 250      /* interval between batches of downgrades */
+#define EDGE_WATCH_LESS 20000       /* users in one batch of downgrades */
+#define EDGE_WATCH_LISTS (1u << 24) /* maximum number of lists on one edge (asserted) */
 
-/* A look by number: its list's number, and its place there. 0: none. There are millions of looks, and a number takes
- * half of a pointer. */
+/* Identifies a subscription by the index of its list and its position in that list; 0 means none. There are millions of
+ * subscriptions, and this is half the size of a pointer. */
 typedef uint32_t edge_look_number;
 
-typedef struct edge_person { /* somebody at whom a client of this edge looks */
+typedef struct edge_person { /* a user with subscribers on this edge */
     presence_item item;
-    edge_look_number newest; /* of the looks at them */
+    edge_look_number newest; /* head of the list of subscriptions */
     uint32_t since_s, last_seen_s;
     mesh_slot slot;
-    uint8_t state : 4; /* Mesh__PresenceState; NONE: not known, or nobody here may know */
-    uint8_t may : 4;   /* what the router takes somebody here to be allowed to know */
-    bool heard : 1;    /* the router has said how they are */
-    bool less_due : 1; /* the router is to learn that fewer look */
-    bool speaks : 1;   /* they say something of themselves: edge_watch_words */
+    uint8_t state : 4; /* Mesh__PresenceState; NONE if unknown, or hidden from all subscribers here */
+    uint8_t may : 4;   /* PRESENCE_MAY_* bits that the router assumes for this edge */
+    bool heard : 1;    /* the router has sent the user's presence */
+    bool less_due : 1; /* listed in edge_watches.downgrades */
+    bool speaks : 1;   /* has a status message; see edge_watch_words */
     char id[];
 } edge_person;
 
-typedef struct edge_words { /* what a person says of themselves: few do, so it has no place in edge_person */
+typedef struct edge_words { /* A status message. Few users have one, so it is stored outside edge_person. */
     uint64_t until_ms;
     char text[];
 } edge_words;
 
-typedef struct edge_look { /* a client looks at a person */
+typedef struct edge_look { /* one session's subscription to one user */
     edge_person *person;
-    edge_look_number older, newer; /* looks at the same person */
-    uint16_t known;                /* in which round of the slot the router has said `may`; 0: in none */
-    uint16_t asked;                /* in which round it was asked */
-    uint8_t place;                 /* in the client's list */
-    uint8_t may;                   /* its user may know: PRESENCE_MAY_* */
-    bool told;                     /* the client knows how they are, or were */
-    bool news;                     /* the client is to be told */
+    edge_look_number older, newer; /* other subscriptions to the same user */
+    uint16_t known;                /* slot round in which the router reported `may`; 0: none */
+    uint16_t asked;                /* slot round in which `may` was requested */
+    uint8_t place;                 /* position in the watch list */
+    uint8_t may;                   /* PRESENCE_MAY_* bits: what the subscriber may see */
+    bool told;                     /* the client has received the current value */
+    bool news;                     /* an update must be sent to the client */
 } edge_look;
 
-typedef struct edge_watch { /* a client's list */
+typedef struct edge_watch { /* the watch list of one session */
     edge_session *session;
-    TAILQ_ENTRY(edge_watch) asking;  /* while `asks` */
-    TAILQ_ENTRY(edge_watch) telling; /* while `tells` */
-    uint32_t number;                 /* how many lists the client had before, and this one */
-    uint32_t at;                     /* in edge_watches.lists */
+    TAILQ_ENTRY(edge_watch) asking;  /* while subscribe_queued */
+    TAILQ_ENTRY(edge_watch) telling; /* while notify_queued */
+    uint32_t number;                 /* counts the session's lists, from 1 */
+    uint32_t at;                     /* index in edge_watches.lists */
     uint16_t n;
     bool asks, tells;
-    bool again; /* ask also how people are whom the router has told of */
-    bool slow;  /* there are news, but too much waits for the client */
+    bool again; /* also request presence that the router has already sent */
+    bool slow;  /* updates are deferred because the send queue is too long */
     uint8_t times;
-    mesh_ms period; /* in which it has sent so many lists: the beginning */
+    mesh_ms period; /* start of the rate limit period that `times` counts lists in */
     edge_look looks[];
 } edge_watch;
 
 TAILQ_HEAD(edge_watch_list, edge_watch);
 
-/* What a router has said of who may know whom counts for one round. Another one begins when the slot gets another
- * router, and when a frame of its router was missed, which may have said that this has changed. So neither takes longer
- * the more people there are: lists are gone through when it is their turn to be asked about. */
+/* Permissions reported by a router are valid for one round of the slot. A new round begins when the slot moves to
+ * another router, or when a missed frame might have changed permissions. Invalidation thus takes constant time per
+ * slot; each list is scanned only when it is resubscribed. */
 typedef struct edge_watch_slot {
-    mesh_peer router; /* MESH_NO_PEER: none that is up */
-    uint16_t round;   /* from 1 */
-    uint32_t people;  /* at whom somebody looks */
+    mesh_peer router; /* MESH_NO_PEER if none is up */
+    uint16_t round;   /* starts at 1 */
+    uint32_t people;  /* watched users in this slot */
 } edge_watch_slot;
 
 typedef union edge_watch_place {
     edge_watch *watch;
-    uintptr_t next_free; /* 0: the last one */
+    uintptr_t next_free; /* 0 ends the free list */
 } edge_watch_place;
 
-typedef struct edge_watches { /* part of the core's state; all 0 without presence */
+typedef struct edge_watches { /* one per core; unused if presence is disabled */
     presence_index *people;
-    mesh_table *words;       /* edge_words by the person's id */
-    edge_watch_place *lists; /* by number, from 1 */
+    mesh_table *words;       /* edge_words by user ID */
+    edge_watch_place *lists; /* indexed from 1 */
     uint32_t n_lists, free_list;
     edge_watch_slot *slots;
     struct edge_watch_list asking, telling;
     size_t n_asking, n_telling, per_tick;
-    edge_person **less; /* of whom routers are to learn that fewer look */
+    edge_person **less; /* users for whom a downgrade is due */
     size_t n_less, cap_less;
     mesh_ms next_ask, next_less;
-    edge_pacer portion; /* of those who are told something */
+    edge_pacer portion; /* paces notify_queue */
 } edge_watches;
 
 void edge_watch_init(edge_core *core);
-void edge_watch_fini(edge_core *core); /* no session is left */
+void edge_watch_fini(edge_core *core); /* all sessions must have been freed */
 
 /* Replaces the subscription list of the session. Responds with an error and returns false if the list is rejected. */
 bool edge_watch_take(const edge_ctx *ctx, const Client__Watch *watch);
-void edge_watch_forget(edge_core *core, edge_session *s);            /* it ends */
-edge_person *edge_watch_find(const edge_core *core, const char *id); /* NULL: nobody looks at them */
-void edge_watch_remove(edge_core *core, edge_person *person);        /* nobody looks at them */
+void edge_watch_forget(edge_core *core, edge_session *s);            /* removes the watch list of s */
+edge_person *edge_watch_find(const edge_core *core, const char *id); /* NULL if the user is not watched */
+void edge_watch_remove(edge_core *core, edge_person *person);        /* the user must have no subscribers */
 edge_watch *edge_watch_of(edge_look *look);
-/* Is it known what the look's client may know? */
+/* Whether sub->may is valid in the current round. */
 bool edge_watch_knows(const edge_core *core, const edge_look *look);
-void edge_watch_ask(edge_core *core, edge_look *look); /* its router is to be asked what may be known */
-/* Does anybody here still look who may know as much as the router takes them to? If not, it learns that soon. */
+void edge_watch_ask(edge_core *core, edge_look *look); /* requests the subscriber's permissions from the router */
+/* Schedules a downgrade if the user has no subscribers, or if they may see less than the router assumes. */
 void edge_watch_check(edge_core *core, edge_person *person);
 
-/* ---- who looks at a person, and what the person says: edge/presence/watch_index.c ---- */
-void edge_watch_number(edge_core *core, edge_watch *watch);   /* give the list its number, before any look is put */
-void edge_watch_unnumber(edge_core *core, edge_watch *watch); /* all of its looks are taken */
-edge_look *edge_watch_newest(const edge_core *core, const edge_person *person); /* NULL: nobody looks */
-edge_look *edge_watch_older(const edge_core *core, const edge_look *look);      /* at the same person; NULL: no more */
+/* ---- subscriber index and status messages: edge/presence/watch_index.c ---- */
+/* assigns the list's index; call before adding subscriptions */
+void edge_watch_number(edge_core *core, edge_watch *watch);
+void edge_watch_unnumber(edge_core *core, edge_watch *watch); /* frees the index; call after removing them */
+/* Returns the newest subscription to a user, or NULL. */
+edge_look *edge_watch_newest(const edge_core *core, const edge_person *person);
+/* Returns the next older subscription to the same user, or NULL. */
+edge_look *edge_watch_older(const edge_core *core, const edge_look *look);
 void edge_watch_put_look(edge_core *core, edge_look *look);
 void edge_watch_take_look(edge_core *core, edge_look *look);
-const edge_words *edge_watch_words(const edge_core *core, const edge_person *person);           /* NULL: nothing */
-void edge_watch_say(edge_core *core, edge_person *person, const char *text, uint64_t until_ms); /* "": nothing */
+/* Returns the user's status message, or NULL. */
+const edge_words *edge_watch_words(const edge_core *core, const edge_person *person);
+/* Sets the user's status message; an empty text removes it. */
+void edge_watch_say(edge_core *core, edge_person *person, const char *text, uint64_t until_ms);
 
-/* ---- telling routers ---- */
-void edge_watch_queue(edge_core *core, edge_watch *watch);     /* routers are to be asked about the list */
-void edge_watch_owners(edge_core *core);                       /* another ring, or a link came up or went down */
-void edge_watch_missed(edge_core *core, mesh_peer router);     /* a frame of it: what it has said counts no more */
-void edge_watch_again(edge_core *core);                        /* ask about everybody of whom too little is known */
-bool edge_watch_uses(const edge_core *core, mesh_peer router); /* somebody looks at people there */
-bool edge_watch_is_used(const edge_core *core);                /* the same, anywhere */
-/* This router tells of somebody at whom nobody looks here. */
+/* ---- messages to routers ---- */
+void edge_watch_queue(edge_core *core, edge_watch *watch); /* queues the list to be sent to routers */
+void edge_watch_owners(edge_core *core);                   /* after a ring or link change */
+/* a frame was lost: invalidates the router's permissions */
+void edge_watch_missed(edge_core *core, mesh_peer router);
+void edge_watch_again(edge_core *core);                        /* resubscribes wherever permissions are invalid */
+bool edge_watch_uses(const edge_core *core, mesh_peer router); /* whether this router owns a watched user */
+bool edge_watch_is_used(const edge_core *core);                /* whether any user is watched */
+/* Unsubscribes from a user whose presence the router sent although no session here watches them. */
 void edge_watch_stray(const mesh_turn *turn, edge_core *core, mesh_peer router, const char *id);
-mesh_ms edge_watch_turn(const mesh_turn *turn, edge_core *core); /* returns when to come again */
+mesh_ms edge_watch_turn(const mesh_turn *turn, edge_core *core); /* returns the next deadline */
 
-void edge_watch_untell(edge_core *core, edge_watch *watch); /* what its client has not been told yet */
+void edge_watch_untell(edge_core *core, edge_watch *watch); /* removes the list from notify_queue */
 
 #endif

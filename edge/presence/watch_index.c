@@ -1,6 +1,5 @@
-/* Who looks at a person, newest first, and what the person says: for edge/presence/watch.c and
- * edge/presence/presence.c. What is kept here is kept for a million people, so it is small: looks are linked by number,
- * and a number is a list and a place in it. */
+/* Index of the subscriptions to each user, newest first, and storage of status messages. It must scale to a million
+ * users, so subscriptions are linked by 32-bit numbers (list index and position) instead of pointers. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,16 +8,16 @@
 #include "edge/session/core_state.h"
 #include "mesh/alloc.h"
 
-#define PLACES 256u /* in a list */
-static_assert(EDGE_WATCH_MAX < PLACES, "a number has room for each place");
+#define PLACES 256u /* positions per list */
+static_assert(EDGE_WATCH_MAX < PLACES, "every position must fit in a subscription number");
 
-/* ---- numbers ---- */
+/* ---- list indexes ---- */
 
 void edge_watch_number(edge_core *core, edge_watch *watch)
 {
     edge_watches *all = core->watches;
     if (all->free_list == 0) {
-        uint32_t first = all->n_lists > 0 ? all->n_lists : 1; /* 0 is no list */
+        uint32_t first = all->n_lists > 0 ? all->n_lists : 1; /* index 0 is reserved */
         all->n_lists = 2 * first;
         assert(all->n_lists <= EDGE_WATCH_LISTS);
         all->lists = mesh_realloc(all->lists, all->n_lists * sizeof *all->lists);
@@ -43,7 +42,7 @@ static edge_look *look_of(const edge_core *core, edge_look_number number)
     return number == 0 ? NULL : &core->watches->lists[number / PLACES].watch->looks[number % PLACES];
 }
 
-/* ---- looks ---- */
+/* ---- subscriptions ---- */
 
 edge_look *edge_watch_newest(const edge_core *core, const edge_person *person)
 {
@@ -76,7 +75,7 @@ void edge_watch_take_look(edge_core *core, edge_look *look)
     *(newer != NULL ? &newer->older : &look->person->newest) = look->older;
 }
 
-/* ---- words ---- */
+/* ---- status messages ---- */
 
 const edge_words *edge_watch_words(const edge_core *core, const edge_person *person)
 {

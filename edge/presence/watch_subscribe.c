@@ -1,4 +1,4 @@
-/* Tells routers at whom the clients of this edge look: edge/presence/watch.c has the lists. */
+/* Sends presence subscriptions and downgrades to routers, in paced batches. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,12 +15,12 @@ static mesh_peer router_of(const edge_core *core, const edge_person *person)
     return core->watches->slots[person->slot].router;
 }
 
-/* People of one router: those at whom nobody looks, or those of whom nobody may know as much as before; or whom a
- * client shows. */
+/* The users in one Watch message to a router. A message either subscribes to them, unsubscribes from them, or lowers
+ * the permissions for them. */
 typedef struct bundle {
     Mesh__Watch watch;
     char *users[EDGE_WATCH_MAX];
-    uint8_t bytes[EDGE_WATCH_MAX]; /* places, or what is left */
+    uint8_t bytes[EDGE_WATCH_MAX]; /* per user: list position, or remaining permissions */
     size_t n;
 } bundle;
 
@@ -38,15 +38,16 @@ static void put(const mesh_turn *turn, edge_core *core, mesh_peer router, bundle
         what->watch.n_users = what->n - 1;
         MESH_MSG(msg, WATCH, watch, &what->watch);
         edge_pending_stamp(core, &msg, what->watch.user);
-        msg.trace = 0; /* it is part of no request */
+        msg.trace = 0; /* not part of a traced request */
         mesh_out_put(turn->out, router, &msg);
         what->n = 0;
     }
 }
 
-/* ---- fewer look ---- */
+/* ---- downgrades ---- */
 
-/* What those who look may know, at most: who waits for an answer may get any. */
+/* Returns the union of the subscribers' permissions. A subscriber whose permissions are pending counts as having
+ * all. */
 static unsigned may_of(const edge_core *core, const edge_person *person)
 {
     unsigned may = 0;
@@ -72,7 +73,7 @@ void edge_watch_check(edge_core *core, edge_person *person)
     all->less[all->n_less++] = person;
 }
 
-/* The bundle of a router for those at whom nobody looks, or for the others. */
+/* Returns the router's open batch of unsubscriptions (if `nobody`) or of lowered permissions. */
 static bundle *bundle_of(const mesh_turn *turn, bundle **open, mesh_peer router, bool nobody)
 {
     bundle **at = &open[2u * router + nobody];
@@ -97,7 +98,7 @@ static void tell_less(const mesh_turn *turn, edge_core *core, bundle **open, edg
     bool nobody = person->newest == 0;
     unsigned may = may_of(core, person);
     if (router == MESH_NO_PEER || (!nobody && (may & person->may) == person->may)) {
-        return; /* nobody is there to be told, or somebody has come meanwhile who may */
+        return; /* the router is down, or a new subscriber has made the downgrade unnecessary */
     }
     person->may &= (uint8_t)may & PRESENCE_MAY_ALL;
     bundle *less = bundle_of(turn, open, router, nobody);
@@ -122,7 +123,7 @@ static void tell_all_less(const mesh_turn *turn, edge_core *core)
             send_less(turn, core, (mesh_peer)(i / 2), i % 2 != 0, open[i]);
         }
     }
-    for (size_t i = 0; i < n; i++) { /* the parcels had their ids */
+    for (size_t i = 0; i < n; i++) { /* free them only now, because the batches pointed to their IDs */
         if (all->less[i]->newest == 0) {
             edge_watch_remove(core, all->less[i]);
         }
@@ -138,7 +139,7 @@ void edge_watch_stray(const mesh_turn *turn, edge_core *core, mesh_peer router, 
     put(turn, core, router, &one);
 }
 
-/* ---- somebody looks ---- */
+/* ---- subscribing ---- */
 
 void edge_watch_queue(edge_core *core, edge_watch *watch)
 {
@@ -149,14 +150,14 @@ void edge_watch_queue(edge_core *core, edge_watch *watch)
     }
 }
 
-/* The router that is to be asked about this person; MESH_NO_PEER: none. */
+/* Returns the router to request this subscription from, or MESH_NO_PEER if no request is needed or possible. */
 static mesh_peer to_ask(const edge_core *core, const edge_look *look)
 {
     const edge_watch_slot *slot = &core->watches->slots[look->person->slot];
     return look->known != slot->round && look->asked != slot->round ? slot->router : MESH_NO_PEER;
 }
 
-/* Ask all routers about those of the list whom they own. Who has no router now is asked about when there is one. */
+/* Sends each router the users of the list that it owns. Users without a router are sent when one comes up. */
 static void ask(const mesh_turn *turn, edge_core *core, edge_watch *watch)
 {
     bundle *what = mesh_arena_alloc(turn->arena, sizeof *what);
@@ -210,7 +211,7 @@ mesh_ms edge_watch_turn(const mesh_turn *turn, edge_core *core)
     return mesh_earlier(all->n_less > 0 ? all->next_less : MESH_NEVER, all->n_asking > 0 ? all->next_ask : MESH_NEVER);
 }
 
-/* ---- routers come, go and forget ---- */
+/* ---- router changes ---- */
 
 bool edge_watch_uses(const edge_core *core, mesh_peer router)
 {
@@ -253,7 +254,8 @@ void edge_watch_again(edge_core *core)
             edge_watch_queue(core, s->watch);
         }
     }
-    all->per_tick = mesh_max(EDGE_WATCH_PER_TICK, all->n_asking * EDGE_WATCH_TICK_MS / 1000 + 1); /* within a second */
+    /* finish within one second */
+    all->per_tick = mesh_max(EDGE_WATCH_PER_TICK, all->n_asking * EDGE_WATCH_TICK_MS / 1000 + 1);
 }
 
 void edge_watch_owners(edge_core *core)
