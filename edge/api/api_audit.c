@@ -11,43 +11,43 @@
 #include "mesh/alloc.h"
 #include "mesh/log.h"
 
-struct edge_api_deed {
+struct edge_api_audit_record {
     char key[EDGE_API_KEY_NAME_MAX + 1];
     char user[MESH_TENANT_MAX + 1 + MESH_ID_MAX + 1]; /* the user acted for; truncated if too long */
     char action[32];
     char on[MESH_ID_MAX + 1]; /* target chat or user; empty if there is none */
-    bool ordinary;            /* logged only if denied */
+    bool routine;             /* logged only if denied */
 };
 
 void edge_api_audit_begin(edge_session *s, const edge_api_key *key, const edge_json_as *as, mesh_slice type,
                           const Client__Request *request)
 {
-    struct edge_api_deed *d = mesh_alloc(sizeof *d);
+    struct edge_api_audit_record *d = mesh_alloc(sizeof *d);
     const char *user = as->user != NULL ? as->user : key->user;
     bool itself = strcmp(user, key->user) == 0;
     const edge_request_type *row = edge_request_types_get(request->body_case);
     bool routine = row->request_class == EDGE_REQUEST_READ ? (row->flags & EDGE_REQUEST_AUDIT_ALWAYS) == 0
                                                            : (row->flags & EDGE_REQUEST_AUDIT_AS_READ) != 0;
-    d->ordinary = itself && routine;
+    d->routine = itself && routine;
     memcpy(d->key, key->name, sizeof d->key);
     (void)snprintf(d->user, sizeof d->user, "%s/%s", key->tenant, user);
     (void)snprintf(d->action, sizeof d->action, "%.*s", (int)type.size, (const char *)type.data);
     (void)snprintf(d->on, sizeof d->on, "%s", edge_json_about(request));
-    s->web->deed = d;
+    s->web->audit = d;
 }
 
 void edge_api_audit_end(edge_session *s, unsigned status)
 {
-    struct edge_api_deed *d = s->web->deed;
+    struct edge_api_audit_record *d = s->web->audit;
     if (d == NULL) {
         return;
     }
-    if (!d->ordinary || status == 403) {
+    if (!d->routine || status == 403) {
         (void)mesh_log_audit(STDERR_FILENO, "by=key:%s as=%s action=%s on=%s result=%u", d->key, d->user, d->action,
                              d->on, status);
     }
     free(d);
-    s->web->deed = NULL;
+    s->web->audit = NULL;
 }
 
 /* ---- key changes ---- */

@@ -26,7 +26,7 @@ const edge_api_key *edge_api_key_request_key(const mesh_turn *turn, edge_core *c
     if (!edge_auth_throttle_token(turn, core, s, 0, NULL)) {
         return NULL;
     }
-    edge_auth_throttle_judged(core, s->address, NULL, false, turn->now);
+    edge_auth_throttle_record(core, s->address, NULL, false, turn->now);
     mesh_stats_add(core->stats, EDGE_METRIC_REFUSED_TOKENS, 1);
     mesh_log(MESH_INFO, "token_refused", "session=%016" PRIx64 " device=none reason=api_key", s->id);
     edge_session_error(turn, core, s, 0, FAULT_UNAUTHORIZED, "This API key is unknown or has been revoked.");
@@ -63,7 +63,7 @@ bool edge_api_key_request_enter(const mesh_turn *turn, edge_core *core, edge_ses
     s->web->as_other = strcmp(user, key->user) != 0;
     s->issued_ms = INT64_MAX;    /* revoking the user's tokens must not affect API keys */
     s->token_until = MESH_NEVER; /* the session ends with the response */
-    edge_session_move(s, EDGE_ASKING);
+    edge_session_move(s, EDGE_SINGLE_REQUEST);
     edge_session_schedule(core, s);
     return true;
 }

@@ -14,7 +14,7 @@
 #include "mesh/msg/content_check.h"
 
 /* Qualifies a user ID. If it is invalid, responds with an error and returns NULL. */
-static char *person(const edge_ctx *ctx, const char *user)
+static char *qualify_user(const edge_ctx *ctx, const char *user)
 {
     char *qid = edge_upstream_qualify(ctx, user);
     if (qid == NULL) {
@@ -29,11 +29,11 @@ void edge_api_users_set(const edge_ctx *ctx, const Client__UserSet *set)
     card.avatar = set->avatar;
     card.locale = set->locale;
     card.zone = set->zone;
-    const char *wrong = set->name[0] != '\0' && !mesh_content_name(set->name, MESH_USER_NAME_MAX)
+    const char *error = set->name[0] != '\0' && !mesh_content_name(set->name, MESH_USER_NAME_MAX)
                             ? "name: must have 1 to 64 characters and no control characters"
-                            : edge_handle_wrong_card(ctx->core, &card);
-    if (wrong != NULL) {
-        edge_upstream_invalid(ctx, wrong);
+                            : edge_handle_validate_card(ctx->core, &card);
+    if (error != NULL) {
+        edge_upstream_invalid(ctx, error);
         return;
     }
     Mesh__Card fields = MESH__CARD__INIT;
@@ -41,7 +41,7 @@ void edge_api_users_set(const edge_ctx *ctx, const Client__UserSet *set)
     fields.locale = set->locale;
     fields.zone = set->zone;
     Mesh__UserAdd to = MESH__USER_ADD__INIT;
-    to.user = person(ctx, set->user);
+    to.user = qualify_user(ctx, set->user);
     to.name = set->name;
     to.card = &fields;
     to.no_avatar = edge_json_names_empty(set->avatar);
@@ -58,16 +58,16 @@ void edge_api_users_set(const edge_ctx *ctx, const Client__UserSet *set)
 
 void edge_api_users_revoke(const edge_ctx *ctx, const Client__UserRevoke *revoke)
 {
-    const char *wrong = revoke->device[0] != '\0' && revoke->jti[0] != '\0' ? "device, jti: at most one may be set"
+    const char *error = revoke->device[0] != '\0' && revoke->jti[0] != '\0' ? "device, jti: at most one may be set"
                         : revoke->device[0] != '\0' && !mesh_id_valid(revoke->device) ? "device: must be a valid ID"
                         : strlen(revoke->jti) > MESH_JTI_MAX ? "jti: must have at most 255 bytes"
                                                              : NULL;
-    if (wrong != NULL) {
-        edge_upstream_invalid(ctx, wrong);
+    if (error != NULL) {
+        edge_upstream_invalid(ctx, error);
         return;
     }
     Mesh__Revoke to = MESH__REVOKE__INIT;
-    to.user = person(ctx, revoke->user);
+    to.user = qualify_user(ctx, revoke->user);
     to.device = revoke->device;
     to.jti = revoke->jti;
     MESH_MSG(msg, REVOKE, revoke, &to);
@@ -97,17 +97,17 @@ void edge_api_users_erase(const edge_ctx *ctx, const Client__UserErase *erase)
     request.body_case = CLIENT__REQUEST__BODY_USER_ERASE;
     request.user_erase = (Client__UserErase *)(uintptr_t)erase;
     Mesh__Revoke all = MESH__REVOKE__INIT;
-    all.user = person(ctx, erase->user);
+    all.user = qualify_user(ctx, erase->user);
     MESH_MSG(msg, REVOKE, revoke, &all);
     if (all.user != NULL) {
-        edge_multi_step_ask(ctx, &request, &msg, all.user, MESH__MSG__BODY_DONE, on_tokens_revoked);
+        edge_multi_step_start(ctx, &request, &msg, all.user, MESH__MSG__BODY_DONE, on_tokens_revoked);
     }
 }
 
 static void ask_erase(const edge_ctx *ctx, const char *user, bool look)
 {
     Mesh__Erase to = MESH__ERASE__INIT;
-    to.user = person(ctx, user);
+    to.user = qualify_user(ctx, user);
     to.look = look;
     MESH_MSG(msg, ERASE, erase, &to);
     if (to.user != NULL) {

@@ -42,39 +42,39 @@ static bool read_place(const char *text, place *at)
 
 /* ---- the page ---- */
 
-struct edge_exported {
+struct edge_export_page {
     uint64_t id; /* of the client's request */
     mesh_arena *arena;
     Client__Exported page;
-    size_t room; /* capacity of page.messages */
+    size_t capacity; /* capacity of page.messages */
     size_t bytes;
 };
 
 void edge_export_drop(edge_session *s)
 {
-    if (s->exported != NULL) {
-        mesh_arena_destroy(&s->exported->arena);
-        free(s->exported);
-        s->exported = NULL;
+    if (s->export_page != NULL) {
+        mesh_arena_destroy(&s->export_page->arena);
+        free(s->export_page);
+        s->export_page = NULL;
     }
 }
 
-static struct edge_exported *page_of(edge_session *s, uint64_t id)
+static struct edge_export_page *page_of(edge_session *s, uint64_t id)
 {
-    if (s->exported != NULL && s->exported->id != id) {
+    if (s->export_page != NULL && s->export_page->id != id) {
         edge_export_drop(s);
     }
-    if (s->exported == NULL) {
-        s->exported = mesh_alloc(sizeof *s->exported);
-        *s->exported = (struct edge_exported){ .id = id, .arena = mesh_arena_new() };
-        client__exported__init(&s->exported->page);
+    if (s->export_page == NULL) {
+        s->export_page = mesh_alloc(sizeof *s->export_page);
+        *s->export_page = (struct edge_export_page){ .id = id, .arena = mesh_arena_new() };
+        client__exported__init(&s->export_page->page);
     }
-    return s->exported;
+    return s->export_page;
 }
 
 /* Appends a deep copy of part to the page, which outlives the store's response. Returns false if part is too large to
  * copy. */
-static bool add(struct edge_exported *to, const Client__Exported *part)
+static bool add(struct edge_export_page *to, const Client__Exported *part)
 {
     mesh_buf packed = { 0 };
     ProtobufCMessage *copy;
@@ -87,13 +87,13 @@ static bool add(struct edge_exported *to, const Client__Exported *part)
     }
     const Client__Exported *from = (const Client__Exported *)copy;
     size_t n = to->page.n_messages + from->n_messages;
-    if (n > to->room) {
+    if (n > to->capacity) {
         Client__Message **all = mesh_arena_alloc(to->arena, 2 * n * sizeof *all);
         for (size_t i = 0; i < to->page.n_messages; i++) {
             all[i] = to->page.messages[i];
         }
         to->page.messages = all;
-        to->room = 2 * n;
+        to->capacity = 2 * n;
     }
     for (size_t i = 0; i < from->n_messages; i++) {
         to->page.messages[to->page.n_messages++] = from->messages[i];
@@ -102,7 +102,7 @@ static bool add(struct edge_exported *to, const Client__Exported *part)
     return true;
 }
 
-static bool is_full(const struct edge_exported *e, const place *next)
+static bool is_full(const struct edge_export_page *e, const place *next)
 {
     return next->kind == '\0' || next->kind == 's' || e->page.n_messages >= EDGE_EXPORT_MESSAGES ||
            e->bytes >= EDGE_EXPORT_BYTES;
@@ -152,10 +152,10 @@ static bool ask(const edge_ctx *ctx, Client__UserExport *export, const place *at
     }
     const char *key = at->kind == 'm' ? chat : user;
     if (first) {
-        edge_multi_step_ask(ctx, &request, &msg, key, answer, on_response);
+        edge_multi_step_start(ctx, &request, &msg, key, answer, on_response);
         return true;
     }
-    return edge_multi_step_ask_more(ctx, &request, &msg, key, answer, on_response);
+    return edge_multi_step_continue(ctx, &request, &msg, key, answer, on_response);
 }
 
 void edge_export_take(const edge_ctx *ctx, const Client__UserExport *request)
@@ -247,7 +247,7 @@ static bool on_response(const edge_ctx *ctx, const Mesh__Msg *answer, mesh_slice
     place next;
     Client__Exported part = CLIENT__EXPORTED__INIT;
     part.user = request->user;
-    struct edge_exported *whole = page_of(ctx->session, ctx->id);
+    struct edge_export_page *whole = page_of(ctx->session, ctx->id);
     bool good = read_place(request->after, &next) && take(ctx->turn, answer, &part, &next);
     if (good && next.kind != '\0') {
         (void)snprintf(text, sizeof text, "%c.%llu.%llu.%s", next.kind, next.era, next.kind == 'c' ? 0 : next.seq,

@@ -89,9 +89,9 @@ void edge_import_take(const edge_ctx *ctx, const Client__ChatImport *import)
         mesh_fault fault;
         Mesh__Send *to = many.sends[many.n_sends] = mesh_arena_alloc(ctx->turn->arena, sizeof *to);
         mesh__send__init(to);
-        const char *wrong = convert(ctx, chat, import->messages[many.n_sends], to, &fault);
-        if (wrong != NULL) {
-            edge_client_event_refuse(ctx->turn, ctx->core, ctx->session, ctx->id, fault, wrong, many.n_sends + 1);
+        const char *error = convert(ctx, chat, import->messages[many.n_sends], to, &fault);
+        if (error != NULL) {
+            edge_client_event_refuse(ctx->turn, ctx->core, ctx->session, ctx->id, fault, error, many.n_sends + 1);
             return;
         }
     }

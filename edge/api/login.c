@@ -19,11 +19,11 @@
 
 void edge_login_init(edge_core *core, mesh_time now)
 {
-    core->signins = mesh_alloc(sizeof *core->signins);
-    TAILQ_INIT(&core->signins->jobs);
-    core->signins->each_ms = 100;
+    core->logins = mesh_alloc(sizeof *core->logins);
+    TAILQ_INIT(&core->logins->jobs);
+    core->logins->job_ms = 100;
     for (size_t i = 0; i < EDGE_LOGIN_ROWS; i++) {
-        edge_token_bucket_init(&core->signins->tries[i], EDGE_LOGIN_TRIES * EDGE_LOGIN_TRY_S, now.mono);
+        edge_token_bucket_init(&core->logins->attempts[i], EDGE_LOGIN_TRIES * EDGE_LOGIN_TRY_S, now.mono);
     }
 }
 
@@ -33,21 +33,21 @@ void edge_login_fini(edge_core *core)
     while ((job = edge_login_next(core)) != NULL) {
         edge_password_free(job);
     }
-    free(core->signins);
+    free(core->logins);
 }
 
 void edge_login_drop(edge_core *core, edge_session *s)
 {
-    struct edge_signin *in = s->web->signin;
+    struct edge_login_request *in = s->web->login;
     if (in != NULL) {
-        core->signins->n -= in->worked ? 0 : 1;
+        core->logins->n -= in->job_started ? 0 : 1;
         edge_password_wipe(&in->password);
-        edge_password_wipe(&in->fresh);
+        edge_password_wipe(&in->new_password);
         free(in->device);
         free(in->name);
-        free(in->typed);
+        free(in->typed_id);
         free(in);
-        s->web->signin = NULL;
+        s->web->login = NULL;
     }
 }
 
@@ -66,7 +66,7 @@ static bool is_closed(const edge_core *core)
 
 static bool is_http_request(const edge_session *s)
 {
-    return s->web != NULL && !s->web->polls;
+    return s->web != NULL && !s->web->long_poll;
 }
 
 /* Account requests work only as single HTTP requests, and only if `enabled`. Otherwise this responds with an error and
@@ -96,12 +96,12 @@ static char *copy(const char *text)
 
 /* Rejects the request and returns true if too many password checks are in progress. The retry delay is jittered over
  * the time needed to finish them. */
-static bool refuse_storm(const edge_ctx *ctx)
+static bool reject_if_overloaded(const edge_ctx *ctx)
 {
-    if (ctx->core->signins->n < EDGE_LOGIN_MAX) {
+    if (ctx->core->logins->n < EDGE_LOGIN_MAX) {
         return false;
     }
-    uint32_t all_ms = EDGE_LOGIN_MAX * ctx->core->signins->each_ms;
+    uint32_t all_ms = EDGE_LOGIN_MAX * ctx->core->logins->job_ms;
     uint32_t after_ms = all_ms / 2 + (uint32_t)mesh_rand_below(&ctx->core->rand, all_ms + 1);
     mesh_stats_add(ctx->core->stats, EDGE_METRIC_BUSY, 1);
     edge_ctx_error_after(ctx, FAULT_BUSY, after_ms);
@@ -109,11 +109,11 @@ static bool refuse_storm(const edge_ctx *ctx)
 }
 
 /* Rate-limits password attempts per user against guessing. Returns true if the request was rejected. */
-static bool refuse_guess(const edge_ctx *ctx)
+static bool reject_if_throttled(const edge_ctx *ctx)
 {
     uint32_t after_ms;
     uint64_t row = mesh_id_hash(mesh_conf_hash_key(ctx->core->conf), ctx->session->user) % EDGE_LOGIN_ROWS;
-    if (edge_token_bucket_take(&ctx->core->signins->tries[row], 1, EDGE_LOGIN_TRIES * EDGE_LOGIN_TRY_S,
+    if (edge_token_bucket_take(&ctx->core->logins->attempts[row], 1, EDGE_LOGIN_TRIES * EDGE_LOGIN_TRY_S,
                                EDGE_LOGIN_TRY_S * EDGE_TOKEN_BUCKET_REQUEST, ctx->turn->now.mono, &after_ms)) {
         return false;
     }
@@ -124,7 +124,7 @@ static bool refuse_guess(const edge_ctx *ctx)
 
 /* Rejects a password for the user of an API key. Otherwise a caller that forgot `as` would create a login with access
  * to everything that the backend can read. */
-static bool refuse_app(const edge_ctx *ctx)
+static bool reject_app_user(const edge_ctx *ctx)
 {
     bool app = edge_api_keys_have_user(&ctx->core->api_keys, ctx->session->user, false) ||
                edge_app_user_needs_claim(ctx->core, ctx->session->user);
@@ -135,47 +135,48 @@ static bool refuse_app(const edge_ctx *ctx)
     return app;
 }
 
-void edge_login_tell(const edge_ctx *ctx, const char *user, Mesh__Msg *msg, Mesh__Msg__BodyCase answer)
+void edge_login_send(const edge_ctx *ctx, const char *user, Mesh__Msg *msg, Mesh__Msg__BodyCase answer)
 {
     mesh_fault refused;
-    edge_request *r = edge_pending_ask(ctx->turn, ctx->core, ctx->session, ctx->id, msg, user, answer, &refused);
+    edge_request *r = edge_pending_send(ctx->turn, ctx->core, ctx->session, ctx->id, msg, user, answer, &refused);
     if (r != NULL) {
-        r->on_response = edge_login_answered;
+        r->on_response = edge_login_on_response;
     } else {
         edge_ctx_error(ctx, refused, NULL);
     }
 }
 
-void edge_login_ask(const edge_ctx *ctx, char *user)
+void edge_login_read_account(const edge_ctx *ctx, char *user)
 {
-    const struct edge_signin *in = ctx->session->web->signin;
+    const struct edge_login_request *in = ctx->session->web->login;
     Mesh__AccountAsk ask = MESH__ACCOUNT_ASK__INIT;
     ask.user = user;
     ask.device = in->device != NULL ? in->device : (char *)"";
     MESH_MSG(msg, ACCOUNT_ASK, account_ask, &ask);
-    edge_login_tell(ctx, user, &msg, MESH__MSG__BODY_ACCOUNT);
+    edge_login_send(ctx, user, &msg, MESH__MSG__BODY_ACCOUNT);
 }
 
 /* Applies the rate limits, copies `in` with its strings into the session, and queries the user's store. */
-static void begin(const edge_ctx *ctx, const struct edge_signin *in)
+static void begin(const edge_ctx *ctx, const struct edge_login_request *in)
 {
     bool resets = ctx->session->by_key && in->password[0] == '\0';
-    if (refuse_storm(ctx) || (resets ? refuse_app(ctx)
-                                     : !edge_auth_throttle_password(ctx->turn, ctx->core, ctx->session,
-                                                                    in->kind == CLIENT__REQUEST__BODY_ACCOUNT_CREATE) ||
-                                           refuse_guess(ctx))) {
+    if (reject_if_overloaded(ctx) ||
+        (resets ? reject_app_user(ctx)
+                : !edge_auth_throttle_password(ctx->turn, ctx->core, ctx->session,
+                                               in->kind == CLIENT__REQUEST__BODY_ACCOUNT_CREATE) ||
+                      reject_if_throttled(ctx))) {
         return;
     }
-    struct edge_signin *own = ctx->session->web->signin = mesh_alloc(sizeof *own);
-    ctx->core->signins->n++;
+    struct edge_login_request *own = ctx->session->web->login = mesh_alloc(sizeof *own);
+    ctx->core->logins->n++;
     own->kind = in->kind;
     own->resets = resets;
     own->password = copy(in->password);
-    own->fresh = copy(in->fresh);
+    own->new_password = copy(in->new_password);
     own->device = copy(in->device);
     own->name = copy(in->name);
-    own->typed = copy(in->typed);
-    edge_login_ask(ctx, ctx->session->user);
+    own->typed_id = copy(in->typed_id);
+    edge_login_read_account(ctx, ctx->session->user);
 }
 
 static void invalid(const edge_ctx *ctx, const char *why)
@@ -197,11 +198,11 @@ static bool to_lower(char *id)
 }
 
 /* Starts a sign-up or login: validates the fields and binds the unauthenticated session to the claimed user. */
-static void enter(const edge_ctx *ctx, const char *tenant, const char *user, struct edge_signin *in)
+static void enter(const edge_ctx *ctx, const char *tenant, const char *user, struct edge_login_request *in)
 {
     mesh_qid qid, typed;
     tenant = tenant[0] != '\0' ? tenant : "default";
-    const char *wrong = !mesh_id_valid(user) ? "user: must be a valid ID"
+    const char *error = !mesh_id_valid(user) ? "user: must be a valid ID"
                         : in->device[0] != '\0' && !mesh_id_valid(in->device)
                             ? "device: must be a valid ID or be omitted"
                         : !is_password(in->password)                     ? "password: must have 8 to 1,024 bytes"
@@ -210,14 +211,14 @@ static void enter(const edge_ctx *ctx, const char *tenant, const char *user, str
                         : in->name != NULL && in->name[0] != '\0' && !mesh_content_name(in->name, MESH_USER_NAME_MAX)
                             ? "name: must have 1 to 64 characters and no control characters"
                             : NULL;
-    if (wrong != NULL) {
-        invalid(ctx, wrong);
+    if (error != NULL) {
+        invalid(ctx, error);
         return;
     }
     typed = qid;
-    in->typed = to_lower(qid.s) ? typed.s : NULL;
+    in->typed_id = to_lower(qid.s) ? typed.s : NULL;
     ctx->session->user = mesh_strdup(qid.s);
-    edge_session_move(ctx->session, EDGE_ASKING);
+    edge_session_move(ctx->session, EDGE_SINGLE_REQUEST);
     edge_session_schedule(ctx->core, ctx->session);
     begin(ctx, in);
 }
@@ -274,11 +275,11 @@ void edge_login_exchange_code(const edge_ctx *ctx, const Client__AccountCode *co
         return;
     }
     s->user = mesh_strdup(qid.s);
-    edge_session_move(s, EDGE_ASKING);
+    edge_session_move(s, EDGE_SINGLE_REQUEST);
     edge_session_schedule(ctx->core, s);
-    struct edge_signin *own = s->web->signin = mesh_alloc(sizeof *own);
+    struct edge_login_request *own = s->web->login = mesh_alloc(sizeof *own);
     own->kind = CLIENT__REQUEST__BODY_ACCOUNT_CODE;
-    own->worked = true; /* there is no password job */
+    own->job_started = true; /* there is no password job */
     own->device = mesh_strdup(claims.device[0] != '\0' ? claims.device : code->device);
     own->name = mesh_strdup(claims.name);
     own->code = claims;
@@ -294,7 +295,7 @@ void edge_login_exchange_code(const edge_ctx *ctx, const Client__AccountCode *co
     use.by = own->device[0] != '\0' ? request : code->client_msg_id;
     use.until_ms = (uint64_t)claims.exp_ms + (uint64_t)rules.skew_s * 1000 + EDGE_LOGIN_CODE_MS;
     MESH_MSG(msg, CODE_USE, code_use, &use);
-    edge_login_tell(ctx, s->user, &msg, MESH__MSG__BODY_DONE);
+    edge_login_send(ctx, s->user, &msg, MESH__MSG__BODY_DONE);
 }
 
 void edge_login_about(const edge_ctx *ctx, const Client__About *request)
@@ -315,7 +316,7 @@ void edge_login_about(const edge_ctx *ctx, const Client__About *request)
 /* Returns when the store may discard the revocation of the session's token; 0 means never. */
 static uint64_t revocation_end_ms(const edge_core *core, const edge_session *s)
 {
-    if (strncmp(s->jti, EDGE_SIGNIN_CODE_JTI, strlen(EDGE_SIGNIN_CODE_JTI)) == 0) {
+    if (strncmp(s->jti, EDGE_LOGIN_CODE_JTI, strlen(EDGE_LOGIN_CODE_JTI)) == 0) {
         return 0; /* a retried exchange of the code issues the same jti with a later exp */
     }
     return (uint64_t)(s->web->token_ends_ms + core->token_rules.skew_s * 1000);
@@ -341,7 +342,7 @@ void edge_login_log_out(const edge_ctx *ctx, const Client__AccountLogout *reques
         return;
     }
     MESH_MSG(msg, REVOKE, revoke, &revoke);
-    edge_login_tell(ctx, s->user, &msg, MESH__MSG__BODY_DONE);
+    edge_login_send(ctx, s->user, &msg, MESH__MSG__BODY_DONE);
 }
 
 /* ---- requests with a password ---- */
@@ -355,10 +356,10 @@ void edge_login_sign_up(const edge_ctx *ctx, const Client__AccountCreate *reques
         edge_ctx_error(ctx, FAULT_UNSUPPORTED, "Sign-up is disabled: only the app's backend creates accounts.");
         return;
     }
-    struct edge_signin in = { .kind = CLIENT__REQUEST__BODY_ACCOUNT_CREATE,
-                              .password = request->password,
-                              .device = request->device,
-                              .name = request->name };
+    struct edge_login_request in = { .kind = CLIENT__REQUEST__BODY_ACCOUNT_CREATE,
+                                     .password = request->password,
+                                     .device = request->device,
+                                     .name = request->name };
     enter(ctx, request->tenant, request->user, &in);
 }
 
@@ -367,9 +368,9 @@ void edge_login_log_in(const edge_ctx *ctx, const Client__AccountLogin *request)
     if (!check_available(ctx, has_accounts(ctx->core))) {
         return;
     }
-    struct edge_signin in = { .kind = CLIENT__REQUEST__BODY_ACCOUNT_LOGIN,
-                              .password = request->password,
-                              .device = request->device };
+    struct edge_login_request in = { .kind = CLIENT__REQUEST__BODY_ACCOUNT_LOGIN,
+                                     .password = request->password,
+                                     .device = request->device };
     enter(ctx, request->tenant, request->user, &in);
 }
 
@@ -382,9 +383,9 @@ void edge_login_set_password(const edge_ctx *ctx, const Client__AccountPassword 
         invalid(ctx, "new_password: must have 8 to 1,024 bytes");
         return;
     }
-    struct edge_signin in = { .kind = CLIENT__REQUEST__BODY_ACCOUNT_PASSWORD,
-                              .password = request->password,
-                              .fresh = request->new_password };
+    struct edge_login_request in = { .kind = CLIENT__REQUEST__BODY_ACCOUNT_PASSWORD,
+                                     .password = request->password,
+                                     .new_password = request->new_password };
     begin(ctx, &in);
 }
 
@@ -393,6 +394,6 @@ void edge_login_delete_account(const edge_ctx *ctx, const Client__AccountDelete 
     if (!check_available(ctx, has_accounts(ctx->core))) {
         return;
     }
-    struct edge_signin in = { .kind = CLIENT__REQUEST__BODY_ACCOUNT_DELETE, .password = request->password };
+    struct edge_login_request in = { .kind = CLIENT__REQUEST__BODY_ACCOUNT_DELETE, .password = request->password };
     begin(ctx, &in);
 }

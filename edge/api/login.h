@@ -27,12 +27,12 @@
 #define EDGE_LOGIN_ROWS 4096 /* attempt buckets; users whose IDs hash alike share one */
 #define EDGE_LOGIN_TOKEN_MS (INT64_C(30) * 86400000) /* lifetime of an issued token */
 
-typedef struct edge_signins { /* one per core */
+typedef struct edge_logins { /* one per core */
     TAILQ_HEAD(, edge_password_job) jobs;
-    size_t n;         /* password requests in progress */
-    uint32_t each_ms; /* moving average of the job duration */
-    edge_token_bucket tries[EDGE_LOGIN_ROWS];
-} edge_signins;
+    size_t n;        /* password requests in progress */
+    uint32_t job_ms; /* moving average of the job duration */
+    edge_token_bucket attempts[EDGE_LOGIN_ROWS];
+} edge_logins;
 
 void edge_login_init(edge_core *core, mesh_time now);
 void edge_login_fini(edge_core *core);

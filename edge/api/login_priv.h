@@ -6,19 +6,19 @@
 #include "edge/auth/jwt.h"
 #include "edge/session/ctx.h"
 
-#define EDGE_SIGNIN_CODE_JTI "code-" /* prefix of the jti of a token that was issued for a one-time code */
+#define EDGE_LOGIN_CODE_JTI "code-" /* prefix of the jti of a token that was issued for a one-time code */
 
-struct edge_signin { /* state of one account request */
+struct edge_login_request { /* state of one account request */
     Client__Request__BodyCase kind;
-    char *password, *fresh; /* as sent by the client */
-    char *device, *name;    /* the token is bound to `device`, unless that is empty */
-    char *typed;            /* the user ID as typed, if it has capitals; otherwise NULL */
-    bool asked;             /* the store was also queried for typed_id */
+    char *password, *new_password; /* as sent by the client */
+    char *device, *name;           /* the token is bound to `device`, unless that is empty */
+    char *typed_id;                /* the user ID as typed, if it has capitals; otherwise NULL */
+    bool typed_id_queried;         /* the store was also queried for typed_id */
     char hash[EDGE_PASSWORD_HASH];
-    bool exists; /* the account exists */
-    bool resets; /* the backend sent the request without the old password */
-    bool worked; /* core->logins->n is decremented by the job, not by edge_login_drop */
-    mesh_ms voided_ms;
+    bool exists;      /* the account exists */
+    bool resets;      /* the backend sent the request without the old password */
+    bool job_started; /* core->logins->n is decremented by the job, not by edge_login_drop */
+    mesh_ms revoked_ms;
     edge_jwt_claims code; /* claims of the one-time code being exchanged */
 };
 
@@ -27,10 +27,10 @@ struct edge_signin { /* state of one account request */
 void edge_login_digest(const char *first, const char *second, char out[EDGE_LOGIN_DIGEST]);
 
 /* Continues a request with the response of the user's store. An edge_on_response. */
-bool edge_login_answered(const edge_ctx *ctx, const Mesh__Msg *answer, mesh_slice saved);
-/* Sends msg to the user's store. edge_login_answered gets the response. */
-void edge_login_tell(const edge_ctx *ctx, const char *user, Mesh__Msg *msg, Mesh__Msg__BodyCase answer);
+bool edge_login_on_response(const edge_ctx *ctx, const Mesh__Msg *answer, mesh_slice saved);
+/* Sends msg to the user's store. edge_login_on_response gets the response. */
+void edge_login_send(const edge_ctx *ctx, const char *user, Mesh__Msg *msg, Mesh__Msg__BodyCase answer);
 /* Queries the user's store for the account. */
-void edge_login_ask(const edge_ctx *ctx, char *user);
+void edge_login_read_account(const edge_ctx *ctx, char *user);
 
 #endif

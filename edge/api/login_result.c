@@ -14,10 +14,10 @@
 
 /* ---- passwords ---- */
 
-static void take_account(struct edge_signin *in, const Mesh__Account *account)
+static void take_account(struct edge_login_request *in, const Mesh__Account *account)
 {
     in->exists = account->password[0] != '\0';
-    in->voided_ms = (mesh_ms)account->voided_ms;
+    in->revoked_ms = (mesh_ms)account->voided_ms;
     if (in->exists) {
         free(in->name);
         in->name = mesh_strdup(mesh_content_name(account->name, MESH_USER_NAME_MAX) ? account->name : "");
@@ -28,16 +28,16 @@ static void take_account(struct edge_signin *in, const Mesh__Account *account)
 
 static void put_job(edge_core *core, edge_session *s)
 {
-    struct edge_signin *in = s->web->signin;
-    in->worked = true;
+    struct edge_login_request *in = s->web->login;
+    in->job_started = true;
     bool makes = in->kind == CLIENT__REQUEST__BODY_ACCOUNT_CREATE && !in->exists;
     edge_password_job *job = mesh_alloc(sizeof *job);
     job->session = s->id;
     job->password = makes || in->resets ? NULL : mesh_strdup(in->password);
-    const char *fresh = makes ? in->password : in->fresh;
+    const char *fresh = makes ? in->password : in->new_password;
     job->fresh = fresh != NULL ? mesh_strdup(fresh) : NULL;
     memcpy(job->hash, in->hash, sizeof job->hash);
-    TAILQ_INSERT_TAIL(&core->signins->jobs, job, next);
+    TAILQ_INSERT_TAIL(&core->logins->jobs, job, next);
 }
 
 /* The first query uses the lower-case ID. If the client typed capitals, a second query always uses the ID as typed: an
@@ -45,20 +45,20 @@ static void put_job(edge_core *core, edge_session *s)
 static void on_account(const edge_ctx *ctx, const Mesh__Account *account)
 {
     edge_session *s = ctx->session;
-    struct edge_signin *in = s->web->signin;
-    if (in->typed == NULL) {
+    struct edge_login_request *in = s->web->login;
+    if (in->typed_id == NULL) {
         take_account(in, account);
         put_job(ctx->core, s);
-    } else if (!in->asked) {
-        in->asked = true;
+    } else if (!in->typed_id_queried) {
+        in->typed_id_queried = true;
         take_account(in, account);
-        edge_login_ask(ctx, in->typed);
+        edge_login_read_account(ctx, in->typed_id);
     } else {
         if (account->password[0] != '\0') {
             take_account(in, account);
             free(s->user);
-            s->user = in->typed;
-            in->typed = NULL;
+            s->user = in->typed_id;
+            in->typed_id = NULL;
         }
         put_job(ctx->core, s);
     }
@@ -66,9 +66,9 @@ static void on_account(const edge_ctx *ctx, const Mesh__Account *account)
 
 edge_password_job *edge_login_next(edge_core *core)
 {
-    edge_password_job *job = TAILQ_FIRST(&core->signins->jobs);
+    edge_password_job *job = TAILQ_FIRST(&core->logins->jobs);
     if (job != NULL) {
-        TAILQ_REMOVE(&core->signins->jobs, job, next);
+        TAILQ_REMOVE(&core->logins->jobs, job, next);
     }
     return job;
 }
@@ -81,20 +81,20 @@ static void inherit_from_code(edge_jwt_claims *claims, const edge_jwt_claims *co
 {
     char digest[EDGE_LOGIN_DIGEST];
     edge_login_digest(code->user, code->jti, digest);
-    (void)snprintf(claims->jti, sizeof claims->jti, EDGE_SIGNIN_CODE_JTI "%s", digest);
+    (void)snprintf(claims->jti, sizeof claims->jti, EDGE_LOGIN_CODE_JTI "%s", digest);
     claims->issued_ms = code->issued_ms;
     claims->rights = code->rights;
     claims->app = code->app;
 }
 
-static void give_token(const edge_ctx *ctx)
+static void issue_token(const edge_ctx *ctx)
 {
     edge_session *s = ctx->session;
-    const struct edge_signin *in = s->web->signin;
+    const struct edge_login_request *in = s->web->login;
     edge_jwt_claims claims = { 0 };
     const char *bare = mesh_qid_bare(s->user);
     /* Issue the token after the last revocation, even if the store's clock is ahead. Allow for 1 ms of rounding. */
-    claims.issued_ms = ctx->turn->now.wall > in->voided_ms + 2 ? ctx->turn->now.wall : in->voided_ms + 2;
+    claims.issued_ms = ctx->turn->now.wall > in->revoked_ms + 2 ? ctx->turn->now.wall : in->revoked_ms + 2;
     claims.exp_ms = claims.issued_ms + EDGE_LOGIN_TOKEN_MS;
     (void)snprintf(claims.user, sizeof claims.user, "%s", bare);
     (void)snprintf(claims.tenant, sizeof claims.tenant, "%.*s", (int)(bare - s->user - 1), s->user);
@@ -119,16 +119,16 @@ static void give_token(const edge_ctx *ctx)
 
 static void refuse(const edge_ctx *ctx)
 {
-    if (ctx->session->web->signin->kind == CLIENT__REQUEST__BODY_ACCOUNT_CODE) {
+    if (ctx->session->web->login->kind == CLIENT__REQUEST__BODY_ACCOUNT_CODE) {
         edge_ctx_error(ctx, FAULT_CONFLICT, "code: this login link has already been used");
         return;
     }
-    if (ctx->session->web->signin->resets) {
+    if (ctx->session->web->login->resets) {
         edge_ctx_error(ctx, FAULT_CONFLICT, "The password was changed by a concurrent request.");
         return;
     }
-    bool makes = ctx->session->web->signin->kind == CLIENT__REQUEST__BODY_ACCOUNT_CREATE;
-    bool known = ctx->session->web->signin->kind > CLIENT__REQUEST__BODY_ACCOUNT_LOGIN; /* authenticated by a token */
+    bool makes = ctx->session->web->login->kind == CLIENT__REQUEST__BODY_ACCOUNT_CREATE;
+    bool known = ctx->session->web->login->kind > CLIENT__REQUEST__BODY_ACCOUNT_LOGIN; /* authenticated by a token */
     edge_ctx_error(ctx,
                    makes   ? FAULT_CONFLICT
                    : known ? FAULT_DENIED
@@ -138,35 +138,35 @@ static void refuse(const edge_ctx *ctx)
                            : "The user name or password is incorrect.");
 }
 
-static void make_account(const edge_ctx *ctx, char *hash)
+static void create_account(const edge_ctx *ctx, char *hash)
 {
     Mesh__UserAdd add = MESH__USER_ADD__INIT;
     add.user = ctx->session->user;
-    add.name = ctx->session->web->signin->name;
+    add.name = ctx->session->web->login->name;
     add.password = hash;
     MESH_MSG(msg, USER_ADD, user_add, &add);
-    edge_login_tell(ctx, ctx->session->user, &msg, MESH__MSG__BODY_DONE);
+    edge_login_send(ctx, ctx->session->user, &msg, MESH__MSG__BODY_DONE);
 }
 
 /* Sets the first password of a user that the backend created. */
-static void give_password(const edge_ctx *ctx, char *hash)
+static void set_first_password(const edge_ctx *ctx, char *hash)
 {
     Mesh__UserAdd add = MESH__USER_ADD__INIT;
     add.user = ctx->session->user;
     add.password = hash;
     MESH_MSG(msg, USER_PUT, user_put, &add);
-    edge_login_tell(ctx, ctx->session->user, &msg, MESH__MSG__BODY_DONE);
+    edge_login_send(ctx, ctx->session->user, &msg, MESH__MSG__BODY_DONE);
 }
 
 static void change_account(const edge_ctx *ctx, char *hash)
 {
     Mesh__Revoke revoke = MESH__REVOKE__INIT;
     revoke.user = ctx->session->user;
-    revoke.was = ctx->session->web->signin->hash;
+    revoke.was = ctx->session->web->login->hash;
     revoke.password = hash;
-    revoke.gone = ctx->session->web->signin->kind == CLIENT__REQUEST__BODY_ACCOUNT_DELETE;
+    revoke.gone = ctx->session->web->login->kind == CLIENT__REQUEST__BODY_ACCOUNT_DELETE;
     MESH_MSG(msg, REVOKE, revoke, &revoke);
-    edge_login_tell(ctx, ctx->session->user, &msg, MESH__MSG__BODY_DONE);
+    edge_login_send(ctx, ctx->session->user, &msg, MESH__MSG__BODY_DONE);
 }
 
 void edge_login_worked(edge_core *core, edge_password_job **job_p, mesh_time now, mesh_out *out)
@@ -175,16 +175,16 @@ void edge_login_worked(edge_core *core, edge_password_job **job_p, mesh_time now
     const mesh_turn turn = { now, out, core->arena };
     mesh_arena_reset(core->arena);
     edge_session *s = edge_session_find(core, job->session);
-    core->signins->each_ms = (3 * core->signins->each_ms + job->took_ms) / 4 + 1;
-    if (s != NULL && s->state == EDGE_ASKING) { /* otherwise the client has disconnected */
+    core->logins->job_ms = (3 * core->logins->job_ms + job->took_ms) / 4 + 1;
+    if (s != NULL && s->state == EDGE_SINGLE_REQUEST) { /* otherwise the client has disconnected */
         const edge_ctx ctx = { &turn, core, s, EDGE_JSON_CALL_ID };
-        const struct edge_signin *in = s->web->signin;
+        const struct edge_login_request *in = s->web->login;
         if (job->starved) {
             edge_ctx_error(&ctx, FAULT_BUSY, NULL);
         } else if (in->resets && !in->exists && in->kind == CLIENT__REQUEST__BODY_ACCOUNT_DELETE) {
             edge_ctx_error(&ctx, FAULT_NOT_FOUND, "This user has no account.");
         } else if (in->resets && !in->exists && job->good) {
-            give_password(&ctx, job->made);
+            set_first_password(&ctx, job->made);
         } else if (!job->good || (!in->exists && in->kind != CLIENT__REQUEST__BODY_ACCOUNT_CREATE)) {
             refuse(&ctx);
         } else if (in->kind <= CLIENT__REQUEST__BODY_ACCOUNT_LOGIN && edge_app_user_needs_claim(core, s->user)) {
@@ -194,23 +194,23 @@ void edge_login_worked(edge_core *core, edge_password_job **job_p, mesh_time now
                    edge_api_keys_have_user(&core->api_keys, s->user, true)) {
             refuse(&ctx);
         } else if (in->kind == CLIENT__REQUEST__BODY_ACCOUNT_CREATE && !in->exists) {
-            make_account(&ctx, job->made);
+            create_account(&ctx, job->made);
             /* a repeated sign-up with the correct password logs in */
         } else if (in->kind <= CLIENT__REQUEST__BODY_ACCOUNT_LOGIN) {
-            give_token(&ctx);
+            issue_token(&ctx);
         } else {
             change_account(&ctx, job->made);
         }
     }
-    core->signins->n--;
+    core->logins->n--;
     edge_password_free(job);
     *job_p = NULL;
 }
 
-bool edge_login_answered(const edge_ctx *ctx, const Mesh__Msg *answer, mesh_slice saved)
+bool edge_login_on_response(const edge_ctx *ctx, const Mesh__Msg *answer, mesh_slice saved)
 {
     (void)saved;
-    const struct edge_signin *in = ctx->session->web->signin;
+    const struct edge_login_request *in = ctx->session->web->login;
     bool fault = answer->body_case == MESH__MSG__BODY_FAULT;
     if (in != NULL && fault && answer->fault->code == FAULT_CONFLICT) {
         refuse(ctx);
@@ -220,7 +220,7 @@ bool edge_login_answered(const edge_ctx *ctx, const Mesh__Msg *answer, mesh_slic
         on_account(ctx, answer->account);
     } else if (in != NULL &&
                (in->kind == CLIENT__REQUEST__BODY_ACCOUNT_CREATE || in->kind == CLIENT__REQUEST__BODY_ACCOUNT_CODE)) {
-        give_token(ctx);
+        issue_token(ctx);
     } else {
         edge_ctx_done(ctx);
     }

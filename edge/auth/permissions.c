@@ -20,7 +20,7 @@ static const struct {
 };
 #define N_WORDS (sizeof words / sizeof *words)
 
-const char *edge_api_right_name(edge_right right)
+const char *edge_permissions_name(edge_right right)
 {
     for (size_t i = 0; i < N_WORDS; i++) {
         if ((words[i].gives & (unsigned)right) != 0) {

@@ -27,7 +27,7 @@ typedef enum edge_right {
 #define EDGE_RIGHTS_READ_ONLY (EDGE_RIGHT_READ | EDGE_RIGHT_OWN)
 
 /* Returns the permission's name in API keys and errors. OWN is reported as "manage", and ACCOUNT as "users". */
-const char *edge_api_right_name(edge_right right);
+const char *edge_permissions_name(edge_right right);
 
 /* Parses a list such as "read,send" into bits. Returns false if the list is empty or has an unknown name. */
 bool edge_permissions_parse(const char *words, unsigned *rights);

@@ -3,13 +3,13 @@
 
 #include "mesh/num.h"
 
-size_t edge_pacer_take(edge_pacer *portion, size_t waiting, mesh_ms now)
+size_t edge_pacer_take(edge_pacer *pacer, size_t waiting, mesh_ms now)
 {
-    if (now >= portion->next) {
-        portion->next = now + EDGE_PACER_MS;
-        portion->left = mesh_max(waiting / EDGE_PORTIONS, EDGE_PACER);
+    if (now >= pacer->next) {
+        pacer->next = now + EDGE_PACER_MS;
+        pacer->left = mesh_max(waiting / EDGE_PACER_FRACTION, EDGE_PACER);
     }
-    size_t n = mesh_min(waiting, portion->left);
-    portion->left -= n;
+    size_t n = mesh_min(waiting, pacer->left);
+    pacer->left -= n;
     return n;
 }

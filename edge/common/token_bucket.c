@@ -28,7 +28,7 @@ bool edge_token_bucket_has(edge_token_bucket *limit, int64_t rate, int64_t burst
     return true;
 }
 
-void edge_token_bucket_pay(edge_token_bucket *limit, int64_t burst, int64_t cost)
+void edge_token_bucket_charge(edge_token_bucket *limit, int64_t burst, int64_t cost)
 {
     int64_t least = -burst * 1000;
     limit->level = limit->level - cost > least ? limit->level - cost : least;
@@ -40,6 +40,6 @@ bool edge_token_bucket_take(edge_token_bucket *limit, int64_t rate, int64_t burs
     if (!edge_token_bucket_has(limit, rate, burst, cost, now, after_ms)) {
         return false;
     }
-    edge_token_bucket_pay(limit, burst, cost);
+    edge_token_bucket_charge(limit, burst, cost);
     return true;
 }

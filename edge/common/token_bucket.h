@@ -21,7 +21,7 @@ void edge_token_bucket_init(edge_token_bucket *limit, int64_t burst, mesh_ms now
 bool edge_token_bucket_has(edge_token_bucket *limit, int64_t rate, int64_t burst, int64_t cost, mesh_ms now,
                            uint32_t *after_ms);
 /* Deducts cost even if the balance is too low. The balance never falls below -burst requests. */
-void edge_token_bucket_pay(edge_token_bucket *limit, int64_t burst, int64_t cost);
+void edge_token_bucket_charge(edge_token_bucket *limit, int64_t burst, int64_t cost);
 /* Deducts cost if the bucket covers it. Otherwise returns false and sets *after_ms. */
 bool edge_token_bucket_take(edge_token_bucket *limit, int64_t rate, int64_t burst, int64_t cost, mesh_ms now,
                             uint32_t *after_ms);

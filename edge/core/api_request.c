@@ -52,11 +52,11 @@ bool edge_api_request_knows(edge_core *core, mesh_slice token, uint64_t address,
     }
     memcpy(text, token.data, token.size);
     text[token.size] = '\0';
-    if (!edge_auth_throttle_knows(core, address, text, now)) {
+    if (!edge_auth_throttle_allows(core, address, text, now)) {
         return false;
     }
     bool good = edge_jwt_check(&core->token_rules, text, now.wall, &claims, &reason) == MESH_OK;
-    edge_auth_throttle_judged(core, address, text, good, now);
+    edge_auth_throttle_record(core, address, text, good, now);
     return good;
 }
 
@@ -69,7 +69,7 @@ void edge_api_request_gone(edge_core *core, uint64_t caller, mesh_time now, mesh
         return;
     }
     edge_http_session_await(core, s, 0);
-    if (s->web->polls && s->state != EDGE_HELLO) {
+    if (s->web->long_poll && s->state != EDGE_HELLO) {
         s->web->until = now.mono + EDGE_LONG_POLL_GAP_MS; /* treat it like a lost response */
         edge_session_schedule(core, s);
     } else {
@@ -147,14 +147,15 @@ static bool on_token_checked(const edge_ctx *ctx, const Mesh__Msg *response, mes
 
 static void take_by_token(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_request *call)
 {
-    const Client__Request *request = edge_hello_ask(turn, core, s) ? parse_own(turn, core, s, call) : NULL;
+    const Client__Request *request =
+        edge_hello_authenticate_http(turn, core, s) ? parse_own(turn, core, s, call) : NULL;
     if (request != NULL && edge_revocation_check_ask(turn, core, s, call, on_token_checked)) {
         take_request(turn, core, s, call, request);
     }
 }
 
 /* Whether the request may create an entry that needs the sender's display name from the user's store. */
-static bool bears_name(const edge_session *s, const Client__Request *request)
+static bool needs_display_name(const edge_session *s, const Client__Request *request)
 {
     edge_right right = edge_request_types_permissions(request);
     return s->name == NULL && ((unsigned)right & (EDGE_RIGHT_SEND | EDGE_RIGHT_MANAGE)) != 0;
@@ -173,7 +174,7 @@ static void take_by_key(const mesh_turn *turn, edge_core *core, edge_session *s,
     if (request != NULL) {
         edge_api_audit_begin(s, key, &as, call->name, request);
         if (edge_api_key_request_enter(turn, core, s, key, &as) &&
-            ((!edge_revocation_check_adds(core) && !bears_name(s, request)) ||
+            ((!edge_revocation_check_adds(core) && !needs_display_name(s, request)) ||
              edge_revocation_check_ask(turn, core, s, call, on_token_checked))) {
             take_request(turn, core, s, call, request);
         }
@@ -201,7 +202,7 @@ static bool take_public(const mesh_turn *turn, edge_core *core, edge_session *s,
 
 static mesh_err take_call(const mesh_turn *turn, edge_core *core, const edge_api_request *call)
 {
-    if (!edge_http_session_has_room(core)) {
+    if (!edge_http_session_has_capacity(core)) {
         return MESH_FULL;
     }
     edge_session *s = edge_http_session_open(turn, core, call);
@@ -250,7 +251,7 @@ static unsigned status_of_close(uint16_t code)
 
 static unsigned status_of(const edge_session *s)
 {
-    if (s->web->polls) {
+    if (s->web->long_poll) {
         return s->state == EDGE_CLOSED ? status_of_close(s->close_code) : 200;
     }
     return s->web->status != 0 ? s->web->status : 200;
@@ -258,40 +259,40 @@ static unsigned status_of(const edge_session *s)
 
 static const char *type_of(const edge_session *s)
 {
-    return s->web->events              ? "text/event-stream"
+    return s->web->sse                 ? "text/event-stream"
            : s->codec == EDGE_PROTOBUF ? "application/x-protobuf"
-           : s->web->polls             ? "application/x-ndjson"
+           : s->web->long_poll         ? "application/x-ndjson"
                                        : "application/json";
 }
 
 /* Repeats the last response of a long-polling session. */
-static void answer_again(edge_session *s, edge_reply *reply)
+static void repeat_response(edge_session *s, edge_reply *reply)
 {
     *reply = (edge_reply){ .caller = s->web->caller, .status = 200, .type = type_of(s) };
-    mesh_buf_put(&reply->body, s->web->kept.data, s->web->kept.size);
+    mesh_buf_put(&reply->body, s->web->last_response.data, s->web->last_response.size);
 }
 
 /* Moves the queued events of s into the response to its open request. */
 static void answer(const mesh_turn *turn, edge_core *core, edge_session *s, edge_reply *reply)
 {
-    edge_web *web = s->web;
-    if (web->polls && s->state != EDGE_CLOSED) {
-        edge_long_poll_sign(turn, core, s);
+    edge_http_session *web = s->web;
+    if (web->long_poll && s->state != EDGE_CLOSED) {
+        edge_long_poll_mark_response(turn, core, s);
     }
     *reply = (edge_reply){ .caller = web->caller, .status = status_of(s), .type = type_of(s), .body = s->queue.frames };
     edge_api_audit_end(s, reply->status);
     if (reply->status >= 400) {
         reply->after_ms = web->after_ms;
     }
-    if (web->events) {
+    if (web->sse) {
         edge_sse_wrap(s, reply);
     }
     s->queue = (edge_sendq){ 0 };
     web->status = 0;
     web->after_ms = 0;
-    if (web->polls) {
-        mesh_buf_fini(&web->kept);
-        mesh_buf_put(&web->kept, reply->body.data, reply->body.size);
+    if (web->long_poll) {
+        mesh_buf_fini(&web->last_response);
+        mesh_buf_put(&web->last_response, reply->body.data, reply->body.size);
     }
 }
 
@@ -302,27 +303,28 @@ bool edge_api_request_next(edge_core *core, mesh_time now, mesh_out *out, edge_r
     while ((s = TAILQ_FIRST(&core->web_ready)) != NULL) {
         bool closed = s->state == EDGE_CLOSED;
         bool waits = s->web->caller != 0 && (closed || !s->web->unverified);
-        bool again = waits && !closed && s->web->again;
-        bool tells = waits && (closed || again || s->web->over || edge_sendq_size(&s->queue) > s->web->greeting);
+        bool again = waits && !closed && s->web->resend;
+        bool responds =
+            waits && (closed || again || s->web->wait_expired || edge_sendq_size(&s->queue) > s->web->deferred_bytes);
         edge_session_unready(core, s);
-        if (tells) {
+        if (responds) {
             if (again) {
-                answer_again(s, reply);
+                repeat_response(s, reply);
             } else {
                 answer(&turn, core, s, reply);
             }
-            s->web->over = s->web->again = s->web->patient = false;
-            s->web->greeting = 0;
+            s->web->wait_expired = s->web->resend = s->web->patient = false;
+            s->web->deferred_bytes = 0;
             s->web->until = now.mono + EDGE_LONG_POLL_GAP_MS;
             edge_http_session_await(core, s, 0);
         }
-        if (closed || (tells && !s->web->polls)) {
+        if (closed || (responds && !s->web->long_poll)) {
             edge_core_closed(core, s->id, now, out);
-        } else if (tells) {
+        } else if (responds) {
             edge_session_schedule(core, s);
             edge_core_wrote(core, s->id, 0, now, out); /* the queue is empty now */
         }
-        if (tells) {
+        if (responds) {
             return true;
         }
     }

@@ -1,7 +1,7 @@
 /* Entry points of the core for HTTP requests to /v1. There are two kinds:
  *
  * - A single request, such as POST /v1/send or GET /v1/history?chat=..., is one frame of the client protocol. It gets
- *   its own session (EDGE_ASKING), which has a user but no device or inbox and ends with the response.
+ *   its own session (EDGE_SINGLE_REQUEST), which has a user but no device or inbox and ends with the response.
  * - A long poll, POST /v1/poll, carries frames in both directions for clients that cannot use a WebSocket. Successive
  *   polls share one ordinary session (edge/core/long_poll.h). GET /v1/events is the receive-only variant
  *   (edge/core/sse.h).

@@ -65,11 +65,11 @@ edge_core *edge_core_new(const edge_core_conf *conf, mesh_time now)
     core->sessions = mesh_table_new(mesh_conf_hash_key(conf->conf));
     core->requests = mesh_table_new(mesh_conf_hash_key(conf->conf));
     core->callers = mesh_table_new(NULL);
-    core->accounts = mesh_table_new(mesh_conf_hash_key(conf->conf));
-    core->window = edge_load_shed_new(mesh_conf_shards(conf->conf));
-    core->sources = edge_hint_source_new(conf->conf);
+    core->user_rates = mesh_table_new(mesh_conf_hash_key(conf->conf));
+    core->load_shed = edge_load_shed_new(mesh_conf_shards(conf->conf));
+    core->hint_sources = edge_hint_source_new(conf->conf);
     core->last_corr = mesh_rand_next(&core->rand);
-    core->leave = edge_session_cleanup_closed;
+    core->on_close = edge_session_cleanup_closed;
     edge_login_init(core, now);
     edge_token_cache_init(core);
     edge_moderation_init(core);
@@ -81,10 +81,10 @@ edge_core *edge_core_new(const edge_core_conf *conf, mesh_time now)
     edge_watch_init(core);
     edge_timer_wheel_init(&core->wheel, now.mono);
     TAILQ_INIT(&core->all);
-    TAILQ_INIT(&core->idle);
+    TAILQ_INIT(&core->idle_user_rates);
     TAILQ_INIT(&core->ready);
     TAILQ_INIT(&core->web_ready);
-    TAILQ_INIT(&core->resting);
+    TAILQ_INIT(&core->activity_cooldown);
     TAILQ_INIT(&core->attach_queue);
     TAILQ_INIT(&core->ack_queue);
     TAILQ_INIT(&core->waiting);
@@ -125,12 +125,12 @@ void edge_core_destroy(edge_core **core_p)
     edge_discovery_fini(core);
     edge_focus_fini(core);
     edge_watch_fini(core);
-    free(core->sources);
+    free(core->hint_sources);
     mesh_buf_fini(&core->named);
-    mesh_buf_fini(&core->files_told);
+    mesh_buf_fini(&core->file_use_results);
     mesh_table_destroy(&core->requests);
     mesh_table_destroy(&core->callers);
-    edge_load_shed_destroy(&core->window);
+    edge_load_shed_destroy(&core->load_shed);
     mesh_table_destroy(&core->sessions);
     edge_codec_push_fini(&core->push[EDGE_FORM_PLAIN]);
     edge_codec_push_fini(&core->push[EDGE_FORM_FULL]);
@@ -317,9 +317,9 @@ void edge_core_pong(edge_core *core, edge_session_id session, mesh_time at)
 bool edge_core_take_silent(edge_core *core, edge_session_id session)
 {
     edge_session *s = edge_session_find(core, session);
-    bool ask = s != NULL && s->ask && s->state != EDGE_CLOSED;
+    bool ask = s != NULL && s->ping_due && s->state != EDGE_CLOSED;
     if (ask) {
-        s->ask = false;
+        s->ping_due = false;
     }
     return ask;
 }
@@ -371,7 +371,7 @@ mesh_slice edge_core_pending(edge_core *core, edge_session_id session, uint16_t 
     if (s->state == EDGE_CLOSED && chunk.size == edge_sendq_size(&s->queue)) {
         *close_code = s->close_code;
         *close_reason = edge_close_get(s->close_code)->reason;
-        s->close_shown = true;
+        s->close_reported = true;
     } else if (chunk.size == 0) {
         edge_session_unready(core, s); /* nothing to write: the next event makes s ready again */
     }
@@ -390,8 +390,8 @@ void edge_core_wrote(edge_core *core, edge_session_id session, size_t bytes, mes
         edge_sendq_take(&s->queue, bytes);
     }
     edge_session_unready(core, s);
-    edge_presence_go_on(core, s);
-    if (edge_sendq_size(&s->queue) > 0 || (s->state == EDGE_CLOSED && !s->close_shown)) {
+    edge_presence_resume(core, s);
+    if (edge_sendq_size(&s->queue) > 0 || (s->state == EDGE_CLOSED && !s->close_reported)) {
         edge_session_ready(core, s);
     }
     if (s->attach_state == EDGE_ATTACH_STARVED && edge_sendq_size(&s->queue) < EDGE_SENDQ_MAX / 2) {
@@ -399,6 +399,6 @@ void edge_core_wrote(edge_core *core, edge_session_id session, size_t bytes, mes
     }
     if (s->n_postponed > 0) {
         mesh_arena_reset(core->arena);
-        edge_backpressure_go_on(&turn, core, s);
+        edge_backpressure_resume(&turn, core, s);
     }
 }

@@ -68,10 +68,10 @@ void edge_core_message(edge_core *core, mesh_peer from, const Mesh__Msg *msg, me
         edge_discovery_take(&turn, core, msg->edge_states);
         break;
     case MESH__MSG__BODY_STATE_NEWS:
-        edge_state_feed_news(&turn, core, from, msg->state_news);
+        edge_state_feed_update(&turn, core, from, msg->state_news);
         break;
     case MESH__MSG__BODY_FILE_NAMED:
-        edge_handle_media_tell(core, msg);
+        edge_handle_media_on_use_result(core, msg);
         break;
     case MESH__MSG__BODY_FAULT:
     case MESH__MSG__BODY_SENT:

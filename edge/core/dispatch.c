@@ -35,10 +35,11 @@ static bool authorize(const edge_ctx *ctx, const Client__Request *request)
     char why[96] = "This token is read_only and cannot change anything that other users see.";
     bool only_key = ((unsigned)missing & EDGE_RIGHTS_USER) == 0;
     if (ctx->session->by_key) {
-        (void)snprintf(why, sizeof why, "This API key lacks the `%s` permission.", edge_api_right_name(missing));
+        (void)snprintf(why, sizeof why, "This API key lacks the `%s` permission.", edge_permissions_name(missing));
     } else if (only_key) {
         (void)snprintf(why, sizeof why, "%srequires an API key with the `%s` permission",
-                       request->body_case == CLIENT__REQUEST__BODY_SEND ? "ts_ms: " : "", edge_api_right_name(missing));
+                       request->body_case == CLIENT__REQUEST__BODY_SEND ? "ts_ms: " : "",
+                       edge_permissions_name(missing));
     }
     edge_ctx_error(ctx, FAULT_DENIED, why);
     return false;

@@ -22,26 +22,26 @@ void edge_long_poll_due(const mesh_turn *turn, edge_core *core, edge_session *s)
         edge_session_close(turn, core, s, EDGE_CLOSE_SILENT);
         return;
     }
-    s->web->over = true;
+    s->web->wait_expired = true;
     s->web->until = MESH_NEVER;
     edge_session_ready(core, s);
 }
 
-void edge_long_poll_sign(const mesh_turn *turn, edge_core *core, edge_session *s)
+void edge_long_poll_mark_response(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
-    edge_web *web = s->web;
+    edge_http_session *web = s->web;
     char session[17];
     snprintf(session, sizeof session, "%016" PRIx64, s->id);
     Client__Polled polled = CLIENT__POLLED__INIT;
     polled.session = session;
-    polled.answer = ++web->answers;
+    polled.answer = ++web->n_responses;
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_POLLED;
     event.polled = &polled;
-    if (!web->events) { /* server-sent events carry this in their event ID */
+    if (!web->sse) { /* server-sent events carry this in their event ID */
         edge_session_put(turn, core, s, &event);
     }
-    web->had[web->answers & 1] = (edge_had){ s->has_cursor, s->era, s->forwarded, s->state_seq };
+    web->cursors[web->n_responses & 1] = (edge_poll_cursor){ s->has_cursor, s->era, s->forwarded, s->state_seq };
 }
 
 /* ---- finding the session of a poll ---- */
@@ -54,15 +54,15 @@ static bool is_events(const edge_api_request *call)
 /* Whether hello acknowledges the last response or the one before it, with a cursor that matches that response. */
 static bool is_next(const edge_session *s, const Client__Hello *hello)
 {
-    const edge_web *web = s->web;
+    const edge_http_session *web = s->web;
     uint64_t answer = hello->last->answer;
-    if (answer != web->answers && (answer + 1 != web->answers || answer == 0 || web->kept.size == 0)) {
+    if (answer != web->n_responses && (answer + 1 != web->n_responses || answer == 0 || web->last_response.size == 0)) {
         return false;
     }
-    const edge_had *had = &web->had[answer & 1];
+    const edge_poll_cursor *had = &web->cursors[answer & 1];
     const Client__Cursor *cursor = hello->cursor;
     if (cursor == NULL) {
-        return !had->there;
+        return !had->has_cursor;
     }
     bool has_entries = cursor->inbox_seq == had->inbox_seq ||
                        (hello->last->inbox_seq >= had->inbox_seq && cursor->inbox_seq < had->inbox_seq);
@@ -80,11 +80,11 @@ static edge_session *find_last(const mesh_turn *turn, edge_core *core, const Cli
         return NULL;
     }
     edge_session *s = edge_session_find(core, id);
-    bool goes_on = s != NULL && s->web != NULL && s->web->polls && s->web->events == is_events(call) &&
-                   s->codec == call->codec && s->state != EDGE_CLOSED && s->device != NULL &&
-                   strcmp(s->device, hello->device) == 0 && is_next(s, hello);
+    bool resumable = s != NULL && s->web != NULL && s->web->long_poll && s->web->sse == is_events(call) &&
+                     s->codec == call->codec && s->state != EDGE_CLOSED && s->device != NULL &&
+                     strcmp(s->device, hello->device) == 0 && is_next(s, hello);
     const char *token = hello->token[0] != '\0' ? hello->token : edge_http_session_token(turn, call);
-    return goes_on && edge_hello_renew(turn, core, s, token) ? s : NULL;
+    return resumable && edge_hello_renew(turn, core, s, token) ? s : NULL;
 }
 
 /* Responds to a poll with an error, using a temporary session. */
@@ -95,8 +95,8 @@ static void refuse(const mesh_turn *turn, edge_core *core, const edge_api_reques
 }
 
 /* Resumes s with this poll. Returns false if the poll was rejected. */
-static bool go_on(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__Hello *hello,
-                  const edge_api_request *call)
+static bool resume(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__Hello *hello,
+                   const edge_api_request *call)
 {
     uint32_t after_ms;
     if (hello->attempt != 0 && hello->attempt < s->web->attempt) { /* the client has already sent a newer poll */
@@ -115,9 +115,9 @@ static bool go_on(const mesh_turn *turn, edge_core *core, edge_session *s, const
         refuse(turn, core, &before, FAULT_REPLACED, 0);
     }
     s->web->attempt = hello->attempt; /* s->attempt is unchanged: routers identify the session by it */
-    s->web->again = hello->last->answer != s->web->answers;
-    if (!s->web->again) {
-        mesh_buf_fini(&s->web->kept);
+    s->web->resend = hello->last->answer != s->web->n_responses;
+    if (!s->web->resend) {
+        mesh_buf_fini(&s->web->last_response);
     }
     if (hello->cursor != NULL && hello->cursor->inbox_seq > s->acked) {
         s->acked = hello->cursor->inbox_seq;
@@ -129,8 +129,8 @@ static bool go_on(const mesh_turn *turn, edge_core *core, edge_session *s, const
 static edge_session *begin(const mesh_turn *turn, edge_core *core, const edge_api_request *call, bool is_patient)
 {
     edge_session *s = edge_http_session_open(turn, core, call);
-    s->web->polls = true;
-    s->web->events = is_events(call);
+    s->web->long_poll = true;
+    s->web->sse = is_events(call);
     s->web->patient = is_patient;
     mesh_stats_add(core->stats, EDGE_METRIC_OPENED, 1);
     return s;
@@ -148,7 +148,7 @@ static void take_frames(const mesh_turn *turn, edge_core *core, edge_session *s,
     }
     s->web->until = turn->now.mono + EDGE_LONG_POLL_WAIT_MS;
     edge_session_schedule(core, s);
-    if (s->web->again || edge_sendq_size(&s->queue) > 0 || s->state == EDGE_CLOSED) {
+    if (s->web->resend || edge_sendq_size(&s->queue) > 0 || s->state == EDGE_CLOSED) {
         edge_session_ready(core, s);
     }
 }
@@ -170,12 +170,12 @@ mesh_err edge_long_poll_take(const mesh_turn *turn, edge_core *core, const edge_
         s = find_last(turn, core, first->hello, call);
     }
     if (s != NULL) {
-        if (go_on(turn, core, s, first->hello, call)) {
+        if (resume(turn, core, s, first->hello, call)) {
             take_frames(turn, core, s, reader.rest);
         }
         return MESH_OK;
     }
-    if (!edge_http_session_has_room(core)) {
+    if (!edge_http_session_has_capacity(core)) {
         return MESH_FULL;
     }
     take_frames(turn, core, begin(turn, core, call, is_patient), call->body);

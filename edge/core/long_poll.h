@@ -32,6 +32,6 @@ void edge_long_poll_due(const mesh_turn *turn, edge_core *core, edge_session *s)
 MESH_MUST mesh_err edge_long_poll_take(const mesh_turn *turn, edge_core *core, const edge_api_request *call);
 MESH_MUST mesh_err edge_long_poll_take_events(const mesh_turn *turn, edge_core *core, const edge_api_request *call);
 /* Queues the `polled` event that identifies this response, and records the cursor that the response leads to. */
-void edge_long_poll_sign(const mesh_turn *turn, edge_core *core, edge_session *s);
+void edge_long_poll_mark_response(const mesh_turn *turn, edge_core *core, edge_session *s);
 
 #endif

@@ -201,7 +201,7 @@ static void put_fault(const edge_ctx *ctx, const Mesh__Fault *fault)
 }
 
 /* Responds to a revocation that succeeded for a user who has never been registered. */
-static void put_never_came(const edge_ctx *ctx)
+static void put_unregistered_done(const edge_ctx *ctx)
 {
     Client__Done done = CLIENT__DONE__INIT;
     Client__Event event = CLIENT__EVENT__INIT;
@@ -248,7 +248,7 @@ static void put_answer(const edge_ctx *ctx, const Mesh__Msg *msg)
         edge_state_feed_page(ctx->turn, ctx->core, ctx->session, msg->state_page);
         break;
     case MESH__MSG__BODY_DONE:
-        msg->done->never_came ? put_never_came(ctx) : edge_ctx_done(ctx);
+        msg->done->never_came ? put_unregistered_done(ctx) : edge_ctx_done(ctx);
         break;
     default:
         edge_ctx_done(ctx);
@@ -257,7 +257,7 @@ static void put_answer(const edge_ctx *ctx, const Mesh__Msg *msg)
 }
 
 /* Cancels the unsent request r. The client gets FAULT_UNAVAILABLE and retries. */
-static void keep_back(const mesh_turn *turn, edge_core *core, edge_request *r)
+static void cancel_unsent(const mesh_turn *turn, edge_core *core, edge_request *r)
 {
     edge_session *s = r->session;
     uint64_t id = r->client_id;
@@ -284,7 +284,7 @@ static void complete(const mesh_turn *turn, edge_core *core, edge_request *r, co
     }
     if (!edge_pending_is_attach(&done)) {
         if (!done.uncharged) {
-            edge_rate_user_settle(turn, core, ctx.session, msg, size);
+            edge_rate_user_charge_response(turn, core, ctx.session, msg, size);
         }
         if (done.on_response == NULL || !done.on_response(&ctx, msg, mesh_buf_slice(&done.saved))) {
             put_answer(&ctx, msg);
@@ -318,9 +318,9 @@ void edge_response_take(const mesh_turn *turn, edge_core *core, mesh_peer from, 
         edge_pending_postpone(core, r);
         return;
     }
-    if (was_unsent && edge_handle_media_copied(turn, core, r, msg)) {
+    if (was_unsent && edge_handle_media_on_forward_source(turn, core, r, msg)) {
         if (r->peer == MESH_NO_PEER) {
-            keep_back(turn, core, r);
+            cancel_unsent(turn, core, r);
         } else {
             edge_pending_release(turn, core, s);
         }
@@ -377,7 +377,8 @@ void edge_response_marked(edge_core *core, const edge_media_named *named, mesh_t
 {
     const mesh_turn turn = { now, out, core->arena };
     edge_request *r = edge_pending_find(core, named->corr);
-    if (r != NULL && r->named > 0 && --r->named == 0) { /* otherwise the request has ended or has more files to mark */
+    if (r != NULL && r->n_unmarked > 0 &&
+        --r->n_unmarked == 0) { /* otherwise the request has ended or has more files to mark */
         mesh_arena_reset(core->arena);
         edge_pending_release(&turn, core, r->session);
     }
@@ -389,6 +390,6 @@ void edge_response_not_marked(edge_core *core, const edge_media_named *named, me
     edge_request *r = edge_pending_find(core, named->corr);
     if (r != NULL && r->unsent) {
         mesh_arena_reset(core->arena);
-        keep_back(&turn, core, r);
+        cancel_unsent(&turn, core, r);
     }
 }

@@ -25,7 +25,7 @@ static void leave_mesh(edge_core *core, edge_session *s)
 {
     edge_auth_gate_drop(core, s);
     edge_moderation_forget(core, s);
-    edge_pending_forget(core, s);
+    edge_pending_cancel_all(core, s);
     edge_focus_forget(core, s);
     edge_watch_forget(core, s);
     edge_activity_forget(core, s);
@@ -54,7 +54,7 @@ void edge_session_cleanup(edge_core *core, edge_session *s)
     edge_sendq_drop(&s->queue);
     if (s->web != NULL) {
         edge_http_session_await(core, s, 0);
-        mesh_buf_fini(&s->web->kept);
+        mesh_buf_fini(&s->web->last_response);
         edge_revocation_check_drop(core, s);
         edge_login_drop(core, s);
         free(s->web->erase);

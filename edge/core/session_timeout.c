@@ -34,9 +34,10 @@ static void check_open(const mesh_turn *turn, edge_core *core, edge_session *s)
         edge_long_poll_due(turn, core, s);
     } else if (s->web == NULL && turn->now.mono >= s->client_seen_at + edge_session_silence(core)) {
         edge_session_close(turn, core, s, EDGE_CLOSE_SILENT);
-    } else if (s->web == NULL && turn->now.mono >= mesh_later(s->ask_at, s->client_seen_at + core->heartbeat_ms)) {
-        s->ask = true;
-        s->ask_at = turn->now.mono + core->heartbeat_ms / EDGE_ASKS_PER_HEARTBEAT;
+    } else if (s->web == NULL &&
+               turn->now.mono >= mesh_later(s->next_ping_at, s->client_seen_at + core->heartbeat_ms)) {
+        s->ping_due = true;
+        s->next_ping_at = turn->now.mono + core->heartbeat_ms / EDGE_PINGS_PER_HEARTBEAT;
         edge_session_ready(core, s);
     } else if (s->web == NULL && edge_sendq_size(&s->queue) > 0 &&
                turn->now.mono >= s->progress_at + 2 * core->heartbeat_ms) {
@@ -73,7 +74,7 @@ static void check(const mesh_turn *turn, edge_core *core, edge_session *s)
             edge_session_close(turn, core, s, EDGE_CLOSE_HELLO_TIMEOUT);
         }
         break;
-    case EDGE_ASKING:
+    case EDGE_SINGLE_REQUEST:
         if (turn->now.mono >= s->opened_at + EDGE_CALL_MS) {
             edge_session_error(turn, core, s, 0, FAULT_UNAVAILABLE, NULL);
             edge_session_close(turn, core, s, EDGE_CLOSE_SILENT);

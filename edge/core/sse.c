@@ -56,7 +56,7 @@ void edge_sse_put_hello(const mesh_turn *turn, const edge_api_request *call, mes
 
 void edge_sse_wrap(const edge_session *s, edge_reply *reply)
 {
-    const edge_had *had = &s->web->had[s->web->answers & 1];
+    const edge_poll_cursor *had = &s->web->cursors[s->web->n_responses & 1];
     mesh_buf out = { 0 };
     reply->type = "text/event-stream";
     if (reply->status == 429 || reply->status == 503) {
@@ -73,7 +73,7 @@ void edge_sse_wrap(const edge_session *s, edge_reply *reply)
         }
         if (reply->status == 200) {
             mesh_buf_printf(&out, "retry: %d\nid: %" PRIu64 ".%" PRIu64 ".%" PRIu64 ".%016" PRIx64 ".%" PRIu64 "\n\n",
-                            EDGE_SSE_RETRY_MS, had->era, had->inbox_seq, had->state_seq, s->id, s->web->answers);
+                            EDGE_SSE_RETRY_MS, had->era, had->inbox_seq, had->state_seq, s->id, s->web->n_responses);
         }
     }
     mesh_buf_fini(&reply->body);

@@ -28,7 +28,7 @@ void edge_app_user_expire_sessions(edge_core *core, const edge_api_keys *next)
         return;
     }
     for (edge_session *s = TAILQ_FIRST(&core->all); s != NULL; s = TAILQ_NEXT(s, all)) {
-        if (s->user != NULL && s->state != EDGE_ASKING && edge_api_keys_reserve_user(next, s->user) &&
+        if (s->user != NULL && s->state != EDGE_SINGLE_REQUEST && edge_api_keys_reserve_user(next, s->user) &&
             !edge_api_keys_reserve_user(&core->api_keys, s->user)) {
             s->token_until = 0;
             edge_session_schedule(core, s);

@@ -15,39 +15,39 @@
 void edge_discovery_init(edge_core *core, mesh_time now)
 {
     size_t n = mesh_conf_nodes(core->conf);
-    core->others = mesh_alloc(sizeof *core->others);
-    core->others->tell_at = now.mono;
-    for (size_t i = 0; i < n && core->others->by_peer == NULL; i++) {
+    core->discovery = mesh_alloc(sizeof *core->discovery);
+    core->discovery->report_at = now.mono;
+    for (size_t i = 0; i < n && core->discovery->by_peer == NULL; i++) {
         if (mesh_conf_node(core->conf, (mesh_peer)i)->url[0] != '\0') {
-            core->others->by_peer = mesh_alloc(n * sizeof *core->others->by_peer);
+            core->discovery->by_peer = mesh_alloc(n * sizeof *core->discovery->by_peer);
         }
     }
 }
 
 void edge_discovery_fini(edge_core *core)
 {
-    free(core->others->by_peer);
-    free(core->others);
+    free(core->discovery->by_peer);
+    free(core->discovery);
 }
 
-static edge_other self_of(const edge_core *core, mesh_time now)
+static edge_discovery_load self_of(const edge_core *core, mesh_time now)
 {
     size_t n = edge_session_count(core);
-    return (edge_other){ .used = (uint32_t)(mesh_min(n, core->max_sessions) * FULL / core->max_sessions),
-                         .closed = core->draining || n >= core->max_sessions,
-                         .heard_at = now.mono };
+    return (edge_discovery_load){ .used = (uint32_t)(mesh_min(n, core->max_sessions) * FULL / core->max_sessions),
+                                  .closed = core->draining || n >= core->max_sessions,
+                                  .heard_at = now.mono };
 }
 
 /* ---- routers ---- */
 
 void edge_discovery_soon(edge_core *core, mesh_time now)
 {
-    core->others->tell_at = now.mono;
+    core->discovery->report_at = now.mono;
 }
 
-static void tell(const mesh_turn *turn, edge_core *core)
+static void report(const mesh_turn *turn, edge_core *core)
 {
-    const edge_other self = self_of(core, turn->now);
+    const edge_discovery_load self = self_of(core, turn->now);
     mesh_peer routers[MESH_NODES_MAX];
     size_t n = 0;
     for (size_t i = 0; i < mesh_conf_nodes(core->conf); i++) {
@@ -67,24 +67,24 @@ static void tell(const mesh_turn *turn, edge_core *core)
 
 mesh_ms edge_discovery_turn(const mesh_turn *turn, edge_core *core)
 {
-    if (core->others->by_peer == NULL) {
+    if (core->discovery->by_peer == NULL) {
         return MESH_NEVER;
     }
-    if (turn->now.mono >= core->others->tell_at) {
-        tell(turn, core);
-        core->others->tell_at = turn->now.mono + EDGE_DISCOVERY_MS;
+    if (turn->now.mono >= core->discovery->report_at) {
+        report(turn, core);
+        core->discovery->report_at = turn->now.mono + EDGE_DISCOVERY_MS;
     }
-    return core->others->tell_at;
+    return core->discovery->report_at;
 }
 
 void edge_discovery_take(const mesh_turn *turn, edge_core *core, const Mesh__EdgeStates *states)
 {
-    for (size_t i = 0; i < states->n_edges && core->others->by_peer != NULL; i++) {
+    for (size_t i = 0; i < states->n_edges && core->discovery->by_peer != NULL; i++) {
         const Mesh__EdgeState *state = states->edges[i];
         mesh_peer peer = mesh_conf_find(core->conf, state->node);
         if (peer != MESH_NO_PEER) { /* otherwise the routers have a newer configuration */
-            core->others->by_peer[peer] =
-                (edge_other){ .used = state->used, .closed = state->closed, .heard_at = turn->now.mono };
+            core->discovery->by_peer[peer] =
+                (edge_discovery_load){ .used = state->used, .closed = state->closed, .heard_at = turn->now.mono };
         }
     }
 }
@@ -106,9 +106,9 @@ static int compare(const void *a, const void *b)
 static size_t choose(edge_core *core, mesh_time now, const char *region, choice *to)
 {
     size_t n = 0;
-    for (size_t i = 0; i < mesh_conf_nodes(core->conf) && core->others->by_peer != NULL; i++) {
+    for (size_t i = 0; i < mesh_conf_nodes(core->conf) && core->discovery->by_peer != NULL; i++) {
         const mesh_node_conf *node = mesh_conf_node(core->conf, (mesh_peer)i);
-        edge_other other = i == core->self ? self_of(core, now) : core->others->by_peer[i];
+        edge_discovery_load other = i == core->self ? self_of(core, now) : core->discovery->by_peer[i];
         bool known = other.heard_at != 0 && now.mono - other.heard_at < EDGE_DISCOVERY_OLD_MS;
         if (node->url[0] != '\0' && known && !other.closed) {
             uint64_t rank = other.used + mesh_rand_below(&core->rand, EDGE_DISCOVERY_NEAR);

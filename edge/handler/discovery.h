@@ -13,16 +13,16 @@
 #define EDGE_DISCOVERY_MAX 8        /* edges in one response */
 #define EDGE_DISCOVERY_NEAR 100     /* load jitter in thousandths; spreads clients */
 
-typedef struct edge_other { /* last reported state of an edge */
-    uint32_t used;          /* sockets in use, in thousandths */
+typedef struct edge_discovery_load { /* last reported state of an edge */
+    uint32_t used;                   /* sockets in use, in thousandths */
     bool closed;
     mesh_ms heard_at;
-} edge_other;
+} edge_discovery_load;
 
-typedef struct edge_others { /* one per core */
-    edge_other *by_peer;     /* NULL if no URL is configured */
-    mesh_ms tell_at;
-} edge_others;
+typedef struct edge_discovery {   /* one per core */
+    edge_discovery_load *by_peer; /* NULL if no URL is configured */
+    mesh_ms report_at;
+} edge_discovery;
 
 void edge_discovery_init(edge_core *core, mesh_time now);
 void edge_discovery_fini(edge_core *core);

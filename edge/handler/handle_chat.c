@@ -42,7 +42,7 @@ bool edge_handle_qualify_all(const edge_ctx *ctx, char *const *ids, size_t n, co
     return true;
 }
 
-static const char *wrong_create(const Client__ChatCreate *create)
+static const char *validate_create(const Client__ChatCreate *create)
 {
     if (!mesh_id_valid(create->client_msg_id)) {
         return "client_msg_id: " EDGE_ID_IS;
@@ -62,19 +62,19 @@ static const char *wrong_create(const Client__ChatCreate *create)
 void edge_handle_chat_create(const edge_ctx *ctx, const Client__ChatCreate *create)
 {
     edge_session *s = ctx->session;
-    const char *wrong = wrong_create(create);
-    if (wrong == NULL && create->n_members > MESH_GROUP_MAX - 1) {
+    const char *error = validate_create(create);
+    if (error == NULL && create->n_members > MESH_GROUP_MAX - 1) {
         edge_ctx_error(ctx, FAULT_TOO_MANY_MEMBERS, NULL);
         return;
     }
     bool direct = create->kind == CLIENT__CHAT_KIND__CHAT_KIND_DIRECT;
     Mesh__ChatCreate to = MESH__CHAT_CREATE__INIT;
-    if (wrong == NULL && !edge_handle_qualify_all(ctx, create->members, create->n_members, direct ? NULL : s->user,
+    if (error == NULL && !edge_handle_qualify_all(ctx, create->members, create->n_members, direct ? NULL : s->user,
                                                   &to.members, &to.n_members)) {
-        wrong = "members: must be valid IDs";
+        error = "members: must be valid IDs";
     }
-    if (wrong != NULL) {
-        edge_upstream_invalid(ctx, wrong);
+    if (error != NULL) {
+        edge_upstream_invalid(ctx, error);
         return;
     }
     mesh_qid chat;
@@ -94,7 +94,7 @@ void edge_handle_chat_create(const edge_ctx *ctx, const Client__ChatCreate *crea
     }
     MESH_MSG(msg, CHAT_CREATE, chat_create, &to);
     edge_daily_quota_begin(ctx->turn, ctx->core, s, true, to.n_members > 0 && !direct, &msg);
-    edge_moderation_ask(ctx, &msg);
+    edge_moderation_submit(ctx, &msg);
 }
 
 edge_request *edge_handle_chat_edit(const edge_ctx *ctx, const char *chat, char *client_msg_id, Mesh__ChatEdit *to)
@@ -115,7 +115,7 @@ edge_request *edge_handle_chat_edit(const edge_ctx *ctx, const char *chat, char 
         msg.body_case = MESH__MSG__BODY_CHAT_EDIT_MORE;
     }
     if (to->op == MESH__EDIT_OP__EDIT_RENAME || to->op == MESH__EDIT_OP__EDIT_PICTURE) {
-        edge_moderation_ask(ctx, &msg);
+        edge_moderation_submit(ctx, &msg);
         return NULL;
     }
     return edge_upstream(ctx, &msg, to->chat, MESH__MSG__BODY_SENT);
@@ -136,7 +136,7 @@ static bool edit_members(const edge_ctx *ctx, char *const *ids, size_t n, Mesh__
 }
 
 /* Validates a change of the group's avatar. Returns the error message, or NULL if it is valid. */
-static const char *wrong_picture(const edge_ctx *ctx, const Client__ChatUpdate *update)
+static const char *validate_picture(const edge_ctx *ctx, const Client__ChatUpdate *update)
 {
     if (update->name[0] != '\0' || (update->picture != NULL && update->no_picture)) {
         return "name, picture, no_picture: exactly one must be set";
@@ -152,15 +152,15 @@ static const char *wrong_picture(const edge_ctx *ctx, const Client__ChatUpdate *
     Client__Send names = CLIENT__SEND__INIT;
     names.n_attachments = 1;
     names.attachments = (Client__Attachment **)(uintptr_t)&update->picture;
-    const char *wrong = mesh_content_wrong_file(file->ref, file->name, file->content_type);
-    return wrong != NULL ? wrong : edge_handle_media_wrong(ctx->turn, ctx->core, ctx->session->user, chat, &names);
+    const char *error = mesh_content_wrong_file(file->ref, file->name, file->content_type);
+    return error != NULL ? error : edge_handle_media_validate(ctx->turn, ctx->core, ctx->session->user, chat, &names);
 }
 
 static void update_picture(const edge_ctx *ctx, const Client__ChatUpdate *update)
 {
-    const char *wrong = wrong_picture(ctx, update);
-    if (wrong != NULL) {
-        edge_upstream_invalid(ctx, wrong);
+    const char *error = validate_picture(ctx, update);
+    if (error != NULL) {
+        edge_upstream_invalid(ctx, error);
         return;
     }
     Mesh__ChatEdit to = MESH__CHAT_EDIT__INIT;

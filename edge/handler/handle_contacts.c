@@ -21,16 +21,16 @@ static void set_contact(const edge_ctx *ctx, const char *user, char *name, bool 
     to.person = edge_upstream_qualify(ctx, user);
     to.name = name;
     to.number = on;
-    const char *wrong = NULL;
+    const char *error = NULL;
     if (to.person == NULL) {
-        wrong = "user: must be a valid ID";
+        error = "user: must be a valid ID";
     } else if (strcmp(to.person, ctx->session->user) == 0) {
-        wrong = "user: must not be your own ID";
+        error = "user: must not be your own ID";
     } else if (name[0] != '\0' && !mesh_content_name(name, MESH_USER_NAME_MAX)) {
-        wrong = "name: must have at most 64 characters and no control characters";
+        error = "name: must have at most 64 characters and no control characters";
     }
-    if (wrong != NULL) {
-        edge_upstream_invalid(ctx, wrong);
+    if (error != NULL) {
+        edge_upstream_invalid(ctx, error);
         return;
     }
     edge_handle_state_set(ctx, &to);
@@ -65,7 +65,7 @@ void edge_handle_contacts(const edge_ctx *ctx, const Client__Contacts *contacts)
 /* ---- presence visibility ---- */
 
 /* Validates a visibility rule and stores it in `to`. Returns the error message, or NULL if it is valid. */
-static const char *take_circle(const edge_ctx *ctx, const Client__Shown *from, Mesh__Shown *to)
+static const char *convert_visibility(const edge_ctx *ctx, const Client__Shown *from, Mesh__Shown *to)
 {
     mesh__shown__init(to);
     if (from == NULL) {
@@ -83,10 +83,10 @@ void edge_handle_audience(const edge_ctx *ctx, const Client__Audience *audience)
     Mesh__Shown online, last_seen;
     Mesh__Audience all = MESH__AUDIENCE__INIT;
     Mesh__StateSet to = MESH__STATE_SET__INIT;
-    const char *wrong = take_circle(ctx, audience->online, &online);
-    wrong = wrong == NULL ? take_circle(ctx, audience->last_seen, &last_seen) : wrong;
-    if (wrong != NULL) {
-        edge_upstream_invalid(ctx, wrong);
+    const char *error = convert_visibility(ctx, audience->online, &online);
+    error = error == NULL ? convert_visibility(ctx, audience->last_seen, &last_seen) : error;
+    if (error != NULL) {
+        edge_upstream_invalid(ctx, error);
         return;
     }
     all.online = &online;

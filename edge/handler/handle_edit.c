@@ -13,7 +13,7 @@
 #include "mesh/id.h"
 #include "mesh/msg/content_check.h"
 
-static const char wrong_mentions[] = "mentions: must be at most 50 valid IDs";
+static const char invalid_mentions[] = "mentions: must be at most 50 valid IDs";
 
 /* ---- messages ---- */
 
@@ -21,12 +21,12 @@ static const char wrong_mentions[] = "mentions: must be at most 50 valid IDs";
 static void change(const edge_ctx *ctx, const char *chat, char *client_msg_id, Mesh__Change *to)
 {
     to->chat = edge_upstream_qualify(ctx, chat);
-    const char *wrong = to->chat == NULL                ? "chat: must be a valid ID"
+    const char *error = to->chat == NULL                ? "chat: must be a valid ID"
                         : !mesh_id_valid(client_msg_id) ? "client_msg_id: must be a valid ID"
                         : to->seq == 0                  ? "seq: must be greater than 0"
                                                         : NULL;
-    if (wrong != NULL) {
-        edge_upstream_invalid(ctx, wrong);
+    if (error != NULL) {
+        edge_upstream_invalid(ctx, error);
         return;
     }
     to->user = ctx->session->user;
@@ -35,7 +35,7 @@ static void change(const edge_ctx *ctx, const char *chat, char *client_msg_id, M
         to->user_name = ctx->session->name;
     }
     MESH_MSG(msg, CHANGE, change, to);
-    edge_moderation_ask(ctx, &msg);
+    edge_moderation_submit(ctx, &msg);
 }
 
 /* Returns the maximum age at which an author may change a message; 0 means unlimited. API keys have no limit, because
@@ -54,7 +54,7 @@ void edge_handle_message_edit(const edge_ctx *ctx, const Client__MessageEdit *ed
     }
     if (edit->n_mentions > MESH_MENTIONS_MAX ||
         !edge_handle_qualify_all(ctx, edit->mentions, edit->n_mentions, NULL, &to.mentions, &to.n_mentions)) {
-        edge_upstream_invalid(ctx, wrong_mentions);
+        edge_upstream_invalid(ctx, invalid_mentions);
         return;
     }
     to.op = MESH__CHANGE_OP__CHANGE_EDIT;
@@ -139,7 +139,7 @@ const char *edge_handle_more(const edge_ctx *ctx, const Client__Send *send, Mesh
 {
     if (send->n_mentions > MESH_MENTIONS_MAX ||
         !edge_handle_qualify_all(ctx, send->mentions, send->n_mentions, NULL, &to->mentions, &to->n_mentions)) {
-        return wrong_mentions;
+        return invalid_mentions;
     }
     to->reply_to = send->reply_to;
     to->mention_all = send->mention_all;

@@ -21,12 +21,12 @@ void edge_handle_media_open(edge_core *core, const edge_media *media)
 
 void edge_handle_media_date(edge_core *core, mesh_time calendar)
 {
-    core->calendar = calendar;
+    core->media_clock = calendar;
 }
 
 static mesh_ms date(const mesh_turn *turn, const edge_core *core)
 {
-    const mesh_time *at = &core->calendar;
+    const mesh_time *at = &core->media_clock;
     return at->wall == 0 ? turn->now.wall : at->wall + turn->now.mono - at->mono;
 }
 
@@ -49,7 +49,7 @@ static void put_link(const edge_ctx *ctx, mesh_buf *url, mesh_ms until, const ch
  * and valid. */
 static char *chat_of(const edge_ctx *ctx, const char *chat, const char *to)
 {
-    mesh_qid meeting;
+    mesh_qid direct_chat;
     if ((chat[0] == '\0') == (to[0] == '\0')) {
         return NULL;
     }
@@ -60,9 +60,9 @@ static char *chat_of(const edge_ctx *ctx, const char *chat, const char *to)
     if (other == NULL) {
         return NULL;
     }
-    mesh_id_direct(ctx->session->user, other, &meeting);
-    char *direct = mesh_arena_alloc(ctx->turn->arena, strlen(meeting.s) + 1);
-    return strcpy(direct, meeting.s);
+    mesh_id_direct(ctx->session->user, other, &direct_chat);
+    char *direct = mesh_arena_alloc(ctx->turn->arena, strlen(direct_chat.s) + 1);
+    return strcpy(direct, direct_chat.s);
 }
 
 /* ---- upload ---- */
@@ -95,7 +95,7 @@ static bool on_quota_charged(const edge_ctx *ctx, const Mesh__Msg *response, mes
 }
 
 /* Charges the upload to the user's daily quota, if there is one, and then responds with the URL. */
-static void spend(const edge_ctx *ctx, const Client__Request *request)
+static void charge_upload(const edge_ctx *ctx, const Client__Request *request)
 {
     uint64_t limit = edge_daily_quota_limit(ctx->session, MESH_TENANT_UPLOADS) * 1024 * 1024;
     if (limit == 0) {
@@ -112,7 +112,7 @@ static void spend(const edge_ctx *ctx, const Client__Request *request)
     to.amount = request->upload->size;
     to.limit = limit;
     MESH_MSG(msg, SPEND, spend, &to);
-    edge_multi_step_ask(ctx, request, &msg, ctx->session->user, MESH__MSG__BODY_DONE, on_quota_charged);
+    edge_multi_step_start(ctx, request, &msg, ctx->session->user, MESH__MSG__BODY_DONE, on_quota_charged);
 }
 
 static bool on_membership_checked(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
@@ -120,7 +120,7 @@ static bool on_membership_checked(const edge_ctx *ctx, const Mesh__Msg *response
     if (response->body_case == MESH__MSG__BODY_FAULT) {
         return false;
     }
-    spend(ctx, edge_multi_step_request(ctx, saved));
+    charge_upload(ctx, edge_multi_step_request(ctx, saved));
     return true;
 }
 
@@ -131,17 +131,17 @@ void edge_handle_media_upload(const edge_ctx *ctx, const Client__Upload *upload)
         return;
     }
     char *chat = chat_of(ctx, upload->chat, upload->to);
-    const char *wrong = chat == NULL ? "chat, to: exactly one must be set, and it must be a valid ID"
+    const char *error = chat == NULL ? "chat, to: exactly one must be set, and it must be a valid ID"
                                      : edge_media_wrong_file(ctx->core->media, upload->content_type, upload->size);
-    if (wrong != NULL) {
-        edge_upstream_invalid(ctx, wrong);
+    if (error != NULL) {
+        edge_upstream_invalid(ctx, error);
         return;
     }
     Client__Request request = CLIENT__REQUEST__INIT;
     request.body_case = CLIENT__REQUEST__BODY_UPLOAD;
     request.upload = (Client__Upload *)(uintptr_t)upload;
     if (upload->to[0] != '\0') {
-        spend(ctx, &request);
+        charge_upload(ctx, &request);
         return;
     }
     static char first[] = "";
@@ -151,7 +151,7 @@ void edge_handle_media_upload(const edge_ctx *ctx, const Client__Upload *upload)
     members.after = first;
     members.limit = 1;
     MESH_MSG(msg, MEMBERS, members, &members);
-    edge_multi_step_ask(ctx, &request, &msg, chat, MESH__MSG__BODY_MEMBER_LIST, on_membership_checked);
+    edge_multi_step_start(ctx, &request, &msg, chat, MESH__MSG__BODY_MEMBER_LIST, on_membership_checked);
 }
 
 /* ---- download ---- */
@@ -202,12 +202,12 @@ void edge_handle_media_download(const edge_ctx *ctx, const Client__Download *dow
         return;
     }
     char *chat = edge_upstream_qualify(ctx, download->chat);
-    const char *wrong = chat == NULL                              ? "chat: must be a valid ID"
+    const char *error = chat == NULL                              ? "chat: must be a valid ID"
                         : download->seq == 0                      ? "seq: must be greater than 0"
                         : !edge_media_ref_id(download->ref, name) ? "ref: must be a ref returned by `upload`"
                                                                   : NULL;
-    if (wrong != NULL) {
-        edge_upstream_invalid(ctx, wrong);
+    if (error != NULL) {
+        edge_upstream_invalid(ctx, error);
         return;
     }
     Mesh__History history = MESH__HISTORY__INIT;
@@ -219,30 +219,30 @@ void edge_handle_media_download(const edge_ctx *ctx, const Client__Download *dow
     Client__Request request = CLIENT__REQUEST__INIT;
     request.body_case = CLIENT__REQUEST__BODY_DOWNLOAD;
     request.download = (Client__Download *)(uintptr_t)download;
-    edge_multi_step_ask(ctx, &request, &msg, chat, MESH__MSG__BODY_PAGE, on_message_read);
+    edge_multi_step_start(ctx, &request, &msg, chat, MESH__MSG__BODY_PAGE, on_message_read);
 }
 
 /* ---- attachments of outgoing messages ---- */
 
-const char *edge_handle_media_wrong(const mesh_turn *turn, const edge_core *core, const char *user, const char *chat,
-                                    const Client__Send *send)
+const char *edge_handle_media_validate(const mesh_turn *turn, const edge_core *core, const char *user, const char *chat,
+                                       const Client__Send *send)
 {
-    const char *wrong = NULL;
-    for (size_t i = 0; i < send->n_attachments && wrong == NULL; i++) {
+    const char *error = NULL;
+    for (size_t i = 0; i < send->n_attachments && error == NULL; i++) {
         const Client__Attachment *at = send->attachments[i];
         edge_media_file file = {
             .user = (char *)(uintptr_t)user, .chat = chat, .type = at->content_type, .size = at->size
         };
         if (edge_media_ref_is_one(at->ref)) {
-            wrong = core->media == NULL
+            error = core->media == NULL
                         ? NO_FILES
                         : edge_media_ref_wrong(edge_media_key(core->media), &file, at->ref, date(turn, core));
         }
     }
-    return wrong;
+    return error;
 }
 
-bool edge_handle_media_copied(const mesh_turn *turn, edge_core *core, edge_request *r, const Mesh__Msg *msg)
+bool edge_handle_media_on_forward_source(const mesh_turn *turn, edge_core *core, edge_request *r, const Mesh__Msg *msg)
 {
     /* Send the request even if the source is unreadable: it may be a retry of a stored forward (router/forward.c). */
     bool is_absent = msg->body_case == MESH__MSG__BODY_FAULT &&
@@ -254,11 +254,11 @@ bool edge_handle_media_copied(const mesh_turn *turn, edge_core *core, edge_reque
     for (size_t i = 0; !is_absent && i < msg->page->n_entries; i++) {
         const Mesh__Entry *entry = msg->page->entries[i];
         if (entry->seq == sent->send_more->forwarded->seq) {
-            r->named +=
+            r->n_unmarked +=
                 edge_attachments_files(core, r->corr, sent->send_more, entry->attachments, entry->n_attachments);
         }
     }
-    r->named--;
+    r->n_unmarked--;
     r->peer = edge_pending_router(core, sent->key);
     return true;
 }
@@ -304,13 +304,13 @@ uint64_t edge_handle_media_use(edge_core *core, const edge_media_use *use, mesh_
     return msg.corr;
 }
 
-void edge_handle_media_tell(edge_core *core, const Mesh__Msg *msg)
+void edge_handle_media_on_use_result(edge_core *core, const Mesh__Msg *msg)
 {
     const edge_media_told told = { msg->corr, msg->file_named->named };
-    mesh_buf_put(&core->files_told, &told, core->media != NULL ? sizeof told : 0);
+    mesh_buf_put(&core->file_use_results, &told, core->media != NULL ? sizeof told : 0);
 }
 
 bool edge_handle_media_heard(edge_core *core, edge_media_told *told)
 {
-    return shift(&core->files_told, told, sizeof *told);
+    return shift(&core->file_use_results, told, sizeof *told);
 }

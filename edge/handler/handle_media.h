@@ -21,11 +21,11 @@
 
 /* Checks that this user may attach the files of `send` in this chat; both IDs are qualified. Returns the error message
  * for the client, or NULL if so. */
-const char *edge_handle_media_wrong(const mesh_turn *turn, const edge_core *core, const char *user, const char *chat,
-                                    const Client__Send *send);
+const char *edge_handle_media_validate(const mesh_turn *turn, const edge_core *core, const char *user, const char *chat,
+                                       const Client__Send *send);
 /* Handles msg, the result of reading the message that r forwards, and queues its attachments to be marked. Sets r->peer
  * to the router for r, or to MESH_NO_PEER if that is down. Returns false if the read failed, which fails r too. */
-bool edge_handle_media_copied(const mesh_turn *turn, edge_core *core, edge_request *r, const Mesh__Msg *msg);
+bool edge_handle_media_on_forward_source(const mesh_turn *turn, edge_core *core, edge_request *r, const Mesh__Msg *msg);
 
 /* ---- for the I/O layer ---- */
 /* Sets the file storage, which must outlive the core. NULL, the default, disables attachments. */
@@ -45,7 +45,7 @@ typedef struct edge_media_told { /* result of a file usage query */
 /* Asks the chat's store whether a message still references a file. Returns the correlation ID under which
  * edge_handle_media_heard reports the result, or 0 if the router is down. The result may never arrive. */
 uint64_t edge_handle_media_use(edge_core *core, const edge_media_use *use, mesh_out *out);
-void edge_handle_media_tell(edge_core *core, const Mesh__Msg *msg);
+void edge_handle_media_on_use_result(edge_core *core, const Mesh__Msg *msg);
 /* Gets the next result of a file usage query. Returns false if there is none. */
 bool edge_handle_media_heard(edge_core *core, edge_media_told *told);
 

@@ -19,7 +19,7 @@
 #include "mesh/id.h"
 #include "mesh/msg/content_check.h"
 
-static const char *wrong_send(const Client__Send *send)
+static const char *validate_send(const Client__Send *send)
 {
     if ((send->chat[0] == '\0') == (send->to[0] == '\0')) {
         return "chat, to: exactly one must be set";
@@ -41,9 +41,9 @@ static const char *wrong_send(const Client__Send *send)
     }
     for (size_t i = 0; i < send->n_attachments; i++) {
         const Client__Attachment *file = send->attachments[i];
-        const char *wrong = mesh_content_wrong_file(file->ref, file->name, file->content_type);
-        if (wrong != NULL) {
-            return wrong;
+        const char *error = mesh_content_wrong_file(file->ref, file->name, file->content_type);
+        if (error != NULL) {
+            return error;
         }
     }
     return NULL;
@@ -69,25 +69,25 @@ static Mesh__Attachment **attachments(mesh_arena *arena, const Client__Send *sen
 const char *edge_handle_message(const edge_ctx *ctx, const Client__Send *send, Mesh__Send *to, mesh_fault *fault)
 {
     static char plain[] = "text/plain";
-    const char *wrong = wrong_send(send);
+    const char *error = validate_send(send);
     *fault = FAULT_INVALID;
-    if (wrong == NULL && to->chat == NULL) {
-        wrong = send->to[0] != '\0' ? "to: " EDGE_ID_IS : "chat: " EDGE_ID_IS;
+    if (error == NULL && to->chat == NULL) {
+        error = send->to[0] != '\0' ? "to: " EDGE_ID_IS : "chat: " EDGE_ID_IS;
     }
-    if (wrong == NULL &&
+    if (error == NULL &&
         mesh_content_text((mesh_slice){ (const uint8_t *)send->body, strlen(send->body) }) != MESH_TEXT_GOOD) {
         *fault = FAULT_TEXT_TOO_LONG;
         return "";
     }
-    if (wrong == NULL && send->ts_ms > (uint64_t)ctx->turn->now.wall + EDGE_UPLINK_SKEW_MS) {
-        wrong = "ts_ms: must be in the past, in milliseconds since 1970";
+    if (error == NULL && send->ts_ms > (uint64_t)ctx->turn->now.wall + EDGE_MESSAGE_TS_SKEW_MS) {
+        error = "ts_ms: must be in the past, in milliseconds since 1970";
     }
-    if (wrong == NULL && send->ts_ms != 0 && send->ts_ms < EDGE_UPLINK_PAST_MS) {
-        wrong = "ts_ms: must be in milliseconds since 1970, not seconds";
+    if (error == NULL && send->ts_ms != 0 && send->ts_ms < EDGE_MESSAGE_TS_MIN_MS) {
+        error = "ts_ms: must be in milliseconds since 1970, not seconds";
     }
-    wrong = wrong == NULL ? edge_handle_more(ctx, send, to) : wrong;
-    wrong = wrong == NULL ? edge_handle_media_wrong(ctx->turn, ctx->core, to->user, to->chat, send) : wrong;
-    if (wrong == NULL) {
+    error = error == NULL ? edge_handle_more(ctx, send, to) : error;
+    error = error == NULL ? edge_handle_media_validate(ctx->turn, ctx->core, to->user, to->chat, send) : error;
+    if (error == NULL) {
         to->client_msg_id = send->client_msg_id;
         to->content_type = send->content_type[0] == '\0' ? plain : send->content_type;
         to->body = (ProtobufCBinaryData){ strlen(send->body), (uint8_t *)send->body };
@@ -95,7 +95,7 @@ const char *edge_handle_message(const edge_ctx *ctx, const Client__Send *send, M
         to->n_attachments = send->n_attachments;
         to->attachments = attachments(ctx->turn->arena, send);
     }
-    return wrong;
+    return error;
 }
 
 void edge_handle_send(const edge_ctx *ctx, const Client__Send *send)
@@ -103,19 +103,19 @@ void edge_handle_send(const edge_ctx *ctx, const Client__Send *send)
     edge_session *s = ctx->session;
     bool direct = send->to[0] != '\0';
     char *other = edge_upstream_qualify(ctx, direct ? send->to : send->chat);
-    mesh_qid meeting;
+    mesh_qid direct_chat;
     mesh_fault fault;
     Mesh__Send to = MESH__SEND__INIT;
     to.user = s->user;
     to.chat = other;
     if (direct && other != NULL) {
-        mesh_id_direct(s->user, other, &meeting);
-        to.chat = meeting.s;
+        mesh_id_direct(s->user, other, &direct_chat);
+        to.chat = direct_chat.s;
         to.peer = other;
     }
-    const char *wrong = edge_handle_message(ctx, send, &to, &fault);
-    if (wrong != NULL) {
-        edge_ctx_error(ctx, fault, wrong);
+    const char *error = edge_handle_message(ctx, send, &to, &fault);
+    if (error != NULL) {
+        edge_ctx_error(ctx, fault, error);
         return;
     }
     if (s->name != NULL) {
@@ -129,7 +129,7 @@ void edge_handle_send(const edge_ctx *ctx, const Client__Send *send)
     } else if (edge_handle_has_more(send)) {
         msg.body_case = MESH__MSG__BODY_SEND_MORE;
     }
-    edge_moderation_ask(ctx, &msg);
+    edge_moderation_submit(ctx, &msg);
 }
 
 void edge_handle_read(const edge_ctx *ctx, const Client__Read *read)
@@ -145,8 +145,8 @@ void edge_handle_read(const edge_ctx *ctx, const Client__Read *read)
     to.seq = read->seq;
     to.receipts = ctx->core->receipts;
     /* A single HTTP request does not count as activity: the backend may mark messages as read for an offline user. */
-    to.active =
-        ctx->session->state != EDGE_ASKING && ctx->session->activity.now == MESH__ACTIVITY_STATE__ACTIVITY_ACTIVE;
+    to.active = ctx->session->state != EDGE_SINGLE_REQUEST &&
+                ctx->session->activity.now == MESH__ACTIVITY_STATE__ACTIVITY_ACTIVE;
     MESH_MSG(msg, READ, read, &to);
     edge_upstream(ctx, &msg, chat, MESH__MSG__BODY_DONE);
 }
@@ -154,17 +154,17 @@ void edge_handle_read(const edge_ctx *ctx, const Client__Read *read)
 void edge_handle_history(const edge_ctx *ctx, const Client__History *history)
 {
     char *chat = edge_upstream_qualify(ctx, history->chat);
-    const char *wrong = NULL;
+    const char *error = NULL;
     if (chat == NULL) {
-        wrong = "chat: must be a valid ID";
+        error = "chat: must be a valid ID";
     } else if ((history->before != 0) + (history->after != 0) + (history->around != 0) + (history->from_start != 0) >
                1) {
-        wrong = "before, after, around, from_start: at most one may be set";
+        error = "before, after, around, from_start: at most one may be set";
     } else if (history->limit > EDGE_PAGE_MAX) {
-        wrong = "limit: must be at most 200";
+        error = "limit: must be at most 200";
     }
-    if (wrong != NULL) {
-        edge_upstream_invalid(ctx, wrong);
+    if (error != NULL) {
+        edge_upstream_invalid(ctx, error);
         return;
     }
     Mesh__History to = MESH__HISTORY__INIT;
@@ -198,16 +198,16 @@ void edge_handle_members(const edge_ctx *ctx, const Client__Members *members)
 {
     char *chat = edge_upstream_qualify(ctx, members->chat);
     char *after = members->after[0] == '\0' ? members->after : edge_upstream_qualify(ctx, members->after);
-    const char *wrong = NULL;
+    const char *error = NULL;
     if (chat == NULL) {
-        wrong = "chat: must be a valid ID";
+        error = "chat: must be a valid ID";
     } else if (after == NULL) {
-        wrong = "after: must be a valid ID";
+        error = "after: must be a valid ID";
     } else if (members->limit > EDGE_PAGE_MAX) {
-        wrong = "limit: must be at most 200";
+        error = "limit: must be at most 200";
     }
-    if (wrong != NULL) {
-        edge_upstream_invalid(ctx, wrong);
+    if (error != NULL) {
+        edge_upstream_invalid(ctx, error);
         return;
     }
     Mesh__Members to = MESH__MEMBERS__INIT;

@@ -33,7 +33,7 @@ static bool is_empty(const Client__DevicePush *push)
 
 /* Checks the syntax of a Web Push endpoint. Returns the error message, or NULL if it is valid. The SSRF address filter
  * is applied later, when the push node connects. */
-static const char *wrong_endpoint(const char *endpoint)
+static const char *validate_endpoint(const char *endpoint)
 {
     if (strncasecmp(endpoint, "https://", 8) != 0) {
         return "endpoint: must begin with https://";
@@ -73,9 +73,9 @@ static char *server_key(const mesh_turn *turn, const char *text)
 
 static const char *web_target(const mesh_turn *turn, const Client__DevicePush *push, Mesh__PushTarget *to)
 {
-    const char *wrong = wrong_endpoint(push->endpoint);
-    if (wrong != NULL) {
-        return wrong;
+    const char *error = validate_endpoint(push->endpoint);
+    if (error != NULL) {
+        return error;
     }
     if (!decode(turn, push->p256dh, MESH_P256_POINT, &to->p256dh) ||
         !mesh_p256_is_point((mesh_slice){ to->p256dh.data, to->p256dh.len })) {
@@ -129,12 +129,12 @@ void edge_handle_device_push(const edge_ctx *ctx, const Client__DevicePush *push
     to.device = ctx->session->device;
     if (!is_empty(push)) {
         bool web = push->platform == CLIENT__PUSH_PLATFORM__PUSH_PLATFORM_WEB || push->endpoint[0] != '\0';
-        const char *wrong = web ? web_target(ctx->turn, push, &target)
+        const char *error = web ? web_target(ctx->turn, push, &target)
                             : push->platform == CLIENT__PUSH_PLATFORM__PUSH_PLATFORM_NONE
                                 ? "platform: must be apns, fcm or web"
                                 : app_target(push, &target);
-        if (wrong != NULL) {
-            edge_upstream_invalid(ctx, wrong);
+        if (error != NULL) {
+            edge_upstream_invalid(ctx, error);
             return;
         }
         if (!is_configured(ctx->core->conf, target.platform)) {
@@ -152,7 +152,7 @@ void edge_handle_device_push(const edge_ctx *ctx, const Client__DevicePush *push
 static_assert((int)CLIENT__PUSH_VERDICT__PUSH_VERDICT_REMOVED == (int)MESH__PUSH_VERDICT__PUSH_REMOVED,
               "verdicts differ");
 
-static Client__RungDevice *rung_device(const mesh_turn *turn, const Mesh__PushDevice *from)
+static Client__RungDevice *convert_device(const mesh_turn *turn, const Mesh__PushDevice *from)
 {
     Client__RungDevice *to = mesh_arena_alloc(turn->arena, sizeof *to);
     client__rung_device__init(to);
@@ -169,7 +169,7 @@ static Client__RungDevice *rung_device(const mesh_turn *turn, const Mesh__PushDe
     return to;
 }
 
-static Client__PushFate *fate(const mesh_turn *turn, const Mesh__PushLine *from)
+static Client__PushFate *convert_result(const mesh_turn *turn, const Mesh__PushLine *from)
 {
     Client__PushFate *to = mesh_arena_alloc(turn->arena, sizeof *to);
     client__push_fate__init(to);
@@ -193,10 +193,10 @@ static bool on_push_results(const edge_ctx *ctx, const Mesh__Msg *response, mesh
     list.devices = mesh_arena_alloc(ctx->turn->arena, (told->n_devices + 1) * sizeof *list.devices);
     list.fates = mesh_arena_alloc(ctx->turn->arena, (told->n_lines + 1) * sizeof *list.fates);
     for (; list.n_devices < told->n_devices; list.n_devices++) {
-        list.devices[list.n_devices] = rung_device(ctx->turn, told->devices[list.n_devices]);
+        list.devices[list.n_devices] = convert_device(ctx->turn, told->devices[list.n_devices]);
     }
     for (; list.n_fates < told->n_lines; list.n_fates++) {
-        list.fates[list.n_fates] = fate(ctx->turn, told->lines[list.n_fates]);
+        list.fates[list.n_fates] = convert_result(ctx->turn, told->lines[list.n_fates]);
     }
     list.why = told->why;
     list.until_ms = told->until_ms;
@@ -241,7 +241,7 @@ static bool overlap(const Client__QuietHours *a, const Client__QuietHours *b)
            minutes_between(b->from, a->from) < minutes_between(b->from, b->to);
 }
 
-static const char *take_quiet(const mesh_turn *turn, const Client__PushSettings *from, Mesh__PushWishes *to)
+static const char *convert_quiet_hours(const mesh_turn *turn, const Client__PushSettings *from, Mesh__PushWishes *to)
 {
     if (from->n_quiet > EDGE_QUIET_MAX) {
         return "push.quiet: must have at most 28 ranges";
@@ -286,8 +286,8 @@ bool edge_handle_is_locale(const char *locale)
     return is_name(locale, EDGE_LOCALE_MAX, "-_");
 }
 
-const char *edge_handle_push_wishes(const mesh_turn *turn, const edge_core *core, const Client__PushSettings *from,
-                                    Mesh__PushWishes *to)
+const char *edge_handle_push_settings(const mesh_turn *turn, const edge_core *core, const Client__PushSettings *from,
+                                      Mesh__PushWishes *to)
 {
     if (!edge_handle_is_zone(core, from->zone)) {
         return "push.zone: unknown time zone";
@@ -298,5 +298,5 @@ const char *edge_handle_push_wishes(const mesh_turn *turn, const edge_core *core
     to->zone = from->zone;
     to->locale = from->locale;
     to->previews = from->previews;
-    return take_quiet(turn, from, to);
+    return convert_quiet_hours(turn, from, to);
 }

@@ -13,8 +13,8 @@
 
 /* Validates the user's push settings (quiet hours, time zone, locale) and copies them to `to`. Returns the error
  * message, or NULL if they are valid. */
-const char *edge_handle_push_wishes(const mesh_turn *turn, const edge_core *core, const Client__PushSettings *from,
-                                    Mesh__PushWishes *to);
+const char *edge_handle_push_settings(const mesh_turn *turn, const edge_core *core, const Client__PushSettings *from,
+                                      Mesh__PushWishes *to);
 
 /* Both also accept the empty string. */
 bool edge_handle_is_zone(const edge_core *core, const char *zone);

@@ -87,9 +87,9 @@ void edge_handle_settings(const edge_ctx *ctx, const Client__Settings *settings)
     values.requests = settings->requests;
     Mesh__PushWishes wishes = MESH__PUSH_WISHES__INIT;
     if (settings->push != NULL) {
-        const char *wrong = edge_handle_push_wishes(ctx->turn, ctx->core, settings->push, &wishes);
-        if (wrong != NULL) {
-            edge_upstream_invalid(ctx, wrong);
+        const char *error = edge_handle_push_settings(ctx->turn, ctx->core, settings->push, &wishes);
+        if (error != NULL) {
+            edge_upstream_invalid(ctx, error);
             return;
         }
         values.wishes = &wishes;
@@ -104,18 +104,18 @@ void edge_handle_who(const edge_ctx *ctx, const Client__Who *who)
 {
     char *chat = edge_upstream_qualify(ctx, who->chat);
     char *after = who->after[0] == '\0' ? who->after : edge_upstream_qualify(ctx, who->after);
-    const char *wrong = NULL;
+    const char *error = NULL;
     if (chat == NULL) {
-        wrong = "chat: must be a valid ID";
+        error = "chat: must be a valid ID";
     } else if (who->seq == 0) {
-        wrong = "seq: must be greater than 0";
+        error = "seq: must be greater than 0";
     } else if (after == NULL) {
-        wrong = "after: must be a valid ID";
+        error = "after: must be a valid ID";
     } else if (who->limit > EDGE_PAGE_MAX) {
-        wrong = "limit: must be at most 200";
+        error = "limit: must be at most 200";
     }
-    if (wrong != NULL) {
-        edge_upstream_invalid(ctx, wrong);
+    if (error != NULL) {
+        edge_upstream_invalid(ctx, error);
         return;
     }
     Mesh__Who to = MESH__WHO__INIT;

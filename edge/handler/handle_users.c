@@ -85,15 +85,15 @@ void edge_handle_report(const edge_ctx *ctx, const Client__Report *report)
 {
     size_t points = 0;
     char *chat = edge_upstream_qualify(ctx, report->chat);
-    const char *wrong = chat == NULL       ? "chat: must be a valid ID"
+    const char *error = chat == NULL       ? "chat: must be a valid ID"
                         : report->seq == 0 ? "seq: must be greater than 0"
                                            : NULL;
     (void)mesh_utf8_valid((const uint8_t *)report->reason, strlen(report->reason), &points);
-    if (wrong == NULL && points > EDGE_REASON_MAX) {
-        wrong = "reason: must have at most 500 characters";
+    if (error == NULL && points > EDGE_REASON_MAX) {
+        error = "reason: must have at most 500 characters";
     }
-    if (wrong != NULL) {
-        edge_upstream_invalid(ctx, wrong);
+    if (error != NULL) {
+        edge_upstream_invalid(ctx, error);
         return;
     }
     Mesh__Report to = MESH__REPORT__INIT;
@@ -107,7 +107,7 @@ void edge_handle_report(const edge_ctx *ctx, const Client__Report *report)
 
 /* ---- the directory ---- */
 
-const char *edge_handle_wrong_card(const edge_core *core, const Client__CardSet *card)
+const char *edge_handle_validate_card(const edge_core *core, const Client__CardSet *card)
 {
     return card->avatar[0] != '\0' && mesh_content_wrong_file(card->avatar, "", "") != NULL
                ? "avatar: must have at most 1,024 bytes"
@@ -118,9 +118,9 @@ const char *edge_handle_wrong_card(const edge_core *core, const Client__CardSet 
 
 void edge_handle_card_set(const edge_ctx *ctx, const Client__CardSet *card)
 {
-    const char *wrong = edge_handle_wrong_card(ctx->core, card);
-    if (wrong != NULL) {
-        edge_upstream_invalid(ctx, wrong);
+    const char *error = edge_handle_validate_card(ctx->core, card);
+    if (error != NULL) {
+        edge_upstream_invalid(ctx, error);
         return;
     }
     Mesh__Card fields = MESH__CARD__INIT;
@@ -136,7 +136,7 @@ void edge_handle_card_set(const edge_ctx *ctx, const Client__CardSet *card)
 
 /* Charges n lookups to the user's daily quota, because a lookup can reveal whether a user exists, and then calls next.
  * An identical request is charged only once: it reveals nothing new, and is often a retry after a timeout. */
-static void spend_lookups(const edge_ctx *ctx, const Client__Request *request, size_t n, edge_on_response *next)
+static void charge_lookups(const edge_ctx *ctx, const Client__Request *request, size_t n, edge_on_response *next)
 {
     Mesh__Spend to = MESH__SPEND__INIT;
     mesh_buf scratch = { 0 };
@@ -147,7 +147,7 @@ static void spend_lookups(const edge_ctx *ctx, const Client__Request *request, s
     to.request = mesh_dedupe_hash_all(mesh_conf_hash_key(ctx->core->conf), MESH__MSG__BODY_CARDS, request, &scratch);
     mesh_buf_fini(&scratch);
     MESH_MSG(msg, SPEND, spend, &to);
-    edge_multi_step_ask(ctx, request, &msg, ctx->session->user, MESH__MSG__BODY_DONE, next);
+    edge_multi_step_start(ctx, request, &msg, ctx->session->user, MESH__MSG__BODY_DONE, next);
 }
 
 static void read_card(const edge_ctx *ctx, const Client__Card *card)
@@ -180,7 +180,7 @@ void edge_handle_card(const edge_ctx *ctx, const Client__Card *card)
         Client__Request request = CLIENT__REQUEST__INIT;
         request.body_case = CLIENT__REQUEST__BODY_CARD;
         request.card = (Client__Card *)(uintptr_t)card;
-        spend_lookups(ctx, &request, 1, on_card_quota_charged);
+        charge_lookups(ctx, &request, 1, on_card_quota_charged);
     }
 }
 
@@ -252,7 +252,7 @@ void edge_handle_cards(const edge_ctx *ctx, const Client__Cards *cards)
     Client__Request request = CLIENT__REQUEST__INIT;
     request.body_case = CLIENT__REQUEST__BODY_CARDS;
     request.cards = (Client__Cards *)(uintptr_t)cards;
-    spend_lookups(ctx, &request, cards->n_users, on_cards_quota_charged);
+    charge_lookups(ctx, &request, cards->n_users, on_cards_quota_charged);
 }
 
 /* Queries the next shard, or responds once all shards have been queried. */

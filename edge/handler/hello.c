@@ -31,8 +31,8 @@ typedef struct login { /* the result of verifying a token */
 
 /* Verifies a token for s. device is the session's device, or NULL for a single HTTP request, which has none to
  * match. */
-static edge_jwt_reason judge_token(const edge_core *core, const edge_session *s, const char *device, const char *token,
-                                   mesh_time now, login *out)
+static edge_jwt_reason verify_token(const edge_core *core, const edge_session *s, const char *device, const char *token,
+                                    mesh_time now, login *out)
 {
     edge_jwt_reason reason = EDGE_JWT_ABSENT;
     if (token == NULL || token[0] == '\0' ||
@@ -59,8 +59,8 @@ static uint32_t check_token(const edge_ctx *ctx, const char *device, const char 
     if (!edge_auth_throttle_token(ctx->turn, ctx->core, ctx->session, ctx->id, token)) {
         return FAULT_RATE_LIMITED;
     }
-    edge_jwt_reason reason = judge_token(ctx->core, ctx->session, device, token, ctx->turn->now, out);
-    edge_auth_throttle_judged(ctx->core, ctx->session->address, token, reason == EDGE_JWT_GOOD, ctx->turn->now);
+    edge_jwt_reason reason = verify_token(ctx->core, ctx->session, device, token, ctx->turn->now, out);
+    edge_auth_throttle_record(ctx->core, ctx->session->address, token, reason == EDGE_JWT_GOOD, ctx->turn->now);
     if (reason == EDGE_JWT_GOOD) {
         return FAULT_NONE;
     }
@@ -106,7 +106,7 @@ static void use_token(const mesh_turn *turn, edge_core *core, edge_session *s, c
     edge_attach_check_token(core, s);
 }
 
-static const char *wrong_field(const Client__Hello *hello)
+static const char *validate_hello(const Client__Hello *hello)
 {
     if (!mesh_id_valid(hello->device)) {
         return "device: must be a valid ID";
@@ -132,9 +132,9 @@ void edge_hello_take(const edge_ctx *ctx, const Client__Hello *hello)
         edge_ctx_error(ctx, FAULT_HELLO_TWICE, NULL);
         return;
     }
-    const char *wrong = wrong_field(hello);
-    if (wrong != NULL) {
-        edge_ctx_error(ctx, FAULT_INVALID, wrong);
+    const char *error = validate_hello(hello);
+    if (error != NULL) {
+        edge_ctx_error(ctx, FAULT_INVALID, error);
         return;
     }
     login in;
@@ -193,7 +193,7 @@ void edge_hello_refresh(const edge_ctx *ctx, const Client__Refresh *refresh)
     use_token(ctx->turn, ctx->core, ctx->session, &in, ctx->id);
 }
 
-bool edge_hello_ask(const mesh_turn *turn, edge_core *core, edge_session *s)
+bool edge_hello_authenticate_http(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
     login in;
     if (check_token(&(edge_ctx){ turn, core, s, 0 }, NULL, s->token, &in) != FAULT_NONE) {
@@ -208,7 +208,7 @@ bool edge_hello_ask(const mesh_turn *turn, edge_core *core, edge_session *s)
     set_claims(s, &in);
     s->web->token_ends_ms = in.claims.exp_ms;
     s->token_until = MESH_NEVER; /* the session ends with the response */
-    edge_session_move(s, EDGE_ASKING);
+    edge_session_move(s, EDGE_SINGLE_REQUEST);
     edge_session_schedule(core, s);
     return true;
 }
@@ -216,7 +216,7 @@ bool edge_hello_ask(const mesh_turn *turn, edge_core *core, edge_session *s)
 bool edge_hello_renew(const mesh_turn *turn, edge_core *core, edge_session *s, const char *token)
 {
     login in;
-    if (judge_token(core, s, s->device, token, turn->now, &in) != EDGE_JWT_GOOD) {
+    if (verify_token(core, s, s->device, token, turn->now, &in) != EDGE_JWT_GOOD) {
         return false;
     }
     if (s->gate != NULL && (!is_same_token(s, &in) || s->rights != in.claims.rights)) {

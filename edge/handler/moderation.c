@@ -43,7 +43,7 @@ void edge_moderation_init(edge_core *core)
 void edge_moderation_print(const edge_core *core, const char *node, mesh_buf *out)
 {
     const edge_moderation *b = core->moderation;
-    char why[EDGE_MODERATION_WHY + 1];
+    char why[EDGE_MODERATION_ERROR_MAX + 1];
     if (b->error_at == 0) {
         return;
     }
@@ -148,7 +148,7 @@ static edge_request *pass(const edge_ctx *ctx, Mesh__Msg *msg)
                        : is_edit(msg)    ? msg->chat_edit->chat
                        : is_of_chat(msg) ? msg->chat_create->chat
                                          : msg->send->chat;
-    return edge_upstream_pass(ctx, msg, chat, MESH__MSG__BODY_SENT);
+    return edge_upstream_send(ctx, msg, chat, MESH__MSG__BODY_SENT);
 }
 
 /* Sends a rejected request to the store, which only checks whether an earlier attempt was stored. send_judged can thus
@@ -239,7 +239,7 @@ static bool on_rejected(const edge_ctx *ctx, const Mesh__Msg *response, mesh_sli
     return true;
 }
 
-static void carry_out(const edge_ctx *ctx, Mesh__Msg *msg, const edge_verdict *verdict)
+static void apply_verdict(const edge_ctx *ctx, Mesh__Msg *msg, const edge_verdict *verdict)
 {
     edge_request *r;
     switch (verdict->kind) {
@@ -322,7 +322,7 @@ static void release(const mesh_turn *turn, edge_core *core, edge_session *s)
         uint64_t id = held->id;
         edge_verdict verdict = { held->kind, mesh_arena_strdup(turn->arena, held->text) };
         drop(core, held);
-        carry_out(&(edge_ctx){ turn, core, s, id }, msg, &verdict);
+        apply_verdict(&(edge_ctx){ turn, core, s, id }, msg, &verdict);
     }
 }
 
@@ -371,18 +371,18 @@ static bool writes_something(const edge_core *core, const Mesh__Msg *msg)
                          : msg->chat_create->name[0] != '\0');
 }
 
-static bool is_asked_about(const edge_core *core, const edge_session *s, const Mesh__Msg *msg)
+static bool needs_moderation(const edge_core *core, const edge_session *s, const Mesh__Msg *msg)
 {
     return core->moderation->hook != NULL && !s->by_key && writes_something(core, msg) && !is_probe(msg);
 }
 
-void edge_moderation_ask(const edge_ctx *ctx, Mesh__Msg *msg)
+void edge_moderation_submit(const edge_ctx *ctx, Mesh__Msg *msg)
 {
     edge_moderation *b = ctx->core->moderation;
-    if (!edge_upstream_pay(ctx, msg)) {
+    if (!edge_upstream_charge(ctx, msg)) {
         return;
     }
-    if (!is_asked_about(ctx->core, ctx->session, msg)) {
+    if (!needs_moderation(ctx->core, ctx->session, msg)) {
         (void)pass(ctx, msg);
     } else if (!may_ask(b, ctx->turn->now.mono) && TAILQ_EMPTY(&ctx->session->held)) {
         decide_by_default(ctx, msg);
@@ -394,7 +394,7 @@ void edge_moderation_ask(const edge_ctx *ctx, Mesh__Msg *msg)
 }
 
 /* Whether text is a valid replacement for the body of msg. */
-static bool is_text_good(const Mesh__Msg *msg, const char *text)
+static bool is_valid_text(const Mesh__Msg *msg, const char *text)
 {
     mesh_slice body = { (const uint8_t *)text, strlen(text) };
     if (is_of_chat(msg)) {
@@ -416,7 +416,7 @@ void edge_moderation_answered(edge_core *core, uint64_t ticket, const edge_verdi
     }
     mesh_arena_reset(core->arena);
     edge_session *s = held->session;
-    bool unusable = taken.kind == EDGE_VERDICT_CHANGE && !is_text_good(unpack(held, core->arena), taken.text);
+    bool unusable = taken.kind == EDGE_VERDICT_CHANGE && !is_valid_text(unpack(held, core->arena), taken.text);
     if (unusable) {
         taken = (edge_verdict){ EDGE_VERDICT_NONE, "the returned `body` is not valid for this message" };
     }

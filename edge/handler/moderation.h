@@ -5,7 +5,7 @@
  * key are exempt. The held messages of a session are sent to the mesh in their original order. Other requests and other
  * sessions do not wait for them.
  *
- * A handler calls edge_moderation_ask. The I/O layer (edge/moderation_client.c) gets the message from
+ * A handler calls edge_moderation_submit. The I/O layer (edge/moderation_client.c) gets the message from
  * edge_moderation_next, calls the webhook, and passes the verdict to edge_moderation_answered. The message is then sent
  * unchanged, or as send_judged if it was changed or rejected.
  *
@@ -28,8 +28,8 @@
 #define EDGE_MODERATION_FAILURES 5
 #define EDGE_MODERATION_PAUSE_MS 1000 /* first backoff delay; doubles with each failure */
 #define EDGE_MODERATION_PAUSE_MAX_MS 30000
-#define EDGE_MODERATION_REASON 200 /* code points of the rejection reason shown to the client */
-#define EDGE_MODERATION_WHY 100    /* bytes kept of the last error message */
+#define EDGE_MODERATION_REASON 200    /* code points of the rejection reason shown to the client */
+#define EDGE_MODERATION_ERROR_MAX 100 /* bytes kept of the last error message */
 
 typedef struct edge_held_message edge_held_message;
 TAILQ_HEAD(edge_held_message_list, edge_held_message);
@@ -44,7 +44,7 @@ typedef struct edge_moderation {         /* one per core */
     unsigned failures; /* consecutive failures */
     mesh_ms paused_until;
     mesh_ms error_at; /* wall time of the last error; 0: none */
-    char error[EDGE_MODERATION_WHY + 1];
+    char error[EDGE_MODERATION_ERROR_MAX + 1];
     mesh_buf scratch;
 } edge_moderation;
 
@@ -63,7 +63,7 @@ void edge_moderation_init(edge_core *core);
 void edge_moderation_fini(edge_core *core); /* all sessions must have been freed */
 /* Charges the rate limit for msg (a send, change, chat_edit or chat_create) and sends it to the mesh, after moderation
  * if that applies. On failure, responds with an error. */
-void edge_moderation_ask(const edge_ctx *ctx, Mesh__Msg *msg);
+void edge_moderation_submit(const edge_ctx *ctx, Mesh__Msg *msg);
 void edge_moderation_forget(edge_core *core, edge_session *s);        /* drops the held messages of s */
 mesh_ms edge_moderation_turn(const mesh_turn *turn, edge_core *core); /* returns the next deadline */
 /* prints the last error as a metric */

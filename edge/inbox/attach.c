@@ -98,7 +98,7 @@ void edge_attach_send(const mesh_turn *turn, edge_core *core, edge_session *s)
     attach.token = &token;
     MESH_MSG(msg, ATTACH, attach, &attach);
     mesh_fault refused;
-    edge_request *r = edge_pending_ask(turn, core, s, 0, &msg, s->user, MESH__MSG__BODY_ATTACHED, &refused);
+    edge_request *r = edge_pending_send(turn, core, s, 0, &msg, s->user, MESH__MSG__BODY_ATTACHED, &refused);
     if (r == NULL) {
         s->router = MESH_NO_PEER;
         retry_in(turn, core, s, EDGE_ROUTER_WAIT_MS);
@@ -202,7 +202,7 @@ static void first_attached(const mesh_turn *turn, edge_core *core, edge_session 
 {
     s->attached_once = true;
     uint64_t entries = attached->head > s->forwarded ? attached->head - s->forwarded : 0;
-    edge_rate_user_backlog(turn, core, s, attached->resync ? EDGE_PRICE_CHAT_ROWS * attached->n_chats : entries);
+    edge_rate_user_backlog(turn, core, s, attached->resync ? EDGE_COST_CHAT_ROWS * attached->n_chats : entries);
     if (mesh_content_name(attached->name, MESH_USER_NAME_MAX)) {
         free(s->name);
         s->name = mesh_strdup(attached->name);
@@ -240,7 +240,7 @@ void edge_attach_done(const mesh_turn *turn, edge_core *core, edge_session *s, c
         s->acked_sent = 0;
         put_resync(turn, core, s, attached);
     }
-    if (!attached->resync || edge_session_looks(s) != s->active_sent) {
+    if (!attached->resync || edge_session_is_active(s) != s->active_sent) {
         edge_session_queue_ack(core, s);
     }
     if (s->state == EDGE_ATTACHING || (s->state == EDGE_LIVE && attached->resync)) {
@@ -251,7 +251,7 @@ void edge_attach_done(const mesh_turn *turn, edge_core *core, edge_session *s, c
     }
     edge_attach_check_live(turn, core, s);
     if (first && !attached->resync && queued == 0 && s->web != NULL && s->web->patient) {
-        s->web->greeting = edge_sendq_size(&s->queue); /* defer `welcome`; see edge/core/long_poll.h */
+        s->web->deferred_bytes = edge_sendq_size(&s->queue); /* defer `welcome`; see edge/core/long_poll.h */
     }
     edge_state_feed_attached(turn, core, s, attached, first);
     edge_attach_check_token(core, s);
@@ -275,8 +275,8 @@ void edge_attach_failed(const mesh_turn *turn, edge_core *core, edge_session *s,
         edge_attach_revoked(turn, core, s);
         return;
     }
-    if (fault == FAULT_DISK_FULL && !s->attached_once && !s->full_told) {
-        s->full_told = true; /* explain the delay once; `welcome` follows when there is disk space */
+    if (fault == FAULT_DISK_FULL && !s->attached_once && !s->disk_full_sent) {
+        s->disk_full_sent = true; /* explain the delay once; `welcome` follows when there is disk space */
         edge_session_error(turn, core, s, s->hello_id, FAULT_DISK_FULL, NULL);
     }
     mesh_stats_add(core->stats, EDGE_METRIC_ATTACH_RETRIES, 1);

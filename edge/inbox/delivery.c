@@ -41,7 +41,7 @@ void edge_delivery_live(const mesh_turn *turn, edge_core *core, mesh_peer from, 
     }
     for (size_t i = 0; i < live->n_targets; i++) {
         uint64_t inbox_seq = live->targets[i]->inbox_seq;
-        edge_session *s = edge_session_fed_by(turn, core, from, live->targets[i]->session);
+        edge_session *s = edge_session_find_attached(turn, core, from, live->targets[i]->session);
         if (s == NULL) {
             continue;
         }
@@ -64,12 +64,12 @@ void edge_delivery_live(const mesh_turn *turn, edge_core *core, mesh_peer from, 
 void edge_delivery_heads(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__SessionHeads *heads)
 {
     for (size_t i = 0; i < heads->n_heads; i++) {
-        edge_session *s = edge_session_fed_by(turn, core, from, heads->heads[i]->session);
+        edge_session *s = edge_session_find_attached(turn, core, from, heads->heads[i]->session);
         if (s == NULL) {
             continue;
         }
         raise_head(s, heads->heads[i]->inbox_seq);
-        s->of_user = heads->heads[i]->sessions;
+        s->user_sessions = heads->heads[i]->sessions;
         edge_state_feed_head(turn, core, s, heads->heads[i]);
         if (s->head <= s->forwarded || s->forwarded - s->acked >= EDGE_CREDIT) {
             s->stuck_at = 0;
@@ -115,7 +115,7 @@ void edge_delivery_acks(const mesh_turn *turn, edge_core *core)
         ack.session = s->id;
         ack.inbox_seq = s->acked;
         ack.receipts = core->receipts;
-        ack.active = edge_session_looks(s);
+        ack.active = edge_session_is_active(s);
         MESH_MSG(msg, INBOX_ACK, inbox_ack, &ack);
         edge_pending_stamp(core, &msg, s->user);
         mesh_out_put(turn->out, s->router, &msg);

@@ -10,13 +10,13 @@
 #include "edge/upstream/pending.h"
 #include "mesh/num.h"
 
-static bool wants(const edge_session *s)
+static bool wants_state(const edge_session *s)
 {
     return (s->features & EDGE_FEATURE_STATE) != 0 && s->attached_once && s->state != EDGE_CLOSED;
 }
 
 /* Reads the page after state_seq, unless a read is already in flight. */
-static void read_on(const mesh_turn *turn, edge_core *core, edge_session *s)
+static void read_next_page(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
     if (s->state_read != EDGE_STATE_READ_NONE) {
         return;
@@ -27,7 +27,7 @@ static void read_on(const mesh_turn *turn, edge_core *core, edge_session *s)
     read.after = s->state_seq;
     MESH_MSG(msg, STATE_READ, state_read, &read);
     mesh_fault refused;
-    if (edge_pending_ask(turn, core, s, 0, &msg, s->user, MESH__MSG__BODY_STATE_PAGE, &refused) != NULL) {
+    if (edge_pending_send(turn, core, s, 0, &msg, s->user, MESH__MSG__BODY_STATE_PAGE, &refused) != NULL) {
         s->state_read = EDGE_STATE_READ_SENT;
         mesh_stats_add(core->stats, EDGE_METRIC_STATE_READS, 1);
     }
@@ -48,7 +48,7 @@ static void close_blocked(edge_core *core, edge_session *s, Mesh__StateItem *con
 }
 
 /* Applies blocks and presence visibility to the session itself, even if the client lacks the feature "state". */
-static void note(edge_core *core, edge_session *s, Mesh__StateItem *const *items, size_t n)
+static void apply_to_session(edge_core *core, edge_session *s, Mesh__StateItem *const *items, size_t n)
 {
     close_blocked(core, s, items, n);
     for (size_t i = 0; i < n; i++) {
@@ -87,16 +87,16 @@ void edge_state_feed_attached(const mesh_turn *turn, edge_core *core, edge_sessi
     if (!same) {
         edge_presence_hides(core, s);
     }
-    if (!wants(s)) {
+    if (!wants_state(s)) {
         return;
     }
     if (attached->resync || (first && s->state_seq > attached->state_head)) {
         s->state_seq = s->state_head = 0;
-        s->state_read = s->state_read == EDGE_STATE_READ_NONE ? EDGE_STATE_READ_NONE : EDGE_STATE_READ_VOID;
+        s->state_read = s->state_read == EDGE_STATE_READ_NONE ? EDGE_STATE_READ_NONE : EDGE_STATE_READ_STALE;
     }
     raise_head(s, attached->state_head);
     if (s->state_head > s->state_seq) {
-        read_on(turn, core, s);
+        read_next_page(turn, core, s);
     }
 }
 
@@ -108,20 +108,20 @@ static void take_news(const mesh_turn *turn, edge_core *core, edge_session *s, c
     }
     raise_head(s, news->head);
     if (news->before > s->state_seq || edge_sendq_size(&s->queue) > EDGE_SENDQ_MAX) {
-        read_on(turn, core, s);
+        read_next_page(turn, core, s);
     } else {
         forward(turn, core, s, news->items, news->n_items, news->head, false);
     }
 }
 
-void edge_state_feed_news(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__StateNews *news)
+void edge_state_feed_update(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__StateNews *news)
 {
     for (size_t i = 0; i < news->n_sessions; i++) {
-        edge_session *s = edge_session_fed_by(turn, core, from, news->sessions[i]);
+        edge_session *s = edge_session_find_attached(turn, core, from, news->sessions[i]);
         if (s != NULL && news->era == s->era) {
-            note(core, s, news->items, news->n_items);
+            apply_to_session(core, s, news->items, news->n_items);
         }
-        if (s != NULL && wants(s)) {
+        if (s != NULL && wants_state(s)) {
             take_news(turn, core, s, news);
         }
     }
@@ -129,30 +129,30 @@ void edge_state_feed_news(const mesh_turn *turn, edge_core *core, mesh_peer from
 
 void edge_state_feed_head(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Target *head)
 {
-    if (!wants(s)) {
+    if (!wants_state(s)) {
         return;
     }
     raise_head(s, head->state_head);
     if (head->state_unsure || s->state_head > s->state_seq) {
-        read_on(turn, core, s);
+        read_next_page(turn, core, s);
     }
 }
 
 void edge_state_feed_page(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__StatePage *page)
 {
-    bool outdated = s->state_read == EDGE_STATE_READ_VOID;
+    bool outdated = s->state_read == EDGE_STATE_READ_STALE;
     s->state_read = EDGE_STATE_READ_NONE;
     if (outdated) {
-        read_on(turn, core, s); /* the page starts at a state_seq that the client no longer has */
+        read_next_page(turn, core, s); /* the page starts at a state_seq that the client no longer has */
         return;
     }
     uint64_t upto = page->has_more && page->n_items > 0 ? page->items[page->n_items - 1]->state_seq : page->head;
     if (page->era != s->era || upto <= s->state_seq) {
         return; /* nothing new; the next SessionHeads reveals anything missing */
     }
-    note(core, s, page->items, page->n_items);
+    apply_to_session(core, s, page->items, page->n_items);
     forward(turn, core, s, page->items, page->n_items, upto, page->has_more);
-    if (wants(s) && (page->has_more || s->state_head > s->state_seq)) {
-        read_on(turn, core, s);
+    if (wants_state(s) && (page->has_more || s->state_head > s->state_seq)) {
+        read_next_page(turn, core, s);
     }
 }

@@ -17,7 +17,7 @@
 
 void edge_state_feed_attached(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Attached *attached,
                               bool first);
-void edge_state_feed_news(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__StateNews *news);
+void edge_state_feed_update(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__StateNews *news);
 void edge_state_feed_head(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Target *head);
 /* Handles the response to a state read. edge_session_unanswered handles a failed read. */
 void edge_state_feed_page(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__StatePage *page);

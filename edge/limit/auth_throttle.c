@@ -64,7 +64,7 @@ static uint64_t *row_of(const edge_core *core, const char *token, uint64_t *hash
     return &core->known_tokens[*hash % EDGE_AUTH_THROTTLE_KNOWN];
 }
 
-static bool was_good(const edge_core *core, const char *token)
+static bool was_accepted(const edge_core *core, const char *token)
 {
     uint64_t hash;
     return token != NULL && *row_of(core, token, &hash) == hash;
@@ -72,17 +72,17 @@ static bool was_good(const edge_core *core, const char *token)
 
 bool edge_auth_throttle_token(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const char *token)
 {
-    return s->user != NULL || was_good(core, token) || allow(turn, core, s, id, EDGE_ADDRESS_REFUSED, 1);
+    return s->user != NULL || was_accepted(core, token) || allow(turn, core, s, id, EDGE_ADDRESS_REFUSED, 1);
 }
 
-bool edge_auth_throttle_knows(const edge_core *core, uint64_t address, const char *token, mesh_time now)
+bool edge_auth_throttle_allows(const edge_core *core, uint64_t address, const char *token, mesh_time now)
 {
     uint32_t ignored;
-    return was_good(core, token) ||
+    return was_accepted(core, token) ||
            edge_address_rates_has(core->address_rates, address, EDGE_ADDRESS_REFUSED, 1, now.mono, &ignored);
 }
 
-void edge_auth_throttle_judged(edge_core *core, uint64_t address, const char *token, bool good, mesh_time now)
+void edge_auth_throttle_record(edge_core *core, uint64_t address, const char *token, bool good, mesh_time now)
 {
     uint64_t hash = 0;
     uint64_t *row = token != NULL && address != 0 ? row_of(core, token, &hash) : NULL;

@@ -23,9 +23,9 @@ bool edge_auth_throttle_hello(const mesh_turn *turn, edge_core *core, edge_sessi
  * limit, responds with an error and returns false. */
 bool edge_auth_throttle_token(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const char *token);
 /* Like edge_auth_throttle_token, for a request that has no session yet. Sends no response. */
-bool edge_auth_throttle_knows(const edge_core *core, uint64_t address, const char *token, mesh_time now);
+bool edge_auth_throttle_allows(const edge_core *core, uint64_t address, const char *token, mesh_time now);
 /* Records whether a token was accepted or rejected. */
-void edge_auth_throttle_judged(edge_core *core, uint64_t address, const char *token, bool good, mesh_time now);
+void edge_auth_throttle_record(edge_core *core, uint64_t address, const char *token, bool good, mesh_time now);
 /* Counts a password attempt. Over the limit, responds with an error and returns false. */
 bool edge_auth_throttle_password(const mesh_turn *turn, edge_core *core, edge_session *s, bool signs_up);
 

@@ -27,26 +27,26 @@ struct edge_load_shed {
 edge_load_shed *edge_load_shed_new(size_t shards)
 {
     size_t n = mesh_max(shards, 1);
-    edge_load_shed *window = mesh_alloc(sizeof *window + n * sizeof *window->shards);
-    window->n = n;
-    return window;
+    edge_load_shed *shed = mesh_alloc(sizeof *shed + n * sizeof *shed->shards);
+    shed->n = n;
+    return shed;
 }
 
-void edge_load_shed_destroy(edge_load_shed **window_p)
+void edge_load_shed_destroy(edge_load_shed **shed_p)
 {
-    free(*window_p);
-    *window_p = NULL;
+    free(*shed_p);
+    *shed_p = NULL;
 }
 
 /* A shard number beyond the configured range maps to the last shard. */
-static shard *find(edge_load_shed *window, uint32_t number)
+static shard *find(edge_load_shed *shed, uint32_t number)
 {
-    return &window->shards[mesh_min(number, window->n - 1)];
+    return &shed->shards[mesh_min(number, shed->n - 1)];
 }
 
-static shard *get(edge_load_shed *window, uint32_t number, mesh_ms now)
+static shard *get(edge_load_shed *shed, uint32_t number, mesh_ms now)
 {
-    shard *s = find(window, number);
+    shard *s = find(shed, number);
     mesh_ms passed = (now - s->since) / EDGE_LOAD_SHED_MS;
     if (passed > 0) {
         s->served_before = mesh_max(s->served, s->served_before / 2) >> mesh_earlier(passed - 1, 31);
@@ -56,9 +56,9 @@ static shard *get(edge_load_shed *window, uint32_t number, mesh_ms now)
     return s;
 }
 
-bool edge_load_shed_open(edge_load_shed *window, uint32_t number, mesh_ms now)
+bool edge_load_shed_open(edge_load_shed *shed, uint32_t number, mesh_ms now)
 {
-    shard *s = get(window, number, now);
+    shard *s = get(shed, number, now);
     s->heard_at = s->open == 0 ? now : s->heard_at;
     bool slow = s->slow || now - s->heard_at > EDGE_LOAD_SHED_SLOW;
     if (slow && s->open >= mesh_max(mesh_max(s->served, s->served_before), EDGE_LOAD_SHED_MIN)) {
@@ -68,24 +68,24 @@ bool edge_load_shed_open(edge_load_shed *window, uint32_t number, mesh_ms now)
     return true;
 }
 
-void edge_load_shed_add(edge_load_shed *window, uint32_t number, mesh_ms now)
+void edge_load_shed_add(edge_load_shed *shed, uint32_t number, mesh_ms now)
 {
-    shard *s = get(window, number, now);
+    shard *s = get(shed, number, now);
     s->heard_at = s->open == 0 ? now : s->heard_at;
     s->open++;
 }
 
-void edge_load_shed_served(edge_load_shed *window, uint32_t number, mesh_ms asked, mesh_ms now)
+void edge_load_shed_served(edge_load_shed *shed, uint32_t number, mesh_ms asked, mesh_ms now)
 {
-    shard *s = get(window, number, now);
+    shard *s = get(shed, number, now);
     s->served++;
     s->heard_at = now;
     s->slow = now - asked > EDGE_LOAD_SHED_SLOW;
 }
 
-void edge_load_shed_close(edge_load_shed *window, uint32_t number)
+void edge_load_shed_close(edge_load_shed *shed, uint32_t number)
 {
-    shard *s = find(window, number);
+    shard *s = find(shed, number);
     assert(s->open > 0);
     s->open--;
 }

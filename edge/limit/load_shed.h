@@ -23,12 +23,12 @@
 typedef struct edge_load_shed edge_load_shed;
 
 edge_load_shed *edge_load_shed_new(size_t shards);
-void edge_load_shed_destroy(edge_load_shed **window_p);
+void edge_load_shed_destroy(edge_load_shed **shed_p);
 /* Counts a new request to the shard. Returns false, without counting it, if the shard is overloaded. */
-bool edge_load_shed_open(edge_load_shed *window, uint32_t shard, mesh_ms now);
-void edge_load_shed_add(edge_load_shed *window, uint32_t shard, mesh_ms now); /* counts it regardless of the limit */
+bool edge_load_shed_open(edge_load_shed *shed, uint32_t shard, mesh_ms now);
+void edge_load_shed_add(edge_load_shed *shed, uint32_t shard, mesh_ms now); /* counts it regardless of the limit */
 /* Records that the shard has processed a request sent at `asked`, successfully or not. */
-void edge_load_shed_served(edge_load_shed *window, uint32_t shard, mesh_ms asked, mesh_ms now);
-void edge_load_shed_close(edge_load_shed *window, uint32_t shard); /* a request has ended, served or not */
+void edge_load_shed_served(edge_load_shed *shed, uint32_t shard, mesh_ms asked, mesh_ms now);
+void edge_load_shed_close(edge_load_shed *shed, uint32_t shard); /* a request has ended, served or not */
 
 #endif

@@ -78,7 +78,7 @@ bool edge_rate_tenant_join(const mesh_turn *turn, edge_core *core, edge_session 
 {
     edge_rate_tenant *t = find_or_add(turn, core, s->user);
     if ((int64_t)t->sessions >= t->limits[MESH_TENANT_SOCKETS]) {
-        uint32_t after_ms = 1000 + (uint32_t)mesh_rand_below(&core->rand, EDGE_RATE_TENANT_AGAIN_MS);
+        uint32_t after_ms = 1000 + (uint32_t)mesh_rand_below(&core->rand, EDGE_RATE_TENANT_JITTER_MS);
         mesh_stats_add(core->stats, EDGE_METRIC_TENANT_FULL, 1);
         edge_session_error_after(turn, core, s, id, FAULT_RATE_LIMITED, after_ms);
         return false;
@@ -101,21 +101,21 @@ static bool has_rate(const edge_session *s)
     return s->tenant != NULL && s->tenant->limits[MESH_TENANT_RATE] > 0;
 }
 
-bool edge_rate_tenant_has(const mesh_turn *turn, const edge_core *core, const edge_session *s, int64_t price,
+bool edge_rate_tenant_has(const mesh_turn *turn, const edge_core *core, const edge_session *s, int64_t cost,
                           uint32_t *after_ms)
 {
     if (!has_rate(s) || edge_token_bucket_has(&s->tenant->limit, s->tenant->limits[MESH_TENANT_RATE], burst(s->tenant),
-                                              price, turn->now.mono, after_ms)) {
+                                              cost, turn->now.mono, after_ms)) {
         return true;
     }
     mesh_stats_add(core->stats, EDGE_METRIC_TENANT_RATE, 1);
     return false;
 }
 
-void edge_rate_tenant_pay(const edge_session *s, int64_t price)
+void edge_rate_tenant_charge(const edge_session *s, int64_t cost)
 {
     if (has_rate(s)) {
-        edge_token_bucket_pay(&s->tenant->limit, burst(s->tenant), price);
+        edge_token_bucket_charge(&s->tenant->limit, burst(s->tenant), cost);
     }
 }
 

@@ -11,7 +11,7 @@
 #include "edge/session/session.h"
 
 #define EDGE_RATE_TENANT_BURST_S 5
-#define EDGE_RATE_TENANT_AGAIN_MS 10000 /* jitter of the retry delay at the socket limit */
+#define EDGE_RATE_TENANT_JITTER_MS 10000 /* jitter of the retry delay at the socket limit */
 
 typedef struct edge_rate_tenant edge_rate_tenant;
 
@@ -24,9 +24,9 @@ bool edge_rate_tenant_join(const mesh_turn *turn, edge_core *core, edge_session 
 void edge_rate_tenant_leave(edge_session *s); /* no effect if s was not counted */
 
 /* Returns whether the tenant's bucket covers this cost (see edge/limit/rate_user.h). If not, sets *after_ms. */
-bool edge_rate_tenant_has(const mesh_turn *turn, const edge_core *core, const edge_session *s, int64_t price,
+bool edge_rate_tenant_has(const mesh_turn *turn, const edge_core *core, const edge_session *s, int64_t cost,
                           uint32_t *after_ms);
-void edge_rate_tenant_pay(const edge_session *s, int64_t price);
+void edge_rate_tenant_charge(const edge_session *s, int64_t cost);
 
 /* Returns the configured limit for the tenant of s; 0 means unlimited. */
 uint64_t edge_rate_tenant_limit(const edge_session *s, mesh_tenant_limit limit);

@@ -18,10 +18,10 @@ struct edge_rate_user {
     TAILQ_ENTRY(edge_rate_user) idle; /* while the user has no session */
 };
 
-static void forget(edge_core *core, edge_rate_user *a)
+static void evict(edge_core *core, edge_rate_user *a)
 {
-    TAILQ_REMOVE(&core->idle, a, idle);
-    mesh_table_remove(core->accounts, mesh_table_str(a->user));
+    TAILQ_REMOVE(&core->idle_user_rates, a, idle);
+    mesh_table_remove(core->user_rates, mesh_table_str(a->user));
     free(a->user);
     free(a);
 }
@@ -35,60 +35,60 @@ static bool is_full(const mesh_turn *turn, const edge_core *core, edge_token_buc
 
 /* Evicts idle entries whose buckets have refilled. Until then they are kept, so reconnecting does not reset the
  * limit. */
-static void forget_full(const mesh_turn *turn, edge_core *core)
+static void evict_refilled(const mesh_turn *turn, edge_core *core)
 {
     edge_rate_user *a;
-    while ((a = TAILQ_FIRST(&core->idle)) != NULL && is_full(turn, core, &a->limit) &&
+    while ((a = TAILQ_FIRST(&core->idle_user_rates)) != NULL && is_full(turn, core, &a->limit) &&
            is_full(turn, core, &a->logins)) {
-        forget(core, a);
+        evict(core, a);
     }
 }
 
 void edge_rate_user_fini(edge_core *core)
 {
-    while (!TAILQ_EMPTY(&core->idle)) {
-        forget(core, TAILQ_FIRST(&core->idle));
+    while (!TAILQ_EMPTY(&core->idle_user_rates)) {
+        evict(core, TAILQ_FIRST(&core->idle_user_rates));
     }
-    mesh_table_destroy(&core->accounts);
+    mesh_table_destroy(&core->user_rates);
 }
 
 /* Returns the user's entry, creating it if necessary. A new entry is idle until a session uses it. */
 static edge_rate_user *find_or_add(const mesh_turn *turn, edge_core *core, const char *user)
 {
-    forget_full(turn, core);
-    edge_rate_user *a = mesh_table_get(core->accounts, mesh_table_str(user));
+    evict_refilled(turn, core);
+    edge_rate_user *a = mesh_table_get(core->user_rates, mesh_table_str(user));
     if (a == NULL) {
         a = mesh_alloc(sizeof *a);
         a->user = mesh_strdup(user);
         edge_token_bucket_init(&a->limit, core->burst, turn->now.mono);
         edge_token_bucket_init(&a->logins, core->burst, turn->now.mono);
-        mesh_table_put(core->accounts, mesh_table_str(a->user), a);
-        TAILQ_INSERT_TAIL(&core->idle, a, idle);
+        mesh_table_put(core->user_rates, mesh_table_str(a->user), a);
+        TAILQ_INSERT_TAIL(&core->idle_user_rates, a, idle);
     }
     return a;
 }
 
-static edge_rate_user *account_of(const mesh_turn *turn, edge_core *core, edge_session *s)
+static edge_rate_user *rate_of(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
-    if (s->account != NULL) {
-        return s->account;
+    if (s->user_rate != NULL) {
+        return s->user_rate;
     }
     edge_rate_user *a = find_or_add(turn, core, s->user);
     if (a->sessions == 0) {
-        TAILQ_REMOVE(&core->idle, a, idle);
+        TAILQ_REMOVE(&core->idle_user_rates, a, idle);
     }
     a->sessions++;
-    s->own = a->limit; /* a new session must not add a fresh burst */
-    s->own.level = s->own.level > 0 ? s->own.level / a->sessions : 0;
-    return s->account = a;
+    s->rate_share = a->limit; /* a new session must not add a fresh burst */
+    s->rate_share.level = s->rate_share.level > 0 ? s->rate_share.level / a->sessions : 0;
+    return s->user_rate = a;
 }
 
 void edge_rate_user_leave(edge_core *core, edge_session *s)
 {
-    edge_rate_user *a = s->account;
-    s->account = NULL;
+    edge_rate_user *a = s->user_rate;
+    s->user_rate = NULL;
     if (a != NULL && --a->sessions == 0) {
-        TAILQ_INSERT_TAIL(&core->idle, a, idle);
+        TAILQ_INSERT_TAIL(&core->idle_user_rates, a, idle);
     }
 }
 
@@ -98,7 +98,7 @@ static int64_t part_of(int64_t value, unsigned n, unsigned all)
     return value * n >= all ? value * n / all : 1;
 }
 
-static int64_t price_of(const Mesh__Msg *msg)
+static int64_t request_cost(const Mesh__Msg *msg)
 {
     size_t size = mesh_wire_size(msg);
     size_t users = msg->body_case == MESH__MSG__BODY_CHAT_CREATE ? msg->chat_create->n_members
@@ -112,7 +112,7 @@ static int64_t price_of(const Mesh__Msg *msg)
            (int64_t)(old * EDGE_TOKEN_BUCKET_REQUEST / EDGE_PRICE_OLD);
 }
 
-static int64_t price_of_answer(const Mesh__Msg *answer, size_t size)
+static int64_t response_cost(const Mesh__Msg *answer, size_t size)
 {
     size_t rows = 0;
     switch (answer->body_case) {
@@ -139,7 +139,7 @@ static int64_t price_of_answer(const Mesh__Msg *answer, size_t size)
         rows = answer->push_told->n_lines + answer->push_told->n_devices;
         break;
     case MESH__MSG__BODY_CHAT_LIST:
-        rows = EDGE_PRICE_CHAT_ROWS * answer->chat_list->n_chats;
+        rows = EDGE_COST_CHAT_ROWS * answer->chat_list->n_chats;
         break;
     default:
         return 0;
@@ -155,47 +155,48 @@ static bool is_app(const edge_session *s)
 }
 
 /* Whether the user's bucket or the session's own share covers the cost. */
-static bool has(const mesh_turn *turn, edge_core *core, edge_session *s, int64_t price, uint32_t *after_ms)
+static bool can_afford(const mesh_turn *turn, edge_core *core, edge_session *s, int64_t cost, uint32_t *after_ms)
 {
-    edge_rate_user *a = account_of(turn, core, s);
-    unsigned all = s->of_user > a->sessions ? s->of_user : a->sessions;
+    edge_rate_user *a = rate_of(turn, core, s);
+    unsigned all = s->user_sessions > a->sessions ? s->user_sessions : a->sessions;
     uint32_t own_ms;
-    bool own = edge_token_bucket_has(&s->own, part_of(core->rate, 1, all), part_of(core->burst, 1, all), price,
+    bool own = edge_token_bucket_has(&s->rate_share, part_of(core->rate, 1, all), part_of(core->burst, 1, all), cost,
                                      turn->now.mono, &own_ms);
     bool common = edge_token_bucket_has(&a->limit, part_of(core->rate, a->sessions, all),
-                                        part_of(core->burst, a->sessions, all), price, turn->now.mono, after_ms);
+                                        part_of(core->burst, a->sessions, all), cost, turn->now.mono, after_ms);
     if (!own && !common) {
         *after_ms = own_ms < *after_ms ? own_ms : *after_ms;
     }
     return own || common;
 }
 
-static void pay(const mesh_turn *turn, edge_core *core, edge_session *s, int64_t price)
+static void charge(const mesh_turn *turn, edge_core *core, edge_session *s, int64_t cost)
 {
-    edge_rate_tenant_pay(s, price);
+    edge_rate_tenant_charge(s, cost);
     if (!is_app(s)) {
-        edge_token_bucket_pay(&account_of(turn, core, s)->limit, core->burst, price);
-        edge_token_bucket_pay(&s->own, core->burst, price);
+        edge_token_bucket_charge(&rate_of(turn, core, s)->limit, core->burst, cost);
+        edge_token_bucket_charge(&s->rate_share, core->burst, cost);
     }
 }
 
-bool edge_rate_user_pay(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *msg,
-                        uint32_t *after_ms)
+bool edge_rate_user_charge(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *msg,
+                           uint32_t *after_ms)
 {
-    int64_t price = price_of(msg);
-    if ((!is_app(s) && !has(turn, core, s, price, after_ms)) || !edge_rate_tenant_has(turn, core, s, price, after_ms)) {
+    int64_t cost = request_cost(msg);
+    if ((!is_app(s) && !can_afford(turn, core, s, cost, after_ms)) ||
+        !edge_rate_tenant_has(turn, core, s, cost, after_ms)) {
         return false;
     }
-    pay(turn, core, s, price);
+    charge(turn, core, s, cost);
     return true;
 }
 
-void edge_rate_user_settle(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *answer,
-                           size_t size)
+void edge_rate_user_charge_response(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *answer,
+                                    size_t size)
 {
-    int64_t price = price_of_answer(answer, size);
-    if (price > 0) {
-        pay(turn, core, s, price);
+    int64_t cost = response_cost(answer, size);
+    if (cost > 0) {
+        charge(turn, core, s, cost);
     }
 }
 
@@ -211,7 +212,7 @@ void edge_rate_user_backlog(const mesh_turn *turn, edge_core *core, const edge_s
     edge_rate_user *a = find_or_add(turn, core, s->user);
     int64_t most = 2 * core->burst * EDGE_PRICE_ROWS; /* the balance cannot fall by more than this */
     int64_t paid = rows < (uint64_t)most ? (int64_t)rows : most;
-    edge_token_bucket_pay(&a->logins, core->burst, paid * EDGE_TOKEN_BUCKET_REQUEST / EDGE_PRICE_ROWS);
+    edge_token_bucket_charge(&a->logins, core->burst, paid * EDGE_TOKEN_BUCKET_REQUEST / EDGE_PRICE_ROWS);
 }
 
 void edge_rate_user_refuse(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, int64_t cost,
@@ -220,7 +221,7 @@ void edge_rate_user_refuse(const mesh_turn *turn, edge_core *core, edge_session 
     uint32_t ignored;
     mesh_stats_add(core->stats, EDGE_METRIC_LIMITED, 1);
     edge_session_error_after(turn, core, s, id, FAULT_RATE_LIMITED, after_ms);
-    if (!edge_token_bucket_take(&s->patience, core->rate, EDGE_LIMITED_MAX, cost, turn->now.mono, &ignored)) {
+    if (!edge_token_bucket_take(&s->flood_budget, core->rate, EDGE_LIMITED_MAX, cost, turn->now.mono, &ignored)) {
         edge_session_close(turn, core, s, EDGE_CLOSE_FLOOD);
     }
 }

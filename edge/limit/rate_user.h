@@ -26,19 +26,19 @@
 #define EDGE_PRICE_READ_BYTES 16384 /* response bytes */
 #define EDGE_PRICE_ROWS 50          /* rows of a page, or recipients of a message after the first 50 */
 
-#define EDGE_PRICE_CHAT_ROWS 5      /* rows per listed chat, whose chat, member and entry rows are stored apart */
-#define EDGE_PRICE_LOGIN 20         /* cost of a login, in messages; its backlog is charged like a page */
+#define EDGE_COST_CHAT_ROWS 5 /* rows per listed chat, whose chat, member and entry rows are stored apart */
+#define EDGE_PRICE_LOGIN 20   /* cost of a login, in messages; its backlog is charged like a page */
 
 /* Charges the user of s for a login. Over the limit, charges nothing, sets *after_ms and returns false. */
 bool edge_rate_user_login(const mesh_turn *turn, edge_core *core, const edge_session *s, uint32_t *after_ms);
 /* Charges the login bucket for the session's initial backlog of `rows` rows. */
 void edge_rate_user_backlog(const mesh_turn *turn, edge_core *core, const edge_session *s, uint64_t rows);
 /* Charges for msg before it is sent to the mesh. Over the limit, charges nothing, sets *after_ms and returns false. */
-bool edge_rate_user_pay(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *msg,
-                        uint32_t *after_ms);
+bool edge_rate_user_charge(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *msg,
+                           uint32_t *after_ms);
 /* Charges the costs that the response reveals. size is its encoded size in bytes. */
-void edge_rate_user_settle(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *answer,
-                           size_t size);
+void edge_rate_user_charge_response(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *answer,
+                                    size_t size);
 void edge_rate_user_leave(edge_core *core, edge_session *s); /* called when the session is freed */
 
 void edge_rate_user_fini(edge_core *core); /* all sessions must have been freed */

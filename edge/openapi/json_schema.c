@@ -37,7 +37,7 @@ static void put_enum(const ProtobufCEnumDescriptor *desc, mesh_buf *out)
 static void put_string(const char *name, uint32_t max, mesh_buf *out)
 {
     mesh_buf_puts(out, "{\"type\":\"string\"");
-    if (edge_json_is_id(name)) {
+    if (edge_json_schema_is_id(name)) {
         mesh_buf_printf(out, ",\"pattern\":\"^[A-Za-z0-9_.:-]{1,%d}$\"", MESH_ID_MAX);
     } else if (max > 0) {
         mesh_buf_printf(out, ",\"maxLength\":%u", max);
@@ -45,7 +45,7 @@ static void put_string(const char *name, uint32_t max, mesh_buf *out)
     mesh_buf_puts(out, "}");
 }
 
-/* Appends the schema of a single value. For max, see edge_json_limit_of. */
+/* Appends the schema of a single value. For max, see edge_json_schema_limit. */
 static void put_value(edge_json_schemas *to, const ProtobufCFieldDescriptor *field, uint32_t max, mesh_buf *out)
 {
     switch (field->type) {
@@ -78,7 +78,7 @@ static void put_value(edge_json_schemas *to, const ProtobufCFieldDescriptor *fie
 void edge_json_schema_put_field(edge_json_schemas *to, const ProtobufCMessageDescriptor *of,
                                 const ProtobufCFieldDescriptor *field, mesh_buf *out)
 {
-    uint32_t max = edge_json_limit_of(of, field->name);
+    uint32_t max = edge_json_schema_limit(of, field->name);
     if (field->label != PROTOBUF_C_LABEL_REPEATED) {
         put_value(to, field, max, out);
         return;

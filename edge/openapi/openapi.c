@@ -74,7 +74,7 @@ static void put_about(const edge_request_type *type, mesh_buf *out)
     mesh_buf_printf(out, "\"summary\":\"%s\",", type->summary);
     if (type->permission != EDGE_RIGHT_NONE) {
         mesh_buf_printf(out, "\"description\":\"An API key needs the `%s` permission.\",",
-                        edge_api_right_name(type->permission));
+                        edge_permissions_name(type->permission));
     }
 }
 

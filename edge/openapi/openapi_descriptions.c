@@ -46,7 +46,7 @@ static const struct {
     { &client__old_message__descriptor, "attachments", MESH_ATTACHMENTS_MAX },
 };
 
-uint32_t edge_json_limit_of(const ProtobufCMessageDescriptor *of, const char *field)
+uint32_t edge_json_schema_limit(const ProtobufCMessageDescriptor *of, const char *field)
 {
     size_t n = sizeof limits / sizeof *limits;
     size_t i = 0;
@@ -56,7 +56,7 @@ uint32_t edge_json_limit_of(const ProtobufCMessageDescriptor *of, const char *fi
     return i < n ? limits[i].max : 0;
 }
 
-bool edge_json_is_id(const char *field)
+bool edge_json_schema_is_id(const char *field)
 {
     static const char *const ids[] = { "user",   "chat",    "device",   "client_msg_id", "to",
                                        "sender", "members", "mentions", "users",         "except" };

@@ -6,7 +6,7 @@
 
 /* Whether webhook events include this field of the `message` frame. They omit inbox positions, fields that the payload
  * has once at the top level, and counts that can be derived from other events. */
-static bool is_told(const char *name)
+static bool is_event_field(const char *name)
 {
     static const char *const others[] = { "chat", "kind", "chat_kind", "inbox_seq", "era", "replies" };
     size_t i = 0;
@@ -21,7 +21,7 @@ static void put_message(edge_json_schemas *to, mesh_buf *out)
     const ProtobufCMessageDescriptor *desc = &client__message__descriptor;
     for (unsigned i = 0; i < desc->n_fields; i++) {
         const ProtobufCFieldDescriptor *field = &desc->fields[i];
-        if (is_told(field->name)) {
+        if (is_event_field(field->name)) {
             mesh_buf_printf(out, ",\"%s\":", field->name);
             edge_json_schema_put_field(to, desc, field, out);
         }

@@ -23,7 +23,7 @@ static uint64_t idle_ms(const mesh_turn *turn, const edge_session *s)
                                                                                : 0;
 }
 
-static void tell(const mesh_turn *turn, edge_core *core, edge_session *s, Mesh__ActivityState state, uint64_t idle)
+static void report(const mesh_turn *turn, edge_core *core, edge_session *s, Mesh__ActivityState state, uint64_t idle)
 {
     Mesh__Activity activity = MESH__ACTIVITY__INIT;
     activity.user = s->user;
@@ -36,17 +36,17 @@ static void tell(const mesh_turn *turn, edge_core *core, edge_session *s, Mesh__
 }
 
 /* If the state has changed and the session has a router, reports it and starts the cooldown. */
-static void tell_change(const mesh_turn *turn, edge_core *core, edge_session *s)
+static void report_change(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
     edge_activity *a = &s->activity;
-    if (a->now == a->told || s->router == MESH_NO_PEER || s->state == EDGE_CLOSED) {
+    if (a->now == a->reported || s->router == MESH_NO_PEER || s->state == EDGE_CLOSED) {
         return;
     }
-    tell(turn, core, s, a->now, idle_ms(turn, s));
-    a->told = a->now;
-    a->told_at = turn->now.mono;
-    a->rests = true;
-    TAILQ_INSERT_TAIL(&core->resting, s, activity.resting);
+    report(turn, core, s, a->now, idle_ms(turn, s));
+    a->reported = a->now;
+    a->reported_at = turn->now.mono;
+    a->in_cooldown = true;
+    TAILQ_INSERT_TAIL(&core->activity_cooldown, s, activity.cooldown);
 }
 
 void edge_activity_set(const mesh_turn *turn, edge_core *core, edge_session *s, Client__Activity state)
@@ -57,25 +57,25 @@ void edge_activity_set(const mesh_turn *turn, edge_core *core, edge_session *s, 
         a->active_at = turn->now.mono;
     }
     a->now = now;
-    a->said = true;
-    if (!a->rests) {
-        tell_change(turn, core, s);
+    a->is_explicit = true;
+    if (!a->in_cooldown) {
+        report_change(turn, core, s);
     }
     edge_session_queue_ack(core, s);
 }
 
 void edge_activity_attach(const mesh_turn *turn, edge_session *s, Mesh__Attach *attach)
 {
-    attach->activity = s->activity.told = s->activity.now;
-    attach->active = s->active_sent = edge_session_looks(s);
+    attach->activity = s->activity.reported = s->activity.now;
+    attach->active = s->active_sent = edge_session_is_active(s);
     attach->idle_ms = idle_ms(turn, s);
 }
 
 void edge_activity_forget(edge_core *core, edge_session *s)
 {
-    if (s->activity.rests) {
-        s->activity.rests = false;
-        TAILQ_REMOVE(&core->resting, s, activity.resting);
+    if (s->activity.in_cooldown) {
+        s->activity.in_cooldown = false;
+        TAILQ_REMOVE(&core->activity_cooldown, s, activity.cooldown);
     }
 }
 
@@ -83,16 +83,17 @@ void edge_activity_end(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
     edge_activity_forget(core, s);
     if (s->close_code == EDGE_CLOSE_SILENT && s->router != MESH_NO_PEER) {
-        tell(turn, core, s, MESH__ACTIVITY_STATE__ACTIVITY_NONE, (uint64_t)(turn->now.mono - s->client_seen_at));
+        report(turn, core, s, MESH__ACTIVITY_STATE__ACTIVITY_NONE, (uint64_t)(turn->now.mono - s->client_seen_at));
     }
 }
 
 mesh_ms edge_activity_turn(const mesh_turn *turn, edge_core *core)
 {
     edge_session *s;
-    while ((s = TAILQ_FIRST(&core->resting)) != NULL && s->activity.told_at + EDGE_ACTIVITY_MS <= turn->now.mono) {
+    while ((s = TAILQ_FIRST(&core->activity_cooldown)) != NULL &&
+           s->activity.reported_at + EDGE_ACTIVITY_MS <= turn->now.mono) {
         edge_activity_forget(core, s);
-        tell_change(turn, core, s);
+        report_change(turn, core, s);
     }
-    return s != NULL ? s->activity.told_at + EDGE_ACTIVITY_MS : MESH_NEVER;
+    return s != NULL ? s->activity.reported_at + EDGE_ACTIVITY_MS : MESH_NEVER;
 }

@@ -13,19 +13,19 @@
 #include "edge/upstream/upstream.h"
 #include "mesh/alloc.h"
 
-enum { SAY_FOCUS = 1, SAY_TYPING = 2, SAY_OFF = 4 };
+enum { SEND_FOCUS = 1, SEND_TYPING = 2, SEND_OFF = 4 };
 
 void edge_focus_init(edge_core *core)
 {
     edge_focuses *all = core->focuses = mesh_alloc(sizeof *all);
     TAILQ_INIT(&all->all);
     TAILQ_INIT(&all->queue);
-    TAILQ_INIT(&all->telling);
+    TAILQ_INIT(&all->notify_queue);
 }
 
 static void destroy(edge_focuses *all, edge_focus *f)
 {
-    if (f->say != 0) {
+    if (f->to_send != 0) {
         TAILQ_REMOVE(&all->queue, f, queue);
     }
     TAILQ_REMOVE(&all->all, f, all);
@@ -41,12 +41,12 @@ void edge_focus_fini(edge_core *core)
     free(all);
 }
 
-static void say(edge_core *core, edge_focus *f, unsigned what)
+static void enqueue(edge_core *core, edge_focus *f, unsigned what)
 {
-    if (f->say == 0) {
+    if (f->to_send == 0) {
         TAILQ_INSERT_TAIL(&core->focuses->queue, f, queue);
     }
-    f->say |= what;
+    f->to_send |= what;
 }
 
 /* ---- client requests ---- */
@@ -81,8 +81,8 @@ static edge_focus *add(edge_core *core, edge_session *s, const char *chat)
 void edge_focus_drop_hints(edge_core *core, edge_focus *f)
 {
     if (f->has_hints) {
-        TAILQ_REMOVE(&core->focuses->telling, f, telling);
-        core->focuses->n_telling--;
+        TAILQ_REMOVE(&core->focuses->notify_queue, f, notify_queue);
+        core->focuses->n_notify--;
         f->has_hints = false;
     }
     for (int i = 0; i < EDGE_HINT_KINDS; i++) {
@@ -100,7 +100,7 @@ static void end(edge_core *core, edge_focus *f)
     if (f->router == MESH_NO_PEER) {
         destroy(core->focuses, f); /* no router has the subscription */
     } else {
-        say(core, f, SAY_OFF);
+        enqueue(core, f, SEND_OFF);
     }
 }
 
@@ -112,13 +112,13 @@ void edge_focus_forget(edge_core *core, edge_session *s)
 }
 
 /* A focus causes a store read, so it is charged to the rate limit like a request. */
-static bool pay(const edge_ctx *ctx, char *chat)
+static bool charge(const edge_ctx *ctx, char *chat)
 {
     Mesh__Focus to = MESH__FOCUS__INIT;
     to.chat = chat;
     MESH_MSG(msg, FOCUS, focus, &to);
     uint32_t after_ms;
-    bool paid = edge_rate_user_pay(ctx->turn, ctx->core, ctx->session, &msg, &after_ms);
+    bool paid = edge_rate_user_charge(ctx->turn, ctx->core, ctx->session, &msg, &after_ms);
     if (!paid) {
         edge_rate_user_refuse(ctx->turn, ctx->core, ctx->session, ctx->id, EDGE_TOKEN_BUCKET_REQUEST, after_ms);
     }
@@ -132,7 +132,7 @@ void edge_focus_take(const edge_ctx *ctx, const Client__Focus *focus)
         edge_upstream_invalid(ctx, "chat: must be a valid ID");
         return;
     }
-    if (!focus->off && !pay(ctx, chat)) {
+    if (!focus->off && !charge(ctx, chat)) {
         return;
     }
     edge_focus *f = edge_focus_find(ctx->session, chat);
@@ -146,7 +146,7 @@ void edge_focus_take(const edge_ctx *ctx, const Client__Focus *focus)
         if (TAILQ_EMPTY(&ctx->core->focuses->all)) {
             edge_hint_source_begin(ctx->core, ctx->turn->now);
         }
-        say(ctx->core, add(ctx->core, ctx->session, chat), SAY_FOCUS);
+        enqueue(ctx->core, add(ctx->core, ctx->session, chat), SEND_FOCUS);
     }
     edge_ctx_done(ctx);
 }
@@ -161,7 +161,7 @@ void edge_focus_typing(const edge_ctx *ctx, const Client__Typing *typing)
         return;
     }
     f->typing = !typing->off;
-    say(ctx->core, f, SAY_TYPING);
+    enqueue(ctx->core, f, SEND_TYPING);
     edge_ctx_done(ctx);
 }
 
@@ -186,7 +186,7 @@ void edge_focus_entry(edge_core *core, edge_session *s, const Mesh__Entry *entry
             f->removed = out;
             f->shown = false;
             edge_focus_drop_hints(core, f);
-            say(core, f, SAY_FOCUS); /* the router verifies the membership with the store */
+            enqueue(core, f, SEND_FOCUS); /* the router verifies the membership with the store */
         }
     }
 }
@@ -207,16 +207,16 @@ void edge_focus_owners(edge_core *core)
 {
     for (edge_focus *f = TAILQ_FIRST(&core->focuses->all); f != NULL; f = TAILQ_NEXT(f, all)) {
         if (edge_pending_router(core, f->chat) != f->router) {
-            say(core, f, SAY_FOCUS);
+            enqueue(core, f, SEND_FOCUS);
         }
     }
 }
 
-void edge_focus_again(edge_core *core, mesh_peer router)
+void edge_focus_resubscribe(edge_core *core, mesh_peer router)
 {
     for (edge_focus *f = TAILQ_FIRST(&core->focuses->all); f != NULL; f = TAILQ_NEXT(f, all)) {
         if (f->router == router) {
-            say(core, f, SAY_FOCUS);
+            enqueue(core, f, SEND_FOCUS);
         }
     }
 }
@@ -246,17 +246,17 @@ static void put_typing(const mesh_turn *turn, edge_core *core, const edge_focus 
 }
 
 /* Sends the queued messages of f to the chat's router. If none is up, edge_focus_owners resubscribes later. */
-static void tell(const mesh_turn *turn, edge_core *core, edge_focus *f)
+static void send_queued(const mesh_turn *turn, edge_core *core, edge_focus *f)
 {
     mesh_peer owner = edge_pending_router(core, f->chat);
-    unsigned what = f->say;
+    unsigned what = f->to_send;
     TAILQ_REMOVE(&core->focuses->queue, f, queue);
-    f->say = 0;
+    f->to_send = 0;
     f->router = owner;
-    if (owner != MESH_NO_PEER && (what & (SAY_FOCUS | SAY_OFF)) != 0) {
+    if (owner != MESH_NO_PEER && (what & (SEND_FOCUS | SEND_OFF)) != 0) {
         put_focus(turn, core, f);
     }
-    if (owner != MESH_NO_PEER && (what & SAY_TYPING) != 0 && f->session != NULL) {
+    if (owner != MESH_NO_PEER && (what & SEND_TYPING) != 0 && f->session != NULL) {
         put_typing(turn, core, f);
     }
     if (f->session == NULL) {
@@ -274,7 +274,7 @@ mesh_ms edge_focus_turn(const mesh_turn *turn, edge_core *core)
         return all->next;
     }
     for (unsigned n = 0; n < EDGE_FOCUS_PER_TICK && !TAILQ_EMPTY(&all->queue); n++) {
-        tell(turn, core, TAILQ_FIRST(&all->queue));
+        send_queued(turn, core, TAILQ_FIRST(&all->queue));
     }
     all->next = TAILQ_EMPTY(&all->queue) ? turn->now.mono : turn->now.mono + EDGE_FOCUS_TICK_MS;
     return TAILQ_EMPTY(&all->queue) ? MESH_NEVER : all->next;

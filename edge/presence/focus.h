@@ -21,13 +21,13 @@ typedef struct edge_focus {          /* one session's subscription to one chat *
     edge_session_id id;              /* session ID */
     const char *user;                /* stored after `chat` in the same allocation */
     mesh_peer router;                /* router that has the subscription, or MESH_NO_PEER */
-    unsigned say;                    /* SEND_* bits: messages to send to the router */
+    unsigned to_send;                /* SEND_* bits: messages to send to the router */
     bool typing;                     /* the client reports that its user is typing */
     bool shown;                      /* the client is showing a typing indicator */
     bool removed;                    /* the inbox shows that the user is no longer a member */
     mesh_buf hints[EDGE_HINT_KINDS]; /* encoded events for the client; empty if there is no update */
     bool has_hints;
-    TAILQ_ENTRY(edge_focus) telling; /* while has_hints */
+    TAILQ_ENTRY(edge_focus) notify_queue; /* while has_hints */
     TAILQ_ENTRY(edge_focus) of_session;
     TAILQ_ENTRY(edge_focus) all;
     TAILQ_ENTRY(edge_focus) queue; /* while `to_send` is not 0 */
@@ -38,10 +38,10 @@ TAILQ_HEAD(edge_focus_list, edge_focus);
 
 typedef struct edge_focuses { /* one per core */
     struct edge_focus_list all, queue;
-    struct edge_focus_list telling; /* focuses with hints to deliver: edge/presence/hints.c */
-    size_t n_telling;
-    edge_pacer portion; /* paces that list */
-    mesh_ms next;       /* when the next batch may be sent to routers */
+    struct edge_focus_list notify_queue; /* focuses with hints to deliver: edge/presence/hints.c */
+    size_t n_notify;
+    edge_pacer pacer; /* paces that list */
+    mesh_ms next;     /* when the next batch may be sent to routers */
 } edge_focuses;
 
 void edge_focus_init(edge_core *core);
@@ -61,7 +61,7 @@ void edge_focus_blocked(edge_core *core, edge_session *s, const char *person);
 
 /* ---- messages to routers ---- */
 void edge_focus_owners(edge_core *core);                         /* after a ring or link change */
-void edge_focus_again(edge_core *core, mesh_peer router);        /* resends all subscriptions of this router */
+void edge_focus_resubscribe(edge_core *core, mesh_peer router);  /* resends all subscriptions of this router */
 mesh_ms edge_focus_turn(const mesh_turn *turn, edge_core *core); /* returns the next deadline */
 
 #endif

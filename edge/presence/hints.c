@@ -14,32 +14,32 @@
 
 void edge_hints_up(edge_core *core, mesh_peer router, uint64_t boot, mesh_time now)
 {
-    core->sources[router] = (edge_hint_source){ .boot = boot,
-                                                .heard_at = now.mono,
-                                                .frame_at = now.mono,
-                                                .silent_ms = EDGE_HINTS_SILENT_MS,
-                                                .again_at = MESH_NEVER };
+    core->hint_sources[router] = (edge_hint_source){ .boot = boot,
+                                                     .heard_at = now.mono,
+                                                     .frame_at = now.mono,
+                                                     .silent_ms = EDGE_HINTS_SILENT_MS,
+                                                     .resubscribe_at = MESH_NEVER };
 }
 
 /* ---- to clients ---- */
 
 /* Stores the event for paced delivery, replacing an undelivered one of the same kind. */
-static void tell(edge_core *core, edge_focus *f, edge_hint_kind kind, const Client__Event *event)
+static void queue_hint(edge_core *core, edge_focus *f, edge_hint_kind kind, const Client__Event *event)
 {
     mesh_buf_clear(&f->hints[kind]);
     edge_codec_put_event(f->session->codec, event, &f->hints[kind]);
     if (!f->has_hints) {
         f->has_hints = true;
-        TAILQ_INSERT_TAIL(&core->focuses->telling, f, telling);
-        core->focuses->n_telling++;
+        TAILQ_INSERT_TAIL(&core->focuses->notify_queue, f, notify_queue);
+        core->focuses->n_notify++;
     }
 }
 
-static void tell_some(const mesh_turn *turn, edge_core *core)
+static void deliver_batch(const mesh_turn *turn, edge_core *core)
 {
-    size_t n = edge_pacer_take(&core->focuses->portion, core->focuses->n_telling, turn->now.mono);
+    size_t n = edge_pacer_take(&core->focuses->pacer, core->focuses->n_notify, turn->now.mono);
     edge_focus *f;
-    for (; n > 0 && (f = TAILQ_FIRST(&core->focuses->telling)) != NULL; n--) {
+    for (; n > 0 && (f = TAILQ_FIRST(&core->focuses->notify_queue)) != NULL; n--) {
         mesh_buf ready = { 0 };
         edge_session *s = f->session;
         for (int i = 0; i < EDGE_HINT_KINDS; i++) {
@@ -74,7 +74,7 @@ static void put_typing(const mesh_turn *turn, edge_core *core, edge_focus *f, co
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_TYPING;
     event.typing = &typing;
-    tell(core, f, EDGE_HINT_TYPING, &event);
+    queue_hint(core, f, EDGE_HINT_TYPING, &event);
 }
 
 static void put_read_by(edge_core *core, edge_focus *f, const Mesh__ReadBy *from)
@@ -86,11 +86,11 @@ static void put_read_by(edge_core *core, edge_focus *f, const Mesh__ReadBy *from
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_READ_BY;
     event.read_by = &read_by;
-    tell(core, f, EDGE_HINT_READ_BY, &event);
+    queue_hint(core, f, EDGE_HINT_READ_BY, &event);
 }
 
 /* Returns the session's focus on the chat, or NULL if the focus has ended or the client is too slow for hints. */
-static edge_focus *open_at(edge_core *core, edge_session_id id, const char *chat)
+static edge_focus *find_subscriber(edge_core *core, edge_session_id id, const char *chat)
 {
     const edge_session *s = edge_session_find(core, id);
     edge_focus *f = s != NULL ? edge_focus_find(s, chat) : NULL;
@@ -109,7 +109,7 @@ static void forward(const mesh_turn *turn, edge_core *core, const Mesh__Hints *h
     for (size_t i = 0; i < hints->n_typing; i++) {
         const Mesh__TypingNow *now = hints->typing[i];
         for (size_t j = 0; j < now->n_to && now->n_sessions == now->n_users; j++) {
-            edge_focus *f = open_at(core, now->to[j], now->chat);
+            edge_focus *f = find_subscriber(core, now->to[j], now->chat);
             if (f != NULL) {
                 put_typing(turn, core, f, now);
             }
@@ -118,7 +118,7 @@ static void forward(const mesh_turn *turn, edge_core *core, const Mesh__Hints *h
     for (size_t i = 0; i < hints->n_read_by; i++) {
         const Mesh__ReadBy *read_by = hints->read_by[i];
         for (size_t j = 0; j < read_by->n_to; j++) {
-            edge_focus *f = open_at(core, read_by->to[j], read_by->chat);
+            edge_focus *f = find_subscriber(core, read_by->to[j], read_by->chat);
             if (f != NULL) {
                 put_read_by(core, f, read_by);
             }
@@ -141,20 +141,20 @@ static void end_typing(const mesh_turn *turn, edge_core *core, mesh_peer router)
 
 void edge_hints_down(const mesh_turn *turn, edge_core *core, mesh_peer router)
 {
-    core->sources[router] = (edge_hint_source){ .again_at = MESH_NEVER };
+    core->hint_sources[router] = (edge_hint_source){ .resubscribe_at = MESH_NEVER };
     end_typing(turn, core, router);
 }
 
-static void ask_again(const mesh_turn *turn, edge_hint_source *from)
+static void schedule_resubscribe(const mesh_turn *turn, edge_hint_source *from)
 {
-    if (from->again_at == MESH_NEVER) {
-        from->again_at = mesh_later(turn->now.mono, from->told_at + EDGE_HINTS_AGAIN_MS);
+    if (from->resubscribe_at == MESH_NEVER) {
+        from->resubscribe_at = mesh_later(turn->now.mono, from->resubscribed_at + EDGE_HINTS_AGAIN_MS);
     }
 }
 
 void edge_hints_take(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__Hints *hints)
 {
-    edge_hint_source *source = &core->sources[from];
+    edge_hint_source *source = &core->hint_sources[from];
     bool first = source->number == 0;
     if (source->boot == 0 || hints->boot != source->boot || hints->number <= source->number) {
         mesh_stats_add(core->stats, EDGE_METRIC_HINTS_LATE, 1);
@@ -163,10 +163,10 @@ void edge_hints_take(const mesh_turn *turn, edge_core *core, mesh_peer from, con
     if (hints->number != (first ? hints->first : source->number + 1)) {
         mesh_stats_add(core->stats, EDGE_METRIC_HINTS_MISSED, 1);
         edge_watch_missed(core, from);
-        ask_again(turn, source);
+        schedule_resubscribe(turn, source);
     } else if (!first && hints->epoch != source->epoch) {
         edge_watch_missed(core, from);
-        ask_again(turn, source);
+        schedule_resubscribe(turn, source);
     }
     source->number = hints->number;
     source->epoch = hints->epoch;
@@ -189,14 +189,14 @@ static bool is_used(const edge_core *core, mesh_peer router)
 
 static void check_silence(const mesh_turn *turn, edge_core *core, mesh_peer router)
 {
-    edge_hint_source *source = &core->sources[router];
+    edge_hint_source *source = &core->hint_sources[router];
     source->heard_at = turn->now.mono;
     bool idle = edge_watch_uses(core, router) && turn->now.mono >= source->frame_at + EDGE_HINTS_IDLE_MS;
     if (is_used(core, router) || idle) {
         source->silent_ms = mesh_earlier(2 * source->silent_ms, EDGE_HINTS_SILENT_MAX_MS);
         end_typing(turn, core, router);
         edge_watch_missed(core, router);
-        ask_again(turn, source);
+        schedule_resubscribe(turn, source);
     }
 }
 
@@ -207,21 +207,21 @@ mesh_ms edge_hints_turn(const mesh_turn *turn, edge_core *core)
         return next; /* there are no subscriptions */
     }
     for (mesh_peer i = 0; i < mesh_conf_nodes(core->conf); i++) {
-        edge_hint_source *source = &core->sources[i];
+        edge_hint_source *source = &core->hint_sources[i];
         if (source->boot == 0) {
             continue;
         }
         if (turn->now.mono >= source->heard_at + source->silent_ms) {
             check_silence(turn, core, i);
         }
-        if (turn->now.mono >= source->again_at) {
-            source->again_at = MESH_NEVER;
-            source->told_at = turn->now.mono;
-            edge_focus_again(core, i);
-            edge_watch_again(core);
+        if (turn->now.mono >= source->resubscribe_at) {
+            source->resubscribe_at = MESH_NEVER;
+            source->resubscribed_at = turn->now.mono;
+            edge_focus_resubscribe(core, i);
+            edge_watch_resubscribe(core);
         }
-        next = mesh_earlier(next, mesh_earlier(source->again_at, source->heard_at + source->silent_ms));
+        next = mesh_earlier(next, mesh_earlier(source->resubscribe_at, source->heard_at + source->silent_ms));
     }
-    tell_some(turn, core);
-    return core->focuses->n_telling == 0 ? next : mesh_earlier(next, core->focuses->portion.next);
+    deliver_batch(turn, core);
+    return core->focuses->n_notify == 0 ? next : mesh_earlier(next, core->focuses->pacer.next);
 }

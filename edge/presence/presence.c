@@ -16,54 +16,54 @@
 
 /* Returns the PRESENCE_MAY_* bits for a subscriber. A user who hides their own last seen time does not see that of
  * others. */
-static unsigned may_of(edge_look *look)
+static unsigned may_of(edge_subscription *sub)
 {
-    bool hides = edge_watch_of(look)->session->hides_last_seen;
-    return look->may & (hides ? (unsigned)PRESENCE_MAY_ONLINE : (unsigned)PRESENCE_MAY_ALL);
+    bool hides = edge_watch_of(sub)->session->hides_last_seen;
+    return sub->may & (hides ? (unsigned)PRESENCE_MAY_ONLINE : (unsigned)PRESENCE_MAY_ALL);
 }
 
-static bool is_sayable(const edge_core *core, const edge_look *look)
+static bool is_reportable(const edge_core *core, const edge_subscription *sub)
 {
-    bool visible = (look->may & PRESENCE_MAY_ONLINE) != 0;
-    bool heard = look->may == 0 || (look->person->heard && (!visible || look->person->state != 0));
-    return heard && edge_watch_knows(core, look);
+    bool visible = (sub->may & PRESENCE_MAY_ONLINE) != 0;
+    bool has_presence = sub->may == 0 || (sub->person->has_presence && (!visible || sub->person->state != 0));
+    return has_presence && edge_watch_has_permissions(core, sub);
 }
 
 /* Queues the watch list for paced delivery. */
-static void tell_later(edge_core *core, edge_watch *watch)
+static void queue_notify(edge_core *core, edge_watch *watch)
 {
-    watch->tells = true;
-    TAILQ_INSERT_TAIL(&core->watches->telling, watch, telling);
-    core->watches->n_telling++;
+    watch->notify_queued = true;
+    TAILQ_INSERT_TAIL(&core->watches->notify_queue, watch, notify_queue);
+    core->watches->n_notify++;
 }
 
-static void add_news(edge_core *core, edge_look *look)
+static void mark_changed(edge_core *core, edge_subscription *sub)
 {
-    edge_watch *watch = edge_watch_of(look);
-    if (!is_sayable(core, look)) {
+    edge_watch *watch = edge_watch_of(sub);
+    if (!is_reportable(core, sub)) {
         return;
     }
-    look->news = true;
-    if (!watch->tells && !watch->slow) {
-        tell_later(core, watch);
+    sub->changed = true;
+    if (!watch->notify_queued && !watch->slow) {
+        queue_notify(core, watch);
     }
 }
 
 /* Fills `now` with the user's presence as this subscriber may see it. */
-static void put_person(const edge_core *core, edge_look *look, Client__PersonNow *now)
+static void put_person(const edge_core *core, edge_subscription *sub, Client__PersonNow *now)
 {
-    const edge_person *person = look->person;
-    unsigned may = may_of(look);
+    const edge_watched_user *person = sub->person;
+    unsigned may = may_of(sub);
     client__person_now__init(now);
     now->user = edge_client_event_bare(person->id);
     now->state = CLIENT__PRESENCE_STATE__PRESENCE_STATE_OFFLINE;
     if ((may & PRESENCE_MAY_ONLINE) != 0) {
         now->state = (Client__PresenceState)person->state;
         now->since_ms = person->since_s * UINT64_C(1000);
-        const edge_words *words = edge_watch_words(core, person);
-        if (words != NULL) {
-            now->text = (char *)(uintptr_t)words->text;
-            now->until_ms = words->until_ms;
+        const edge_status_message *status = edge_watch_status(core, person);
+        if (status != NULL) {
+            now->text = (char *)(uintptr_t)status->text;
+            now->until_ms = status->until_ms;
         }
     }
     if ((may & PRESENCE_MAY_LAST_SEEN) != 0 && now->state == CLIENT__PRESENCE_STATE__PRESENCE_STATE_OFFLINE) {
@@ -78,13 +78,13 @@ static void put_presence(const mesh_turn *turn, edge_core *core, edge_watch *wat
     Client__Presence presence = CLIENT__PRESENCE__INIT;
     presence.users = mesh_arena_alloc(turn->arena, (watch->n + 1u) * sizeof *presence.users);
     for (unsigned i = 0; i < watch->n; i++) {
-        edge_look *look = &watch->looks[i];
-        if (is_sayable(core, look) && (look->news || all)) {
-            look->told = true;
-            put_person(core, look, &people[i]);
+        edge_subscription *sub = &watch->subs[i];
+        if (is_reportable(core, sub) && (sub->changed || all)) {
+            sub->delivered = true;
+            put_person(core, sub, &people[i]);
             presence.users[presence.n_users++] = &people[i];
         }
-        look->news = false;
+        sub->changed = false;
     }
     Client__Event event = CLIENT__EVENT__INIT;
     event.id = id;
@@ -108,42 +108,42 @@ void edge_presence_watch(const edge_ctx *ctx, const Client__Watch *watch)
 void edge_presence_hides(edge_core *core, edge_session *s)
 {
     for (unsigned i = 0; s->watch != NULL && i < s->watch->n; i++) {
-        if ((s->watch->looks[i].may & PRESENCE_MAY_LAST_SEEN) != 0) {
-            add_news(core, &s->watch->looks[i]);
+        if ((s->watch->subs[i].may & PRESENCE_MAY_LAST_SEEN) != 0) {
+            mark_changed(core, &s->watch->subs[i]);
         }
     }
 }
 
-void edge_presence_go_on(edge_core *core, edge_session *s)
+void edge_presence_resume(edge_core *core, edge_session *s)
 {
     if (s->watch != NULL && s->watch->slow && edge_sendq_size(&s->queue) <= EDGE_HINTS_QUEUE_MAX) {
         s->watch->slow = false;
-        tell_later(core, s->watch);
+        queue_notify(core, s->watch);
     }
 }
 
 mesh_ms edge_presence_turn(const mesh_turn *turn, edge_core *core)
 {
     edge_watch *watch;
-    size_t n = edge_pacer_take(&core->watches->portion, core->watches->n_telling, turn->now.mono);
-    for (; n > 0 && (watch = TAILQ_FIRST(&core->watches->telling)) != NULL; n--) {
-        edge_watch_untell(core, watch);
+    size_t n = edge_pacer_take(&core->watches->pacer, core->watches->n_notify, turn->now.mono);
+    for (; n > 0 && (watch = TAILQ_FIRST(&core->watches->notify_queue)) != NULL; n--) {
+        edge_watch_cancel_notify(core, watch);
         watch->slow = edge_sendq_size(&watch->session->queue) > EDGE_HINTS_QUEUE_MAX;
-        if (!watch->slow) { /* otherwise edge_presence_go_on queues it again */
+        if (!watch->slow) { /* otherwise edge_presence_resume queues it again */
             put_presence(turn, core, watch, 0, false);
         }
     }
-    return core->watches->n_telling == 0 ? MESH_NEVER : core->watches->portion.next;
+    return core->watches->n_notify == 0 ? MESH_NEVER : core->watches->pacer.next;
 }
 
 /* ---- from routers ---- */
 
-static bool is_of(const edge_core *core, const edge_person *person, mesh_peer router)
+static bool is_of(const edge_core *core, const edge_watched_user *person, mesh_peer router)
 {
     return core->watches->slots[person->slot].router == router;
 }
 
-static void take_may_know(edge_core *core, mesh_peer from, const Mesh__MayKnow *answer)
+static void apply_permissions(edge_core *core, mesh_peer from, const Mesh__MayKnow *answer)
 {
     const edge_session *s = edge_session_find(core, answer->session);
     edge_watch *watch = s != NULL ? s->watch : NULL;
@@ -151,62 +151,63 @@ static void take_may_know(edge_core *core, mesh_peer from, const Mesh__MayKnow *
         return; /* the response is for a list that has since been replaced */
     }
     for (size_t i = 0; i < answer->places.len; i++) {
-        edge_look *look = answer->places.data[i] < watch->n ? &watch->looks[answer->places.data[i]] : NULL;
-        if (look == NULL || !is_of(core, look->person, from)) {
+        edge_subscription *sub = answer->places.data[i] < watch->n ? &watch->subs[answer->places.data[i]] : NULL;
+        if (sub == NULL || !is_of(core, sub->person, from)) {
             continue;
         }
-        bool same = look->told && look->may == answer->may.data[i];
-        look->known = core->watches->slots[look->person->slot].round;
-        look->may = answer->may.data[i] & PRESENCE_MAY_ALL;
-        look->person->may = (look->person->may | look->may) & PRESENCE_MAY_ALL;
+        bool same = sub->delivered && sub->may == answer->may.data[i];
+        sub->known_round = core->watches->slots[sub->person->slot].round;
+        sub->may = answer->may.data[i] & PRESENCE_MAY_ALL;
+        sub->person->may = (sub->person->may | sub->may) & PRESENCE_MAY_ALL;
         if (!same) {
-            look->told = false; /* stays false even if the response becomes stale before delivery */
-            add_news(core, look);
+            sub->delivered = false; /* stays false even if the response becomes stale before delivery */
+            mark_changed(core, sub);
         }
     }
 }
 
 /* The user's visibility rules have changed, so the permissions of all subscribers are requested again. */
-static void take_again(edge_core *core, mesh_peer from, const char *id)
+static void invalidate_permissions(edge_core *core, mesh_peer from, const char *id)
 {
-    edge_person *person = edge_watch_find(core, id);
+    edge_watched_user *person = edge_watch_find(core, id);
     if (person == NULL || !is_of(core, person, from)) {
         return;
     }
     person->may = 0;
-    for (edge_look *look = edge_watch_newest(core, person); look != NULL; look = edge_watch_older(core, look)) {
-        edge_watch_ask(core, look);
+    for (edge_subscription *sub = edge_watch_newest(core, person); sub != NULL; sub = edge_watch_older(core, sub)) {
+        edge_watch_request_permissions(core, sub);
     }
 }
 
-static bool are_same(const edge_words *words, const Mesh__PersonNow *now)
+static bool are_same(const edge_status_message *status, const Mesh__PersonNow *now)
 {
-    return words == NULL ? now->text[0] == '\0'
-                         : words->until_ms == now->until_ms && strcmp(words->text, now->text) == 0;
+    return status == NULL ? now->text[0] == '\0'
+                          : status->until_ms == now->until_ms && strcmp(status->text, now->text) == 0;
 }
 
 /* Stores the new presence. Returns the PRESENCE_MAY_* bits of the parts that have changed. */
-static unsigned update(edge_core *core, edge_person *person, const Mesh__PersonNow *now)
+static unsigned update(edge_core *core, edge_watched_user *person, const Mesh__PersonNow *now)
 {
-    bool same_words = are_same(edge_watch_words(core, person), now);
-    bool same = person->state == now->state && person->since_s == now->since_ms / 1000 && same_words;
+    bool same_status = are_same(edge_watch_status(core, person), now);
+    bool same = person->state == now->state && person->since_s == now->since_ms / 1000 && same_status;
     unsigned changed =
-        !person->heard ? (unsigned)PRESENCE_MAY_ALL
-                       : (same ? 0u : (unsigned)PRESENCE_MAY_ONLINE) |
-                             (person->last_seen_s == now->last_seen_ms / 1000 ? 0u : (unsigned)PRESENCE_MAY_LAST_SEEN);
-    person->heard = true;
+        !person->has_presence
+            ? (unsigned)PRESENCE_MAY_ALL
+            : (same ? 0u : (unsigned)PRESENCE_MAY_ONLINE) |
+                  (person->last_seen_s == now->last_seen_ms / 1000 ? 0u : (unsigned)PRESENCE_MAY_LAST_SEEN);
+    person->has_presence = true;
     person->state = now->state & 0xfu;
     person->since_s = (uint32_t)(now->since_ms / 1000);
     person->last_seen_s = (uint32_t)(now->last_seen_ms / 1000);
-    if (!same_words) {
-        edge_watch_say(core, person, now->text, now->until_ms);
+    if (!same_status) {
+        edge_watch_set_status(core, person, now->text, now->until_ms);
     }
     return changed;
 }
 
-static void take_person(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__PersonNow *now)
+static void apply_presence(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__PersonNow *now)
 {
-    edge_person *person = edge_watch_find(core, now->user);
+    edge_watched_user *person = edge_watch_find(core, now->user);
     if (person == NULL) {
         edge_watch_stray(turn, core, from, now->user);
         return;
@@ -215,10 +216,10 @@ static void take_person(const mesh_turn *turn, edge_core *core, mesh_peer from, 
         return;
     }
     unsigned changed = update(core, person, now);
-    for (edge_look *look = edge_watch_newest(core, person); look != NULL; look = edge_watch_older(core, look)) {
-        look->told = look->told && (changed & may_of(look)) == 0;
-        if (!look->told) {
-            add_news(core, look);
+    for (edge_subscription *sub = edge_watch_newest(core, person); sub != NULL; sub = edge_watch_older(core, sub)) {
+        sub->delivered = sub->delivered && (changed & may_of(sub)) == 0;
+        if (!sub->delivered) {
+            mark_changed(core, sub);
         }
     }
     person->may |= now->state != 0 ? PRESENCE_MAY_ONLINE : 0;
@@ -232,12 +233,12 @@ void edge_presence_take(const mesh_turn *turn, edge_core *core, mesh_peer from, 
         return;
     }
     for (size_t i = 0; i < hints->n_may_know; i++) {
-        take_may_know(core, from, hints->may_know[i]);
+        apply_permissions(core, from, hints->may_know[i]);
     }
     for (size_t i = 0; i < hints->n_again; i++) {
-        take_again(core, from, hints->again[i]);
+        invalidate_permissions(core, from, hints->again[i]);
     }
     for (size_t i = 0; i < hints->n_people; i++) {
-        take_person(turn, core, from, hints->people[i]);
+        apply_presence(turn, core, from, hints->people[i]);
     }
 }

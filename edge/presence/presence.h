@@ -11,7 +11,7 @@
 
 void edge_presence_take(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__Hints *hints);
 void edge_presence_hides(edge_core *core, edge_session *s);         /* s->hides_last_seen has changed */
-void edge_presence_go_on(edge_core *core, edge_session *s);         /* part of the send queue was written */
+void edge_presence_resume(edge_core *core, edge_session *s);        /* part of the send queue was written */
 mesh_ms edge_presence_turn(const mesh_turn *turn, edge_core *core); /* returns the next deadline */
 
 #endif

@@ -16,54 +16,54 @@
 #include "mesh/fault.h"
 #include "mesh/num.h"
 
-void edge_watch_untell(edge_core *core, edge_watch *watch)
+void edge_watch_cancel_notify(edge_core *core, edge_watch *watch)
 {
-    if (watch->tells) {
-        watch->tells = false;
-        TAILQ_REMOVE(&core->watches->telling, watch, telling);
-        core->watches->n_telling--;
+    if (watch->notify_queued) {
+        watch->notify_queued = false;
+        TAILQ_REMOVE(&core->watches->notify_queue, watch, notify_queue);
+        core->watches->n_notify--;
     }
 }
 
 void edge_watch_init(edge_core *core)
 {
     edge_watches *all = core->watches = mesh_alloc(sizeof *all);
-    TAILQ_INIT(&all->asking);
-    TAILQ_INIT(&all->telling);
+    TAILQ_INIT(&all->subscribe_queue);
+    TAILQ_INIT(&all->notify_queue);
     if (mesh_conf_int(core->conf, "cluster.presence") == 0) {
         return;
     }
-    all->people = presence_index_new(mesh_conf_hash_key(core->conf), offsetof(edge_person, id));
-    all->words = mesh_table_new(mesh_conf_hash_key(core->conf));
+    all->people = presence_index_new(mesh_conf_hash_key(core->conf), offsetof(edge_watched_user, id));
+    all->statuses = mesh_table_new(mesh_conf_hash_key(core->conf));
     all->slots = mesh_alloc(MESH_SLOTS * sizeof *all->slots);
     for (size_t i = 0; i < MESH_SLOTS; i++) {
         all->slots[i] = (edge_watch_slot){ .router = MESH_NO_PEER, .round = 1 };
     }
 }
 
-edge_person *edge_watch_find(const edge_core *core, const char *id)
+edge_watched_user *edge_watch_find(const edge_core *core, const char *id)
 {
-    return (edge_person *)(void *)presence_index_get(core->watches->people, id);
+    return (edge_watched_user *)(void *)presence_index_get(core->watches->people, id);
 }
 
-edge_watch *edge_watch_of(edge_look *look)
+edge_watch *edge_watch_of(edge_subscription *sub)
 {
-    return (edge_watch *)(void *)((char *)(look - look->place) - offsetof(edge_watch, looks));
+    return (edge_watch *)(void *)((char *)(sub - sub->position) - offsetof(edge_watch, subs));
 }
 
-bool edge_watch_knows(const edge_core *core, const edge_look *look)
+bool edge_watch_has_permissions(const edge_core *core, const edge_subscription *sub)
 {
-    return look->known == core->watches->slots[look->person->slot].round;
+    return sub->known_round == core->watches->slots[sub->person->slot].round;
 }
 
 /* ---- watched users ---- */
 
-static edge_person *find_or_add(edge_core *core, const char *id)
+static edge_watched_user *find_or_add(edge_core *core, const char *id)
 {
-    edge_person *person = edge_watch_find(core, id);
+    edge_watched_user *person = edge_watch_find(core, id);
     if (person == NULL) {
         size_t size = strlen(id) + 1;
-        person = mesh_alloc(mesh_max(offsetof(edge_person, id) + size, sizeof *person));
+        person = mesh_alloc(mesh_max(offsetof(edge_watched_user, id) + size, sizeof *person));
         memcpy(person->id, id, size);
         person->slot = mesh_ring_slot(core->ring, id);
         presence_index_put(core->watches->people, &person->item);
@@ -73,12 +73,12 @@ static edge_person *find_or_add(edge_core *core, const char *id)
     return person;
 }
 
-void edge_watch_remove(edge_core *core, edge_person *person)
+void edge_watch_remove(edge_core *core, edge_watched_user *person)
 {
     core->watches->slots[person->slot].people--;
     presence_index_remove(core->watches->people, &person->item);
     mesh_stats_set(core->stats, EDGE_METRIC_WATCHED, presence_index_size(core->watches->people));
-    edge_watch_say(core, person, "", 0);
+    edge_watch_set_status(core, person, "", 0);
     free(person);
 }
 
@@ -91,39 +91,39 @@ void edge_watch_fini(edge_core *core)
     }
     for (presence_item *next, *item = presence_index_next(all->people, NULL); item != NULL; item = next) {
         next = presence_index_next(all->people, item);
-        edge_watch_remove(core, (edge_person *)(void *)item);
+        edge_watch_remove(core, (edge_watched_user *)(void *)item);
     }
     presence_index_destroy(&all->people);
-    mesh_table_destroy(&all->words);
+    mesh_table_destroy(&all->statuses);
     free(all->lists);
     free(all->slots);
-    free(all->less);
+    free(all->downgrades);
     free(all);
 }
 
 /* ---- lists ---- */
 
-void edge_watch_ask(edge_core *core, edge_look *look)
+void edge_watch_request_permissions(edge_core *core, edge_subscription *sub)
 {
-    look->known = look->asked = 0;
-    edge_watch_queue(core, edge_watch_of(look));
+    sub->known_round = sub->requested_round = 0;
+    edge_watch_queue(core, edge_watch_of(sub));
 }
 
 /* Frees a watch list. Its users stay in the index until their routers have been sent the downgrade. */
 static void end(edge_core *core, edge_watch *watch)
 {
-    if (watch->asks) {
-        TAILQ_REMOVE(&core->watches->asking, watch, asking);
-        core->watches->n_asking--;
+    if (watch->subscribe_queued) {
+        TAILQ_REMOVE(&core->watches->subscribe_queue, watch, subscribe_queue);
+        core->watches->n_subscribe--;
     }
-    edge_watch_untell(core, watch);
+    edge_watch_cancel_notify(core, watch);
     for (unsigned i = 0; i < watch->n; i++) {
-        edge_watch_take_look(core, &watch->looks[i]);
+        edge_watch_unlink(core, &watch->subs[i]);
     }
     for (unsigned i = 0; i < watch->n; i++) {
-        edge_watch_check(core, watch->looks[i].person);
+        edge_watch_check(core, watch->subs[i].person);
     }
-    edge_watch_unnumber(core, watch);
+    edge_watch_free_index(core, watch);
     free(watch);
 }
 
@@ -136,22 +136,22 @@ void edge_watch_forget(edge_core *core, edge_session *s)
 }
 
 /* Whether the list that is being built already contains the user. If so, it holds the user's newest subscription. */
-static bool is_in(const edge_core *core, const edge_watch *watch, const edge_person *person)
+static bool is_in(const edge_core *core, const edge_watch *watch, const edge_watched_user *person)
 {
-    const edge_look *newest = edge_watch_newest(core, person);
-    return newest != NULL && newest >= watch->looks && newest < watch->looks + watch->n;
+    const edge_subscription *newest = edge_watch_newest(core, person);
+    return newest != NULL && newest >= watch->subs && newest < watch->subs + watch->n;
 }
 
 /* Copies permissions and delivery state from the old list for the users that are in both. */
 static void keep(const edge_core *core, const edge_watch *old, edge_watch *watch)
 {
     for (unsigned i = 0; old != NULL && i < old->n; i++) {
-        const edge_look *was = &old->looks[i];
+        const edge_subscription *was = &old->subs[i];
         if (is_in(core, watch, was->person)) {
-            edge_look *look = edge_watch_newest(core, was->person);
-            look->may = was->may;
-            look->known = was->known;
-            look->told = was->told;
+            edge_subscription *sub = edge_watch_newest(core, was->person);
+            sub->may = was->may;
+            sub->known_round = was->known_round;
+            sub->delivered = was->delivered;
         }
     }
 }
@@ -159,25 +159,25 @@ static void keep(const edge_core *core, const edge_watch *old, edge_watch *watch
 static void replace(edge_core *core, edge_session *s, char *const *ids, size_t n)
 {
     edge_watch *old = s->watch;
-    edge_watch *watch = mesh_alloc(sizeof *watch + n * sizeof *watch->looks);
+    edge_watch *watch = mesh_alloc(sizeof *watch + n * sizeof *watch->subs);
     watch->session = s;
     watch->number = old != NULL ? old->number + 1 : 1;
     watch->times = old != NULL ? old->times : 0;
     watch->period = old != NULL ? old->period : 0;
-    edge_watch_number(core, watch);
+    edge_watch_assign_index(core, watch);
     for (size_t i = 0; i < n; i++) {
-        edge_person *person = find_or_add(core, ids[i]);
+        edge_watched_user *person = find_or_add(core, ids[i]);
         if (!is_in(core, watch, person)) {
-            edge_look *look = &watch->looks[watch->n];
-            look->person = person;
-            look->place = (uint8_t)watch->n++;
-            edge_watch_put_look(core, look);
+            edge_subscription *sub = &watch->subs[watch->n];
+            sub->person = person;
+            sub->position = (uint8_t)watch->n++;
+            edge_watch_link(core, sub);
         }
     }
     keep(core, old, watch);
     for (unsigned i = 0; i < watch->n; i++) {
-        if (!edge_watch_knows(core, &watch->looks[i])) {
-            edge_watch_ask(core, &watch->looks[i]);
+        if (!edge_watch_has_permissions(core, &watch->subs[i])) {
+            edge_watch_request_permissions(core, &watch->subs[i]);
         }
     }
     s->watch = watch;

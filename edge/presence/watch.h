@@ -19,56 +19,57 @@
 #define EDGE_WATCH_PERIOD_MS 10000
 #define EDGE_WATCH_PER_TICK 256 /* lists sent to routers per tick */
 #define EDGE_WATCH_TICK_MS 20
-#define EDGE_WATCH_LESS_MS 250      /* interval between batches of downgrades */
-#define EDGE_WATCH_LESS 20000       /* users in one batch of downgrades */
-#define EDGE_WATCH_LISTS (1u << 24) /* maximum number of lists on one edge (asserted) */
+#define EDGE_WATCH_LESS_MS 250           /* interval between batches of downgrades */
+#define EDGE_WATCH_DOWNGRADE_BATCH 20000 /* users in one batch of downgrades */
+#define EDGE_WATCH_LISTS (1u << 24)      /* maximum number of lists on one edge (asserted) */
 
 /* Identifies a subscription by the index of its list and its position in that list; 0 means none. There are millions of
  * subscriptions, and this is half the size of a pointer. */
-typedef uint32_t edge_look_number;
+typedef uint32_t edge_subscription_number;
 
-typedef struct edge_person { /* a user with subscribers on this edge */
+typedef struct edge_watched_user { /* a user with subscribers on this edge */
     presence_item item;
-    edge_look_number newest; /* head of the list of subscriptions */
+    edge_subscription_number newest; /* head of the list of subscriptions */
     uint32_t since_s, last_seen_s;
     mesh_slot slot;
-    uint8_t state : 4; /* Mesh__PresenceState; NONE if unknown, or hidden from all subscribers here */
-    uint8_t may : 4;   /* PRESENCE_MAY_* bits that the router assumes for this edge */
-    bool heard : 1;    /* the router has sent the user's presence */
-    bool less_due : 1; /* listed in edge_watches.downgrades */
-    bool speaks : 1;   /* has a status message; see edge_watch_words */
+    uint8_t state : 4;      /* Mesh__PresenceState; NONE if unknown, or hidden from all subscribers here */
+    uint8_t may : 4;        /* PRESENCE_MAY_* bits that the router assumes for this edge */
+    bool has_presence : 1;  /* the router has sent the user's presence */
+    bool downgrade_due : 1; /* listed in edge_watches.downgrades */
+    bool has_status : 1;    /* has a status message; see edge_watch_status */
     char id[];
-} edge_person;
+} edge_watched_user;
 
-typedef struct edge_words { /* A status message. Few users have one, so it is stored outside edge_person. */
+typedef struct edge_status_message { /* A status message. Few users have one, so it is stored outside edge_watched_user.
+                                      */
     uint64_t until_ms;
     char text[];
-} edge_words;
+} edge_status_message;
 
-typedef struct edge_look { /* one session's subscription to one user */
-    edge_person *person;
-    edge_look_number older, newer; /* other subscriptions to the same user */
-    uint16_t known;                /* slot round in which the router reported `may`; 0: none */
-    uint16_t asked;                /* slot round in which `may` was requested */
-    uint8_t place;                 /* position in the watch list */
-    uint8_t may;                   /* PRESENCE_MAY_* bits: what the subscriber may see */
-    bool told;                     /* the client has received the current value */
-    bool news;                     /* an update must be sent to the client */
-} edge_look;
+typedef struct edge_subscription { /* one session's subscription to one user */
+    edge_watched_user *person;
+    edge_subscription_number older, newer; /* other subscriptions to the same user */
+    uint16_t known_round;                  /* slot round in which the router reported `may`; 0: none */
+    uint16_t requested_round;              /* slot round in which `may` was requested */
+    uint8_t position;                      /* position in the watch list */
+    uint8_t may;                           /* PRESENCE_MAY_* bits: what the subscriber may see */
+    bool delivered;                        /* the client has received the current value */
+    bool changed;                          /* an update must be sent to the client */
+} edge_subscription;
 
 typedef struct edge_watch { /* the watch list of one session */
     edge_session *session;
-    TAILQ_ENTRY(edge_watch) asking;  /* while subscribe_queued */
-    TAILQ_ENTRY(edge_watch) telling; /* while notify_queued */
-    uint32_t number;                 /* counts the session's lists, from 1 */
-    uint32_t at;                     /* index in edge_watches.lists */
+    TAILQ_ENTRY(edge_watch) subscribe_queue; /* while subscribe_queued */
+    TAILQ_ENTRY(edge_watch) notify_queue;    /* while notify_queued */
+    uint32_t number;                         /* counts the session's lists, from 1 */
+    uint32_t at;                             /* index in edge_watches.lists */
     uint16_t n;
-    bool asks, tells;
+    bool subscribe_queued, notify_queued;
     bool again; /* also request presence that the router has already sent */
     bool slow;  /* updates are deferred because the send queue is too long */
     uint8_t times;
     mesh_ms period; /* start of the rate limit period that `times` counts lists in */
-    edge_look looks[];
+    edge_subscription subs[];
 } edge_watch;
 
 TAILQ_HEAD(edge_watch_list, edge_watch);
@@ -89,16 +90,16 @@ typedef union edge_watch_place {
 
 typedef struct edge_watches { /* one per core; unused if presence is disabled */
     presence_index *people;
-    mesh_table *words;       /* edge_words by user ID */
+    mesh_table *statuses;    /* edge_status_message by user ID */
     edge_watch_place *lists; /* indexed from 1 */
     uint32_t n_lists, free_list;
     edge_watch_slot *slots;
-    struct edge_watch_list asking, telling;
-    size_t n_asking, n_telling, per_tick;
-    edge_person **less; /* users for whom a downgrade is due */
-    size_t n_less, cap_less;
-    mesh_ms next_ask, next_less;
-    edge_pacer portion; /* paces notify_queue */
+    struct edge_watch_list subscribe_queue, notify_queue;
+    size_t n_subscribe, n_notify, per_tick;
+    edge_watched_user **downgrades; /* users for whom a downgrade is due */
+    size_t n_downgrades, cap_downgrades;
+    mesh_ms next_subscribe, next_downgrade;
+    edge_pacer pacer; /* paces notify_queue */
 } edge_watches;
 
 void edge_watch_init(edge_core *core);
@@ -106,43 +107,44 @@ void edge_watch_fini(edge_core *core); /* all sessions must have been freed */
 
 /* Replaces the subscription list of the session. Responds with an error and returns false if the list is rejected. */
 bool edge_watch_take(const edge_ctx *ctx, const Client__Watch *watch);
-void edge_watch_forget(edge_core *core, edge_session *s);            /* removes the watch list of s */
-edge_person *edge_watch_find(const edge_core *core, const char *id); /* NULL if the user is not watched */
-void edge_watch_remove(edge_core *core, edge_person *person);        /* the user must have no subscribers */
-edge_watch *edge_watch_of(edge_look *look);
+void edge_watch_forget(edge_core *core, edge_session *s);                  /* removes the watch list of s */
+edge_watched_user *edge_watch_find(const edge_core *core, const char *id); /* NULL if the user is not watched */
+void edge_watch_remove(edge_core *core, edge_watched_user *person);        /* the user must have no subscribers */
+edge_watch *edge_watch_of(edge_subscription *sub);
 /* Whether sub->may is valid in the current round. */
-bool edge_watch_knows(const edge_core *core, const edge_look *look);
-void edge_watch_ask(edge_core *core, edge_look *look); /* requests the subscriber's permissions from the router */
+bool edge_watch_has_permissions(const edge_core *core, const edge_subscription *sub);
+void edge_watch_request_permissions(edge_core *core,
+                                    edge_subscription *sub); /* requests the subscriber's permissions from the router */
 /* Schedules a downgrade if the user has no subscribers, or if they may see less than the router assumes. */
-void edge_watch_check(edge_core *core, edge_person *person);
+void edge_watch_check(edge_core *core, edge_watched_user *person);
 
 /* ---- subscriber index and status messages: edge/presence/watch_index.c ---- */
 /* assigns the list's index; call before adding subscriptions */
-void edge_watch_number(edge_core *core, edge_watch *watch);
-void edge_watch_unnumber(edge_core *core, edge_watch *watch); /* frees the index; call after removing them */
+void edge_watch_assign_index(edge_core *core, edge_watch *watch);
+void edge_watch_free_index(edge_core *core, edge_watch *watch); /* frees the index; call after removing them */
 /* Returns the newest subscription to a user, or NULL. */
-edge_look *edge_watch_newest(const edge_core *core, const edge_person *person);
+edge_subscription *edge_watch_newest(const edge_core *core, const edge_watched_user *person);
 /* Returns the next older subscription to the same user, or NULL. */
-edge_look *edge_watch_older(const edge_core *core, const edge_look *look);
-void edge_watch_put_look(edge_core *core, edge_look *look);
-void edge_watch_take_look(edge_core *core, edge_look *look);
+edge_subscription *edge_watch_older(const edge_core *core, const edge_subscription *sub);
+void edge_watch_link(edge_core *core, edge_subscription *sub);
+void edge_watch_unlink(edge_core *core, edge_subscription *sub);
 /* Returns the user's status message, or NULL. */
-const edge_words *edge_watch_words(const edge_core *core, const edge_person *person);
+const edge_status_message *edge_watch_status(const edge_core *core, const edge_watched_user *person);
 /* Sets the user's status message; an empty text removes it. */
-void edge_watch_say(edge_core *core, edge_person *person, const char *text, uint64_t until_ms);
+void edge_watch_set_status(edge_core *core, edge_watched_user *person, const char *text, uint64_t until_ms);
 
 /* ---- messages to routers ---- */
 void edge_watch_queue(edge_core *core, edge_watch *watch); /* queues the list to be sent to routers */
 void edge_watch_owners(edge_core *core);                   /* after a ring or link change */
 /* a frame was lost: invalidates the router's permissions */
 void edge_watch_missed(edge_core *core, mesh_peer router);
-void edge_watch_again(edge_core *core);                        /* resubscribes wherever permissions are invalid */
+void edge_watch_resubscribe(edge_core *core);                  /* resubscribes wherever permissions are invalid */
 bool edge_watch_uses(const edge_core *core, mesh_peer router); /* whether this router owns a watched user */
 bool edge_watch_is_used(const edge_core *core);                /* whether any user is watched */
 /* Unsubscribes from a user whose presence the router sent although no session here watches them. */
 void edge_watch_stray(const mesh_turn *turn, edge_core *core, mesh_peer router, const char *id);
 mesh_ms edge_watch_turn(const mesh_turn *turn, edge_core *core); /* returns the next deadline */
 
-void edge_watch_untell(edge_core *core, edge_watch *watch); /* removes the list from notify_queue */
+void edge_watch_cancel_notify(edge_core *core, edge_watch *watch); /* removes the list from notify_queue */
 
 #endif

@@ -13,7 +13,7 @@ static_assert(EDGE_WATCH_MAX < PLACES, "every position must fit in a subscriptio
 
 /* ---- list indexes ---- */
 
-void edge_watch_number(edge_core *core, edge_watch *watch)
+void edge_watch_assign_index(edge_core *core, edge_watch *watch)
 {
     edge_watches *all = core->watches;
     if (all->free_list == 0) {
@@ -31,68 +31,68 @@ void edge_watch_number(edge_core *core, edge_watch *watch)
     all->lists[watch->at].watch = watch;
 }
 
-void edge_watch_unnumber(edge_core *core, edge_watch *watch)
+void edge_watch_free_index(edge_core *core, edge_watch *watch)
 {
     core->watches->lists[watch->at].next_free = core->watches->free_list;
     core->watches->free_list = watch->at;
 }
 
-static edge_look *look_of(const edge_core *core, edge_look_number number)
+static edge_subscription *subscription_of(const edge_core *core, edge_subscription_number number)
 {
-    return number == 0 ? NULL : &core->watches->lists[number / PLACES].watch->looks[number % PLACES];
+    return number == 0 ? NULL : &core->watches->lists[number / PLACES].watch->subs[number % PLACES];
 }
 
 /* ---- subscriptions ---- */
 
-edge_look *edge_watch_newest(const edge_core *core, const edge_person *person)
+edge_subscription *edge_watch_newest(const edge_core *core, const edge_watched_user *person)
 {
-    return look_of(core, person->newest);
+    return subscription_of(core, person->newest);
 }
 
-edge_look *edge_watch_older(const edge_core *core, const edge_look *look)
+edge_subscription *edge_watch_older(const edge_core *core, const edge_subscription *sub)
 {
-    return look_of(core, look->older);
+    return subscription_of(core, sub->older);
 }
 
-void edge_watch_put_look(edge_core *core, edge_look *look)
+void edge_watch_link(edge_core *core, edge_subscription *sub)
 {
-    edge_look *second = edge_watch_newest(core, look->person);
-    look->older = look->person->newest;
-    look->newer = 0;
-    look->person->newest = edge_watch_of(look)->at * PLACES + look->place;
+    edge_subscription *second = edge_watch_newest(core, sub->person);
+    sub->older = sub->person->newest;
+    sub->newer = 0;
+    sub->person->newest = edge_watch_of(sub)->at * PLACES + sub->position;
     if (second != NULL) {
-        second->newer = look->person->newest;
+        second->newer = sub->person->newest;
     }
 }
 
-void edge_watch_take_look(edge_core *core, edge_look *look)
+void edge_watch_unlink(edge_core *core, edge_subscription *sub)
 {
-    edge_look *older = look_of(core, look->older);
-    edge_look *newer = look_of(core, look->newer);
+    edge_subscription *older = subscription_of(core, sub->older);
+    edge_subscription *newer = subscription_of(core, sub->newer);
     if (older != NULL) {
-        older->newer = look->newer;
+        older->newer = sub->newer;
     }
-    *(newer != NULL ? &newer->older : &look->person->newest) = look->older;
+    *(newer != NULL ? &newer->older : &sub->person->newest) = sub->older;
 }
 
 /* ---- status messages ---- */
 
-const edge_words *edge_watch_words(const edge_core *core, const edge_person *person)
+const edge_status_message *edge_watch_status(const edge_core *core, const edge_watched_user *person)
 {
-    return person->speaks ? mesh_table_get(core->watches->words, mesh_table_str(person->id)) : NULL;
+    return person->has_status ? mesh_table_get(core->watches->statuses, mesh_table_str(person->id)) : NULL;
 }
 
-void edge_watch_say(edge_core *core, edge_person *person, const char *text, uint64_t until_ms)
+void edge_watch_set_status(edge_core *core, edge_watched_user *person, const char *text, uint64_t until_ms)
 {
-    if (person->speaks) {
-        free(mesh_table_remove(core->watches->words, mesh_table_str(person->id)));
+    if (person->has_status) {
+        free(mesh_table_remove(core->watches->statuses, mesh_table_str(person->id)));
     }
-    person->speaks = text[0] != '\0';
-    if (person->speaks) {
+    person->has_status = text[0] != '\0';
+    if (person->has_status) {
         size_t size = strlen(text) + 1;
-        edge_words *words = mesh_alloc(sizeof *words + size);
-        words->until_ms = until_ms;
-        memcpy(words->text, text, size);
-        mesh_table_put(core->watches->words, mesh_table_str(person->id), words);
+        edge_status_message *status = mesh_alloc(sizeof *status + size);
+        status->until_ms = until_ms;
+        memcpy(status->text, text, size);
+        mesh_table_put(core->watches->statuses, mesh_table_str(person->id), status);
     }
 }

@@ -10,37 +10,37 @@
 #include "mesh/num.h"
 #include "presence/permit.h"
 
-static mesh_peer router_of(const edge_core *core, const edge_person *person)
+static mesh_peer router_of(const edge_core *core, const edge_watched_user *person)
 {
     return core->watches->slots[person->slot].router;
 }
 
 /* The users in one Watch message to a router. A message either subscribes to them, unsubscribes from them, or lowers
  * the permissions for them. */
-typedef struct bundle {
+typedef struct watch_batch {
     Mesh__Watch watch;
     char *users[EDGE_WATCH_MAX];
     uint8_t bytes[EDGE_WATCH_MAX]; /* per user: list position, or remaining permissions */
     size_t n;
-} bundle;
+} watch_batch;
 
-static void add(bundle *to, const edge_person *person, unsigned byte)
+static void add(watch_batch *to, const edge_watched_user *person, unsigned byte)
 {
     to->bytes[to->n] = (uint8_t)byte;
     to->users[to->n++] = (char *)(uintptr_t)person->id;
 }
 
-static void put(const mesh_turn *turn, edge_core *core, mesh_peer router, bundle *what)
+static void put(const mesh_turn *turn, edge_core *core, mesh_peer router, watch_batch *batch)
 {
-    if (what->n > 0) {
-        what->watch.user = what->users[0];
-        what->watch.users = what->users + 1;
-        what->watch.n_users = what->n - 1;
-        MESH_MSG(msg, WATCH, watch, &what->watch);
-        edge_pending_stamp(core, &msg, what->watch.user);
+    if (batch->n > 0) {
+        batch->watch.user = batch->users[0];
+        batch->watch.users = batch->users + 1;
+        batch->watch.n_users = batch->n - 1;
+        MESH_MSG(msg, WATCH, watch, &batch->watch);
+        edge_pending_stamp(core, &msg, batch->watch.user);
         msg.trace = 0; /* not part of a traced request */
         mesh_out_put(turn->out, router, &msg);
-        what->n = 0;
+        batch->n = 0;
     }
 }
 
@@ -48,35 +48,35 @@ static void put(const mesh_turn *turn, edge_core *core, mesh_peer router, bundle
 
 /* Returns the union of the subscribers' permissions. A subscriber whose permissions are pending counts as having
  * all. */
-static unsigned may_of(const edge_core *core, const edge_person *person)
+static unsigned may_of(const edge_core *core, const edge_watched_user *person)
 {
     unsigned may = 0;
-    for (const edge_look *look = edge_watch_newest(core, person); look != NULL && may != PRESENCE_MAY_ALL;
-         look = edge_watch_older(core, look)) {
-        may |= edge_watch_knows(core, look) ? look->may : (unsigned)PRESENCE_MAY_ALL;
+    for (const edge_subscription *sub = edge_watch_newest(core, person); sub != NULL && may != PRESENCE_MAY_ALL;
+         sub = edge_watch_older(core, sub)) {
+        may |= edge_watch_has_permissions(core, sub) ? sub->may : (unsigned)PRESENCE_MAY_ALL;
     }
     return may;
 }
 
-void edge_watch_check(edge_core *core, edge_person *person)
+void edge_watch_check(edge_core *core, edge_watched_user *person)
 {
     edge_watches *all = core->watches;
     bool nobody = person->newest == 0;
-    if (person->less_due || (!nobody && (may_of(core, person) & person->may) == person->may)) {
+    if (person->downgrade_due || (!nobody && (may_of(core, person) & person->may) == person->may)) {
         return;
     }
-    if (all->n_less == all->cap_less) {
-        all->cap_less = all->cap_less * 2 + EDGE_WATCH_MAX;
-        all->less = mesh_realloc(all->less, all->cap_less * sizeof(edge_person *));
+    if (all->n_downgrades == all->cap_downgrades) {
+        all->cap_downgrades = all->cap_downgrades * 2 + EDGE_WATCH_MAX;
+        all->downgrades = mesh_realloc(all->downgrades, all->cap_downgrades * sizeof(edge_watched_user *));
     }
-    person->less_due = true;
-    all->less[all->n_less++] = person;
+    person->downgrade_due = true;
+    all->downgrades[all->n_downgrades++] = person;
 }
 
 /* Returns the router's open batch of unsubscriptions (if `nobody`) or of lowered permissions. */
-static bundle *bundle_of(const mesh_turn *turn, bundle **open, mesh_peer router, bool nobody)
+static watch_batch *batch_of(const mesh_turn *turn, watch_batch **open, mesh_peer router, bool nobody)
 {
-    bundle **at = &open[2u * router + nobody];
+    watch_batch **at = &open[2u * router + nobody];
     if (*at == NULL) {
         *at = mesh_arena_alloc(turn->arena, sizeof **at);
         mesh__watch__init(&(*at)->watch);
@@ -84,15 +84,15 @@ static bundle *bundle_of(const mesh_turn *turn, bundle **open, mesh_peer router,
     return *at;
 }
 
-static void send_less(const mesh_turn *turn, edge_core *core, mesh_peer router, bool nobody, bundle *less)
+static void send_downgrades(const mesh_turn *turn, edge_core *core, mesh_peer router, bool nobody, watch_batch *batch)
 {
     if (!nobody) {
-        less->watch.left = (ProtobufCBinaryData){ less->n, less->bytes };
+        batch->watch.left = (ProtobufCBinaryData){ batch->n, batch->bytes };
     }
-    put(turn, core, router, less);
+    put(turn, core, router, batch);
 }
 
-static void tell_less(const mesh_turn *turn, edge_core *core, bundle **open, edge_person *person)
+static void add_downgrade(const mesh_turn *turn, edge_core *core, watch_batch **open, edge_watched_user *person)
 {
     mesh_peer router = router_of(core, person);
     bool nobody = person->newest == 0;
@@ -101,41 +101,41 @@ static void tell_less(const mesh_turn *turn, edge_core *core, bundle **open, edg
         return; /* the router is down, or a new subscriber has made the downgrade unnecessary */
     }
     person->may &= (uint8_t)may & PRESENCE_MAY_ALL;
-    bundle *less = bundle_of(turn, open, router, nobody);
-    add(less, person, person->may);
-    if (less->n == EDGE_WATCH_MAX) {
-        send_less(turn, core, router, nobody, less);
+    watch_batch *batch = batch_of(turn, open, router, nobody);
+    add(batch, person, person->may);
+    if (batch->n == EDGE_WATCH_MAX) {
+        send_downgrades(turn, core, router, nobody, batch);
     }
 }
 
-static void tell_all_less(const mesh_turn *turn, edge_core *core)
+static void flush_downgrades(const mesh_turn *turn, edge_core *core)
 {
     edge_watches *all = core->watches;
     size_t routers = mesh_conf_nodes(core->conf);
-    size_t n = mesh_min(all->n_less, EDGE_WATCH_LESS);
-    bundle **open = mesh_arena_alloc(turn->arena, 2 * routers * sizeof(bundle *));
+    size_t n = mesh_min(all->n_downgrades, EDGE_WATCH_DOWNGRADE_BATCH);
+    watch_batch **open = mesh_arena_alloc(turn->arena, 2 * routers * sizeof(watch_batch *));
     for (size_t i = 0; i < n; i++) {
-        all->less[i]->less_due = false;
-        tell_less(turn, core, open, all->less[i]);
+        all->downgrades[i]->downgrade_due = false;
+        add_downgrade(turn, core, open, all->downgrades[i]);
     }
     for (size_t i = 0; i < 2 * routers; i++) {
         if (open[i] != NULL) {
-            send_less(turn, core, (mesh_peer)(i / 2), i % 2 != 0, open[i]);
+            send_downgrades(turn, core, (mesh_peer)(i / 2), i % 2 != 0, open[i]);
         }
     }
     for (size_t i = 0; i < n; i++) { /* free them only now, because the batches pointed to their IDs */
-        if (all->less[i]->newest == 0) {
-            edge_watch_remove(core, all->less[i]);
+        if (all->downgrades[i]->newest == 0) {
+            edge_watch_remove(core, all->downgrades[i]);
         }
     }
-    all->n_less -= n;
-    memmove(all->less, all->less + n, all->n_less * sizeof(edge_person *));
-    all->next_less = turn->now.mono + EDGE_WATCH_LESS_MS;
+    all->n_downgrades -= n;
+    memmove(all->downgrades, all->downgrades + n, all->n_downgrades * sizeof(edge_watched_user *));
+    all->next_downgrade = turn->now.mono + EDGE_WATCH_LESS_MS;
 }
 
 void edge_watch_stray(const mesh_turn *turn, edge_core *core, mesh_peer router, const char *id)
 {
-    bundle one = { .watch = MESH__WATCH__INIT, .users = { (char *)(uintptr_t)id }, .n = 1 };
+    watch_batch one = { .watch = MESH__WATCH__INIT, .users = { (char *)(uintptr_t)id }, .n = 1 };
     put(turn, core, router, &one);
 }
 
@@ -143,72 +143,73 @@ void edge_watch_stray(const mesh_turn *turn, edge_core *core, mesh_peer router, 
 
 void edge_watch_queue(edge_core *core, edge_watch *watch)
 {
-    if (!watch->asks) {
-        watch->asks = true;
-        TAILQ_INSERT_TAIL(&core->watches->asking, watch, asking);
-        core->watches->n_asking++;
+    if (!watch->subscribe_queued) {
+        watch->subscribe_queued = true;
+        TAILQ_INSERT_TAIL(&core->watches->subscribe_queue, watch, subscribe_queue);
+        core->watches->n_subscribe++;
     }
 }
 
 /* Returns the router to request this subscription from, or MESH_NO_PEER if no request is needed or possible. */
-static mesh_peer to_ask(const edge_core *core, const edge_look *look)
+static mesh_peer router_to_query(const edge_core *core, const edge_subscription *sub)
 {
-    const edge_watch_slot *slot = &core->watches->slots[look->person->slot];
-    return look->known != slot->round && look->asked != slot->round ? slot->router : MESH_NO_PEER;
+    const edge_watch_slot *slot = &core->watches->slots[sub->person->slot];
+    return sub->known_round != slot->round && sub->requested_round != slot->round ? slot->router : MESH_NO_PEER;
 }
 
 /* Sends each router the users of the list that it owns. Users without a router are sent when one comes up. */
-static void ask(const mesh_turn *turn, edge_core *core, edge_watch *watch)
+static void subscribe(const mesh_turn *turn, edge_core *core, edge_watch *watch)
 {
-    bundle *what = mesh_arena_alloc(turn->arena, sizeof *what);
+    watch_batch *batch = mesh_arena_alloc(turn->arena, sizeof *batch);
     char *watcher = watch->session->user;
-    mesh__watch__init(&what->watch);
-    what->watch.watchers = &watcher;
-    what->watch.n_watchers = 1;
-    what->watch.session = watch->session->id;
-    what->watch.number = watch->number;
-    what->watch.again = watch->again;
+    mesh__watch__init(&batch->watch);
+    batch->watch.watchers = &watcher;
+    batch->watch.n_watchers = 1;
+    batch->watch.session = watch->session->id;
+    batch->watch.number = watch->number;
+    batch->watch.again = watch->again;
     for (unsigned first = 0; first < watch->n; first++) {
-        mesh_peer router = to_ask(core, &watch->looks[first]);
+        mesh_peer router = router_to_query(core, &watch->subs[first]);
         for (unsigned i = first; i < watch->n && router != MESH_NO_PEER; i++) {
-            edge_look *look = &watch->looks[i];
-            if (to_ask(core, look) == router) {
-                look->asked = core->watches->slots[look->person->slot].round;
-                add(what, look->person, i);
+            edge_subscription *sub = &watch->subs[i];
+            if (router_to_query(core, sub) == router) {
+                sub->requested_round = core->watches->slots[sub->person->slot].round;
+                add(batch, sub->person, i);
             }
         }
-        what->watch.places = (ProtobufCBinaryData){ what->n, what->bytes };
-        mesh_stats_add(core->stats, EDGE_METRIC_WATCHES, what->n > 0);
-        put(turn, core, router, what);
+        batch->watch.places = (ProtobufCBinaryData){ batch->n, batch->bytes };
+        mesh_stats_add(core->stats, EDGE_METRIC_WATCHES, batch->n > 0);
+        put(turn, core, router, batch);
     }
     watch->again = false;
 }
 
-static void ask_some(const mesh_turn *turn, edge_core *core)
+static void subscribe_batch(const mesh_turn *turn, edge_core *core)
 {
     edge_watches *all = core->watches;
     edge_watch *watch;
-    for (size_t n = 0; n < all->per_tick && (watch = TAILQ_FIRST(&all->asking)) != NULL; n++) {
-        TAILQ_REMOVE(&all->asking, watch, asking);
-        all->n_asking--;
-        watch->asks = false;
-        ask(turn, core, watch);
+    for (size_t n = 0; n < all->per_tick && (watch = TAILQ_FIRST(&all->subscribe_queue)) != NULL; n++) {
+        TAILQ_REMOVE(&all->subscribe_queue, watch, subscribe_queue);
+        all->n_subscribe--;
+        watch->subscribe_queued = false;
+        subscribe(turn, core, watch);
     }
-    all->next_ask = turn->now.mono + EDGE_WATCH_TICK_MS;
+    all->next_subscribe = turn->now.mono + EDGE_WATCH_TICK_MS;
 }
 
 mesh_ms edge_watch_turn(const mesh_turn *turn, edge_core *core)
 {
     edge_watches *all = core->watches;
-    if (all->n_less > 0 && turn->now.mono >= all->next_less) {
-        tell_all_less(turn, core);
+    if (all->n_downgrades > 0 && turn->now.mono >= all->next_downgrade) {
+        flush_downgrades(turn, core);
     }
-    if (all->n_asking == 0) {
+    if (all->n_subscribe == 0) {
         all->per_tick = EDGE_WATCH_PER_TICK;
-    } else if (turn->now.mono >= all->next_ask) {
-        ask_some(turn, core);
+    } else if (turn->now.mono >= all->next_subscribe) {
+        subscribe_batch(turn, core);
     }
-    return mesh_earlier(all->n_less > 0 ? all->next_less : MESH_NEVER, all->n_asking > 0 ? all->next_ask : MESH_NEVER);
+    return mesh_earlier(all->n_downgrades > 0 ? all->next_downgrade : MESH_NEVER,
+                        all->n_subscribe > 0 ? all->next_subscribe : MESH_NEVER);
 }
 
 /* ---- router changes ---- */
@@ -242,7 +243,7 @@ void edge_watch_missed(edge_core *core, mesh_peer router)
     }
 }
 
-void edge_watch_again(edge_core *core)
+void edge_watch_resubscribe(edge_core *core)
 {
     edge_watches *all = core->watches;
     if (!edge_watch_is_used(core)) {
@@ -255,7 +256,7 @@ void edge_watch_again(edge_core *core)
         }
     }
     /* finish within one second */
-    all->per_tick = mesh_max(EDGE_WATCH_PER_TICK, all->n_asking * EDGE_WATCH_TICK_MS / 1000 + 1);
+    all->per_tick = mesh_max(EDGE_WATCH_PER_TICK, all->n_subscribe * EDGE_WATCH_TICK_MS / 1000 + 1);
 }
 
 void edge_watch_owners(edge_core *core)
@@ -272,6 +273,6 @@ void edge_watch_owners(edge_core *core)
         }
     }
     if (changed) {
-        edge_watch_again(core);
+        edge_watch_resubscribe(core);
     }
 }

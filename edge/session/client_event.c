@@ -142,7 +142,7 @@ static void put_more(mesh_arena *arena, const Mesh__Entry *entry, Client__Messag
 
 /* Converts a change to a placeholder entry without a kind, so that seq and inbox_seq have no gaps for a client that
  * does not get the change. */
-static void put_nothing(const Mesh__Entry *entry, Client__Message *out)
+static void put_placeholder(const Mesh__Entry *entry, Client__Message *out)
 {
     out->chat = edge_client_event_bare(entry->chat);
     out->seq = entry->seq;
@@ -157,7 +157,7 @@ void edge_client_event_message(mesh_arena *arena, const Mesh__Entry *from, edge_
 {
     if (form == EDGE_FORM_PLAIN && from->kind >= MESH__ENTRY_KIND__ENTRY_EDITED) {
         client__message__init(out);
-        put_nothing(from, out);
+        put_placeholder(from, out);
         return;
     }
     Mesh__Entry good = *from;

@@ -21,7 +21,7 @@
 #include "mesh/stats.h"
 #include "mesh/table.h"
 
-TAILQ_HEAD(edge_account_list, edge_rate_user);
+TAILQ_HEAD(edge_rate_user_list, edge_rate_user);
 
 struct edge_core {
     const mesh_conf *conf;
@@ -29,9 +29,9 @@ struct edge_core {
     mesh_peer self;
     const mesh_table *zones;        /* see edge_core_conf */
     const struct edge_media *media; /* NULL if file storage is disabled */
-    mesh_time calendar;             /* clock for file timestamps; if wall is 0, the edge's clock is used */
+    mesh_time media_clock;          /* clock for file timestamps; if wall is 0, the edge's clock is used */
     mesh_buf named;                 /* queue of edge_media_named: attachments to mark as in use */
-    mesh_buf files_told;            /* queue of edge_media_told: results of file usage queries */
+    mesh_buf file_use_results;      /* queue of edge_media_told: results of file usage queries */
     edge_jwt_keys *keys;
     edge_jwt_rules token_rules;
     edge_api_keys api_keys;
@@ -49,31 +49,31 @@ struct edge_core {
 
     mesh_table *sessions; /* by ID; the list `all` owns the sessions */
     struct edge_session_list all, ready, attach_queue, ack_queue;
-    struct edge_session_list web_ready; /* like `ready`, for HTTP sessions */
-    mesh_table *callers;                /* HTTP sessions, by the ID of their open request */
-    struct edge_session_list resting;   /* oldest first; see edge/presence/activity.h */
+    struct edge_session_list web_ready;         /* like `ready`, for HTTP sessions */
+    mesh_table *callers;                        /* HTTP sessions, by the ID of their open request */
+    struct edge_session_list activity_cooldown; /* oldest first; see edge/presence/activity.h */
     edge_timer_wheel wheel;
-    mesh_table *requests;               /* pending mesh requests, by correlation ID */
-    mesh_table *accounts;               /* rate limit state by user: edge/limit/rate_user.h */
-    struct edge_account_list idle;      /* rate limit state of users without a session */
-    struct edge_request_list waiting;   /* pending client requests, ordered by deadline */
-    struct edge_request_list attaching; /* pending attaches, ordered by deadline */
-    struct edge_load_shed *window;      /* limits the size of `waiting` per shard */
-    struct edge_focuses *focuses;       /* chats that sessions have open: edge/presence/focus.h */
-    struct edge_watches *watches;       /* presence subscriptions: edge/presence/watch.h */
-    edge_hint_source *sources;          /* state of each router's hint stream, by peer */
+    mesh_table *requests;                       /* pending mesh requests, by correlation ID */
+    mesh_table *user_rates;                     /* rate limit state by user: edge/limit/rate_user.h */
+    struct edge_rate_user_list idle_user_rates; /* rate limit state of users without a session */
+    struct edge_request_list waiting;           /* pending client requests, ordered by deadline */
+    struct edge_request_list attaching;         /* pending attaches, ordered by deadline */
+    struct edge_load_shed *load_shed;           /* limits the size of `waiting` per shard */
+    struct edge_focuses *focuses;               /* chats that sessions have open: edge/presence/focus.h */
+    struct edge_watches *watches;               /* presence subscriptions: edge/presence/watch.h */
+    edge_hint_source *hint_sources;             /* state of each router's hint stream, by peer */
     uint64_t last_corr;
     bool draining;
-    void (*leave)(const mesh_turn *turn, edge_core *core, edge_session *s); /* edge_session_cleanup_closed */
-    struct edge_token_cache_entry *token_cache;                             /* edge/session/token_cache.h */
+    void (*on_close)(const mesh_turn *turn, edge_core *core, edge_session *s); /* edge_session_cleanup_closed */
+    struct edge_token_cache_entry *token_cache;                                /* edge/session/token_cache.h */
     /* Size of all requests that wait for a token check: edge/api/revocation_check.h, edge/session/auth_gate.h */
     size_t held_bytes;
-    struct edge_signins *signins;             /* password checks in progress: edge/api/login.h */
+    struct edge_logins *logins;               /* password checks in progress: edge/api/login.h */
     struct edge_moderation *moderation;       /* edge/handler/moderation.h */
     struct edge_address_rates *address_rates; /* edge/limit/auth_throttle.h */
     uint64_t *known_tokens;
-    mesh_table *tenants;        /* edge/limit/rate_tenant.h */
-    struct edge_others *others; /* load of the other edges: edge/handler/discovery.h */
+    mesh_table *tenants;              /* edge/limit/rate_tenant.h */
+    struct edge_discovery *discovery; /* load of the other edges: edge/handler/discovery.h */
 };
 
 #endif

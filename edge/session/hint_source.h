@@ -14,8 +14,8 @@ typedef struct edge_hint_source {
     mesh_ms heard_at;       /* time of the last frame or silence check */
     mesh_ms frame_at;
     mesh_ms silent_ms;
-    mesh_ms again_at; /* when to resend the subscriptions; MESH_NEVER if not needed */
-    mesh_ms told_at;  /* when they were last resent */
+    mesh_ms resubscribe_at;  /* when to resend the subscriptions; MESH_NEVER if not needed */
+    mesh_ms resubscribed_at; /* when they were last resent */
 } edge_hint_source;
 
 /* Returns an array indexed by peer. The caller frees it. */

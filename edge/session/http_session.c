@@ -7,7 +7,7 @@
 #include "edge/session/core_state.h"
 #include "mesh/alloc.h"
 
-bool edge_http_session_has_room(const edge_core *core)
+bool edge_http_session_has_capacity(const edge_core *core)
 {
     return !core->draining && edge_session_count(core) < core->max_sessions;
 }

@@ -5,7 +5,7 @@
 #include "edge/session/http_types.h"
 #include "edge/session/session.h"
 
-bool edge_http_session_has_room(const edge_core *core);
+bool edge_http_session_has_capacity(const edge_core *core);
 /* Creates a session in state EDGE_HELLO for this request. */
 edge_session *edge_http_session_open(const mesh_turn *turn, edge_core *core, const edge_api_request *call);
 /* Returns the request's token as a string in the turn's arena; empty if there is none. */

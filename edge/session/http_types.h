@@ -32,34 +32,34 @@ typedef struct edge_reply {
     mesh_buf body;     /* the receiver frees it; one frame, or any number for a long poll */
 } edge_reply;
 
-typedef struct edge_had { /* the client's cursor after one response */
-    bool there;
+typedef struct edge_poll_cursor { /* the client's cursor after one response */
+    bool has_cursor;
     uint64_t era, inbox_seq, state_seq;
-} edge_had;
+} edge_poll_cursor;
 
-typedef struct edge_web {  /* State of an HTTP session. Fields marked "poll" apply only to long polling. */
-    bool polls;            /* the session outlives its response */
-    bool over;             /* the poll has timed out: respond even without events */
-    uint64_t caller;       /* the request that waits for a response; 0: none */
-    unsigned status;       /* HTTP status of the last error since the last response; 0: none */
-    uint32_t after_ms;     /* retry delay of that error */
-    mesh_ms until;         /* poll: when the open poll times out or, if there is none, the session */
-    uint64_t attempt;      /* poll: attempt number of the last hello */
-    uint64_t answers;      /* poll: responses sent so far */
-    edge_had had[2];       /* poll: cursors after the last two responses; the last is at n_responses & 1 */
-    mesh_buf kept;         /* poll: kept until the next poll acknowledges it */
-    bool again;            /* poll: send last_response again */
-    bool events;           /* poll: responses are server-sent events */
-    bool patient;          /* poll: defer `welcome` until there is another event */
+typedef struct edge_http_session { /* State of an HTTP session. Fields marked "poll" apply only to long polling. */
+    bool long_poll;                /* the session outlives its response */
+    bool wait_expired;             /* the poll has timed out: respond even without events */
+    uint64_t caller;               /* the request that waits for a response; 0: none */
+    unsigned status;               /* HTTP status of the last error since the last response; 0: none */
+    uint32_t after_ms;             /* retry delay of that error */
+    mesh_ms until;                 /* poll: when the open poll times out or, if there is none, the session */
+    uint64_t attempt;              /* poll: attempt number of the last hello */
+    uint64_t n_responses;          /* poll: responses sent so far */
+    edge_poll_cursor cursors[2];   /* poll: cursors after the last two responses; the last is at n_responses & 1 */
+    mesh_buf last_response;        /* poll: kept until the next poll acknowledges it */
+    bool resend;                   /* poll: send last_response again */
+    bool sse;                      /* poll: responses are server-sent events */
+    bool patient;                  /* poll: defer `welcome` until there is another event */
     bool unverified;       /* poll: the store has not accepted the open poll's token yet, so the poll gets no events */
-    size_t greeting;       /* poll: queued bytes that alone do not trigger a response; see `patient` */
+    size_t deferred_bytes; /* poll: queued bytes that alone do not trigger a response; see `patient` */
     mesh_ms token_ends_ms; /* single request: expiry of the token, wall time */
-    struct edge_held_request *held; /* saved request: edge/api/revocation_check.h */
-    struct edge_api_deed *deed;     /* audit record of a request with an API key: edge/api/api_audit.h */
-    struct edge_signin *signin;     /* state of an account request: edge/api/login.h */
-    bool as_other;                  /* an API key acts for a user other than its own */
-    char *erase;                    /* user to erase at erase_at, or NULL: edge/api/api_users.h */
+    struct edge_held_request *held;      /* saved request: edge/api/revocation_check.h */
+    struct edge_api_audit_record *audit; /* audit record of a request with an API key: edge/api/api_audit.h */
+    struct edge_login_request *login;    /* state of an account request: edge/api/login.h */
+    bool as_other;                       /* an API key acts for a user other than its own */
+    char *erase;                         /* user to erase at erase_at, or NULL: edge/api/api_users.h */
     mesh_ms erase_at;
-} edge_web;
+} edge_http_session;
 
 #endif

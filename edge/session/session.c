@@ -24,7 +24,7 @@ edge_session *edge_session_new(edge_core *core, edge_codec_kind codec, const cha
     s->opened_at = s->client_seen_at = s->progress_at = now.mono;
     s->token_until = s->drain_at = MESH_NEVER;
     edge_token_bucket_init(&s->limit, core->burst, now.mono);
-    edge_token_bucket_init(&s->patience, EDGE_LIMITED_MAX, now.mono);
+    edge_token_bucket_init(&s->flood_budget, EDGE_LIMITED_MAX, now.mono);
     TAILQ_INIT(&s->requests);
     TAILQ_INIT(&s->held);
     TAILQ_INIT(&s->focuses);
@@ -44,7 +44,7 @@ edge_session *edge_session_find(const edge_core *core, edge_session_id id)
     return mesh_table_get(core->sessions, mesh_table_u64(&id));
 }
 
-edge_session *edge_session_fed_by(const mesh_turn *turn, edge_core *core, mesh_peer from, edge_session_id id)
+edge_session *edge_session_find_attached(const mesh_turn *turn, edge_core *core, mesh_peer from, edge_session_id id)
 {
     edge_session *s = edge_session_find(core, id);
     if (s == NULL || s->attach_state != EDGE_ATTACH_DONE || s->router != from) {
@@ -60,8 +60,8 @@ edge_session *edge_session_fed_by(const mesh_turn *turn, edge_core *core, mesh_p
 #define TO(state) (1u << (state))
 
 static const uint32_t next_states[EDGE_STATES] = {
-    [EDGE_HELLO] = TO(EDGE_ASKING) | TO(EDGE_ATTACHING) | TO(EDGE_CLOSED),
-    [EDGE_ASKING] = TO(EDGE_CLOSED),
+    [EDGE_HELLO] = TO(EDGE_SINGLE_REQUEST) | TO(EDGE_ATTACHING) | TO(EDGE_CLOSED),
+    [EDGE_SINGLE_REQUEST] = TO(EDGE_CLOSED),
     [EDGE_ATTACHING] = TO(EDGE_REPLAYING) | TO(EDGE_DRAINING) | TO(EDGE_CLOSED),
     [EDGE_REPLAYING] = TO(EDGE_LIVE) | TO(EDGE_DRAINING) | TO(EDGE_CLOSED),
     [EDGE_LIVE] = TO(EDGE_REPLAYING) | TO(EDGE_DRAINING) | TO(EDGE_CLOSED),
@@ -75,9 +75,9 @@ void edge_session_move(edge_session *s, edge_state to)
     s->state = to;
 }
 
-bool edge_session_looks(const edge_session *s)
+bool edge_session_is_active(const edge_session *s)
 {
-    return s->activity.said && s->activity.now == MESH__ACTIVITY_STATE__ACTIVITY_ACTIVE;
+    return s->activity.is_explicit && s->activity.now == MESH__ACTIVITY_STATE__ACTIVITY_ACTIVE;
 }
 
 mesh_ms edge_session_silence(const edge_core *core)
@@ -95,14 +95,14 @@ static mesh_ms due(const edge_core *core, const edge_session *s)
         return s->closed_at;
     case EDGE_HELLO:
         return s->opened_at + EDGE_HELLO_MS;
-    case EDGE_ASKING:
+    case EDGE_SINGLE_REQUEST:
         return s->web->erase != NULL ? s->web->erase_at : s->opened_at + EDGE_CALL_MS;
     default:
         break;
     }
     mesh_ms at = s->web != NULL ? s->web->until
                                 : mesh_earlier(s->client_seen_at + edge_session_silence(core),
-                                               mesh_later(s->ask_at, s->client_seen_at + core->heartbeat_ms));
+                                               mesh_later(s->next_ping_at, s->client_seen_at + core->heartbeat_ms));
     at = mesh_earlier(at, s->token_until);
     at = mesh_earlier(at, s->drain_at);
     if (s->gate != NULL) {
@@ -127,7 +127,7 @@ void edge_session_schedule(edge_core *core, edge_session *s)
 
 void edge_session_queue_ack(edge_core *core, edge_session *s)
 {
-    if ((s->acked > s->acked_sent || edge_session_looks(s) != s->active_sent) && !s->ack_queued) {
+    if ((s->acked > s->acked_sent || edge_session_is_active(s) != s->active_sent) && !s->ack_queued) {
         s->ack_queued = true;
         TAILQ_INSERT_TAIL(&core->ack_queue, s, ack);
     }
@@ -174,7 +174,7 @@ void edge_session_put(const mesh_turn *turn, edge_core *core, edge_session *s, c
 {
     if (begin_put(turn, s)) {
         Client__Event copy = *event;
-        if (s->state == EDGE_ASKING) { /* a single HTTP request has no request ID */
+        if (s->state == EDGE_SINGLE_REQUEST) { /* a single HTTP request has no request ID */
             copy.id = 0;
         }
         edge_codec_put_event(s->codec, &copy, &s->queue.frames);
@@ -297,7 +297,7 @@ void edge_session_close(const mesh_turn *turn, edge_core *core, edge_session *s,
     edge_session_move(s, EDGE_CLOSED);
     s->close_code = (uint16_t)code;
     s->closed_at = turn->now.mono;
-    core->leave(turn, core, s);
+    core->on_close(turn, core, s);
     edge_session_schedule(core, s);
     edge_session_ready(core, s);
     mesh_stats_add(core->stats, (unsigned)close_stat(code), 1);

@@ -34,13 +34,13 @@
  * flood. */
 #define EDGE_LIMITED_MAX 1000
 #define EDGE_CLOSE_MS 30000 /* time to flush the queue of a closed session */
-#define EDGE_ASKS_PER_HEARTBEAT 3
+#define EDGE_PINGS_PER_HEARTBEAT 3
 /* Re-attach if the router has not mentioned the session for this long (three rounds of SessionHeads). */
 #define EDGE_UNHEARD_MS 15000
 
 typedef enum edge_state {
     EDGE_HELLO,
-    EDGE_ASKING,
+    EDGE_SINGLE_REQUEST,
     EDGE_ATTACHING,
     EDGE_REPLAYING,
     EDGE_LIVE,
@@ -60,7 +60,7 @@ typedef enum edge_attach_state {
 
 /* Whether a read of the user's state is in flight. VOID means that it is, but started from a position that the client
  * no longer has, so its result will be discarded. */
-typedef enum edge_state_read { EDGE_STATE_READ_NONE, EDGE_STATE_READ_SENT, EDGE_STATE_READ_VOID } edge_state_read;
+typedef enum edge_state_read { EDGE_STATE_READ_NONE, EDGE_STATE_READ_SENT, EDGE_STATE_READ_STALE } edge_state_read;
 
 /* IDLE: nothing to write. READY: in the core's ready list. TAKEN: passed to the I/O layer, but not written yet. */
 typedef enum edge_ready { EDGE_IDLE, EDGE_READY, EDGE_TAKEN } edge_ready;
@@ -71,12 +71,12 @@ typedef enum edge_form { EDGE_FORM_PLAIN, EDGE_FORM_FULL, EDGE_FORMS } edge_form
 typedef struct edge_session edge_session;
 
 typedef struct edge_activity { /* edge/presence/activity.h */
-    Mesh__ActivityState now, told;
+    Mesh__ActivityState now, reported;
     mesh_ms active_at; /* when the session last stopped being active; 0: never */
-    mesh_ms told_at;
-    TAILQ_ENTRY(edge_session) resting;
-    bool rests; /* a change was sent within the last EDGE_ACTIVITY_MS */
-    bool said;  /* the client has sent a `state` request */
+    mesh_ms reported_at;
+    TAILQ_ENTRY(edge_session) cooldown;
+    bool in_cooldown; /* a change was sent within the last EDGE_ACTIVITY_MS */
+    bool is_explicit; /* the client has sent a `state` request */
 } edge_activity;
 
 typedef struct edge_auth_gate { /* edge/session/auth_gate.h */
@@ -116,13 +116,13 @@ struct edge_session {
     edge_attach_state attach_state;
     edge_ready ready_state;
     edge_codec_kind codec;
-    struct edge_exported *exported; /* the page of `user.export` being built, or NULL */
-    struct edge_web *web;           /* state of an HTTP session; NULL for a WebSocket */
-    bool read_again;                /* a postponed read is in flight */
-    bool ack_queued;                /* `acked` must be sent to the router */
-    bool active_sent;               /* the `active` flag of the last ack or attach */
-    bool ask;                       /* the I/O layer should check that the client is alive */
-    bool close_shown;               /* close_code was passed to the I/O layer */
+    struct edge_export_page *export_page; /* the page of `user.export` being built, or NULL */
+    struct edge_http_session *web;        /* state of an HTTP session; NULL for a WebSocket */
+    bool read_resumed;                    /* a postponed read is in flight */
+    bool ack_queued;                      /* `acked` must be sent to the router */
+    bool active_sent;                     /* the `active` flag of the last ack or attach */
+    bool ping_due;                        /* the I/O layer should check that the client is alive */
+    bool close_reported;                  /* close_code was passed to the I/O layer */
     uint16_t close_code;
 
     uint64_t address;   /* client address (edge_conn_limit_key); 0 exempts it from per-IP limits */
@@ -144,7 +144,7 @@ struct edge_session {
 
     bool has_cursor; /* the inbox position is known, from hello or from Attached */
     bool attached_once;
-    bool full_told; /* the client got disk_full in response to hello */
+    bool disk_full_sent; /* the client got disk_full in response to hello */
     uint64_t era;
     uint64_t forwarded; /* last inbox entry sent to the client */
     uint64_t acked;     /* last inbox entry that the client has stored */
@@ -164,7 +164,7 @@ struct edge_session {
 
     mesh_ms opened_at;
     mesh_ms client_seen_at; /* last activity on the connection */
-    mesh_ms ask_at;         /* earliest time of the next liveness check */
+    mesh_ms next_ping_at;   /* earliest time of the next liveness check */
     mesh_ms router_seen_at; /* DONE: when the router last sent an entry or head for this session */
     mesh_ms token_until;    /* expiry of the token, monotonic */
     mesh_ms attach_at;      /* WAIT: time of the next attempt */
@@ -174,22 +174,22 @@ struct edge_session {
 
     edge_token_bucket limit;         /* rate limit for frames of any type */
     struct edge_rate_tenant *tenant; /* tenant that counts this session, or NULL: edge/limit/rate_tenant.h */
-    edge_rate_user *account;         /* NULL before the first mesh request: edge/limit/rate_user.h */
-    edge_token_bucket own;           /* this session's guaranteed share of user_rate */
-    unsigned of_user;                /* sessions of the user on all edges; 0: unknown */
-    edge_token_bucket patience;      /* see EDGE_LIMITED_MAX */
+    edge_rate_user *user_rate;       /* NULL before the first mesh request: edge/limit/rate_user.h */
+    edge_token_bucket rate_share;    /* this session's guaranteed share of user_rate */
+    unsigned user_sessions;          /* sessions of the user on all edges; 0: unknown */
+    edge_token_bucket flood_budget;  /* see EDGE_LIMITED_MAX */
     edge_sendq queue;
 };
 
 edge_session *edge_session_new(edge_core *core, edge_codec_kind codec, const char *token, mesh_time now);
 /* Returns how long a client may be silent before it is closed. The edge checks its liveness after one heartbeat
- * interval, and then EDGE_ASKS_PER_HEARTBEAT times per interval. */
+ * interval, and then EDGE_PINGS_PER_HEARTBEAT times per interval. */
 mesh_ms edge_session_silence(const edge_core *core);
 size_t edge_session_count(const edge_core *core);
 edge_session *edge_session_find(const edge_core *core, edge_session_id id); /* NULL if there is none */
 /* Looks up a session that router `from` has mentioned, and updates router_seen_at. Returns NULL, and counts a stray, if
  * the session is not attached to that router. */
-edge_session *edge_session_fed_by(const mesh_turn *turn, edge_core *core, mesh_peer from, edge_session_id id);
+edge_session *edge_session_find_attached(const mesh_turn *turn, edge_core *core, mesh_peer from, edge_session_id id);
 
 /* ---- state ---- */
 /* Changes s->state; no other code does. Asserts that the transition is allowed. */
@@ -201,7 +201,7 @@ void edge_session_queue_ack(edge_core *core, edge_session *s); /* no effect if a
 /* Returns whether the client has explicitly reported that the user is active. Delivered messages then count as seen,
  * and need no push notification on other devices. A client that never reports its state counts as active for presence,
  * but not here. */
-bool edge_session_looks(const edge_session *s);
+bool edge_session_is_active(const edge_session *s);
 
 /* ---- sending events ---- */
 /* Queues an event, unless the session is closed. If the queue exceeds EDGE_ANSWERS_MAX, closes the session as slow. */

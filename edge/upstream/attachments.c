@@ -6,7 +6,8 @@
 #include "edge/media/media.h"
 #include "edge/session/core_state.h"
 
-static unsigned name(edge_core *core, uint64_t corr, const edge_media_use *by, Mesh__Attachment *const *files, size_t n)
+static unsigned queue_files(edge_core *core, uint64_t corr, const edge_media_use *by, Mesh__Attachment *const *files,
+                            size_t n)
 {
     unsigned named = 0;
     for (size_t i = 0; i < n; i++) {
@@ -32,13 +33,13 @@ unsigned edge_attachments_files(edge_core *core, uint64_t corr, const Mesh__Send
                                 size_t n)
 {
     const edge_media_use by = use_by(send->chat, send->user, send->client_msg_id);
-    return name(core, corr, &by, files, n);
+    return queue_files(core, corr, &by, files, n);
 }
 
-static unsigned name_picture(edge_core *core, uint64_t corr, const Mesh__ChatEdit *edit)
+static unsigned queue_avatar(edge_core *core, uint64_t corr, const Mesh__ChatEdit *edit)
 {
     const edge_media_use by = use_by(edit->chat, edit->user, edit->client_msg_id);
-    return name(core, corr, &by, &edit->picture, edit->picture != NULL);
+    return queue_files(core, corr, &by, &edit->picture, edit->picture != NULL);
 }
 
 unsigned edge_attachments_all(edge_core *core, uint64_t corr, const Mesh__Msg *msg)
@@ -57,13 +58,13 @@ unsigned edge_attachments_all(edge_core *core, uint64_t corr, const Mesh__Msg *m
         }
         return named;
     case MESH__MSG__BODY_CHAT_EDIT_MORE:
-        return name_picture(core, corr, msg->chat_edit);
+        return queue_avatar(core, corr, msg->chat_edit);
     default:
         return 0;
     }
 }
 
-const Mesh__Forwarded *edge_attachments_copied(const edge_core *core, const Mesh__Msg *msg)
+const Mesh__Forwarded *edge_attachments_forward_source(const edge_core *core, const Mesh__Msg *msg)
 {
     return core->media != NULL && msg->body_case == MESH__MSG__BODY_SEND_MORE ? msg->send_more->forwarded : NULL;
 }

@@ -18,6 +18,6 @@ unsigned edge_attachments_files(edge_core *core, uint64_t corr, const Mesh__Send
                                 size_t n);
 /* Returns the source of a forwarded message, whose attachments the copy inherits. Returns NULL if msg is not a forward
  * or file storage is disabled. */
-const Mesh__Forwarded *edge_attachments_copied(const edge_core *core, const Mesh__Msg *msg);
+const Mesh__Forwarded *edge_attachments_forward_source(const edge_core *core, const Mesh__Msg *msg);
 
 #endif

@@ -10,6 +10,6 @@
 #include "edge/session/session.h"
 
 /* Called after part of the queue was written. Sends the next postponed read if the queue has space for its response. */
-void edge_backpressure_go_on(const mesh_turn *turn, edge_core *core, edge_session *s);
+void edge_backpressure_resume(const mesh_turn *turn, edge_core *core, edge_session *s);
 
 #endif

@@ -5,8 +5,8 @@
 
 #include "edge/upstream/upstream.h"
 
-void edge_multi_step_ask(const edge_ctx *ctx, const Client__Request *request, Mesh__Msg *msg, const char *key,
-                         Mesh__Msg__BodyCase answer, edge_on_response *next)
+void edge_multi_step_start(const edge_ctx *ctx, const Client__Request *request, Mesh__Msg *msg, const char *key,
+                           Mesh__Msg__BodyCase answer, edge_on_response *next)
 {
     edge_request *r = edge_upstream(ctx, msg, key, answer);
     if (r != NULL) {
@@ -15,11 +15,11 @@ void edge_multi_step_ask(const edge_ctx *ctx, const Client__Request *request, Me
     }
 }
 
-bool edge_multi_step_ask_more(const edge_ctx *ctx, const Client__Request *request, Mesh__Msg *msg, const char *key,
+bool edge_multi_step_continue(const edge_ctx *ctx, const Client__Request *request, Mesh__Msg *msg, const char *key,
                               Mesh__Msg__BodyCase answer, edge_on_response *next)
 {
     mesh_fault refused;
-    edge_request *r = edge_pending_ask(ctx->turn, ctx->core, ctx->session, ctx->id, msg, key, answer, &refused);
+    edge_request *r = edge_pending_send(ctx->turn, ctx->core, ctx->session, ctx->id, msg, key, answer, &refused);
     if (r != NULL) {
         r->on_response = next;
         mesh_wire_pack(request, &r->saved);

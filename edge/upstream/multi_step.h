@@ -8,11 +8,11 @@
 #include "edge/upstream/pending.h"
 
 /* Sends msg like edge_upstream, and calls next with the response. */
-void edge_multi_step_ask(const edge_ctx *ctx, const Client__Request *request, Mesh__Msg *msg, const char *key,
-                         Mesh__Msg__BodyCase answer, edge_on_response *next);
+void edge_multi_step_start(const edge_ctx *ctx, const Client__Request *request, Mesh__Msg *msg, const char *key,
+                           Mesh__Msg__BodyCase answer, edge_on_response *next);
 /* The same for a later step that is not charged to the rate limit again. Returns false, without responding to the
  * client, if the router is down or the shard is overloaded. */
-bool edge_multi_step_ask_more(const edge_ctx *ctx, const Client__Request *request, Mesh__Msg *msg, const char *key,
+bool edge_multi_step_continue(const edge_ctx *ctx, const Client__Request *request, Mesh__Msg *msg, const char *key,
                               Mesh__Msg__BodyCase answer, edge_on_response *next);
 /* For the callback: decodes the client's request from saved. The result is allocated in the turn's arena. */
 const Client__Request *edge_multi_step_request(const edge_ctx *ctx, mesh_slice saved);

@@ -67,7 +67,7 @@ static mesh_ms ttl_of(const edge_core *core, const edge_request *r)
 static void start_waiting(const mesh_turn *turn, edge_core *core, edge_request *r)
 {
     r->corr = edge_pending_corr(core);
-    r->asked = turn->now.mono;
+    r->sent_at = turn->now.mono;
     r->deadline = turn->now.mono + ttl_of(core, r);
     mesh_table_put(core->requests, mesh_table_u64(&r->corr), r);
     if (edge_pending_is_attach(r)) {
@@ -94,7 +94,7 @@ static void put(const mesh_turn *turn, edge_core *core, edge_request *r, Mesh__M
 Mesh__Msg *edge_pending_unpack(const mesh_turn *turn, const edge_request *r)
 {
     ProtobufCMessage *message = NULL;
-    mesh_err err = mesh_wire_unpack(&mesh__msg__descriptor, mesh_buf_slice(&r->kept), turn->arena, &message);
+    mesh_err err = mesh_wire_unpack(&mesh__msg__descriptor, mesh_buf_slice(&r->packed), turn->arena, &message);
     assert(err == MESH_OK);
     return (Mesh__Msg *)message;
 }
@@ -105,14 +105,14 @@ void edge_pending_release(const mesh_turn *turn, edge_core *core, edge_session *
         if (!r->unsent) {
             continue;
         }
-        if (r->named > 0) {
+        if (r->n_unmarked > 0) {
             return;
         }
         Mesh__Msg *msg = edge_pending_unpack(turn, r);
         r->unsent = false;
         s->n_unsent--;
-        mesh_buf_fini(&r->kept);
-        r->asked = turn->now.mono; /* restart the timeout */
+        mesh_buf_fini(&r->packed);
+        r->sent_at = turn->now.mono; /* restart the timeout */
         r->deadline = turn->now.mono + core->ttl_ms;
         TAILQ_REMOVE(&core->waiting, r, age);
         TAILQ_INSERT_TAIL(&core->waiting, r, age);
@@ -128,8 +128,8 @@ static void set_postponed(edge_core *core, edge_request *r)
 }
 
 /* Reads the message that r forwards. r itself is sent once that message's attachments are marked. */
-static void put_copied(const mesh_turn *turn, edge_core *core, edge_request *r, char *user,
-                       const Mesh__Forwarded *copied)
+static void read_forward_source(const mesh_turn *turn, edge_core *core, edge_request *r, char *user,
+                                const Mesh__Forwarded *copied)
 {
     Mesh__History history = MESH__HISTORY__INIT;
     history.user = user;
@@ -141,13 +141,13 @@ static void put_copied(const mesh_turn *turn, edge_core *core, edge_request *r, 
 }
 
 /* Applies load shedding. Attaches are exempt, because a session can do nothing without one. */
-static bool has_room(const mesh_turn *turn, edge_core *core, uint32_t shard, Mesh__Msg__BodyCase answer)
+static bool admit(const mesh_turn *turn, edge_core *core, uint32_t shard, Mesh__Msg__BodyCase answer)
 {
-    return answer == MESH__MSG__BODY_ATTACHED || edge_load_shed_open(core->window, shard, turn->now.mono);
+    return answer == MESH__MSG__BODY_ATTACHED || edge_load_shed_open(core->load_shed, shard, turn->now.mono);
 }
 
-edge_request *edge_pending_ask(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t client_id,
-                               Mesh__Msg *msg, const char *key, Mesh__Msg__BodyCase answer, mesh_fault *refused_p)
+edge_request *edge_pending_send(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t client_id,
+                                Mesh__Msg *msg, const char *key, Mesh__Msg__BodyCase answer, mesh_fault *refused_p)
 {
     mesh_peer peer = edge_pending_router(core, key);
     uint32_t shard = mesh_ring_shard_of(core->ring, key);
@@ -155,11 +155,11 @@ edge_request *edge_pending_ask(const mesh_turn *turn, edge_core *core, edge_sess
     bool waits = is_read && edge_pending_must_wait(s);
     /* Clients rely on their writes being sent in order. */
     bool is_behind = !is_read && answer != MESH__MSG__BODY_ATTACHED && s->n_unsent > 0;
-    const Mesh__Forwarded *copied = edge_attachments_copied(core, msg);
+    const Mesh__Forwarded *copied = edge_attachments_forward_source(core, msg);
     if (copied != NULL) {
         peer = peer != MESH_NO_PEER ? edge_pending_router(core, copied->chat) : peer;
     }
-    if (peer == MESH_NO_PEER || (!waits && !has_room(turn, core, shard, answer))) {
+    if (peer == MESH_NO_PEER || (!waits && !admit(turn, core, shard, answer))) {
         *refused_p = peer == MESH_NO_PEER ? FAULT_UNAVAILABLE : FAULT_BUSY;
         return NULL;
     }
@@ -175,18 +175,18 @@ edge_request *edge_pending_ask(const mesh_turn *turn, edge_core *core, edge_sess
     }
     if (!waits) {
         start_waiting(turn, core, r);
-        r->named = edge_attachments_all(core, r->corr, msg) + (copied != NULL);
-        r->unsent = r->named > 0 || is_behind;
+        r->n_unmarked = edge_attachments_all(core, r->corr, msg) + (copied != NULL);
+        r->unsent = r->n_unmarked > 0 || is_behind;
         s->n_unsent += r->unsent;
     }
     if (is_read || r->unsent) {
         msg->key = (char *)(uintptr_t)key;
-        mesh_wire_pack(msg, &r->kept);
+        mesh_wire_pack(msg, &r->packed);
     }
     if (waits) {
         set_postponed(core, r);
     } else if (copied != NULL) {
-        put_copied(turn, core, r, msg->send_more->user, copied);
+        read_forward_source(turn, core, r, msg->send_more->user, copied);
     } else if (!r->unsent) {
         put(turn, core, r, msg, key);
     }
@@ -203,9 +203,9 @@ static void stop_waiting(edge_core *core, edge_request *r)
     }
     TAILQ_REMOVE(&core->waiting, r, age);
     count_waiting(core, false);
-    edge_load_shed_close(core->window, r->shard);
-    if (r->again) {
-        r->again = r->session->read_again = false;
+    edge_load_shed_close(core->load_shed, r->shard);
+    if (r->resumed) {
+        r->resumed = r->session->read_resumed = false;
     }
 }
 
@@ -215,7 +215,7 @@ void edge_pending_postpone(edge_core *core, edge_request *r)
     set_postponed(core, r);
 }
 
-bool edge_pending_again(const mesh_turn *turn, edge_core *core, edge_request *r)
+bool edge_pending_resume(const mesh_turn *turn, edge_core *core, edge_request *r)
 {
     Mesh__Msg *msg = edge_pending_unpack(turn, r);
     r->peer = edge_pending_router(core, msg->key);
@@ -223,10 +223,10 @@ bool edge_pending_again(const mesh_turn *turn, edge_core *core, edge_request *r)
         return false;
     }
     r->shard = mesh_ring_shard_of(core->ring, msg->key);
-    edge_load_shed_add(core->window, r->shard, turn->now.mono);
+    edge_load_shed_add(core->load_shed, r->shard, turn->now.mono);
     r->postponed = false;
     r->session->n_postponed--;
-    r->again = r->session->read_again = true;
+    r->resumed = r->session->read_resumed = true;
     start_waiting(turn, core, r);
     put(turn, core, r, msg, msg->key);
     return true;
@@ -235,8 +235,8 @@ bool edge_pending_again(const mesh_turn *turn, edge_core *core, edge_request *r)
 void edge_pending_served(const mesh_turn *turn, edge_core *core, const edge_request *r)
 {
     if (!edge_pending_is_attach(r)) {
-        edge_load_shed_served(core->window, r->shard, r->asked, turn->now.mono);
-        edge_metrics_took(core->stats, turn->now.mono - r->asked);
+        edge_load_shed_served(core->load_shed, r->shard, r->sent_at, turn->now.mono);
+        edge_metrics_took(core->stats, turn->now.mono - r->sent_at);
     }
 }
 
@@ -263,12 +263,12 @@ void edge_pending_remove(edge_core *core, edge_request *r)
         TAILQ_REMOVE(&r->session->requests, r, of_session);
         r->session->n_requests--;
     }
-    mesh_buf_fini(&r->kept);
+    mesh_buf_fini(&r->packed);
     mesh_buf_fini(&r->saved);
     free(r);
 }
 
-void edge_pending_forget(edge_core *core, edge_session *s)
+void edge_pending_cancel_all(edge_core *core, edge_session *s)
 {
     edge_request *r;
     while ((r = TAILQ_FIRST(&s->requests)) != NULL) {

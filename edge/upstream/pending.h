@@ -21,16 +21,16 @@ struct edge_request {
     Mesh__Msg__BodyCase answer; /* expected response type, unless it is a fault */
     mesh_peer peer;
     uint32_t shard; /* shard of the key when the request was sent */
-    mesh_ms asked, deadline;
+    mesh_ms sent_at, deadline;
     edge_on_response *on_response; /* NULL: the response is converted to a client event */
     mesh_buf saved;                /* data for on_response */
-    mesh_buf kept;                 /* the encoded message of a read or an unsent request; otherwise empty */
+    mesh_buf packed;               /* the encoded message of a read or an unsent request; otherwise empty */
     /* Attachments that are not marked yet, plus 1 while the source of a forward is being read. See
      * edge/handler/handle_media.h. */
-    unsigned named;
+    unsigned n_unmarked;
     bool unsent;    /* waits until its files, or those of an earlier request, are marked */
     bool postponed; /* waits for the send queue to drain; only in the session's list */
-    bool again;     /* a postponed read that is now in flight */
+    bool resumed;   /* a postponed read that is now in flight */
     bool uncharged; /* the response does not count towards the user's rate limit */
     TAILQ_ENTRY(edge_request) age;
     TAILQ_ENTRY(edge_request) of_session;
@@ -43,14 +43,14 @@ struct edge_request {
  *
  * Sending can be deferred. A read may be postponed (edge/upstream/backpressure.h). A message with attachments waits
  * until they are marked (edge/handler/handle_media.h), and the session's later writes wait behind it. */
-edge_request *edge_pending_ask(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t client_id,
-                               Mesh__Msg *msg, const char *key, Mesh__Msg__BodyCase answer, mesh_fault *refused_p);
+edge_request *edge_pending_send(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t client_id,
+                                Mesh__Msg *msg, const char *key, Mesh__Msg__BodyCase answer, mesh_fault *refused_p);
 Mesh__Msg *edge_pending_unpack(const mesh_turn *turn, const edge_request *r); /* decodes r->packed */
 /* Sends the unsent requests of s in order, stopping at the first one whose files are not marked yet. */
 void edge_pending_release(const mesh_turn *turn, edge_core *core, edge_session *s);
 void edge_pending_postpone(edge_core *core, edge_request *r); /* drops a read's response; it is resent later */
 /* Sends a postponed read. Returns false if its router is down. */
-bool edge_pending_again(const mesh_turn *turn, edge_core *core, edge_request *r);
+bool edge_pending_resume(const mesh_turn *turn, edge_core *core, edge_request *r);
 edge_request *edge_pending_find(const edge_core *core, uint64_t corr);
 bool edge_pending_is_attach(const edge_request *r);
 /* Records the response time. Not called if the request was rejected as busy or unavailable. */
@@ -58,7 +58,7 @@ void edge_pending_served(const mesh_turn *turn, edge_core *core, const edge_requ
 void edge_pending_log(const edge_request *r, const char *kind, uint32_t fault); /* logs the end of r's trace */
 void edge_pending_remove(edge_core *core, edge_request *r);                     /* also frees r */
 /* removes all client requests of s */
-void edge_pending_forget(edge_core *core, edge_session *s);
+void edge_pending_cancel_all(edge_core *core, edge_session *s);
 /* NULL if none has timed out */
 edge_request *edge_pending_expired(const edge_core *core, mesh_ms now);
 mesh_ms edge_pending_next(const edge_core *core); /* the earliest deadline */

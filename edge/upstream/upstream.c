@@ -27,14 +27,14 @@ void edge_upstream_invalid(const edge_ctx *ctx, const char *detail)
     edge_ctx_error(ctx, FAULT_INVALID, detail);
 }
 
-bool edge_upstream_pay(const edge_ctx *ctx, const Mesh__Msg *msg)
+bool edge_upstream_charge(const edge_ctx *ctx, const Mesh__Msg *msg)
 {
     uint32_t after_ms;
     if (ctx->session->n_requests + ctx->session->n_held >= EDGE_REQUESTS_MAX) {
         edge_ctx_error(ctx, FAULT_BUSY, "Too many requests are in flight on this connection.");
         return false;
     }
-    if (!edge_rate_user_pay(ctx->turn, ctx->core, ctx->session, msg, &after_ms)) {
+    if (!edge_rate_user_charge(ctx->turn, ctx->core, ctx->session, msg, &after_ms)) {
         edge_rate_user_refuse(ctx->turn, ctx->core, ctx->session, ctx->id, EDGE_TOKEN_BUCKET_REQUEST, after_ms);
         return false;
     }
@@ -49,10 +49,10 @@ void edge_upstream_busy(const edge_ctx *ctx)
     edge_ctx_error_after(ctx, FAULT_BUSY, after_ms);
 }
 
-edge_request *edge_upstream_pass(const edge_ctx *ctx, Mesh__Msg *msg, const char *key, Mesh__Msg__BodyCase answer)
+edge_request *edge_upstream_send(const edge_ctx *ctx, Mesh__Msg *msg, const char *key, Mesh__Msg__BodyCase answer)
 {
     mesh_fault refused;
-    edge_request *r = edge_pending_ask(ctx->turn, ctx->core, ctx->session, ctx->id, msg, key, answer, &refused);
+    edge_request *r = edge_pending_send(ctx->turn, ctx->core, ctx->session, ctx->id, msg, key, answer, &refused);
     if (r == NULL && refused == FAULT_BUSY) {
         edge_upstream_busy(ctx);
     } else if (r == NULL) {
@@ -63,5 +63,5 @@ edge_request *edge_upstream_pass(const edge_ctx *ctx, Mesh__Msg *msg, const char
 
 edge_request *edge_upstream(const edge_ctx *ctx, Mesh__Msg *msg, const char *key, Mesh__Msg__BodyCase answer)
 {
-    return edge_upstream_pay(ctx, msg) ? edge_upstream_pass(ctx, msg, key, answer) : NULL;
+    return edge_upstream_charge(ctx, msg) ? edge_upstream_send(ctx, msg, key, answer) : NULL;
 }

@@ -15,8 +15,8 @@ char *edge_upstream_qualify(const edge_ctx *ctx, const char *id);
  * NULL. */
 edge_request *edge_upstream(const edge_ctx *ctx, Mesh__Msg *msg, const char *key, Mesh__Msg__BodyCase answer);
 /* The two steps of edge_upstream, for callers that wait in between. On failure, each responds with an error. */
-bool edge_upstream_pay(const edge_ctx *ctx, const Mesh__Msg *msg);
-edge_request *edge_upstream_pass(const edge_ctx *ctx, Mesh__Msg *msg, const char *key, Mesh__Msg__BodyCase answer);
+bool edge_upstream_charge(const edge_ctx *ctx, const Mesh__Msg *msg);
+edge_request *edge_upstream_send(const edge_ctx *ctx, Mesh__Msg *msg, const char *key, Mesh__Msg__BodyCase answer);
 void edge_upstream_busy(const edge_ctx *ctx);
 void edge_upstream_invalid(const edge_ctx *ctx, const char *detail);
 
