@@ -4,7 +4,7 @@
  * The response also has the user's display name, which messages carry. The query is therefore made for writes with an
  * API key as well.
  *
- * With `cluster.users = known`, it also checks that the user whom an API key acts for exists, so that a mistyped ID
+ * With `cluster.users = known`, it also checks that the user that an API key acts for exists, so that a mistyped ID
  * causes an error.
  *
  * With that setting or with accounts, a user's first request registers them. This keeps others from signing up with the

@@ -66,7 +66,7 @@ void edge_moderation_fini(edge_core *core); /* all sessions must have been freed
 void edge_moderation_submit(const edge_ctx *ctx, Mesh__Msg *msg);
 void edge_moderation_forget(edge_core *core, edge_session *s);        /* drops the held messages of s */
 mesh_ms edge_moderation_turn(const mesh_turn *turn, edge_core *core); /* returns the next deadline */
-/* prints the last error as a metric */
+/* Prints the last error as a metric. */
 void edge_moderation_print(const edge_core *core, const char *node, mesh_buf *out);
 
 /* ---- for the I/O layer ---- */

@@ -11,7 +11,7 @@
 
 Mesh__ActivityState edge_activity_of(Client__Activity state);
 void edge_activity_set(const mesh_turn *turn, edge_core *core, edge_session *s, Client__Activity state);
-/* sets the activity fields of an attach */
+/* Sets the activity fields of an attach. */
 void edge_activity_attach(const mesh_turn *turn, edge_session *s, Mesh__Attach *attach);
 /* Called when s is closed. If it timed out, reports to the router how long it has been silent. The detach is sent only
  * when the socket has closed, which can take arbitrarily long. */

@@ -56,7 +56,7 @@ edge_focus *edge_focus_find(const edge_session *s, const char *chat); /* NULL if
  * adds them. */
 void edge_focus_entry(edge_core *core, edge_session *s, const Mesh__Entry *entry);
 
-/* Ends the focus on the direct chat with `person`, whom the session's user has blocked. */
+/* Ends the focus on the direct chat with a user that the session's user has blocked. */
 void edge_focus_blocked(edge_core *core, edge_session *s, const char *person);
 
 /* ---- messages to routers ---- */

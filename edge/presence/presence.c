@@ -33,7 +33,7 @@ static bool is_reportable(const edge_core *core, const edge_subscription *sub)
 static void queue_notify(edge_core *core, edge_watch *watch)
 {
     watch->notify_queued = true;
-    TAILQ_INSERT_TAIL(&core->watches->notify_queue, watch, notify_queue);
+    TAILQ_INSERT_TAIL(&core->watches->telling, watch, notify_queue);
     core->watches->n_notify++;
 }
 
@@ -126,7 +126,7 @@ mesh_ms edge_presence_turn(const mesh_turn *turn, edge_core *core)
 {
     edge_watch *watch;
     size_t n = edge_pacer_take(&core->watches->pacer, core->watches->n_notify, turn->now.mono);
-    for (; n > 0 && (watch = TAILQ_FIRST(&core->watches->notify_queue)) != NULL; n--) {
+    for (; n > 0 && (watch = TAILQ_FIRST(&core->watches->telling)) != NULL; n--) {
         edge_watch_cancel_notify(core, watch);
         watch->slow = edge_sendq_size(&watch->session->queue) > EDGE_HINTS_QUEUE_MAX;
         if (!watch->slow) { /* otherwise edge_presence_resume queues it again */

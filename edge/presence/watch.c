@@ -20,7 +20,7 @@ void edge_watch_cancel_notify(edge_core *core, edge_watch *watch)
 {
     if (watch->notify_queued) {
         watch->notify_queued = false;
-        TAILQ_REMOVE(&core->watches->notify_queue, watch, notify_queue);
+        TAILQ_REMOVE(&core->watches->telling, watch, notify_queue);
         core->watches->n_notify--;
     }
 }
@@ -28,8 +28,8 @@ void edge_watch_cancel_notify(edge_core *core, edge_watch *watch)
 void edge_watch_init(edge_core *core)
 {
     edge_watches *all = core->watches = mesh_alloc(sizeof *all);
-    TAILQ_INIT(&all->subscribe_queue);
-    TAILQ_INIT(&all->notify_queue);
+    TAILQ_INIT(&all->asking);
+    TAILQ_INIT(&all->telling);
     if (mesh_conf_int(core->conf, "cluster.presence") == 0) {
         return;
     }
@@ -113,7 +113,7 @@ void edge_watch_request_permissions(edge_core *core, edge_subscription *sub)
 static void end(edge_core *core, edge_watch *watch)
 {
     if (watch->subscribe_queued) {
-        TAILQ_REMOVE(&core->watches->subscribe_queue, watch, subscribe_queue);
+        TAILQ_REMOVE(&core->watches->asking, watch, subscribe_queue);
         core->watches->n_subscribe--;
     }
     edge_watch_cancel_notify(core, watch);

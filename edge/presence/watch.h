@@ -40,8 +40,8 @@ typedef struct edge_watched_user { /* a user with subscribers on this edge */
     char id[];
 } edge_watched_user;
 
-typedef struct edge_status_message { /* A status message. Few users have one, so it is stored outside edge_watched_user.
-                                      */
+/* A status message. Few users have one, so it is stored outside edge_watched_user. */
+typedef struct edge_status_message {
     uint64_t until_ms;
     char text[];
 } edge_status_message;
@@ -94,12 +94,13 @@ typedef struct edge_watches { /* one per core; unused if presence is disabled */
     edge_watch_place *lists; /* indexed from 1 */
     uint32_t n_lists, free_list;
     edge_watch_slot *slots;
-    struct edge_watch_list subscribe_queue, notify_queue;
+    struct edge_watch_list asking;  /* lists to send to routers */
+    struct edge_watch_list telling; /* lists with updates for their client */
     size_t n_subscribe, n_notify, per_tick;
-    edge_watched_user **downgrades; /* users for whom a downgrade is due */
+    edge_watched_user **downgrades; /* users with a pending downgrade */
     size_t n_downgrades, cap_downgrades;
     mesh_ms next_subscribe, next_downgrade;
-    edge_pacer pacer; /* paces notify_queue */
+    edge_pacer pacer; /* paces `telling` */
 } edge_watches;
 
 void edge_watch_init(edge_core *core);
@@ -113,13 +114,13 @@ void edge_watch_remove(edge_core *core, edge_watched_user *person);        /* th
 edge_watch *edge_watch_of(edge_subscription *sub);
 /* Whether sub->may is valid in the current round. */
 bool edge_watch_has_permissions(const edge_core *core, const edge_subscription *sub);
-void edge_watch_request_permissions(edge_core *core,
-                                    edge_subscription *sub); /* requests the subscriber's permissions from the router */
+/* Requests the subscriber's permissions from the router. */
+void edge_watch_request_permissions(edge_core *core, edge_subscription *sub);
 /* Schedules a downgrade if the user has no subscribers, or if they may see less than the router assumes. */
 void edge_watch_check(edge_core *core, edge_watched_user *person);
 
 /* ---- subscriber index and status messages: edge/presence/watch_index.c ---- */
-/* assigns the list's index; call before adding subscriptions */
+/* Assigns the list's index; call before adding subscriptions. */
 void edge_watch_assign_index(edge_core *core, edge_watch *watch);
 void edge_watch_free_index(edge_core *core, edge_watch *watch); /* frees the index; call after removing them */
 /* Returns the newest subscription to a user, or NULL. */
@@ -136,7 +137,7 @@ void edge_watch_set_status(edge_core *core, edge_watched_user *person, const cha
 /* ---- messages to routers ---- */
 void edge_watch_queue(edge_core *core, edge_watch *watch); /* queues the list to be sent to routers */
 void edge_watch_owners(edge_core *core);                   /* after a ring or link change */
-/* a frame was lost: invalidates the router's permissions */
+/* A frame was lost: invalidates the router's permissions. */
 void edge_watch_missed(edge_core *core, mesh_peer router);
 void edge_watch_resubscribe(edge_core *core);                  /* resubscribes wherever permissions are invalid */
 bool edge_watch_uses(const edge_core *core, mesh_peer router); /* whether this router owns a watched user */
@@ -145,6 +146,6 @@ bool edge_watch_is_used(const edge_core *core);                /* whether any us
 void edge_watch_stray(const mesh_turn *turn, edge_core *core, mesh_peer router, const char *id);
 mesh_ms edge_watch_turn(const mesh_turn *turn, edge_core *core); /* returns the next deadline */
 
-void edge_watch_cancel_notify(edge_core *core, edge_watch *watch); /* removes the list from notify_queue */
+void edge_watch_cancel_notify(edge_core *core, edge_watch *watch); /* removes the list from `telling` */
 
 #endif

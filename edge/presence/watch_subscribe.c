@@ -145,7 +145,7 @@ void edge_watch_queue(edge_core *core, edge_watch *watch)
 {
     if (!watch->subscribe_queued) {
         watch->subscribe_queued = true;
-        TAILQ_INSERT_TAIL(&core->watches->subscribe_queue, watch, subscribe_queue);
+        TAILQ_INSERT_TAIL(&core->watches->asking, watch, subscribe_queue);
         core->watches->n_subscribe++;
     }
 }
@@ -188,8 +188,8 @@ static void subscribe_batch(const mesh_turn *turn, edge_core *core)
 {
     edge_watches *all = core->watches;
     edge_watch *watch;
-    for (size_t n = 0; n < all->per_tick && (watch = TAILQ_FIRST(&all->subscribe_queue)) != NULL; n++) {
-        TAILQ_REMOVE(&all->subscribe_queue, watch, subscribe_queue);
+    for (size_t n = 0; n < all->per_tick && (watch = TAILQ_FIRST(&all->asking)) != NULL; n++) {
+        TAILQ_REMOVE(&all->asking, watch, subscribe_queue);
         all->n_subscribe--;
         watch->subscribe_queued = false;
         subscribe(turn, core, watch);

@@ -37,20 +37,21 @@ typedef struct edge_poll_cursor { /* the client's cursor after one response */
     uint64_t era, inbox_seq, state_seq;
 } edge_poll_cursor;
 
-typedef struct edge_http_session { /* State of an HTTP session. Fields marked "poll" apply only to long polling. */
-    bool long_poll;                /* the session outlives its response */
-    bool wait_expired;             /* the poll has timed out: respond even without events */
-    uint64_t caller;               /* the request that waits for a response; 0: none */
-    unsigned status;               /* HTTP status of the last error since the last response; 0: none */
-    uint32_t after_ms;             /* retry delay of that error */
-    mesh_ms until;                 /* poll: when the open poll times out or, if there is none, the session */
-    uint64_t attempt;              /* poll: attempt number of the last hello */
-    uint64_t n_responses;          /* poll: responses sent so far */
-    edge_poll_cursor cursors[2];   /* poll: cursors after the last two responses; the last is at n_responses & 1 */
-    mesh_buf last_response;        /* poll: kept until the next poll acknowledges it */
-    bool resend;                   /* poll: send last_response again */
-    bool sse;                      /* poll: responses are server-sent events */
-    bool patient;                  /* poll: defer `welcome` until there is another event */
+/* State of an HTTP session. Fields marked "poll" apply only to long polling. */
+typedef struct edge_http_session {
+    bool long_poll;              /* the session outlives its response */
+    bool wait_expired;           /* the poll has timed out: respond even without events */
+    uint64_t caller;             /* the request that waits for a response; 0: none */
+    unsigned status;             /* HTTP status of the last error since the last response; 0: none */
+    uint32_t after_ms;           /* retry delay of that error */
+    mesh_ms until;               /* poll: when the open poll times out or, if there is none, the session */
+    uint64_t attempt;            /* poll: attempt number of the last hello */
+    uint64_t n_responses;        /* poll: responses sent so far */
+    edge_poll_cursor cursors[2]; /* poll: cursors after the last two responses; the last is at n_responses & 1 */
+    mesh_buf last_response;      /* poll: kept until the next poll acknowledges it */
+    bool resend;                 /* poll: send last_response again */
+    bool sse;                    /* poll: responses are server-sent events */
+    bool patient;                /* poll: defer `welcome` until there is another event */
     bool unverified;       /* poll: the store has not accepted the open poll's token yet, so the poll gets no events */
     size_t deferred_bytes; /* poll: queued bytes that alone do not trigger a response; see `patient` */
     mesh_ms token_ends_ms; /* single request: expiry of the token, wall time */

@@ -58,7 +58,7 @@ typedef enum edge_attach_state {
     EDGE_ATTACH_STARVED
 } edge_attach_state;
 
-/* Whether a read of the user's state is in flight. VOID means that it is, but started from a position that the client
+/* Whether a read of the user's state is in flight. STALE means that it is, but started from a position that the client
  * no longer has, so its result will be discarded. */
 typedef enum edge_state_read { EDGE_STATE_READ_NONE, EDGE_STATE_READ_SENT, EDGE_STATE_READ_STALE } edge_state_read;
 
@@ -106,8 +106,8 @@ struct edge_session {
     struct edge_request_list requests;
     unsigned n_requests; /* including postponed ones */
     unsigned n_unsent;   /* requests that wait for attachments to be marked: edge/handler/handle_media.h */
-    TAILQ_HEAD(, edge_held_message)
-    held; /* messages that wait for the moderation webhook, oldest first */
+    /* messages that wait for the moderation webhook, oldest first */
+    TAILQ_HEAD(, edge_held_message) held;
     unsigned n_held;
     unsigned n_postponed; /* reads that wait for the send queue to drain: edge/upstream/backpressure.h */
     uint16_t bucket;

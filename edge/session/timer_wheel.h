@@ -19,7 +19,7 @@ void edge_timer_wheel_remove(edge_timer_wheel *wheel, edge_session *s);
 
 /* Returns a session that is due, or NULL. The same session is returned until it is removed. */
 edge_session *edge_timer_wheel_first(edge_timer_wheel *wheel, mesh_ms now);
-mesh_ms edge_timer_wheel_next(
-    const edge_timer_wheel *wheel); /* Returns when to call edge_timer_wheel_first again, at most five seconds ahead. */
+/* Returns when to call edge_timer_wheel_first again, at most five seconds ahead. */
+mesh_ms edge_timer_wheel_next(const edge_timer_wheel *wheel);
 
 #endif

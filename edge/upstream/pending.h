@@ -57,7 +57,7 @@ bool edge_pending_is_attach(const edge_request *r);
 void edge_pending_served(const mesh_turn *turn, edge_core *core, const edge_request *r);
 void edge_pending_log(const edge_request *r, const char *kind, uint32_t fault); /* logs the end of r's trace */
 void edge_pending_remove(edge_core *core, edge_request *r);                     /* also frees r */
-/* removes all client requests of s */
+/* Removes all client requests of s. */
 void edge_pending_cancel_all(edge_core *core, edge_session *s);
 /* NULL if none has timed out */
 edge_request *edge_pending_expired(const edge_core *core, mesh_ms now);
