@@ -1,5 +1,4 @@
-/* Server-sent events: edge/core/long_poll.c asks here what the request says, and edge/core/api_request.c has the answer
- * put into its form. */
+/* Server-sent events: converts the request to a long poll, and the poll's response to an event stream. */
 #include "edge/core/sse.h"
 
 #include <inttypes.h>
@@ -41,7 +40,7 @@ void edge_sse_put_hello(const mesh_turn *turn, const edge_api_request *call, mes
     Client__Request *request;
     event_id id;
     if (edge_json_call(hello, true, call->query, (mesh_slice){ 0 }, turn->arena, &request, NULL, &error) != MESH_OK) {
-        mesh_buf_puts(out, "{}"); /* malformed, and answered so */
+        mesh_buf_puts(out, "{}"); /* an invalid frame, so that the client gets an error */
         return;
     }
     if (read_id(call->last_event, &id)) {
@@ -57,7 +56,7 @@ void edge_sse_put_hello(const mesh_turn *turn, const edge_api_request *call, mes
 
 void edge_sse_wrap(const edge_session *s, edge_reply *reply)
 {
-    const edge_had *had = &s->web->had[s->web->answers & 1];
+    const edge_poll_cursor *had = &s->web->cursors[s->web->n_responses & 1];
     mesh_buf out = { 0 };
     reply->type = "text/event-stream";
     if (reply->status == 429 || reply->status == 503) {
@@ -74,7 +73,7 @@ void edge_sse_wrap(const edge_session *s, edge_reply *reply)
         }
         if (reply->status == 200) {
             mesh_buf_printf(&out, "retry: %d\nid: %" PRIu64 ".%" PRIu64 ".%" PRIu64 ".%016" PRIx64 ".%" PRIu64 "\n\n",
-                            EDGE_SSE_RETRY_MS, had->era, had->inbox_seq, had->state_seq, s->id, s->web->answers);
+                            EDGE_SSE_RETRY_MS, had->era, had->inbox_seq, had->state_seq, s->id, s->web->n_responses);
         }
     }
     mesh_buf_fini(&reply->body);

@@ -1,5 +1,4 @@
-/* What tenants may have: edge/handler/hello.c and edge/api/api_key_request.c ask for a place, edge/limit/rate_user.c
- * pays for requests, and edge/limit/daily_quota.c asks for the limits of single users. */
+/* Per-tenant socket limits and rate limits. */
 #include "edge/limit/rate_tenant.h"
 
 #include <stdlib.h>
@@ -12,12 +11,12 @@
 
 struct edge_rate_tenant {
     char name[MESH_TENANT_MAX + 1];
-    int64_t limits[MESH_TENANT_LIMITS]; /* sockets: how many it may have here */
+    int64_t limits[MESH_TENANT_LIMITS]; /* the socket limit applies to this edge alone */
     size_t sessions;
     edge_token_bucket limit;
 };
 
-/* How many sockets of this edge a tenant may have that has no number of its own. */
+/* Returns the socket limit on this edge for a tenant without an explicit one. */
 static size_t share(const edge_core *core)
 {
     const char *tenants = mesh_conf_str(core->conf, "cluster.tenants");
@@ -59,7 +58,7 @@ static int64_t burst(const edge_rate_tenant *t)
     return t->limits[MESH_TENANT_RATE] * EDGE_RATE_TENANT_BURST_S;
 }
 
-/* The config's tenants only, so there are few. */
+/* Entries are never evicted, because only configured tenants get here. */
 static edge_rate_tenant *find_or_add(const mesh_turn *turn, edge_core *core, const char *user)
 {
     char name[MESH_TENANT_MAX + 1] = "";
@@ -79,7 +78,7 @@ bool edge_rate_tenant_join(const mesh_turn *turn, edge_core *core, edge_session 
 {
     edge_rate_tenant *t = find_or_add(turn, core, s->user);
     if ((int64_t)t->sessions >= t->limits[MESH_TENANT_SOCKETS]) {
-        uint32_t after_ms = 1000 + (uint32_t)mesh_rand_below(&core->rand, EDGE_RATE_TENANT_AGAIN_MS);
+        uint32_t after_ms = 1000 + (uint32_t)mesh_rand_below(&core->rand, EDGE_RATE_TENANT_JITTER_MS);
         mesh_stats_add(core->stats, EDGE_METRIC_TENANT_FULL, 1);
         edge_session_error_after(turn, core, s, id, FAULT_RATE_LIMITED, after_ms);
         return false;
@@ -102,21 +101,21 @@ static bool has_rate(const edge_session *s)
     return s->tenant != NULL && s->tenant->limits[MESH_TENANT_RATE] > 0;
 }
 
-bool edge_rate_tenant_has(const mesh_turn *turn, const edge_core *core, const edge_session *s, int64_t price,
+bool edge_rate_tenant_has(const mesh_turn *turn, const edge_core *core, const edge_session *s, int64_t cost,
                           uint32_t *after_ms)
 {
     if (!has_rate(s) || edge_token_bucket_has(&s->tenant->limit, s->tenant->limits[MESH_TENANT_RATE], burst(s->tenant),
-                                              price, turn->now.mono, after_ms)) {
+                                              cost, turn->now.mono, after_ms)) {
         return true;
     }
     mesh_stats_add(core->stats, EDGE_METRIC_TENANT_RATE, 1);
     return false;
 }
 
-void edge_rate_tenant_pay(const edge_session *s, int64_t price)
+void edge_rate_tenant_charge(const edge_session *s, int64_t cost)
 {
     if (has_rate(s)) {
-        edge_token_bucket_pay(&s->tenant->limit, burst(s->tenant), price);
+        edge_token_bucket_charge(&s->tenant->limit, burst(s->tenant), cost);
     }
 }
 
