@@ -1,7 +1,4 @@
-/* edge/api/login_priv.h: what the files of accounts share. Private to edge/signin*.c.
- *
- *   login.c       the requests, until the user's store is asked
- *   login_result.c  its answers, passwords that were compared, and new tokens */
+/* Declarations shared by login.c and login_result.c. */
 #ifndef EDGE_LOGIN_PRIV_H
 #define EDGE_LOGIN_PRIV_H
 
@@ -9,20 +6,20 @@
 #include "edge/auth/jwt.h"
 #include "edge/session/ctx.h"
 
-#define EDGE_SIGNIN_CODE_JTI "code-" /* prefix of the jti of a token that was issued for a one-time code */
+#define EDGE_LOGIN_CODE_JTI "code-" /* prefix of the jti of a token that was issued for a one-time code */
 
-struct edge_signin { /* of a request with a password */
+struct edge_login_request { /* state of one account request */
     Client__Request__BodyCase kind;
-    char *password, *fresh; /* given; fresh: the new one */
-    char *device, *name;    /* device: for which the token will be; empty: for any */
-    char *typed;            /* the user's id as it was typed; NULL: it has no capitals */
-    bool asked;             /* the store was asked about `typed`, too */
+    char *password, *new_password; /* as sent by the client */
+    char *device, *name;           /* the token is bound to `device`, unless that is empty */
+    char *typed_id;                /* the user ID as typed, if it has capitals; otherwise NULL */
+    bool typed_id_queried;         /* the store was also queried for typed_id */
     char hash[EDGE_PASSWORD_HASH];
-    bool exists; /* there is an account */
-    bool resets; /* the app's backend asks, and names no password of before */
-    bool worked; /* its job counts for it in core->signins->n, or has */
-    mesh_ms voided_ms;
-    edge_jwt_claims code; /* of the one-time code that is being exchanged */
+    bool exists;      /* the account exists */
+    bool resets;      /* the backend sent the request without the old password */
+    bool job_started; /* core->logins->n is decremented by the job, not by edge_login_drop */
+    mesh_ms revoked_ms;
+    edge_jwt_claims code; /* claims of the one-time code being exchanged */
 };
 
 #define EDGE_LOGIN_DIGEST 33
@@ -30,10 +27,10 @@ struct edge_signin { /* of a request with a password */
 void edge_login_digest(const char *first, const char *second, char out[EDGE_LOGIN_DIGEST]);
 
 /* Continues a request with the response of the user's store. An edge_on_response. */
-bool edge_login_answered(const edge_ctx *ctx, const Mesh__Msg *answer, mesh_slice saved);
-/* Send msg to the user's store. */
-void edge_login_tell(const edge_ctx *ctx, const char *user, Mesh__Msg *msg, Mesh__Msg__BodyCase answer);
-/* Ask that store about the user's account. */
-void edge_login_ask(const edge_ctx *ctx, char *user);
+bool edge_login_on_response(const edge_ctx *ctx, const Mesh__Msg *answer, mesh_slice saved);
+/* Sends msg to the user's store. edge_login_on_response gets the response. */
+void edge_login_send(const edge_ctx *ctx, const char *user, Mesh__Msg *msg, Mesh__Msg__BodyCase answer);
+/* Queries the user's store for the account. */
+void edge_login_read_account(const edge_ctx *ctx, char *user);
 
 #endif

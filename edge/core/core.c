@@ -1,8 +1,5 @@
-/* The door of the edge core: the shell (serve.c, ws.c, ws_out.c) brings sockets and frames, and the files below decide.
- * Messages of the mesh and the time come to core_mesh.c.
- *
- * A request:  edge_core_input -> dispatch.c -> handle_message.c -> pending.c -> mesh_out.
- * Its answer: edge_core_message -> response.c -> session.c -> the session's queue -> next_ready, pending, wrote. */
+/* Creates and configures the edge core, and implements its entry points for client connections. core_mesh.c has those
+ * for mesh messages and timers. edge/session/core_state.h shows the path of a request. */
 #include "edge/core/core.h"
 
 #include <assert.h>
@@ -34,7 +31,7 @@
 #include "mesh/log.h"
 #include "mesh/num.h"
 
-/* out: NULL where the API has none. Refusing a socket and draining send nothing to the mesh. */
+/* out is NULL for entry points that send nothing to the mesh: rejecting input and draining. */
 static mesh_turn turn_of(const edge_core *core, mesh_time now, mesh_out *out)
 {
     return (mesh_turn){ now, out, core->arena };
@@ -68,11 +65,11 @@ edge_core *edge_core_new(const edge_core_conf *conf, mesh_time now)
     core->sessions = mesh_table_new(mesh_conf_hash_key(conf->conf));
     core->requests = mesh_table_new(mesh_conf_hash_key(conf->conf));
     core->callers = mesh_table_new(NULL);
-    core->accounts = mesh_table_new(mesh_conf_hash_key(conf->conf));
-    core->window = edge_load_shed_new(mesh_conf_shards(conf->conf));
-    core->sources = edge_hint_source_new(conf->conf);
+    core->user_rates = mesh_table_new(mesh_conf_hash_key(conf->conf));
+    core->load_shed = edge_load_shed_new(mesh_conf_shards(conf->conf));
+    core->hint_sources = edge_hint_source_new(conf->conf);
     core->last_corr = mesh_rand_next(&core->rand);
-    core->leave = edge_session_cleanup_closed;
+    core->on_close = edge_session_cleanup_closed;
     edge_login_init(core, now);
     edge_token_cache_init(core);
     edge_moderation_init(core);
@@ -84,10 +81,10 @@ edge_core *edge_core_new(const edge_core_conf *conf, mesh_time now)
     edge_watch_init(core);
     edge_timer_wheel_init(&core->wheel, now.mono);
     TAILQ_INIT(&core->all);
-    TAILQ_INIT(&core->idle);
+    TAILQ_INIT(&core->idle_user_rates);
     TAILQ_INIT(&core->ready);
     TAILQ_INIT(&core->web_ready);
-    TAILQ_INIT(&core->resting);
+    TAILQ_INIT(&core->activity_cooldown);
     TAILQ_INIT(&core->attach_queue);
     TAILQ_INIT(&core->ack_queue);
     TAILQ_INIT(&core->waiting);
@@ -128,12 +125,12 @@ void edge_core_destroy(edge_core **core_p)
     edge_discovery_fini(core);
     edge_focus_fini(core);
     edge_watch_fini(core);
-    free(core->sources);
+    free(core->hint_sources);
     mesh_buf_fini(&core->named);
-    mesh_buf_fini(&core->files_told);
+    mesh_buf_fini(&core->file_use_results);
     mesh_table_destroy(&core->requests);
     mesh_table_destroy(&core->callers);
-    edge_load_shed_destroy(&core->window);
+    edge_load_shed_destroy(&core->load_shed);
     mesh_table_destroy(&core->sessions);
     edge_codec_push_fini(&core->push[EDGE_FORM_PLAIN]);
     edge_codec_push_fini(&core->push[EDGE_FORM_FULL]);
@@ -204,7 +201,7 @@ void edge_core_set_address(edge_core *core, edge_session_id session, uint64_t ad
     edge_session_find(core, session)->address = address;
 }
 
-/* False: the frame is over the limit and was answered. */
+/* Applies the session's frame rate limit. Over the limit, responds with an error and returns false. */
 static bool within_rate(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, bool cheap)
 {
     uint32_t after_ms;
@@ -216,7 +213,7 @@ static bool within_rate(const mesh_turn *turn, edge_core *core, edge_session *s,
     return false;
 }
 
-/* Answer a frame that makes no sense. */
+/* Responds to a malformed frame. */
 static void refuse(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, uint32_t fault,
                    const char *detail)
 {
@@ -257,7 +254,8 @@ void edge_core_input(edge_core *core, edge_session_id session, mesh_slice bytes,
             continue;
         }
         if (n >= EDGE_FRAMES_PER_MESSAGE) {
-            refuse(&turn, core, s, id, FAULT_MALFORMED, "too many frames in one message: the rest was not read");
+            refuse(&turn, core, s, id, FAULT_MALFORMED,
+                   "Too many frames in one WebSocket message; the rest were ignored.");
             break;
         }
         frame.size -= reader.rest.size;
@@ -283,7 +281,7 @@ void edge_core_refuse(edge_core *core, edge_session_id session, uint32_t fault, 
 
 static void log_end(const edge_session *s, mesh_time now)
 {
-    /* sockets that never said hello may be many, and HTTP requests: for them only at level debug */
+    /* Unauthenticated sessions and single HTTP requests can be numerous, so they are logged at debug level. */
     mesh_log(s->device != NULL ? MESH_INFO : MESH_DEBUG, "session_ended",
              "session=%016" PRIx64 " user=%s device=%s reason=%s ms=%" PRId64, s->id, s->user, s->device,
              s->state == EDGE_CLOSED ? edge_close_get(s->close_code)->name : "left", now.mono - s->opened_at);
@@ -319,9 +317,9 @@ void edge_core_pong(edge_core *core, edge_session_id session, mesh_time at)
 bool edge_core_take_silent(edge_core *core, edge_session_id session)
 {
     edge_session *s = edge_session_find(core, session);
-    bool ask = s != NULL && s->ask && s->state != EDGE_CLOSED;
+    bool ask = s != NULL && s->ping_due && s->state != EDGE_CLOSED;
     if (ask) {
-        s->ask = false;
+        s->ping_due = false;
     }
     return ask;
 }
@@ -347,7 +345,7 @@ void edge_core_drain(edge_core *core, mesh_time now)
     }
 }
 
-/* ---- what the shell writes ---- */
+/* ---- output ---- */
 
 bool edge_core_next_ready(edge_core *core, edge_session_id *session_p)
 {
@@ -373,7 +371,7 @@ mesh_slice edge_core_pending(edge_core *core, edge_session_id session, uint16_t 
     if (s->state == EDGE_CLOSED && chunk.size == edge_sendq_size(&s->queue)) {
         *close_code = s->close_code;
         *close_reason = edge_close_get(s->close_code)->reason;
-        s->close_shown = true;
+        s->close_reported = true;
     } else if (chunk.size == 0) {
         edge_session_unready(core, s); /* nothing to write: the next event makes s ready again */
     }
@@ -392,8 +390,8 @@ void edge_core_wrote(edge_core *core, edge_session_id session, size_t bytes, mes
         edge_sendq_take(&s->queue, bytes);
     }
     edge_session_unready(core, s);
-    edge_presence_go_on(core, s);
-    if (edge_sendq_size(&s->queue) > 0 || (s->state == EDGE_CLOSED && !s->close_shown)) {
+    edge_presence_resume(core, s);
+    if (edge_sendq_size(&s->queue) > 0 || (s->state == EDGE_CLOSED && !s->close_reported)) {
         edge_session_ready(core, s);
     }
     if (s->attach_state == EDGE_ATTACH_STARVED && edge_sendq_size(&s->queue) < EDGE_SENDQ_MAX / 2) {
@@ -401,6 +399,6 @@ void edge_core_wrote(edge_core *core, edge_session_id session, size_t bytes, mes
     }
     if (s->n_postponed > 0) {
         mesh_arena_reset(core->arena);
-        edge_backpressure_go_on(&turn, core, s);
+        edge_backpressure_resume(&turn, core, s);
     }
 }

@@ -1,5 +1,4 @@
-/* Names edges to clients: edge/core/api_request.c and edge/core/dispatch.c bring the question, edge/core/core.c what
- * routers say. */
+/* Edge discovery: exchanges load reports with the routers, and ranks edges by region and load for `connect`. */
 #include "edge/handler/discovery.h"
 
 #include <stdlib.h>
@@ -16,39 +15,39 @@
 void edge_discovery_init(edge_core *core, mesh_time now)
 {
     size_t n = mesh_conf_nodes(core->conf);
-    core->others = mesh_alloc(sizeof *core->others);
-    core->others->tell_at = now.mono;
-    for (size_t i = 0; i < n && core->others->by_peer == NULL; i++) {
+    core->discovery = mesh_alloc(sizeof *core->discovery);
+    core->discovery->report_at = now.mono;
+    for (size_t i = 0; i < n && core->discovery->by_peer == NULL; i++) {
         if (mesh_conf_node(core->conf, (mesh_peer)i)->url[0] != '\0') {
-            core->others->by_peer = mesh_alloc(n * sizeof *core->others->by_peer);
+            core->discovery->by_peer = mesh_alloc(n * sizeof *core->discovery->by_peer);
         }
     }
 }
 
 void edge_discovery_fini(edge_core *core)
 {
-    free(core->others->by_peer);
-    free(core->others);
+    free(core->discovery->by_peer);
+    free(core->discovery);
 }
 
-static edge_other self_of(const edge_core *core, mesh_time now)
+static edge_discovery_load self_of(const edge_core *core, mesh_time now)
 {
     size_t n = edge_session_count(core);
-    return (edge_other){ .used = (uint32_t)(mesh_min(n, core->max_sessions) * FULL / core->max_sessions),
-                         .closed = core->draining || n >= core->max_sessions,
-                         .heard_at = now.mono };
+    return (edge_discovery_load){ .used = (uint32_t)(mesh_min(n, core->max_sessions) * FULL / core->max_sessions),
+                                  .closed = core->draining || n >= core->max_sessions,
+                                  .heard_at = now.mono };
 }
 
 /* ---- routers ---- */
 
 void edge_discovery_soon(edge_core *core, mesh_time now)
 {
-    core->others->tell_at = now.mono;
+    core->discovery->report_at = now.mono;
 }
 
-static void tell(const mesh_turn *turn, edge_core *core)
+static void report(const mesh_turn *turn, edge_core *core)
 {
-    const edge_other self = self_of(core, turn->now);
+    const edge_discovery_load self = self_of(core, turn->now);
     mesh_peer routers[MESH_NODES_MAX];
     size_t n = 0;
     for (size_t i = 0; i < mesh_conf_nodes(core->conf); i++) {
@@ -60,7 +59,7 @@ static void tell(const mesh_turn *turn, edge_core *core)
         Mesh__EdgeState state = MESH__EDGE_STATE__INIT;
         state.used = self.used;
         state.closed = self.closed;
-        state.ask = i == core->self % n; /* not every edge asks the same one */
+        state.ask = i == core->self % n; /* spread the queries over the routers */
         MESH_MSG(msg, EDGE_STATE, edge_state, &state);
         mesh_out_put(turn->out, routers[i], &msg);
     }
@@ -68,24 +67,24 @@ static void tell(const mesh_turn *turn, edge_core *core)
 
 mesh_ms edge_discovery_turn(const mesh_turn *turn, edge_core *core)
 {
-    if (core->others->by_peer == NULL) {
+    if (core->discovery->by_peer == NULL) {
         return MESH_NEVER;
     }
-    if (turn->now.mono >= core->others->tell_at) {
-        tell(turn, core);
-        core->others->tell_at = turn->now.mono + EDGE_DISCOVERY_MS;
+    if (turn->now.mono >= core->discovery->report_at) {
+        report(turn, core);
+        core->discovery->report_at = turn->now.mono + EDGE_DISCOVERY_MS;
     }
-    return core->others->tell_at;
+    return core->discovery->report_at;
 }
 
 void edge_discovery_take(const mesh_turn *turn, edge_core *core, const Mesh__EdgeStates *states)
 {
-    for (size_t i = 0; i < states->n_edges && core->others->by_peer != NULL; i++) {
+    for (size_t i = 0; i < states->n_edges && core->discovery->by_peer != NULL; i++) {
         const Mesh__EdgeState *state = states->edges[i];
         mesh_peer peer = mesh_conf_find(core->conf, state->node);
-        if (peer != MESH_NO_PEER) { /* else the routers have a newer config */
-            core->others->by_peer[peer] =
-                (edge_other){ .used = state->used, .closed = state->closed, .heard_at = turn->now.mono };
+        if (peer != MESH_NO_PEER) { /* otherwise the routers have a newer configuration */
+            core->discovery->by_peer[peer] =
+                (edge_discovery_load){ .used = state->used, .closed = state->closed, .heard_at = turn->now.mono };
         }
     }
 }
@@ -94,7 +93,7 @@ void edge_discovery_take(const mesh_turn *turn, edge_core *core, const Mesh__Edg
 
 typedef struct choice {
     const mesh_node_conf *node;
-    uint64_t rank; /* the lowest first */
+    uint64_t rank; /* lower is better */
 } choice;
 
 static int compare(const void *a, const void *b)
@@ -103,13 +102,13 @@ static int compare(const void *a, const void *b)
     return (one->rank > other->rank) - (one->rank < other->rank);
 }
 
-/* The edges that take clients, the best one first. */
+/* Fills `to` with the edges that accept clients, best first, and returns how many to list. */
 static size_t choose(edge_core *core, mesh_time now, const char *region, choice *to)
 {
     size_t n = 0;
-    for (size_t i = 0; i < mesh_conf_nodes(core->conf) && core->others->by_peer != NULL; i++) {
+    for (size_t i = 0; i < mesh_conf_nodes(core->conf) && core->discovery->by_peer != NULL; i++) {
         const mesh_node_conf *node = mesh_conf_node(core->conf, (mesh_peer)i);
-        edge_other other = i == core->self ? self_of(core, now) : core->others->by_peer[i];
+        edge_discovery_load other = i == core->self ? self_of(core, now) : core->discovery->by_peer[i];
         bool known = other.heard_at != 0 && now.mono - other.heard_at < EDGE_DISCOVERY_OLD_MS;
         if (node->url[0] != '\0' && known && !other.closed) {
             uint64_t rank = other.used + mesh_rand_below(&core->rand, EDGE_DISCOVERY_NEAR);
@@ -128,7 +127,7 @@ void edge_discovery_ask(const edge_ctx *ctx, const Client__Connect *request)
 {
     static char asked[] = "/";
     if (strlen(request->region) > MESH_NODE_NAME_MAX) {
-        edge_ctx_error(ctx, FAULT_INVALID, "region: at most 32 bytes");
+        edge_ctx_error(ctx, FAULT_INVALID, "region: must have at most 32 bytes");
         return;
     }
     choice choices[MESH_NODES_MAX];

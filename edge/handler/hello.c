@@ -1,5 +1,5 @@
-/* Login: edge/core/dispatch.c brings the client's hello, its token is checked by edge/auth/jwt.c, and
- * edge/inbox/attach.c asks the user's router for the inbox. */
+/* Handlers for `hello` and `refresh`. Verifies the JWT (edge/auth/jwt.h), applies the login rate limits, and starts the
+ * attach (edge/inbox/attach.h). */
 #include "edge/handler/hello.h"
 
 #include <inttypes.h>
@@ -23,15 +23,16 @@
 #include "mesh/id.h"
 #include "mesh/log.h"
 
-typedef struct login { /* what a good token says */
+typedef struct login { /* the result of verifying a token */
     edge_jwt_claims claims;
     mesh_qid user;
     mesh_ms until;
 } login;
 
-/* device: that of the session; NULL: of an HTTP call, which has the token's. */
-static edge_jwt_reason judge_token(const edge_core *core, const edge_session *s, const char *device, const char *token,
-                                   mesh_time now, login *out)
+/* Verifies a token for s. device is the session's device, or NULL for a single HTTP request, which has none to
+ * match. */
+static edge_jwt_reason verify_token(const edge_core *core, const edge_session *s, const char *device, const char *token,
+                                    mesh_time now, login *out)
 {
     edge_jwt_reason reason = EDGE_JWT_ABSENT;
     if (token == NULL || token[0] == '\0' ||
@@ -52,14 +53,14 @@ static edge_jwt_reason judge_token(const edge_core *core, const edge_session *s,
     return s->user != NULL && strcmp(out->user.s, s->user) != 0 ? EDGE_JWT_OTHER_USER : EDGE_JWT_GOOD;
 }
 
-/* The fault of a token that is refused, which is answered and logged here; FAULT_NONE: the token is good. */
+/* Returns FAULT_NONE if the token is valid. Otherwise logs the reason, responds with an error and returns the fault. */
 static uint32_t check_token(const edge_ctx *ctx, const char *device, const char *token, login *out)
 {
     if (!edge_auth_throttle_token(ctx->turn, ctx->core, ctx->session, ctx->id, token)) {
         return FAULT_RATE_LIMITED;
     }
-    edge_jwt_reason reason = judge_token(ctx->core, ctx->session, device, token, ctx->turn->now, out);
-    edge_auth_throttle_judged(ctx->core, ctx->session->address, token, reason == EDGE_JWT_GOOD, ctx->turn->now);
+    edge_jwt_reason reason = verify_token(ctx->core, ctx->session, device, token, ctx->turn->now, out);
+    edge_auth_throttle_record(ctx->core, ctx->session->address, token, reason == EDGE_JWT_GOOD, ctx->turn->now);
     if (reason == EDGE_JWT_GOOD) {
         return FAULT_NONE;
     }
@@ -105,21 +106,21 @@ static void use_token(const mesh_turn *turn, edge_core *core, edge_session *s, c
     edge_attach_check_token(core, s);
 }
 
-static const char *wrong_field(const Client__Hello *hello)
+static const char *validate_hello(const Client__Hello *hello)
 {
     if (!mesh_id_valid(hello->device)) {
-        return "device: must be an id";
+        return "device: must be a valid ID";
     }
     if (hello->n_features > EDGE_HELLO_FEATURES_MAX) {
-        return "features: at most 32";
+        return "features: must list at most 32 features";
     }
     for (size_t i = 0; i < hello->n_features; i++) {
         if (strlen(hello->features[i]) > EDGE_HELLO_WORD_MAX) {
-            return "features: at most 64 bytes each";
+            return "features: each must have at most 64 bytes";
         }
     }
     if (strlen(hello->client) > EDGE_HELLO_WORD_MAX) {
-        return "client: at most 64 bytes";
+        return "client: must have at most 64 bytes";
     }
     return NULL;
 }
@@ -131,9 +132,9 @@ void edge_hello_take(const edge_ctx *ctx, const Client__Hello *hello)
         edge_ctx_error(ctx, FAULT_HELLO_TWICE, NULL);
         return;
     }
-    const char *wrong = wrong_field(hello);
-    if (wrong != NULL) {
-        edge_ctx_error(ctx, FAULT_INVALID, wrong);
+    const char *error = validate_hello(hello);
+    if (error != NULL) {
+        edge_ctx_error(ctx, FAULT_INVALID, error);
         return;
     }
     login in;
@@ -181,7 +182,8 @@ void edge_hello_take(const edge_ctx *ctx, const Client__Hello *hello)
     edge_session_schedule(ctx->core, s);
 }
 
-/* Answers once the store has accepted the token. An invalid token changes nothing; a revoked one closes the session. */
+/* Responds once the store has accepted the token. An invalid token changes nothing; a revoked one closes the
+ * session. */
 void edge_hello_refresh(const edge_ctx *ctx, const Client__Refresh *refresh)
 {
     login in;
@@ -191,7 +193,7 @@ void edge_hello_refresh(const edge_ctx *ctx, const Client__Refresh *refresh)
     use_token(ctx->turn, ctx->core, ctx->session, &in, ctx->id);
 }
 
-bool edge_hello_ask(const mesh_turn *turn, edge_core *core, edge_session *s)
+bool edge_hello_authenticate_http(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
     login in;
     if (check_token(&(edge_ctx){ turn, core, s, 0 }, NULL, s->token, &in) != FAULT_NONE) {
@@ -205,8 +207,8 @@ bool edge_hello_ask(const mesh_turn *turn, edge_core *core, edge_session *s)
     s->features = EDGE_FEATURES_ALL;
     set_claims(s, &in);
     s->web->token_ends_ms = in.claims.exp_ms;
-    s->token_until = MESH_NEVER; /* it ends with its answer */
-    edge_session_move(s, EDGE_ASKING);
+    s->token_until = MESH_NEVER; /* the session ends with the response */
+    edge_session_move(s, EDGE_SINGLE_REQUEST);
     edge_session_schedule(core, s);
     return true;
 }
@@ -214,7 +216,7 @@ bool edge_hello_ask(const mesh_turn *turn, edge_core *core, edge_session *s)
 bool edge_hello_renew(const mesh_turn *turn, edge_core *core, edge_session *s, const char *token)
 {
     login in;
-    if (judge_token(core, s, s->device, token, turn->now, &in) != EDGE_JWT_GOOD) {
+    if (verify_token(core, s, s->device, token, turn->now, &in) != EDGE_JWT_GOOD) {
         return false;
     }
     if (s->gate != NULL && (!is_same_token(s, &in) || s->rights != in.claims.rights)) {

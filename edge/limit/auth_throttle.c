@@ -1,5 +1,4 @@
-/* Limits of addresses: edge/handler/hello.c and edge/api/api_key_request.c ask here before they look at a token,
- * edge/api/login.c before it has a password compared. */
+/* Per-IP rate limits on hellos, rejected tokens and password attempts. */
 #include "edge/limit/auth_throttle.h"
 
 #include <stdlib.h>
@@ -33,7 +32,7 @@ void edge_auth_throttle_fini(edge_core *core)
     free(core->known_tokens);
 }
 
-/* False: s was told to come back. */
+/* Responds with rate_limited and returns false if the address is over the limit. */
 static bool allow(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, edge_address_kind kind,
                   unsigned n)
 {
@@ -65,7 +64,7 @@ static uint64_t *row_of(const edge_core *core, const char *token, uint64_t *hash
     return &core->known_tokens[*hash % EDGE_AUTH_THROTTLE_KNOWN];
 }
 
-static bool was_good(const edge_core *core, const char *token)
+static bool was_accepted(const edge_core *core, const char *token)
 {
     uint64_t hash;
     return token != NULL && *row_of(core, token, &hash) == hash;
@@ -73,24 +72,24 @@ static bool was_good(const edge_core *core, const char *token)
 
 bool edge_auth_throttle_token(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const char *token)
 {
-    return s->user != NULL || was_good(core, token) || allow(turn, core, s, id, EDGE_ADDRESS_REFUSED, 1);
+    return s->user != NULL || was_accepted(core, token) || allow(turn, core, s, id, EDGE_ADDRESS_REFUSED, 1);
 }
 
-bool edge_auth_throttle_knows(const edge_core *core, uint64_t address, const char *token, mesh_time now)
+bool edge_auth_throttle_allows(const edge_core *core, uint64_t address, const char *token, mesh_time now)
 {
     uint32_t ignored;
-    return was_good(core, token) ||
+    return was_accepted(core, token) ||
            edge_address_rates_has(core->address_rates, address, EDGE_ADDRESS_REFUSED, 1, now.mono, &ignored);
 }
 
-void edge_auth_throttle_judged(edge_core *core, uint64_t address, const char *token, bool good, mesh_time now)
+void edge_auth_throttle_record(edge_core *core, uint64_t address, const char *token, bool good, mesh_time now)
 {
     uint64_t hash = 0;
     uint64_t *row = token != NULL && address != 0 ? row_of(core, token, &hash) : NULL;
     if (row != NULL && good) {
         *row = hash;
     } else if (row != NULL && *row == hash) {
-        *row = 0; /* it has ended */
+        *row = 0; /* the token is no longer valid */
     }
     if (!good) {
         edge_address_rates_pay(core->address_rates, address, EDGE_ADDRESS_REFUSED, 1, now.mono);

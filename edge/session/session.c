@@ -1,5 +1,4 @@
-/* One session and what belongs to it alone. The other files of the edge's core call it to change a session's state, to
- * send it events and to close it. The events wait in its queue until edge/core/core.c gives them to the shell. */
+/* Session lifecycle: creation, state transitions, deadlines, queueing of events and errors, and closing. */
 #include "edge/session/session.h"
 
 #include <assert.h>
@@ -25,7 +24,7 @@ edge_session *edge_session_new(edge_core *core, edge_codec_kind codec, const cha
     s->opened_at = s->client_seen_at = s->progress_at = now.mono;
     s->token_until = s->drain_at = MESH_NEVER;
     edge_token_bucket_init(&s->limit, core->burst, now.mono);
-    edge_token_bucket_init(&s->patience, EDGE_LIMITED_MAX, now.mono);
+    edge_token_bucket_init(&s->flood_budget, EDGE_LIMITED_MAX, now.mono);
     TAILQ_INIT(&s->requests);
     TAILQ_INIT(&s->held);
     TAILQ_INIT(&s->focuses);
@@ -45,7 +44,7 @@ edge_session *edge_session_find(const edge_core *core, edge_session_id id)
     return mesh_table_get(core->sessions, mesh_table_u64(&id));
 }
 
-edge_session *edge_session_fed_by(const mesh_turn *turn, edge_core *core, mesh_peer from, edge_session_id id)
+edge_session *edge_session_find_attached(const mesh_turn *turn, edge_core *core, mesh_peer from, edge_session_id id)
 {
     edge_session *s = edge_session_find(core, id);
     if (s == NULL || s->attach_state != EDGE_ATTACH_DONE || s->router != from) {
@@ -56,13 +55,13 @@ edge_session *edge_session_fed_by(const mesh_turn *turn, edge_core *core, mesh_p
     return s;
 }
 
-/* ---- where it is ---- */
+/* ---- state ---- */
 
 #define TO(state) (1u << (state))
 
 static const uint32_t next_states[EDGE_STATES] = {
-    [EDGE_HELLO] = TO(EDGE_ASKING) | TO(EDGE_ATTACHING) | TO(EDGE_CLOSED),
-    [EDGE_ASKING] = TO(EDGE_CLOSED),
+    [EDGE_HELLO] = TO(EDGE_SINGLE_REQUEST) | TO(EDGE_ATTACHING) | TO(EDGE_CLOSED),
+    [EDGE_SINGLE_REQUEST] = TO(EDGE_CLOSED),
     [EDGE_ATTACHING] = TO(EDGE_REPLAYING) | TO(EDGE_DRAINING) | TO(EDGE_CLOSED),
     [EDGE_REPLAYING] = TO(EDGE_LIVE) | TO(EDGE_DRAINING) | TO(EDGE_CLOSED),
     [EDGE_LIVE] = TO(EDGE_REPLAYING) | TO(EDGE_DRAINING) | TO(EDGE_CLOSED),
@@ -76,9 +75,9 @@ void edge_session_move(edge_session *s, edge_state to)
     s->state = to;
 }
 
-bool edge_session_looks(const edge_session *s)
+bool edge_session_is_active(const edge_session *s)
 {
-    return s->activity.said && s->activity.now == MESH__ACTIVITY_STATE__ACTIVITY_ACTIVE;
+    return s->activity.is_explicit && s->activity.now == MESH__ACTIVITY_STATE__ACTIVITY_ACTIVE;
 }
 
 mesh_ms edge_session_silence(const edge_core *core)
@@ -86,7 +85,7 @@ mesh_ms edge_session_silence(const edge_core *core)
     return core->heartbeat_ms * 5 / 2;
 }
 
-/* The next time at which edge/core/session_timeout.c has something to do for s. */
+/* Returns the next time at which edge/core/session_timeout.c must check s. */
 static mesh_ms due(const edge_core *core, const edge_session *s)
 {
     switch (s->state) {
@@ -96,14 +95,14 @@ static mesh_ms due(const edge_core *core, const edge_session *s)
         return s->closed_at;
     case EDGE_HELLO:
         return s->opened_at + EDGE_HELLO_MS;
-    case EDGE_ASKING:
+    case EDGE_SINGLE_REQUEST:
         return s->web->erase != NULL ? s->web->erase_at : s->opened_at + EDGE_CALL_MS;
     default:
         break;
     }
     mesh_ms at = s->web != NULL ? s->web->until
                                 : mesh_earlier(s->client_seen_at + edge_session_silence(core),
-                                               mesh_later(s->ask_at, s->client_seen_at + core->heartbeat_ms));
+                                               mesh_later(s->next_ping_at, s->client_seen_at + core->heartbeat_ms));
     at = mesh_earlier(at, s->token_until);
     at = mesh_earlier(at, s->drain_at);
     if (s->gate != NULL) {
@@ -128,13 +127,13 @@ void edge_session_schedule(edge_core *core, edge_session *s)
 
 void edge_session_queue_ack(edge_core *core, edge_session *s)
 {
-    if ((s->acked > s->acked_sent || edge_session_looks(s) != s->active_sent) && !s->ack_queued) {
+    if ((s->acked > s->acked_sent || edge_session_is_active(s) != s->active_sent) && !s->ack_queued) {
         s->ack_queued = true;
         TAILQ_INSERT_TAIL(&core->ack_queue, s, ack);
     }
 }
 
-/* ---- what the client is sent ---- */
+/* ---- sending events ---- */
 
 void edge_session_unready(edge_core *core, edge_session *s)
 {
@@ -152,7 +151,7 @@ void edge_session_ready(edge_core *core, edge_session *s)
     }
 }
 
-/* False: the session takes nothing any more. */
+/* Returns false if the session is closed and accepts no more events. */
 static bool begin_put(const mesh_turn *turn, edge_session *s)
 {
     if (edge_sendq_size(&s->queue) == 0) {
@@ -175,7 +174,7 @@ void edge_session_put(const mesh_turn *turn, edge_core *core, edge_session *s, c
 {
     if (begin_put(turn, s)) {
         Client__Event copy = *event;
-        if (s->state == EDGE_ASKING) { /* the request had no id of its own */
+        if (s->state == EDGE_SINGLE_REQUEST) { /* a single HTTP request has no request ID */
             copy.id = 0;
         }
         edge_codec_put_event(s->codec, &copy, &s->queue.frames);
@@ -262,7 +261,7 @@ void edge_session_done(const mesh_turn *turn, edge_core *core, edge_session *s, 
     }
 }
 
-/* ---- its end ---- */
+/* ---- closing ---- */
 
 static edge_metrics close_stat(edge_close code)
 {
@@ -293,12 +292,12 @@ void edge_session_close(const mesh_turn *turn, edge_core *core, edge_session *s,
         return;
     }
     if (s->web != NULL && s->web->unverified) {
-        edge_sendq_drop(&s->queue); /* the waiting poll has not proven that it may read this */
+        edge_sendq_drop(&s->queue); /* the open poll's token has not been accepted yet */
     }
     edge_session_move(s, EDGE_CLOSED);
     s->close_code = (uint16_t)code;
     s->closed_at = turn->now.mono;
-    core->leave(turn, core, s);
+    core->on_close(turn, core, s);
     edge_session_schedule(core, s);
     edge_session_ready(core, s);
     mesh_stats_add(core->stats, (unsigned)close_stat(code), 1);
