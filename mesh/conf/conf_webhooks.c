@@ -140,8 +140,11 @@ static bool copy_field(char *to, size_t size, const char *value)
 
 static bool number_field(uint32_t *to, uint32_t min, uint32_t max, const char *value)
 {
+    if (value[0] < '0' || value[0] > '9') {
+        return false;
+    }
     char *end;
-    unsigned long number = value[0] >= '0' && value[0] <= '9' ? strtoul(value, &end, 10) : 0;
+    unsigned long number = strtoul(value, &end, 10);
     if (number < min || number > max || *end != '\0') {
         return false;
     }
