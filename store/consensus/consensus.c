@@ -253,7 +253,7 @@ store_role store_consensus_role(const store_consensus *cons)
     if (cons->wants_state) {
         return STORE_WANTS_STATE;
     }
-    int state = raft_state(consensus_core(cons));
+    enum raft_state state = raft_state(consensus_core(cons));
     return state == RAFT_LEADER ? STORE_LEADER : state == RAFT_CANDIDATE ? STORE_CANDIDATE : STORE_FOLLOWER;
 }
 

@@ -99,6 +99,7 @@ static parley *waiting;
 static void on_alarm(int number)
 {
     (void)number;
+    /* NOLINTNEXTLINE(bugprone-signal-handler): parley.h allows this call in a signal handler */
     parley_wake(waiting);
 }
 

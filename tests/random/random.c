@@ -92,6 +92,7 @@ const char *__asan_default_options(void)
 static void say_seed(void)
 {
     char line[64];
+    /* NOLINTNEXTLINE(bugprone-signal-handler): formatting one integer neither allocates nor locks */
     int n = snprintf(line, sizeof line, "\nrandom: died in seed %" PRIu64 "\n", current_seed);
     if (write(2, line, (size_t)n) < 0) {
         _exit(1);

@@ -19,7 +19,7 @@ sim_node *sim_node_find(sim *s, const char *name)
             return &s->nodes[i];
         }
     }
-    assert(!"no such node");
+    assert(0 && "no such node");
     return NULL;
 }
 

@@ -166,7 +166,7 @@ void sim_socket_input(sim_node *edge, sim_input *in, mesh_time now)
         }
         break;
     default:
-        assert(!"not a socket's input");
+        assert(0 && "not a socket's input");
     }
 }
 

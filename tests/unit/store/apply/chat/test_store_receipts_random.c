@@ -160,6 +160,7 @@ static uint64_t play(uint64_t seed, bool slow, bool forgetful)
                 add_entry(m, (int)by);
             }
         }
+        /* NOLINTNEXTLINE(bugprone-suspicious-memory-comparison): different padding only causes an extra check */
         if (!slow || memcmp(&before, &m->people[5], sizeof before) != 0 || below(m, 50) == 0) {
             check(m);
         }
