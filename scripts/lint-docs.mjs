@@ -77,8 +77,16 @@ for (const page of pages) {
 
 const docs = pages.filter((page) => page.startsWith('docs/') && page !== INDEX);
 const index = pagesOf(INDEX.replace('.md', '')).map(read).join('\n');
+
+// The index may leave out the parts of a split topic, such as metrics-edge.md, if the topic's main page links to them.
+function isListed(page) {
+  if (index.includes(`](${page.replace('docs/', '')})`)) return true;
+  const main = docs.find((other) => page.startsWith(other.replace(/\.md$/, '-')));
+  return main !== undefined && read(main).includes(`](${basename(page)})`);
+}
+
 for (const page of docs) {
-  if (!index.includes(`](${page.replace('docs/', '')})`)) problems.push(`${page}: is not linked from ${INDEX}`);
+  if (!isListed(page)) problems.push(`${page}: is not linked from ${INDEX}`);
   const text = page.startsWith('docs/reference/') ? read(page).replace(/^\|.*/gm, '') : read(page);
   const words = text.split(/\s+/).filter((word) => /[\p{L}\p{N}]/u.test(word)).length;
   if (words > WORDS_MAX) problems.push(`${page}: has ${words} words, and the limit is ${WORDS_MAX}; split the page`);

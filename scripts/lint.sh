@@ -74,6 +74,7 @@ step_cppcheck() (
 clang_tidy() { # OPTION…
     local flags
     flags=$(make -s --no-print-directory B=build/lint lint-flags) || return
+    # shellcheck disable=SC2016 # the inner shell expands these
     FLAGS=$flags xargs -r -P "$jobs" -n 16 bash -c 'clang-tidy --quiet "$@" -- $FLAGS -fno-caret-diagnostics' bash "$@"
 }
 
