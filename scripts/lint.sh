@@ -41,11 +41,17 @@ step_biome() {
 
 # web/client is missing here because tests/client/types.test.mjs already runs tsc on it.
 step_tsc() {
-    local project status=0
+    local project errors status=0
     scripts/npm-install.sh scripts/lint tests/client || return # tests/client provides @types/node
-    for project in web/app/tsconfig*.json scripts/tsconfig.json; do
+    for project in web/app/tsconfig*.json; do
         "$tools/tsc" -p "$project" || status=1
     done
+    # Scripts may import the untyped helpers in tests/, so errors in those are ignored.
+    errors=$("$tools/tsc" -p scripts 2>&1 | awk '/^[^ ]/ { shown = !/^tests\// } shown')
+    if [ -n "$errors" ]; then
+        echo "$errors"
+        status=1
+    fi
     return "$status"
 }
 
