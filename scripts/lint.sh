@@ -46,8 +46,8 @@ step_tsc() {
     for project in web/app/tsconfig*.json; do
         "$tools/tsc" -p "$project" || status=1
     done
-    # Scripts may import the untyped helpers in tests/, so errors in those are ignored.
-    errors=$("$tools/tsc" -p scripts 2>&1 | awk '/^[^ ]/ { shown = !/^tests\// } shown')
+    # Errors in imported files are ignored: tests/ is untyped, and web/ is checked with its own settings.
+    errors=$("$tools/tsc" -p scripts 2>&1 | awk '/^[^ ]/ { shown = !/^(tests|web)\// } shown')
     if [ -n "$errors" ]; then
         echo "$errors"
         status=1
