@@ -381,8 +381,8 @@ TEST(bad_hooks_are_refused)
     refused(KEY "hook\n    a\n        url = \"https://x\"\n" HOOK "    a\n        url = \"https://x\"\n" HOOK,
             "has the same name");
     refused(KEY "hook\n    a\n        before_default = maybe\n", "before_default: bad value");
-    refused(KEY "hook\n    a\n        before_chats = yes\n", "before_chats: bad value");
-    refused(KEY "hook\n    a\n        before_chats = \"\"\n", "before_chats: bad value");
+    refused(KEY "hook\n    a\n        before_chats = yes\n", "expected 0 or 1");
+    refused(KEY "hook\n    a\n        before_chats = \"\"\n", "expected 0 or 1");
     refused(KEY "hook\n    a\n        before_ms = 49\n", "before_ms: bad value");
     refused(KEY "hook\n    a\n        before_ms = 5001\n", "before_ms: bad value");
     refused(KEY "hook\n    a\n        undelivered = -60\n", "undelivered: bad value");
