@@ -89,9 +89,11 @@ step_clang-tidy() {
     git ls-files '*.c' | clang_tidy
 }
 
-# Runs clang's path-sensitive analyzer on everything except the tests. It is slow, so only `make check-long` runs it.
+# Runs clang's path-sensitive analyzer on everything except the tests. Only `make check-long` runs it.
+# The shallow mode inlines only small functions. The default mode is many times slower.
 step_clang-analyzer() {
-    git ls-files '*.c' ':!tests' | clang_tidy --checks='-*,clang-analyzer-core.*,clang-analyzer-unix.*'
+    git ls-files '*.c' ':!tests' | clang_tidy --checks='-*,clang-analyzer-core.*,clang-analyzer-unix.*' \
+        --extra-arg={-Xclang,-analyzer-config,-Xclang,mode=shallow\,max-nodes=10000}
 }
 
 steps=(clang-format shellcheck layout docs biome tsc)
