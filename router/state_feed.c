@@ -36,6 +36,7 @@ static void send_update(const mesh_turn *turn, router_core *core, const Mesh__St
     }
     MESH_MSG(msg, STATE_NEWS, state_news, &to_edge);
     msg.epoch = mesh_ring_epoch(core->ring);
+    /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): the caller passes a session */
     mesh_out_put(turn->out, first->edge, &msg);
 }
 

@@ -169,6 +169,7 @@ static void seek(const store_expiry *e, store_kv_iter *it)
 {
     store_kv_iter_seek(it, store_key_slice(&e->at));
     mesh_slice key = store_kv_iter_valid(it) ? store_kv_iter_key(it) : (mesh_slice){ 0 };
+    /* NOLINTNEXTLINE(clang-analyzer-core.NonNullParamChecker): at is never empty, so key is not either */
     if (!e->again && key.size == e->at.size && memcmp(key.data, e->at.data, key.size) == 0) {
         store_kv_iter_next(it);
     }

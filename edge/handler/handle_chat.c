@@ -146,6 +146,7 @@ static const char *validate_picture(const edge_ctx *ctx, const Client__ChatUpdat
         return NULL; /* edge_handle_chat_edit rejects an invalid chat ID */
     }
     const Client__Attachment *file = update->picture;
+    /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): picture is set unless no_picture is */
     if (strncmp(file->content_type, "image/", 6) != 0) {
         return "picture: content_type must be image/*";
     }

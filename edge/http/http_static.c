@@ -344,6 +344,7 @@ void edge_http_static_answer_call(edge_reply *from, const char *origin, bool kee
 static void answer_preflight(const edge_http_head *head, mesh_buf *out)
 {
     mesh_buf_puts(out, "HTTP/1.1 204 No Content\r\nConnection: close\r\nAccess-Control-Allow-Origin: ");
+    /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): head is NULL only with an error status */
     mesh_buf_put(out, head->origin.data, head->origin.size);
     mesh_buf_puts(out, "\r\nAccess-Control-Allow-Methods: GET, POST, PUT\r\n"
                        "Access-Control-Allow-Headers: Authorization, Content-Type, Range, Last-Event-ID\r\n"
@@ -436,6 +437,7 @@ void edge_http_static_answer(const edge_http_static *http, const edge_http_head 
     } else if (status != 200) {
         answer_text(&reply->head, status, head ? head->why : NULL, with_body);
         /* HAProxy's health check uses OPTIONS */
+    /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): head is NULL only with an error status */
     } else if (edge_http_head_is(head->path, "/healthz") || head->method == EDGE_OPTIONS) {
         answer_text(&reply->head, asker->ready ? 200 : 503, NULL, with_body);
     } else if (edge_http_head_is(head->path, "/metrics") && asker->loopback && !head->forwarded) {

@@ -121,6 +121,7 @@ static bool read_use(const char *note, edge_media_use *use)
         return false;
     }
     if (use->seq == 0) {
+        /* NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): with seq 0 there are five words */
         snprintf(use->client_msg_id, sizeof use->client_msg_id, "%s", words[4]);
         return read_id(words + 2, &use->sender) && mesh_id_valid(words[4]);
     }

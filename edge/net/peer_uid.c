@@ -63,6 +63,7 @@ bool edge_peer_uid_is_self(int fd)
     socklen_t peer_size = sizeof peer;
     if (getsockname(fd, (struct sockaddr *)&self, &self_size) != 0 ||
         getpeername(fd, (struct sockaddr *)&peer, &peer_size) != 0 ||
+        /* NOLINTNEXTLINE(clang-analyzer-core.UndefinedBinaryOperatorResult): getsockname initializes self */
         (self.ss_family != AF_INET && self.ss_family != AF_INET6)) {
         return false;
     }

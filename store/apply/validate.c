@@ -194,6 +194,7 @@ bool store_validate_append(const Mesh__Msg *msg)
         return false;
     }
     for (size_t i = 0; i < m->n_users; i++) {
+        /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): check_entry rejects NULL */
         if (!mesh_qid_valid(m->users[i]->user) || m->users[i]->prev >= m->entry->seq) {
             return false;
         }

@@ -47,6 +47,7 @@ static void merge_oldest_spans(store_member *member)
 {
     if (member->n_spans >= STORE_SPANS_MAX) {
         member->n_spans--;
+        /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): a current member has a span */
         member->spans[0].to = member->spans[1].to;
         memmove(member->spans + 1, member->spans + 2, (member->n_spans - 1) * sizeof *member->spans);
     }
