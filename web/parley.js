@@ -1,22 +1,23 @@
-// A parley client for browsers, over the WebSocket subprotocol parley.v1.json (docs/protocol.md), for pages that keep
-// everything themselves.
+// A minimal browser client for pages that manage their own storage. It uses the WebSocket subprotocol parley.v1.json
+// (docs/reference/protocol.md).
 //
-// What it promises its owner: every inbox entry once and in order ("message" events), every send() stored once however often
-// the connection breaks, and an explicit "resync" when there is nothing to resume from. It keeps (era, inbox_seq) as its
-// cursor and acknowledges only what the owner has been handed. It stores nothing: that is what client/ adds, whose connection
-// this is.
+// Guarantees: each inbox entry is delivered once and in order as a "message" event, each send() is stored once however
+// often the connection fails, and a "resync" event is emitted if the session cannot be resumed. The cursor is (era,
+// inbox_seq), and only entries that were delivered to the application are acknowledged.
+//
+// It stores no messages. For offline storage, use @parley/client (client/), whose connection code this file shares.
 import { asSent } from './client/codec.js';
 import { newId } from './client/id.js';
 import { Line } from './client/connection.js';
 import { Session } from './client/session.js';
 import { openSocket } from './client/transport/websocket.js';
 
-const TYPING_MS = 3000; // the server takes somebody for typing for 5 s
+const TYPING_MS = 3000; // the server shows a typing indicator for 5 s
 const FOCUS_MAX = 8;
 const WATCH_MAX = 200;
-const WATCH_MS = 600; // pause between two lists of watched people: the server takes 20 in 10 s
+const WATCH_MS = 600; // minimum interval between watch lists; the server accepts 20 in 10 s
 
-// Storage may be full, and a browser may forbid it altogether. The client then works without it.
+// Returns null instead of throwing. Storage may be full or blocked, and the client works without it.
 function quietly(use) {
   try {
     return use();
@@ -39,9 +40,9 @@ export class ParleyError extends Error {
 
 export { newId as randomId };
 
-// An entry of kind edited, deleted or reacted has come: change the message in `messages` (a Map from seq to message, of one chat)
-// as the server has. me: the user's id. Returns the message; null: there is nothing to change, or only `history` tells the new
-// text (entry.off).
+// Applies an entry of kind edited, deleted or reacted to `messages`, a Map from seq to message for one chat. `me` is
+// the user's ID. Returns the changed message. Returns null if nothing changes, or if the new text must be fetched with
+// history() (entry.off).
 export function change(messages, entry, me) {
   const message = messages.get(entry.ref_seq);
   if (entry.kind === 'edited' || entry.kind === 'deleted') changeQuotes(messages, entry);
@@ -73,7 +74,7 @@ export function change(messages, entry, me) {
 
 function changeQuotes(messages, entry) {
   const deleted = entry.kind === 'deleted' || Boolean(entry.deleted);
-  if (entry.users?.length) return; // for this user alone: what others quote stays
+  if (entry.users?.length) return; // a deletion for this user only does not affect quotes
   for (const { quote } of messages.values()) {
     if (quote?.seq === entry.ref_seq && quote.sender)
       Object.assign(quote, { deleted, body: deleted ? '' : (entry.body || '').slice(0, 200) });
@@ -87,34 +88,41 @@ function changeReactions(reactions, { reaction, off }, own) {
   return reactions.includes(old) ? reactions.map((one) => (one === old ? now : one)) : [...reactions, now];
 }
 
-// Events: "state" (detail: connecting | online | offline | closed), "welcome", "message", "resync", "live", "fatal" (detail: reason).
-// Of chats in focus(): "typing" (detail: {chat, users}, all who are typing now) and "read_by" (detail: {chat, seq, count}).
-// Of people in watch(): "presence" (detail: {users: [{user, state, since_ms, last_seen_ms, text, until_ms}]}): whoever is not named is as
-// before, and of whom nothing ever came nothing is known.
-// With the feature "state" also "changes" (detail: the frame `state`): values that replace those from before, whichever device
-// changed them. After "resync" all of them come anew.
+// Events, with their `detail`:
+// - "state": connecting, online, offline or closed.
+// - "welcome", "message", "resync", "live": the frame.
+// - "fatal": the reason.
+// - "typing": {chat, users}, all users who are typing in a chat passed to focus().
+// - "read_by": {chat, seq, count}, for a chat passed to focus().
+// - "presence": {users: [{user, state, since_ms, last_seen_ms, text, until_ms}]}, for users passed to watch(). Users
+//   who are not listed are unchanged. The state of a user who was never listed is unknown.
+// - "changes": the `state` frame, only with the feature "state". Its values replace earlier ones, whichever device
+//   changed them. All values are sent again after "resync".
 export class Parley extends EventTarget {
   #line;
   #storage;
   #device;
   #token;
   #isTokenUsed = false;
-  #reason = ''; // why the connection ended
+  #reason = ''; // why the connection was closed
   #cursor = { era: '', inboxSeq: 0, stateSeq: 0 };
-  #answers = new Map(); // request -> {resolve, reject}
-  #active = typeof document === 'undefined' || !document.hidden; // somebody looks
-  #focused = new Set(); // chats, the oldest first
-  #typingIn = new Set(); // chats where the owner was told that somebody types
-  #typed = new Map(); // chat -> when the server was last told that this user types
-  #watched = []; // users
-  #watchId = 0; // the request with the last list
-  #watchDue = 0; // the next list may go out
+  #answers = new Map(); // request key -> its promise
+  #active = typeof document === 'undefined' || !document.hidden; // the page is visible
+  #focused = new Set(); // chat IDs, oldest first
+  #typingIn = new Set(); // chats with an active typing indicator
+  #typed = new Map(); // chat ID -> when our last typing indicator was sent
+  #watched = []; // user IDs
+  #watchId = 0; // key of the last `watch` request
+  #watchDue = 0; // earliest time for the next `watch` request
   #watchTimer = 0;
-  #textMax = 100000; // code points, until welcome says it
+  #textMax = 100000; // code points; default until `welcome` reports the limit
 
-  // storage keeps the number of the last hello over a reload. Without storage (null, or forbidden) that number is lost.
-  // features: what the owner knows of the protocol. With 'edits' it gets changes of messages as they are, and gives them to
-  // `change` above; without, an entry without a kind comes for each. With 'state' there are "changes" events.
+  // `storage` keeps the attempt number of the last `hello` across reloads. If it is null or blocked, the number is
+  // lost.
+  //
+  // `features` lists the protocol features that the application supports. With 'edits', it receives edits, deletions
+  // and reactions as entries to pass to change(); without it, each arrives as an entry without a kind. With 'state', it
+  // receives "changes" events.
   constructor({ url, token, device, storage = sessionStorageIfAny(), features }) {
     super();
     this.#storage = storage;
@@ -151,9 +159,11 @@ export class Parley extends EventTarget {
     this.#line.tell((session) => session.disconnect());
   }
 
-  // Resolves with the ack once the message is stored; retried with the same client_msg_id until then. Rejects at once what the
-  // server would refuse for its length: such a frame would end the connection, and hold up all that follows.
-  // replyTo: a seq of the same chat. mentions: ids of members. forward: {chat, seq} of a message to send on, instead of a body.
+  // Sends a message, and resolves with the ack once it is stored. Retries use the same client_msg_id. A text that is
+  // too long is rejected locally, because its frame would close the connection and block later requests.
+  //
+  // `replyTo` is a seq in the same chat, and `mentions` lists member IDs. `forward` is the {chat, seq} of a message to
+  // forward instead of a body.
   send({ chat, to, body, clientMsgId = newId(), replyTo, mentions, mentionAll, forward }) {
     this.#typed.delete(chat);
     return this.#text(body, {
@@ -177,7 +187,7 @@ export class Parley extends EventTarget {
       mention_all: mentionAll,
     });
   }
-  // For everyone, or with forMe for this user alone.
+  // Deletes a message for everyone, or with `forMe` only for this user.
   remove(chat, seq, { forMe } = {}) {
     return this.#change('message.delete', { chat, seq, for_me: forMe });
   }
@@ -187,11 +197,11 @@ export class Parley extends EventTarget {
   pin(chat, seq, on = true) {
     return this.#change('message.pin', { chat, seq, off: !on });
   }
-  // role: owner (it is passed on), admin or member
+  // Sets a member's role to owner (which transfers ownership), admin or member.
   setRole(chat, user, role) {
     return this.#change('chat.role', { chat, user, role });
   }
-  // rules: {add, rename, pin, post}, each owner, admin or member; what is left out stays
+  // Sets the minimum role (owner, admin or member) for add, rename, pin and post. Omitted rules are unchanged.
   setRules(chat, rules) {
     return this.#change('chat.rules', { ...rules, chat });
   }
@@ -201,14 +211,14 @@ export class Parley extends EventTarget {
   createDirect(user) {
     return this.#request({ type: 'chat.create', kind: 'direct', members: [user], client_msg_id: newId() });
   }
-  // thread: only the message with this seq and the replies to it
+  // Fetches a page of history. With `thread`, returns only the message with that seq and its replies.
   history(chat, { before, after, limit = 50, thread } = {}) {
     return this.#request({ type: 'history', chat, before, after, limit, thread });
   }
   chats(before) {
     return this.#request({ type: 'chats', before });
   }
-  // after: a user; the next page begins behind them
+  // Lists a chat's members. For the next page, pass the last user ID as `after`.
   members(chat, after) {
     return this.#request({ type: 'members', chat, after });
   }
@@ -227,23 +237,23 @@ export class Parley extends EventTarget {
   leave(chat) {
     return this.#change('chat.leave', { chat });
   }
-  // To a chat that a stranger began: with accept it goes on, without it is left.
+  // Accepts a message request, or declines it and leaves the chat.
   answer(chat, accept) {
     return this.#request({ type: 'chat.answer', chat, verdict: accept ? 'accept' : 'decline' });
   }
   block(user, on = true) {
     return this.#request({ type: 'block', user, off: !on });
   }
-  // The user's display name.
+  // Sets the user's display name.
   setName(name) {
     return this.#request({ type: 'profile', name });
   }
-  // To the operator.
+  // Reports a message to the server's operator.
   report(chat, seq, reason) {
     return this.#request({ type: 'report', chat, seq, reason });
   }
-  // The page shows this chat: from now on there are "typing" and "read_by" events of it, also after a reconnect. At most 8
-  // chats; with one more the oldest goes.
+  // Declares that the page displays this chat, which enables its "typing" and "read_by" events, also after a reconnect.
+  // At most 8 chats are in focus; another one replaces the oldest.
   focus(chat, on = true) {
     this.#focused.delete(chat);
     if (on) this.#focused.add(chat);
@@ -251,7 +261,8 @@ export class Parley extends EventTarget {
     if (this.#ready()) this.#write({ type: 'focus', chat, off: !on });
     if (!on) this.#nobodyTypes(chat);
   }
-  // The user types in a chat that is in focus: call it at each key. A sent message ends it, and so do 5 s without a call.
+  // Sends a typing indicator for a chat in focus. Call it on every keystroke. The indicator ends when a message is
+  // sent, or after 5 s without a call.
   typing(chat, on = true) {
     const now = Date.now();
     if (
@@ -267,11 +278,12 @@ export class Parley extends EventTarget {
   readAll() {
     return this.#request({ type: 'read.all' });
   }
-  // Who has got and read message seq: resolves with {users: [{user, name, delivered, read}], has_more}.
+  // Lists the members who have received and read a message. Resolves with {users: [{user, name, delivered, read}],
+  // has_more}.
   who(chat, seq, { after, limit } = {}) {
     return this.#request({ type: 'who', chat, seq, after, limit });
   }
-  // until: when it ends, as of Date.now(); 0: it is not muted
+  // Mutes a chat until `until` (ms since the Unix epoch). 0 unmutes it.
   muteChat(chat, until) {
     return this.#request({ type: 'chat.mute', chat, until_ms: until });
   }
@@ -287,35 +299,37 @@ export class Parley extends EventTarget {
   saveDraft(chat, body, replyTo) {
     return this.#request({ type: 'draft', chat, body, reply_to: replyTo });
   }
-  // Replaces all settings: hideRead, requests, and push ({zone, locale, previews, quiet}); without push those of before stay.
+  // Replaces all settings. If `push` ({zone, locale, previews, quiet}) is omitted, the push settings are kept.
   saveSettings({ hideRead, requests, push }) {
     return this.#request({ type: 'settings', hide_read: hideRead, requests, push });
   }
-  // The people whom the page shows at the moment: from now on there are "presence" events of them and of nobody else, also after
-  // a reconnect. Call it as often as what is in view changes. Of more than 200 people the first ones are watched.
+  // Subscribes to "presence" events for exactly these users, also after a reconnect. Call it whenever the displayed
+  // users change. Only the first 200 are watched.
   watch(users) {
     const watched = [...new Set(users)].slice(0, WATCH_MAX);
     if (watched.join() === this.#watched.join()) return;
     this.#watched = watched;
     this.#watchTimer ||= setTimeout(() => this.#sayWatched(), Math.max(0, this.#watchDue - Date.now()));
   }
-  // What others see of the user. show: auto, away, busy or invisible; until: when it ends, as of Date.now(). Replaces all of it.
+  // Replaces the user's status. `show` is auto, away, busy or invisible. `until` is the expiry time in ms since the
+  // Unix epoch.
   setStatus({ show, text, until }) {
     return this.#request({ type: 'status', show, text, until_ms: until });
   }
-  // Who may know whether the user is online, and when they were last seen. Each: {to, except}; to: known, contacts or nobody.
+  // Sets who can see the user's online status and last seen time. Each is {to, except}, where `to` is known, contacts
+  // or nobody.
   setAudience({ online, lastSeen }) {
     return this.#request({ type: 'audience', online, last_seen: lastSeen });
   }
-  // name: what the user calls them. Contacts come in "changes" events.
+  // Adds a contact under a name that the user chooses. Contacts arrive in "changes" events.
   addContact(user, name) {
     return this.#request({ type: 'contact.add', user, name });
   }
   removeContact(user) {
     return this.#request({ type: 'contact.remove', user });
   }
-  // Ring this device when its user sleeps. subscription: PushSubscription.toJSON() of the browser; key: `push_key` of "welcome", with
-  // which it was made. Say it at every start. Without arguments: ring it no more.
+  // Registers this browser for push notifications. Call it on every start, with the result of PushSubscription.toJSON()
+  // and the `push_key` from "welcome" that the subscription was created with. Without arguments, unregisters it.
   registerPush({ endpoint, keys } = {}, key) {
     return this.#request({ type: 'device.push', endpoint, ...keys, key });
   }
@@ -327,10 +341,11 @@ export class Parley extends EventTarget {
   #sayWatched() {
     clearTimeout(this.#watchTimer);
     this.#watchTimer = 0;
-    if (!this.#ready()) return; // it is said after `welcome`
+    if (!this.#ready()) return; // sent after `welcome` instead
     this.#line.tell((session) => session.forget(this.#watchId));
     this.#watchDue = Date.now() + WATCH_MS;
-    this.#watchId = this.#ask({ type: 'watch', users: this.#watched }, { resolve() {}, reject() {} }); // an id that is none: the list before stays
+    // Errors are ignored: if a user ID is invalid, the previous list stays in effect.
+    this.#watchId = this.#ask({ type: 'watch', users: this.#watched }, { resolve() {}, reject() {} });
   }
 
   #emit(type, detail) {
@@ -350,7 +365,7 @@ export class Parley extends EventTarget {
   #text(body = '', frame) {
     const n = body.length > this.#textMax ? [...body].length : body.length;
     if (n > this.#textMax) {
-      const message = `too long: ${n} characters, at most ${this.#textMax} are possible`;
+      const message = `the text has ${n} characters; the limit is ${this.#textMax}`;
       return Promise.reject(new ParleyError({ code: 104, name: 'text_too_long', message }));
     }
     return this.#request({ ...frame, body });
@@ -372,7 +387,7 @@ export class Parley extends EventTarget {
     return `parley-hello-${this.#device}`;
   }
 
-  // There is only one: if the server wants another, the session is over.
+  // Returns the token on the first call. There is no other, so the session ends if the server asks for a new one.
   #giveToken() {
     if (!this.#isTokenUsed) {
       this.#isTokenUsed = true;
@@ -380,12 +395,12 @@ export class Parley extends EventTarget {
     }
     if (this.#line.phase === 'token')
       this.#line.tell((session) =>
-        session.disconnect({ name: 'unauthorized', message: this.#reason || 'the token has ended', code: 200 }),
+        session.disconnect({ name: 'unauthorized', message: this.#reason || 'the token has expired', code: 200 }),
       );
-    throw new Error('there is no other token');
+    throw new Error('no new token is available');
   }
 
-  // What the session wants done.
+  // Handles an action of the session.
   #act({ do: what, frame, ...action }) {
     if (what === 'attempt') quietly(() => this.#storage?.setItem(this.#helloKey(), String(action.attempt)));
     else if (what === 'connection') this.#connected(action);
@@ -396,9 +411,9 @@ export class Parley extends EventTarget {
   }
 
   #connected({ state, error }) {
-    if (error?.code) this.#reason = error.message; // the server said it
+    if (error?.code) this.#reason = error.message; // only errors from the server have a code
     if (state === 'online') this.#reason = '';
-    if (state === 'online') return; // with `welcome`
+    if (state === 'online') return; // reported together with `welcome`
     this.#emit('state', state === 'closed' && error ? 'offline' : state);
     if (state === 'offline' || state === 'closed') {
       this.#typed.clear();

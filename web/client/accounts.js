@@ -1,5 +1,5 @@
-// Accounts of a server that has its own (docs/accounts.md): what one asks before there is a token, and about one's password. Each is an
-// HTTP request of its own.
+// Sign-up, login and password management for servers with built-in accounts (docs/guides/accounts.md). Each call is a
+// separate HTTP request, so no connection is needed.
 import { addressOf } from './address.js';
 import { decode, encode } from './codec.js';
 import { ParleyError } from './errors.js';
@@ -8,9 +8,9 @@ import { newId } from './id.js';
 /** @typedef {import('./index.js').Account} Account */
 
 const ANSWER_MS = 30000;
-const PATIENCE_MS = 30000; // a server that is busy is asked again for so long
-const PAUSE_MS = 1000; // if it does not say when
-const UNCLEAR = new Set(['offline', 'unavailable']); // it may have been done
+const PATIENCE_MS = 30000; // total time to keep retrying while the server is busy
+const PAUSE_MS = 1000; // retry delay if the server does not specify one
+const UNCLEAR = new Set(['offline', 'unavailable']); // the request may or may not have been executed
 
 export class Accounts {
   #url;
@@ -32,13 +32,23 @@ export class Accounts {
   logIn({ user, password, tenant }) {
     return this.#ask('account.login', { user, password, tenant });
   }
-  /** Only who asked first is answered again: the same id goes with each try. @param {string} code @returns {Promise<Account>} */
+  /**
+   * Logs in with a single-use code. Every retry has the same request ID, because the server repeats its response only
+   * for the request that used the code first.
+   * @param {string} code
+   * @returns {Promise<Account>}
+   */
   enter(code) {
     return this.#ask('account.code', { code, clientMsgId: newId() }, { again: UNCLEAR });
   }
 
-  // It ends all tokens, so there is a new one. Without a clear answer only a login tells which password counts.
-  /** @param {string} token @param {{user: string, password: string, newPassword: string, tenant?: string}} change @returns {Promise<Account>} */
+  /**
+   * Changes the password and logs in again, because the change revokes all tokens. If the response is lost, the login
+   * also shows whether the new password took effect.
+   * @param {string} token
+   * @param {{user: string, password: string, newPassword: string, tenant?: string}} change
+   * @returns {Promise<Account>}
+   */
   async setPassword(token, { user, password, newPassword, tenant }) {
     const unclear = await this.#ask('account.password', { password, newPassword }, { token }).then(
       () => undefined,
@@ -56,8 +66,11 @@ export class Accounts {
   }
 
   /**
-   * @param {string} type @param {Record<string, any>} fields
-   * @param {{token?: string, again?: Set<string>}} [options] again: errors after which the same request does no harm
+   * Sends a request, and retries it while the server is busy.
+   * @param {string} type
+   * @param {Record<string, any>} fields
+   * @param {{token?: string, again?: Set<string>}} [options] `retryOn` lists further errors after which a retry is
+   *   safe.
    * @returns {Promise<any>}
    */
   async #ask(type, fields, { token, again } = {}) {
@@ -72,7 +85,12 @@ export class Accounts {
     }
   }
 
-  /** @param {string} type @param {Record<string, any>} fields @param {string} [token] @returns {Promise<import('./internal.js').Frame>} */
+  /**
+   * @param {string} type
+   * @param {Record<string, any>} fields
+   * @param {string} [token]
+   * @returns {Promise<import('./internal.js').Frame>}
+   */
   async #post(type, fields, token) {
     const headers = { 'Content-Type': 'application/json', ...(token && { Authorization: `Bearer ${token}` }) };
     const { href } = new URL(type, this.#url);
@@ -89,11 +107,12 @@ export class Accounts {
       return {
         type: 'error',
         name: 'unavailable',
-        message: `${href}: the server answered ${response.status}`,
+        message: `${href}: the server responded with HTTP ${response.status}`,
         code: 402,
-      }; // a proxy, and no edge
+      };
     } catch (error) {
-      const { message, cause } = /** @type {{message: string, cause?: Error}} */ (error); // Node says in `cause` what is wrong
+      // Node puts the reason in `cause`
+      const { message, cause } = /** @type {{message: string, cause?: Error}} */ (error);
       return { type: 'error', name: 'offline', message: `${href}: ${cause?.message || message}`, code: 0 };
     }
   }

@@ -1,5 +1,5 @@
-// The user's chats, settings and contacts as the application sees them: what the server said, and on top what the user did and
-// the server has not confirmed yet. engine.js fills it and keeps its rows.
+// In-memory cache of the user's chats, settings and contacts. The application sees the server's state with the user's
+// unconfirmed changes applied on top. engine.js fills the cache and persists its rows.
 import { newChat, present, takeDraft, takeOwn, takeState, takeSummary } from './chats.js';
 
 /**
@@ -11,7 +11,12 @@ import { newChat, present, takeDraft, takeOwn, takeState, takeSummary } from './
 /** @returns {Me} */
 export const newMe = () => ({ settings: {}, audience: {}, status: {}, blocked: [], contacts: {} });
 
-/** @param {Me} me @param {import('./internal.js').Frame} frame of type `state` @returns {Me} */
+/**
+ * Applies the changes in a `state` frame.
+ * @param {Me} me
+ * @param {import('./internal.js').Frame} frame A frame of type `state`.
+ * @returns {Me}
+ */
 function afterChanges(me, { settings, audience, status, blocked = [], unblocked = [], contacts = [] }) {
   if (!settings && !audience && !status && blocked.length + unblocked.length + contacts.length === 0) return me;
   return {
@@ -29,7 +34,12 @@ function withContact(contacts, { user, name = '', off }) {
   return off ? others : { ...others, [user]: name };
 }
 
-/** After what the user did themselves. @param {Me} me @param {OutboxItem} item @returns {Me} */
+/**
+ * Applies one of the user's own changes.
+ * @param {Me} me
+ * @param {OutboxItem} item
+ * @returns {Me}
+ */
 function afterOwn(me, { type, fields }) {
   if (type === 'settings') return { ...me, settings: { push: me.settings.push, ...fields } };
   if (type === 'audience') return { ...me, audience: fields };
@@ -44,11 +54,11 @@ function afterOwn(me, { type, fields }) {
 export class Book {
   /** @type {Map<string, ChatRecord>} */
   #chats = new Map();
-  /** @type {Set<string>} to be kept */
+  /** @type {Set<string>} IDs of chats with changes that are not persisted yet. */
   #unkept = new Set();
-  /** @type {Set<string>} to be shown */
+  /** @type {Set<string>} IDs of chats with changes that the application has not seen yet. */
   #unshown = new Set();
-  /** @type {Map<string, string>} user -> direct chat */
+  /** @type {Map<string, string>} User ID -> ID of the direct chat with that user. */
   #direct = new Map();
   #me = newMe();
   #isMeNew = false;
@@ -60,7 +70,7 @@ export class Book {
     this.#me = me;
   }
 
-  /** Everything comes anew. */
+  /** Empties the cache before a resync. */
   clear() {
     this.#chats.clear();
     this.#unkept.clear();
@@ -85,7 +95,10 @@ export class Book {
     return [...this.#chats.values()].some((chat) => chat.unavailable);
   }
 
-  /** A copy of the chat that may be changed; it takes the place of the old one. @param {string} id */
+  /**
+   * Replaces the cached chat with a copy and returns the copy, which the caller may modify.
+   * @param {string} id
+   */
   edit(id) {
     const chat = { ...(this.#chats.get(id) ?? newChat(id)) };
     this.#chats.set(id, chat);
@@ -94,37 +107,58 @@ export class Book {
     return chat;
   }
 
-  /** Chats that look different now because of what the user did. @param {OutboxItem} item */
+  /**
+   * Marks the chats that an outbox item affects as changed.
+   * @param {OutboxItem} item
+   */
   touch({ type, fields }) {
     for (const id of type === 'read.all' ? this.ids : [fields.chat]) if (this.#chats.has(id)) this.#unshown.add(id);
     if (['settings', 'audience', 'status', 'block', 'contact.add', 'contact.remove'].includes(type)) this.#touchMe();
   }
   #touchMe() {
     this.#isMeNew = true;
-    for (const [id, chat] of this.#chats) if (chat.kind === 'direct') this.#unshown.add(id); // contacts have names
+    // their titles depend on contact names
+    for (const [id, chat] of this.#chats) if (chat.kind === 'direct') this.#unshown.add(id);
   }
 
-  /** Has this entry come by the inbox, or by the list of chats? @param {string} id @param {number} seq */
+  /**
+   * Returns true if this entry has already arrived, through the inbox or in the chat list.
+   * @param {string} id
+   * @param {number} seq
+   */
   has(id, seq) {
     const chat = this.#chats.get(id);
     return chat !== undefined && seq <= Math.max(chat.noted, chat.last?.seq ?? 0);
   }
-  /** Is this a direct chat, and it is not known with whom? @param {string} id */
+  /**
+   * Returns true for a direct chat whose other user is not known yet.
+   * @param {string} id
+   */
   isAnonymous(id) {
     const chat = this.#chats.get(id);
     return chat?.kind === 'direct' && !chat.peer && !chat.unavailable;
   }
-  /** The answer to the request that began this chat, or to a message there: its entry follows. @param {string} id @param {OutboxItem} item */
+  /**
+   * Registers a chat from the response to the request that created it, or to a message sent to it. The inbox entry
+   * arrives later.
+   * @param {string} id
+   * @param {OutboxItem} item
+   */
   begin(id, { type, fields }) {
     const isDirect = fields.kind === 'direct' || Boolean(fields.to);
     if (isDirect) this.meet(id, fields.to ?? fields.members?.[0]);
     if ((this.#chats.get(id)?.order ?? 0) > 0 || (!isDirect && type !== 'chat.create')) return;
     const chat = this.edit(id);
-    chat.order = 1; // it is to be seen
+    chat.order = 1; // makes the chat visible
     if (!isDirect)
       Object.assign(chat, { name: fields.name, role: 'owner', memberCount: (fields.members ?? []).length + 1 });
   }
-  /** This direct chat is with this user. @param {string} id @param {string} [user] @param {string} [name] */
+  /**
+   * Records the other user of a direct chat.
+   * @param {string} id
+   * @param {string} [user]
+   * @param {string} [name]
+   */
   meet(id, user, name) {
     const known = this.#chats.get(id);
     if (!user || !id.startsWith('d:') || (known?.peer && (!name || known.peerName === name))) return;
@@ -142,14 +176,18 @@ export class Book {
     takeState(this.edit(state.chat), state, now);
   }
 
-  /** @param {import('./internal.js').Frame} frame of type `state` */
+  /** @param {import('./internal.js').Frame} frame A frame of type `state`. */
   takeChanges(frame) {
     const me = afterChanges(this.#me, frame);
     if (me !== this.#me) this.#touchMe();
     this.#me = me;
   }
 
-  /** The server has it. @param {OutboxItem} item @param {number} now */
+  /**
+   * Applies an outbox item permanently, after the server has confirmed it.
+   * @param {OutboxItem} item
+   * @param {number} now
+   */
   confirm(item, now) {
     this.#me = afterOwn(this.#me, item);
     if (item.type === 'draft' && this.#chats.has(item.fields.chat)) takeDraft(this.edit(item.fields.chat), item, now);
@@ -158,7 +196,10 @@ export class Book {
     this.touch(item);
   }
 
-  /** Rows that are not kept yet. @returns {import('./internal.js').Put[]} */
+  /**
+   * Returns the rows that need to be persisted, and marks them as clean.
+   * @returns {import('./internal.js').Put[]}
+   */
   takeRows() {
     /** @type {import('./internal.js').Put[]} */
     const rows = [...this.#unkept].map((id) => [`c/${id}`, this.#chats.get(id)]);
@@ -169,10 +210,14 @@ export class Book {
   /** @param {string} id @param {OutboxItem[]} items */
   show(id, items) {
     const chat = this.#chats.get(id);
-    return chat && chat.order > 0 ? present(chat, items, this.me(items).contacts) : undefined; // without entries it is no chat yet
+    // a chat without entries is hidden
+    return chat && chat.order > 0 ? present(chat, items, this.me(items).contacts) : undefined;
   }
 
-  /** What has changed since the last call. @param {OutboxItem[]} items */
+  /**
+   * Returns the chats and settings that changed since the last call.
+   * @param {OutboxItem[]} items
+   */
   takeNews(items) {
     if (this.#unshown.size === 0 && !this.#isMeNew) return { chats: [] };
     const { contacts } = this.me(items);

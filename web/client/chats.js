@@ -1,4 +1,4 @@
-// What the device knows of its chats, and what entries of the inbox do to chats and messages. Pure.
+// Pure functions that apply inbox entries, chat summaries and the user's own changes to cached chats and messages.
 
 /**
  * @typedef {import('./internal.js').ChatRecord} ChatRecord
@@ -9,12 +9,15 @@
  */
 
 const LINES = new Set(['text', 'created', 'added', 'removed', 'left', 'renamed', 'role', 'rules']);
-/** Is it a line of the conversation? Other entries change one. @param {Message} entry */
+/**
+ * Returns true if the entry is displayed in the conversation. All other entries modify an earlier one.
+ * @param {Message} entry
+ */
 export const isLine = (entry) => LINES.has(entry.kind);
 
 /** @type {import('./protocol.js').ChatRules} */
 const FIRST_RULES = { add: 'admin', rename: 'admin', pin: 'admin', post: 'member' };
-const QUOTE_MAX = 200; // characters of a message in its quotes
+const QUOTE_MAX = 200; // characters of the original message in a quote
 
 /** @param {string} id @returns {ChatRecord} */
 export function newChat(id) {
@@ -44,11 +47,15 @@ export function newChat(id) {
 // ---- messages ----
 
 /**
- * A message after an entry of kind edited, deleted or reacted; the message itself if that changes nothing.
- * @param {StoredMessage} message @param {Message} entry @param {string} me @returns {StoredMessage}
+ * Applies an entry of kind `edited`, `deleted` or `reacted` to a message. Returns the same object if nothing changes.
+ * @param {StoredMessage} message
+ * @param {Message} entry
+ * @param {string} me
+ * @returns {StoredMessage}
  */
 export function changeMessage(message, entry, me) {
-  if ((message.asOf ?? 0) >= entry.seq || (entry.kind === 'edited' && entry.off)) return message; // off: only the server has the text
+  // An edit with `off` carries no text; the text must be fetched from the server.
+  if ((message.asOf ?? 0) >= entry.seq || (entry.kind === 'edited' && entry.off)) return message;
   const asOf = entry.seq;
   if (message.deleted) return { ...message, asOf };
   if (entry.kind === 'deleted' || entry.deleted) {
@@ -94,10 +101,16 @@ function changeReactions(reactions, { reaction = '', off }, own) {
   return old ? reactions.map((one) => (one === old ? now : one)) : [...reactions, now];
 }
 
-/** A reply after its quoted message was edited or deleted. @param {StoredMessage} reply @param {Message} entry @returns {StoredMessage} */
+/**
+ * Updates the quote in a reply after the quoted message was edited or deleted.
+ * @param {StoredMessage} reply
+ * @param {Message} entry
+ * @returns {StoredMessage}
+ */
 export function changeQuote(reply, entry) {
   const { quote } = reply;
-  if (quote?.seq !== entry.refSeq || !quote?.sender || entry.users?.length) return reply; // for the user alone: what others quote stays
+  // A deletion for this user only does not affect quotes.
+  if (quote?.seq !== entry.refSeq || !quote?.sender || entry.users?.length) return reply;
   const deleted = entry.kind === 'deleted' || Boolean(entry.deleted);
   return { ...reply, quote: { ...quote, deleted, body: deleted ? '' : (entry.body ?? '').slice(0, QUOTE_MAX) } };
 }
@@ -105,8 +118,10 @@ export function changeQuote(reply, entry) {
 // ---- chats ----
 
 /**
- * The next entry of the inbox is in this chat. The chat may have it already, after a crash.
- * @param {ChatRecord} chat changed in place @param {StoredMessage} entry @param {string} me
+ * Applies the next inbox entry to its chat. An entry that is replayed after a crash is ignored.
+ * @param {ChatRecord} chat Modified in place.
+ * @param {StoredMessage} entry
+ * @param {string} me
  */
 export function takeEntry(chat, entry, me) {
   if (entry.seq <= chat.noted) return;
@@ -127,7 +142,8 @@ export function takeEntry(chat, entry, me) {
     chat.pinnedMessages = chat.pinnedMessages.filter((seq) => seq !== entry.refSeq);
     if (!entry.off && entry.refSeq) chat.pinnedMessages = [...chat.pinnedMessages, entry.refSeq];
   }
-  if (!isLine(entry) || (chat.last && entry.seq <= chat.last.seq)) return; // the list of chats knew it already
+  // The chat list may already have included this entry.
+  if (!isLine(entry) || (chat.last && entry.seq <= chat.last.seq)) return;
   chat.last = entry;
   if (entry.kind !== 'text') takeRoster(chat, entry, me);
 }
@@ -161,15 +177,17 @@ function takeRoster(chat, entry, me) {
 }
 
 /**
- * What the server's list says of a chat.
- * @param {ChatRecord} chat changed in place @param {import('./protocol.js').Summary} summary @param {string} me
+ * Applies a chat summary from the server's chat list.
+ * @param {ChatRecord} chat Modified in place.
+ * @param {import('./protocol.js').Summary} summary
+ * @param {string} me
  */
 export function takeSummary(chat, summary, me) {
   chat.kind = summary.kind;
   chat.unavailable = summary.unavailable ?? false;
   if (chat.unavailable) {
     chat.order = Math.max(chat.order, summary.inboxSeq ?? 0);
-    return; // what was known before is still the best there is
+    return; // keep the cached data
   }
   chat.peer = summary.peer ?? (chat.kind === 'direct' ? me : '');
   chat.peerName = summary.peerName ?? chat.peerName;
@@ -177,7 +195,7 @@ export function takeSummary(chat, summary, me) {
   chat.own = { ...chat.own, readSeq: Math.max(chat.own.readSeq ?? 0, summary.readSeq ?? 0) };
   const count = summary.last?.count ?? 0;
   chat.seen = Math.max(chat.seen, count - (summary.unread ?? 0));
-  if (chat.order > (summary.inboxSeq ?? 0)) return; // entries came after this was said
+  if (chat.order > (summary.inboxSeq ?? 0)) return; // newer entries arrived after the summary was created
   chat.order = summary.inboxSeq ?? 0;
   chat.name = summary.name ?? '';
   chat.role = summary.role ?? 'none';
@@ -191,34 +209,50 @@ export function takeSummary(chat, summary, me) {
 
 // ---- drafts ----
 
-// The server tells all changes of a chat in their order, but the answer to a request may pass them: what it tells after it has
-// answered a draft may be of the time before. In the box where somebody writes the next text, that would be the last one again.
+// The server sends a chat's state updates in order, but the response to a request can overtake them. An update that
+// arrives after a draft was confirmed may therefore hold an older draft. Applying it would put the previous text back
+// into the input box while the user is typing the next one.
 
-const LATE_MS = 60000; // what comes so long after the answer is news
+const LATE_MS = 60000; // an update that arrives this long after the response is always applied
 
 /** @param {{draft?: string, draftReplyTo?: number}} own */
 const draftOf = ({ draft = '', draftReplyTo = 0 }) => (draft ? `${draftReplyTo} ${draft}` : '');
 
-/** The server has this draft of the user. @param {ChatRecord} chat changed in place @param {OutboxItem} item @param {number} now */
+/**
+ * Records that the server has confirmed a draft.
+ * @param {ChatRecord} chat Modified in place.
+ * @param {OutboxItem} item
+ * @param {number} now
+ */
 export function takeDraft(chat, { fields }, now) {
   const { told, own } = chat.drafts ?? { told: draftOf(chat.own), own: [] };
   const draft = draftOf({ draft: fields.body, draftReplyTo: fields.replyTo });
-  const isNew = draft !== (own.at(-1) ?? told); // of what changes nothing, the server tells nothing
+  const isNew = draft !== (own.at(-1) ?? told); // the server sends no update for an unchanged draft
   chat.drafts = { told, own: isNew ? [...own, draft] : own, untilMs: now + LATE_MS };
 }
 
-/** Is there a newer draft than the one that the server tells of? @param {ChatRecord} chat changed in place @param {string} draft @param {number} now */
+/**
+ * Returns true if this device has saved a newer draft than the one in the server's update.
+ * @param {ChatRecord} chat Modified in place.
+ * @param {string} draft
+ * @param {number} now
+ */
 function isLate(chat, draft, now) {
   if (!chat.drafts) return false;
   const { told, own, untilMs } = chat.drafts;
   const at = draft === told ? -1 : own.indexOf(draft);
-  const isOwn = draft === told || at >= 0; // if not, another device wrote it
+  const isOwn = draft === told || at >= 0; // otherwise another device wrote it
   const left = own.slice(at + 1);
   chat.drafts = left.length > 0 && now < untilMs ? { told: draft, own: left, untilMs } : undefined;
   return isOwn && chat.drafts !== undefined;
 }
 
-/** The whole state that the user has with a chat. @param {ChatRecord} chat changed in place @param {ChatState} state @param {number} [now] */
+/**
+ * Replaces the user's per-chat state (read position, mute, draft and so on).
+ * @param {ChatRecord} chat Modified in place.
+ * @param {ChatState} state
+ * @param {number} [now]
+ */
 export function takeState(chat, state, now = Infinity) {
   const { draft, draftReplyTo } = chat.own;
   chat.own = isLate(chat, draftOf(state), now) ? { ...state, draft, draftReplyTo } : state;
@@ -227,8 +261,9 @@ export function takeState(chat, state, now = Infinity) {
 }
 
 /**
- * What the user did themselves, as it will be when the server has it. Other requests change nothing here.
- * @param {ChatRecord} chat changed in place @param {OutboxItem} item
+ * Applies one of the user's own requests as the server will. Requests that do not affect per-chat state are ignored.
+ * @param {ChatRecord} chat Modified in place.
+ * @param {OutboxItem} item
  */
 export function takeOwn(chat, { type, fields, count = 0 }) {
   if (type === 'read.all') return takeRead(chat, chat.last?.seq ?? 0, chat.count);
@@ -255,8 +290,10 @@ function takeRead(chat, seq, count) {
 }
 
 /**
- * The chat as the application sees it.
- * @param {ChatRecord} record @param {OutboxItem[]} items not confirmed yet @param {Record<string, string>} contacts
+ * Builds the public `Chat` object from a cached record.
+ * @param {ChatRecord} record
+ * @param {OutboxItem[]} items Unconfirmed changes to apply on top.
+ * @param {Record<string, string>} contacts
  * @returns {import('./index.js').Chat}
  */
 export function present(record, items, contacts) {

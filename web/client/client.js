@@ -1,5 +1,6 @@
-// What an application holds: the methods and events of index.d.ts. Each tab of a browser has one of these; they share an
-// engine (tabs.js), which does the work. Here is only a copy of what it knows of chats, so that a page can draw without waiting.
+// The public Client class, with the methods and events declared in index.d.ts. Each browser tab has its own Client, and
+// all tabs share one engine that does the work (tabs.js). The Client keeps a copy of the chat list so that a page can
+// render synchronously.
 import { addressOf } from './address.js';
 import { Engine } from './engine.js';
 import { ParleyError, since } from './errors.js';
@@ -16,9 +17,10 @@ import { withEdges } from './transport/edges.js';
  * @typedef {import('./index.js').Pending} Pending
  * @typedef {import('./protocol.js').Sent} Sent
  * @typedef {import('./protocol.js').Message} Message
- * newId: for requests, devices and tabs. idle: resolves when the page has nothing else to do.
- * @typedef {{newId: () => string, idle?: () => Promise<void>, open: import('./internal.js').OpenWire, put: import('./files.js').Put, rows: (name: string, options: Options) => Promise<import('./internal.js').Rows>,
- *   writeLeft?: typeof import('./storage/tab.js').writeLeft}} Platform
+ * @typedef {{newId: () => string, idle?: () => Promise<void>, open: import('./internal.js').OpenWire, put:
+ *   import('./files.js').Put, rows: (name: string, options: Options) => Promise<import('./internal.js').Rows>,
+ *   writeLeft?: typeof import('./storage/tab.js').writeLeft}} Platform The functions that differ between browsers
+ *   and Node. `newId` creates IDs for requests, devices and tabs. `idle` resolves when the page is idle.
  */
 
 const CLOCK = {
@@ -28,12 +30,12 @@ const CLOCK = {
   clear: (/** @type {any} */ timer) => clearTimeout(timer),
 };
 
-const KEEP = 10000; // entries of each chat on the device
+const KEEP = 10000; // entries per chat that stay on the device
 const KEEP_IN_MEMORY = 1000;
-const CARDS = 200; // in one request
+const CARDS = 200; // maximum number of users per `cards` request
 
 const isPage = () => typeof document !== 'undefined';
-/** Can the tabs of this browser share one engine? */
+/** Returns true if the tabs of this browser can share one engine. */
 const hasTabs = () => isPage() && typeof BroadcastChannel !== 'undefined';
 
 /** @param {Chat} a @param {Chat} b */
@@ -57,9 +59,9 @@ export class BaseClient {
   #files;
   /** @type {Alone | Shared | null} */
   #link = null;
-  /** @type {Alone | Shared | null} the one before, until it has stopped: a listener that is at work may still call it */
+  /** @type {Alone | Shared | null} The previous link while it is stopping. A running listener may still call it. */
   #last = null;
-  #isBegun = false; // connect() was called, once
+  #isBegun = false; // connect() has been called at least once
   /** @type {Promise<void>} */
   #started = Promise.resolve();
   /** @type {Promise<void>} */
@@ -69,11 +71,17 @@ export class BaseClient {
   #chats = new Map();
   /** @type {Chat[] | null} */
   #sorted = null;
-  /** @type {Map<string, number>} chat -> seq of the last `message` event: after a crash the engine says some again */
+  /**
+   * Chat ID -> seq of the last `message` event. Filters out messages that the engine repeats after a crash.
+   * @type {Map<string, number>}
+   */
   #told = new Map();
   /** @type {import('./internal.js').Screen} */
   #screen = { activity: isPage() ? activityOfPage() : 'inactive', open: [], watch: [] };
-  /** @type {import('./internal.js').Put[] | null} the rows took no more: go on in memory, with this */
+  /**
+   * Rows saved from a failed storage. If set, the client continues in memory with them.
+   * @type {import('./internal.js').Put[] | null}
+   */
   #rescued = null;
 
   /** @param {Options} options @param {Platform} platform */
@@ -81,8 +89,8 @@ export class BaseClient {
     const { user, token } = options;
     const url = addressOf(options.url);
     if (typeof user !== 'string' || !/^[\w.:-]{1,64}$/.test(user))
-      throw new TypeError('user: 1 to 64 of A-Z a-z 0-9 _ . : - are expected');
-    if (typeof token !== 'function') throw new TypeError('token: a function that gives a token is expected');
+      throw new TypeError('user: must be 1 to 64 characters from A-Z a-z 0-9 _ . : -');
+    if (typeof token !== 'function') throw new TypeError('token: must be a function that returns a token');
     this.#options = { ...options, url };
     this.#platform = platform;
     this.#tab = platform.newId();
@@ -111,7 +119,7 @@ export class BaseClient {
 
   connect() {
     if (this.#link && this.connection.state === 'closed') {
-      this.connection = { ...this.connection, error: undefined }; // it is of the last time
+      this.connection = { ...this.connection, error: undefined }; // clear the previous connection's error
       this.#started = this.#started.then(() => this.#call('reconnect').catch(() => {}));
     }
     if (!this.#link) this.#started = this.#open();
@@ -125,7 +133,7 @@ export class BaseClient {
     const link = hasTabs() && this.#options.file !== null ? new Shared(owner, name, this.#tab) : new Alone(owner);
     this.#link = link;
     this.#isBegun = true;
-    await this.#stopped; // the last time
+    await this.#stopped; // wait for a previous close()
     if (isPage()) this.#followPage(true);
     try {
       await link.start();
@@ -178,7 +186,7 @@ export class BaseClient {
   async erase() {
     await this.connect();
     await this.#call('erase').catch((error) => {
-      if (error.name !== 'closed') throw error; // `erased` was faster than the answer
+      if (error.name !== 'closed') throw error; // the `erased` event can arrive before the response
     });
     await this.close();
   }
@@ -219,14 +227,19 @@ export class BaseClient {
     try {
       await engine.start();
     } catch (error) {
-      await rows.close().catch(() => {}); // the next try wants them
+      await rows.close().catch(() => {}); // release the storage for the next attempt
       throw error;
     }
     return engine;
   }
 
-  // What is given may be a proxy, as those of Vue, which neither another tab nor IndexedDB takes, and may be changed afterwards.
-  /** @param {string} method @param {any[]} args @returns {Promise<any>} */
+  /**
+   * Calls a method of the engine. The arguments are deep-copied: the caller may modify them later, and they may be
+   * proxies (as in Vue), which cannot be sent to another tab or stored in IndexedDB.
+   * @param {string} method
+   * @param {any[]} args
+   * @returns {Promise<any>}
+   */
   async #call(method, ...args) {
     const call = new Error();
     const plain = args.map((one) => (typeof one === 'object' && one ? JSON.parse(JSON.stringify(one)) : one));
@@ -235,8 +248,10 @@ export class BaseClient {
     return link.call(method, plain).catch((error) => Promise.reject(since(error, call)));
   }
 
-  // Everything as the engine has it now.
-  /** @param {import('./internal.js').Snapshot} snapshot */
+  /**
+   * Replaces the local state with a snapshot of the engine.
+   * @param {import('./internal.js').Snapshot} snapshot
+   */
   #begin({ connection, chats, pending, me, presence }) {
     this.#chats.clear();
     this.presence = new Map(presence.map((person) => [person.user, person]));
@@ -251,7 +266,7 @@ export class BaseClient {
   #take(event, detail) {
     const news = /** @type {any} */ (detail);
     if (event === 'erased') return void this.#stop(true);
-    if (event === 'connection' && news === this.connection) return; // in a snapshot
+    if (event === 'connection' && news === this.connection) return; // already seen in a snapshot
     if (event === 'connection') this.connection = news;
     if (event === 'me') this.me = news;
     if (event === 'pending') this.pending = news;
@@ -294,12 +309,12 @@ export class BaseClient {
     const link = this.#link;
     return this.#listeners.emit(event, detail, (error) => {
       const isCut = error?.name === 'closed' && this.#link !== link; // close() did not wait for the listener
-      if (isCut && event === 'message') this.#told.set(detail.chat, detail.seq - 1); // it is told again
+      if (isCut && event === 'message') this.#told.set(detail.chat, detail.seq - 1); // allow redelivery
       return isCut;
     });
   }
 
-  // ---- what this tab shows ----
+  // ---- what this tab displays ----
 
   /** @param {string} chat @param {boolean} [on] */
   open(chat, on = true) {
@@ -337,16 +352,21 @@ export class BaseClient {
   #seen = () => this.setActivity(activityOfPage());
   #network = () => this.#call('network', navigator.onLine).catch(() => {});
 
-  // ---- requests that change something: kept until the server has them ----
+  // ---- mutations: kept in the outbox until the server confirms them ----
 
   /** @param {string} type @param {Record<string, any>} fields @param {string} [id] @returns {Promise<any>} */
   #write(type, fields, id = this.#platform.newId()) {
-    if (!this.#isBegun) return Promise.reject(new ParleyError({ name: 'closed', message: 'call connect() first' })); // a mistake in the program, which is told even if nobody waits
-    if (typeof fields !== 'object')
-      return Promise.reject(new TypeError(`${type}: an object is expected, not ${fields}`));
+    // This is a programming error, so the rejection is not suppressed even if the caller ignores the promise.
+    if (!this.#isBegun) return Promise.reject(new ParleyError({ name: 'closed', message: 'call connect() first' }));
+    if (typeof fields !== 'object') return Promise.reject(new TypeError(`${type}: expected an object, got ${fields}`));
     return quiet(this.#call('write', type, fields, id).catch((error) => Promise.reject(Object.assign(error, { id }))));
   }
-  /** Without an answer that says anything. @param {string} type @param {Record<string, any>} fields @returns {Promise<void>} */
+  /**
+   * Sends a mutation whose response carries no data.
+   * @param {string} type
+   * @param {Record<string, any>} fields
+   * @returns {Promise<void>}
+   */
   #set(type, fields) {
     return quiet(this.#write(type, fields).then(() => {}));
   }
@@ -359,7 +379,13 @@ export class BaseClient {
   cancel(id) {
     return this.#call('cancel', id);
   }
-  /** @param {string} chat @param {number} seq @param {string} body @param {{mentions?: string[], mentionAll?: boolean}} [options] @returns {Promise<Sent>} */
+  /**
+   * @param {string} chat
+   * @param {number} seq
+   * @param {string} body
+   * @param {{mentions?: string[], mentionAll?: boolean}} [options]
+   * @returns {Promise<Sent>}
+   */
   edit(chat, seq, body, options = {}) {
     return this.#write('message.edit', { ...options, chat, seq, body });
   }
@@ -367,7 +393,13 @@ export class BaseClient {
   remove(chat, seq, { forMe } = {}) {
     return this.#write('message.delete', { chat, seq, forMe });
   }
-  /** @param {string} chat @param {number} seq @param {string} reaction @param {boolean} [on] @returns {Promise<Sent>} */
+  /**
+   * @param {string} chat
+   * @param {number} seq
+   * @param {string} reaction
+   * @param {boolean} [on]
+   * @returns {Promise<Sent>}
+   */
   react(chat, seq, reaction, on = true) {
     return this.#write('message.react', { chat, seq, reaction, off: !on });
   }
@@ -380,7 +412,12 @@ export class BaseClient {
     return this.#set('report', { chat, seq, reason });
   }
 
-  /** @param {string} name @param {string[]} members @param {{history?: 'all' | 'from_join'}} [options] @returns {Promise<Sent>} */
+  /**
+   * @param {string} name
+   * @param {string[]} members
+   * @param {{history?: 'all' | 'from_join'}} [options]
+   * @returns {Promise<Sent>}
+   */
   createGroup(name, members, { history } = {}) {
     return this.#write('chat.create', { kind: 'group', name, members, history });
   }
@@ -392,7 +429,11 @@ export class BaseClient {
   rename(chat, name) {
     return this.#write('chat.update', { chat, name });
   }
-  /** @param {string} chat @param {import('./protocol.js').Attachment} [picture] as `upload` has given it; absent: none any more @returns {Promise<Sent>} */
+  /**
+   * @param {string} chat
+   * @param {import('./protocol.js').Attachment} [picture] The result of `upload`. Omit it to remove the avatar.
+   * @returns {Promise<Sent>}
+   */
   setPicture(chat, picture) {
     return this.#write('chat.update', picture ? { chat, picture } : { chat, noPicture: true });
   }
@@ -488,7 +529,11 @@ export class BaseClient {
 
   // ---- files ----
 
-  /** @param {{chat?: string, to?: string}} where @param {Blob | Uint8Array} file @param {import('./index.js').UploadOptions} [options] */
+  /**
+   * @param {{chat?: string, to?: string}} where
+   * @param {Blob | Uint8Array} file
+   * @param {import('./index.js').UploadOptions} [options]
+   */
   upload(where, file, options = {}) {
     return this.#files.upload(where, file, options);
   }
@@ -497,9 +542,13 @@ export class BaseClient {
     return this.#files.url(chat, seq, ref);
   }
 
-  // ---- questions ----
+  // ---- queries ----
 
-  /** @param {string} chat @param {import('./index.js').HistoryOptions} [options] @returns {Promise<import('./index.js').History>} */
+  /**
+   * @param {string} chat
+   * @param {import('./index.js').HistoryOptions} [options]
+   * @returns {Promise<import('./index.js').History>}
+   */
   history(chat, options = {}) {
     return this.#call('history', chat, options);
   }
@@ -507,15 +556,29 @@ export class BaseClient {
   search(words, options = {}) {
     return this.#call('search', words, options);
   }
-  /** @param {string} words @param {string} chat @param {number} [before] @returns {Promise<import('./index.js').Older>} */
+  /**
+   * @param {string} words
+   * @param {string} chat
+   * @param {number} [before]
+   * @returns {Promise<import('./index.js').Older>}
+   */
   searchOlder(words, chat, before) {
     return this.#call('searchOlder', words, chat, before);
   }
-  /** @param {string} chat @param {number} seq @param {{after?: string, limit?: number}} [options] @returns {Promise<import('./protocol.js').WhoList>} */
+  /**
+   * @param {string} chat
+   * @param {number} seq
+   * @param {{after?: string, limit?: number}} [options]
+   * @returns {Promise<import('./protocol.js').WhoList>}
+   */
   who(chat, seq, options = {}) {
     return this.#call('ask', 'who', { ...options, chat, seq });
   }
-  /** @param {string} chat @param {{after?: string, limit?: number}} [options] @returns {Promise<import('./protocol.js').MemberList>} */
+  /**
+   * @param {string} chat
+   * @param {{after?: string, limit?: number}} [options]
+   * @returns {Promise<import('./protocol.js').MemberList>}
+   */
   members(chat, options = {}) {
     return this.#call('ask', 'members', { ...options, chat });
   }
@@ -548,7 +611,12 @@ export class BaseClient {
   }
 }
 
-/** Who does not wait for it hears `refused`, and the program does not end. @template T @param {Promise<T>} promise */
+/**
+ * Keeps an ignored promise from ending the process with an unhandled rejection. The `refused` event reports the
+ * failure.
+ * @template T
+ * @param {Promise<T>} promise
+ */
 function quiet(promise) {
   promise.catch(() => {});
   return promise;

@@ -1,4 +1,5 @@
-// Frames of the subprotocol parley.v1.json: on the wire with names_like_this, in JavaScript withNamesLikeThis.
+// Encodes and decodes frames of the parley.v1.json subprotocol. Field names are snake_case on the wire and camelCase in
+// JavaScript.
 
 /** @typedef {import('./internal.js').Frame} Frame */
 
@@ -31,8 +32,11 @@ function renamed(value, rename, text) {
   return out;
 }
 
-// The server refuses NUL and halves of surrogate pairs, and could not always tell which request had them.
-/** @param {string} text */
+/**
+ * Replaces NUL and unpaired surrogates with U+FFFD. The server rejects them, and cannot always report which request
+ * contained them.
+ * @param {string} text
+ */
 const cleaned = (text) =>
   /[\0\ud800-\udfff]/.test(text)
     ? text.replace(/\0|[\ud800-\udbff](?![\udc00-\udfff])|(?<![\ud800-\udbff])[\udc00-\udfff]/g, '\ufffd')
@@ -41,27 +45,44 @@ const cleaned = (text) =>
 /** @param {Frame} frame */
 export const encode = (frame) => JSON.stringify(renamed(frame, toSnake, cleaned));
 
-/** All frames of one WebSocket message. @param {string} text @returns {Frame[]} */
+/**
+ * Decodes all frames of one WebSocket message.
+ * @param {string} text
+ * @returns {Frame[]}
+ */
 export const decode = (text) =>
   text
     .split('\n')
     .filter(Boolean)
     .map((line) => renamed(JSON.parse(line), toCamel, (same) => same));
 
-/** A frame with the names that it has on the wire. @param {Frame} frame @returns {Record<string, any>} */
+/**
+ * Returns a copy of the frame with snake_case field names.
+ * @param {Frame} frame
+ * @returns {Record<string, any>}
+ */
 export const asSent = (frame) => renamed(frame, toSnake, (same) => same);
 
-/** Length in UTF-8. @param {string} text */
+/**
+ * Returns the UTF-8 length of the text in bytes: exact for long texts, an upper bound for short ones.
+ * @param {string} text
+ */
 export const bytesOf = (text) => (text.length * 3 < 65536 ? text.length * 3 : new TextEncoder().encode(text).length);
 
-/** Code points. @param {string} text */
+/**
+ * Returns the length of the text in code points.
+ * @param {string} text
+ */
 export function lengthOf(text) {
   let n = 0;
   for (const _ of text) n++;
   return n;
 }
 
-/** When a token ends, in ms of its issuer's clock; Infinity if that cannot be read. @param {string} token */
+/**
+ * Returns the expiry time of a JWT in ms on the issuer's clock, or Infinity if it cannot be read.
+ * @param {string} token
+ */
 export function endOf(token) {
   try {
     const part = token.split('.')[1].replace(/-/g, '+').replace(/_/g, '/');

@@ -1,5 +1,5 @@
-// Carries out what a session decides: opens and closes its way to the server, asks for tokens, and wakes it when it is due.
-// engine.js has one, and so has web/parley.js.
+// Performs the I/O for the session state machine (session.js): opens and closes the transport, fetches tokens and runs
+// the session's timer. Used by engine.js and web/parley.js.
 import { decode, encode } from './codec.js';
 
 /**
@@ -9,7 +9,7 @@ import { decode, encode } from './codec.js';
  */
 
 const TOKEN_MS = 30000;
-const SLEEP_MAX_MS = 3600000; // timers of browsers end at 2^31 ms
+const SLEEP_MAX_MS = 3600000; // browser timers overflow at 2^31 ms
 
 export class Line {
   #session;
@@ -23,8 +23,9 @@ export class Line {
 
   /**
    * @param {Session} session
-   * @param {{url: string, token: () => string | Promise<string>, open: import('./internal.js').OpenWire, clock: import('./internal.js').Clock,
-   *   act: (action: Action) => void}} options  act: gets the actions that are not carried out here
+   * @param {{url: string, token: () => string | Promise<string>, open: import('./internal.js').OpenWire, clock:
+   *   import('./internal.js').Clock, act: (action: Action) => void}} options `act` receives the actions that this
+   *   class does not handle itself.
    */
   constructor(session, options) {
     this.#session = session;
@@ -38,13 +39,16 @@ export class Line {
     return this.#session.phase;
   }
 
-  /** Tell the session something, and carry out what it wants. @param {(session: Session, now: number) => void} what */
+  /**
+   * Runs a function on the session, then executes the actions that the session has queued.
+   * @param {(session: Session, now: number) => void} what
+   */
   tell(what) {
     const { clock } = this.#o;
     const session = this.#session;
     if (this.#isOver) return;
     what(session, clock.now());
-    if (this.#isActing) return; // called by an action: the loop below goes on with what is new
+    if (this.#isActing) return; // re-entrant call: the loop below picks up the new actions
     this.#isActing = true;
     try {
       for (let actions = session.take(); actions.length > 0; actions = session.take())
@@ -61,7 +65,7 @@ export class Line {
     this.tell((session, now) => session.tick(now, this.#wire?.buffered));
   }
 
-  /** Nothing comes of it any more. */
+  /** Disconnects permanently. No more actions are executed afterwards. */
   close() {
     this.tell((session) => session.disconnect());
     this.#isOver = true;
@@ -99,10 +103,12 @@ export class Line {
     const { token, clock } = this.#o;
     /** @type {unknown} */
     let timer;
-    const late = new Promise((_, fail) => (timer = clock.set(() => fail(new Error('no token came')), TOKEN_MS)));
+    const late = new Promise(
+      (_, fail) => (timer = clock.set(() => fail(new Error('the token callback timed out')), TOKEN_MS)),
+    );
     try {
       const given = await Promise.race([Promise.resolve().then(token), late]);
-      if (typeof given !== 'string' || !given) throw new Error('the token is no text');
+      if (typeof given !== 'string' || !given) throw new Error('the token callback must return a non-empty string');
       this.tell((session, now) => session.tokenGiven(given, now));
     } catch (error) {
       this.tell((session, now) => session.tokenFailed(error instanceof Error ? error.message : String(error), now));

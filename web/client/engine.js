@@ -1,8 +1,8 @@
-// One device of one user: carries out what the session decides, keeps what comes, and sends what the user did. In a browser
-// one tab has the engine, and client.js in all tabs talks to it.
+// The sync engine of one device: drives the session, persists incoming data and sends the user's changes. In a browser,
+// one tab runs the engine and the Clients of all tabs call it.
 //
-// The way of an entry: session -> #inbox -> rows of messages and chats -> events -> cursor -> acknowledgement.
-// The way of a message: mutations.js.
+// An inbox entry flows: session -> #inbox -> message and chat rows -> events -> cursor -> acknowledgement.
+// For outgoing messages, see mutations.js.
 import { Book, newMe } from './chat_cache.js';
 import { isLine } from './chats.js';
 import { Echo } from './optimistic.js';
@@ -22,17 +22,19 @@ import { Writer } from './mutations.js';
  * @typedef {import('./index.js').ErrorData} ErrorData
  */
 
-const ASK_MS = 30000; // for an answer to a question
-const LOCAL_MS = 5000; // then what is on the device must do
-const LAST_MS = 5000; // at the end, for what was just written
-const LISTENER_MS = 500; // at the end, for a listener that waits for nothing from here: it may be the one that closes
-const UNHEARD = new Set(['closed', 'no_answer']); // after any other error the next connection has the same end
-const INBOX_BATCH = 256; // entries that are kept in one write
+const ASK_MS = 30000; // timeout of a query
+const LOCAL_MS = 5000; // while connecting, history falls back to local data after this time
+const LAST_MS = 5000; // how long close() waits for pending mutations
+// How long close() waits for a running listener. It is short because the listener may itself be waiting for close().
+const LISTENER_MS = 500;
+// Errors that another transport may avoid. After any other error, the next connection would fail in the same way.
+const UNHEARD = new Set(['closed', 'no_answer']);
+const INBOX_BATCH = 256; // inbox entries persisted per write
 
 export class Engine {
-  /** @type {import('./index.js').Connection} as the application knows it */
+  /** @type {import('./index.js').Connection} The state last reported to the application. */
   connection = { state: 'closed', live: false };
-  #connection = this.connection; // as it is
+  #connection = this.connection; // the actual state
   #o;
   #book = new Book();
   #messages;
@@ -50,27 +52,28 @@ export class Engine {
   #isTaking = false;
   /** @type {Map<number, (frame: Frame) => void>} */
   #answers = new Map();
-  /** @type {Map<number, number>} key of a question -> until when somebody waits for its answer */
+  /** @type {Map<number, number>} Request key -> time at which the query times out. */
   #patience = new Map();
-  /** @type {Set<string>} direct chats whose other user was asked for */
+  /** @type {Set<string>} Direct chats whose other user has been requested from the server. */
   #asked = new Set();
   #isEnding = false;
-  #isWaiting = false; // listeners return promises
-  /** @type {Promise<unknown> | undefined} the listener that is told one */
+  #isWaiting = false; // a message listener has returned a promise
+  /** @type {Promise<unknown> | undefined} The promise of the message listener that is running. */
   #listening;
-  #failedAt = ''; // the last message whose listener has failed
+  #failedAt = ''; // inbox position of the last message whose listener failed
   #isOver = false;
   #isBroken = false;
   #isErased = false;
-  #losses = 0; // connections in a row that did not lead in; from ALL_WAYS on there is no server
-  #giveUp = () => {}; // waiting in finish()
+  // Consecutive failed connection attempts. From ALL_TRANSPORTS_TRIED on, the server counts as unreachable.
+  #losses = 0;
+  #giveUp = () => {}; // ends the wait in finish()
 
   /**
-   * @param {{user: string, name?: string, keep: number, url: string, token: () => string | Promise<string>, rows: import('./internal.js').Rows,
-   *   open: import('./internal.js').OpenWire, clock: import('./internal.js').Clock, random: () => number, newId: () => string,
-   *   emit: import('./internal.js').Emit, broken: (error: Error) => void, idle?: () => Promise<void>,
-   *   isProgram?: boolean}} options
-   *   broken: rows do not take any more. idle: resolves when there is nothing else to do. isProgram: nobody looks at the state of the connection
+   * @param {{user: string, name?: string, keep: number, url: string, token: () => string | Promise<string>, rows:
+   *   import('./internal.js').Rows, open: import('./internal.js').OpenWire, clock: import('./internal.js').Clock,
+   *   random: () => number, newId: () => string, emit: import('./internal.js').Emit, broken: (error: Error) => void,
+   *   idle?: () => Promise<void>, isProgram?: boolean}} options `broken` is called when the storage fails. `idle`
+   *   resolves when the page is idle. `isProgram` is true outside browsers, where no user sees the connection state.
    */
   constructor(options) {
     this.#o = options;
@@ -93,7 +96,7 @@ export class Engine {
     });
   }
 
-  /** Read what is kept, and connect. */
+  /** Loads the persisted state and starts connecting. */
   async start() {
     const { rows, user, name, random, clock, newId } = this.#o;
     const [device = newId(), attempt, cursor = null, me = newMe(), listing = 0, failedAt = ''] = await rows.get(
@@ -111,17 +114,20 @@ export class Engine {
     this.#readTexts();
   }
 
-  // In idle time, so that the first search need not wait for it.
+  // Builds the search index in idle time, so that the first search does not have to wait for it.
   async #readTexts() {
     const { idle } = this.#o;
     try {
       for (let isWhole = !idle; !isWhole && !this.#isOver; isWhole = await this.#messages.readTexts()) await idle?.();
     } catch {
-      return; // the rows are gone
+      return; // the storage was closed
     }
   }
 
-  /** Everything that a tab shows at its beginning. @returns {import('./internal.js').Snapshot} */
+  /**
+   * Returns the state that a new tab needs to start.
+   * @returns {import('./internal.js').Snapshot}
+   */
   snapshot() {
     const { items, pending } = this.#writer;
     const chats = this.#book.ids.map((id) => this.#book.show(id, items)).filter((chat) => chat !== undefined);
@@ -134,7 +140,10 @@ export class Engine {
     };
   }
 
-  /** What another engine of this device needs to go on without these rows. @returns {Promise<import('./internal.js').Put[]>} */
+  /**
+   * Returns the rows that a new engine needs to continue as this device after the storage has failed.
+   * @returns {Promise<import('./internal.js').Put[]>}
+   */
   async rescue() {
     const keys = ['k/device', 'k/attempt'];
     const values = await this.#o.rows.get(keys).catch(() => []);
@@ -144,12 +153,13 @@ export class Engine {
     ];
   }
 
-  // A listener that takes its time would be cut off: then it is told no more. Others hear of everything until the end.
+  // True if message delivery must stop because closing would interrupt an async listener. Synchronous listeners receive
+  // messages until the end.
   get #isQuiet() {
     return this.#isEnding && this.#isWaiting;
   }
 
-  /** Before close(): resolves when the listener that is at work has ended, and what was written has an answer. */
+  /** Prepares for close(): waits until the running listener has finished and pending mutations have a response. */
   async finish() {
     this.#isEnding = true;
     const end = this.#o.clock.now() + LAST_MS;
@@ -169,20 +179,24 @@ export class Engine {
       new Promise((done) => (timer = clock.set((this.#giveUp = () => done(undefined)), ms))),
     ]);
     clock.clear(timer);
-    await new Promise((done) => clock.set(() => done(undefined), 0)); // who waits for an answer hears it before the end
+    // Let callers handle their responses before the client closes.
+    await new Promise((done) => clock.set(() => done(undefined), 0));
   }
 
-  // If the server is there to give an answer.
-  /** @param {number} end */
+  /**
+   * Waits for the responses to pending mutations, unless the server is unreachable.
+   * @param {number} end The deadline.
+   */
   async #sendLast(end) {
     const phase = this.#line?.phase ?? 'closed';
-    const isWanted = phase !== 'token' || this.#writer.isAwaited; // a program may only look, and never give a token
+    // A program may only read local data and never supply a token.
+    const isWanted = phase !== 'token' || this.#writer.isAwaited;
     if (phase === 'closed' || this.#losses >= ALL_WAYS || !isWanted || this.#writer.isSettled) return;
     this.#do((session, now) => session.hurry(now));
     await this.#within(Math.max(0, end - this.#o.clock.now()), this.#writer.settled());
   }
 
-  /** Says nothing any more: another engine may go on. What is not sent yet stays in the rows. */
+  /** Stops the engine, so that another one can take over. Unsent mutations stay in storage. */
   async close() {
     if (this.#isOver) return;
     this.#isOver = true;
@@ -199,7 +213,7 @@ export class Engine {
   #do(what) {
     this.#line?.tell(what);
   }
-  /** Also called by tabs that somebody looks at: the browser slows down the timers of the others. */
+  /** Runs the session's timers. Visible tabs also call this, because browsers throttle timers in hidden tabs. */
   tick() {
     this.#line?.tick();
   }
@@ -233,8 +247,11 @@ export class Engine {
     answer?.(frame);
   }
 
-  // A question whose answer would come too late has this one.
-  /** @param {number} key @param {Frame} frame */
+  /**
+   * Handles a retryable error. A query fails with that error at once if the retry would come after its timeout.
+   * @param {number} key
+   * @param {Frame} frame
+   */
   #delayed(key, frame) {
     const end = this.#patience.get(key) ?? Infinity;
     if (frame.retry !== 'same' || this.#o.clock.now() + frame.afterMs < end) return this.#writer.delayed(key, frame);
@@ -242,7 +259,7 @@ export class Engine {
     this.#answer(key, frame);
   }
 
-  /** Another tab may have taken over while this one slept: then rows that both share take nothing from here. */
+  /** Detects whether another tab took over while this one was frozen. In that case this empty write fails. */
   check() {
     return this.#keep({});
   }
@@ -251,7 +268,8 @@ export class Engine {
   async #connected(state, error, waitMs = 0) {
     if (error?.name === 'replaced') {
       await this.check();
-      if (this.#isBroken) return; // another tab goes on; otherwise it is a program with a copy of the rows
+      // Another tab has taken over. Otherwise, another program is using a copy of this device's storage.
+      if (this.#isBroken) return;
     }
     if (state !== 'online') this.#hints.lost();
     if (state === 'online') this.#losses = 0;
@@ -263,22 +281,23 @@ export class Engine {
       ...(error && { error }),
       ...(state === 'offline' && { retryAtMs: this.#o.clock.wall() + waitMs }),
     };
-    if (state !== 'online') this.#tellConnection(); // with what `welcome` says, in a moment
+    if (state !== 'online') this.#tellConnection(); // `online` is reported with the `welcome` data, which follows
     this.#tellEnd();
   }
 
-  // A program that waits for an answer while only connect() could bring one would wait for ever. A listener may call it now.
+  // Rejects pending mutations after a fatal disconnect, because a program would otherwise wait forever. The check is
+  // deferred so that a listener can call connect() first.
   #tellEnd() {
     const reason = () => (this.#connection.state === 'closed' ? this.#connection.error : undefined);
     if (!this.#o.isProgram || !reason()) return;
     this.#o.clock.set(async () => {
-      await this.#keep({}); // what was just written is on the device before the program ends
+      await this.#keep({}); // persist recent mutations before the program exits
       const error = reason();
       if (error) this.#writer.abandon(error);
     }, 0);
   }
 
-  // Who is online for the first time has no chats yet: they are told first.
+  // On the first login, `online` is held back until the chat list has been emitted.
   #tellConnection() {
     if (this.#connection.state === 'online' && !this.#cursor) return;
     this.connection = this.#connection;
@@ -294,8 +313,10 @@ export class Engine {
     this.#listing.complete();
   }
 
-  // Rows that no longer take anything end this engine; client.js goes on in memory.
-  /** @param {import('./internal.js').Batch} batch */
+  /**
+   * Writes to storage. A failure stops this engine, and client.js continues with a new one in memory.
+   * @param {import('./internal.js').Batch} batch
+   */
   async #keep(batch) {
     try {
       await this.#o.rows.write(batch);
@@ -352,12 +373,16 @@ export class Engine {
     for (const id of new Set(entries.map((entry) => entry.chat))) if (this.#book.isAnonymous(id)) this.#askPeer(id);
   }
 
-  // The cursor passes a message when its listener has ended, so that a restart tells only the others again. The next listener
-  // does not wait for the disk: what it writes is kept after the cursor.
-  /** @param {Message[]} entries @returns {Promise<boolean>} false: the end came first */
+  /**
+   * Emits `message` events. The cursor moves past a message when its listener has finished, so a restart redelivers
+   * only unprocessed messages. The next listener does not wait for the disk: its writes are ordered after the cursor.
+   * @param {Message[]} entries
+   * @returns {Promise<boolean>} False if the engine stopped first.
+   */
   async #tellEntries(entries) {
     let moved = Promise.resolve();
-    let before = /** @type {import('./internal.js').Cursor} */ (this.#cursor); // of the message before: it must not come again with one that fails
+    // The position of the previous message, which must not be redelivered if this one fails.
+    let before = /** @type {import('./internal.js').Cursor} */ (this.#cursor);
     for (const entry of entries) {
       if (this.#isQuiet || this.#isOver) return false;
       const { era, inboxSeq } = entry;
@@ -377,9 +402,13 @@ export class Engine {
     return true;
   }
 
-  // The program ends by this error. When it is started again it is told the message once more, and never a third time: else one
-  // message that it cannot take would keep it from starting.
-  /** @param {Message} entry @param {import('./internal.js').Cursor} before @param {unknown[]} errors */
+  /**
+   * Handles a listener error that ends the program. The message is redelivered once after a restart, but never a third
+   * time. Otherwise one poison message would keep the program from starting.
+   * @param {Message} entry
+   * @param {import('./internal.js').Cursor} before
+   * @param {unknown[]} errors
+   */
   async #failed({ era, inboxSeq }, before, errors) {
     const place = `${era} ${inboxSeq}`;
     if (!this.#isOver && this.#failedAt === place) await this.#moveCursor({ era, inboxSeq });
@@ -388,7 +417,8 @@ export class Engine {
       await this.#keep({ put: [['k/failed', (this.#failedAt = place)]] });
     }
     errors.forEach(report);
-    await new Promise((done) => this.#o.clock.set(() => done(undefined), 0)); // it is over by then, or catches such errors itself
+    // By then the program has exited, unless it handles uncaught errors.
+    await new Promise((done) => this.#o.clock.set(() => done(undefined), 0));
   }
 
   /** @param {Frame} frame */
@@ -401,8 +431,10 @@ export class Engine {
     await this.#moveCursor({ stateSeq: frame.stateSeq });
   }
 
-  // The data is kept: now the cursor, and then the server may know.
-  /** @param {Partial<import('./internal.js').Cursor>} change */
+  /**
+   * Persists the cursor, then lets the session acknowledge it. Call this only after the data itself is persisted.
+   * @param {Partial<import('./internal.js').Cursor>} change
+   */
   async #moveCursor(change) {
     const cursor = /** @type {import('./internal.js').Cursor} */ ({ stateSeq: 0, ...this.#cursor, ...change });
     this.#cursor = cursor;
@@ -429,18 +461,23 @@ export class Engine {
     this.#listing.complete();
   }
 
-  /** Only a page has the new text of this message. @param {Message} entry */
+  /**
+   * Fetches the new text of an edited message whose entry did not include it.
+   * @param {Message} entry
+   */
   async #readAgain({ chat, refSeq = 0 }) {
     try {
       const message = await this.#history.again(chat, refSeq);
       if (message) this.#tellChanged([message]);
     } catch {
-      return; // who has left may not ask; the old text stays
+      return; // a user who left the chat cannot read its history; keep the old text
     }
   }
 
-  // A direct chat that another device of the user began does not say with whom.
-  /** @param {string} chat */
+  /**
+   * Fetches the other user of a direct chat. The entries of a chat started on another own device do not name that user.
+   * @param {string} chat
+   */
   async #askPeer(chat) {
     if (this.#asked.has(chat)) return;
     this.#asked.add(chat);
@@ -451,11 +488,15 @@ export class Engine {
       await this.#o.rows.write({ put: this.#book.takeRows() });
       this.#show();
     } catch {
-      this.#asked.delete(chat); // its next entry asks again
+      this.#asked.delete(chat); // retry on the chat's next entry
     }
   }
 
-  /** With what the user did to them. @template {Message} M @param {M[]} messages */
+  /**
+   * Applies the user's unconfirmed edits, deletions and reactions to the messages.
+   * @template {Message} M
+   * @param {M[]} messages
+   */
   #withOwn(messages) {
     return this.#echo.show(messages, this.#writer.items);
   }
@@ -464,14 +505,14 @@ export class Engine {
     for (const message of this.#withOwn(messages)) this.#o.emit('changed', message);
   }
 
-  /** Tell what has changed in chats and settings. */
+  /** Emits events for changed chats and settings. */
   #show() {
     const { chats, me } = this.#book.takeNews(this.#writer.items);
     if (me) this.#o.emit('me', me);
     if (chats.length > 0) this.#o.emit('chats', chats);
   }
 
-  // ---- what the user does ----
+  // ---- mutations ----
 
   /** @param {string} type @param {Record<string, any>} fields @param {string} id @returns {Promise<any>} */
   write(type, fields, id) {
@@ -484,9 +525,13 @@ export class Engine {
     return this.#writer.cancel(id);
   }
 
-  // ---- questions ----
+  // ---- queries ----
 
-  /** @param {Frame} frame @param {(frame: Frame) => void} answer @returns {number} its key */
+  /**
+   * @param {Frame} frame
+   * @param {(frame: Frame) => void} answer
+   * @returns {number} The request key.
+   */
   #ask(frame, answer) {
     let key = 0;
     this.#do((session, now) => {
@@ -512,7 +557,7 @@ export class Engine {
         this.#answers.delete(key);
         this.#patience.delete(key);
         this.#do((session) => session.forget(key));
-        fail(new ParleyError({ name: 'offline', message: `no answer in ${ms} ms` }));
+        fail(new ParleyError({ name: 'offline', message: `no response within ${ms} ms` }));
       }, ms);
     });
   }
@@ -542,30 +587,43 @@ export class Engine {
     return this.#history.search(words, chat, before);
   }
 
-  // ---- what tabs show ----
+  // ---- what the tabs display ----
 
-  /** @param {string} tab @param {import('./internal.js').Screen | null} screen null: the tab is gone */
+  /**
+   * @param {string} tab
+   * @param {import('./internal.js').Screen | null} screen Null if the tab was closed.
+   */
   screen(tab, screen) {
     this.#hints.screen(tab, screen);
   }
-  /** Who wants to be invisible is not seen typing. @param {string} chat @param {boolean} on */
+  /**
+   * Sends a typing indicator, unless the user's status is invisible.
+   * @param {string} chat
+   * @param {boolean} on
+   */
   typing(chat, on) {
     const { show, untilMs = 0 } = this.#book.me(this.#writer.items).status;
     const isHidden = show === 'invisible' && (untilMs === 0 || untilMs > this.#o.clock.wall());
     this.#hints.typing(chat, on && !isHidden);
   }
 
-  /** The browser says that the network is back, or gone. @param {boolean} isThere */
+  /**
+   * Handles the browser's `online` and `offline` events.
+   * @param {boolean} isThere
+   */
   network(isThere) {
     this.#do((session, now) => (isThere ? session.hurry(now) : session.lost(now)));
   }
 
-  /** Go on after the server, or a wrong token, ended it. */
+  /** Reconnects after the server or an invalid token closed the session. */
   reconnect() {
     this.#do((session, now) => session.connect(now));
   }
 
-  /** Forget everything, in all tabs. They hear of the end when nothing is left: a page may be closed or loaded again then. */
+  /**
+   * Deletes all local data and closes all tabs' clients. Tabs are notified only after the data is gone, so a page may
+   * close or reload at once.
+   */
   async erase() {
     this.#isErased = true;
     await this.close();

@@ -1,4 +1,4 @@
-/** What a method rejects with. `name` and `code` are those of the protocol's table of errors. */
+/** The error that client methods reject with. `name` and `code` are listed in docs/reference/errors.md. */
 export class ParleyError extends Error {
   /** @param {Partial<import('./index.js').ErrorData>} error */
   constructor({ name = 'error', message = name, code = 0, afterMs }) {
@@ -9,7 +9,10 @@ export class ParleyError extends Error {
   }
 }
 
-/** As any error that nobody catches: it ends a program in Node. @param {unknown} error */
+/**
+ * Rethrows the error as an uncaught exception, which ends a Node process.
+ * @param {unknown} error
+ */
 export function report(error) {
   queueMicrotask(() => {
     throw error;
@@ -17,8 +20,10 @@ export function report(error) {
 }
 
 /**
- * An answer of the server comes long after the call that it is about: the stack of its error is that of the call.
- * @template T @param {T} error @param {Error} call made when it began
+ * Gives a ParleyError the stack trace of the call that caused it, instead of that of the response handler.
+ * @template T
+ * @param {T} error
+ * @param {Error} call An Error created at the start of the call.
  */
 export function since(error, { stack = '' }) {
   const hasTitle = stack.startsWith('Error\n'); // in Chromium and Node

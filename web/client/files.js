@@ -1,22 +1,24 @@
-// Files that messages name. The server gives a link, and the file itself goes by an HTTP request of its own, past the connection
-// and past all that is kept on the device.
+// Uploads and download URLs for file attachments. The server issues a signed URL, and the file is transferred in a
+// separate HTTP request that bypasses the connection and the local storage.
 import { ParleyError } from './errors.js';
 
 /**
- * What a platform does: PUT the file, and resolve with the answer whatever its status is. Rejects if there was none.
- * @typedef {(url: string, file: Blob | Uint8Array, options: {headers: Record<string, string>, signal: AbortSignal, onSent: (bytes: number) => void}) => Promise<{status: number, text: string}>} Put
+ * @typedef {(url: string, file: Blob | Uint8Array, options: {headers: Record<string, string>, signal: AbortSignal,
+ *   onSent: (bytes: number) => void}) => Promise<{status: number, text: string}>} Put Uploads a file with PUT.
+ *   Resolves with the response, whatever its status, and rejects if there is no response.
  * @typedef {import('./protocol.js').Link} Link
  */
 
-const TRIES_MS = 14 * 60000; // an upload that breaks is begun again for so long; its link lasts 15 minutes at least
-const SHOWN_MS = 10 * 60000; // one to fetch a file is given again for so long
-const STALLED_MS = 60000; // a request on which nothing moves is dead
-const PAUSE_MS = 500; // full jitter, as in session.js
+const TRIES_MS = 14 * 60000; // a failed upload is retried for this long; its URL is valid for at least 15 minutes
+const SHOWN_MS = 10 * 60000; // download URLs are cached for this long
+const STALLED_MS = 60000; // an upload without progress for this long is aborted
+const PAUSE_MS = 500; // base of the exponential backoff
 const PAUSE_MAX_MS = 10000;
 
-const REFUSED = 400; // and up: the file or the link is wrong; from 500 on, and with these, it is worth another try
+// Statuses from here on mean that the file or the URL is invalid, except for 5xx and RETRYABLE, which are retried.
+const REFUSED = 400;
 const AGAIN = new Set([408, 409, 425, 429]);
-const DENIED = 403; // the link has ended
+const DENIED = 403; // the signed URL has expired
 const EXISTS = 412; // a write-once URL was used already: an earlier attempt succeeded, but its response was lost
 
 /** @param {number} ms @param {AbortSignal} [signal] */
@@ -31,7 +33,7 @@ function errorOf({ status, text }) {
   try {
     return new ParleyError(JSON.parse(text));
   } catch {
-    return new ParleyError({ name: 'refused', message: `the place for files answers with status ${status}` }); // a bucket answers with XML
+    return new ParleyError({ name: 'refused', message: `the file storage responded with HTTP ${status}` });
   }
 }
 
@@ -42,7 +44,11 @@ export class Files {
   /** @type {Map<string, {url: Promise<string>, at: number}>} */
   #links = new Map();
 
-  /** @param {string} url of the WebSocket @param {(type: string, fields: Record<string, any>) => Promise<any>} ask @param {Put} put */
+  /**
+   * @param {string} url The server's WebSocket URL.
+   * @param {(type: string, fields: Record<string, any>) => Promise<any>} ask
+   * @param {Put} put
+   */
   constructor(url, ask, put) {
     this.#server = url.replace(/^ws/, 'http');
     this.#ask = ask;
@@ -50,12 +56,14 @@ export class Files {
   }
 
   /**
-   * @param {{chat?: string, to?: string}} where @param {Blob | Uint8Array} file @param {import('./index.js').UploadOptions} options
+   * @param {{chat?: string, to?: string}} where
+   * @param {Blob | Uint8Array} file
+   * @param {import('./index.js').UploadOptions} options
    * @returns {Promise<import('./protocol.js').Attachment>}
    */
   async upload({ chat, to }, file, { name, contentType, signal, onProgress = () => {} }) {
     const size = file instanceof Uint8Array ? file.byteLength : file?.size;
-    if (typeof size !== 'number') throw new TypeError(`upload: a File, Blob or Buffer is expected, not ${file}`);
+    if (typeof size !== 'number') throw new TypeError(`upload: expected a File, Blob or Buffer, got ${file}`);
     const type = contentType || /** @type {Blob} */ (file).type || 'application/octet-stream';
     const end = performance.now() + TRIES_MS;
     for (let isFirst = true; ; isFirst = false) {
@@ -87,8 +95,13 @@ export class Files {
     }
   }
 
-  // By one link, until there is an answer that counts, or the time is over.
-  /** @param {string} url @param {Blob | Uint8Array} file @param {{headers: Record<string, string>, end: number, signal?: AbortSignal, onProgress: (sent: number) => void}} options */
+  /**
+   * Uploads to one signed URL, and retries until there is a final response or the deadline has passed.
+   * @param {string} url
+   * @param {Blob | Uint8Array} file
+   * @param {{headers: Record<string, string>, end: number, signal?: AbortSignal, onProgress: (sent: number) =>
+   *   void}} options
+   */
   async #send(url, file, { headers, end, signal, onProgress }) {
     for (let n = 0; ; n++) {
       const answer = await this.#try(url, file, headers, signal, onProgress);
@@ -99,14 +112,20 @@ export class Files {
       if (performance.now() >= end)
         throw answer
           ? errorOf(answer)
-          : new ParleyError({ name: 'unavailable', message: 'the place for files does not answer' });
+          : new ParleyError({ name: 'unavailable', message: 'the file storage does not respond' });
       onProgress(0);
       await pause(Math.random() * Math.min(PAUSE_MAX_MS, PAUSE_MS * 2 ** n), signal);
       signal?.throwIfAborted();
     }
   }
 
-  /** @param {string} url @param {Blob | Uint8Array} file @param {Record<string, string>} headers @param {AbortSignal | undefined} signal @param {(sent: number) => void} onProgress */
+  /**
+   * @param {string} url
+   * @param {Blob | Uint8Array} file
+   * @param {Record<string, string>} headers
+   * @param {AbortSignal | undefined} signal
+   * @param {(sent: number) => void} onProgress
+   */
   async #try(url, file, headers, signal, onProgress) {
     const own = new AbortController();
     const stop = () => own.abort();
@@ -120,7 +139,7 @@ export class Files {
     try {
       return await this.#put(url, file, { headers, signal: own.signal, onSent });
     } catch {
-      return undefined; // no connection, or it broke
+      return undefined; // the connection failed
     } finally {
       clearTimeout(timer);
       signal?.removeEventListener('abort', stop);

@@ -1,9 +1,9 @@
-// What is only told while somebody looks, for engine.js: who types, who is there, how many have read. The server is told what
-// all tabs together show, and again after each login.
+// Hints are ephemeral updates for what is on screen: typing indicators, presence and read counts. This module
+// subscribes to them for all tabs together, and subscribes again after each reconnect.
 import { Screens } from './screens.js';
 
-const TYPING_MS = 3000; // the server takes somebody for typing for 5 s
-const WATCH_MS = 500; // between two lists: the server takes 20 in 10 s
+const TYPING_MS = 3000; // the server shows a typing indicator for 5 s
+const WATCH_MS = 500; // minimum interval between watch lists; the server accepts 20 in 10 s
 
 /** @typedef {import('./session.js').Session} Session */
 
@@ -14,38 +14,42 @@ export class Hints {
   #screens = new Screens();
   #activity = 'inactive';
   #isWatching = false;
-  /** @type {string[]} users that the server was told */
+  /** @type {string[]} The watch list last sent to the server. */
   #watched = [];
-  /** @type {string[]} chats that the server was told */
+  /** @type {string[]} The chats that the server knows to be in focus. */
   #opened = [];
-  /** @type {Set<string>} chats where somebody types */
+  /** @type {Set<string>} Chats in which another user is typing. */
   #typing = new Set();
-  /** @type {Map<string, number>} when the server was told that the user types */
+  /** @type {Map<string, number>} Chat ID -> time when our last typing indicator was sent. */
   #typed = new Map();
 
   /**
-   * @param {{tell: (what: (session: Session, now: number) => void) => void, ask: (type: string, fields: Record<string, any>) => Promise<any>,
-   *   emit: import('./internal.js').Emit, clock: import('./internal.js').Clock}} options
+   * @param {{tell: (what: (session: Session, now: number) => void) => void, ask: (type: string, fields:
+   *   Record<string, any>) => Promise<any>, emit: import('./internal.js').Emit, clock:
+   *   import('./internal.js').Clock}} options
    */
   constructor(options) {
     this.#o = options;
   }
 
-  /** The connection is gone: nobody types any more, as far as one knows. */
+  /** Clears all typing indicators after the connection is lost. */
   lost() {
     for (const chat of this.#typing) this.#o.emit('typing', { chat, users: [] });
     this.#typing.clear();
     this.#typed.clear();
   }
 
-  /** A login: the server knows nothing of what is shown. */
+  /** Subscribes again, because a new session has no subscriptions. */
   begin() {
     this.#opened = [];
     this.#watched = [];
     this.#tell();
   }
 
-  /** @param {string} tab @param {import('./internal.js').Screen | null} screen null: the tab is gone */
+  /**
+   * @param {string} tab
+   * @param {import('./internal.js').Screen | null} screen Null if the tab was closed.
+   */
   screen(tab, screen) {
     if (screen) this.#screens.set(tab, screen);
     else this.#screens.delete(tab);
@@ -66,7 +70,7 @@ export class Hints {
     });
   }
 
-  // Who scrolls fast is asked about when the scrolling rests: the last list counts.
+  // Sends the watch list. Updates are throttled, so fast scrolling sends only the latest list.
   #watch() {
     const users = this.#screens.watch;
     if (this.#isWatching || users.join() === this.#watched.join()) return;
@@ -96,7 +100,11 @@ export class Hints {
     }
   }
 
-  /** The user types, or stops. @param {string} chat @param {boolean} on */
+  /**
+   * Reports that the user is typing or has stopped.
+   * @param {string} chat
+   * @param {boolean} on
+   */
   typing(chat, on) {
     const last = this.#typed.get(chat);
     this.#o.tell((session, now) => {
@@ -111,7 +119,10 @@ export class Hints {
       session.say({ type: 'typing', chat, off: !on || undefined });
     });
   }
-  /** A message of the user ends it. @param {string} chat */
+  /**
+   * Resets the typing state, because sending a message ends the indicator.
+   * @param {string} chat
+   */
   written(chat) {
     this.#typed.delete(chat);
   }

@@ -1,5 +1,5 @@
-// Pages of a conversation, for engine.js: from the device as far as it has them, otherwise from the server, which also fills up
-// the device.
+// Message history with pagination. Pages come from local storage where possible, and otherwise from the server. Pages
+// from the server are cached locally.
 import { isLine } from './chats.js';
 import { ParleyError } from './errors.js';
 import { Search } from './search.js';
@@ -9,9 +9,9 @@ import { Search } from './search.js';
  * @typedef {import('./index.js').HistoryOptions} Options
  */
 
-const PAGES_MAX = 5; // of the server for one page of the application, if most of their entries are changes
-const SEARCH_PAGES = 10; // that are looked through at once …
-const SEARCH_PAGE = 200; // … of so many messages
+const PAGES_MAX = 5; // server pages fetched for one result page, if most entries are edits or reactions
+const SEARCH_PAGES = 10; // pages scanned per searchOlder() call
+const SEARCH_PAGE = 200; // messages per scanned page
 
 export class History {
   #messages;
@@ -19,8 +19,10 @@ export class History {
   #ask;
 
   /**
-   * @param {import('./messages.js').Messages} messages @param {import('./chat_cache.js').Book} book
-   * @param {(fields: Record<string, any>) => Promise<import('./protocol.js').Page>} ask rejects with `offline` when there is no answer
+   * @param {import('./messages.js').Messages} messages
+   * @param {import('./chat_cache.js').Book} book
+   * @param {(fields: Record<string, any>) => Promise<import('./protocol.js').Page>} ask Fetches a page. Rejects with
+   *   `offline` if there is no response.
    */
   constructor(messages, book, ask) {
     this.#messages = messages;
@@ -45,7 +47,8 @@ export class History {
         await this.#messages.takePage(page, edge);
         from = 'server';
         local = await this.#messages.read(chat, { before, after, limit });
-        if (!page.messages?.length && !page.hasMore) return { messages: local.messages, hasMore: false, from }; // nothing is left there
+        // no older messages remain
+        if (!page.messages?.length && !page.hasMore) return { messages: local.messages, hasMore: false, from };
       }
     } catch (error) {
       if (!isOffline(error)) throw error;
@@ -67,12 +70,14 @@ export class History {
   }
 
   /**
-   * A page that does not join what is on the device. The server counts changes of messages, too: behind a page of nothing else, the next
-   * one is asked for.
-   * @param {Record<string, any>} fields @returns {Promise<Found>}
+   * Fetches a page that is not adjacent to the locally stored range. The server's limit also counts edits, deletions
+   * and reactions. If a page holds only such entries, the next page is fetched.
+   * @param {Record<string, any>} fields
+   * @returns {Promise<Found>}
    */
   async #remote(fields) {
-    const page = await this.#ask(fields.after === 0 ? { ...fields, after: undefined, fromStart: true } : fields); // 0 counts as absent there
+    // the server treats `after: 0` as absent
+    const page = await this.#ask(fields.after === 0 ? { ...fields, after: undefined, fromStart: true } : fields);
     await this.#messages.takePage(page);
     const entries = page.messages ?? [];
     const places = entries.map(({ seq }) => ({ chat: fields.chat, seq }));
@@ -84,8 +89,12 @@ export class History {
   }
 
   /**
-   * Messages with these words before the part that is on the device, or before `before`: page by page, until some are found.
-   * @param {string} words @param {string} chat @param {number} [before] @returns {Promise<import('./index.js').Older>}
+   * Searches the messages older than `before`, or older than the locally stored range. Fetches pages until one of them
+   * has a match.
+   * @param {string} words
+   * @param {string} chat
+   * @param {number} [before]
+   * @returns {Promise<import('./index.js').Older>}
    */
   async search(words, chat, before) {
     const record = this.#book.get(chat);
@@ -93,7 +102,7 @@ export class History {
     for (let i = 1; ; i++) {
       const { messages, hasMore } = await this.page(chat, { before: edge, limit: SEARCH_PAGE });
       if (messages.length === 0 && hasMore)
-        throw new ParleyError({ name: 'offline', message: 'the server did not answer' });
+        throw new ParleyError({ name: 'offline', message: 'the server did not respond' });
       const search = new Search();
       for (const message of messages) if (message.kind === 'text') search.put(message);
       const found = new Set(search.find(words, { limit: SEARCH_PAGE }).map(({ seq }) => seq));
@@ -109,12 +118,19 @@ export class History {
     }
   }
 
-  /** This message as the server has it now. @param {string} chat @param {number} seq */
+  /**
+   * Fetches the current version of one message from the server.
+   * @param {string} chat
+   * @param {number} seq
+   */
   async again(chat, seq) {
     await this.#remote({ chat, after: seq - 1, limit: 1 });
     return (await this.#messages.get([{ chat, seq }]))[0];
   }
 }
 
-/** Is the server away, or does it answer only later? @param {unknown} error */
+/**
+ * Returns true if the server is unreachable or has asked for a retry later.
+ * @param {unknown} error
+ */
 const isOffline = (error) => error instanceof ParleyError && (error.name === 'offline' || error.afterMs !== undefined);

@@ -1,4 +1,4 @@
-// The public interface of @parley/client, and its reference for editors. README.md has the overview.
+// The public API of @parley/client. See README.md for an overview.
 import type {
   Attachment,
   Audience,
@@ -26,60 +26,67 @@ import type {
 export * from './protocol.js';
 
 export interface Options {
-  /** The server: `wss://chat.example/v1/ws`. */
+  /** The server URL, such as `wss://chat.example/v1/ws`. */
   url: string;
-  /** Who the tokens are for. What is kept on the device is kept per user. */
+  /** The user ID that the tokens are issued for. Local data is stored per user. */
   user: string;
-  /** Gives a token from your backend. Called whenever a new one is needed; a rejection is tried again later. */
+  /** Returns a token from your backend. Called whenever a new token is needed, and retried after a rejection. */
   token: () => string | Promise<string>;
   /**
-   * Node: the file that keeps messages, cursor and outbox, for one user and one process at a time: `connect()` waits 10 s for
-   * another process to end, and then rejects. Without it they are in memory.
-   * Browsers keep them in IndexedDB; `null` keeps them in memory.
+   * In Node, the file that stores messages, the cursor and the outbox. Without it, they stay in memory. A file belongs
+   * to one user and to one process at a time: `connect()` waits up to 10 s for another process to exit, then rejects.
+   *
+   * Browsers use IndexedDB; pass `null` to keep the data in memory.
    */
   file?: string | null;
-  /** Opens a storage of your own, instead of `file` or IndexedDB. Called at each start, also after `close()`. */
+  /** Opens a custom storage to use instead of `file` or IndexedDB. Called on every start, including after `close()`. */
   storage?: () => Storage | Promise<Storage>;
-  /** So many of the newest entries of each chat stay on the device: 10,000 if absent, 1,000 in memory. The server has the others. */
+  /**
+   * The number of recent entries per chat that stay on the device. Default: 10,000, or 1,000 in memory. Older entries
+   * are fetched from the server.
+   */
   keep?: number;
   /**
-   * For clusters without a proxy in front: at each connect the server at `url` says which edge to use, the best one of this region. `''`:
-   * of the region of `url`.
+   * Enables edge discovery, for clusters without a load balancer. On each connect, the client asks the server at `url`
+   * for the best edge in this region. `''` means the region of that server.
    */
   region?: string;
-  /** Name of the installation for the operator's log, at most 64 bytes. */
+  /** A name for this installation, shown in the server's log. At most 64 bytes. */
   name?: string;
 }
 
 /**
- * Rows of JSON by key. Keys are of ASCII, and in the order of its codes. Each method is called when the one before has ended. If one
- * fails while the client runs, the client goes on in memory and says why in `error`.
+ * A key-value store for JSON values. Keys are ASCII and sorted by character code. Calls never overlap. If a call fails
+ * while the client is running, the client continues in memory and emits `error`.
  */
 export interface Storage {
-  /** The values of these keys, by place; `undefined` where there is none. */
+  /** Returns the value of each key, in the same order, with `undefined` for a missing key. */
   get(keys: string[]): any[] | Promise<any[]>;
-  /** Values of the keys from ≤ key < to in their order; the first `limit`, if there is one. */
+  /** Returns the values with from ≤ key < to in key order, at most `limit` of them if given. */
   range(from: string, to: string, limit?: number): any[] | Promise<any[]>;
-  /** First deletes the ranges from ≤ key < to in `clear`, then puts rows in the place of old ones. All or nothing, also in a crash. */
+  /**
+   * Deletes the ranges in `clear` (from ≤ key < to), then inserts or replaces the rows in `put`. Must be atomic, even
+   * in a crash.
+   */
   write(batch: { clear: [from: string, to: string][]; put: [key: string, value: any][] }): unknown;
   close(): unknown;
 }
 
-/** `offline`: the next attempt is under way. `closed`: only `connect()` goes on from here. */
+/** In state `offline` the client reconnects automatically. In state `closed` you must call `connect()`. */
 export type ConnectionState = 'closed' | 'connecting' | 'online' | 'offline';
 export interface Connection {
   state: ConnectionState;
-  /** Everything that was missed has arrived. */
+  /** True once the client has caught up with everything it missed. */
   live: boolean;
-  /** What the server said at the login: its limits, its features, its key for notifications. */
+  /** The server's welcome message, with its limits, features and Web Push key. */
   server?: Welcome;
-  /** Offline: when the next try begins, in ms of the wall clock. */
+  /** While offline: the time of the next attempt, in ms since the Unix epoch. */
   retryAtMs?: number;
-  /** Why it is offline or closed, if the server or your token callback said so. */
+  /** Why the connection is offline or closed, if the server or your token callback gave a reason. */
   error?: ErrorData;
 }
 
-/** README.md says what each means. A later server may have others. */
+/** README.md describes each error. Newer servers may add more. */
 export type ErrorName =
   | 'offline'
   | 'closed'
@@ -113,44 +120,44 @@ export interface ErrorData {
   name: ErrorName;
   message: string;
   code: number;
-  /** The server takes it again after so many ms: hours, if a day's limit is reached. */
+  /** The delay in ms after which a retry is accepted. It can be hours if a daily quota is exhausted. */
   afterMs?: number;
 }
-/** `name` and `code` are those of the protocol's table of errors; what the client itself says has code 0. */
+/** `name` and `code` are those of the protocol. Errors raised by the client itself have code 0. */
 export declare class ParleyError extends Error implements ErrorData {
   constructor(error: Partial<ErrorData>);
   name: ErrorName;
   code: number;
   afterMs?: number;
-  /** Of a method that changes something: what it is called in `pending`. `cancel(error.id)` drops a message that was refused. */
+  /** For mutations: the ID of the item in `pending`. `cancel(error.id)` discards a rejected message. */
   id?: string;
 }
 
-/** A chat as the list shows it. Replaced, never changed in place: compare with `===`. */
+/** A chat in the chat list. Chats are immutable and replaced on change, so you can compare them with `===`. */
 export interface Chat {
   id: string;
   kind: ChatKind;
-  /** Group: its name. Direct: what the other person is called. */
+  /** The group's name, or the other user's name in a direct chat. */
   title: string;
-  /** Direct: the other user. */
+  /** The other user's ID in a direct chat. */
   peer: string;
-  /** `none`: not a member any more; what came until then can be read. */
+  /** `none` if the user is no longer a member. Messages received until then remain readable. */
   role: Role;
   memberCount: number;
-  /** The newest line. */
+  /** The newest message. */
   last: Message | null;
   unread: number;
-  /** Unread messages that mention the user. */
+  /** The number of unread messages that mention the user. */
   mentions: number;
   readSeq: number;
-  /** Everybody else has received, and has read, everything up to here. */
+  /** Delivery and read receipts: all other members have received, or read, everything up to this `seq`. */
   othersDeliveredSeq: number;
   othersReadSeq: number;
-  /** `seq` of pinned messages. */
+  /** The `seq` of each pinned message. */
   pinnedMessages: number[];
-  /** Group: the role that each of these needs. */
+  /** In a group, the minimum role for each action. */
   rules: ChatRules;
-  /** Group: `fileUrl(id, seq, ref)` leads to it. */
+  /** The group's avatar. `fileUrl(id, seq, ref)` returns its URL. */
   picture?: Picture;
   pinned: boolean;
   archived: boolean;
@@ -158,95 +165,98 @@ export interface Chat {
   mutedUntilMs: number;
   draft: string;
   draftReplyTo: number;
-  /** A stranger began it: `answer()`. */
+  /** True for a message request from a non-contact. Accept or decline it with `answer()`. */
   request: boolean;
-  /** The server could not say more than that the chat exists. It is asked again. */
+  /** True if the server could not load the chat's details. The client retries automatically. */
   unavailable: boolean;
 }
 
 export interface NewMessage {
-  /** Exactly one of `chat` and `to`; `to` is a user, whose direct chat the first message makes. */
+  /** Set exactly one of `chat` and `to`. `to` is a user ID; the first message creates the direct chat. */
   chat?: string;
   to?: string;
   body?: string;
   contentType?: string;
   attachments?: Attachment[];
-  /** `seq` of a message of the same chat. */
+  /** The `seq` of the message to reply to, in the same chat. */
   replyTo?: number;
-  /** Ids of members who are to notice it. */
+  /** The IDs of the mentioned members. */
   mentions?: string[];
   mentionAll?: boolean;
-  /** Send this message on, instead of a body. */
+  /** A message to forward, instead of a body. */
   forward?: MessageAt;
-  /** Chosen by the client if absent. Sent twice with the same id, a message is stored once. */
+  /** The idempotency key: a message sent twice with the same ID is stored once. Generated if omitted. */
   clientMsgId?: string;
 }
 
-/** Something the user did that the server has not confirmed yet. It outlives reloads and restarts. */
+/** A mutation that the server has not confirmed yet. It survives page reloads and restarts. */
 export interface Pending {
   id: string;
-  /** As in the protocol: `send`, `message.edit`, `read` … */
+  /** The protocol request type, such as `send`, `message.edit` or `read`. */
   type: string;
-  /** What was given to the method: for `send` a NewMessage. */
+  /** The fields of the request. For `send`, a NewMessage. */
   fields: Record<string, any>;
-  /** When it was written. */
+  /** The creation time, in ms since the Unix epoch. */
   atMs: number;
-  /** The server will never take this message: it stays here for its writer until `cancel()`. The newest 1,000 do. */
+  /**
+   * Set if the server rejected the message permanently. The message stays here until `cancel()`, so that the user can
+   * correct it. The newest 1,000 rejected messages are kept.
+   */
   error?: ErrorData;
-  /** The server has stored it, and this device waits only for the message to come back: nobody needs a clock beside it. */
+  /** Set once the server has stored the message and only its inbox entry is outstanding. Display it as sent. */
   sent?: Sent;
-  /** Why the server does not take it yet, as `disk_full` or `busy`: it is sent again. */
+  /** A temporary error such as `disk_full` or `busy`. The client retries the request. */
   delay?: ErrorData;
 }
 
 export interface UploadOptions {
-  /** Shown to others; that of a `File`, if absent. */
+  /** The file name shown to recipients. Default: the name of the `File`. */
   name?: string;
-  /** Like `image/png`; that of the `Blob`, if absent. */
+  /** The MIME type, such as `image/png`. Default: the type of the `Blob`. */
   contentType?: string;
-  /** Bytes that are on their way. It begins again after a break. */
+  /** Reports the bytes sent so far. The count restarts from 0 when the upload is retried. */
   onProgress?: (progress: { sent: number; size: number }) => void;
-  /** Ends it. */
+  /** Aborts the upload. */
   signal?: AbortSignal;
 }
 
 export interface History {
-  /** By `seq`. Lines only: what changed a message is in it. */
+  /** Sorted by `seq`. Edits, deletions and reactions are already applied, and are not listed separately. */
   messages: Message[];
-  /** There are older ones, or with `after` newer ones. */
+  /** True if there are older messages, or newer ones when paginating with `after`. */
   hasMore: boolean;
-  /** `device`: the server was not asked. */
+  /** `device` if the page was served from local storage alone. */
   from: 'device' | 'server';
 }
 export interface HistoryOptions {
-  /** At most one of `before`, `after` and `around`; without them the newest messages. */
+  /** Set at most one of `before`, `after` and `around`. Without them, the newest messages are returned. */
   before?: number;
   after?: number;
   around?: number;
-  /** 1 to 200; 50 if absent. */
+  /** The page size, 1 to 200. Default: 50. */
   limit?: number;
-  /** Only the message with this `seq` and the replies to it. */
+  /** Returns only the message with this `seq` and its replies. */
   thread?: number;
 }
 
 export interface Older {
-  /** The newest first. */
+  /** The matches, newest first. */
   messages: Message[];
-  /** All from here on has been looked through: give it to the next call. */
+  /** The `seq` of the oldest message searched. Pass it to the next call to continue. */
   before: number;
-  /** When that was written. */
+  /** The timestamp of that message. */
   beforeMs: number;
-  /** There are older messages. */
+  /** True if older messages remain to be searched. */
   hasMore: boolean;
 }
 
-/** What others see beside the name. */
+/** The user's public profile, apart from the display name. */
 export interface Card {
-  /** URL of a picture, or a key of your own file store. */
+  /** An image URL, or a key in your own file store. */
   avatar?: string;
-  /** Like `pt-BR`. */
+  /** A language tag, such as `pt-BR`. */
   locale?: string;
-  /** Like `Europe/Lisbon`. */
+  /** A time zone, such as `Europe/Lisbon`. */
   zone?: string;
 }
 
@@ -255,39 +265,48 @@ export interface Me {
   audience: Audience;
   status: Status;
   blocked: string[];
-  /** user → what you call them */
+  /** User ID → the name that you gave the contact. */
   contacts: Record<string, string>;
 }
 
 export interface Events {
   connection: Connection;
   /**
-   * A new line of a chat, own ones from all devices included: each once, in order. If a listener returns a promise, the next
-   * message and the confirmation to the server wait for it. After a crash messages whose promise was still open come again;
-   * others may, too. What came before the first start or a `reset` is not told: it is only in `history`.
+   * A new message, including the user's own from any device. Each message is delivered once and in order.
+   *
+   * If a listener returns a promise, the next message and the acknowledgement to the server wait for it. After a crash,
+   * messages whose promise was still pending are redelivered, and others may be too. Messages from before the first
+   * start or a `reset` are not emitted; use `history` to read them.
    */
   message: Message;
-  /** An older message was edited, deleted, or got a reaction: this is how it is now. */
+  /** An earlier message was edited or deleted, or its reactions changed. The detail is the updated message. */
   changed: Message;
   /** These chats are new or have changed. */
   chats: Chat[];
-  /** The server could not go on from what the device had, as at the first start: `chats` is new, load open conversations again. */
+  /**
+   * The server could not resume from the local state, as on the first start. `chats` has been replaced; reload any open
+   * conversation.
+   */
   reset: undefined;
-  /** Messages of this chat are missing between what the device had and what comes now: if it is open, ask `history` again. */
+  /** Some messages of this chat were skipped before the newest ones. If the chat is open, call `history` again. */
   gap: { chat: string };
-  /** What waits for the server is now this. */
+  /** The list of unconfirmed mutations has changed. */
   pending: Pending[];
-  /** The server will never take this. A message stays in `pending` with its `error`, so that its writer can change it. */
+  /**
+   * The server rejected a mutation permanently. A message stays in `pending` with its `error`, so that the user can
+   * correct it.
+   */
   refused: Pending;
-  /** All who are typing now in a chat that is open. */
+  /** Typing indicator: all users who are currently typing in an open chat. */
   typing: TypingNow;
-  /** How many have read the last message of a chat that is open. */
+  /** The number of members who have read the last message of an open chat. */
   readBy: ReadBy;
   presence: PersonNow[];
   me: Me;
   /**
-   * What a listener has thrown, or its promise was rejected with: without a listener for `error` it is as any error that nobody
-   * catches. Also why nothing more can be kept on the device: without a listener for `error` the console tells that.
+   * A listener threw or its promise was rejected. Without an `error` listener, this becomes an uncaught exception.
+   *
+   * Also emitted when the local storage fails. Without an `error` listener, that is logged to the console.
    */
   error: unknown;
 }
@@ -295,108 +314,121 @@ export interface Events {
 type On<T> = { on?: boolean } & T;
 
 /**
- * One user on one device. All tabs of a browser share one connection.
+ * A chat client for one user on one device. All tabs of a browser share one connection.
  *
- * Methods that change something resolve when the server has stored it. Until then it is kept on the device, in order, also
- * over restarts; so without a connection they wait. They reject if the server refuses it for good. Methods that ask for
- * something reject with `offline` after 30 s without an answer, and at once if the server says that it takes longer.
- * In Node, those that change something also reject with the error of the connection when its state becomes `closed`.
+ * Mutations (methods that change something) resolve when the server has stored the change. Until then they are queued
+ * on the device, in order and across restarts, so they wait while the client is offline. They reject if the server
+ * refuses the change permanently. In Node, they also reject with the connection's error when its state becomes
+ * `closed`.
+ *
+ * Queries (methods that read something) reject with `offline` after 30 s without a response, or at once if the server
+ * asks for a longer delay.
  */
 export declare class Client {
   constructor(options: Options);
-  /** Resolves when what is kept on the device can be read; the connection follows by itself, now and after every break. */
+  /** Resolves when the local data is loaded. The client connects in the background and reconnects automatically. */
   connect(): Promise<void>;
   /**
-   * After `connect()`: resolves when the server has told everything that was missed, so `chats` and `connection.server` are there also
-   * at the first start. It waits for as long as there is no server, and rejects when the state becomes `closed`, with its error.
+   * Call after `connect()`. Resolves when the client has caught up with the server, so `chats` and `connection.server`
+   * are available even on the first start. Waits as long as the server is unreachable. Rejects with the connection's
+   * error if the state becomes `closed`.
    */
   live(): Promise<void>;
   /**
-   * Ends the connection, when all that was written is sent, or 5 s have passed, or there is no server. The rest stays on the device.
-   * A `message` listener whose promise is open may end, and is told no other message.
+   * Closes the connection once all pending mutations are sent, 5 s have passed, or the server proves unreachable.
+   * Unsent mutations stay on the device. A running async `message` listener can finish, but receives no more messages.
    */
   close(): Promise<void>;
-  /** Forgets everything on this device, what is not sent yet included, and closes. */
+  /** Deletes all local data, including unsent mutations, and closes the client. */
   erase(): Promise<void>;
-  /** Returns a function that ends it. */
+  /** Adds a listener. Returns a function that removes it. */
   on<E extends keyof Events>(event: E, listener: (detail: Events[E]) => unknown): () => void;
   off<E extends keyof Events>(event: E, listener: (detail: Events[E]) => unknown): void;
   /**
-   * The listener is called once. Without one: resolves with the next event, and rejects if the connection is closed first. A
-   * `message` listener may wait so for the next message, which then does not wait for that listener.
+   * Adds a listener that is called once. Without a listener, resolves with the next event, and rejects if the
+   * connection closes first. A `message` listener may await `once('message')`; the next message then does not wait for
+   * that listener.
    */
   once<E extends keyof Events>(event: E, listener: (detail: Events[E]) => unknown): () => void;
   once<E extends keyof Events>(event: E): Promise<Events[E]>;
 
   readonly user: string;
   readonly connection: Connection;
-  /** The newest first; pinned ones before all others. */
+  /** All chats: pinned ones first, then by most recent message. */
   readonly chats: Chat[];
   readonly unread: number;
   readonly me: Me;
   readonly pending: Pending[];
-  /** What was told last of the people who are or were in `watch`. Of those who are in it no more it may be old. */
+  /** The last known presence of the users passed to `watch`. It may be stale for users who are no longer watched. */
   readonly presence: ReadonlyMap<string, PersonNow>;
   chat(id: string): Chat | undefined;
-  /** The direct chat with this user, if there is one. */
+  /** Returns the direct chat with this user, if there is one. */
   directWith(user: string): Chat | undefined;
 
   send(message: NewMessage): Promise<Sent>;
-  /** Takes back what is pending, or drops what was refused. False: it is on its way already. */
+  /** Cancels a pending mutation or discards a rejected one. Resolves with false if the request is already in flight. */
   cancel(id: string): Promise<boolean>;
   history(chat: string, options?: HistoryOptions): Promise<History>;
-  /** In the messages on this device: all words, each as a beginning, in any script; the newest first. */
+  /**
+   * Searches the messages on this device, in any script. Every word must match as a prefix. Returns the newest first.
+   */
   search(words: string, options?: { chat?: string; limit?: number }): Promise<Message[]>;
-  /** In what only the server has of a chat: page by page, until some are found or 2,000 were looked through. */
+  /** Searches a chat's older messages on the server, until a page has matches or 2,000 messages have been scanned. */
   searchOlder(words: string, chat: string, before?: number): Promise<Older>;
-  /** Edits, deletions and reactions show at once, in `changed` and in `history`; `pending` has those that wait. */
+  /**
+   * Edits, deletions and reactions are applied optimistically in `changed` and `history`. `pending` lists the
+   * unconfirmed ones.
+   */
   edit(chat: string, seq: number, body: string, options?: { mentions?: string[]; mentionAll?: boolean }): Promise<Sent>;
-  /** For everyone, or with `forMe` for this user alone. */
+  /** Deletes a message for everyone, or with `forMe` only for this user. */
   remove(chat: string, seq: number, options?: { forMe?: boolean }): Promise<Sent>;
   react(chat: string, seq: number, reaction: string, on?: boolean): Promise<Sent>;
   pin(chat: string, seq: number, on?: boolean): Promise<Sent>;
-  /** Who has received and read this message. */
+  /** Lists the members who have received and read this message. */
   who(chat: string, seq: number, options?: { after?: string; limit?: number }): Promise<WhoList>;
-  /** To the operator. */
+  /** Reports a message to the server's operator. */
   report(chat: string, seq: number, reason: string): Promise<void>;
 
   /**
-   * Sends a file to the server, for a message in this chat, or `to` this user. Give what it resolves with to `send`, in
-   * `attachments`, within 24 hours. Breaks of the connection are bridged for a quarter of an hour.
+   * Uploads a file for a message in `chat`, or `to` a user. Pass the result to `send` in `attachments` within 24 hours.
+   * After a connection failure, the upload is retried for about 15 minutes.
    */
   upload(
     where: { chat: string } | { to: string },
     file: Blob | Uint8Array,
     options?: UploadOptions,
   ): Promise<Attachment>;
-  /** Where to fetch a file that this message names: for `src` and `href`, without a token, for at least 5 minutes. */
+  /**
+   * Returns a signed URL for an attachment, for use in `src` or `href`. It needs no token and is valid for at least 5
+   * minutes.
+   */
   fileUrl(chat: string, seq: number, ref: string): Promise<string>;
 
   createGroup(name: string, members: string[], options?: { history?: 'all' | 'from_join' }): Promise<Sent>;
   createDirect(user: string): Promise<Sent>;
   rename(chat: string, name: string): Promise<Sent>;
-  /** `picture` is what `upload({ chat }, …)` has given; without one the group has none any more. */
+  /** Sets the group's avatar to the result of `upload({ chat }, …)`. Omit `picture` to remove the avatar. */
   setPicture(chat: string, picture?: Attachment): Promise<Sent>;
   addMembers(chat: string, members: string[]): Promise<Sent>;
   removeMembers(chat: string, members: string[]): Promise<Sent>;
   leave(chat: string): Promise<Sent>;
-  /** `owner` passes the ownership on. */
+  /** Sets a member's role. `owner` transfers ownership. */
   setRole(chat: string, user: string, role: Role): Promise<Sent>;
   setRules(chat: string, rules: ChatRules): Promise<Sent>;
-  /** `after`: a user; the page begins behind them. */
+  /** Lists a chat's members. For the next page, pass the last user ID as `after`. */
   members(chat: string, options?: { after?: string; limit?: number }): Promise<MemberList>;
-  /** To a chat that a stranger began. */
+  /** Accepts or declines a message request. */
   answer(chat: string, accept: boolean): Promise<void>;
 
-  /** The user has read everything up to `seq`; without it, everything. */
+  /** Marks the chat as read up to `seq`, or completely if `seq` is omitted. */
   read(chat: string, seq?: number): Promise<void>;
   readAll(): Promise<void>;
   markUnread(chat: string, on?: boolean): Promise<void>;
-  /** As of `Date.now()`; 0: not muted. */
+  /** Mutes a chat until `untilMs` (ms since the Unix epoch). 0 unmutes it. */
   muteChat(chat: string, untilMs: number): Promise<void>;
   pinChat(chat: string, on?: boolean): Promise<void>;
   archiveChat(chat: string, on?: boolean): Promise<void>;
-  /** For the user's other devices; at most 4,000 characters. Empty: no draft. */
+  /** Saves a draft of at most 4,000 characters and syncs it to the user's other devices. An empty body deletes it. */
   saveDraft(chat: string, body: string, replyTo?: number): Promise<void>;
 
   block(user: string, on?: boolean): Promise<void>;
@@ -404,74 +436,86 @@ export declare class Client {
   addContact(user: string, name?: string): Promise<void>;
   removeContact(user: string): Promise<void>;
   contacts(options?: { after?: string; limit?: number }): Promise<ContactList>;
-  /** Display name. */
+  /** Sets the user's display name. */
   setName(name: string): Promise<void>;
-  /** Replaces all three. */
+  /** Sets the user's profile. Replaces all three fields. */
   setCard(card: Card): Promise<void>;
-  /** Of exactly this user: there is no list of everybody. */
+  /** Returns the profile of the user with exactly this ID. Users cannot be listed. */
   card(user: string): Promise<CardShown>;
-  /** Who of an address book is here: the cards of those who are. Only if the server has `users = known`. */
+  /**
+   * Contact discovery: returns the profiles of those users who are registered. Requires the server setting `users =
+   * known`.
+   */
   cards(users: string[]): Promise<CardShown[]>;
-  /** Replaces all settings; without `push` those of notifications stay. */
+  /** Replaces all settings. If `push` is omitted, the push notification settings are kept. */
   saveSettings(settings: Settings): Promise<void>;
-  /** Who may know that the user is there. Replaces both parts. */
+  /** Sets who can see the user's online status and last seen time. Replaces both. */
   setAudience(audience: Audience): Promise<void>;
   setStatus(status: Status): Promise<void>;
-  /** Say it at every start of the app. Without an argument the device rings no more. */
+  /**
+   * Registers this device for push notifications. Call it on every start. Without an argument, unregisters the device.
+   */
   registerPush(registration?: DevicePush | PushSubscriptionLike): Promise<void>;
 
-  /** Which of the user's devices ring, and what became of notifications: of the last days, or of the one for a message. */
+  /**
+   * Lists the user's push devices, and the delivery results of the last days or of the notification for one message.
+   */
   pushes(message?: MessageAt): Promise<PushList>;
-  /** Ask the server something that has no method here: a `type` of the protocol, its fields and its answer in camelCase. */
+  /** Sends any protocol request that has no method of its own. Fields and response use camelCase. */
   request(type: string, fields?: Record<string, any>): Promise<any>;
 
-  /** This tab shows the chat: `typing` and `readBy` come from now on. At most 8 in all tabs. */
+  /**
+   * Declares that this tab displays the chat, which enables its `typing` and `readBy` events. At most 8 in all tabs.
+   */
   open(chat: string, on?: boolean): void;
-  /** The user types in a chat that is open: call it at each key. */
+  /** Sends a typing indicator in an open chat. Call it on every keystroke. */
   typing(chat: string, on?: boolean): void;
-  /** The people whom this tab shows, instead of those before. At most 200 in all tabs. */
+  /** Subscribes to the presence of these users, replacing this tab's previous list. At most 200 in all tabs. */
   watch(users: string[]): void;
-  /** Somebody looks at it. Browsers say it by themselves, programs in Node count as `inactive` until they do. */
+  /** Reports whether the user is active. Browsers do this automatically. In Node, the default is `inactive`. */
   setActivity(activity: 'active' | 'away' | 'inactive'): void;
 }
 
 export interface Account {
   user: string;
-  /** For `Options.token`. */
+  /** The token to return from `Options.token`. */
   token: string;
-  /** When it ends, in ms of the wall clock. */
+  /** The token's expiry time, in ms since the Unix epoch. */
   untilMs: number;
 }
 /**
- * People who log in with a password that the server keeps, where `cluster.accounts` is on. Methods reject with a `ParleyError`;
- * while the server is busy they ask again for up to 30 s.
+ * Password-based accounts, for servers with `cluster.accounts` enabled. Methods reject with a `ParleyError`. While the
+ * server is busy, they retry for up to 30 s.
  */
 export declare class Accounts {
-  /** As that of the client. */
+  /** `url` is the same as `Options.url`. */
   constructor(url: string);
-  /** Can people log in with a password, and sign up by themselves? */
+  /** Reports whether password login and self-service sign-up are enabled. */
   about(): Promise<{ accounts: boolean; signUp: boolean }>;
-  /** `conflict`: the id is taken. */
+  /** Creates an account. Rejects with `conflict` if the user ID is taken. */
   signUp(who: { user: string; password: string; name?: string; tenant?: string }): Promise<Account>;
-  /** `unauthorized`: no such user, or a wrong password. */
+  /** Rejects with `unauthorized` if the user does not exist or the password is incorrect. */
   logIn(who: { user: string; password: string; tenant?: string }): Promise<Account>;
-  /** With the code of a link that lets in once. */
+  /** Logs in with the code of a single-use login link. */
   enter(code: string): Promise<Account>;
-  /** All tokens of before are void, on all devices: go on with the new one. `denied`: `password` is wrong. */
+  /**
+   * Changes the password and revokes all tokens on all devices; continue with the returned token. Rejects with `denied`
+   * if `password` is incorrect.
+   */
   setPassword(
     token: string,
     change: { user: string; password: string; newPassword: string; tenant?: string },
   ): Promise<Account>;
-  /** Makes this token void, or with `everywhere` all of the user. `client.erase()` forgets what is on the device. */
+  /** Revokes this token, or with `everywhere` all tokens of the user. Call `client.erase()` to delete local data. */
   logOut(token: string, options?: { everywhere?: boolean }): Promise<void>;
-  /** Deletes the account for good. */
+  /** Deletes the account permanently. */
   remove(token: string, password: string): Promise<void>;
 }
 
-/** Where a text has the words that were searched for, as begin and end. */
+/** Returns the [start, end) offsets at which the search words occur in a text, for highlighting. */
 export declare function marks(text: string, words: string): [number, number][];
 
-/** As `pushManager.subscribe()` gives it. */
+/** The result of `pushManager.subscribe()`. */
 export interface PushSubscriptionLike {
   endpoint: string;
   toJSON(): { keys?: Record<string, string> };

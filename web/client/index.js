@@ -1,4 +1,4 @@
-// @parley/client for browsers. Node loads node.js.
+// Browser entry point of @parley/client. Node loads node.js instead.
 import { BaseClient } from './client.js';
 import { report } from './errors.js';
 import { newId } from './id.js';
@@ -15,7 +15,7 @@ export { Accounts } from './accounts.js';
 export { ParleyError } from './errors.js';
 export { marks } from './search.js';
 
-const IDLE_MS = 50; // where the browser does not tell
+const IDLE_MS = 50; // fallback for browsers without requestIdleCallback
 
 /** @type {import('./client.js').Platform} */
 const browser = {
@@ -32,7 +32,8 @@ const browser = {
       return await (storage ? OwnRows.open(storage, user, newId()) : IndexedRows.open(name, newId()));
     } catch (error) {
       if (storage) report(error);
-      return new MemoryRows(); // a private window may forbid to keep anything: the client works until the page is closed
+      // A private window may block storage. The client then works in memory until the page is closed.
+      return new MemoryRows();
     }
   },
   writeLeft,

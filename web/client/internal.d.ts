@@ -1,8 +1,8 @@
-// Types that the modules share among themselves.
+// Types shared by the modules of the client. They are not part of the public API.
 import type { Attachment, ChatRules, ChatState, Message, Picture, Quote, Summary } from './protocol.js';
 import type { Chat, Connection, ConnectionState, ErrorData, Events, Me, Pending } from './index.js';
 
-/** A frame of the protocol with camelCase names. */
+/** A protocol frame with camelCase field names. */
 export interface Frame {
   type: string;
   id?: number;
@@ -15,21 +15,21 @@ export interface Cursor {
 }
 export type Activity = 'active' | 'away' | 'inactive';
 
-/** What the session wants done, in this order. */
+/** An action that the session asks its owner to perform. Actions must be performed in order. */
 export type Action =
-  | { do: 'token' } // ask the application for a token: tokenGiven or tokenFailed
-  | { do: 'open' } // open a transport: opened or closed
+  | { do: 'token' } // fetch a token, then call tokenGiven() or tokenFailed()
+  | { do: 'open' } // open a transport, then call opened() or closed()
   | { do: 'write'; frame: Frame }
-  | { do: 'drop' } // let go of the transport: nothing of it counts any more
-  | { do: 'attempt'; attempt: number } // keep this number for the next start
+  | { do: 'drop' } // close the transport and ignore its remaining events
+  | { do: 'attempt'; attempt: number } // persist the attempt number for the next start
   | { do: 'connection'; state: ConnectionState; error?: ErrorData; waitMs?: number }
   | { do: 'welcome'; frame: Frame }
-  | { do: 'inbox'; frame: Frame } // resync, message, state, live: to be stored in this order
-  | { do: 'hint'; frame: Frame } // typing, read.by, presence
-  | { do: 'delayed'; key: number; frame: Frame } // why a request is made again later
-  | { do: 'answer'; key: number; frame: Frame }; // the last answer to a request
+  | { do: 'inbox'; frame: Frame } // a resync, message, state or live frame; store these in order
+  | { do: 'hint'; frame: Frame } // a typing, read.by or presence frame
+  | { do: 'delayed'; key: number; frame: Frame } // a temporary error; the request will be retried
+  | { do: 'answer'; key: number; frame: Frame }; // the final response to a request
 
-/** One way to a server. Nothing is heard of it after close(). */
+/** A connection to the server, by WebSocket or long polling. It emits no events after close(). */
 export interface Wire {
   send(text: string): void;
   close(): void;
@@ -43,36 +43,36 @@ export interface WireEvents {
 export type OpenWire = (url: string, events: WireEvents) => Wire;
 
 export interface Clock {
-  /** Monotonic ms. */
+  /** Monotonic time in ms. */
   now(): number;
-  /** ms since 1970. */
+  /** Time in ms since the Unix epoch. */
   wall(): number;
   set(call: () => void, ms: number): unknown;
   clear(timer: any): void;
 }
 
-export type Put = [key: string, value: unknown]; // undefined: delete
+export type Put = [key: string, value: unknown]; // an undefined value deletes the row
 export interface Batch {
   clear?: [from: string, to: string][];
   put?: Put[];
 }
-/** Rows by key, in the order of the keys. Values are never changed in place. */
+/** An ordered key-value store. Values are never modified in place. */
 export interface Rows {
   get(keys: string[]): Promise<any[]>;
-  /** Values from ≤ key < to, the first `limit` of them. */
+  /** Returns the first `limit` values with from ≤ key < to. */
   range(from: string, to: string, limit?: number): Promise<any[]>;
-  /** All of it or nothing, after all earlier writes. First `clear`, then `put`. Resolves when it will survive a crash. */
+  /** Applies `clear`, then `put`, atomically and after all earlier writes. Resolves when the write is durable. */
   write(batch: Batch): Promise<void>;
   close(): Promise<void>;
   erase(): Promise<void>;
 }
 
-/** A message as it is kept: with all changes of the chat up to entry `asOf`. */
+/** A stored message. It includes all changes up to the chat's entry `asOf`. */
 export interface StoredMessage extends Message {
   asOf?: number;
 }
 
-/** What is kept of a chat. `Chat` is made of it. */
+/** The stored state of a chat, from which the public `Chat` is built. */
 export interface ChatRecord {
   id: string;
   kind: 'group' | 'direct';
@@ -82,17 +82,17 @@ export interface ChatRecord {
   role: 'none' | 'owner' | 'admin' | 'member';
   memberCount: number;
   last: StoredMessage | null;
-  /** Countable messages, and how many of them are not unread. */
+  /** The number of countable messages, and how many of them the user has seen. The difference is the unread count. */
   count: number;
   seen: number;
-  /** inbox_seq of the newest entry. */
+  /** The inbox_seq of the newest entry. */
   order: number;
-  /** seq of the newest entry that has come by the inbox. */
+  /** The seq of the newest entry received through the inbox. */
   noted: number;
-  /** Entries from..head are on the device, without a hole; head 0: none. */
+  /** The entries from..head are stored without gaps. `head` is 0 if there are none. */
   from: number;
   head: number;
-  /** There is nothing before `from`. */
+  /** True if the chat has no entries before `from`. */
   atStart: boolean;
   pinnedMessages: number[];
   rules?: ChatRules;
@@ -100,13 +100,17 @@ export interface ChatRecord {
   unavailable: boolean;
   request: boolean;
   own: ChatState;
-  /** What the server told last of the draft, and the user's own since then, in their order. */
+  /**
+   * The draft that the server last reported (`told`), and the drafts that this device saved since, in order (`own`).
+   */
   drafts?: { told: string; own: string[]; untilMs: number };
 }
 
-/** Waits for the server, or for its entry. */
+/** A mutation that is waiting for the server's response or for its inbox entry. */
 export interface OutboxItem extends Pending {
-  n: number /** of `read`: messages up to there */;
+  /** The position in the outbox. */
+  n: number;
+  /** For `read`: the number of countable messages up to the read position. */
   count?: number;
 }
 
@@ -115,7 +119,7 @@ export interface Kept {
   attempt: number;
   cursor: Cursor | null;
   me: Me;
-  /** The list of chats has more, before this inbox_seq. */
+  /** The inbox_seq before which the chat list still has to be fetched. */
   listing: number;
 }
 export interface Snapshot {
@@ -125,13 +129,13 @@ export interface Snapshot {
   me: Me;
   presence: Events['presence'];
 }
-/** What one tab shows. */
+/** What one tab displays. */
 export interface Screen {
   activity: Activity;
   open: string[];
   watch: string[];
 }
-/** Who hears of `reset` finds the new chats. */
+/** Events from the engine to the Clients. Here `reset` carries the new chat list. */
 export interface InnerEvents extends Omit<Events, 'reset'> {
   erased: undefined;
   reset: Chat[] | undefined;

@@ -1,4 +1,4 @@
-// The listeners of an application, for client.js: who is told what, and what happens if one of them fails.
+// Event emitter for client.js. Supports async `message` listeners and reports listener errors.
 import { ParleyError, report } from './errors.js';
 
 /**
@@ -6,7 +6,7 @@ import { ParleyError, report } from './errors.js';
  * @typedef {(detail: any) => unknown} Listener
  */
 
-const LONG_MS = 5 * 60000; // a message listener that is at work for so long may have been forgotten
+const LONG_MS = 5 * 60000; // a message listener that runs this long is probably stuck
 const EVENTS = new Set([
   'connection',
   'message',
@@ -22,25 +22,30 @@ const EVENTS = new Set([
   'me',
   'error',
 ]);
-const LONG =
-  'parley: a listener for `message` has been at work for 5 minutes, and the next message waits for its promise';
+const LONG = 'parley: a `message` listener has been running for 5 minutes; the next message waits for its promise';
 
 export class Listeners {
-  /** @type {Map<string, Map<Listener, boolean>>} event -> listener -> is it told only once? */
+  /** @type {Map<string, Map<Listener, boolean>>} Event -> listener -> whether it is called only once. */
   #all = new Map();
-  /** The next message does not wait for the listeners of this one any more. */
+  /** Lets the next message be delivered without waiting for the running listeners. */
   #goOn = () => {};
   #isProgram;
 
-  /** @param {boolean} isProgram an error that nobody catches ends it */
+  /** @param {boolean} isProgram True if an uncaught error ends the process. */
   constructor(isProgram) {
     this.#isProgram = isProgram;
   }
 
-  /** @param {keyof Events} event @param {Listener} listener @param {boolean} [isOnce] @returns {() => void} ends it */
+  /**
+   * @param {keyof Events} event
+   * @param {Listener} listener
+   * @param {boolean} [isOnce]
+   * @returns {() => void} A function that removes the listener.
+   */
   add(event, listener, isOnce = false) {
-    if (typeof listener !== 'function') throw new TypeError(`${event}: a listener is a function, not ${listener}`);
-    if (!EVENTS.has(event)) console.warn(`parley: there is no event "${event}", only ${[...EVENTS].join(', ')}`);
+    if (typeof listener !== 'function')
+      throw new TypeError(`${event}: the listener must be a function, got ${listener}`);
+    if (!EVENTS.has(event)) console.warn(`parley: unknown event "${event}"; the events are ${[...EVENTS].join(', ')}`);
     const all = this.#all.get(event) ?? new Map();
     this.#all.set(event, all.set(listener, isOnce));
     return () => this.delete(event, listener);
@@ -51,8 +56,9 @@ export class Listeners {
   }
 
   /**
-   * The next one. A listener that is at work may wait for it: then the next message does not wait for that listener.
-   * @param {keyof Events} event @returns {Promise<any>} rejects when the connection is closed
+   * Resolves with the next event. If a running `message` listener awaits this, the next message does not wait for it.
+   * @param {keyof Events} event
+   * @returns {Promise<any>} Rejects when the connection is closed.
    */
   next(event) {
     const result = new Promise((done, fail) => {
@@ -60,7 +66,8 @@ export class Listeners {
       const told = (/** @type {any} */ detail) => {
         stop();
         done(detail);
-        return new Promise((later) => setTimeout(later)); // who asks for one after the other misses none
+        // Give a caller that loops over once() time to subscribe again, so that it misses no event.
+        return new Promise((later) => setTimeout(later));
       };
       const ended = (
         /** @type {import('./index.js').Connection} */ {
@@ -79,19 +86,24 @@ export class Listeners {
     return result;
   }
 
-  /** Nothing more can be kept, and all goes on in memory. @param {Error} error */
+  /**
+   * Reports that the storage has failed and the client continues in memory.
+   * @param {Error} error
+   */
   warn(error) {
-    const wide = new Error(`nothing more is kept on this device: ${error.message}`, { cause: error });
+    const wide = new Error(`local storage failed, continuing in memory: ${error.message}`, { cause: error });
     if (this.#all.get('error')?.size) this.emit('error', wide);
     else console.warn(`parley: ${wide.message}`);
   }
 
   /**
-   * Tell all. One that fails keeps nothing from the others.
-   * @param {keyof Events} event @param {any} detail
-   * @param {(error: any) => boolean} [isExpected] is this no failure of the listener?
-   * @returns {Promise<unknown[]> | undefined} when the listeners have ended, if that takes time, and how they failed: to be reported by whoever keeps
-   *   the message, for a program that has ended may want it again
+   * Calls all listeners of an event. A listener that fails does not affect the others.
+   * @param {keyof Events} event
+   * @param {any} detail
+   * @param {(error: any) => boolean} [isExpected] Returns true for errors that do not count as a listener failure.
+   * @returns {Promise<unknown[]> | undefined} Undefined if there is nothing to wait for. Otherwise resolves with the
+   *   listeners' errors when all have finished. The caller reports them, after it has arranged for the message to be
+   *   redelivered on the next start.
    */
   emit(event, detail, isExpected = () => false) {
     /** @type {unknown[]} */
@@ -104,7 +116,7 @@ export class Listeners {
     let isReleased = false;
     const released = new Promise((/** @type {(none: unknown[]) => void} */ done) => (goOn = () => done(errors)));
     if (event === 'message') {
-      // before the first listener: it may ask back at once
+      // Set this before the first listener runs, because that listener may call once('message') synchronously.
       this.#goOn = () => {
         isOver = isReleased = true;
         clearTimeout(long);
@@ -119,7 +131,7 @@ export class Listeners {
     };
     const all = this.#all.get(event) ?? new Map();
     for (const [listener, isOnce] of [...all]) {
-      if (!all.has(listener)) continue; // another one has ended it
+      if (!all.has(listener)) continue; // removed by an earlier listener
       if (isOnce) all.delete(listener);
       try {
         const result = listener(detail);
@@ -133,7 +145,7 @@ export class Listeners {
     if (event !== 'message') return ended;
     if (isReleased) return released;
     long = setTimeout(() => console.warn(LONG), LONG_MS);
-    /** @type {any} */ (long).unref?.(); // in Node it keeps no program from ending
+    /** @type {any} */ (long).unref?.(); // do not keep a Node process alive
     ended.finally(() => clearTimeout(long));
     return Promise.race([ended, released]);
   }

@@ -1,31 +1,36 @@
-// The list of chats, for engine.js: a login brings its first page, the rest is asked for here, and then again those chats of
-// which the server could not tell more than that they exist.
+// Loads the chat list with pagination. A resync delivers the first page, and this module fetches the others. It then
+// retries the chats that the server reported as unavailable, with exponential backoff.
 
-const AGAIN_MS = 2000; // first pause before those are asked for again; then twice as long …
-const AGAIN_MAX_MS = 60000; // … up to this
+const AGAIN_MS = 2000;
+const AGAIN_MAX_MS = 60000;
 
 export class Listing {
   #o;
-  #rest = 0; // the rest is before this inbox_seq; 0: the list is complete
+  #rest = 0; // the inbox_seq before which the next page starts; 0 if the list is complete
   #isRunning = false;
 
   /**
-   * @param {{user: string, book: import('./chat_cache.js').Book, rows: import('./internal.js').Rows, clock: import('./internal.js').Clock,
-   *   ask: (type: string, fields: Record<string, any>) => Promise<any>, show: () => void}} options
+   * @param {{user: string, book: import('./chat_cache.js').Book, rows: import('./internal.js').Rows, clock:
+   *   import('./internal.js').Clock, ask: (type: string, fields: Record<string, any>) => Promise<any>, show: () =>
+   *   void}} options
    */
   constructor(options) {
     this.#o = options;
   }
 
-  /** Go on from here. @param {number} rest */
+  /**
+   * Sets the position of the next page.
+   * @param {number} rest
+   */
   set(rest) {
     this.#rest = rest;
   }
 
   /**
-   * Take a page.
-   * @param {{chats?: import('./protocol.js').Summary[], hasMore?: boolean}} page @param {boolean} [again] only what could not be told before
-   * @returns {number} where the next page begins; 0: that was the last
+   * Applies one page of the chat list.
+   * @param {{chats?: import('./protocol.js').Summary[], hasMore?: boolean}} page
+   * @param {boolean} [again] Apply only the chats that were unavailable before.
+   * @returns {number} The position of the next page, or 0 after the last page.
    */
   take({ chats = [], hasMore }, again = false) {
     const { book, user } = this.#o;
@@ -33,7 +38,7 @@ export class Listing {
     return hasMore ? (chats.at(-1)?.inboxSeq ?? 0) : 0;
   }
 
-  /** Ask for all that is missing. Ends when there is nothing, or no connection: then it is to be called again. */
+  /** Fetches everything that is missing. Returns early if the connection fails; call it again after reconnecting. */
   async complete() {
     const { book, clock } = this.#o;
     if (this.#isRunning) return;
@@ -55,7 +60,7 @@ export class Listing {
   async #page(before, again) {
     const { ask, rows, book, show } = this.#o;
     const rest = this.take(await ask('chats', before ? { before } : {}), again);
-    if (!again && this.#rest === before) this.#rest = rest; // no resync came in between
+    if (!again && this.#rest === before) this.#rest = rest; // unless a resync happened in the meantime
     await rows.write({ put: [...book.takeRows(), ['k/listing', this.#rest]] });
     show();
     return rest;

@@ -1,8 +1,9 @@
-// The messages on this device: entries of the inbox and pages of the server go in, pages and search results come out.
+// Local message store. Saves inbox entries and history pages, and serves pages and search results.
 //
-// Each entry of a chat is a row, also those that only change an older one. Between `from` and `head` of its chat no row is
-// missing, so pages from there need no server. Other rows are pages that somebody looked at further up; they are kept in step
-// like all others. A message carries in `asOf` up to which entry of its chat it has all changes.
+// Every entry of a chat is a row, including entries that only modify an earlier one. The rows from a chat's `from` to
+// its `head` have no gaps, so that range can be read without the server. Rows outside it come from older pages that the
+// user viewed, and receive the same updates. A message's `asOf` is the last entry of its chat that has been applied to
+// it.
 import { changeMessage, changeQuote, isLine, presentMessage, takeEntry } from './chats.js';
 import { Search } from './search.js';
 
@@ -13,9 +14,9 @@ import { Search } from './search.js';
  * @typedef {import('./protocol.js').Page} Page
  */
 
-const SLACK = 1.25; // messages are dropped when a chat has so many times what it keeps
-const PIECE = 5000; // rows that are read at once while a search waits for them …
-const SMALL_PIECE = 500; // … and while nobody does: they take a few ms
+const SLACK = 1.25; // a chat is trimmed when it exceeds its `keep` limit by this factor
+const PIECE = 5000; // rows indexed per batch while a search is waiting
+const SMALL_PIECE = 500; // rows indexed per batch in idle time; this takes a few ms
 
 /** @param {number} n */
 export const number = (n) => String(n).padStart(16, '0');
@@ -24,15 +25,15 @@ const rowOf = (chat, seq) => `m/${chat}/${number(seq)}`;
 /** @param {string} chat @param {number} quoted @param {number} reply */
 const quoteOf = (chat, quoted, reply) => `q/${chat}/${number(quoted)}/${number(reply)}`;
 
-// Rows as they will be when this is written.
+// A write batch under construction. Reads through it see the batch's own rows.
 class Changes {
   /** @type {Map<string, any>} */
   put = new Map();
   /** @type {[string, string][]} */
   clear = [];
-  /** @type {Map<string, StoredMessage>} messages that have changed, the last state of each */
+  /** @type {Map<string, StoredMessage>} The latest version of each changed message. */
   changed = new Map();
-  /** @type {Set<string>} chats of which entries are missing here */
+  /** @type {Set<string>} Chats in which entries were skipped. */
   gaps = new Set();
   #rows;
 
@@ -66,14 +67,19 @@ export class Messages {
   #book;
   #me;
   #keep;
-  /** @type {{texts: Search, next: string} | null} texts of the rows before this key; '': of all */
+  /**
+   * The search index. It covers the rows before the key `next`, or all rows if `next` is ''.
+   * @type {{texts: Search, next: string} | null}
+   */
   #index = null;
-  /** @type {Promise<unknown>} the last of those that read rows and write them back: one at a time */
+  /** @type {Promise<unknown>} The tail of the queue that serializes read-modify-write operations. */
   #last = Promise.resolve();
 
   /**
-   * @param {import('./internal.js').Rows} rows @param {import('./chat_cache.js').Book} book @param {string} me
-   * @param {number} keep entries of a chat; the server has the older ones
+   * @param {import('./internal.js').Rows} rows
+   * @param {import('./chat_cache.js').Book} book
+   * @param {string} me
+   * @param {number} keep The number of entries to keep per chat.
    */
   constructor(rows, book, me, keep) {
     this.#keep = keep;
@@ -90,10 +96,11 @@ export class Messages {
   }
 
   /**
-   * Take entries of the inbox, and keep them with their chats.
+   * Applies inbox entries and persists them together with their chats.
    * @param {StoredMessage[]} entries
-   * @returns {Promise<{changed: Message[], stale: Message[], gaps: Set<string>}>} older messages as they are now; edits whose text only the
-   *   server has; chats of which entries before these are missing
+   * @returns {Promise<{changed: Message[], stale: Message[], gaps: Set<string>}>} `changed` has the earlier messages
+   *   that were updated. `stale` has the edits whose text must be fetched from the server. `gaps` has the chats in
+   *   which entries were skipped.
    */
   takeEntries(entries) {
     return this.alone(async () => {
@@ -115,7 +122,7 @@ export class Messages {
     const before = chat.head;
     takeEntry(chat, entry, this.#me);
     if (before > 0 && entry.seq > before + 1) {
-      // one was away: what is here may have changed
+      // The skipped entries may have modified stored messages, so discard those.
       this.#drop(chat.id, entry.seq, changes);
       changes.gaps.add(chat.id);
     }
@@ -134,7 +141,12 @@ export class Messages {
     if (entry.kind === 'edited' || entry.kind === 'deleted') await this.#changeQuotes(entry, changes);
   }
 
-  /** Everything before this entry. @param {string} chat @param {number} seq @param {Changes} changes */
+  /**
+   * Deletes all entries of a chat before `seq`.
+   * @param {string} chat
+   * @param {number} seq
+   * @param {Changes} changes
+   */
   #drop(chat, seq, changes) {
     changes.drop(`m/${chat}/`, rowOf(chat, seq));
     changes.drop(`q/${chat}/`, quoteOf(chat, seq, 0));
@@ -158,11 +170,14 @@ export class Messages {
     if (!this.#index) return;
     const { texts, next } = this.#index;
     if (clear.length > 0)
-      this.#index = null; // rare: the next search begins anew
+      this.#index = null; // rare; the next search rebuilds the index
     else for (const [key, value] of put) if (key.startsWith('m/') && (!next || key < next)) putText(texts, value);
   }
 
-  /** The inbox begins anew: nothing that is here can be trusted. @param {Put[]} put */
+  /**
+   * Deletes all messages and chats for a resync.
+   * @param {Put[]} put Rows to store in the same write.
+   */
   clear(put) {
     return this.alone(async () => {
       const clear = /** @type {[string, string][]} */ (['m', 'q', 'c'].map((table) => [`${table}/`, `${table}0`]));
@@ -172,8 +187,10 @@ export class Messages {
   }
 
   /**
-   * Keep a page of the server. before: it was asked for what is before this entry; 0: for the newest.
-   * @param {Page} page @param {number} [before] absent: for something else
+   * Stores a history page from the server.
+   * @param {Page} page
+   * @param {number} [before] The seq before which the page was requested, or 0 for the newest page. Omit it for a
+   *   page that does not extend the stored range.
    */
   takePage(page, before) {
     return this.alone(async () => {
@@ -199,7 +216,12 @@ export class Messages {
     });
   }
 
-  /** The server has deleted what was before this entry: so does the device. @param {string} id @param {number} oldest @param {Changes} changes */
+  /**
+   * Deletes the entries before `oldest`, which have expired on the server.
+   * @param {string} id
+   * @param {number} oldest
+   * @param {Changes} changes
+   */
   async #forget(id, oldest, changes) {
     const chat = this.#book.get(id);
     if (oldest === 1 || !chat || (await this.#rows.range(rowOf(id, 0), rowOf(id, oldest), 1)).length === 0) return;
@@ -218,16 +240,18 @@ export class Messages {
       chat.from = first;
       chat.head = last;
     } else if (last < chat.from - 1 || first > chat.from) {
-      return; // a hole would be between them
+      return; // the page is not adjacent to the stored range
     }
     if (first) chat.from = Math.min(chat.from, first);
     chat.atStart = !page.hasMore;
   }
 
   /**
-   * Lines from the gapless part of a chat.
-   * @param {string} id @param {{before?: number, after?: number, limit: number}} where
-   * @returns {Promise<{messages: Message[], hasMore: boolean, isWhole: boolean}>} isWhole: the server could add nothing
+   * Reads messages from the stored range of a chat, which has no gaps.
+   * @param {string} id
+   * @param {{before?: number, after?: number, limit: number}} where
+   * @returns {Promise<{messages: Message[], hasMore: boolean, isWhole: boolean}>} `isWhole` is true if the server
+   *   could not add anything to the result.
    */
   async read(id, { before, after, limit }) {
     const chat = this.#book.get(id);
@@ -245,7 +269,14 @@ export class Messages {
     return { messages: lines, hasMore, isWhole: lines.length === limit || atStart };
   }
 
-  /** Up to limit lines from low..high, from its beginning (1) or its end (-1). @param {string} id @param {number} low @param {number} high @param {number} limit @param {1 | -1} step */
+  /**
+   * Reads up to `limit` messages with a seq in low..high.
+   * @param {string} id
+   * @param {number} low
+   * @param {number} high
+   * @param {number} limit
+   * @param {1 | -1} step 1 to start at `low`, -1 to start at `high`.
+   */
   async #collect(id, low, high, limit, step) {
     /** @type {StoredMessage[]} */
     let lines = [];
@@ -260,7 +291,11 @@ export class Messages {
     return lines.map(presentMessage);
   }
 
-  /** These messages, as far as they are on the device. @param {{chat: string, seq: number}[]} places @returns {Promise<Message[]>} */
+  /**
+   * Returns those of the given messages that are stored locally.
+   * @param {{chat: string, seq: number}[]} places
+   * @returns {Promise<Message[]>}
+   */
   async get(places) {
     const rows = await this.#rows.get(places.map(({ chat, seq }) => rowOf(chat, seq)));
     return rows.filter(Boolean).map(presentMessage);
@@ -272,7 +307,11 @@ export class Messages {
     return this.get(this.#index?.texts.find(words, options) ?? []);
   }
 
-  /** Read on for the search. @param {number} [most] rows @returns {Promise<boolean>} has it all texts now? */
+  /**
+   * Adds the next batch of rows to the search index.
+   * @param {number} [most] The batch size in rows.
+   * @returns {Promise<boolean>} True if the index is complete.
+   */
   readTexts(most = SMALL_PIECE) {
     return this.alone(async () => {
       const index = (this.#index ??= { texts: new Search(), next: 'm/' });

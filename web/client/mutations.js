@@ -1,6 +1,6 @@
-// What the user does, from the call to the last word on it. engine.js has one.
+// Sends the user's changes (mutations) reliably, from the API call to the final result. Owned by engine.js.
 //
-//   write() -> row of the outbox -> session -> answer, or its entry, whichever comes first
+//    write() -> outbox row -> session -> response or inbox entry, whichever arrives first
 import { lengthOf } from './codec.js';
 import { isChange } from './optimistic.js';
 import { ParleyError } from './errors.js';
@@ -15,48 +15,54 @@ import { Outbox } from './outbox.js';
  * @typedef {{done: (value: any) => void, fail: (error: Error) => void}} Promised
  */
 
-const OUTBOX_MAX = 10000; // that wait
-const REFUSED_MAX = 1000; // that are kept for their writer, the newest
+const OUTBOX_MAX = 10000; // pending mutations
+const REFUSED_MAX = 1000; // rejected messages kept for the user to correct; the oldest are dropped
 const TEXT_MAX = 100000; // code points
 const DRAFT_MAX = 4000;
-const LONG = 100; // who has more pending is told at most each …
-const LONG_MS = 100; // … since each telling has all of them
-const SOON_MS = 5000; // nobody who closes waits for what the server takes later than that
+const LONG = 100; // above this many items, `pending` events are throttled, since each one carries the whole list
+const LONG_MS = 100; // interval between throttled `pending` events
+const SOON_MS = 5000; // close() does not wait for a mutation with a longer retry delay
 
-// Requests that the server knows again by their id.
+// Request types that the server deduplicates by client_msg_id.
 const WITH_ID = /^(send|message\.\w+|chat\.(create|update|add|remove|leave|role|rules))$/;
 
-/** @param {OutboxItem} item @param {OutboxItem} [value] absent: delete the row @returns {import('./internal.js').Put} */
+/**
+ * @param {OutboxItem} item
+ * @param {OutboxItem} [value] Omit it to delete the row.
+ * @returns {import('./internal.js').Put}
+ */
 const rowOf = ({ n }, value) => [`o/${number(n)}`, value];
 
 export class Writer {
   #o;
   #outbox;
-  /** @type {Map<string, {promise: Promise<any>} & Promised>} by id of an outbox item */
+  /** @type {Map<string, {promise: Promise<any>} & Promised>} The callers' promises, by outbox item ID. */
   #results = new Map();
-  /** @type {Map<number, string>} key of a request -> id of its outbox item */
+  /** @type {Map<number, string>} Request key -> outbox item ID. */
   #sending = new Map();
-  /** @type {Map<string, ErrorData>} by id of an outbox item: why the server does not take it yet */
+  /** @type {Map<string, ErrorData>} Outbox item ID -> the temporary error that delays it. */
   #delays = new Map();
   #lastItem = 0;
   #isGoingOn = false;
-  /** @type {unknown} of a long list that is to be told */
+  /** @type {unknown} The timer of a throttled `pending` event. */
   #late;
   #whenSettled = () => {};
   #isOver = false;
 
   /**
-   * @param {{clock: import('./internal.js').Clock, emit: import('./internal.js').Emit, book: import('./chat_cache.js').Book, messages: import('./messages.js').Messages,
-   *   echo: import('./optimistic.js').Echo, isOnline: () => boolean, keep: (batch: import('./internal.js').Batch) => Promise<void>,
-   *   request: (frame: Frame, answer: (frame: Frame) => void) => number, show: () => void, tellChanged: (messages: Message[]) => void,
-   *   written: (chat: string) => void}} options  request: gives its key; written: the user no longer types there
+   * @param {{clock: import('./internal.js').Clock, emit: import('./internal.js').Emit, book:
+   *   import('./chat_cache.js').Book, messages: import('./messages.js').Messages, echo:
+   *   import('./optimistic.js').Echo, isOnline: () => boolean, keep: (batch: import('./internal.js').Batch) =>
+   *   Promise<void>, request: (frame: Frame, answer: (frame: Frame) => void) => number, show: () => void,
+   *   tellChanged: (messages: Message[]) => void, written: (chat: string) => void}} options `request` sends a frame
+   *   and returns its key. `written` ends the typing indicator in a chat.
    */
   constructor(options) {
     this.#o = options;
     this.#outbox = new Outbox((user) => options.book.directWith(user));
   }
 
-  /** @param {OutboxItem[]} items as they are kept */
+  /** @param {OutboxItem[]} items The items read from storage. */
   load(items) {
     this.#outbox.items = items;
     this.#lastItem = items.at(-1)?.n ?? 0;
@@ -65,23 +71,26 @@ export class Writer {
   get items() {
     return this.#outbox.items;
   }
-  /** What applications see of them. */
+  /** The outbox items as the application sees them. */
   get pending() {
     return this.items.map(({ n, count, ...item }) => ({
       ...item,
       ...(this.#delays.has(item.id) && { delay: this.#delays.get(item.id) }),
     }));
   }
-  /** Rows of all that the server has not confirmed. */
+  /** The rows of all items that the server has not confirmed. */
   get rows() {
     return this.items.filter((item) => !item.sent).map((item) => rowOf(item, item));
   }
 
-  /** Does somebody wait for an answer? */
+  /** True if a caller is waiting for a result. */
   get isAwaited() {
     return this.#results.size > 0;
   }
-  /** Is there a last word on everything, also on what an earlier run has left? What the server takes only later does not count. */
+  /**
+   * True if every mutation has a final result, including those left by an earlier run. Mutations with a long retry
+   * delay are ignored.
+   */
   get isSettled() {
     const isSoon = (/** @type {string} */ id) => (this.#delays.get(id)?.afterMs ?? 0) < SOON_MS;
     for (const id of this.#results.keys()) if (isSoon(id)) return false;
@@ -95,21 +104,26 @@ export class Writer {
     });
   }
 
-  /** What is not sent yet stays in the rows. */
+  /** Rejects all promises. Unsent mutations stay in storage. */
   close() {
     this.#isOver = true;
     if (this.#late) this.#tellPending();
-    this.abandon({ name: 'closed', message: 'the client was closed before the server had it', code: 0 });
+    this.abandon({ name: 'closed', message: 'the client was closed before the server confirmed the request', code: 0 });
   }
-  /** Nobody waits for answers any more. @param {ErrorData} error why */
+  /**
+   * Rejects all promises with this error. The mutations stay in the outbox.
+   * @param {ErrorData} error
+   */
   abandon(error) {
     for (const { fail } of this.#results.values()) fail(new ParleyError(error));
     this.#results.clear();
   }
 
   /**
-   * Keep it, then send it until the server has an answer.
-   * @param {string} type @param {Record<string, any>} fields @param {string} id said again with the same id, it is done once
+   * Persists a mutation, then sends it until the server returns a final response.
+   * @param {string} type
+   * @param {Record<string, any>} fields
+   * @param {string} id The idempotency key: repeated calls with the same ID are executed once.
    * @returns {Promise<any>}
    */
   write(type, fields, id) {
@@ -130,7 +144,7 @@ export class Writer {
   #newResult(id) {
     const result = /** @type {{promise: Promise<any>} & Promised} */ ({});
     result.promise = new Promise((done, fail) => Object.assign(result, { done, fail }));
-    result.promise.catch(() => {}); // who does not wait for it hears `refused`
+    result.promise.catch(() => {}); // callers that ignore the promise get the `refused` event
     this.#results.set(id, result);
     return result.promise;
   }
@@ -141,9 +155,10 @@ export class Writer {
     const most = type === 'draft' ? DRAFT_MAX : TEXT_MAX;
     const length = typeof body === 'string' && body.length > most ? lengthOf(body) : 0;
     if (length > most)
-      return { name: 'text_too_long', message: `${length} characters; at most ${most} are possible`, code: 104 };
+      return { name: 'text_too_long', message: `the text has ${length} characters; the limit is ${most}`, code: 104 };
     const isFull = this.items.length >= OUTBOX_MAX && this.items.filter(({ error }) => !error).length >= OUTBOX_MAX;
-    if (isFull) return { name: 'outbox_full', message: `${OUTBOX_MAX} requests wait already`, code: 0 };
+    if (isFull)
+      return { name: 'outbox_full', message: `the outbox is full: ${OUTBOX_MAX} requests are pending`, code: 0 };
   }
 
   /** @param {OutboxItem} item */
@@ -157,7 +172,7 @@ export class Writer {
     this.#goOn();
   }
 
-  // A thousand that were written at once are told and sent at once: both look at all of them.
+  // Batches the `pending` event and the sending for a burst of mutations, because both scan the whole outbox.
   #goOn() {
     if (this.#isGoingOn) return;
     this.#isGoingOn = true;
@@ -168,7 +183,10 @@ export class Writer {
     });
   }
 
-  /** Countable messages up to the one that was read. @param {OutboxItem} item */
+  /**
+   * Returns the number of countable messages up to the one that a `read` item refers to.
+   * @param {OutboxItem} item
+   */
   async #countAt({ fields: { chat, seq } }) {
     const { book, messages } = this.#o;
     const record = book.get(chat);
@@ -176,7 +194,7 @@ export class Writer {
     return (await messages.get([{ chat, seq }]))[0]?.count ?? 0;
   }
 
-  /** Send those whose turn it is. */
+  /** Sends the items that are ready. */
   send() {
     if (!this.#o.isOnline()) return;
     for (const item of this.#outbox.next()) {
@@ -187,11 +205,15 @@ export class Writer {
         this.#delays.delete(item.id);
         this.#finish(item, frame);
       });
-      if (this.#outbox.isBusy(item)) this.#sending.set(key, item.id); // it may be refused at once
+      if (this.#outbox.isBusy(item)) this.#sending.set(key, item.id); // it may have been rejected synchronously
     }
   }
 
-  /** The server wants to be asked again later. @param {number} key @param {Frame} frame */
+  /**
+   * Records that the server has asked for a request to be retried later.
+   * @param {number} key
+   * @param {Frame} frame
+   */
   delayed(key, { name, message = name, code = 0, afterMs = 0 }) {
     const id = this.#sending.get(key);
     const last = id && this.#delays.get(id);
@@ -200,7 +222,10 @@ export class Writer {
     this.#tell();
   }
 
-  /** An own entry says as much as the answer to its request, and may be faster. @param {Message} entry */
+  /**
+   * Completes a mutation from its own inbox entry, which can arrive before the response.
+   * @param {Message} entry
+   */
   arrived({ chat, seq, messageId, tsMs, clientMsgId }) {
     const item = clientMsgId ? this.#outbox.find(clientMsgId) : undefined;
     if (!item) return;
@@ -210,13 +235,17 @@ export class Writer {
     this.send();
   }
 
-  /** Entries of confirmed items come no more: the chats come anew. */
+  /** Drops confirmed items after a resync, because their inbox entries will never arrive. */
   reset() {
     this.#outbox.settle();
     this.#tell();
   }
 
-  /** The last word on an item. @param {OutboxItem} given @param {Frame} frame */
+  /**
+   * Handles the final response to an item.
+   * @param {OutboxItem} given
+   * @param {Frame} frame
+   */
   #finish(given, frame) {
     const { book, echo, keep } = this.#o;
     const item = this.#outbox.find(given.id);
@@ -226,14 +255,14 @@ export class Writer {
       return this.#refuse(item, { name: frame.name, message: frame.message ?? frame.name, code: frame.code ?? 0 });
     const isHere = item.type !== 'send' || book.has(answer.chat, answer.seq);
     if (isHere) this.#outbox.remove(item);
-    else this.#outbox.confirm(item, /** @type {any} */ (answer)); // it is shown as pending until its entry comes
+    else this.#outbox.confirm(item, /** @type {any} */ (answer)); // stays in `pending` until its entry arrives
     keep({ put: [rowOf(item)] });
     if (isChange(item) && !book.has(answer.chat, answer.seq))
       echo.confirm({ ...item, sent: /** @type {any} */ (answer) });
     if (answer.chat) book.begin(answer.chat, item);
     book.confirm(item, this.#o.clock.wall());
     this.#settle(item.id, ({ done }) => done(answer));
-    book.touch(item); // a message that it changes looks as before
+    book.touch(item); // no `changed` event: the optimistic update already showed the result
     this.#tell();
     this.send();
   }
@@ -251,7 +280,7 @@ export class Writer {
     this.send();
   }
 
-  // A program that never takes them back has room for others all the same.
+  // Limits the number of rejected messages, for programs that never cancel them.
   #dropRefused() {
     if (this.items.length <= REFUSED_MAX) return;
     const old = this.items.filter(({ error }) => error).slice(0, -REFUSED_MAX);
@@ -298,7 +327,7 @@ export class Writer {
     if (!item || item.sent || this.#outbox.isBusy(item)) return false;
     this.#outbox.remove(item);
     await this.#o.keep({ put: [rowOf(item)] });
-    this.#settle(id, ({ fail }) => fail(new ParleyError({ name: 'cancelled', message: 'taken back' })));
+    this.#settle(id, ({ fail }) => fail(new ParleyError({ name: 'cancelled', message: 'the request was cancelled' })));
     this.#changed(item);
     return true;
   }

@@ -1,4 +1,4 @@
-// @parley/client for Node 18 and later.
+// Entry point of @parley/client for Node 18 and later.
 import { randomBytes } from 'node:crypto';
 import { BaseClient } from './client.js';
 import { FileRows } from './storage/file.js';
@@ -19,7 +19,7 @@ async function openFile(file, user) {
   const rows = await FileRows.open(file);
   try {
     const [owner = user] = await rows.get(['k/user']);
-    if (owner !== user) throw new Error(`${file} belongs to ${owner}: each user needs a file of their own`);
+    if (owner !== user) throw new Error(`${file} belongs to ${owner}; use a separate file for each user`);
     await rows.write({ put: [['k/user', user]] });
     return rows;
   } catch (error) {

@@ -1,5 +1,5 @@
-// What the user did to messages, as it will look when the server has it: edits, deletions, reactions. engine.js gives every message
-// through here, so nothing that was done without a connection seems lost. Pure.
+// Optimistic updates: shows the user's edits, deletions and reactions before the server has confirmed them. engine.js
+// passes every message through here, so that changes made offline are visible. Does no I/O.
 import { changeMessage } from './chats.js';
 
 /**
@@ -23,20 +23,32 @@ function after(message, { type, fields, atMs }) {
 }
 
 export class Echo {
-  /** @type {OutboxItem[]} the server has these, and their entries are still to come */
+  /** @type {OutboxItem[]} Confirmed items whose inbox entries have not arrived yet. */
   #confirmed = [];
 
-  /** The server has it. @param {OutboxItem} item with its answer in `sent` */
+  /**
+   * Keeps applying a confirmed item until its entry arrives.
+   * @param {OutboxItem} item The item, with the server's response in `sent`.
+   */
   confirm(item) {
     this.#confirmed = [...this.#confirmed, item];
   }
-  /** @param {(chat: string, seq: number) => boolean} has is this entry here? */
+  /**
+   * Drops the confirmed items whose entries have arrived.
+   * @param {(chat: string, seq: number) => boolean} has Returns true if the entry has arrived.
+   */
   forget(has) {
     if (this.#confirmed.length > 0)
       this.#confirmed = this.#confirmed.filter(({ sent }) => sent && !has(sent.chat, sent.seq));
   }
 
-  /** @template {Message} M @param {M[]} messages @param {OutboxItem[]} items not confirmed yet @returns {M[]} */
+  /**
+   * Returns the messages with the user's changes applied.
+   * @template {Message} M
+   * @param {M[]} messages
+   * @param {OutboxItem[]} items The unconfirmed outbox items.
+   * @returns {M[]}
+   */
   show(messages, items) {
     const own = [...this.#confirmed, ...items].filter(isChange);
     if (own.length === 0) return messages;

@@ -1,12 +1,12 @@
-// What the user did and the server has not confirmed yet, in the order it was done. Pure: engine.js keeps the items on the
-// device and sends them.
+// The outbox: an ordered queue of mutations that the server has not confirmed. Does no I/O; mutations.js persists and
+// sends the items.
 //
-// Items of one chat go out one after the other, so a message that must be sent again cannot be overtaken by the next one.
-// Chats do not wait for each other. Of values that only count in their last state (read up to, mute, draft …) one item is left.
+// The items of one chat are sent one at a time, so a retried message cannot be overtaken by the next one. Different
+// chats do not block each other. For last-write-wins values (read position, mute, draft), only the newest item is kept.
 
 /** @typedef {import('./internal.js').OutboxItem} OutboxItem */
 
-/** @type {Record<string, string[]>} type -> the fields that tell one value from another */
+/** @type {Record<string, string[]>} Last-write-wins request type -> the fields that identify the value. */
 const VALUES = {
   read: ['chat'],
   'chat.mute': ['chat'],
@@ -32,11 +32,11 @@ const valueOf = ({ type, fields }) =>
 export class Outbox {
   /** @type {OutboxItem[]} */
   items = [];
-  /** @type {Set<OutboxItem>} handed out */
+  /** @type {Set<OutboxItem>} Items returned by next() that have no result yet. */
   #busy = new Set();
   #directOf;
 
-  /** @param {(user: string) => string | undefined} directOf the chat with this user, if it is known */
+  /** @param {(user: string) => string | undefined} directOf Returns the ID of the direct chat with a user, if known. */
   constructor(directOf) {
     this.#directOf = directOf;
   }
@@ -46,12 +46,19 @@ export class Outbox {
     return this.items.find((item) => item.id === id);
   }
 
-  /** Is it on its way? @param {OutboxItem} item */
+  /**
+   * Returns true if the item's request is in flight.
+   * @param {OutboxItem} item
+   */
   isBusy(item) {
     return this.#busy.has(item);
   }
 
-  /** Add an item behind all others. @param {OutboxItem} item @returns {OutboxItem[]} those that it replaces */
+  /**
+   * Appends an item.
+   * @param {OutboxItem} item
+   * @returns {OutboxItem[]} The items that it replaces.
+   */
   put(item) {
     const value = valueOf(item);
     const old = value ? this.items.filter((one) => !this.#busy.has(one) && valueOf(one) === value) : [];
@@ -65,7 +72,7 @@ export class Outbox {
     if (old.fields.seq > item.fields.seq) Object.assign(item, { fields: old.fields, count: old.count });
   }
 
-  /** Items whose turn it is; each is handed out once. */
+  /** Returns the items that are ready to be sent. Each item is returned once. */
   next() {
     /** @type {Set<string>} */
     const taken = new Set([...this.#busy].map((item) => this.#lane(item)));
@@ -80,8 +87,11 @@ export class Outbox {
     return out;
   }
 
-  // A direct chat has no id here before its first message has an answer.
-  /** @param {OutboxItem} item */
+  /**
+   * Returns the key of the lane in which items are sent one at a time. A new direct chat is keyed by user, because its
+   * ID is unknown until the response to its first message.
+   * @param {OutboxItem} item
+   */
   #lane(item) {
     const { type, fields } = item;
     if (VALUES[type]) return fields.chat ? `own ${fields.chat}` : 'me';
@@ -89,13 +99,21 @@ export class Outbox {
     return fields.chat ?? (user ? (this.#directOf(user) ?? `to ${user}`) : item.id);
   }
 
-  /** The server has confirmed it; its entry is still to come. @param {OutboxItem} item @param {import('./protocol.js').Sent} sent */
+  /**
+   * Marks an item as confirmed. It stays in the outbox until its inbox entry arrives.
+   * @param {OutboxItem} item
+   * @param {import('./protocol.js').Sent} sent
+   */
   confirm(item, sent) {
     this.#busy.delete(item);
     this.items = this.items.map((one) => (one === item ? { ...item, sent } : one));
   }
 
-  /** The server will never take it. @param {OutboxItem} item @param {import('./index.js').ErrorData} error */
+  /**
+   * Marks an item as permanently rejected.
+   * @param {OutboxItem} item
+   * @param {import('./index.js').ErrorData} error
+   */
   refuse(item, error) {
     this.#busy.delete(item);
     const refused = { ...item, error };
@@ -109,13 +127,19 @@ export class Outbox {
     this.items = this.items.filter((one) => one.id !== item.id);
   }
 
-  /** @param {OutboxItem[]} items none of them handed out */
+  /**
+   * Removes several items.
+   * @param {OutboxItem[]} items None of them may be in flight.
+   */
   drop(items) {
     const gone = new Set(items);
     this.items = this.items.filter((one) => !gone.has(one));
   }
 
-  /** Entries of confirmed items come no more: the chats come anew. @returns {boolean} were there any? */
+  /**
+   * Removes all confirmed items after a resync.
+   * @returns {boolean} True if there were any.
+   */
   settle() {
     const left = this.items.filter((item) => !item.sent);
     const isNew = left.length < this.items.length;

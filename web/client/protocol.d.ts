@@ -1,21 +1,21 @@
-// What the server sends and takes: proto/client.proto with camelCase names. A field that is absent is 0, false, "" or [].
+// The protocol's messages: proto/client.proto with camelCase names. An absent field means 0, false, "" or [].
 // tests/client/types.test.mjs compares this file with the schema.
 
 export type ChatKind = 'group' | 'direct';
 export type Role = 'none' | 'owner' | 'admin' | 'member';
-/** Numbers that may pass 2^53 are decimal strings. */
+/** Numbers that can exceed 2^53 are sent as decimal strings. */
 export type LongNumber = string;
 
 export interface Attachment {
-  /** URL or key of your own file store, at most 1,024 bytes. */
+  /** A URL or a key in your own file store. At most 1,024 bytes. */
   ref: string;
   name?: string;
   contentType?: string;
   size?: number;
-  /** Pixels of a picture or video: room to leave until it has loaded. */
+  /** The size of an image or video in pixels, to reserve space while it loads. */
   width?: number;
   height?: number;
-  /** A small picture of the attachment before it. */
+  /** True if this is a thumbnail of the preceding attachment. */
   preview?: boolean;
 }
 export interface MessageAt {
@@ -40,38 +40,38 @@ export interface Reaction {
   mine?: boolean;
 }
 
-/** Entries of these kinds are lines of a conversation. All others change an earlier one: `refSeq`. */
+/** Entries of these kinds are displayed in the conversation. All other kinds modify the earlier entry `refSeq`. */
 export type LineKind = 'text' | 'created' | 'added' | 'removed' | 'left' | 'renamed' | 'role' | 'rules';
 export type EntryKind = LineKind | 'unknown' | 'edited' | 'deleted' | 'reacted' | 'pinned';
 
 export interface Message {
   chat: string;
-  /** 1, 2, 3 … per chat, without holes. It orders the chat. */
+  /** The position in the chat: 1, 2, 3 and so on, without gaps. */
   seq: number;
   messageId?: LongNumber;
   tsMs?: number;
   kind: EntryKind;
   sender: string;
-  /** Display name when it was sent. */
+  /** The sender's display name at the time of sending. */
   senderName?: string;
   clientMsgId?: string;
   contentType?: string;
   body?: string;
   attachments?: Attachment[];
-  /** Countable messages up to and including this one. */
+  /** The number of countable messages up to and including this one. */
   count?: number;
-  /** Of created, added, removed, left, role. */
+  /** The affected users, for the kinds created, added, removed, left and role. */
   users?: string[];
-  /** Their display names, by place, as far as they are known. */
+  /** The display names of `users`, in the same order, where known. */
   userNames?: string[];
-  /** The chat's name: created, added, renamed. */
+  /** The chat's name, for the kinds created, added and renamed. */
   name?: string;
   chatKind?: ChatKind;
   inboxSeq?: number;
   era?: LongNumber;
   refSeq?: number;
   quote?: Quote;
-  /** `seq` of the message that began the thread. */
+  /** The `seq` of the thread's first message. */
   thread?: number;
   mentions?: string[];
   mentionAll?: boolean;
@@ -81,13 +81,13 @@ export interface Message {
   editedMs?: number;
   deleted?: boolean;
   reactions?: Reaction[];
-  /** In the thread that this message began. */
+  /** The number of replies in the thread that this message started. */
   replies?: number;
   role?: Role;
   rules?: ChatRules;
 }
 
-/** The role that may do it. What is absent stays as it is. */
+/** The minimum role for each action. In an update, absent fields are unchanged. */
 export interface ChatRules {
   add?: Role;
   rename?: Role;
@@ -98,13 +98,13 @@ export interface ChatRules {
 
 export interface Sent {
   state?: 'sent';
-  /** On one disk, or on those of a majority. */
+  /** Whether the message is on one disk or on a majority of the replicas. */
   durable?: 'disk' | 'quorum';
   chat: string;
   seq: number;
   messageId?: LongNumber;
   tsMs?: number;
-  /** An earlier attempt had already been stored. */
+  /** True if an earlier attempt had already been stored. */
   dup?: boolean;
   clientMsgId?: string;
 }
@@ -116,7 +116,7 @@ export interface Page {
   oldestAvailable?: number;
   lastSeq?: number;
 }
-/** The file of a group's picture, and the message that set it. */
+/** A group's avatar: the file, and the message that set it. */
 export interface Picture {
   seq: number;
   ref: string;
@@ -171,7 +171,7 @@ export interface ChatState {
   request?: boolean;
   left?: boolean;
 }
-/** Minutes of the week; Monday 0:00 is 0. */
+/** A range in minutes of the week, where 0 is Monday 0:00. */
 export interface QuietHours {
   from: number;
   to: number;
@@ -183,9 +183,9 @@ export interface PushSettings {
   quiet?: QuietHours[];
 }
 export interface Settings {
-  /** Others do not see what you have read. */
+  /** Hides the user's read receipts from others. */
   hideRead?: boolean;
-  /** What strangers begin arrives as a request. */
+  /** Chats started by non-contacts arrive as message requests. */
   requests?: boolean;
   push?: PushSettings;
 }
@@ -215,7 +215,7 @@ export interface BlockList {
   users?: string[];
   hasMore?: boolean;
 }
-/** What others see of somebody. */
+/** A user's public profile. */
 export interface CardShown {
   user: string;
   name?: string;
@@ -259,21 +259,23 @@ export interface Limits {
   groupMembers?: number;
   page?: number;
   unacked?: number;
-  /** The largest file that `upload` takes; absent: this server keeps no files. */
+  /** The maximum size of an upload. Absent if the server has no file storage. */
   fileBytes?: number;
-  /** Types that it takes, separated by spaces: `image/* application/pdf`; `*`: all. */
+  /** The accepted MIME types, separated by spaces, such as `image/* application/pdf`. `*` accepts all. */
   fileTypes?: string;
-  /** Ordinary messages a second that the user may send for long, and at once. The client keeps to it by itself. */
+  /**
+   * The user's rate limit in ordinary messages: sustained per second, and burst. The client paces itself accordingly.
+   */
   rate?: number;
   burst?: number;
-  /** What the user may do in 24 hours: chats to begin, people to put into groups; absent: any number. */
+  /** Daily quotas for new chats and group invitations. Absent if unlimited. */
   newChats?: number;
   invitations?: number;
-  /** People to look for in 24 hours; absent: the server has no directory. */
+  /** The daily quota for directory lookups. Absent if the server has no directory. */
   lookups?: number;
-  /** MiB of files to upload in 24 hours; absent: any number. */
+  /** The daily upload quota in MiB. Absent if unlimited. */
   uploadMib?: number;
-  /** Without an answer, in one session. */
+  /** The maximum number of requests in flight per session. */
   requests?: number;
 }
 export interface Link {
@@ -291,7 +293,7 @@ export interface Welcome {
   limits?: Limits;
   features?: string[];
   node?: string;
-  /** For `pushManager.subscribe()`; absent: this server rings no browsers. */
+  /** The key for `pushManager.subscribe()`. Absent if the server does not support Web Push. */
   pushKey?: string;
 }
 export interface Live {
@@ -328,7 +330,7 @@ export interface ReadBy {
 export interface Presence {
   users?: PersonNow[];
 }
-/** What became of one notification. */
+/** The delivery result of one push notification. */
 export interface PushFate {
   tsMs?: number;
   device?: string;
@@ -344,7 +346,7 @@ export interface RungDevice {
   sandbox?: boolean;
   registeredMs?: number;
   rangMs?: number;
-  /** By the gateway, in a row. */
+  /** The number of consecutive rejections by the push service. */
   refusals?: number;
   refusedSinceMs?: number;
 }

@@ -1,19 +1,24 @@
-// Requests until their last answer, for session.js. Pure. After a break they are sent again, in the order they came in.
+// Tracks the requests of a session until their final response: retries, timeouts and client-side rate limiting. After a
+// reconnect, requests are resent in their original order. Does no I/O.
 import { bytesOf, encode } from './codec.js';
 
 /**
  * @typedef {import('./internal.js').Frame} Frame
- * @typedef {{key: number, frame: Frame, sent: boolean, sentAt: number, at: number, tries: number, bytes: number, price: number}} Request
- * at: not to be sent before; price: 1 is that of an ordinary message
+ * @typedef {{key: number, frame: Frame, sent: boolean, sentAt: number, at: number, tries: number, bytes: number,
+ *   price: number}} Request `at` is the earliest time to send it. `cost` is its rate limit cost, where an ordinary
+ *   message costs 1.
  */
 
-const LATER_MS = 30000; // pause after `retry: later`
-const UNANSWERED_MS = 30000; // a request without an answer is sent again on a connection that lives
-const WINDOW = 64; // requests without an answer; the server takes 128
-const PAUSE_MS = 60000; // a longer wait is for something that a day has no more of: all else goes on
-const PRICE_BYTES = 4096; // a longer request costs more (docs/limits.md): as much as a message for each so many bytes
-const PART = 0.9; // of the rate; the rest is for acks and pings, which are no requests
-const PRICE_USERS = 10; // the same for people to look for, or to put into a group
+const LATER_MS = 30000; // delay after an error with `retry: later`
+const UNANSWERED_MS = 30000; // a request without a response is resent on the same connection after this time
+const WINDOW = 64; // maximum requests in flight; the server allows 128
+// A `busy` or `rate_limited` delay up to this long pauses all requests. A longer one means that a daily quota is
+// exhausted, and delays only that request.
+const PAUSE_MS = 60000;
+// Each further block of this many bytes costs as much as one message (docs/guides/rate-limits.md).
+const PRICE_BYTES = 4096;
+const PART = 0.9; // share of the rate limit used for requests; the rest is for acks and pings
+const PRICE_USERS = 10; // looking up or inviting this many users costs as much as one message
 
 export class Requests {
   /** @type {Map<number, Request>} */
@@ -21,25 +26,34 @@ export class Requests {
   #act;
   #pause;
   #pausedUntil = 0;
-  frameBytes = 512 * 1024; // until welcome says it
-  #rate = Infinity; // ordinary messages in a millisecond
+  frameBytes = 512 * 1024; // default until `welcome` reports the limit
+  #rate = Infinity; // ordinary messages per millisecond
   #burst = 0;
-  #paidAt = 0; // when the server's rate will have paid for all that was sent
+  #paidAt = 0; // time at which the server's token bucket is full again
 
-  /** @param {(action: import('./internal.js').Action) => void} act @param {(n: number) => number} pause at random, longer with n */
+  /**
+   * @param {(action: import('./internal.js').Action) => void} act
+   * @param {(n: number) => number} pause Returns a random delay that grows with the attempt number n.
+   */
   constructor(act, pause) {
     this.#act = act;
     this.#pause = pause;
   }
 
-  /** What the server takes, so that no request is refused for coming too early. @param {import('./protocol.js').Limits} limits */
+  /**
+   * Adopts the server's limits, so that requests are not rejected for exceeding the rate limit.
+   * @param {import('./protocol.js').Limits} limits
+   */
   setLimits({ frameBytes = this.frameBytes, rate = 0, burst = 0 }) {
     this.frameBytes = frameBytes;
     this.#rate = rate > 0 && burst > 0 ? (PART * rate) / 1000 : Infinity;
     this.#burst = PART * burst;
   }
 
-  /** When the server has room for this request, as far as it is known here. @param {Request} request */
+  /**
+   * Estimates the earliest time at which the server's rate limit admits this request.
+   * @param {Request} request
+   */
   #roomAt({ price }) {
     return this.#paidAt + (Math.min(price, this.#burst) - this.#burst) / this.#rate;
   }
@@ -60,13 +74,13 @@ export class Requests {
     this.#all.delete(key);
   }
 
-  /** What was sent may never have arrived. */
+  /** Marks all requests as unsent, because they may have been lost with the connection. */
   restart() {
     this.#pausedUntil = 0;
     for (const request of this.#all.values()) Object.assign(request, { sent: false, at: 0 });
   }
 
-  /** When send() is wanted. */
+  /** The time at which send() must be called next. */
   get due() {
     let due = Infinity;
     const isFull = this.#open >= WINDOW;
@@ -83,7 +97,10 @@ export class Requests {
     return open;
   }
 
-  /** Send what is due. @param {number} now */
+  /**
+   * Sends the requests that are due.
+   * @param {number} now
+   */
   send(now) {
     for (const request of this.#all.values())
       if (request.sent && now - request.sentAt >= UNANSWERED_MS) request.sent = false;
@@ -92,10 +109,10 @@ export class Requests {
       if (open >= WINDOW || now < this.#pausedUntil) return;
       if (request.sent || request.at > now) continue;
       if (request.bytes > this.frameBytes) {
-        this.#refuse(request, `${request.bytes} bytes; the server takes ${this.frameBytes}`);
+        this.#refuse(request, `the request has ${request.bytes} bytes; the limit is ${this.frameBytes}`);
         continue;
       }
-      if (this.#roomAt(request) > now) return; // those behind it wait, too: they go out in their order
+      if (this.#roomAt(request) > now) return; // later requests wait too, to preserve the order
       this.#paidAt = Math.max(this.#paidAt, now) + request.price / this.#rate;
       Object.assign(request, { sent: true, sentAt: now, tries: request.tries + 1 });
       this.#act({ do: 'write', frame: request.frame });
@@ -109,15 +126,20 @@ export class Requests {
     this.#act({ do: 'answer', key: request.key, frame: { type: 'error', name: 'too_big', message, code: 102 } });
   }
 
-  /** A proxy or the server cut the connection because of the size of a message. Sent again it would cut the next one, too. */
+  /**
+   * Fails the largest request in flight, after the server or a proxy closed the connection because a message was too
+   * large. Resending it would close the next connection too.
+   */
   giveBackLargest() {
     const [largest] = [...this.#all.values()].filter((request) => request.sent).sort((a, b) => b.bytes - a.bytes);
-    if (largest) this.#refuse(largest, 'the server or a proxy refuses messages of this size');
+    if (largest) this.#refuse(largest, 'the request is too large for the server or a proxy');
   }
 
   /**
-   * Take an answer, which may be that the request is to be made again.
-   * @param {Frame} frame @param {number} now @returns {Request | undefined} it needs a new token
+   * Handles a response: completes the request or schedules a retry.
+   * @param {Frame} frame
+   * @param {number} now
+   * @returns {Request | undefined} The request, if it needs a new token.
    */
   answer(frame, now) {
     const request = this.#all.get(frame.id ?? 0);

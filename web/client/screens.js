@@ -1,4 +1,4 @@
-// What all tabs together show, as one connection tells it to the server. Pure.
+// Merges what all tabs display (activity, open chats, watched users) into the state of their shared connection.
 
 /** @typedef {import('./internal.js').Screen} Screen */
 
@@ -7,7 +7,7 @@ const WATCH_MAX = 200;
 const ORDER = /** @type {const} */ (['active', 'away', 'inactive']);
 
 export class Screens {
-  /** @type {Map<string, Screen>} by tab; the one that was changed last is the last */
+  /** @type {Map<string, Screen>} By tab ID, with the most recently changed tab last. */
   #tabs = new Map();
 
   /** @param {string} tab @param {Screen} screen */
@@ -20,7 +20,7 @@ export class Screens {
     this.#tabs.delete(tab);
   }
 
-  /** The most awake of them. */
+  /** The highest activity of any tab. */
   get activity() {
     const all = [...this.#tabs.values()].map((screen) => screen.activity);
     return ORDER.find((one) => all.includes(one)) ?? 'inactive';

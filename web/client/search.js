@@ -1,13 +1,13 @@
-// Finds messages by the beginnings of their words, in any script. Pure, in memory.
+// In-memory full-text search by word prefix, in any script.
 //
-// The texts stand one after the other in long strings, and a query is looked for with indexOf: that is faster than the index
-// of words which it would take, costs nothing when a message comes, and knows no language. What differs only in case,
-// accents or width is the same. In scripts without spaces between words a query matches anywhere.
+// Texts are concatenated into long strings and scanned with indexOf. This is faster than a word index, adds almost no
+// cost per incoming message, and is independent of language. Matching ignores case, accents and character width. In
+// scripts without spaces between words, a query matches anywhere.
 
-const BLOCK = 1000; // messages in one string
-const FEW = 30; // messages in which further words are looked for one by one
+const BLOCK = 1000; // messages per string
+const FEW = 30; // with fewer candidates, further words are checked per message instead of per block
 const END = '\0';
-const CHARACTER = /.\p{M}*/suy; // with its accents
+const CHARACTER = /.\p{M}*/suy; // one character with its combining marks
 const INSIDE = /[\p{L}\p{N}]/u;
 const NO_SPACES =
   /^[\p{Script=Han}\p{Script=Hiragana}\p{Script=Katakana}\p{Script=Hangul}\p{Script=Thai}\p{Script=Lao}\p{Script=Khmer}\p{Script=Myanmar}\p{Script=Tibetan}]/u;
@@ -15,7 +15,6 @@ const NO_SPACES =
 /** @param {string} text */
 function plain(text) {
   const low = text.toLowerCase();
-  // eslint-disable-next-line no-control-regex
   if (/^[\x01-\x7f]*$/.test(low)) return low;
   return low
     .normalize('NFKD')
@@ -24,22 +23,31 @@ function plain(text) {
     .replace(/ς/g, 'σ');
 }
 
-/** The longest first. @param {string} query */
+/**
+ * Splits a query into normalized words, longest first.
+ * @param {string} query
+ */
 const wordsOf = (query) =>
   plain(query)
     .split(/[\s\p{P}\p{C}]+/u)
     .filter(Boolean)
     .sort((a, b) => b.length - a.length);
 
-/** @typedef {{chat: string, seq: number, ts: number, at: number, end: number, isOld: boolean}} Place in its block */
+/**
+ * @typedef {{chat: string, seq: number, ts: number, at: number, end: number, isOld: boolean}} Place The location
+ *   of a message's text in its block.
+ */
 
 class Block {
   text = '';
-  /** @type {Place[]} in the order of the text */
+  /** @type {Place[]} In the order of the text. */
   places = [];
   newest = 0;
 
-  /** The place of the message that has this character. @param {number} at */
+  /**
+   * Returns the location of the message that contains the offset `at`.
+   * @param {number} at
+   */
   find(at) {
     let low = 0;
     let high = this.places.length - 1;
@@ -55,14 +63,20 @@ class Block {
 export class Search {
   /** @type {Block[]} */
   #blocks = [];
-  /** @type {Map<string, Place>} where the text of a message is now; older texts stay where they are, and do not count */
+  /**
+   * The location of each message's current text. Replaced texts stay in their block and are ignored.
+   * @type {Map<string, Place>}
+   */
   #places = new Map();
 
   get size() {
     return this.#places.size;
   }
 
-  /** Add a message, or replace its text. Without a text it is removed. @param {{chat: string, seq: number, tsMs?: number, body?: string}} message */
+  /**
+   * Adds a message or replaces its text. A message without a body is removed.
+   * @param {{chat: string, seq: number, tsMs?: number, body?: string}} message
+   */
   put({ chat, seq, tsMs = 0, body = '' }) {
     const key = `${chat} ${seq}`;
     const old = this.#places.get(key);
@@ -84,8 +98,10 @@ export class Search {
   }
 
   /**
-   * Messages that have all words, the newest first.
-   * @param {string} query @param {{chat?: string, limit?: number}} [options] @returns {{chat: string, seq: number}[]}
+   * Returns the messages that contain all words of the query, newest first.
+   * @param {string} query
+   * @param {{chat?: string, limit?: number}} [options]
+   * @returns {{chat: string, seq: number}[]}
    */
   find(query, { chat, limit = 50 } = {}) {
     const words = wordsOf(query);
@@ -126,7 +142,12 @@ function withWord(block, word) {
   return out;
 }
 
-/** Where a word begins with this, from `at` on; -1: nowhere. @param {string} text @param {string} word @param {number} at */
+/**
+ * Returns the first offset from `at` on where a word starts with `word`, or -1.
+ * @param {string} text
+ * @param {string} word
+ * @param {number} at
+ */
 function next(text, word, at) {
   const anywhere = NO_SPACES.test(word);
   for (let found = text.indexOf(word, at); found >= 0; found = text.indexOf(word, found + 1)) {
@@ -135,20 +156,26 @@ function next(text, word, at) {
   return -1;
 }
 
-/** Is the character before this one a letter or a digit? @param {string} text @param {number} at */
+/**
+ * Returns true if the character before the offset `at` is a letter or digit.
+ * @param {string} text
+ * @param {number} at
+ */
 function isInside(text, at) {
   const code = text.charCodeAt(at - 1);
-  if (code < 128) return (code >= 97 && code <= 122) || (code >= 48 && code <= 57); // there are no capitals
+  if (code < 128) return (code >= 97 && code <= 122) || (code >= 48 && code <= 57); // the text is lowercase
   return INSIDE.test(code >= 0xdc00 && code < 0xe000 ? text.slice(at - 2, at) : text[at - 1]);
 }
 
 /**
- * Where a text has these words, as begin and end, in order: to mark them.
- * @param {string} text @param {string} query @returns {[number, number][]}
+ * Returns the sorted [start, end) offsets at which the query's words occur in the text, for highlighting.
+ * @param {string} text
+ * @param {string} query
+ * @returns {[number, number][]}
  */
 export function marks(text, query) {
   let low = '';
-  /** @type {number[]} place in `low` -> place in the text */
+  /** @type {number[]} Offset in `low` -> offset in `text`. */
   const places = [];
   let at = 0;
   for (const character of text) {

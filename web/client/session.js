@@ -1,12 +1,13 @@
-// The connection to the server as a state machine: what to do after each event. It opens no socket, reads no clock and draws
-// its random numbers from the function it was given, so tests play years of bad network in a second. engine.js carries out
-// its actions.
+// The connection state machine: login, reconnect with backoff, heartbeat, token refresh and inbox acknowledgements. It
+// does no I/O, and time and randomness are injected, so tests can simulate long network failures quickly. connection.js
+// executes the actions that it returns.
 //
-//   closed ──connect──> token ──> opening ──> greeting ──> online
-//                         ^                                  │ any loss
-//                         └────────── waiting <──────────────┘
+//    closed ──connect──> token ──> opening ──> greeting ──> online
+//                          ^                                  │ any loss
+//                          └────────── waiting <──────────────┘
 //
-// When another way to the server takes over from the one there is, online goes back to greeting, and nobody is told.
+// When a WebSocket takes over from long polling, the phase goes from online back to greeting without notifying the
+// application.
 import { endOf } from './codec.js';
 import { Requests } from './requests.js';
 
@@ -17,18 +18,20 @@ import { Requests } from './requests.js';
  * @typedef {'closed' | 'token' | 'opening' | 'greeting' | 'online' | 'waiting'} Phase
  */
 
-const UNTOLD = 'no connection to the server; the console of the browser says why'; // to programs Node says it
-const BACKOFF_BASE_MS = 200; // full jitter: random(0 .. min(cap, base * 2^n))
+// Browsers hide cannot conn\ect to th\e s\erv\er; s\e\e th\e brows\er consol\e for th\e r\easoneinstead.
+const UNTOLD = 'no connection to the server; the console of the browser says why';
+const BACKOFF_BASE_MS = 200;
 const BACKOFF_CAP_MS = 10000;
-const STEADY_MS = 5000; // a connection that lasted so long ends the growing of the pauses
+const STEADY_MS = 5000; // a connection that lasts this long resets the backoff
 const WELCOME_MS = 10000;
-const FULL_WELCOME_MS = 120000; // the server's disk is full: welcome comes when it is not
+const FULL_WELCOME_MS = 120000; // while the server's disk is full, `welcome` is delayed until there is space
 const ACK_MS = 50;
-const REFRESH_MS = 60000; // a new token is asked for so long before the old one ends
-// A connection that brought nothing for `quiet` is asked for a sign of life, and is dead without one after `answer`.
-const WATCHFUL = { quiet: 3000, answer: 5000 }; // somebody looks: 10 s, with what timers are late
+const REFRESH_MS = 60000; // a token is refreshed this long before it expires
+// Heartbeat: after `quiet` ms without data the client sends a ping. After `answer` ms more, the connection counts as
+// dead.
+const WATCHFUL = { quiet: 3000, answer: 5000 }; // active user: within 10 s, allowing for late timers
 const CALM = { quiet: 15000, answer: 10000 }; // 30 s
-const SLOW = 2; // on a slow line an answer may take so many times what `welcome` took
+const SLOW = 2; // on a slow network, a pong may take this many times as long as `welcome` did
 
 /** @type {Record<Phase, Phase[]>} */
 const MOVES = {
@@ -52,43 +55,44 @@ export class Session {
   #random;
   #wall;
   #token = '';
-  #tokenEnds = Infinity; // by this device's clock
-  #tokenAt = Infinity; // ask for a new one while online
-  /** @type {Cursor | null} stored on the device */
+  #tokenEnds = Infinity; // on this device's clock
+  #tokenAt = Infinity; // when to refresh the token while online
+  /** @type {Cursor | null} The position that is persisted on the device. */
   #stored;
-  /** @type {Cursor | null} handed over */
+  /** @type {Cursor | null} The position that has been passed to the owner. */
   #received;
-  #seenHere = 0; // the highest inbox_seq of this connection: only that can be acknowledged
+  #seenHere = 0; // the highest inbox_seq received on this connection; acks must not exceed it
   #acked = 0;
   #ackAt = Infinity;
   #attempt;
   #failures = 0;
   #openedAt = 0;
   #onlineSince = 0;
-  #dueAt = Infinity; // of the phase
-  #after = 0; // the server said how long to stay away
-  #waitMs = 0; // the pause before the next try
+  #dueAt = Infinity; // deadline of the current phase
+  #after = 0; // earliest reconnect time, as requested by the server
+  #waitMs = 0; // delay before the next attempt
   /** @type {import('./internal.js').Activity} */
   #activity = 'inactive';
   #heard = 0;
-  #pinged = 0; // when a sign of life was asked for; 0: it has come
-  #isSending = false; // much is still on its way out
+  #pinged = 0; // when the outstanding ping was sent; 0 if there is none
+  #isSending = false; // the transport still has unsent data
   #welcomeTook = 0;
-  #suspect = 0; // inbox_seq of an entry that exists by the last pong and has not come
+  #suspect = 0; // inbox_seq of an entry that the last pong announced but that has not arrived
   #nextId = 1;
   #requests = new Requests(
     (action) => this.#actions.push(action),
     (n) => this.#pause(n),
   );
   #live = false;
-  /** @type {import('./index.js').ConnectionState} what the application was told last */
+  /** @type {import('./index.js').ConnectionState} The state last reported to the application. */
   #told = 'closed';
   /** @type {import('./index.js').ErrorData | undefined} */
   #error;
 
   /**
-   * @param {{user?: string, device: string, name?: string, random: () => number, wall: () => number, attempt?: number,
-   *   cursor?: Cursor | null, features?: string[]}} options  user: whoever the token is for, if absent
+   * @param {{user?: string, device: string, name?: string, random: () => number, wall: () => number, attempt?:
+   *   number, cursor?: Cursor | null, features?: string[]}} options If `user` is omitted, a token for any user is
+   *   accepted.
    */
   constructor({
     user = '',
@@ -117,12 +121,12 @@ export class Session {
   get phase() {
     return this.#phase;
   }
-  /** What is to be done since the last call. */
+  /** Returns the actions queued since the last call. */
   take() {
     return this.#actions.splice(0);
   }
 
-  // ---- what the application wants ----
+  // ---- calls from the application ----
 
   /** @param {number} now */
   connect(now) {
@@ -137,14 +141,20 @@ export class Session {
     this.#tell(error);
   }
 
-  /** The network is back, or somebody wants to see something: no more waiting. @param {number} now */
+  /**
+   * Skips the backoff delay, for example when the network is back or the user has returned.
+   * @param {number} now
+   */
   hurry(now) {
     if (this.#phase !== 'waiting' || this.#after > now) return;
     this.#failures = 0;
     this.#begin(now);
   }
 
-  /** The device has lost its network. @param {number} now */
+  /**
+   * Drops the connection because the device went offline.
+   * @param {number} now
+   */
   lost(now) {
     if (this.#phase !== 'waiting' && this.#phase !== 'closed') this.#retry(now);
   }
@@ -158,12 +168,20 @@ export class Session {
     if (activity === 'active' && isNew) this.#ping(now);
   }
 
-  /** A frame that may be lost. @param {Frame} frame */
+  /**
+   * Sends a frame if online, without retries.
+   * @param {Frame} frame
+   */
   say(frame) {
     if (this.online) this.#actions.push({ do: 'write', frame });
   }
 
-  /** Ask until there is an answer. @param {Frame} frame @param {number} now @returns {number} a key for `answer` and `forget` */
+  /**
+   * Sends a request and retries it until there is a final response.
+   * @param {Frame} frame
+   * @param {number} now
+   * @returns {number} The key that identifies the request in `answer` actions and in forget().
+   */
   request(frame, now) {
     const key = this.#nextId++;
     this.#requests.add(key, frame);
@@ -175,13 +193,17 @@ export class Session {
     this.#requests.forget(key);
   }
 
-  /** Everything up to this cursor is on the device now. @param {Cursor} cursor @param {number} now */
+  /**
+   * Records that everything up to this cursor is persisted and may be acknowledged.
+   * @param {Cursor} cursor
+   * @param {number} now
+   */
   stored(cursor, now) {
     this.#stored = { ...cursor };
     this.#wantAck(now);
   }
 
-  // ---- what happened ----
+  // ---- external events ----
 
   /** @param {string} token @param {number} now */
   tokenGiven(token, now) {
@@ -200,7 +222,10 @@ export class Session {
     else if (this.online) this.#tokenAt = now + this.#pause(6);
   }
 
-  /** There is a way to the server, or a better one in its place. @param {number} now */
+  /**
+   * Sends `hello` on a transport that has just opened, or that has replaced the current one.
+   * @param {number} now
+   */
   opened(now) {
     if (this.#phase !== 'opening' && this.#phase !== 'greeting' && this.#phase !== 'online') return;
     let due = this.#dueAt;
@@ -234,7 +259,8 @@ export class Session {
     const silent = this.#phase === 'opening' ? { name: 'closed', message: UNTOLD, code: 0 } : undefined;
     const error = this.#error ?? (reason ? { name: 'closed', message: reason, code } : silent);
     const kind = Math.floor(code / 100);
-    if (kind === 40) return this.disconnect(error ?? { name: 'closed', message: `closed with ${code}`, code });
+    if (kind === 40)
+      return this.disconnect(error ?? { name: 'closed', message: `connection closed with code ${code}`, code });
     if (kind === 43) this.#token = '';
     if (code === 1009) this.#requests.giveBackLargest();
     this.#retry(now, error, kind === 42);
@@ -275,7 +301,7 @@ export class Session {
     if (this.online) this.#requests.send(now);
   }
 
-  /** When tick() is wanted. */
+  /** The time at which tick() must be called next. */
   get due() {
     const due = Math.min(this.#dueAt, this.#ackAt);
     if (!this.online) return due;
@@ -283,11 +309,15 @@ export class Session {
     return Math.min(due, this.#tokenAt, this.#pinged ? this.#pinged + answer : this.#heard + quiet, this.#requests.due);
   }
 
-  /** @param {number} now @param {number} [buffered] bytes that are still on their way out: an answer takes longer */
+  /**
+   * Handles all timers that are due.
+   * @param {number} now
+   * @param {number} [buffered] Bytes not sent yet. While there are any, a pong may take longer.
+   */
   tick(now, buffered = 0) {
     if (now >= this.#dueAt) {
       if (this.#phase === 'waiting') return this.#begin(now);
-      return this.#retry(now, this.#error ?? { name: 'no_answer', message: 'the server does not answer', code: 0 });
+      return this.#retry(now, this.#error ?? { name: 'no_answer', message: 'the server does not respond', code: 0 });
     }
     if (!this.online) return;
     this.#isSending = buffered > 0;
@@ -306,7 +336,8 @@ export class Session {
 
   /** @param {Phase} phase */
   #move(phase) {
-    if (!MOVES[this.#phase].includes(phase)) throw new Error(`no way from ${this.#phase} to ${phase}`);
+    if (!MOVES[this.#phase].includes(phase))
+      throw new Error(`invalid phase transition from ${this.#phase} to ${phase}`);
     this.#phase = phase;
     this.#dueAt = Infinity;
   }
@@ -342,7 +373,7 @@ export class Session {
     this.#tell();
   }
 
-  // Everything that belonged to the connection.
+  // Closes the transport and resets all per-connection state.
   #leave() {
     if (this.#phase === 'opening' || this.#phase === 'greeting' || this.#phase === 'online')
       this.#actions.push({ do: 'drop' });
@@ -355,17 +386,29 @@ export class Session {
     this.#requests.restart();
   }
 
-  /** @param {number} n @returns {number} a pause that grows with n, at random */
+  /**
+   * Returns the backoff delay in ms for attempt n.
+   * @param {number} n
+   * @returns {number}
+   */
   #pause(n) {
     return this.#random() * Math.min(BACKOFF_CAP_MS, BACKOFF_BASE_MS * 2 ** n);
   }
 
-  /** A good connection ends the growing of the pauses. @param {number} now */
+  /**
+   * Resets the backoff if the connection has been stable.
+   * @param {number} now
+   */
   #rest(now) {
     if (this.online && now - this.#onlineSince >= STEADY_MS) this.#failures = 0;
   }
 
-  /** @param {number} now @param {import('./index.js').ErrorData} [error] @param {boolean} [elsewhere] another edge is ready */
+  /**
+   * Drops the connection and schedules a reconnect.
+   * @param {number} now
+   * @param {import('./index.js').ErrorData} [error]
+   * @param {boolean} [elsewhere] Another edge is ready, so the first attempt is not delayed.
+   */
   #retry(now, error, elsewhere = false) {
     this.#rest(now);
     this.#leave();
@@ -380,7 +423,7 @@ export class Session {
   /** @param {Frame} frame @param {number} now */
   #welcome(frame, now) {
     if (this.#user && frame.user !== this.#user) {
-      this.#token = ''; // the next connect() asks for another one
+      this.#token = ''; // the next connect() fetches a new one
       return this.disconnect({
         name: 'wrong_user',
         message: `the token is for ${frame.user}, not for ${this.#user}`,
@@ -396,12 +439,17 @@ export class Session {
     this.#planRefresh(now);
     this.#tell();
     this.#actions.push({ do: 'welcome', frame });
-    this.say({ type: 'state', state: this.#activity }); // said in hello, it would silence no phone
+    // the state in `hello` alone does not suppress push notifications
+    this.say({ type: 'state', state: this.#activity });
     this.#requests.send(now);
   }
 
-  // By polls (transport/poll.js) another session may go on in the place of the first: it knows nothing of what was asked.
-  /** @param {Frame} frame @param {number} now */
+  /**
+   * Handles a repeated `welcome`. With long polling, the server may replace the session with a new one that knows
+   * nothing of the pending requests.
+   * @param {Frame} frame
+   * @param {number} now
+   */
   #again(frame, now) {
     this.#requests.restart();
     this.#actions.push({ do: 'welcome', frame });
@@ -429,8 +477,8 @@ export class Session {
     if (!frame.inboxSeq || !at || frame.era !== at.era) return;
     this.#seenHere = Math.max(this.#seenHere, frame.inboxSeq);
     this.#wantAck(now);
-    if (frame.inboxSeq <= at.inboxSeq) return; // came over the last connection, and was not stored when this one began
-    if (frame.inboxSeq !== at.inboxSeq + 1) return this.#retry(now); // one is missing: the server sends it again
+    if (frame.inboxSeq <= at.inboxSeq) return; // already received on the previous connection, but not persisted in time
+    if (frame.inboxSeq !== at.inboxSeq + 1) return this.#retry(now); // gap: reconnect, so that the server resends
     at.inboxSeq = frame.inboxSeq;
     this.#actions.push({ do: 'inbox', frame });
   }
@@ -458,18 +506,21 @@ export class Session {
     this.say({ type: 'ack', inboxSeq: this.#acked });
   }
 
-  // The inbox has more entries than have come. The first time they may be on their way. If nothing has come until the next
-  // pong, an entry is lost, and a new connection brings it.
-  /** @param {number} head @param {number} now */
+  /**
+   * Detects lost entries by comparing with the inbox head in a pong. Missing entries may still be in flight at the
+   * first pong. If none has arrived by the next pong, the session reconnects to have them resent.
+   * @param {number} head
+   * @param {number} now
+   */
   #head(head, now) {
     const next = (this.#received?.inboxSeq ?? 0) + 1;
-    const isBusy = next - 1 > (this.#stored?.inboxSeq ?? 0); // the server waits for acknowledgements
+    const isBusy = next - 1 > (this.#stored?.inboxSeq ?? 0); // the server is waiting for acks
     if (!this.#live || head < next || isBusy) this.#suspect = 0;
     else if (this.#suspect === next) this.#retry(now);
     else this.#suspect = next;
   }
 
-  // ---- a sign of life ----
+  // ---- heartbeat ----
 
   #watch() {
     const { quiet, answer } = this.#activity === 'active' ? WATCHFUL : CALM;
@@ -484,15 +535,22 @@ export class Session {
 
   // ---- errors ----
 
-  // A token that was refused as `refresh` is replaced. Any other request waits for a new one.
-  /** @param {import('./requests.js').Request} request @param {number} now */
+  /**
+   * Schedules a token refresh after a request failed authentication. A rejected `refresh` request is dropped; any other
+   * request is retried.
+   * @param {import('./requests.js').Request} request
+   * @param {number} now
+   */
   #renew(request, now) {
     if (request.frame.type === 'refresh') this.#requests.forget(request.key);
     this.#tokenAt = Math.min(this.#tokenAt, now + this.#pause(request.tries + 4));
   }
 
-  // An error that answers no request: why hello was refused, or why the connection will be closed.
-  /** @param {Frame} frame @param {number} now */
+  /**
+   * Handles an error that belongs to no request: the reason why `hello` failed or the connection is about to close.
+   * @param {Frame} frame
+   * @param {number} now
+   */
   #complaint(frame, now) {
     if (frame.name === 'ack_beyond' || frame.name === 'resync') return;
     this.#error = { name: frame.name, message: frame.message ?? frame.name, code: frame.code ?? 0 };

@@ -1,35 +1,39 @@
-// One engine for all tabs of a browser. The tab that holds a lock has it; the others call it over a BroadcastChannel and hear
-// its events. When that tab is closed, or the browser has put it to sleep, another one takes over and the calls without
-// an answer are made again there, which does nothing twice.
+// Shares one engine between all tabs of a browser, with leader election. The tab that holds a lock runs the engine. The
+// other tabs call it and receive its events over a BroadcastChannel. When the leader is closed or frozen, another tab
+// takes over. Unanswered calls are then repeated there, which is safe because they are idempotent.
 import { ParleyError } from './errors.js';
 import { locks } from './storage/locks.js';
 
 /**
  * @typedef {import('./engine.js').Engine} Engine
  * @typedef {{method: string, args: any[], done: (value: any) => void, fail: (error: Error) => void}} Call
- * What client.js gives. begin: everything as it is now. take: what is new. broken: start again.
  * @typedef {{start: (emit: import('./internal.js').Emit, broken: (error: Error) => void) => Promise<Engine>,
  *   begin: (snapshot: import('./internal.js').Snapshot) => void, take: import('./internal.js').Emit}} Owner
+ *   Callbacks from client.js. `start` creates an engine, which calls `broken` when it must be replaced. `begin`
+ *   receives a full snapshot, and `take` receives each event.
  */
 
-const TICK_MS = 1000; // a tab that somebody looks at keeps the engine awake: browsers slow down timers of the others
+const TICK_MS = 1000; // visible tabs drive the engine's timers, which browsers throttle in hidden tabs
 const PAUSE_MS = 100;
 const pause = (ms = PAUSE_MS) => new Promise((done) => setTimeout(done, ms));
-const ASLEEP_MS = 6000; // without a word from the engine's tab so long, this one takes over
-// While an engine moves there are two for a moment. What the other one tells is on the device already, so it comes only once; all else is
-// in the next snapshot.
+const ASLEEP_MS = 6000; // a tab takes over if the leader is silent for this long
+// Two engines overlap briefly during a handover. The other engine has already persisted these events and they will not
+// be repeated, so they must be passed on. The next snapshot covers all other events.
 const TAKEN = new Set(['message', 'changed']);
 
-/** The engine of a program, or of the only tab. */
+/** Runs an engine that is not shared, as in Node. */
 export class Alone {
   #owner;
   /** @type {Engine | null} */
   #engine = null;
   #isOver = false;
-  #waiting = 0; // calls
+  #waiting = 0; // calls waiting for an engine
   /** @type {() => void} */
   #begun = () => {};
-  /** @type {Promise<void>} there is an engine, the first or the next one after one whose rows took no more, or there will be none */
+  /**
+   * Resolves when an engine has started (initially or after a storage failure), or when none will.
+   * @type {Promise<void>}
+   */
   #ready = new Promise((done) => (this.#begun = done));
 
   /** @param {Owner} owner */
@@ -60,8 +64,12 @@ export class Alone {
     await engine?.close().catch(() => {});
     await this.#start();
   }
-  // What an engine leaves without an answer at its end is done by the next one: it does nothing twice.
-  /** @param {string} method @param {any[]} args @returns {Promise<any>} */
+  /**
+   * Calls an engine method. If the engine is replaced during the call, the call is repeated on the new one.
+   * @param {string} method
+   * @param {any[]} args
+   * @returns {Promise<any>}
+   */
   async call(method, args) {
     const engine = this.#engine;
     try {
@@ -75,7 +83,10 @@ export class Alone {
     if (!this.#engine) throw new ParleyError({ name: 'closed', message: 'the client is closed' });
     return this.call(method, args);
   }
-  /** What was called before is done first. @param {boolean} isErased */
+  /**
+   * Stops the engine after the calls that are already waiting.
+   * @param {boolean} isErased
+   */
   async stop(isErased) {
     if (this.#waiting > 0) await this.#ready;
     this.#isOver = true;
@@ -92,11 +103,11 @@ export class Shared {
   #channel;
   /** @type {Engine | null} */
   #engine = null;
-  /** @type {Map<number, Call>} without an answer */
+  /** @type {Map<number, Call>} Calls that have no result yet. */
   #calls = new Map();
   #lastCall = 0;
   #heard = 0;
-  #asking = new AbortController(); // for the lock
+  #asking = new AbortController(); // aborts the pending lock request
   #isStealing = false;
   #release = () => {};
   #leave = () => {};
@@ -105,17 +116,24 @@ export class Shared {
   /** @type {ReturnType<typeof setInterval> | undefined} */
   #ticker;
   #isOver = false;
-  /** @type {Promise<void>} this tab knows what the engine has */
+  /** @type {Promise<void>} Resolves when this tab has received its first snapshot. */
   #ready = Promise.resolve();
-  #isAlone = false; // where the browser forbids a site to keep anything there are no locks: each tab has an engine of its own
+  #isAlone = false; // If the browser blocks storage, there are no locks, and each tab runs its own engine.
   /** @type {(value?: void) => void} */
   #arrive = () => {};
-  /** @type {Promise<void>} this tab has a lock by which others notice its end */
+  /**
+   * Resolves when this tab holds its own lock, which lets the leader detect when the tab closes.
+   * @type {Promise<void>}
+   */
   #isHere = new Promise((done) => (this.#arrive = done));
-  /** @type {Set<string>} tabs whose end is waited for */
+  /** @type {Set<string>} The other tabs that this leader monitors. */
   #others = new Set();
 
-  /** @param {Owner} owner @param {string} name the same in all tabs that share @param {string} tab */
+  /**
+   * @param {Owner} owner
+   * @param {string} name The name of the channel and lock, the same in all tabs that share an engine.
+   * @param {string} tab
+   */
   constructor(owner, name, tab) {
     this.#owner = owner;
     this.#name = name;
@@ -126,8 +144,9 @@ export class Shared {
   start() {
     const begun = new Promise((/** @type {(value: void) => void} */ done) => (this.#begun = done));
     this.#ready = begun;
-    this.#channel.onmessage = ({ data }) => this.#receive(data); // until now the last client of this page may still be closing
-    const stays = new Promise((/** @type {(value: void) => void} */ done) => (this.#leave = done)); // or until the tab ends
+    // Not set earlier, because the page's previous client may still have been closing.
+    this.#channel.onmessage = ({ data }) => this.#receive(data);
+    const stays = new Promise((/** @type {(value: void) => void} */ done) => (this.#leave = done));
     const stay = () => (this.#arrive(), stays);
     locks.request(`${this.#name} ${this.#tab}`, {}, stay).catch(() => (this.#isAlone = true));
     this.#heard = performance.now();
@@ -137,7 +156,7 @@ export class Shared {
     return begun;
   }
 
-  // Who hears it gives the snapshot, and waits for the end of this tab.
+  // Announces this tab. The leader responds with a snapshot and starts monitoring the tab.
   async #greet() {
     await this.#isHere;
     if (!this.#isOver) this.#channel.postMessage({ hello: this.#tab });
@@ -154,8 +173,8 @@ export class Shared {
   }
 
   /**
-   * What was written is sent first; until then the engine works for the other tabs, too.
-   * @param {boolean} isErased all tabs end: none of them is to take over
+   * Sends pending mutations, then stops. Until then the engine keeps serving the other tabs.
+   * @param {boolean} isErased All tabs are stopping, so none of them must take over.
    */
   async stop(isErased) {
     if (!isErased && this.#calls.size > 0) await Promise.race([this.#ready, pause(ASLEEP_MS)]);
@@ -174,12 +193,12 @@ export class Shared {
     for (const { fail } of this.#calls.values())
       fail(new ParleyError({ name: 'closed', message: 'the client was closed' }));
     this.#calls.clear();
-    this.#begun(); // who still waits for the beginning
+    this.#begun(); // release callers that still wait for start()
   }
 
-  // ---- which tab has the engine ----
+  // ---- leader election ----
 
-  // Wait for the lock, have the engine while it is held, and wait again.
+  // Waits for the lock, runs the engine while holding it, and repeats.
   async #compete() {
     while (!this.#isOver) {
       const options = this.#isStealing ? { steal: true } : { signal: this.#asking.signal };
@@ -188,13 +207,16 @@ export class Shared {
         const lead = () => this.#lead();
         await (this.#isAlone ? lead() : locks.request(this.#name, options, lead));
       } catch {
-        await this.#unseat(); // another tab took over while this one slept, or this one is about to
+        await this.#unseat(); // another tab stole the lock, or this tab is about to steal it
         await pause();
       }
     }
   }
 
-  /** Holds the lock until the returned promise ends. @returns {Promise<void>} */
+  /**
+   * Runs the engine. The lock is held until the returned promise settles.
+   * @returns {Promise<void>}
+   */
   async #lead() {
     if (this.#isOver) return;
     const held = new Promise((/** @type {(value: void) => void} */ done) => (this.#release = done));
@@ -237,7 +259,7 @@ export class Shared {
     this.#asking = new AbortController();
   }
 
-  // ---- between tabs ----
+  // ---- messages between tabs ----
 
   /** @param {number} n */
   async #send(n) {
@@ -273,8 +295,11 @@ export class Shared {
     for (const n of this.#calls.keys()) this.#send(n);
   }
 
-  // What other tabs want of the engine here.
-  /** @param {Engine} engine @param {any} message */
+  /**
+   * Handles a message from another tab while this tab is the leader.
+   * @param {Engine} engine
+   * @param {any} message
+   */
   async #serve(engine, { leader, hello, bye, tick, call, tab, method, args }) {
     if (leader) return engine.check();
     if (bye) return engine.screen(bye, null);
@@ -291,7 +316,10 @@ export class Shared {
     if (this.#engine === engine) this.#channel.postMessage({ to: tab, n: call, result });
   }
 
-  /** When a tab is gone, what it showed does not count any more. @param {string} tab */
+  /**
+   * Waits until a tab closes, then removes its open chats and watched users.
+   * @param {string} tab
+   */
   async #await(tab) {
     if (this.#others.has(tab)) return;
     this.#others.add(tab);

@@ -1,5 +1,5 @@
-// Rows in a file of Node: one line of JSON for each write. All of them are in memory as well, at about 2 KB for each
-// message. A line that a crash cut off never counted, and is dropped at the next start.
+// File storage for Node: an append-only log with one line of JSON per write. All rows are also held in memory, at about
+// 2 KB per message. A line truncated by a crash was never confirmed, and is dropped on the next start.
 import { open, readFile, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { MemoryRows } from './memory.js';
@@ -7,20 +7,20 @@ import { claim } from './pid_file.js';
 
 /** @typedef {import('../internal.js').Batch} Batch */
 
-const WASTE_BYTES = 4 * 1024 * 1024; // the file is written anew when it has so much more than twice what counts
+const WASTE_BYTES = 4 * 1024 * 1024; // the file is compacted when it exceeds twice its last compacted size by this much
 const PIECE_ROWS = 1000;
 
 export class FileRows extends MemoryRows {
   #path;
   /** @type {import('node:fs/promises').FileHandle | null} */
   #file = null;
-  #bytes = 0; // of the file
-  #needed = 0; // of the file when it was last written anew
+  #bytes = 0; // current file size
+  #needed = 0; // file size after the last compaction
   /** @type {{line: string, done: () => void, fail: (error: unknown) => void}[]} */
   #queue = [];
   /** @type {Promise<void> | null} */
   #writing = null;
-  /** @type {() => Promise<void>} give the file to other processes */
+  /** @type {() => Promise<void>} Releases the file lock. */
   #release;
 
   /** @param {string} path @param {() => Promise<void>} release */
@@ -30,7 +30,10 @@ export class FileRows extends MemoryRows {
     this.#release = release;
   }
 
-  /** @param {string} path @param {number} [ms] how long to wait for another process that has the file */
+  /**
+   * @param {string} path
+   * @param {number} [ms] How long to wait for another process to release the file.
+   */
   static async open(path, ms) {
     const rows = new FileRows(path, await claim(path, ms));
     try {
@@ -67,7 +70,7 @@ export class FileRows extends MemoryRows {
     });
   }
 
-  // Whatever came while the last write was on its way to the disk goes there as one.
+  // Group commit: all writes queued during the previous sync are written together.
   async #drain() {
     while (this.#queue.length > 0) {
       const all = this.#queue.splice(0);
@@ -79,14 +82,15 @@ export class FileRows extends MemoryRows {
         for (const { done } of all) done();
         if (this.#bytes > 2 * this.#needed + WASTE_BYTES) await this.#rewrite();
       } catch (error) {
-        await this.#file?.truncate(this.#bytes).catch(() => {}); // half a line would spoil the next one
+        await this.#file?.truncate(this.#bytes).catch(() => {}); // a partial line would corrupt the next one
         for (const { fail } of all) fail(error);
       }
     }
     this.#writing = null;
   }
 
-  // A new file beside the old one takes its place. What is queued meanwhile is in both, which changes nothing.
+  // Compacts the log by writing a new file and renaming it over the old one. Writes queued in the meantime may be
+  // stored twice, which is harmless.
   async #rewrite() {
     const beside = `${this.#path}.new`;
     await rm(beside, { force: true });
@@ -109,7 +113,7 @@ export class FileRows extends MemoryRows {
 
   async close() {
     const release = this.#release;
-    this.#release = async () => {}; // from then on it may be another's
+    this.#release = async () => {}; // release only once; another process may take the lock afterwards
     try {
       await this.#writing;
       await this.#file?.close();
@@ -133,7 +137,7 @@ function readLine(line, path) {
     const batch = JSON.parse(line);
     if (Object.keys(batch).every((part) => part === 'clear' || part === 'put')) return batch;
   } catch {
-    // the same
+    // Reported below.
   }
-  throw new Error(`${path} is damaged, or no file of this library`);
+  throw new Error(`${path} is corrupt or was not written by this library`);
 }

@@ -1,7 +1,7 @@
-// Rows in a browser's IndexedDB: one object store, the keys as they are.
+// IndexedDB storage for browsers, with all rows in one object store.
 //
-// Only one tab at a time writes (tabs.js). A tab that the browser had frozen may wake up and not know that another one has
-// taken over: each opening leaves its mark, and a write by anybody else fails.
+// Only one tab writes at a time (tabs.js). A frozen tab may resume without knowing that another tab has taken over.
+// Each open therefore stores a fencing token, and a write with any other token fails.
 
 /** @typedef {import('../internal.js').Rows} Rows */
 
@@ -26,10 +26,13 @@ export class IndexedRows {
     this.#db = db;
     this.#name = name;
     this.#mark = mark;
-    db.onversionchange = () => db.close(); // somebody erases it
+    db.onversionchange = () => db.close(); // another tab is deleting the database
   }
 
-  /** @param {string} name @param {string} mark another one at each opening */
+  /**
+   * @param {string} name
+   * @param {string} mark The fencing token, unique for each open.
+   */
   static async open(name, mark) {
     const request = indexedDB.open(name, 1);
     request.onupgradeneeded = () => request.result.createObjectStore(STORE);
@@ -55,7 +58,7 @@ export class IndexedRows {
   write({ clear = [], put = [] }) {
     const transaction = this.#db.transaction(STORE, 'readwrite');
     const store = transaction.objectStore(STORE);
-    let problem = new Error('the browser refused to store it');
+    let problem = new Error('the browser aborted the IndexedDB write');
     store.get(WRITER).onsuccess = ({ target }) => {
       if (/** @type {IDBRequest} */ (target).result !== this.#mark) {
         problem = Object.assign(new Error('another tab has taken over'), { name: 'replaced' });

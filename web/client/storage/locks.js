@@ -1,16 +1,17 @@
-// Locks that the tabs of a browser share: those of the browser, or databases where it gives a page none, as on a plain http
-// address.
+// Locks shared by the tabs of a browser. Uses the Web Locks API, or an IndexedDB fallback where that is unavailable, as
+// on plain HTTP.
 //
-// A lock is an empty database, and the tab that has created it has the lock until it closes it. A database can only be deleted
-// when no tab has it open, and the browser closes those of a tab that ends or crashes. So whoever wants the lock asks the
-// browser to delete the database, which may take days, and then tries to create it before others do.
+// In the fallback, a lock is an empty database, held by the tab that created it until that tab closes it. A database
+// can be deleted only when no tab has it open, and the browser closes the databases of a tab that exits or crashes. To
+// acquire the lock, a tab requests the deletion, which may block for days, and then races the other tabs to create the
+// database.
 import { answer } from './indexeddb.js';
 
 const PREFIX = 'lock ';
 
-/** @typedef {{signal?: AbortSignal, steal?: boolean}} Options as of navigator.locks */
+/** @typedef {{signal?: AbortSignal, steal?: boolean}} Options The same as for navigator.locks. */
 
-/** Delete what tabs have left that ended without a word; those in use when their tab ends. */
+/** Deletes the lock databases left by tabs that crashed. Those still in use are deleted when their tab closes them. */
 async function sweep() {
   for (const { name } of await indexedDB.databases()) if (name?.startsWith(PREFIX)) indexedDB.deleteDatabase(name);
 }
@@ -19,15 +20,18 @@ class Databases {
   #isSwept = false;
 
   /**
-   * Who steals does not wait, and the one who had the lock does not hear of it: storage/indexeddb.js takes nothing of that one.
-   * @param {string} name @param {Options} options @param {() => Promise<void>} hold has the lock until its promise ends
+   * Acquires a lock. With `steal`, it does not wait, and the previous holder is not notified; the fencing token in
+   * storage/indexeddb.js rejects that holder's writes.
+   * @param {string} name
+   * @param {Options} options
+   * @param {() => Promise<void>} hold The lock is held until the returned promise settles.
    */
   async request(name, { signal, steal }, hold) {
     if (steal) return hold();
     if (!this.#isSwept) sweep().catch(() => {});
     this.#isSwept = true;
     const aborted = new Promise((_, fail) => signal?.addEventListener('abort', () => fail(signal.reason)));
-    aborted.catch(() => {}); // who has the lock keeps it
+    aborted.catch(() => {}); // aborting has no effect once the lock is held
     const file = PREFIX + name;
     for (;;) {
       await Promise.race([answer(indexedDB.deleteDatabase(file)), aborted]);
@@ -39,7 +43,7 @@ class Databases {
         opened.then(
           (late) => late.close(),
           () => {},
-        ); // another tab may hold up the browser for long
+        );
         throw reason;
       });
       try {

@@ -1,4 +1,4 @@
-// Rows in memory: for tests, and where a browser keeps nothing. storage/file.js adds a file.
+// In-memory storage, used when there is no persistent storage and in tests. storage/file.js extends it with a file.
 
 /** @typedef {import('../internal.js').Rows} Rows */
 
@@ -6,9 +6,9 @@
 export class MemoryRows {
   /** @type {Map<string, any>} */
   values = new Map();
-  /** @type {string[]} sorted */
+  /** @type {string[]} Sorted. */
   #keys = [];
-  /** @type {string[]} not among #keys yet */
+  /** @type {string[]} New keys that have not been merged into #keys yet. */
   #fresh = [];
 
   /** @param {string[]} keys @returns {Promise<any[]>} */
@@ -71,7 +71,10 @@ export class MemoryRows {
     this.#fresh = [];
   }
 
-  /** How many keys are lower. @param {string} key */
+  /**
+   * Returns the number of keys that sort before this one.
+   * @param {string} key
+   */
   #place(key) {
     let low = 0;
     let high = this.#keys.length;

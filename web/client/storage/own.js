@@ -1,5 +1,5 @@
-// Rows that the application keeps itself (`storage` in index.d.ts). What is asked of it is done one after the other, so it need not know
-// of order; nor of users, nor of tabs: a tab that slept while another one took over writes no more.
+// Adapter for a custom storage (the `storage` option). It serializes all calls, checks that the storage belongs to the
+// user, and rejects writes from a tab that another tab has replaced. The custom storage needs none of this logic.
 
 /**
  * @typedef {import('../internal.js').Rows} Rows
@@ -9,7 +9,7 @@
 
 const OWNER = 'k/user';
 const WRITER = 'writer';
-const ALL = /** @type {[string, string]} */ (['', '~']); // keys are of ASCII
+const ALL = /** @type {[string, string]} */ (['', '~']); // covers all keys, which are ASCII
 
 /** @implements {Rows} */
 export class OwnRows {
@@ -26,11 +26,15 @@ export class OwnRows {
     this.#mark = mark;
   }
 
-  /** @param {Open} open @param {string} user @param {string} [mark] another one at each opening, where tabs share it */
+  /**
+   * @param {Open} open
+   * @param {string} user
+   * @param {string} [mark] A fencing token, unique for each open. Needed if tabs share the storage.
+   */
   static async open(open, user, mark = '') {
     const storage = await open();
     for (const method of /** @type {const} */ (['get', 'range', 'write', 'close'])) {
-      if (typeof storage?.[method] !== 'function') throw new TypeError(`storage: it has no method ${method}`);
+      if (typeof storage?.[method] !== 'function') throw new TypeError(`storage: the method ${method} is missing`);
     }
     const rows = new OwnRows(open, storage, mark);
     const [owner = user] = await rows.get([OWNER]);
@@ -43,7 +47,7 @@ export class OwnRows {
         ],
       });
     else await rows.close();
-    if (owner !== user) throw new Error(`this storage belongs to ${owner}: each user needs one of their own`);
+    if (owner !== user) throw new Error(`this storage belongs to ${owner}; use a separate storage for each user`);
     return rows;
   }
 
@@ -56,7 +60,8 @@ export class OwnRows {
 
   /** @param {string[]} keys @returns {Promise<any[]>} */
   get(keys) {
-    return this.#next(async () => (await this.#storage.get(keys)).map((value) => value ?? undefined)); // of JSON some make null
+    // JSON-based stores may return null
+    return this.#next(async () => (await this.#storage.get(keys)).map((value) => value ?? undefined));
   }
   /** @param {string} from @param {string} to @param {number} [limit] */
   range(from, to, limit) {
@@ -70,7 +75,8 @@ export class OwnRows {
       const rows = [...new Map(put)];
       const gone = rows
         .filter(([, value]) => value === undefined)
-        .map(([key]) => /** @type {[string, string]} */ ([key, `${key} `])); // no key has a space
+        // The range covers only this key, because keys contain no spaces.
+        .map(([key]) => /** @type {[string, string]} */ ([key, `${key} `]));
       const batch = { clear: [...clear, ...gone], put: rows.filter(([, value]) => value !== undefined) };
       if (batch.clear.length + batch.put.length > 0) await this.#storage.write(batch);
     });
@@ -79,7 +85,7 @@ export class OwnRows {
     return this.#next(async () => void (await this.#storage.close()));
   }
 
-  /** After close(). */
+  /** Deletes all rows. Call it after close(). */
   async erase() {
     const storage = await this.#open();
     await storage.write({ clear: [ALL], put: [] });

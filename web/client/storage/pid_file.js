@@ -1,21 +1,24 @@
-// One process at a time for a file in Node: FILE.lock names the one that has it. Node has no locks that end with their process, so
-// whoever finds one looks whether its owner still lives: by its number, or, if that means nothing here (another host, another
-// container), by its heartbeat.
+// A lock file that gives one Node process at a time access to a file. FILE.lock names the owner. Node has no locks that
+// are released when a process exits, so a contender checks whether the owner is still alive: by its PID, or by its
+// heartbeat if it runs on another host or in another container.
 import { readFile, readlink, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { hostname, uptime } from 'node:os';
 
-const WAIT_MS = 10000; // for a program that is about to end
+const WAIT_MS = 10000; // time for the current owner to exit
 const LOOK_MS = 50;
-const BEAT_MS = 2000; // the owner says that it lives
-const SILENT_MS = 9000; // then it does not
-const BLANK_MAX = 20; // so often a lock may have no name yet
+const BEAT_MS = 2000; // interval at which the owner touches the lock file
+const SILENT_MS = 9000; // without a heartbeat for this long, the owner counts as dead
+const BLANK_MAX = 20; // a lock file that names no owner in this many checks is stale
 
-// Where process numbers mean the same.
+// Identifies the host and PID namespace in which process IDs are comparable.
 const place = async () => `${hostname()} ${await readlink('/proc/self/ns/pid').catch(() => '')}`;
 
-// When a process began, in clock ticks; where there is no /proc the machine, in minutes. It tells a process from a later one with the
-// same number.
-/** @param {number} pid @returns {Promise<number>} NaN: there is none */
+/**
+ * Returns the start time of a process, to detect PID reuse. The unit is clock ticks. Without /proc, it returns the boot
+ * time of the machine in minutes instead.
+ * @param {number} pid
+ * @returns {Promise<number>} NaN if the process does not exist.
+ */
 async function beginOf(pid) {
   try {
     process.kill(pid, 0);
@@ -27,7 +30,11 @@ async function beginOf(pid) {
   return Number(fields[19] ?? Math.round((Date.now() / 1000 - uptime()) / 60)); // field 22 of proc(5): starttime
 }
 
-/** @param {string} lock @returns {() => Promise<void>} gives it back */
+/**
+ * Starts the heartbeat.
+ * @param {string} lock
+ * @returns {() => Promise<void>} A function that releases the lock.
+ */
 function hold(lock) {
   const timer = setInterval(() => utimes(lock, new Date(), new Date()).catch(() => {}), BEAT_MS);
   timer.unref();
@@ -38,9 +45,11 @@ function hold(lock) {
 }
 
 /**
- * Wait until no other process has the file, and have it.
- * @param {string} path @param {number} [ms] at most @param {number} [silentMs] so long without a heartbeat, the owner has ended
- * @returns {Promise<() => Promise<void>>} gives it back
+ * Waits until no other process uses the file, then locks it.
+ * @param {string} path
+ * @param {number} [ms] The maximum time to wait.
+ * @param {number} [silentMs] The time without a heartbeat after which the owner counts as dead.
+ * @returns {Promise<() => Promise<void>>} A function that releases the lock.
  */
 export async function claim(path, ms = WAIT_MS, silentMs = SILENT_MS) {
   const lock = `${path}.lock`;
@@ -64,7 +73,7 @@ export async function claim(path, ms = WAIT_MS, silentMs = SILENT_MS) {
     if (isGone) await rm(lock, { force: true });
     else if (Date.now() > end)
       throw new Error(
-        `${path} is used by process ${pid}${there === here ? '' : ` of ${there}`}: each program needs a file of its own`,
+        `${path} is used by process ${pid}${there === here ? '' : ` of ${there}`}: use a separate file for each program`,
       );
   }
 }

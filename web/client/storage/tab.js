@@ -1,7 +1,12 @@
-// Where a browser gives no locks, as on a plain http address, a tab used to keep what it had not sent yet in its own storage. The
-// first page that a new server gives it sends that.
+// Migrates a legacy outbox. On pages without Web Locks, such as plain HTTP, earlier clients stored each tab's unsent
+// mutations in sessionStorage.
 
-/** @param {string} name @param {(item: import('../internal.js').OutboxItem) => Promise<unknown>} write has it in the outbox at once, and once */
+/**
+ * Sends the mutations left in sessionStorage, and removes each one when it has a result.
+ * @param {string} name
+ * @param {(item: import('../internal.js').OutboxItem) => Promise<unknown>} write Adds an item to the outbox. It
+ *   must be idempotent.
+ */
 export async function writeLeft(name, write) {
   try {
     /** @type {[string, any][]} */
@@ -20,6 +25,6 @@ export async function writeLeft(name, write) {
       ),
     );
   } catch {
-    return; // the browser forbids the site to keep anything
+    return; // the browser blocks storage for this site
   }
 }

@@ -1,16 +1,24 @@
-// Where no proxy spreads the clients (docs/run.md), the server says at each connect which edge is the best. If the one that is asked is
-// away, those that it named last are tried in turn.
+// Edge discovery for clusters without a load balancer (docs/operations/clustering.md). Before each connect, the client
+// asks the server for the best edge. If that server is down, the edges from its last response are tried in turn.
 import { addressOf } from '../address.js';
 
 /** @typedef {import('../internal.js').OpenWire} OpenWire */
 
 const ANSWER_MS = 3000;
 
-/** @param {OpenWire} open @param {string} region @param {(url: string, options: {signal: AbortSignal}) => Promise<Response>} [ask] @returns {OpenWire} */
+/**
+ * @param {OpenWire} open
+ * @param {string} region
+ * @param {(url: string, options: {signal: AbortSignal}) => Promise<Response>} [ask]
+ * @returns {OpenWire}
+ */
 export function withEdges(open, region, ask = (...args) => fetch(...args)) {
   /** @type {string[]} */
   let known = [];
-  /** Those that brought nothing the last time: the server may not know that they cannot be reached from here. @type {Set<string>} */
+  /**
+   * Edges that sent nothing on the last attempt. The server may not know that this client cannot reach them.
+   * @type {Set<string>}
+   */
   const silent = new Set();
   const edgeFor = async (/** @type {string} */ url) => {
     const server = new URL('connect', url.replace(/^ws/, 'http'));
@@ -20,9 +28,9 @@ export function withEdges(open, region, ask = (...args) => fetch(...args)) {
       const { edges = [] } = await answer.json();
       known = edges.map((/** @type {{url: string}} */ edge) => (edge.url === '/' ? url : addressOf(edge.url)));
     } catch {
-      known.push(...known.splice(0, 1)); // the next one
+      known.push(...known.splice(0, 1)); // rotate to the next edge
     }
-    if (known.every((edge) => silent.has(edge))) silent.clear(); // none is better than another
+    if (known.every((edge) => silent.has(edge))) silent.clear(); // all have failed: start over
     return known.find((edge) => !silent.has(edge)) ?? known[0] ?? url;
   };
   return (url, events) => {
@@ -40,9 +48,9 @@ export function withEdges(open, region, ask = (...args) => fetch(...args)) {
     };
     edgeFor(url)
       .then(begin)
-      .catch((error) => isOver || events.closed(1006, error.message)); // as ws:// from a page with https
+      .catch((error) => isOver || events.closed(1006, error.message)); // for example, ws:// from an HTTPS page
     return {
-      send: (text) => wire?.send(text), // after `opened`
+      send: (text) => wire?.send(text), // only called after `opened`
       close() {
         isOver = true;
         wire?.close();

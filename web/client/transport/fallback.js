@@ -1,23 +1,25 @@
-// WebSockets first. Some networks let none through: after two that brought nothing the next way is by polls. But so is the way after
-// a server that was away for a moment. Therefore a WebSocket is tried beside the polls. When it brings something, it takes their
-// place: its owner is told `opened` once more, says hello by it, and has lost nothing.
+// Falls back from WebSocket to long polling, for networks that block WebSockets.
+//
+// After two WebSockets in a row deliver no data, the next connection uses long polling. A short server outage has the
+// same effect, so WebSockets are probed in the background while polling. When a probe receives data, it replaces the
+// polling transport: the owner gets a second `opened` event and sends `hello` again, and nothing is lost.
 
 /** @typedef {import('../internal.js').OpenWire} OpenWire */
 /** @typedef {import('../internal.js').Wire} Wire */
 
 const TRIES = 2;
-/** When so many connections in a row have brought nothing, both ways were tried. */
+/** After this many consecutive failed connections, both transports have been tried. */
 export const ALL_WAYS = TRIES + 1;
-const SLOW_MS = 5000; // one that hangs so long counts twice
-const TRIAL_MS = 10000; // beside the polls, one is given up after so long
-const AGAIN_MS = 2000; // pause before the first trial; it doubles …
-const AGAIN_MAX_MS = 30 * 60000; // … up to this
+const SLOW_MS = 5000; // a WebSocket that hangs this long counts as two failures
+const TRIAL_MS = 10000; // timeout of a WebSocket probe
+const AGAIN_MS = 2000; // delay before the first probe; doubles after each failure
+const AGAIN_MAX_MS = 30 * 60000;
 
 /** @param {OpenWire} openSocket @param {OpenWire} openPoll @returns {OpenWire} */
 export function withFallback(openSocket, openPoll) {
-  let silent = 0; // WebSockets in a row that brought nothing
+  let silent = 0; // consecutive WebSockets that delivered no data
   let pause = AGAIN_MS;
-  let tryAt = 0; // the next trial: it also comes when polls break off again and again
+  let tryAt = 0; // time of the next probe; it persists across polling reconnects
   return (url, events) => {
     let polls = silent >= TRIES;
     let begin = performance.now();
@@ -37,7 +39,7 @@ export function withFallback(openSocket, openPoll) {
       isOver = true;
       endTrial();
       if (polls)
-        silent = isHeard ? silent : Math.min(silent, TRIES - 1); // if nothing gets through, both take turns
+        silent = isHeard ? silent : Math.min(silent, TRIES - 1); // if both transports fail, they alternate
       else silent = isHeard ? 0 : silent + (performance.now() - begin > SLOW_MS ? TRIES : 1);
       if (!polls && isHeard) pause = AGAIN_MS;
       if (!polls) tryAt = performance.now() + pause;
@@ -62,7 +64,8 @@ export function withFallback(openSocket, openPoll) {
       timer = setTimeout(tryLater, TRIAL_MS);
       tryAt = performance.now() + pause;
       const socket = openSocket(url, {
-        opened: () => socket.send('{"type":"ping"}'), // the answer is that a hello comes first: it got through
+        // Any response, even the expected `hello_first` error, shows that WebSockets work.
+        opened: () => socket.send('{"type":"ping"}'),
         text: (frames) => (socket === wire ? text(frames) : takeOver(socket)),
         closed: (code, reason) => (socket === wire ? closed(code, reason) : tryLater()),
       });

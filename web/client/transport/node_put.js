@@ -1,4 +1,4 @@
-// Sends a file by PUT, in Node: piece by piece, as fast as the connection takes them.
+// Uploads a file with PUT in Node. The file is streamed in chunks, with backpressure.
 import { request as plain } from 'node:http';
 import { request as secure } from 'node:https';
 import { pipeline } from 'node:stream/promises';
@@ -19,7 +19,7 @@ export const put = (url, file, { headers: given, signal, onSent }) =>
   new Promise((done, fail) => {
     const size = file instanceof Uint8Array ? file.byteLength : file.size;
     const headers = { ...given, 'Content-Length': size };
-    let isAnswered = false; // an answer may come before all is sent, and the server hangs up then
+    let isAnswered = false; // the server may respond early and close the connection
     const lose = (/** @type {unknown} */ error) => isAnswered || fail(error);
     const request = (url.startsWith('https:') ? secure : plain)(
       url,

@@ -1,12 +1,12 @@
-// A WebSocket client (RFC 6455) for Node 18 and 20, which have none built in: text messages over ws:// and wss://, with the
-// names of browsers.
+// A minimal WebSocket client (RFC 6455) for Node 18 and 20, which have none built in. It supports text messages over
+// ws:// and wss://, with the interface of the browser's WebSocket.
 import { createHash, randomBytes } from 'node:crypto';
 import { request as plain } from 'node:http';
 import { request as secure } from 'node:https';
 
 const OP = { more: 0, text: 1, binary: 2, close: 8, ping: 9, pong: 10 };
-const MESSAGE_MAX = 16 * 1024 * 1024; // what a server may send at once
-const CLOSE_MS = 2000; // for the server's answer to a close
+const MESSAGE_MAX = 16 * 1024 * 1024; // maximum size of an incoming message
+const CLOSE_MS = 2000; // timeout of the closing handshake
 
 /** @param {string} key */
 const acceptOf = (key) => createHash('sha1').update(`${key}258EAFA5-E914-47DA-95CA-C5AB0DC85B11`).digest('base64');
@@ -21,7 +21,7 @@ export class NodeWebSocket {
   #input = Buffer.alloc(0);
   /** @type {Buffer[]} */
   #pieces = [];
-  #size = 0; // of the pieces
+  #size = 0; // total bytes in #pieces
   #isClosing = false;
   #isOver = false;
 
@@ -40,7 +40,7 @@ export class NodeWebSocket {
       .on('upgrade', (response, socket, first) => this.#opened(response, socket, first, acceptOf(key)))
       .on('response', (response) => {
         response.resume();
-        this.#over(1006, `the server answered ${response.statusCode}`);
+        this.#over(1006, `the server responded with HTTP ${response.statusCode}`);
       })
       .on('error', (error) => this.#over(1006, error.message))
       .end();
@@ -64,8 +64,10 @@ export class NodeWebSocket {
   }
 
   /**
-   * @param {import('node:http').IncomingMessage} response @param {import('node:stream').Duplex} socket
-   * @param {Buffer} first @param {string} accept
+   * @param {import('node:http').IncomingMessage} response
+   * @param {import('node:stream').Duplex} socket
+   * @param {Buffer} first
+   * @param {string} accept
    */
   #opened(response, socket, first, accept) {
     this.#socket = socket;
@@ -82,13 +84,16 @@ export class NodeWebSocket {
     if (this.#isOver) return;
     this.#isOver = true;
     if (this.#isClosing)
-      this.#socket?.end(); // after the last word
+      this.#socket?.end(); // flush the close frame first
     else this.#socket?.destroy();
     this.onclose?.({ code, reason });
   }
 
-  // A client masks what it sends, a server does not.
-  /** @param {number} opcode @param {Buffer} payload */
+  /**
+   * Sends one frame. Frames from a client must be masked.
+   * @param {number} opcode
+   * @param {Buffer} payload
+   */
   #write(opcode, payload) {
     const size = payload.length;
     const head = Buffer.alloc(size < 126 ? 2 : size < 65536 ? 4 : 10);
@@ -112,7 +117,7 @@ export class NodeWebSocket {
       const at = short < 126 ? 2 : short === 126 ? 4 : 10;
       if (input.length < at) return;
       const size = at === 2 ? short : at === 4 ? input.readUInt16BE(2) : input.readUIntBE(4, 6);
-      if (size + this.#size > MESSAGE_MAX) return this.#over(1009, 'the server sent too much at once');
+      if (size + this.#size > MESSAGE_MAX) return this.#over(1009, 'the server sent a message that is too large');
       if (input.length < at + size) return;
       this.#input = input.subarray(at + size);
       this.#frame(input[0] & 15, input[0] >= 128, input.subarray(at, at + size));

@@ -1,23 +1,28 @@
-// The way to a server where no WebSocket gets through: one HTTP request after the other, each with what there is to send, and
-// answered when there is something to tell.
+// HTTP long polling transport, for networks that block WebSockets. Each request carries the queued frames, and the
+// server responds when it has something to deliver.
 //
-// The session's `hello` goes with every request. Its cursor covers what the device has stored, because the server forgets
-// what it covers: so after an answer with entries the next request waits for the session's `ack`. Not if the session waits for
-// an answer: a listener may do so before it lets the `ack` go. Then `last` says which entries are here, so that they do not come again.
-// An edge of an earlier release begins a session and sends them, which the session knows.
+// Every request includes the session's `hello`. Its cursor may cover only what the device has persisted, because the
+// server discards everything up to it. After a response with entries, the next request therefore waits for the
+// session's `ack`.
+//
+// The exception is when the session is waiting for a response, because a listener may await that before it allows the
+// `ack`. The field `last` then tells the server which entries have arrived, so that it does not resend them. An older
+// edge starts a new session and resends them anyway; the session ignores the duplicates.
 
-const ARRIVED_MS = 300; // a request that waits is overtaken by the next one only when it has surely arrived
-const AGAIN_MS = 100; // between requests that may bring the same entries again
-// Each request goes to another edge, where it begins a session. Its answer waits until there is more to tell (`patient`); an edge of an
-// earlier release answers at once, with nothing but GREETING, and then the pauses grow.
+const ARRIVED_MS = 300; // minimum age of a waiting request before a new one replaces it, so that they arrive in order
+const AGAIN_MS = 100; // delay between requests that may return the same entries again
+// Delays for the case that each request reaches a different edge and starts a new session there. With `patient`, the
+// edge holds the response until it has more to deliver. An older edge responds at once with only GREETING frames, and
+// the delay then grows linearly.
 const ELSEWHERE_MS = 250;
 const EMPTY_MS = 1000;
 const EMPTY_MAX_MS = 5000;
 const GREETING = ['welcome', 'live', 'polled'];
-const CLOSED = { 401: 4300, 409: 4001, 413: 1009 }; // status -> close code of a WebSocket; all others: 4101, back off
+// HTTP status -> WebSocket close code. Any other status maps to 4101 (reconnect with backoff).
+const CLOSED = { 401: 4300, 409: 4001, 413: 1009 };
 
 /**
- * @param {string} url of the WebSocket
+ * @param {string} url The server's WebSocket URL.
  * @param {import('../internal.js').WireEvents} events
  * @param {typeof fetch} [ask]
  * @returns {import('../internal.js').Wire}
@@ -42,15 +47,15 @@ class Poll {
   #last;
   /** @type {string[]} */
   #queue = [];
-  #needsAnswer = false; // something in the queue does
-  /** @type {Set<number>} ids of frames without an answer */
+  #needsAnswer = false; // a queued frame expects a response
+  /** @type {Set<number>} IDs of the frames that have no response yet. */
   #open = new Set();
-  #entry = 0; // the last inbox_seq that came
-  #stored = 0; // the last one that the session has acknowledged
-  /** @type {{at: number, isAsking: boolean} | null} the newest request */
+  #entry = 0; // the last inbox_seq received
+  #stored = 0; // the last inbox_seq that the session acknowledged
+  /** @type {{at: number, isAsking: boolean} | null} The newest HTTP request. */
   #current = null;
-  #welcomes = 0; // answers in a row that began a session
-  #empty = 0; // the same, and said nothing else
+  #welcomes = 0; // consecutive responses that started a new session
+  #empty = 0; // consecutive responses that started a new session and held nothing else
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #timer;
 
@@ -61,7 +66,7 @@ class Poll {
     this.#ask = ask;
   }
 
-  /** @param {string} text one frame */
+  /** @param {string} text One encoded frame. */
   send(text) {
     const frame = JSON.parse(text);
     if (frame.type === 'hello') {
@@ -74,7 +79,8 @@ class Poll {
       this.#stored = frame.inbox_seq;
       this.#hello.cursor.inbox_seq = frame.inbox_seq;
     } else if (frame.type === 'ping' && this.#stored < this.#entry) {
-      return queueMicrotask(() => this.isOver || this.#events.text('{"type":"pong"}')); // it is the listener who takes long
+      // Polling is paused for a slow listener and the server is not at fault, so answer the ping locally.
+      return queueMicrotask(() => this.isOver || this.#events.text('{"type":"pong"}'));
     } else {
       if (frame.type === 'refresh') this.#token = frame.token;
       if (frame.type === 'state') this.#hello.state = frame.state;
@@ -97,16 +103,17 @@ class Poll {
   }
 
   #next() {
-    if (this.#stored < this.#entry && this.#open.size === 0) return; // until the `ack`
+    if (this.#stored < this.#entry && this.#open.size === 0) return; // wait for the `ack`
     const { at, isAsking } = this.#current ?? { at: -Infinity, isAsking: false };
-    if (this.#current && (isAsking || this.#queue.length === 0)) return; // until its answer
+    if (this.#current && (isAsking || this.#queue.length === 0)) return; // wait for the response
     const age = performance.now() - at;
     if (age < ARRIVED_MS) return this.#plan(ARRIVED_MS - age);
     this.#request();
   }
 
   async #request() {
-    // After a `welcome` the session says all again that had no answer: that goes with this request, and the next `welcome` may wait.
+    // After a `welcome`, the session resends all unanswered requests. They are part of this request, so the server may
+    // hold back another `welcome`.
     const patient = this.#welcomes > 0;
     const last = this.#last && { ...this.#last, inbox_seq: this.#entry };
     const hello = { ...this.#hello, attempt: this.#attempt++, last, patient };
@@ -118,17 +125,17 @@ class Poll {
     try {
       const answer = await this.#ask(this.#address, { method: 'POST', headers, body });
       const text = await answer.text();
-      if (this.isOver || (this.#current !== request && answer.status === 409)) return; // the newer one goes on
+      if (this.isOver || (this.#current !== request && answer.status === 409)) return; // superseded by a newer request
       if (this.#current === request) this.#current = null;
       if (answer.ok) this.#take(text, request.at);
       else
         this.#end(
           CLOSED[/** @type {keyof CLOSED} */ (answer.status)] ?? 4101,
           text,
-          text.startsWith('{') ? '' : `the server answered ${answer.status}`,
+          text.startsWith('{') ? '' : `the server responded with HTTP ${answer.status}`,
         );
     } catch (error) {
-      const { cause } = /** @type {{cause?: Error}} */ (error); // Node says there what is wrong
+      const { cause } = /** @type {{cause?: Error}} */ (error); // Node puts the reason in `cause`
       if (this.#current === request || !this.#current) this.#end(1006, '', cause?.message);
     }
   }
@@ -136,17 +143,22 @@ class Poll {
   /** @param {number} code @param {string} text @param {string} [reason] */
   #end(code, text, reason = '') {
     if (this.isOver) return;
-    if (text.startsWith('{')) this.#events.text(text); // the error says why
+    if (text.startsWith('{')) this.#events.text(text); // pass on the error frame
     this.close();
     this.#events.closed(code, reason);
   }
 
-  /** @param {string} text @param {number} at when it was asked for */
+  /**
+   * Handles a successful response.
+   * @param {string} text
+   * @param {number} at The time at which the request was sent.
+   */
   #take(text, at) {
     const lines = text.split('\n').filter(Boolean);
     const frames = lines.map((line) => JSON.parse(line));
     const { session, answer } = frames.at(-1)?.type === 'polled' ? frames.at(-1) : { session: '', answer: 0 };
-    if (this.#last?.session === session && answer <= (this.#last?.answer ?? 0)) return this.#plan(0); // it came before
+    // A duplicate response is ignored.
+    if (this.#last?.session === session && answer <= (this.#last?.answer ?? 0)) return this.#plan(0);
     this.#last = { session, answer };
     const begins = frames.some((frame) => frame.type === 'welcome');
     const isEmpty =
@@ -160,8 +172,10 @@ class Poll {
     else this.#plan(this.#welcomes > 2 ? ELSEWHERE_MS : this.#stored < this.#entry ? AGAIN_MS : 0);
   }
 
-  // The cursor that the answer leads to.
-  /** @param {any} frame */
+  /**
+   * Updates the cursor for a received frame.
+   * @param {any} frame
+   */
   #follow({ type, era, inbox_seq: inboxSeq = 0, state_seq: stateSeq }) {
     if (type === 'message' && inboxSeq) this.#entry = Math.max(this.#entry, inboxSeq);
     if (type === 'state') this.#hello.cursor.state_seq = stateSeq;

@@ -1,5 +1,5 @@
-// Sends a file by PUT, in browsers. fetch does not tell how far it is, XMLHttpRequest does, and reads the file from the disk as
-// it goes.
+// Uploads a file with PUT in browsers. It uses XMLHttpRequest, which reports upload progress (fetch does not) and
+// streams the file from disk.
 
 /** @type {import('../files.js').Put} */
 export const put = (url, file, { headers, signal, onSent }) =>
@@ -11,7 +11,7 @@ export const put = (url, file, { headers, signal, onSent }) =>
     for (const [name, value] of Object.entries(headers)) request.setRequestHeader(name, value);
     request.upload.onprogress = ({ loaded }) => onSent(loaded);
     request.onload = () => (over(), done({ status: request.status, text: request.responseText }));
-    request.onerror = request.onabort = () => (over(), fail(new TypeError('no connection')));
+    request.onerror = request.onabort = () => (over(), fail(new TypeError('the upload connection failed')));
     signal.addEventListener('abort', stop);
     request.send(/** @type {XMLHttpRequestBodyInit} */ (file));
   });

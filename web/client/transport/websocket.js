@@ -1,7 +1,8 @@
-// A WebSocket as the way to a server. In browsers, and in Node from version 22 on, it is built in.
+// WebSocket transport. Browsers and Node 22 or later have a built-in WebSocket class.
 
 /**
- * @param {string} url @param {import('../internal.js').WireEvents} events
+ * @param {string} url
+ * @param {import('../internal.js').WireEvents} events
  * @param {new (url: string, protocols: string[]) => any} [Socket]
  * @returns {import('../internal.js').Wire}
  */
