@@ -1,4 +1,4 @@
-// People with a password that the server keeps, and what others see of them.
+// Password accounts and user profiles, against a real server.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { after, before, test } from 'node:test';
@@ -10,7 +10,7 @@ let real;
 before(async () => (real = await Real.up(() => ({ PARLEY_CLUSTER_ACCOUNTS: 'on', PARLEY_CLUSTER_USERS: 'known' }))));
 after(() => real.stop());
 
-// The first answer does not arrive. Gives the addresses that are asked.
+// Drops the response to the first request. Returns the list of requested URLs.
 function loseFirst(t) {
   const { fetch } = globalThis;
   const asked = [];
@@ -23,7 +23,7 @@ function loseFirst(t) {
   return asked;
 }
 
-test('sign up, talk, change the password while the client runs, log out, delete the account', async () => {
+test('a user can sign up, change the password while connected, log out and delete the account', async () => {
   const accounts = new Accounts(real.url);
   assert.deepEqual(await accounts.about(), { accounts: true, signUp: true });
   let account = await accounts.signUp({ user: 'Ann', password: 'correct horse', name: 'Ann' });
@@ -40,14 +40,14 @@ test('sign up, talk, change the password while the client runs, log out, delete 
   );
   const isOut = client.once('connection');
   account = await accounts.setPassword(account.token, { user, password: 'correct horse', newPassword: 'correct pony' });
-  assert.equal((await isOut).live, false); // the token is void
+  assert.equal((await isOut).live, false); // the old token was revoked
   await client.live();
   await client.close();
 
   await assert.rejects(accounts.logIn({ user, password: 'correct horse' }), { name: 'unauthorized' });
   const other = await accounts.logIn({ user, password: 'correct pony' });
   await accounts.logOut(other.token);
-  await until('its token is void', () =>
+  await until('the token is revoked', () =>
     accounts.logOut(other.token).then(
       () => false,
       ({ name }) => name === 'unauthorized',
@@ -57,7 +57,7 @@ test('sign up, talk, change the password while the client runs, log out, delete 
   await assert.rejects(accounts.signUp({ user, password: 'correct pony' }), { name: 'conflict' });
 });
 
-test('the code of a link lets in once, also if its answer is lost', async (t) => {
+test('a login code works once, even if the first response is lost', async (t) => {
   const accounts = new Accounts(`http://127.0.0.1:${real.port}`);
   const code = execFileSync(parley, ['token', 'bob', '--once', '--data', real.data], {
     encoding: 'utf8',
@@ -69,7 +69,7 @@ test('the code of a link lets in once, also if its answer is lost', async (t) =>
   await assert.rejects(accounts.enter(code), { name: 'conflict' });
 });
 
-test('a new password whose answer is lost counts', async (t) => {
+test('a password change succeeds even if its response is lost', async (t) => {
   const accounts = new Accounts(real.url);
   const { token } = await accounts.signUp({ user: 'cat', password: 'correct horse' });
   const asked = loseFirst(t);
@@ -85,18 +85,18 @@ test('a new password whose answer is lost counts', async (t) => {
   );
 });
 
-test('the words of a proxy are no answer', async (t) => {
+test('an error response from a proxy is reported as unavailable', async (t) => {
   for (const text of ['{"message":"no upstream"}', '']) {
     const mocked = t.mock.method(globalThis, 'fetch', async () => new Response(text, { status: 503 }));
     await assert.rejects(new Accounts(real.url).logOut('x'), {
       name: 'unavailable',
-      message: /account\.logout: the server answered 503$/,
+      message: /account\.logout: the server responded with HTTP 503$/,
     });
     mocked.mock.restore();
   }
 });
 
-test('without a server the error says where and why', async () => {
+test('the error for an unreachable server has the URL and the reason', async () => {
   const port = await freePort(0);
   await assert.rejects(new Accounts(`ws://127.0.0.1:${port}`).about(), {
     name: 'offline',
@@ -105,7 +105,7 @@ test('without a server the error says where and why', async () => {
   assert.throws(() => new Accounts('chat.example'), /wss:\/\/HOST/);
 });
 
-test('what others see of somebody, and who of an address book is here', async () => {
+test('card() returns a profile, and cards() returns only registered users', async () => {
   const accounts = new Accounts(real.url);
   for (const user of ['dan', 'eve'])
     await accounts.signUp({ user, password: 'correct horse', name: user.toUpperCase() });
@@ -119,7 +119,7 @@ test('what others see of somebody, and who of an address book is here', async ()
     locale: 'pt-BR',
     zone: 'Europe/Lisbon',
   };
-  await until('dan sees it', async () => (await dan.card('eve')).avatar);
+  await until('dan sees the new profile', async () => (await dan.card('eve')).avatar);
   assert.deepEqual(await dan.card('eve'), card);
   const book = Array.from({ length: 450 }, (_, i) => `stranger${i}`);
   assert.deepEqual(await dan.cards([...book, 'eve']), [card]);

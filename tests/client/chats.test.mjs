@@ -1,4 +1,4 @@
-// What entries, lists and the user's own doing make of a chat, and the order in which requests leave.
+// Unit tests for chat state (chats.js) and for the send order of the outbox.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
@@ -31,7 +31,7 @@ function chatAfter(...entries) {
 }
 const look = (chat, items = []) => present(chat, items, {});
 
-test('what others wrote since one has read, written or joined is unread', () => {
+test('the unread count covers messages since the user last read, wrote or joined', () => {
   const created = { kind: 'created', users: ['ann', 'bob'], name: 'lunch', chatKind: 'group', count: 0 };
   assert.equal(look(chatAfter(created, { count: 1 }, { count: 2 })).unread, 2);
   assert.equal(look(chatAfter(created, { count: 1 }, { count: 2, sender: 'ann' }, { count: 3 })).unread, 1);
@@ -43,7 +43,7 @@ test('what others wrote since one has read, written or joined is unread', () => 
   assert.deepEqual([look(chat, [reading]).unread, look(chat, [reading]).mentions, look(chat).unread], [0, 0, 1]);
 });
 
-test('what the server tells late of a draft does not take the place of the next one, and what another device writes does', () => {
+test('a stale draft update is ignored, but a draft from another device is applied', () => {
   const chat = newChat('g');
   const save = (body) => {
     const item = { id: body, n: 1, type: 'draft', fields: { chat: 'g', body }, atMs: 0 };
@@ -65,10 +65,10 @@ test('what the server tells late of a draft does not take the place of the next 
     ['from the phone', 'three', 'three and four'],
   );
   save('five');
-  assert.equal(after('three and four', 100000), 'three and four', 'so late it is news');
+  assert.equal(after('three and four', 100000), 'three and four', 'an update after the grace period is applied');
 });
 
-test('who comes, goes and may do what', () => {
+test('membership entries update the role, member count and title', () => {
   const chat = chatAfter(
     { kind: 'created', sender: 'ann', users: ['ann', 'bob', 'cat'], name: 'lunch' },
     { kind: 'removed', users: ['cat'] },
@@ -81,7 +81,7 @@ test('who comes, goes and may do what', () => {
   assert.equal(chat.role, 'none');
 });
 
-test('who may do what in a group is known from its list and from later changes', () => {
+test('group rules come from the chat summary and from later entries', () => {
   const chat = chatAfter({ body: 'hi' });
   assert.equal(look(chat).rules.post, 'member');
   const rules = { add: 'admin', rename: 'admin', pin: 'member', post: 'admin' };
@@ -91,7 +91,7 @@ test('who may do what in a group is known from its list and from later changes',
   assert.equal(look(chat).rules.post, 'owner');
 });
 
-test('after a block, or a time out of the group, what was before is asked for again', () => {
+test('a gap in the entries restarts the stored range', () => {
   const chat = newChat('g');
   for (const n of [1, 2]) takeEntry(chat, entry({ seq: n }), 'ann');
   assert.deepEqual([chat.from, chat.atStart], [1, true]);
@@ -99,14 +99,14 @@ test('after a block, or a time out of the group, what was before is asked for ag
   assert.deepEqual([chat.from, chat.atStart], [4, false]);
 });
 
-test('an entry that comes again after a crash changes nothing', () => {
+test('an entry replayed after a crash changes nothing', () => {
   const chat = chatAfter({ kind: 'created', users: ['ann', 'bob'] }, { kind: 'added', users: ['cat'] });
   const again = structuredClone(chat);
   takeEntry(again, { ...entry({ kind: 'added', users: ['cat'] }), seq: 2 }, 'ann');
   assert.deepEqual(again, chat);
 });
 
-test('a list that was made before the newest entries does not undo them', () => {
+test('a stale chat summary does not undo newer entries', () => {
   const chat = chatAfter({ body: 'old' }, { body: 'new' });
   takeSummary(
     chat,
@@ -126,7 +126,7 @@ test('a list that was made before the newest entries does not undo them', () => 
   assert.deepEqual([chat.last.body, look(chat).unavailable], ['new', true]);
 });
 
-test('reactions are counted once, and a deleted message keeps nothing', () => {
+test('reactions are counted once, and a deletion clears the content', () => {
   const react = (n, sender, off) => ({ chat: 'g', seq: n, kind: 'reacted', refSeq: 1, reaction: '+', sender, off });
   let message = { chat: 'g', seq: 1, inboxSeq: 7, kind: 'text', sender: 'bob', body: 'hi', asOf: 1 };
   for (const change of [react(2, 'ann'), react(3, 'bob'), react(3, 'bob'), react(4, 'ann', true)])
@@ -136,10 +136,10 @@ test('reactions are counted once, and a deleted message keeps nothing', () => {
   assert.deepEqual(
     [message.deleted, message.body, message.reactions, message.inboxSeq],
     [true, undefined, undefined, 7],
-  ); // its chat keeps its place in the list
+  ); // inboxSeq keeps the chat's position in the list
 });
 
-test('one after the other in a chat, side by side in several; of values the last one counts', () => {
+test('the outbox sends one item per chat at a time and merges last-write-wins values', () => {
   const outbox = new Outbox((user) => (user === 'bob' ? 'd:bob' : undefined));
   let n = 0;
   const put = (type, fields) => {
@@ -154,7 +154,7 @@ test('one after the other in a chat, side by side in several; of values the last
   put('send', { to: 'cat', body: 'c' });
   put('read', { chat: 'g', seq: 5 });
   assert.equal(put('read', { chat: 'g', seq: 3 }), '4');
-  put('chat.unread', { chat: 'g' }); // must not pass `read`
+  put('chat.unread', { chat: 'g' }); // must not overtake `read`
   const next = () =>
     outbox
       .next()

@@ -1,11 +1,11 @@
-// A line that carries nothing any more, and does not say so: as after a walk out of the reach of a network.
+// Detection of a connection that silently drops all data, as when a phone leaves network coverage.
 import assert from 'node:assert/strict';
 import { connect, createServer } from 'node:net';
 import { test } from 'node:test';
 import { now, until } from '../lib/cluster.mjs';
 import { Real } from './lib/real.mjs';
 
-test('a line that is cut without a word is noticed within 10 s of somebody looking', async () => {
+test('a dead connection is detected within 10 s while the user is active', async () => {
   const real = await Real.up();
   let isCut = false;
   const pairs = [];
@@ -18,16 +18,16 @@ test('a line that is cut without a word is noticed within 10 s of somebody looki
     ])
       from.on('data', (bytes) => isCut || to.write(bytes)).on('error', () => {});
   }).listen(0, '127.0.0.1');
-  await until('the proxy is there', () => proxy.address());
+  await until('the proxy is listening', () => proxy.address());
   const client = real.client('ann', { url: `ws://127.0.0.1:${proxy.address().port}/v1/ws` });
   try {
     await client.connect();
     client.setActivity('active');
-    await until('it is live', () => client.connection.live);
+    await until('the client is live', () => client.connection.live);
     isCut = true;
     const begin = now();
     const sent = client.send({ to: 'bob', body: 'into the void' });
-    await until('it is noticed', () => client.connection.state !== 'online');
+    await until('the client detects the dead connection', () => client.connection.state !== 'online');
     const ms = now() - begin;
     console.log(`noticed after ${Math.round(ms)} ms`);
     assert.ok(ms < 10000, `${ms} ms`);

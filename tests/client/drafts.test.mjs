@@ -1,5 +1,5 @@
-// The box in which somebody writes, on two devices and with a server that tells late what it knows: whatever the delays, it has what
-// the person typed, and nothing that was sent comes back. SEED=n plays one seed, SEEDS=n so many.
+// Simulation test for drafts on two devices, with delayed state updates from the server. The input box must always hold
+// what the user typed, and a sent text must never reappear. SEED=n runs one seed; SEEDS=n sets the number of seeds.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Drafts } from '../../web/app/drafts.js';
@@ -12,7 +12,8 @@ const seeds = process.env.SEED ? 1 : Number(process.env.SEEDS ?? 15);
 const CHAT = 'd:ann.bob';
 const SAVE_MS = 500; // as in composer.js
 
-// With the state that somebody has with the chat: each change is told to all their devices, in order, but maybe long after its answer.
+// Adds per-chat state to the fake server. Each change is sent to all devices in order, but possibly long after the
+// response.
 class StateServer extends Server {
   head = 0;
   own = { chat: CHAT };
@@ -45,11 +46,11 @@ class StateServer extends Server {
   hello(wire, frame) {
     super.hello(wire, frame);
     wire.stateSeq = frame.cursor?.state_seq ?? 0;
-    if (wire.stateSeq < this.head) this.tell(wire, this.own, this.head); // each chat once, however often it changed
+    if (wire.stateSeq < this.head) this.tell(wire, this.own, this.head); // only the latest state is sent
   }
 }
 
-// A page: composer.js without a browser.
+// Models the web app's composer.js without a browser.
 class Page extends Device {
   drafts = new Drafts();
   chats = new Map();
@@ -124,7 +125,7 @@ async function play(seed) {
         if (world.random() < 0.2) page.read();
         if (world.random() < 0.03) server.cut(world.pick([...server.wires]), 1006);
       }
-      if (text === 3 && world.random() < 0.5) break; // half-written: another device goes on
+      if (text === 3 && world.random() < 0.5) break; // leave a draft for another device to continue
       sent.push(expected);
       page.send();
       expected = '';
@@ -145,7 +146,7 @@ async function play(seed) {
   assert.deepEqual(stored, sent);
 }
 
-test(`the box has what was typed: ${seeds} random seeds from ${first}`, async () => {
+test(`the input box always holds what was typed: ${seeds} random seeds from ${first}`, async () => {
   for (let seed = first; seed < first + seeds; seed++) {
     await play(seed).catch((error) => {
       error.message = `SEED=${seed}: ${error.message}`;

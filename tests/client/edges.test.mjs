@@ -1,4 +1,4 @@
-// Clusters without a proxy in front: the client asks which edge to use.
+// Edge discovery with the `region` option, for clusters without a load balancer.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { until } from '../lib/cluster.mjs';
 import { Real } from './lib/real.mjs';
 
-test('the client goes to the edge that it is sent to, and finds it again when nobody answers', {
+test('the client connects to the discovered edge, and reuses it when discovery is down', {
   timeout: 120000,
 }, async () => {
   const real = await Real.up();
@@ -24,7 +24,7 @@ test('the client goes to the edge that it is sent to, and finds it again when no
     first.close();
     first.closeAllConnections();
     await real.kill();
-    await until('it is offline', () => !ann.connection.live);
+    await until('the client is offline', () => !ann.connection.live);
     await real.start();
     await ann.live();
   } finally {
@@ -34,7 +34,7 @@ test('the client goes to the edge that it is sent to, and finds it again when no
   }
 });
 
-test('an edge that names none but itself is the one', async () => {
+test('the client connects to an edge that lists only itself', async () => {
   const real = await Real.up();
   const bob = real.client('bob', { region: '' });
   await bob.connect();

@@ -1,11 +1,11 @@
-// Stories of one device, with a server that does what the story needs.
+// Scenario tests for the engine of one device, with a fake server and a virtual clock.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Device } from './lib/device.mjs';
 import { Server } from './lib/server.mjs';
 import { SlowRows, World } from './lib/world.mjs';
 
-// ann has written 20 messages to bob when his device logs in for the first time.
+// Fixture: bob's device logs in for the first time, after ann has sent him 20 messages.
 async function begin(more = () => {}) {
   const world = new World(1);
   const server = new Server(world);
@@ -23,7 +23,7 @@ async function begin(more = () => {}) {
 const edit = (server, seq, body) =>
   server.store('ann', { type: 'message.edit', chat: 'd:ann.bob', seq, client_msg_id: `${seq}${body}`, body });
 
-test('an edit that overtakes the page with its message is not undone by it', async () => {
+test('a history page does not undo an edit that overtook it', async () => {
   const { world, server, page } = await begin();
   const answer = server.history.bind(server);
   server.history = (frame) => {
@@ -31,14 +31,14 @@ test('an edit that overtakes the page with its message is not undone by it', asy
     edit(server, 20, 'new');
     return old;
   };
-  server.late = 1000; // the page comes after the entry
+  server.late = 1000; // the page arrives after the edit
   assert.deepEqual(await page({ limit: 2 }), ['19 text 19', '20 new']);
   server.history = answer;
   await world.run(1000);
   assert.deepEqual(await page({ limit: 2 }), ['19 text 19', '20 new']);
 });
 
-test('an old page that was asked for before does not undo an edit either', async () => {
+test('a slow history page does not undo an edit of a cached message', async () => {
   const { world, server, engine, page } = await begin();
   await page({ limit: 5 });
   server.late = 2000;
@@ -50,7 +50,7 @@ test('an old page that was asked for before does not undo an edit either', async
   assert.deepEqual(await page({ limit: 3 }), ['18 new', '19 text 19', '20 text 20']);
 });
 
-test('the server is asked for a page once; then the device has it, also without a connection', async () => {
+test('a history page is fetched once and is then available offline', async () => {
   const { world, server, page } = await begin();
   let asked = 0;
   const answer = server.history.bind(server);
@@ -66,12 +66,12 @@ test('the server is asked for a page once; then the device has it, also without 
   assert.equal(asked, 2);
 });
 
-test('a conversation can be read from its beginning', async () => {
+test('history can be read from the start of a chat', async () => {
   const { page } = await begin();
   assert.deepEqual(await page({ limit: 2, after: 0 }), ['1 text 1', '2 text 2']);
 });
 
-test('a page that would have only changes goes on to the next messages, up and down', async () => {
+test('pagination skips pages that hold only reactions, in both directions', async () => {
   const { world, engine, page } = await begin((server) => {
     for (let i = 0; i < 70; i++)
       server.store('ann', {
@@ -88,7 +88,7 @@ test('a page that would have only changes goes on to the next messages, up and d
   assert.equal((await world.during(engine.history('d:ann.bob', { after: 91, limit: 5 }))).hasMore, false);
 });
 
-test('what the server deleted because of its age leaves the device, and nobody asks for it again', async () => {
+test('messages that expired on the server are deleted locally and not requested again', async () => {
   const { world, server, engine, page } = await begin();
   let asked = 0;
   const answer = server.history.bind(server);
@@ -103,7 +103,7 @@ test('what the server deleted because of its age leaves the device, and nobody a
   assert.deepEqual(await world.during(engine.search('text', { limit: 50 })).then((found) => found.length), 5);
 });
 
-test('a chat of which nothing is left has no more', async () => {
+test('history has no more pages if all messages have expired', async () => {
   const { world, server, engine } = await begin();
   let asked = 0;
   const answer = server.history.bind(server);
@@ -113,7 +113,7 @@ test('a chat of which nothing is left has no more', async () => {
   assert.deepEqual([messages, hasMore, asked], [[], false, 1]);
 });
 
-test('a list of chats that comes in pages, or without some of them, is completed, also after a crash', async () => {
+test('a paginated or partly unavailable chat list is completed, even after a crash', async () => {
   const world = new World(2);
   const server = new Server(world);
   for (let i = 1; i <= 30; i++)
@@ -140,7 +140,7 @@ test('a list of chats that comes in pages, or without some of them, is completed
   assert.equal(engine.snapshot().chats.filter((chat) => chat.unavailable || chat.last?.body !== 'hi').length, 0);
 });
 
-test('a message listener that returns a promise holds up the next message and the acknowledgement', async () => {
+test('an async message listener delays the next message and the acknowledgement', async () => {
   const { world, server, bob } = await begin();
   const events = [];
   let go;
@@ -160,7 +160,7 @@ test('a message listener that returns a promise holds up the next message and th
   assert.deepEqual([events, wire.acked], [['a', 'b'], 22]);
 });
 
-test('after a crash only the message whose listener had not ended comes again', async () => {
+test('after a crash, only the message with an unfinished listener is redelivered', async () => {
   const { world, server, bob } = await begin();
   bob.crash();
   for (let i = 21; i <= 60; i++)
@@ -170,7 +170,7 @@ test('after a crash only the message whose listener had not ended comes again', 
     event === 'message' ? (told.push(detail.seq), new Promise((done) => world.set(done, 50))) : undefined;
   await bob.start();
   while (told.length < 10) await world.run(10);
-  await world.run(20); // the disk has the cursor
+  await world.run(20); // let the cursor reach the disk
   bob.crash();
   await bob.start();
   await world.run(5000);
@@ -178,7 +178,7 @@ test('after a crash only the message whose listener had not ended comes again', 
   assert.deepEqual(told, [...seqs.slice(0, 10), ...seqs.slice(9)]);
 });
 
-test('who closes hears of no more messages, and the listener that is at work may end', async () => {
+test('closing stops message delivery and lets the running listener finish', async () => {
   const { world, server, bob, engine } = await begin();
   const told = [];
   const answers = [];
@@ -202,7 +202,7 @@ test('who closes hears of no more messages, and the listener that is at work may
   );
 });
 
-test('a listener that closes does not wait for itself for long', async () => {
+test('closing from inside a listener does not deadlock', async () => {
   const { world, server, bob, engine } = await begin();
   let isOver = false;
   bob.hear = (event) => (event === 'message' ? engine.finish().then(() => (isOver = true)) : undefined);
@@ -211,7 +211,7 @@ test('a listener that closes does not wait for itself for long', async () => {
   assert.ok(isOver);
 });
 
-test('a chat keeps its newest entries, and the server has the others', async () => {
+test('only the newest entries stay on the device, and older ones come from the server', async () => {
   const { world, server, bob } = await begin();
   bob.crash();
   bob.keep = 40;
@@ -225,7 +225,7 @@ test('a chat keeps its newest entries, and the server has the others', async () 
   assert.equal(messages.length, 200);
 });
 
-test('what is done to messages without a connection shows at once, and is taken back if the server refuses it', async () => {
+test('offline edits are applied optimistically and rolled back if the server rejects them', async () => {
   const { world, server, bob, engine } = await begin();
   const shown = new Map();
   bob.hear = (event, detail) => void (event === 'changed' && shown.set(detail.seq, detail));
@@ -251,10 +251,14 @@ test('what is done to messages without a connection shows at once, and is taken 
     void (event === 'changed' && detail.seq === 20 && seen.add(JSON.stringify(detail.reactions)));
   await world.run(70000);
   assert.deepEqual(await look(), ['text 18', 'deleted0', 'text 20']);
-  assert.deepEqual([...seen], [JSON.stringify(reactions)], 'it does not go away between the answer and the entry');
+  assert.deepEqual(
+    [...seen],
+    [JSON.stringify(reactions)],
+    'the reaction stays visible between the response and the entry',
+  );
 });
 
-test('whoever is online has their chats, at the first login too', async () => {
+test('on the first login, chats are emitted before the online state', async () => {
   const { world, server } = await begin();
   const phone = new Device(world, server, 'bob', 'bob2');
   const told = [];
@@ -268,7 +272,7 @@ test('whoever is online has their chats, at the first login too', async () => {
   );
 });
 
-test('what is written at once is told at once, not one by one', async () => {
+test('a burst of mutations causes few pending events', async () => {
   const { world, server, bob, engine } = await begin();
   server.isDown = true;
   for (const wire of [...server.wires]) server.cut(wire, 1006);
@@ -292,7 +296,7 @@ test('what is written at once is told at once, not one by one', async () => {
   );
 });
 
-test('what is left of much is told now and then, and its end at once', async () => {
+test('pending events are throttled for a long outbox, and the last one is empty', async () => {
   const { world, bob, engine } = await begin();
   let pending = [];
   let times = 0;
@@ -304,7 +308,7 @@ test('what is left of much is told now and then, and its end at once', async () 
   assert.ok(times < 400, `${times} times`);
 });
 
-test('a message that is stored and has not come back says so', async () => {
+test('a confirmed message is marked as sent until its entry arrives', async () => {
   const { world, server, engine } = await begin();
   const { deliver } = server;
   server.deliver = () => {};
@@ -319,7 +323,7 @@ test('a message that is stored and has not come back says so', async () => {
   assert.deepEqual(engine.snapshot().pending, []);
 });
 
-test('refused messages leave room for others, also those that an earlier version has kept', async () => {
+test('rejected messages do not fill the outbox, even if loaded from storage', async () => {
   const { world, server, bob, engine } = await begin();
   const keep = (what) => {
     const row = (n) => [
@@ -350,7 +354,7 @@ test('refused messages leave room for others, also those that an earlier version
   });
 });
 
-test('why the server does not take a message yet is told until it does', async () => {
+test('a delayed message reports the reason until it is sent', async () => {
   const { world, server, bob, engine } = await begin();
   let pending = [];
   bob.hear = (event, detail) => void (event === 'pending' && (pending = detail));
@@ -368,7 +372,7 @@ test('why the server does not take a message yet is told until it does', async (
   assert.deepEqual(pending, []);
 });
 
-test('a day that has no more of something: a question is answered at once, and what waits says until when', async () => {
+test('an exhausted daily quota fails queries at once and delays mutations', async () => {
   const { world, server, bob, engine, page } = await begin();
   let pending = [];
   bob.hear = (event, detail) => void (event === 'pending' && (pending = detail));
@@ -387,7 +391,7 @@ test('a day that has no more of something: a question is answered at once, and w
     message: 'no more today',
     afterMs: 3600000,
   });
-  assert.deepEqual(await page({ limit: 5 }), [], 'and the device has to do');
+  assert.deepEqual(await page({ limit: 5 }), [], 'history falls back to local data');
   engine.write('chat.create', { kind: 'group', name: 'lunch', members: ['zoe'] }, 'g');
   await world.run(500);
   assert.deepEqual(
@@ -395,10 +399,10 @@ test('a day that has no more of something: a question is answered at once, and w
     [['chat.create', 'rate_limited', 3600000]],
   );
   await world.during(engine.finish());
-  assert.ok(world.time - begun < 2000, 'who closes does not wait for it either');
+  assert.ok(world.time - begun < 2000, 'closing does not wait for the delayed mutation');
 });
 
-test('a question waits for a server that is busy for a moment', async () => {
+test('a query is retried while the server is briefly busy', async () => {
   const { world, server, engine } = await begin();
   const { answer } = server;
   server.answer = () => ({ type: 'error', name: 'busy', code: 401, retry: 'same', after_ms: 2000 });
@@ -408,7 +412,7 @@ test('a question waits for a server that is busy for a moment', async () => {
   assert.equal((await world.during(asked)).members.length, 2);
 });
 
-test('who closes while the edge goes down has sent what was written, by the next one', async () => {
+test('closing during an edge shutdown sends pending messages through the next edge', async () => {
   const { world, server, engine } = await begin();
   for (const wire of [...server.wires]) server.cut(wire, 4200);
   engine.write('send', { chat: 'd:ann.bob', body: 'last words' }, 'l');
@@ -416,12 +420,12 @@ test('who closes while the edge goes down has sent what was written, by the next
   assert.equal(server.chats.get('d:ann.bob').entries.at(-1).body, 'last words');
 });
 
-test('who has the chat open is told of a gap', async () => {
+test('a skipped entry causes a gap event', async () => {
   const { world, server, bob, page } = await begin();
   await page({ limit: 5 });
   const gaps = [];
   bob.hear = (event, detail) => void (event === 'gap' && gaps.push(detail.chat));
-  server.inbox('bob').next.set('d:ann.bob', 21); // the next one does not come
+  server.inbox('bob').next.set('d:ann.bob', 21); // skip the next entry
   server.store('ann', { type: 'send', chat: 'd:ann.bob', client_msg_id: 'away', body: 'away' });
   await world.run(1000);
   server.store('ann', { type: 'send', chat: 'd:ann.bob', client_msg_id: 'back', body: 'back' });
@@ -430,7 +434,7 @@ test('who has the chat open is told of a gap', async () => {
   assert.deepEqual(await page({ limit: 3 }), ['20 text 20', '21 away', '22 back']);
 });
 
-test('the first search after a start finds all texts read, if there was time for it', async () => {
+test('the search index is built in idle time before the first search', async () => {
   const { world, server, bob } = await begin();
   for (let i = 21; i <= 1200; i++)
     server.store('ann', { type: 'send', to: 'bob', client_msg_id: `m${i}`, body: `text ${i}` });
@@ -442,12 +446,12 @@ test('the first search after a start finds all texts read, if there was time for
   const engine = await bob.start();
   await world.run(800);
   assert.equal(pieces, 1);
-  for (const seq of [300, 1190]) edit(server, seq, `new ${seq}`); // one that was read, and one that was not
+  for (const seq of [300, 1190]) edit(server, seq, `new ${seq}`); // one is indexed already, the other is not
   await world.run(5000);
   assert.ok(pieces > 2);
   const { range } = bob.rows;
   bob.rows.range = (from, ...rest) => (
-    assert.ok(!from.startsWith('m/'), 'it reads now'), range.call(bob.rows, from, ...rest)
+    assert.ok(!from.startsWith('m/'), 'the search scans storage'), range.call(bob.rows, from, ...rest)
   );
   const find = async (words) => (await world.during(engine.search(words))).map(({ seq }) => seq);
   assert.deepEqual(
@@ -456,7 +460,7 @@ test('the first search after a start finds all texts read, if there was time for
   );
 });
 
-test('the server is searched page by page for what the device does not have', async () => {
+test('searchOlder pages through the history on the server', async () => {
   const { world, server, bob } = await begin();
   for (let i = 21; i <= 900; i++)
     server.store('ann', {

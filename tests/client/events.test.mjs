@@ -1,4 +1,4 @@
-// What an application hears: on, once and off, and what becomes of a program whose listener fails.
+// The event API (on, once, off) and the handling of listener errors.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -21,7 +21,7 @@ after(async () => {
 
 const enter = (user, options) => real.enter(user, options);
 
-test('a listener hears until it is taken back, or once', async () => {
+test('on, off and once add and remove listeners', async () => {
   const [ann, bob] = await Promise.all([enter('ann'), enter('bob')]);
   const heard = { always: [], once: [], taken: [], gone: [] };
   const listener = ({ body }) => heard.taken.push(body);
@@ -36,7 +36,7 @@ test('a listener hears until it is taken back, or once', async () => {
   const first = bob.once('message');
   for (const body of ['1', '2', '3']) await ann.send({ to: 'bob', body });
   assert.equal((await first).body, '1');
-  await until('all have come', () => heard.always.length === 3);
+  await until('all messages arrive', () => heard.always.length === 3);
   assert.deepEqual(heard, { always: ['1', '2', '3'], once: ['1'], taken: ['1'], gone: ['1'] });
 
   const never = bob.once('typing');
@@ -45,7 +45,7 @@ test('a listener hears until it is taken back, or once', async () => {
   await assert.rejects(bob.once('message'), { name: 'closed' });
 });
 
-test('who asks for one message after the other misses none, also of many that come at once', async () => {
+test('a loop over once() misses no message of a burst', async () => {
   const [cat, dan] = await Promise.all([enter('cat'), enter('dan')]);
   const got = [];
   const reading = (async () => {
@@ -58,11 +58,11 @@ test('who asks for one message after the other misses none, also of many that co
   await Promise.all([cat.close(), dan.close()]);
 });
 
-test('a listener may ask back and wait for the answer', async () => {
+test('a message listener can send a question and await the reply', async () => {
   const [eve, bot] = await Promise.all([enter('eve'), enter('bot')]);
   bot.on('message', async ({ chat, sender, body }) => {
     if (sender !== 'eve' || body !== 'hello') return;
-    let next = bot.once('message'); // before it asks: the answer may come first
+    let next = bot.once('message'); // subscribe first: the reply may beat the send response
     await bot.send({ chat, body: 'your name?' });
     let answer = await next;
     while (answer.sender !== 'eve') {
@@ -73,11 +73,11 @@ test('a listener may ask back and wait for the answer', async () => {
   });
   eve.on('message', ({ chat, body }) => void (body === 'your name?' && eve.send({ chat, body: 'Eve' })));
   await eve.send({ to: 'bot', body: 'hello' });
-  await until('they have talked', () => eve.told.includes('hello Eve'));
+  await until('the bot has replied', () => eve.told.includes('hello Eve'));
   await Promise.all([eve.close(), bot.close()]);
 });
 
-test('each state of the connection is told once, `online` with what the server said', async () => {
+test('each connection state is emitted once, and online includes the welcome data', async () => {
   const kim = real.client('kim');
   const states = [];
   kim.on('connection', ({ state, live, server }) => states.push(`${state} ${live} ${server?.user}`));
@@ -92,19 +92,19 @@ test('each state of the connection is told once, `online` with what the server s
   ]);
 });
 
-test('an own edit is told as it is made, and as it comes back', async () => {
+test('an own edit is emitted optimistically and again when its entry arrives', async () => {
   const nia = await enter('nia');
   const { chat, seq } = await nia.send({ to: 'ora', body: 'helo' });
   const told = [];
   nia.on('changed', ({ body }) => told.push(body));
   await nia.edit(chat, seq, 'hello');
   await nia.send({ chat, body: 'next' });
-  await until('that is back', () => nia.told.includes('next'));
+  await until('the next message arrives', () => nia.told.includes('next'));
   assert.deepEqual(told, ['hello', 'hello']);
   await nia.close();
 });
 
-test('a listener that never ends is named, since no message comes after it', async (t) => {
+test('a stuck message listener causes a warning', async (t) => {
   const warn = t.mock.method(console, 'warn', () => {});
   t.mock.timers.enable({ apis: ['setTimeout'] });
   const listeners = new Listeners(true);
@@ -120,14 +120,14 @@ test('a listener that never ends is named, since no message comes after it', asy
   assert.match(warn.mock.calls[0].arguments[0], /the next message waits/);
 });
 
-test('an event that is none is named', async (t) => {
+test('an unknown event name causes a warning, and a missing listener throws', async (t) => {
   const warn = t.mock.method(console, 'warn', () => {});
   real.client('ann').on('message.new', () => {});
-  assert.match(warn.mock.calls[0].arguments[0], /no event "message\.new", only connection, message/);
-  assert.throws(() => real.client('ann').on('message'), /a listener is a function/);
+  assert.match(warn.mock.calls[0].arguments[0], /unknown event "message\.new"; the events are connection, message/);
+  assert.throws(() => real.client('ann').on('message'), /the listener must be a function/);
 });
 
-test('who listens to `error` goes on after a listener that failed', async () => {
+test('with an error listener, delivery continues after a listener fails', async () => {
   const [fay, gus] = await Promise.all([enter('fay'), enter('gus')]);
   const errors = [];
   gus.on('error', (error) => errors.push(error.message));
@@ -138,12 +138,12 @@ test('who listens to `error` goes on after a listener that failed', async () => 
     if (body === '2') throw new Error('later');
   });
   for (const body of ['1', '2', '3']) await fay.send({ to: 'gus', body });
-  await until('all have come', () => gus.told.includes('3'));
+  await until('all messages arrive', () => gus.told.includes('3'));
   assert.deepEqual(errors, ['at once', 'later']);
   await Promise.all([fay.close(), gus.close()]);
 });
 
-test('one message that a program cannot take ends it twice, and then no more', async () => {
+test('a message that crashes the program is skipped after the second crash', async () => {
   const program = `
     import { Client } from '${library}';
     const bot = new Client({ url: '${real.url}', user: 'hal', token: () => '${real.token('hal')}', file: '${join(folder, 'hal.log')}' });
@@ -163,19 +163,19 @@ test('one message that a program cannot take ends it twice, and then no more', a
   const ivy = await enter('ivy');
   let bot = start();
   await until(
-    'the bot is there',
+    'the bot is online',
     () => bot.out.includes('live'),
     60000,
     () => bot.out,
   );
-  bot.kill('SIGSTOP'); // so that it hears all at once
+  bot.kill('SIGSTOP'); // so that it receives all messages in one batch
   for (const body of ['one', 'two']) await ivy.send({ to: 'hal', body });
-  await ivy.createGroup('friends', ['hal']); // this line has no body
+  await ivy.createGroup('friends', ['hal']); // this message has no body
   await ivy.send({ to: 'hal', body: 'still there?' });
   bot.kill('SIGCONT');
   for (let times = 1; times <= 2; times++) {
     await until(
-      'it has ended',
+      'the bot exits',
       () => bot.exitCode !== null,
       60000,
       () => bot.out,
@@ -185,7 +185,7 @@ test('one message that a program cannot take ends it twice, and then no more', a
     bot = start();
   }
   await until(
-    'it answers what came after',
+    'the bot answers the later message',
     () => ivy.told.includes('STILL THERE?'),
     60000,
     () => bot.out,
@@ -193,14 +193,14 @@ test('one message that a program cannot take ends it twice, and then no more', a
   assert.deepEqual(
     ivy.told.filter((body) => /^[A-Z?! ]+$/.test(body)).sort(),
     ['ONE', 'STILL THERE?', 'TWO'],
-    'each is answered once',
+    'each message is answered once',
   );
   bot.kill();
   await bot.over;
   await ivy.close();
 });
 
-test('the small bot of the README answers, also after a message without a text', async () => {
+test('the echo bot in the README replies, even after a message without a body', async () => {
   const [, program] = /## Bots\n\s*```js\n([\s\S]*?)```/.exec(
     readFileSync(new URL('../../web/client/README.md', import.meta.url), 'utf8'),
   );
@@ -211,12 +211,12 @@ test('the small bot of the README answers, also after a message without a text',
     stdio: 'inherit',
   });
   try {
-    await until('the bot is there', () =>
+    await until('the bot is online', () =>
       lea.send({ to: 'max', body: 'there?' }).then(() => lea.told.includes('You wrote: there?')),
     );
     await lea.createGroup('friends', ['max']);
     await lea.send({ to: 'max', body: 'hi' });
-    await until('it answers', () => lea.told.includes('You wrote: hi'));
+    await until('the bot replies', () => lea.told.includes('You wrote: hi'));
   } finally {
     bot.kill();
     await once(bot, 'exit');
@@ -224,12 +224,12 @@ test('the small bot of the README answers, also after a message without a text',
   await lea.close();
 });
 
-test('a client without a user is none', () => {
+test('the constructor rejects a missing or invalid user ID', () => {
   for (const user of [undefined, '', 'ann smith'])
-    assert.throws(() => real.client('ann', { user }), /user: 1 to 64 of/);
+    assert.throws(() => real.client('ann', { user }), /user: must be 1 to 64 characters/);
 });
 
-test('an error names the line that asked', async () => {
+test('the stack trace of an error points to the caller', async () => {
   const joe = await enter('joe');
   for (const ask of [
     () => joe.send({ to: 'no id', body: 'x' }),
@@ -239,8 +239,8 @@ test('an error names the line that asked', async () => {
     const error = await ask().catch((reason) => reason);
     assert.match(error.stack, new RegExp(`^${error.name}: ${error.message}\n[^]*events\\.test\\.mjs`));
   }
-  await assert.rejects(joe.setStatus('busy'), /status: an object is expected, not busy/);
-  await assert.rejects(joe.upload({ to: 'kim' }, 'photo.jpg'), /a File, Blob or Buffer is expected, not photo\.jpg/);
+  await assert.rejects(joe.setStatus('busy'), /status: expected an object, got busy/);
+  await assert.rejects(joe.upload({ to: 'kim' }, 'photo.jpg'), /expected a File, Blob or Buffer, got photo\.jpg/);
   const { chat } = await joe.createGroup('myself');
   assert.equal(joe.chat(chat).memberCount, 1);
   await joe.close();

@@ -1,4 +1,4 @@
-// The file of a program in Node: what was written is there after a crash, in whole writes.
+// File storage in Node: durability, atomic writes, compaction and locking.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -24,7 +24,7 @@ const folder = mkdtempSync(join(tmpdir(), 'parley-client-'));
 const path = join(folder, 'ann.log');
 after(() => rmSync(folder, { recursive: true }));
 
-test('rows come back in order, also after a write that a crash cut off', async () => {
+test('rows are restored in order, and a truncated write is dropped', async () => {
   let rows = await FileRows.open(path);
   await rows.write({
     put: [
@@ -56,7 +56,7 @@ test('rows come back in order, also after a write that a crash cut off', async (
   await rows.close();
 });
 
-test('the file does not grow for ever, and only its owner may read it', async () => {
+test('the file is compacted and readable only by its owner', async () => {
   const rows = await FileRows.open(path);
   const text = 'x'.repeat(100000);
   for (let i = 0; i < 150; i++) await rows.write({ put: [['same', text + i]] });
@@ -69,15 +69,15 @@ test('the file does not grow for ever, and only its owner may read it', async ()
   assert.throws(() => statSync(path));
 });
 
-test('a file of something else is refused, and stays as it is', async () => {
+test('a file in another format is rejected and left unchanged', async () => {
   for (const text of ['dear diary\nmore\n', '{"name":"ann"}\n{"name":"bob"}\n', '[1]\n', 'null\n']) {
     writeFileSync(path, text);
-    await assert.rejects(FileRows.open(path), /damaged, or no file of this library/);
+    await assert.rejects(FileRows.open(path), /corrupt or was not written by this library/);
     assert.equal(readFileSync(path, 'utf8'), text);
   }
 });
 
-test('a file is for one process at a time: the next one waits for its end, and gets all that it wrote', async () => {
+test('a second process waits for the file lock and then sees all writes', async () => {
   rmSync(path);
   const program = `import { FileRows } from './web/client/storage/file.js';
     const rows = await FileRows.open(${JSON.stringify(path)});
@@ -106,11 +106,12 @@ test('a file is for one process at a time: the next one waits for its end, and g
   rows = await FileRows.open(path, 0);
   await rows.close();
   for (const left of ['', '1 0', 'x']) {
-    // a crash before there was a name; another process that has the number now; something else
+    // Stale locks: a crash before the PID was written, a reused PID, and invalid content.
     writeFileSync(`${path}.lock`, left);
     await (await FileRows.open(path, 60000)).close();
   }
-  writeFileSync(`${path}.lock`, `${process.pid} 5 elsewhere pid:[1]`); // of another container: its number says nothing here
+  // Locked from another container, whose PIDs cannot be checked from here.
+  writeFileSync(`${path}.lock`, `${process.pid} 5 elsewhere pid:[1]`);
   const beat = setInterval(() => utimesSync(`${path}.lock`, new Date(), new Date()), 100);
   await assert.rejects(claim(path, 1500, 1000), /is used by process \d+ of elsewhere/);
   clearInterval(beat);
@@ -120,7 +121,7 @@ test('a file is for one process at a time: the next one waits for its end, and g
   assert.deepEqual([path, `${path}.lock`].filter(existsSync), []);
 });
 
-test('a file is for one user', async () => {
+test('a file of another user is rejected', async () => {
   const open = (user) => new Client({ url: 'ws://127.0.0.1:9', user, token: () => 'none', file: path });
   const ann = open('ann');
   await ann.connect();

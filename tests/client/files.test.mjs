@@ -1,4 +1,4 @@
-// Files by the package, as an application sends and fetches them: to a real server, and by way of a place that breaks.
+// File uploads and downloads, against a real server and against a failing file storage.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { createServer } from 'node:http';
@@ -21,7 +21,7 @@ after(() => real.stop());
 
 const enter = (user, options) => real.enter(user, options);
 
-test('a file goes with a message, and whoever gets the message gets the file', async () => {
+test('the recipient of a message can download its attachment', async () => {
   const [ann, bob] = [await enter('ann'), await enter('bob')];
   const { fileBytes, fileTypes } = ann.connection.server.limits;
   assert.deepEqual([fileBytes, fileTypes], [100 * 1024 * 1024, 'image/* application/pdf']);
@@ -37,7 +37,7 @@ test('a file goes with a message, and whoever gets the message gets the file', a
   const small = await ann.upload({ chat }, bytes.subarray(0, 100), { name: 'a.pdf', contentType: 'application/pdf' });
   await ann.send({ chat, body: 'and', attachments: [small] });
 
-  await until('both come', () => bob.told.includes('and'));
+  await until('both messages arrive', () => bob.told.includes('and'));
   const [first, second] = (await bob.history(chat)).messages;
   assert.deepEqual(first.attachments, [
     { ref: attachment.ref, name: 'cat.png', contentType: 'image/png', size: 3000000, width: 40, height: 30 },
@@ -59,7 +59,7 @@ test('a file goes with a message, and whoever gets the message gets the file', a
   await Promise.all([ann.close(), bob.close()]);
 });
 
-test('a server that is killed meanwhile gets the file when it is back', async () => {
+test('an upload is retried after a server crash', async () => {
   const ann = await enter('ann');
   let kills = 0;
   const bytes = randomBytes(8000000);
@@ -73,7 +73,7 @@ test('a server that is killed meanwhile gets the file when it is back', async ()
   await ann.close();
 });
 
-test('what the place for files answers', async () => {
+test('an upload is retried or rejected according to the HTTP status', async () => {
   const answers = [
     [503, ''],
     [403, ''],
@@ -107,7 +107,7 @@ test('what the place for files answers', async () => {
   server.close();
 });
 
-test('a place for files that never answers is given up after a quarter of an hour, and so is a server', async (t) => {
+test('an upload times out after 15 minutes if the file storage or the server does not respond', async (t) => {
   let now = 0;
   t.mock.method(performance, 'now', () => now);
   const tried = [];
@@ -121,7 +121,7 @@ test('a place for files that never answers is given up after a quarter of an hou
     new Files('ws://localhost/v1/ws', ask, send).upload({ chat: 'c' }, new Uint8Array(5), {});
   await assert.rejects(upload(link, later('put', 'TypeError')), {
     name: 'unavailable',
-    message: 'the place for files does not answer',
+    message: 'the file storage does not respond',
   });
   assert.deepEqual(tried.splice(0), ['put', 'put']);
   await assert.rejects(upload(later('link', 'offline')), { name: 'offline' });

@@ -1,10 +1,10 @@
-// Which tab has the engine, without a browser: while it moves, each tab hears everything.
+// Leader handover between tabs, tested without a browser. No tab may miss a message during the handover.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../lib/cluster.mjs';
 
-// As storage/locks.js where the browser has none: who steals does not wait, and nobody hears of it.
-const held = new Map(); // name -> the end of the last one
+// Fake locks that behave like the fallback in storage/locks.js: stealing does not wait or notify the previous holder.
+const held = new Map(); // lock name -> promise of its last holder
 let isStolen = false;
 const locks = {
   request(name, _, hold) {
@@ -21,8 +21,8 @@ Object.defineProperty(globalThis, 'navigator', { value: { locks }, configurable:
 globalThis.document = { hidden: true };
 const { Shared } = await import('../../web/client/tabs.js');
 
-test('a tab that gets the engine hears what the one before it still told', async () => {
-  const engines = []; // the last one that began has the rows
+test('a new leader tab receives the messages that the previous leader still emits', async () => {
+  const engines = []; // the most recently started engine owns the storage
   const open = (name) => {
     const tab = { heard: [] };
     const start = async (emit, broken) => {
@@ -48,7 +48,7 @@ test('a tab that gets the engine hears what the one before it still told', async
   const two = open('two');
   await two.shared.start();
   engines[0].emit('message', 'by one');
-  await until('both have it', () => two.heard.length === 1);
+  await until('the second tab has the message', () => two.heard.length === 1);
 
   const three = open('three');
   isStolen = true;
@@ -65,7 +65,7 @@ test('a tab that gets the engine hears what the one before it still told', async
   }
   for (const tab of [one, two, three]) {
     await until(
-      'the tab has all',
+      'the tab has all messages',
       () => tab.heard.at(-1) === 'message 49',
       5000,
       () => tab.heard.join(),
@@ -75,6 +75,6 @@ test('a tab that gets the engine hears what the one before it still told', async
       told,
     );
   }
-  await until('one of them goes on', () => engines.length === 3);
+  await until('one tab takes over', () => engines.length === 3);
   for (const tab of [one, two, three]) await tab.shared.stop(false);
 });

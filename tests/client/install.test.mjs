@@ -1,4 +1,4 @@
-// The package as a developer gets it: packed by npm, or from a git URL, into an empty project, without a network.
+// Installs the package into an empty project, from an npm tarball and from a git URL, without network access.
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -34,7 +34,7 @@ after(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-// An empty project with the package from there. Resolves with its folder.
+// Creates an empty project and installs the package from `source`. Returns the project directory.
 async function install(name, source) {
   const project = join(folder, name);
   mkdirSync(project);
@@ -43,7 +43,7 @@ async function install(name, source) {
   return project;
 }
 
-// The program of the README's quick start, word for word, as USER who writes to TO. Ends when it has shown `wanted`.
+// Runs the README's quick start program unchanged, as `user` writing to `to`, until it prints `wanted`.
 async function quickStart(project, user, to, wanted, token = real.token(user)) {
   const [, program] = /## Quick start\n\n```js\n([\s\S]*?)```/.exec(
     readFileSync(join(root, 'web/client/README.md'), 'utf8'),
@@ -63,7 +63,7 @@ async function quickStart(project, user, to, wanted, token = real.token(user)) {
   ).finally(() => child.kill());
 }
 
-test('npm pack gives a package that works in an empty project', async () => {
+test('the tarball from npm pack works in an empty project', async () => {
   const packed = await npm(join(root, 'web/client'), 'pack', '--pack-destination', folder);
   const project = await install('packed', join(folder, packed.split('\n').at(-1)));
   const files = readdirSync(join(project, 'node_modules/@parley/client'));
@@ -73,13 +73,13 @@ test('npm pack gives a package that works in an empty project', async () => {
   assert.deepEqual(
     [...readme.matchAll(/\]\((?!#|https?:)([^)]*)\)/g)].map(([, link]) => link).filter((link) => !files.includes(link)),
     [],
-    'links that lead nowhere',
+    'the packaged README has broken links',
   );
   await quickStart(project, 'ann', 'bob', 'ann: hello from ann');
   await quickStart(project, 'cat', 'bob', 'token: not a JWT', 'rubbish');
 });
 
-test('so does a git URL of the repository', async () => {
+test('the package installed from a git URL works in an empty project', async () => {
   const repository = join(folder, 'parley');
   mkdirSync(repository);
   for (const file of ['package.json', 'README.md', 'web/client'])
@@ -91,7 +91,7 @@ test('so does a git URL of the repository', async () => {
   await quickStart(project, 'bob', 'ann', 'bob: hello from bob');
 });
 
-test('both are the same package', () => {
+test('both package.json files describe the same package', () => {
   const [inner, outer] = [json('web/client/package.json'), json('package.json')];
   for (const field of ['name', 'version', 'license', 'type', 'engines', 'sideEffects'])
     assert.deepEqual(outer[field], inner[field], field);

@@ -1,4 +1,4 @@
-// The package against a real server: everything a client can ask for, and nothing lost while the server is killed.
+// End-to-end tests against a real server: every client method, and delivery guarantees across server crashes.
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -20,11 +20,11 @@ after(async () => {
 
 const enter = (user, options) => real.enter(user, options);
 
-test('two people talk: chats, unread, receipts, changes, typing, presence', async () => {
+test('a direct chat has unread counts, receipts, edits, typing indicators and presence', async () => {
   const ann = await enter('ann');
   const bob = await enter('bob');
   const { chat } = await ann.send({ to: 'bob', body: 'hello' });
-  await until('it comes', () => bob.unread === 1);
+  await until('the message arrives', () => bob.unread === 1);
   assert.equal(bob.directWith('ann').id, chat);
   assert.equal(ann.chat(chat).title, 'bob');
   assert.equal(ann.connection.server.limits.textCodePoints, 100000);
@@ -32,7 +32,7 @@ test('two people talk: chats, unread, receipts, changes, typing, presence', asyn
 
   await bob.read(chat);
   assert.equal(bob.unread, 0);
-  await until('ann knows', () => ann.chat(chat).othersReadSeq === 1);
+  await until('ann gets the read receipt', () => ann.chat(chat).othersReadSeq === 1);
   assert.deepEqual(
     (await ann.who(chat, 1)).users,
     [{ user: 'bob', name: 'bob', delivered: true, read: true }].map(({ name, ...rest }) => rest),
@@ -41,7 +41,7 @@ test('two people talk: chats, unread, receipts, changes, typing, presence', asyn
   await bob.react(chat, 1, '👍');
   await ann.edit(chat, 1, 'hello!');
   await bob.send({ chat, body: 'hi', replyTo: 1 });
-  await until('the answer comes', () => ann.told.includes('hi'));
+  await until('the reply arrives', () => ann.told.includes('hi'));
   const { messages, from } = await ann.history(chat);
   assert.equal(from, 'device');
   assert.deepEqual(
@@ -52,7 +52,7 @@ test('two people talk: chats, unread, receipts, changes, typing, presence', asyn
     ],
   );
   await ann.remove(chat, 1);
-  await until('the quote goes, too', async () => (await bob.history(chat)).messages.at(-1).quote.deleted);
+  await until('the quote is marked as deleted', async () => (await bob.history(chat)).messages.at(-1).quote.deleted);
   assert.deepEqual(await bob.search('hello'), []);
   assert.deepEqual(
     (await bob.search('h')).map(({ body }) => body),
@@ -65,16 +65,16 @@ test('two people talk: chats, unread, receipts, changes, typing, presence', asyn
   bob.open(chat);
   bob.setActivity('active');
   await sleep(200);
-  await until('bob types', () => (bob.typing(chat), typing.includes('bob')));
+  await until('ann sees bob typing', () => (bob.typing(chat), typing.includes('bob')));
   ann.watch(['bob']);
-  await until('bob is there', () => ann.presence.get('bob')?.state === 'online');
+  await until('bob is online', () => ann.presence.get('bob')?.state === 'online');
 
   await bob.setStatus({ show: 'invisible' });
-  await until('bob has stopped', () => (bob.typing(chat), typing.at(-1) === ''));
+  await until('the typing indicator ends', () => (bob.typing(chat), typing.at(-1) === ''));
   await Promise.all([ann.close(), bob.close()]);
 });
 
-test('who scrolls fast sees who is there when it rests', async () => {
+test('presence arrives promptly after many rapid watch() calls', async () => {
   const [kim, lee] = await Promise.all(['kim', 'lee'].map((user) => enter(user)));
   lee.setActivity('active');
   await lee.send({ to: 'kim', body: 'hi' });
@@ -84,23 +84,23 @@ test('who scrolls fast sees who is there when it rests', async () => {
   }
   const rested = performance.now();
   kim.watch(['lee']);
-  await until('lee is there', () => kim.presence.get('lee')?.state === 'online');
-  assert.ok(performance.now() - rested < 5000); // it took 9 s when each list was sent
+  await until('lee is online', () => kim.presence.get('lee')?.state === 'online');
+  assert.ok(performance.now() - rested < 5000); // sending every list would take about 9 s
   await Promise.all([kim.close(), lee.close()]);
 });
 
-test('every other request of the protocol', async () => {
+test('group, chat state, contact and settings methods work', async () => {
   const cat = await enter('cat');
   const { chat } = await cat.createGroup('lunch', ['dan', 'eve']);
   await cat.send({ chat, body: 'pizza?', mentions: ['dan'] });
-  await until('the group is there', () => cat.chat(chat)?.last.body === 'pizza?');
+  await until('the group has the message', () => cat.chat(chat)?.last.body === 'pizza?');
   await cat.rename(chat, 'dinner');
   await cat.removeMembers(chat, ['eve']);
   await cat.addMembers(chat, ['gil']);
   await cat.setRole(chat, 'dan', 'admin');
   await cat.setRules(chat, { post: 'member' });
   await cat.pin(chat, 2);
-  await until('all of it has come', () => cat.chat(chat).pinnedMessages[0] === 2);
+  await until('all group changes arrive', () => cat.chat(chat).pinnedMessages[0] === 2);
   assert.equal(cat.chat(chat).title, 'dinner');
   assert.equal(cat.chat(chat).memberCount, 3);
   assert.deepEqual(
@@ -143,7 +143,7 @@ test('every other request of the protocol', async () => {
   await dan.answer(dan.directWith('cat').id, true);
   await dan.leave(chat);
   assert.equal(dan.chat(chat).title, 'dinner');
-  await until('dan is gone', () => dan.chat(chat).role === 'none');
+  await until('dan has left', () => dan.chat(chat).role === 'none');
   const error = await dan.send({ chat, body: 'still here?' }).catch((reason) => reason);
   assert.equal(error.name, 'denied');
   assert.equal(dan.pending[0].fields.body, 'still here?');
@@ -152,7 +152,7 @@ test('every other request of the protocol', async () => {
   await Promise.all([cat.close(), dan.close()]);
 });
 
-test('a text that is refused for good goes back to its writer and stops nothing', async () => {
+test('a rejected message is reported and does not block later ones', async () => {
   const hal = await enter('hal');
   const refused = [];
   hal.on('refused', (item) => refused.push(item));
@@ -180,7 +180,7 @@ test('a text that is refused for good goes back to its writer and stops nothing'
   await hal.close();
 });
 
-test('a full disk: what is sent then has its answer, and goes once', async (t) => {
+test('messages are sent exactly once when the local disk is full', async (t) => {
   const nia = await enter('nia', { file: join(folder, 'nia.log') });
   const { chat } = await nia.send({ to: 'ora', body: '0' });
   t.mock.method(FileRows.prototype, 'write', () =>
@@ -196,18 +196,18 @@ test('a full disk: what is sent then has its answer, and goes once', async (t) =
   await Promise.all([nia.close(), ora.close()]);
 });
 
-test('a program that waits for nothing but close() has sent what it wrote', async () => {
+test('close() sends messages that were not awaited', async () => {
   const quy = await enter('quy');
   const pat = real.client('pat');
   pat.connect();
   for (const body of ['1', '2', '3']) pat.send({ to: 'quy', body });
   await pat.close();
-  await until('all have come', () => quy.told.length === 3);
+  await until('all messages arrive', () => quy.told.length === 3);
   assert.deepEqual(quy.told, ['1', '2', '3']);
   await quy.close();
 });
 
-test('a bot that is closed among many questions, and started anew, answers each once', async () => {
+test('a bot that is repeatedly closed and restarted answers each message once', async () => {
   const file = join(folder, 'tom.log');
   await (await enter('tom', { file })).close();
   const uma = await enter('uma');
@@ -223,11 +223,11 @@ test('a bot that is closed among many questions, and started anew, answers each 
       for (const part of ['a', 'b']) await tom.send({ chat, body: `${body}${part}` });
     });
     await tom.connect();
-    await until('some are answered', () => told.length >= Math.min(before + 13, questions.length));
+    await until('some messages are answered', () => told.length >= Math.min(before + 13, questions.length));
     await tom.close();
   }
   assert.deepEqual(told, questions);
-  await until('all answers come', () => uma.told.includes('59b'));
+  await until('all replies arrive', () => uma.told.includes('59b'));
   assert.deepEqual(
     uma.told.filter((body) => /[ab]$/.test(body)),
     questions.flatMap((body) => [`${body}a`, `${body}b`]),
@@ -235,7 +235,7 @@ test('a bot that is closed among many questions, and started anew, answers each 
   await uma.close();
 });
 
-test('the bot of the README answers each message once: those before its first start, and those around crashes, also of its file', async () => {
+test('the reliable bot in the README answers each message once, despite a backlog, crashes and a lost file', async () => {
   const [, program] = /```js\n(\/\/ Answers each message once[\s\S]*?)```/.exec(
     readFileSync(new URL('../../web/client/README.md', import.meta.url), 'utf8'),
   );
@@ -278,18 +278,18 @@ test('the bot of the README answers each message once: those before its first st
   await kim.close();
 });
 
-test('without a server close() does not wait for one, and why there is none is told', async () => {
+test('without a server, close() returns and the connection error has the reason', async () => {
   const ray = real.client('ray', { url: `ws://127.0.0.1:${await freePort(0)}` });
   const reasons = [];
   ray.on('connection', ({ state, error }) => state === 'offline' && reasons.push(error?.message));
   await ray.connect();
   const sent = ray.send({ to: 'quy', body: 'lost' });
-  await until('polls were tried too', () => reasons.length >= 3);
+  await until('long polling has failed too', () => reasons.length >= 3);
   await Promise.all([ray.close(), assert.rejects(sent, { name: 'closed' })]);
   for (const reason of reasons) assert.match(reason, /ECONNREFUSED/);
 });
 
-test('who waits is told that the token is for somebody else, and what was written goes out with the right one', {
+test('a token for another user rejects mutations, which are sent later with a valid token', {
   timeout: 60000,
 }, async () => {
   const file = join(folder, 'vic.log');
@@ -301,7 +301,7 @@ test('who waits is told that the token is for somebody else, and what was writte
   await vic.close();
   await assert.rejects(vic.live(), { name: 'closed' });
   const again = await enter('vic', { file });
-  await until('all is sent', () => again.pending.length === 0 && again.directWith('wes'));
+  await until('the outbox is empty', () => again.pending.length === 0 && again.directWith('wes'));
   assert.deepEqual(
     (await again.history(again.directWith('wes').id)).messages.map(({ body }) => body),
     ['early', 'late'],
@@ -309,7 +309,7 @@ test('who waits is told that the token is for somebody else, and what was writte
   await again.close();
 });
 
-test('a listener that connects again when the connection is closed for good keeps what waits waiting', async () => {
+test('mutations keep waiting if a listener reconnects after a fatal error', async () => {
   let user = 'yan';
   const xia = real.client('xia', { token: () => real.token(user) });
   xia.on('connection', ({ state }) => {
@@ -320,7 +320,7 @@ test('a listener that connects again when the connection is closed for good keep
   await xia.close();
 });
 
-test('who forgot connect() is told, also without waiting for send()', () => {
+test('send() before connect() fails even if it is not awaited', () => {
   const program = `import { Client } from './web/client/node.js'; new Client({ url: 'ws://host', user: 'tom', token: () => '' }).send({ to: 'quy', body: 'lost' });`;
   const { status, stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', program], {
     cwd: new URL('../..', import.meta.url),
@@ -330,22 +330,22 @@ test('who forgot connect() is told, also without waiting for send()', () => {
   assert.match(stderr, /call connect\(\) first/);
 });
 
-test('an address as people know it', async () => {
+test('short forms of the server URL are accepted', async () => {
   const host = `127.0.0.1:${real.port}`;
   for (const url of [`http://${host}`, `ws://${host}/`, `WS://${host}/v1/ws/`, ` ws://${host}/v1/ws\n`])
     await (await enter('sam', { url })).close();
   for (const url of [host, '', undefined]) assert.throws(() => real.client('sam', { url }), /wss:\/\/HOST/);
 });
 
-test('what was written offline is sent in its order after a restart of the program', async () => {
+test('messages written offline are sent in order after a restart', async () => {
   const file = join(folder, 'joe.log');
   let joe = await enter('joe', { file });
   const { chat } = await joe.send({ to: 'kim', body: '0' });
-  await until('it is back', () => joe.told.length === 1);
+  await until('the message arrives', () => joe.told.length === 1);
   await real.kill();
   for (let i = 1; i <= 20; i++) joe.send({ chat, body: `${i}` });
   joe.read(chat);
-  await until('all are kept', () => joe.pending.length >= 20);
+  await until('all messages are in the outbox', () => joe.pending.length >= 20);
   assert.deepEqual(
     (await joe.history(chat)).messages.map(({ body }) => body),
     ['0'],
@@ -357,16 +357,16 @@ test('what was written offline is sent in its order after a restart of the progr
   assert.equal(joe.pending.filter(({ type }) => type === 'send').length, 20);
   await real.start();
   const kim = await enter('kim');
-  await until('all have come', async () => (await kim.history(chat)).messages.length === 21);
+  await until('all messages arrive', async () => (await kim.history(chat)).messages.length === 21);
   assert.deepEqual(
     (await kim.history(chat)).messages.map(({ body }) => Number(body)),
     Array.from({ length: 21 }, (_, i) => i),
   );
-  await until('nothing is left', () => joe.pending.length === 0);
+  await until('the outbox is empty', () => joe.pending.length === 0);
   await Promise.all([joe.close(), kim.close()]);
 });
 
-test('nothing is lost, doubled or reordered while the server is killed and programs start anew', async () => {
+test('no message is lost, duplicated or reordered across server crashes and client restarts', async () => {
   const users = ['lea', 'max'];
   const told = { lea: [], max: [] };
   const written = { lea: 0, max: 0 };
@@ -380,7 +380,7 @@ test('nothing is lost, doubled or reordered while the server is killed and progr
   };
   for (const user of users) {
     const client = await open(user);
-    await until('it is live', () => client.connection.live); // what was there before the first login is history
+    await until('the client is live', () => client.connection.live); // earlier messages would not be emitted as events
   }
   let isOver = false;
   const talks = users.map(async (user, i) => {
@@ -415,7 +415,7 @@ test('nothing is lost, doubled or reordered while the server is killed and progr
         ]),
       )
       .join('\n');
-  await until('all is sent', () => users.every((user) => clients[user].pending.length === 0), 60000, tell);
+  await until('the outbox is empty', () => users.every((user) => clients[user].pending.length === 0), 60000, tell);
   const chat = clients.lea.directWith('max').id;
   const all = [];
   for (let after = 0; ; after = all.at(-1).seq) {

@@ -1,4 +1,4 @@
-// Without a WebSocket: the same by polls, and when the one takes the place of the other.
+// The long polling transport, and the fallback between WebSocket and long polling.
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { test } from 'node:test';
@@ -15,18 +15,18 @@ class PollingClient extends BaseClient {
   }
 }
 
-test('people who poll and people who do not talk to each other, also while the server is killed', async (t) => {
+test('polling and WebSocket clients exchange messages across a server crash', async (t) => {
   const real = await Real.up();
   const clients = [];
   try {
     const { status } = await fetch(`http://127.0.0.1:${real.port}/v1/poll`, { method: 'POST' });
-    if (status === 404 || status === 405) return t.skip('this server takes no polls');
+    if (status === 404 || status === 405) return t.skip('this server does not support long polling');
     const ann = real.client('ann', {}, PollingClient);
     const bob = real.client('bob');
     clients.push(ann, bob);
     for (const client of clients) {
       await client.connect();
-      await until('it is live', () => client.connection.live);
+      await until('the client is live', () => client.connection.live);
     }
     const told = [];
     ann.on('message', ({ body }) => void told.push(body));
@@ -43,7 +43,7 @@ test('people who poll and people who do not talk to each other, also while the s
       if (i === 15) await real.start();
     }
     await until(
-      'all have come',
+      'all messages arrive',
       () => told.length === sent.length && bob.told.length === sent.length,
       60000,
       () => JSON.stringify([told, bob.told]),
@@ -56,16 +56,16 @@ test('people who poll and people who do not talk to each other, also while the s
     );
     let typing = false;
     ann.on('typing', ({ users }) => (typing ||= users.includes('bob')));
-    await until('she sees him type', () => (bob.typing(chat), typing));
+    await until('ann sees bob typing', () => (bob.typing(chat), typing));
     await ann.read(chat);
-    await until('he sees that she has read', () => bob.chat(chat).othersReadSeq === bob.chat(chat).last.seq);
+    await until('bob gets the read receipt', () => bob.chat(chat).othersReadSeq === bob.chat(chat).last.seq);
   } finally {
     await Promise.all(clients.map((client) => client.close()));
     await real.stop();
   }
 });
 
-test('polls take over after two WebSockets that brought nothing, and give way when nothing comes by them either', () => {
+test('polling starts after two failed WebSockets, and the transports alternate if both fail', () => {
   const ways = [];
   const way = (name) => (_, events) => {
     ways.push({ name, events });
@@ -77,7 +77,7 @@ test('polls take over after two WebSockets that brought nothing, and give way wh
     const { name, events } = ways.at(-1);
     if (isHeard) events.text('');
     events.closed(code, '');
-    wire.close(); // the session lets go of what is closed
+    wire.close(); // the session also closes a failed transport
     return name;
   };
   assert.deepEqual([next(true), next(true), next(true)], ['socket', 'socket', 'socket']);
@@ -91,7 +91,7 @@ test('polls take over after two WebSockets that brought nothing, and give way wh
   );
 });
 
-test('what a proxy answers in the place of the server is told', async () => {
+test('an HTTP error from a proxy is reported as the close reason', async () => {
   const closed = await new Promise((done) => {
     const wire = openPoll(
       'ws://host/v1/ws',
@@ -99,10 +99,10 @@ test('what a proxy answers in the place of the server is told', async () => {
       async () => new Response('<h1>Bad gateway</h1>', { status: 502 }),
     );
   });
-  assert.deepEqual(closed, [4101, 'the server answered 502']);
+  assert.deepEqual(closed, [4101, 'the server responded with HTTP 502']);
 });
 
-test('polls that break off again and again keep no WebSocket from being tried', async () => {
+test('WebSockets are probed even if polling keeps reconnecting', async () => {
   const sockets = [];
   const openSocket = (_, events) => (sockets.push(events), { send() {}, close() {}, buffered: 0 });
   const openPoll = (_, events) => {
@@ -114,13 +114,13 @@ test('polls that break off again and again keep no WebSocket from being tried', 
   let isOver = false;
   begin();
   sockets[0].closed(1006, '');
-  await until('two have brought nothing', () => sockets.length === 2);
+  await until('a second WebSocket is opened', () => sockets.length === 2);
   sockets[1].closed(1006, '');
-  await until('a WebSocket is tried', () => sockets.length > 2, 8000);
+  await until('a WebSocket is probed', () => sockets.length > 2, 8000);
   isOver = true;
 });
 
-test('a server that was away for a moment leaves nobody with polls: a WebSocket is tried beside them, and takes over', async () => {
+test('a WebSocket takes over from polling after a short server outage', async () => {
   const sockets = [];
   const told = [];
   const openSocket = (_, events) => {
@@ -133,20 +133,20 @@ test('a server that was away for a moment leaves nobody with polls: a WebSocket 
     open('', { opened: () => told.push('opened'), text: (text) => told.push(text), closed: (code) => told.push(code) });
   for (let i = 0; i < 2; i++) {
     begin();
-    sockets[i].events.closed(1006, ''); // nobody listens
+    sockets[i].events.closed(1006, ''); // the server is down
   }
-  const wire = begin(); // by polls
+  const wire = begin(); // uses long polling
   assert.equal(sockets.length, 2);
-  await until('a WebSocket is tried', () => sockets.length === 3);
+  await until('a WebSocket is probed', () => sockets.length === 3);
   sockets[2].events.opened();
-  assert.deepEqual(told.splice(0), [1006, 1006], 'to be open is not enough');
+  assert.deepEqual(told.splice(0), [1006, 1006], 'a probe that has only opened must not take over');
   sockets[2].events.text('{"type":"error"}');
-  assert.deepEqual(told.splice(0), ['no more polls', 'opened'], 'its owner is to say hello, and hears of no loss');
+  assert.deepEqual(told.splice(0), ['no more polls', 'opened'], 'the owner sees a new transport and no disconnect');
   wire.send('hello');
   sockets[2].events.text('welcome');
   assert.deepEqual([sockets[2].said.at(-1), told.splice(0)], ['hello', ['welcome']]);
   sockets[2].events.closed(1006, '');
   assert.deepEqual(told, [1006]);
   begin().close();
-  assert.equal(sockets.length, 4, 'the next one is a WebSocket');
+  assert.equal(sockets.length, 4, 'the next transport is a WebSocket');
 });

@@ -1,6 +1,6 @@
-// Two people write to each other over a network that breaks, with devices that crash, on a clock that a test can wind forward.
-// Whatever the seed: each message is stored once and in the order it was written, each is told once and in order, and in the
-// end every device has what the server has. SEED=n plays one seed, SEEDS=n so many.
+// Randomized simulation test: two users exchange messages over a failing network, on devices that crash. For every
+// seed, each message must be stored once and in the order written, and delivered once and in order. In the end, every
+// device must match the server. SEED=n runs one seed; SEEDS=n sets the number of seeds.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Device } from './lib/device.mjs';
@@ -20,21 +20,21 @@ class Talker extends Device {
   hear(event, detail) {
     const { world, server, engine } = this;
     if (event === 'message') this.take(detail);
-    if (event === 'pending') for (const { id } of detail) this.kept.add(id); // from now on it must not be lost
+    if (event === 'pending') for (const { id } of detail) this.kept.add(id); // persisted, so it must never be lost
     if (event === 'reset') this.resets++;
     if (event === 'refused') this.refused.push(detail.id);
     if ((event === 'message' || event === 'changed') && !server.isCalm && world.random() < 0.03)
       queueMicrotask(() => this.engine === engine && this.crash());
   }
-  // Again only after a crash, and then as if nothing had come in between.
+  // Records a message. Duplicates are allowed only after a crash, and new messages must arrive in order.
   take({ chat, seq, body }) {
     const at = this.told.findIndex((one) => one.chat === chat && one.seq === seq);
     if (at >= 0) {
-      assert.ok(this.mayRepeat, `${this.name} was told ${body} twice`);
+      assert.ok(this.mayRepeat, `${this.name} received ${body} twice`);
       return;
     }
     const last = this.told.findLast((one) => one.chat === chat);
-    assert.ok(!last || last.seq < seq, `${this.name} was told ${seq} after ${last?.seq}`);
+    assert.ok(!last || last.seq < seq, `${this.name} received ${seq} after ${last?.seq}`);
     this.told.push({ chat, seq, body });
   }
   crash() {
@@ -115,7 +115,7 @@ async function check(server, devices) {
     assert.deepEqual(
       own,
       [...own].sort((a, b) => a.split('-')[1] - b.split('-')[1]),
-      `${device.name}: stored in another order`,
+      `${device.name}: stored out of order`,
     );
     assert.deepEqual(
       kept.filter((id) => !own.includes(id)),
@@ -148,7 +148,7 @@ async function check(server, devices) {
   }
 }
 
-test(`${seeds} random seeds from ${first}`, async () => {
+test(`delivery is exactly once and in order under random faults: ${seeds} seeds from ${first}`, async () => {
   for (let seed = first; seed < first + seeds; seed++) {
     await play(seed).catch((error) => {
       error.message = `SEED=${seed}: ${error.message}`;

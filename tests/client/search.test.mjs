@@ -9,7 +9,7 @@ function searchIn(...bodies) {
   return (words, options) => search.find(words, options).map(({ seq }) => seq);
 }
 
-test('words are found by their beginnings, all of them, in any order', () => {
+test('all query words must match as prefixes, in any order', () => {
   const find = searchIn('Lunch at eight?', 'a launch pad', 'eight lunches', 'highlight');
   assert.deepEqual(find('lun'), [3, 1]);
   assert.deepEqual(find('eig lunch'), [3, 1]);
@@ -19,7 +19,7 @@ test('words are found by their beginnings, all of them, in any order', () => {
   assert.deepEqual(find('?!'), []);
 });
 
-test('case, accents and width make no difference', () => {
+test('search ignores case, accents and character width', () => {
   const find = searchIn('Crème BRÛLÉE', 'Straße', 'ΟΔΟΣ', 'ｆｕｌｌ width', 'Ёлка', 'İstanbul');
   assert.deepEqual(find('creme brul'), [1]);
   assert.deepEqual(find('strasse'), [2]);
@@ -29,7 +29,7 @@ test('case, accents and width make no difference', () => {
   assert.deepEqual(find('istan'), [6]);
 });
 
-test('scripts without spaces between words are found anywhere', () => {
+test('search works in other scripts, and matches anywhere in those without spaces', () => {
   const find = searchIn(
     '明日は東京へ行きます',
     'วันนี้อากาศดี',
@@ -49,7 +49,7 @@ test('scripts without spaces between words are found anywhere', () => {
   assert.deepEqual(find('🎉'), [7]);
 });
 
-test('an edited text is found as it is now, a deleted one not at all', () => {
+test('search finds the edited text and omits deleted messages', () => {
   const search = new Search();
   search.put({ chat: 'c', seq: 1, tsMs: 1, body: 'at eight' });
   search.put({ chat: 'd', seq: 1, tsMs: 2, body: 'at eight, too' });
@@ -60,8 +60,8 @@ test('an edited text is found as it is now, a deleted one not at all', () => {
   assert.deepEqual(search.find('nine'), []);
 });
 
-// 50 ms are promised for 100,000 messages; slow machines may take longer.
-test('100,000 messages are searched in a moment', () => {
+// The README promises 50 ms for 100,000 messages. The test allows more for slow machines.
+test('searching 100,000 messages takes less than 150 ms', () => {
   const random = randomFrom(1);
   const word = () =>
     Array.from({ length: 2 + random() * 8 }, () => String.fromCharCode(97 + random() ** 2 * 26)).join('');
@@ -85,18 +85,18 @@ test('100,000 messages are searched in a moment', () => {
     'zzz a',
   ].map((query) => {
     const took = Array.from({ length: 3 }, () => {
-      const begin = process.cpuUsage(); // other programs on the machine do not count
+      const begin = process.cpuUsage(); // CPU time excludes other processes
       search.find(query);
       return process.cpuUsage(begin).user / 1000;
     });
-    return { query, ms: Math.min(...took) }; // nor does what this one cleaned up meanwhile
+    return { query, ms: Math.min(...took) }; // the minimum excludes garbage collection
   });
   const slowest = times.sort((a, b) => b.ms - a.ms)[0];
   console.log(`slowest of ${times.length} queries: "${slowest.query}" ${slowest.ms.toFixed(1)} ms`);
   assert.ok(slowest.ms < 150, `${slowest.query} took ${slowest.ms} ms`);
 });
 
-test('the words that were searched for are marked in the text', () => {
+test('marks() returns the positions of the search words', () => {
   const marked = (text, words) => marks(text, words).map(([begin, end]) => text.slice(begin, end));
   assert.deepEqual(marked('Lunch? A launch, a LUNCHeon.', 'lunch'), ['Lunch', 'LUNCH']);
   assert.deepEqual(marked('Cre\u0300me brûlée, Straße', 'strass creme'), ['Cre\u0300me', 'Straß']);

@@ -1,4 +1,4 @@
-// The connection's state machine on a clock of its own: when it asks, waits, gives up and hurries.
+// Unit tests for the connection state machine on a virtual clock: heartbeat, backoff, tokens, retries and acks.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Session } from '../../web/client/session.js';
@@ -6,7 +6,7 @@ import { Session } from '../../web/client/session.js';
 const token = (seconds) => `x.${Buffer.from(JSON.stringify({ exp: seconds })).toString('base64url')}.x`;
 const WALL = 1.8e12;
 
-// A session with its actions as short words; `at` is its clock.
+// Creates a session fixture that reports actions as short strings. `at` is its clock.
 function start({ activity = 'active', cursor = null, random = () => 0.5, ends = WALL / 1000 + 86400 } = {}) {
   const rig = { at: 0, session: new Session({ user: 'ann', device: 'd', random, wall: () => WALL + rig.at, cursor }) };
   const { session } = rig;
@@ -22,7 +22,7 @@ function start({ activity = 'active', cursor = null, random = () => 0.5, ends = 
     rig.frame({ type: 'welcome', user: 'ann', limits });
     session.take();
   };
-  // Tick whenever it is due, until the time is over; gives [ms, action …] of what happened.
+  // Advances the clock by `ms`, ticking whenever the session is due. Returns the actions as "TIME ACTION" strings.
   rig.pass = (ms, live = () => {}) => {
     const end = rig.at + ms;
     const out = [];
@@ -40,7 +40,7 @@ function start({ activity = 'active', cursor = null, random = () => 0.5, ends = 
   return rig;
 }
 
-test('the way in: a token, hello, welcome', () => {
+test('connecting fetches a token, sends hello and goes online on welcome', () => {
   const { session, take, frame } = start();
   session.connect(0);
   assert.deepEqual(take(), ['token', 'connecting']);
@@ -52,7 +52,7 @@ test('the way in: a token, hello, welcome', () => {
   assert.deepEqual(take(), ['online', 'welcome', 'write state']);
 });
 
-test('a dead connection is noticed within 10 s of somebody looking, and within 30 s otherwise', () => {
+test('a dead connection is detected within 10 s for an active user, and within 30 s otherwise', () => {
   for (const [activity, most] of [
     ['active', 10000],
     ['away', 30000],
@@ -65,7 +65,7 @@ test('a dead connection is noticed within 10 s of somebody looking, and within 3
   }
 });
 
-test('whoever comes back to the page learns at once whether the connection lives', () => {
+test('becoming active sends a ping at once', () => {
   const rig = start({ activity: 'away' });
   rig.online();
   rig.pass(1000);
@@ -74,7 +74,7 @@ test('whoever comes back to the page learns at once whether the connection lives
   assert.match(rig.pass(9000)[0], /^6000 drop/);
 });
 
-test('a connection that answers stays, and is asked no more than every 3 s', () => {
+test('a responsive connection stays open and is pinged every 3 s', () => {
   const rig = start();
   rig.online();
   const lines = rig.pass(60000, (action) => action.frame?.type === 'ping' && rig.frame({ type: 'pong' }));
@@ -82,7 +82,7 @@ test('a connection that answers stays, and is asked no more than every 3 s', () 
   assert.equal(lines.length, 20);
 });
 
-test('pauses grow to 10 s, anywhere between 0 and that, and begin anew after a good connection', () => {
+test('reconnect backoff has full jitter, grows to 10 s and resets after a stable connection', () => {
   for (const random of [0, 0.999]) {
     const rig = start({ random: () => random });
     rig.online();
@@ -104,19 +104,19 @@ test('pauses grow to 10 s, anywhere between 0 and that, and begin anew after a g
   }
 });
 
-test('where nobody says why there is no connection, the error says where to look', () => {
+test('a connection failure without a reason refers to the browser console', () => {
   const { session } = start();
   session.connect(0);
   session.tokenGiven('t', 0);
   session.take();
-  session.closed(1006, '', 0); // as browsers do
+  session.closed(1006, '', 0); // browsers give no reason
   assert.match(
     session.take().find((action) => action.state === 'offline').error.message,
-    /no connection to the server; the console/,
+    /cannot connect to the server; see the browser console/,
   );
 });
 
-test('close codes say what to do', () => {
+test('the close code decides whether to stop, reconnect or fetch a new token', () => {
   const after = (code) => {
     const rig = start();
     rig.online();
@@ -131,7 +131,7 @@ test('close codes say what to do', () => {
   assert.equal(after(4301), 'drop offline token connecting');
 });
 
-test('a token is renewed before it ends, and asked for again when there was none', () => {
+test('a token is refreshed before it expires, and a failed refresh is retried', () => {
   const rig = start({ ends: WALL / 1000 + 600, activity: 'away' });
   rig.online();
   const pong = (action) => action.frame?.type === 'ping' && rig.frame({ type: 'pong' });
@@ -145,7 +145,7 @@ test('a token is renewed before it ends, and asked for again when there was none
   assert.deepEqual(rig.take(), ['write refresh']);
 });
 
-test('a token of somebody else ends it', () => {
+test('a token for another user closes the session', () => {
   const rig = start();
   rig.session.connect(0);
   rig.session.tokenGiven('t', 0);
@@ -155,7 +155,7 @@ test('a token of somebody else ends it', () => {
   assert.deepEqual(rig.take(), ['drop', 'closed']);
 });
 
-test('a message that cuts the connection by its size is given back, and the others go on', () => {
+test('close code 1009 fails the largest request, and the others are resent', () => {
   const rig = start();
   rig.online();
   const small = rig.session.request({ type: 'send', body: 'hi' }, 0);
@@ -179,14 +179,14 @@ test('a message that cuts the connection by its size is given back, and the othe
   );
 });
 
-test('a message that is larger than a frame may be never leaves', () => {
+test('a request above the frame size limit fails without being sent', () => {
   const rig = start();
   rig.online();
   rig.session.request({ type: 'send', body: 'x'.repeat(2e6) }, 0);
   assert.deepEqual(rig.take(), ['answer']);
 });
 
-test('what the server is too busy for is sent again after its pause, and everything else waits, too', () => {
+test('a short rate limit delay pauses all requests', () => {
   const rig = start({ random: () => 0 });
   rig.online();
   const id = rig.session.request({ type: 'send' }, 0);
@@ -197,11 +197,11 @@ test('what the server is too busy for is sent again after its pause, and everyth
   assert.deepEqual(rig.pass(2500), ['2000 write send', '2000 write read']);
 });
 
-test('whoever sends faster than the server takes it waits here, in order, and is refused nothing', () => {
+test('requests are paced in order to stay within the rate limit', () => {
   const rig = start({ random: () => 0 });
   rig.online({ rate: 10, burst: 20 });
   const ids = Array.from({ length: 60 }, (_, i) => rig.session.request({ type: 'send', body: `${i}` }, 0));
-  let level = 20000; // of the server's bucket, in thousandths
+  let level = 20000; // the server's token bucket, in thousandths of a message
   let last = 0;
   const sent = [];
   const take = ({ frame }) => {
@@ -213,12 +213,12 @@ test('whoever sends faster than the server takes it waits here, in order, and is
     rig.frame({ type: 'ack', id: frame.id });
   };
   rig.session.take().forEach(take);
-  assert.equal(sent.length, 18); // nine tenths: acks and pings go the same way
+  assert.equal(sent.length, 18); // 90% of the burst; the rest is for acks and pings
   rig.pass(6000, (action) => (action.frame?.type === 'ping' ? rig.frame({ type: 'pong' }) : take(action)));
   assert.deepEqual(sent, ids);
 });
 
-test('what a day has no more of holds up nothing else', () => {
+test('an exhausted daily quota does not delay other requests', () => {
   const rig = start({ random: () => 0 });
   rig.online();
   const id = rig.session.request({ type: 'send', to: 'zoe' }, 0);
@@ -228,7 +228,7 @@ test('what a day has no more of holds up nothing else', () => {
   assert.deepEqual(rig.take(), ['delayed', 'write send']);
 });
 
-test('only entries that came over this connection are acknowledged, and a missing one brings a new connection', () => {
+test('only entries received on this connection are acknowledged, and a gap causes a reconnect', () => {
   const entry = (inboxSeq) => ({ type: 'message', era: '1', inboxSeq });
   const rig = start({ cursor: { era: '1', inboxSeq: 4, stateSeq: 0 } });
   rig.online();

@@ -1,4 +1,4 @@
-// A storage that the application brings: what it must do, and what it need not know.
+// Custom storage (the `storage` option).
 import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -17,13 +17,13 @@ after(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-// Texts of JSON in `rows`; slower now and then, and only good for one call at a time.
+// A storage that keeps JSON strings in the Map `rows`. Calls take a varying time, and overlapping calls fail the test.
 function slowStorage(rows, log = []) {
   let isBusy = false;
   const alone =
     (what, work) =>
     async (...args) => {
-      assert.equal(isBusy, false, `${what} while another call is at work`);
+      assert.equal(isBusy, false, `${what} overlaps another call`);
       isBusy = true;
       await sleep(log.push(what) % 3);
       isBusy = false;
@@ -45,19 +45,20 @@ function slowStorage(rows, log = []) {
   };
 }
 
-// What was written without a server is sent after a new start, chats and messages are there without one, and erase() leaves nothing.
+// Checks a storage: offline messages are sent after a restart, history is readable offline, and erase() deletes
+// everything.
 async function useIt(user, storage) {
   let client = real.client(user, { storage });
   await client.connect();
   await client.live();
   const { chat } = await client.send({ to: 'bob', body: '1' });
-  await until('it is back', () => client.told.length === 1);
+  await until('the message arrives', () => client.told.length === 1);
   await client.close();
 
-  client = real.client(user, { storage, url: `ws://127.0.0.1:${await freePort(0)}` }); // nobody is there
+  client = real.client(user, { storage, url: `ws://127.0.0.1:${await freePort(0)}` }); // no server listens on this port
   await client.connect();
   client.send({ chat, body: '2' }).catch(() => {});
-  await until('it waits', () => client.pending.length === 1);
+  await until('the message is in the outbox', () => client.pending.length === 1);
   assert.deepEqual(
     (await client.history(chat)).messages.map(({ body }) => body),
     ['1'],
@@ -66,19 +67,19 @@ async function useIt(user, storage) {
 
   client = real.client(user, { storage });
   await client.connect();
-  await until('it is sent', () => client.told.includes('2') && client.pending.length === 0);
+  await until('the message is sent', () => client.told.includes('2') && client.pending.length === 0);
   await client.erase();
   const other = await OwnRows.open(storage, 'somebody else');
   assert.deepEqual(await other.range('', '~'), ['somebody else', '']);
   await other.close();
 }
 
-test("a storage of one's own", async () => {
+test('the client works with a custom storage', async () => {
   const rows = new Map();
   await useIt('ann', () => slowStorage(rows));
 });
 
-test('the one of the README, in SQLite', async (t) => {
+test('the SQLite storage in the README works', async (t) => {
   const sqlite = await import('node:sqlite').catch(() => undefined);
   if (!sqlite) return t.skip('this Node has no SQLite');
   const [, program] = /```js\n(\/\/ In SQLite[\s\S]*?)```/.exec(
@@ -89,7 +90,7 @@ test('the one of the README, in SQLite', async (t) => {
   await useIt('cat', () => openStorage(join(folder, 'cat.db')));
 });
 
-test('each user needs their own, a tab that slept writes no more, and what is no storage is named', async () => {
+test('a custom storage is rejected for another user, a replaced tab or a missing method', async () => {
   const rows = new Map();
   const open = () => slowStorage(rows);
   const first = await OwnRows.open(open, 'ann', 'first tab');
@@ -110,10 +111,13 @@ test('each user needs their own, a tab that slept writes no more, and what is no
   await assert.rejects(first.write({ put: [['a', 0]] }), { name: 'replaced' });
   assert.deepEqual(await second.get(['a']), [1]);
   await assert.rejects(real.client('bob', { storage: open }).connect(), /belongs to ann/);
-  await assert.rejects(real.client('bob', { storage: () => new Map() }).connect(), /storage: it has no method range/);
+  await assert.rejects(
+    real.client('bob', { storage: () => new Map() }).connect(),
+    /storage: the method range is missing/,
+  );
 });
 
-test('who keeps nothing any more is told why, and goes on', async () => {
+test('after a storage failure, the client emits an error and continues in memory', async () => {
   const rows = new Map();
   const storage = slowStorage(rows);
   const dan = real.client('dan', { storage: () => storage });
@@ -123,7 +127,7 @@ test('who keeps nothing any more is told why, and goes on', async () => {
   await dan.live();
   storage.write = () => Promise.reject(new Error('no space left'));
   await dan.send({ to: 'eve', body: 'hi' });
-  await until('it is told', () => errors.length > 0);
-  assert.deepEqual(errors, ['nothing more is kept on this device: no space left']);
+  await until('the error is emitted', () => errors.length > 0);
+  assert.deepEqual(errors, ['local storage failed, continuing in memory: no space left']);
   await dan.close();
 });

@@ -1,5 +1,7 @@
-// Tabs of one browser, in Chromium: one connection for all, and it outlives each of them. All of it twice: at a name without https,
-// where browsers give pages no locks, it is the same.
+// Multi-tab tests in Chromium: all tabs share one connection, which survives the loss of any tab. Most tests run twice:
+// on localhost, and on a plain HTTP host name, where browsers have no Web Locks.
+//
+// The tests run concurrently, because they mostly wait for timeouts. Each has its own users and browser context.
 import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,7 +11,7 @@ import { chromium } from 'playwright-core';
 import { sleep, until } from '../lib/cluster.mjs';
 import { Real } from './lib/real.mjs';
 
-const PLAIN = 'chat.test'; // for the browser alone
+const PLAIN = 'chat.test'; // resolved only by the browser
 const launch = {
   executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium',
   args: [
@@ -49,7 +51,7 @@ after(async () => {
   await real?.stop();
 });
 
-// A storage as an application may bring it, in localStorage, which all tabs have.
+// A custom storage backed by localStorage, which all tabs share. Runs in the page.
 function openOwn() {
   const has = (from, to) =>
     Object.keys(localStorage)
@@ -67,7 +69,6 @@ function openOwn() {
   };
 }
 
-// A tab with a client of ann; `told` has the bodies of its messages. storage: a function, as text
 async function openTab(context, storage = 'undefined') {
   const page = await context.newPage();
   page.problems = [];
@@ -93,7 +94,7 @@ async function openTab(context, storage = 'undefined') {
 const told = (page) => page.evaluate(() => told);
 const send = (page, body) => page.evaluate((text) => client.send({ to: 'bob', body: text }), body);
 
-both('two tabs share a connection, hear the same and may both write; closing the first one hands over', async () => {
+both('two tabs share one connection, and closing the leader hands it over', async () => {
   const context = await browser.newContext();
   const one = await openTab(context);
   const two = await openTab(context);
@@ -101,23 +102,23 @@ both('two tabs share a connection, hear the same and may both write; closing the
 
   await send(one, 'from one');
   await send(two, 'from two');
-  await until('bob has both', () => bob.told.length === 2);
+  await until('bob has both messages', () => bob.told.length === 2);
   await bob.send({ to: 'ann', body: 'hi' });
   const all = ['from one', 'from two', 'hi'];
-  for (const page of [one, two]) await until('the tab has all', async () => (await told(page)).length === 3);
+  for (const page of [one, two]) await until('the tab has all messages', async () => (await told(page)).length === 3);
   assert.deepEqual(await told(two), all);
   assert.equal(await two.evaluate(() => client.unread), 1);
   await two.evaluate(() => client.read(client.chats[0].id));
-  await until('the badge of the other tab goes, too', () => one.evaluate(() => client.unread === 0));
+  await until('the unread count of the other tab is cleared', () => one.evaluate(() => client.unread === 0));
 
   const waiting = two.evaluate(() =>
     Promise.all([1, 2, 3].map((n) => client.send({ to: 'bob', body: `moving ${n}` }))),
   );
   await one.close();
   await waiting;
-  await until('the other tab has a connection', () => two.sockets === 1); // the first one may have sent all
+  await until('the other tab has a connection', () => two.sockets === 1); // the first tab may have sent everything
   await bob.send({ to: 'ann', body: 'still there?' });
-  await until('the other tab goes on', async () => (await told(two)).includes('still there?'));
+  await until('the other tab receives the message', async () => (await told(two)).includes('still there?'));
   assert.deepEqual(await told(two), [...all, 'moving 1', 'moving 2', 'moving 3', 'still there?']);
   assert.deepEqual(
     bob.told.filter((body) => body.startsWith('moving')),
@@ -127,7 +128,7 @@ both('two tabs share a connection, hear the same and may both write; closing the
   await context.close();
 });
 
-both('what a page gives may be a proxy, in the first tab and in the others', async () => {
+both('arguments may be Proxy objects, in the leader and in other tabs', async () => {
   const context = await browser.newContext();
   const tabs = [await openTab(context), await openTab(context)];
   for (const [i, page] of tabs.entries()) {
@@ -139,16 +140,16 @@ both('what a page gives may be a proxy, in the first tab and in the others', asy
     assert.ok((await page.evaluate(() => indexedDB.databases())).length > 0);
     assert.deepEqual(page.problems, []);
   }
-  await until('bob has both', () => bob.told.includes('by proxy 0') && bob.told.includes('by proxy 1'));
+  await until('bob has both messages', () => bob.told.includes('by proxy 0') && bob.told.includes('by proxy 1'));
   assert.deepEqual(
     tabs.map((page) => page.sockets),
     [1, 0],
-    'the first tab goes on as it was',
+    'the first tab is still the leader',
   );
   await context.close();
 });
 
-both('close() sends what was written before, in the only tab and beside another one', async () => {
+both('close() sends pending messages, with or without another tab', async () => {
   const context = await browser.newContext();
   const page = await openTab(context);
   const write = (body) =>
@@ -169,13 +170,13 @@ both('close() sends what was written before, in the only tab and beside another 
   assert.equal(two.sockets, 0);
   assert.equal(await close('beside'), 'sent');
   await send(two, 'the other one goes on');
-  await until('bob has all', () => bob.told.at(-1) === 'the other one goes on');
+  await until('bob has all messages', () => bob.told.at(-1) === 'the other one goes on');
   assert.deepEqual(bob.told.slice(-4), ['last', 'connected a moment ago', 'beside', 'the other one goes on']);
   assert.deepEqual([...page.problems, ...two.problems], []);
   await context.close();
 });
 
-both('a page that makes a client, closes it at once and makes another one, as React does', async () => {
+both('a client can be closed at once and replaced by another, as React does', async () => {
   const context = await browser.newContext();
   const page = await openTab(context);
   const ready = await page.evaluate(
@@ -198,18 +199,19 @@ both('a page that makes a client, closes it at once and makes another one, as Re
   await context.close();
 });
 
-both('to log out in one tab erases everything, in all tabs', async () => {
+both('erase() in one tab deletes the data and closes all tabs', async () => {
   const context = await browser.newContext();
   const one = await openTab(context);
   const two = await openTab(context);
-  await until('the chat is there', () => two.evaluate(() => client.chats.length === 1));
+  await until('the chat is listed', () => two.evaluate(() => client.chats.length === 1));
   for (const page of [one, two]) {
     await page.evaluate(() => {
       globalThis.heard = [];
       const erase = indexedDB.deleteDatabase.bind(indexedDB);
       indexedDB.deleteDatabase = (name) => {
         const request = erase(name);
-        if (name.startsWith('parley')) request.addEventListener('success', () => heard.push('erased')); // and not a lock
+        // ignore lock databases
+        if (name.startsWith('parley')) request.addEventListener('success', () => heard.push('erased'));
         return request;
       };
       client.on('connection', ({ state }) => heard.push(state));
@@ -217,32 +219,30 @@ both('to log out in one tab erases everything, in all tabs', async () => {
   }
   await two.evaluate(() => client.erase());
   for (const page of [one, two])
-    await until('it is closed', () => page.evaluate(() => client.connection.state === 'closed'));
+    await until('the client is closed', () => page.evaluate(() => client.connection.state === 'closed'));
   assert.deepEqual(
     await one.evaluate(() => heard),
     ['erased', 'closed'],
-    'who loads the page again at once leaves nothing',
+    'the data is deleted before the tab is notified',
   );
-  await until('no name of a database is left', () =>
-    one.evaluate(async () => (await indexedDB.databases()).length === 0),
-  );
+  await until('all databases are deleted', () => one.evaluate(async () => (await indexedDB.databases()).length === 0));
   await one.evaluate(() => client.connect());
-  await until('one can log in again', () => one.evaluate(() => client.connection.live));
+  await until('the client can connect again', () => one.evaluate(() => client.connection.live));
   await context.close();
 });
 
-both('what was written offline survives a reload, and history and search need no server', async () => {
+both('the outbox survives a reload, and history and search work offline', async () => {
   const context = await browser.newContext();
   const page = await openTab(context);
   await send(page, 'before');
-  await until('it is back', async () => (await told(page)).includes('before'));
+  await until('the message arrives', async () => (await told(page)).includes('before'));
   await real.kill();
   await page.evaluate(() => void [1, 2, 3].map((n) => client.send({ to: 'bob', body: `offline ${n}` })));
-  await until('all are kept', () => page.evaluate(() => client.pending.length === 3));
+  await until('all messages are in the outbox', () => page.evaluate(() => client.pending.length === 3));
   await page.close();
 
   const again = await context.newPage();
-  await real.start(); // the page comes from there; without a token the client cannot go there
+  await real.start(); // needed to serve the page; the client stays offline without a token
   await again.goto(`http://${host}:${real.port}/icon.svg`);
   const found = await again.evaluate(async (url) => {
     const { Client } = await import('/client/index.js');
@@ -261,15 +261,15 @@ both('what was written offline survives a reload, and history and search need no
   await again.close();
 
   const online = await openTab(context);
-  await until('all are sent', () => online.evaluate(() => client.pending.length === 0));
+  await until('all messages are sent', () => online.evaluate(() => client.pending.length === 0));
   await until(
-    'in their order',
+    'bob has the messages in order',
     () => bob.told.filter((body) => body.startsWith('offline')).join() === 'offline 1,offline 2,offline 3',
   );
   await context.close();
 });
 
-both('a browser that forbids the site to keep anything: each tab works on its own', async () => {
+both('each tab runs its own engine if the browser blocks storage', async () => {
   const profile = mkdtempSync(join(tmpdir(), 'parley-tabs-'));
   mkdirSync(join(profile, 'Default'));
   writeFileSync(join(profile, 'Default/Preferences'), '{"profile":{"default_content_setting_values":{"cookies":2}}}');
@@ -283,41 +283,38 @@ both('a browser that forbids the site to keep anything: each tab works on its ow
     'UnknownError',
   );
   await send(one, 'kept nowhere');
-  await until('the other tab hears it', async () => (await told(two)).includes('kept nowhere'));
+  await until('the other tab receives the message', async () => (await told(two)).includes('kept nowhere'));
   await send(two, 'neither');
-  await until('bob has both, once', () => bob.told.at(-1) === 'neither');
+  await until('bob has both messages', () => bob.told.at(-1) === 'neither');
   assert.deepEqual(bob.told.slice(-2), ['kept nowhere', 'neither']);
   assert.deepEqual([one.sockets, two.sockets, ...one.problems, ...two.problems], [1, 1]);
   await context.close();
   rmSync(profile, { recursive: true, force: true });
 });
 
-const kept = { 'in IndexedDB': 'undefined', 'in a storage of the app': `(${openOwn})` };
+const kept = { 'in IndexedDB': 'undefined', 'in a custom storage': `(${openOwn})` };
 for (const [where, storage] of Object.entries(kept))
-  both(
-    `a tab that the browser has put to sleep loses the connection to the one that somebody looks at, kept ${where}`,
-    async () => {
-      const context = await browser.newContext();
-      const one = await openTab(context, storage);
-      const two = await openTab(context, storage);
-      const session = await context.newCDPSession(one);
-      await session.send('Debugger.enable');
-      await session.send('Debugger.pause'); // as a phone does to a tab behind others: nothing in it runs
-      await two.bringToFront();
-      const sent = two.evaluate(() => client.send({ to: 'bob', body: 'awake' }).then(() => true));
-      await until('the other tab takes over', () => Promise.race([sent, sleep(100)]));
-      assert.equal(two.sockets, 1);
-      await session.send('Debugger.disable');
-      await bob.send({ to: 'ann', body: 'good morning' });
-      for (const page of [one, two])
-        await until('both tabs hear it', async () => (await told(page)).includes('good morning'));
-      for (const page of [one, two]) assert.equal(new Set(await told(page)).size, (await told(page)).length);
-      assert.deepEqual([...one.problems, ...two.problems], []);
-      await context.close();
-    },
-  );
+  both(`a visible tab takes over from a frozen leader, with data ${where}`, async () => {
+    const context = await browser.newContext();
+    const one = await openTab(context, storage);
+    const two = await openTab(context, storage);
+    const session = await context.newCDPSession(one);
+    await session.send('Debugger.enable');
+    await session.send('Debugger.pause'); // freezes the tab, as phones do with background tabs
+    await two.bringToFront();
+    const sent = two.evaluate(() => client.send({ to: 'bob', body: 'awake' }).then(() => true));
+    await until('the other tab takes over', () => Promise.race([sent, sleep(100)]));
+    assert.equal(two.sockets, 1);
+    await session.send('Debugger.disable');
+    await bob.send({ to: 'ann', body: 'good morning' });
+    for (const page of [one, two])
+      await until('both tabs receive the message', async () => (await told(page)).includes('good morning'));
+    for (const page of [one, two]) assert.equal(new Set(await told(page)).size, (await told(page)).length);
+    assert.deepEqual([...one.problems, ...two.problems], []);
+    await context.close();
+  });
 
-both('a tab that crashes hands over the connection, and what it had not sent', async () => {
+both('another tab takes over the connection and the outbox when the leader crashes', async () => {
   const context = await browser.newContext();
   const tabs = [];
   for (let i = 0; i < 3; i++) tabs.push(await openTab(context));
@@ -329,23 +326,26 @@ both('a tab that crashes hands over the connection, and what it had not sent', a
   await real.kill();
   await one.evaluate(() => void client.send({ to: 'bob', body: 'from the one that crashes' }));
   await two.evaluate(() => void client.send({ to: 'bob', body: 'from another one' }));
-  for (const page of tabs) await until('all know of both', () => page.evaluate(() => client.pending.length === 2));
+  for (const page of tabs)
+    await until('the tab lists both pending messages', () => page.evaluate(() => client.pending.length === 2));
   const crashed = one.waitForEvent('crash');
   (await context.newCDPSession(one)).send('Page.crash').catch(() => {});
   await crashed;
   await real.start();
-  await until('bob has both', () => bob.told.length === 2);
+  await until('bob has both messages', () => bob.told.length === 2);
   for (const page of [two, three]) {
-    await until('all is sent', () => page.evaluate(() => client.connection.live && client.pending.length === 0));
+    await until('the outbox is empty', () =>
+      page.evaluate(() => client.connection.live && client.pending.length === 0),
+    );
     assert.deepEqual(await told(page), ['from the one that crashes', 'from another one']);
   }
-  await until('there is one connection', async () => two.sockets > 0 !== three.sockets > 0);
+  await until('exactly one tab has connected', async () => two.sockets > 0 !== three.sockets > 0);
   assert.deepEqual(bob.told, ['from the one that crashes', 'from another one']);
   assert.deepEqual([...two.problems, ...three.problems], []);
   await context.close();
 });
 
-test('the page of the README shows a chat, old messages and new ones, and sends', async () => {
+test('the browser example in the README shows, paginates and sends messages', async () => {
   host = '127.0.0.1';
   const context = await browser.newContext();
   const [, program] = /```js\n(\/\/ Shows the chat[\s\S]*?)```/.exec(
@@ -376,7 +376,7 @@ test('the page of the README shows a chat, old messages and new ones, and sends'
     [`ws://${host}:${real.port}`, real.token('dan')],
   );
   const lines = () => page.evaluate(() => [...list.children].map((line) => line.textContent));
-  await until('the newest are there', async () => (await lines()).length === 50);
+  await until('the newest page is shown', async () => (await lines()).length === 50);
   await page.evaluate(() => loadOlder());
   assert.deepEqual(
     await lines(),
@@ -386,14 +386,14 @@ test('the page of the README shows a chat, old messages and new ones, and sends'
     form.text.value = 'hello';
     form.dispatchEvent(new Event('submit', { cancelable: true }));
   });
-  await until('it is sent', async () => cat.told.includes('hello') && (await lines()).at(-1) === 'dan: hello');
+  await until('the message is sent', async () => cat.told.includes('hello') && (await lines()).at(-1) === 'dan: hello');
   await cat.remove(cat.chats[0].id, 60);
-  await until('it is gone', async () => (await lines()).at(-2) === 'cat: deleted');
+  await until('the message is shown as deleted', async () => (await lines()).at(-2) === 'cat: deleted');
   assert.deepEqual(problems, []);
   await Promise.all([context.close(), cat.close()]);
 });
 
-test('a storage that does not open is told, and the page works all the same', async () => {
+test('a storage that fails to open is reported, and the client works in memory', async () => {
   host = '127.0.0.1';
   const context = await browser.newContext();
   const page = await openTab(context, `(() => { throw new Error('no key for it'); })`);
@@ -402,7 +402,7 @@ test('a storage that does not open is told, and the page works all the same', as
   await context.close();
 });
 
-test('what a tab had kept by itself, as before on plain http, is sent', async () => {
+test('a legacy outbox in sessionStorage is sent', async () => {
   host = PLAIN;
   bob.told = [];
   const context = await browser.newContext();
@@ -416,8 +416,8 @@ test('what a tab had kept by itself, as before on plain http, is sent', async ()
     [name, JSON.stringify([['k/device', 'old'], ...items])],
   );
   const page = await openTab(context);
-  await until('it is forgotten', () => page.evaluate((key) => sessionStorage.getItem(key) === null, name));
-  await until('bob has it', () => bob.told.length === 2);
+  await until('sessionStorage is cleared', () => page.evaluate((key) => sessionStorage.getItem(key) === null, name));
+  await until('bob has both messages', () => bob.told.length === 2);
   assert.deepEqual(bob.told, ['left 1', 'left 2']);
   await context.close();
 });

@@ -1,4 +1,4 @@
-// The types of the package: checked by TypeScript, and against the schema of the protocol.
+// Checks the package's types with TypeScript and against the protocol schema.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -10,7 +10,7 @@ import { promisify } from 'node:util';
 const here = dirname(fileURLToPath(import.meta.url));
 const read = (path) => readFileSync(join(here, '../..', path), 'utf8');
 
-test('TypeScript has no complaints', async () => {
+test('the client passes strict type checking', async () => {
   const tsc = join(here, 'node_modules/typescript/bin/tsc');
   await promisify(execFile)(process.execPath, [tsc, '-p', here]).catch((error) => assert.fail(error.stdout));
 });
@@ -24,18 +24,18 @@ test('protocol.d.ts has every field that the server sends', () => {
       [...body.matchAll(/(\w+)\??:/g)].map(([, field]) => field),
     ]),
   );
-  const ofRequest = { ChatRules: ['chat', 'clientMsgId'] }; // it is a part of messages, too
+  const ofRequest = { ChatRules: ['chat', 'clientMsgId'] }; // request-only fields of a type that messages use too
   let n = 0;
   for (const [, name, body] of plain(read('proto/client.proto')).matchAll(/^message (\w+) \{([^}]*)\}/gm)) {
     const fields = types.get(name);
-    if (!fields) continue; // requests: the methods have their fields
+    if (!fields) continue; // request types are covered by method signatures
     const sent = [...body.matchAll(/(\w+) = \d+;/g)]
       .map(([, field]) => camel(field))
       .filter((field) => !ofRequest[name]?.includes(field));
     assert.deepEqual(
       sent.filter((field) => !fields.includes(field)),
       [],
-      `${name} in protocol.d.ts lacks`,
+      `${name} in protocol.d.ts is missing fields`,
     );
     n++;
   }

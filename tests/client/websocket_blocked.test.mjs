@@ -1,5 +1,5 @@
-// A network that lets no WebSocket through: what a program wrote has left it when close() ends, and the way back to a WebSocket
-// is no loss of the connection.
+// Behaviour on a network that blocks WebSockets: close() still sends pending messages, and switching back to a
+// WebSocket does not interrupt the connection.
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,7 +18,7 @@ before(async () => {
   url = `ws://127.0.0.1:${gateway.port}`;
   bob = real.client('bob');
   await bob.connect();
-  await until('bob is there', () => bob.connection.live);
+  await until('bob is online', () => bob.connection.live);
 });
 beforeEach(() => {
   gateway.set(403);
@@ -31,7 +31,7 @@ after(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-// A program that waits for nothing but close(). It has heard of its answers by then.
+// Sends messages without awaiting them, then closes. Returns the bodies that were confirmed before close() resolved.
 async function run(user, bodies, { to = 'bob', ...options } = {}) {
   const client = real.client(user, { url, ...options });
   const answers = [];
@@ -45,13 +45,13 @@ async function run(user, bodies, { to = 'bob', ...options } = {}) {
   return answers;
 }
 
-test('a program that waits for nothing but close() has sent what it wrote, by polls', async () => {
+test('close() sends messages that were not awaited, over long polling', async () => {
   assert.deepEqual(await run('ann', ['1', '2', '3']), ['1', '2', '3']);
-  await until('all have come', () => bob.told.length === 3);
+  await until('all messages arrive', () => bob.told.length === 3);
   assert.deepEqual(bob.told, ['1', '2', '3']);
 });
 
-test('a listener that waits for its answer to be sent hears the next message', { timeout: 60000 }, async () => {
+test('a listener that awaits its reply still receives the next message', { timeout: 60000 }, async () => {
   const dan = real.client('dan', { url });
   dan.on('message', ({ sender, chat, body }) =>
     sender === 'bob' ? dan.send({ chat, body: `re ${body}` }) : undefined,
@@ -61,7 +61,7 @@ test('a listener that waits for its answer to be sent hears the next message', {
   bob.told = [];
   for (const body of ['a', 'b', 'c']) await bob.send({ to: 'dan', body });
   await until(
-    'all are answered',
+    'all messages are answered',
     () => bob.told.includes('re c'),
     20000,
     () => bob.told.join(),
@@ -70,12 +70,12 @@ test('a listener that waits for its answer to be sent hears the next message', {
   bob.told = [];
 });
 
-test('close() also sends what an earlier run has left in the file', async () => {
+test('close() also sends messages that an earlier run left in the file', async () => {
   const file = join(folder, 'cat.log');
   const left = Array.from({ length: 20 }, (_, i) => `${i}`);
   assert.deepEqual(await run('cat', left, { file, url: `ws://127.0.0.1:${await freePort(0)}` }), []);
   assert.deepEqual(await run('cat', ['new'], { file, to: 'eve' }), ['new']);
-  await until('all have come', () => bob.told.length === left.length);
+  await until('all messages arrive', () => bob.told.length === left.length);
   assert.deepEqual(bob.told, left);
   const again = real.client('cat', { file });
   await again.connect();
@@ -83,12 +83,12 @@ test('close() also sends what an earlier run has left in the file', async () => 
   await again.close();
 });
 
-test('nobody hears of it when a WebSocket takes the place of the polls, and no message is lost, doubled or late', {
+test('switching from polling to a WebSocket causes no disconnect and no lost, duplicated or reordered message', {
   timeout: 60000,
 }, async () => {
   const dan = real.client('dan', { url });
   await dan.connect();
-  await until('dan is online by polls', () => dan.connection.live && gateway.polls > 0);
+  await until('dan is online over long polling', () => dan.connection.live && gateway.polls > 0);
   const states = new Set();
   dan.on('connection', ({ state, live }) => states.add(`${state} ${live}`));
   gateway.set('pass');
@@ -100,10 +100,10 @@ test('nobody hears of it when a WebSocket takes the place of the polls, and no m
     await sleep(10);
   }
   const from = (client, isBob) => client.told.filter((body) => body.startsWith('b') === isBob);
-  await until('all have come', () => [dan, bob].every((client) => client.told.length === 2 * sent.length));
+  await until('all messages arrive', () => [dan, bob].every((client) => client.told.length === 2 * sent.length));
   for (const client of [dan, bob])
     assert.deepEqual([from(client, false), from(client, true)], [sent, sent.map((body) => `b${body}`)]);
-  await until('another welcome has come', () => states.size > 0);
+  await until('a second welcome arrives', () => states.size > 0);
   assert.deepEqual([...states], ['online true']);
   await dan.close();
 });

@@ -1,4 +1,4 @@
-// device.mjs: an engine in a World, whose program can crash.
+// A simulated device: an engine that runs in a World and can crash.
 import { Engine } from '../../../web/client/engine.js';
 import { SlowRows } from './world.mjs';
 
@@ -7,12 +7,13 @@ export class Device {
     Object.assign(this, { world, server, user, name, rows: new SlowRows(world) });
   }
 
-  hear() {} // (event, detail)
+  hear() {} // subclasses and tests override this to receive (event, detail)
 
   async start() {
     const { world, server, user } = this;
     let engine = null;
-    const emit = (event, detail) => (this.engine === engine ? this.hear(event, detail) : undefined); // of a crashed program nobody hears
+    // Events from a crashed engine are dropped.
+    const emit = (event, detail) => (this.engine === engine ? this.hear(event, detail) : undefined);
     engine = new Engine({
       url: '',
       user,
@@ -35,7 +36,7 @@ export class Device {
     return engine;
   }
 
-  // As transport/fallback.js: change() opens another way to the server, which takes the place of the first, once.
+  // Opens a transport. As in transport/fallback.js, change() replaces it with a second one, at most once.
   open(events) {
     const { server } = this;
     let way = server.open(events);

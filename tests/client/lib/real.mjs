@@ -1,4 +1,4 @@
-// real.mjs: a `parley serve` that a test can kill and start again, and clients of its people.
+// Runs a real `parley serve` that a test can kill and restart, and creates clients for it.
 import { createHmac } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -7,7 +7,7 @@ import { Client } from '../../../web/client/node.js';
 import { freePort, parley, run, until } from '../../lib/cluster.mjs';
 
 export class Real {
-  // settings: environment of the server, by its data directory
+  // Starts a server. `settings` receives the data directory and returns extra environment variables.
   static async up(settings = () => ({})) {
     const real = new Real();
     real.data = mkdtempSync(join(tmpdir(), 'parley-client-'));
@@ -23,7 +23,7 @@ export class Real {
       stdio: 'ignore',
       env: this.env,
     });
-    await until('the server answers', () =>
+    await until('the server is healthy', () =>
       fetch(`http://127.0.0.1:${this.port}/healthz`).then(
         (answer) => answer.ok,
         () => false,
@@ -47,7 +47,7 @@ export class Real {
     return `${head}.${createHmac('sha256', key).update(head).digest('base64url')}`;
   }
 
-  // With the bodies of all messages that it was told, in `told`.
+  // Creates a client that records the body of each received message in `told`.
   client(user, options = {}, Kind = Client) {
     const client = new Kind({ url: this.url, user, token: () => this.token(user), ...options });
     client.told = [];
@@ -55,7 +55,7 @@ export class Real {
     return client;
   }
 
-  // The same, when it has all that there is.
+  // Creates a client, connects it and waits until it has caught up.
   async enter(user, options) {
     const client = this.client(user, options);
     await client.connect();

@@ -1,15 +1,15 @@
-// server.mjs: the server of docs/protocol.md as far as the client needs it, in a World. It is slow, refuses, forgets inboxes and
-// loses answers at random, but never what it has acknowledged.
+// A fake server for simulation tests, with the parts of docs/reference/protocol.md that the client needs. It randomly
+// delays, rejects and loses responses and can discard inboxes, but it never loses an acknowledged message.
 const CAN_BE_LATE_MS = 60;
 
 export class Server {
   constructor(world) {
     this.world = world;
     this.era = '1';
-    this.chats = new Map(); // id -> { members, entries, done: client_msg_id -> ack }
+    this.chats = new Map(); // chat ID -> { members, entries, done: client_msg_id -> ack }
     this.inboxes = new Map(); // user -> { entries, from }
     this.wires = new Set();
-    this.trouble = 0; // how often a request is answered with an error that means "again"
+    this.trouble = 0; // probability that a request gets a retryable error
     this.isDown = false;
     this.pageOfChats = 50;
   }
@@ -24,13 +24,13 @@ export class Server {
       buffered: 0,
       send: (text) => this.later(wire, 0, () => text.split('\n').forEach((line) => this.take(wire, JSON.parse(line)))),
       close: () => {
-        // a dead line carries no word of it: here the connection stays until the next hello
+        // A dead connection does not deliver the close, so the server keeps it until the next hello.
         wire.events = { opened() {}, text() {}, closed() {} };
         if (!wire.isDead) this.later(wire, 0, () => this.forget(wire));
       },
     };
   }
-  // In order, each way; nothing arrives on a dead or closed one.
+  // Delivers after a random delay, in order per direction. A dead or closed connection delivers nothing.
   later(wire, way, call) {
     const { world } = this;
     const at = Math.max(wire.way[way], world.time + world.random() * CAN_BE_LATE_MS);
@@ -56,14 +56,15 @@ export class Server {
     const { type, id } = frame;
     if (type === 'hello') return this.hello(wire, frame);
     if (type === 'ack') {
-      if (frame.inbox_seq > wire.sent) throw new Error(`ack of ${frame.inbox_seq}, and only ${wire.sent} were sent`);
+      if (frame.inbox_seq > wire.sent)
+        throw new Error(`ack of ${frame.inbox_seq}, but only ${wire.sent} entries were sent`);
       wire.acked = frame.inbox_seq;
       return this.push(wire);
     }
     if (type === 'ping') return this.say(wire, { type: 'pong', id, inbox_head: this.inbox(wire.user).entries.length });
     if (!id) return;
     const { world } = this;
-    const isLost = world.random() < this.trouble / 2; // it is done, and the answer says that nobody knows
+    const isLost = world.random() < this.trouble / 2; // execute the request but respond with `unavailable`
     if (!isLost && world.random() < this.trouble)
       return this.say(wire, {
         type: 'error',
@@ -75,7 +76,8 @@ export class Server {
       });
     const answer = this.answer(wire.user, frame);
     if (type === 'history')
-      return world.set(() => this.say(wire, { ...answer, id }), this.late ?? world.random() * 300); // entries may pass it
+      // entries may overtake the page
+      return world.set(() => this.say(wire, { ...answer, id }), this.late ?? world.random() * 300);
     this.say(wire, isLost ? { type: 'error', id, code: 402, name: 'unavailable', retry: 'same' } : { ...answer, id });
   }
 
@@ -126,7 +128,7 @@ export class Server {
     return ack;
   }
 
-  // A message as it is now: with what later entries made of it.
+  // Returns a message with all later edits, deletions and reactions applied.
   now(chat, entry) {
     const message = { ...entry };
     for (const later of chat.entries) {
@@ -145,9 +147,9 @@ export class Server {
   }
 
   history({ chat: id, before, after, from_start: fromStart, limit = 50 }) {
-    const isUp = after > 0 || fromStart; // 0 is what a field is that was left out
+    const isUp = after > 0 || fromStart; // 0 is the same as an absent field
     const chat = this.chats.get(id);
-    const { gone = 0 } = chat; // entries up to here were deleted because of their age
+    const { gone = 0 } = chat; // entries up to this seq have expired
     const all = chat.entries.slice(gone).map((entry) => this.now(chat, entry));
     const range = all.filter(({ seq }) => (!before || seq < before) && (!after || seq > after));
     const messages = isUp ? range.slice(0, limit) : range.slice(-limit);
@@ -167,7 +169,7 @@ export class Server {
     if (!this.inboxes.has(user)) this.inboxes.set(user, { entries: [], from: 0, next: new Map() });
     return this.inboxes.get(user);
   }
-  // All entries of the chat that the user has not got yet: deliveries may pass each other on their way.
+  // Delivers all entries of the chat that the user lacks, because scheduled deliveries can run out of order.
   deliver(user, chat) {
     const inbox = this.inbox(user);
     const id = chat.entries[0].chat;
@@ -216,7 +218,7 @@ export class Server {
   hello(wire, { id, token, device, cursor, attempt }) {
     for (const other of [...this.wires]) {
       if (other === wire || other.device !== device) continue;
-      if (other.attempt >= attempt) throw new Error(`${device} says hello ${attempt} after ${other.attempt}`);
+      if (other.attempt >= attempt) throw new Error(`${device} sent hello attempt ${attempt} after ${other.attempt}`);
       this.cut(other, 4001);
     }
     Object.assign(wire, { user: token, device, attempt });

@@ -1,7 +1,7 @@
-// world.mjs: a clock, a network and disks that exist only in a test. Everything that happens follows from the seed.
+// A deterministic simulation with a virtual clock and simulated disks. All behaviour follows from the seed.
 import { MemoryRows } from '../../../web/client/storage/memory.js';
 
-// mulberry32
+// Returns a seeded random number generator (mulberry32).
 export function randomFrom(seed) {
   let state = seed >>> 0;
   return () => {
@@ -12,7 +12,7 @@ export function randomFrom(seed) {
   };
 }
 
-const settled = () => new Promise((done) => setImmediate(done)); // all promises that could go on have done so
+const settled = () => new Promise((done) => setImmediate(done)); // resolves after all pending microtasks
 
 export class World {
   constructor(seed) {
@@ -39,7 +39,7 @@ export class World {
     return all[Math.floor(this.random() * all.length)];
   }
 
-  // Let so much time pass.
+  // Advances the virtual clock by `ms`, running the timers that become due.
   async run(ms) {
     const end = this.time + ms;
     await settled();
@@ -53,7 +53,7 @@ export class World {
     this.time = end;
   }
 
-  // What the promise gives, with as much time as it takes.
+  // Advances the virtual clock until the promise settles, and returns its result.
   async during(promise) {
     let result;
     promise.then(
@@ -61,12 +61,12 @@ export class World {
       (error) => (result = { error }),
     );
     for (let i = 0; i < 10000 && !result; i++) await this.run(10);
-    if (!result || result.error) throw result?.error ?? new Error('no answer');
+    if (!result || result.error) throw result?.error ?? new Error('the promise did not settle');
     return result.value;
   }
 }
 
-// Rows whose writes take time, in their order. A crash loses those that were under way.
+// Storage whose writes complete in order after a delay. A crash loses the writes in flight.
 export class SlowRows extends MemoryRows {
   constructor(world, disk = []) {
     super();
