@@ -6,9 +6,9 @@
 // inbox_seq), and only entries that were delivered to the application are acknowledged.
 //
 // It stores no messages. For offline storage, use @parley/client (client/), whose connection code this file shares.
-import { asSent } from './client/codec.js';
+import { toWireNames } from './client/codec.js';
 import { newId } from './client/id.js';
-import { Line } from './client/connection.js';
+import { ConnectionDriver } from './client/connection.js';
 import { Session } from './client/session.js';
 import { openSocket } from './client/transport/websocket.js';
 
@@ -99,7 +99,7 @@ function changeReactions(reactions, { reaction, off }, own) {
 // - "changes": the `state` frame, only with the feature "state". Its values replace earlier ones, whichever device
 //   changed them. All values are sent again after "resync".
 export class Parley extends EventTarget {
-  #line;
+  #driver;
   #storage;
   #device;
   #token;
@@ -136,27 +136,27 @@ export class Parley extends EventTarget {
       clear: (timer) => clearTimeout(timer),
     };
     const session = new Session({ device, attempt, features: features ?? [], random: Math.random, wall: clock.wall });
-    this.#line = new Line(session, {
+    this.#driver = new ConnectionDriver(session, {
       url,
       open: openSocket,
       clock,
-      token: () => this.#giveToken(),
+      token: () => this.#nextToken(),
       act: (action) => this.#act(action),
     });
-    addEventListener('online', () => this.#line.tell((it, now) => it.hurry(now)));
-    addEventListener('offline', () => this.#line.tell((it, now) => it.lost(now)));
+    addEventListener('online', () => this.#driver.update((it, now) => it.hurry(now)));
+    addEventListener('offline', () => this.#driver.update((it, now) => it.lost(now)));
   }
 
   connect() {
     this.#isTokenUsed = false;
-    this.#line.tell((session, now) => {
+    this.#driver.update((session, now) => {
       session.setActivity(this.#active ? 'active' : 'away', now);
       session.connect(now);
     });
   }
 
   close() {
-    this.#line.tell((session) => session.disconnect());
+    this.#driver.update((session) => session.disconnect());
   }
 
   // Sends a message, and resolves with the ack once it is stored. Retries use the same client_msg_id. A text that is
@@ -166,7 +166,7 @@ export class Parley extends EventTarget {
   // forward instead of a body.
   send({ chat, to, body, clientMsgId = newId(), replyTo, mentions, mentionAll, forward }) {
     this.#typed.delete(chat);
-    return this.#text(body, {
+    return this.#requestWithBody(body, {
       type: 'send',
       chat,
       to,
@@ -178,7 +178,7 @@ export class Parley extends EventTarget {
     });
   }
   edit(chat, seq, body, { mentions, mentionAll } = {}) {
-    return this.#text(body, {
+    return this.#requestWithBody(body, {
       type: 'message.edit',
       chat,
       seq,
@@ -259,7 +259,7 @@ export class Parley extends EventTarget {
     if (on) this.#focused.add(chat);
     if (this.#focused.size > FOCUS_MAX) this.#focused.delete(this.#focused.values().next().value);
     if (this.#ready()) this.#write({ type: 'focus', chat, off: !on });
-    if (!on) this.#nobodyTypes(chat);
+    if (!on) this.#clearTyping(chat);
   }
   // Sends a typing indicator for a chat in focus. Call it on every keystroke. The indicator ends when a message is
   // sent, or after 5 s without a call.
@@ -309,7 +309,7 @@ export class Parley extends EventTarget {
     const watched = [...new Set(users)].slice(0, WATCH_MAX);
     if (watched.join() === this.#watched.join()) return;
     this.#watched = watched;
-    this.#watchTimer ||= setTimeout(() => this.#sayWatched(), Math.max(0, this.#watchDue - Date.now()));
+    this.#watchTimer ||= setTimeout(() => this.#sendWatched(), Math.max(0, this.#watchDue - Date.now()));
   }
   // Replaces the user's status. `show` is auto, away, busy or invisible. `until` is the expiry time in ms since the
   // Unix epoch.
@@ -335,14 +335,14 @@ export class Parley extends EventTarget {
   }
   setActive(active) {
     this.#active = active;
-    this.#line.tell((session, now) => session.setActivity(active ? 'active' : 'away', now));
+    this.#driver.update((session, now) => session.setActivity(active ? 'active' : 'away', now));
   }
 
-  #sayWatched() {
+  #sendWatched() {
     clearTimeout(this.#watchTimer);
     this.#watchTimer = 0;
     if (!this.#ready()) return; // sent after `welcome` instead
-    this.#line.tell((session) => session.forget(this.#watchId));
+    this.#driver.update((session) => session.forget(this.#watchId));
     this.#watchDue = Date.now() + WATCH_MS;
     // Errors are ignored: if a user ID is invalid, the previous list stays in effect.
     this.#watchId = this.#ask({ type: 'watch', users: this.#watched }, { resolve() {}, reject() {} });
@@ -352,17 +352,17 @@ export class Parley extends EventTarget {
     this.dispatchEvent(new CustomEvent(type, { detail }));
   }
   #ready() {
-    return this.#line.online;
+    return this.#driver.online;
   }
   #write(frame) {
-    this.#line.tell((session) => session.say(frame));
+    this.#driver.update((session) => session.sendFrame(frame));
   }
 
   #change(type, fields) {
     return this.#request({ type, ...fields, client_msg_id: newId() });
   }
 
-  #text(body = '', frame) {
+  #requestWithBody(body = '', frame) {
     const n = body.length > this.#textMax ? [...body].length : body.length;
     if (n > this.#textMax) {
       const message = `the text has ${n} characters; the limit is ${this.#textMax}`;
@@ -376,7 +376,7 @@ export class Parley extends EventTarget {
   }
   #ask(frame, answer) {
     let key;
-    this.#line.tell((session, now) => {
+    this.#driver.update((session, now) => {
       key = session.request(frame, now);
       this.#answers.set(key, answer);
     });
@@ -388,13 +388,13 @@ export class Parley extends EventTarget {
   }
 
   // Returns the token on the first call. There is no other, so the session ends if the server asks for a new one.
-  #giveToken() {
+  #nextToken() {
     if (!this.#isTokenUsed) {
       this.#isTokenUsed = true;
       return this.#token;
     }
-    if (this.#line.phase === 'token')
-      this.#line.tell((session) =>
+    if (this.#driver.phase === 'token')
+      this.#driver.update((session) =>
         session.disconnect({ name: 'unauthorized', message: this.#reason || 'the token has expired', code: 200 }),
       );
     throw new Error('no new token is available');
@@ -404,10 +404,10 @@ export class Parley extends EventTarget {
   #act({ do: what, frame, ...action }) {
     if (what === 'attempt') quietly(() => this.#storage?.setItem(this.#helloKey(), String(action.attempt)));
     else if (what === 'connection') this.#connected(action);
-    else if (what === 'welcome') this.#welcome(asSent(frame));
-    else if (what === 'inbox') this.#take(frame, asSent(frame));
-    else if (what === 'hint') this.#hint(asSent(frame));
-    else if (what === 'answer') this.#answer(action.key, asSent(frame));
+    else if (what === 'welcome') this.#welcome(toWireNames(frame));
+    else if (what === 'inbox') this.#onInbox(frame, toWireNames(frame));
+    else if (what === 'hint') this.#hint(toWireNames(frame));
+    else if (what === 'answer') this.#answer(action.key, toWireNames(frame));
   }
 
   #connected({ state, error }) {
@@ -417,7 +417,7 @@ export class Parley extends EventTarget {
     this.#emit('state', state === 'closed' && error ? 'offline' : state);
     if (state === 'offline' || state === 'closed') {
       this.#typed.clear();
-      for (const chat of this.#typingIn) this.#nobodyTypes(chat);
+      for (const chat of this.#typingIn) this.#clearTyping(chat);
     }
     if (state === 'closed' && error) this.#emit('fatal', this.#reason);
   }
@@ -427,16 +427,16 @@ export class Parley extends EventTarget {
     this.#emit('welcome', frame);
     this.#emit('state', 'online');
     for (const chat of this.#focused) this.#write({ type: 'focus', chat });
-    if (this.#watched.length > 0) this.#sayWatched();
+    if (this.#watched.length > 0) this.#sendWatched();
   }
 
-  #take({ type, era, inboxSeq = 0, stateSeq }, frame) {
+  #onInbox({ type, era, inboxSeq = 0, stateSeq }, frame) {
     this.#emit(type === 'state' ? 'changes' : type, frame);
     if (type === 'resync') this.#cursor = { era, inboxSeq, stateSeq: 0 };
     else if (type === 'message') this.#cursor.inboxSeq = inboxSeq;
     else if (type === 'state') this.#cursor.stateSeq = stateSeq;
     else return;
-    this.#line.tell((session, now) => session.stored(this.#cursor, now));
+    this.#driver.update((session, now) => session.stored(this.#cursor, now));
   }
 
   #hint(frame) {
@@ -450,7 +450,7 @@ export class Parley extends EventTarget {
     else this.#typingIn.delete(chat);
     this.#emit('typing', { chat, users });
   }
-  #nobodyTypes(chat) {
+  #clearTyping(chat) {
     if (this.#typingIn.has(chat)) this.#typing(chat, []);
   }
 

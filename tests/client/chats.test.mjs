@@ -4,12 +4,12 @@ import { test } from 'node:test';
 import {
   changeMessage,
   newChat,
-  present,
-  takeDraft,
-  takeEntry,
-  takeOwn,
-  takeState,
-  takeSummary,
+  toPublicChat,
+  confirmDraft,
+  applyEntry,
+  applyOwn,
+  applyState,
+  applySummary,
 } from '../../web/client/chats.js';
 import { Outbox } from '../../web/client/outbox.js';
 
@@ -26,10 +26,10 @@ const entry = (fields) => ({
 function chatAfter(...entries) {
   seq = 0;
   const chat = newChat('g');
-  for (const fields of entries) takeEntry(chat, entry(fields), 'ann');
+  for (const fields of entries) applyEntry(chat, entry(fields), 'ann');
   return chat;
 }
-const look = (chat, items = []) => present(chat, items, {});
+const look = (chat, items = []) => toPublicChat(chat, items, {});
 
 test('the unread count covers messages since the user last read, wrote or joined', () => {
   const created = { kind: 'created', users: ['ann', 'bob'], name: 'lunch', chatKind: 'group', count: 0 };
@@ -37,7 +37,7 @@ test('the unread count covers messages since the user last read, wrote or joined
   assert.equal(look(chatAfter(created, { count: 1 }, { count: 2, sender: 'ann' }, { count: 3 })).unread, 1);
   assert.equal(look(chatAfter({ kind: 'added', users: ['ann'], count: 50 }, { count: 51 })).unread, 1);
   const chat = chatAfter(created, { count: 1 }, { count: 2 }, { count: 3 });
-  takeState(chat, { chat: 'g', readSeq: 3, readCount: 2, mentions: 1 });
+  applyState(chat, { chat: 'g', readSeq: 3, readCount: 2, mentions: 1 });
   assert.equal(look(chat).unread, 1);
   const reading = { id: 'r', n: 1, type: 'read', fields: { chat: 'g', seq: 4 }, atMs: 0, count: 3 };
   assert.deepEqual([look(chat, [reading]).unread, look(chat, [reading]).mentions, look(chat).unread], [0, 0, 1]);
@@ -47,11 +47,11 @@ test('a stale draft update is ignored, but a draft from another device is applie
   const chat = newChat('g');
   const save = (body) => {
     const item = { id: body, n: 1, type: 'draft', fields: { chat: 'g', body }, atMs: 0 };
-    takeDraft(chat, item, 1000);
-    takeOwn(chat, item);
+    confirmDraft(chat, item, 1000);
+    applyOwn(chat, item);
   };
   const after = (draft, now = 2000) => {
-    takeState(chat, { chat: 'g', draft }, now);
+    applyState(chat, { chat: 'g', draft }, now);
     return look(chat).draft;
   };
   for (const body of ['one', '', 'two']) save(body);
@@ -75,9 +75,9 @@ test('membership entries update the role, member count and title', () => {
     { kind: 'renamed', name: 'dinner' },
   );
   assert.deepEqual([chat.role, chat.memberCount, look(chat).title], ['owner', 2, 'dinner']);
-  takeEntry(chat, entry({ kind: 'role', sender: 'ann', users: ['bob'], role: 'owner' }), 'ann');
+  applyEntry(chat, entry({ kind: 'role', sender: 'ann', users: ['bob'], role: 'owner' }), 'ann');
   assert.equal(chat.role, 'admin');
-  takeEntry(chat, entry({ kind: 'removed', users: ['ann'] }), 'ann');
+  applyEntry(chat, entry({ kind: 'removed', users: ['ann'] }), 'ann');
   assert.equal(chat.role, 'none');
 });
 
@@ -85,30 +85,30 @@ test('group rules come from the chat summary and from later entries', () => {
   const chat = chatAfter({ body: 'hi' });
   assert.equal(look(chat).rules.post, 'member');
   const rules = { add: 'admin', rename: 'admin', pin: 'member', post: 'admin' };
-  takeSummary(chat, { chat: 'g', kind: 'group', inboxSeq: 1, last: { seq: 1, count: 1 }, rules }, 'ann');
+  applySummary(chat, { chat: 'g', kind: 'group', inboxSeq: 1, last: { seq: 1, count: 1 }, rules }, 'ann');
   assert.deepEqual(look(chat).rules, rules);
-  takeEntry(chat, { ...entry({ kind: 'rules', rules: { ...rules, post: 'owner' } }), seq: 9 }, 'ann');
+  applyEntry(chat, { ...entry({ kind: 'rules', rules: { ...rules, post: 'owner' } }), seq: 9 }, 'ann');
   assert.equal(look(chat).rules.post, 'owner');
 });
 
 test('a gap in the entries restarts the stored range', () => {
   const chat = newChat('g');
-  for (const n of [1, 2]) takeEntry(chat, entry({ seq: n }), 'ann');
+  for (const n of [1, 2]) applyEntry(chat, entry({ seq: n }), 'ann');
   assert.deepEqual([chat.from, chat.atStart], [1, true]);
-  takeEntry(chat, entry({ seq: 4 }), 'ann');
+  applyEntry(chat, entry({ seq: 4 }), 'ann');
   assert.deepEqual([chat.from, chat.atStart], [4, false]);
 });
 
 test('an entry replayed after a crash changes nothing', () => {
   const chat = chatAfter({ kind: 'created', users: ['ann', 'bob'] }, { kind: 'added', users: ['cat'] });
   const again = structuredClone(chat);
-  takeEntry(again, { ...entry({ kind: 'added', users: ['cat'] }), seq: 2 }, 'ann');
+  applyEntry(again, { ...entry({ kind: 'added', users: ['cat'] }), seq: 2 }, 'ann');
   assert.deepEqual(again, chat);
 });
 
 test('a stale chat summary does not undo newer entries', () => {
   const chat = chatAfter({ body: 'old' }, { body: 'new' });
-  takeSummary(
+  applySummary(
     chat,
     {
       chat: 'g',
@@ -122,7 +122,7 @@ test('a stale chat summary does not undo newer entries', () => {
     'ann',
   );
   assert.deepEqual([chat.last.body, look(chat).unread], ['new', 2]);
-  takeSummary(chat, { chat: 'g', kind: 'group', unavailable: true, inboxSeq: 9 }, 'ann');
+  applySummary(chat, { chat: 'g', kind: 'group', unavailable: true, inboxSeq: 9 }, 'ann');
   assert.deepEqual([chat.last.body, look(chat).unavailable], ['new', true]);
 });
 

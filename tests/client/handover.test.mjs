@@ -19,7 +19,7 @@ const locks = {
 };
 Object.defineProperty(globalThis, 'navigator', { value: { locks }, configurable: true });
 globalThis.document = { hidden: true };
-const { Shared } = await import('../../web/client/tabs.js');
+const { SharedEngine } = await import('../../web/client/tabs.js');
 
 test('a new leader tab receives the messages that the previous leader still emits', async () => {
   const engines = []; // the most recently started engine owns the storage
@@ -40,7 +40,7 @@ test('a new leader tab receives the messages that the previous leader still emit
       return engine;
     };
     const take = (event, detail) => void tab.heard.push(`${event} ${detail}`);
-    tab.shared = new Shared({ start, take, begin() {} }, 'tabs', name);
+    tab.shared = new SharedEngine({ start, take, begin() {} }, 'tabs', name);
     return tab;
   };
   const one = open('one');

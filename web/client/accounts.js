@@ -7,10 +7,10 @@ import { newId } from './id.js';
 
 /** @typedef {import('./index.js').Account} Account */
 
-const ANSWER_MS = 30000;
-const PATIENCE_MS = 30000; // total time to keep retrying while the server is busy
-const PAUSE_MS = 1000; // retry delay if the server does not specify one
-const UNCLEAR = new Set(['offline', 'unavailable']); // the request may or may not have been executed
+const TIMEOUT_MS = 30000;
+const RETRY_FOR_MS = 30000; // total time to keep retrying while the server is busy
+const RETRY_DELAY_MS = 1000; // retry delay if the server does not specify one
+const OUTCOME_UNKNOWN = new Set(['offline', 'unavailable']); // the request may or may not have been executed
 
 export class Accounts {
   #url;
@@ -21,16 +21,16 @@ export class Accounts {
   }
 
   async about() {
-    const { accounts = false, loginOnly = false } = await this.#ask('about', {});
+    const { accounts = false, loginOnly = false } = await this.#request('about', {});
     return { accounts, signUp: accounts && !loginOnly };
   }
   /** @param {{user: string, password: string, name?: string, tenant?: string}} who @returns {Promise<Account>} */
   signUp({ user, password, name, tenant }) {
-    return this.#ask('account.create', { user, password, name, tenant });
+    return this.#request('account.create', { user, password, name, tenant });
   }
   /** @param {{user: string, password: string, tenant?: string}} who @returns {Promise<Account>} */
   logIn({ user, password, tenant }) {
-    return this.#ask('account.login', { user, password, tenant });
+    return this.#request('account.login', { user, password, tenant });
   }
   /**
    * Logs in with a single-use code. Every retry has the same request ID, because the server repeats its response only
@@ -39,7 +39,7 @@ export class Accounts {
    * @returns {Promise<Account>}
    */
   enter(code) {
-    return this.#ask('account.code', { code, clientMsgId: newId() }, { again: UNCLEAR });
+    return this.#request('account.code', { code, clientMsgId: newId() }, { retryOn: OUTCOME_UNKNOWN });
   }
 
   /**
@@ -50,38 +50,40 @@ export class Accounts {
    * @returns {Promise<Account>}
    */
   async setPassword(token, { user, password, newPassword, tenant }) {
-    const unclear = await this.#ask('account.password', { password, newPassword }, { token }).then(
+    const unknownOutcome = await this.#request('account.password', { password, newPassword }, { token }).then(
       () => undefined,
-      (error) => (UNCLEAR.has(error.name) ? error : Promise.reject(error)),
+      (error) => (OUTCOME_UNKNOWN.has(error.name) ? error : Promise.reject(error)),
     );
-    return this.logIn({ user, password: newPassword, tenant }).catch((error) => Promise.reject(unclear ?? error));
+    return this.logIn({ user, password: newPassword, tenant }).catch((error) =>
+      Promise.reject(unknownOutcome ?? error),
+    );
   }
   /** @param {string} token @param {{everywhere?: boolean}} [options] */
   async logOut(token, { everywhere } = {}) {
-    await this.#ask('account.logout', { all: everywhere }, { token });
+    await this.#request('account.logout', { all: everywhere }, { token });
   }
   /** @param {string} token @param {string} password */
   async remove(token, password) {
-    await this.#ask('account.delete', { password }, { token });
+    await this.#request('account.delete', { password }, { token });
   }
 
   /**
    * Sends a request, and retries it while the server is busy.
    * @param {string} type
    * @param {Record<string, any>} fields
-   * @param {{token?: string, again?: Set<string>}} [options] `retryOn` lists further errors after which a retry is
+   * @param {{token?: string, retryOn?: Set<string>}} [options] `retryOn` lists further errors after which a retry is
    *   safe.
    * @returns {Promise<any>}
    */
-  async #ask(type, fields, { token, again } = {}) {
-    const end = performance.now() + PATIENCE_MS;
+  async #request(type, fields, { token, retryOn } = {}) {
+    const end = performance.now() + RETRY_FOR_MS;
     for (;;) {
       const { type: kind, id: _, ...answer } = await this.#post(type, fields, token);
       if (kind !== 'error') return answer;
-      const pause = answer.afterMs ?? PAUSE_MS;
-      const isPassing = answer.name === 'busy' || again?.has(answer.name);
-      if (!isPassing || performance.now() + pause > end) throw new ParleyError(answer);
-      await new Promise((done) => setTimeout(done, pause));
+      const delay = answer.afterMs ?? RETRY_DELAY_MS;
+      const isRetryable = answer.name === 'busy' || retryOn?.has(answer.name);
+      if (!isRetryable || performance.now() + delay > end) throw new ParleyError(answer);
+      await new Promise((done) => setTimeout(done, delay));
     }
   }
 
@@ -99,7 +101,7 @@ export class Accounts {
         method: 'POST',
         headers,
         body: encode(/** @type {any} */ (fields)),
-        signal: AbortSignal.timeout(ANSWER_MS),
+        signal: AbortSignal.timeout(TIMEOUT_MS),
       });
       const text = await response.text();
       const answer = text.startsWith('{') ? decode(text)[0] : undefined;

@@ -1,6 +1,6 @@
 // In-memory cache of the user's chats, settings and contacts. The application sees the server's state with the user's
 // unconfirmed changes applied on top. engine.js fills the cache and persists its rows.
-import { newChat, present, takeDraft, takeOwn, takeState, takeSummary } from './chats.js';
+import { newChat, toPublicChat, confirmDraft, applyOwn, applyState, applySummary } from './chats.js';
 
 /**
  * @typedef {import('./internal.js').ChatRecord} ChatRecord
@@ -17,7 +17,7 @@ export const newMe = () => ({ settings: {}, audience: {}, status: {}, blocked: [
  * @param {import('./internal.js').Frame} frame A frame of type `state`.
  * @returns {Me}
  */
-function afterChanges(me, { settings, audience, status, blocked = [], unblocked = [], contacts = [] }) {
+function withChanges(me, { settings, audience, status, blocked = [], unblocked = [], contacts = [] }) {
   if (!settings && !audience && !status && blocked.length + unblocked.length + contacts.length === 0) return me;
   return {
     settings: settings ?? me.settings,
@@ -40,28 +40,28 @@ function withContact(contacts, { user, name = '', off }) {
  * @param {OutboxItem} item
  * @returns {Me}
  */
-function afterOwn(me, { type, fields }) {
+function withOwn(me, { type, fields }) {
   if (type === 'settings') return { ...me, settings: { push: me.settings.push, ...fields } };
   if (type === 'audience') return { ...me, audience: fields };
   if (type === 'status') return { ...me, status: fields };
-  if (type === 'block') return afterChanges(me, { type, [fields.off ? 'unblocked' : 'blocked']: [fields.user] });
+  if (type === 'block') return withChanges(me, { type, [fields.off ? 'unblocked' : 'blocked']: [fields.user] });
   if (type === 'contact.add')
     return { ...me, contacts: withContact(me.contacts, { user: fields.user, name: fields.name }) };
   if (type === 'contact.remove') return { ...me, contacts: withContact(me.contacts, { user: fields.user, off: true }) };
   return me;
 }
 
-export class Book {
+export class ChatCache {
   /** @type {Map<string, ChatRecord>} */
   #chats = new Map();
   /** @type {Set<string>} IDs of chats with changes that are not persisted yet. */
-  #unkept = new Set();
+  #dirty = new Set();
   /** @type {Set<string>} IDs of chats with changes that the application has not seen yet. */
-  #unshown = new Set();
+  #changed = new Set();
   /** @type {Map<string, string>} User ID -> ID of the direct chat with that user. */
   #direct = new Map();
   #me = newMe();
-  #isMeNew = false;
+  #isMeChanged = false;
 
   /** @param {ChatRecord[]} chats @param {Me} me */
   load(chats, me) {
@@ -73,11 +73,11 @@ export class Book {
   /** Empties the cache before a resync. */
   clear() {
     this.#chats.clear();
-    this.#unkept.clear();
-    this.#unshown.clear();
+    this.#dirty.clear();
+    this.#changed.clear();
     this.#direct.clear();
     this.#me = newMe();
-    this.#isMeNew = true;
+    this.#isMeChanged = true;
   }
 
   /** @param {string} id */
@@ -102,8 +102,8 @@ export class Book {
   edit(id) {
     const chat = { ...(this.#chats.get(id) ?? newChat(id)) };
     this.#chats.set(id, chat);
-    this.#unkept.add(id);
-    this.#unshown.add(id);
+    this.#dirty.add(id);
+    this.#changed.add(id);
     return chat;
   }
 
@@ -112,13 +112,13 @@ export class Book {
    * @param {OutboxItem} item
    */
   touch({ type, fields }) {
-    for (const id of type === 'read.all' ? this.ids : [fields.chat]) if (this.#chats.has(id)) this.#unshown.add(id);
+    for (const id of type === 'read.all' ? this.ids : [fields.chat]) if (this.#chats.has(id)) this.#changed.add(id);
     if (['settings', 'audience', 'status', 'block', 'contact.add', 'contact.remove'].includes(type)) this.#touchMe();
   }
   #touchMe() {
-    this.#isMeNew = true;
+    this.#isMeChanged = true;
     // their titles depend on contact names
-    for (const [id, chat] of this.#chats) if (chat.kind === 'direct') this.#unshown.add(id);
+    for (const [id, chat] of this.#chats) if (chat.kind === 'direct') this.#changed.add(id);
   }
 
   /**
@@ -134,7 +134,7 @@ export class Book {
    * Returns true for a direct chat whose other user is not known yet.
    * @param {string} id
    */
-  isAnonymous(id) {
+  lacksPeer(id) {
     const chat = this.#chats.get(id);
     return chat?.kind === 'direct' && !chat.peer && !chat.unavailable;
   }
@@ -146,7 +146,7 @@ export class Book {
    */
   begin(id, { type, fields }) {
     const isDirect = fields.kind === 'direct' || Boolean(fields.to);
-    if (isDirect) this.meet(id, fields.to ?? fields.members?.[0]);
+    if (isDirect) this.setPeer(id, fields.to ?? fields.members?.[0]);
     if ((this.#chats.get(id)?.order ?? 0) > 0 || (!isDirect && type !== 'chat.create')) return;
     const chat = this.edit(id);
     chat.order = 1; // makes the chat visible
@@ -159,7 +159,7 @@ export class Book {
    * @param {string} [user]
    * @param {string} [name]
    */
-  meet(id, user, name) {
+  setPeer(id, user, name) {
     const known = this.#chats.get(id);
     if (!user || !id.startsWith('d:') || (known?.peer && (!name || known.peerName === name))) return;
     const chat = this.edit(id);
@@ -168,17 +168,17 @@ export class Book {
   }
 
   /** @param {import('./protocol.js').Summary} summary @param {string} me */
-  takeSummary(summary, me) {
-    takeSummary(this.edit(summary.chat), summary, me);
+  applySummary(summary, me) {
+    applySummary(this.edit(summary.chat), summary, me);
   }
   /** @param {import('./protocol.js').ChatState} state @param {number} now */
-  takeState(state, now) {
-    takeState(this.edit(state.chat), state, now);
+  applyState(state, now) {
+    applyState(this.edit(state.chat), state, now);
   }
 
   /** @param {import('./internal.js').Frame} frame A frame of type `state`. */
-  takeChanges(frame) {
-    const me = afterChanges(this.#me, frame);
+  applyChanges(frame) {
+    const me = withChanges(this.#me, frame);
     if (me !== this.#me) this.#touchMe();
     this.#me = me;
   }
@@ -189,10 +189,11 @@ export class Book {
    * @param {number} now
    */
   confirm(item, now) {
-    this.#me = afterOwn(this.#me, item);
-    if (item.type === 'draft' && this.#chats.has(item.fields.chat)) takeDraft(this.edit(item.fields.chat), item, now);
+    this.#me = withOwn(this.#me, item);
+    if (item.type === 'draft' && this.#chats.has(item.fields.chat))
+      confirmDraft(this.edit(item.fields.chat), item, now);
     const chats = item.type === 'read.all' ? this.ids : [item.fields.chat];
-    for (const id of chats) if (this.#chats.has(id)) takeOwn(this.edit(id), item);
+    for (const id of chats) if (this.#chats.has(id)) applyOwn(this.edit(id), item);
     this.touch(item);
   }
 
@@ -200,10 +201,10 @@ export class Book {
    * Returns the rows that need to be persisted, and marks them as clean.
    * @returns {import('./internal.js').Put[]}
    */
-  takeRows() {
+  takeDirtyRows() {
     /** @type {import('./internal.js').Put[]} */
-    const rows = [...this.#unkept].map((id) => [`c/${id}`, this.#chats.get(id)]);
-    this.#unkept.clear();
+    const rows = [...this.#dirty].map((id) => [`c/${id}`, this.#chats.get(id)]);
+    this.#dirty.clear();
     return [...rows, ['k/me', this.#me]];
   }
 
@@ -211,31 +212,31 @@ export class Book {
   show(id, items) {
     const chat = this.#chats.get(id);
     // a chat without entries is hidden
-    return chat && chat.order > 0 ? present(chat, items, this.me(items).contacts) : undefined;
+    return chat && chat.order > 0 ? toPublicChat(chat, items, this.me(items).contacts) : undefined;
   }
 
   /**
    * Returns the chats and settings that changed since the last call.
    * @param {OutboxItem[]} items
    */
-  takeNews(items) {
-    if (this.#unshown.size === 0 && !this.#isMeNew) return { chats: [] };
+  takeUpdates(items) {
+    if (this.#changed.size === 0 && !this.#isMeChanged) return { chats: [] };
     const { contacts } = this.me(items);
     const chats = [];
-    for (const id of this.#unshown) {
+    for (const id of this.#changed) {
       const chat = this.#chats.get(id);
       if (!chat) continue;
       if (chat.kind === 'direct' && chat.peer) this.#direct.set(chat.peer, id);
-      if (chat.order > 0) chats.push(present(chat, items, contacts));
+      if (chat.order > 0) chats.push(toPublicChat(chat, items, contacts));
     }
-    const me = this.#isMeNew ? this.me(items) : undefined;
-    this.#unshown.clear();
-    this.#isMeNew = false;
+    const me = this.#isMeChanged ? this.me(items) : undefined;
+    this.#changed.clear();
+    this.#isMeChanged = false;
     return { chats, me };
   }
 
   /** @param {OutboxItem[]} items */
   me(items) {
-    return items.filter((item) => !item.error).reduce(afterOwn, this.#me);
+    return items.filter((item) => !item.error).reduce(withOwn, this.#me);
   }
 }

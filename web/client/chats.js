@@ -8,15 +8,15 @@
  * @typedef {import('./protocol.js').ChatState} ChatState
  */
 
-const LINES = new Set(['text', 'created', 'added', 'removed', 'left', 'renamed', 'role', 'rules']);
+const DISPLAYED_KINDS = new Set(['text', 'created', 'added', 'removed', 'left', 'renamed', 'role', 'rules']);
 /**
  * Returns true if the entry is displayed in the conversation. All other entries modify an earlier one.
  * @param {Message} entry
  */
-export const isLine = (entry) => LINES.has(entry.kind);
+export const isDisplayed = (entry) => DISPLAYED_KINDS.has(entry.kind);
 
 /** @type {import('./protocol.js').ChatRules} */
-const FIRST_RULES = { add: 'admin', rename: 'admin', pin: 'admin', post: 'member' };
+const DEFAULT_RULES = { add: 'admin', rename: 'admin', pin: 'admin', post: 'member' };
 const QUOTE_MAX = 200; // characters of the original message in a quote
 
 /** @param {string} id @returns {ChatRecord} */
@@ -123,7 +123,7 @@ export function changeQuote(reply, entry) {
  * @param {StoredMessage} entry
  * @param {string} me
  */
-export function takeEntry(chat, entry, me) {
+export function applyEntry(chat, entry, me) {
   if (entry.seq <= chat.noted) return;
   chat.noted = entry.seq;
   if (entry.seq > chat.head + 1 || chat.head === 0) {
@@ -132,7 +132,7 @@ export function takeEntry(chat, entry, me) {
   }
   chat.head = Math.max(chat.head, entry.seq);
   chat.order = Math.max(chat.order, entry.inboxSeq ?? 0);
-  takeCount(chat, entry, me);
+  applyCount(chat, entry, me);
   if (entry.chatKind) chat.kind = entry.chatKind;
   if (entry.sender !== me && chat.kind === 'direct') {
     chat.peer ||= entry.sender;
@@ -143,13 +143,13 @@ export function takeEntry(chat, entry, me) {
     if (!entry.off && entry.refSeq) chat.pinnedMessages = [...chat.pinnedMessages, entry.refSeq];
   }
   // The chat list may already have included this entry.
-  if (!isLine(entry) || (chat.last && entry.seq <= chat.last.seq)) return;
+  if (!isDisplayed(entry) || (chat.last && entry.seq <= chat.last.seq)) return;
   chat.last = entry;
-  if (entry.kind !== 'text') takeRoster(chat, entry, me);
+  if (entry.kind !== 'text') applyMembership(chat, entry, me);
 }
 
 /** @param {ChatRecord} chat @param {StoredMessage} entry @param {string} me */
-function takeCount(chat, entry, me) {
+function applyCount(chat, entry, me) {
   const count = entry.count ?? 0;
   const joins = entry.users?.includes(me) && (entry.kind === 'added' || entry.kind === 'created');
   if (joins || (entry.kind === 'text' && entry.sender === me)) chat.seen = Math.max(chat.seen, count);
@@ -157,7 +157,7 @@ function takeCount(chat, entry, me) {
 }
 
 /** @param {ChatRecord} chat @param {StoredMessage} entry @param {string} me */
-function takeRoster(chat, entry, me) {
+function applyMembership(chat, entry, me) {
   const users = entry.users ?? [];
   if (entry.name) chat.name = entry.name;
   if (entry.kind === 'renamed' && (entry.attachments || entry.off))
@@ -182,7 +182,7 @@ function takeRoster(chat, entry, me) {
  * @param {import('./protocol.js').Summary} summary
  * @param {string} me
  */
-export function takeSummary(chat, summary, me) {
+export function applySummary(chat, summary, me) {
   chat.kind = summary.kind;
   chat.unavailable = summary.unavailable ?? false;
   if (chat.unavailable) {
@@ -213,7 +213,7 @@ export function takeSummary(chat, summary, me) {
 // arrives after a draft was confirmed may therefore hold an older draft. Applying it would put the previous text back
 // into the input box while the user is typing the next one.
 
-const LATE_MS = 60000; // an update that arrives this long after the response is always applied
+const STALE_DRAFT_MS = 60000; // an update that arrives this long after the response is always applied
 
 /** @param {{draft?: string, draftReplyTo?: number}} own */
 const draftOf = ({ draft = '', draftReplyTo = 0 }) => (draft ? `${draftReplyTo} ${draft}` : '');
@@ -224,11 +224,11 @@ const draftOf = ({ draft = '', draftReplyTo = 0 }) => (draft ? `${draftReplyTo} 
  * @param {OutboxItem} item
  * @param {number} now
  */
-export function takeDraft(chat, { fields }, now) {
+export function confirmDraft(chat, { fields }, now) {
   const { told, own } = chat.drafts ?? { told: draftOf(chat.own), own: [] };
   const draft = draftOf({ draft: fields.body, draftReplyTo: fields.replyTo });
   const isNew = draft !== (own.at(-1) ?? told); // the server sends no update for an unchanged draft
-  chat.drafts = { told, own: isNew ? [...own, draft] : own, untilMs: now + LATE_MS };
+  chat.drafts = { told, own: isNew ? [...own, draft] : own, untilMs: now + STALE_DRAFT_MS };
 }
 
 /**
@@ -237,7 +237,7 @@ export function takeDraft(chat, { fields }, now) {
  * @param {string} draft
  * @param {number} now
  */
-function isLate(chat, draft, now) {
+function isStaleDraft(chat, draft, now) {
   if (!chat.drafts) return false;
   const { told, own, untilMs } = chat.drafts;
   const at = draft === told ? -1 : own.indexOf(draft);
@@ -253,9 +253,9 @@ function isLate(chat, draft, now) {
  * @param {ChatState} state
  * @param {number} [now]
  */
-export function takeState(chat, state, now = Infinity) {
+export function applyState(chat, state, now = Infinity) {
   const { draft, draftReplyTo } = chat.own;
-  chat.own = isLate(chat, draftOf(state), now) ? { ...state, draft, draftReplyTo } : state;
+  chat.own = isStaleDraft(chat, draftOf(state), now) ? { ...state, draft, draftReplyTo } : state;
   chat.request = state.request ?? false;
   chat.seen = Math.max(chat.seen, state.readCount ?? 0);
 }
@@ -265,10 +265,10 @@ export function takeState(chat, state, now = Infinity) {
  * @param {ChatRecord} chat Modified in place.
  * @param {OutboxItem} item
  */
-export function takeOwn(chat, { type, fields, count = 0 }) {
-  if (type === 'read.all') return takeRead(chat, chat.last?.seq ?? 0, chat.count);
+export function applyOwn(chat, { type, fields, count = 0 }) {
+  if (type === 'read.all') return applyRead(chat, chat.last?.seq ?? 0, chat.count);
   if (fields.chat !== chat.id) return;
-  if (type === 'read') takeRead(chat, fields.seq, count);
+  if (type === 'read') applyRead(chat, fields.seq, count);
   if (type === 'chat.mute') chat.own = { ...chat.own, mutedUntilMs: fields.untilMs };
   if (type === 'chat.pin') chat.own = { ...chat.own, pinned: !fields.off };
   if (type === 'chat.archive') chat.own = { ...chat.own, archived: !fields.off };
@@ -278,7 +278,7 @@ export function takeOwn(chat, { type, fields, count = 0 }) {
 }
 
 /** @param {ChatRecord} chat @param {number} seq @param {number} count */
-function takeRead(chat, seq, count) {
+function applyRead(chat, seq, count) {
   const all = count >= chat.count;
   chat.own = {
     ...chat.own,
@@ -296,9 +296,9 @@ function takeRead(chat, seq, count) {
  * @param {Record<string, string>} contacts
  * @returns {import('./index.js').Chat}
  */
-export function present(record, items, contacts) {
+export function toPublicChat(record, items, contacts) {
   const chat = { ...record };
-  for (const item of items) takeOwn(chat, item);
+  for (const item of items) applyOwn(chat, item);
   const { own } = chat;
   return {
     id: chat.id,
@@ -307,14 +307,14 @@ export function present(record, items, contacts) {
     peer: chat.peer,
     role: own.left ? 'none' : chat.role,
     memberCount: chat.memberCount,
-    last: chat.last && presentMessage(chat.last),
+    last: chat.last && toPublicMessage(chat.last),
     unread: Math.max(0, chat.count - chat.seen),
     mentions: own.mentions ?? 0,
     readSeq: own.readSeq ?? 0,
     othersDeliveredSeq: own.othersDeliveredSeq ?? 0,
     othersReadSeq: own.othersReadSeq ?? 0,
     pinnedMessages: chat.pinnedMessages,
-    rules: { ...FIRST_RULES, ...chat.rules },
+    rules: { ...DEFAULT_RULES, ...chat.rules },
     picture: chat.picture,
     pinned: own.pinned ?? false,
     archived: own.archived ?? false,
@@ -328,6 +328,6 @@ export function present(record, items, contacts) {
 }
 
 /** @param {StoredMessage} message @returns {Message} */
-export function presentMessage({ asOf, era, ...message }) {
+export function toPublicMessage({ asOf, era, ...message }) {
   return message;
 }

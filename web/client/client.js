@@ -3,11 +3,11 @@
 // render synchronously.
 import { addressOf } from './address.js';
 import { Engine } from './engine.js';
-import { ParleyError, since } from './errors.js';
+import { ParleyError, withStackOf } from './errors.js';
 import { Files } from './files.js';
 import { Listeners } from './listeners.js';
 import { MemoryRows } from './storage/memory.js';
-import { Alone, Shared } from './tabs.js';
+import { LocalEngine, SharedEngine } from './tabs.js';
 import { withEdges } from './transport/edges.js';
 
 /**
@@ -17,9 +17,9 @@ import { withEdges } from './transport/edges.js';
  * @typedef {import('./index.js').Pending} Pending
  * @typedef {import('./protocol.js').Sent} Sent
  * @typedef {import('./protocol.js').Message} Message
- * @typedef {{newId: () => string, idle?: () => Promise<void>, open: import('./internal.js').OpenWire, put:
+ * @typedef {{newId: () => string, idle?: () => Promise<void>, open: import('./internal.js').OpenTransport, put:
  *   import('./files.js').Put, rows: (name: string, options: Options) => Promise<import('./internal.js').Rows>,
- *   writeLeft?: typeof import('./storage/tab.js').writeLeft}} Platform The functions that differ between browsers
+ *   sendLegacyOutbox?: typeof import('./storage/tab.js').sendLegacyOutbox}} Platform The functions that differ between browsers
  *   and Node. `newId` creates IDs for requests, devices and tabs. `idle` resolves when the page is idle.
  */
 
@@ -32,7 +32,7 @@ const CLOCK = {
 
 const KEEP = 10000; // entries per chat that stay on the device
 const KEEP_IN_MEMORY = 1000;
-const CARDS = 200; // maximum number of users per `cards` request
+const CARDS_PER_REQUEST = 200; // maximum number of users per `cards` request
 
 const isPage = () => typeof document !== 'undefined';
 /** Returns true if the tabs of this browser can share one engine. */
@@ -57,11 +57,11 @@ export class BaseClient {
   #platform;
   #tab;
   #files;
-  /** @type {Alone | Shared | null} */
+  /** @type {LocalEngine | SharedEngine | null} */
   #link = null;
-  /** @type {Alone | Shared | null} The previous link while it is stopping. A running listener may still call it. */
-  #last = null;
-  #isBegun = false; // connect() has been called at least once
+  /** @type {LocalEngine | SharedEngine | null} The previous link while it is stopping. A running listener may still call it. */
+  #stoppingLink = null;
+  #wasConnected = false; // connect() has been called at least once
   /** @type {Promise<void>} */
   #started = Promise.resolve();
   /** @type {Promise<void>} */
@@ -75,7 +75,7 @@ export class BaseClient {
    * Chat ID -> seq of the last `message` event. Filters out messages that the engine repeats after a crash.
    * @type {Map<string, number>}
    */
-  #told = new Map();
+  #lastEmitted = new Map();
   /** @type {import('./internal.js').Screen} */
   #screen = { activity: isPage() ? activityOfPage() : 'inactive', open: [], watch: [] };
   /**
@@ -128,11 +128,12 @@ export class BaseClient {
 
   async #open() {
     const { url, user } = this.#options;
-    const owner = { start: this.#start.bind(this), begin: this.#begin.bind(this), take: this.#take.bind(this) };
+    const owner = { start: this.#start.bind(this), begin: this.#onSnapshot.bind(this), take: this.#onEvent.bind(this) };
     const name = `parley ${user} ${url}`;
-    const link = hasTabs() && this.#options.file !== null ? new Shared(owner, name, this.#tab) : new Alone(owner);
+    const link =
+      hasTabs() && this.#options.file !== null ? new SharedEngine(owner, name, this.#tab) : new LocalEngine(owner);
     this.#link = link;
-    this.#isBegun = true;
+    this.#wasConnected = true;
     await this.#stopped; // wait for a previous close()
     if (isPage()) this.#followPage(true);
     try {
@@ -141,14 +142,15 @@ export class BaseClient {
       this.#link = null;
       throw error;
     }
-    if (this.#link === link) this.#platform.writeLeft?.(name, ({ type, fields, id }) => this.#write(type, fields, id));
+    if (this.#link === link)
+      this.#platform.sendLegacyOutbox?.(name, ({ type, fields, id }) => this.#write(type, fields, id));
   }
 
   async live() {
     if (!this.#link) throw new ParleyError({ name: 'closed', message: 'call connect() first' });
     await this.#started;
     await new Promise((/** @type {(value: void) => void} */ done, fail) => {
-      const look = (
+      const check = (
         /** @type {import('./index.js').Connection} */ {
           live,
           state,
@@ -160,8 +162,8 @@ export class BaseClient {
         if (live) done();
         else fail(new ParleyError(error));
       };
-      const off = this.on('connection', look);
-      look(this.connection);
+      const off = this.on('connection', check);
+      check(this.connection);
     });
   }
 
@@ -174,10 +176,10 @@ export class BaseClient {
     this.#link = null;
     if (link) {
       if (isPage()) this.#followPage(false);
-      this.#last = isErased ? null : link;
+      this.#stoppingLink = isErased ? null : link;
       this.#stopped = link.stop(isErased).then(() => {
-        this.#last = null;
-        this.#take('connection', { state: 'closed', live: false });
+        this.#stoppingLink = null;
+        this.#onEvent('connection', { state: 'closed', live: false });
       });
     }
     return this.#stopped;
@@ -243,45 +245,45 @@ export class BaseClient {
   async #call(method, ...args) {
     const call = new Error();
     const plain = args.map((one) => (typeof one === 'object' && one ? JSON.parse(JSON.stringify(one)) : one));
-    const link = this.#link ?? this.#last;
+    const link = this.#link ?? this.#stoppingLink;
     if (!link) throw new ParleyError({ name: 'closed', message: 'call connect() first' });
-    return link.call(method, plain).catch((error) => Promise.reject(since(error, call)));
+    return link.call(method, plain).catch((error) => Promise.reject(withStackOf(error, call)));
   }
 
   /**
    * Replaces the local state with a snapshot of the engine.
    * @param {import('./internal.js').Snapshot} snapshot
    */
-  #begin({ connection, chats, pending, me, presence }) {
+  #onSnapshot({ connection, chats, pending, me, presence }) {
     this.#chats.clear();
     this.presence = new Map(presence.map((person) => [person.user, person]));
-    this.#tellScreen();
-    this.#take('me', me);
-    this.#take('pending', pending);
-    this.#take('chats', chats);
-    this.#take('connection', connection);
+    this.#sendScreen();
+    this.#onEvent('me', me);
+    this.#onEvent('pending', pending);
+    this.#onEvent('chats', chats);
+    this.#onEvent('connection', connection);
   }
 
   /** @type {import('./internal.js').Emit} */
-  #take(event, detail) {
-    const news = /** @type {any} */ (detail);
+  #onEvent(event, detail) {
+    const value = /** @type {any} */ (detail);
     if (event === 'erased') return void this.#stop(true);
-    if (event === 'connection' && news === this.connection) return; // already seen in a snapshot
-    if (event === 'connection') this.connection = news;
-    if (event === 'me') this.me = news;
-    if (event === 'pending') this.pending = news;
-    if (event === 'presence') for (const person of news) this.presence.set(person.user, person);
+    if (event === 'connection' && value === this.connection) return; // already seen in a snapshot
+    if (event === 'connection') this.connection = value;
+    if (event === 'me') this.me = value;
+    if (event === 'pending') this.pending = value;
+    if (event === 'presence') for (const person of value) this.presence.set(person.user, person);
     if (event === 'reset') {
       this.#chats.clear();
-      this.#told.clear();
+      this.#lastEmitted.clear();
     }
     if (event === 'chats' || event === 'reset') {
-      for (const chat of news ?? []) this.#chats.set(chat.id, chat);
+      for (const chat of value ?? []) this.#chats.set(chat.id, chat);
       this.#sorted = null;
     }
     if (event === 'message') {
-      if (news.seq <= (this.#told.get(news.chat) ?? 0)) return;
-      this.#told.set(news.chat, news.seq);
+      if (value.seq <= (this.#lastEmitted.get(value.chat) ?? 0)) return;
+      this.#lastEmitted.set(value.chat, value.seq);
     }
     return this.#emit(event, event === 'reset' ? undefined : detail);
   }
@@ -300,17 +302,17 @@ export class BaseClient {
   once(event, listener) {
     if (listener) return this.#listeners.add(event, listener, true);
     const { state, error = { name: 'closed', message: 'the client was closed', code: 0 } } = this.connection;
-    const isOver = this.#isBegun && state === 'closed' && (!this.#link || this.connection.error);
-    return quiet(isOver ? Promise.reject(new ParleyError(error)) : this.#listeners.next(event));
+    const isOver = this.#wasConnected && state === 'closed' && (!this.#link || this.connection.error);
+    return markHandled(isOver ? Promise.reject(new ParleyError(error)) : this.#listeners.next(event));
   }
 
   /** @param {keyof Events} event @param {any} detail */
   #emit(event, detail) {
     const link = this.#link;
     return this.#listeners.emit(event, detail, (error) => {
-      const isCut = error?.name === 'closed' && this.#link !== link; // close() did not wait for the listener
-      if (isCut && event === 'message') this.#told.set(detail.chat, detail.seq - 1); // allow redelivery
-      return isCut;
+      const isInterrupted = error?.name === 'closed' && this.#link !== link; // close() did not wait for the listener
+      if (isInterrupted && event === 'message') this.#lastEmitted.set(detail.chat, detail.seq - 1); // allow redelivery
+      return isInterrupted;
     });
   }
 
@@ -336,30 +338,33 @@ export class BaseClient {
   /** @param {Partial<import('./internal.js').Screen>} change */
   #show(change) {
     this.#screen = { ...this.#screen, ...change };
-    this.#tellScreen();
+    this.#sendScreen();
   }
-  #tellScreen() {
+  #sendScreen() {
     if (this.#link) this.#call('screen', this.#tab, this.#screen).catch(() => {});
   }
 
   /** @param {boolean} on */
   #followPage(on) {
     const change = on ? 'addEventListener' : 'removeEventListener';
-    document[change]('visibilitychange', this.#seen);
-    window[change]('online', this.#network);
-    window[change]('offline', this.#network);
+    document[change]('visibilitychange', this.#onVisibility);
+    window[change]('online', this.#onNetwork);
+    window[change]('offline', this.#onNetwork);
   }
-  #seen = () => this.setActivity(activityOfPage());
-  #network = () => this.#call('network', navigator.onLine).catch(() => {});
+  #onVisibility = () => this.setActivity(activityOfPage());
+  #onNetwork = () => this.#call('network', navigator.onLine).catch(() => {});
 
   // ---- mutations: kept in the outbox until the server confirms them ----
 
   /** @param {string} type @param {Record<string, any>} fields @param {string} [id] @returns {Promise<any>} */
   #write(type, fields, id = this.#platform.newId()) {
     // This is a programming error, so the rejection is not suppressed even if the caller ignores the promise.
-    if (!this.#isBegun) return Promise.reject(new ParleyError({ name: 'closed', message: 'call connect() first' }));
+    if (!this.#wasConnected)
+      return Promise.reject(new ParleyError({ name: 'closed', message: 'call connect() first' }));
     if (typeof fields !== 'object') return Promise.reject(new TypeError(`${type}: expected an object, got ${fields}`));
-    return quiet(this.#call('write', type, fields, id).catch((error) => Promise.reject(Object.assign(error, { id }))));
+    return markHandled(
+      this.#call('write', type, fields, id).catch((error) => Promise.reject(Object.assign(error, { id }))),
+    );
   }
   /**
    * Sends a mutation whose response carries no data.
@@ -368,7 +373,7 @@ export class BaseClient {
    * @returns {Promise<void>}
    */
   #set(type, fields) {
-    return quiet(this.#write(type, fields).then(() => {}));
+    return markHandled(this.#write(type, fields).then(() => {}));
   }
 
   /** @param {import('./index.js').NewMessage} message @returns {Promise<Sent>} */
@@ -597,8 +602,8 @@ export class BaseClient {
   /** @param {string[]} users @returns {Promise<import('./protocol.js').CardShown[]>} */
   async cards(users) {
     const found = [];
-    for (let i = 0; i < users.length; i += CARDS)
-      found.push(...((await this.#call('ask', 'cards', { users: users.slice(i, i + CARDS) })).cards ?? []));
+    for (let i = 0; i < users.length; i += CARDS_PER_REQUEST)
+      found.push(...((await this.#call('ask', 'cards', { users: users.slice(i, i + CARDS_PER_REQUEST) })).cards ?? []));
     return found;
   }
   /** @param {{chat?: string, seq?: number}} [message] @returns {Promise<import('./protocol.js').PushList>} */
@@ -617,7 +622,7 @@ export class BaseClient {
  * @template T
  * @param {Promise<T>} promise
  */
-function quiet(promise) {
+function markHandled(promise) {
   promise.catch(() => {});
   return promise;
 }

@@ -61,7 +61,7 @@ export const decode = (text) =>
  * @param {Frame} frame
  * @returns {Record<string, any>}
  */
-export const asSent = (frame) => renamed(frame, toSnake, (same) => same);
+export const toWireNames = (frame) => renamed(frame, toSnake, (same) => same);
 
 /**
  * Returns the UTF-8 length of the text in bytes: exact for long texts, an upper bound for short ones.
@@ -83,7 +83,7 @@ export function lengthOf(text) {
  * Returns the expiry time of a JWT in ms on the issuer's clock, or Infinity if it cannot be read.
  * @param {string} token
  */
-export function endOf(token) {
+export function expiryOf(token) {
   try {
     const part = token.split('.')[1].replace(/-/g, '+').replace(/_/g, '/');
     const { exp } = JSON.parse(atob(part));

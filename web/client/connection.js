@@ -8,28 +8,28 @@ import { decode, encode } from './codec.js';
  * @typedef {import('./internal.js').Frame} Frame
  */
 
-const TOKEN_MS = 30000;
+const TOKEN_TIMEOUT_MS = 30000;
 const SLEEP_MAX_MS = 3600000; // browser timers overflow at 2^31 ms
 
-export class Line {
+export class ConnectionDriver {
   #session;
-  #o;
-  /** @type {import('./internal.js').Wire | null} */
-  #wire = null;
+  #options;
+  /** @type {import('./internal.js').Transport | null} */
+  #transport = null;
   #isActing = false;
-  #isOver = false;
+  #isClosed = false;
   /** @type {unknown} */
   #timer = null;
 
   /**
    * @param {Session} session
-   * @param {{url: string, token: () => string | Promise<string>, open: import('./internal.js').OpenWire, clock:
+   * @param {{url: string, token: () => string | Promise<string>, open: import('./internal.js').OpenTransport, clock:
    *   import('./internal.js').Clock, act: (action: Action) => void}} options `act` receives the actions that this
    *   class does not handle itself.
    */
   constructor(session, options) {
     this.#session = session;
-    this.#o = options;
+    this.#options = options;
   }
 
   get online() {
@@ -41,13 +41,13 @@ export class Line {
 
   /**
    * Runs a function on the session, then executes the actions that the session has queued.
-   * @param {(session: Session, now: number) => void} what
+   * @param {(session: Session, now: number) => void} change
    */
-  tell(what) {
-    const { clock } = this.#o;
+  update(change) {
+    const { clock } = this.#options;
     const session = this.#session;
-    if (this.#isOver) return;
-    what(session, clock.now());
+    if (this.#isClosed) return;
+    change(session, clock.now());
     if (this.#isActing) return; // re-entrant call: the loop below picks up the new actions
     this.#isActing = true;
     try {
@@ -62,56 +62,57 @@ export class Line {
   }
 
   tick() {
-    this.tell((session, now) => session.tick(now, this.#wire?.buffered));
+    this.update((session, now) => session.tick(now, this.#transport?.buffered));
   }
 
   /** Disconnects permanently. No more actions are executed afterwards. */
   close() {
-    this.tell((session) => session.disconnect());
-    this.#isOver = true;
-    this.#o.clock.clear(this.#timer);
+    this.update((session) => session.disconnect());
+    this.#isClosed = true;
+    this.#options.clock.clear(this.#timer);
   }
 
   /** @param {Action} action */
   #act(action) {
-    if (action.do === 'token') this.#askToken();
+    if (action.do === 'token') this.#fetchToken();
     else if (action.do === 'open') this.#open();
-    else if (action.do === 'write') this.#wire?.send(encode(action.frame));
+    else if (action.do === 'write') this.#transport?.send(encode(action.frame));
     else if (action.do === 'drop') this.#drop();
-    else this.#o.act(action);
+    else this.#options.act(action);
   }
 
   #drop() {
-    this.#wire?.close();
-    this.#wire = null;
+    this.#transport?.close();
+    this.#transport = null;
   }
 
   #open() {
-    const { url, open } = this.#o;
-    const wire = open(url, {
-      opened: () => this.#wire === wire && this.tell((session, now) => session.opened(now)),
+    const { url, open } = this.#options;
+    const transport = open(url, {
+      opened: () => this.#transport === transport && this.update((session, now) => session.opened(now)),
       text: (text) => {
-        if (this.#wire === wire)
-          this.tell((session, now) => decode(text).forEach((frame) => session.received(frame, now)));
+        if (this.#transport === transport)
+          this.update((session, now) => decode(text).forEach((frame) => session.received(frame, now)));
       },
-      closed: (code, reason) => this.#wire === wire && this.tell((session, now) => session.closed(code, reason, now)),
+      closed: (code, reason) =>
+        this.#transport === transport && this.update((session, now) => session.closed(code, reason, now)),
     });
-    this.#wire = wire;
+    this.#transport = transport;
   }
 
-  async #askToken() {
-    const { token, clock } = this.#o;
+  async #fetchToken() {
+    const { token, clock } = this.#options;
     /** @type {unknown} */
     let timer;
-    const late = new Promise(
-      (_, fail) => (timer = clock.set(() => fail(new Error('the token callback timed out')), TOKEN_MS)),
+    const timeout = new Promise(
+      (_, fail) => (timer = clock.set(() => fail(new Error('the token callback timed out')), TOKEN_TIMEOUT_MS)),
     );
     try {
-      const given = await Promise.race([Promise.resolve().then(token), late]);
+      const given = await Promise.race([Promise.resolve().then(token), timeout]);
       if (typeof given !== 'string' || !given) throw new Error('the token callback must return a non-empty string');
-      this.tell((session, now) => session.tokenGiven(given, now));
+      this.update((session, now) => session.tokenGiven(given, now));
     } catch (error) {
-      this.tell((session, now) => session.tokenFailed(error instanceof Error ? error.message : String(error), now));
+      this.update((session, now) => session.tokenFailed(error instanceof Error ? error.message : String(error), now));
     } finally {
       clock.clear(timer);
     }

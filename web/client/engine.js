@@ -3,18 +3,18 @@
 //
 // An inbox entry flows: session -> #inbox -> message and chat rows -> events -> cursor -> acknowledgement.
 // For outgoing messages, see mutations.js.
-import { Book, newMe } from './chat_cache.js';
-import { isLine } from './chats.js';
-import { Echo } from './optimistic.js';
+import { ChatCache, newMe } from './chat_cache.js';
+import { isDisplayed } from './chats.js';
+import { OptimisticUpdates } from './optimistic.js';
 import { ParleyError, report } from './errors.js';
 import { History } from './history.js';
 import { Hints } from './hints.js';
-import { Line } from './connection.js';
+import { ConnectionDriver } from './connection.js';
 import { Listing } from './listing.js';
 import { Messages } from './messages.js';
 import { Session } from './session.js';
-import { ALL_WAYS } from './transport/fallback.js';
-import { Writer } from './mutations.js';
+import { ALL_TRANSPORTS_TRIED } from './transport/fallback.js';
+import { Mutations } from './mutations.js';
 
 /**
  * @typedef {import('./internal.js').Frame} Frame
@@ -22,83 +22,83 @@ import { Writer } from './mutations.js';
  * @typedef {import('./index.js').ErrorData} ErrorData
  */
 
-const ASK_MS = 30000; // timeout of a query
+const QUERY_TIMEOUT_MS = 30000; // timeout of a query
 const LOCAL_MS = 5000; // while connecting, history falls back to local data after this time
-const LAST_MS = 5000; // how long close() waits for pending mutations
+const FLUSH_MS = 5000; // how long close() waits for pending mutations
 // How long close() waits for a running listener. It is short because the listener may itself be waiting for close().
 const LISTENER_MS = 500;
 // Errors that another transport may avoid. After any other error, the next connection would fail in the same way.
-const UNHEARD = new Set(['closed', 'no_answer']);
+const TRANSPORT_ERRORS = new Set(['closed', 'no_answer']);
 const INBOX_BATCH = 256; // inbox entries persisted per write
 
 export class Engine {
   /** @type {import('./index.js').Connection} The state last reported to the application. */
   connection = { state: 'closed', live: false };
   #connection = this.connection; // the actual state
-  #o;
-  #book = new Book();
+  #options;
+  #cache = new ChatCache();
   #messages;
   #listing;
   #history;
-  #echo = new Echo();
+  #optimistic = new OptimisticUpdates();
   #hints;
-  #writer;
-  /** @type {Line | null} */
-  #line = null;
+  #mutations;
+  /** @type {ConnectionDriver | null} */
+  #driver = null;
   /** @type {import('./internal.js').Cursor | null} */
   #cursor = null;
   /** @type {Frame[]} */
   #inbox = [];
-  #isTaking = false;
+  #isDraining = false;
   /** @type {Map<number, (frame: Frame) => void>} */
-  #answers = new Map();
+  #callbacks = new Map();
   /** @type {Map<number, number>} Request key -> time at which the query times out. */
-  #patience = new Map();
+  #deadlines = new Map();
   /** @type {Set<string>} Direct chats whose other user has been requested from the server. */
-  #asked = new Set();
+  #peersRequested = new Set();
   #isEnding = false;
-  #isWaiting = false; // a message listener has returned a promise
+  #hasAsyncListener = false; // a message listener has returned a promise
   /** @type {Promise<unknown> | undefined} The promise of the message listener that is running. */
   #listening;
   #failedAt = ''; // inbox position of the last message whose listener failed
-  #isOver = false;
+  #isClosed = false;
   #isBroken = false;
   #isErased = false;
   // Consecutive failed connection attempts. From ALL_TRANSPORTS_TRIED on, the server counts as unreachable.
-  #losses = 0;
-  #giveUp = () => {}; // ends the wait in finish()
+  #failures = 0;
+  #cancelWait = () => {}; // ends the wait in finish()
 
   /**
    * @param {{user: string, name?: string, keep: number, url: string, token: () => string | Promise<string>, rows:
-   *   import('./internal.js').Rows, open: import('./internal.js').OpenWire, clock: import('./internal.js').Clock,
+   *   import('./internal.js').Rows, open: import('./internal.js').OpenTransport, clock: import('./internal.js').Clock,
    *   random: () => number, newId: () => string, emit: import('./internal.js').Emit, broken: (error: Error) => void,
    *   idle?: () => Promise<void>, isProgram?: boolean}} options `broken` is called when the storage fails. `idle`
    *   resolves when the page is idle. `isProgram` is true outside browsers, where no user sees the connection state.
    */
   constructor(options) {
-    this.#o = options;
-    this.#messages = new Messages(options.rows, this.#book, options.user, options.keep);
-    this.#history = new History(this.#messages, this.#book, (fields) => this.#askPage(fields));
-    const shared = { tell: this.#do.bind(this), ask: this.ask.bind(this), show: this.#show.bind(this) };
-    this.#listing = new Listing({ ...options, ...shared, book: this.#book });
+    this.#options = options;
+    this.#messages = new Messages(options.rows, this.#cache, options.user, options.keep);
+    this.#history = new History(this.#messages, this.#cache, (fields) => this.#fetchPage(fields));
+    const shared = { update: this.#update.bind(this), ask: this.ask.bind(this), show: this.#emitUpdates.bind(this) };
+    this.#listing = new Listing({ ...options, ...shared, cache: this.#cache });
     this.#hints = new Hints({ ...options, ...shared });
-    this.#writer = new Writer({
+    this.#mutations = new Mutations({
       ...options,
       ...shared,
-      book: this.#book,
+      cache: this.#cache,
       messages: this.#messages,
-      echo: this.#echo,
-      isOnline: () => this.#line?.online ?? false,
-      keep: this.#keep.bind(this),
-      request: this.#ask.bind(this),
-      tellChanged: this.#tellChanged.bind(this),
+      optimistic: this.#optimistic,
+      isOnline: () => this.#driver?.online ?? false,
+      keep: this.#persist.bind(this),
+      request: this.#request.bind(this),
+      emitChanged: this.#emitChanged.bind(this),
       written: (chat) => this.#hints.written(chat),
     });
   }
 
   /** Loads the persisted state and starts connecting. */
   async start() {
-    const { rows, user, name, random, clock, newId } = this.#o;
+    const { rows, user, name, random, clock, newId } = this.#options;
     const [device = newId(), attempt, cursor = null, me = newMe(), listing = 0, failedAt = ''] = await rows.get(
       ['device', 'attempt', 'cursor', 'me', 'listing', 'failed'].map((key) => `k/${key}`),
     );
@@ -106,19 +106,20 @@ export class Engine {
     this.#cursor = cursor;
     this.#failedAt = failedAt;
     this.#listing.set(listing);
-    this.#book.load(await rows.range('c/', 'c0'), me);
-    this.#writer.load(await rows.range('o/', 'o0'));
+    this.#cache.load(await rows.range('c/', 'c0'), me);
+    this.#mutations.load(await rows.range('o/', 'o0'));
     const session = new Session({ user, device, name, random, wall: clock.wall, attempt, cursor });
-    this.#line = new Line(session, { ...this.#o, act: (action) => this.#act(action) });
-    this.#do((session, now) => session.connect(now));
-    this.#readTexts();
+    this.#driver = new ConnectionDriver(session, { ...this.#options, act: (action) => this.#act(action) });
+    this.#update((session, now) => session.connect(now));
+    this.#buildIndex();
   }
 
   // Builds the search index in idle time, so that the first search does not have to wait for it.
-  async #readTexts() {
-    const { idle } = this.#o;
+  async #buildIndex() {
+    const { idle } = this.#options;
     try {
-      for (let isWhole = !idle; !isWhole && !this.#isOver; isWhole = await this.#messages.readTexts()) await idle?.();
+      for (let isComplete = !idle; !isComplete && !this.#isClosed; isComplete = await this.#messages.extendIndex())
+        await idle?.();
     } catch {
       return; // the storage was closed
     }
@@ -129,13 +130,13 @@ export class Engine {
    * @returns {import('./internal.js').Snapshot}
    */
   snapshot() {
-    const { items, pending } = this.#writer;
-    const chats = this.#book.ids.map((id) => this.#book.show(id, items)).filter((chat) => chat !== undefined);
+    const { items, pending } = this.#mutations;
+    const chats = this.#cache.ids.map((id) => this.#cache.show(id, items)).filter((chat) => chat !== undefined);
     return {
       connection: this.connection,
       chats,
       pending,
-      me: this.#book.me(items),
+      me: this.#cache.me(items),
       presence: [...this.#hints.presence.values()],
     };
   }
@@ -146,37 +147,37 @@ export class Engine {
    */
   async rescue() {
     const keys = ['k/device', 'k/attempt'];
-    const values = await this.#o.rows.get(keys).catch(() => []);
+    const values = await this.#options.rows.get(keys).catch(() => []);
     return [
       ...keys.map((key, i) => /** @type {import('./internal.js').Put} */ ([key, values[i]])),
-      ...this.#writer.rows,
+      ...this.#mutations.rows,
     ];
   }
 
   // True if message delivery must stop because closing would interrupt an async listener. Synchronous listeners receive
   // messages until the end.
-  get #isQuiet() {
-    return this.#isEnding && this.#isWaiting;
+  get #isDeliveryStopped() {
+    return this.#isEnding && this.#hasAsyncListener;
   }
 
   /** Prepares for close(): waits until the running listener has finished and pending mutations have a response. */
   async finish() {
     this.#isEnding = true;
-    const end = this.#o.clock.now() + LAST_MS;
-    await this.#sendLast(end);
+    const end = this.#options.clock.now() + FLUSH_MS;
+    await this.#flush(end);
     if (!this.#listening) return;
     await this.#within(LISTENER_MS, this.#listening);
-    await this.#sendLast(end);
+    await this.#flush(end);
   }
 
   /** @param {number} ms @param {Promise<unknown>} promise */
   async #within(ms, promise) {
-    const { clock } = this.#o;
+    const { clock } = this.#options;
     /** @type {unknown} */
     let timer;
     await Promise.race([
       promise,
-      new Promise((done) => (timer = clock.set((this.#giveUp = () => done(undefined)), ms))),
+      new Promise((done) => (timer = clock.set((this.#cancelWait = () => done(undefined)), ms))),
     ]);
     clock.clear(timer);
     // Let callers handle their responses before the client closes.
@@ -187,49 +188,49 @@ export class Engine {
    * Waits for the responses to pending mutations, unless the server is unreachable.
    * @param {number} end The deadline.
    */
-  async #sendLast(end) {
-    const phase = this.#line?.phase ?? 'closed';
+  async #flush(end) {
+    const phase = this.#driver?.phase ?? 'closed';
     // A program may only read local data and never supply a token.
-    const isWanted = phase !== 'token' || this.#writer.isAwaited;
-    if (phase === 'closed' || this.#losses >= ALL_WAYS || !isWanted || this.#writer.isSettled) return;
-    this.#do((session, now) => session.hurry(now));
-    await this.#within(Math.max(0, end - this.#o.clock.now()), this.#writer.settled());
+    const isWanted = phase !== 'token' || this.#mutations.isAwaited;
+    if (phase === 'closed' || this.#failures >= ALL_TRANSPORTS_TRIED || !isWanted || this.#mutations.isSettled) return;
+    this.#update((session, now) => session.hurry(now));
+    await this.#within(Math.max(0, end - this.#options.clock.now()), this.#mutations.settled());
   }
 
   /** Stops the engine, so that another one can take over. Unsent mutations stay in storage. */
   async close() {
-    if (this.#isOver) return;
-    this.#isOver = true;
-    this.#line?.close();
-    this.#writer.close();
-    for (const answer of this.#answers.values())
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#driver?.close();
+    this.#mutations.close();
+    for (const answer of this.#callbacks.values())
       answer({ type: 'error', name: 'closed', message: 'the client was closed' });
-    await this.#o.rows.close();
+    await this.#options.rows.close();
   }
 
   // ---- the session ----
 
   /** @param {(session: Session, now: number) => void} what */
-  #do(what) {
-    this.#line?.tell(what);
+  #update(what) {
+    this.#driver?.update(what);
   }
   /** Runs the session's timers. Visible tabs also call this, because browsers throttle timers in hidden tabs. */
   tick() {
-    this.#line?.tick();
+    this.#driver?.tick();
   }
 
   /** @param {import('./internal.js').Action} action */
   #act(action) {
     switch (action.do) {
       case 'attempt':
-        return void this.#keep({ put: [['k/attempt', action.attempt]] });
+        return void this.#persist({ put: [['k/attempt', action.attempt]] });
       case 'connection':
         return this.#connected(action.state, action.error, action.waitMs);
       case 'welcome':
         return this.#welcome(action.frame);
       case 'inbox':
         this.#inbox.push(action.frame);
-        return void this.#takeInbox();
+        return void this.#drainInbox();
       case 'hint':
         return this.#hints.take(action.frame);
       case 'delayed':
@@ -241,9 +242,9 @@ export class Engine {
 
   /** @param {number} key @param {Frame} frame */
   #answer(key, frame) {
-    const answer = this.#answers.get(key);
-    this.#answers.delete(key);
-    this.#patience.delete(key);
+    const answer = this.#callbacks.get(key);
+    this.#callbacks.delete(key);
+    this.#deadlines.delete(key);
     answer?.(frame);
   }
 
@@ -253,15 +254,16 @@ export class Engine {
    * @param {Frame} frame
    */
   #delayed(key, frame) {
-    const end = this.#patience.get(key) ?? Infinity;
-    if (frame.retry !== 'same' || this.#o.clock.now() + frame.afterMs < end) return this.#writer.delayed(key, frame);
-    this.#do((session) => session.forget(key));
+    const end = this.#deadlines.get(key) ?? Infinity;
+    if (frame.retry !== 'same' || this.#options.clock.now() + frame.afterMs < end)
+      return this.#mutations.delayed(key, frame);
+    this.#update((session) => session.forget(key));
     this.#answer(key, frame);
   }
 
   /** Detects whether another tab took over while this one was frozen. In that case this empty write fails. */
   check() {
-    return this.#keep({});
+    return this.#persist({});
   }
 
   /** @param {import('./index.js').ConnectionState} state @param {ErrorData} [error] @param {number} [waitMs] */
@@ -272,44 +274,45 @@ export class Engine {
       if (this.#isBroken) return;
     }
     if (state !== 'online') this.#hints.lost();
-    if (state === 'online') this.#losses = 0;
-    if (state === 'offline') this.#losses = !error || UNHEARD.has(error.name) ? this.#losses + 1 : ALL_WAYS;
-    if (state === 'closed' || this.#losses >= ALL_WAYS) this.#giveUp();
+    if (state === 'online') this.#failures = 0;
+    if (state === 'offline')
+      this.#failures = !error || TRANSPORT_ERRORS.has(error.name) ? this.#failures + 1 : ALL_TRANSPORTS_TRIED;
+    if (state === 'closed' || this.#failures >= ALL_TRANSPORTS_TRIED) this.#cancelWait();
     this.#connection = {
       state,
       live: false,
       ...(error && { error }),
-      ...(state === 'offline' && { retryAtMs: this.#o.clock.wall() + waitMs }),
+      ...(state === 'offline' && { retryAtMs: this.#options.clock.wall() + waitMs }),
     };
-    if (state !== 'online') this.#tellConnection(); // `online` is reported with the `welcome` data, which follows
-    this.#tellEnd();
+    if (state !== 'online') this.#emitConnection(); // `online` is reported with the `welcome` data, which follows
+    this.#rejectIfClosed();
   }
 
   // Rejects pending mutations after a fatal disconnect, because a program would otherwise wait forever. The check is
   // deferred so that a listener can call connect() first.
-  #tellEnd() {
+  #rejectIfClosed() {
     const reason = () => (this.#connection.state === 'closed' ? this.#connection.error : undefined);
-    if (!this.#o.isProgram || !reason()) return;
-    this.#o.clock.set(async () => {
-      await this.#keep({}); // persist recent mutations before the program exits
+    if (!this.#options.isProgram || !reason()) return;
+    this.#options.clock.set(async () => {
+      await this.#persist({}); // persist recent mutations before the program exits
       const error = reason();
-      if (error) this.#writer.abandon(error);
+      if (error) this.#mutations.abandon(error);
     }, 0);
   }
 
   // On the first login, `online` is held back until the chat list has been emitted.
-  #tellConnection() {
+  #emitConnection() {
     if (this.#connection.state === 'online' && !this.#cursor) return;
     this.connection = this.#connection;
-    if (!this.#isErased && !this.#isOver) this.#o.emit('connection', this.connection);
+    if (!this.#isErased && !this.#isClosed) this.#options.emit('connection', this.connection);
   }
 
   /** @param {Frame} frame */
   #welcome({ type: _, id: __, ...server }) {
     this.#connection = { ...this.#connection, server: /** @type {any} */ (server) };
-    this.#tellConnection();
+    this.#emitConnection();
     this.#hints.begin();
-    this.#writer.send();
+    this.#mutations.send();
     this.#listing.complete();
   }
 
@@ -317,60 +320,60 @@ export class Engine {
    * Writes to storage. A failure stops this engine, and client.js continues with a new one in memory.
    * @param {import('./internal.js').Batch} batch
    */
-  async #keep(batch) {
+  async #persist(batch) {
     try {
-      await this.#o.rows.write(batch);
+      await this.#options.rows.write(batch);
     } catch (error) {
       this.#break(error);
     }
   }
   /** @param {unknown} error */
   #break(error) {
-    if (this.#isOver || this.#isBroken) return;
+    if (this.#isClosed || this.#isBroken) return;
     this.#isBroken = true;
-    this.#o.broken(error instanceof Error ? error : new Error(String(error)));
+    this.#options.broken(error instanceof Error ? error : new Error(String(error)));
   }
 
   // ---- the inbox ----
 
-  async #takeInbox() {
-    if (this.#isTaking) return;
-    this.#isTaking = true;
+  async #drainInbox() {
+    if (this.#isDraining) return;
+    this.#isDraining = true;
     try {
-      while (this.#inbox.length > 0 && !this.#isOver && !this.#isQuiet) await this.#takeNext();
+      while (this.#inbox.length > 0 && !this.#isClosed && !this.#isDeliveryStopped) await this.#applyNext();
     } catch (error) {
       this.#break(error);
     } finally {
-      this.#isTaking = false;
+      this.#isDraining = false;
     }
   }
 
-  async #takeNext() {
+  async #applyNext() {
     const { type } = this.#inbox[0];
     if (type === 'message') {
       const end = this.#inbox.findIndex((frame) => frame.type !== 'message');
       const n = Math.min(end < 0 ? this.#inbox.length : end, INBOX_BATCH);
-      return this.#takeEntries(this.#inbox.splice(0, n).map(({ type: _, ...entry }) => /** @type {any} */ (entry)));
+      return this.#applyEntries(this.#inbox.splice(0, n).map(({ type: _, ...entry }) => /** @type {any} */ (entry)));
     }
     const frame = /** @type {Frame} */ (this.#inbox.shift());
     if (type === 'resync') return this.#resync(frame);
-    if (type === 'state') return this.#takeState(frame);
+    if (type === 'state') return this.#applyState(frame);
     this.#connection = { ...this.#connection, live: this.#connection.state === 'online' };
-    this.#tellConnection();
+    this.#emitConnection();
   }
 
   /** @param {Message[]} entries */
-  async #takeEntries(entries) {
-    const { changed, stale, gaps } = await this.#messages.takeEntries(entries);
-    if (this.#isOver) return;
-    this.#echo.forget((chat, seq) => this.#book.has(chat, seq));
-    for (const entry of entries) if (entry.sender === this.#o.user) this.#writer.arrived(entry);
-    this.#show();
-    this.#tellChanged(changed);
-    if (!(await this.#tellEntries(entries))) return;
-    for (const chat of gaps) this.#o.emit('gap', { chat });
-    for (const entry of stale) this.#readAgain(entry);
-    for (const id of new Set(entries.map((entry) => entry.chat))) if (this.#book.isAnonymous(id)) this.#askPeer(id);
+  async #applyEntries(entries) {
+    const { changed, stale, gaps } = await this.#messages.applyEntries(entries);
+    if (this.#isClosed) return;
+    this.#optimistic.forget((chat, seq) => this.#cache.has(chat, seq));
+    for (const entry of entries) if (entry.sender === this.#options.user) this.#mutations.arrived(entry);
+    this.#emitUpdates();
+    this.#emitChanged(changed);
+    if (!(await this.#emitMessages(entries))) return;
+    for (const chat of gaps) this.#options.emit('gap', { chat });
+    for (const entry of stale) this.#refetch(entry);
+    for (const id of new Set(entries.map((entry) => entry.chat))) if (this.#cache.lacksPeer(id)) this.#fetchPeer(id);
   }
 
   /**
@@ -379,20 +382,20 @@ export class Engine {
    * @param {Message[]} entries
    * @returns {Promise<boolean>} False if the engine stopped first.
    */
-  async #tellEntries(entries) {
+  async #emitMessages(entries) {
     let moved = Promise.resolve();
     // The position of the previous message, which must not be redelivered if this one fails.
     let before = /** @type {import('./internal.js').Cursor} */ (this.#cursor);
     for (const entry of entries) {
-      if (this.#isQuiet || this.#isOver) return false;
+      if (this.#isDeliveryStopped || this.#isClosed) return false;
       const { era, inboxSeq } = entry;
-      const waits = isLine(entry) ? this.#o.emit('message', entry) : undefined;
+      const waits = isDisplayed(entry) ? this.#options.emit('message', entry) : undefined;
       if (waits) {
-        this.#isWaiting = true;
+        this.#hasAsyncListener = true;
         const errors = /** @type {unknown[] | undefined} */ (await (this.#listening = Promise.resolve(waits)));
         this.#listening = undefined;
         if (errors?.length) await this.#failed(entry, before, errors);
-        if (this.#isOver) return false;
+        if (this.#isClosed) return false;
       }
       before = { ...before, era: era ?? before.era, inboxSeq: inboxSeq ?? before.inboxSeq };
       if (waits || entry === entries[entries.length - 1])
@@ -411,23 +414,23 @@ export class Engine {
    */
   async #failed({ era, inboxSeq }, before, errors) {
     const place = `${era} ${inboxSeq}`;
-    if (!this.#isOver && this.#failedAt === place) await this.#moveCursor({ era, inboxSeq });
-    else if (!this.#isOver) {
+    if (!this.#isClosed && this.#failedAt === place) await this.#moveCursor({ era, inboxSeq });
+    else if (!this.#isClosed) {
       await this.#moveCursor(before);
-      await this.#keep({ put: [['k/failed', (this.#failedAt = place)]] });
+      await this.#persist({ put: [['k/failed', (this.#failedAt = place)]] });
     }
     errors.forEach(report);
     // By then the program has exited, unless it handles uncaught errors.
-    await new Promise((done) => this.#o.clock.set(() => done(undefined), 0));
+    await new Promise((done) => this.#options.clock.set(() => done(undefined), 0));
   }
 
   /** @param {Frame} frame */
-  async #takeState(frame) {
-    for (const state of frame.chats ?? []) this.#book.takeState(state, this.#o.clock.wall());
-    this.#book.takeChanges(frame);
-    const rows = this.#book.takeRows();
-    this.#show();
-    await this.#o.rows.write({ put: rows });
+  async #applyState(frame) {
+    for (const state of frame.chats ?? []) this.#cache.applyState(state, this.#options.clock.wall());
+    this.#cache.applyChanges(frame);
+    const rows = this.#cache.takeDirtyRows();
+    this.#emitUpdates();
+    await this.#options.rows.write({ put: rows });
     await this.#moveCursor({ stateSeq: frame.stateSeq });
   }
 
@@ -438,13 +441,13 @@ export class Engine {
   async #moveCursor(change) {
     const cursor = /** @type {import('./internal.js').Cursor} */ ({ stateSeq: 0, ...this.#cursor, ...change });
     this.#cursor = cursor;
-    await this.#o.rows.write({ put: [['k/cursor', cursor]] });
-    this.#do((session, now) => session.stored(cursor, now));
+    await this.#options.rows.write({ put: [['k/cursor', cursor]] });
+    this.#update((session, now) => session.stored(cursor, now));
   }
 
   /** @param {Frame} frame */
   async #resync({ era, inboxSeq = 0, chats, hasMore }) {
-    this.#book.clear();
+    this.#cache.clear();
     const rest = this.#listing.take({ chats, hasMore });
     this.#listing.set(rest);
     this.#cursor = { era, inboxSeq, stateSeq: 0 };
@@ -453,11 +456,11 @@ export class Engine {
       ['k/cursor', cursor],
       ['k/listing', rest],
     ]);
-    this.#o.emit('reset', this.snapshot().chats);
-    this.#writer.reset();
-    this.#show();
-    if (this.connection !== this.#connection) this.#tellConnection();
-    this.#do((session, now) => session.stored(cursor, now));
+    this.#options.emit('reset', this.snapshot().chats);
+    this.#mutations.reset();
+    this.#emitUpdates();
+    if (this.connection !== this.#connection) this.#emitConnection();
+    this.#update((session, now) => session.stored(cursor, now));
     this.#listing.complete();
   }
 
@@ -465,10 +468,10 @@ export class Engine {
    * Fetches the new text of an edited message whose entry did not include it.
    * @param {Message} entry
    */
-  async #readAgain({ chat, refSeq = 0 }) {
+  async #refetch({ chat, refSeq = 0 }) {
     try {
       const message = await this.#history.again(chat, refSeq);
-      if (message) this.#tellChanged([message]);
+      if (message) this.#emitChanged([message]);
     } catch {
       return; // a user who left the chat cannot read its history; keep the old text
     }
@@ -478,17 +481,17 @@ export class Engine {
    * Fetches the other user of a direct chat. The entries of a chat started on another own device do not name that user.
    * @param {string} chat
    */
-  async #askPeer(chat) {
-    if (this.#asked.has(chat)) return;
-    this.#asked.add(chat);
+  async #fetchPeer(chat) {
+    if (this.#peersRequested.has(chat)) return;
+    this.#peersRequested.add(chat);
     try {
       const { members = [] } = await this.ask('members', { chat });
-      const other = members.find((/** @type {any} */ member) => member.user !== this.#o.user) ?? members[0];
-      this.#book.meet(chat, other?.user, other?.name);
-      await this.#o.rows.write({ put: this.#book.takeRows() });
-      this.#show();
+      const other = members.find((/** @type {any} */ member) => member.user !== this.#options.user) ?? members[0];
+      this.#cache.setPeer(chat, other?.user, other?.name);
+      await this.#options.rows.write({ put: this.#cache.takeDirtyRows() });
+      this.#emitUpdates();
     } catch {
-      this.#asked.delete(chat); // retry on the chat's next entry
+      this.#peersRequested.delete(chat); // retry on the chat's next entry
     }
   }
 
@@ -498,31 +501,31 @@ export class Engine {
    * @param {M[]} messages
    */
   #withOwn(messages) {
-    return this.#echo.show(messages, this.#writer.items);
+    return this.#optimistic.show(messages, this.#mutations.items);
   }
   /** @param {Message[]} messages */
-  #tellChanged(messages) {
-    for (const message of this.#withOwn(messages)) this.#o.emit('changed', message);
+  #emitChanged(messages) {
+    for (const message of this.#withOwn(messages)) this.#options.emit('changed', message);
   }
 
   /** Emits events for changed chats and settings. */
-  #show() {
-    const { chats, me } = this.#book.takeNews(this.#writer.items);
-    if (me) this.#o.emit('me', me);
-    if (chats.length > 0) this.#o.emit('chats', chats);
+  #emitUpdates() {
+    const { chats, me } = this.#cache.takeUpdates(this.#mutations.items);
+    if (me) this.#options.emit('me', me);
+    if (chats.length > 0) this.#options.emit('chats', chats);
   }
 
   // ---- mutations ----
 
   /** @param {string} type @param {Record<string, any>} fields @param {string} id @returns {Promise<any>} */
   write(type, fields, id) {
-    const result = this.#writer.write(type, fields, id);
-    this.#tellEnd();
+    const result = this.#mutations.write(type, fields, id);
+    this.#rejectIfClosed();
     return result;
   }
   /** @param {string} id */
   cancel(id) {
-    return this.#writer.cancel(id);
+    return this.#mutations.cancel(id);
   }
 
   // ---- queries ----
@@ -532,43 +535,43 @@ export class Engine {
    * @param {(frame: Frame) => void} answer
    * @returns {number} The request key.
    */
-  #ask(frame, answer) {
+  #request(frame, answer) {
     let key = 0;
-    this.#do((session, now) => {
+    this.#update((session, now) => {
       key = session.request(frame, now);
-      this.#answers.set(key, answer);
+      this.#callbacks.set(key, answer);
     });
     return key;
   }
 
   /** @param {string} type @param {Record<string, any>} fields @param {number} [ms] @returns {Promise<any>} */
-  ask(type, fields, ms = ASK_MS) {
+  ask(type, fields, ms = QUERY_TIMEOUT_MS) {
     return new Promise((done, fail) => {
-      const { clock } = this.#o;
+      const { clock } = this.#options;
       /** @type {unknown} */
       let timer;
-      const key = this.#ask({ ...fields, type }, ({ type: kind, id: _, ...answer }) => {
+      const key = this.#request({ ...fields, type }, ({ type: kind, id: _, ...answer }) => {
         clock.clear(timer);
         if (kind === 'error') fail(new ParleyError(answer));
         else done(answer);
       });
-      this.#patience.set(key, clock.now() + ms);
+      this.#deadlines.set(key, clock.now() + ms);
       timer = clock.set(() => {
-        this.#answers.delete(key);
-        this.#patience.delete(key);
-        this.#do((session) => session.forget(key));
+        this.#callbacks.delete(key);
+        this.#deadlines.delete(key);
+        this.#update((session) => session.forget(key));
         fail(new ParleyError({ name: 'offline', message: `no response within ${ms} ms` }));
       }, ms);
     });
   }
 
   /** @param {Record<string, any>} fields @returns {Promise<import('./protocol.js').Page>} */
-  #askPage(fields) {
-    const phase = this.#line?.phase;
+  #fetchPage(fields) {
+    const phase = this.#driver?.phase;
     return this.ask(
       'history',
       fields,
-      phase === 'online' ? ASK_MS : phase === 'waiting' || phase === 'closed' ? 0 : LOCAL_MS,
+      phase === 'online' ? QUERY_TIMEOUT_MS : phase === 'waiting' || phase === 'closed' ? 0 : LOCAL_MS,
     );
   }
 
@@ -602,22 +605,22 @@ export class Engine {
    * @param {boolean} on
    */
   typing(chat, on) {
-    const { show, untilMs = 0 } = this.#book.me(this.#writer.items).status;
-    const isHidden = show === 'invisible' && (untilMs === 0 || untilMs > this.#o.clock.wall());
+    const { show, untilMs = 0 } = this.#cache.me(this.#mutations.items).status;
+    const isHidden = show === 'invisible' && (untilMs === 0 || untilMs > this.#options.clock.wall());
     this.#hints.typing(chat, on && !isHidden);
   }
 
   /**
    * Handles the browser's `online` and `offline` events.
-   * @param {boolean} isThere
+   * @param {boolean} isOnline
    */
-  network(isThere) {
-    this.#do((session, now) => (isThere ? session.hurry(now) : session.lost(now)));
+  network(isOnline) {
+    this.#update((session, now) => (isOnline ? session.hurry(now) : session.lost(now)));
   }
 
   /** Reconnects after the server or an invalid token closed the session. */
   reconnect() {
-    this.#do((session, now) => session.connect(now));
+    this.#update((session, now) => session.connect(now));
   }
 
   /**
@@ -627,7 +630,7 @@ export class Engine {
   async erase() {
     this.#isErased = true;
     await this.close();
-    await this.#o.rows.erase();
-    this.#o.emit('erased', undefined);
+    await this.#options.rows.erase();
+    this.#options.emit('erased', undefined);
   }
 }

@@ -25,7 +25,7 @@ export function report(error) {
  * @param {T} error
  * @param {Error} call An Error created at the start of the call.
  */
-export function since(error, { stack = '' }) {
+export function withStackOf(error, { stack = '' }) {
   const hasTitle = stack.startsWith('Error\n'); // in Chromium and Node
   if (error instanceof ParleyError) error.stack = hasTitle ? `${error}${stack.slice('Error'.length)}` : stack;
   return error;

@@ -9,20 +9,20 @@ import { ParleyError } from './errors.js';
  * @typedef {import('./protocol.js').Link} Link
  */
 
-const TRIES_MS = 14 * 60000; // a failed upload is retried for this long; its URL is valid for at least 15 minutes
-const SHOWN_MS = 10 * 60000; // download URLs are cached for this long
+const RETRY_FOR_MS = 14 * 60000; // a failed upload is retried for this long; its URL is valid for at least 15 minutes
+const URL_CACHE_MS = 10 * 60000; // download URLs are cached for this long
 const STALLED_MS = 60000; // an upload without progress for this long is aborted
-const PAUSE_MS = 500; // base of the exponential backoff
-const PAUSE_MAX_MS = 10000;
+const BACKOFF_BASE_MS = 500; // base of the exponential backoff
+const BACKOFF_CAP_MS = 10000;
 
 // Statuses from here on mean that the file or the URL is invalid, except for 5xx and RETRYABLE, which are retried.
-const REFUSED = 400;
-const AGAIN = new Set([408, 409, 425, 429]);
+const CLIENT_ERROR = 400;
+const RETRYABLE = new Set([408, 409, 425, 429]);
 const DENIED = 403; // the signed URL has expired
 const EXISTS = 412; // a write-once URL was used already: an earlier attempt succeeded, but its response was lost
 
 /** @param {number} ms @param {AbortSignal} [signal] */
-const pause = (ms, signal) =>
+const sleep = (ms, signal) =>
   new Promise((done) => {
     const timer = setTimeout(done, ms);
     signal?.addEventListener('abort', () => (clearTimeout(timer), done(undefined)), { once: true });
@@ -65,7 +65,7 @@ export class Files {
     const size = file instanceof Uint8Array ? file.byteLength : file?.size;
     if (typeof size !== 'number') throw new TypeError(`upload: expected a File, Blob or Buffer, got ${file}`);
     const type = contentType || /** @type {Blob} */ (file).type || 'application/octet-stream';
-    const end = performance.now() + TRIES_MS;
+    const end = performance.now() + RETRY_FOR_MS;
     for (let isFirst = true; ; isFirst = false) {
       signal?.throwIfAborted();
       const link = await this.#link({ chat, to, contentType: type, size }, end, signal);
@@ -90,7 +90,7 @@ export class Files {
       } catch (error) {
         if (/** @type {Error} */ (error).name !== 'offline' || performance.now() >= end) throw error;
       }
-      await pause(PAUSE_MS, signal);
+      await sleep(BACKOFF_BASE_MS, signal);
       signal?.throwIfAborted();
     }
   }
@@ -107,14 +107,14 @@ export class Files {
       const answer = await this.#try(url, file, headers, signal, onProgress);
       signal?.throwIfAborted();
       const isFull = answer?.text.includes('disk_full');
-      if (answer && (answer.status < REFUSED || isFull || (answer.status < 500 && !AGAIN.has(answer.status))))
+      if (answer && (answer.status < CLIENT_ERROR || isFull || (answer.status < 500 && !RETRYABLE.has(answer.status))))
         return answer;
       if (performance.now() >= end)
         throw answer
           ? errorOf(answer)
           : new ParleyError({ name: 'unavailable', message: 'the file storage does not respond' });
       onProgress(0);
-      await pause(Math.random() * Math.min(PAUSE_MAX_MS, PAUSE_MS * 2 ** n), signal);
+      await sleep(Math.random() * Math.min(BACKOFF_CAP_MS, BACKOFF_BASE_MS * 2 ** n), signal);
       signal?.throwIfAborted();
     }
   }
@@ -150,7 +150,7 @@ export class Files {
   url(chat, seq, ref) {
     const key = `${chat} ${seq} ${ref}`;
     const now = performance.now();
-    for (const [old, { at }] of this.#links) if (now - at > SHOWN_MS) this.#links.delete(old);
+    for (const [old, { at }] of this.#links) if (now - at > URL_CACHE_MS) this.#links.delete(old);
     const known = this.#links.get(key);
     if (known) return known.url;
     const url = this.#ask('download', { chat, seq, ref }).then((link) => new URL(link.url, this.#server).href);

@@ -10,7 +10,7 @@ const WATCH_MS = 500; // minimum interval between watch lists; the server accept
 export class Hints {
   /** @type {Map<string, import('./protocol.js').PersonNow>} */
   presence = new Map();
-  #o;
+  #options;
   #screens = new Screens();
   #activity = 'inactive';
   #isWatching = false;
@@ -24,17 +24,17 @@ export class Hints {
   #typed = new Map();
 
   /**
-   * @param {{tell: (what: (session: Session, now: number) => void) => void, ask: (type: string, fields:
+   * @param {{update: (change: (session: Session, now: number) => void) => void, ask: (type: string, fields:
    *   Record<string, any>) => Promise<any>, emit: import('./internal.js').Emit, clock:
    *   import('./internal.js').Clock}} options
    */
   constructor(options) {
-    this.#o = options;
+    this.#options = options;
   }
 
   /** Clears all typing indicators after the connection is lost. */
   lost() {
-    for (const chat of this.#typing) this.#o.emit('typing', { chat, users: [] });
+    for (const chat of this.#typing) this.#options.emit('typing', { chat, users: [] });
     this.#typing.clear();
     this.#typed.clear();
   }
@@ -43,7 +43,7 @@ export class Hints {
   begin() {
     this.#opened = [];
     this.#watched = [];
-    this.#tell();
+    this.#sync();
   }
 
   /**
@@ -53,18 +53,18 @@ export class Hints {
   screen(tab, screen) {
     if (screen) this.#screens.set(tab, screen);
     else this.#screens.delete(tab);
-    this.#tell();
+    this.#sync();
   }
 
-  #tell() {
+  #sync() {
     const { activity, open } = this.#screens;
-    this.#o.tell((session, now) => {
+    this.#options.update((session, now) => {
       if (activity === 'active' && this.#activity !== 'active') session.hurry(now);
       session.setActivity(activity, now);
       this.#activity = activity;
       if (!session.online) return;
-      for (const chat of this.#opened) if (!open.includes(chat)) session.say({ type: 'focus', chat, off: true });
-      for (const chat of open) if (!this.#opened.includes(chat)) session.say({ type: 'focus', chat });
+      for (const chat of this.#opened) if (!open.includes(chat)) session.sendFrame({ type: 'focus', chat, off: true });
+      for (const chat of open) if (!this.#opened.includes(chat)) session.sendFrame({ type: 'focus', chat });
       this.#opened = open;
       this.#watch();
     });
@@ -79,15 +79,15 @@ export class Hints {
     for (const user of this.presence.keys()) if (!users.includes(user)) this.presence.delete(user);
     const over = () => {
       this.#isWatching = false;
-      this.#tell();
+      this.#sync();
     };
-    const wait = () => void this.#o.clock.set(over, WATCH_MS);
-    this.#o.ask('watch', { users }).then(wait, wait);
+    const wait = () => void this.#options.clock.set(over, WATCH_MS);
+    this.#options.ask('watch', { users }).then(wait, wait);
   }
 
   /** @param {import('./internal.js').Frame} frame */
   take(frame) {
-    const { emit } = this.#o;
+    const { emit } = this.#options;
     if (frame.type === 'presence') {
       for (const person of frame.users ?? []) this.presence.set(person.user, person);
       if (frame.users) emit('presence', frame.users);
@@ -107,7 +107,7 @@ export class Hints {
    */
   typing(chat, on) {
     const last = this.#typed.get(chat);
-    this.#o.tell((session, now) => {
+    this.#options.update((session, now) => {
       if (
         !session.online ||
         !this.#opened.includes(chat) ||
@@ -116,7 +116,7 @@ export class Hints {
         return;
       if (on) this.#typed.set(chat, now);
       else this.#typed.delete(chat);
-      session.say({ type: 'typing', chat, off: !on || undefined });
+      session.sendFrame({ type: 'typing', chat, off: !on || undefined });
     });
   }
   /**

@@ -1,6 +1,6 @@
 // Message history with pagination. Pages come from local storage where possible, and otherwise from the server. Pages
 // from the server are cached locally.
-import { isLine } from './chats.js';
+import { isDisplayed } from './chats.js';
 import { ParleyError } from './errors.js';
 import { Search } from './search.js';
 
@@ -15,18 +15,18 @@ const SEARCH_PAGE = 200; // messages per scanned page
 
 export class History {
   #messages;
-  #book;
+  #cache;
   #ask;
 
   /**
    * @param {import('./messages.js').Messages} messages
-   * @param {import('./chat_cache.js').Book} book
+   * @param {import('./chat_cache.js').ChatCache} cache
    * @param {(fields: Record<string, any>) => Promise<import('./protocol.js').Page>} ask Fetches a page. Rejects with
    *   `offline` if there is no response.
    */
-  constructor(messages, book, ask) {
+  constructor(messages, cache, ask) {
     this.#messages = messages;
-    this.#book = book;
+    this.#cache = cache;
     this.#ask = ask;
   }
 
@@ -38,13 +38,13 @@ export class History {
     /** @type {Found['from']} */
     let from = 'device';
     try {
-      for (let i = 0; i < PAGES_MAX && !local.isWhole; i++) {
-        const record = this.#book.get(chat);
+      for (let i = 0; i < PAGES_MAX && !local.isComplete; i++) {
+        const record = this.#cache.get(chat);
         const edge = record?.head ? record.from : 0;
         if (after !== undefined || (before !== undefined && (!edge || before < edge)))
           return await this.#remote({ chat, before, after, limit });
         const page = await this.#ask({ chat, before: edge || undefined, limit });
-        await this.#messages.takePage(page, edge);
+        await this.#messages.storePage(page, edge);
         from = 'server';
         local = await this.#messages.read(chat, { before, after, limit });
         // no older messages remain
@@ -62,7 +62,7 @@ export class History {
     const newer = await this.#messages.read(chat, { after: seq, limit: Math.floor(limit / 2) });
     /** @type {Found} */
     const local = { messages: [...older.messages, ...newer.messages], hasMore: older.hasMore, from: 'device' };
-    if (older.isWhole && newer.isWhole) return local;
+    if (older.isComplete && newer.isComplete) return local;
     return this.#remote({ chat, around: seq, limit }).catch((error) => {
       if (local.messages.length > 0 && isOffline(error)) return local;
       throw error;
@@ -78,10 +78,10 @@ export class History {
   async #remote(fields) {
     // the server treats `after: 0` as absent
     const page = await this.#ask(fields.after === 0 ? { ...fields, after: undefined, fromStart: true } : fields);
-    await this.#messages.takePage(page);
+    await this.#messages.storePage(page);
     const entries = page.messages ?? [];
     const places = entries.map(({ seq }) => ({ chat: fields.chat, seq }));
-    const messages = (await this.#messages.get(places)).filter(isLine);
+    const messages = (await this.#messages.get(places)).filter(isDisplayed);
     if (messages.length > 0 || entries.length === 0 || !page.hasMore)
       return { messages, hasMore: page.hasMore ?? false, from: 'server' };
     const next = fields.after === undefined ? { before: entries[0].seq } : { after: entries[entries.length - 1].seq };
@@ -97,7 +97,7 @@ export class History {
    * @returns {Promise<import('./index.js').Older>}
    */
   async search(words, chat, before) {
-    const record = this.#book.get(chat);
+    const record = this.#cache.get(chat);
     let edge = before ?? (record?.head ? record.from : undefined);
     for (let i = 1; ; i++) {
       const { messages, hasMore } = await this.page(chat, { before: edge, limit: SEARCH_PAGE });

@@ -5,7 +5,7 @@ import { newId } from './id.js';
 import { IndexedRows } from './storage/indexeddb.js';
 import { MemoryRows } from './storage/memory.js';
 import { OwnRows } from './storage/own.js';
-import { writeLeft } from './storage/tab.js';
+import { sendLegacyOutbox } from './storage/tab.js';
 import { withFallback } from './transport/fallback.js';
 import { openPoll } from './transport/poll.js';
 import { put } from './transport/put.js';
@@ -36,7 +36,7 @@ const browser = {
       return new MemoryRows();
     }
   },
-  writeLeft,
+  sendLegacyOutbox,
 };
 
 export class Client extends BaseClient {

@@ -30,17 +30,17 @@ export type Action =
   | { do: 'answer'; key: number; frame: Frame }; // the final response to a request
 
 /** A connection to the server, by WebSocket or long polling. It emits no events after close(). */
-export interface Wire {
+export interface Transport {
   send(text: string): void;
   close(): void;
   readonly buffered: number;
 }
-export interface WireEvents {
+export interface TransportEvents {
   opened(): void;
   text(text: string): void;
   closed(code: number, reason: string): void;
 }
-export type OpenWire = (url: string, events: WireEvents) => Wire;
+export type OpenTransport = (url: string, events: TransportEvents) => Transport;
 
 export interface Clock {
   /** Monotonic time in ms. */

@@ -6,7 +6,7 @@ import { ParleyError, report } from './errors.js';
  * @typedef {(detail: any) => unknown} Listener
  */
 
-const LONG_MS = 5 * 60000; // a message listener that runs this long is probably stuck
+const STUCK_MS = 5 * 60000; // a message listener that runs this long is probably stuck
 const EVENTS = new Set([
   'connection',
   'message',
@@ -22,13 +22,14 @@ const EVENTS = new Set([
   'me',
   'error',
 ]);
-const LONG = 'parley: a `message` listener has been running for 5 minutes; the next message waits for its promise';
+const STUCK_WARNING =
+  'parley: a `message` listener has been running for 5 minutes; the next message waits for its promise';
 
 export class Listeners {
   /** @type {Map<string, Map<Listener, boolean>>} Event -> listener -> whether it is called only once. */
   #all = new Map();
   /** Lets the next message be delivered without waiting for the running listeners. */
-  #goOn = () => {};
+  #release = () => {};
   #isProgram;
 
   /** @param {boolean} isProgram True if an uncaught error ends the process. */
@@ -62,14 +63,14 @@ export class Listeners {
    */
   next(event) {
     const result = new Promise((done, fail) => {
-      const stop = () => (this.delete(event, told), this.delete('connection', ended));
-      const told = (/** @type {any} */ detail) => {
+      const stop = () => (this.delete(event, onEvent), this.delete('connection', onEnd));
+      const onEvent = (/** @type {any} */ detail) => {
         stop();
         done(detail);
         // Give a caller that loops over once() time to subscribe again, so that it misses no event.
         return new Promise((later) => setTimeout(later));
       };
-      const ended = (
+      const onEnd = (
         /** @type {import('./index.js').Connection} */ {
           state,
           error = { name: 'closed', message: 'the client was closed', code: 0 },
@@ -79,10 +80,10 @@ export class Listeners {
         stop();
         fail(new ParleyError(error));
       };
-      this.add(event, told);
-      this.add('connection', ended);
+      this.add(event, onEvent);
+      this.add('connection', onEnd);
     });
-    if (event === 'message') this.#goOn();
+    if (event === 'message') this.#release();
     return result;
   }
 
@@ -91,9 +92,9 @@ export class Listeners {
    * @param {Error} error
    */
   warn(error) {
-    const wide = new Error(`local storage failed, continuing in memory: ${error.message}`, { cause: error });
-    if (this.#all.get('error')?.size) this.emit('error', wide);
-    else console.warn(`parley: ${wide.message}`);
+    const wrapped = new Error(`local storage failed, continuing in memory: ${error.message}`, { cause: error });
+    if (this.#all.get('error')?.size) this.emit('error', wrapped);
+    else console.warn(`parley: ${wrapped.message}`);
   }
 
   /**
@@ -109,24 +110,24 @@ export class Listeners {
     /** @type {unknown[]} */
     const errors = [];
     const waits = [];
-    let isOver = event !== 'message' || !this.#isProgram;
+    let reportsAtOnce = event !== 'message' || !this.#isProgram;
     /** @type {ReturnType<typeof setTimeout> | undefined} */
-    let long;
-    let goOn = () => {};
+    let stuckTimer;
+    let release = () => {};
     let isReleased = false;
-    const released = new Promise((/** @type {(none: unknown[]) => void} */ done) => (goOn = () => done(errors)));
+    const released = new Promise((/** @type {(none: unknown[]) => void} */ done) => (release = () => done(errors)));
     if (event === 'message') {
       // Set this before the first listener runs, because that listener may call once('message') synchronously.
-      this.#goOn = () => {
-        isOver = isReleased = true;
-        clearTimeout(long);
-        goOn();
+      this.#release = () => {
+        reportsAtOnce = isReleased = true;
+        clearTimeout(stuckTimer);
+        release();
       };
     }
     const failed = (/** @type {unknown} */ error) => {
       if (isExpected(error)) return;
       if (event !== 'error' && this.#all.get('error')?.size) this.emit('error', error);
-      else if (isOver) report(error);
+      else if (reportsAtOnce) report(error);
       else errors.push(error);
     };
     const all = this.#all.get(event) ?? new Map();
@@ -141,12 +142,12 @@ export class Listeners {
       }
     }
     if (waits.length + errors.length === 0) return undefined;
-    const ended = Promise.all(waits).then(() => errors);
-    if (event !== 'message') return ended;
+    const onEnd = Promise.all(waits).then(() => errors);
+    if (event !== 'message') return onEnd;
     if (isReleased) return released;
-    long = setTimeout(() => console.warn(LONG), LONG_MS);
-    /** @type {any} */ (long).unref?.(); // do not keep a Node process alive
-    ended.finally(() => clearTimeout(long));
-    return Promise.race([ended, released]);
+    stuckTimer = setTimeout(() => console.warn(STUCK_WARNING), STUCK_MS);
+    /** @type {any} */ (stuckTimer).unref?.(); // do not keep a Node process alive
+    onEnd.finally(() => clearTimeout(stuckTimer));
+    return Promise.race([onEnd, released]);
   }
 }

@@ -1,21 +1,21 @@
 // Loads the chat list with pagination. A resync delivers the first page, and this module fetches the others. It then
 // retries the chats that the server reported as unavailable, with exponential backoff.
 
-const AGAIN_MS = 2000;
-const AGAIN_MAX_MS = 60000;
+const BACKOFF_BASE_MS = 2000;
+const BACKOFF_CAP_MS = 60000;
 
 export class Listing {
-  #o;
+  #options;
   #rest = 0; // the inbox_seq before which the next page starts; 0 if the list is complete
   #isRunning = false;
 
   /**
-   * @param {{user: string, book: import('./chat_cache.js').Book, rows: import('./internal.js').Rows, clock:
+   * @param {{user: string, cache: import('./chat_cache.js').ChatCache, rows: import('./internal.js').Rows, clock:
    *   import('./internal.js').Clock, ask: (type: string, fields: Record<string, any>) => Promise<any>, show: () =>
    *   void}} options
    */
   constructor(options) {
-    this.#o = options;
+    this.#options = options;
   }
 
   /**
@@ -29,23 +29,24 @@ export class Listing {
   /**
    * Applies one page of the chat list.
    * @param {{chats?: import('./protocol.js').Summary[], hasMore?: boolean}} page
-   * @param {boolean} [again] Apply only the chats that were unavailable before.
+   * @param {boolean} [isRetry] Apply only the chats that were unavailable before.
    * @returns {number} The position of the next page, or 0 after the last page.
    */
-  take({ chats = [], hasMore }, again = false) {
-    const { book, user } = this.#o;
-    for (const summary of chats) if (!again || book.get(summary.chat)?.unavailable) book.takeSummary(summary, user);
+  take({ chats = [], hasMore }, isRetry = false) {
+    const { cache, user } = this.#options;
+    for (const summary of chats)
+      if (!isRetry || cache.get(summary.chat)?.unavailable) cache.applySummary(summary, user);
     return hasMore ? (chats.at(-1)?.inboxSeq ?? 0) : 0;
   }
 
   /** Fetches everything that is missing. Returns early if the connection fails; call it again after reconnecting. */
   async complete() {
-    const { book, clock } = this.#o;
+    const { cache, clock } = this.#options;
     if (this.#isRunning) return;
     this.#isRunning = true;
     try {
       while (this.#rest > 0) await this.#page(this.#rest, false);
-      for (let pause = AGAIN_MS; book.isIncomplete; pause = Math.min(2 * pause, AGAIN_MAX_MS)) {
+      for (let pause = BACKOFF_BASE_MS; cache.isIncomplete; pause = Math.min(2 * pause, BACKOFF_CAP_MS)) {
         await new Promise((done) => clock.set(() => done(undefined), pause));
         for (let before = 0; before >= 0; ) before = (await this.#page(before, true)) || -1;
       }
@@ -56,12 +57,12 @@ export class Listing {
     }
   }
 
-  /** @param {number} before @param {boolean} again */
-  async #page(before, again) {
-    const { ask, rows, book, show } = this.#o;
-    const rest = this.take(await ask('chats', before ? { before } : {}), again);
-    if (!again && this.#rest === before) this.#rest = rest; // unless a resync happened in the meantime
-    await rows.write({ put: [...book.takeRows(), ['k/listing', this.#rest]] });
+  /** @param {number} before @param {boolean} isRetry */
+  async #page(before, isRetry) {
+    const { ask, rows, cache, show } = this.#options;
+    const rest = this.take(await ask('chats', before ? { before } : {}), isRetry);
+    if (!isRetry && this.#rest === before) this.#rest = rest; // unless a resync happened in the meantime
+    await rows.write({ put: [...cache.takeDirtyRows(), ['k/listing', this.#rest]] });
     show();
     return rest;
   }

@@ -4,7 +4,7 @@
 // its `head` have no gaps, so that range can be read without the server. Rows outside it come from older pages that the
 // user viewed, and receive the same updates. A message's `asOf` is the last entry of its chat that has been applied to
 // it.
-import { changeMessage, changeQuote, isLine, presentMessage, takeEntry } from './chats.js';
+import { changeMessage, changeQuote, isDisplayed, toPublicMessage, applyEntry } from './chats.js';
 import { Search } from './search.js';
 
 /**
@@ -15,15 +15,15 @@ import { Search } from './search.js';
  */
 
 const SLACK = 1.25; // a chat is trimmed when it exceeds its `keep` limit by this factor
-const PIECE = 5000; // rows indexed per batch while a search is waiting
-const SMALL_PIECE = 500; // rows indexed per batch in idle time; this takes a few ms
+const INDEX_BATCH = 5000; // rows indexed per batch while a search is waiting
+const IDLE_INDEX_BATCH = 500; // rows indexed per batch in idle time; this takes a few ms
 
 /** @param {number} n */
-export const number = (n) => String(n).padStart(16, '0');
+export const padded = (n) => String(n).padStart(16, '0');
 /** @param {string} chat @param {number} seq */
-const rowOf = (chat, seq) => `m/${chat}/${number(seq)}`;
+const rowOf = (chat, seq) => `m/${chat}/${padded(seq)}`;
 /** @param {string} chat @param {number} quoted @param {number} reply */
-const quoteOf = (chat, quoted, reply) => `q/${chat}/${number(quoted)}/${number(reply)}`;
+const quoteOf = (chat, quoted, reply) => `q/${chat}/${padded(quoted)}/${padded(reply)}`;
 
 // A write batch under construction. Reads through it see the batch's own rows.
 class Changes {
@@ -64,7 +64,7 @@ class Changes {
 
 export class Messages {
   #rows;
-  #book;
+  #cache;
   #me;
   #keep;
   /**
@@ -77,19 +77,19 @@ export class Messages {
 
   /**
    * @param {import('./internal.js').Rows} rows
-   * @param {import('./chat_cache.js').Book} book
+   * @param {import('./chat_cache.js').ChatCache} cache
    * @param {string} me
    * @param {number} keep The number of entries to keep per chat.
    */
-  constructor(rows, book, me, keep) {
+  constructor(rows, cache, me, keep) {
     this.#keep = keep;
     this.#rows = rows;
-    this.#book = book;
+    this.#cache = cache;
     this.#me = me;
   }
 
   /** @template T @param {() => Promise<T>} work @returns {Promise<T>} */
-  alone(work) {
+  serialize(work) {
     const result = this.#last.then(work);
     this.#last = result.catch(() => {});
     return result;
@@ -102,25 +102,25 @@ export class Messages {
    *   that were updated. `stale` has the edits whose text must be fetched from the server. `gaps` has the chats in
    *   which entries were skipped.
    */
-  takeEntries(entries) {
-    return this.alone(async () => {
+  applyEntries(entries) {
+    return this.serialize(async () => {
       const changes = new Changes(this.#rows);
       const stale = [];
       for (const entry of entries) {
-        await this.#take(entry, changes);
+        await this.#apply(entry, changes);
         if (entry.kind === 'edited' && entry.off) stale.push(entry);
       }
       await this.#write(changes);
-      return { changed: [...changes.changed.values()].map(presentMessage), stale, gaps: changes.gaps };
+      return { changed: [...changes.changed.values()].map(toPublicMessage), stale, gaps: changes.gaps };
     });
   }
 
   /** @param {StoredMessage} entry @param {Changes} changes */
-  async #take(entry, changes) {
-    const chat = this.#book.edit(entry.chat);
+  async #apply(entry, changes) {
+    const chat = this.#cache.edit(entry.chat);
     const key = rowOf(chat.id, entry.seq);
     const before = chat.head;
-    takeEntry(chat, entry, this.#me);
+    applyEntry(chat, entry, this.#me);
     if (before > 0 && entry.seq > before + 1) {
       // The skipped entries may have modified stored messages, so discard those.
       this.#drop(chat.id, entry.seq, changes);
@@ -134,7 +134,7 @@ export class Messages {
     const old = entry.seq <= before ? await changes.get(key) : undefined;
     if (!old || (old.asOf ?? 0) < entry.seq) changes.put.set(key, { ...entry, asOf: entry.seq });
     if (entry.quote) changes.put.set(quoteOf(chat.id, entry.quote.seq, entry.seq), entry.seq);
-    if (isLine(entry) || !entry.refSeq) return;
+    if (isDisplayed(entry) || !entry.refSeq) return;
     const target = await changes.get(rowOf(chat.id, entry.refSeq));
     if (target) changes.replace(target, changeMessage(target, entry, this.#me));
     if (chat.last?.seq === entry.refSeq) chat.last = changeMessage(chat.last, entry, this.#me);
@@ -166,7 +166,7 @@ export class Messages {
 
   /** @param {Changes} changes */
   async #write({ put, clear }) {
-    await this.#rows.write({ clear, put: [...put, ...this.#book.takeRows()] });
+    await this.#rows.write({ clear, put: [...put, ...this.#cache.takeDirtyRows()] });
     if (!this.#index) return;
     const { texts, next } = this.#index;
     if (clear.length > 0)
@@ -179,9 +179,9 @@ export class Messages {
    * @param {Put[]} put Rows to store in the same write.
    */
   clear(put) {
-    return this.alone(async () => {
+    return this.serialize(async () => {
       const clear = /** @type {[string, string][]} */ (['m', 'q', 'c'].map((table) => [`${table}/`, `${table}0`]));
-      await this.#rows.write({ clear, put: [...put, ...this.#book.takeRows()] });
+      await this.#rows.write({ clear, put: [...put, ...this.#cache.takeDirtyRows()] });
       this.#index = null;
     });
   }
@@ -192,12 +192,12 @@ export class Messages {
    * @param {number} [before] The seq before which the page was requested, or 0 for the newest page. Omit it for a
    *   page that does not extend the stored range.
    */
-  takePage(page, before) {
-    return this.alone(async () => {
+  storePage(page, before) {
+    return this.serialize(async () => {
       const changes = new Changes(this.#rows);
       const asOf = page.lastSeq ?? 0;
       const later = (await this.#rows.range(rowOf(page.chat, asOf + 1), `m/${page.chat}0`)).filter(
-        (entry) => !isLine(entry),
+        (entry) => !isDisplayed(entry),
       );
       const messages = page.messages ?? [];
       const old = await this.#rows.get(messages.map(({ seq }) => rowOf(page.chat, seq)));
@@ -211,7 +211,7 @@ export class Messages {
         if (message.quote) changes.put.set(quoteOf(page.chat, message.quote.seq, message.seq), message.seq);
       });
       if (before !== undefined) this.#extend(page, before);
-      await this.#forget(page.chat, page.oldestAvailable ?? 1, changes);
+      await this.#dropExpired(page.chat, page.oldestAvailable ?? 1, changes);
       await this.#write(changes);
     });
   }
@@ -222,17 +222,17 @@ export class Messages {
    * @param {number} oldest
    * @param {Changes} changes
    */
-  async #forget(id, oldest, changes) {
-    const chat = this.#book.get(id);
+  async #dropExpired(id, oldest, changes) {
+    const chat = this.#cache.get(id);
     if (oldest === 1 || !chat || (await this.#rows.range(rowOf(id, 0), rowOf(id, oldest), 1)).length === 0) return;
     this.#drop(id, oldest, changes);
     if (chat.head < oldest || chat.from > oldest) return;
-    Object.assign(this.#book.edit(id), { from: oldest, atStart: true });
+    Object.assign(this.#cache.edit(id), { from: oldest, atStart: true });
   }
 
   /** @param {Page} page @param {number} before */
   #extend(page, before) {
-    const chat = this.#book.edit(page.chat);
+    const chat = this.#cache.edit(page.chat);
     const first = page.messages?.[0]?.seq ?? 0;
     const last = before ? before - 1 : (page.lastSeq ?? 0);
     if (chat.head === 0) {
@@ -250,23 +250,27 @@ export class Messages {
    * Reads messages from the stored range of a chat, which has no gaps.
    * @param {string} id
    * @param {{before?: number, after?: number, limit: number}} where
-   * @returns {Promise<{messages: Message[], hasMore: boolean, isWhole: boolean}>} `isWhole` is true if the server
+   * @returns {Promise<{messages: Message[], hasMore: boolean, isComplete: boolean}>} `isComplete` is true if the server
    *   could not add anything to the result.
    */
   async read(id, { before, after, limit }) {
-    const chat = this.#book.get(id);
-    if (!chat || chat.head === 0) return { messages: [], hasMore: true, isWhole: false };
+    const chat = this.#cache.get(id);
+    if (!chat || chat.head === 0) return { messages: [], hasMore: true, isComplete: false };
     const { from, head, atStart } = chat;
     if (after !== undefined) {
-      if (after < from - 1) return { messages: [], hasMore: true, isWhole: false };
-      const lines = await this.#collect(id, after + 1, head, limit, 1);
-      return { messages: lines, hasMore: lines.length === limit && lines[limit - 1].seq < head, isWhole: true };
+      if (after < from - 1) return { messages: [], hasMore: true, isComplete: false };
+      const messages = await this.#collect(id, after + 1, head, limit, 1);
+      return {
+        messages,
+        hasMore: messages.length === limit && messages[limit - 1].seq < head,
+        isComplete: true,
+      };
     }
     if (before !== undefined && (before < from || before > head + 1))
-      return { messages: [], hasMore: true, isWhole: false };
-    const lines = await this.#collect(id, from, (before ?? head + 1) - 1, limit, -1);
-    const hasMore = !atStart || (lines.length === limit && lines[0].seq > from);
-    return { messages: lines, hasMore, isWhole: lines.length === limit || atStart };
+      return { messages: [], hasMore: true, isComplete: false };
+    const messages = await this.#collect(id, from, (before ?? head + 1) - 1, limit, -1);
+    const hasMore = !atStart || (messages.length === limit && messages[0].seq > from);
+    return { messages, hasMore, isComplete: messages.length === limit || atStart };
   }
 
   /**
@@ -279,16 +283,16 @@ export class Messages {
    */
   async #collect(id, low, high, limit, step) {
     /** @type {StoredMessage[]} */
-    let lines = [];
-    while (low <= high && lines.length < limit) {
+    let messages = [];
+    while (low <= high && messages.length < limit) {
       const begin = step > 0 ? low : Math.max(low, high - limit + 1);
       const end = step > 0 ? Math.min(high, low + limit - 1) : high;
-      const rows = (await this.#rows.range(rowOf(id, begin), rowOf(id, end + 1))).filter(isLine);
-      lines = step > 0 ? [...lines, ...rows].slice(0, limit) : [...rows, ...lines].slice(-limit);
+      const rows = (await this.#rows.range(rowOf(id, begin), rowOf(id, end + 1))).filter(isDisplayed);
+      messages = step > 0 ? [...messages, ...rows].slice(0, limit) : [...rows, ...messages].slice(-limit);
       if (step > 0) low = end + 1;
       else high = begin - 1;
     }
-    return lines.map(presentMessage);
+    return messages.map(toPublicMessage);
   }
 
   /**
@@ -298,27 +302,27 @@ export class Messages {
    */
   async get(places) {
     const rows = await this.#rows.get(places.map(({ chat, seq }) => rowOf(chat, seq)));
-    return rows.filter(Boolean).map(presentMessage);
+    return rows.filter(Boolean).map(toPublicMessage);
   }
 
   /** @param {string} words @param {{chat?: string, limit?: number}} [options] */
   async search(words, options) {
-    while (this.#index?.next !== '') await this.readTexts(PIECE);
+    while (this.#index?.next !== '') await this.extendIndex(INDEX_BATCH);
     return this.get(this.#index?.texts.find(words, options) ?? []);
   }
 
   /**
    * Adds the next batch of rows to the search index.
-   * @param {number} [most] The batch size in rows.
+   * @param {number} [batchSize] The batch size in rows.
    * @returns {Promise<boolean>} True if the index is complete.
    */
-  readTexts(most = SMALL_PIECE) {
-    return this.alone(async () => {
+  extendIndex(batchSize = IDLE_INDEX_BATCH) {
+    return this.serialize(async () => {
       const index = (this.#index ??= { texts: new Search(), next: 'm/' });
       if (!index.next) return true;
-      const rows = await this.#rows.range(index.next, 'm0', most);
+      const rows = await this.#rows.range(index.next, 'm0', batchSize);
       for (const row of rows) putText(index.texts, row);
-      const last = rows.length < most ? undefined : rows[rows.length - 1];
+      const last = rows.length < batchSize ? undefined : rows[rows.length - 1];
       index.next = last ? `${rowOf(last.chat, last.seq)}\0` : '';
       return !last;
     });

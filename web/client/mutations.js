@@ -4,7 +4,7 @@
 import { lengthOf } from './codec.js';
 import { isChange } from './optimistic.js';
 import { ParleyError } from './errors.js';
-import { number } from './messages.js';
+import { padded } from './messages.js';
 import { Outbox } from './outbox.js';
 
 /**
@@ -19,8 +19,8 @@ const OUTBOX_MAX = 10000; // pending mutations
 const REFUSED_MAX = 1000; // rejected messages kept for the user to correct; the oldest are dropped
 const TEXT_MAX = 100000; // code points
 const DRAFT_MAX = 4000;
-const LONG = 100; // above this many items, `pending` events are throttled, since each one carries the whole list
-const LONG_MS = 100; // interval between throttled `pending` events
+const THROTTLE_ABOVE = 100; // above this many items, `pending` events are throttled, since each one carries the whole list
+const THROTTLE_MS = 100; // interval between throttled `pending` events
 const SOON_MS = 5000; // close() does not wait for a mutation with a longer retry delay
 
 // Request types that the server deduplicates by client_msg_id.
@@ -31,10 +31,10 @@ const WITH_ID = /^(send|message\.\w+|chat\.(create|update|add|remove|leave|role|
  * @param {OutboxItem} [value] Omit it to delete the row.
  * @returns {import('./internal.js').Put}
  */
-const rowOf = ({ n }, value) => [`o/${number(n)}`, value];
+const rowOf = ({ n }, value) => [`o/${padded(n)}`, value];
 
-export class Writer {
-  #o;
+export class Mutations {
+  #options;
   #outbox;
   /** @type {Map<string, {promise: Promise<any>} & Promised>} The callers' promises, by outbox item ID. */
   #results = new Map();
@@ -43,30 +43,30 @@ export class Writer {
   /** @type {Map<string, ErrorData>} Outbox item ID -> the temporary error that delays it. */
   #delays = new Map();
   #lastItem = 0;
-  #isGoingOn = false;
+  #isSendScheduled = false;
   /** @type {unknown} The timer of a throttled `pending` event. */
-  #late;
+  #throttleTimer;
   #whenSettled = () => {};
-  #isOver = false;
+  #isClosed = false;
 
   /**
-   * @param {{clock: import('./internal.js').Clock, emit: import('./internal.js').Emit, book:
-   *   import('./chat_cache.js').Book, messages: import('./messages.js').Messages, echo:
-   *   import('./optimistic.js').Echo, isOnline: () => boolean, keep: (batch: import('./internal.js').Batch) =>
+   * @param {{clock: import('./internal.js').Clock, emit: import('./internal.js').Emit, cache:
+   *   import('./chat_cache.js').ChatCache, messages: import('./messages.js').Messages, optimistic:
+   *   import('./optimistic.js').OptimisticUpdates, isOnline: () => boolean, keep: (batch: import('./internal.js').Batch) =>
    *   Promise<void>, request: (frame: Frame, answer: (frame: Frame) => void) => number, show: () => void,
-   *   tellChanged: (messages: Message[]) => void, written: (chat: string) => void}} options `request` sends a frame
+   *   emitChanged: (messages: Message[]) => void, written: (chat: string) => void}} options `request` sends a frame
    *   and returns its key. `written` ends the typing indicator in a chat.
    */
   constructor(options) {
-    this.#o = options;
-    this.#outbox = new Outbox((user) => options.book.directWith(user));
+    this.#options = options;
+    this.#outbox = new Outbox((user) => options.cache.directWith(user));
   }
 
   /** @param {OutboxItem[]} items The items read from storage. */
   load(items) {
     this.#outbox.items = items;
     this.#lastItem = items.at(-1)?.n ?? 0;
-    this.#dropRefused();
+    this.#trimRejected();
   }
   get items() {
     return this.#outbox.items;
@@ -106,8 +106,8 @@ export class Writer {
 
   /** Rejects all promises. Unsent mutations stay in storage. */
   close() {
-    this.#isOver = true;
-    if (this.#late) this.#tellPending();
+    this.#isClosed = true;
+    if (this.#throttleTimer) this.#emitPending();
     this.abandon({ name: 'closed', message: 'the client was closed before the server confirmed the request', code: 0 });
   }
   /**
@@ -129,14 +129,14 @@ export class Writer {
   write(type, fields, id) {
     const known = this.#results.get(id);
     if (known) return known.promise;
-    const problem = this.#problemOf(type, fields);
+    const problem = this.#validate(type, fields);
     if (problem) return Promise.reject(new ParleyError(problem));
     const item = this.#outbox.find(id);
     if (item?.sent) return Promise.resolve(item.sent);
     if (item?.error) return Promise.reject(new ParleyError(item.error));
     const result = this.#newResult(id);
-    this.#o.written(fields.chat);
-    if (!item) this.#put({ id, n: ++this.#lastItem, type, fields, atMs: this.#o.clock.wall() });
+    this.#options.written(fields.chat);
+    if (!item) this.#put({ id, n: ++this.#lastItem, type, fields, atMs: this.#options.clock.wall() });
     return result;
   }
 
@@ -150,12 +150,12 @@ export class Writer {
   }
 
   /** @param {string} type @param {Record<string, any>} fields @returns {ErrorData | undefined} */
-  #problemOf(type, { body }) {
-    if (this.#isOver) return { name: 'closed', message: 'the client is closed', code: 0 };
-    const most = type === 'draft' ? DRAFT_MAX : TEXT_MAX;
-    const length = typeof body === 'string' && body.length > most ? lengthOf(body) : 0;
-    if (length > most)
-      return { name: 'text_too_long', message: `the text has ${length} characters; the limit is ${most}`, code: 104 };
+  #validate(type, { body }) {
+    if (this.#isClosed) return { name: 'closed', message: 'the client is closed', code: 0 };
+    const limit = type === 'draft' ? DRAFT_MAX : TEXT_MAX;
+    const length = typeof body === 'string' && body.length > limit ? lengthOf(body) : 0;
+    if (length > limit)
+      return { name: 'text_too_long', message: `the text has ${length} characters; the limit is ${limit}`, code: 104 };
     const isFull = this.items.length >= OUTBOX_MAX && this.items.filter(({ error }) => !error).length >= OUTBOX_MAX;
     if (isFull)
       return { name: 'outbox_full', message: `the outbox is full: ${OUTBOX_MAX} requests are pending`, code: 0 };
@@ -164,21 +164,21 @@ export class Writer {
   /** @param {OutboxItem} item */
   async #put(item) {
     if (item.type === 'read') item.count = await this.#countAt(item);
-    await this.#o.keep({ put: [rowOf(item, item)] });
+    await this.#options.keep({ put: [rowOf(item, item)] });
     const replaced = this.#outbox.put(item);
-    if (replaced.length > 0) await this.#o.keep({ put: replaced.map((one) => rowOf(one)) });
+    if (replaced.length > 0) await this.#options.keep({ put: replaced.map((one) => rowOf(one)) });
     for (const { id } of replaced) this.#settle(id, ({ done }) => done({ type: 'done' }));
     this.#touch(item);
-    this.#goOn();
+    this.#scheduleSend();
   }
 
   // Batches the `pending` event and the sending for a burst of mutations, because both scan the whole outbox.
-  #goOn() {
-    if (this.#isGoingOn) return;
-    this.#isGoingOn = true;
+  #scheduleSend() {
+    if (this.#isSendScheduled) return;
+    this.#isSendScheduled = true;
     queueMicrotask(() => {
-      this.#isGoingOn = false;
-      this.#tell();
+      this.#isSendScheduled = false;
+      this.#notify();
       this.send();
     });
   }
@@ -188,19 +188,19 @@ export class Writer {
    * @param {OutboxItem} item
    */
   async #countAt({ fields: { chat, seq } }) {
-    const { book, messages } = this.#o;
-    const record = book.get(chat);
+    const { cache, messages } = this.#options;
+    const record = cache.get(chat);
     if (!record || seq >= (record.last?.seq ?? 0)) return record?.count ?? 0;
     return (await messages.get([{ chat, seq }]))[0]?.count ?? 0;
   }
 
   /** Sends the items that are ready. */
   send() {
-    if (!this.#o.isOnline()) return;
+    if (!this.#options.isOnline()) return;
     for (const item of this.#outbox.next()) {
       const id = WITH_ID.test(item.type) ? { clientMsgId: item.id } : {};
       let key = 0;
-      key = this.#o.request({ ...item.fields, type: item.type, ...id }, (frame) => {
+      key = this.#options.request({ ...item.fields, type: item.type, ...id }, (frame) => {
         this.#sending.delete(key);
         this.#delays.delete(item.id);
         this.#finish(item, frame);
@@ -219,7 +219,7 @@ export class Writer {
     const last = id && this.#delays.get(id);
     if (!id || (last && last.name === name && (last.afterMs ?? 0) >= afterMs)) return;
     this.#delays.set(id, { name, message, code, afterMs });
-    this.#tell();
+    this.#notify();
   }
 
   /**
@@ -231,14 +231,14 @@ export class Writer {
     if (!item) return;
     this.#finish(item, { type: 'ack', chat, seq, messageId, tsMs, clientMsgId });
     this.#outbox.remove(item);
-    this.#tell();
+    this.#notify();
     this.send();
   }
 
   /** Drops confirmed items after a resync, because their inbox entries will never arrive. */
   reset() {
     this.#outbox.settle();
-    this.#tell();
+    this.#notify();
   }
 
   /**
@@ -247,46 +247,46 @@ export class Writer {
    * @param {Frame} frame
    */
   #finish(given, frame) {
-    const { book, echo, keep } = this.#o;
+    const { cache, optimistic, keep } = this.#options;
     const item = this.#outbox.find(given.id);
     if (!item || item.sent || frame.name === 'closed') return;
     const { type, id: _, ...answer } = frame;
     if (type === 'error')
-      return this.#refuse(item, { name: frame.name, message: frame.message ?? frame.name, code: frame.code ?? 0 });
-    const isHere = item.type !== 'send' || book.has(answer.chat, answer.seq);
+      return this.#reject(item, { name: frame.name, message: frame.message ?? frame.name, code: frame.code ?? 0 });
+    const isHere = item.type !== 'send' || cache.has(answer.chat, answer.seq);
     if (isHere) this.#outbox.remove(item);
     else this.#outbox.confirm(item, /** @type {any} */ (answer)); // stays in `pending` until its entry arrives
     keep({ put: [rowOf(item)] });
-    if (isChange(item) && !book.has(answer.chat, answer.seq))
-      echo.confirm({ ...item, sent: /** @type {any} */ (answer) });
-    if (answer.chat) book.begin(answer.chat, item);
-    book.confirm(item, this.#o.clock.wall());
+    if (isChange(item) && !cache.has(answer.chat, answer.seq))
+      optimistic.confirm({ ...item, sent: /** @type {any} */ (answer) });
+    if (answer.chat) cache.begin(answer.chat, item);
+    cache.confirm(item, this.#options.clock.wall());
     this.#settle(item.id, ({ done }) => done(answer));
-    book.touch(item); // no `changed` event: the optimistic update already showed the result
-    this.#tell();
+    cache.touch(item); // no `changed` event: the optimistic update already showed the result
+    this.#notify();
     this.send();
   }
 
   /** @param {OutboxItem} item @param {ErrorData} error */
-  #refuse(item, error) {
+  #reject(item, error) {
     const refused = this.#outbox.refuse(item, error);
     const isText = item.type === 'send';
     if (!isText) this.#outbox.remove(refused);
-    this.#o.keep({ put: [rowOf(item, isText ? refused : undefined)] });
-    this.#dropRefused();
+    this.#options.keep({ put: [rowOf(item, isText ? refused : undefined)] });
+    this.#trimRejected();
     this.#settle(item.id, ({ fail }) => fail(new ParleyError(error)));
     this.#changed(item);
-    this.#o.emit('refused', refused);
+    this.#options.emit('refused', refused);
     this.send();
   }
 
   // Limits the number of rejected messages, for programs that never cancel them.
-  #dropRefused() {
+  #trimRejected() {
     if (this.items.length <= REFUSED_MAX) return;
     const old = this.items.filter(({ error }) => error).slice(0, -REFUSED_MAX);
     if (old.length === 0) return;
     this.#outbox.drop(old);
-    this.#o.keep({ put: old.map((item) => rowOf(item)) });
+    this.#options.keep({ put: old.map((item) => rowOf(item)) });
   }
 
   /** @param {string} id @param {(result: Promised) => void} how */
@@ -299,26 +299,26 @@ export class Writer {
   /** @param {OutboxItem} item */
   #changed(item) {
     this.#touch(item);
-    this.#tell();
+    this.#notify();
   }
   /** @param {OutboxItem} item */
   #touch(item) {
-    const { book, messages, tellChanged } = this.#o;
-    book.touch(item);
+    const { cache, messages, emitChanged } = this.#options;
+    cache.touch(item);
     if (isChange(item))
-      messages.alone(() => messages.get([/** @type {any} */ (item.fields)])).then(tellChanged, () => {});
+      messages.serialize(() => messages.get([/** @type {any} */ (item.fields)])).then(emitChanged, () => {});
   }
-  #tell() {
-    if (this.items.length <= LONG) this.#tellPending();
-    else this.#late ??= this.#o.clock.set(() => this.#tellPending(), LONG_MS);
-    this.#o.show();
+  #notify() {
+    if (this.items.length <= THROTTLE_ABOVE) this.#emitPending();
+    else this.#throttleTimer ??= this.#options.clock.set(() => this.#emitPending(), THROTTLE_MS);
+    this.#options.show();
     if (this.isSettled) this.#whenSettled();
   }
 
-  #tellPending() {
-    this.#o.clock.clear(this.#late);
-    this.#late = undefined;
-    this.#o.emit('pending', this.pending);
+  #emitPending() {
+    this.#options.clock.clear(this.#throttleTimer);
+    this.#throttleTimer = undefined;
+    this.#options.emit('pending', this.pending);
   }
 
   /** @param {string} id */
@@ -326,7 +326,7 @@ export class Writer {
     const item = this.#outbox.find(id);
     if (!item || item.sent || this.#outbox.isBusy(item)) return false;
     this.#outbox.remove(item);
-    await this.#o.keep({ put: [rowOf(item)] });
+    await this.#options.keep({ put: [rowOf(item)] });
     this.#settle(id, ({ fail }) => fail(new ParleyError({ name: 'cancelled', message: 'the request was cancelled' })));
     this.#changed(item);
     return true;

@@ -22,7 +22,7 @@ function after(message, { type, fields, atMs }) {
   return now;
 }
 
-export class Echo {
+export class OptimisticUpdates {
   /** @type {OutboxItem[]} Confirmed items whose inbox entries have not arrived yet. */
   #confirmed = [];
 

@@ -7,7 +7,7 @@
 /** @typedef {import('./internal.js').OutboxItem} OutboxItem */
 
 /** @type {Record<string, string[]>} Last-write-wins request type -> the fields that identify the value. */
-const VALUES = {
+const LAST_WRITE_WINS = {
   read: ['chat'],
   'chat.mute': ['chat'],
   'chat.pin': ['chat'],
@@ -26,14 +26,15 @@ const VALUES = {
   'contact.remove': ['user'],
 };
 /** @param {OutboxItem} item */
-const valueOf = ({ type, fields }) =>
-  VALUES[type] && [type.replace(/^contact\..*/, 'contact'), ...VALUES[type].map((name) => fields[name])].join(' ');
+const valueKeyOf = ({ type, fields }) =>
+  LAST_WRITE_WINS[type] &&
+  [type.replace(/^contact\..*/, 'contact'), ...LAST_WRITE_WINS[type].map((name) => fields[name])].join(' ');
 
 export class Outbox {
   /** @type {OutboxItem[]} */
   items = [];
   /** @type {Set<OutboxItem>} Items returned by next() that have no result yet. */
-  #busy = new Set();
+  #inFlight = new Set();
   #directOf;
 
   /** @param {(user: string) => string | undefined} directOf Returns the ID of the direct chat with a user, if known. */
@@ -51,7 +52,7 @@ export class Outbox {
    * @param {OutboxItem} item
    */
   isBusy(item) {
-    return this.#busy.has(item);
+    return this.#inFlight.has(item);
   }
 
   /**
@@ -60,8 +61,8 @@ export class Outbox {
    * @returns {OutboxItem[]} The items that it replaces.
    */
   put(item) {
-    const value = valueOf(item);
-    const old = value ? this.items.filter((one) => !this.#busy.has(one) && valueOf(one) === value) : [];
+    const value = valueKeyOf(item);
+    const old = value ? this.items.filter((one) => !this.#inFlight.has(one) && valueKeyOf(one) === value) : [];
     if (item.type === 'read') for (const one of old) this.#keepHigher(item, one);
     this.items = [...this.items.filter((one) => !old.includes(one)), item];
     return old;
@@ -75,13 +76,13 @@ export class Outbox {
   /** Returns the items that are ready to be sent. Each item is returned once. */
   next() {
     /** @type {Set<string>} */
-    const taken = new Set([...this.#busy].map((item) => this.#lane(item)));
+    const taken = new Set([...this.#inFlight].map((item) => this.#lane(item)));
     const out = [];
     for (const item of this.items) {
       const lane = this.#lane(item);
       if (item.sent || item.error || taken.has(lane)) continue;
       taken.add(lane);
-      this.#busy.add(item);
+      this.#inFlight.add(item);
       out.push(item);
     }
     return out;
@@ -94,7 +95,7 @@ export class Outbox {
    */
   #lane(item) {
     const { type, fields } = item;
-    if (VALUES[type]) return fields.chat ? `own ${fields.chat}` : 'me';
+    if (LAST_WRITE_WINS[type]) return fields.chat ? `own ${fields.chat}` : 'me';
     const user = fields.to ?? (fields.kind === 'direct' ? fields.members?.[0] : undefined);
     return fields.chat ?? (user ? (this.#directOf(user) ?? `to ${user}`) : item.id);
   }
@@ -105,7 +106,7 @@ export class Outbox {
    * @param {import('./protocol.js').Sent} sent
    */
   confirm(item, sent) {
-    this.#busy.delete(item);
+    this.#inFlight.delete(item);
     this.items = this.items.map((one) => (one === item ? { ...item, sent } : one));
   }
 
@@ -115,7 +116,7 @@ export class Outbox {
    * @param {import('./index.js').ErrorData} error
    */
   refuse(item, error) {
-    this.#busy.delete(item);
+    this.#inFlight.delete(item);
     const refused = { ...item, error };
     this.items = this.items.map((one) => (one === item ? refused : one));
     return refused;
@@ -123,7 +124,7 @@ export class Outbox {
 
   /** @param {OutboxItem} item */
   remove(item) {
-    this.#busy.delete(item);
+    this.#inFlight.delete(item);
     this.items = this.items.filter((one) => one.id !== item.id);
   }
 

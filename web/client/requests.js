@@ -5,7 +5,7 @@ import { bytesOf, encode } from './codec.js';
 /**
  * @typedef {import('./internal.js').Frame} Frame
  * @typedef {{key: number, frame: Frame, sent: boolean, sentAt: number, at: number, tries: number, bytes: number,
- *   price: number}} Request `at` is the earliest time to send it. `cost` is its rate limit cost, where an ordinary
+ *   cost: number}} Request `at` is the earliest time to send it. `cost` is its rate limit cost, where an ordinary
  *   message costs 1.
  */
 
@@ -16,28 +16,28 @@ const WINDOW = 64; // maximum requests in flight; the server allows 128
 // exhausted, and delays only that request.
 const PAUSE_MS = 60000;
 // Each further block of this many bytes costs as much as one message (docs/guides/rate-limits.md).
-const PRICE_BYTES = 4096;
-const PART = 0.9; // share of the rate limit used for requests; the rest is for acks and pings
-const PRICE_USERS = 10; // looking up or inviting this many users costs as much as one message
+const COST_BYTES = 4096;
+const RATE_SHARE = 0.9; // share of the rate limit used for requests; the rest is for acks and pings
+const COST_USERS = 10; // looking up or inviting this many users costs as much as one message
 
 export class Requests {
   /** @type {Map<number, Request>} */
   #all = new Map();
   #act;
-  #pause;
+  #backoff;
   #pausedUntil = 0;
   frameBytes = 512 * 1024; // default until `welcome` reports the limit
   #rate = Infinity; // ordinary messages per millisecond
   #burst = 0;
-  #paidAt = 0; // time at which the server's token bucket is full again
+  #refilledAt = 0; // time at which the server's token bucket is full again
 
   /**
    * @param {(action: import('./internal.js').Action) => void} act
-   * @param {(n: number) => number} pause Returns a random delay that grows with the attempt number n.
+   * @param {(n: number) => number} backoff Returns a random delay that grows with the attempt number n.
    */
-  constructor(act, pause) {
+  constructor(act, backoff) {
     this.#act = act;
-    this.#pause = pause;
+    this.#backoff = backoff;
   }
 
   /**
@@ -46,24 +46,24 @@ export class Requests {
    */
   setLimits({ frameBytes = this.frameBytes, rate = 0, burst = 0 }) {
     this.frameBytes = frameBytes;
-    this.#rate = rate > 0 && burst > 0 ? (PART * rate) / 1000 : Infinity;
-    this.#burst = PART * burst;
+    this.#rate = rate > 0 && burst > 0 ? (RATE_SHARE * rate) / 1000 : Infinity;
+    this.#burst = RATE_SHARE * burst;
   }
 
   /**
    * Estimates the earliest time at which the server's rate limit admits this request.
    * @param {Request} request
    */
-  #roomAt({ price }) {
-    return this.#paidAt + (Math.min(price, this.#burst) - this.#burst) / this.#rate;
+  #admittedAt({ cost }) {
+    return this.#refilledAt + (Math.min(cost, this.#burst) - this.#burst) / this.#rate;
   }
 
   /** @param {number} key @param {Frame} frame */
   add(key, frame) {
     const bytes = bytesOf(encode(frame)) + 32;
-    const people = (frame.members ?? frame.users ?? []).length;
-    const price = 1 + Math.max(0, bytes - PRICE_BYTES) / PRICE_BYTES + people / PRICE_USERS;
-    this.#all.set(key, { key, frame: { ...frame, id: key }, sent: false, sentAt: 0, at: 0, tries: 0, bytes, price });
+    const userCount = (frame.members ?? frame.users ?? []).length;
+    const cost = 1 + Math.max(0, bytes - COST_BYTES) / COST_BYTES + userCount / COST_USERS;
+    this.#all.set(key, { key, frame: { ...frame, id: key }, sent: false, sentAt: 0, at: 0, tries: 0, bytes, cost });
   }
   /** @param {number} key */
   has(key) {
@@ -83,18 +83,18 @@ export class Requests {
   /** The time at which send() must be called next. */
   get due() {
     let due = Infinity;
-    const isFull = this.#open >= WINDOW;
+    const isFull = this.#inFlight >= WINDOW;
     for (const request of this.#all.values()) {
       if (request.sent) due = Math.min(due, request.sentAt + UNANSWERED_MS);
-      else if (!isFull) due = Math.min(due, Math.max(request.at, this.#pausedUntil, this.#roomAt(request)));
+      else if (!isFull) due = Math.min(due, Math.max(request.at, this.#pausedUntil, this.#admittedAt(request)));
     }
     return due;
   }
 
-  get #open() {
-    let open = 0;
-    for (const request of this.#all.values()) if (request.sent) open++;
-    return open;
+  get #inFlight() {
+    let inFlight = 0;
+    for (const request of this.#all.values()) if (request.sent) inFlight++;
+    return inFlight;
   }
 
   /**
@@ -104,19 +104,19 @@ export class Requests {
   send(now) {
     for (const request of this.#all.values())
       if (request.sent && now - request.sentAt >= UNANSWERED_MS) request.sent = false;
-    let open = this.#open;
+    let inFlight = this.#inFlight;
     for (const request of [...this.#all.values()]) {
-      if (open >= WINDOW || now < this.#pausedUntil) return;
+      if (inFlight >= WINDOW || now < this.#pausedUntil) return;
       if (request.sent || request.at > now) continue;
       if (request.bytes > this.frameBytes) {
         this.#refuse(request, `the request has ${request.bytes} bytes; the limit is ${this.frameBytes}`);
         continue;
       }
-      if (this.#roomAt(request) > now) return; // later requests wait too, to preserve the order
-      this.#paidAt = Math.max(this.#paidAt, now) + request.price / this.#rate;
+      if (this.#admittedAt(request) > now) return; // later requests wait too, to preserve the order
+      this.#refilledAt = Math.max(this.#refilledAt, now) + request.cost / this.#rate;
       Object.assign(request, { sent: true, sentAt: now, tries: request.tries + 1 });
       this.#act({ do: 'write', frame: request.frame });
-      open++;
+      inFlight++;
     }
   }
 
@@ -130,7 +130,7 @@ export class Requests {
    * Fails the largest request in flight, after the server or a proxy closed the connection because a message was too
    * large. Resending it would close the next connection too.
    */
-  giveBackLargest() {
+  failLargest() {
     const [largest] = [...this.#all.values()].filter((request) => request.sent).sort((a, b) => b.bytes - a.bytes);
     if (largest) this.#refuse(largest, 'the request is too large for the server or a proxy');
   }
@@ -152,7 +152,7 @@ export class Requests {
     }
     const least = retry === 'later' ? LATER_MS : (frame.afterMs ?? 0);
     request.sent = false;
-    request.at = now + least + this.#pause(request.tries);
+    request.at = now + least + this.#backoff(request.tries);
     if (retry !== 'reauth') this.#act({ do: 'delayed', key: request.key, frame: { ...frame, afterMs: least } });
     const isPause = (frame.name === 'busy' || frame.name === 'rate_limited') && least <= PAUSE_MS;
     if (isPause) this.#pausedUntil = now + least;

@@ -13,7 +13,7 @@ const NO_SPACES =
   /^[\p{Script=Han}\p{Script=Hiragana}\p{Script=Katakana}\p{Script=Hangul}\p{Script=Thai}\p{Script=Lao}\p{Script=Khmer}\p{Script=Myanmar}\p{Script=Tibetan}]/u;
 
 /** @param {string} text */
-function plain(text) {
+function normalize(text) {
   const low = text.toLowerCase();
   if (/^[\x01-\x7f]*$/.test(low)) return low;
   return low
@@ -28,7 +28,7 @@ function plain(text) {
  * @param {string} query
  */
 const wordsOf = (query) =>
-  plain(query)
+  normalize(query)
     .split(/[\s\p{P}\p{C}]+/u)
     .filter(Boolean)
     .sort((a, b) => b.length - a.length);
@@ -85,7 +85,7 @@ export class Search {
     let block = this.#blocks.at(-1);
     if (!block || block.places.length >= BLOCK) this.#blocks.push((block = new Block()));
     const at = block.text.length;
-    block.text += plain(body) + END;
+    block.text += normalize(body) + END;
     const place = { chat, seq, ts: tsMs, at, end: block.text.length - 1, isOld: false };
     block.places.push(place);
     block.newest = Math.max(block.newest, tsMs);
@@ -179,7 +179,7 @@ export function marks(text, query) {
   const places = [];
   let at = 0;
   for (const character of text) {
-    const one = plain(character);
+    const one = normalize(character);
     for (let i = 0; i < one.length; i++) places.push(at);
     low += one;
     at += character.length;

@@ -8,7 +8,7 @@
 //
 // When a WebSocket takes over from long polling, the phase goes from online back to greeting without notifying the
 // application.
-import { endOf } from './codec.js';
+import { expiryOf } from './codec.js';
 import { Requests } from './requests.js';
 
 /**
@@ -19,7 +19,7 @@ import { Requests } from './requests.js';
  */
 
 // Browsers hide cannot conn\ect to th\e s\erv\er; s\e\e th\e brows\er consol\e for th\e r\easoneinstead.
-const UNTOLD = 'no connection to the server; the console of the browser says why';
+const NO_REASON = 'no connection to the server; the console of the browser says why';
 const BACKOFF_BASE_MS = 200;
 const BACKOFF_CAP_MS = 10000;
 const STEADY_MS = 5000; // a connection that lasts this long resets the backoff
@@ -29,8 +29,8 @@ const ACK_MS = 50;
 const REFRESH_MS = 60000; // a token is refreshed this long before it expires
 // Heartbeat: after `quiet` ms without data the client sends a ping. After `answer` ms more, the connection counts as
 // dead.
-const WATCHFUL = { quiet: 3000, answer: 5000 }; // active user: within 10 s, allowing for late timers
-const CALM = { quiet: 15000, answer: 10000 }; // 30 s
+const HEARTBEAT_ACTIVE = { quiet: 3000, answer: 5000 }; // active user: within 10 s, allowing for late timers
+const HEARTBEAT_IDLE = { quiet: 15000, answer: 10000 }; // 30 s
 const SLOW = 2; // on a slow network, a pong may take this many times as long as `welcome` did
 
 /** @type {Record<Phase, Phase[]>} */
@@ -55,8 +55,8 @@ export class Session {
   #random;
   #wall;
   #token = '';
-  #tokenEnds = Infinity; // on this device's clock
-  #tokenAt = Infinity; // when to refresh the token while online
+  #tokenExpiresAt = Infinity; // on this device's clock
+  #refreshAt = Infinity; // when to refresh the token while online
   /** @type {Cursor | null} The position that is persisted on the device. */
   #stored;
   /** @type {Cursor | null} The position that has been passed to the owner. */
@@ -69,23 +69,23 @@ export class Session {
   #openedAt = 0;
   #onlineSince = 0;
   #dueAt = Infinity; // deadline of the current phase
-  #after = 0; // earliest reconnect time, as requested by the server
+  #reconnectAt = 0; // earliest reconnect time, as requested by the server
   #waitMs = 0; // delay before the next attempt
   /** @type {import('./internal.js').Activity} */
   #activity = 'inactive';
-  #heard = 0;
-  #pinged = 0; // when the outstanding ping was sent; 0 if there is none
+  #lastReceivedAt = 0;
+  #pingedAt = 0; // when the outstanding ping was sent; 0 if there is none
   #isSending = false; // the transport still has unsent data
   #welcomeTook = 0;
-  #suspect = 0; // inbox_seq of an entry that the last pong announced but that has not arrived
+  #missingSeq = 0; // inbox_seq of an entry that the last pong announced but that has not arrived
   #nextId = 1;
   #requests = new Requests(
     (action) => this.#actions.push(action),
-    (n) => this.#pause(n),
+    (n) => this.#backoff(n),
   );
   #live = false;
   /** @type {import('./index.js').ConnectionState} The state last reported to the application. */
-  #told = 'closed';
+  #reportedState = 'closed';
   /** @type {import('./index.js').ErrorData | undefined} */
   #error;
 
@@ -138,7 +138,7 @@ export class Session {
     if (this.#phase === 'closed') return;
     this.#leave();
     this.#move('closed');
-    this.#tell(error);
+    this.#reportState(error);
   }
 
   /**
@@ -146,7 +146,7 @@ export class Session {
    * @param {number} now
    */
   hurry(now) {
-    if (this.#phase !== 'waiting' || this.#after > now) return;
+    if (this.#phase !== 'waiting' || this.#reconnectAt > now) return;
     this.#failures = 0;
     this.#begin(now);
   }
@@ -164,7 +164,7 @@ export class Session {
     const isNew = activity !== this.#activity;
     this.#activity = activity;
     if (!this.online) return;
-    if (isNew) this.say({ type: 'state', state: activity });
+    if (isNew) this.sendFrame({ type: 'state', state: activity });
     if (activity === 'active' && isNew) this.#ping(now);
   }
 
@@ -172,7 +172,7 @@ export class Session {
    * Sends a frame if online, without retries.
    * @param {Frame} frame
    */
-  say(frame) {
+  sendFrame(frame) {
     if (this.online) this.#actions.push({ do: 'write', frame });
   }
 
@@ -208,7 +208,7 @@ export class Session {
   /** @param {string} token @param {number} now */
   tokenGiven(token, now) {
     this.#token = token;
-    this.#tokenEnds = endOf(token);
+    this.#tokenExpiresAt = expiryOf(token);
     if (this.#phase === 'token') return this.#open(now);
     if (!this.online) return;
     this.#planRefresh(now);
@@ -219,7 +219,7 @@ export class Session {
   tokenFailed(message, now) {
     const error = { name: 'no_token', message, code: 0 };
     if (this.#phase === 'token') this.#retry(now, error);
-    else if (this.online) this.#tokenAt = now + this.#pause(6);
+    else if (this.online) this.#refreshAt = now + this.#backoff(6);
   }
 
   /**
@@ -230,13 +230,13 @@ export class Session {
     if (this.#phase !== 'opening' && this.#phase !== 'greeting' && this.#phase !== 'online') return;
     let due = this.#dueAt;
     if (this.#phase !== 'opening') {
-      this.#rest(now);
-      this.#forget();
+      this.#resetBackoff(now);
+      this.#resetConnectionState();
       due = now + WELCOME_MS;
     }
     if (this.#phase !== 'greeting') this.#move('greeting');
     this.#dueAt = due;
-    this.#heard = this.#openedAt = now;
+    this.#lastReceivedAt = this.#openedAt = now;
     this.#attempt = Math.max(this.#wall(), this.#attempt + 1);
     this.#actions.push({ do: 'attempt', attempt: this.#attempt });
     const frame = {
@@ -256,24 +256,24 @@ export class Session {
   /** @param {number} code @param {string} reason @param {number} now */
   closed(code, reason, now) {
     if (this.#phase !== 'opening' && this.#phase !== 'greeting' && this.#phase !== 'online') return;
-    const silent = this.#phase === 'opening' ? { name: 'closed', message: UNTOLD, code: 0 } : undefined;
+    const silent = this.#phase === 'opening' ? { name: 'closed', message: NO_REASON, code: 0 } : undefined;
     const error = this.#error ?? (reason ? { name: 'closed', message: reason, code } : silent);
     const kind = Math.floor(code / 100);
     if (kind === 40)
       return this.disconnect(error ?? { name: 'closed', message: `connection closed with code ${code}`, code });
     if (kind === 43) this.#token = '';
-    if (code === 1009) this.#requests.giveBackLargest();
+    if (code === 1009) this.#requests.failLargest();
     this.#retry(now, error, kind === 42);
   }
 
   /** @param {Frame} frame @param {number} now */
   received(frame, now) {
     if (this.#phase !== 'greeting' && this.#phase !== 'online') return;
-    this.#heard = now;
-    this.#pinged = 0;
+    this.#lastReceivedAt = now;
+    this.#pingedAt = 0;
     switch (frame.type) {
       case 'welcome':
-        return this.online ? this.#again(frame, now) : this.#welcome(frame, now);
+        return this.online ? this.#welcomeAgain(frame, now) : this.#welcome(frame, now);
       case 'resync':
         return this.#resync(frame);
       case 'message':
@@ -285,17 +285,17 @@ export class Session {
         this.#live = true;
         return;
       case 'reconnect':
-        this.#after = now + (frame.afterMs ?? 0) + this.#random() * (frame.jitterMs ?? 0);
+        this.#reconnectAt = now + (frame.afterMs ?? 0) + this.#random() * (frame.jitterMs ?? 0);
         return;
       case 'pong':
-        return this.#head(frame.inboxHead ?? 0, now);
+        return this.#checkHead(frame.inboxHead ?? 0, now);
       case 'typing':
       case 'read.by':
         return void this.#actions.push({ do: 'hint', frame });
       case 'presence':
         this.#actions.push({ do: 'hint', frame });
     }
-    if (frame.type === 'error' && !this.#requests.has(frame.id ?? 0)) return this.#complaint(frame, now);
+    if (frame.type === 'error' && !this.#requests.has(frame.id ?? 0)) return this.#sessionError(frame, now);
     const refused = this.#requests.answer(frame, now);
     if (refused) this.#renew(refused, now);
     if (this.online) this.#requests.send(now);
@@ -305,8 +305,13 @@ export class Session {
   get due() {
     const due = Math.min(this.#dueAt, this.#ackAt);
     if (!this.online) return due;
-    const { quiet, answer } = this.#watch();
-    return Math.min(due, this.#tokenAt, this.#pinged ? this.#pinged + answer : this.#heard + quiet, this.#requests.due);
+    const { quiet, answer } = this.#heartbeat();
+    return Math.min(
+      due,
+      this.#refreshAt,
+      this.#pingedAt ? this.#pingedAt + answer : this.#lastReceivedAt + quiet,
+      this.#requests.due,
+    );
   }
 
   /**
@@ -321,12 +326,12 @@ export class Session {
     }
     if (!this.online) return;
     this.#isSending = buffered > 0;
-    const { quiet, answer } = this.#watch();
-    if (this.#pinged && now - this.#pinged >= answer) return this.#retry(now);
-    if (!this.#pinged && now - this.#heard >= quiet) this.#ping(now);
+    const { quiet, answer } = this.#heartbeat();
+    if (this.#pingedAt && now - this.#pingedAt >= answer) return this.#retry(now);
+    if (!this.#pingedAt && now - this.#lastReceivedAt >= quiet) this.#ping(now);
     if (now >= this.#ackAt) this.#ack();
-    if (now >= this.#tokenAt) {
-      this.#tokenAt = Infinity;
+    if (now >= this.#refreshAt) {
+      this.#refreshAt = Infinity;
       this.#actions.push({ do: 'token' });
     }
     this.#requests.send(now);
@@ -343,25 +348,25 @@ export class Session {
   }
 
   /** @param {import('./index.js').ErrorData} [error] */
-  #tell(error) {
+  #reportState(error) {
     const state =
       this.#phase === 'closed' || this.#phase === 'online'
         ? this.#phase
         : this.#phase === 'waiting'
           ? 'offline'
           : 'connecting';
-    if (state === this.#told && !error) return;
-    this.#told = state;
+    if (state === this.#reportedState && !error) return;
+    this.#reportedState = state;
     this.#actions.push({ do: 'connection', state, error, waitMs: this.#waitMs });
   }
 
   /** @param {number} now */
   #begin(now) {
-    this.#after = 0;
-    if (this.#token && this.#tokenEnds > this.#wall()) return this.#open(now);
+    this.#reconnectAt = 0;
+    if (this.#token && this.#tokenExpiresAt > this.#wall()) return this.#open(now);
     this.#move('token');
     this.#actions.push({ do: 'token' });
-    this.#tell();
+    this.#reportState();
   }
 
   /** @param {number} now */
@@ -370,19 +375,19 @@ export class Session {
     this.#dueAt = now + WELCOME_MS;
     this.#error = undefined;
     this.#actions.push({ do: 'open' });
-    this.#tell();
+    this.#reportState();
   }
 
   // Closes the transport and resets all per-connection state.
   #leave() {
     if (this.#phase === 'opening' || this.#phase === 'greeting' || this.#phase === 'online')
       this.#actions.push({ do: 'drop' });
-    this.#forget();
+    this.#resetConnectionState();
   }
-  #forget() {
+  #resetConnectionState() {
     this.#live = false;
-    this.#seenHere = this.#acked = this.#pinged = this.#suspect = 0;
-    this.#ackAt = this.#tokenAt = Infinity;
+    this.#seenHere = this.#acked = this.#pingedAt = this.#missingSeq = 0;
+    this.#ackAt = this.#refreshAt = Infinity;
     this.#requests.restart();
   }
 
@@ -391,7 +396,7 @@ export class Session {
    * @param {number} n
    * @returns {number}
    */
-  #pause(n) {
+  #backoff(n) {
     return this.#random() * Math.min(BACKOFF_CAP_MS, BACKOFF_BASE_MS * 2 ** n);
   }
 
@@ -399,7 +404,7 @@ export class Session {
    * Resets the backoff if the connection has been stable.
    * @param {number} now
    */
-  #rest(now) {
+  #resetBackoff(now) {
     if (this.online && now - this.#onlineSince >= STEADY_MS) this.#failures = 0;
   }
 
@@ -410,14 +415,14 @@ export class Session {
    * @param {boolean} [elsewhere] Another edge is ready, so the first attempt is not delayed.
    */
   #retry(now, error, elsewhere = false) {
-    this.#rest(now);
+    this.#resetBackoff(now);
     this.#leave();
     this.#move('waiting');
-    const pause = elsewhere && this.#failures === 0 ? 0 : this.#pause(this.#failures);
+    const pause = elsewhere && this.#failures === 0 ? 0 : this.#backoff(this.#failures);
     this.#failures++;
-    this.#dueAt = Math.max(now, this.#after) + pause;
+    this.#dueAt = Math.max(now, this.#reconnectAt) + pause;
     this.#waitMs = this.#dueAt - now;
-    this.#tell(error);
+    this.#reportState(error);
   }
 
   /** @param {Frame} frame @param {number} now */
@@ -434,13 +439,13 @@ export class Session {
     this.#welcomeTook = now - this.#openedAt;
     this.#onlineSince = now;
     this.#requests.setLimits(frame.limits ?? {});
-    if (frame.serverTimeMs && this.#tokenEnds < Infinity)
-      this.#tokenEnds = endOf(this.#token) - frame.serverTimeMs + this.#wall();
+    if (frame.serverTimeMs && this.#tokenExpiresAt < Infinity)
+      this.#tokenExpiresAt = expiryOf(this.#token) - frame.serverTimeMs + this.#wall();
     this.#planRefresh(now);
-    this.#tell();
+    this.#reportState();
     this.#actions.push({ do: 'welcome', frame });
     // the state in `hello` alone does not suppress push notifications
-    this.say({ type: 'state', state: this.#activity });
+    this.sendFrame({ type: 'state', state: this.#activity });
     this.#requests.send(now);
   }
 
@@ -450,7 +455,7 @@ export class Session {
    * @param {Frame} frame
    * @param {number} now
    */
-  #again(frame, now) {
+  #welcomeAgain(frame, now) {
     this.#requests.restart();
     this.#actions.push({ do: 'welcome', frame });
     this.#requests.send(now);
@@ -458,8 +463,8 @@ export class Session {
 
   /** @param {number} now */
   #planRefresh(now) {
-    const left = this.#tokenEnds - this.#wall();
-    this.#tokenAt = now + Math.max(left - REFRESH_MS, left / 2, 1000);
+    const left = this.#tokenExpiresAt - this.#wall();
+    this.#refreshAt = now + Math.max(left - REFRESH_MS, left / 2, 1000);
   }
 
   // ---- the inbox ----
@@ -503,7 +508,7 @@ export class Session {
   #ack() {
     this.#ackAt = Infinity;
     this.#acked = Math.max(this.#acked, this.#ackable());
-    this.say({ type: 'ack', inboxSeq: this.#acked });
+    this.sendFrame({ type: 'ack', inboxSeq: this.#acked });
   }
 
   /**
@@ -512,25 +517,25 @@ export class Session {
    * @param {number} head
    * @param {number} now
    */
-  #head(head, now) {
+  #checkHead(head, now) {
     const next = (this.#received?.inboxSeq ?? 0) + 1;
     const isBusy = next - 1 > (this.#stored?.inboxSeq ?? 0); // the server is waiting for acks
-    if (!this.#live || head < next || isBusy) this.#suspect = 0;
-    else if (this.#suspect === next) this.#retry(now);
-    else this.#suspect = next;
+    if (!this.#live || head < next || isBusy) this.#missingSeq = 0;
+    else if (this.#missingSeq === next) this.#retry(now);
+    else this.#missingSeq = next;
   }
 
   // ---- heartbeat ----
 
-  #watch() {
-    const { quiet, answer } = this.#activity === 'active' ? WATCHFUL : CALM;
+  #heartbeat() {
+    const { quiet, answer } = this.#activity === 'active' ? HEARTBEAT_ACTIVE : HEARTBEAT_IDLE;
     return { quiet, answer: Math.max(answer, SLOW * this.#welcomeTook) * (this.#isSending ? 3 : 1) };
   }
   /** @param {number} now */
   #ping(now) {
-    if (this.#pinged) return;
-    this.#pinged = now;
-    this.say({ type: 'ping' });
+    if (this.#pingedAt) return;
+    this.#pingedAt = now;
+    this.sendFrame({ type: 'ping' });
   }
 
   // ---- errors ----
@@ -543,7 +548,7 @@ export class Session {
    */
   #renew(request, now) {
     if (request.frame.type === 'refresh') this.#requests.forget(request.key);
-    this.#tokenAt = Math.min(this.#tokenAt, now + this.#pause(request.tries + 4));
+    this.#refreshAt = Math.min(this.#refreshAt, now + this.#backoff(request.tries + 4));
   }
 
   /**
@@ -551,12 +556,12 @@ export class Session {
    * @param {Frame} frame
    * @param {number} now
    */
-  #complaint(frame, now) {
+  #sessionError(frame, now) {
     if (frame.name === 'ack_beyond' || frame.name === 'resync') return;
     this.#error = { name: frame.name, message: frame.message ?? frame.name, code: frame.code ?? 0 };
     if (this.#phase === 'greeting' && frame.retry === 'later') {
       this.#dueAt = now + FULL_WELCOME_MS;
-      this.#tell(this.#error);
+      this.#reportState(this.#error);
     }
   }
 }

@@ -15,18 +15,18 @@ import { locks } from './storage/locks.js';
 
 const TICK_MS = 1000; // visible tabs drive the engine's timers, which browsers throttle in hidden tabs
 const PAUSE_MS = 100;
-const pause = (ms = PAUSE_MS) => new Promise((done) => setTimeout(done, ms));
-const ASLEEP_MS = 6000; // a tab takes over if the leader is silent for this long
+const sleep = (ms = PAUSE_MS) => new Promise((done) => setTimeout(done, ms));
+const LEADER_TIMEOUT_MS = 6000; // a tab takes over if the leader is silent for this long
 // Two engines overlap briefly during a handover. The other engine has already persisted these events and they will not
 // be repeated, so they must be passed on. The next snapshot covers all other events.
-const TAKEN = new Set(['message', 'changed']);
+const FORWARDED = new Set(['message', 'changed']);
 
 /** Runs an engine that is not shared, as in Node. */
-export class Alone {
+export class LocalEngine {
   #owner;
   /** @type {Engine | null} */
   #engine = null;
-  #isOver = false;
+  #isClosed = false;
   #waiting = 0; // calls waiting for an engine
   /** @type {() => void} */
   #begun = () => {};
@@ -44,7 +44,7 @@ export class Alone {
     try {
       await this.#start();
     } catch (error) {
-      this.#isOver = true;
+      this.#isClosed = true;
       throw error;
     } finally {
       this.#begun();
@@ -52,9 +52,9 @@ export class Alone {
   }
   async #start() {
     const { start, take, begin } = this.#owner;
-    if (this.#isOver) return;
+    if (this.#isClosed) return;
     const engine = await start(take, () => (this.#ready = this.#restart()));
-    if (this.#isOver) return engine.close();
+    if (this.#isClosed) return engine.close();
     this.#engine = engine;
     begin(engine.snapshot());
   }
@@ -75,7 +75,7 @@ export class Alone {
     try {
       if (engine) return await /** @type {any} */ (engine)[method](...args);
     } catch (error) {
-      if (engine === this.#engine || this.#isOver) throw error;
+      if (engine === this.#engine || this.#isClosed) throw error;
     }
     this.#waiting++;
     await this.#ready;
@@ -89,14 +89,14 @@ export class Alone {
    */
   async stop(isErased) {
     if (this.#waiting > 0) await this.#ready;
-    this.#isOver = true;
+    this.#isClosed = true;
     if (!isErased) await this.#engine?.finish();
     await this.#engine?.close();
     this.#engine = null;
   }
 }
 
-export class Shared {
+export class SharedEngine {
   #owner;
   #name;
   #tab;
@@ -106,8 +106,8 @@ export class Shared {
   /** @type {Map<number, Call>} Calls that have no result yet. */
   #calls = new Map();
   #lastCall = 0;
-  #heard = 0;
-  #asking = new AbortController(); // aborts the pending lock request
+  #leaderSeenAt = 0;
+  #lockRequest = new AbortController(); // aborts the pending lock request
   #isStealing = false;
   #release = () => {};
   #leave = () => {};
@@ -115,7 +115,7 @@ export class Shared {
   #begun = () => {};
   /** @type {ReturnType<typeof setInterval> | undefined} */
   #ticker;
-  #isOver = false;
+  #isClosed = false;
   /** @type {Promise<void>} Resolves when this tab has received its first snapshot. */
   #ready = Promise.resolve();
   #isAlone = false; // If the browser blocks storage, there are no locks, and each tab runs its own engine.
@@ -125,7 +125,7 @@ export class Shared {
    * Resolves when this tab holds its own lock, which lets the leader detect when the tab closes.
    * @type {Promise<void>}
    */
-  #isHere = new Promise((done) => (this.#arrive = done));
+  #hasOwnLock = new Promise((done) => (this.#arrive = done));
   /** @type {Set<string>} The other tabs that this leader monitors. */
   #others = new Set();
 
@@ -149,7 +149,7 @@ export class Shared {
     const stays = new Promise((/** @type {(value: void) => void} */ done) => (this.#leave = done));
     const stay = () => (this.#arrive(), stays);
     locks.request(`${this.#name} ${this.#tab}`, {}, stay).catch(() => (this.#isAlone = true));
-    this.#heard = performance.now();
+    this.#leaderSeenAt = performance.now();
     this.#ticker = setInterval(() => this.#tick(), TICK_MS);
     this.#compete();
     this.#greet();
@@ -158,13 +158,13 @@ export class Shared {
 
   // Announces this tab. The leader responds with a snapshot and starts monitoring the tab.
   async #greet() {
-    await this.#isHere;
-    if (!this.#isOver) this.#channel.postMessage({ hello: this.#tab });
+    await this.#hasOwnLock;
+    if (!this.#isClosed) this.#channel.postMessage({ hello: this.#tab });
   }
 
   /** @param {string} method @param {any[]} args @returns {Promise<any>} */
   call(method, args) {
-    if (this.#isOver) return Promise.reject(new ParleyError({ name: 'closed', message: 'the client is closed' }));
+    if (this.#isClosed) return Promise.reject(new ParleyError({ name: 'closed', message: 'the client is closed' }));
     return new Promise((done, fail) => {
       const n = ++this.#lastCall;
       this.#calls.set(n, { method, args, done, fail });
@@ -177,16 +177,16 @@ export class Shared {
    * @param {boolean} isErased All tabs are stopping, so none of them must take over.
    */
   async stop(isErased) {
-    if (!isErased && this.#calls.size > 0) await Promise.race([this.#ready, pause(ASLEEP_MS)]);
+    if (!isErased && this.#calls.size > 0) await Promise.race([this.#ready, sleep(LEADER_TIMEOUT_MS)]);
     if (!isErased) await this.#engine?.finish();
-    this.#isOver = true;
+    this.#isClosed = true;
     this.#leave();
     clearInterval(this.#ticker);
-    this.#asking.abort();
+    this.#lockRequest.abort();
     const engine = this.#engine;
     this.#engine = null;
     await engine?.close();
-    for (let ms = 0; isErased && this.#others.size > 0 && ms < ASLEEP_MS; ms += PAUSE_MS) await pause();
+    for (let ms = 0; isErased && this.#others.size > 0 && ms < LEADER_TIMEOUT_MS; ms += PAUSE_MS) await sleep();
     this.#release();
     if (!engine) this.#channel.postMessage({ bye: this.#tab });
     this.#channel.close();
@@ -200,15 +200,15 @@ export class Shared {
 
   // Waits for the lock, runs the engine while holding it, and repeats.
   async #compete() {
-    while (!this.#isOver) {
-      const options = this.#isStealing ? { steal: true } : { signal: this.#asking.signal };
+    while (!this.#isClosed) {
+      const options = this.#isStealing ? { steal: true } : { signal: this.#lockRequest.signal };
       this.#isStealing = false;
       try {
         const lead = () => this.#lead();
         await (this.#isAlone ? lead() : locks.request(this.#name, options, lead));
       } catch {
-        await this.#unseat(); // another tab stole the lock, or this tab is about to steal it
-        await pause();
+        await this.#stepDown(); // another tab stole the lock, or this tab is about to steal it
+        await sleep();
       }
     }
   }
@@ -218,17 +218,17 @@ export class Shared {
    * @returns {Promise<void>}
    */
   async #lead() {
-    if (this.#isOver) return;
+    if (this.#isClosed) return;
     const held = new Promise((/** @type {(value: void) => void} */ done) => (this.#release = done));
     const { start, begin, take } = this.#owner;
     const engine = await start(
       (event, detail) => {
-        if (!this.#isOver) this.#channel.postMessage({ event, detail });
+        if (!this.#isClosed) this.#channel.postMessage({ event, detail });
         return take(event, detail);
       },
-      () => this.#unseat(),
+      () => this.#stepDown(),
     );
-    if (this.#isOver) return engine.close();
+    if (this.#isClosed) return engine.close();
     this.#engine = engine;
     begin(engine.snapshot());
     this.#begun();
@@ -237,26 +237,26 @@ export class Shared {
     return held;
   }
 
-  async #unseat() {
+  async #stepDown() {
     const engine = this.#engine;
     this.#engine = null;
     await engine?.close().catch(() => {});
     this.#release();
-    this.#heard = performance.now();
+    this.#leaderSeenAt = performance.now();
     this.#greet();
   }
 
   #tick() {
     if (this.#engine || document.hidden) {
-      this.#heard = performance.now();
+      this.#leaderSeenAt = performance.now();
       return;
     }
     this.#channel.postMessage({ tick: this.#tab });
-    if (performance.now() - this.#heard < ASLEEP_MS) return;
-    this.#heard = performance.now();
+    if (performance.now() - this.#leaderSeenAt < LEADER_TIMEOUT_MS) return;
+    this.#leaderSeenAt = performance.now();
     this.#isStealing = true;
-    this.#asking.abort();
-    this.#asking = new AbortController();
+    this.#lockRequest.abort();
+    this.#lockRequest = new AbortController();
   }
 
   // ---- messages between tabs ----
@@ -268,12 +268,12 @@ export class Shared {
     const { method, args } = call;
     if (!this.#engine) return this.#channel.postMessage({ call: n, tab: this.#tab, method, args });
     const engine = this.#engine;
-    const result = await answerOf(engine, method, args);
-    if (engine === this.#engine || !result.error) this.#take(n, result);
+    const result = await invoke(engine, method, args);
+    if (engine === this.#engine || !result.error) this.#settle(n, result);
   }
 
   /** @param {number} n @param {{value?: any, error?: import('./index.js').ErrorData}} result */
-  #take(n, { value, error }) {
+  #settle(n, { value, error }) {
     const call = this.#calls.get(n);
     this.#calls.delete(n);
     if (error) call?.fail(new ParleyError(error));
@@ -283,13 +283,14 @@ export class Shared {
   /** @param {any} message */
   #receive(message) {
     if (this.#isAlone) return;
-    if (this.#engine && TAKEN.has(message.event)) this.#owner.take(message.event, message.detail);
+    if (this.#engine && FORWARDED.has(message.event)) this.#owner.take(message.event, message.detail);
     if (this.#engine) return void this.#serve(this.#engine, message);
-    if (message.leader || message.tock || message.event || message.to === this.#tab) this.#heard = performance.now();
+    if (message.leader || message.tock || message.event || message.to === this.#tab)
+      this.#leaderSeenAt = performance.now();
     if (message.leader) this.#greet();
     if (message.event) this.#owner.take(message.event, message.detail);
     if (message.to !== this.#tab) return;
-    if (message.result) return this.#take(message.n, message.result);
+    if (message.result) return this.#settle(message.n, message.result);
     this.#owner.begin(message.snapshot);
     this.#begun();
     for (const n of this.#calls.keys()) this.#send(n);
@@ -309,10 +310,10 @@ export class Shared {
     }
     if (hello) {
       this.#channel.postMessage({ to: hello, snapshot: engine.snapshot() });
-      return this.#await(hello);
+      return this.#monitor(hello);
     }
     if (!call) return;
-    const result = await answerOf(engine, method, args);
+    const result = await invoke(engine, method, args);
     if (this.#engine === engine) this.#channel.postMessage({ to: tab, n: call, result });
   }
 
@@ -320,7 +321,7 @@ export class Shared {
    * Waits until a tab closes, then removes its open chats and watched users.
    * @param {string} tab
    */
-  async #await(tab) {
+  async #monitor(tab) {
     if (this.#others.has(tab)) return;
     this.#others.add(tab);
     await locks.request(`${this.#name} ${tab}`, {}, async () => {});
@@ -330,7 +331,7 @@ export class Shared {
 }
 
 /** @param {Engine} engine @param {string} method @param {any[]} args */
-async function answerOf(engine, method, args) {
+async function invoke(engine, method, args) {
   try {
     return { value: await /** @type {any} */ (engine)[method](...args) };
   } catch (error) {

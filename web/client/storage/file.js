@@ -15,7 +15,7 @@ export class FileRows extends MemoryRows {
   /** @type {import('node:fs/promises').FileHandle | null} */
   #file = null;
   #bytes = 0; // current file size
-  #needed = 0; // file size after the last compaction
+  #compactedBytes = 0; // file size after the last compaction
   /** @type {{line: string, done: () => void, fail: (error: unknown) => void}[]} */
   #queue = [];
   /** @type {Promise<void> | null} */
@@ -56,7 +56,7 @@ export class FileRows extends MemoryRows {
       at = end + 1;
     }
     this.#bytes = at;
-    await this.#rewrite();
+    await this.#compact();
   }
 
   /** @param {Batch} batch */
@@ -80,7 +80,7 @@ export class FileRows extends MemoryRows {
         await this.#file?.datasync();
         this.#bytes += bytes.length;
         for (const { done } of all) done();
-        if (this.#bytes > 2 * this.#needed + WASTE_BYTES) await this.#rewrite();
+        if (this.#bytes > 2 * this.#compactedBytes + WASTE_BYTES) await this.#compact();
       } catch (error) {
         await this.#file?.truncate(this.#bytes).catch(() => {}); // a partial line would corrupt the next one
         for (const { fail } of all) fail(error);
@@ -91,10 +91,10 @@ export class FileRows extends MemoryRows {
 
   // Compacts the log by writing a new file and renaming it over the old one. Writes queued in the meantime may be
   // stored twice, which is harmless.
-  async #rewrite() {
-    const beside = `${this.#path}.new`;
-    await rm(beside, { force: true });
-    const file = await open(beside, 'a', 0o600);
+  async #compact() {
+    const temporary = `${this.#path}.new`;
+    await rm(temporary, { force: true });
+    const file = await open(temporary, 'a', 0o600);
     const rows = [...this.values];
     let bytes = 0;
     for (let i = 0; i < rows.length; i += PIECE_ROWS) {
@@ -103,12 +103,12 @@ export class FileRows extends MemoryRows {
       await file.appendFile(line);
     }
     await file.datasync();
-    await rename(beside, this.#path);
+    await rename(temporary, this.#path);
     const folder = await open(dirname(this.#path));
     await folder.sync().finally(() => folder.close());
     await this.#file?.close();
     this.#file = file;
-    this.#bytes = this.#needed = bytes;
+    this.#bytes = this.#compactedBytes = bytes;
   }
 
   async close() {

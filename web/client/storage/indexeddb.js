@@ -9,7 +9,7 @@ const STORE = 'rows';
 const WRITER = 'writer';
 
 /** @template T @param {IDBRequest<T>} request @returns {Promise<T>} */
-export const answer = (request) =>
+export const resultOf = (request) =>
   new Promise((done, fail) => {
     request.onsuccess = () => done(request.result);
     request.onerror = () => fail(request.error);
@@ -19,39 +19,39 @@ export const answer = (request) =>
 export class IndexedRows {
   #db;
   #name;
-  #mark;
+  #fence;
 
-  /** @param {IDBDatabase} db @param {string} name @param {string} mark */
-  constructor(db, name, mark) {
+  /** @param {IDBDatabase} db @param {string} name @param {string} fence */
+  constructor(db, name, fence) {
     this.#db = db;
     this.#name = name;
-    this.#mark = mark;
+    this.#fence = fence;
     db.onversionchange = () => db.close(); // another tab is deleting the database
   }
 
   /**
    * @param {string} name
-   * @param {string} mark The fencing token, unique for each open.
+   * @param {string} fence The fencing token, unique for each open.
    */
-  static async open(name, mark) {
+  static async open(name, fence) {
     const request = indexedDB.open(name, 1);
     request.onupgradeneeded = () => request.result.createObjectStore(STORE);
-    const db = await answer(request);
+    const db = await resultOf(request);
     const transaction = db.transaction(STORE, 'readwrite');
-    await answer(transaction.objectStore(STORE).put(mark, WRITER));
-    return new IndexedRows(db, name, mark);
+    await resultOf(transaction.objectStore(STORE).put(fence, WRITER));
+    return new IndexedRows(db, name, fence);
   }
 
   /** @param {string[]} keys @returns {Promise<any[]>} */
   async get(keys) {
     const store = this.#db.transaction(STORE).objectStore(STORE);
-    return Promise.all(keys.map((key) => answer(store.get(key))));
+    return Promise.all(keys.map((key) => resultOf(store.get(key))));
   }
 
   /** @param {string} from @param {string} to @param {number} [limit] */
   async range(from, to, limit) {
     const store = this.#db.transaction(STORE).objectStore(STORE);
-    return answer(store.getAll(IDBKeyRange.bound(from, to, false, true), limit));
+    return resultOf(store.getAll(IDBKeyRange.bound(from, to, false, true), limit));
   }
 
   /** @param {import('../internal.js').Batch} batch @returns {Promise<void>} */
@@ -60,7 +60,7 @@ export class IndexedRows {
     const store = transaction.objectStore(STORE);
     let problem = new Error('the browser aborted the IndexedDB write');
     store.get(WRITER).onsuccess = ({ target }) => {
-      if (/** @type {IDBRequest} */ (target).result !== this.#mark) {
+      if (/** @type {IDBRequest} */ (target).result !== this.#fence) {
         problem = Object.assign(new Error('another tab has taken over'), { name: 'replaced' });
         return transaction.abort();
       }
@@ -79,6 +79,6 @@ export class IndexedRows {
 
   async erase() {
     this.#db.close();
-    await answer(indexedDB.deleteDatabase(this.#name));
+    await resultOf(indexedDB.deleteDatabase(this.#name));
   }
 }

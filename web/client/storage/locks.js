@@ -5,7 +5,7 @@
 // can be deleted only when no tab has it open, and the browser closes the databases of a tab that exits or crashes. To
 // acquire the lock, a tab requests the deletion, which may block for days, and then races the other tabs to create the
 // database.
-import { answer } from './indexeddb.js';
+import { resultOf } from './indexeddb.js';
 
 const PREFIX = 'lock ';
 
@@ -34,11 +34,11 @@ class Databases {
     aborted.catch(() => {}); // aborting has no effect once the lock is held
     const file = PREFIX + name;
     for (;;) {
-      await Promise.race([answer(indexedDB.deleteDatabase(file)), aborted]);
+      await Promise.race([resultOf(indexedDB.deleteDatabase(file)), aborted]);
       const opening = indexedDB.open(file);
       let isOurs = false;
       opening.onupgradeneeded = () => (isOurs = true);
-      const opened = answer(opening);
+      const opened = resultOf(opening);
       const db = await Promise.race([opened, aborted]).catch((reason) => {
         opened.then(
           (late) => late.close(),

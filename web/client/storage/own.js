@@ -15,35 +15,35 @@ const ALL = /** @type {[string, string]} */ (['', '~']); // covers all keys, whi
 export class OwnRows {
   #open;
   #storage;
-  #mark;
+  #fence;
   /** @type {Promise<unknown>} */
   #last = Promise.resolve();
 
-  /** @param {Open} open @param {Storage} storage @param {string} mark */
-  constructor(open, storage, mark) {
+  /** @param {Open} open @param {Storage} storage @param {string} fence */
+  constructor(open, storage, fence) {
     this.#open = open;
     this.#storage = storage;
-    this.#mark = mark;
+    this.#fence = fence;
   }
 
   /**
    * @param {Open} open
    * @param {string} user
-   * @param {string} [mark] A fencing token, unique for each open. Needed if tabs share the storage.
+   * @param {string} [fence] A fencing token, unique for each open. Needed if tabs share the storage.
    */
-  static async open(open, user, mark = '') {
+  static async open(open, user, fence = '') {
     const storage = await open();
     for (const method of /** @type {const} */ (['get', 'range', 'write', 'close'])) {
       if (typeof storage?.[method] !== 'function') throw new TypeError(`storage: the method ${method} is missing`);
     }
-    const rows = new OwnRows(open, storage, mark);
+    const rows = new OwnRows(open, storage, fence);
     const [owner = user] = await rows.get([OWNER]);
     if (owner === user)
       await storage.write({
         clear: [],
         put: [
           [OWNER, user],
-          [WRITER, mark],
+          [WRITER, fence],
         ],
       });
     else await rows.close();
@@ -52,7 +52,7 @@ export class OwnRows {
   }
 
   /** @template T @param {() => T | Promise<T>} work @returns {Promise<T>} */
-  #next(work) {
+  #serialize(work) {
     const result = this.#last.then(work);
     this.#last = result.catch(() => {});
     return result;
@@ -61,17 +61,17 @@ export class OwnRows {
   /** @param {string[]} keys @returns {Promise<any[]>} */
   get(keys) {
     // JSON-based stores may return null
-    return this.#next(async () => (await this.#storage.get(keys)).map((value) => value ?? undefined));
+    return this.#serialize(async () => (await this.#storage.get(keys)).map((value) => value ?? undefined));
   }
   /** @param {string} from @param {string} to @param {number} [limit] */
   range(from, to, limit) {
-    return this.#next(() => this.#storage.range(from, to, limit));
+    return this.#serialize(() => this.#storage.range(from, to, limit));
   }
   /** @param {import('../internal.js').Batch} batch */
   write({ clear = [], put = [] }) {
-    return this.#next(async () => {
-      const [writer] = this.#mark ? await this.#storage.get([WRITER]) : [''];
-      if (writer !== this.#mark) throw Object.assign(new Error('another tab has taken over'), { name: 'replaced' });
+    return this.#serialize(async () => {
+      const [writer] = this.#fence ? await this.#storage.get([WRITER]) : [''];
+      if (writer !== this.#fence) throw Object.assign(new Error('another tab has taken over'), { name: 'replaced' });
       const rows = [...new Map(put)];
       const gone = rows
         .filter(([, value]) => value === undefined)
@@ -82,7 +82,7 @@ export class OwnRows {
     });
   }
   close() {
-    return this.#next(async () => void (await this.#storage.close()));
+    return this.#serialize(async () => void (await this.#storage.close()));
   }
 
   /** Deletes all rows. Call it after close(). */

@@ -5,13 +5,13 @@ import { readFile, readlink, rm, stat, utimes, writeFile } from 'node:fs/promise
 import { hostname, uptime } from 'node:os';
 
 const WAIT_MS = 10000; // time for the current owner to exit
-const LOOK_MS = 50;
+const POLL_MS = 50;
 const BEAT_MS = 2000; // interval at which the owner touches the lock file
 const SILENT_MS = 9000; // without a heartbeat for this long, the owner counts as dead
 const BLANK_MAX = 20; // a lock file that names no owner in this many checks is stale
 
 // Identifies the host and PID namespace in which process IDs are comparable.
-const place = async () => `${hostname()} ${await readlink('/proc/self/ns/pid').catch(() => '')}`;
+const pidNamespace = async () => `${hostname()} ${await readlink('/proc/self/ns/pid').catch(() => '')}`;
 
 /**
  * Returns the start time of a process, to detect PID reuse. The unit is clock ticks. Without /proc, it returns the boot
@@ -19,7 +19,7 @@ const place = async () => `${hostname()} ${await readlink('/proc/self/ns/pid').c
  * @param {number} pid
  * @returns {Promise<number>} NaN if the process does not exist.
  */
-async function beginOf(pid) {
+async function startTimeOf(pid) {
   try {
     process.kill(pid, 0);
   } catch (error) {
@@ -53,12 +53,12 @@ function hold(lock) {
  */
 export async function claim(path, ms = WAIT_MS, silentMs = SILENT_MS) {
   const lock = `${path}.lock`;
-  const here = await place();
+  const here = await pidNamespace();
   const end = Date.now() + ms;
   let beat = { at: 0, seen: Date.now() };
-  for (let blank = 0; ; await new Promise((done) => setTimeout(done, LOOK_MS))) {
+  for (let blank = 0; ; await new Promise((done) => setTimeout(done, POLL_MS))) {
     try {
-      await writeFile(lock, `${process.pid} ${await beginOf(process.pid)} ${here}`, { flag: 'wx', mode: 0o600 });
+      await writeFile(lock, `${process.pid} ${await startTimeOf(process.pid)} ${here}`, { flag: 'wx', mode: 0o600 });
       return hold(lock);
     } catch (error) {
       if (/** @type {any} */ (error).code !== 'EEXIST') throw error;
@@ -69,7 +69,7 @@ export async function claim(path, ms = WAIT_MS, silentMs = SILENT_MS) {
     if (at !== beat.at) beat = { at, seen: Date.now() };
     let isGone = Date.now() - beat.seen > silentMs;
     if (!pid) isGone ||= ++blank > BLANK_MAX;
-    else if (there === here) isGone = !(Math.abs((await beginOf(Number(pid))) - Number(begin)) <= 1);
+    else if (there === here) isGone = !(Math.abs((await startTimeOf(Number(pid))) - Number(begin)) <= 1);
     if (isGone) await rm(lock, { force: true });
     else if (Date.now() > end)
       throw new Error(

@@ -7,7 +7,7 @@
  * @param {(item: import('../internal.js').OutboxItem) => Promise<unknown>} write Adds an item to the outbox. It
  *   must be idempotent.
  */
-export async function writeLeft(name, write) {
+export async function sendLegacyOutbox(name, write) {
   try {
     /** @type {[string, any][]} */
     const rows = JSON.parse(sessionStorage.getItem(name) ?? '[]');

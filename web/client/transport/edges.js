@@ -2,17 +2,17 @@
 // asks the server for the best edge. If that server is down, the edges from its last response are tried in turn.
 import { addressOf } from '../address.js';
 
-/** @typedef {import('../internal.js').OpenWire} OpenWire */
+/** @typedef {import('../internal.js').OpenTransport} OpenTransport */
 
-const ANSWER_MS = 3000;
+const TIMEOUT_MS = 3000;
 
 /**
- * @param {OpenWire} open
+ * @param {OpenTransport} open
  * @param {string} region
- * @param {(url: string, options: {signal: AbortSignal}) => Promise<Response>} [ask]
- * @returns {OpenWire}
+ * @param {(url: string, options: {signal: AbortSignal}) => Promise<Response>} [fetcher]
+ * @returns {OpenTransport}
  */
-export function withEdges(open, region, ask = (...args) => fetch(...args)) {
+export function withEdges(open, region, fetcher = (...args) => fetch(...args)) {
   /** @type {string[]} */
   let known = [];
   /**
@@ -24,7 +24,7 @@ export function withEdges(open, region, ask = (...args) => fetch(...args)) {
     const server = new URL('connect', url.replace(/^ws/, 'http'));
     if (region) server.searchParams.set('region', region);
     try {
-      const answer = await ask(server.href, { signal: AbortSignal.timeout(ANSWER_MS) });
+      const answer = await fetcher(server.href, { signal: AbortSignal.timeout(TIMEOUT_MS) });
       const { edges = [] } = await answer.json();
       known = edges.map((/** @type {{url: string}} */ edge) => (edge.url === '/' ? url : addressOf(edge.url)));
     } catch {
@@ -34,29 +34,29 @@ export function withEdges(open, region, ask = (...args) => fetch(...args)) {
     return known.find((edge) => !silent.has(edge)) ?? known[0] ?? url;
   };
   return (url, events) => {
-    /** @type {import('../internal.js').Wire | undefined} */
-    let wire;
-    let isOver = false;
+    /** @type {import('../internal.js').Transport | undefined} */
+    let transport;
+    let isClosed = false;
     const begin = (/** @type {string} */ edge) => {
-      if (isOver) return;
+      if (isClosed) return;
       silent.add(edge);
       const text = (/** @type {string} */ frames) => {
         silent.delete(edge);
         events.text(frames);
       };
-      wire = open(edge, { ...events, text });
+      transport = open(edge, { ...events, text });
     };
     edgeFor(url)
       .then(begin)
-      .catch((error) => isOver || events.closed(1006, error.message)); // for example, ws:// from an HTTPS page
+      .catch((error) => isClosed || events.closed(1006, error.message)); // for example, ws:// from an HTTPS page
     return {
-      send: (text) => wire?.send(text), // only called after `opened`
+      send: (text) => transport?.send(text), // only called after `opened`
       close() {
-        isOver = true;
-        wire?.close();
+        isClosed = true;
+        transport?.close();
       },
       get buffered() {
-        return wire?.buffered ?? 0;
+        return transport?.buffered ?? 0;
       },
     };
   };

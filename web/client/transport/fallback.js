@@ -4,92 +4,92 @@
 // same effect, so WebSockets are probed in the background while polling. When a probe receives data, it replaces the
 // polling transport: the owner gets a second `opened` event and sends `hello` again, and nothing is lost.
 
-/** @typedef {import('../internal.js').OpenWire} OpenWire */
-/** @typedef {import('../internal.js').Wire} Wire */
+/** @typedef {import('../internal.js').OpenTransport} OpenTransport */
+/** @typedef {import('../internal.js').Transport} Transport */
 
 const TRIES = 2;
 /** After this many consecutive failed connections, both transports have been tried. */
-export const ALL_WAYS = TRIES + 1;
+export const ALL_TRANSPORTS_TRIED = TRIES + 1;
 const SLOW_MS = 5000; // a WebSocket that hangs this long counts as two failures
-const TRIAL_MS = 10000; // timeout of a WebSocket probe
-const AGAIN_MS = 2000; // delay before the first probe; doubles after each failure
-const AGAIN_MAX_MS = 30 * 60000;
+const PROBE_TIMEOUT_MS = 10000; // timeout of a WebSocket probe
+const BACKOFF_BASE_MS = 2000; // delay before the first probe; doubles after each failure
+const BACKOFF_CAP_MS = 30 * 60000;
 
-/** @param {OpenWire} openSocket @param {OpenWire} openPoll @returns {OpenWire} */
+/** @param {OpenTransport} openSocket @param {OpenTransport} openPoll @returns {OpenTransport} */
 export function withFallback(openSocket, openPoll) {
   let silent = 0; // consecutive WebSockets that delivered no data
-  let pause = AGAIN_MS;
-  let tryAt = 0; // time of the next probe; it persists across polling reconnects
+  let pause = BACKOFF_BASE_MS;
+  let probeAt = 0; // time of the next probe; it persists across polling reconnects
   return (url, events) => {
     let polls = silent >= TRIES;
     let begin = performance.now();
-    let isHeard = false;
-    let isOver = false;
-    /** @type {Wire | undefined} */
-    let trial;
+    let hasData = false;
+    let isClosed = false;
+    /** @type {Transport | undefined} */
+    let probe;
     /** @type {ReturnType<typeof setTimeout> | undefined} */
     let timer;
-    const endTrial = () => {
+    const endProbe = () => {
       clearTimeout(timer);
-      trial?.close();
-      trial = undefined;
+      probe?.close();
+      probe = undefined;
     };
     const over = () => {
-      if (isOver) return;
-      isOver = true;
-      endTrial();
+      if (isClosed) return;
+      isClosed = true;
+      endProbe();
       if (polls)
-        silent = isHeard ? silent : Math.min(silent, TRIES - 1); // if both transports fail, they alternate
-      else silent = isHeard ? 0 : silent + (performance.now() - begin > SLOW_MS ? TRIES : 1);
-      if (!polls && isHeard) pause = AGAIN_MS;
-      if (!polls) tryAt = performance.now() + pause;
+        silent = hasData ? silent : Math.min(silent, TRIES - 1); // if both transports fail, they alternate
+      else silent = hasData ? 0 : silent + (performance.now() - begin > SLOW_MS ? TRIES : 1);
+      if (!polls && hasData) pause = BACKOFF_BASE_MS;
+      if (!polls) probeAt = performance.now() + pause;
     };
     const text = (/** @type {string} */ frames) => {
-      isHeard = true;
+      hasData = true;
       events.text(frames);
     };
     const closed = (/** @type {number} */ code, /** @type {string} */ reason) => {
       over();
       events.closed(code, reason);
     };
-    let wire = (polls ? openPoll : openSocket)(url, { opened: events.opened, text, closed });
+    let transport = (polls ? openPoll : openSocket)(url, { opened: events.opened, text, closed });
 
-    const tryLater = () => {
-      endTrial();
-      pause = Math.min(2 * pause, AGAIN_MAX_MS);
-      tryAt = performance.now() + pause;
-      timer = setTimeout(tryNow, pause);
+    const probeLater = () => {
+      endProbe();
+      pause = Math.min(2 * pause, BACKOFF_CAP_MS);
+      probeAt = performance.now() + pause;
+      timer = setTimeout(probeNow, pause);
     };
-    const tryNow = () => {
-      timer = setTimeout(tryLater, TRIAL_MS);
-      tryAt = performance.now() + pause;
+    const probeNow = () => {
+      timer = setTimeout(probeLater, PROBE_TIMEOUT_MS);
+      probeAt = performance.now() + pause;
       const socket = openSocket(url, {
         // Any response, even the expected `hello_first` error, shows that WebSockets work.
         opened: () => socket.send('{"type":"ping"}'),
-        text: (frames) => (socket === wire ? text(frames) : takeOver(socket)),
-        closed: (code, reason) => (socket === wire ? closed(code, reason) : tryLater()),
+        text: (frames) => (socket === transport ? text(frames) : takeOver(socket)),
+        closed: (code, reason) => (socket === transport ? closed(code, reason) : probeLater()),
       });
-      trial = socket;
+      probe = socket;
     };
-    const takeOver = (/** @type {Wire} */ socket) => {
+    const takeOver = (/** @type {Transport} */ socket) => {
       clearTimeout(timer);
-      trial = undefined;
-      wire.close();
-      wire = socket;
-      polls = isHeard = false;
+      probe = undefined;
+      transport.close();
+      transport = socket;
+      polls = hasData = false;
       silent = 0;
       begin = performance.now();
       events.opened();
     };
-    if (polls) timer = setTimeout(tryNow, Math.max(0, tryAt - begin));
+    if (polls) timer = setTimeout(probeNow, Math.max(0, probeAt - begin));
     return {
-      send: (frame) => wire.send(frame),
+      send: (frame) => transport.send(frame),
       close() {
         over();
-        wire.close();
+        transport.close();
       },
       get buffered() {
-        return wire.buffered;
+        return transport.buffered;
       },
     };
   };

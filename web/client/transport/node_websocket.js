@@ -23,7 +23,7 @@ export class NodeWebSocket {
   #pieces = [];
   #size = 0; // total bytes in #pieces
   #isClosing = false;
-  #isOver = false;
+  #isClosed = false;
 
   /** @param {string} url @param {string[]} protocols */
   constructor(url, protocols) {
@@ -81,8 +81,8 @@ export class NodeWebSocket {
 
   /** @param {number} code @param {string} reason */
   #over(code, reason) {
-    if (this.#isOver) return;
-    this.#isOver = true;
+    if (this.#isClosed) return;
+    this.#isClosed = true;
     if (this.#isClosing)
       this.#socket?.end(); // flush the close frame first
     else this.#socket?.destroy();
@@ -110,7 +110,7 @@ export class NodeWebSocket {
   /** @param {Buffer} bytes */
   #take(bytes) {
     this.#input = this.#input.length > 0 ? Buffer.concat([this.#input, bytes]) : bytes;
-    while (!this.#isOver) {
+    while (!this.#isClosed) {
       const input = this.#input;
       if (input.length < 2) return;
       const short = input[1] & 127;

@@ -19,26 +19,26 @@ const EMPTY_MS = 1000;
 const EMPTY_MAX_MS = 5000;
 const GREETING = ['welcome', 'live', 'polled'];
 // HTTP status -> WebSocket close code. Any other status maps to 4101 (reconnect with backoff).
-const CLOSED = { 401: 4300, 409: 4001, 413: 1009 };
+const CLOSE_CODES = { 401: 4300, 409: 4001, 413: 1009 };
 
 /**
  * @param {string} url The server's WebSocket URL.
- * @param {import('../internal.js').WireEvents} events
- * @param {typeof fetch} [ask]
- * @returns {import('../internal.js').Wire}
+ * @param {import('../internal.js').TransportEvents} events
+ * @param {typeof fetch} [fetcher]
+ * @returns {import('../internal.js').Transport}
  */
-export function openPoll(url, events, ask = (...args) => fetch(...args)) {
-  const poll = new Poll(url.replace(/^ws/, 'http').replace(/\/ws$/, '/poll'), events, ask);
-  queueMicrotask(() => poll.isOver || events.opened());
+export function openPoll(url, events, fetcher = (...args) => fetch(...args)) {
+  const poll = new Poll(url.replace(/^ws/, 'http').replace(/\/ws$/, '/poll'), events, fetcher);
+  queueMicrotask(() => poll.isClosed || events.opened());
   return poll;
 }
 
 class Poll {
-  isOver = false;
+  isClosed = false;
   buffered = 0;
   #address;
   #events;
-  #ask;
+  #fetch;
   /** @type {any} */
   #hello = null;
   #token = '';
@@ -59,11 +59,11 @@ class Poll {
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #timer;
 
-  /** @param {string} address @param {import('../internal.js').WireEvents} events @param {typeof fetch} ask */
-  constructor(address, events, ask) {
+  /** @param {string} address @param {import('../internal.js').TransportEvents} events @param {typeof fetch} fetcher */
+  constructor(address, events, fetcher) {
     this.#address = address;
     this.#events = events;
-    this.#ask = ask;
+    this.#fetch = fetcher;
   }
 
   /** @param {string} text One encoded frame. */
@@ -80,7 +80,7 @@ class Poll {
       this.#hello.cursor.inbox_seq = frame.inbox_seq;
     } else if (frame.type === 'ping' && this.#stored < this.#entry) {
       // Polling is paused for a slow listener and the server is not at fault, so answer the ping locally.
-      return queueMicrotask(() => this.isOver || this.#events.text('{"type":"pong"}'));
+      return queueMicrotask(() => this.isClosed || this.#events.text('{"type":"pong"}'));
     } else {
       if (frame.type === 'refresh') this.#token = frame.token;
       if (frame.type === 'state') this.#hello.state = frame.state;
@@ -88,18 +88,18 @@ class Poll {
       if (frame.id) this.#open.add(frame.id);
       this.#needsAnswer ||= Boolean(frame.id) || frame.type === 'ping';
     }
-    this.#plan(0);
+    this.#schedule(0);
   }
 
   close() {
-    this.isOver = true;
+    this.isClosed = true;
     clearTimeout(this.#timer);
   }
 
   /** @param {number} ms */
-  #plan(ms) {
+  #schedule(ms) {
     clearTimeout(this.#timer);
-    if (!this.isOver) this.#timer = setTimeout(() => this.#next(), ms);
+    if (!this.isClosed) this.#timer = setTimeout(() => this.#next(), ms);
   }
 
   #next() {
@@ -107,7 +107,7 @@ class Poll {
     const { at, isAsking } = this.#current ?? { at: -Infinity, isAsking: false };
     if (this.#current && (isAsking || this.#queue.length === 0)) return; // wait for the response
     const age = performance.now() - at;
-    if (age < ARRIVED_MS) return this.#plan(ARRIVED_MS - age);
+    if (age < ARRIVED_MS) return this.#schedule(ARRIVED_MS - age);
     this.#request();
   }
 
@@ -123,14 +123,14 @@ class Poll {
     this.#current = request;
     const headers = { Authorization: `Bearer ${this.#token}`, 'Content-Type': 'application/json' };
     try {
-      const answer = await this.#ask(this.#address, { method: 'POST', headers, body });
+      const answer = await this.#fetch(this.#address, { method: 'POST', headers, body });
       const text = await answer.text();
-      if (this.isOver || (this.#current !== request && answer.status === 409)) return; // superseded by a newer request
+      if (this.isClosed || (this.#current !== request && answer.status === 409)) return; // superseded by a newer request
       if (this.#current === request) this.#current = null;
       if (answer.ok) this.#take(text, request.at);
       else
         this.#end(
-          CLOSED[/** @type {keyof CLOSED} */ (answer.status)] ?? 4101,
+          CLOSE_CODES[/** @type {keyof CLOSE_CODES} */ (answer.status)] ?? 4101,
           text,
           text.startsWith('{') ? '' : `the server responded with HTTP ${answer.status}`,
         );
@@ -142,7 +142,7 @@ class Poll {
 
   /** @param {number} code @param {string} text @param {string} [reason] */
   #end(code, text, reason = '') {
-    if (this.isOver) return;
+    if (this.isClosed) return;
     if (text.startsWith('{')) this.#events.text(text); // pass on the error frame
     this.close();
     this.#events.closed(code, reason);
@@ -158,7 +158,7 @@ class Poll {
     const frames = lines.map((line) => JSON.parse(line));
     const { session, answer } = frames.at(-1)?.type === 'polled' ? frames.at(-1) : { session: '', answer: 0 };
     // A duplicate response is ignored.
-    if (this.#last?.session === session && answer <= (this.#last?.answer ?? 0)) return this.#plan(0);
+    if (this.#last?.session === session && answer <= (this.#last?.answer ?? 0)) return this.#schedule(0);
     this.#last = { session, answer };
     const begins = frames.some((frame) => frame.type === 'welcome');
     const isEmpty =
@@ -168,8 +168,8 @@ class Poll {
     for (const frame of frames) this.#follow(frame);
     for (const { id } of frames) this.#open.delete(id);
     this.#events.text(lines.slice(0, -1).join('\n'));
-    if (this.#empty > 2) this.#plan(Math.min(this.#empty * EMPTY_MS, EMPTY_MAX_MS));
-    else this.#plan(this.#welcomes > 2 ? ELSEWHERE_MS : this.#stored < this.#entry ? AGAIN_MS : 0);
+    if (this.#empty > 2) this.#schedule(Math.min(this.#empty * EMPTY_MS, EMPTY_MAX_MS));
+    else this.#schedule(this.#welcomes > 2 ? ELSEWHERE_MS : this.#stored < this.#entry ? AGAIN_MS : 0);
   }
 
   /**

@@ -2,23 +2,23 @@
 
 /**
  * @param {string} url
- * @param {import('../internal.js').WireEvents} events
+ * @param {import('../internal.js').TransportEvents} events
  * @param {new (url: string, protocols: string[]) => any} [Socket]
- * @returns {import('../internal.js').Wire}
+ * @returns {import('../internal.js').Transport}
  */
 export function openSocket(url, events, Socket = WebSocket) {
   const socket = new Socket(url, ['parley.v1.json']);
-  let isOver = false;
-  socket.onopen = () => isOver || events.opened();
-  socket.onmessage = (/** @type {{data: string}} */ { data }) => isOver || events.text(data);
+  let isClosed = false;
+  socket.onopen = () => isClosed || events.opened();
+  socket.onmessage = (/** @type {{data: string}} */ { data }) => isClosed || events.text(data);
   socket.onclose = (/** @type {{code: number, reason: string}} */ { code, reason }) => {
-    if (!isOver) events.closed(code, reason ?? '');
-    isOver = true;
+    if (!isClosed) events.closed(code, reason ?? '');
+    isClosed = true;
   };
   return {
     send: (text) => socket.send(text),
     close() {
-      isOver = true;
+      isClosed = true;
       socket.close();
     },
     get buffered() {
