@@ -1,5 +1,6 @@
 // Uploads and download URLs for file attachments. The server issues a signed URL, and the file is transferred in a
 // separate HTTP request that bypasses the connection and the local storage.
+import { jitteredBackoff } from './backoff.js';
 import { ParleyError } from './errors.js';
 
 /**
@@ -12,7 +13,7 @@ import { ParleyError } from './errors.js';
 const RETRY_FOR_MS = 14 * 60000; // a failed upload is retried for this long; its URL is valid for at least 15 minutes
 const URL_CACHE_MS = 10 * 60000; // download URLs are cached for this long
 const STALLED_MS = 60000; // an upload without progress for this long is aborted
-const BACKOFF_BASE_MS = 500; // base of the exponential backoff
+const BACKOFF_BASE_MS = 500;
 const BACKOFF_CAP_MS = 10000;
 
 // Statuses from here on mean that the file or the URL is invalid, except for 5xx and RETRYABLE, which are retried.
@@ -114,7 +115,7 @@ export class Files {
           ? errorOf(answer)
           : new ParleyError({ name: 'unavailable', message: 'the file storage does not respond' });
       onProgress(0);
-      await sleep(Math.random() * Math.min(BACKOFF_CAP_MS, BACKOFF_BASE_MS * 2 ** n), signal);
+      await sleep(jitteredBackoff(n, BACKOFF_BASE_MS, BACKOFF_CAP_MS), signal);
       signal?.throwIfAborted();
     }
   }

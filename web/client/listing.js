@@ -1,5 +1,6 @@
 // Loads the chat list with pagination. A resync delivers the first page, and this module fetches the others. It then
 // retries the chats that the server reported as unavailable, with exponential backoff.
+import { backoff } from './backoff.js';
 
 const BACKOFF_BASE_MS = 2000;
 const BACKOFF_CAP_MS = 60000;
@@ -46,8 +47,9 @@ export class Listing {
     this.#isRunning = true;
     try {
       while (this.#rest > 0) await this.#page(this.#rest, false);
-      for (let pause = BACKOFF_BASE_MS; cache.isIncomplete; pause = Math.min(2 * pause, BACKOFF_CAP_MS)) {
-        await new Promise((done) => clock.set(() => done(undefined), pause));
+      for (let attempt = 0; cache.isIncomplete; attempt++) {
+        const delay = backoff(attempt, BACKOFF_BASE_MS, BACKOFF_CAP_MS);
+        await new Promise((done) => clock.set(() => done(undefined), delay));
         for (let before = 0; before >= 0; ) before = (await this.#page(before, true)) || -1;
       }
     } catch {

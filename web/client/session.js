@@ -8,6 +8,7 @@
 //
 // When a WebSocket takes over from long polling, the phase goes from online back to greeting without notifying the
 // application.
+import { jitteredBackoff } from './backoff.js';
 import { expiryOf } from './codec.js';
 import { Requests } from './requests.js';
 
@@ -397,7 +398,7 @@ export class Session {
    * @returns {number}
    */
   #backoff(n) {
-    return this.#random() * Math.min(BACKOFF_CAP_MS, BACKOFF_BASE_MS * 2 ** n);
+    return jitteredBackoff(n, BACKOFF_BASE_MS, BACKOFF_CAP_MS, this.#random);
   }
 
   /**

@@ -3,6 +3,7 @@
 // After two WebSockets in a row deliver no data, the next connection uses long polling. A short server outage has the
 // same effect, so WebSockets are probed in the background while polling. When a probe receives data, it replaces the
 // polling transport: the owner gets a second `opened` event and sends `hello` again, and nothing is lost.
+import { backoff } from '../backoff.js';
 
 /** @typedef {import('../internal.js').OpenTransport} OpenTransport */
 /** @typedef {import('../internal.js').Transport} Transport */
@@ -18,7 +19,8 @@ const BACKOFF_CAP_MS = 30 * 60000;
 /** @param {OpenTransport} openSocket @param {OpenTransport} openPoll @returns {OpenTransport} */
 export function withFallback(openSocket, openPoll) {
   let silent = 0; // consecutive WebSockets that delivered no data
-  let pause = BACKOFF_BASE_MS;
+  let failedProbes = 0;
+  const probeDelay = () => backoff(failedProbes, BACKOFF_BASE_MS, BACKOFF_CAP_MS);
   let probeAt = 0; // time of the next probe; it persists across polling reconnects
   return (url, events) => {
     let polls = silent >= TRIES;
@@ -41,8 +43,8 @@ export function withFallback(openSocket, openPoll) {
       if (polls)
         silent = hasData ? silent : Math.min(silent, TRIES - 1); // if both transports fail, they alternate
       else silent = hasData ? 0 : silent + (performance.now() - begin > SLOW_MS ? TRIES : 1);
-      if (!polls && hasData) pause = BACKOFF_BASE_MS;
-      if (!polls) probeAt = performance.now() + pause;
+      if (!polls && hasData) failedProbes = 0;
+      if (!polls) probeAt = performance.now() + probeDelay();
     };
     const text = (/** @type {string} */ frames) => {
       hasData = true;
@@ -56,13 +58,13 @@ export function withFallback(openSocket, openPoll) {
 
     const probeLater = () => {
       endProbe();
-      pause = Math.min(2 * pause, BACKOFF_CAP_MS);
-      probeAt = performance.now() + pause;
-      timer = setTimeout(probeNow, pause);
+      failedProbes++;
+      probeAt = performance.now() + probeDelay();
+      timer = setTimeout(probeNow, probeDelay());
     };
     const probeNow = () => {
       timer = setTimeout(probeLater, PROBE_TIMEOUT_MS);
-      probeAt = performance.now() + pause;
+      probeAt = performance.now() + probeDelay();
       const socket = openSocket(url, {
         // Any response, even the expected `hello_first` error, shows that WebSockets work.
         opened: () => socket.send('{"type":"ping"}'),
