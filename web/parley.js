@@ -12,12 +12,24 @@ import { ConnectionDriver } from './client/connection.js';
 import { Session } from './client/session.js';
 import { openSocket } from './client/transport/websocket.js';
 
+/**
+ * @typedef {import('./client/internal.js').Frame} Frame
+ * @typedef {import('./client/protocol.js').ChatRules} ChatRules
+ * @typedef {import('./client/protocol.js').Role} Role
+ * @typedef {Record<string, any>} WireObject A frame or a part of one, with snake_case field names.
+ * @typedef {{resolve: (frame: WireObject) => void, reject: (error: Error) => void}} Callbacks
+ */
+
 const TYPING_MS = 3000; // the server shows a typing indicator for 5 s
 const FOCUS_MAX = 8;
 const WATCH_MAX = 200;
 const WATCH_MS = 600; // minimum interval between watch lists; the server accepts 20 in 10 s
 
-// Returns null instead of throwing. Storage may be full or blocked, and the client works without it.
+/**
+ * Returns null instead of throwing. Storage may be full or blocked, and the client works without it.
+ * @template T
+ * @param {() => T} use
+ */
 function quietly(use) {
   try {
     return use();
@@ -29,6 +41,7 @@ function quietly(use) {
 const sessionStorageIfAny = () => quietly(() => globalThis.sessionStorage) ?? null;
 
 export class ParleyError extends Error {
+  /** @param {WireObject} frame */
   constructor(frame) {
     super(frame.message || frame.name);
     this.code = frame.code;
@@ -40,9 +53,14 @@ export class ParleyError extends Error {
 
 export { newId as randomId };
 
-// Applies an entry of kind edited, deleted or reacted to `messages`, a Map from seq to message for one chat. `me` is
-// the user's ID. Returns the changed message. Returns null if nothing changes, or if the new text must be fetched with
-// history() (entry.off).
+/**
+ * Applies an entry of kind edited, deleted or reacted to `messages`, a Map from seq to message for one chat. `me` is
+ * the user's ID. Returns the changed message. Returns null if nothing changes, or if the new text must be fetched with
+ * history() (entry.off).
+ * @param {Map<number, WireObject>} messages
+ * @param {WireObject} entry
+ * @param {string} me
+ */
 export function change(messages, entry, me) {
   const message = messages.get(entry.ref_seq);
   if (entry.kind === 'edited' || entry.kind === 'deleted') changeQuotes(messages, entry);
@@ -72,6 +90,7 @@ export function change(messages, entry, me) {
   return message;
 }
 
+/** @param {Map<number, WireObject>} messages @param {WireObject} entry */
 function changeQuotes(messages, entry) {
   const deleted = entry.kind === 'deleted' || Boolean(entry.deleted);
   if (entry.users?.length) return; // a deletion for this user only does not affect quotes
@@ -81,6 +100,7 @@ function changeQuotes(messages, entry) {
   }
 }
 
+/** @param {WireObject[]} reactions @param {WireObject} entry @param {boolean} own */
 function changeReactions(reactions, { reaction, off }, own) {
   const old = reactions.find((one) => one.reaction === reaction) || { reaction, count: 0 };
   const now = { ...old, count: old.count + (off ? -1 : 1), mine: own ? !off : old.mine };
@@ -106,34 +126,44 @@ export class Parley extends EventTarget {
   #isTokenUsed = false;
   #reason = ''; // why the connection was closed
   #cursor = { era: '', inboxSeq: 0, stateSeq: 0 };
-  #answers = new Map(); // request key -> its promise
+  /** @type {Map<number, Callbacks>} By request key. */
+  #answers = new Map();
   #active = typeof document === 'undefined' || !document.hidden; // the page is visible
-  #focused = new Set(); // chat IDs, oldest first
-  #typingIn = new Set(); // chats with an active typing indicator
-  #typed = new Map(); // chat ID -> when our last typing indicator was sent
-  #watched = []; // user IDs
+  /** @type {Set<string>} Chat IDs, oldest first. */
+  #focused = new Set();
+  /** @type {Set<string>} Chats with an active typing indicator. */
+  #typingIn = new Set();
+  /** @type {Map<string | undefined, number>} Chat ID -> time when our last typing indicator was sent. */
+  #typed = new Map();
+  /** @type {string[]} User IDs. */
+  #watched = [];
   #watchId = 0; // key of the last `watch` request
   #watchDue = 0; // earliest time for the next `watch` request
-  #watchTimer = 0;
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #watchTimer;
   #textMax = 100000; // code points; default until `welcome` reports the limit
 
-  // `storage` keeps the attempt number of the last `hello` across reloads. If it is null or blocked, the number is
-  // lost.
-  //
-  // `features` lists the protocol features that the application supports. With 'edits', it receives edits, deletions
-  // and reactions as entries to pass to change(); without it, each arrives as an entry without a kind. With 'state', it
-  // receives "changes" events.
+  /**
+   * `storage` keeps the attempt number of the last `hello` across reloads. If it is null or blocked, the number is
+   * lost.
+   *
+   * `features` lists the protocol features that the application supports. With 'edits', it receives edits, deletions
+   * and reactions as entries to pass to change(); without it, each arrives as an entry without a kind. With 'state', it
+   * receives "changes" events.
+   * @param {{url: string, token: string, device: string, storage?: Storage | null, features?: string[]}} options
+   */
   constructor({ url, token, device, storage = sessionStorageIfAny(), features }) {
     super();
     this.#storage = storage;
     this.#device = device;
     this.#token = token;
     const attempt = Number(quietly(() => storage?.getItem(this.#helloKey()))) || 0;
+    /** @type {import('./client/internal.js').Clock} */
     const clock = {
       now: () => performance.now(),
       wall: () => Date.now(),
       set: (call, ms) => setTimeout(call, ms),
-      clear: (timer) => clearTimeout(timer),
+      clear: (timer) => clearTimeout(/** @type {number} */ (timer)),
     };
     const session = new Session({ device, attempt, features: features ?? [], random: Math.random, wall: clock.wall });
     this.#driver = new ConnectionDriver(session, {
@@ -159,11 +189,14 @@ export class Parley extends EventTarget {
     this.#driver.update((session) => session.disconnect());
   }
 
-  // Sends a message, and resolves with the ack once it is stored. Retries use the same client_msg_id. A text that is
-  // too long is rejected locally, because its frame would close the connection and block later requests.
-  //
-  // `replyTo` is a seq in the same chat, and `mentions` lists member IDs. `forward` is the {chat, seq} of a message to
-  // forward instead of a body.
+  /**
+   * Sends a message, and resolves with the ack once it is stored. Retries use the same client_msg_id. A text that is
+   * too long is rejected locally, because its frame would close the connection and block later requests.
+   *
+   * `replyTo` is a seq in the same chat, and `mentions` lists member IDs. `forward` is the {chat, seq} of a message to
+   * forward instead of a body.
+   * @param {Omit<import('./client/index.js').NewMessage, 'contentType' | 'attachments'>} message
+   */
   send({ chat, to, body, clientMsgId = newId(), replyTo, mentions, mentionAll, forward }) {
     this.#typed.delete(chat);
     return this.#requestWithBody(body, {
@@ -177,6 +210,12 @@ export class Parley extends EventTarget {
       forward,
     });
   }
+  /**
+   * @param {string} chat
+   * @param {number} seq
+   * @param {string} body
+   * @param {{mentions?: string[], mentionAll?: boolean}} [options]
+   */
   edit(chat, seq, body, { mentions, mentionAll } = {}) {
     return this.#requestWithBody(body, {
       type: 'message.edit',
@@ -187,82 +226,135 @@ export class Parley extends EventTarget {
       mention_all: mentionAll,
     });
   }
-  // Deletes a message for everyone, or with `forMe` only for this user.
+  /**
+   * Deletes a message for everyone, or with `forMe` only for this user.
+   * @param {string} chat
+   * @param {number} seq
+   * @param {{forMe?: boolean}} [options]
+   */
   remove(chat, seq, { forMe } = {}) {
     return this.#change('message.delete', { chat, seq, for_me: forMe });
   }
+  /** @param {string} chat @param {number} seq @param {string} reaction @param {boolean} [on] */
   react(chat, seq, reaction, on = true) {
     return this.#change('message.react', { chat, seq, reaction, off: !on });
   }
+  /** @param {string} chat @param {number} seq @param {boolean} [on] */
   pin(chat, seq, on = true) {
     return this.#change('message.pin', { chat, seq, off: !on });
   }
-  // Sets a member's role to owner (which transfers ownership), admin or member.
+  /**
+   * Sets a member's role to owner (which transfers ownership), admin or member.
+   * @param {string} chat
+   * @param {string} user
+   * @param {Role} role
+   */
   setRole(chat, user, role) {
     return this.#change('chat.role', { chat, user, role });
   }
-  // Sets the minimum role (owner, admin or member) for add, rename, pin and post. Omitted rules are unchanged.
+  /**
+   * Sets the minimum role (owner, admin or member) for add, rename, pin and post. Omitted rules are unchanged.
+   * @param {string} chat
+   * @param {ChatRules} rules
+   */
   setRules(chat, rules) {
     return this.#change('chat.rules', { ...rules, chat });
   }
+  /** @param {string} name @param {string[]} members */
   createGroup(name, members) {
     return this.#request({ type: 'chat.create', name, members, client_msg_id: newId() });
   }
+  /** @param {string} user */
   createDirect(user) {
     return this.#request({ type: 'chat.create', kind: 'direct', members: [user], client_msg_id: newId() });
   }
-  // Fetches a page of history. With `thread`, returns only the message with that seq and its replies.
+  /**
+   * Fetches a page of history. With `thread`, returns only the message with that seq and its replies.
+   * @param {string} chat
+   * @param {{before?: number, after?: number, limit?: number, thread?: number}} [options]
+   */
   history(chat, { before, after, limit = 50, thread } = {}) {
     return this.#request({ type: 'history', chat, before, after, limit, thread });
   }
+  /** @param {number} [before] */
   chats(before) {
     return this.#request({ type: 'chats', before });
   }
-  // Lists a chat's members. For the next page, pass the last user ID as `after`.
+  /**
+   * Lists a chat's members. For the next page, pass the last user ID as `after`.
+   * @param {string} chat
+   * @param {string} [after]
+   */
   members(chat, after) {
     return this.#request({ type: 'members', chat, after });
   }
+  /** @param {string} chat @param {number} seq */
   read(chat, seq) {
     return this.#request({ type: 'read', chat, seq });
   }
+  /** @param {string} chat @param {string} name */
   rename(chat, name) {
     return this.#change('chat.update', { chat, name });
   }
+  /** @param {string} chat @param {string[]} members */
   addMembers(chat, members) {
     return this.#change('chat.add', { chat, members });
   }
+  /** @param {string} chat @param {string[]} members */
   removeMembers(chat, members) {
     return this.#change('chat.remove', { chat, members });
   }
+  /** @param {string} chat */
   leave(chat) {
     return this.#change('chat.leave', { chat });
   }
-  // Accepts a message request, or declines it and leaves the chat.
+  /**
+   * Accepts a message request, or declines it and leaves the chat.
+   * @param {string} chat
+   * @param {boolean} accept
+   */
   answer(chat, accept) {
     return this.#request({ type: 'chat.answer', chat, verdict: accept ? 'accept' : 'decline' });
   }
+  /** @param {string} user @param {boolean} [on] */
   block(user, on = true) {
     return this.#request({ type: 'block', user, off: !on });
   }
-  // Sets the user's display name.
+  /**
+   * Sets the user's display name.
+   * @param {string} name
+   */
   setName(name) {
     return this.#request({ type: 'profile', name });
   }
-  // Reports a message to the server's operator.
+  /**
+   * Reports a message to the server's operator.
+   * @param {string} chat
+   * @param {number} seq
+   * @param {string} reason
+   */
   report(chat, seq, reason) {
     return this.#request({ type: 'report', chat, seq, reason });
   }
-  // Declares that the page displays this chat, which enables its "typing" and "read_by" events, also after a reconnect.
-  // At most 8 chats are in focus; another one replaces the oldest.
+  /**
+   * Declares that the page displays this chat, which enables its "typing" and "read_by" events, also after a reconnect.
+   * At most 8 chats are in focus; another one replaces the oldest.
+   * @param {string} chat
+   * @param {boolean} [on]
+   */
   focus(chat, on = true) {
     this.#focused.delete(chat);
     if (on) this.#focused.add(chat);
-    if (this.#focused.size > FOCUS_MAX) this.#focused.delete(this.#focused.values().next().value);
+    if (this.#focused.size > FOCUS_MAX) this.#focused.delete([...this.#focused][0]);
     if (this.#ready()) this.#write({ type: 'focus', chat, off: !on });
     if (!on) this.#clearTyping(chat);
   }
-  // Sends a typing indicator for a chat in focus. Call it on every keystroke. The indicator ends when a message is
-  // sent, or after 5 s without a call.
+  /**
+   * Sends a typing indicator for a chat in focus. Call it on every keystroke. The indicator ends when a message is
+   * sent, or after 5 s without a call.
+   * @param {string} chat
+   * @param {boolean} [on]
+   */
   typing(chat, on = true) {
     const now = Date.now();
     if (
@@ -278,61 +370,96 @@ export class Parley extends EventTarget {
   readAll() {
     return this.#request({ type: 'read.all' });
   }
-  // Lists the members who have received and read a message. Resolves with {users: [{user, name, delivered, read}],
-  // has_more}.
+  /**
+   * Lists the members who have received and read a message. Resolves with {users: [{user, name, delivered, read}],
+   * has_more}.
+   * @param {string} chat
+   * @param {number} seq
+   * @param {{after?: string, limit?: number}} [options]
+   */
   who(chat, seq, { after, limit } = {}) {
     return this.#request({ type: 'who', chat, seq, after, limit });
   }
-  // Mutes a chat until `until` (ms since the Unix epoch). 0 unmutes it.
+  /**
+   * Mutes a chat until `until` (ms since the Unix epoch). 0 unmutes it.
+   * @param {string} chat
+   * @param {number} until
+   */
   muteChat(chat, until) {
     return this.#request({ type: 'chat.mute', chat, until_ms: until });
   }
+  /** @param {string} chat @param {boolean} [on] */
   pinChat(chat, on = true) {
     return this.#request({ type: 'chat.pin', chat, off: !on });
   }
+  /** @param {string} chat @param {boolean} [on] */
   archiveChat(chat, on = true) {
     return this.#request({ type: 'chat.archive', chat, off: !on });
   }
+  /** @param {string} chat @param {boolean} [on] */
   markUnread(chat, on = true) {
     return this.#request({ type: 'chat.unread', chat, off: !on });
   }
+  /** @param {string} chat @param {string} body @param {number} [replyTo] */
   saveDraft(chat, body, replyTo) {
     return this.#request({ type: 'draft', chat, body, reply_to: replyTo });
   }
-  // Replaces all settings. If `push` ({zone, locale, previews, quiet}) is omitted, the push settings are kept.
+  /**
+   * Replaces all settings. If `push` ({zone, locale, previews, quiet}) is omitted, the push settings are kept.
+   * @param {import('./client/protocol.js').Settings} settings
+   */
   saveSettings({ hideRead, requests, push }) {
     return this.#request({ type: 'settings', hide_read: hideRead, requests, push });
   }
-  // Subscribes to "presence" events for exactly these users, also after a reconnect. Call it whenever the displayed
-  // users change. Only the first 200 are watched.
+  /**
+   * Subscribes to "presence" events for exactly these users, also after a reconnect. Call it whenever the displayed
+   * users change. Only the first 200 are watched.
+   * @param {string[]} users
+   */
   watch(users) {
     const watched = [...new Set(users)].slice(0, WATCH_MAX);
     if (watched.join() === this.#watched.join()) return;
     this.#watched = watched;
     this.#watchTimer ||= setTimeout(() => this.#sendWatched(), Math.max(0, this.#watchDue - Date.now()));
   }
-  // Replaces the user's status. `show` is auto, away, busy or invisible. `until` is the expiry time in ms since the
-  // Unix epoch.
+  /**
+   * Replaces the user's status. `show` is auto, away, busy or invisible. `until` is the expiry time in ms since the
+   * Unix epoch.
+   * @param {{show?: string, text?: string, until?: number}} status
+   */
   setStatus({ show, text, until }) {
     return this.#request({ type: 'status', show, text, until_ms: until });
   }
-  // Sets who can see the user's online status and last seen time. Each is {to, except}, where `to` is known, contacts
-  // or nobody.
+  /**
+   * Sets who can see the user's online status and last seen time. Each is {to, except}, where `to` is known, contacts
+   * or nobody.
+   * @param {import('./client/protocol.js').Audience} audience
+   */
   setAudience({ online, lastSeen }) {
     return this.#request({ type: 'audience', online, last_seen: lastSeen });
   }
-  // Adds a contact under a name that the user chooses. Contacts arrive in "changes" events.
+  /**
+   * Adds a contact under a name that the user chooses. Contacts arrive in "changes" events.
+   * @param {string} user
+   * @param {string} [name]
+   */
   addContact(user, name) {
     return this.#request({ type: 'contact.add', user, name });
   }
+  /** @param {string} user */
   removeContact(user) {
     return this.#request({ type: 'contact.remove', user });
   }
-  // Registers this browser for push notifications. Call it on every start, with the result of PushSubscription.toJSON()
-  // and the `push_key` from "welcome" that the subscription was created with. Without arguments, unregisters it.
+  /**
+   * Registers this browser for push notifications. Call it on every start, with the result of PushSubscription.toJSON()
+   * and the `push_key` from "welcome" that the subscription was created with. Without arguments, unregisters it.
+   * @param {PushSubscriptionJSON} [subscription]
+   * @param {string} [key]
+   */
   registerPush({ endpoint, keys } = {}, key) {
     return this.#request({ type: 'device.push', endpoint, ...keys, key });
   }
+  /** @param {boolean} active */
   setActive(active) {
     this.#active = active;
     this.#driver.update((session, now) => session.setActivity(active ? 'active' : 'away', now));
@@ -340,7 +467,7 @@ export class Parley extends EventTarget {
 
   #sendWatched() {
     clearTimeout(this.#watchTimer);
-    this.#watchTimer = 0;
+    this.#watchTimer = undefined;
     if (!this.#ready()) return; // sent after `welcome` instead
     this.#driver.update((session) => session.forget(this.#watchId));
     this.#watchDue = Date.now() + WATCH_MS;
@@ -348,20 +475,24 @@ export class Parley extends EventTarget {
     this.#watchId = this.#ask({ type: 'watch', users: this.#watched }, { resolve() {}, reject() {} });
   }
 
+  /** @param {string} type @param {unknown} detail */
   #emit(type, detail) {
     this.dispatchEvent(new CustomEvent(type, { detail }));
   }
   #ready() {
     return this.#driver.online;
   }
+  /** @param {Frame} frame */
   #write(frame) {
     this.#driver.update((session) => session.sendFrame(frame));
   }
 
+  /** @param {string} type @param {WireObject} fields */
   #change(type, fields) {
     return this.#request({ type, ...fields, client_msg_id: newId() });
   }
 
+  /** @param {string | undefined} body @param {Frame} frame */
   #requestWithBody(body = '', frame) {
     const n = body.length > this.#textMax ? [...body].length : body.length;
     if (n > this.#textMax) {
@@ -371,11 +502,13 @@ export class Parley extends EventTarget {
     return this.#request({ ...frame, body });
   }
 
+  /** @param {Frame} frame @returns {Promise<WireObject>} */
   #request(frame) {
     return new Promise((resolve, reject) => this.#ask(frame, { resolve, reject }));
   }
+  /** @param {Frame} frame @param {Callbacks} answer */
   #ask(frame, answer) {
-    let key;
+    let key = 0;
     this.#driver.update((session, now) => {
       key = session.request(frame, now);
       this.#answers.set(key, answer);
@@ -400,16 +533,20 @@ export class Parley extends EventTarget {
     throw new Error('no new token is available');
   }
 
-  // Handles an action of the session.
-  #act({ do: what, frame, ...action }) {
-    if (what === 'attempt') quietly(() => this.#storage?.setItem(this.#helloKey(), String(action.attempt)));
-    else if (what === 'connection') this.#connected(action);
-    else if (what === 'welcome') this.#welcome(toWireNames(frame));
-    else if (what === 'inbox') this.#onInbox(frame, toWireNames(frame));
-    else if (what === 'hint') this.#hint(toWireNames(frame));
-    else if (what === 'answer') this.#answer(action.key, toWireNames(frame));
+  /**
+   * Handles an action of the session.
+   * @param {import('./client/internal.js').Action} action
+   */
+  #act(action) {
+    if (action.do === 'attempt') quietly(() => this.#storage?.setItem(this.#helloKey(), String(action.attempt)));
+    else if (action.do === 'connection') this.#connected(action);
+    else if (action.do === 'welcome') this.#welcome(toWireNames(action.frame));
+    else if (action.do === 'inbox') this.#onInbox(action.frame, toWireNames(action.frame));
+    else if (action.do === 'hint') this.#hint(toWireNames(action.frame));
+    else if (action.do === 'answer') this.#answer(action.key, toWireNames(action.frame));
   }
 
+  /** @param {{state: string, error?: import('./client/index.js').ErrorData}} action */
   #connected({ state, error }) {
     if (error?.code) this.#reason = error.message; // only errors from the server have a code
     if (state === 'online') this.#reason = '';
@@ -422,6 +559,7 @@ export class Parley extends EventTarget {
     if (state === 'closed' && error) this.#emit('fatal', this.#reason);
   }
 
+  /** @param {WireObject} frame */
   #welcome(frame) {
     this.#textMax = frame.limits?.text_code_points ?? this.#textMax;
     this.#emit('welcome', frame);
@@ -430,6 +568,7 @@ export class Parley extends EventTarget {
     if (this.#watched.length > 0) this.#sendWatched();
   }
 
+  /** @param {Frame} decoded @param {WireObject} frame */
   #onInbox({ type, era, inboxSeq = 0, stateSeq }, frame) {
     this.#emit(type === 'state' ? 'changes' : type, frame);
     if (type === 'resync') this.#cursor = { era, inboxSeq, stateSeq: 0 };
@@ -439,21 +578,25 @@ export class Parley extends EventTarget {
     this.#driver.update((session, now) => session.stored(this.#cursor, now));
   }
 
+  /** @param {WireObject} frame */
   #hint(frame) {
     if (frame.type === 'presence') this.#emit('presence', { users: frame.users ?? [] });
     else if (!this.#focused.has(frame.chat)) return;
     else if (frame.type === 'typing') this.#typing(frame.chat, frame.users ?? []);
     else this.#emit('read_by', { chat: frame.chat, seq: frame.seq, count: frame.count ?? 0 });
   }
+  /** @param {string} chat @param {string[]} users */
   #typing(chat, users) {
     if (users.length > 0) this.#typingIn.add(chat);
     else this.#typingIn.delete(chat);
     this.#emit('typing', { chat, users });
   }
+  /** @param {string} chat */
   #clearTyping(chat) {
     if (this.#typingIn.has(chat)) this.#typing(chat, []);
   }
 
+  /** @param {number} key @param {WireObject} frame */
   #answer(key, frame) {
     const asked = this.#answers.get(key);
     this.#answers.delete(key);
