@@ -19,8 +19,8 @@ import { withEdges } from './transport/edges.js';
  * @typedef {import('./protocol.js').Message} Message
  * @typedef {{newId: () => string, idle?: () => Promise<void>, open: import('./internal.js').OpenTransport, put:
  *   import('./files.js').Put, rows: (name: string, options: Options) => Promise<import('./internal.js').Rows>,
- *   sendLegacyOutbox?: typeof import('./storage/tab.js').sendLegacyOutbox}} Platform The functions that differ between browsers
- *   and Node. `newId` creates IDs for requests, devices and tabs. `idle` resolves when the page is idle.
+ *   sendLegacyOutbox?: typeof import('./storage/tab.js').sendLegacyOutbox}} Platform The functions that differ between
+ *   browsers and Node. `newId` creates IDs for requests, devices and tabs. `idle` resolves when the page is idle.
  */
 
 const CLOCK = {
@@ -59,7 +59,7 @@ export class BaseClient {
   #files;
   /** @type {LocalEngine | SharedEngine | null} */
   #link = null;
-  /** @type {LocalEngine | SharedEngine | null} The previous link while it is stopping. A running listener may still call it. */
+  /** @type {LocalEngine | SharedEngine | null} The link that is stopping; a running listener may still call it. */
   #stoppingLink = null;
   #wasConnected = false; // connect() has been called at least once
   /** @type {Promise<void>} */
@@ -101,7 +101,8 @@ export class BaseClient {
     return this.#options.user;
   }
   get chats() {
-    return (this.#sorted ??= [...this.#chats.values()].sort(newestFirst));
+    this.#sorted ??= [...this.#chats.values()].sort(newestFirst);
+    return this.#sorted;
   }
   get unread() {
     return this.chats.reduce((sum, chat) => sum + chat.unread, 0);

@@ -11,7 +11,10 @@ const snake = new Map();
 /** @param {Map<string, string>} known @param {string} name @param {(name: string) => string} convert */
 function cached(known, name, convert) {
   let other = known.get(name);
-  if (other === undefined) known.set(name, (other = convert(name)));
+  if (other === undefined) {
+    other = convert(name);
+    known.set(name, other);
+  }
   return other;
 }
 

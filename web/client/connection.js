@@ -92,7 +92,9 @@ export class ConnectionDriver {
       opened: () => this.#transport === transport && this.update((session, now) => session.opened(now)),
       text: (text) => {
         if (this.#transport === transport)
-          this.update((session, now) => decode(text).forEach((frame) => session.received(frame, now)));
+          this.update((session, now) => {
+            for (const frame of decode(text)) session.received(frame, now);
+          });
       },
       closed: (code, reason) =>
         this.#transport === transport && this.update((session, now) => session.closed(code, reason, now)),

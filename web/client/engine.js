@@ -177,7 +177,10 @@ export class Engine {
     let timer;
     await Promise.race([
       promise,
-      new Promise((done) => (timer = clock.set((this.#cancelWait = () => done(undefined)), ms))),
+      new Promise((done) => {
+        this.#cancelWait = () => done(undefined);
+        timer = clock.set(this.#cancelWait, ms);
+      }),
     ]);
     clock.clear(timer);
     // Let callers handle their responses before the client closes.
@@ -392,7 +395,8 @@ export class Engine {
       const waits = isDisplayed(entry) ? this.#options.emit('message', entry) : undefined;
       if (waits) {
         this.#hasAsyncListener = true;
-        const errors = /** @type {unknown[] | undefined} */ (await (this.#listening = Promise.resolve(waits)));
+        this.#listening = Promise.resolve(waits);
+        const errors = /** @type {unknown[] | undefined} */ (await this.#listening);
         this.#listening = undefined;
         if (errors?.length) await this.#failed(entry, before, errors);
         if (this.#isClosed) return false;
@@ -417,7 +421,8 @@ export class Engine {
     if (!this.#isClosed && this.#failedAt === place) await this.#moveCursor({ era, inboxSeq });
     else if (!this.#isClosed) {
       await this.#moveCursor(before);
-      await this.#persist({ put: [['k/failed', (this.#failedAt = place)]] });
+      this.#failedAt = place;
+      await this.#persist({ put: [['k/failed', place]] });
     }
     errors.forEach(report);
     // By then the program has exited, unless it handles uncaught errors.

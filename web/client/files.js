@@ -26,7 +26,11 @@ const EXISTS = 412; // a write-once URL was used already: an earlier attempt suc
 const sleep = (ms, signal) =>
   new Promise((done) => {
     const timer = setTimeout(done, ms);
-    signal?.addEventListener('abort', () => (clearTimeout(timer), done(undefined)), { once: true });
+    const wake = () => {
+      clearTimeout(timer);
+      done(undefined);
+    };
+    signal?.addEventListener('abort', wake, { once: true });
   });
 
 /** @param {{status: number, text: string}} answer */

@@ -25,6 +25,10 @@ import type {
 } from './protocol.js';
 export * from './protocol.js';
 
+/** A JSON value that the client does not type further. */
+// biome-ignore lint/suspicious/noExplicitAny: its shape depends on the key or request type, and callers need no casts
+type Json = any;
+
 export interface Options {
   /** The server URL, such as `wss://chat.example/v1/ws`. */
   url: string;
@@ -61,14 +65,14 @@ export interface Options {
  */
 export interface Storage {
   /** Returns the value of each key, in the same order, with `undefined` for a missing key. */
-  get(keys: string[]): any[] | Promise<any[]>;
+  get(keys: string[]): Json[] | Promise<Json[]>;
   /** Returns the values with from ≤ key < to in key order, at most `limit` of them if given. */
-  range(from: string, to: string, limit?: number): any[] | Promise<any[]>;
+  range(from: string, to: string, limit?: number): Json[] | Promise<Json[]>;
   /**
    * Deletes the ranges in `clear` (from ≤ key < to), then inserts or replaces the rows in `put`. Must be atomic, even
    * in a crash.
    */
-  write(batch: { clear: [from: string, to: string][]; put: [key: string, value: any][] }): unknown;
+  write(batch: { clear: [from: string, to: string][]; put: [key: string, value: Json][] }): unknown;
   close(): unknown;
 }
 
@@ -195,7 +199,7 @@ export interface Pending {
   /** The protocol request type, such as `send`, `message.edit` or `read`. */
   type: string;
   /** The fields of the request. For `send`, a NewMessage. */
-  fields: Record<string, any>;
+  fields: Record<string, Json>;
   /** The creation time, in ms since the Unix epoch. */
   atMs: number;
   /**
@@ -310,8 +314,6 @@ export interface Events {
    */
   error: unknown;
 }
-
-type On<T> = { on?: boolean } & T;
 
 /**
  * A chat client for one user on one device. All tabs of a browser share one connection.
@@ -462,7 +464,7 @@ export declare class Client {
    */
   pushes(message?: MessageAt): Promise<PushList>;
   /** Sends any protocol request that has no method of its own. Fields and response use camelCase. */
-  request(type: string, fields?: Record<string, any>): Promise<any>;
+  request(type: string, fields?: Record<string, Json>): Promise<Json>;
 
   /**
    * Declares that this tab displays the chat, which enables its `typing` and `readBy` events. At most 8 in all tabs.

@@ -2,11 +2,15 @@
 import type { Attachment, ChatRules, ChatState, Message, Picture, Quote, Summary } from './protocol.js';
 import type { Chat, Connection, ConnectionState, ErrorData, Events, Me, Pending } from './index.js';
 
+/** A JSON value that the client does not type further. */
+// biome-ignore lint/suspicious/noExplicitAny: its shape depends on the key or request type, and callers need no casts
+type Json = any;
+
 /** A protocol frame with camelCase field names. */
 export interface Frame {
   type: string;
   id?: number;
-  [field: string]: any;
+  [field: string]: Json;
 }
 export interface Cursor {
   era: string;
@@ -48,7 +52,7 @@ export interface Clock {
   /** Time in ms since the Unix epoch. */
   wall(): number;
   set(call: () => void, ms: number): unknown;
-  clear(timer: any): void;
+  clear(timer: unknown): void;
 }
 
 export type Put = [key: string, value: unknown]; // an undefined value deletes the row
@@ -58,9 +62,9 @@ export interface Batch {
 }
 /** An ordered key-value store. Values are never modified in place. */
 export interface Rows {
-  get(keys: string[]): Promise<any[]>;
+  get(keys: string[]): Promise<Json[]>;
   /** Returns the first `limit` values with from ≤ key < to. */
-  range(from: string, to: string, limit?: number): Promise<any[]>;
+  range(from: string, to: string, limit?: number): Promise<Json[]>;
   /** Applies `clear`, then `put`, atomically and after all earlier writes. Resolves when the write is durable. */
   write(batch: Batch): Promise<void>;
   close(): Promise<void>;

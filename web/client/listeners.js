@@ -63,7 +63,10 @@ export class Listeners {
    */
   next(event) {
     const result = new Promise((done, fail) => {
-      const stop = () => (this.delete(event, onEvent), this.delete('connection', onEnd));
+      const stop = () => {
+        this.delete(event, onEvent);
+        this.delete('connection', onEnd);
+      };
       const onEvent = (/** @type {any} */ detail) => {
         stop();
         done(detail);

@@ -318,7 +318,8 @@ export class Messages {
    */
   extendIndex(batchSize = IDLE_INDEX_BATCH) {
     return this.serialize(async () => {
-      const index = (this.#index ??= { texts: new Search(), next: 'm/' });
+      this.#index ??= { texts: new Search(), next: 'm/' };
+      const index = this.#index;
       if (!index.next) return true;
       const rows = await this.#rows.range(index.next, 'm0', batchSize);
       for (const row of rows) putText(index.texts, row);

@@ -19,7 +19,7 @@ const OUTBOX_MAX = 10000; // pending mutations
 const REFUSED_MAX = 1000; // rejected messages kept for the user to correct; the oldest are dropped
 const TEXT_MAX = 100000; // code points
 const DRAFT_MAX = 4000;
-const THROTTLE_ABOVE = 100; // above this many items, `pending` events are throttled, since each one carries the whole list
+const THROTTLE_ABOVE = 100; // longer outboxes throttle `pending` events, which carry the whole list
 const THROTTLE_MS = 100; // interval between throttled `pending` events
 const SOON_MS = 5000; // close() does not wait for a mutation with a longer retry delay
 
@@ -52,10 +52,10 @@ export class Mutations {
   /**
    * @param {{clock: import('./internal.js').Clock, emit: import('./internal.js').Emit, cache:
    *   import('./chat_cache.js').ChatCache, messages: import('./messages.js').Messages, optimistic:
-   *   import('./optimistic.js').OptimisticUpdates, isOnline: () => boolean, keep: (batch: import('./internal.js').Batch) =>
-   *   Promise<void>, request: (frame: Frame, answer: (frame: Frame) => void) => number, show: () => void,
-   *   emitChanged: (messages: Message[]) => void, written: (chat: string) => void}} options `request` sends a frame
-   *   and returns its key. `written` ends the typing indicator in a chat.
+   *   import('./optimistic.js').OptimisticUpdates, isOnline: () => boolean, keep: (batch:
+   *   import('./internal.js').Batch) => Promise<void>, request: (frame: Frame, answer: (frame: Frame) => void) =>
+   *   number, show: () => void, emitChanged: (messages: Message[]) => void, written: (chat: string) => void}} options
+   *   `request` sends a frame and returns its key. `written` ends the typing indicator in a chat.
    */
   constructor(options) {
     this.#options = options;

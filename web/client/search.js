@@ -15,6 +15,7 @@ const NO_SPACES =
 /** @param {string} text */
 function normalize(text) {
   const low = text.toLowerCase();
+  // biome-ignore lint/suspicious/noControlCharactersInRegex: the fast path is for all of ASCII except NUL
   if (/^[\x01-\x7f]*$/.test(low)) return low;
   return low
     .normalize('NFKD')
@@ -83,7 +84,10 @@ export class Search {
     if (old) old.isOld = true;
     if (!body) return void this.#places.delete(key);
     let block = this.#blocks.at(-1);
-    if (!block || block.places.length >= BLOCK) this.#blocks.push((block = new Block()));
+    if (!block || block.places.length >= BLOCK) {
+      block = new Block();
+      this.#blocks.push(block);
+    }
     const at = block.text.length;
     block.text += normalize(body) + END;
     const place = { chat, seq, ts: tsMs, at, end: block.text.length - 1, isOld: false };

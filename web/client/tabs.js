@@ -96,6 +96,7 @@ export class LocalEngine {
   }
 }
 
+/** Runs the engine while this tab is the leader, and otherwise forwards calls to the leader. */
 export class SharedEngine {
   #owner;
   #name;
@@ -147,7 +148,10 @@ export class SharedEngine {
     // Not set earlier, because the page's previous client may still have been closing.
     this.#channel.onmessage = ({ data }) => this.#receive(data);
     const stays = new Promise((/** @type {(value: void) => void} */ done) => (this.#leave = done));
-    const stay = () => (this.#arrive(), stays);
+    const stay = () => {
+      this.#arrive();
+      return stays;
+    };
     locks.request(`${this.#name} ${this.#tab}`, {}, stay).catch(() => (this.#isAlone = true));
     this.#leaderSeenAt = performance.now();
     this.#ticker = setInterval(() => this.#tick(), TICK_MS);

@@ -40,7 +40,8 @@ export const put = (url, file, { headers: given, signal, onSent }) =>
     const counted = async function* () {
       for await (const piece of pieces(file, size)) {
         yield piece;
-        onSent((sent += piece.length));
+        sent += piece.length;
+        onSent(sent);
       }
     };
     pipeline(counted, request).catch(lose);

@@ -125,7 +125,7 @@ class Poll {
     try {
       const answer = await this.#fetch(this.#address, { method: 'POST', headers, body });
       const text = await answer.text();
-      if (this.isClosed || (this.#current !== request && answer.status === 409)) return; // superseded by a newer request
+      if (this.isClosed || (this.#current !== request && answer.status === 409)) return; // superseded
       if (this.#current === request) this.#current = null;
       if (answer.ok) this.#take(text, request.at);
       else

@@ -10,8 +10,14 @@ export const put = (url, file, { headers, signal, onSent }) =>
     request.open('PUT', url);
     for (const [name, value] of Object.entries(headers)) request.setRequestHeader(name, value);
     request.upload.onprogress = ({ loaded }) => onSent(loaded);
-    request.onload = () => (over(), done({ status: request.status, text: request.responseText }));
-    request.onerror = request.onabort = () => (over(), fail(new TypeError('the upload connection failed')));
+    request.onload = () => {
+      over();
+      done({ status: request.status, text: request.responseText });
+    };
+    request.onerror = request.onabort = () => {
+      over();
+      fail(new TypeError('the upload connection failed'));
+    };
     signal.addEventListener('abort', stop);
     request.send(/** @type {XMLHttpRequestBodyInit} */ (file));
   });
