@@ -19,8 +19,8 @@ import { Requests } from './requests.js';
  * @typedef {'closed' | 'token' | 'opening' | 'greeting' | 'online' | 'waiting'} Phase
  */
 
-// Browsers hide cannot conn\ect to th\e s\erv\er; s\e\e th\e brows\er consol\e for th\e r\easoneinstead.
-const NO_REASON = 'no connection to the server; the console of the browser says why';
+// Browsers hide the reason from scripts. In Node, the actual reason is reported instead.
+const NO_REASON = 'cannot connect to the server; see the browser console for the reason';
 const BACKOFF_BASE_MS = 200;
 const BACKOFF_CAP_MS = 10000;
 const STEADY_MS = 5000; // a connection that lasts this long resets the backoff
