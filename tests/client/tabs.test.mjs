@@ -1,14 +1,14 @@
 // Multi-tab tests in Chromium: all tabs share one connection, which survives the loss of any tab. Most tests run twice:
 // on localhost, and on a plain HTTP host name, where browsers have no Web Locks.
 //
-// The tests run concurrently, because they mostly wait for timeouts. Each has its own users and browser context.
+// The tests run concurrently, so their timeouts overlap. Each has its own users and browser context.
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { after, before, describe, test } from 'node:test';
 import { chromium } from 'playwright-core';
-import { sleep, until } from '../lib/cluster.mjs';
+import { until } from '../lib/cluster.mjs';
 import { Real } from './lib/real.mjs';
 
 const PLAIN = 'chat.test'; // resolved only by the browser
@@ -24,32 +24,50 @@ const launch = {
     '--disable-sync',
   ],
 };
-let real, browser, bob, host;
+// The headless shell opens pages much faster than full Chromium, which only the test with a user profile needs.
+const SHELL = '/usr/bin/chromium-headless-shell';
+const fastLaunch = !process.env.CHROMIUM && existsSync(SHELL) ? { ...launch, executablePath: SHELL } : launch;
+const CONCURRENCY = 4;
 
-function both(name, run) {
-  for (const [where, address] of [
-    ['localhost', '127.0.0.1'],
-    ['plain http', PLAIN],
-  ]) {
-    test(`${name} (${where})`, () => {
-      host = address;
-      bob.told = [];
-      return run();
-    });
-  }
-}
+let sharedServer, browser;
+let userCount = 0;
 
 before(async () => {
-  real = await Real.up();
-  browser = await chromium.launch(launch);
-  bob = real.client('bob');
-  await bob.connect();
+  [sharedServer, browser] = await Promise.all([Real.up(), chromium.launch(fastLaunch)]);
 });
+
 after(async () => {
   await browser?.close();
-  await bob?.close();
-  await real?.stop();
+  await sharedServer?.stop();
 });
+
+const cases = [];
+
+// Registers a test. `run` receives a fixture with two new users: `ann` is the ID of the user in the tabs, and `bob` is
+// a connected Node client. A test that kills the server must set `ownServer`.
+function tabTest(name, run, { host = '127.0.0.1', ownServer = false } = {}) {
+  const runWithFixture = async () => {
+    const real = ownServer ? await Real.up() : sharedServer;
+    const n = ++userCount;
+    const ann = `ann${n}`;
+    const bob = await real.enter(`bob${n}`);
+    const context = await browser.newContext();
+    const openTab = (options) => newTab({ real, host, context, user: ann, peer: bob.user, ...options });
+    try {
+      await run({ real, host, context, ann, bob, openTab });
+    } finally {
+      await Promise.all([context.close(), bob.close()]);
+      if (ownServer) await real.stop();
+    }
+  };
+  cases.push([name, runWithFixture]);
+}
+
+// Registers a test twice: with Web Locks and without.
+function both(name, run, options) {
+  tabTest(`${name} (localhost)`, run, options);
+  tabTest(`${name} (plain http)`, run, { ...options, host: PLAIN });
+}
 
 // A custom storage backed by localStorage, which all tabs share. Runs in the page.
 function openOwn() {
@@ -69,7 +87,9 @@ function openOwn() {
   };
 }
 
-async function openTab(context, storage = 'undefined') {
+// Opens a tab with a live client for `user`. In the page, `told` lists the received bodies and `peer` is the
+// user to write to. `storage` is the source text of a function that opens a custom storage.
+async function newTab({ real, host, context, user, peer, storage = 'undefined' }) {
   const page = await context.newPage();
   page.problems = [];
   page.on('pageerror', (error) => page.problems.push(String(error)));
@@ -79,31 +99,31 @@ async function openTab(context, storage = 'undefined') {
   assert.equal(await page.evaluate(() => isSecureContext && 'locks' in navigator), host !== PLAIN);
   await page.evaluate(`void (globalThis.openStorage = ${storage})`);
   await page.evaluate(
-    async ([url, text]) => {
+    async ([url, user, peer, text]) => {
       const { Client } = await import('/client/index.js');
       globalThis.told = [];
-      globalThis.client = new Client({ url, user: 'ann', token: () => text, storage: openStorage });
+      globalThis.peer = peer;
+      globalThis.client = new Client({ url, user, token: () => text, storage: openStorage });
       client.on('message', ({ body }) => void told.push(body));
       await client.connect();
     },
-    [`ws://${host}:${real.port}`, real.token('ann')],
+    [`ws://${host}:${real.port}`, user, peer, real.token(user)],
   );
   await until('the tab is live', () => page.evaluate(() => client.connection.live));
   return page;
 }
 const told = (page) => page.evaluate(() => told);
-const send = (page, body) => page.evaluate((text) => client.send({ to: 'bob', body: text }), body);
+const send = (page, body) => page.evaluate((text) => client.send({ to: peer, body: text }), body);
 
-both('two tabs share one connection, and closing the leader hands it over', async () => {
-  const context = await browser.newContext();
-  const one = await openTab(context);
-  const two = await openTab(context);
+both('two tabs share one connection, and closing the leader hands it over', async ({ ann, bob, openTab }) => {
+  const one = await openTab();
+  const two = await openTab();
   assert.deepEqual([one.sockets, two.sockets], [1, 0]);
 
   await send(one, 'from one');
   await send(two, 'from two');
   await until('bob has both messages', () => bob.told.length === 2);
-  await bob.send({ to: 'ann', body: 'hi' });
+  await bob.send({ to: ann, body: 'hi' });
   const all = ['from one', 'from two', 'hi'];
   for (const page of [one, two]) await until('the tab has all messages', async () => (await told(page)).length === 3);
   assert.deepEqual(await told(two), all);
@@ -111,13 +131,11 @@ both('two tabs share one connection, and closing the leader hands it over', asyn
   await two.evaluate(() => client.read(client.chats[0].id));
   await until('the unread count of the other tab is cleared', () => one.evaluate(() => client.unread === 0));
 
-  const waiting = two.evaluate(() =>
-    Promise.all([1, 2, 3].map((n) => client.send({ to: 'bob', body: `moving ${n}` }))),
-  );
+  const waiting = two.evaluate(() => Promise.all([1, 2, 3].map((n) => client.send({ to: peer, body: `moving ${n}` }))));
   await one.close();
   await waiting;
   await until('the other tab has a connection', () => two.sockets === 1); // the first tab may have sent everything
-  await bob.send({ to: 'ann', body: 'still there?' });
+  await bob.send({ to: ann, body: 'still there?' });
   await until('the other tab receives the message', async () => (await told(two)).includes('still there?'));
   assert.deepEqual(await told(two), [...all, 'moving 1', 'moving 2', 'moving 3', 'still there?']);
   assert.deepEqual(
@@ -125,15 +143,13 @@ both('two tabs share one connection, and closing the leader hands it over', asyn
     ['moving 1', 'moving 2', 'moving 3'],
   );
   assert.deepEqual(two.problems, []);
-  await context.close();
 });
 
-both('arguments may be Proxy objects, in the leader and in other tabs', async () => {
-  const context = await browser.newContext();
-  const tabs = [await openTab(context), await openTab(context)];
+both('arguments may be Proxy objects, in the leader and in other tabs', async ({ bob, openTab }) => {
+  const tabs = [await openTab(), await openTab()];
   for (const [i, page] of tabs.entries()) {
     const seq = await page.evaluate(async (body) => {
-      const message = new Proxy({ to: 'bob', body, mentions: new Proxy(['bob'], {}) }, {});
+      const message = new Proxy({ to: peer, body, mentions: new Proxy([peer], {}) }, {});
       return (await client.send(message)).seq;
     }, `by proxy ${i}`);
     assert.ok(seq > 0);
@@ -146,14 +162,12 @@ both('arguments may be Proxy objects, in the leader and in other tabs', async ()
     [1, 0],
     'the first tab is still the leader',
   );
-  await context.close();
 });
 
-both('close() sends pending messages, with or without another tab', async () => {
-  const context = await browser.newContext();
-  const page = await openTab(context);
+both('close() sends pending messages, with or without another tab', async ({ bob, openTab }) => {
+  const page = await openTab();
   const write = (body) =>
-    client.send({ to: 'bob', body }).then(
+    client.send({ to: peer, body }).then(
       () => 'sent',
       (error) => error.name,
     );
@@ -162,27 +176,25 @@ both('close() sends pending messages, with or without another tab', async () => 
       `(${write})('${body}').then((name) => (globalThis.result = name)); client.close().then(() => result)`,
     );
   assert.equal(await close('last'), 'sent');
-  assert.equal(bob.told.at(-1), 'last');
+  await until('bob has the message', () => bob.told.at(-1) === 'last');
   await page.evaluate(() => void client.connect());
   assert.equal(await close('connected a moment ago'), 'sent');
   await page.evaluate(() => client.connect());
-  const two = await openTab(context);
+  const two = await openTab();
   assert.equal(two.sockets, 0);
   assert.equal(await close('beside'), 'sent');
-  await send(two, 'the other one goes on');
-  await until('bob has all messages', () => bob.told.at(-1) === 'the other one goes on');
-  assert.deepEqual(bob.told.slice(-4), ['last', 'connected a moment ago', 'beside', 'the other one goes on']);
+  await send(two, 'from the second tab');
+  await until('bob has all messages', () => bob.told.at(-1) === 'from the second tab');
+  assert.deepEqual(bob.told.slice(-4), ['last', 'connected a moment ago', 'beside', 'from the second tab']);
   assert.deepEqual([...page.problems, ...two.problems], []);
-  await context.close();
 });
 
-both('a client can be closed at once and replaced by another, as React does', async () => {
-  const context = await browser.newContext();
-  const page = await openTab(context);
+both('a client can be closed at once and replaced by another, as React does', async ({ real, host, ann, openTab }) => {
+  const page = await openTab();
   const ready = await page.evaluate(
-    async ([url, token]) => {
+    async ([url, user, token]) => {
       const { Client } = await import('/client/index.js');
-      const make = () => new Client({ url, user: 'cat', token: () => token });
+      const make = () => new Client({ url, user, token: () => token });
       const first = make();
       const isReady = first.connect().then(() => 'ready');
       first.close();
@@ -192,90 +204,94 @@ both('a client can be closed at once and replaced by another, as React does', as
       await second.close();
       return isReady;
     },
-    [`ws://${host}:${real.port}`, real.token('cat')],
+    [`ws://${host}:${real.port}`, `${ann}.react`, real.token(`${ann}.react`)],
   );
   assert.equal(ready, 'ready');
   assert.deepEqual(page.problems, []);
-  await context.close();
 });
 
-both('erase() in one tab deletes the data and closes all tabs', async () => {
-  const context = await browser.newContext();
-  const one = await openTab(context);
-  const two = await openTab(context);
+both('erase() in one tab deletes the data and closes all tabs', async ({ ann, bob, openTab }) => {
+  await bob.send({ to: ann, body: 'hi' });
+  const one = await openTab();
+  const two = await openTab();
   await until('the chat is listed', () => two.evaluate(() => client.chats.length === 1));
   for (const page of [one, two]) {
     await page.evaluate(() => {
-      globalThis.heard = [];
+      globalThis.events = [];
       const erase = indexedDB.deleteDatabase.bind(indexedDB);
       indexedDB.deleteDatabase = (name) => {
         const request = erase(name);
         // ignore lock databases
-        if (name.startsWith('parley')) request.addEventListener('success', () => heard.push('erased'));
+        if (name.startsWith('parley')) request.addEventListener('success', () => events.push('erased'));
         return request;
       };
-      client.on('connection', ({ state }) => heard.push(state));
+      client.on('connection', ({ state }) => events.push(state));
     });
   }
   await two.evaluate(() => client.erase());
   for (const page of [one, two])
     await until('the client is closed', () => page.evaluate(() => client.connection.state === 'closed'));
   assert.deepEqual(
-    await one.evaluate(() => heard),
+    await one.evaluate(() => events),
     ['erased', 'closed'],
     'the data is deleted before the tab is notified',
   );
   await until('all databases are deleted', () => one.evaluate(async () => (await indexedDB.databases()).length === 0));
   await one.evaluate(() => client.connect());
   await until('the client can connect again', () => one.evaluate(() => client.connection.live));
-  await context.close();
 });
 
-both('the outbox survives a reload, and history and search work offline', async () => {
-  const context = await browser.newContext();
-  const page = await openTab(context);
-  await send(page, 'before');
-  await until('the message arrives', async () => (await told(page)).includes('before'));
-  await real.kill();
-  await page.evaluate(() => void [1, 2, 3].map((n) => client.send({ to: 'bob', body: `offline ${n}` })));
-  await until('all messages are in the outbox', () => page.evaluate(() => client.pending.length === 3));
-  await page.close();
+both(
+  'the outbox survives a reload, and history and search work offline',
+  async ({ real, host, context, ann, bob, openTab }) => {
+    await bob.send({ to: ann, body: 'only on the server' }); // makes history() try the server before it falls back
+    const page = await openTab();
+    await send(page, 'before');
+    await until('the message arrives', async () => (await told(page)).includes('before'));
+    await real.kill();
+    await page.evaluate(() => void [1, 2, 3].map((n) => client.send({ to: peer, body: `offline ${n}` })));
+    await until('all messages are in the outbox', () => page.evaluate(() => client.pending.length === 3));
+    await page.close();
 
-  const again = await context.newPage();
-  await real.start(); // needed to serve the page; the client stays offline without a token
-  await again.goto(`http://${host}:${real.port}/icon.svg`);
-  const found = await again.evaluate(async (url) => {
-    const { Client } = await import('/client/index.js');
-    globalThis.client = new Client({ url, user: 'ann', token: () => new Promise(() => {}) });
-    await client.connect();
-    const chat = client.directWith('bob').id;
-    const { messages, from } = await client.history(chat);
-    return {
-      bodies: messages.map(({ body }) => body),
-      from,
-      pending: client.pending.length,
-      search: (await client.search('bef')).length,
-    };
-  }, `ws://${host}:${real.port}`);
-  assert.deepEqual(found, { bodies: ['before'], from: 'device', pending: 3, search: 1 });
-  await again.close();
+    const again = await context.newPage();
+    await real.start(); // needed to serve the page; the client stays offline without a token
+    await again.goto(`http://${host}:${real.port}/icon.svg`);
+    const found = await again.evaluate(
+      async ([url, user, peer]) => {
+        const { Client } = await import('/client/index.js');
+        globalThis.client = new Client({ url, user, token: () => new Promise(() => {}) });
+        await client.connect();
+        const chat = client.directWith(peer).id;
+        const { messages, from } = await client.history(chat);
+        return {
+          bodies: messages.map(({ body }) => body),
+          from,
+          pending: client.pending.length,
+          search: (await client.search('bef')).length,
+        };
+      },
+      [`ws://${host}:${real.port}`, ann, bob.user],
+    );
+    assert.deepEqual(found, { bodies: ['before'], from: 'device', pending: 3, search: 1 });
+    await again.close();
 
-  const online = await openTab(context);
-  await until('all messages are sent', () => online.evaluate(() => client.pending.length === 0));
-  await until(
-    'bob has the messages in order',
-    () => bob.told.filter((body) => body.startsWith('offline')).join() === 'offline 1,offline 2,offline 3',
-  );
-  await context.close();
-});
+    const online = await openTab();
+    await until('all messages are sent', () => online.evaluate(() => client.pending.length === 0));
+    await until(
+      'bob has the messages in order',
+      () => bob.told.filter((body) => body.startsWith('offline')).join() === 'offline 1,offline 2,offline 3',
+    );
+  },
+  { ownServer: true },
+);
 
-both('each tab runs its own engine if the browser blocks storage', async () => {
+both('each tab runs its own engine if the browser blocks storage', async ({ bob, openTab }) => {
   const profile = mkdtempSync(join(tmpdir(), 'parley-tabs-'));
   mkdirSync(join(profile, 'Default'));
   writeFileSync(join(profile, 'Default/Preferences'), '{"profile":{"default_content_setting_values":{"cookies":2}}}');
-  const context = await chromium.launchPersistentContext(profile, launch);
-  const one = await openTab(context);
-  const two = await openTab(context);
+  const blocked = await chromium.launchPersistentContext(profile, launch);
+  const one = await openTab({ context: blocked });
+  const two = await openTab({ context: blocked });
   assert.equal(
     await one.evaluate(
       () => new Promise((done) => (indexedDB.open('any').onerror = ({ target }) => done(target.error.name))),
@@ -288,66 +304,65 @@ both('each tab runs its own engine if the browser blocks storage', async () => {
   await until('bob has both messages', () => bob.told.at(-1) === 'neither');
   assert.deepEqual(bob.told.slice(-2), ['kept nowhere', 'neither']);
   assert.deepEqual([one.sockets, two.sockets, ...one.problems, ...two.problems], [1, 1]);
-  await context.close();
+  await blocked.close();
   rmSync(profile, { recursive: true, force: true });
 });
 
 const kept = { 'in IndexedDB': 'undefined', 'in a custom storage': `(${openOwn})` };
 for (const [where, storage] of Object.entries(kept))
-  both(`a visible tab takes over from a frozen leader, with data ${where}`, async () => {
-    const context = await browser.newContext();
-    const one = await openTab(context, storage);
-    const two = await openTab(context, storage);
+  both(`a visible tab takes over from a frozen leader, with data ${where}`, async ({ context, ann, bob, openTab }) => {
+    const one = await openTab({ storage });
+    const two = await openTab({ storage });
     const session = await context.newCDPSession(one);
     await session.send('Debugger.enable');
     await session.send('Debugger.pause'); // freezes the tab, as phones do with background tabs
     await two.bringToFront();
-    const sent = two.evaluate(() => client.send({ to: 'bob', body: 'awake' }).then(() => true));
-    await until('the other tab takes over', () => Promise.race([sent, sleep(100)]));
+    const sent = two.evaluate(() => client.send({ to: peer, body: 'awake' }));
+    await until('the other tab takes over', () => two.sockets > 0);
+    await sent;
     assert.equal(two.sockets, 1);
     await session.send('Debugger.disable');
-    await bob.send({ to: 'ann', body: 'good morning' });
+    await bob.send({ to: ann, body: 'good morning' });
     for (const page of [one, two])
       await until('both tabs receive the message', async () => (await told(page)).includes('good morning'));
     for (const page of [one, two]) assert.equal(new Set(await told(page)).size, (await told(page)).length);
     assert.deepEqual([...one.problems, ...two.problems], []);
-    await context.close();
   });
 
-both('another tab takes over the connection and the outbox when the leader crashes', async () => {
-  const context = await browser.newContext();
-  const tabs = [];
-  for (let i = 0; i < 3; i++) tabs.push(await openTab(context));
-  const [one, two, three] = tabs;
-  assert.deepEqual(
-    tabs.map((page) => page.sockets),
-    [1, 0, 0],
-  );
-  await real.kill();
-  await one.evaluate(() => void client.send({ to: 'bob', body: 'from the one that crashes' }));
-  await two.evaluate(() => void client.send({ to: 'bob', body: 'from another one' }));
-  for (const page of tabs)
-    await until('the tab lists both pending messages', () => page.evaluate(() => client.pending.length === 2));
-  const crashed = one.waitForEvent('crash');
-  (await context.newCDPSession(one)).send('Page.crash').catch(() => {});
-  await crashed;
-  await real.start();
-  await until('bob has both messages', () => bob.told.length === 2);
-  for (const page of [two, three]) {
-    await until('the outbox is empty', () =>
-      page.evaluate(() => client.connection.live && client.pending.length === 0),
+both(
+  'another tab takes over the connection and the outbox when the leader crashes',
+  async ({ real, context, bob, openTab }) => {
+    const tabs = [];
+    for (let i = 0; i < 3; i++) tabs.push(await openTab());
+    const [one, two, three] = tabs;
+    assert.deepEqual(
+      tabs.map((page) => page.sockets),
+      [1, 0, 0],
     );
-    assert.deepEqual(await told(page), ['from the one that crashes', 'from another one']);
-  }
-  await until('exactly one tab has connected', async () => two.sockets > 0 !== three.sockets > 0);
-  assert.deepEqual(bob.told, ['from the one that crashes', 'from another one']);
-  assert.deepEqual([...two.problems, ...three.problems], []);
-  await context.close();
-});
+    await real.kill();
+    await one.evaluate(() => void client.send({ to: peer, body: 'from the one that crashes' }));
+    await two.evaluate(() => void client.send({ to: peer, body: 'from another one' }));
+    for (const page of tabs)
+      await until('the tab lists both pending messages', () => page.evaluate(() => client.pending.length === 2));
+    const crashed = one.waitForEvent('crash');
+    (await context.newCDPSession(one)).send('Page.crash').catch(() => {});
+    await crashed;
+    await real.start();
+    await until('bob has both messages', () => bob.told.length === 2);
+    for (const page of [two, three]) {
+      await until('the outbox is empty', () =>
+        page.evaluate(() => client.connection.live && client.pending.length === 0),
+      );
+      assert.deepEqual(await told(page), ['from the one that crashes', 'from another one']);
+    }
+    await until('exactly one tab has connected', async () => two.sockets > 0 !== three.sockets > 0);
+    assert.deepEqual(bob.told, ['from the one that crashes', 'from another one']);
+    assert.deepEqual([...two.problems, ...three.problems], []);
+  },
+  { ownServer: true },
+);
 
-test('the browser example in the README shows, paginates and sends messages', async () => {
-  host = '127.0.0.1';
-  const context = await browser.newContext();
+tabTest('the browser example in the README shows, paginates and sends messages', async ({ real, host, context }) => {
   const [, program] = /```js\n(\/\/ Shows the chat[\s\S]*?)```/.exec(
     readFileSync(new URL('../../web/client/README.md', import.meta.url), 'utf8'),
   );
@@ -390,34 +405,35 @@ test('the browser example in the README shows, paginates and sends messages', as
   await cat.remove(cat.chats[0].id, 60);
   await until('the message is shown as deleted', async () => (await lines()).at(-2) === 'cat: deleted');
   assert.deepEqual(problems, []);
-  await Promise.all([context.close(), cat.close()]);
+  await cat.close();
 });
 
-test('a storage that fails to open is reported, and the client works in memory', async () => {
-  host = '127.0.0.1';
-  const context = await browser.newContext();
-  const page = await openTab(context, `(() => { throw new Error('no key for it'); })`);
+tabTest('a storage that fails to open is reported, and the client works in memory', async ({ openTab }) => {
+  const page = await openTab({ storage: `(() => { throw new Error('no key for it'); })` });
   await send(page, 'in memory');
   assert.deepEqual(page.problems, ['Error: no key for it']);
-  await context.close();
 });
 
-test('a legacy outbox in sessionStorage is sent', async () => {
-  host = PLAIN;
-  bob.told = [];
-  const context = await browser.newContext();
-  const items = [1, 2].map((n) => [
-    `o/${n}`,
-    { n, id: `left-${n}`, type: 'send', fields: { to: 'bob', body: `left ${n}` }, atMs: 1 },
-  ]);
-  const name = `parley ann ws://${PLAIN}:${real.port}/v1/ws`;
-  await context.addInitScript(
-    (given) => sessionStorage.setItem(...given),
-    [name, JSON.stringify([['k/device', 'old'], ...items])],
-  );
-  const page = await openTab(context);
-  await until('sessionStorage is cleared', () => page.evaluate((key) => sessionStorage.getItem(key) === null, name));
-  await until('bob has both messages', () => bob.told.length === 2);
-  assert.deepEqual(bob.told, ['left 1', 'left 2']);
-  await context.close();
+tabTest(
+  'a legacy outbox in sessionStorage is sent',
+  async ({ real, context, ann, bob, openTab }) => {
+    const items = [1, 2].map((n) => [
+      `o/${n}`,
+      { n, id: `left-${n}`, type: 'send', fields: { to: bob.user, body: `left ${n}` }, atMs: 1 },
+    ]);
+    const name = `parley ${ann} ws://${PLAIN}:${real.port}/v1/ws`;
+    await context.addInitScript(
+      (given) => sessionStorage.setItem(...given),
+      [name, JSON.stringify([['k/device', 'old'], ...items])],
+    );
+    const page = await openTab();
+    await until('sessionStorage is cleared', () => page.evaluate((key) => sessionStorage.getItem(key) === null, name));
+    await until('bob has both messages', () => bob.told.length === 2);
+    assert.deepEqual(bob.told, ['left 1', 'left 2']);
+  },
+  { host: PLAIN },
+);
+
+describe('tabs', { concurrency: CONCURRENCY }, () => {
+  for (const [name, run] of cases) test(name, run);
 });
