@@ -54,7 +54,10 @@ test('a history page is fetched once and is then available offline', async () =>
   const { world, server, page } = await begin();
   let asked = 0;
   const answer = server.history.bind(server);
-  server.history = (frame) => (asked++, answer(frame));
+  server.history = (frame) => {
+    asked++;
+    return answer(frame);
+  };
   assert.equal((await page({ limit: 10 })).length, 10);
   assert.equal((await page({ limit: 10, before: 11 })).length, 10);
   assert.equal(asked, 2);
@@ -92,7 +95,10 @@ test('messages that expired on the server are deleted locally and not requested 
   const { world, server, engine, page } = await begin();
   let asked = 0;
   const answer = server.history.bind(server);
-  server.history = (frame) => (asked++, answer(frame));
+  server.history = (frame) => {
+    asked++;
+    return answer(frame);
+  };
   assert.equal((await page({ limit: 10 })).length, 10);
   server.chats.get('d:ann.bob').gone = 15;
   const { messages, hasMore } = await world.during(engine.history('d:ann.bob', { before: 11, limit: 10 }));
@@ -107,7 +113,10 @@ test('history has no more pages if all messages have expired', async () => {
   const { world, server, engine } = await begin();
   let asked = 0;
   const answer = server.history.bind(server);
-  server.history = (frame) => (asked++, answer(frame));
+  server.history = (frame) => {
+    asked++;
+    return answer(frame);
+  };
   server.chats.get('d:ann.bob').gone = 20;
   const { messages, hasMore } = await world.during(engine.history('d:ann.bob', { limit: 10 }));
   assert.deepEqual([messages, hasMore, asked], [[], false, 1]);
@@ -166,8 +175,11 @@ test('after a crash, only the message with an unfinished listener is redelivered
   for (let i = 21; i <= 60; i++)
     server.store('ann', { type: 'send', to: 'bob', client_msg_id: `m${i}`, body: `text ${i}` });
   const told = [];
-  bob.hear = (event, detail) =>
-    event === 'message' ? (told.push(detail.seq), new Promise((done) => world.set(done, 50))) : undefined;
+  bob.hear = (event, detail) => {
+    if (event !== 'message') return undefined;
+    told.push(detail.seq);
+    return new Promise((done) => world.set(done, 50));
+  };
   await bob.start();
   while (told.length < 10) await world.run(10);
   await world.run(20); // let the cursor reach the disk
@@ -186,8 +198,11 @@ test('closing stops message delivery and lets the running listener finish', asyn
     for (const part of ['a', 'b'])
       answers.push((await bob.engine.write('send', { chat: 'd:ann.bob', body: `${part}${seq}` }, `${part}${seq}`)).seq);
   };
-  bob.hear = (event, detail) =>
-    event === 'message' && detail.sender === 'ann' ? (told.push(detail.seq), answer(detail)) : undefined;
+  bob.hear = (event, detail) => {
+    if (event !== 'message' || detail.sender !== 'ann') return undefined;
+    told.push(detail.seq);
+    return answer(detail);
+  };
   for (let i = 21; i <= 40; i++)
     server.store('ann', { type: 'send', to: 'bob', client_msg_id: `m${i}`, body: `text ${i}` });
   while (told.length < 5) await world.run(10);
@@ -279,7 +294,11 @@ test('a burst of mutations causes few pending events', async () => {
   await world.run(1000);
   let pending = [];
   let times = 0;
-  bob.hear = (event, detail) => void (event === 'pending' && (times++, (pending = detail)));
+  bob.hear = (event, detail) => {
+    if (event !== 'pending') return;
+    times++;
+    pending = detail;
+  };
   bob.rows.write = async (batch) => bob.rows.apply(batch);
   for (let i = 0; i < 100; i++) engine.write('send', { chat: 'd:ann.bob', body: `${i}` }, `w${i}`);
   await world.run(100);
@@ -300,7 +319,11 @@ test('pending events are throttled for a long outbox, and the last one is empty'
   const { world, bob, engine } = await begin();
   let pending = [];
   let times = 0;
-  bob.hear = (event, detail) => void (event === 'pending' && (times++, (pending = detail)));
+  bob.hear = (event, detail) => {
+    if (event !== 'pending') return;
+    times++;
+    pending = detail;
+  };
   const sent = Array.from({ length: 600 }, (_, i) => engine.write('send', { to: `user${i}`, body: 'hi' }, `w${i}`));
   await world.during(Promise.all(sent));
   await world.run(20000);
@@ -357,7 +380,9 @@ test('rejected messages do not fill the outbox, even if loaded from storage', as
 test('a delayed message reports the reason until it is sent', async () => {
   const { world, server, bob, engine } = await begin();
   let pending = [];
-  bob.hear = (event, detail) => void (event === 'pending' && (pending = detail));
+  bob.hear = (event, detail) => {
+    if (event === 'pending') pending = detail;
+  };
   const { answer } = server;
   server.answer = () => ({ type: 'error', name: 'disk_full', code: 403, retry: 'later' });
   const sent = engine.write('send', { chat: 'd:ann.bob', body: 'hello' }, 'm');
@@ -375,7 +400,9 @@ test('a delayed message reports the reason until it is sent', async () => {
 test('an exhausted daily quota fails queries at once and delays mutations', async () => {
   const { world, server, bob, engine, page } = await begin();
   let pending = [];
-  bob.hear = (event, detail) => void (event === 'pending' && (pending = detail));
+  bob.hear = (event, detail) => {
+    if (event === 'pending') pending = detail;
+  };
   server.answer = () => ({
     type: 'error',
     name: 'rate_limited',
@@ -450,9 +477,10 @@ test('the search index is built in idle time before the first search', async () 
   await world.run(5000);
   assert.ok(pieces > 2);
   const { range } = bob.rows;
-  bob.rows.range = (from, ...rest) => (
-    assert.ok(!from.startsWith('m/'), 'the search scans storage'), range.call(bob.rows, from, ...rest)
-  );
+  bob.rows.range = (from, ...rest) => {
+    assert.ok(!from.startsWith('m/'), 'the search must not scan storage');
+    return range.call(bob.rows, from, ...rest);
+  };
   const find = async (words) => (await world.during(engine.search(words))).map(({ seq }) => seq);
   assert.deepEqual(
     [await find('new'), await find('text 300'), await find('text 1190'), await find('text 1200')],

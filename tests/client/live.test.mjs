@@ -64,13 +64,19 @@ test('a direct chat has unread counts, receipts, edits, typing indicators and pr
   ann.open(chat);
   bob.open(chat);
   bob.setActivity('active');
-  await sleep(200);
-  await until('ann sees bob typing', () => (bob.typing(chat), typing.includes('bob')));
+  await Promise.all([ann.members(chat), bob.members(chat)]); // flushes both focus frames
+  await until('ann sees bob typing', () => {
+    bob.typing(chat);
+    return typing.includes('bob');
+  });
   ann.watch(['bob']);
   await until('bob is online', () => ann.presence.get('bob')?.state === 'online');
 
   await bob.setStatus({ show: 'invisible' });
-  await until('the typing indicator ends', () => (bob.typing(chat), typing.at(-1) === ''));
+  await until('the typing indicator ends', () => {
+    bob.typing(chat);
+    return typing.at(-1) === '';
+  });
   await Promise.all([ann.close(), bob.close()]);
 });
 
@@ -80,7 +86,7 @@ test('presence arrives promptly after many rapid watch() calls', async () => {
   await lee.send({ to: 'kim', body: 'hi' });
   for (let i = 0; i < 60; i++) {
     kim.watch([`user${i}`]);
-    await sleep(20);
+    await sleep(20); // the pace of scrolling
   }
   const rested = performance.now();
   kim.watch(['lee']);
@@ -235,7 +241,7 @@ test('a bot that is repeatedly closed and restarted answers each message once', 
   await uma.close();
 });
 
-test('the reliable bot in the README answers each message once, despite a backlog, crashes and a lost file', async () => {
+test('the reliable bot in the README answers each message once, despite crashes and a lost file', async () => {
   const [, program] = /```js\n(\/\/ Answers each message once[\s\S]*?)```/.exec(
     readFileSync(new URL('../../web/client/README.md', import.meta.url), 'utf8'),
   );
@@ -313,7 +319,9 @@ test('mutations keep waiting if a listener reconnects after a fatal error', asyn
   let user = 'yan';
   const xia = real.client('xia', { token: () => real.token(user) });
   xia.on('connection', ({ state }) => {
-    if (state === 'closed' && user === 'yan') xia.connect((user = 'xia'));
+    if (state !== 'closed' || user !== 'yan') return;
+    user = 'xia';
+    xia.connect();
   });
   await xia.connect();
   assert.equal((await xia.send({ to: 'yan', body: 'hi' })).seq, 1);
@@ -387,10 +395,16 @@ test('no message is lost, duplicated or reordered across server crashes and clie
     for (; !isOver; await sleep(15))
       if (clients[user]) clients[user].send({ to: users[1 - i], body: `${user} ${++written[user]}` });
   });
+  // Waits until both users receive messages that were written after this call.
+  const flowing = () => {
+    const before = { ...written };
+    const isNew = ({ sender, body }) => Number(body.split(' ')[1]) > before[sender] + 10;
+    return until('messages are flowing', () => users.every((user) => told[user].some(isNew)));
+  };
   for (let round = 0; round < 3; round++) {
-    await sleep(700);
+    await flowing();
     await real.kill();
-    await sleep(200);
+    await until('both outboxes have a backlog', () => users.every((user) => clients[user].pending.length > 10));
     const user = users[round % 2];
     const old = clients[user];
     assert.ok(old.pending.length > 0);
@@ -399,7 +413,7 @@ test('no message is lost, duplicated or reordered across server crashes and clie
     await open(user);
     await real.start();
   }
-  await sleep(500);
+  await flowing();
   isOver = true;
   await Promise.all(talks);
   const tell = () =>

@@ -39,7 +39,7 @@ test('polling and WebSocket clients exchange messages across a server crash', as
       ann.send({ chat, body: `a${i}` });
       bob.send({ chat, body: `b${i}` });
       sent.push(`a${i}`, `b${i}`);
-      await sleep(20);
+      await sleep(20); // spreads the messages over several polls
       if (i === 15) await real.start();
     }
     await until(
@@ -56,7 +56,10 @@ test('polling and WebSocket clients exchange messages across a server crash', as
     );
     let typing = false;
     ann.on('typing', ({ users }) => (typing ||= users.includes('bob')));
-    await until('ann sees bob typing', () => (bob.typing(chat), typing));
+    await until('ann sees bob typing', () => {
+      bob.typing(chat);
+      return typing;
+    });
     await ann.read(chat);
     await until('bob gets the read receipt', () => bob.chat(chat).othersReadSeq === bob.chat(chat).last.seq);
   } finally {
@@ -104,9 +107,15 @@ test('an HTTP error from a proxy is reported as the close reason', async () => {
 
 test('WebSockets are probed even if polling keeps reconnecting', async () => {
   const sockets = [];
-  const openSocket = (_, events) => (sockets.push(events), { send() {}, close() {}, buffered: 0 });
+  const openSocket = (_, events) => {
+    sockets.push(events);
+    return { send() {}, close() {}, buffered: 0 };
+  };
   const openPoll = (_, events) => {
-    setTimeout(() => (events.text(''), events.closed(4101, '')), 400);
+    setTimeout(() => {
+      events.text('');
+      events.closed(4101, '');
+    }, 400);
     return { send() {}, close() {}, buffered: 0 };
   };
   const open = withFallback(openSocket, openPoll);

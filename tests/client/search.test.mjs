@@ -5,7 +5,7 @@ import { randomFrom } from './lib/world.mjs';
 
 function searchIn(...bodies) {
   const search = new Search();
-  bodies.forEach((body, i) => search.put({ chat: 'c', seq: i + 1, tsMs: i, body }));
+  for (const [i, body] of bodies.entries()) search.put({ chat: 'c', seq: i + 1, tsMs: i, body });
   return (words, options) => search.find(words, options).map(({ seq }) => seq);
 }
 

@@ -61,7 +61,7 @@ test('a dead connection is detected within 10 s for an active user, and within 3
     const rig = start({ activity });
     rig.online();
     const drop = rig.pass(60000).find((line) => line.endsWith(' drop'));
-    assert.ok(parseInt(drop) <= most, `${activity}: ${drop}`);
+    assert.ok(Number.parseInt(drop, 10) <= most, `${activity}: ${drop}`);
   }
 });
 
@@ -94,7 +94,7 @@ test('reconnect backoff has full jitter, grows to 10 s and resets after a stable
       rig.session.closed(1006, '', rig.at);
     }
     const most = [200, 400, 800, 1600, 3200, 6400, 10000, 10000, 10000, 10000];
-    pauses.forEach((pause, i) => assert.equal(Math.round(pause), Math.round(most[i] * random)));
+    for (const [i, pause] of pauses.entries()) assert.equal(Math.round(pause), Math.round(most[i] * random));
     while (rig.session.phase !== 'opening') rig.pass(100);
     rig.session.opened(rig.at);
     rig.frame({ type: 'welcome', user: 'ann' });

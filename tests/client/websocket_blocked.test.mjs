@@ -97,7 +97,7 @@ test('switching from polling to a WebSocket causes no disconnect and no lost, du
     sent.push(`${i}`);
     await Promise.all([dan.send({ to: 'bob', body: `${i}` }), bob.send({ to: 'dan', body: `b${i}` })]);
     if (gateway.sockets.size > 0) end++;
-    await sleep(10);
+    await sleep(10); // limits the message rate
   }
   const from = (client, isBob) => client.told.filter((body) => body.startsWith('b') === isBob);
   await until('all messages arrive', () => [dan, bob].every((client) => client.told.length === 2 * sent.length));

@@ -10,7 +10,7 @@ export class Device {
   hear() {} // subclasses and tests override this to receive (event, detail)
 
   async start() {
-    const { world, server, user } = this;
+    const { world, user } = this;
     let engine = null;
     // Events from a crashed engine are dropped.
     const emit = (event, detail) => (this.engine === engine ? this.hear(event, detail) : undefined);
@@ -55,7 +55,11 @@ export class Device {
         closed: (code, reason) => way === next && events.closed(code, reason),
       });
     };
-    return { buffered: 0, send: (text) => way.send(text), close: () => ((isOver = true), way.close()) };
+    const close = () => {
+      isOver = true;
+      way.close();
+    };
+    return { buffered: 0, send: (text) => way.send(text), close };
   }
   change() {}
 

@@ -22,7 +22,10 @@ export class Server {
     this.later(wire, 1, () => (this.isDown ? this.cut(wire, 1006) : wire.events.opened()));
     return {
       buffered: 0,
-      send: (text) => this.later(wire, 0, () => text.split('\n').forEach((line) => this.take(wire, JSON.parse(line)))),
+      send: (text) =>
+        this.later(wire, 0, () => {
+          for (const line of text.split('\n')) this.take(wire, JSON.parse(line));
+        }),
       close: () => {
         // A dead connection does not deliver the close, so the server keeps it until the next hello.
         wire.events = { opened() {}, text() {}, closed() {} };

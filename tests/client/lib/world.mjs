@@ -23,7 +23,9 @@ export class World {
       now: () => this.time,
       wall: () => 1.8e12 + this.time,
       set: (call, ms) => this.set(call, ms),
-      clear: (timer) => timer && (timer.call = null),
+      clear: (timer) => {
+        if (timer) timer.call = null;
+      },
     };
   }
 
