@@ -1,6 +1,6 @@
-// The user's chats, settings and contacts as the application sees them: what the server said, and on top what the user did and
-// the server has not confirmed yet. engine.js fills it and keeps its rows.
-import { newChat, present, takeDraft, takeOwn, takeState, takeSummary } from './chats.js';
+// In-memory cache of the user's chats, settings and contacts. The application sees the server's state with the user's
+// unconfirmed changes applied on top. engine.js fills the cache and persists its rows.
+import { newChat, toPublicChat, confirmDraft, applyOwn, applyState, applySummary } from './chats.js';
 
 /**
  * @typedef {import('./internal.js').ChatRecord} ChatRecord
@@ -11,8 +11,13 @@ import { newChat, present, takeDraft, takeOwn, takeState, takeSummary } from './
 /** @returns {Me} */
 export const newMe = () => ({ settings: {}, audience: {}, status: {}, blocked: [], contacts: {} });
 
-/** @param {Me} me @param {import('./internal.js').Frame} frame of type `state` @returns {Me} */
-function afterChanges(me, { settings, audience, status, blocked = [], unblocked = [], contacts = [] }) {
+/**
+ * Applies the changes in a `state` frame.
+ * @param {Me} me
+ * @param {import('./internal.js').Frame} frame A frame of type `state`.
+ * @returns {Me}
+ */
+function withChanges(me, { settings, audience, status, blocked = [], unblocked = [], contacts = [] }) {
   if (!settings && !audience && !status && blocked.length + unblocked.length + contacts.length === 0) return me;
   return {
     settings: settings ?? me.settings,
@@ -29,29 +34,34 @@ function withContact(contacts, { user, name = '', off }) {
   return off ? others : { ...others, [user]: name };
 }
 
-/** After what the user did themselves. @param {Me} me @param {OutboxItem} item @returns {Me} */
-function afterOwn(me, { type, fields }) {
+/**
+ * Applies one of the user's own changes.
+ * @param {Me} me
+ * @param {OutboxItem} item
+ * @returns {Me}
+ */
+function withOwn(me, { type, fields }) {
   if (type === 'settings') return { ...me, settings: { push: me.settings.push, ...fields } };
   if (type === 'audience') return { ...me, audience: fields };
   if (type === 'status') return { ...me, status: fields };
-  if (type === 'block') return afterChanges(me, { type, [fields.off ? 'unblocked' : 'blocked']: [fields.user] });
+  if (type === 'block') return withChanges(me, { type, [fields.off ? 'unblocked' : 'blocked']: [fields.user] });
   if (type === 'contact.add')
     return { ...me, contacts: withContact(me.contacts, { user: fields.user, name: fields.name }) };
   if (type === 'contact.remove') return { ...me, contacts: withContact(me.contacts, { user: fields.user, off: true }) };
   return me;
 }
 
-export class Book {
+export class ChatCache {
   /** @type {Map<string, ChatRecord>} */
   #chats = new Map();
-  /** @type {Set<string>} to be kept */
-  #unkept = new Set();
-  /** @type {Set<string>} to be shown */
-  #unshown = new Set();
-  /** @type {Map<string, string>} user -> direct chat */
+  /** @type {Set<string>} IDs of chats with changes that are not persisted yet. */
+  #dirty = new Set();
+  /** @type {Set<string>} IDs of chats with changes that the application has not seen yet. */
+  #changed = new Set();
+  /** @type {Map<string, string>} User ID -> ID of the direct chat with that user. */
   #direct = new Map();
   #me = newMe();
-  #isMeNew = false;
+  #isMeChanged = false;
 
   /** @param {ChatRecord[]} chats @param {Me} me */
   load(chats, me) {
@@ -60,14 +70,14 @@ export class Book {
     this.#me = me;
   }
 
-  /** Everything comes anew. */
+  /** Empties the cache before a resync. */
   clear() {
     this.#chats.clear();
-    this.#unkept.clear();
-    this.#unshown.clear();
+    this.#dirty.clear();
+    this.#changed.clear();
     this.#direct.clear();
     this.#me = newMe();
-    this.#isMeNew = true;
+    this.#isMeChanged = true;
   }
 
   /** @param {string} id */
@@ -85,47 +95,71 @@ export class Book {
     return [...this.#chats.values()].some((chat) => chat.unavailable);
   }
 
-  /** A copy of the chat that may be changed; it takes the place of the old one. @param {string} id */
+  /**
+   * Replaces the cached chat with a copy and returns the copy, which the caller may modify.
+   * @param {string} id
+   */
   edit(id) {
     const chat = { ...(this.#chats.get(id) ?? newChat(id)) };
     this.#chats.set(id, chat);
-    this.#unkept.add(id);
-    this.#unshown.add(id);
+    this.#dirty.add(id);
+    this.#changed.add(id);
     return chat;
   }
 
-  /** Chats that look different now because of what the user did. @param {OutboxItem} item */
+  /**
+   * Marks the chats that an outbox item affects as changed.
+   * @param {OutboxItem} item
+   */
   touch({ type, fields }) {
-    for (const id of type === 'read.all' ? this.ids : [fields.chat]) if (this.#chats.has(id)) this.#unshown.add(id);
+    for (const id of type === 'read.all' ? this.ids : [fields.chat]) if (this.#chats.has(id)) this.#changed.add(id);
     if (['settings', 'audience', 'status', 'block', 'contact.add', 'contact.remove'].includes(type)) this.#touchMe();
   }
   #touchMe() {
-    this.#isMeNew = true;
-    for (const [id, chat] of this.#chats) if (chat.kind === 'direct') this.#unshown.add(id); // contacts have names
+    this.#isMeChanged = true;
+    // their titles depend on contact names
+    for (const [id, chat] of this.#chats) if (chat.kind === 'direct') this.#changed.add(id);
   }
 
-  /** Has this entry come by the inbox, or by the list of chats? @param {string} id @param {number} seq */
+  /**
+   * Returns true if this entry has already arrived, through the inbox or in the chat list.
+   * @param {string} id
+   * @param {number} seq
+   */
   has(id, seq) {
     const chat = this.#chats.get(id);
     return chat !== undefined && seq <= Math.max(chat.noted, chat.last?.seq ?? 0);
   }
-  /** Is this a direct chat, and it is not known with whom? @param {string} id */
-  isAnonymous(id) {
+  /**
+   * Returns true for a direct chat whose other user is not known yet.
+   * @param {string} id
+   */
+  lacksPeer(id) {
     const chat = this.#chats.get(id);
     return chat?.kind === 'direct' && !chat.peer && !chat.unavailable;
   }
-  /** The answer to the request that began this chat, or to a message there: its entry follows. @param {string} id @param {OutboxItem} item */
+  /**
+   * Registers a chat from the response to the request that created it, or to a message sent to it. The inbox entry
+   * arrives later.
+   * @param {string} id
+   * @param {OutboxItem} item
+   */
   begin(id, { type, fields }) {
     const isDirect = fields.kind === 'direct' || Boolean(fields.to);
-    if (isDirect) this.meet(id, fields.to ?? fields.members?.[0]);
+    if (isDirect) this.setPeer(id, fields.to ?? fields.members?.[0]);
     if ((this.#chats.get(id)?.order ?? 0) > 0 || (!isDirect && type !== 'chat.create')) return;
     const chat = this.edit(id);
-    chat.order = 1; // it is to be seen
+    chat.order = 1; // makes the chat visible
     if (!isDirect)
       Object.assign(chat, { name: fields.name, role: 'owner', memberCount: (fields.members ?? []).length + 1 });
   }
-  /** This direct chat is with this user. @param {string} id @param {string} [user] @param {string} [name] */
-  meet(id, user, name) {
+  /**
+   * Records the other user of a direct chat.
+   * @param {string} id
+   * @param {string} [user]
+   * @param {string} [name]
+   */
+  setPeer(id, user, name) {
     const known = this.#chats.get(id);
     if (!user || !id.startsWith('d:') || (known?.peer && (!name || known.peerName === name))) return;
     const chat = this.edit(id);
@@ -134,63 +168,75 @@ export class Book {
   }
 
   /** @param {import('./protocol.js').Summary} summary @param {string} me */
-  takeSummary(summary, me) {
-    takeSummary(this.edit(summary.chat), summary, me);
+  applySummary(summary, me) {
+    applySummary(this.edit(summary.chat), summary, me);
   }
   /** @param {import('./protocol.js').ChatState} state @param {number} now */
-  takeState(state, now) {
-    takeState(this.edit(state.chat), state, now);
+  applyState(state, now) {
+    applyState(this.edit(state.chat), state, now);
   }
 
-  /** @param {import('./internal.js').Frame} frame of type `state` */
-  takeChanges(frame) {
-    const me = afterChanges(this.#me, frame);
+  /** @param {import('./internal.js').Frame} frame A frame of type `state`. */
+  applyChanges(frame) {
+    const me = withChanges(this.#me, frame);
     if (me !== this.#me) this.#touchMe();
     this.#me = me;
   }
 
-  /** The server has it. @param {OutboxItem} item @param {number} now */
+  /**
+   * Applies an outbox item permanently, after the server has confirmed it.
+   * @param {OutboxItem} item
+   * @param {number} now
+   */
   confirm(item, now) {
-    this.#me = afterOwn(this.#me, item);
-    if (item.type === 'draft' && this.#chats.has(item.fields.chat)) takeDraft(this.edit(item.fields.chat), item, now);
+    this.#me = withOwn(this.#me, item);
+    if (item.type === 'draft' && this.#chats.has(item.fields.chat))
+      confirmDraft(this.edit(item.fields.chat), item, now);
     const chats = item.type === 'read.all' ? this.ids : [item.fields.chat];
-    for (const id of chats) if (this.#chats.has(id)) takeOwn(this.edit(id), item);
+    for (const id of chats) if (this.#chats.has(id)) applyOwn(this.edit(id), item);
     this.touch(item);
   }
 
-  /** Rows that are not kept yet. @returns {import('./internal.js').Put[]} */
-  takeRows() {
+  /**
+   * Returns the rows that need to be persisted, and marks them as clean.
+   * @returns {import('./internal.js').Put[]}
+   */
+  takeDirtyRows() {
     /** @type {import('./internal.js').Put[]} */
-    const rows = [...this.#unkept].map((id) => [`c/${id}`, this.#chats.get(id)]);
-    this.#unkept.clear();
+    const rows = [...this.#dirty].map((id) => [`c/${id}`, this.#chats.get(id)]);
+    this.#dirty.clear();
     return [...rows, ['k/me', this.#me]];
   }
 
   /** @param {string} id @param {OutboxItem[]} items */
   show(id, items) {
     const chat = this.#chats.get(id);
-    return chat && chat.order > 0 ? present(chat, items, this.me(items).contacts) : undefined; // without entries it is no chat yet
+    // a chat without entries is hidden
+    return chat && chat.order > 0 ? toPublicChat(chat, items, this.me(items).contacts) : undefined;
   }
 
-  /** What has changed since the last call. @param {OutboxItem[]} items */
-  takeNews(items) {
-    if (this.#unshown.size === 0 && !this.#isMeNew) return { chats: [] };
+  /**
+   * Returns the chats and settings that changed since the last call.
+   * @param {OutboxItem[]} items
+   */
+  takeUpdates(items) {
+    if (this.#changed.size === 0 && !this.#isMeChanged) return { chats: [] };
     const { contacts } = this.me(items);
     const chats = [];
-    for (const id of this.#unshown) {
+    for (const id of this.#changed) {
       const chat = this.#chats.get(id);
       if (!chat) continue;
       if (chat.kind === 'direct' && chat.peer) this.#direct.set(chat.peer, id);
-      if (chat.order > 0) chats.push(present(chat, items, contacts));
+      if (chat.order > 0) chats.push(toPublicChat(chat, items, contacts));
     }
-    const me = this.#isMeNew ? this.me(items) : undefined;
-    this.#unshown.clear();
-    this.#isMeNew = false;
+    const me = this.#isMeChanged ? this.me(items) : undefined;
+    this.#changed.clear();
+    this.#isMeChanged = false;
     return { chats, me };
   }
 
   /** @param {OutboxItem[]} items */
   me(items) {
-    return items.filter((item) => !item.error).reduce(afterOwn, this.#me);
+    return items.filter((item) => !item.error).reduce(withOwn, this.#me);
   }
 }

@@ -1,7 +1,7 @@
-// Rows in a browser's IndexedDB: one object store, the keys as they are.
+// IndexedDB storage for browsers, with all rows in one object store.
 //
-// Only one tab at a time writes (tabs.js). A tab that the browser had frozen may wake up and not know that another one has
-// taken over: each opening leaves its mark, and a write by anybody else fails.
+// Only one tab writes at a time (tabs.js). A frozen tab may resume without knowing that another tab has taken over.
+// Each open therefore stores a fencing token, and a write with any other token fails.
 
 /** @typedef {import('../internal.js').Rows} Rows */
 
@@ -9,7 +9,7 @@ const STORE = 'rows';
 const WRITER = 'writer';
 
 /** @template T @param {IDBRequest<T>} request @returns {Promise<T>} */
-export const answer = (request) =>
+export const resultOf = (request) =>
   new Promise((done, fail) => {
     request.onsuccess = () => done(request.result);
     request.onerror = () => fail(request.error);
@@ -19,45 +19,48 @@ export const answer = (request) =>
 export class IndexedRows {
   #db;
   #name;
-  #mark;
+  #fence;
 
-  /** @param {IDBDatabase} db @param {string} name @param {string} mark */
-  constructor(db, name, mark) {
+  /** @param {IDBDatabase} db @param {string} name @param {string} fence */
+  constructor(db, name, fence) {
     this.#db = db;
     this.#name = name;
-    this.#mark = mark;
-    db.onversionchange = () => db.close(); // somebody erases it
+    this.#fence = fence;
+    db.onversionchange = () => db.close(); // another tab is deleting the database
   }
 
-  /** @param {string} name @param {string} mark another one at each opening */
-  static async open(name, mark) {
+  /**
+   * @param {string} name
+   * @param {string} fence The fencing token, unique for each open.
+   */
+  static async open(name, fence) {
     const request = indexedDB.open(name, 1);
     request.onupgradeneeded = () => request.result.createObjectStore(STORE);
-    const db = await answer(request);
+    const db = await resultOf(request);
     const transaction = db.transaction(STORE, 'readwrite');
-    await answer(transaction.objectStore(STORE).put(mark, WRITER));
-    return new IndexedRows(db, name, mark);
+    await resultOf(transaction.objectStore(STORE).put(fence, WRITER));
+    return new IndexedRows(db, name, fence);
   }
 
   /** @param {string[]} keys @returns {Promise<any[]>} */
   async get(keys) {
     const store = this.#db.transaction(STORE).objectStore(STORE);
-    return Promise.all(keys.map((key) => answer(store.get(key))));
+    return Promise.all(keys.map((key) => resultOf(store.get(key))));
   }
 
   /** @param {string} from @param {string} to @param {number} [limit] */
   async range(from, to, limit) {
     const store = this.#db.transaction(STORE).objectStore(STORE);
-    return answer(store.getAll(IDBKeyRange.bound(from, to, false, true), limit));
+    return resultOf(store.getAll(IDBKeyRange.bound(from, to, false, true), limit));
   }
 
   /** @param {import('../internal.js').Batch} batch @returns {Promise<void>} */
   write({ clear = [], put = [] }) {
     const transaction = this.#db.transaction(STORE, 'readwrite');
     const store = transaction.objectStore(STORE);
-    let problem = new Error('the browser refused to store it');
+    let problem = new Error('the browser aborted the IndexedDB write');
     store.get(WRITER).onsuccess = ({ target }) => {
-      if (/** @type {IDBRequest} */ (target).result !== this.#mark) {
+      if (/** @type {IDBRequest} */ (target).result !== this.#fence) {
         problem = Object.assign(new Error('another tab has taken over'), { name: 'replaced' });
         return transaction.abort();
       }
@@ -76,6 +79,6 @@ export class IndexedRows {
 
   async erase() {
     this.#db.close();
-    await answer(indexedDB.deleteDatabase(this.#name));
+    await resultOf(indexedDB.deleteDatabase(this.#name));
   }
 }
