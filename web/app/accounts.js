@@ -1,9 +1,9 @@
-// Requests that one makes without a connection: to log in, and for one's account (docs/accounts.md).
+// HTTP requests for login and account management, which need no WebSocket connection. See docs/guides/accounts.md.
 
 import { t } from './texts.js';
 
-const TRIES = 6; // of what the server had no time for
-const PAUSE_MS = 2000; // if it does not say how long
+const TRIES = 6; // attempts at a request while the server is overloaded or rate limiting
+const PAUSE_MS = 2000; // retry delay if the error has no after_ms
 const LATER = new Set(['busy', 'rate_limited', 'unavailable']);
 
 /** @typedef {{name: string, message: string, after_ms?: number}} Refusal */
@@ -22,9 +22,12 @@ async function once(type, fields, token) {
 }
 
 /**
- * waits: called with the seconds until the next attempt, while the server takes no more.
- * @param {string} type @param {Record<string, unknown>} fields @param {{token?: string, waits?: (seconds: number, why: Refusal) => void}} [options]
- * @returns {Promise<any>} rejects with a Refusal
+ * Sends an account request, and retries if the server is busy, unavailable or rate limiting.
+ * @param {string} type
+ * @param {Record<string, unknown>} fields
+ * @param {{token?: string, waits?: (seconds: number, why: Refusal) => void}} [options] `waits` is called every second
+ *   with the time left until the next attempt.
+ * @returns {Promise<any>} Rejects with a Refusal.
  */
 export async function request(type, fields, { token, waits = () => {} } = {}) {
   for (let n = 1; ; n++) {
@@ -41,7 +44,7 @@ export async function request(type, fields, { token, waits = () => {} } = {}) {
   }
 }
 
-/** Can one log in with a password here, and sign up? */
+/** Asks the server whether password login and sign-up are enabled. */
 export const hasAccounts = () =>
   once('about', {}).then(
     ({ accounts = false, login_only = false }) => ({ accounts, signUp: accounts && !login_only }),

@@ -1,5 +1,5 @@
-// Adding people to a group, in the panel: they are picked by name. An id that nobody here has a name for is looked up first, so that a
-// typing mistake adds no stranger.
+// The "Add members" form in the group panel. Users are picked by name. An unknown ID is looked up first, so that a typo
+// does not add the wrong user.
 import { html, nothing } from './lit.js';
 import { model } from './model.js';
 import { PeopleBox } from './people_box.js';
@@ -10,7 +10,7 @@ import { problemWords } from './format.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 
-let chatId = ''; // the group for which it is open
+let chatId = ''; // the group that the form is open for
 /** @type {string[]} */
 let chosen = [];
 let problem = '';
@@ -48,7 +48,7 @@ export function openAdder({ id }) {
   if (!isOpen) setTimeout(() => $('add-who')?.focus());
 }
 
-// ---- an id that was typed ----
+// ---- typed IDs ----
 
 async function takeTyped() {
   const user = box.text.trim().replace(/^@/, '');
@@ -95,7 +95,7 @@ function submit(e) {
   else if (chosen.length > 0) add();
 }
 
-// ---- the form ----
+// ---- view ----
 
 /** @param {string} user */
 const chip = (

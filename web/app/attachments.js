@@ -1,5 +1,5 @@
-// Files in a message: pictures with their size known before they load, all others as a row. A click opens what browsers show, and
-// saves the rest. Nothing of a file runs here: pictures, sound and video are only shown.
+// Renders message attachments: images with their space reserved before they load, and other files as a row. A click
+// opens images, audio and video in the viewer and downloads any other file. File content is never executed.
 import { html, nothing, render } from './lit.js';
 import { model } from './model.js';
 import { ownPictures } from './files.js';
@@ -10,17 +10,20 @@ import { sizeOf } from './format.js';
 
 /** @typedef {import('../client/index.js').Attachment} Attachment */
 
-const SIDE = 320; // px of a picture in the conversation
+const SIDE = 320; // longest side of an inline image, in px
 const SIDE_MIN = 60;
-const UNKNOWN = { width: 4, height: 3 }; // of a picture whose sender did not say it
-const NEAR = '600px'; // pictures so far from what is on the screen are loaded
-const AGAIN_MS = 5000; // a picture that did not come is asked for again, then after twice as long …
-const AGAIN_MAX_MS = 300000; // … up to this
+const UNKNOWN = { width: 4, height: 3 }; // aspect ratio if the sender gave no dimensions
+const NEAR = '600px'; // images within this distance of the viewport are loaded
+const AGAIN_MS = 5000; // first retry delay for an image; doubles on each failure
+const AGAIN_MAX_MS = 300000; // upper limit of the retry delay
 
-/** Refs of pictures that came, and that this browser cannot show, like those of some phones. They are files like others. @type {Set<string>} */
+/**
+ * Refs of downloaded images that this browser cannot decode, such as HEIC. They are shown as plain files.
+ * @type {Set<string>}
+ */
 const unreadable = new Set();
 
-const isOwn = (/** @type {string} */ ref) => ref.startsWith('parley:'); // the server's, and not the application's
+const isOwn = (/** @type {string} */ ref) => ref.startsWith('parley:'); // stored by parley, not by the application
 const isPicture = (/** @type {Attachment} */ { contentType = '', ref }) =>
   contentType.startsWith('image/') && contentType !== 'image/svg+xml' && !unreadable.has(ref);
 const isShown = (/** @type {Attachment} */ file) => isPicture(file) || /^(video|audio)\//.test(file.contentType ?? '');
@@ -35,17 +38,25 @@ function roomOf({ width, height }) {
   };
 }
 
-const EMPTY = 'data:image/gif;base64,R0lGODlhAQABAAAAACH5BAEKAAEALAAAAAABAAEAAAICTAEAOw=='; // until the real one has come
+// placeholder until the image has loaded
+const EMPTY = 'data:image/gif;base64,R0lGODlhAQABAAAAACH5BAEKAAEALAAAAAABAAEAAAICTAEAOw==';
 
-// ---- in a message ----
+// ---- attachments in a message ----
 
 /** @param {Attachment} file */
 const row = (file) =>
   html`<span class="sign file"></span><span class="name" dir="auto">${file.name || t.file}</span><span class="size">${file.size ? sizeOf(file.size) : ''}</span>`;
 
-/** address: of a picture that was sent from here, and is on its way. @typedef {Attachment & {address?: string}} File */
+/**
+ * An attachment. `address` is the local data URL of an image that this tab is uploading.
+ * @typedef {Attachment & {address?: string}} File
+ */
 
-/** @param {File} file @param {Attachment} shown what stands for it @param {{chat: string, seq: number}} [at] */
+/**
+ * @param {File} file
+ * @param {Attachment} shown The file to display: the thumbnail, or the image itself.
+ * @param {{chat: string, seq: number}} [at]
+ */
 function picture(file, shown, at) {
   const room = roomOf(file);
   const own = file.address || ownPictures.get(file.ref);
@@ -53,17 +64,21 @@ function picture(file, shown, at) {
     data-ref=${own || !at ? nothing : shown.ref} data-chat=${at?.chat ?? nothing} data-at=${at?.seq ?? nothing}>`;
 }
 
-/** @param {Attachment} file @param {Attachment | undefined} small @param {{chat: string, seq: number}} [at] absent: it is on its way */
+/**
+ * @param {Attachment} file
+ * @param {Attachment | undefined} small The thumbnail.
+ * @param {{chat: string, seq: number}} [at] The message; absent while it is still being sent.
+ */
 function one(file, small, at) {
   if (/^https?:\/\//i.test(file.ref)) return elsewhere(file);
-  const isHere = at || file.address || ownPictures.has(file.ref); // what is on its way can be shown only from here
+  const isHere = at || file.address || ownPictures.has(file.ref); // an unsent image can only be shown from a local copy
   const inside = isPicture(file) && isPicture(small ?? file) && isHere ? picture(file, small ?? file, at) : row(file);
   if (!at || !isOwn(file.ref)) return html`<div class="attachment">${inside}</div>`;
   const verb = isShown(file) ? t.open : t.save;
   return html`<button class="attachment" type="button" title="${verb} ${file.name ?? ''}" @click=${() => open(file, at, small)}><span class="said">${verb} </span>${inside}</button>`;
 }
 
-// A file of the application's own store. Pictures of this server are shown.
+// Renders a link to a file in the application's own storage. Only same-origin images are shown inline.
 /** @param {Attachment} file */
 function elsewhere(file) {
   const isHere = isPicture(file) && file.ref.startsWith(`${location.origin}/`);
@@ -73,7 +88,10 @@ function elsewhere(file) {
   return html`<a class="attachment" href=${file.ref} target="_blank" rel="noopener noreferrer">${inside}</a>`;
 }
 
-/** All that the look of these files depends on beside themselves. @param {Attachment[]} [files] */
+/**
+ * Returns the external state that affects how these files render, as a dependency for guard().
+ * @param {Attachment[]} [files]
+ */
 export const lookOfFiles = (files = []) => files.filter(({ ref }) => unreadable.has(ref)).length;
 
 /** @param {Attachment[]} files @param {{chat: string, seq: number}} [at] */
@@ -84,18 +102,26 @@ export const attachments = (files, at) =>
       : one({ ...file, name: clean(file.name ?? '') }, files[i + 1]?.preview ? files[i + 1] : undefined, at),
   );
 
-// ---- pictures come when they are near ----
+// ---- lazy loading of images ----
 
-/** Has it come, and only cannot be shown? @param {string} url */
+/**
+ * Checks whether the URL can be downloaded, to tell a decoding error from a network error.
+ * @param {string} url
+ */
 const hasCome = (url) =>
   fetch(url).then(
     ({ ok, body }) => body?.cancel().then(() => ok) ?? ok,
     () => false,
   );
 
-/** @type {Map<string, number>} ref -> pause before it is asked for again */
+/** @type {Map<string, number>} Ref -> next retry delay in ms. */
 const pauses = new Map();
-/** @param {HTMLImageElement} img @param {string} ref @param {string} [url] what it could not show */
+/**
+ * Handles a failed image: marks it as undecodable, or retries with exponential backoff.
+ * @param {HTMLImageElement} img
+ * @param {string} ref
+ * @param {string} [url] The URL that failed to display.
+ */
 async function giveUp(img, ref, url) {
   img.onerror = null;
   img.src = EMPTY;
@@ -134,7 +160,7 @@ const watcher = new IntersectionObserver(
   { rootMargin: NEAR },
 );
 
-/** Call it when the conversation has been drawn. */
+/** Starts lazy loading for new images. Call it after each render. */
 export function loadPictures() {
   for (const img of document.querySelectorAll('img[data-ref]:not([data-watched])')) {
     img.setAttribute('data-watched', '');
@@ -142,7 +168,7 @@ export function loadPictures() {
   }
 }
 
-// ---- one file, large ----
+// ---- full-screen viewer ----
 
 /** @param {string} url @param {string} name */
 function save(url, name) {
@@ -155,7 +181,11 @@ function save(url, name) {
   link.click();
 }
 
-/** @param {Attachment} file @param {{chat: string, seq: number}} at @param {Attachment} [small] for browsers that cannot show the large one */
+/**
+ * @param {Attachment} file
+ * @param {{chat: string, seq: number}} at
+ * @param {Attachment} [small] The thumbnail, shown if the browser cannot decode the original.
+ */
 async function open(file, { chat, seq }, small) {
   const { name = '', contentType = '' } = file;
   try {
@@ -179,7 +209,7 @@ async function open(file, { chat, seq }, small) {
       viewer,
     );
     viewer.setAttribute('aria-label', name || t.file);
-    viewer.onclose = () => render(nothing, viewer); // sound ends
+    viewer.onclose = () => render(nothing, viewer); // stops playback
     viewer.showModal();
   } catch (error) {
     complain(error);

@@ -1,9 +1,10 @@
-// Pictures of people, as the directory has them: asked for once, of those who are in view. One's own is made here. It has to fit into
-// its address, because everybody may see it and no chat has it.
+// Profile photos. Each visible user's avatar is fetched once from the user directory. The user's own avatar is stored
+// as a data URL, because it is public and belongs to no chat that could hold a file.
 import { model } from './model.js';
 import { askForPicture, tinyOf } from './pictures.js';
 
-const SHOWN = /^data:image\/(webp|jpeg|png|gif);base64,/; // others come from elsewhere, where one would be seen looking
+// Only data URLs and same-origin URLs are shown. Loading any other URL would let a third party track the viewer.
+const SHOWN = /^data:image\/(webp|jpeg|png|gif);base64,/;
 
 /** @type {Set<string>} */
 const asked = new Set();
@@ -11,7 +12,10 @@ const asked = new Set();
 const queue = [];
 let isAsking = false;
 
-/** @param {string[]} users those in view */
+/**
+ * Fetches the avatars that have not been requested yet.
+ * @param {string[]} users The visible users.
+ */
 export function lookAtFaces(users) {
   for (const user of users) {
     if (asked.has(user)) continue;
@@ -29,8 +33,8 @@ async function askAll() {
       take(user, avatar);
     } catch (error) {
       const { name } = /** @type {Error} */ (error);
-      if (name === 'offline') break; // the next look goes on here
-      if (name === 'rate_limited') queue.length = 0; // initials will do
+      if (name === 'offline') break; // the next call resumes with this user
+      if (name === 'rate_limited') queue.length = 0; // fall back to initials
     }
     queue.shift();
   }
@@ -43,7 +47,7 @@ function take(user, avatar) {
   model.changed();
 }
 
-/** @param {string} avatar '' for none */
+/** @param {string} avatar A data URL, or '' to remove the avatar. */
 async function save(avatar) {
   const { locale, zone } = await model.client.request('card', { user: model.me });
   await model.client.request('card.set', { avatar, locale, zone });

@@ -1,11 +1,11 @@
-// The first script of the page, and the only one that needs no other. If a part of the page does not arrive, this one says so and
-// loads the page again, once by itself.
+// Load failure handler. It is the first script and has no dependencies. If a script or stylesheet fails to load, it
+// shows an error and reloads the page once.
 (() => {
-  const PAUSE_MS = 1000; // the network may have changed a moment ago
-  const LATE_MS = 20000; // then a part that is on its way may never come
+  const PAUSE_MS = 1000; // delay before the reload, in case the network has just changed
+  const LATE_MS = 20000; // show the error if nothing has rendered by then
   /** @type {Record<string, string[]>} */
   const TEXTS = {
-    en: ['A part of this page has not arrived. Is there a connection?', 'Load the page again'],
+    en: ['Couldn’t load the app. Check your connection.', 'Reload'],
     ar: ['لم يصل جزء من هذه الصفحة. هل يوجد اتصال؟', 'تحميل الصفحة من جديد'],
   };
   const language =
@@ -47,7 +47,7 @@
       if (isPart) fail();
     },
     true,
-  ); // such an event does not bubble
-  addEventListener('unhandledrejection', () => isDrawn() || fail()); // a part that another one asks for
+  ); // capture, because resource errors do not bubble
+  addEventListener('unhandledrejection', () => isDrawn() || fail()); // a failed dynamic import
   setTimeout(() => isDrawn() || say(), LATE_MS);
 })();

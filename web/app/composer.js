@@ -1,5 +1,5 @@
-// The box where people write: drafts that stay with their chat and follow to other devices, replies, edits, "is typing". Where one
-// cannot simply write, a bar says why (people.js).
+// The message composer: per-chat drafts that sync across devices, replies, edits and the typing indicator. If the user
+// cannot post, a bar with the reason replaces it (see people.js).
 import { newId } from '../client/id.js';
 import { attachButton, chosenFiles, filesFor, pasted, readingFiles, sendFiles } from './files.js';
 import { html, live, nothing } from './lit.js';
@@ -14,16 +14,17 @@ import { callOf, textOf } from './format.js';
 /** @typedef {import('../client/index.js').Chat} Chat */
 /** @typedef {import('../client/index.js').Message} Message */
 
-const ENDS_WORD = 229; // Enter that ends a word of a Japanese or Chinese keyboard; Safari says so by this key code alone
-const SAVE_MS = 500; // a draft is saved after such a pause in typing
-const FOUND_MS = 1000; // what the server has to tell of drafts comes before those that were found here go there
-const TEXT_MAX = 100000; // characters of a message
+// Key code of an Enter that confirms IME input (Japanese, Chinese). Safari reports it only by this code.
+const ENDS_WORD = 229;
+const SAVE_MS = 500; // debounce delay for saving a draft
+const FOUND_MS = 1000; // Delay before locally restored drafts are uploaded, so that the server's drafts arrive first.
+const TEXT_MAX = 100000; // maximum characters in a message
 
 const focus = () => $('text').focus();
 
 // ---- drafts ----
 
-/** @type {Map<string, number>} chat -> timer */
+/** @type {Map<string, number>} Chat ID -> debounce timer. */
 const due = new Map();
 
 /** @param {string} chat */
@@ -44,7 +45,7 @@ function save(chat) {
 const saveFound = () =>
   void (model.client.connection.live && model.drafts.takeFound((id) => model.client.chat(id)).forEach(save));
 
-// A page that ends has no time to save anything: its next one does.
+// Writes unsaved drafts to localStorage. A page that is unloading has no time to upload them, so the next one does.
 function keepDrafts() {
   const { client, drafts } = model;
   for (const chat of drafts.saving) {
@@ -65,8 +66,9 @@ export function startDrafts() {
     isOver = true;
     keepDrafts();
   });
-  addEventListener('pageshow', () => (isOver = false)); // Back has brought it again, with its timers
-  document.addEventListener('visibilitychange', () => document.hidden && !isOver && [...due.keys()].forEach(save)); // nobody knows when it comes back
+  addEventListener('pageshow', () => (isOver = false)); // restored from the back/forward cache, with its timers
+  // a hidden page may never become visible again
+  document.addEventListener('visibilitychange', () => document.hidden && !isOver && [...due.keys()].forEach(save));
   addEventListener('storage', (e) => {
     if (!model.drafts.hear(e)) return;
     model.changed();
@@ -83,7 +85,11 @@ function write(chat, change) {
   model.changed();
 }
 
-/** What was not sent goes back into the box, and is kept as any draft. @param {Chat} chat @param {Partial<import('../client/index.js').NewMessage>} fields */
+/**
+ * Puts the text of an unsent message back into the composer and saves it as a draft.
+ * @param {Chat} chat
+ * @param {Partial<import('../client/index.js').NewMessage>} fields
+ */
 export function takeBack(chat, { body, replyTo = 0 }) {
   const draft = model.drafts.get(chat);
   write(chat, { text: [body, draft.text].filter(Boolean).join('\n'), replyTo: draft.replyTo || replyTo });
@@ -91,7 +97,11 @@ export function takeBack(chat, { body, replyTo = 0 }) {
   focus();
 }
 
-/** What was typed in one chat is for another one. @param {Chat | {text: string}} from @param {Chat} to */
+/**
+ * Moves typed text to the composer of another chat.
+ * @param {Chat | {text: string}} from
+ * @param {Chat} to
+ */
 export function moveDraft(from, to) {
   const { text } = 'text' in from ? from : model.drafts.get(from);
   if (!text) return;
@@ -127,12 +137,12 @@ function saveEdit(chat, { seq, text }) {
   if (text === model.timeline.find(seq)?.body) return;
   model.client.edit(chat.id, seq, text, mentionsIn(chat, text)).catch((error) => {
     complain(error);
-    if (!model.edits.has(chat.id)) model.edits.set(chat.id, { seq, text, isChanged: true }); // nothing that somebody wrote is lost
+    if (!model.edits.has(chat.id)) model.edits.set(chat.id, { seq, text, isChanged: true }); // keep the user's text
     model.changed();
   });
 }
 
-// What the box is for, when it is not just a new message.
+// Renders the banner above the composer during a reply or an edit.
 /** @param {Chat} chat */
 function purpose(chat) {
   const editing = model.edits.get(chat.id);
@@ -145,14 +155,15 @@ function purpose(chat) {
     <button id="about-cancel" class="quiet" type="button" aria-label=${t.cancel} @click=${() => cancel(chat)}>✕</button></div>`;
 }
 
-// ---- the box ----
+// ---- text input ----
 
-// The box is as high as its text, up to what style.css allows.
+// Resizes the textarea to fit its text, up to the maximum height in style.css.
 export function fitText() {
   const box = $('text');
   if (!box) return;
   const messages = $('messages');
-  const { scrollTop } = messages; // a low box leaves them more room for a moment, and moves them
+  // Resetting the height briefly enlarges the message list, which changes its scroll position.
+  const { scrollTop } = messages;
   const isEnd = isNearEnd();
   box.style.height = '';
   if (box.scrollHeight > box.clientHeight)
@@ -169,7 +180,8 @@ function submit(chat) {
   const hasFiles = !editing && filesFor(chat.id).length > 0;
   if (!text.trim() && !hasFiles) return void (editing && notice(t.emptyEdit));
   if (editing) return saveEdit(chat, editing);
-  if (hasFiles && text.length > TEXT_MAX && [...text].length > TEXT_MAX) return complain({ name: 'text_too_long' }); // before they are uploaded
+  // fail before uploading the files
+  if (hasFiles && text.length > TEXT_MAX && [...text].length > TEXT_MAX) return complain({ name: 'text_too_long' });
   write(chat, { text: '', replyTo: 0 });
   save(chat.id);
   model.goToEnd();
@@ -197,7 +209,7 @@ const lastOwn = () =>
     ({ kind, sender, deleted, forwarded }) => kind === 'text' && sender === model.me && !deleted && !forwarded,
   );
 
-// Its keyboard has no Shift+Enter: Enter begins a line, and the button sends.
+// On-screen keyboards have no Shift+Enter, so Enter inserts a newline and only the button sends.
 const isPhone = () => matchMedia('(pointer: coarse)').matches;
 
 /** @param {Chat} chat @param {KeyboardEvent} e */
@@ -212,7 +224,7 @@ function pressed(chat, e) {
   e.preventDefault();
 }
 
-// The text keeps the focus, and a phone its keyboard.
+// Keeps the focus in the textarea, so that the on-screen keyboard stays open.
 const keepFocus = (/** @type {Event} */ e) => e.target !== $('text') && e.preventDefault();
 
 /** @param {Chat} chat */
@@ -233,7 +245,10 @@ export function composer(chat) {
     </form>`;
 }
 
-/** @param {Chat} chat what stands in the place of the composer; undefined: the composer does */
+/**
+ * Renders the bar that replaces the composer. Returns undefined if the user can post.
+ * @param {Chat} chat
+ */
 export function bar(chat) {
   const { words, actions } = barOf(chat) ?? {};
   if (!words) return;

@@ -1,19 +1,22 @@
-// Why there is no connection, in words, and when it is tried again. Browsers do not tell pages why a WebSocket was refused, so the
-// server is asked by HTTP.
+// Connection status: shows why the app is offline and when it retries. Browsers do not reveal why a WebSocket was
+// rejected, so the reason comes from an HTTP request.
 import { html, nothing } from './lit.js';
 import { model } from './model.js';
 import { t } from './texts.js';
 import { problemWords } from './format.js';
 
 const ANSWER_MS = 5000;
-const LEAVING_MS = 3000; // then somebody has stayed after all
+const LEAVING_MS = 3000; // if the page is still open by then, the user cancelled the navigation
 const FULL = 503;
-const TOO_MANY = 429; // from this address
+const TOO_MANY = 429; // per-IP rate limit
 
-/** @type {'' | 'serverFull' | 'tooMany' | 'serverSilent' | 'noNetwork'} '': nothing is known, or all is well */
+/**
+ * '' if online, or if the reason is unknown.
+ * @type {'' | 'serverFull' | 'tooMany' | 'serverSilent' | 'noNetwork'}
+ */
 let why = '';
-let isLeaving = false; // the page is being loaded again, or another one in its place
-let timer = 0; // while there is no connection: the seconds go by
+let isLeaving = false; // the page is reloading or navigating away
+let timer = 0; // updates the retry countdown while offline
 
 async function ask() {
   try {
@@ -31,7 +34,10 @@ async function ask() {
   model.changed();
 }
 
-/** What the page says of its connection. @returns {import('../client/index.js').ConnectionState} */
+/**
+ * Returns the connection state to display.
+ * @returns {import('../client/index.js').ConnectionState}
+ */
 export const stateNow = () => (isLeaving ? 'connecting' : model.client.connection.state);
 
 /** @param {boolean} now */
@@ -57,7 +63,7 @@ export function startConnection() {
   });
 }
 
-/** Why there is none, as far as that is known. */
+/** Returns the reason for being offline, or '' if there is none or it is unknown. */
 export function whyOffline() {
   const { state, error } = model.client.connection;
   if (state === 'online' || state === 'closed') return '';
@@ -65,8 +71,10 @@ export function whyOffline() {
   return error?.code ? problemWords(error) : '';
 }
 
-// The seconds are not for those who listen: they would hear each of them.
-/** Below one's own name. */
+/**
+ * Renders the offline notice below the user's name. The countdown is hidden from screen readers, which would announce
+ * every second.
+ */
 export function offlineNote() {
   const { state, retryAtMs = 0 } = model.client.connection;
   const words = whyOffline();

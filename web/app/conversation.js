@@ -1,4 +1,4 @@
-// The open chat: its head, its messages, and what was read of them. composer.js is the box below.
+// The open chat: header, message list, infinite scrolling and sending read receipts.
 import { whyOffline } from './connection.js';
 import { openSearch } from './search.js';
 import { html, nothing } from './lit.js';
@@ -16,13 +16,13 @@ import { stateWords, textOf } from './format.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 
-const NEAR_WINDOWS = 1.5; // so many heights of the window before the end of what is loaded, more is fetched
-const TYPING_NAMES = 2; // more are only counted
+const NEAR_WINDOWS = 1.5; // load the next page within this many viewport heights of either end
+const TYPING_NAMES = 2; // with more users typing, only their number is shown
 
-// ---- what has been read ----
+// ---- read receipts ----
 
-let readTo = ''; // chat and line that the client was told last
-let reader = ''; // the chat that somebody reads
+let readTo = ''; // "chat seq" of the last read receipt sent
+let reader = ''; // the chat that the user is reading
 
 const isCovered = () => $('viewer').open || (model.panel !== '' && !isWide());
 
@@ -38,7 +38,7 @@ function readNow() {
     !isAtEnd()
   )
     return;
-  const isOpened = reader !== chat.id; // then what was marked as unread is read again
+  const isOpened = reader !== chat.id; // opening a chat clears its "marked as unread" flag
   reader = chat.id;
   const now = `${chat.id} ${chat.last.seq}`;
   if (chat.last.seq <= chat.readSeq ? !(isOpened && chat.markedUnread) : now === readTo) return;
@@ -46,7 +46,7 @@ function readNow() {
   model.client.read(chat.id).catch(() => {});
 }
 
-// ---- the head ----
+// ---- header ----
 
 /** @param {Chat} chat */
 function detail(chat) {
@@ -90,7 +90,7 @@ function pinned({ id, pinnedMessages }) {
 const MISSING = html`<p class="event">${t.olderLater}</p>`;
 const END_MISSING = html`<p class="event">${t.newerLater}</p>`;
 
-// ---- the whole ----
+// ---- view ----
 
 function scrolled() {
   if (model.isMoving) return;
@@ -131,7 +131,10 @@ export function conversation() {
   </main>`;
 }
 
-/** Draw the page, and keep the place in the conversation. @param {() => void} draw */
+/**
+ * Calls `draw` and preserves the scroll position of the message list.
+ * @param {() => void} draw
+ */
 export function drawAround(draw) {
   const restore = keepPlace();
   draw();
@@ -139,6 +142,6 @@ export function drawAround(draw) {
   followSize();
   if (reader !== model.openId) reader = '';
   if (!model.chat) return;
-  scrolled(); // what is loaded may be shorter than the window
+  scrolled(); // the loaded messages may not fill the viewport
   readNow();
 }

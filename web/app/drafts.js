@@ -1,48 +1,54 @@
-// What stands half-written in each chat. It is saved for the user's other devices, and theirs come here, but never over what is
-// being typed: that counts until the client has it, and then the client, which never goes back to an older draft of its own.
-// composer.js saves. What is too long for the server, and what a page had no time to save, stays in the browser's localStorage.
+// Per-chat drafts, synced across the user's devices through the client. A remote draft never overwrites text that is
+// being typed: the local text wins until the client has stored it, and the client never reverts to an older draft of
+// its own. Drafts that are too long for the server, or that were unsaved when the page closed, are kept in
+// localStorage. composer.js decides when to save.
 
 /** @typedef {{text: string, replyTo: number}} Draft */
 /** @typedef {{id: string, draft: string, draftReplyTo: number}} Chat */
 
-const MOST = 4000; // characters that the server takes
+const MOST = 4000; // the server's limit for a draft, in characters
 
 /** @param {Draft} draft */
-const keyOf = ({ text, replyTo }) => (text ? `${replyTo} ${text}` : ''); // the server keeps no draft without a text
+// the server does not store a draft without text
+const keyOf = ({ text, replyTo }) => (text ? `${replyTo} ${text}` : '');
 /** @param {Chat} chat */
 const keptKey = ({ draft, draftReplyTo }) => keyOf({ text: draft, replyTo: draftReplyTo });
 
-// One that was typed here.
+// A draft that was edited locally.
 class Typed {
   text = '';
   replyTo = 0;
-  /** @type {string | null} what the client has when all that was saved is there; null: nobody knows */
+  /** @type {string | null} Key of the client's draft once all saves have finished; null if unknown. */
   known = null;
-  saving = 0; // so many of its states are on their way to the client
-  isFound = false; // as it was in the storage
+  saving = 0; // number of saves in flight
+  isFound = false; // restored from localStorage and not edited since
 
   get isLong() {
     return this.text.length > MOST;
   }
-  /** As it is in the storage. */
+  /** The serialized form for localStorage. */
   get value() {
     const { text, replyTo, known, isLong } = this;
     return JSON.stringify({ text, replyTo, known: isLong ? null : known });
   }
-  /** Does the client have just this? What is a reply only is nowhere else. */
+  /** True if the client has exactly this draft. A reply without text exists only locally. */
   get isOver() {
     return this.saving === 0 && this.known === keyOf(this) && !(this.replyTo && !this.text);
   }
 }
 
 export class Drafts {
-  /** @type {Map<string, Typed>} by chat */
+  /** @type {Map<string, Typed>} Keyed by chat ID. */
   #typed = new Map();
   #prefix = '';
   /** @type {Storage | undefined} */
   #storage;
 
-  /** Those that stayed on this device are here again. @param {string} user @param {Storage} [storage] absent: the browser keeps nothing */
+  /**
+   * Attaches the storage and restores the user's drafts from it.
+   * @param {string} user
+   * @param {Storage} [storage] Absent if the browser blocks storage.
+   */
   keepIn(user, storage) {
     this.#prefix = `draft ${user} `;
     this.#storage = storage;
@@ -53,19 +59,25 @@ export class Drafts {
     const { text = '', replyTo = 0, known = null } = JSON.parse(value);
     this.#typed.set(chat, Object.assign(new Typed(), { text, replyTo, known, isFound: true }));
   }
-  /** Another tab has changed, or sent, one that stays on this device. @param {Pick<StorageEvent, 'key' | 'oldValue' | 'newValue'>} event @returns {boolean} is it new here? */
+  /**
+   * Applies a storage event: another tab has changed or sent a locally stored draft.
+   * @param {Pick<StorageEvent, 'key' | 'oldValue' | 'newValue'>} event
+   * @returns {boolean} True if the draft changed in this tab.
+   */
   hear({ key, oldValue, newValue }) {
     if (!this.#prefix || !key?.startsWith(this.#prefix)) return false;
     const chat = key.slice(this.#prefix.length);
     const typed = this.#typed.get(chat);
-    if (typed && (typed.saving > 0 || typed.value !== oldValue)) return false; // what is typed here stays
+    if (typed && (typed.saving > 0 || typed.value !== oldValue)) return false; // local edits win
     if (newValue) this.#find(chat, newValue);
     else this.#typed.delete(chat);
     return true;
   }
   /**
-   * Those that were found and that the server can have. If another device has changed or sent the draft since, that counts.
-   * @param {(id: string) => Chat | undefined} chatOf @returns {string[]} chats
+   * Selects the restored drafts that should be uploaded. A restored draft is dropped if another device has changed or
+   * sent the chat's draft in the meantime.
+   * @param {(id: string) => Chat | undefined} chatOf
+   * @returns {string[]} Chat IDs.
    */
   takeFound(chatOf) {
     const ready = [];
@@ -78,7 +90,7 @@ export class Drafts {
     }
     return ready;
   }
-  /** Who logs out leaves nothing. */
+  /** Deletes all local drafts on logout. */
   forget() {
     for (const key of this.#kept()) this.#storage?.removeItem(key);
     this.#typed.clear();
@@ -104,7 +116,11 @@ export class Drafts {
     this.#typed.set(chat.id, Object.assign(typed, { text, replyTo, isFound: false, ...change }));
   }
 
-  /** What the client is to have now, if anything; saved() is called when it has answered. @param {string} chat @returns {Draft | undefined} */
+  /**
+   * Starts a save. The caller passes the result to the client and then calls saved().
+   * @param {string} chat
+   * @returns {Draft | undefined} Undefined if there is nothing to upload.
+   */
   save(chat) {
     const typed = this.#typed.get(chat);
     if (!typed) return;
@@ -116,23 +132,28 @@ export class Drafts {
     typed.saving++;
     return { text: typed.text, replyTo: typed.replyTo };
   }
-  /** Chats whose draft is on its way to the client. */
+  /** IDs of the chats with a save in flight. */
   get saving() {
     return [...this.#typed.keys()].filter((chat) => (this.#typed.get(chat)?.saving ?? 0) > 0);
   }
-  /** @param {string} chat @param {boolean} isTaken if not, it stays on this device */
+  /**
+   * Finishes a save.
+   * @param {string} chat
+   * @param {boolean} isTaken False if the save failed; the draft is then kept in localStorage.
+   */
   saved(chat, isTaken) {
     const typed = this.#typed.get(chat);
     if (!typed) return;
     typed.saving = Math.max(0, typed.saving - 1);
     if (typed.isOver && isTaken) this.#typed.delete(chat);
-    if (isTaken || typed.saving > 0) return; // a later one counts
+    if (isTaken || typed.saving > 0) return; // a later save supersedes this one
     typed.known = null;
     this.keep(chat);
   }
   /**
-   * The page ends, and nobody will hear whether the client got what is on its way.
-   * @param {string} chat @param {{body?: string, replyTo?: number}} [taken] the last draft that it certainly has
+   * Handles page unload while a save is in flight. Its result will never arrive, so the draft is kept in localStorage.
+   * @param {string} chat
+   * @param {{body?: string, replyTo?: number}} [taken] The last draft that the client is known to have stored.
    */
   leave(chat, taken) {
     const typed = this.#typed.get(chat);
@@ -141,14 +162,17 @@ export class Drafts {
     typed.known = null;
     this.keep(chat);
   }
-  /** It stays on this device, also that there is none any more. @param {string} chat */
+  /**
+   * Writes the draft to localStorage. An empty draft is written too, to record that the text was cleared.
+   * @param {string} chat
+   */
   keep(chat) {
     const typed = this.#typed.get(chat);
     if (!typed || (!typed.text && typed.known === '')) return this.#storage?.removeItem(this.#prefix + chat);
     try {
       this.#storage?.setItem(this.#prefix + chat, typed.value);
     } catch {
-      return; // the storage is full: it stays in this tab
+      return; // storage is full; the draft stays in memory
     }
   }
 }

@@ -1,5 +1,5 @@
-// Files that people send: chosen for a message beside the box, and uploaded when it is sent. pictures.js makes the small pictures,
-// attachments.js shows what has arrived.
+// Sending files: selection by picker, paste or drag and drop, and upload when the message is sent. Thumbnails are
+// created in pictures.js, and received files are rendered by attachments.js.
 import { html, nothing } from './lit.js';
 import { model } from './model.js';
 import { clean } from './names.js';
@@ -12,14 +12,16 @@ import { problemWords, sizeOf } from './format.js';
 /** @typedef {import('../client/index.js').Attachment} Attachment */
 /** @typedef {import('../client/index.js').Pending} Pending */
 /**
- * address: of what is shown. stored: the server has it already, and perhaps its small picture.
- * @typedef {{file: File | null, name: string, size: number, type: string, picture: Partial<import('./pictures.js').Picture> | null, address: string, stored?: Attachment[]}} Chosen
+ * A selected file. `address` is the data URL of its preview. `stored` is set if the file is already uploaded, and holds
+ * its attachment followed by that of its thumbnail, if any.
+ * @typedef {{file: File | null, name: string, size: number, type: string, picture:
+ *   Partial<import('./pictures.js').Picture> | null, address: string, stored?: Attachment[]}} Chosen
  */
 /** @typedef {{item: Pending, files: Chosen[], sent: number, size: number, control: AbortController}} Upload */
 
-const FILES_MAX = 10; // of a message, small pictures included
+const FILES_MAX = 10; // attachments per message, including thumbnails
 
-/** @type {Map<string, Chosen[]>} by chat */
+/** @type {Map<string, Chosen[]>} Selected files by chat ID. */
 const chosen = new Map();
 /** @type {Upload[]} */
 let uploads = [];
@@ -27,20 +29,20 @@ let limits = { fileBytes: 0, fileTypes: '' };
 /** @type {Promise<void> | null} */
 let reading = null;
 
-/** The address of the small picture of a file that was sent from here. @type {Map<string, string>} by ref */
+/** @type {Map<string, string>} Ref -> data URL of the preview, for files sent from this tab. */
 export const ownPictures = new Map();
 
-/** Does this server have a place for files? */
+/** Returns true if the server has file uploads enabled. */
 export function takesFiles() {
   const { server } = model.client.connection;
-  if (server) limits = { fileBytes: 0, fileTypes: '', ...server.limits }; // offline it is not known
+  if (server) limits = { fileBytes: 0, fileTypes: '', ...server.limits }; // while offline, keep the last known limits
   return limits.fileBytes > 0;
 }
 
 /** @param {string} chat */
 export const filesFor = (chat) => chosen.get(chat) ?? [];
 
-// ---- choosing ----
+// ---- file selection ----
 
 /** @param {string} type */
 const isTaken = (type) =>
@@ -49,7 +51,11 @@ const isTaken = (type) =>
     .some((one) => one === '*' || one === type || (one.endsWith('*') && type.startsWith(one.slice(0, -1))));
 const typeOf = (/** @type {File} */ { type }) => type.split(';')[0].toLowerCase() || 'application/octet-stream';
 
-/** @param {File} file @returns {string} '' if it can be sent */
+/**
+ * Checks the file against the server's limits.
+ * @param {File} file
+ * @returns {string} An error message, or '' if the file can be sent.
+ */
 function wrong(file) {
   const kinds = limits.fileTypes
     .split(' ')
@@ -60,7 +66,7 @@ function wrong(file) {
   return file.size === 0 ? t.fileEmpty(clean(file.name)) : '';
 }
 
-/** What was chosen is being looked at. */
+/** Returns a promise while selected files are still being read, and null otherwise. */
 export const readingFiles = () => reading;
 
 /** @param {string} chat @param {Iterable<File>} files */
@@ -102,7 +108,10 @@ function leaveOut(chat, one) {
   $('text')?.focus();
 }
 
-/** @param {{chat: string}} chat what was chosen, above the box */
+/**
+ * Renders the selected files above the composer.
+ * @param {{chat: string}} chat
+ */
 export function chosenFiles({ chat }) {
   const files = filesFor(chat);
   if (files.length === 0) return nothing;
@@ -120,15 +129,20 @@ export function attachButton(chat) {
   const types = limits.fileTypes.split(' ').includes('*') ? nothing : limits.fileTypes.replaceAll(' ', ',');
   const given = (/** @type {Event} */ e) => {
     const input = /** @type {HTMLInputElement} */ (e.target);
-    choose(chat, input.files ?? []).finally(() => (input.value = '')); // the same file may be chosen again
+    choose(chat, input.files ?? []).finally(() => (input.value = '')); // lets the user select the same file again
   };
   return html`<button id="attach" class="quiet" type="button" title=${t.sendFiles} aria-label=${t.sendFiles} @click=${() => $('file').click()}><span class="sign clip"></span></button>
     <input id="file" type="file" multiple hidden accept=${types} @change=${given}>`;
 }
 
-// ---- pasted and dropped ----
+// ---- paste and drop ----
 
-/** A text that comes with a picture, as from a table, is meant as text. @param {string} chat @param {ClipboardEvent} e */
+/**
+ * Attaches pasted files. If the clipboard also has text, as after copying spreadsheet cells, the text is pasted
+ * instead.
+ * @param {string} chat
+ * @param {ClipboardEvent} e
+ */
 export function pasted(chat, e) {
   const { files = [], types = [] } = e.clipboardData ?? {};
   if (files.length === 0 || types.includes('text/plain') || !takesFiles()) return;
@@ -145,7 +159,7 @@ const showDrop = (on) => $('conversation')?.classList.toggle('dropping', on);
 export function startFiles() {
   addEventListener('dragover', (e) => {
     if (!hasFiles(e)) return;
-    e.preventDefault(); // a file that was dropped beside it would take the place of the page
+    e.preventDefault(); // otherwise the browser navigates to a file dropped outside the target
     if (e.dataTransfer) e.dataTransfer.dropEffect = canDrop() ? 'copy' : 'none';
     showDrop(canDrop());
   });
@@ -168,21 +182,31 @@ export function startFiles() {
   });
 }
 
-// ---- on their way ----
+// ---- uploads ----
 
-/** Messages of all chats that are lost with this tab: the client has not taken them. @returns {Pending[]} */
+/**
+ * Returns the messages of all chats that are not in the client's outbox, and would be lost with this tab.
+ * @returns {Pending[]}
+ */
 const onlyHere = () => [...uploads.map(({ item }) => item), ...model.written];
-/** Messages that are lost when this device forgets them. */
+/** Counts the unsent messages that a logout would discard. */
 export const countUnsent = () => onlyHere().length + countSends(model.client.pending);
 /** @param {Pending[]} items */
 export const countSends = (items) => items.filter(({ type }) => type === 'send').length;
 
-/** Messages of the open chat whose files are on their way: they look as those that wait for the server. @returns {Pending[]} */
+/**
+ * Returns the open chat's messages whose files are uploading. They are rendered like pending messages.
+ * @returns {Pending[]}
+ */
 export const uploading = () => uploads.filter(({ item }) => item.fields.chat === model.openId).map(({ item }) => item);
 /** @param {Pending} item */
 export const uploadOf = ({ id }) => uploads.find(({ item }) => item.id === id);
 
-/** Send a message with what was chosen for its chat. @param {string} id @param {import('../client/index.js').NewMessage & {chat: string}} fields */
+/**
+ * Uploads the files selected for the chat, and then sends the message with them.
+ * @param {string} id
+ * @param {import('../client/index.js').NewMessage & {chat: string}} fields
+ */
 export function sendFiles(id, fields) {
   const files = filesFor(fields.chat);
   chosen.delete(fields.chat);
@@ -250,13 +274,19 @@ function drop(upload) {
   uploads = uploads.filter((one) => one !== upload);
   model.changed();
 }
-/** Its files go back beside the box. @param {Upload} upload */
+/**
+ * Cancels an upload and returns its files to the composer.
+ * @param {Upload} upload
+ */
 export function cancel(upload) {
   upload.control.abort();
   drop(upload);
   chooseAgain(upload.item, upload.files);
 }
-/** The same for a message whose files the server has. @param {Pending} item */
+/**
+ * Returns the already uploaded files of a failed message to the composer.
+ * @param {Pending} item
+ */
 export function giveBack(item) {
   /** @type {Chosen[]} */
   const files = [];

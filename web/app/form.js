@@ -1,4 +1,4 @@
-// The form of those who are not logged in: a name and a password where the server has accounts, and a token everywhere.
+// The login and sign-up form. It accepts a token, and also a username and password if the server has accounts enabled.
 import { hasAccounts, request } from './accounts.js';
 import { html, nothing, render } from './lit.js';
 import { userOf } from './login.js';
@@ -13,9 +13,9 @@ export const PASSWORD_MIN = 8;
 
 let problem = '';
 let isBusy = false;
-let isNew = false; // somebody signs up
+let isNew = false; // the form is in sign-up mode
 let accounts = false;
-let signUp = false; // one can make an account
+let signUp = false; // the server allows sign-up
 let start = (/** @type {Login} */ _) => {};
 
 /** @param {{problem?: string, isBusy?: boolean, isNew?: boolean}} change */
@@ -28,7 +28,12 @@ function set(change) {
 const waits = (seconds, { name }) =>
   set({ problem: name === 'rate_limited' ? t.waitsName(seconds) : t.waitsMany(seconds) });
 
-/** @param {string} user @param {string} password @returns {string} '' if they can be right */
+/**
+ * Validates the format of the credentials.
+ * @param {string} user
+ * @param {string} password
+ * @returns {string} An error message, or '' if they are well-formed.
+ */
 function wrong(user, password) {
   if (!ID.test(user)) return t.wrongUser;
   return new TextEncoder().encode(password).length < PASSWORD_MIN ? t.shortPassword(PASSWORD_MIN) : '';
@@ -63,15 +68,16 @@ function submitToken(e) {
   else set({ problem: t.notToken });
 }
 
-// ---- how it looks ----
+// ---- view ----
 
 const tokenField = () => html`<label for="token">${t.yourToken}</label>
   <textarea id="token" name="token" rows="4" required spellcheck="false" autocomplete="off" autocapitalize="none"
-    placeholder=${t.pasteToken} @keydown=${(/** @type {KeyboardEvent} */ e) => e.key === 'Enter' && submitToken(e)}></textarea>`; // a token has one line
+    // Enter submits, because a token is a single line
+    placeholder=${t.pasteToken} @keydown=${(/** @type {KeyboardEvent} */ e) => e.key === 'Enter' && submitToken(e)}></textarea>`;
 
 const said = () => html`<p id="login-error" class="problem" role="alert">${problem}</p>`;
 
-// A password manager knows by `autocomplete` what to fill in, and what to keep.
+// The `autocomplete` attributes tell password managers what to fill in and what to save.
 const passwordForm = () => html`<form id="login-form" novalidate @submit=${submitPassword}>
     <h1>parley</h1>
     <label for="user">${t.userName}</label>
@@ -94,13 +100,17 @@ function draw() {
   render(html`<div>${accounts ? passwordForm() : tokenForm()}</div>`, $('login'));
   $('login').hidden = false;
 }
-/** Somebody is logged in. */
+/** Hides the form after login. */
 export function hideForm() {
   render(said(), $('login'));
   $('login').hidden = true;
 }
 
-/** user: who was here. @param {(login: Login) => void} then @param {{problem?: string, user?: string}} [options] */
+/**
+ * Shows the form.
+ * @param {(login: Login) => void} then Called after a successful login.
+ * @param {{problem?: string, user?: string}} [options] `user` prefills the username.
+ */
 export async function showForm(then, options = {}) {
   start = then;
   ({ accounts, signUp } = await hasAccounts());

@@ -1,16 +1,16 @@
-// What the page says: days and times, what happened in a chat, how somebody is, why something was not done. Pure.
+// Formats dates, times, file sizes, system messages, presence and errors for display. Does not use the DOM.
 import { clean } from './names.js';
 import { locale, t } from './texts.js';
 
 /** @typedef {import('../client/index.js').Message} Message */
 /** @typedef {import('./names.js').Names} Names */
 
-// ---- days and times ----
+// ---- dates and times ----
 
 const MINUTE_MS = 60000;
 const DAY_MS = 24 * 60 * MINUTE_MS;
 
-// Making a format is slow, using it is not. Whoever travels gets new ones.
+// Formatters are expensive to create, so they are cached until the time zone changes.
 let zone = '';
 let formats = makeFormats();
 function makeFormats() {
@@ -29,14 +29,24 @@ export function lookAtZone() {
 
 /** @param {number} ms */
 const midnight = (ms) => new Date(ms).setHours(0, 0, 0, 0);
-/** Nights between the two. @param {number} ms @param {number} now */
+/**
+ * Returns the number of calendar days from `ms` to `now`.
+ * @param {number} ms
+ * @param {number} now
+ */
 const nights = (ms, now) => Math.round((midnight(now) - midnight(ms)) / DAY_MS); // a day may have 23 or 25 hours
 
 /** @param {number} ms */
 export const clock = (ms) => formats.clock.format(ms);
-/** In the list of chats. @param {number} ms */
+/**
+ * Formats a timestamp for the chat list: the time if it is today, otherwise the date.
+ * @param {number} ms
+ */
 export const when = (ms, now = Date.now()) => (nights(ms, now) === 0 ? clock(ms) : formats.date.format(ms));
-/** Above the messages of a day. @param {number} ms */
+/**
+ * Formats the date separator above a day's messages.
+ * @param {number} ms
+ */
 export function day(ms, now = Date.now()) {
   const ago = nights(ms, now);
   if (ago === 0) return t.today;
@@ -47,7 +57,10 @@ export function day(ms, now = Date.now()) {
 export const isSameDay = (a, b) => midnight(a) === midnight(b);
 
 const minutesFormat = new Intl.RelativeTimeFormat(locale);
-/** When somebody was last seen: the server tells it to the minute. @param {number} ms */
+/**
+ * Formats a "last seen" time, which the server reports to the minute.
+ * @param {number} ms
+ */
 export function longAgo(ms, now = Date.now()) {
   const minutes = Math.floor((now - ms) / MINUTE_MS);
   if (minutes < 2) return t.justNow;
@@ -57,7 +70,7 @@ export function longAgo(ms, now = Date.now()) {
   return ago === 1 ? t.yesterdayAt(clock(ms)) : t.atTime(clock(ms));
 }
 
-// ---- a line of a chat ----
+// ---- messages ----
 
 /** @param {Record<string, any>} rules */
 function describeRules(rules = {}) {
@@ -96,7 +109,11 @@ export function textOf({ deleted, body, attachments = [] }) {
           .join(', ');
 }
 
-/** The name or the picture of a group is new. @param {Message} message @param {string} who */
+/**
+ * Describes a change of a group's name or photo.
+ * @param {Message} message
+ * @param {string} who
+ */
 function describeCard({ name = '', attachments, off }, who) {
   if (attachments) return t.newPicture(who);
   return off ? t.noPicture(who) : t.renamed(who, clean(name));
@@ -128,11 +145,12 @@ export function describe(message, names, me) {
   }
 }
 
-// ---- how somebody is ----
+// ---- presence ----
 
 /** @typedef {import('../client/index.js').PersonNow} PersonNow */
 
-// Of strangers, and of people who let nobody know, the server says `offline` without a time. That may be wrong, so it is not shown.
+// For non-contacts and users who hide their presence, the server reports `offline` without a time. They may be online,
+// so no status is shown.
 /** @param {PersonNow} [person] */
 export const isUntold = (person) => person?.state === 'offline' && !person.lastSeenMs;
 
@@ -144,7 +162,7 @@ export function stateWords(person) {
   return person.text ? `${state}: ${person.text}` : state;
 }
 
-// ---- what went wrong ----
+// ---- errors ----
 
 /** @param {number} count */
 export const unsentWords = (count) => t.unsent(count);

@@ -1,4 +1,4 @@
-// All about a group, in the panel: its name, pinned messages, members with their roles, who may do what.
+// The group info panel: name and photo, pinned messages, members and their roles, and permissions.
 import { adder, openAdder } from './add_members.js';
 import { takesFiles } from './files.js';
 import { openSearch } from './search.js';
@@ -19,12 +19,12 @@ import { callOf, stateWords, textOf, when } from './format.js';
 /** @typedef {import('../client/index.js').Chat} Chat */
 /** @typedef {import('../client/index.js').Role} Role */
 
-const MANY = 20; // members; with more there is a box to find one
-const FIND_PAGES = 10; // of members that are loaded to find one
+const MANY = 20; // from this many members on, a search box is shown
+const FIND_PAGES = 10; // maximum pages of members to load for a search
 
 const at = (/** @type {Event} */ e) => /** @type {Element} */ (e.currentTarget);
 
-// ---- its name ----
+// ---- name and photo ----
 
 /** @param {Chat} chat @param {Element} button */
 function rename({ id, title }, button) {
@@ -36,7 +36,7 @@ function rename({ id, title }, button) {
   );
 }
 
-const SIDE = 256; // px of its picture
+const SIDE = 256; // size of the group photo, in px
 
 /** @param {string} id */
 async function choosePicture(id) {
@@ -83,10 +83,10 @@ function pinned(chat) {
 
 // ---- members ----
 
-let wanted = ''; // the beginning of a member's name or id …
-let wantedIn = ''; // … in this group
+let wanted = ''; // search text: a prefix of a member's name or ID
+let wantedIn = ''; // the group that the search text belongs to
 
-/** @type {{of: any[], list: [string, Role][]}} the last list, and what it was made of */
+/** @type {{of: any[], list: [string, Role][]}} The cached member list, and the inputs it was built from. */
 let listed = { of: [], list: [] };
 /** @param {Chat} chat */
 function membersOf(chat) {
@@ -94,7 +94,11 @@ function membersOf(chat) {
   if (of.some((one, i) => one !== listed.of[i])) listed = { of, list: listMembers(chat) };
   return listed.list;
 }
-/** Those with a role first, if all are here. @param {Chat} chat @returns {[string, Role][]} */
+/**
+ * Returns the members that match the search. Once all are loaded, they are sorted by role and then by name.
+ * @param {Chat} chat
+ * @returns {[string, Role][]}
+ */
 function listMembers({ id }) {
   const nameOf = (/** @type {string} */ user) => callOf(model.names, model.me, user);
   const all = [...(model.members.get(id) ?? [])];
@@ -130,7 +134,7 @@ function members(chat) {
   if (wantedIn !== chat.id) [wanted, wantedIn] = ['', chat.id];
   const all = membersOf(chat);
   const rest = model.membersEnd.get(chat.id);
-  const minute = Math.floor(Date.now() / 60000); // "5 minutes ago"
+  const minute = Math.floor(Date.now() / 60000); // re-renders relative times such as "5 minutes ago"
   const look = (/** @type {[string, Role]} */ one) =>
     guard([...one, minute, model.names.version, model.personNow(one[0])], () => member(one));
   return html`<section aria-labelledby="members-title"><div class="row"><h3 id="members-title">${t.members(model.countOf(chat))}</h3>
@@ -142,7 +146,7 @@ function members(chat) {
     <button id="more-members" class="plain wide" type="button" ?hidden=${!rest} @click=${() => model.loadMoreMembers(chat.id)}>${t.moreMembers}</button></section>`;
 }
 
-// ---- who may do what ----
+// ---- permissions ----
 
 /** @param {Chat} chat @param {keyof typeof t.rules} rule */
 function rule(chat, rule) {
@@ -164,7 +168,7 @@ function rule(chat, rule) {
 const rules = (chat) =>
   html`<section aria-labelledby="rules-title"><h3 id="rules-title">${t.whoMay}</h3>${Object.keys(t.rules).map((name) => rule(chat, /** @type {keyof typeof t.rules} */ (name)))}</section>`;
 
-// ---- the whole ----
+// ---- view ----
 
 /** @param {Event} e @param {string} id */
 function scrolled(e, id) {

@@ -1,21 +1,26 @@
-// What the open chat shows from top to bottom: days, where the new messages begin, messages, events. Pure: message.js draws it.
+// Builds the rows of the message list: date separators, the unread divider, messages and system events. Does not use
+// the DOM; message.js renders the rows.
 import { isSameDay } from './format.js';
 
 /** @typedef {import('../client/index.js').Message} Message */
 /** @typedef {import('../client/index.js').Pending} Pending */
 /**
- * isNext: the message before is by the same person. A key belongs to the same line for ever.
- * @typedef {{key: string, type: 'day', ms: number} | {key: string, type: 'new'} | {key: string, type: 'event', message: Message}
- *   | {key: string, type: 'message', message: Message, isNext: boolean} | {key: string, type: 'pending', item: Pending}
- *   | {key: string, type: 'readBy', count: number}} Line
+ * A row of the message list. `key` is stable across renders. `isNext` is true if the previous message has the same
+ * sender.
+ * @typedef {{key: string, type: 'day', ms: number} | {key: string, type: 'new'} | {key: string, type: 'event',
+ *   message: Message} | {key: string, type: 'message', message: Message, isNext: boolean} | {key: string, type:
+ *   'pending', item: Pending} | {key: string, type: 'readBy', count: number}} Line
  */
 
 /**
- * The first message that the user had not seen when the chat was opened.
- * @param {Message[]} messages @param {boolean} atStart @param {number} seen so many messages of the chat were seen @param {string} me
+ * Returns the first message that was unread when the chat was opened.
+ * @param {Message[]} messages
+ * @param {boolean} atStart
+ * @param {number} seen The number of messages that had been read.
+ * @param {string} me
  */
 export function firstNew(messages, atStart, seen, me) {
-  const isBegun = atStart || (messages[0]?.count ?? 0) <= seen; // otherwise it is further up
+  const isBegun = atStart || (messages[0]?.count ?? 0) <= seen; // otherwise the first unread message is not loaded
   return isBegun
     ? messages.find(
         ({ kind, count = 0, sender, deleted }) => kind === 'text' && !deleted && count > seen && sender !== me,
@@ -23,7 +28,7 @@ export function firstNew(messages, atStart, seen, me) {
     : undefined;
 }
 
-// An own message has the same key before and after the server has it.
+// The user's own message keeps its key when the server confirms it.
 /** @param {Message} message @param {string} me */
 const keyOf = ({ sender, clientMsgId, seq }, me) => (sender === me && clientMsgId ? `own ${clientMsgId}` : `at ${seq}`);
 
@@ -50,7 +55,7 @@ export function linesOf({ messages, atStart, atEnd, pending, seen, me, readBy })
     keys.add(key);
     before = message;
   }
-  if (!atEnd && messages.length > 0) return lines; // what was written offline in a chat that is not here yet is shown
+  if (!atEnd && messages.length > 0) return lines; // pending messages still show if no history is loaded
   for (const item of pending)
     if (!keys.has(`own ${item.id}`)) lines.push({ key: `own ${item.id}`, type: 'pending', item });
   if (readBy > 0 && before?.sender === me && pending.length === 0)

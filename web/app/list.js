@@ -1,4 +1,4 @@
-// The list of chats: pinned ones first, then the newest; archived ones behind a button.
+// The chat list: pinned chats first, then by latest activity. Archived chats are in a separate view.
 import { guard, html, nothing, repeat } from './lit.js';
 import { model } from './model.js';
 import { openChat } from './open.js';
@@ -9,8 +9,8 @@ import { callOf, describe, when } from './format.js';
 /** @typedef {import('../client/index.js').Chat} Chat */
 
 let showsArchived = false;
-let focused = ''; // the chat that has the focus
-let stop = ''; // the one to which Tab leads, and past the others: this, the open one, or the first
+let focused = ''; // the chat that has keyboard focus
+let stop = ''; // the list's only tab stop: the focused chat, else the open one, else the first
 const isMuted = (/** @type {Chat} */ chat) => chat.mutedUntilMs > Date.now();
 
 /** @param {Chat} chat */
@@ -55,7 +55,7 @@ function row(chat, isStop) {
     </div></div></button></li>`;
 }
 
-// All that the look of a row depends on. With many chats, most rows are as they were.
+// Returns the dependencies of a row for guard(), so that unchanged rows are not re-rendered.
 /** @param {Chat} chat */
 function lookOf(chat) {
   const { names, client, openId, drafts, unread } = model;
@@ -84,14 +84,16 @@ const isListed = (chat) =>
   model.client.pending.some(({ type, fields }) => type === 'send' && fields.chat === chat.id);
 
 /**
- * Pinned ones first, then the newest. Where something waits for the connection is the newest now. @param {Chat[]} chats as the client
- * has them: there a chat loses its place when its last message is deleted.
+ * Sorts pinned chats first, then by latest message. A chat with an unsent message counts as the newest. The client's
+ * own order is not used, because it moves a chat down when its last message is deleted.
+ * @param {Chat[]} chats
  */
 function inOrder(chats) {
   const waiting = new Set(
     model.client.pending.filter(({ type, error }) => type === 'send' && !error).map(({ fields }) => fields.chat),
   );
-  const isNewest = (/** @type {Chat} */ { id, last, unavailable }) => waiting.has(id) || !(last || unavailable); // without anything: it begins just now
+  // a chat without messages was just created
+  const isNewest = (/** @type {Chat} */ { id, last, unavailable }) => waiting.has(id) || !(last || unavailable);
   const timeOf = (/** @type {Chat} */ chat) => (isNewest(chat) ? Number.MAX_VALUE : (chat.last?.tsMs ?? 0));
   return [...chats].sort((a, b) => Number(b.pinned) - Number(a.pinned) || timeOf(b) - timeOf(a));
 }
@@ -100,7 +102,7 @@ const idOf = (/** @type {Chat} */ { id }) => id;
 const look = (/** @type {Chat} */ chat) =>
   guard([chat.id === stop, ...lookOf(chat)], () => row(chat, chat.id === stop));
 
-// Up, Down, Home and End go from one chat to another.
+// Moves the focus between chats with Up, Down, Home and End.
 /** @param {KeyboardEvent} e */
 function moved(e) {
   const rows = [.../** @type {HTMLElement} */ (e.currentTarget).querySelectorAll('button')];

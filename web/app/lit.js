@@ -1,4 +1,4 @@
-// The door to lit-html: all views take it from here. scripts/page.sh puts the library beside the page.
+// Re-exports lit-html for all views. scripts/page.sh copies the library into the built app.
 export { html, nothing, render } from '../lit/lit-html.js';
 export { guard } from '../lit/directives/guard.js';
 export { live } from '../lit/directives/live.js';

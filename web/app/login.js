@@ -1,5 +1,5 @@
-// Who is logged in: by a link, or by the form (form.js), kept for reloads and new tabs. A tab that somebody else has logged in to
-// keeps its own person.
+// Login state: login by link or form (form.js), logout, and password changes. The login persists across reloads and is
+// shared with new tabs. A tab that is logged in as a different user keeps its own login.
 import { newId } from '../client/id.js';
 import { Client } from '../client/index.js';
 import { request } from './accounts.js';
@@ -9,16 +9,22 @@ import { isKept, ofBrowser, ofTab } from './storage.js';
 import { t } from './texts.js';
 import { problemWords, unsentWords } from './format.js';
 
-/** hasPassword: the token came for a password. @typedef {{user: string, token: string, hasPassword?: boolean}} Login */
+/**
+ * A stored login. `hasPassword` is true if the token was obtained with a password.
+ * @typedef {{user: string, token: string, hasPassword?: boolean}} Login
+ */
 
-const REAUTH = new Set([200, 201]); // codes of errors: another token is needed
-const LOGOUT_MS = 3000; // without the server, one is logged out all the same
+const REAUTH = new Set([200, 201]); // error codes that require a new token
+const LOGOUT_MS = 3000; // log out locally if the server has not responded by then
 
 const url = `${location.protocol === 'https:' ? 'wss' : 'ws'}://${location.host}/v1/ws`;
 
 /** @param {import('./storage.js').Keeper} storage @returns {Login | null} */
 const read = (storage) => JSON.parse(storage.getItem('login') ?? 'null');
-/** The newest login of this user: another tab may have changed the password. @param {string} user */
+/**
+ * Returns the user's most recent login. Another tab may have changed the password and stored a new token.
+ * @param {string} user
+ */
 const loginOf = (user) =>
   [read(ofTab), read(ofBrowser)].filter((login) => login?.user === user).sort((a, b) => endOf(b) - endOf(a))[0];
 
@@ -27,9 +33,13 @@ function keep(login) {
   const text = JSON.stringify(login);
   ofTab.setItem('login', text);
   const others = read(ofBrowser);
-  if (!others || others.user === login.user) ofBrowser.setItem('login', text); // new tabs begin with it
+  if (!others || others.user === login.user) ofBrowser.setItem('login', text); // the default login for new tabs
 }
-/** @param {string} user @param {string} [token] only this one */
+/**
+ * Removes the user's stored login.
+ * @param {string} user
+ * @param {string} [token] If given, only a login with this token is removed.
+ */
 function forget(user, token) {
   for (const storage of [ofTab, ofBrowser]) {
     const login = read(storage);
@@ -37,7 +47,10 @@ function forget(user, token) {
   }
 }
 
-/** Load the page again as this user. @param {Login} login */
+/**
+ * Reloads the page with this login.
+ * @param {Login} login
+ */
 export function begin(login) {
   if (isKept) ofTab.setItem('login', JSON.stringify(login));
   else history.replaceState(null, '', `#token=${login.token}`);
@@ -52,22 +65,26 @@ function claimsOf(token) {
     return {};
   }
 }
-/** Whom a token or a code is for. @param {string} token @returns {string} '' if it is none */
+/**
+ * Returns the user ID in a token or one-time login code.
+ * @param {string} token
+ * @returns {string} '' if the token is malformed.
+ */
 export function userOf(token) {
   const { sub } = claimsOf(token);
   return typeof sub === 'string' ? sub : '';
 }
 const endOf = (/** @type {Login | null} */ login) => claimsOf(login?.token ?? '').exp ?? 0;
 
-let used = ''; // the token that this tab gave last; one tab of a browser does it for all
+let used = ''; // the token that this tab last gave to the client; one tab supplies it for all
 
 /** @param {Login} login */
 const clientOf = ({ user, token }) =>
   new Client({ url, user, token: () => (used = loginOf(user)?.token ?? token), name: 'page' });
 
-// ---- a link ----
+// ---- login links ----
 
-// What somebody wrote here, and the server does not have. Without a token nothing is said to the server.
+// Counts the messages in the user's local outbox. The token callback never resolves, so nothing is sent to the server.
 /** @param {string} user */
 async function countUnsentOf(user) {
   const client = new Client({ url, user, token: () => new Promise(() => {}) });
@@ -77,7 +94,8 @@ async function countUnsentOf(user) {
   return unsent;
 }
 
-// A link alone neither logs anybody out nor makes somebody write under another name.
+// Asks for confirmation if a link is for another user, so that a link alone never logs the user out or switches the
+// account.
 /** @param {string} user @returns {Promise<boolean>} */
 async function isWanted(user) {
   const here = read(ofTab);
@@ -89,21 +107,24 @@ async function isWanted(user) {
   return here !== null || !browser || browser.user === user || confirm(t.inThisTab(browser.user, user));
 }
 
-/** Whoever was here makes room. @param {string} user */
+/**
+ * Logs out this tab's previous user, if it is not `user`, and erases their local data.
+ * @param {string} user
+ */
 function replace(user) {
   const here = read(ofTab);
   if (!here || here.user === user) return;
   forget(here.user);
   clientOf(here)
     .erase()
-    .catch(() => {}); // in all tabs
+    .catch(() => {}); // affects all tabs
 }
 
-// The code stays in the address until the server has taken it, so one can load the page again if that fails.
+// Exchanges a one-time login code for a token. The code stays in the URL until this succeeds, so a reload retries it.
 /** @param {string} code @returns {Promise<Login>} */
 async function exchange(code) {
   const id = ofTab.getItem('entry') ?? newId();
-  ofTab.setItem('entry', id); // if the answer is lost, the same may ask again
+  ofTab.setItem('entry', id); // makes a retry idempotent if the response is lost
   const { user, token } = await request('account.code', { code, client_msg_id: id });
   ofTab.removeItem('entry');
   return { user, token };
@@ -111,7 +132,10 @@ async function exchange(code) {
 
 const cleanAddress = () => history.replaceState(history.state, '', location.pathname);
 
-/** @returns {Promise<{login: Login | null, problem?: string}>} the login of the address, or the one from before */
+/**
+ * Returns the login from the URL fragment, or else the stored one.
+ * @returns {Promise<{login: Login | null, problem?: string}>}
+ */
 export async function findLogin() {
   const hash = new URLSearchParams(location.hash.slice(1));
   const code = hash.get('code') ?? '';
@@ -136,7 +160,7 @@ export async function findLogin() {
     const { name, message } = /** @type {import('./accounts.js').Refusal} */ (error);
     const isOver = name in t.linkProblems;
     if (isOver) cleanAddress();
-    if (isOver && known?.user === user) return { login: known }; // the link by which one came is opened again
+    if (isOver && known?.user === user) return { login: known }; // the user reopened the link that they logged in with
     return {
       login: null,
       problem:
@@ -145,33 +169,37 @@ export async function findLogin() {
   }
 }
 
-// ---- the session ----
+// ---- session ----
 
-let isLeaving = false; // the tokens are void because the user wanted it
-let end = (/** @type {string} */ _) => {}; // shows the form
+let isLeaving = false; // the user is revoking the tokens, so the disconnect is expected
+let end = (/** @type {string} */ _) => {}; // shows the login form
 
 /** @param {Login} login @param {(problem: string) => void} ended @returns {Client} */
 export function logIn(login, ended) {
   keep(login);
   end = ended;
   const client = clientOf(login);
-  let isOver = false; // said once: closing says it again, without the reason
+  let isOver = false; // report only once; close() emits another event without the reason
   client.on('connection', ({ state, error }) => {
     const needsToken = REAUTH.has(error?.code ?? 0);
     if (isOver || isLeaving || (state !== 'closed' && !needsToken)) return;
     isOver = true;
     forget(login.user, needsToken ? used || login.token : undefined);
-    if (needsToken) client.close(); // what is not sent yet stays here, for the next login
-    addEventListener('storage', () => loginOf(login.user) && location.reload()); // another tab has a new token
+    if (needsToken) client.close(); // unsent messages are kept for the next login
+    addEventListener('storage', () => loginOf(login.user) && location.reload()); // another tab has logged in again
     ended(error ? t.sessionEnded(problemWords(error)) : '');
   });
   return client;
 }
 
-/** Did this person log in with a password? */
+/** Returns true if the current user logged in with a password. */
 export const hasPassword = () => Boolean(loginOf(model.me)?.hasPassword);
 
-/** A request about the account of whoever is logged in. @param {string} type @param {Record<string, unknown>} fields */
+/**
+ * Sends an account request with the current user's token.
+ * @param {string} type
+ * @param {Record<string, unknown>} fields
+ */
 export const askAccount = (type, fields) => request(type, fields, { token: loginOf(model.me)?.token });
 
 async function eraseHere(problem = '') {
@@ -183,14 +211,14 @@ async function eraseHere(problem = '') {
   end(problem);
 }
 
-/** Forget everything on this device. All tabs then show the form. */
+/** Logs out and erases all local data. Every tab then shows the login form. */
 export async function logOut() {
   const isToldBy = new Promise((done) => setTimeout(done, LOGOUT_MS));
   await Promise.race([askAccount('account.logout', {}).catch(() => {}), isToldBy]);
   await eraseHere();
 }
 
-/** The same on all devices: no token is good any more. Rejects with a Refusal, and then nothing is done. */
+/** Revokes the user's tokens on all devices and logs out. On failure it rejects with a Refusal and changes nothing. */
 export const logOutEverywhere = () => leaveBy('account.logout', { all: true }, '');
 /** @param {string} password */
 export const deleteAccount = (password) => leaveBy('account.delete', { password }, t.accountDeleted);
@@ -205,7 +233,11 @@ async function leaveBy(type, fields, words) {
   await eraseHere(words);
 }
 
-/** All tokens of before are void, so this one logs in again. @param {string} password @param {string} fresh */
+/**
+ * Changes the password. That revokes all existing tokens, so the app then logs in again.
+ * @param {string} password
+ * @param {string} fresh
+ */
 export async function changePassword(password, fresh) {
   isLeaving = true;
   try {

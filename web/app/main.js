@@ -1,5 +1,5 @@
-// The web page begins here: somebody logs in, and the page is drawn whenever something has changed. model.js has what it knows, the
-// client in web/client/ the rest.
+// Entry point of the web app: logs the user in and re-renders on every change. UI state is in model.js; chat data is in
+// the client (web/client/).
 import { loadPictures } from './attachments.js';
 import { fitText, startDrafts } from './composer.js';
 import { startConnection } from './connection.js';
@@ -21,9 +21,9 @@ import { starter } from './new_chat.js';
 import { $, noticed } from './text.js';
 import { direction, language, t } from './texts.js';
 
-const IDLE_MS = 5 * 60000; // a page that nobody has touched for so long is not used
+const IDLE_MS = 5 * 60000; // the user counts as idle after this long without input
 
-// ---- drawing ----
+// ---- rendering ----
 
 const page =
   () => html`<div id="app" class="app ${model.chat || model.nobody ? 'in-chat' : ''} ${model.panel ? 'in-panel' : ''}"><header class="said"><h1>parley</h1></header>
@@ -37,9 +37,10 @@ function draw() {
   if ($('text') && $('text').value !== text) fitText();
 }
 
-// ---- is somebody here? ----
+// ---- user activity ----
 
-// If not, nothing is read, they are shown as away after a while, and their phone rings.
+// While the user is inactive, no read receipts are sent, push notifications are delivered, and after a delay their
+// presence changes to away.
 /** @param {boolean} now */
 function setActive(now) {
   if (model.isActive !== now) model.client.setActivity(now ? 'active' : 'away');
@@ -64,7 +65,7 @@ function followUse() {
   });
 }
 
-// Where the keyboard of a phone covers the page, the page ends above it.
+// Shrinks the layout to the area that the on-screen keyboard leaves visible.
 function followKeyboard() {
   const view = window.visualViewport;
   view?.addEventListener('resize', () => {
@@ -74,7 +75,7 @@ function followKeyboard() {
   });
 }
 
-// ---- the beginning ----
+// ---- startup ----
 
 let isOver = false;
 /** @param {string} problem */
@@ -102,13 +103,13 @@ async function start(login) {
   followUse();
   followKeyboard();
   addEventListener('resize', fitText);
-  $('viewer').addEventListener('close', () => model.changed()); // the chat is in view again
+  $('viewer').addEventListener('close', () => model.changed()); // the chat is visible again
   await client.connect();
   model.changed();
   client
     .live()
     .then(() => navigator.serviceWorker?.register('worker.js'))
-    .catch(() => {}); // only on https and localhost
+    .catch(() => {}); // service workers need HTTPS or localhost
 }
 
 Object.assign(document.documentElement, { lang: language, dir: direction });

@@ -1,5 +1,4 @@
-// People whose name stands behind an @ notice the message. composer.js asks here whom a text mentions; while somebody types an @,
-// names to choose from stand above the box.
+// Mentions: finds the users that a text mentions with @, and shows autocomplete suggestions above the composer.
 import { html } from './lit.js';
 import { model } from './model.js';
 import { isChief } from './roles.js';
@@ -9,12 +8,12 @@ import { t } from './texts.js';
 /** @typedef {import('../client/index.js').Chat} Chat */
 
 const OFFERED = 6;
-const PAGES_MAX = 10; // of members that are loaded to find one
-// What is typed, up to the cursor, ends with an @ and the beginning of a name. (No lookbehind here: Safari has it since 16.4 only.)
+const PAGES_MAX = 10; // maximum pages of members to load for suggestions
+// Matches an @ and a partial name just before the cursor. It avoids lookbehind, which needs Safari 16.4.
 const BEGUN = /(^|\s)@([^\s@]*)$/;
 const EVERYBODY = 'all';
 
-/** @type {string[]} names */
+/** @type {string[]} The suggested names. */
 let offered = [];
 let chosen = 0;
 
@@ -22,7 +21,7 @@ let chosen = 0;
 const others = ({ id, kind, peer }) =>
   (kind === 'direct' ? [peer] : [...(model.members.get(id)?.keys() ?? [])]).filter((user) => user && user !== model.me);
 
-// The longest first: "@Ann Lee" is not Ann.
+// Returns the names that can be mentioned, longest first, so that "@Ann Lee" does not match Ann.
 /** @param {Chat} chat */
 function namesOf(chat) {
   const names = others(chat).flatMap((user) =>
@@ -36,7 +35,11 @@ function namesOf(chat) {
 const called = (name) =>
   new RegExp(`(^|\\s)@${name.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&')}(?![\\p{L}\\p{N}_])`, 'giu');
 
-/** As send() and edit() of the client take it. @param {Chat} chat @param {string} text */
+/**
+ * Returns the mention options for the client's send() and edit().
+ * @param {Chat} chat
+ * @param {string} text
+ */
 export function mentionsIn(chat, text) {
   if (!text.includes('@')) return {};
   const found = new Set();
@@ -49,13 +52,13 @@ export function mentionsIn(chat, text) {
   return { mentions: [...found], mentionAll };
 }
 
-// ---- names to choose from ----
+// ---- autocomplete ----
 
 /** @returns {RegExpMatchArray | null} */
 const begun = () => $('text').value.slice(0, $('text').selectionStart).match(BEGUN);
 
 let isLoading = false;
-// Of a large group only the first members are here. More come when somebody is to be mentioned.
+// Loads more members for suggestions. A large group starts with only its first page loaded.
 /** @param {Chat} chat */
 async function loadRest({ id }) {
   isLoading = true;
@@ -98,7 +101,10 @@ function take(name) {
   $('text').dispatchEvent(new Event('input'));
 }
 
-/** Was this key for the names? @param {KeyboardEvent} e */
+/**
+ * Handles a key press for the suggestion list. Returns true if the key was consumed.
+ * @param {KeyboardEvent} e
+ */
 export function takeKey(e) {
   const step = { ArrowDown: 1, ArrowUp: -1 }[e.key];
   if (offered.length === 0 || !(step || ['Enter', 'Tab', 'Escape'].includes(e.key))) return false;
@@ -110,10 +116,10 @@ export function takeKey(e) {
   return true;
 }
 
-/** The chosen one, for the box. */
+/** Returns the element ID of the highlighted suggestion, for aria-activedescendant. */
 export const chosenId = () => (offered.length > 0 ? `name-${chosen}` : undefined);
 
-const keepFocus = (/** @type {Event} */ e) => e.preventDefault(); // the box keeps it
+const keepFocus = (/** @type {Event} */ e) => e.preventDefault(); // keep the focus in the composer
 export const offeredNames =
   () => html`<div id="names" class="names" role="listbox" aria-label=${t.peopleToMention} ?hidden=${offered.length === 0} @mousedown=${keepFocus}
   >${offered.map((name, i) => html`<div role="option" id="name-${i}" aria-selected=${i === chosen} @click=${() => take(name)}>${name}</div>`)}</div>`;

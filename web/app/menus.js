@@ -1,4 +1,4 @@
-// The menus of a message and of a chat: what can be done with them. A button opens them, on phones also a long press.
+// Context menus for messages and chats. They open from a button or, on touch screens, by a long press.
 import { edit, reply } from './composer.js';
 import { openSearch } from './search.js';
 import { mayKeep, openKeep } from './retention.js';
@@ -15,14 +15,17 @@ import { callOf, describe, problemWords } from './format.js';
 /** @typedef {import('../client/index.js').Message} Message */
 
 const HOUR_MS = 3600000;
-const FOR_EVER_MS = 8.64e15; // the last moment that a Date can be
+const FOR_EVER_MS = 8.64e15; // the largest valid Date
 const REASON_MAX = 500;
 const PRESS_MS = 500;
-const PRESS_PX = 10; // a finger that moves farther scrolls
+const PRESS_PX = 10; // moving farther than this is a scroll, not a long press
 
-// ---- a message ----
+// ---- message menu ----
 
-/** Of what the server refuses, sayRefused() tells. @param {any} error */
+/**
+ * Shows client-side errors only. Server errors have a code, and sayRefused() shows them.
+ * @param {any} error
+ */
 const complainHere = (error) => error.code || complain(error);
 /** @param {Message} message @param {string} reaction */
 const hasReacted = ({ reactions = [] }, reaction) => reactions.some((one) => one.reaction === reaction && one.mine);
@@ -37,7 +40,7 @@ async function copy(text = '') {
     if (!copySelected(text)) notice(t.needsHttps);
   }
 }
-// Browsers give pages the clipboard only on https and localhost. What is selected can be copied everywhere.
+// Copies text through a hidden selection. This is the fallback for plain HTTP, where the Clipboard API is unavailable.
 /** @param {string} text */
 function copySelected(text) {
   const focused = /** @type {HTMLElement | null} */ (document.activeElement);
@@ -54,7 +57,7 @@ function copySelected(text) {
 function forward({ chat, seq }, at) {
   const { client } = model;
   const send = (/** @type {Chat} */ { id }) => {
-    openChat(id); // now: when the server has it, somebody may be writing elsewhere
+    openChat(id); // open it now; by the time the server responds, the user may be typing elsewhere
     client.send({ chat: id, forward: { chat, seq } }).catch(complain);
   };
   openMenu(
@@ -97,7 +100,7 @@ async function showReaders({ chat, seq }, at) {
 const hasThread = ({ thread, replies, seq }) =>
   Boolean(thread || replies) || model.timeline.lines.some((one) => one.thread === seq);
 
-// The message at the beginning, and all replies to it and to each other.
+// Shows a thread: its root message and all direct and indirect replies.
 /** @param {Message} message @param {Element} at */
 async function showThread({ chat, seq, thread }, at) {
   const { messages } = await model.client.history(chat, { thread: thread || seq });
@@ -140,11 +143,11 @@ export function openMessageMenu(at, seq, byFinger = false) {
   );
 }
 
-// ---- a chat ----
+// ---- chat menu ----
 
 /** @param {Chat} chat */
 function markUnread({ id }) {
-  if (model.openId === id) openChat(''); // otherwise it is read again at once
+  if (model.openId === id) openChat(''); // an open chat would be marked as read again immediately
   model.client.markUnread(id).catch(complain);
 }
 
@@ -178,13 +181,18 @@ export function openChatMenu(chat, at, byFinger = false) {
   ]);
 }
 
-// ---- what opens them ----
+// ---- long press, right click and keyboard ----
 
 /** @param {EventTarget | null} target @param {string} selector */
 const closest = (target, selector) =>
   /** @type {HTMLElement | null} */ (/** @type {Element} */ (target).closest?.(selector));
 
-/** @param {EventTarget | null} target @param {boolean} byFinger @returns {boolean} false: there is no menu */
+/**
+ * Opens the context menu for an event target.
+ * @param {EventTarget | null} target
+ * @param {boolean} byFinger
+ * @returns {boolean} False if the target has no menu.
+ */
 function openAt(target, byFinger) {
   const bubble = closest(target, '.bubble[data-seq]');
   const row = closest(target, 'button[data-chat]');
@@ -221,7 +229,7 @@ function followFingers() {
   });
 }
 
-// Tab goes past the messages, the cursor keys from one to the next.
+// Moves the focus between messages with the arrow keys. Tab skips the messages.
 /** @param {KeyboardEvent} e */
 function moveInMessages(e) {
   const step = { ArrowUp: -1, ArrowDown: 1 }[e.key];
@@ -229,14 +237,16 @@ function moveInMessages(e) {
   if (!step || !box?.contains(e.target)) return;
   const buttons = [...box.querySelectorAll('.more')];
   const now = buttons.indexOf(document.activeElement);
-  if (now < 0 && !(/** @type {Element} */ (e.target).matches(':focus-visible'))) return; // after a click the keys scroll
+  // after a mouse click, the arrow keys scroll instead
+  if (now < 0 && !(/** @type {Element} */ (e.target).matches(':focus-visible'))) return;
   const next = now < 0 ? buttons.at(-1) : buttons[now + step];
   if (!next) return;
   e.preventDefault();
   next.focus();
 }
 
-// What was done to a message shows at once. If the server does not take it, it is gone again, maybe hours later.
+// Edits, deletions and reactions are applied optimistically. If the server rejects one, possibly hours later, it is
+// rolled back and a toast explains why.
 /** @type {Record<string, string>} */
 const CHANGES = { 'message.edit': t.notEdited, 'message.delete': t.notDeleted, 'message.react': t.notReacted };
 /** @param {import('../client/index.js').Pending} refused */

@@ -1,4 +1,4 @@
-// How the lines of a chat look. conversation.js puts them into the page, menus.js has what one can do with a message.
+// Renders the rows of the message list: message bubbles, pending messages, system events and separators.
 import { attachments, lookOfFiles } from './attachments.js';
 import { takeBack } from './composer.js';
 import { cancel, discard, giveBack, uploadOf, uploading } from './files.js';
@@ -15,9 +15,9 @@ import { callOf, clock, day, describe, problemWords, sizeOf, textOf } from './fo
 /** @typedef {import('../client/index.js').Pending} Pending */
 
 const MARKS = { sending: '◷', sent: '✓', delivered: '✓✓', read: '✓✓' };
-const LONG = 3000; // characters; of a longer message only so many are shown until somebody asks for all
+const LONG = 3000; // longer messages are collapsed to this many characters
 
-/** @type {Set<string>} ids of messages that are shown whole */
+/** @type {Set<string>} IDs of long messages that the user has expanded. */
 const whole = new Set();
 /** @param {string} id */
 function showWhole(id) {
@@ -27,7 +27,12 @@ function showWhole(id) {
 
 const call = (/** @type {string} */ user) => callOf(model.names, model.me, user);
 
-/** What became of an own message. @param {Chat} chat @param {number} seq @returns {keyof typeof MARKS} */
+/**
+ * Returns the delivery status of one of the user's own messages.
+ * @param {Chat} chat
+ * @param {number} seq
+ * @returns {keyof typeof MARKS}
+ */
 function markOf({ othersReadSeq, othersDeliveredSeq }, seq) {
   if (seq <= othersReadSeq) return 'read';
   return seq <= othersDeliveredSeq ? 'delivered' : 'sent';
@@ -35,7 +40,8 @@ function markOf({ othersReadSeq, othersDeliveredSeq }, seq) {
 
 // ---- parts of a message ----
 
-// Of a message without a text the quote has nothing: its files are in the message itself, if that is here.
+// Returns the text of a quote. A quote has no attachments, so for a message without text the file names come from the
+// original message, if it is loaded.
 /** @param {import('../client/index.js').Quote} quote */
 const quotedText = ({ seq = 0, body, deleted }) =>
   textOf({ body, deleted, ...(!body && !deleted && model.timeline.find(seq)) }) || '…';
@@ -49,10 +55,14 @@ const quoted = ({
 }) => html`<button class="quote" type="button" data-go=${seq}><span class="who">${sender ? call(sender) : t.reply}</span><span
   class="quoted" dir="auto">${quotedText({ seq, body, deleted })}</span></button>`;
 
-// Each paragraph runs in its own direction, so the last one may end where the time would stand.
+// Each paragraph has its own direction, so a right-to-left last paragraph could overlap an inline timestamp.
 const LEFTWARD = /[\p{Script=Arabic}\p{Script=Hebrew}]/u;
 
-/** @param {string} id @param {string} text @param {{author?: string, time?: string}} [around] time: stands behind the text, if there is room */
+/**
+ * @param {string} id
+ * @param {string} text
+ * @param {{author?: string, time?: string}} [around] `time` is placed after the last line if it fits.
+ */
 function body(id, text, { author = '', time = '' } = {}) {
   const isCut = text.length > LONG && !whole.has(id);
   const isMixed = text.includes('\n') && LEFTWARD.test(text);
@@ -85,9 +95,10 @@ const tick = (mark) =>
 // ---- messages ----
 
 /**
- * The same template before and after the server has a message: its node stays, with what is selected in it.
- * @param {{classes: (string | false | undefined)[], text: any, time: string, seq?: number, sender?: any, forwarded?: any, quote?: any,
- *   attachments?: any, reactions?: any, mark?: keyof typeof MARKS | '', after?: any}} parts
+ * Renders a message bubble. Pending and stored messages share this template, so the DOM node and any text selection in
+ * it survive the server's confirmation.
+ * @param {{classes: (string | false | undefined)[], text: any, time: string, seq?: number, sender?: any, forwarded?:
+ *   any, quote?: any, attachments?: any, reactions?: any, mark?: keyof typeof MARKS | '', after?: any}} parts
  */
 const bubble = ({
   classes,
@@ -150,7 +161,7 @@ function stored(chat, message, isNext) {
   });
 }
 
-// What was refused for good, or takes too long, goes back to its writer with all that belongs to it.
+// Returns a failed or still uploading message to the composer, with its reply and attachments.
 /** @param {Pending} item */
 function writeAgain(item) {
   const { chat } = model;
@@ -193,7 +204,7 @@ function waiting(item) {
   });
 }
 
-// ---- all lines ----
+// ---- message list ----
 
 /** @param {Chat} chat @param {import('./lines.js').Line} line */
 function draw(chat, line) {
@@ -213,7 +224,7 @@ function draw(chat, line) {
   }
 }
 
-// All that the look of a line depends on: only lines where this has changed are made again.
+// Returns the dependencies of a row for guard(), so that unchanged rows are not re-rendered.
 /** @param {Chat} chat @param {import('./lines.js').Line} line */
 function lookOf(chat, line) {
   const { names, me } = model;

@@ -1,5 +1,5 @@
-// What the page knows beside the client: the chat that is open with the part of it that is on the screen, people's names, drafts, and
-// what was written a moment ago. The views show it, and are called when it changes. Nothing here touches the page.
+// UI state on top of the client: the open chat and its loaded messages, display names, drafts and just-written
+// messages. Views subscribe with onChange(). Does not use the DOM.
 import { Drafts } from './drafts.js';
 import { Names, clean } from './names.js';
 import { storage } from './storage.js';
@@ -14,9 +14,9 @@ import { Unread } from './unread.js';
 /** @typedef {import('../client/index.js').Role} Role */
 /** @typedef {'' | 'group' | 'search'} Panel */
 
-const LOADS_MAX = 20; // pages that are looked through for one message
-const KNOWN_MS = 60000; // so long after the connection was lost, nobody knows how others are
-const AGAIN_MS = 5000; // then a page that did not come is asked for again, if there is a connection
+const LOADS_MAX = 20; // maximum pages to load to reach the first unread message
+const KNOWN_MS = 60000; // presence is treated as unknown after this long offline
+const AGAIN_MS = 5000; // retry delay for a page of history that failed while online
 
 export class Model {
   /** @type {Client} */
@@ -24,52 +24,61 @@ export class Model {
   names = new Names();
   drafts = new Drafts();
   unread = new Unread();
-  /** Somebody looks at the page and uses it. */
+  /** The page is visible and the user is not idle. */
   isActive = false;
-  /** The list of chats is here. */
+  /** The chat list has been loaded. */
   isListed = false;
   wasOffline = false;
-  #lostMs = 0; // when the connection was lost; 0: there is one
+  #lostMs = 0; // when the connection was lost; 0 while online
 
   // ---- the open chat ----
   openId = '';
-  nobody = ''; // an id that nobody has, and that somebody wants to write to
+  nobody = ''; // a nonexistent user ID that the user tried to open a chat with
   timeline = new Timeline();
-  seen = Infinity; // so many of its messages were seen before it was opened
+  seen = Infinity; // number of messages already read when the chat was opened
   /** @type {string[]} */
   typing = [];
   readBy = { seq: 0, count: 0 };
-  /** Where the conversation is to be shown next: a message, the first new one, where one left it, or the end. @type {number | 'new' | 'left' | 'end' | ''} */
+  /**
+   * Where to scroll on the next render: a message seq, the first unread message, the saved position, or the end.
+   * @type {number | 'new' | 'left' | 'end' | ''}
+   */
   place = '';
-  isFollowed = true; // its end is in view
-  isMoving = false; // what is at that place is on its way
-  /** The first message in view, and how much of it is above: scroll.js knows it. */
+  isFollowed = true; // the newest message is visible
+  isMoving = false; // the messages at the scroll target are loading
+  /** Returns the first visible message and how many px of it are scrolled off. Set by scroll.js. */
   inView = () => ({ seq: 0, px: 0 });
-  /** @type {Map<string, {seq: number, px: number}>} chat -> what was in view when somebody went elsewhere, if it was not the end */
+  /**
+   * Chat ID -> saved scroll position, for chats that the user left while not at the end.
+   * @type {Map<string, {seq: number, px: number}>}
+   */
   left = new Map();
-  isMissing = false; // older lines did not come: they are loaded when there is a connection
-  isEndMissing = false; // newer ones did not
-  /** What stands at its side. @type {Panel} */
+  isMissing = false; // older messages failed to load; retried when online
+  isEndMissing = false; // newer messages failed to load
+  /** @type {Panel} The open side panel. */
   panel = '';
 
-  /** @type {Map<string, Map<string, Role>>} chat -> user -> role, as far as loaded */
+  /** @type {Map<string, Map<string, Role>>} Chat ID -> user ID -> role, for the members loaded so far. */
   members = new Map();
-  /** @type {Map<string, string>} chat -> the last user of its members that are loaded; '' when all are */
+  /** @type {Map<string, string>} Chat ID -> pagination cursor (the last member loaded); '' if all are loaded. */
   membersEnd = new Map();
-  /** @type {Map<string, Message | null>} "chat seq" -> a pinned message that is further up than the screen; null: on its way, or gone */
+  /**
+   * "chat seq" -> a pinned message outside the loaded range; null if it is loading or no longer exists.
+   * @type {Map<string, Message | null>}
+   */
   pins = new Map();
-  /** @type {Map<string, {seq: number, text: string, isChanged?: boolean}>} chat -> the message that is being edited */
+  /** @type {Map<string, {seq: number, text: string, isChanged?: boolean}>} Chat ID -> the edit in progress. */
   edits = new Map();
-  /** @type {Pending[]} messages that the client has not taken yet, or will never take */
+  /** @type {Pending[]} Messages that are not in the client's outbox yet, or that the client rejected. */
   #written = [];
-  /** @type {Set<string>} ids of those that a reload finds again */
+  /** @type {Set<string>} IDs of the rejected messages that are saved in localStorage and survive a reload. */
   kept = new Set();
   /** @type {(() => void)[]} */
   #views = [];
   #isDue = false;
-  #isOld = false; // what is on the screen
-  #askedFor = 0; // seq of a last line that was missing here
-  /** @type {Promise<unknown>} the page that is on its way */
+  #isOld = false; // the loaded messages are stale after a resync
+  #askedFor = 0; // seq of the last message that #catchUp() requested
+  /** @type {Promise<unknown>} The history request in flight. */
   #loading = Promise.resolve();
 
   get me() {
@@ -79,13 +88,13 @@ export class Model {
     return this.openId ? this.client.chat(this.openId) : undefined;
   }
 
-  // ---- who shows it ----
+  // ---- change notification ----
 
   /** @param {() => void} view */
   onChange(view) {
     this.#views.push(view);
   }
-  /** The views are called once for all that one event has changed. */
+  /** Schedules the view callbacks. All changes made by one event are batched into one call. */
   changed() {
     if (this.#isDue) return;
     this.#isDue = true;
@@ -95,7 +104,7 @@ export class Model {
     });
   }
 
-  // ---- what the client tells ----
+  // ---- client events ----
 
   /** @param {Client} client */
   follow(client) {
@@ -115,7 +124,7 @@ export class Model {
       chats.forEach((chat) => this.#meet(chat));
       if (this.#isOld && chats.some(({ id }) => id === this.openId)) this.#fill();
       this.changed();
-      setTimeout(() => this.#catchUp()); // the message itself may follow
+      setTimeout(() => this.#catchUp()); // deferred, because the message event may follow
     });
     client.on('message', (message) => void this.#take(message));
     client.on('changed', (message) => {
@@ -133,7 +142,7 @@ export class Model {
       this.isListed = true;
       this.members.clear();
       this.pins.clear();
-      this.#isOld = true; // until the list of chats has come
+      this.#isOld = true; // until the new chat list arrives
     });
     client.on('gap', ({ chat }) => void (chat === this.openId && this.#fill()));
     client.on('typing', ({ chat, users = [] }) => {
@@ -188,7 +197,10 @@ export class Model {
     users.forEach((user) => members.set(user, role));
   }
 
-  /** How they are, if that is known. @param {string} user */
+  /**
+   * Returns the user's presence, or undefined if it is unknown or stale.
+   * @param {string} user
+   */
   personNow(user) {
     const isLost = this.#lostMs > 0 && Date.now() - this.#lostMs > KNOWN_MS;
     return isLost ? undefined : this.client.presence.get(user);
@@ -205,7 +217,7 @@ export class Model {
   }
   /** @type {{of: any[], names: Set<string>}} */
   #shared = { of: [], names: new Set() };
-  // Names, in small letters, that several people in the list have: a stranger may take the name of a friend.
+  // Lowercased names shared by several users in the chat list. Titles add the ID to these, to prevent impersonation.
   get #namesakes() {
     const of = [this.client.chats, this.names.version];
     if (of.some((one, i) => one !== this.#shared.of[i])) {
@@ -218,12 +230,20 @@ export class Model {
     return this.#shared.names;
   }
 
-  /** Where no picture tells a group from the person whose name it has. @param {Chat} chat */
+  /**
+   * Returns the title with a group suffix, for places where no avatar distinguishes a group from a user of the same
+   * name.
+   * @param {Chat} chat
+   */
   fullTitleOf(chat) {
     return chat.kind === 'group' ? t.group(this.titleOf(chat)) : this.titleOf(chat);
   }
 
-  /** Show this chat; '' shows none. @param {string} id @param {number} [at] at this message */
+  /**
+   * Opens a chat.
+   * @param {string} id '' closes the open chat.
+   * @param {number} [at] The seq of a message to scroll to.
+   */
   async open(id, at = 0) {
     const { client } = this;
     if (this.openId && this.openId !== id) this.#leave();
@@ -245,22 +265,23 @@ export class Model {
   #leave() {
     const { openId, timeline, place, isFollowed, left } = this;
     this.client.open(openId, false);
-    if (!timeline.isLoaded || place !== '') return; // nothing has been seen there
+    if (!timeline.isLoaded || place !== '') return; // nothing was displayed, so there is no position to save
     const inView = this.inView();
     if (isFollowed || !inView.seq) left.delete(openId);
     else left.set(openId, inView);
   }
 
-  // The chat from this message or its first new one on, from where one left it, or its end.
+  // Loads the chat at message `at`, or else at the first unread message, the saved position or the end.
   async #begin(at = 0) {
     const { chat } = this;
     this.timeline = new Timeline();
     this.isMissing = this.isEndMissing = this.isMoving = false;
-    if (chat?.unavailable && !chat.last) return; // #catchUp loads it when the server knows more
+    if (chat?.unavailable && !chat.last) return; // #catchUp() loads it once it is available
     if (at) return void (await this.goTo(at));
     const isNew = this.seen < Infinity;
     this.isMoving = true;
-    const left = isNew || chat?.markedUnread ? undefined : this.left.get(this.openId); // only the end is read
+    // A chat that is marked as unread opens at the end, because only there is it marked as read.
+    const left = isNew || chat?.markedUnread ? undefined : this.left.get(this.openId);
     const around = isNew ? Math.max(1, chat?.readSeq ?? 1) : left?.seq;
     await this.#load(around ? { around, limit: 4 * PAGE } : {});
     const { timeline } = this;
@@ -290,14 +311,19 @@ export class Model {
       else if (where.after) timeline.takeNewer(messages, hasMore);
       else timeline.begin(messages, hasMore);
     } catch (error) {
-      timeline.giveUp(); // who has left may not read on
+      timeline.giveUp(); // for example, the user has left the chat
       if (timeline === this.timeline && /** @type {Error} */ (error).name === 'offline') this.#note(where, 0, true);
     }
     this.changed();
   }
 
-  // What is missing at one end keeps nobody from the other, where lines may have left the screen that the device has.
-  /** @param {import('../client/index.js').HistoryOptions} where @param {number} count @param {boolean} isShort it lacks what only the server has */
+  // Records which end of the timeline failed to load. The ends are tracked separately, so that the user can still
+  // scroll the other way through locally stored messages.
+  /**
+   * @param {import('../client/index.js').HistoryOptions} where
+   * @param {number} count
+   * @param {boolean} isShort The page lacks messages that only the server has.
+   */
   #note({ before, after }, count, isShort) {
     if (after) this.isEndMissing = isShort;
     else this.isMissing = isShort;
@@ -306,7 +332,7 @@ export class Model {
     if (isShort && this.client.connection.live)
       setTimeout(() => (this.isMissing || this.isEndMissing) && this.#fill(), AGAIN_MS);
   }
-  // What is on the screen may lack something: it comes anew, and who reads stays where they are.
+  // Reloads the timeline, which may have gaps, around the current scroll position.
   async #fill() {
     const { timeline } = this;
     await this.#loading;
@@ -326,7 +352,8 @@ export class Model {
     if (isLoaded && !atEnd && last && !this.isEndMissing) await this.#load({ after: last });
   }
 
-  // The list of chats may know of a line that never came as a message, as after a part of the server was away.
+  // Loads a last message that the chat list knows of but that never arrived as an event, for example after a shard
+  // outage.
   #catchUp() {
     const seq = this.chat?.last?.seq ?? 0;
     const { isLoaded, isLoading, atEnd, last } = this.timeline;
@@ -344,12 +371,16 @@ export class Model {
     this.place = 'end';
     this.changed();
   }
-  /** Show the message with this seq. @param {number} seq @returns {Promise<boolean>} false: it cannot be found */
+  /**
+   * Scrolls to the message with this seq, loading it if needed.
+   * @param {number} seq
+   * @returns {Promise<boolean>} False if the message was not found.
+   */
   async goTo(seq) {
     const { openId, timeline } = this;
     const isLeft = () => openId !== this.openId || timeline !== this.timeline;
     if (timeline.isLoading) await this.#loading;
-    if (isLeft()) return true; // somebody was faster
+    if (isLeft()) return true; // the user has navigated elsewhere
     this.isMoving = true;
     if (!this.timeline.find(seq)) await this.#load({ around: seq, limit: 2 * PAGE });
     if (isLeft()) return true;
@@ -359,7 +390,12 @@ export class Model {
     return this.place !== '';
   }
 
-  /** It is loaded if it is further up than the screen. @param {string} chat @param {number} seq @returns {Message | null | undefined} */
+  /**
+   * Returns a pinned message. If it is outside the loaded range, starts loading it.
+   * @param {string} chat
+   * @param {number} seq
+   * @returns {Message | null | undefined}
+   */
   pinnedMessage(chat, seq) {
     const { pins, client } = this;
     const shown = this.openId === chat ? this.timeline.find(seq) : undefined;
@@ -373,18 +409,28 @@ export class Model {
     client.history(chat, { around: seq, limit: 10 }).then(take, () => pins.delete(key));
   }
 
-  // ---- people in chats ----
+  // ---- members ----
 
-  /** How many members a group has. Who was added to it a moment ago has heard of themselves only. @param {Chat} chat @returns {number} 0: nobody says */
+  /**
+   * Returns a group's member count. For a user who was just added, `memberCount` includes only that user, so the loaded
+   * members are counted too.
+   * @param {Chat} chat
+   * @returns {number} 0 if unknown.
+   */
   countOf({ id, role, memberCount }) {
     const loaded = this.members.get(id)?.size ?? 0;
     if (role === 'none') return 0;
     return this.membersEnd.get(id) === '' ? loaded : Math.max(memberCount, loaded);
   }
 
-  /** The first page of them, or the next one. @param {string} id @param {string} [after] the end of what is loaded */
+  /**
+   * Loads a page of members.
+   * @param {string} id
+   * @param {string} [after] The pagination cursor; '' for the first page.
+   */
   async loadMembers(id, after = '') {
-    const page = await this.client.members(id, after ? { after } : {}).catch(() => null); // who has left may not ask
+    // fails if the user has left the chat
+    const page = await this.client.members(id, after ? { after } : {}).catch(() => null);
     if (!page || (after && after !== this.membersEnd.get(id))) return;
     const members = new Map(after ? this.members.get(id) : []);
     for (const { user, role, name } of page.members ?? []) {
@@ -396,7 +442,7 @@ export class Model {
     this.changed();
   }
 
-  /** @type {Promise<void> | null} the next page of them */
+  /** @type {Promise<void> | null} The request in flight for the next page of members. */
   #more = null;
   /** @param {string} id */
   loadMoreMembers(id) {
@@ -407,18 +453,18 @@ export class Model {
 
   // ---- messages ----
 
-  /** What was written in the open chat and is not stored. */
+  /** Messages in the open chat that the server has not stored yet. */
   get pending() {
     const isHere = (/** @type {Pending} */ { type, fields }) => type === 'send' && fields.chat === this.openId;
     return [...this.client.pending, ...this.#written].filter(isHere);
   }
 
-  /** Messages that the client has not taken, of all chats. */
+  /** Messages of all chats that are not in the client's outbox. */
   get written() {
     return this.#written;
   }
 
-  // What was refused stays with its writer: in the browser, as long as that has room.
+  // Rejected messages are saved in localStorage under this prefix, so that their text is not lost.
   get #refusedPrefix() {
     return `refused ${this.me} `;
   }
@@ -433,17 +479,20 @@ export class Model {
       storage?.setItem(this.#refusedPrefix + item.id, JSON.stringify(item));
       if (storage) this.kept.add(item.id);
     } catch {
-      return; // it is full: the page asks before it goes
+      return; // storage is full; the page asks for confirmation before unloading
     }
   }
-  /** Who logs out leaves nothing. */
+  /** Deletes the user's data from localStorage on logout. */
   forget() {
     this.drafts.forget();
     this.unread.forget();
     for (const id of this.kept) storage?.removeItem(this.#refusedPrefix + id);
   }
 
-  /** Was this message edited, deleted or reacted to, and the server has not confirmed it? @param {number} seq */
+  /**
+   * Returns true if an edit, deletion or reaction for this message is not yet confirmed by the server.
+   * @param {number} seq
+   */
   isWaiting(seq) {
     return this.client.pending.some(
       ({ type, fields }) =>
@@ -451,12 +500,15 @@ export class Model {
     );
   }
 
-  /** @param {string} id of the message, chosen here @param {import('../client/index.js').NewMessage} fields */
+  /**
+   * @param {string} id The client-generated message ID.
+   * @param {import('../client/index.js').NewMessage} fields
+   */
   async send(id, fields) {
     /** @type {Pending} */
     const item = { id, type: 'send', fields, atMs: Date.now() };
     this.#written.push(item);
-    this.seen = Infinity; // who answers knows what is new
+    this.seen = Infinity; // replying removes the unread divider
     this.changed();
     try {
       await this.client.send({ ...fields, clientMsgId: id });
@@ -469,7 +521,10 @@ export class Model {
     }
     this.changed();
   }
-  /** Forget a message that was refused. @param {string} id */
+  /**
+   * Discards a rejected message.
+   * @param {string} id
+   */
   async discard(id) {
     this.#written = this.#written.filter((one) => one.id !== id);
     if (this.kept.delete(id)) storage?.removeItem(this.#refusedPrefix + id);
@@ -478,5 +533,5 @@ export class Model {
   }
 }
 
-/** The only one of this page. */
+/** The app's single model instance. */
 export const model = new Model();

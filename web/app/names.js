@@ -1,19 +1,22 @@
-// Who is called what. People write their names themselves, so a name must not pass for another or disturb the text around it:
-// characters that nobody sees, and those that turn the direction of text, are left out. Pure.
+// Display names, avatars and name search. Names are user input, so invisible and bidirectional control characters are
+// stripped to prevent spoofing and reordering of nearby text. Does not use the DOM.
 
 const HIDDEN = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\u034f\u115f\u1160\u17b4\u17b5\u2800\u3164\uffa0]/gu;
 const PICTURE = /[\p{Extended_Pictographic}\p{Emoji_Modifier}\ufe0f]/u;
 const LETTER = /[\p{L}\p{M}]/u;
 const UNJOINED = /[\p{Script=Latin}\p{Script=Greek}\p{Script=Cyrillic}]/u; // scripts without joiners
 
-// Some pictures and scripts need a joiner between two characters.
+// Returns true if a zero-width joiner between these characters is legitimate, as in emoji sequences and some scripts.
 /** @param {string} before @param {string} after */
 function areJoined(before, after) {
   if (PICTURE.test(before) && PICTURE.test(after)) return true;
   return LETTER.test(before) && LETTER.test(after) && !UNJOINED.test(before + after);
 }
 
-/** A name as it may stand beside others; '' if nothing of it can be seen. @param {string} text */
+/**
+ * Sanitizes a name for display. Returns '' if it has no visible characters.
+ * @param {string} text
+ */
 export function clean(text) {
   const visible = text.replace(HIDDEN, (found, at) => {
     if (found === '\n' || found === '\t') return ' ';
@@ -24,13 +27,13 @@ export function clean(text) {
 }
 
 export class Names {
-  /** Grows with each change: who shows names compares it. */
+  /** Incremented on every change, so that views can tell when to re-render. */
   version = 0;
-  /** @type {Map<string, string>} user -> what they call themselves */
+  /** @type {Map<string, string>} User ID -> the display name that the user chose. */
   #own = new Map();
-  /** @type {Map<string, string>} user -> address of their picture */
+  /** @type {Map<string, string>} User ID -> avatar URL. */
   #faces = new Map();
-  /** @type {Record<string, string>} user -> what one calls them, may be empty */
+  /** @type {Record<string, string>} User ID -> contact name; may be empty. */
   #contacts = {};
 
   /** @param {string} [user] @param {string} [name] */
@@ -40,7 +43,10 @@ export class Names {
     this.#own.set(user, now);
     this.version++;
   }
-  /** @param {string} user @param {string} address of their picture; '': they have none */
+  /**
+   * @param {string} user
+   * @param {string} address The avatar URL, or '' for none.
+   */
   learnFace(user, address) {
     if (this.faceOf(user) === address) return;
     this.#faces.set(user, address);
@@ -60,7 +66,10 @@ export class Names {
   isKnown(user) {
     return this.#own.has(user);
   }
-  /** As they call themselves: for what others read, too. @param {string} user */
+  /**
+   * Returns the name that the user chose, ignoring the contact name. Use it for text that others will see.
+   * @param {string} user
+   */
   publicOf(user) {
     return this.#own.get(user) || user;
   }
@@ -68,15 +77,20 @@ export class Names {
   of(user) {
     return clean(this.#contacts[user] ?? '') || this.publicOf(user);
   }
-  /** Everybody who has a name here. @returns {string[]} */
+  /**
+   * IDs of all contacts and all users with a known name.
+   * @returns {string[]}
+   */
   get users() {
     return [...new Set([...Object.keys(this.#contacts), ...this.#own.keys()])];
   }
 }
 
 /**
- * People whose name, or a word of it, or id begins like this; those whose id it is first.
- * @param {Names} names @param {string} text @returns {string[]}
+ * Returns the users whose ID, name or a word of the name starts with `text`. An exact ID match comes first.
+ * @param {Names} names
+ * @param {string} text
+ * @returns {string[]}
  */
 export function findPeople(names, text) {
   const begin = text.replace(/^@/, '').toLowerCase();
@@ -90,12 +104,16 @@ export function findPeople(names, text) {
   return found.sort((a, b) => a.at - b.at || a.name.localeCompare(b.name)).map(({ user }) => user);
 }
 
-// ---- who was meant by an id that nobody has ----
+// ---- "did you mean" suggestions ----
 
-const SLIPS = 2; // letters left out, added, exchanged or wrong; in a short id only one
+const SLIPS = 2; // maximum edit distance; 1 for IDs of up to SHORT characters
 const SHORT = 4;
 
-/** How many slips make one word of the other, up to a few. @param {string} a @param {string} b */
+/**
+ * Returns the edit distance, counting insertions, deletions, substitutions and adjacent transpositions.
+ * @param {string} a
+ * @param {string} b
+ */
 export function slips(a, b) {
   let before = /** @type {number[]} */ ([]);
   let row = Array.from({ length: b.length + 1 }, (_, i) => i);
@@ -111,7 +129,12 @@ export function slips(a, b) {
   return row[b.length];
 }
 
-/** People whose id or name, or a word of it, is nearly this, the nearest first. @param {Names} names @param {string} text @returns {string[]} */
+/**
+ * Returns the users whose ID, name or a word of the name is similar to `text`, closest first.
+ * @param {Names} names
+ * @param {string} text
+ * @returns {string[]}
+ */
 export function nearPeople(names, text) {
   const word = text.toLowerCase();
   const max = word.length <= SHORT ? 1 : SLIPS;

@@ -1,5 +1,5 @@
-// The box above the list: a name or an id begins a chat with a person, several begin a group. unknown_user.js has what is said about ids
-// of which nobody here has heard.
+// The "new chat" input above the chat list. One name or ID starts a direct chat; several start a group. Warnings about
+// unknown IDs are in unknown_user.js.
 import { openSearch } from './search.js';
 import { ID } from './form.js';
 import { html, nothing } from './lit.js';
@@ -31,7 +31,7 @@ function complain(words) {
   model.changed();
 }
 
-// ---- whom it is for ----
+// ---- direct chats ----
 
 /** @param {() => Promise<void>} open @param {(why: Error) => void} [refused] */
 async function begin(open, refused = (why) => complain(problemWords(why))) {
@@ -54,7 +54,10 @@ const talk = (user) =>
     (why) => (why.name === 'no_such_user' ? openNobody(user) : complain(problemWords(why))),
   );
 
-/** People with this name, if it is no id: "Ann Lee". @param {string} words */
+/**
+ * Returns the users with exactly this display name, such as "Ann Lee".
+ * @param {string} words
+ */
 function calledSo(words) {
   const name = clean(words).toLowerCase();
   return model.names.users.filter((user) =>
@@ -70,11 +73,14 @@ function ask(users, others) {
   ]);
 }
 
-// ---- a group ----
+// ---- groups ----
 
-/** @type {Map<string, boolean>} ids without a name here -> may they be somebody? As far as the server has told */
+/**
+ * Lookup results for IDs without a known name: false if the server says that the user does not exist.
+ * @type {Map<string, boolean>}
+ */
 const unnamed = new Map();
-const NAMES_MS = 500; // the group's first name is made of its members' names: wait so long for them
+const NAMES_MS = 500; // how long to wait for the members' names, which form the default group name
 
 /** @param {string} user */
 async function lookUp(user) {
@@ -129,7 +135,7 @@ async function startGroup(users) {
   );
 }
 
-// "Ann Lee, Bob": each part is a person whom one knows by this name, an id, or several ids.
+// Resolves one comma-separated part of an input such as "Ann Lee, Bob". A part is a known name, an ID, or several IDs.
 /** @param {string} part @returns {string[]} */
 function meantBy(part) {
   const words = part
@@ -178,7 +184,7 @@ function startWith() {
   else if (!bad && users.length > 1) startGroup(users);
 }
 
-// ---- the box ----
+// ---- view ----
 
 export const starter = () => html`<form id="new-form" class="new" @submit=${submit}>
     ${box.input(() => complain(''))}

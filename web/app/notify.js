@@ -1,6 +1,6 @@
-// Notifications of this browser: asks for permission when somebody wants them, and tells the server where to ring. If the server rings
-// no browsers, the page does it itself, as long as it is open. worker.js shows the notifications; a click on one comes back here and
-// opens its chat, and when that is read the notification goes.
+// Browser notifications: requests permission and registers a Web Push subscription with the server. If the server has
+// no Web Push key, the open page triggers notifications itself. worker.js displays them. Clicking one opens its chat,
+// and reading the chat closes it.
 import { model } from './model.js';
 import { openChat } from './open.js';
 import { isQuiet } from './quiet.js';
@@ -11,25 +11,30 @@ import { callOf, describe } from './format.js';
 /** @typedef {import('../client/index.js').Chat} Chat */
 /** @typedef {import('../client/index.js').Message} Message */
 
-const READ_MS = 500; // pause before read notifications are looked for
-const RING_MS = 1000; // after a pause the messages may come before the news of what was read elsewhere
-const PAGE = 'page'; // stands for a device in the hashes of chats that the page itself rings for
+const READ_MS = 500; // delay before closing the notifications of chats that were read
+// Delay before a local notification. After a reconnect, messages can arrive before the read receipts of other devices.
+const RING_MS = 1000;
+const PAGE = 'page'; // device name used in the chat hashes of local notifications
 
-let key = ''; // with which one subscribes; empty: this server rings no browsers
-let wanted = new URLSearchParams(location.hash.slice(1)).get('chat'); // the hash of a chat: a click on a notification has opened this page
+let key = ''; // the server's VAPID public key; empty if Web Push is disabled
+// hash of the chat to open, from a clicked notification
+let wanted = new URLSearchParams(location.hash.slice(1)).get('chat');
 if (wanted !== null) history.replaceState(null, '', location.pathname);
 
-// Who has turned notifications on in this browser: {user, devices}. devices: for which of the user's devices a notification may be.
+// Returns {user, devices}: the user who enabled notifications in this browser, and the device names that a chat hash
+// may be based on.
 const recall = () => JSON.parse(ofBrowser.getItem('notified') ?? 'null');
 
 const canNotify = () => Boolean(isKept && globalThis.Notification && navigator.serviceWorker);
 const rings = () => Boolean(key && 'PushManager' in globalThis);
-/** Is there something to turn on, or to say about it? Browsers have notifications only on https and localhost. */
+/**
+ * Returns true if the menu should offer notifications. On plain HTTP it does, in order to explain that they need HTTPS.
+ */
 export const mayNotify = () => canNotify() || !isSecureContext;
 const isMine = () => recall()?.user === model.me;
 export const isNotified = () => isMine() && Notification.permission === 'granted';
 
-// ---- where to ring ----
+// ---- Web Push subscription ----
 
 /** @param {ArrayBuffer} bytes */
 const toText = (bytes) =>
@@ -38,7 +43,7 @@ const toText = (bytes) =>
     .replace(/\//g, '_')
     .replace(/=+$/, '');
 
-// A subscription is good for the key with which it was made.
+// Returns a subscription for the server's current key, replacing one that was created for another key.
 async function subscribe() {
   const worker = await navigator.serviceWorker.register('worker.js');
   const old = await worker.pushManager.getSubscription();
@@ -60,7 +65,7 @@ async function register() {
   remember(devices.map(({ device }) => device));
 }
 
-// In the user's language, and for the quiet hours that another client may set.
+// Saves the time zone and locale, which the server uses for quiet hours and for the language of notifications.
 function savePlace() {
   const { settings } = model.client.me;
   const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
@@ -70,7 +75,10 @@ function savePlace() {
       .catch(() => {});
 }
 
-/** Called by a click: browsers ask nobody otherwise. @param {boolean} on */
+/**
+ * Enables or disables notifications. Call it from a click handler, because the permission prompt needs a user gesture.
+ * @param {boolean} on
+ */
 export async function turnNotifications(on) {
   if (!isSecureContext) throw new Error(t.needsHttps);
   if (!on) return stopNotifying();
@@ -79,7 +87,7 @@ export async function turnNotifications(on) {
   savePlace();
 }
 
-// Waits for no server: without a subscription nothing arrives here.
+// Disables notifications. It does not wait for the server, because unsubscribing already stops delivery.
 export async function stopNotifying() {
   if (!isMine()) return;
   ofBrowser.removeItem('notified');
@@ -89,7 +97,7 @@ export async function stopNotifying() {
   for (const one of (await worker?.getNotifications()) ?? []) one.close();
 }
 
-// ---- the page rings ----
+// ---- local notifications ----
 
 const isLookedAt = () => model.isActive && document.hasFocus();
 
@@ -108,9 +116,9 @@ async function ring(message) {
   worker.active?.postMessage({ title: model.titleOf(chat), body, chat: await hashOf(PAGE, chat.id) });
 }
 
-// ---- which chat ----
+// ---- chat hashes ----
 
-// The server names a chat by the first half of SHA-256(device, 0, chat).
+// Computes the hash that identifies a chat in a push payload: the first 16 bytes of SHA-256(device, 0, chat), in hex.
 /** @param {string} device @param {string} chat */
 async function hashOf(device, chat) {
   const hash = await crypto.subtle.digest('SHA-256', new TextEncoder().encode(`${device}\0${chat}`));
@@ -126,14 +134,14 @@ async function chatOf(hash) {
 
 async function openWanted() {
   const hash = wanted;
-  const isLast = model.client.connection.live; // no more chats will come
+  const isLast = model.client.connection.live; // the chat list is complete
   const chat = hash ? await chatOf(hash) : undefined;
   if (hash !== wanted || !(chat || isLast)) return;
   wanted = null;
   if (chat) openChat(chat.id);
 }
 
-// ---- what is read ----
+// ---- closing read notifications ----
 
 let reading = 0;
 async function closeRead() {
@@ -146,12 +154,12 @@ async function closeRead() {
 }
 
 export function startNotifications() {
-  let said = ''; // the connection for which the subscription was said
+  let said = ''; // the session for which the subscription was last registered
   model.client.on('connection', ({ state, server }) => {
     key = server?.pushKey ?? key;
     if (state !== 'online' || !server || said === server.session) return;
     said = server.session;
-    if (canNotify() && isNotified()) register().catch(() => {}); // the next start tries again
+    if (canNotify() && isNotified()) register().catch(() => {}); // retried on the next connection
   });
   model.client.on('message', (message) => void ring(message).catch(() => {}));
   model.onChange(() => {

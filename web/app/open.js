@@ -1,47 +1,58 @@
-// Opening and closing chats, and the panel at their side. The browser's Back takes back one after the other, as far as the list of
-// chats; a reload comes back to what was open.
+// Navigation: opens and closes chats and the side panel through the History API. Back closes them one at a time, down
+// to the chat list, and a reload restores what was open.
 import { model } from './model.js';
 import { $, notice } from './text.js';
 import { t } from './texts.js';
 
 /**
- * What an entry of the browser's history shows. nobody: an id that nobody has, in the place of a chat. depth: so many steps back is the list of chats.
+ * The state of a history entry. `nobody` is a nonexistent user ID, shown instead of a chat. `depth` is the number of
+ * Back steps to the chat list.
  * @typedef {{chat?: string, nobody?: string, panel?: import('./model.js').Panel, depth?: number}} Place
  */
 
-/** The panel stands beside the chat, and does not cover it. */
-export const isWide = () => matchMedia('(min-width: 46rem)').matches; // as in style.css
-/** @type {Place | null} was open when the page was reloaded, and is not here yet */
+/** Returns true if the window is wide enough to show the panel next to the chat. */
+export const isWide = () => matchMedia('(min-width: 46rem)').matches; // must match style.css
+/** @type {Place | null} The state to restore after a reload, once its chat has loaded. */
 let kept = null;
-/** @type {HTMLElement | null} had the focus before the panel */
+/** @type {HTMLElement | null} The element that had the focus before the panel opened. */
 let opener = null;
-let shown = 0; // the depth of what is open
-let uses = 0; // how often somebody has typed, pressed or opened something
+let shown = 0; // history depth of the current view
+let uses = 0; // counts user input and navigations
 
 /** @returns {Place} */
 const here = () => history.state ?? {};
 
-/** @param {Place} place @param {boolean} isStep Back comes back to what is open now */
+/**
+ * @param {Place} place
+ * @param {boolean} isStep True to push a history entry, false to replace the current one.
+ */
 function go(place, isStep, at = 0) {
   const depth = (here().depth ?? 0) + Number(isStep);
   history[isStep ? 'pushState' : 'replaceState']({ ...place, depth }, '');
   turnTo(place, at);
 }
 
-/** @param {string} id '' for none @param {number} [at] the message to be shown */
+/**
+ * @param {string} id '' closes the open chat.
+ * @param {number} [at] The seq of a message to scroll to.
+ */
 export function openChat(id, at = 0) {
   const { depth = 0, panel } = here();
-  const stays = panel === 'search' && at > 0; // who looks for a message may want the next one
+  const stays = panel === 'search' && at > 0; // keep the search open for the next result
   if (id) return go({ chat: id, panel: stays && isWide() ? panel : '' }, depth === 0 || (stays && !isWide()), at);
   if (depth > 0) history.go(-depth);
   turnTo({});
 }
 
-/** @param {string} user an id that nobody has */
+/**
+ * Shows the placeholder chat for a user ID that does not exist.
+ * @param {string} user
+ */
 export const openNobody = (user) => go({ nobody: user }, (here().depth ?? 0) === 0);
 
 /**
- * Open a chat that the server makes. It may answer hours later: who has gone on to something else by then stays there.
+ * Creates a chat and opens it. When offline, the response may come hours later; if the user has done anything else by
+ * then, a toast is shown instead.
  * @param {() => Promise<{chat: string}>} make
  */
 export async function openMade(make) {
@@ -53,16 +64,18 @@ export async function openMade(make) {
   notice(t.inListNow(chat ? model.titleOf(chat) : t.newChat));
 }
 
-/** @param {import('./model.js').Panel} panel '' closes it */
+/** @param {import('./model.js').Panel} panel '' closes the panel. */
 export function openPanel(panel) {
   if (panel === model.panel) return;
   if (!model.panel) opener = /** @type {HTMLElement | null} */ (document.activeElement);
-  const isOverList = here().depth === 1 && model.openId; // the search was opened there, and has led to this chat
+  // the search was opened from the chat list and led to this chat
+  const isOverList = here().depth === 1 && model.openId;
   if (panel || isOverList) go({ chat: model.openId, panel }, panel !== '' && !model.panel);
   else history.back();
 }
 
-// What lies over the page, a menu or a picture, closes alone: most browsers do so themselves before it comes to this.
+// Closes only the open dialog (a menu or the viewer) on Back, and restores the history entry. Most browsers close the
+// dialog themselves, without a popstate event.
 /** @param {HTMLDialogElement} cover @param {number} depth */
 function stay(cover, depth) {
   cover.close();
@@ -70,8 +83,9 @@ function stay(cover, depth) {
   history.pushState({ chat: model.openId, nobody: model.nobody, panel: model.panel, depth }, '');
 }
 
-// Another chat may have been open before the panel. Going back closes the panel alone: what somebody writes next is for the chat that
-// they see. If the panel is closed already, since it has led to a chat, the one before is passed over.
+// Handles popstate. The previous entry may hold a chat that was open before the panel. Back must not switch to it, or
+// the user's next message would go to the wrong chat. So Back closes only the panel, or skips that entry if the panel
+// is already closed.
 /** @param {Place} place */
 function wentTo(place) {
   const isBack = (place.depth ?? 0) < shown;
@@ -94,7 +108,7 @@ function turnTo({ chat = '', nobody = '', panel = '' }, at = 0) {
   if (isOther || at || panel === had) model.open(model.client.chat(chat) ? chat : '', at);
   model.changed();
   setTimeout(() => {
-    // it has been drawn by then
+    // Runs after the render.
     if (panel && panel !== had) ($('find') ?? $('panel-title'))?.focus();
     else if (had && !panel && !isOther && opener?.isConnected) opener.focus();
     else if ((chat || nobody) && !panel && isWide()) $('text')?.focus();

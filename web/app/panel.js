@@ -1,4 +1,4 @@
-// The panel at the side of the open chat, on a phone in its place: about a group (group.js), or the search (search.js).
+// The side panel, which shows group info (group.js) or search (search.js). On a phone it replaces the chat.
 import { find } from './search.js';
 import { group } from './group.js';
 import { html, nothing } from './lit.js';

@@ -1,5 +1,4 @@
-// Other people: strangers who begin a chat, contacts, whom one blocks, a member of a group. menus.js and group.js open these menus,
-// composer.js shows the bar.
+// Actions on other users: message requests, contacts, blocking, member roles and leaving a chat.
 import { model } from './model.js';
 import { openChat, openMade, openPanel } from './open.js';
 import { openMenu, openQuestion } from './popup.js';
@@ -17,7 +16,7 @@ const NAME_MAX = 64;
 
 const nameOf = (/** @type {string} */ user) => model.names.of(user);
 
-// ---- chats in which one cannot simply write ----
+// ---- chats in which the user cannot post ----
 
 /** @param {Chat} chat @param {boolean} accept */
 async function answer({ id, kind, peer }, accept, block = false) {
@@ -26,10 +25,14 @@ async function answer({ id, kind, peer }, accept, block = false) {
   if (accept) return;
   if (model.openId === id) openChat('');
   if (block) await client.block(peer);
-  if (kind === 'group') await client.archiveChat(id); // a group that one has left can still be read
+  if (kind === 'group') await client.archiveChat(id); // a declined group stays readable, so hide it in the archive
 }
 
-/** What stands in the place of the composer. @param {Chat} chat @returns {{words: string, actions: Record<string, () => Promise<any>>} | undefined} */
+/**
+ * Returns the text and buttons that replace the composer, or undefined if the user can post.
+ * @param {Chat} chat
+ * @returns {{words: string, actions: Record<string, () => Promise<any>>} | undefined}
+ */
 export function barOf(chat) {
   const { client } = model;
   const name = model.titleOf(chat);
@@ -48,9 +51,12 @@ export function barOf(chat) {
     return { words: chat.rules.post === 'owner' ? t.onlyOwnerWrites : t.onlyAdminsWrite, actions: {} };
 }
 
-// ---- a person ----
+// ---- user actions ----
 
-/** Open the chat with them. @param {string} user */
+/**
+ * Opens the direct chat with the user, creating it if needed.
+ * @param {string} user
+ */
 export async function openPerson(user) {
   const chat = model.client.directWith(user);
   if (chat && chat.role !== 'none' && !chat.request) openChat(chat.id);
@@ -69,7 +75,7 @@ function blockItem(user) {
   };
 }
 
-// name: what one calls them oneself; without one they are called as they call themselves.
+// Prompts for a contact name. If it is empty, the user's own display name is shown.
 /** @param {string} user @param {Element} at */
 function askContactName(user, at) {
   const own = model.names.publicOf(user);
@@ -116,7 +122,7 @@ export function openMember(chat, user, at) {
   ]);
 }
 
-// ---- the menu of a chat ----
+// ---- chat menu ----
 
 /** @param {Chat} chat @param {Element} at */
 export function leave(chat, at) {
@@ -127,7 +133,11 @@ export function leave(chat, at) {
   ]);
 }
 
-/** What the menu of a chat has about the people in it. @param {Chat} chat @param {Element} at */
+/**
+ * Returns the chat menu's items for contacts, blocking, group info and leaving.
+ * @param {Chat} chat
+ * @param {Element} at
+ */
 export function peopleItems(chat, at) {
   const leaves = { label: t.leaveAsk, run: () => leave(chat, at), isDanger: true };
   if (chat.kind === 'direct')

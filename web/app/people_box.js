@@ -1,4 +1,4 @@
-// A box in which one finds people by a part of their name or by their id, with a list to choose from below it.
+// A combobox that suggests users by partial name or ID.
 import { html, live, nothing } from './lit.js';
 import { model } from './model.js';
 import { findPeople } from './names.js';
@@ -9,7 +9,7 @@ const OFFERED = 6;
 
 export class PeopleBox {
   text = '';
-  #at = -1; // the one of the list that the cursor keys have chosen
+  #at = -1; // index of the highlighted suggestion; -1 for none
   #isOpen = false;
   #o;
 
@@ -31,7 +31,10 @@ export class PeopleBox {
     return this.#offered[this.#at];
   }
 
-  /** @param {string} [text] absent: it stays */
+  /**
+   * Closes the suggestion list.
+   * @param {string} [text] The new input value; unchanged if absent.
+   */
   close(text = this.text) {
     this.text = text;
     this.#show(false);
@@ -53,7 +56,7 @@ export class PeopleBox {
     const step = { ArrowDown: 1, ArrowUp: -1 }[e.key];
     const n = this.#offered.length;
     if (e.key === 'Escape' && n > 0) {
-      e.stopPropagation(); // what is around it stays
+      e.stopPropagation(); // do not also close the enclosing panel
       this.close();
     }
     if (!step || n === 0) return;

@@ -1,11 +1,16 @@
-// Small pictures for the conversation: made here before a picture is sent, so that nobody has to load a large one to see it.
+// Client-side image resizing: thumbnails for sent images, so that recipients need not download the original, and square
+// avatars.
 import { t } from './texts.js';
 
-/** small: absent if the picture is small itself; address: of what is shown here. @typedef {{width: number, height: number, small?: Blob, address: string}} Picture */
+/**
+ * An image to send. `small` is its thumbnail, absent if the image is already small. `address` is the data URL of the
+ * local preview.
+ * @typedef {{width: number, height: number, small?: Blob, address: string}} Picture
+ */
 
-const SIDE = 640; // px of the longer side
-const SMALL_BYTES = 150000; // a picture with less needs no other
-const READ_MAX = 80000000; // bytes; a larger one is only sent
+const SIDE = 640; // longest side of a thumbnail, in px
+const SMALL_BYTES = 150000; // images up to this size get no thumbnail
+const READ_MAX = 80000000; // images over this many bytes are sent without being decoded
 
 /** @param {Blob} blob @returns {Promise<string>} */
 const addressOf = (blob) =>
@@ -16,7 +21,12 @@ const addressOf = (blob) =>
     reader.readAsDataURL(blob);
   });
 
-/** A part of it, from its middle, in this size. @param {ImageBitmap} bitmap @param {number[]} part width and height @param {number[]} size */
+/**
+ * Crops the center of the bitmap and scales it onto a new canvas.
+ * @param {ImageBitmap} bitmap
+ * @param {number[]} part Width and height of the crop.
+ * @param {number[]} size Width and height of the result.
+ */
 function drawn(bitmap, part, size) {
   const canvas = document.createElement('canvas');
   [canvas.width, canvas.height] = size.map((side) => Math.max(1, Math.round(side)));
@@ -43,7 +53,7 @@ async function packed(canvas, quality = 0.8) {
     new Promise((/** @type {(blob: Blob | null) => void} */ done) => canvas.toBlob(done, type, quality));
   const webp = await made('image/webp');
   if (webp?.type === 'image/webp') return webp;
-  context.globalCompositeOperation = 'destination-over'; // Safari makes no WebP, and a JPEG has no transparency
+  context.globalCompositeOperation = 'destination-over'; // Safari cannot encode WebP, and JPEG has no transparency
   context.fillStyle = '#fff';
   context.fillRect(0, 0, canvas.width, canvas.height);
   return made('image/jpeg');
@@ -56,9 +66,12 @@ function shrink(bitmap) {
   return packed(drawn(bitmap, [width, height], [width * scale, height * scale]));
 }
 
-// ---- pictures of people and groups ----
+// ---- user and group avatars ----
 
-/** One picture that somebody chooses. @returns {Promise<File>} */
+/**
+ * Opens the file picker for one image.
+ * @returns {Promise<File>}
+ */
 export const askForPicture = () =>
   new Promise((done) => {
     const input = Object.assign(document.createElement('input'), { type: 'file', accept: 'image/*' });
@@ -66,7 +79,11 @@ export const askForPicture = () =>
     input.click();
   });
 
-/** @param {File} file @param {(bitmap: ImageBitmap, side: number) => Promise<any>} make side: of the largest square in it */
+/**
+ * Decodes the image and passes it to `make`, with the side of the largest square that fits in it.
+ * @param {File} file
+ * @param {(bitmap: ImageBitmap, side: number) => Promise<any>} make
+ */
 async function read(file, make) {
   const bitmap = await createImageBitmap(file).catch(() => {
     throw new Error(t.notAPicture);
@@ -76,14 +93,23 @@ async function read(file, make) {
   return made;
 }
 
-/** The square in its middle. @param {File} file @param {number} to px @returns {Promise<Blob>} */
+/**
+ * Returns the center square of the image.
+ * @param {File} file
+ * @param {number} to The side of the result, in px.
+ * @returns {Promise<Blob>}
+ */
 export const squareOf = (file, to) => read(file, (bitmap, side) => packed(drawn(bitmap, [side, side], [to, to])));
 
-const TINY = [64, 56, 48, 40, 32, 24]; // px
+const TINY = [64, 56, 48, 40, 32, 24]; // avatar sizes to try, in px
 const TINY_QUALITIES = [0.7, 0.5, 0.3];
-const TINY_MAX = 1024; // characters of an address in the directory
+const TINY_MAX = 1024; // maximum length of an avatar URL in the user directory
 
-/** The same as an address that has all of it. @param {File} file @returns {Promise<string>} */
+/**
+ * Returns the center square as a data URL of at most TINY_MAX characters.
+ * @param {File} file
+ * @returns {Promise<string>}
+ */
 export const tinyOf = (file) =>
   read(file, async (bitmap, side) => {
     for (const to of TINY) {
@@ -96,9 +122,13 @@ export const tinyOf = (file) =>
     throw new Error(t.notAPicture);
   });
 
-// ---- pictures in messages ----
+// ---- images in messages ----
 
-/** @param {File} file @returns {Promise<Picture | null>} null: it is none that browsers show */
+/**
+ * @param {File} file
+ * @returns {Promise<Picture | null>} Null if the file is not an image that the browser can decode, or is too large to
+ *   decode.
+ */
 export async function pictureOf(file) {
   if (!file.type.startsWith('image/') || file.size > READ_MAX) return null;
   const bitmap = await createImageBitmap(file).catch(() => null);

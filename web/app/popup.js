@@ -1,20 +1,21 @@
-// One popup for menus and short questions: beside what it belongs to, or at the lower edge of a phone. A modal <dialog> keeps the
-// focus, closes with Escape, and gives the focus back.
+// The shared popup for menus and prompts. It appears next to its anchor, or as a bottom sheet on a phone. It is a modal
+// <dialog>, which traps the focus, closes on Escape and then restores the focus.
 import { html, nothing, render } from './lit.js';
 import { model } from './model.js';
 import { $, dot, hasWords } from './text.js';
 import { direction, t } from './texts.js';
 
-const GAP = 4; // px between the popup and what it belongs to
-const LONG = 15; // items; in a longer menu one can search
+const GAP = 4; // px between the popup and its anchor
+const LONG = 15; // a menu with more items than this gets a search box
 
 /**
- * isOn: it is a switch, and is on. words: what a screen reader says instead of the label. user: how they are stands before it.
+ * A menu item, and the options of a popup. If `isOn` is set, the item is a checkbox. `words` replaces the label for
+ * screen readers. `user` adds that user's presence dot.
  * @typedef {{label: string, run: () => void, isOn?: boolean, isDanger?: boolean, words?: string, user?: string}} Item
  * @typedef {{at: Element, title?: string, byFinger?: boolean}} Options
  */
 
-let awaitsPress = false; // the finger that opened the popup is still down: its click chooses nothing
+let awaitsPress = false; // the long press that opened the popup is still held; ignore its click
 let content = () => /** @type {any} */ (nothing);
 const draw = () => render(content(), $('popup'));
 
@@ -23,7 +24,7 @@ function place(popup, at) {
   const { width, height } = popup.getBoundingClientRect();
   const top = at.bottom + GAP + height <= innerHeight ? at.bottom + GAP : at.top - GAP - height;
   popup.style.top = `${Math.max(GAP, Math.min(top, innerHeight - height - GAP))}px`;
-  const left = direction === 'rtl' ? at.left : at.right - width; // it opens towards the middle of the page
+  const left = direction === 'rtl' ? at.left : at.right - width; // open towards the center of the page
   popup.style.left = `${Math.max(GAP, Math.min(left, innerWidth - width - GAP))}px`;
 }
 
@@ -32,14 +33,14 @@ function open({ at, title, byFinger = false }, inside) {
   const popup = $('popup');
   popup.close();
   content = () => nothing;
-  draw(); // nothing of the one before stays, as what was typed there
+  draw(); // clear the previous content, including typed input
   content = () => html`${title ? html`<h2>${title}</h2>` : nothing}${inside()}`;
   draw();
   popup.setAttribute('aria-label', title ?? t.menu);
   awaitsPress = byFinger;
   popup.showModal();
   place(popup, at.getBoundingClientRect());
-  model.changed(); // other people may be in view now
+  model.changed(); // the popup may show users whose presence is not watched yet
 }
 
 /** @param {() => void} run */
@@ -60,7 +61,7 @@ const button = ({
   role=${isOn === undefined ? 'menuitem' : 'menuitemcheckbox'} aria-checked=${isOn ?? nothing} aria-label=${words ?? nothing}
   data-user=${user ?? nothing} @click=${closeAnd(run)}>${user ? dot(model.personNow(user)?.state) : ''}${label}</button>`;
 
-// Enter takes the first that is found.
+// Renders the search box of a long menu. Enter activates the first match.
 /** @param {string} text @param {(text: string) => void} look */
 const seeker = (
   text,
@@ -70,8 +71,9 @@ const seeker = (
   @keydown=${(/** @type {KeyboardEvent} */ e) => e.key === 'Enter' && !e.isComposing && $('popup').querySelector('.menu button')?.click()}>`;
 
 /**
- * @param {Options} options @param {(Item | false | undefined | '' | null)[]} items those that are false are left out
- * @param {Item[]} [first] a row of short ones above
+ * @param {Options} options
+ * @param {(Item | false | undefined | '' | null)[]} items Falsy items are skipped.
+ * @param {Item[]} [first] Short items, shown in a row at the top.
  */
 export function openMenu(options, items, first = []) {
   const row =
@@ -92,10 +94,15 @@ export function openMenu(options, items, first = []) {
       html`${isLong ? seeker(text, look) : nothing}<div class="menu" role="menu">${row}${found().map(button)}</div>`,
   );
   if (isLong && matchMedia('(pointer: coarse)').matches)
-    /** @type {HTMLElement} */ ($('popup').querySelector('.menu button')).focus(); // no keyboard over the list
+    // avoid opening the on-screen keyboard over the list
+    /** @type {HTMLElement} */ ($('popup').querySelector('.menu button')).focus();
 }
 
-/** Lines to read. @param {Options} options @param {string[]} lines */
+/**
+ * Shows a read-only list.
+ * @param {Options} options
+ * @param {string[]} lines
+ */
 export function openList(options, lines) {
   open(
     options,
@@ -104,8 +111,9 @@ export function openList(options, lines) {
 }
 
 /**
- * Ask for a line of text. isId: a phone must not capitalise it. note: what stands above the line.
- * @param {Options} options @param {{label: string, action: string, max: number, value?: string, isId?: boolean, note?: () => any}} question
+ * Prompts for one line of text. `isId` disables autocapitalization. `note` renders content above the input.
+ * @param {Options} options
+ * @param {{label: string, action: string, max: number, value?: string, isId?: boolean, note?: () => any}} question
  * @param {(text: string) => void} run
  */
 export function openQuestion(options, { label, action, max, value = '', isId = false, note = () => nothing }, run) {
@@ -123,8 +131,10 @@ export function openQuestion(options, { label, action, max, value = '', isId = f
 }
 
 /**
- * Ask for passwords; a password manager sees whose they are. The popup stays until run is done, and says why it was not.
- * @param {Options} options @param {{id: string, label: string, isNew?: boolean}[]} fields
+ * Prompts for passwords, with a hidden username field for password managers. The popup stays open until `run` succeeds,
+ * and shows the error if it fails.
+ * @param {Options} options
+ * @param {{id: string, label: string, isNew?: boolean}[]} fields
  * @param {{action: string, isDanger?: boolean, run: (values: string[]) => Promise<void>}} what
  */
 export function openPasswords(options, fields, { action, isDanger = false, run }) {
@@ -168,7 +178,8 @@ function moveFocus(e) {
   const buttons = [...$('popup').querySelectorAll('.menu button')];
   const at = buttons.indexOf(document.activeElement);
   const to = e.key in STEPS ? Math.max(at, STEPS[e.key] < 0 ? 0 : -1) + STEPS[e.key] : ENDS[e.key];
-  if (buttons.length === 0 || to === undefined || (at < 0 && !/^Arrow(Up|Down)$/.test(e.key))) return; // the cursor moves in a text
+  // in a text input, these keys move the cursor
+  if (buttons.length === 0 || to === undefined || (at < 0 && !/^Arrow(Up|Down)$/.test(e.key))) return;
   e.preventDefault();
   buttons.at(to % buttons.length).focus();
 }
@@ -182,7 +193,7 @@ export function startPopup() {
     'click',
     (/** @type {MouseEvent} */ e) => {
       if (awaitsPress && e.detail > 0) e.stopPropagation();
-      else if (e.target === popup) popup.close(); // beside it
+      else if (e.target === popup) popup.close(); // a click on the backdrop
     },
     true,
   );

@@ -1,4 +1,4 @@
-// Who is in view is watched, and nobody else: the client then tells how they are. Of whom nothing is known, nothing is shown.
+// Subscribes to the presence (online status) of the users who are currently visible, and of no others.
 import { lookAtFaces } from './avatars.js';
 import { model } from './model.js';
 import { $ } from './text.js';
@@ -6,8 +6,8 @@ import { lookAtZone } from './format.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 
-const AGAIN_MS = 30000; // words like "5 minutes ago" are made anew, and days at midnight
-const LOOK_MS = 600; // the server takes 20 lists in 10 s
+const AGAIN_MS = 30000; // interval for refreshing relative times and date labels
+const LOOK_MS = 600; // the server allows 20 watch requests per 10 s
 
 /** @param {Element | null} box @param {string} selector @returns {HTMLElement[]} */
 function inView(box, selector) {
@@ -44,7 +44,7 @@ function look() {
 
 let due = 0;
 let looked = 0;
-/** Soon: when the views have been drawn, and not too often. */
+/** Schedules an update of the watched users after the render, at most once per LOOK_MS. */
 function lookSoon() {
   const wait = Math.max(0, looked + LOOK_MS - performance.now());
   due ||= window.setTimeout(() => {

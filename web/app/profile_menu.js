@@ -1,5 +1,4 @@
-// One's own menu: name, status, who may know what, contacts, notifications, logging out; and the head of the page, which shows
-// oneself.
+// The sidebar header and the profile menu: name, photo, status, privacy, contacts, notifications, account and logout.
 import { offlineNote, stateNow } from './connection.js';
 import { chooseOwnFace, removeOwnFace } from './avatars.js';
 import { countUnsent } from './files.js';
@@ -21,14 +20,14 @@ import { problemWords, unsentWords, when } from './format.js';
 
 const NAME_MAX = 64;
 const STATUS_MAX = 100;
-const EXCEPT_MAX = 6500; // characters of 100 ids
+const EXCEPT_MAX = 6500; // characters; enough for 100 IDs
 const MINUTE_MS = 60000;
 
 const nameOf = (/** @type {string} */ user) => model.names.of(user);
 
 // ---- status ----
 
-// At its end a status is over without a word from the server.
+// Returns the current status. The server sends no event when a status expires, so expiry is checked here.
 /** @returns {Required<Status>} */
 function statusNow() {
   const { show = 'auto', text = '', untilMs = 0 } = model.client.me.status;
@@ -68,7 +67,7 @@ function openStatus(at) {
   ]);
 }
 
-// ---- who may know ----
+// ---- presence visibility ----
 
 /** @param {keyof typeof t.know} what @returns {Required<Shown>} */
 const circleOf = (what) => ({ to: 'known', except: [], ...model.client.me.audience[what] });
@@ -104,7 +103,7 @@ const openAudience = (at) =>
     { label: t.knowAsk(t.know.lastSeen), run: () => openCircle('lastSeen', at) },
   ]);
 
-// ---- other people ----
+// ---- contacts and blocked users ----
 
 /** @param {Element} at */
 function openContacts(at) {
@@ -128,7 +127,7 @@ function openBlocked(at) {
     );
 }
 
-// ---- the menu ----
+// ---- settings ----
 
 /** @param {import('../client/index.js').Settings} change */
 function saveSetting(change) {
@@ -159,7 +158,7 @@ function openFace(at) {
   ]);
 }
 
-// Everything on this device is forgotten, so nothing may wait there.
+// Logs out. That erases all local data, so it asks for confirmation if there are unsent messages.
 /** @param {Element} at @param {() => Promise<void>} how */
 function leave(at, how = logOut) {
   const unsent = countUnsent();
@@ -171,7 +170,7 @@ function leave(at, how = logOut) {
   openMenu({ at, title: unsentWords(unsent) }, [{ label: t.logOutAnyway, run, isDanger: true }]);
 }
 
-// ---- the account of those who have a password ----
+// ---- password accounts ----
 
 const WRONG = /** @type {Record<string, string>} */ ({ denied: t.wrongPassword, rate_limited: t.tooManyTries });
 
@@ -235,7 +234,7 @@ function openMine(at) {
   ]);
 }
 
-/** The head of the list. */
+/** Renders the sidebar header. */
 export function myself() {
   const { show, text } = statusNow();
   const state = stateNow();

@@ -1,4 +1,4 @@
-// How long the messages of a chat are kept. The owner of a group sets it, and in a direct chat either of the two.
+// The message retention setting of a chat. In a group only the owner can change it; in a direct chat either user can.
 import { html, nothing } from './lit.js';
 import { model } from './model.js';
 import { openMenu } from './popup.js';
@@ -7,8 +7,8 @@ import { t } from './texts.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 
-const OFFERED = [0, 1, 7, 30, 90, 365]; // days; 0: the server's time alone counts …
-const NO_RULE = 36500; // … which one says so
+const OFFERED = [0, 1, 7, 30, 90, 365]; // retention periods in days; 0 means the server's default
+const NO_RULE = 36500; // the keepDays value that clears the chat's own period
 
 /** @param {Chat} chat */
 export const mayKeep = ({ kind, role, request }) =>
@@ -35,7 +35,10 @@ export function openKeep(chat, at) {
   );
 }
 
-/** In the panel of a group. @param {Chat} chat */
+/**
+ * Renders the retention section of the group panel.
+ * @param {Chat} chat
+ */
 export function keep(chat) {
   const words = t.keptFor(daysOf(chat));
   const open = (/** @type {Event} */ e) => openKeep(chat, /** @type {Element} */ (e.currentTarget));

@@ -1,4 +1,4 @@
-// Who may do what in a chat. Pure.
+// Role and permission checks for a chat.
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 
@@ -6,6 +6,10 @@ export const RANKS = { owner: 1, admin: 2, member: 3, none: 4 };
 
 /** @param {Chat} chat */
 export const isChief = ({ kind, role }) => kind === 'group' && (role === 'owner' || role === 'admin');
-/** May the user do it here? @param {Chat} chat @param {'add' | 'rename' | 'pin' | 'post'} action */
+/**
+ * Returns true if the current user's role permits the action in this chat.
+ * @param {Chat} chat
+ * @param {'add' | 'rename' | 'pin' | 'post'} action
+ */
 export const may = ({ kind, role, rules }, action) =>
   kind === 'direct' || RANKS[role] <= RANKS[rules[action] ?? 'admin'];

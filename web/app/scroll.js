@@ -1,13 +1,13 @@
-// The place in the conversation: what one reads stays where it is when something changes above or below, and who is at the end
-// stays there. conversation.js calls keepPlace() before it draws and the result after.
+// Scroll anchoring for the message list. Visible messages stay in place when content above or below changes, and a list
+// that is scrolled to the end stays at the end.
 import { model } from './model.js';
 import { $ } from './text.js';
 
 const NEAR_PX = 80;
 
-let shown = ''; // the chat that was drawn last
-let wasAtEnd = true; // before the window, or what is above and below the messages, changed their place
-let hadEnd = false; // the newest message was there
+let shown = ''; // the chat that was rendered last
+let wasAtEnd = true; // whether the list was at the end before the last resize
+let hadEnd = false; // the newest message was loaded at the last render
 
 const isSelecting = (/** @type {Element} */ box) => {
   const selection = getSelection();
@@ -18,14 +18,17 @@ export function isNearEnd() {
   const box = $('messages');
   return box.scrollHeight - box.scrollTop - box.clientHeight < NEAR_PX;
 }
-/** The newest message is in view. */
+/** Returns true if the newest message is visible. */
 export const isAtEnd = () => model.timeline.atEnd && isNearEnd();
 
-/** @param {HTMLElement} box the first line that one sees */
+/**
+ * Returns the first visible row.
+ * @param {HTMLElement} box
+ */
 function firstInView(box) {
   const top = box.scrollTop + box.offsetTop;
   const lines = /** @type {HTMLElement[]} */ ([...box.querySelectorAll('[data-seq]')]);
-  let [low, high] = [0, lines.length]; // they stand one below the other
+  let [low, high] = [0, lines.length]; // binary search; the rows are in vertical order
   while (low < high) {
     const middle = (low + high) >> 1;
     if (lines[middle].offsetTop + lines[middle].offsetHeight > top) high = middle;
@@ -42,7 +45,10 @@ model.inView = () => {
     : { seq: 0, px: 0 };
 };
 
-/** @returns {() => void} call it when the conversation has been drawn */
+/**
+ * Records the scroll position before a render.
+ * @returns {() => void} Call it after the render to restore the position.
+ */
 export function keepPlace() {
   const old = $('messages');
   const line = old && firstInView(old);
@@ -73,7 +79,7 @@ function goToPlace(box) {
   } else if (place === 'left') {
     box.scrollTop = line.offsetTop - box.offsetTop + px;
   } else if (place === 'new') {
-    line.scrollIntoView({ block: 'start' }); // below the day
+    line.scrollIntoView({ block: 'start' }); // lands below the sticky date label
   } else {
     line.scrollIntoView({ block: 'center' });
     line.animate(
@@ -87,7 +93,7 @@ function goToPlace(box) {
   }
 }
 
-/** Whoever is at the end follows it. */
+/** Records whether the list is at the end, in which case it follows new messages. */
 export function noteEnd() {
   wasAtEnd = isNearEnd();
   const isFollowed = isAtEnd();
@@ -95,12 +101,12 @@ export function noteEnd() {
   model.isFollowed = isFollowed;
 }
 
-// The box has another height now: a phone's keyboard, a longer text, a quote above it.
+// Keeps the list at the end when its height changes, for example for the on-screen keyboard or a taller composer.
 const sizes = new ResizeObserver(() => {
   const box = $('messages');
   if (!box) return;
   if (wasAtEnd && model.place === '') box.scrollTop = box.scrollHeight;
-  noteEnd(); // all may fit now
+  noteEnd(); // all messages may fit now
 });
 /** @type {Element | null} */
 let sized = null;

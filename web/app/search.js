@@ -1,5 +1,5 @@
-// The search, in the panel: chats by their name and messages by their words, in all chats or in the open one. The device has the
-// newest messages of all chats; of one chat the server's are looked through, too, when somebody asks for it.
+// The search panel: finds chats by name and messages by text, in all chats or in the open one. It searches the recent
+// messages on the device. Within one chat, the user can also search older messages on the server.
 import { marks } from '../client/index.js';
 import { guard, html, live, nothing, repeat } from './lit.js';
 import { model } from './model.js';
@@ -10,28 +10,28 @@ import { callOf, day, problemWords, when } from './format.js';
 
 /** @typedef {import('../client/index.js').Message} Message */
 
-const PAGE = 50; // results at once
+const PAGE = 50; // results per page
 const CHATS = 5;
-const BEFORE = 40; // characters of a text before the first word that was found …
-const SHOWN = 160; // … and in all
-const LOOKED = 1000; // characters of a chat's last message
+const BEFORE = 40; // characters of a snippet before the first match
+const SHOWN = 160; // total characters of a snippet
+const LOOKED = 1000; // characters searched in each chat's last message
 
 let words = '';
-let isHere = false; // only in the open chat
+let isHere = false; // search only the open chat
 let limit = PAGE;
 /** @type {Message[]} */
 let found = [];
-/** @type {import('../client/index.js').Chat[]} by their names */
+/** @type {import('../client/index.js').Chat[]} Chats whose title matches. */
 let foundChats = [];
-let foundFor = ''; // what these are the answer to
+let foundFor = ''; // key of the query that the results belong to
 let problem = '';
-/** What the server has beyond: nothing was asked yet, it is being asked, or up to where. */
+/** Progress of the search through older messages on the server. `before` is 0 until the first request. */
 let older = { isBusy: false, before: 0, beforeMs: 0, hasMore: true };
 
 const scope = () => (isHere ? model.openId : '');
 const wanted = () => `${limit} ${scope()} ${words.trim()}`;
 
-// A new device has no messages yet but those that the list of chats shows.
+// Searches the last message of each chat. On a new device these are the only messages available.
 const lastOnes = () =>
   model.client.chats.flatMap(({ id, last }) => {
     const isFound =
@@ -84,15 +84,18 @@ function look(change) {
   search();
 }
 
-/** @param {boolean} inChat only in the open one */
+/** @param {boolean} inChat True to search only the open chat. */
 export function openSearch(inChat) {
   look({ isHere: inChat });
   openPanel('search');
 }
 
-// ---- what was found ----
+// ---- results ----
 
-/** The text around the first word that was found, with all of them marked. @param {string} text */
+/**
+ * Returns a snippet around the first match, with all matches highlighted.
+ * @param {string} text
+ */
 function marked(text) {
   const places = marks(text, words);
   const from = (places[0]?.[0] ?? 0) > BEFORE ? text.indexOf(' ', places[0][0] - BEFORE) + 1 || places[0][0] : 0;
@@ -139,7 +142,10 @@ function count() {
   return t.foundCount(found.length, found.length >= limit);
 }
 
-/** Enter goes on to what was found. @param {Event} e */
+/**
+ * Moves the focus to the first result on Enter.
+ * @param {Event} e
+ */
 function submit(e) {
   e.preventDefault();
   /** @type {HTMLElement | null} */ (document.querySelector('.panel .found'))?.focus();
@@ -148,7 +154,7 @@ function submit(e) {
 export function find() {
   const { chat } = model;
   if (!chat && isHere) look({ isHere: false });
-  search(); // another chat may be open
+  search(); // the open chat may have changed
   const drawn = (/** @type {Message} */ message) =>
     guard([message, words, isHere, model.names.version], () => result(message));
   const choice = (/** @type {boolean} */ here, /** @type {string} */ label) =>

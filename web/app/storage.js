@@ -1,7 +1,7 @@
-// What the browser keeps for this page: in the tab, and for all tabs. A browser may forbid sites to keep anything: then all of it
-// lasts as long as the page is open, and isKept says so.
+// Access to sessionStorage (per tab) and localStorage (all tabs). If the browser blocks storage, in-memory fallbacks
+// are used and `isKept` is false.
 
-/** As a Storage, until the page is closed. */
+/** An in-memory substitute for Storage. */
 class Forgetful {
   /** @type {Record<string, string>} */
   #values = {};
@@ -28,7 +28,7 @@ function allowed(name) {
   }
 }
 
-/** Absent where nothing is kept. */
+/** localStorage, or undefined if the browser blocks it. */
 export const storage = allowed('localStorage');
 export const isKept = Boolean(storage && allowed('sessionStorage'));
 /** @typedef {Pick<Storage, 'getItem' | 'setItem' | 'removeItem'>} Keeper */

@@ -1,4 +1,4 @@
-// Small parts that many views use: text with links, avatars, sentences that go away by themselves.
+// Helpers shared by the views: element lookup, linkified text, avatars and toasts.
 import { marks } from '../client/index.js';
 import { html, repeat } from './lit.js';
 import { model } from './model.js';
@@ -8,30 +8,41 @@ import { problemWords } from './format.js';
 /** @param {string} id */
 export const $ = (id) => /** @type {any} */ (document.getElementById(id));
 
-/** One line: who, and what they said. A name that runs in the other direction turns only itself. @param {string} who @param {unknown} what */
+/**
+ * Renders "sender: text". The name is isolated, so that its direction does not affect the text.
+ * @param {string} who
+ * @param {unknown} what
+ */
 export const saidBy = (who, what) => html`<bdi>${who}</bdi>: ${what}`;
 
-/** Does a word of the text begin like each of these? @param {string} text @param {string} words */
+/**
+ * Returns true if each of the search words is a prefix of some word in the text.
+ * @param {string} text
+ * @param {string} words
+ */
 export function hasWords(text, words) {
   const parts = words.split(/\s+/).filter((one) => /[\p{L}\p{N}]/u.test(one));
   return parts.length > 0 && parts.every((one) => marks(text, one).length > 0);
 }
 
 const LINK = /(?:https?:\/\/|\bwww\.)[^\s<>"]+|\b[\w.+-]{1,64}@[\w-]{1,63}(?:\.[\w-]+)+/gi;
-const AFTER_LINK = /[.,;:!?'*)\]]+$/; // ends the sentence, not the address ...
+const AFTER_LINK = /[.,;:!?'*)\]]+$/; // trailing punctuation that is not part of the URL
 
-// ... but for the ) of example.org/a_(b).
+// Strips trailing punctuation, but keeps a closing parenthesis as in example.org/a_(b).
 /** @param {string} found */
 function addressOf(found) {
   const address = found.replace(AFTER_LINK, '');
   return address.includes('(') && !address.includes(')') && found.startsWith(`${address})`) ? `${address})` : address;
 }
 
-/** @param {string} address as people write it */
+/** @param {string} address A URL or email address as typed, possibly without a scheme. */
 const hrefOf = (address) =>
   /^https?:/i.test(address) ? address : /^www\./i.test(address) ? `https://${address}` : `mailto:${address}`;
 
-/** The text, with its web and mail addresses as links. @param {string} text */
+/**
+ * Returns the text with URLs and email addresses turned into links.
+ * @param {string} text
+ */
 export function linked(text) {
   const parts = [];
   let end = 0;
@@ -46,26 +57,33 @@ export function linked(text) {
   return [...parts, text.slice(end)];
 }
 
-// ---- people ----
+// ---- avatars ----
 
 const HUES = 8;
 /** @param {string} id */
 export const hue = (id) => [...id].reduce((h, c) => (h * 31 + (c.codePointAt(0) ?? 0)) >>> 0, 7) % HUES;
 
 const DOTS = new Set(['online', 'away', 'busy']);
-/** How somebody is, beside their name. Of whom nothing is known, nothing is shown. @param {string} [state] */
+/**
+ * Renders a presence dot, or nothing if the user is offline or their presence is unknown.
+ * @param {string} [state]
+ */
 export const dot = (state = '') =>
   DOTS.has(state)
     ? html`<span class="dot ${state}" role="img" aria-label=${t.states[/** @type {'online'} */ (state)]}></span>`
     : '';
 
-/** Of a group: attachments.js loads it when it is near. @param {string} chat @param {{seq: number, ref: string}} picture */
+/**
+ * Renders a group photo, which attachments.js loads lazily.
+ * @param {string} chat
+ * @param {{seq: number, ref: string}} picture
+ */
 const groupFace = (chat, { seq, ref }) =>
   html`<img class="face-picture" alt="" data-ref=${ref} data-chat=${chat} data-at=${seq}>`;
 
 /**
- * The picture, over an initial that is there until it has come. id gives the colour, which stays when the name changes. Groups have
- * corners: none of them passes for a person.
+ * Renders an avatar: the photo, over an initial that shows until it loads. The color is derived from `id`, so it
+ * survives a rename. Group avatars are not round, so that a group cannot pose as a user.
  * @param {{id: string, name: string, isGroup?: boolean, state?: string, picture?: {seq: number, ref: string}}} who
  */
 export function avatar({ id, name, isGroup = false, state, picture }) {
@@ -78,7 +96,10 @@ export function avatar({ id, name, isGroup = false, state, picture }) {
   )}${dot(state)}</div>`;
 }
 
-/** @param {import('../client/index.js').Chat} chat @param {string} [state] how the other person is */
+/**
+ * @param {import('../client/index.js').Chat} chat
+ * @param {string} [state] The other user's presence.
+ */
 export const avatarOf = (chat, state) =>
   avatar({
     id: chat.peer || chat.id,
@@ -88,11 +109,14 @@ export const avatarOf = (chat, state) =>
     picture: chat.picture,
   });
 
-// ---- sentences that go away ----
+// ---- toasts ----
 
 export let noticed = '';
 let timer = 0;
-/** Why something was not done, or that it was. @param {string} text */
+/**
+ * Shows a toast for 6 seconds.
+ * @param {string} text
+ */
 export function notice(text) {
   clearTimeout(timer);
   noticed = text;

@@ -1,5 +1,5 @@
-// The page speaks the first language of the browser that has a table in texts/, else English: t.send is a text, t.left('Ann') a
-// sentence. A new language is a new file there, and a line here.
+// Localization. Uses the first browser language that has a table in texts/, or English. An entry is a string (t.send)
+// or a function (t.left('Ann')). To add a language, add its file to texts/ and a line to OTHERS.
 import en from './texts/en.js';
 
 /** @typedef {typeof en} Texts */
@@ -7,7 +7,11 @@ import en from './texts/en.js';
 /** @type {Record<string, () => Promise<{default: Texts}>>} */
 const OTHERS = { ar: () => import('./texts/ar.js') };
 
-/** @param {readonly string[]} wanted as in navigator.languages @returns {string} */
+/**
+ * Selects the UI language.
+ * @param {readonly string[]} wanted Language tags, as in navigator.languages.
+ * @returns {string}
+ */
 export function choose(wanted) {
   const known = wanted
     .map((tag) => tag.toLowerCase().split('-')[0])
@@ -17,12 +21,13 @@ export function choose(wanted) {
 
 const wanted = globalThis.navigator?.languages ?? [];
 export const language = choose(wanted);
-/** The same with its region, for dates and times. */
+/** The UI language with its region, for formatting dates and times. */
 export const locale = wanted.find((tag) => tag.toLowerCase().split('-')[0] === language) ?? language;
 const table = language === 'en' ? en : (await OTHERS[language]()).default;
 export const { direction } = table;
 
-// What people write may run in the other direction. Inside a sentence it is set apart, so that the words around it keep their order.
+// User text may run in the opposite direction to the UI. Such arguments are wrapped in Unicode bidi isolates, so that
+// the surrounding words keep their order.
 const LEFTWARD = /[\p{Script=Arabic}\p{Script=Hebrew}\p{Script=Syriac}\p{Script=Thaana}\p{Script=Nko}]/u;
 const RIGHTWARD =
   /[\p{Script=Latin}\p{Script=Greek}\p{Script=Cyrillic}\p{Script=Han}\p{Script=Hangul}\p{Script=Hiragana}\p{Script=Katakana}\p{Script=Devanagari}\p{Script=Thai}]/u;

@@ -1,18 +1,18 @@
-// The part of a chat that is on the screen: its lines in order, without a hole. However long the chat is, only so many are there
-// at a time: who scrolls up gets older ones, and the newest go. Pure: model.js loads the pages.
+// A sliding window over a chat's messages, in order and without gaps. Its size is bounded: loading older messages drops
+// the newest ones, and vice versa. model.js loads the pages. Does not use the DOM.
 
 /** @typedef {import('../client/index.js').Message} Message */
 
-export const PAGE = 50; // lines that are loaded at once
-export const MOST = 300; // lines on the screen
+export const PAGE = 50; // messages per history request
+export const MOST = 300; // size of the window, in messages
 
 export class Timeline {
-  /** @type {Message[]} replaced, never changed in place */
+  /** @type {Message[]} Replaced on every change, never mutated. */
   lines = [];
   isLoaded = false;
-  atStart = false; // of the chat
+  atStart = false; // the window includes the chat's first message
   atEnd = false;
-  /** @type {Map<number, Message>} what came while a page was on its way */
+  /** @type {Map<number, Message>} New and changed messages that arrived while a page was loading. */
   #news = new Map();
   #end = 0;
   isLoading = false;
@@ -24,18 +24,25 @@ export class Timeline {
     return this.lines.at(-1)?.seq ?? 0;
   }
 
-  /** A page is asked for. @param {number} end seq of the chat's last line */
+  /**
+   * Marks the start of a history request.
+   * @param {number} end The seq of the chat's last message.
+   */
   expect(end) {
     this.isLoading = true;
     this.#end = end;
     this.#news.clear();
   }
-  /** No page comes. */
+  /** Marks the history request as failed. */
   giveUp() {
     this.isLoading = false;
   }
 
-  /** The page replaces everything. @param {Message[]} page @param {boolean} hasOlder */
+  /**
+   * Replaces the window with this page.
+   * @param {Message[]} page
+   * @param {boolean} hasOlder
+   */
   begin(page, hasOlder) {
     this.#put(page, page.at(-1)?.seq ?? (hasOlder ? 0 : Infinity));
     this.atStart = !hasOlder;
@@ -59,7 +66,10 @@ export class Timeline {
     this.#trimStart();
   }
 
-  /** @param {Message[]} lines @param {number} last up to here the page goes; Infinity: there is nothing newer */
+  /**
+   * @param {Message[]} lines
+   * @param {number} last The last seq that the page covers; Infinity if there are no newer messages.
+   */
   #put(lines, last) {
     this.isLoaded = true;
     this.isLoading = false;
@@ -75,19 +85,26 @@ export class Timeline {
     this.atStart = false;
   }
 
-  /** A new line of the chat. @param {Message} message @param {boolean} isFollowed somebody is at the end, and stays there */
+  /**
+   * Appends a new message.
+   * @param {Message} message
+   * @param {boolean} isFollowed True if the list is scrolled to the end.
+   */
   add(message, isFollowed) {
     if (this.isLoading) this.#news.set(message.seq, message);
     if (!this.atEnd || message.seq <= this.last) return;
     if (!isFollowed && this.lines.length >= MOST) {
-      this.atEnd = false; // nothing of what one reads goes away
+      this.atEnd = false; // do not drop messages that the user is reading
       return;
     }
     this.lines = [...this.lines, message];
-    if (this.lines.length > MOST + PAGE) this.#trimStart(); // seldom, and many at once
+    if (this.lines.length > MOST + PAGE) this.#trimStart(); // trim in batches
   }
 
-  /** An older line is like this now. @param {Message} message */
+  /**
+   * Replaces an existing message with its updated version.
+   * @param {Message} message
+   */
   change(message) {
     if (this.isLoading) this.#news.set(message.seq, message);
     const at = this.lines.findIndex(({ seq }) => seq === message.seq);

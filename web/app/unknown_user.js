@@ -1,5 +1,5 @@
-// An id of whom nobody here has heard may be a mistake. The chat opens all the same, and a notice above the box for the text offers
-// whom one may have meant. If the server says that there is no such user, there is no chat: what stands in its place takes no message.
+// Handles user IDs that may be typos. For an unknown ID the chat still opens, and a warning above the composer suggests
+// similar users. If the server says that the user does not exist, a placeholder chat is shown that cannot send.
 import { moveDraft } from './composer.js';
 import { html, nothing } from './lit.js';
 import { model } from './model.js';
@@ -11,14 +11,17 @@ import { t } from './texts.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 
-const NEAR = 3; // people who are offered
+const NEAR = 3; // maximum suggestions per ID
 
-/** Has somebody with this id a name here? @param {string} user */
+/**
+ * Returns true if the user is a contact or has a known display name.
+ * @param {string} user
+ */
 export const isKnown = (user) => model.names.isKnown(user) || user in model.client.me.contacts;
 
-/** @type {Set<string>} ids for which the server was asked */
+/** @type {Set<string>} IDs that were already looked up on the server. */
 const asked = new Set();
-// Who writes an id as names are written, "Bob", may mean bob.
+// Looks up the lowercase form of the ID, because "Bob" may mean bob.
 /** @param {string} user */
 async function lookUpSmall(user) {
   const id = user.toLowerCase();
@@ -30,7 +33,12 @@ async function lookUpSmall(user) {
   model.changed();
 }
 
-/** @param {string} words @param {string[]} users who are not known @param {(wrong: string, right: string) => void} choose */
+/**
+ * Renders the warning with its "did you mean" suggestions.
+ * @param {string} words
+ * @param {string[]} users The unknown IDs.
+ * @param {(wrong: string, right: string) => void} choose
+ */
 export function doubt(words, users, choose) {
   const offer = (/** @type {string} */ user) =>
     nearPeople(model.names, user)
@@ -42,13 +50,18 @@ export function doubt(words, users, choose) {
       );
   const near = users.flatMap(offer);
   for (const user of users)
-    lookUpSmall(user).catch(({ name }) => name === 'offline' && asked.delete(user.toLowerCase())); // a later drawing asks again
+    // retried on a later render
+    lookUpSmall(user).catch(({ name }) => name === 'offline' && asked.delete(user.toLowerCase()));
   return html`<div class="doubt" role="status"><p>${words}${near.length > 0 ? ` ${t.didYouMean}` : nothing}</p>${near}</div>`;
 }
 
-// ---- a chat in which nobody has written ----
+// ---- an empty chat with an unknown user ----
 
-/** What was typed goes along, and the chat with nobody goes. @param {Chat} chat @param {string} user */
+/**
+ * Switches to the chat with `user`, moves the draft there, and leaves the mistaken chat.
+ * @param {Chat} chat
+ * @param {string} user
+ */
 async function turnFrom(chat, user) {
   await openPerson(user);
   const right = model.client.directWith(user);
@@ -59,7 +72,7 @@ async function turnFrom(chat, user) {
 /** @param {Chat} chat */
 export function strangerIn(chat) {
   const { kind, peer, last, id } = chat;
-  const isAsked = model.members.has(id); // the server has told their name, if they have one
+  const isAsked = model.members.has(id); // the member list has loaded, so the peer's name is known if they have one
   if (
     kind !== 'direct' ||
     peer === model.me ||
@@ -72,9 +85,9 @@ export function strangerIn(chat) {
   return doubt(t.neverSeen([peer]), [peer], (_, right) => void turnFrom(chat, right).catch(complain));
 }
 
-// ---- an id that nobody has ----
+// ---- a user ID that does not exist ----
 
-let text = ''; // somebody wrote it, and may want it for another one
+let text = ''; // the typed text, carried over if the user picks a suggestion
 
 /** @param {string} user */
 async function turnTo(user) {
@@ -84,7 +97,7 @@ async function turnTo(user) {
   text = '';
 }
 
-/** In the place of the conversation. */
+/** Renders the placeholder chat. */
 export function nobody() {
   const user = model.nobody;
   const words = t.nobodyHasId(user);

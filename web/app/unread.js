@@ -1,16 +1,19 @@
-// How much is new in a chat. The server counts a message also after its writer has deleted it; nobody has to look for that one. Pure.
+// Unread counts. The server's count includes messages that their sender has since deleted; this module subtracts them.
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 /** @typedef {import('../client/index.js').Message} Message */
 
-const MOST = 100; // messages of a chat that are remembered: the list tells no larger numbers apart
+const MOST = 100; // deleted messages tracked per chat; the badge shows at most "99+"
 
-/** So many messages of the chat are not unread. @param {Pick<Chat, 'last' | 'unread'>} chat */
+/**
+ * Returns the number of messages in the chat that have been read.
+ * @param {Pick<Chat, 'last' | 'unread'>} chat
+ */
 const seenIn = ({ last, unread }) => (last?.count ?? 0) - unread;
 
 export class Unread {
   #me = '';
-  /** @type {Record<string, number[]>} chat -> which of its messages went before they were read: the `count` of each */
+  /** @type {Record<string, number[]>} Chat ID -> the `count` of each message that was deleted while unread. */
   #gone = {};
   /** @type {Storage | undefined} */
   #storage;
@@ -18,24 +21,35 @@ export class Unread {
   get #key() {
     return `gone ${this.#me}`;
   }
-  /** @param {string} user @param {Storage} [storage] absent: the browser keeps nothing */
+  /**
+   * Attaches the storage and restores the user's data from it.
+   * @param {string} user
+   * @param {Storage} [storage] Absent if the browser blocks storage.
+   */
   keepIn(user, storage) {
     this.#me = user;
     this.#storage = storage;
     this.#gone = JSON.parse(storage?.getItem(this.#key) ?? '{}');
   }
-  /** Who logs out leaves nothing. */
+  /** Deletes the stored data on logout. */
   forget() {
     this.#gone = {};
     this.#storage?.removeItem(this.#key);
   }
 
-  /** Is it a message that somebody else took back? @param {Message} message */
+  /**
+   * Returns true for a deleted message from another user.
+   * @param {Message} message
+   */
   #isGone({ kind, deleted, sender }) {
     return kind === 'text' && deleted && sender !== this.#me;
   }
 
-  /** A message is new, or has changed. @param {Message} message @param {Chat} [chat] with this message */
+  /**
+   * Records a new or changed message if it was deleted while unread.
+   * @param {Message} message
+   * @param {Chat} [chat] The message's chat.
+   */
   take(message, chat) {
     const { count = 0 } = message;
     if (!chat || !this.#isGone(message) || count <= seenIn(chat)) return;
@@ -44,7 +58,7 @@ export class Unread {
     try {
       this.#storage?.setItem(this.#key, JSON.stringify(this.#gone));
     } catch {
-      return; // it is full: after a reload they count again
+      return; // storage is full; these messages count as unread again after a reload
     }
   }
 
@@ -56,7 +70,8 @@ export class Unread {
       return 0;
     }
     const gone = new Set(this.#gone[id]);
-    if (last && this.#isGone(last)) gone.add(last.count ?? 0); // the list of chats knows it alone after a long absence
+    // after a long time offline, only the chat list has this deletion
+    if (last && this.#isGone(last)) gone.add(last.count ?? 0);
     return Math.max(0, unread - [...gone].filter((count) => count > seenIn(chat)).length);
   }
 }

@@ -1,17 +1,21 @@
-// The service worker of the page. It keeps the page's files in the browser, so that the page also opens without a connection, and it
-// shows notifications, also when no page is open: a click on one leads to its chat.
+// The service worker. It caches the app's files so that the app opens offline, and shows notifications even when no tab
+// is open. Clicking a notification opens its chat.
 
-const ANSWER_MS = 500; // a page that shows this user's chats says so within this time
-const PAGE_MS = 5000; // without an answer for so long, the page opens from what is kept
+const ANSWER_MS = 500; // timeout for a tab to answer a query from the worker
+const PAGE_MS = 5000; // network timeout before the app is served from the cache
 
-// ---- the page's files ----
+// ---- offline cache ----
 
-/** scripts/page.sh sets it: a new release has another version. files: path -> SHA-256. @type {{version: string, files: Record<string, string>}} */
+/**
+ * Injected by scripts/page.sh. `version` changes with every release; `files` maps each path to its SHA-256.
+ * @type {{version: string, files: Record<string, string>}}
+ */
 const { version, files } = globalThis.release ?? { version: '', files: {} };
-const PREFIX = 'parley '; // other applications of this origin have caches, too
+const PREFIX = 'parley '; // other applications on this origin may have caches too
 const kept = () => caches.open(PREFIX + version);
 
-// All or nothing. While a cluster is upgraded, some of them may come from an edge of the release before: then the next try has them.
+// Caches all files or none. During a rolling upgrade an old edge may serve a file that fails the integrity check; the
+// next attempt then fills the cache.
 async function keep() {
   const cache = await kept();
   await cache.addAll(
@@ -19,7 +23,7 @@ async function keep() {
   );
 }
 
-// The connection may have broken when they were to come.
+// Fills the cache if an earlier attempt failed.
 const keepMissing = async () => (await (await kept()).match('./')) ?? keep();
 
 async function forgetOthers() {
@@ -27,9 +31,12 @@ async function forgetOthers() {
     if (name.startsWith(PREFIX) && name !== PREFIX + version) await caches.delete(name);
 }
 
-let isAway = false; // the server, when a page opened last: its other files then come from here, too
+let isAway = false; // the server was down at the last navigation, so serve all files from the cache
 
-/** @param {Request} request for the page itself */
+/**
+ * Fetches the app's HTML, falling back to the cache on a timeout, a network error or a 5xx response.
+ * @param {Request} request
+ */
 async function openPage(request) {
   const late = new Promise((done) => setTimeout(done, PAGE_MS));
   const answer = await Promise.race([fetch(request), late]).catch(() => undefined);
@@ -57,13 +64,15 @@ function answer(e) {
 
 // ---- notifications ----
 
-// The text says all that waits, so older notifications go. Each has the name of the chat with the newest message as a hash.
+// Shows a push notification. Its text covers all unread messages, so older notifications are closed. `chat` is the hash
+// of the chat with the newest message.
 async function show({ title = 'parley', body, tag, chat }) {
   for (const old of await registration.getNotifications()) if (old.tag !== tag) old.close();
   await registration.showNotification(title, { body, tag, renotify: true, data: { chat } });
 }
 
-// Is this a page of the user whom the notification is for? {chat}: it then opens the chat. {looks}: and does somebody look at it?
+// Asks a tab whether it belongs to the notified user. With {chat}, such a tab also opens that chat. With {looks}, it
+// answers true only if the user is looking at it.
 function asks(page, question) {
   const { port1, port2 } = new MessageChannel();
   return new Promise((resolve) => {
@@ -73,7 +82,8 @@ function asks(page, question) {
   });
 }
 
-// A page has news, and does not know whether somebody looks at another one. Each page says it; there is one notification for a chat.
+// Shows a local notification unless the user is looking at any tab. Every tab reports the same message, so the tag
+// limits this to one notification per chat.
 async function showUnlessSeen({ title, body, chat }) {
   const looks = (await clients.matchAll({ type: 'window' })).map((page) => asks(page, { looks: true }));
   if (!(await Promise.all(looks)).includes(true))
@@ -93,8 +103,9 @@ addEventListener('install', (e) =>
       .catch(() => {})
       .then(() => skipWaiting()),
   ),
-); // notifications need no files
-addEventListener('activate', (e) => e.waitUntil(forgetOthers().then(() => clients.claim()))); // also pages that were there before it
+); // notifications work even if caching fails
+// also take over tabs that are already open
+addEventListener('activate', (e) => e.waitUntil(forgetOthers().then(() => clients.claim())));
 addEventListener('fetch', answer);
 addEventListener('message', (e) => e.waitUntil(showUnlessSeen(e.data)));
 addEventListener('push', (e) => e.waitUntil(show(e.data.json())));
