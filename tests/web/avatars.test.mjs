@@ -57,23 +57,23 @@ test('the owner gives a group a picture, all see it, and it goes again', async (
   await say(ann, 'hello');
   await ann.click('#about-group');
   await give(ann, await photo(ann), async () => {
-    await button(ann, 'Picture').click();
-    await pick(ann, 'Choose a picture…');
+    await button(ann, 'Photo').click();
+    await pick(ann, 'Choose photo…');
   });
-  await ann.locator('.event', { hasText: "You changed the group's picture" }).waitFor();
+  await ann.locator('.event', { hasText: "You changed the group photo" }).waitFor();
   await openChat(bob, 'Ann, Bob, Cat');
   await bob.click('#about-group');
   for (const place of ['.chats', '#conversation .bar', '#panel'])
     await until(`Bob sees it in ${place}`, () => isShown(bob.locator(`${place} .avatar.group img`)));
-  assert.equal(await button(bob, 'Picture').isVisible(), false, 'a member may not change it');
+  assert.equal(await button(bob, 'Photo').isVisible(), false, 'a member may not change it');
   assert.deepEqual(await findings(bob), []);
   await cat.reload();
   await until('it is there after a reload', () => isShown(cat.locator('.chats .avatar.group img')));
   await ann.screenshot({ path: 'build/screens/group-picture.png' });
 
-  await button(ann, 'Picture').click();
-  await pick(ann, 'Remove the picture');
-  await bob.locator('.event', { hasText: "Ann removed the group's picture" }).waitFor();
+  await button(ann, 'Photo').click();
+  await pick(ann, 'Remove photo');
+  await bob.locator('.event', { hasText: "Ann removed the group photo" }).waitFor();
   for (const page of [ann, bob, cat]) await page.locator('.avatar.group img').first().waitFor({ state: 'detached' });
   await done(...people);
 });
@@ -85,14 +85,14 @@ test('others see the picture that somebody has given themselves', async () => {
   await say(dan.page, 'hello');
   await give(dan.page, await photo(dan.page), async () => {
     await dan.page.click('#my-menu');
-    await pick(dan.page, 'Your picture…');
+    await pick(dan.page, 'Profile photo…');
   });
   await until('he sees it', () => isShown(dan.page.locator('.sidebar > .bar .avatar img')));
   await eve.page.reload();
   await until('she sees it', () => isShown(eve.page.locator('.chats .avatar img')));
   await eve.page.screenshot({ path: 'build/screens/own-picture.png' });
   await dan.page.click('#my-menu');
-  await pick(dan.page, 'Your picture…', 'Remove the picture');
+  await pick(dan.page, 'Profile photo…', 'Remove photo');
   await dan.page.locator('.avatar img').first().waitFor({ state: 'detached' });
   await done(dan, eve);
 });
@@ -110,7 +110,7 @@ test('a chat with an id of which nobody has heard opens at once, and offers whom
   await startChat(page, 'zeo');
   await title('zeo');
   await page.fill('#text', 'are you there?');
-  await doubt.getByText('Nobody called zeo is known here yet. Did you mean …').waitFor();
+  await doubt.getByText('No profile found for zeo. Did you mean:').waitFor();
   await doubt.getByRole('button', { name: 'Zoe Miller (zoe)' }).click();
   await title('Zoe Miller');
   await until('what was typed came along', async () => (await page.inputValue('#text')) === 'are you there?');
@@ -126,7 +126,7 @@ test('a chat with an id of which nobody has heard opens at once, and offers whom
 
   await page.fill('#new-who', 'zoe zoee');
   await page.press('#new-who', 'Enter');
-  await page.locator('#popup .doubt', { hasText: 'Nobody called zoee is known here yet.' }).waitFor();
+  await page.locator('#popup .doubt', { hasText: 'No profile found for zoee.' }).waitFor();
   await page.press('#popup input', 'Enter');
   await page.locator('#about-group', { hasText: 'Fay, Zoe Miller, zoee' }).waitFor();
   await done(zoe, fay);

@@ -23,8 +23,8 @@ test('a part of the page does not arrive: it is loaded again, and if that does n
   await page.goto('about:blank');
   await page.goto(address);
   await until('it was loaded twice', () => tries === 2);
-  const button = page.getByRole('button', { name: 'Load the page again' });
-  await page.locator('#late', { hasText: 'A part of this page has not arrived.' }).waitFor();
+  const button = page.getByRole('button', { name: 'Reload' });
+  await page.locator('#late', { hasText: 'Couldn’t load the app.' }).waitFor();
   await page.unroute('**/client/codec.js');
   await button.click();
   await online(page);
@@ -54,7 +54,7 @@ test('where the browser keeps nothing, the page works and says what is lost', as
     /denied/,
     'this browser forbids it',
   );
-  await page.locator('#not-kept', { hasText: 'This browser keeps nothing for this page.' }).waitFor();
+  await page.locator('#not-kept', { hasText: 'This browser blocks site storage.' }).waitFor();
   await startChat(page, 'bob');
   await say(page, 'hello');
   await bubble(page, 'hello').locator('.mark:not(.sending)').waitFor(); // Bob may have it already

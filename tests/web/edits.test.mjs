@@ -58,7 +58,7 @@ test('what is done without a connection shows at once, and is taken back with a 
   await bubble(one, 'fine').waitFor();
   await one.context().setOffline(true);
   await one.locator('#state.off').waitFor();
-  const waits = (text) => bubble(one, text).getByRole('img', { name: 'not stored yet' });
+  const waits = (text) => bubble(one, text).getByRole('img', { name: 'sending' });
   await choose(one, 'fine', 'heart');
   await bubble(one, 'fine').locator('.reaction', { hasText: '❤️ 1' }).waitFor();
   await waits('fine').waitFor();
@@ -68,7 +68,7 @@ test('what is done without a connection shows at once, and is taken back with a 
   await choose(two, 'fine', 'Delete…', 'Delete for everyone');
   await two.locator('.bubble.deleted').waitFor();
   await one.context().setOffline(false);
-  await one.locator('#notice', { hasText: 'Your reaction was not taken' }).waitFor();
+  await one.locator('#notice', { hasText: 'Couldn’t update your reaction' }).waitFor();
   await one.locator('.bubble.deleted').waitFor();
   await bubble(two, 'at nine?').waitFor();
   await waits('at nine?').waitFor({ state: 'detached' });
@@ -86,8 +86,8 @@ test('a deleted message is gone for the one or for both', async () => {
   await until('both are gone', async () => (await two.locator('.bubble.deleted').count()) === 2);
   assert.equal(await one.locator('.bubble.deleted').count(), 1);
   for (const [page, texts] of [
-    [one, ['at eight?', 'deleted message']],
-    [two, ['deleted message', 'deleted message']],
+    [one, ['at eight?', 'This message was deleted']],
+    [two, ['This message was deleted', 'This message was deleted']],
   ]) {
     await page.reload();
     await page.locator('.chats button').first().click();
@@ -110,7 +110,7 @@ test('a message is pinned for both, forwarded with its author, and reported', as
   await choose(two, 'at eight?', 'Report…');
   await two.keyboard.type('too early');
   await two.keyboard.press('Enter');
-  await two.locator('#notice', { hasText: 'Reported.' }).waitFor();
+  await two.locator('#notice', { hasText: 'Message reported.' }).waitFor();
   await close();
 });
 

@@ -162,9 +162,9 @@ test('pasted, dropped, taken back, refused', async () => {
   assert.deepEqual(await page.locator('#chosen .name').allTextContents(), ['image.png']);
 
   await page.setInputFiles('#file', { name: 'a.zip', mimeType: 'application/zip', buffer: Buffer.alloc(10) });
-  await notice(page, '“a.zip” cannot be sent: this server takes pictures, PDF');
+  await notice(page, '“a.zip” can’t be sent. Allowed file types: images, PDF');
   await page.setInputFiles('#file', { name: 'big.png', mimeType: 'image/png', buffer: Buffer.alloc(4000000) });
-  await notice(page, '“big.png” is too big: 4 MB. This server takes files up to 3.1 MB.');
+  await notice(page, '“big.png” is too large (4 MB). The maximum file size is 3.1 MB.');
 
   // The place for files does not answer: one sees how far it is, and can take it back.
   let isBroken = true;
@@ -198,7 +198,7 @@ test('a message that failed keeps its files: before and after the server has the
   await say(page, 'The hall');
   await page.locator('.bubble.failed').waitFor();
   assert.ok(await asksBeforeItGoes(page), 'the upload failed');
-  await page.getByRole('button', { name: 'Write again' }).click();
+  await page.getByRole('button', { name: 'Edit and resend' }).click();
   isRefused = false;
   await page.evaluate(async () => {
     const { client } = (await import('/app/model.js')).model;
@@ -207,7 +207,7 @@ test('a message that failed keeps its files: before and after the server has the
   await page.press('#text', 'Enter');
   await page.locator('.bubble.failed', { hasText: 'refused' }).waitFor();
   const before = puts;
-  await page.getByRole('button', { name: 'Write again' }).click();
+  await page.getByRole('button', { name: 'Edit and resend' }).click();
   assert.deepEqual(await page.locator('#chosen .name').allTextContents(), ['hall.png']);
   await page.press('#text', 'Enter');
   await page.locator('.bubble', { hasText: 'The hall' }).locator('.mark:not(.sending)').waitFor();

@@ -13,10 +13,10 @@ test('an id that nobody has: a message is refused in words, and goes to whom one
   await page.locator('#chat-title', { hasText: 'Zoe' }).waitFor();
   await startChat(page, 'zeo');
   await page.locator('#chat-title', { hasText: 'zeo' }).waitFor();
-  await page.locator('.doubt', { hasText: 'Nobody has the id zeo. Did you mean …' }).waitFor();
+  await page.locator('.doubt', { hasText: 'User zeo doesn’t exist. Did you mean:' }).waitFor();
   await page.fill('#text', 'hello');
   await page.press('#text', 'Enter');
-  await notice('Nobody has the id zeo.');
+  await notice('User zeo doesn’t exist.');
   assert.equal(await page.inputValue('#text'), 'hello', 'nothing is lost');
   await page.reload();
   await page.locator('#chat-title', { hasText: 'zeo' }).waitFor();
@@ -29,9 +29,9 @@ test('an id that nobody has: a message is refused in words, and goes to whom one
 
   await page.fill('#new-who', 'zoe gus');
   await page.press('#new-who', 'Enter');
-  await page.locator('#popup .doubt', { hasText: 'Nobody has the id gus.' }).waitFor();
+  await page.locator('#popup .doubt', { hasText: 'User gus doesn’t exist.' }).waitFor();
   await page.press('#popup input', 'Enter');
-  await page.locator('#new-error', { hasText: 'Nobody has the id gus.' }).waitFor();
+  await page.locator('#new-error', { hasText: 'User gus doesn’t exist.' }).waitFor();
   assert.deepEqual(
     people.flatMap((one) => one.page.problems),
     [],

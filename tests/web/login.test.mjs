@@ -32,7 +32,7 @@ test('a link lets in once', async () => {
   const stranger = await browser.newContext();
   const theirs = await stranger.newPage();
   await theirs.goto(address);
-  await problem(theirs, 'This link was used already.');
+  await problem(theirs, 'This login link has already been used.');
   await theirs.goto(link('bob', 'Bob'));
   await online(theirs, 'Bob');
 
@@ -41,7 +41,7 @@ test('a link lets in once', async () => {
   const other = link('cat', 'Cat');
   await page.goto(other);
   await online(page, 'Ann');
-  assert.deepEqual(asked, ['You are logged in as ann. Log out, and log in as cat?']);
+  assert.deepEqual(asked, ['You’re logged in as ann. Log out and switch to cat?']);
   page.once('dialog', (dialog) => dialog.accept());
   await page.goto(other); // it was not used
   await online(page, 'Cat');
@@ -65,7 +65,7 @@ test('sign up, log out, log in, a new password, and the end', async () => {
     await page.fill('#user', user);
     await page.fill('#password', 'correct horse');
     await page.press('#password', 'Enter');
-    await problem(page, 'The name or the password is wrong.');
+    await problem(page, 'Incorrect username or password.');
 
     await page.click('#other-way');
     assert.equal(await page.getAttribute('#password', 'autocomplete'), 'new-password');
@@ -75,7 +75,7 @@ test('sign up, log out, log in, a new password, and the end', async () => {
     await problem(page, 'at least 8 characters');
     await page.fill('#user', 'Dora Lee');
     await page.press('#user', 'Enter');
-    await problem(page, 'A user name has only');
+    await problem(page, 'Usernames can only contain');
     assert.deepEqual(await findings(page), [], 'signing up');
     await page.screenshot({ path: `${dir}/door-new-${colorScheme}.png` });
     await page.fill('#user', user);
@@ -87,11 +87,11 @@ test('sign up, log out, log in, a new password, and the end', async () => {
     await tab.goto(base);
     await online(tab, 'Dora');
     await page.click('#my-menu');
-    await pick(page, 'Your account…', 'Change the password…');
+    await pick(page, 'Account…', 'Change password…');
     await page.fill('#old-password', 'wrong horse');
     await page.fill('#new-password', 'battery staple');
     await page.press('#new-password', 'Enter');
-    await page.locator('#popup .problem', { hasText: 'The password is wrong.' }).waitFor();
+    await page.locator('#popup .problem', { hasText: 'Incorrect password.' }).waitFor();
     assert.deepEqual(await findings(page), [], 'a new password');
     await page.screenshot({ path: `${dir}/door-password-${colorScheme}.png` });
     await page.fill('#old-password', 'correct horse');
@@ -108,22 +108,22 @@ test('sign up, log out, log in, a new password, and the end', async () => {
     await second.press('#password', 'Enter');
     await online(second, 'Dora');
     await page.click('#my-menu');
-    await pick(page, 'Your account…', 'Log out on all devices');
+    await pick(page, 'Account…', 'Log out of all devices');
     await page.locator('#login').waitFor();
-    await problem(second, 'The server ended this session');
+    await problem(second, 'You’ve been logged out');
     assert.equal(await second.inputValue('#user'), user, 'only the password is missing');
     await second.fill('#password', 'battery staple');
     await second.press('#password', 'Enter');
     await online(second, 'Dora');
     await second.click('#my-menu');
-    await pick(second, 'Your account…', 'Delete the account…');
+    await pick(second, 'Account…', 'Delete account…');
     await second.fill('#old-password', 'battery staple');
     await second.press('#old-password', 'Enter');
-    await problem(second, 'Your account is deleted.');
+    await problem(second, 'Your account has been deleted.');
     await second.fill('#user', user);
     await second.fill('#password', 'battery staple');
     await second.press('#password', 'Enter');
-    await problem(second, 'is wrong');
+    await problem(second, 'Incorrect username or password.');
     for (const one of [context, phone]) await one.close();
   }
 });
@@ -146,7 +146,7 @@ test('while the server has no time, it is asked again', async () => {
   await page.fill('#user', 'eve');
   await page.fill('#password', 'correct horse');
   await page.press('#password', 'Enter');
-  await problem(page, 'Many people log in now. It goes on by itself in 2 s');
+  await problem(page, 'The server is busy. Retrying in 2 s');
   await online(page, 'eve');
   await until('it was asked twice', () => n === 2);
   await context.close();

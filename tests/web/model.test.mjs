@@ -278,14 +278,14 @@ test('a name has nothing that one does not see or that turns what stands beside 
 
 test('nor has the name of a group, where a line of the chat tells of it', () => {
   const tell = (kind) => describe({ kind, sender: 'bob', name: 'Tr\u202eip' }, new Names(), 'ann');
-  assert.deepEqual([tell('created'), tell('renamed')], ['bob started “Trip”', 'bob named it “Trip”']);
+  assert.deepEqual([tell('created'), tell('renamed')], ['bob created “Trip”', 'bob renamed the group to “Trip”']);
 });
 
 test('who says how long messages are kept, and how long', () => {
   const tell = (rules) => describe({ kind: 'rules', sender: 'bob', rules }, new Names(), 'ann');
-  assert.equal(tell({ keepDays: 7 }), 'bob changed the rules: messages are kept for 7 days');
-  assert.equal(tell({}), 'bob changed the rules: messages are kept as long as the server keeps them');
-  assert.match(tell({ post: 'member', keepDays: 1 }), /all members may write; messages are kept for 1 day$/);
+  assert.equal(tell({ keepDays: 7 }), 'bob changed the chat settings: messages are kept for 7 days');
+  assert.equal(tell({}), 'bob changed the chat settings: messages are kept for the server’s default period');
+  assert.match(tell({ post: 'member', keepDays: 1 }), /all members can send messages; messages are kept for 1 day$/);
 });
 
 test('when somebody was last seen, in words, and what a day is called', () => {

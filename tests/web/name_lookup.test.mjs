@@ -44,16 +44,16 @@ test('people are told apart where two have one name, and a group is made of name
   await dee.locator('.chats .title', { hasText: /^Ben$/ }).waitFor();
   await dee.fill('#new-who', 'Ann Lee, Ben');
   await dee.press('#new-who', 'Enter');
-  await dee.locator('#popup h2', { hasText: 'A new group with Ann Lee, Ben' }).waitFor();
+  await dee.locator('#popup h2', { hasText: 'New group with Ann Lee, Ben' }).waitFor();
   assert.equal(await dee.locator('#popup .doubt').count(), 0);
   await dee.press('#popup input', 'Enter');
-  await dee.locator('#chat-detail', { hasText: 'group of 3' }).waitFor();
+  await dee.locator('#chat-detail', { hasText: '3 members' }).waitFor();
   await startChat(ben2, 'dee');
   await say(ben2, 'hi');
   for (const id of ['ben', 'ben2']) await dee.locator('.chats .title', { hasText: `Ben (${id})` }).waitFor();
   await dee.fill('#new-who', 'ann, ben, Ben');
   await dee.press('#new-who', 'Enter');
-  await dee.locator('#new-error', { hasText: 'Several people are called Ben.' }).waitFor();
+  await dee.locator('#new-error', { hasText: 'More than one user is named Ben.' }).waitFor();
   await done(...people);
 });
 
@@ -82,7 +82,7 @@ test('a name beside a message in a group leads to the person', async () => {
   await say(fay, 'hello team');
   await openChat(gus, 'Fay, gus, hal');
   await gus.locator('.bubble .sender', { hasText: 'Fay' }).click();
-  await gus.locator('#popup').getByRole('menuitem', { name: 'Write to them' }).click();
+  await gus.locator('#popup').getByRole('menuitem', { name: 'Send message' }).click();
   await gus.locator('#chat-title', { hasText: /^Fay$/ }).waitFor();
   await done(...people);
 });

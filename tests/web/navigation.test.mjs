@@ -48,7 +48,7 @@ test('Enter logs in, and a link with another token asks first', async () => {
     await page.locator('#state', { hasText: 'online' }).waitFor();
     await page.locator('#me', { hasText: name }).waitFor();
   }
-  assert.equal(asked[0], 'You are logged in as abi. Log out, and log in as bea?');
+  assert.equal(asked[0], 'You’re logged in as abi. Log out and switch to bea?');
   await context.close();
 });
 
@@ -62,11 +62,11 @@ test('Back goes from a chat to the list, and a reload stays in the chat', async 
   await page.reload();
   await bubble(page, 'two').waitFor();
   await page.goBack();
-  await page.getByText('Choose a chat').waitFor();
+  await page.getByText('Select a chat').waitFor();
   await page.goForward();
   await bubble(page, 'two').waitFor();
   await page.evaluate(() => document.querySelector('#back').click()); // phones show it
-  await page.getByText('Choose a chat').waitFor();
+  await page.getByText('Select a chat').waitFor();
   await openChat(page, 'dov');
   assert.equal(await title(page), 'dov');
   assert.deepEqual(page.problems, []);
@@ -104,7 +104,7 @@ test('who closes the search stays in the chat that it led to, and Back goes to t
     await page.locator('#chat-title').waitFor();
     assert.equal(await title(page), 'flo', `${from} ${how}`);
     await page.goBack();
-    await page.getByText('Choose a chat').waitFor();
+    await page.getByText('Select a chat').waitFor();
   }
   assert.deepEqual(page.problems, []);
   await context.close();
@@ -123,7 +123,7 @@ test('Back goes to the list at once, also from what the panel has led to', async
     await page.click(next);
     await page.locator('#panel').waitFor({ state: 'detached' });
     await page.goBack();
-    await page.getByText('Choose a chat').waitFor();
+    await page.getByText('Select a chat').waitFor();
   }
   await context.close();
 });
@@ -147,7 +147,7 @@ test('a chat that the server makes later does not open under somebody who writes
   await page.fill('#text', 'for ned');
   await context.setOffline(false);
   await page.locator('.chats button', { hasText: 'oto' }).waitFor();
-  await page.locator('#notice', { hasText: 'oto is in the list' }).waitFor();
+  await page.locator('#notice', { hasText: 'oto was added to your chats' }).waitFor();
   assert.deepEqual(
     [await title(page), await page.inputValue('#text'), await page.inputValue('#new-who')],
     ['ned', 'for ned', ''],
@@ -290,7 +290,7 @@ test('a group gets a name, and says once who writes', async () => {
   const joy = await login('joy', 'Joy');
   await ike.page.fill('#new-who', 'joy, kím');
   await ike.page.press('#new-who', 'Enter');
-  await ike.page.getByText('“kím” is no id.').waitFor();
+  await ike.page.getByText('“kím” isn’t a valid user ID.').waitFor();
   await ike.page.fill('#new-who', '@joy, kim');
   await ike.page.press('#new-who', 'Enter');
   assert.equal(await ike.page.inputValue('#popup input'), 'Ike, Joy, kim');

@@ -20,7 +20,7 @@ test('a new tab is logged in, a link for somebody else asks, and who logs out le
   other.on('dialog', (dialog) => (asked.push(dialog.message()), dialog.accept()));
   await other.goto(`${base}/#token=${token('ben', 'Ben')}`);
   await online(other);
-  assert.deepEqual(asked, ['You are logged in as ada in this browser. Be ben in this tab?']);
+  assert.deepEqual(asked, ['You’re logged in as ada in this browser. Log in as ben in this tab?']);
   await other.reload();
   await online(other);
   await other.locator('#me', { hasText: 'Ben' }).waitFor(); // the tab keeps its person
@@ -46,7 +46,7 @@ test('who logs out, or follows a link for somebody else, is asked about what was
   await page.locator('.bubble.failed').waitFor();
   await page.click('#my-menu');
   await pick(page, 'Log out');
-  await page.getByText('2 messages are not sent yet, and would be lost.').waitFor();
+  await page.getByText('2 unsent messages will be lost.').waitFor();
   await page.keyboard.press('Escape');
   await page.getByRole('button', { name: 'Discard' }).click();
   const asked = [];
@@ -55,7 +55,7 @@ test('who logs out, or follows a link for somebody else, is asked about what was
   await until('it has asked', () => asked.length === 1);
   assert.equal(
     asked[0],
-    'You are logged in as amal. A message is not sent yet, and would be lost. Log out, and log in as bela?',
+    'You’re logged in as amal. 1 unsent message will be lost. Log out and switch to bela?',
   );
   await page.locator('#me', { hasText: 'Amal' }).waitFor();
   await online(page);

@@ -131,7 +131,7 @@ test('what was refused goes back into the box with its reply, and a reload does 
   await say(page, 'an answer');
   await page.locator('.bubble.failed').waitFor();
   assert.ok(!(await asksBeforeItGoes(page)), 'the browser keeps it');
-  await page.getByRole('button', { name: 'Write again' }).click();
+  await page.getByRole('button', { name: 'Edit and resend' }).click();
   await page.locator('.bubble.failed').waitFor({ state: 'detached' });
   await page.reload();
   await until(
@@ -160,7 +160,7 @@ test('why a message is not taken yet stands beside it', async () => {
     pending = [{ ...item, delay: { name: 'disk_full', message: 'full', code: 403 } }];
     model.changed();
   });
-  await page.locator('.bubble .meta', { hasText: "The server's disk is full" }).locator('.sending').waitFor();
+  await page.locator('.bubble .meta', { hasText: "The server is out of storage" }).locator('.sending').waitFor();
   await context.close();
 });
 
@@ -173,13 +173,13 @@ test('a text that is too long is given back, also after a reload, and stops noth
   await say(page, 'short');
   await page.locator('.bubble .meta', { hasText: '✓' }).waitFor();
   await page.reload();
-  await refused.getByRole('button', { name: 'Write again' }).click();
+  await refused.getByRole('button', { name: 'Edit and resend' }).click();
   await until('it is in the box again', async () => (await page.inputValue('#text')).length === 100001);
   assert.equal(await refused.count(), 0);
   await say(page, 'y'.repeat(5000));
   const length = async () => (await bodies(page)).at(-1).match(/^y*/)[0].length;
   assert.equal(await length(), 3000);
-  await page.getByRole('button', { name: 'Show all' }).click();
+  await page.getByRole('button', { name: 'Show more' }).click();
   await until('all is shown', async () => (await length()) === 5000);
   await page.press('#text', 'ArrowUp');
   await page.fill('#text', 'z'.repeat(100001));

@@ -40,17 +40,17 @@ test('a group has a panel: people are added by name, pinned messages lead to the
   await page.locator('.chips li', { hasText: 'Bob Stone' }).waitFor();
   await page.keyboard.type('evw');
   await page.keyboard.press('Enter');
-  await page.getByText('Nobody with a name has the id evw.').waitFor();
+  await page.getByText('No profile found for evw.').waitFor();
   assert.deepEqual(await findings(page), []);
   await page.getByRole('button', { name: 'Remove evw' }).click();
-  await page.getByRole('button', { name: 'Add to the group' }).click();
+  await page.getByRole('button', { name: 'Add to group' }).click();
   await page.locator('#members [data-user=bob]').click();
-  await pick(page, 'Make an admin');
+  await pick(page, 'Make admin');
   await page.locator('#members [data-user=bob] .role', { hasText: 'admin' }).waitFor();
   await openChat(bob.page, 'Ann, cat, dan');
 
   await page.selectOption('[data-rule=post]', 'admin');
-  await bob.page.locator('.event', { hasText: 'admins may write' }).waitFor();
+  await bob.page.locator('.event', { hasText: 'admins can send messages' }).waitFor();
   await page.focus('#panel-close');
   await page.keyboard.press('Escape');
   await page.locator('#panel').waitFor({ state: 'detached' });
@@ -162,13 +162,13 @@ test('who comes back into a group has what was written meanwhile, without openin
   await bubble(jon.page, 'before').waitFor();
   await ivy.page.click('#about-group');
   await ivy.page.locator('#members [data-user=jon]').click();
-  await pick(ivy.page, 'Remove from the group');
-  await jon.page.locator('#answer', { hasText: 'You are not in this group any more.' }).waitFor();
+  await pick(ivy.page, 'Remove from group');
+  await jon.page.locator('#answer', { hasText: 'You’re no longer a member of this group.' }).waitFor();
   await say(ivy.page, 'meanwhile');
   await ivy.page.click('#add-people');
   await ivy.page.fill('#add-who', 'Jon');
   await ivy.page.press('#add-who', 'Enter');
-  await ivy.page.getByRole('button', { name: 'Add to the group' }).click();
+  await ivy.page.getByRole('button', { name: 'Add to group' }).click();
   await jon.page.locator('#composer').waitFor();
   await say(ivy.page, 'after');
   await bubble(jon.page, 'after').waitFor();
@@ -178,9 +178,9 @@ test('who comes back into a group has what was written meanwhile, without openin
   await ivy.page.click('#add-people');
   await ivy.page.fill('#add-who', 'lea');
   await ivy.page.press('#add-who', 'Enter');
-  await ivy.page.getByRole('button', { name: 'Add to the group' }).click();
+  await ivy.page.getByRole('button', { name: 'Add to group' }).click();
   await openChat(lea.page, 'Ivy, jon');
-  await lea.page.locator('#chat-detail', { hasText: 'group of 4' }).waitFor(); // she has heard of nobody else yet
+  await lea.page.locator('#chat-detail', { hasText: '4 members' }).waitFor(); // she has heard of nobody else yet
   await close(ivy, jon, lea);
 });
 
@@ -210,20 +210,20 @@ test('a message is found by its words, in all chats and in one, also far up and 
       .catch(() => false);
   await until('it is in view', isInView);
   await page.click('#find-older');
-  await page.getByText('The whole chat was looked through.').waitFor();
+  await page.getByText('Searched the entire chat.').waitFor();
 
   await page.getByLabel('All chats', { exact: true }).check();
   await page.fill('#find', 'eva notes');
   await page.locator('.found.chat', { hasText: 'Eva (notes)' }).waitFor();
   await page.fill('#find', 'eva dinner');
-  await page.locator('#find-count', { hasText: 'Nothing found' }).waitFor(); // a chat that has one of the words is not meant
+  await page.locator('#find-count', { hasText: 'No results' }).waitFor(); // a chat that has one of the words is not meant
 
   const small = await login('eva', 'Eva', phone);
   await small.page.click('#find-all');
   await small.page.fill('#find', 'nine');
   await small.page.locator('.found', { hasText: 'Dinner is at nine' }).waitFor(); // it is in the list of chats
   await small.page.fill('#find', 'crème');
-  await small.page.getByText('Nothing found on this device.').waitFor(); // it has never opened a chat
+  await small.page.getByText('No results on this device.').waitFor(); // it has never opened a chat
   await openSmall(small.page, 'fox');
   await small.page.click('#chat-menu');
   await pick(small.page, 'Search');

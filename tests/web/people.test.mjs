@@ -17,14 +17,14 @@ const done = async (...people) => {
 test('strangers ask first: one is accepted, one declined, one blocked', async () => {
   const uma = await login('uma', 'Uma');
   await uma.page.click('#my-menu');
-  await pick(uma.page, 'Strangers have to ask first');
+  await pick(uma.page, 'Require message requests');
   const strangers = await Promise.all([login('vic', 'Vic'), login('wim', 'Wim'), login('xan', 'Xan')]);
   for (const { page } of strangers) {
     await startChat(page, 'uma');
     await say(page, 'hello, you');
   }
   const [vic, wim, xan] = strangers.map(({ page }) => page);
-  await row(uma.page, 'Vic').getByText('Would like to talk to you').waitFor();
+  await row(uma.page, 'Vic').getByText('Message request').waitFor();
   await openChat(uma.page, 'Vic');
   await bubble(uma.page, 'hello, you').waitFor();
   assert.equal(await uma.page.locator('#composer').isVisible(), false);
@@ -46,7 +46,7 @@ test('strangers ask first: one is accepted, one declined, one blocked', async ()
   await row(uma.page, 'Vic').waitFor();
   assert.equal(await uma.page.locator('.chats button').count(), 1);
   await uma.page.click('#my-menu');
-  await pick(uma.page, 'Blocked people');
+  await pick(uma.page, 'Blocked users');
   await uma.page.locator('#popup').getByRole('menuitem', { name: 'xan' }).waitFor();
   await uma.page.keyboard.press('Escape');
   await done(uma, ...strangers);
@@ -60,7 +60,7 @@ test('somebody is blocked, and later not any more', async () => {
   await openChat(zoe.page, 'Yan');
   await bubble(zoe.page, 'one').waitFor();
   await chooseForChat(zoe.page, 'Block Yan');
-  await zoe.page.locator('#answer', { hasText: 'You have blocked Yan.' }).waitFor();
+  await zoe.page.locator('#answer', { hasText: 'You blocked Yan.' }).waitFor();
   await say(yan.page, 'two');
   await bubble(yan.page, 'two').getByRole('img', { name: 'sent', exact: true }).waitFor();
   await press(zoe.page, 'Unblock');
@@ -87,14 +87,14 @@ test('the owner of a group gives roles and sets rules; members are mentioned', a
   await until('both have written', async () => (await ava.locator('.bubble', { hasText: 'here' }).count()) === 2);
   await cid.evaluate(() => document.querySelector('#back').click());
   await ava.locator('#members [data-user=ben]').click();
-  await pick(ava, 'Make an admin');
+  await pick(ava, 'Make admin');
   await ben.locator('.event', { hasText: 'Ava made you an admin' }).waitFor();
-  await chooseForChat(ben, 'About the group');
+  await chooseForChat(ben, 'Group info');
   await ben.selectOption('[data-rule=post]', 'admin');
-  await row(cid, 'Lunch').getByText('Ben changed the rules: admins may write, add people, rename, pin').waitFor();
+  await row(cid, 'Lunch').getByText('Ben changed the chat settings: admins can send messages, add members, edit group info, pin messages').waitFor();
   await cid.reload(); // the list of chats has the rules, too
   await openChat(cid, 'Lunch');
-  await cid.locator('#answer', { hasText: 'Only admins write here.' }).waitFor();
+  await cid.locator('#answer', { hasText: 'Only admins can send messages.' }).waitFor();
   await cid.click('#about-group');
   await cid.locator('#members [data-user=ben] .role', { hasText: 'admin' }).waitFor();
   assert.equal(await cid.locator('#add-people:visible, #group select:visible').count(), 0);
@@ -115,11 +115,11 @@ test('the owner of a group gives roles and sets rules; members are mentioned', a
   assert.equal(await ben.locator('.for-me').count(), 0);
 
   await ben.locator('#members [data-user=cid]').click();
-  await pick(ben, 'Remove from the group');
-  await cid.locator('#answer', { hasText: 'You are not in this group any more.' }).waitFor();
+  await pick(ben, 'Remove from group');
+  await cid.locator('#answer', { hasText: 'You’re no longer a member of this group.' }).waitFor();
 
   await ben.reload(); // it comes back with the panel
-  await button(ava, 'Leave the group').click();
+  await button(ava, 'Leave group').click();
   await pick(ava, 'Leave');
   await ben.locator('.event', { hasText: 'Ava left' }).waitFor();
   await ben.locator('#members li', { hasText: 'You' }).getByText('owner').waitFor();
@@ -134,7 +134,7 @@ test('replies to a message stand together', async () => {
   await choose(dee.page, 'who comes?', 'Reply');
   await say(dee.page, 'I do');
   await bubble(dee.page, 'I do').getByRole('img', { name: 'sent', exact: true }).waitFor();
-  await choose(dee.page, 'who comes?', 'All replies');
+  await choose(dee.page, 'who comes?', 'View thread');
   await until(
     'both are listed',
     async () => (await dee.page.locator('#popup li').allTextContents()).join() === 'You: who comes?,You: I do',
@@ -157,7 +157,7 @@ test('a name turns no text around it: not of an action, nor where one sees who h
     (await fay.page.locator('.bubble .body').allTextContents()).some((text) => text.trim() === 'Gil waves'),
   );
   await bubble(fay.page, 'hello').locator('.mark.read').waitFor();
-  await choose(fay.page, 'hello', 'Who has read it');
+  await choose(fay.page, 'hello', 'Read receipts');
   await fay.page.locator('#popup li', { hasText: 'read' }).waitFor();
   assert.equal(await fay.page.locator('#popup li').textContent(), 'Gil: read');
   await fay.page.keyboard.press('Escape');

@@ -95,7 +95,7 @@ test('what needs https is done in another way, or the page says so', async () =>
   assert.equal(await page.inputValue('#text'), 'to be copied');
   await page.click('#my-menu');
   await pick(page, 'Notifications on this device');
-  await page.locator('#popup', { hasText: 'Browsers allow this only over https.' }).waitFor();
+  await page.locator('#popup', { hasText: 'This feature requires HTTPS.' }).waitFor();
   assert.deepEqual(page.problems, []);
   await context.close();
 });

@@ -74,30 +74,30 @@ describe('presence', { concurrency: 2 }, () => {
       await dan.page.click('#my-menu');
       await pick(dan.page, ...items);
     };
-    await choose('Your status…', 'Busy');
+    await choose('Set status…', 'Busy');
     await isNow(cat.page, 'Dan', 'busy', 2 * TICK_MS);
     await dan.page.locator('#my-status', { hasText: 'busy' }).waitFor();
-    await choose('Your status…', 'Text…');
+    await choose('Set status…', 'Status message…');
     await dan.page.fill('#popup input', 'at lunch');
     await dan.page.keyboard.press('Enter');
     await reads(cat.page, /^busy: at lunch$/, 2 * TICK_MS);
-    await choose('Your status…', 'Ends…', 'In 1 hour');
+    await choose('Set status…', 'Clear automatically…', 'In 1 hour');
     await until('it has an end', async () => {
-      await choose('Your status…');
+      await choose('Set status…');
       const ends = await dan.page
         .locator('#popup')
-        .getByRole('menuitem', { name: /^Ends (?!…)/ })
+        .getByRole('menuitem', { name: /^Clears: / })
         .count();
       await dan.page.keyboard.press('Escape');
       return ends === 1;
     });
-    await choose('Your status…', 'Invisible');
+    await choose('Set status…', 'Invisible');
     await reads(cat.page, 'last seen', 2 * TICK_MS);
-    await choose('Your status…', 'Clear the status');
+    await choose('Set status…', 'Clear status');
     await isNow(cat.page, 'Dan', 'online', 2 * TICK_MS);
-    await choose('Who may know that I am here…', 'whether I am online?', 'Nobody');
+    await choose('Last seen & online…', 'when I’m online', 'Nobody');
     await reads(cat.page, 'last seen', 2 * TICK_MS);
-    await choose('Who may know that I am here…', 'when I was last seen?', 'Nobody');
+    await choose('Last seen & online…', 'my last seen', 'Nobody');
     await reads(cat.page, /^dan$/, 2 * TICK_MS);
     await done(cat, dan);
   });
@@ -109,13 +109,13 @@ describe('presence', { concurrency: 2 }, () => {
     await openChat(fin.page, 'Eva');
     await chooseForChat(fin.page, 'Add to contacts');
     await isNow(eva.page, 'Fin', 'online', 2 * TICK_MS);
-    await chooseForChat(fin.page, 'What I call them…');
+    await chooseForChat(fin.page, 'Edit contact name…');
     await fin.page.fill('#popup input', 'Evi');
     await fin.page.keyboard.press('Enter');
     await row(fin.page, 'Evi').waitFor();
     await startChat(fin.page, 'eva gus');
     assert.equal(await fin.page.locator('#chat-title').textContent(), 'Fin, Eva, gus'); // others read this name
-    await chooseForChat(fin.page, 'About the group');
+    await chooseForChat(fin.page, 'Group info');
     await fin.page.locator('#members [data-user=eva]').getByRole('img', { name: 'online' }).waitFor();
     await done(eva, fin);
   });

@@ -8,23 +8,23 @@ test('the owner of a group sets how long messages are kept, and in a direct chat
   const [ann, bob] = people.map(({ page }) => page);
   await startChat(ann, 'bob cat');
   await ann.click('#about-group');
-  await ann.locator('#panel', { hasText: 'A shorter time counts after three days.' }).waitFor();
-  await ann.locator('#keep', { hasText: 'As long as the server keeps them' }).click();
-  await pick(ann, 'For 30 days');
-  await ann.locator('#keep', { hasText: 'For 30 days' }).waitFor();
+  await ann.locator('#panel', { hasText: 'A shorter period takes effect after 3 days.' }).waitFor();
+  await ann.locator('#keep', { hasText: 'Server default' }).click();
+  await pick(ann, 'Keep for 30 days');
+  await ann.locator('#keep', { hasText: 'Keep for 30 days' }).waitFor();
   await ann.locator('.event', { hasText: 'messages are kept for 30 days' }).waitFor();
   await openChat(bob, 'Ann, bob, cat');
   await bob.click('#about-group');
-  await bob.locator('#panel', { hasText: 'For 30 days' }).waitFor();
+  await bob.locator('#panel', { hasText: 'Keep for 30 days' }).waitFor();
   assert.equal(await bob.locator('#keep').count(), 0, 'only the owner');
   await ann.click('#keep');
-  await pick(ann, 'As long as the server keeps them');
-  await ann.locator('#keep', { hasText: 'As long as the server keeps them' }).waitFor();
-  await bob.locator('#panel', { hasText: 'As long as the server keeps them' }).waitFor();
+  await pick(ann, 'Server default');
+  await ann.locator('#keep', { hasText: 'Server default' }).waitFor();
+  await bob.locator('#panel', { hasText: 'Server default' }).waitFor();
 
   await startChat(bob, 'ann');
-  await chooseForChat(bob, 'How long messages are kept…');
-  await pick(bob, 'For 7 days');
+  await chooseForChat(bob, 'Message history…');
+  await pick(bob, 'Keep for 7 days');
   await bob.locator('.event', { hasText: 'messages are kept for 7 days' }).waitFor();
   assert.deepEqual(
     people.flatMap((one) => one.page.problems),

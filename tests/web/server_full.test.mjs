@@ -15,8 +15,8 @@ test('who finds a full server at the first load reads that, and comes in when th
     );
   await page.goto(`${base}/#token=${token('ann', 'Ann')}`);
   const why = page.locator('#why-offline');
-  await why.getByText('Too many people are connected: the server takes nobody else now.').waitFor();
-  await why.getByText(/Next try in \d+ s|Trying now…/).waitFor();
+  await why.getByText('The server is at capacity and can’t accept new connections right now.').waitFor();
+  await why.getByText(/Retrying in \d+ s|Reconnecting…/).waitFor();
   assert.deepEqual(await findings(page), []);
   await page.screenshot({ path: 'build/screens/full.png' });
   isFull = false;

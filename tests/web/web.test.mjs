@@ -57,11 +57,11 @@ test('a chat that was opened without a connection is filled when there is one', 
   await context.setOffline(true);
   await page.locator('#state', { hasText: 'offline' }).waitFor();
   await page.locator('.chats button').click();
-  await page.getByText('Older messages come when there is a connection.').waitFor();
+  await page.getByText('Older messages will load when you’re back online.').waitFor();
   await context.setOffline(false);
   await bubble(page, 'note 60').waitFor();
   await bubble(page, 'note 20').waitFor();
-  assert.equal(await page.getByText('Older messages come').count(), 0);
+  assert.equal(await page.getByText('Older messages will load').count(), 0);
   assert.deepEqual(page.problems, []);
   await kim.context.close();
   await context.close();
@@ -92,13 +92,13 @@ test('a chat whose part of the server is silent is listed, and filled in later',
     }),
   );
   const row = jo.page.locator('.chats button');
-  await row.getByText('not available now').waitFor();
+  await row.getByText('Temporarily unavailable').waitFor();
   await until('it asks again', () => asked > 0);
-  assert.equal(await row.getByText('not available now').count(), 1);
+  assert.equal(await row.getByText('Temporarily unavailable').count(), 1);
   await row.click(); // nothing to show yet, and nothing breaks
   silent = false;
   await jo.page.locator('.bubble', { hasText: 'first' }).waitFor();
-  assert.equal(await row.getByText('not available now').count(), 0);
+  assert.equal(await row.getByText('Temporarily unavailable').count(), 0);
   assert.equal(await row.getByText('Ida', { exact: true }).count(), 1);
   const was = asked;
   await say(ann.page, 'second');

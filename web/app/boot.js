@@ -6,7 +6,7 @@
   /** @type {Record<string, string[]>} */
   const TEXTS = {
     en: ['Couldn’t load the app. Check your connection.', 'Reload'],
-    ar: ['لم يصل جزء من هذه الصفحة. هل يوجد اتصال؟', 'تحميل الصفحة من جديد'],
+    ar: ['تعذّر تحميل التطبيق. تحقّق من اتصالك.', 'إعادة التحميل'],
   };
   const language =
     navigator.languages.map((tag) => tag.toLowerCase().split('-')[0]).find((tag) => tag in TEXTS) ?? 'en';
