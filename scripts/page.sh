@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Builds the web page in build/web, which edges serve: the files of web/app/ as they are, the client, and lit-html from npm in the
-# version that web/app/package-lock.json names. `make` calls it. A second run needs no network.
+# Builds the web app into build/web, from where edges serve it. It copies web/app/ and web/client/ without bundling, and adds
+# the lit-html version pinned in web/app/package-lock.json. `make` runs this script. Only the first run needs the network.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 packages=build/page
@@ -9,13 +9,13 @@ lock=web/app/package-lock.json
 
 if ! cmp -s "$lock" "$packages/built.json"; then
     command -v npm >/dev/null || {
-        echo "page.sh: the web page is not built: npm is missing. scripts/deps.sh installs it; only the page needs it." >&2
+        echo "page.sh: cannot build the web app: npm is missing. Run scripts/deps.sh to install it; only the web app needs it." >&2
         exit 1
     }
     mkdir -p "$packages"
     cp web/app/package.json "$lock" "$packages/"
     npm ci --prefix "$packages" --ignore-scripts --no-audit --no-fund --loglevel=error >/dev/null || {
-        echo "page.sh: the web page is not built: npm could not get lit-html, see above. All else is built." >&2
+        echo "page.sh: cannot build the web app: npm failed to install lit-html (see above). Everything else is built." >&2
         exit 1
     }
     cp "$lock" "$packages/built.json"
@@ -26,21 +26,21 @@ trap 'rm -rf "$new"' EXIT
 chmod 755 "$new"
 mkdir -p "$new/lit/directives"
 cp -R web/app web/client "$new/"
-rm "$new"/app/package*.json
-mv "$new/app/index.html" "$new/app/icon.svg" "$new/app/worker.js" "$new/" # addresses that browsers keep
+rm "$new"/app/package*.json "$new"/app/tsconfig*.json "$new"/app/*.d.ts
+mv "$new/app/index.html" "$new/app/icon.svg" "$new/app/worker.js" "$new/" # browsers store these URLs, so they must not change
 cp web/parley.js "$new/"
 for file in lit-html directive directive-helpers directives/{guard,live,repeat}; do
     sed '/^\/\/# sourceMappingURL=/d' "$packages/node_modules/lit-html/$file.js" >"$new/lit/$file.js"
 done
 cp "$packages/node_modules/lit-html/LICENSE" "$new/lit/LICENSE.txt"
 
-# All modules are fetched at once, and not when the one before has named them: but for texts in other languages than English.
+# Preload all modules in parallel to avoid an import waterfall. Translations other than English load on demand.
 preload=$(cd "$new" && find app client lit -name '*.js' ! -name 'node*' ! -name file.js ! -name boot.js ! -path 'app/texts/[!e]*' | sort |
     sed 's#.*#  <link rel="modulepreload" href="&">#')
 awk -v links="$preload" '/<script type="module"/ { print links } { print }' "$new/index.html" >"$new/index.html.new"
 mv "$new/index.html.new" "$new/index.html"
 
-# What browsers keep to open the page without a connection: worker.js.
+# Prepend the manifest for the offline cache (a version, and the hash of each file) to the service worker.
 mapfile -t kept < <(cd "$new" && find app client lit \( -name '*.js' -o -name '*.css' -o -name '*.svg' \) ! -name 'node*' | sort)
 node - "$new" index.html icon.svg "${kept[@]}" <<'END'
 const { createHash } = require('node:crypto');

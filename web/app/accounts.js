@@ -9,7 +9,12 @@ const LATER = new Set(['busy', 'rate_limited', 'unavailable']);
 /** @typedef {{name: string, message: string, after_ms?: number}} Refusal */
 /** @typedef {{user: string, token: string}} Account */
 
-/** @param {string} type @param {Record<string, unknown>} fields @param {string} [token] */
+/**
+ * @param {string} type
+ * @param {Record<string, unknown>} fields
+ * @param {string} [token]
+ * @returns {Promise<Account & {accounts?: boolean, login_only?: boolean}>}
+ */
 async function once(type, fields, token) {
   const headers = { 'Content-Type': 'application/json', ...(token && { Authorization: `Bearer ${token}` }) };
   const answer = await fetch(`/v1/${type}`, { method: 'POST', headers, body: JSON.stringify(fields) })
@@ -27,7 +32,7 @@ async function once(type, fields, token) {
  * @param {Record<string, unknown>} fields
  * @param {{token?: string, waits?: (seconds: number, why: Refusal) => void}} [options] `waits` is called every second
  *   with the time left until the next attempt.
- * @returns {Promise<any>} Rejects with a Refusal.
+ * @returns {Promise<Account>} Only login requests return the account's fields. Rejects with a Refusal.
  */
 export async function request(type, fields, { token, waits = () => {} } = {}) {
   for (let n = 1; ; n++) {

@@ -30,7 +30,9 @@ const box = new PeopleBox({
 
 /** @param {{chosen?: string[], problem?: string, isBusy?: boolean}} change */
 function set(change) {
-  ({ chosen, problem, isBusy } = { chosen, problem: '', isBusy, ...change });
+  chosen = change.chosen ?? chosen;
+  problem = change.problem ?? '';
+  isBusy = change.isBusy ?? isBusy;
   model.changed();
 }
 /** @param {string} user */

@@ -28,7 +28,10 @@ const isPicture = (/** @type {Attachment} */ { contentType = '', ref }) =>
   contentType.startsWith('image/') && contentType !== 'image/svg+xml' && !unreadable.has(ref);
 const isShown = (/** @type {Attachment} */ file) => isPicture(file) || /^(video|audio)\//.test(file.contentType ?? '');
 
-/** @param {Attachment} file @returns {{width: number, height: number}} */
+/**
+ * @param {Attachment} file
+ * @returns {{width: number, height: number}}
+ */
 function roomOf({ width, height }) {
   const given = width && height ? { width, height } : { width: UNKNOWN.width * SIDE, height: UNKNOWN.height * SIDE };
   const scale = Math.min(1, SIDE / Math.max(given.width, given.height));
@@ -65,7 +68,7 @@ function picture(file, shown, at) {
 }
 
 /**
- * @param {Attachment} file
+ * @param {File} file
  * @param {Attachment | undefined} small The thumbnail.
  * @param {{chat: string, seq: number}} [at] The message; absent while it is still being sent.
  */
@@ -78,8 +81,10 @@ function one(file, small, at) {
   return html`<button class="attachment" type="button" title="${verb} ${file.name ?? ''}" @click=${() => open(file, at, small)}><span class="said">${verb} </span>${inside}</button>`;
 }
 
-// Renders a link to a file in the application's own storage. Only same-origin images are shown inline.
-/** @param {Attachment} file */
+/**
+ * Renders a link to a file in the application's own storage. Only same-origin images are shown inline.
+ * @param {Attachment} file
+ */
 function elsewhere(file) {
   const isHere = isPicture(file) && file.ref.startsWith(`${location.origin}/`);
   const inside = isHere
@@ -94,7 +99,10 @@ function elsewhere(file) {
  */
 export const lookOfFiles = (files = []) => files.filter(({ ref }) => unreadable.has(ref)).length;
 
-/** @param {Attachment[]} files @param {{chat: string, seq: number}} [at] */
+/**
+ * @param {Attachment[]} files
+ * @param {{chat: string, seq: number}} [at]
+ */
 export const attachments = (files, at) =>
   files.map((file, i) =>
     file.preview && i > 0
@@ -170,7 +178,10 @@ export function loadPictures() {
 
 // ---- full-screen viewer ----
 
-/** @param {string} url @param {string} name */
+/**
+ * @param {string} url
+ * @param {string} name
+ */
 function save(url, name) {
   const link = Object.assign(document.createElement('a'), {
     href: url,

@@ -41,7 +41,10 @@ async function askAll() {
   isAsking = false;
 }
 
-/** @param {string} user @param {string} avatar */
+/**
+ * @param {string} user
+ * @param {string} avatar
+ */
 function take(user, avatar) {
   model.names.learnFace(user, SHOWN.test(avatar) || avatar.startsWith(`${location.origin}/`) ? avatar : '');
   model.changed();

@@ -77,7 +77,10 @@ export function startDrafts() {
   model.client.on('connection', ({ live }) => void (live && findLater()));
 }
 
-/** @param {Chat} chat @param {Partial<import('./drafts.js').Draft>} change */
+/**
+ * @param {Chat} chat
+ * @param {Partial<import('./drafts.js').Draft>} change
+ */
 function write(chat, change) {
   model.drafts.write(chat, change);
   clearTimeout(due.get(chat.id));
@@ -111,13 +114,19 @@ export function moveDraft(from, to) {
 
 // ---- replies and edits ----
 
-/** @param {Chat} chat @param {Message} message */
+/**
+ * @param {Chat} chat
+ * @param {Message} message
+ */
 export function reply(chat, { seq }) {
   model.edits.delete(chat.id);
   write(chat, { replyTo: seq });
   focus();
 }
-/** @param {Chat} chat @param {Message} message */
+/**
+ * @param {Chat} chat
+ * @param {Message} message
+ */
 export function edit(chat, { seq, body = '' }) {
   model.edits.set(chat.id, { seq, text: body });
   model.changed();
@@ -130,7 +139,10 @@ function cancel(chat) {
   focus();
 }
 
-/** @param {Chat} chat @param {{seq: number, text: string}} editing */
+/**
+ * @param {Chat} chat
+ * @param {{seq: number, text: string}} editing
+ */
 function saveEdit(chat, { seq, text }) {
   model.edits.delete(chat.id);
   model.changed();
@@ -142,8 +154,10 @@ function saveEdit(chat, { seq, text }) {
   });
 }
 
-// Renders the banner above the composer during a reply or an edit.
-/** @param {Chat} chat */
+/**
+ * Renders the banner above the composer during a reply or an edit.
+ * @param {Chat} chat
+ */
 function purpose(chat) {
   const editing = model.edits.get(chat.id);
   const { replyTo } = model.drafts.get(chat);
@@ -212,7 +226,10 @@ const lastOwn = () =>
 // On-screen keyboards have no Shift+Enter, so Enter inserts a newline and only the button sends.
 const isPhone = () => matchMedia('(pointer: coarse)').matches;
 
-/** @param {Chat} chat @param {KeyboardEvent} e */
+/**
+ * @param {Chat} chat
+ * @param {KeyboardEvent} e
+ */
 function pressed(chat, e) {
   const endsWord = e.isComposing || e.keyCode === ENDS_WORD;
   const own = e.key === 'ArrowUp' && $('text').value === '' && !model.edits.has(chat.id) && lastOwn();

@@ -54,7 +54,10 @@ export class Drafts {
     this.#storage = storage;
     for (const key of this.#kept()) this.#find(key.slice(this.#prefix.length), storage?.getItem(key) ?? '{}');
   }
-  /** @param {string} chat @param {string} value */
+  /**
+   * @param {string} chat
+   * @param {string} value
+   */
   #find(chat, value) {
     const { text = '', replyTo = 0, known = null } = JSON.parse(value);
     this.#typed.set(chat, Object.assign(new Typed(), { text, replyTo, known, isFound: true }));
@@ -104,12 +107,18 @@ export class Drafts {
     this.#typed.delete(chat);
   }
 
-  /** @param {Chat} chat @returns {Draft} */
+  /**
+   * @param {Chat} chat
+   * @returns {Draft}
+   */
   get(chat) {
     return this.#typed.get(chat.id) ?? { text: chat.draft, replyTo: chat.draftReplyTo };
   }
 
-  /** @param {Chat} chat @param {Partial<Draft>} change */
+  /**
+   * @param {Chat} chat
+   * @param {Partial<Draft>} change
+   */
   write(chat, change) {
     const { text, replyTo } = this.get(chat);
     const typed = this.#typed.get(chat.id) ?? Object.assign(new Typed(), { known: keptKey(chat) });

@@ -69,7 +69,10 @@ function wrong(file) {
 /** Returns a promise while selected files are still being read, and null otherwise. */
 export const readingFiles = () => reading;
 
-/** @param {string} chat @param {Iterable<File>} files */
+/**
+ * @param {string} chat
+ * @param {Iterable<File>} files
+ */
 export function choose(chat, files) {
   const all = [...files];
   const mine = (reading ?? Promise.resolve())
@@ -77,10 +80,14 @@ export function choose(chat, files) {
     .finally(() => {
       if (reading === mine) reading = null;
     });
-  return (reading = mine);
+  reading = mine;
+  return mine;
 }
 
-/** @param {string} chat @param {File[]} all */
+/**
+ * @param {string} chat
+ * @param {File[]} all
+ */
 async function take(chat, all) {
   const problems = all.map(wrong).filter(Boolean);
   const room = FILES_MAX - filesFor(chat).length;
@@ -98,7 +105,10 @@ async function take(chat, all) {
   }
   $('text')?.focus();
 }
-/** @param {string} chat @param {Chosen} one */
+/**
+ * @param {string} chat
+ * @param {Chosen} one
+ */
 function leaveOut(chat, one) {
   chosen.set(
     chat,
@@ -306,7 +316,10 @@ export function giveBack(item) {
   }
   chooseAgain(item, files);
 }
-/** @param {Pending} item @param {Chosen[]} files */
+/**
+ * @param {Pending} item
+ * @param {Chosen[]} files
+ */
 const chooseAgain = ({ fields }, files) =>
   chosen.set(fields.chat, [...files, ...filesFor(fields.chat)].slice(0, FILES_MAX));
 /** @param {Upload} upload */

@@ -20,11 +20,16 @@ let start = (/** @type {Login} */ _) => {};
 
 /** @param {{problem?: string, isBusy?: boolean, isNew?: boolean}} change */
 function set(change) {
-  ({ problem, isBusy, isNew } = { problem, isBusy, isNew, ...change });
+  problem = change.problem ?? problem;
+  isBusy = change.isBusy ?? isBusy;
+  isNew = change.isNew ?? isNew;
   draw();
 }
 
-/** @param {number} seconds @param {Refusal} why */
+/**
+ * @param {number} seconds
+ * @param {Refusal} why
+ */
 const waits = (seconds, { name }) =>
   set({ problem: name === 'rate_limited' ? t.waitsName(seconds) : t.waitsMany(seconds) });
 

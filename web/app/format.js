@@ -53,7 +53,10 @@ export function day(ms, now = Date.now()) {
   if (ago === 1) return t.yesterday;
   return (new Date(ms).getFullYear() === new Date(now).getFullYear() ? formats.day : formats.dayOfYear).format(ms);
 }
-/** @param {number} a @param {number} b */
+/**
+ * @param {number} a
+ * @param {number} b
+ */
 export const isSameDay = (a, b) => midnight(a) === midnight(b);
 
 const minutesFormat = new Intl.RelativeTimeFormat(locale);
@@ -72,18 +75,22 @@ export function longAgo(ms, now = Date.now()) {
 
 // ---- messages ----
 
-/** @param {Record<string, any>} rules */
+/** @param {import('../client/index.js').ChatRules} rules */
 function describeRules(rules = {}) {
   const doing = (/** @type {string} */ role) =>
     Object.entries(t.doing)
-      .filter(([rule]) => rules[rule] === role)
+      .filter(([rule]) => rules[/** @type {keyof typeof t.doing} */ (rule)] === role)
       .map(([, what]) => what);
   const roles = /** @type {const} */ (['member', 'admin', 'owner']).filter((role) => doing(role).length > 0);
   const lines = roles.map((role) => t.may(t.allowed[role], doing(role)));
   return [...lines, ...(rules.keepDays || lines.length === 0 ? [t.kept(rules.keepDays ?? 0)] : [])].join('; ');
 }
 
-/** @param {Names} names @param {string} me @param {string} user */
+/**
+ * @param {Names} names
+ * @param {string} me
+ * @param {string} user
+ */
 export const callOf = (names, me, user) => (user === me ? t.You : names.of(user));
 
 const SIZES = ['byte', 'kilobyte', 'megabyte', 'gigabyte'];
@@ -119,7 +126,11 @@ function describeCard({ name = '', attachments, off }, who) {
   return off ? t.noPicture(who) : t.renamed(who, clean(name));
 }
 
-/** @param {Message} message @param {Names} names @param {string} me */
+/**
+ * @param {Message} message
+ * @param {Names} names
+ * @param {string} me
+ */
 export function describe(message, names, me) {
   const who = callOf(names, me, message.sender);
   const users = (message.users ?? []).map((user) => (user === me ? t.you : names.of(user)));
@@ -149,9 +160,11 @@ export function describe(message, names, me) {
 
 /** @typedef {import('../client/index.js').PersonNow} PersonNow */
 
-// For non-contacts and users who hide their presence, the server reports `offline` without a time. They may be online,
-// so no status is shown.
-/** @param {PersonNow} [person] */
+/**
+ * For non-contacts and users who hide their presence, the server reports `offline` without a time. They may be online,
+ * so no status is shown.
+ * @param {PersonNow} [person]
+ */
 export const isUntold = (person) => person?.state === 'offline' && !person.lastSeenMs;
 
 /** @param {PersonNow} [person] */

@@ -26,7 +26,10 @@ const at = (/** @type {Event} */ e) => /** @type {Element} */ (e.currentTarget);
 
 // ---- name and photo ----
 
-/** @param {Chat} chat @param {Element} button */
+/**
+ * @param {Chat} chat
+ * @param {Element} button
+ */
 function rename({ id, title }, button) {
   const save = (/** @type {string} */ name) => clean(name) && model.client.rename(id, clean(name)).catch(complain);
   openQuestion(
@@ -44,7 +47,10 @@ async function choosePicture(id) {
   const file = await model.client.upload({ chat: id }, square, { name: '' });
   await model.client.setPicture(id, { ...file, width: SIDE, height: SIDE });
 }
-/** @param {Chat} chat @param {Element} button */
+/**
+ * @param {Chat} chat
+ * @param {Element} button
+ */
 const openPicture = ({ id, picture }, button) =>
   openMenu({ at: button, title: t.picture }, [
     { label: t.choosePicture, run: () => choosePicture(id).catch(complain) },
@@ -86,7 +92,7 @@ function pinned(chat) {
 let wanted = ''; // search text: a prefix of a member's name or ID
 let wantedIn = ''; // the group that the search text belongs to
 
-/** @type {{of: any[], list: [string, Role][]}} The cached member list, and the inputs it was built from. */
+/** @type {{of: unknown[], list: [string, Role][]}} The cached member list, and the inputs it was built from. */
 let listed = { of: [], list: [] };
 /** @param {Chat} chat */
 function membersOf(chat) {
@@ -111,7 +117,10 @@ function listMembers({ id }) {
     : shown.sort((a, b) => RANKS[a[1]] - RANKS[b[1]] || nameOf(a[0]).localeCompare(nameOf(b[0])));
 }
 
-/** @param {Chat} chat @param {string} text */
+/**
+ * @param {Chat} chat
+ * @param {string} text
+ */
 async function findMember(chat, text) {
   wanted = text;
   model.changed();
@@ -148,7 +157,10 @@ function members(chat) {
 
 // ---- permissions ----
 
-/** @param {Chat} chat @param {keyof typeof t.rules} rule */
+/**
+ * @param {Chat} chat
+ * @param {keyof typeof t.rules} rule
+ */
 function rule(chat, rule) {
   const waits = model.client.pending.findLast(
     ({ type, fields }) => type === 'chat.rules' && fields.chat === chat.id && fields[rule],
@@ -170,7 +182,10 @@ const rules = (chat) =>
 
 // ---- view ----
 
-/** @param {Event} e @param {string} id */
+/**
+ * @param {Event} e
+ * @param {string} id
+ */
 function scrolled(e, id) {
   const box = at(e);
   if (box.scrollHeight - box.scrollTop - box.clientHeight < box.clientHeight && !wanted) model.loadMoreMembers(id);

@@ -28,8 +28,11 @@ export function firstNew(messages, atStart, seen, me) {
     : undefined;
 }
 
-// The user's own message keeps its key when the server confirms it.
-/** @param {Message} message @param {string} me */
+/**
+ * The user's own message keeps its key when the server confirms it.
+ * @param {Message} message
+ * @param {string} me
+ */
 const keyOf = ({ sender, clientMsgId, seq }, me) => (sender === me && clientMsgId ? `own ${clientMsgId}` : `at ${seq}`);
 
 /**

@@ -38,10 +38,16 @@ function badge(chat) {
   return html`<span class="badge ${isMuted(chat) ? 'muted' : ''}" role="img" aria-label=${words}>${text}</span>`;
 }
 
-/** @param {string} name @param {string} words */
+/**
+ * @param {string} name
+ * @param {string} words
+ */
 const sign = (name, words) => html`<span class="sign ${name}" role="img" aria-label=${words}></span>`;
 
-/** @param {Chat} chat @param {boolean} isStop */
+/**
+ * @param {Chat} chat
+ * @param {boolean} isStop
+ */
 function row(chat, isStop) {
   const isOpen = chat.id === model.openId;
   const name = model.titleOf(chat);
@@ -55,8 +61,10 @@ function row(chat, isStop) {
     </div></div></button></li>`;
 }
 
-// Returns the dependencies of a row for guard(), so that unchanged rows are not re-rendered.
-/** @param {Chat} chat */
+/**
+ * Returns the dependencies of a row for guard(), so that unchanged rows are not re-rendered.
+ * @param {Chat} chat
+ */
 function lookOf(chat) {
   const { names, client, openId, drafts, unread } = model;
   const waits = client.pending.findLast(({ fields }) => fields.chat === chat.id);
@@ -102,8 +110,10 @@ const idOf = (/** @type {Chat} */ { id }) => id;
 const look = (/** @type {Chat} */ chat) =>
   guard([chat.id === stop, ...lookOf(chat)], () => row(chat, chat.id === stop));
 
-// Moves the focus between chats with Up, Down, Home and End.
-/** @param {KeyboardEvent} e */
+/**
+ * Moves the focus between chats with Up, Down, Home and End.
+ * @param {KeyboardEvent} e
+ */
 function moved(e) {
   const rows = [.../** @type {HTMLElement} */ (e.currentTarget).querySelectorAll('button')];
   const now = rows.indexOf(/** @type {HTMLButtonElement} */ (document.activeElement));

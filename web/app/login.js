@@ -19,7 +19,10 @@ const LOGOUT_MS = 3000; // log out locally if the server has not responded by th
 
 const url = `${location.protocol === 'https:' ? 'wss' : 'ws'}://${location.host}/v1/ws`;
 
-/** @param {import('./storage.js').Keeper} storage @returns {Login | null} */
+/**
+ * @param {import('./storage.js').Keeper} storage
+ * @returns {Login | null}
+ */
 const read = (storage) => JSON.parse(storage.getItem('login') ?? 'null');
 /**
  * Returns the user's most recent login. Another tab may have changed the password and stored a new token.
@@ -57,7 +60,10 @@ export function begin(login) {
   location.reload();
 }
 
-/** @param {string} token @returns {{sub?: unknown, exp?: number}} */
+/**
+ * @param {string} token
+ * @returns {{sub?: unknown, exp?: number}}
+ */
 function claimsOf(token) {
   try {
     return JSON.parse(atob(token.split('.')[1].replace(/-/g, '+').replace(/_/g, '/')));
@@ -84,8 +90,10 @@ const clientOf = ({ user, token }) =>
 
 // ---- login links ----
 
-// Counts the messages in the user's local outbox. The token callback never resolves, so nothing is sent to the server.
-/** @param {string} user */
+/**
+ * Counts the messages in the user's local outbox. The token callback never resolves, so nothing is sent to the server.
+ * @param {string} user
+ */
 async function countUnsentOf(user) {
   const client = new Client({ url, user, token: () => new Promise(() => {}) });
   await client.connect();
@@ -94,9 +102,12 @@ async function countUnsentOf(user) {
   return unsent;
 }
 
-// Asks for confirmation if a link is for another user, so that a link alone never logs the user out or switches the
-// account.
-/** @param {string} user @returns {Promise<boolean>} */
+/**
+ * Asks for confirmation if a link is for another user, so that a link alone never logs the user out or switches the
+ * account.
+ * @param {string} user
+ * @returns {Promise<boolean>}
+ */
 async function isWanted(user) {
   const here = read(ofTab);
   const browser = read(ofBrowser);
@@ -120,8 +131,11 @@ function replace(user) {
     .catch(() => {}); // affects all tabs
 }
 
-// Exchanges a one-time login code for a token. The code stays in the URL until this succeeds, so a reload retries it.
-/** @param {string} code @returns {Promise<Login>} */
+/**
+ * Exchanges a one-time login code for a token. The code stays in the URL until this succeeds, so a reload retries it.
+ * @param {string} code
+ * @returns {Promise<Login>}
+ */
 async function exchange(code) {
   const id = ofTab.getItem('entry') ?? newId();
   ofTab.setItem('entry', id); // makes a retry idempotent if the response is lost
@@ -174,7 +188,11 @@ export async function findLogin() {
 let isLeaving = false; // the user is revoking the tokens, so the disconnect is expected
 let end = (/** @type {string} */ _) => {}; // shows the login form
 
-/** @param {Login} login @param {(problem: string) => void} ended @returns {Client} */
+/**
+ * @param {Login} login
+ * @param {(problem: string) => void} ended
+ * @returns {Client}
+ */
 export function logIn(login, ended) {
   keep(login);
   end = ended;
@@ -223,7 +241,11 @@ export const logOutEverywhere = () => leaveBy('account.logout', { all: true }, '
 /** @param {string} password */
 export const deleteAccount = (password) => leaveBy('account.delete', { password }, t.accountDeleted);
 
-/** @param {string} type @param {Record<string, unknown>} fields @param {string} words */
+/**
+ * @param {string} type
+ * @param {Record<string, unknown>} fields
+ * @param {string} words
+ */
 async function leaveBy(type, fields, words) {
   isLeaving = true;
   await askAccount(type, fields).catch((error) => {

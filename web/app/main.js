@@ -39,9 +39,11 @@ function draw() {
 
 // ---- user activity ----
 
-// While the user is inactive, no read receipts are sent, push notifications are delivered, and after a delay their
-// presence changes to away.
-/** @param {boolean} now */
+/**
+ * While the user is inactive, no read receipts are sent, push notifications are delivered, and after a delay their
+ * presence changes to away.
+ * @param {boolean} now
+ */
 function setActive(now) {
   if (model.isActive !== now) model.client.setActivity(now ? 'active' : 'away');
   model.isActive = now;

@@ -21,8 +21,10 @@ let chosen = 0;
 const others = ({ id, kind, peer }) =>
   (kind === 'direct' ? [peer] : [...(model.members.get(id)?.keys() ?? [])]).filter((user) => user && user !== model.me);
 
-// Returns the names that can be mentioned, longest first, so that "@Ann Lee" does not match Ann.
-/** @param {Chat} chat */
+/**
+ * Returns the names that can be mentioned, longest first, so that "@Ann Lee" does not match Ann.
+ * @param {Chat} chat
+ */
 function namesOf(chat) {
   const names = others(chat).flatMap((user) =>
     [...new Set([model.names.publicOf(user), user])].map((name) => ({ user, name })),
@@ -58,8 +60,10 @@ export function mentionsIn(chat, text) {
 const begun = () => $('text').value.slice(0, $('text').selectionStart).match(BEGUN);
 
 let isLoading = false;
-// Loads more members for suggestions. A large group starts with only its first page loaded.
-/** @param {Chat} chat */
+/**
+ * Loads more members for suggestions. A large group starts with only its first page loaded.
+ * @param {Chat} chat
+ */
 async function loadRest({ id }) {
   isLoading = true;
   for (let i = 0; i < PAGES_MAX && model.openId === id && model.membersEnd.get(id); i++)

@@ -24,12 +24,18 @@ const PRESS_PX = 10; // moving farther than this is a scroll, not a long press
 
 /**
  * Shows client-side errors only. Server errors have a code, and sayRefused() shows them.
- * @param {any} error
+ * @param {{code?: number}} error
  */
 const complainHere = (error) => error.code || complain(error);
-/** @param {Message} message @param {string} reaction */
+/**
+ * @param {Message} message
+ * @param {string} reaction
+ */
 const hasReacted = ({ reactions = [] }, reaction) => reactions.some((one) => one.reaction === reaction && one.mine);
-/** @param {Message} message @param {string} reaction */
+/**
+ * @param {Message} message
+ * @param {string} reaction
+ */
 export const react = (message, reaction) =>
   model.client.react(message.chat, message.seq, reaction, !hasReacted(message, reaction)).catch(complainHere);
 
@@ -40,8 +46,10 @@ async function copy(text = '') {
     if (!copySelected(text)) notice(t.needsHttps);
   }
 }
-// Copies text through a hidden selection. This is the fallback for plain HTTP, where the Clipboard API is unavailable.
-/** @param {string} text */
+/**
+ * Copies text through a hidden selection. This is the fallback for plain HTTP, where the Clipboard API is unavailable.
+ * @param {string} text
+ */
 function copySelected(text) {
   const focused = /** @type {HTMLElement | null} */ (document.activeElement);
   const box = Object.assign(document.createElement('textarea'), { value: text, readOnly: true, className: 'said' });
@@ -53,7 +61,10 @@ function copySelected(text) {
   return isDone;
 }
 
-/** @param {Message} message @param {Element} at */
+/**
+ * @param {Message} message
+ * @param {Element} at
+ */
 function forward({ chat, seq }, at) {
   const { client } = model;
   const send = (/** @type {Chat} */ { id }) => {
@@ -66,7 +77,11 @@ function forward({ chat, seq }, at) {
   );
 }
 
-/** @param {Chat} chat @param {Message} message @param {Element} at */
+/**
+ * @param {Chat} chat
+ * @param {Message} message
+ * @param {Element} at
+ */
 function remove(chat, { seq, sender }, at) {
   const run =
     (forMe = false) =>
@@ -78,17 +93,23 @@ function remove(chat, { seq, sender }, at) {
   ]);
 }
 
-/** @param {Message} message @param {Element} at */
+/**
+ * @param {Message} message
+ * @param {Element} at
+ */
 function report({ chat, seq }, at) {
   const send = (/** @type {string} */ reason) =>
     model.client.report(chat, seq, reason).then(() => notice(t.reported), complain);
   openQuestion({ at, title: t.reportTo }, { label: t.whatIsWrong, action: t.reportNow, max: REASON_MAX }, send);
 }
 
-/** @param {Message} message @param {Element} at */
+/**
+ * @param {Message} message
+ * @param {Element} at
+ */
 async function showReaders({ chat, seq }, at) {
   const { users = [], hasMore } = await model.client.who(chat, seq);
-  users.forEach(({ user, name }) => model.names.learn(user, name));
+  for (const { user, name } of users) model.names.learn(user, name);
   const lines = users.map(
     ({ user, delivered, read }) =>
       `${model.names.of(user)}: ${t.marks[read ? 'read' : delivered ? 'delivered' : 'sent']}`,
@@ -100,8 +121,11 @@ async function showReaders({ chat, seq }, at) {
 const hasThread = ({ thread, replies, seq }) =>
   Boolean(thread || replies) || model.timeline.lines.some((one) => one.thread === seq);
 
-// Shows a thread: its root message and all direct and indirect replies.
-/** @param {Message} message @param {Element} at */
+/**
+ * Shows a thread: its root message and all direct and indirect replies.
+ * @param {Message} message
+ * @param {Element} at
+ */
 async function showThread({ chat, seq, thread }, at) {
   const { messages } = await model.client.history(chat, { thread: thread || seq });
   openList(
@@ -110,7 +134,10 @@ async function showThread({ chat, seq, thread }, at) {
   );
 }
 
-/** @param {Element} at @param {number} seq */
+/**
+ * @param {Element} at
+ * @param {number} seq
+ */
 export function openMessageMenu(at, seq, byFinger = false) {
   const { chat, client, me } = model;
   const message = model.timeline.find(seq);
@@ -162,7 +189,10 @@ export function muteItems({ id, mutedUntilMs }) {
   ];
 }
 
-/** @param {Chat} chat @param {Element} at */
+/**
+ * @param {Chat} chat
+ * @param {Element} at
+ */
 export function openChatMenu(chat, at, byFinger = false) {
   const { client } = model;
   const { id, pinned, archived } = chat;
@@ -183,7 +213,10 @@ export function openChatMenu(chat, at, byFinger = false) {
 
 // ---- long press, right click and keyboard ----
 
-/** @param {EventTarget | null} target @param {string} selector */
+/**
+ * @param {EventTarget | null} target
+ * @param {string} selector
+ */
 const closest = (target, selector) =>
   /** @type {HTMLElement | null} */ (/** @type {Element} */ (target).closest?.(selector));
 
@@ -216,7 +249,7 @@ function followFingers() {
     'pointermove',
     (e) => from && Math.hypot(e.clientX - from.clientX, e.clientY - from.clientY) > PRESS_PX && end(),
   );
-  ['pointerup', 'pointercancel'].forEach((type) => document.addEventListener(type, end));
+  for (const type of ['pointerup', 'pointercancel']) document.addEventListener(type, end);
   document.addEventListener('scroll', end, true);
   document.addEventListener('contextmenu', (e) => {
     const byFinger = Boolean(from && from.pointerType !== 'mouse');
@@ -229,14 +262,16 @@ function followFingers() {
   });
 }
 
-// Moves the focus between messages with the arrow keys. Tab skips the messages.
-/** @param {KeyboardEvent} e */
+/**
+ * Moves the focus between messages with the arrow keys. Tab skips the messages.
+ * @param {KeyboardEvent} e
+ */
 function moveInMessages(e) {
   const step = { ArrowUp: -1, ArrowDown: 1 }[e.key];
   const box = $('messages');
-  if (!step || !box?.contains(e.target)) return;
-  const buttons = [...box.querySelectorAll('.more')];
-  const now = buttons.indexOf(document.activeElement);
+  if (!step || !box?.contains(/** @type {Node} */ (e.target))) return;
+  const buttons = /** @type {HTMLElement[]} */ ([...box.querySelectorAll('.more')]);
+  const now = buttons.indexOf(/** @type {HTMLElement} */ (document.activeElement));
   // after a mouse click, the arrow keys scroll instead
   if (now < 0 && !(/** @type {Element} */ (e.target).matches(':focus-visible'))) return;
   const next = now < 0 ? buttons.at(-1) : buttons[now + step];

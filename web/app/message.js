@@ -40,9 +40,11 @@ function markOf({ othersReadSeq, othersDeliveredSeq }, seq) {
 
 // ---- parts of a message ----
 
-// Returns the text of a quote. A quote has no attachments, so for a message without text the file names come from the
-// original message, if it is loaded.
-/** @param {import('../client/index.js').Quote} quote */
+/**
+ * Returns the text of a quote. A quote has no attachments, so for a message without text the file names come from the
+ * original message, if it is loaded.
+ * @param {import('../client/index.js').Quote} quote
+ */
 const quotedText = ({ seq = 0, body, deleted }) =>
   textOf({ body, deleted, ...(!body && !deleted && model.timeline.find(seq)) }) || '…';
 
@@ -97,8 +99,9 @@ const tick = (mark) =>
 /**
  * Renders a message bubble. Pending and stored messages share this template, so the DOM node and any text selection in
  * it survive the server's confirmation.
- * @param {{classes: (string | false | undefined)[], text: any, time: string, seq?: number, sender?: any, forwarded?:
- *   any, quote?: any, attachments?: any, reactions?: any, mark?: keyof typeof MARKS | '', after?: any}} parts
+ * @param {{classes: (string | false | undefined)[], text: unknown, time: string, seq?: number, sender?: unknown,
+ *   forwarded?: unknown, quote?: unknown, attachments?: unknown, reactions?: unknown, mark?: keyof typeof MARKS | '',
+ *   after?: unknown}} parts The `unknown` parts are anything that lit-html can render.
  */
 const bubble = ({
   classes,
@@ -116,7 +119,11 @@ const bubble = ({
   class="bubble ${classes.filter(Boolean).join(' ')}" data-seq=${seq ?? nothing}>${sender}${forwarded}${quote}${text}${attachments}${below}<div
   class="meta">${time}${tick(mark)}</div>${after}</div>`;
 
-/** @param {Chat} chat @param {Message} message @param {boolean} isNext */
+/**
+ * @param {Chat} chat
+ * @param {Message} message
+ * @param {boolean} isNext
+ */
 function stored(chat, message, isNext) {
   const { me, names } = model;
   const { seq, sender, deleted, forwarded, quote, editedMs, tsMs = 0 } = message;
@@ -161,8 +168,10 @@ function stored(chat, message, isNext) {
   });
 }
 
-// Returns a failed or still uploading message to the composer, with its reply and attachments.
-/** @param {Pending} item */
+/**
+ * Returns a failed or still uploading message to the composer, with its reply and attachments.
+ * @param {Pending} item
+ */
 function writeAgain(item) {
   const { chat } = model;
   if (!chat) return;
@@ -206,7 +215,10 @@ function waiting(item) {
 
 // ---- message list ----
 
-/** @param {Chat} chat @param {import('./lines.js').Line} line */
+/**
+ * @param {Chat} chat
+ * @param {import('./lines.js').Line} line
+ */
 function draw(chat, line) {
   switch (line.type) {
     case 'day':
@@ -224,8 +236,11 @@ function draw(chat, line) {
   }
 }
 
-// Returns the dependencies of a row for guard(), so that unchanged rows are not re-rendered.
-/** @param {Chat} chat @param {import('./lines.js').Line} line */
+/**
+ * Returns the dependencies of a row for guard(), so that unchanged rows are not re-rendered.
+ * @param {Chat} chat
+ * @param {import('./lines.js').Line} line
+ */
 function lookOf(chat, line) {
   const { names, me } = model;
   switch (line.type) {

@@ -19,8 +19,8 @@ const KNOWN_MS = 60000; // presence is treated as unknown after this long offlin
 const AGAIN_MS = 5000; // retry delay for a page of history that failed while online
 
 export class Model {
-  /** @type {Client} */
-  client = /** @type {any} */ (null);
+  /** Set by follow(), before any view runs. */
+  client = /** @type {Client} */ (/** @type {unknown} */ (null));
   names = new Names();
   drafts = new Drafts();
   unread = new Unread();
@@ -100,7 +100,7 @@ export class Model {
     this.#isDue = true;
     queueMicrotask(() => {
       this.#isDue = false;
-      this.#views.forEach((view) => view());
+      for (const view of this.#views) view();
     });
   }
 
@@ -121,7 +121,7 @@ export class Model {
       this.changed();
     });
     client.on('chats', (chats) => {
-      chats.forEach((chat) => this.#meet(chat));
+      for (const chat of chats) this.#meet(chat);
       if (this.#isOld && chats.some(({ id }) => id === this.openId)) this.#fill();
       this.changed();
       setTimeout(() => this.#catchUp()); // deferred, because the message event may follow
@@ -168,7 +168,7 @@ export class Model {
   /** @param {Message} message */
   #learn({ sender, senderName, users = [], userNames = [], quote, forwarded }) {
     this.names.learn(sender, senderName);
-    users.forEach((user, i) => this.names.learn(user, userNames[i]));
+    for (const [i, user] of users.entries()) this.names.learn(user, userNames[i]);
     for (const other of [quote, forwarded]) this.names.learn(other?.sender, other?.senderName);
   }
 
@@ -190,11 +190,11 @@ export class Model {
     const members = new Map(this.members.get(chat));
     this.members.set(chat, members);
     if (kind === 'left') members.delete(sender);
-    if (kind === 'removed') users.forEach((user) => members.delete(user));
-    if (kind === 'added') users.forEach((user) => members.set(user, 'member'));
+    if (kind === 'removed') for (const user of users) members.delete(user);
+    if (kind === 'added') for (const user of users) members.set(user, 'member');
     if (kind !== 'role' || !role) return;
     if (role === 'owner' && members.has(sender)) members.set(sender, 'admin');
-    users.forEach((user) => members.set(user, role));
+    for (const user of users) members.set(user, role);
   }
 
   /**
@@ -215,7 +215,7 @@ export class Model {
     if (peer === this.me) return t.notes(name);
     return this.#namesakes.has(name.toLowerCase()) && name !== peer ? t.withId(name, peer) : name || id;
   }
-  /** @type {{of: any[], names: Set<string>}} */
+  /** @type {{of: unknown[], names: Set<string>}} */
   #shared = { of: [], names: new Set() };
   // Lowercased names shared by several users in the chat list. Titles add the ID to these, to prevent impersonation.
   get #namesakes() {
@@ -293,7 +293,10 @@ export class Model {
     this.changed();
   }
 
-  /** @param {import('../client/index.js').HistoryOptions} where @returns {Promise<unknown>} */
+  /**
+   * @param {import('../client/index.js').HistoryOptions} where
+   * @returns {Promise<unknown>}
+   */
   #load(where) {
     if (!this.timeline.isLoading) this.#loading = this.#loadNow(where);
     return this.#loading;
@@ -306,7 +309,7 @@ export class Model {
       const { messages, hasMore, from } = await client.history(openId, { limit: PAGE, ...where });
       if (timeline === this.timeline)
         this.#note(where, messages.length, hasMore && from === 'device' && messages.length < PAGE);
-      messages.forEach((message) => this.#learn(message));
+      for (const message of messages) this.#learn(message);
       if (where.before) timeline.takeOlder(messages, hasMore);
       else if (where.after) timeline.takeNewer(messages, hasMore);
       else timeline.begin(messages, hasMore);
@@ -317,9 +320,9 @@ export class Model {
     this.changed();
   }
 
-  // Records which end of the timeline failed to load. The ends are tracked separately, so that the user can still
-  // scroll the other way through locally stored messages.
   /**
+   * Records which end of the timeline failed to load. The ends are tracked separately, so that the user can still
+   * scroll the other way through locally stored messages.
    * @param {import('../client/index.js').HistoryOptions} where
    * @param {number} count
    * @param {boolean} isShort The page lacks messages that only the server has.
@@ -471,7 +474,7 @@ export class Model {
   #recall() {
     const keys = Object.keys(storage ?? {}).filter((key) => key.startsWith(this.#refusedPrefix));
     this.#written = keys.map((key) => JSON.parse(storage?.getItem(key) ?? 'null')).filter(Boolean);
-    this.#written.forEach(({ id }) => this.kept.add(id));
+    for (const { id } of this.#written) this.kept.add(id);
   }
   /** @param {Pending} item */
   #keep(item) {

@@ -1,13 +1,16 @@
 // Display names, avatars and name search. Names are user input, so invisible and bidirectional control characters are
 // stripped to prevent spoofing and reordering of nearby text. Does not use the DOM.
 
-const HIDDEN = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\u034f\u115f\u1160\u17b4\u17b5\u2800\u3164\uffa0]/gu;
-const PICTURE = /[\p{Extended_Pictographic}\p{Emoji_Modifier}\ufe0f]/u;
+const HIDDEN = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\u115f\u1160\u2800\u3164\uffa0]|\u034f|\u17b4|\u17b5/gu;
+const PICTURE = /[\p{Extended_Pictographic}\p{Emoji_Modifier}]|\ufe0f/u;
 const LETTER = /[\p{L}\p{M}]/u;
 const UNJOINED = /[\p{Script=Latin}\p{Script=Greek}\p{Script=Cyrillic}]/u; // scripts without joiners
 
-// Returns true if a zero-width joiner between these characters is legitimate, as in emoji sequences and some scripts.
-/** @param {string} before @param {string} after */
+/**
+ * Returns true if a zero-width joiner between these characters is legitimate, as in emoji sequences and some scripts.
+ * @param {string} before
+ * @param {string} after
+ */
 function areJoined(before, after) {
   if (PICTURE.test(before) && PICTURE.test(after)) return true;
   return LETTER.test(before) && LETTER.test(after) && !UNJOINED.test(before + after);
@@ -36,7 +39,10 @@ export class Names {
   /** @type {Record<string, string>} User ID -> contact name; may be empty. */
   #contacts = {};
 
-  /** @param {string} [user] @param {string} [name] */
+  /**
+   * @param {string} [user]
+   * @param {string} [name]
+   */
   learn(user, name) {
     const now = clean(name ?? '');
     if (!user || !now || this.#own.get(user) === now) return;

@@ -33,7 +33,10 @@ function complain(words) {
 
 // ---- direct chats ----
 
-/** @param {() => Promise<void>} open @param {(why: Error) => void} [refused] */
+/**
+ * @param {() => Promise<void>} open
+ * @param {(why: Error) => void} [refused]
+ */
 async function begin(open, refused = (why) => complain(problemWords(why))) {
   const { text } = box;
   const done = () => void (box.text === text && box.close(''));
@@ -65,7 +68,10 @@ function calledSo(words) {
   );
 }
 
-/** @param {string[]} users @param {string[]} others */
+/**
+ * @param {string[]} users
+ * @param {string[]} others
+ */
 function ask(users, others) {
   openMenu({ at: $('new-who'), title: t.whom }, [
     ...others.map((user) => ({ label: `${model.names.of(user)} (${user})`, user, run: () => talk(user) })),
@@ -135,8 +141,11 @@ async function startGroup(users) {
   );
 }
 
-// Resolves one comma-separated part of an input such as "Ann Lee, Bob". A part is a known name, an ID, or several IDs.
-/** @param {string} part @returns {string[]} */
+/**
+ * Resolves one comma-separated part of an input such as "Ann Lee, Bob". A part is a known name, an ID, or several IDs.
+ * @param {string} part
+ * @returns {string[]}
+ */
 function meantBy(part) {
   const words = part
     .trim()
@@ -147,7 +156,10 @@ function meantBy(part) {
   if (called.length > 1) throw new Error(t.severalCalled(words.join(' '), called));
   return called.length > 0 ? called : words;
 }
-/** @param {string} text @returns {string[]} */
+/**
+ * @param {string} text
+ * @returns {string[]}
+ */
 function usersIn(text) {
   const parts = text.split(',').filter((part) => part.trim());
   return [

@@ -118,14 +118,20 @@ async function ring(message) {
 
 // ---- chat hashes ----
 
-// Computes the hash that identifies a chat in a push payload: the first 16 bytes of SHA-256(device, 0, chat), in hex.
-/** @param {string} device @param {string} chat */
+/**
+ * Computes the hash that identifies a chat in a push payload: the first 16 bytes of SHA-256(device, 0, chat), in hex.
+ * @param {string} device
+ * @param {string} chat
+ */
 async function hashOf(device, chat) {
   const hash = await crypto.subtle.digest('SHA-256', new TextEncoder().encode(`${device}\0${chat}`));
   return Array.from(new Uint8Array(hash, 0, 16), (byte) => byte.toString(16).padStart(2, '0')).join('');
 }
 
-/** @param {string} hash @returns {Promise<Chat | undefined>} */
+/**
+ * @param {string} hash
+ * @returns {Promise<Chat | undefined>}
+ */
 async function chatOf(hash) {
   for (const device of recall()?.devices ?? []) {
     for (const chat of model.client.chats) if (hash === (await hashOf(device, chat.id))) return chat;
@@ -164,7 +170,7 @@ export function startNotifications() {
   model.client.on('message', (message) => void ring(message).catch(() => {}));
   model.onChange(() => {
     if (wanted) openWanted();
-    if (canNotify() && isNotified()) reading ||= window.setTimeout(closeRead, READ_MS);
+    if (canNotify() && isNotified() && !reading) reading = window.setTimeout(closeRead, READ_MS);
   });
   navigator.serviceWorker?.addEventListener('message', (e) => {
     e.ports[0].postMessage(isMine() && (!e.data.looks || isLookedAt()));

@@ -74,19 +74,24 @@ export function openPanel(panel) {
   else history.back();
 }
 
-// Closes only the open dialog (a menu or the viewer) on Back, and restores the history entry. Most browsers close the
-// dialog themselves, without a popstate event.
-/** @param {HTMLDialogElement} cover @param {number} depth */
+/**
+ * Closes only the open dialog (a menu or the viewer) on Back, and restores the history entry. Most browsers close the
+ * dialog themselves, without a popstate event.
+ * @param {HTMLDialogElement} cover
+ * @param {number} depth
+ */
 function stay(cover, depth) {
   cover.close();
   shown = depth;
   history.pushState({ chat: model.openId, nobody: model.nobody, panel: model.panel, depth }, '');
 }
 
-// Handles popstate. The previous entry may hold a chat that was open before the panel. Back must not switch to it, or
-// the user's next message would go to the wrong chat. So Back closes only the panel, or skips that entry if the panel
-// is already closed.
-/** @param {Place} place */
+/**
+ * Handles popstate. The previous entry may hold a chat that was open before the panel. Back must not switch to it, or
+ * the user's next message would go to the wrong chat. So Back closes only the panel, or skips that entry if the panel
+ * is already closed.
+ * @param {Place} place
+ */
 function wentTo(place) {
   const isBack = (place.depth ?? 0) < shown;
   const cover = [$('popup'), $('viewer')].find(({ open }) => open);

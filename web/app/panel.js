@@ -11,7 +11,10 @@ function pressed(e) {
   if (e.key === 'Escape') openPanel('');
 }
 
-/** @param {string} title @param {any} inside */
+/**
+ * @param {string} title
+ * @param {unknown} inside
+ */
 const frame = (title, inside) => html`<aside id="panel" class="panel" aria-labelledby="panel-title" @keydown=${pressed}>
     <header class="bar"><h2 id="panel-title" tabindex="-1">${title}</h2><button id="panel-close" class="quiet" type="button" aria-label=${t.close} @click=${() => openPanel('')}>✕</button></header>
     ${inside}</aside>`;

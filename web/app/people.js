@@ -18,7 +18,10 @@ const nameOf = (/** @type {string} */ user) => model.names.of(user);
 
 // ---- chats in which the user cannot post ----
 
-/** @param {Chat} chat @param {boolean} accept */
+/**
+ * @param {Chat} chat
+ * @param {boolean} accept
+ */
 async function answer({ id, kind, peer }, accept, block = false) {
   const { client } = model;
   await client.answer(id, accept);
@@ -31,7 +34,7 @@ async function answer({ id, kind, peer }, accept, block = false) {
 /**
  * Returns the text and buttons that replace the composer, or undefined if the user can post.
  * @param {Chat} chat
- * @returns {{words: string, actions: Record<string, () => Promise<any>>} | undefined}
+ * @returns {{words: string, actions: Record<string, () => Promise<unknown>>} | undefined}
  */
 export function barOf(chat) {
   const { client } = model;
@@ -39,7 +42,7 @@ export function barOf(chat) {
   if (chat.request) {
     const isDirect = chat.kind === 'direct';
     const who = isDirect ? t.wouldLikeToTalk(name) : t.strangerAdded;
-    /** @type {Record<string, () => Promise<any>>} */
+    /** @type {Record<string, () => Promise<unknown>>} */
     const actions = { [t.accept]: () => answer(chat, true), [t.decline]: () => answer(chat, false) };
     if (isDirect) actions[t.block] = () => answer(chat, false, true);
     return { words: `${who} ${t.readUnseen}`, actions };
@@ -75,8 +78,11 @@ function blockItem(user) {
   };
 }
 
-// Prompts for a contact name. If it is empty, the user's own display name is shown.
-/** @param {string} user @param {Element} at */
+/**
+ * Prompts for a contact name. If it is empty, the user's own display name is shown.
+ * @param {string} user
+ * @param {Element} at
+ */
 function askContactName(user, at) {
   const own = model.names.publicOf(user);
   const save = (/** @type {string} */ name) =>
@@ -88,7 +94,10 @@ function askContactName(user, at) {
   );
 }
 
-/** @param {string} user @param {Element} at */
+/**
+ * @param {string} user
+ * @param {Element} at
+ */
 function contactItems(user, at) {
   const { client } = model;
   if (!(user in client.me.contacts))
@@ -99,7 +108,11 @@ function contactItems(user, at) {
   ];
 }
 
-/** @param {Chat} chat @param {string} user @param {Element} at */
+/**
+ * @param {Chat} chat
+ * @param {string} user
+ * @param {Element} at
+ */
 export function openMember(chat, user, at) {
   const { client } = model;
   const role = model.members.get(chat.id)?.get(user);
@@ -124,7 +137,10 @@ export function openMember(chat, user, at) {
 
 // ---- chat menu ----
 
-/** @param {Chat} chat @param {Element} at */
+/**
+ * @param {Chat} chat
+ * @param {Element} at
+ */
 export function leave(chat, at) {
   const name = model.titleOf(chat);
   const run = () => model.client.leave(chat.id).then(() => void (model.openId === chat.id && openChat('')), complain);

@@ -12,7 +12,10 @@ const SIDE = 640; // longest side of a thumbnail, in px
 const SMALL_BYTES = 150000; // images up to this size get no thumbnail
 const READ_MAX = 80000000; // images over this many bytes are sent without being decoded
 
-/** @param {Blob} blob @returns {Promise<string>} */
+/**
+ * @param {Blob} blob
+ * @returns {Promise<string>}
+ */
 const addressOf = (blob) =>
   new Promise((done, fail) => {
     const reader = new FileReader();
@@ -46,7 +49,11 @@ function drawn(bitmap, part, size) {
   return canvas;
 }
 
-/** @param {HTMLCanvasElement} canvas @param {number} [quality] @returns {Promise<Blob | null>} */
+/**
+ * @param {HTMLCanvasElement} canvas
+ * @param {number} [quality]
+ * @returns {Promise<Blob | null>}
+ */
 async function packed(canvas, quality = 0.8) {
   const context = /** @type {CanvasRenderingContext2D} */ (canvas.getContext('2d'));
   const made = (/** @type {string} */ type) =>
@@ -81,8 +88,9 @@ export const askForPicture = () =>
 
 /**
  * Decodes the image and passes it to `make`, with the side of the largest square that fits in it.
+ * @template T
  * @param {File} file
- * @param {(bitmap: ImageBitmap, side: number) => Promise<any>} make
+ * @param {(bitmap: ImageBitmap, side: number) => Promise<T>} make
  */
 async function read(file, make) {
   const bitmap = await createImageBitmap(file).catch(() => {
@@ -99,7 +107,8 @@ async function read(file, make) {
  * @param {number} to The side of the result, in px.
  * @returns {Promise<Blob>}
  */
-export const squareOf = (file, to) => read(file, (bitmap, side) => packed(drawn(bitmap, [side, side], [to, to])));
+export const squareOf = (file, to) =>
+  read(file, (bitmap, side) => /** @type {Promise<Blob>} */ (packed(drawn(bitmap, [side, side], [to, to]))));
 
 const TINY = [64, 56, 48, 40, 32, 24]; // avatar sizes to try, in px
 const TINY_QUALITIES = [0.7, 0.5, 0.3];

@@ -16,10 +16,16 @@ const LONG = 15; // a menu with more items than this gets a search box
  */
 
 let awaitsPress = false; // the long press that opened the popup is still held; ignore its click
-let content = () => /** @type {any} */ (nothing);
+/** @type {() => unknown} */
+let content = () => nothing;
 const draw = () => render(content(), $('popup'));
+const menuButtons = () => /** @type {HTMLElement[]} */ ([...$('popup').querySelectorAll('.menu button')]);
+const promptInput = () => /** @type {HTMLInputElement} */ ($('popup').querySelector('input'));
 
-/** @param {HTMLElement} popup @param {DOMRect} at */
+/**
+ * @param {HTMLElement} popup
+ * @param {DOMRect} at
+ */
 function place(popup, at) {
   const { width, height } = popup.getBoundingClientRect();
   const top = at.bottom + GAP + height <= innerHeight ? at.bottom + GAP : at.top - GAP - height;
@@ -28,7 +34,10 @@ function place(popup, at) {
   popup.style.left = `${Math.max(GAP, Math.min(left, innerWidth - width - GAP))}px`;
 }
 
-/** @param {Options} options @param {() => any} inside */
+/**
+ * @param {Options} options
+ * @param {() => unknown} inside
+ */
 function open({ at, title, byFinger = false }, inside) {
   const popup = $('popup');
   popup.close();
@@ -61,14 +70,17 @@ const button = ({
   role=${isOn === undefined ? 'menuitem' : 'menuitemcheckbox'} aria-checked=${isOn ?? nothing} aria-label=${words ?? nothing}
   data-user=${user ?? nothing} @click=${closeAnd(run)}>${user ? dot(model.personNow(user)?.state) : ''}${label}</button>`;
 
-// Renders the search box of a long menu. Enter activates the first match.
-/** @param {string} text @param {(text: string) => void} look */
+/**
+ * Renders the search box of a long menu. Enter activates the first match.
+ * @param {string} text
+ * @param {(text: string) => void} look
+ */
 const seeker = (
   text,
   look,
 ) => html`<input id="seek" type="search" aria-label=${t.search} placeholder=${t.search} autocomplete="off" autocapitalize="none" .value=${text}
   @input=${(/** @type {Event} */ e) => look(/** @type {HTMLInputElement} */ (e.target).value)}
-  @keydown=${(/** @type {KeyboardEvent} */ e) => e.key === 'Enter' && !e.isComposing && $('popup').querySelector('.menu button')?.click()}>`;
+  @keydown=${(/** @type {KeyboardEvent} */ e) => e.key === 'Enter' && !e.isComposing && menuButtons()[0]?.click()}>`;
 
 /**
  * @param {Options} options
@@ -95,13 +107,13 @@ export function openMenu(options, items, first = []) {
   );
   if (isLong && matchMedia('(pointer: coarse)').matches)
     // avoid opening the on-screen keyboard over the list
-    /** @type {HTMLElement} */ ($('popup').querySelector('.menu button')).focus();
+    menuButtons()[0].focus();
 }
 
 /**
  * Shows a read-only list.
  * @param {Options} options
- * @param {string[]} lines
+ * @param {unknown[]} lines Strings or templates.
  */
 export function openList(options, lines) {
   open(
@@ -113,13 +125,13 @@ export function openList(options, lines) {
 /**
  * Prompts for one line of text. `isId` disables autocapitalization. `note` renders content above the input.
  * @param {Options} options
- * @param {{label: string, action: string, max: number, value?: string, isId?: boolean, note?: () => any}} question
+ * @param {{label: string, action: string, max: number, value?: string, isId?: boolean, note?: () => unknown}} question
  * @param {(text: string) => void} run
  */
 export function openQuestion(options, { label, action, max, value = '', isId = false, note = () => nothing }, run) {
   const submit = (/** @type {Event} */ e) => {
     e.preventDefault();
-    closeAnd(() => run($('popup').querySelector('input').value))();
+    closeAnd(() => run(promptInput().value))();
   };
   open(
     options,
@@ -127,7 +139,7 @@ export function openQuestion(options, { label, action, max, value = '', isId = f
     ${note()}<input aria-label=${label} placeholder=${label} maxlength=${max} autocomplete="off" autocapitalize=${isId ? 'none' : nothing} value=${value}>
     <button type="submit">${action}</button></form>`,
   );
-  $('popup').querySelector('input').select();
+  promptInput().select();
 }
 
 /**
@@ -146,7 +158,7 @@ export function openPasswords(options, fields, { action, isDanger = false, run }
     [isBusy, problem] = [true, ''];
     draw();
     try {
-      await run(fields.map(({ id }) => $(id).value));
+      await run(fields.map(({ id }) => /** @type {HTMLInputElement} */ ($(id)).value));
       $('popup').close();
     } catch (error) {
       problem = /** @type {Error} */ (error).message;
@@ -175,13 +187,13 @@ const ENDS = { Home: 0, End: -1 };
 
 /** @param {KeyboardEvent} e */
 function moveFocus(e) {
-  const buttons = [...$('popup').querySelectorAll('.menu button')];
-  const at = buttons.indexOf(document.activeElement);
+  const buttons = menuButtons();
+  const at = buttons.indexOf(/** @type {HTMLElement} */ (document.activeElement));
   const to = e.key in STEPS ? Math.max(at, STEPS[e.key] < 0 ? 0 : -1) + STEPS[e.key] : ENDS[e.key];
   // in a text input, these keys move the cursor
   if (buttons.length === 0 || to === undefined || (at < 0 && !/^Arrow(Up|Down)$/.test(e.key))) return;
   e.preventDefault();
-  buttons.at(to % buttons.length).focus();
+  buttons.at(to % buttons.length)?.focus();
 }
 
 export function startPopup() {

@@ -9,7 +9,11 @@ import { lookAtZone } from './format.js';
 const AGAIN_MS = 30000; // interval for refreshing relative times and date labels
 const LOOK_MS = 600; // the server allows 20 watch requests per 10 s
 
-/** @param {Element | null} box @param {string} selector @returns {HTMLElement[]} */
+/**
+ * @param {Element | null} box
+ * @param {string} selector
+ * @returns {HTMLElement[]}
+ */
 function inView(box, selector) {
   if (!box) return [];
   const { top, bottom } = box.getBoundingClientRect();
@@ -46,8 +50,9 @@ let due = 0;
 let looked = 0;
 /** Schedules an update of the watched users after the render, at most once per LOOK_MS. */
 function lookSoon() {
+  if (due) return;
   const wait = Math.max(0, looked + LOOK_MS - performance.now());
-  due ||= window.setTimeout(() => {
+  due = window.setTimeout(() => {
     due = 0;
     looked = performance.now();
     look();

@@ -27,8 +27,10 @@ const nameOf = (/** @type {string} */ user) => model.names.of(user);
 
 // ---- status ----
 
-// Returns the current status. The server sends no event when a status expires, so expiry is checked here.
-/** @returns {Required<Status>} */
+/**
+ * Returns the current status. The server sends no event when a status expires, so expiry is checked here.
+ * @returns {Required<Status>}
+ */
 function statusNow() {
   const { show = 'auto', text = '', untilMs = 0 } = model.client.me.status;
   return untilMs && untilMs <= Date.now() ? { show: 'auto', text: '', untilMs: 0 } : { show, text, untilMs };
@@ -69,16 +71,25 @@ function openStatus(at) {
 
 // ---- presence visibility ----
 
-/** @param {keyof typeof t.know} what @returns {Required<Shown>} */
+/**
+ * @param {keyof typeof t.know} what
+ * @returns {Required<Shown>}
+ */
 const circleOf = (what) => ({ to: 'known', except: [], ...model.client.me.audience[what] });
-/** @param {keyof typeof t.know} what @param {Shown} change */
+/**
+ * @param {keyof typeof t.know} what
+ * @param {Shown} change
+ */
 function saveCircle(what, change) {
   const all = { online: circleOf('online'), lastSeen: circleOf('lastSeen') };
   Object.assign(all[what], change);
   model.client.setAudience(all).catch(complain);
 }
 
-/** @param {keyof typeof t.know} what @param {Element} at */
+/**
+ * @param {keyof typeof t.know} what
+ * @param {Element} at
+ */
 function openCircle(what, at) {
   const { to, except } = circleOf(what);
   const save = (/** @type {string} */ text) => saveCircle(what, { except: text.split(/[\s,]+/).filter(Boolean) });
@@ -158,8 +169,11 @@ function openFace(at) {
   ]);
 }
 
-// Logs out. That erases all local data, so it asks for confirmation if there are unsent messages.
-/** @param {Element} at @param {() => Promise<void>} how */
+/**
+ * Logs out. That erases all local data, so it asks for confirmation if there are unsent messages.
+ * @param {Element} at
+ * @param {() => Promise<void>} how
+ */
 function leave(at, how = logOut) {
   const unsent = countUnsent();
   const run = async () => {

@@ -3,7 +3,10 @@
 const DAY = 24 * 60;
 const WEEK = 7 * DAY;
 
-/** @param {import('../client/index.js').PushSettings} [push] @param {number} [now] */
+/**
+ * @param {import('../client/index.js').PushSettings} [push]
+ * @param {number} [now]
+ */
 export function isQuiet({ zone, quiet = [] } = {}, now = Date.now()) {
   if (quiet.length === 0) return false;
   // "2026-01-05 22:00:00" in that zone

@@ -23,7 +23,10 @@ function daysOf({ id, rules }) {
   return days >= NO_RULE ? 0 : days;
 }
 
-/** @param {Chat} chat @param {Element} at */
+/**
+ * @param {Chat} chat
+ * @param {Element} at
+ */
 export function openKeep(chat, at) {
   const now = daysOf(chat);
   const all = [...new Set([...OFFERED, now])].sort((a, b) => a - b);

@@ -79,7 +79,9 @@ async function searchOlder() {
 
 /** @param {{words?: string, isHere?: boolean, limit?: number}} change */
 function look(change) {
-  ({ words, isHere, limit } = { words, isHere, limit: PAGE, ...change });
+  words = change.words ?? words;
+  isHere = change.isHere ?? isHere;
+  limit = change.limit ?? PAGE;
   model.changed();
   search();
 }

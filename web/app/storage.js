@@ -9,7 +9,10 @@ class Forgetful {
   getItem(key) {
     return this.#values[key] ?? null;
   }
-  /** @param {string} key @param {string} value */
+  /**
+   * @param {string} key
+   * @param {string} value
+   */
   setItem(key, value) {
     this.#values[key] = value;
   }
@@ -19,7 +22,10 @@ class Forgetful {
   }
 }
 
-/** @param {'sessionStorage' | 'localStorage'} name @returns {Storage | undefined} */
+/**
+ * @param {'sessionStorage' | 'localStorage'} name
+ * @returns {Storage | undefined}
+ */
 function allowed(name) {
   try {
     return globalThis[name] ?? undefined;

@@ -5,8 +5,19 @@ import { model } from './model.js';
 import { t } from './texts.js';
 import { problemWords } from './format.js';
 
-/** @param {string} id */
-export const $ = (id) => /** @type {any} */ (document.getElementById(id));
+/**
+ * Element types by ID. Every other ID is a plain HTMLElement.
+ * @typedef {Record<'popup' | 'viewer', HTMLDialogElement> & Record<'text' | 'token', HTMLTextAreaElement>
+ *   & Record<'user' | 'name' | 'password', HTMLInputElement>} Elements
+ */
+
+/**
+ * Returns the element with this ID. The type omits null: check the result if the element may not be rendered.
+ * @template {string} Id
+ * @param {Id} id
+ */
+export const $ = (id) =>
+  /** @type {Id extends keyof Elements ? Elements[Id] : HTMLElement} */ (document.getElementById(id));
 
 /**
  * Renders "sender: text". The name is isolated, so that its direction does not affect the text.
@@ -28,8 +39,10 @@ export function hasWords(text, words) {
 const LINK = /(?:https?:\/\/|\bwww\.)[^\s<>"]+|\b[\w.+-]{1,64}@[\w-]{1,63}(?:\.[\w-]+)+/gi;
 const AFTER_LINK = /[.,;:!?'*)\]]+$/; // trailing punctuation that is not part of the URL
 
-// Strips trailing punctuation, but keeps a closing parenthesis as in example.org/a_(b).
-/** @param {string} found */
+/**
+ * Strips trailing punctuation, but keeps a closing parenthesis as in example.org/a_(b).
+ * @param {string} found
+ */
 function addressOf(found) {
   const address = found.replace(AFTER_LINK, '');
   return address.includes('(') && !address.includes(')') && found.startsWith(`${address})`) ? `${address})` : address;
@@ -126,5 +139,8 @@ export function notice(text) {
   }, 6000);
   model.changed();
 }
-/** @param {any} error */
-export const complain = (error) => notice(problemWords(error));
+/**
+ * Shows an error in a toast.
+ * @param {unknown} error An Error, or an object with its `name` and `message`.
+ */
+export const complain = (error) => notice(problemWords(/** @type {Error} */ (error)));

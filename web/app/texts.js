@@ -31,7 +31,10 @@ export const { direction } = table;
 const LEFTWARD = /[\p{Script=Arabic}\p{Script=Hebrew}\p{Script=Syriac}\p{Script=Thaana}\p{Script=Nko}]/u;
 const RIGHTWARD =
   /[\p{Script=Latin}\p{Script=Greek}\p{Script=Cyrillic}\p{Script=Han}\p{Script=Hangul}\p{Script=Hiragana}\p{Script=Katakana}\p{Script=Devanagari}\p{Script=Thai}]/u;
-/** @param {any} value @returns {any} */
+/**
+ * @param {unknown} value
+ * @returns {unknown}
+ */
 function apart(value) {
   if (Array.isArray(value)) return value.map(apart);
   return typeof value === 'string' && (table.direction === 'rtl' ? RIGHTWARD : LEFTWARD).test(value)
@@ -39,9 +42,9 @@ function apart(value) {
     : value;
 }
 
-/** @param {any} text */
+/** @param {unknown} text */
 const ready = (text) =>
-  typeof text === 'function' ? (/** @type {any[]} */ ...values) => text(...values.map(apart)) : text;
+  typeof text === 'function' ? (/** @type {unknown[]} */ ...values) => text(...values.map(apart)) : text;
 export const t = /** @type {Texts} */ (
   Object.fromEntries(Object.entries(table).map(([key, text]) => [key, ready(text)]))
 );

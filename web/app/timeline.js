@@ -47,7 +47,10 @@ export class Timeline {
     this.#put(page, page.at(-1)?.seq ?? (hasOlder ? 0 : Infinity));
     this.atStart = !hasOlder;
   }
-  /** @param {Message[]} page @param {boolean} hasOlder */
+  /**
+   * @param {Message[]} page
+   * @param {boolean} hasOlder
+   */
   takeOlder(page, hasOlder) {
     const { first, last } = this;
     this.#put([...page.filter(({ seq }) => seq < first), ...this.lines], last);
@@ -56,7 +59,10 @@ export class Timeline {
     this.lines = this.lines.slice(0, MOST);
     this.atEnd = false;
   }
-  /** @param {Message[]} page @param {boolean} hasNewer */
+  /**
+   * @param {Message[]} page
+   * @param {boolean} hasNewer
+   */
   takeNewer(page, hasNewer) {
     const { last } = this;
     this.#put(

@@ -21,8 +21,10 @@ export const isKnown = (user) => model.names.isKnown(user) || user in model.clie
 
 /** @type {Set<string>} IDs that were already looked up on the server. */
 const asked = new Set();
-// Looks up the lowercase form of the ID, because "Bob" may mean bob.
-/** @param {string} user */
+/**
+ * Looks up the lowercase form of the ID, because "Bob" may mean bob.
+ * @param {string} user
+ */
 async function lookUpSmall(user) {
   const id = user.toLowerCase();
   if (id === user || asked.has(id) || isKnown(id)) return;
@@ -49,8 +51,8 @@ export function doubt(words, users, choose) {
     data-user=${one} @click=${() => choose(user, one)}>${model.names.of(one)} (${one})</button>`,
       );
   const near = users.flatMap(offer);
+  // retried on a later render
   for (const user of users)
-    // retried on a later render
     lookUpSmall(user).catch(({ name }) => name === 'offline' && asked.delete(user.toLowerCase()));
   return html`<div class="doubt" role="status"><p>${words}${near.length > 0 ? ` ${t.didYouMean}` : nothing}</p>${near}</div>`;
 }

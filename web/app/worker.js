@@ -1,16 +1,18 @@
 // The service worker. It caches the app's files so that the app opens offline, and shows notifications even when no tab
 // is open. Clicking a notification opens its chat.
 
+/** @typedef {{version: string, files: Record<string, string>}} Release */
+/** @typedef {{title?: string, body?: string, tag?: string, chat?: string}} Payload */
+
+const worker = /** @type {ServiceWorkerGlobalScope & {release?: Release}} */ (/** @type {unknown} */ (globalThis));
+
 const ANSWER_MS = 500; // timeout for a tab to answer a query from the worker
 const PAGE_MS = 5000; // network timeout before the app is served from the cache
 
 // ---- offline cache ----
 
-/**
- * Injected by scripts/page.sh. `version` changes with every release; `files` maps each path to its SHA-256.
- * @type {{version: string, files: Record<string, string>}}
- */
-const { version, files } = globalThis.release ?? { version: '', files: {} };
+// scripts/page.sh prepends `release`: a version that changes with every release, and the SHA-256 of each path.
+const { version, files } = worker.release ?? { version: '', files: {} };
 const PREFIX = 'parley '; // other applications on this origin may have caches too
 const kept = () => caches.open(PREFIX + version);
 
@@ -38,9 +40,10 @@ let isAway = false; // the server was down at the last navigation, so serve all 
  * @param {Request} request
  */
 async function openPage(request) {
+  /** @type {Promise<undefined>} */
   const late = new Promise((done) => setTimeout(done, PAGE_MS));
   const answer = await Promise.race([fetch(request), late]).catch(() => undefined);
-  const page = answer?.status < 500 ? undefined : await (await kept()).match('./');
+  const page = answer && answer.status < 500 ? undefined : await (await kept()).match('./');
   isAway = Boolean(page);
   return page ?? answer ?? fetch(request);
 }
@@ -49,10 +52,10 @@ async function openPage(request) {
 function answer(e) {
   const { request } = e;
   if (request.mode === 'navigate') {
-    if (new URL(request.url).pathname !== new URL(registration.scope).pathname) return;
+    if (new URL(request.url).pathname !== new URL(worker.registration.scope).pathname) return;
     const opening = openPage(request);
     e.respondWith(opening);
-    e.waitUntil(opening.then(() => isAway || keepMissing()).catch(() => {}));
+    e.waitUntil(opening.then(() => (isAway ? undefined : keepMissing())).catch(() => {}));
   } else if (isAway && request.method === 'GET') {
     e.respondWith(
       kept()
@@ -64,15 +67,24 @@ function answer(e) {
 
 // ---- notifications ----
 
-// Shows a push notification. Its text covers all unread messages, so older notifications are closed. `chat` is the hash
-// of the chat with the newest message.
+/**
+ * Shows a push notification. Its text covers all unread messages, so older notifications are closed. `chat` is the hash
+ * of the chat with the newest message.
+ * @param {Payload} payload
+ */
 async function show({ title = 'parley', body, tag, chat }) {
-  for (const old of await registration.getNotifications()) if (old.tag !== tag) old.close();
-  await registration.showNotification(title, { body, tag, renotify: true, data: { chat } });
+  for (const old of await worker.registration.getNotifications()) if (old.tag !== tag) old.close();
+  const options = { body, tag, renotify: true, data: { chat } }; // TypeScript's NotificationOptions lacks `renotify`
+  await worker.registration.showNotification(title, options);
 }
 
-// Asks a tab whether it belongs to the notified user. With {chat}, such a tab also opens that chat. With {looks}, it
-// answers true only if the user is looking at it.
+/**
+ * Asks a tab whether it belongs to the notified user. With {chat}, such a tab also opens that chat. With {looks}, it
+ * answers true only if the user is looking at it.
+ * @param {Client} page
+ * @param {{chat: string} | {looks: true}} question
+ * @returns {Promise<boolean>}
+ */
 function asks(page, question) {
   const { port1, port2 } = new MessageChannel();
   return new Promise((resolve) => {
@@ -82,34 +94,41 @@ function asks(page, question) {
   });
 }
 
-// Shows a local notification unless the user is looking at any tab. Every tab reports the same message, so the tag
-// limits this to one notification per chat.
+/**
+ * Shows a local notification unless the user is looking at any tab. Every tab reports the same message, so the tag
+ * limits this to one notification per chat.
+ * @param {Payload & {title: string}} payload
+ */
 async function showUnlessSeen({ title, body, chat }) {
-  const looks = (await clients.matchAll({ type: 'window' })).map((page) => asks(page, { looks: true }));
+  const looks = (await worker.clients.matchAll({ type: 'window' })).map((page) => asks(page, { looks: true }));
   if (!(await Promise.all(looks)).includes(true))
-    await registration.showNotification(title, { body, tag: chat, data: { chat } });
+    await worker.registration.showNotification(title, { body, tag: chat, data: { chat } });
 }
 
+/**
+ * Opens the chat in an existing tab of the user, or else in a new one.
+ * @param {string} chat
+ */
 async function open(chat) {
-  for (const page of await clients.matchAll({ type: 'window', includeUncontrolled: true })) {
+  for (const page of await worker.clients.matchAll({ type: 'window', includeUncontrolled: true })) {
     if (await asks(page, { chat })) return page.focus();
   }
-  return clients.openWindow(`./#chat=${chat}`);
+  return worker.clients.openWindow(`./#chat=${chat}`);
 }
 
-addEventListener('install', (e) =>
+worker.addEventListener('install', (e) =>
   e.waitUntil(
     keep()
       .catch(() => {})
-      .then(() => skipWaiting()),
+      .then(() => worker.skipWaiting()),
   ),
 ); // notifications work even if caching fails
 // also take over tabs that are already open
-addEventListener('activate', (e) => e.waitUntil(forgetOthers().then(() => clients.claim())));
-addEventListener('fetch', answer);
-addEventListener('message', (e) => e.waitUntil(showUnlessSeen(e.data)));
-addEventListener('push', (e) => e.waitUntil(show(e.data.json())));
-addEventListener('notificationclick', (e) => {
+worker.addEventListener('activate', (e) => e.waitUntil(forgetOthers().then(() => worker.clients.claim())));
+worker.addEventListener('fetch', answer);
+worker.addEventListener('message', (e) => e.waitUntil(showUnlessSeen(e.data)));
+worker.addEventListener('push', (e) => e.waitUntil(show(/** @type {PushMessageData} */ (e.data).json())));
+worker.addEventListener('notificationclick', (e) => {
   e.notification.close();
   e.waitUntil(open(e.notification.data.chat));
 });

@@ -1,7 +1,10 @@
 // Arabic UI strings. The keys and the argument types are defined by en.js.
 
 const rules = new Intl.PluralRules('ar');
-/** @param {number} n @param {{one: string, two: string, few: string, many: string, other: string}} forms `one` and `two` include the number. */
+/**
+ * @param {number} n
+ * @param {{one: string, two: string, few: string, many: string, other: string}} forms `one` and `two` include the number.
+ */
 function count(n, { one, two, few, many, other }) {
   const form = rules.select(n);
   if (form === 'one') return one;
@@ -19,7 +22,12 @@ const FILES = { one: 'ملف واحد', two: 'ملفان', few: 'ملفات', ma
 const and = (/** @type {string[]} */ names) => names.join(' و');
 const list = (/** @type {string[]} */ names) => names.join('، ');
 const YOU = 'أنت';
-/** Conjugates the verb for the second or third person. @param {string} who @param {string} he @param {string} you */
+/**
+ * Conjugates the verb for the second or third person.
+ * @param {string} who
+ * @param {string} he
+ * @param {string} you
+ */
 const did = (who, he, you) => (who === YOU ? you : `${he} ${who}`);
 
 /** @type {import('../texts.js').Texts} */
@@ -64,7 +72,8 @@ export default {
   allChats: '‹ كل المحادثات',
   archivedChats: (n) => `المؤرشفة (${n})`,
   noChats: 'لا توجد محادثات بعد.',
-  noChatsHow: 'أدخل اسمًا أو معرّف مستخدم في الأعلى لبدء محادثة. لإنشاء مجموعة أدخل عدة معرّفات، مثل \u2068bob, cat\u2069.',
+  noChatsHow:
+    'أدخل اسمًا أو معرّف مستخدم في الأعلى لبدء محادثة. لإنشاء مجموعة أدخل عدة معرّفات، مثل \u2068bob, cat\u2069.',
   wantsToTalk: 'طلب مراسلة',
   invites: 'دعوة إلى مجموعة',
   draft: 'مسودة:',
@@ -371,7 +380,8 @@ export default {
   waitsName: (seconds) => `محاولات كثيرة جدًا لاسم المستخدم هذا. إعادة المحاولة بعد ${count(seconds, SECONDS)}…`,
   unreachable: 'لا يمكن الوصول إلى الخادم.',
   insteadOf: (here, unsent, user) => `أنت مسجّل باسم ${here}. ${unsent ? `${unsent} ` : ''}هل تخرج وتدخل باسم ${user}؟`,
-  inThisTab: (here, user) => `أنت مسجّل باسم ${here} في هذا المتصفح. هل تريد تسجيل الدخول باسم ${user} في علامة التبويب هذه؟`,
+  inThisTab: (here, user) =>
+    `أنت مسجّل باسم ${here} في هذا المتصفح. هل تريد تسجيل الدخول باسم ${user} في علامة التبويب هذه؟`,
   linkProblems: {
     conflict: 'سبق استخدام رابط الدخول هذا. اطلب رابطًا جديدًا.',
     token_expired: 'انتهت صلاحية رابط الدخول. اطلب رابطًا جديدًا.',
@@ -396,5 +406,6 @@ export default {
   deleteAccount: 'حذف الحساب…',
   deleteForEver: 'حذف نهائي',
   accountDeleted: 'حُذف حسابك.',
-  deleteAccountAsk: 'هل تريد حذف حسابك؟ ستبقى رسائلك ظاهرة للآخرين، ولن يتمكن أحد من تسجيل اسم المستخدم مجددًا، بما في ذلك أنت.',
+  deleteAccountAsk:
+    'هل تريد حذف حسابك؟ ستبقى رسائلك ظاهرة للآخرين، ولن يتمكن أحد من تسجيل اسم المستخدم مجددًا، بما في ذلك أنت.',
 };

@@ -1,7 +1,11 @@
 // English UI strings. Every other table in this folder has the same keys. User-supplied text is passed as an argument,
 // and ../texts.js isolates it if it runs in the opposite direction.
 
-/** @param {number} n @param {string} one @param {string} [many] */
+/**
+ * @param {number} n
+ * @param {string} one
+ * @param {string} [many]
+ */
 const count = (n, one, many = `${one}s`) => `${n} ${n === 1 ? one : many}`;
 
 export default {
@@ -179,7 +183,8 @@ export default {
   noPicture: (/** @type {string} */ who) => `${who} removed the group photo`,
   gaveRole: (/** @type {string} */ who, /** @type {string[]} */ users, /** @type {string} */ title) =>
     `${who} made ${users.join(', ')} ${title}`,
-  changedRules: (/** @type {string} */ who, /** @type {string} */ rules) => `${who} changed the chat settings: ${rules}`,
+  changedRules: (/** @type {string} */ who, /** @type {string} */ rules) =>
+    `${who} changed the chat settings: ${rules}`,
   titles: { owner: 'the owner', admin: 'an admin', member: 'a member', none: 'a member' },
   may: (/** @type {string} */ who, /** @type {string[]} */ what) => `${who} can ${what.join(', ')}`,
   allowed: { member: 'all members', admin: 'admins', owner: 'the owner' },
@@ -195,8 +200,7 @@ export default {
   lastSeen: (/** @type {string} */ when) => `last seen ${when}`,
 
   // ---- errors ----
-  unsent: (/** @type {number} */ n) =>
-    `${count(n, 'unsent message')} will be lost.`,
+  unsent: (/** @type {number} */ n) => `${count(n, 'unsent message')} will be lost.`,
   problems: {
     text_too_long: 'This message is too long.',
     offline: 'No connection. Try again later.',
@@ -234,7 +238,8 @@ export default {
   leave: 'Leave',
   leaveAsk: 'Leave…',
   aboutGroup: 'Group info',
-  leaveDirect: (/** @type {string} */ name) => `Leave this chat? ${name} can’t message you until you message them again.`,
+  leaveDirect: (/** @type {string} */ name) =>
+    `Leave this chat? ${name} can’t message you until you message them again.`,
   leaveGroup: (/** @type {string} */ name) => `Leave ${name}?`,
 
   // ---- chat menu ----
@@ -267,8 +272,7 @@ export default {
   keepAsk: 'Message history…',
   keepTitle: 'Keep messages (a shorter period takes effect after 3 days)',
   shorterLater: 'A shorter period takes effect after 3 days. Older messages are then deleted for everyone.',
-  keptFor: (/** @type {number} */ days) =>
-    days > 0 ? `Keep for ${count(days, 'day')}` : 'Server default',
+  keptFor: (/** @type {number} */ days) => (days > 0 ? `Keep for ${count(days, 'day')}` : 'Server default'),
   nameOrId: 'Name or user ID',
   nameOrIdHelp: 'Enter the name of someone you know, or an exact user ID',
   isInGroup: (/** @type {string} */ name) => `${name} is already in the group.`,
@@ -358,8 +362,7 @@ export default {
     rate_limited: 'Too many attempts. Try again in a minute.',
   },
   waitsMany: (/** @type {number} */ seconds) => `The server is busy. Retrying in ${seconds} s…`,
-  waitsName: (/** @type {number} */ seconds) =>
-    `Too many attempts for this username. Retrying in ${seconds} s…`,
+  waitsName: (/** @type {number} */ seconds) => `Too many attempts for this username. Retrying in ${seconds} s…`,
   unreachable: 'Can’t reach the server.',
   insteadOf: (/** @type {string} */ here, /** @type {string} */ unsent, /** @type {string} */ user) =>
     `You’re logged in as ${here}. ${unsent ? `${unsent} ` : ''}Log out and switch to ${user}?`,
